@@ -113,16 +113,28 @@ export class PendingState implements StateReader {
 
   /** Returns the positions in `#ordered` of the changed keys in the range: [from, to). */
   #changedIn({ from, to }: StateRange): { readonly from: number; readonly to: number } {
-    if (this.#unordered.length > 0) {
-      // Sorting is fast where most of the list is in order already.
-      this.#ordered = this.#ordered.concat(this.#unordered).sort(compareTexts);
-      this.#unordered = [];
-    }
+    this.#order();
     const start = lowerBound(this.#ordered, latin1(from));
     const end = to === undefined ? this.#ordered.length : lowerBound(this.#ordered, latin1(to));
     return { from: start, to: Math.max(start, end) };
   }
+
+  #order(): void {
+    const added = this.#unordered;
+    this.#unordered = [];
+    if (added.length * INSERTED_SHARE > this.#ordered.length) {
+      this.#ordered = this.#ordered.concat(added).sort(compareTexts);
+      return;
+    }
+    for (const text of added) this.#ordered.splice(lowerBound(this.#ordered, text), 0, text);
+  }
 }
+
+/**
+ * If fewer than one in this many keys are new, they are inserted one by one. If every command scans,
+ * sorting would look at the keys of all earlier commands each time.
+ */
+const INSERTED_SHARE = 16;
 
 /** Maximum number of records that a scan reads at once where changes hide records. */
 const HIDDEN_PAGE_MAX = 256;

@@ -52,6 +52,11 @@ export interface LeaseKeeperParts {
 /** What a leader knows about leases. It ends with its term. */
 interface Reign {
   readonly term: Term;
+  /**
+   * The lives of inherited leases are measured from here, however long it takes to read them: nobody
+   * has renewed one elsewhere since then.
+   */
+  readonly sinceMs: number;
   readonly clock: LeaseClock;
   /** The last lease that was read from the state; undefined once all have been. */
   loaded: bigint | undefined;
@@ -81,7 +86,7 @@ export class LeaseKeeper {
     const reign = this.#current();
     if (reign === undefined) return;
     const { nowMs } = this.#parts.view();
-    if (reign.loaded !== undefined) this.#load(reign, reign.loaded, nowMs);
+    if (reign.loaded !== undefined) this.#load(reign, reign.loaded);
     if (nowMs < this.#lookAtMs) return;
     this.#lookAtMs = nowMs + LOOK_EVERY_MS;
     const limit = reign.isCheckpointing ? 0 : CHECKPOINT_LEASES_MAX;
@@ -140,18 +145,20 @@ export class LeaseKeeper {
    */
   #current(): Reign | undefined {
     const { state, view } = this.#parts;
-    const { role, term } = view();
+    const { nowMs, role, term } = view();
     if (role !== "leader") this.#reign = undefined;
     else if (this.#reign?.term !== term) {
       const isReady = readAppliedPosition(state).term === term;
-      this.#reign = isReady ? newReign(term, readCounters(state).leases.lastGrant) : undefined;
+      this.#reign = isReady
+        ? newReign(term, nowMs, readCounters(state).leases.lastGrant)
+        : undefined;
     }
     return this.#reign;
   }
 
-  #load(reign: Reign, after: bigint, nowMs: number): void {
+  #load(reign: Reign, after: bigint): void {
     const page = listLeases(this.#parts.state, after, LOADED_MAX);
-    for (const entry of page) reign.clock.add(entry.lease, entry, nowMs);
+    for (const entry of page) reign.clock.add(entry.lease, entry, reign.sinceMs);
     reign.loaded = page.length < LOADED_MAX ? undefined : page.at(-1)?.lease;
   }
 
@@ -241,9 +248,9 @@ export class LeaseKeeper {
   }
 }
 
-function newReign(term: Term, lastGrant: number): Reign {
+function newReign(term: Term, sinceMs: number, lastGrant: number): Reign {
   return {
-    ...{ term, clock: new LeaseClock(lastGrant), loaded: 0n, ends: new Map() },
+    ...{ term, sinceMs, clock: new LeaseClock(lastGrant), loaded: 0n, ends: new Map() },
     ...{ restoring: undefined, isCheckpointing: false },
   };
 }

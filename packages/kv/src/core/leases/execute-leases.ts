@@ -106,7 +106,8 @@ function endLease(
   }
   const changes = new KeyChanges(state, counters);
   const kind = expiredGrant === undefined ? "revoked" : "expired";
-  const keys = listLeaseKeys(state, lease, new Uint8Array(0), LEASE_KEYS_MAX);
+  // The exact limit ends the scan before it meets what is left of leases that have ended.
+  const keys = listLeaseKeys(state, lease, new Uint8Array(0), record.keys);
   for (const key of keys) {
     const stored = state.get(dataKey(key));
     if (stored !== undefined) changes.deleteStored(key, stored, kind);
