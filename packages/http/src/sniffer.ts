@@ -51,7 +51,7 @@ export function installSniffer(server: Server, options: SnifferOptions): (socket
         }
         const refusal = busy?.message ?? connections.admit(socket, isWatching);
         if (refusal !== undefined) {
-          refuseConnection(socket, refusal);
+          refuseConnection(socket, bytes, refusal);
           return;
         }
         serve(socket);

@@ -406,3 +406,15 @@ test("H9: what does not end within the grace is cut", async () => {
   assert.equal(await pending, "");
   await server.close();
 });
+
+test("H52: a watch without room for its connection gets no error status", async () => {
+  await withServer({ connectionsMax: 1 }, async ({ address }) => {
+    const watching = await fetch(`http://127.0.0.1:${address.port}/api/watch`);
+    const get = (path: string): Promise<string> =>
+      say(address, [GET_HEALTH.replace("/livez", path)]);
+    const [watch, list] = await Promise.all([get("/api/watch?prefix=a"), get("/api/kv")]);
+    assert.equal(watch, "");
+    assert.match(list, /^HTTP\/1\.1 503 /);
+    await watching.body?.cancel();
+  });
+});
