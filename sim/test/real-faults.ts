@@ -1,5 +1,5 @@
 /** Faults of real processes. They leave all nodes running, but perhaps not ready yet. */
-import type { NodeProcess, ProcessCluster } from "@caucus/cli/testing";
+import { type NodeProcess, type ProcessCluster, setFaults } from "@caucus/cli/testing";
 
 /** Small, so that logs are compacted and nodes that were away catch up from snapshots. */
 export const COMPACTION: readonly string[] = [
@@ -72,3 +72,16 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     follower.signal("SIGCONT");
   },
 };
+
+/** These need a cluster of `FAULTY_MACHINES`. */
+export const CUT_LINKS: Readonly<Record<string, Fault>> = {
+  "cut off the leader": async (cluster, load) => cutOff(await cluster.leader(), load, 20),
+  "cut off a follower until it needs a snapshot": async (cluster, load) =>
+    cutOff(await someFollower(cluster), load, 1_000),
+};
+
+async function cutOff(node: NodeProcess, load: Load, writes: number): Promise<void> {
+  await setFaults(node, { isCutOff: true });
+  await load.progress(writes);
+  await setFaults(node, {});
+}

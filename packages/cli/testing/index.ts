@@ -1,6 +1,7 @@
 export type { ClusterBody, RecordBody } from "@caucus/api";
 export type { ProcessEnd } from "./caucus-process.ts";
 export { KeptAliveClient } from "./kept-alive.ts";
+export { FAULTY_MACHINES, setFaults } from "./machine-faults.ts";
 export {
   type Answer,
   type AskOptions,

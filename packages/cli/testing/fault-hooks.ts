@@ -1,0 +1,44 @@
+/**
+ * Loaded into the process of a node before the node itself (`node --import`). It imitates faults of
+ * the machine that a test could otherwise cause only as root. See machine-faults.ts.
+ */
+import { subscribe } from "node:diagnostics_channel";
+import { readFileSync } from "node:fs";
+import type { Socket } from "node:net";
+import { isMainThread } from "node:worker_threads";
+import type { MachineFaults } from "./machine-faults.ts";
+
+let faults: MachineFaults = {};
+const peerSockets = new Set<Socket>();
+
+function flag(name: string): string {
+  return process.argv[process.argv.indexOf(name) + 1] ?? "";
+}
+
+function cutIfWanted(): void {
+  if (faults.isCutOff === true) for (const socket of peerSockets) socket.destroy(new Error("cut"));
+}
+
+function track(socket: Socket): void {
+  peerSockets.add(socket);
+  socket.on("error", () => {}).on("close", () => peerSockets.delete(socket));
+  // The socket is announced before it connects, and connecting would revive it.
+  process.nextTick(cutIfWanted);
+}
+
+if (isMainThread) {
+  const realNow = Date.now;
+  Date.now = () => realNow() + (faults.clockOffsetMs ?? 0);
+  // A member connects to nobody but its peers.
+  subscribe("net.client.socket", (message) => track((message as { socket: Socket }).socket));
+  subscribe("net.server.socket", (message) => {
+    const { socket } = message as { socket: Socket };
+    if (flag("--rpc-addr").endsWith(`:${socket.localPort}`)) track(socket);
+  });
+  process.on("SIGURG", () => {
+    const text = readFileSync(`${flag("--data-dir")}.faults`, "utf8");
+    faults = JSON.parse(text) as MachineFaults;
+    cutIfWanted();
+    console.log(`faults: ${text}`);
+  });
+}

@@ -1,0 +1,26 @@
+import { writeFile } from "node:fs/promises";
+import { eventually } from "@caucus/base/testing";
+import type { NodeProcess } from "./node-process.ts";
+import type { ProcessClusterOptions } from "./process-cluster.ts";
+
+export interface MachineFaults {
+  /** All connections to and from other members break. Clients and gossip get through. */
+  readonly isCutOff?: boolean;
+  /** How far the wall clock is ahead. */
+  readonly clockOffsetMs?: number;
+}
+
+/** The options of a cluster on whose nodes {@link setFaults} works. */
+export const FAULTY_MACHINES: ProcessClusterOptions = {
+  ports: "separate",
+  nodeOptions: ["--import", new URL("./fault-hooks.js", import.meta.url).href],
+};
+
+/** Replaces the faults of a running node. Resolves once they are in force. */
+export async function setFaults(node: NodeProcess, faults: MachineFaults): Promise<void> {
+  const text = JSON.stringify(faults);
+  const printed = node.output.length;
+  await writeFile(`${node.dataDirectory}.faults`, text);
+  node.signal("SIGURG");
+  await eventually(text, () => node.output.includes(`faults: ${text}`, printed));
+}
