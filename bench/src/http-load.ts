@@ -11,6 +11,8 @@ export interface HttpLoad {
   readonly targets: readonly Address[];
   readonly connections: number;
   readonly durationMs: number;
+  /** The most requests per second, of all connections together. Default: no limit. */
+  readonly perSecondMax?: number;
   /** The next request of a connection; undefined ends the connection early. */
   readonly request: (connection: number, count: number) => HttpRequest | undefined;
 }
@@ -70,8 +72,16 @@ function runConnection(
     let received = Buffer.alloc(0);
     let count = 0;
     let sentMs = 0;
+    const dueMs = (): number =>
+      endMs -
+      load.durationMs +
+      ((count * load.connections + connection) * 1_000) / (load.perSecondMax ?? Infinity);
     const send = (): void => {
       sentMs = performance.now();
+      if (sentMs < dueMs()) {
+        setTimeout(send, dueMs() - sentMs);
+        return;
+      }
       const request = sentMs < endMs ? load.request(connection, count++) : undefined;
       if (request === undefined) {
         socket.end();

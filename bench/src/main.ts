@@ -11,7 +11,9 @@ import { benchGossipClusters } from "./gossip-clusters.ts";
 import { benchGossipFuzz } from "./gossip-fuzz.ts";
 import { benchGossipIdle } from "./gossip-idle.ts";
 import { benchGossipThousand } from "./gossip-thousand.ts";
+import { benchHistory } from "./history-bench.ts";
 import { benchJunk } from "./junk-bench.ts";
+import { benchLeases } from "./lease-bench.ts";
 import { fillPage } from "./performance-page.ts";
 import { benchCommit, benchProduct } from "./product/product-bench.ts";
 import { benchRestart } from "./restart-bench.ts";
@@ -40,7 +42,9 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchRow[]>>> = {
   "gossip-thousand": benchGossipThousand,
   "gossip-idle": benchGossipIdle,
   "gossip-fuzz": benchGossipFuzz,
+  history: benchHistory,
   junk: () => benchJunk(),
+  leases: benchLeases,
   watches: benchWatches,
 };
 

@@ -1,6 +1,6 @@
 /**
  * Measures what watches cost the leader of three processes, and how late events come. Clients write
- * as fast as they can; the value of each write is the time at which it was sent.
+ * at a fixed rate if they can; the value of each write is the time at which it was sent.
  */
 import { connect, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -13,6 +13,7 @@ import { residentMegabytes } from "./process-usage.ts";
 
 const DURATION_MS = 8_000;
 const SETTLE_MS = 2_000;
+const WRITERS = 64;
 
 interface Scene {
   readonly name: string;
@@ -20,26 +21,27 @@ interface Scene {
   readonly readers: number;
   /** Clients that open a watch and then read nothing. */
   readonly silent: number;
-  readonly writers: number;
+  /** How many writes per second the clients offer. */
+  readonly perSecondMax: number;
 }
 
+const MANY = { prefixes: 100, perSecondMax: 2_000 };
+const ONE = { prefixes: 1, perSecondMax: 500 };
+const NOBODY = { readers: 0, silent: 0 };
+
 const SCENES: readonly Scene[] = [
-  { name: "16 writers, no watches", prefixes: 100, readers: 0, silent: 0, writers: 16 },
-  {
-    name: "… 1,000 watches of 100 prefixes, half of them not read",
-    prefixes: 100,
-    readers: 500,
-    silent: 500,
-    writers: 16,
-  },
-  { name: "2 writers, no watches", prefixes: 1, readers: 0, silent: 0, writers: 2 },
-  { name: "… 100 watches of one prefix", prefixes: 1, readers: 100, silent: 0, writers: 2 },
+  { name: "2,000 writes/s, no watches", ...MANY, ...NOBODY },
+  { name: "… 1,000 watches of 100 prefixes, half not read", ...MANY, readers: 500, silent: 500 },
+  { name: "500 writes/s, no watches", ...ONE, ...NOBODY },
+  { name: "… 100 watches of one prefix", ...ONE, readers: 100, silent: 0 },
 ];
 
 export async function benchWatches(): Promise<readonly BenchRow[]> {
   const rows: (readonly (string | number)[])[] = [];
   await withCluster({ ports: "shared" }, async (cluster) => {
     const leader = await cluster.leader();
+    // Warms up the compilers of the nodes.
+    await run({ name: "", ...MANY, ...NOBODY }, targetOf(leader));
     for (const scene of SCENES) {
       const { delaysMs, perSecond } = await run(scene, targetOf(leader));
       delaysMs.sort((a, b) => a - b);
@@ -60,7 +62,7 @@ export async function benchWatches(): Promise<readonly BenchRow[]> {
 }
 
 async function run(
-  { prefixes, readers, silent, writers }: Scene,
+  { prefixes, readers, silent, perSecondMax }: Scene,
   target: Address,
 ): Promise<{ readonly perSecond: number; readonly delaysMs: number[] }> {
   const delaysMs: number[] = [];
@@ -73,13 +75,14 @@ async function run(
   await sleep(SETTLE_MS);
   const { perSecond } = await runHttpLoad({
     targets: [target],
-    connections: writers,
+    connections: WRITERS,
+    perSecondMax,
     durationMs: DURATION_MS,
     request: (connection, count) => ({
       method: "POST",
       path: "/api/write",
       body: JSON.stringify({
-        key: `p${(connection + count * writers) % prefixes}/${count % 10}`,
+        key: `p${(connection + count * WRITERS) % prefixes}/${count % 10}`,
         value: `sent ${performance.now().toFixed(1)}`,
       }),
     }),
