@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type SentEvent, SentEventReader } from "@caucus/base/testing";
+import { type SentEvent, SentEventReader } from "@caucus/base";
 import type { NodeProcess, ProcessCluster } from "@caucus/cli/testing";
 
 /** After this many messages, the watch moves to another node, even if its node is well. */

@@ -28,4 +28,5 @@ export {
 export { printable } from "./printable.ts";
 export type { Rng } from "./rng.ts";
 export { createSeededRng, nextInteger } from "./rng.ts";
+export { type SentEvent, SentEventReader } from "./sent-events.ts";
 export { compareTexts, latin1, lowerBound } from "./text-order.ts";

@@ -1,4 +1,3 @@
 export { etcdVersion } from "./etcd-version.ts";
 export { eventually } from "./eventually.ts";
 export { close, freePortRow, freePorts, listen, portOf } from "./free-ports.ts";
-export { type SentEvent, SentEventReader } from "./sent-events.ts";

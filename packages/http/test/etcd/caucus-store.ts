@@ -8,8 +8,7 @@ import type {
   TxnRecordBody,
   WatchMessageBody,
 } from "@caucus/api";
-import { assert } from "@caucus/base";
-import { SentEventReader } from "@caucus/base/testing";
+import { assert, SentEventReader } from "@caucus/base";
 import type { Api, Reply } from "../api.ts";
 import type { Answer, Event, Operation, Refusal, Result, Step, Store } from "./step.ts";
 
