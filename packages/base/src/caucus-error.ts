@@ -15,6 +15,11 @@ const ERROR_CODES = [
   "unavailable", // the node is starting, stopping or without a cluster, or a peer did not respond
   "timeout", // the deadline passed
   "session_expired",
+  "lock_held", // somebody else holds the lock, and the request did not wait (long enough)
+  "lock_lost", // the fencing token does not hold the lock
+  "lease_lost", // in a client: its lease has ended, or could not be renewed in time
+  "invalid_value", // in a client: a value is not JSON, or does not match its schema
+  "aborted", // the caller has given up
   "compacted", // the requested revision is no longer kept
   "future_revision", // the requested revision has not been made yet
   "wrong_cluster", // the node does not belong to the expected cluster

@@ -11,6 +11,7 @@ export const ERROR_REASONS = {
   last_voter: "the only voter can't be removed",
   lease_exists: "a lease with this id exists already",
   leadership_changed: "the leader changed before the request took effect; try again",
+  no_claim: "the lease neither holds the lock nor waits for it; it may have released it already",
   no_majority: "too few voters would be left to commit anything; the change can be forced",
   not_caught_up:
     "a learner has not caught up or does not answer, so it can't become a voter yet; the change can be forced",
@@ -22,6 +23,7 @@ export const ERROR_REASONS = {
   unknown_lease: "no lease has this id: it was never granted, was revoked, or has expired",
   unknown_member: "no member has this id",
   unreachable: "the node to add does not answer",
+  wrong_token: "the token is not the one with which this lease holds the lock or waits for it",
 } as const;
 
 /** Why a node stops or does not start. Never sent to another process. */

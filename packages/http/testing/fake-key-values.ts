@@ -37,6 +37,10 @@ export function fakeKeyValues(
       return state.data.list(range, limit, readOptions);
     },
     watch: (request, sink) => state.data.watch(request, sink),
+    async getLock(lock) {
+      requireCluster();
+      return state.data.getLock(lock);
+    },
     async history() {
       requireCluster();
       return state.data.history();

@@ -8,6 +8,7 @@ import { encodeEnvelope, openEnvelope, wrapCommand } from "../src/wire/envelope-
 import { decodeEvents } from "../src/wire/events-codec.ts";
 import { NewerFormatError } from "../src/wire/format-version.ts";
 import { decodeLease, encodeLease } from "../src/wire/lease-codec.ts";
+import { decodePlace, decodeQueue } from "../src/wire/lock-codec.ts";
 import { decodeRecord, encodeRecord } from "../src/wire/record-codec.ts";
 import { decodeResult, encodeResult } from "../src/wire/result-codec.ts";
 import { decodeSession, encodeSession } from "../src/wire/session-codec.ts";
@@ -34,7 +35,20 @@ import {
 import { anyLeaseCommand } from "./lease-arbitraries.ts";
 import { anyTransact, anyTransactResult } from "./transact-arbitraries.ts";
 
+const [lock, lease, value] = [fc.uint8Array(), fc.bigInt(1n, 2n ** 64n - 1n), fc.uint8Array()];
+const token = fc.maxSafeNat();
+const anyLockCommand = fc
+  .oneof(
+    fc.record({ kind: fc.constant("acquire-lock"), lock, lease, value, mayWait: fc.boolean() }),
+    fc.record({ kind: fc.constantFrom("confirm-claim", "release-lock"), lock, token, lease }),
+    fc.record({ kind: fc.constant("withdraw-claim"), lock, token, lease, attempt: fc.nat() }),
+    fc.record({ kind: fc.constant("proclaim"), lock, token, value }),
+    fc.record({ kind: fc.constant("fenced"), lock, token, command: anyLeaseCommand }),
+  )
+  .map((command) => ({ ...command }));
+
 const anyOfAll = fc.oneof(
+  anyLockCommand,
   anyCommand,
   anyHistoryCommand,
   anyRetention,
@@ -59,6 +73,8 @@ const DECODERS: Readonly<Record<string, (bytes: Uint8Array) => unknown>> = {
   retention: decodeRetention,
   events: decodeEvents,
   lease: decodeLease,
+  queue: decodeQueue,
+  place: decodePlace,
 };
 
 test("K1: commands come back as they were, with and without a session", () => {
@@ -180,7 +196,7 @@ test("K3: a newer format is refused with the number found and the newest known",
     assert.throws(
       () => decode(Uint8Array.of(9, 0, 0)),
       (error: unknown) => {
-        const newest = { command: 4, envelope: 2, counters: 3, record: 2, session: 2 }[name] ?? 1;
+        const newest = { command: 5, envelope: 2, counters: 4, record: 2, session: 2 }[name] ?? 1;
         assert.ok(error instanceof NewerFormatError && error instanceof DecodeError, name);
         assert.match(error.message, new RegExp(`format version 9, but .* up to ${newest}$`));
         assert.deepEqual([error.found, error.newest], [9, newest]);

@@ -1,5 +1,5 @@
 /**
- * Applies random commands at state level 3, compactions included, and compares what can be read of
+ * Applies random commands at state level 4, compactions included, and compares what can be read of
  * the past with a model that keeps all of it.
  */
 import assert from "node:assert/strict";
@@ -29,7 +29,7 @@ import { MapStateStore } from "./map-state-store.ts";
 import { type ModelEvent, StateModel } from "./state-model.ts";
 import { anyTransact } from "./transact-arbitraries.ts";
 
-const LEVEL = { level: 3, members: ["a"] };
+const LEVEL = { level: 4, members: ["a"] };
 const NOTHING = new Uint8Array(0);
 
 function apply(state: PendingState, command: Command, elapsedMs = 1): CommandResult {
@@ -38,7 +38,7 @@ function apply(state: PendingState, command: Command, elapsedMs = 1): CommandRes
   return outcome.result;
 }
 
-/** A new state at level 3. */
+/** A new state at level 4. */
 function newState(store: MapStateStore = new MapStateStore()): PendingState {
   const state = new PendingState(store);
   apply(state, { kind: "report-state-level", ...LEVEL });

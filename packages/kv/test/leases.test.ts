@@ -11,10 +11,11 @@ import { readLease } from "../src/core/leases/lease-records.ts";
 import { PendingState } from "../src/core/pending-state.ts";
 import type { CommandResult } from "../src/core/result.ts";
 import { readCounters } from "../src/core/state-meta.ts";
+import { decodeCommand, encodeCommand } from "../src/wire/command-codec.ts";
 import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
 import { MapStateStore } from "./map-state-store.ts";
 
-const LEVEL = { level: 3, members: ["a"] };
+const LEVEL = { level: 4, members: ["a"] };
 const NOTHING = new Uint8Array(0);
 
 function apply(state: PendingState, command: Command): CommandResult {
@@ -161,4 +162,10 @@ test("ids and times out of range are refused with what is allowed", () => {
   const zero = apply(state, leasedPut([1], 0n));
   assert.ok(zero.kind === "refused");
   assert.match(zero.message, /lease must be an integer from 1 to 2\^64 - 1, not 0/);
+});
+
+test("K54: without conditions, a leased put has the bytes that it had at state level 3", () => {
+  const bytes = Uint8Array.of(4, 0, 19, 1, 7, 0, ...[9, 0, 0, 0, 0, 0, 0, 0], 0);
+  assert.deepEqual(encodeCommand(leasedPut([7], 9n)), bytes);
+  assert.deepEqual(decodeCommand(bytes).command, leasedPut([7], 9n));
 });

@@ -10,16 +10,20 @@ export type {
 } from "@caucus/chitchat";
 export { stringifySnapshot } from "@caucus/chitchat";
 export type {
+  AcquireLock,
+  ClaimResult,
   Command,
   Comparison,
   Condition,
   ExecutedResult,
+  FencingToken,
   KeyCondition,
   KeyEntry,
   KeyOperation,
   KeyRange,
   KeyRecord,
   KeySelection,
+  LockReading,
   MembershipPolicy,
   Operation,
   OperationResult,
@@ -29,13 +33,16 @@ export type {
   TransactResult,
 } from "@caucus/kv";
 export {
+  CLAIM_VALUE_BYTES_MAX,
   COMMAND_BYTES_MAX,
+  claimKey,
   compareBytes,
   KEY_BYTES_MAX,
   keyAfter,
   LEASE_TTL_MAX_MS,
   LEASE_TTL_MIN_MS,
   LIST_BYTES_MAX,
+  LOCK_NAME_BYTES_MAX,
   OLD_KEY_BYTES_MAX,
   OPERATIONS_MAX,
   parseLeaseId,

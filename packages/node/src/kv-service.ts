@@ -1,9 +1,11 @@
 import type {
   Command,
   ExecutedResult,
+  FencingToken,
   KeyEntry,
   KeyRange,
   KeyRecord,
+  LockReading,
   MembershipPolicy,
   RetentionPolicy,
   SessionTag,
@@ -33,6 +35,8 @@ export interface WriteOptions {
    */
   readonly forward?: boolean;
   readonly session?: SessionTag;
+  /** The write fails with `lock_lost` unless this token holds its lock when the write is applied. */
+  readonly fencing?: FencingToken | undefined;
   /**
    * Asked when a large write that had to wait could begin. If this returns false, nobody waits for
    * the answer any more, and the write is not made. Default: it always begins.
@@ -270,12 +274,14 @@ export interface KeyValues {
   write(command: Command, options?: WriteOptions): Promise<WriteResult>;
   /**
    * Executes a transaction. One that only reads is a linearizable read of one moment, and makes no
-   * log entry, unless it belongs to a session.
+   * log entry, unless it belongs to a session or names a lock.
    */
   transact(command: Transact, options?: WriteOptions): Promise<TransactResult>;
   get(key: Uint8Array, options?: ReadOptions): Promise<KeyReading>;
   /** The first records of the range: at most `limit` (1 to 1,000) and 4 MiB. */
   list(range: KeyRange, limit: number, options?: ListOptions): Promise<KeyListing>;
+  /** Who holds a lock, and how many wait for it. */
+  getLock(lock: Uint8Array, options?: Omit<ReadOptions, "revision">): Promise<LockReading>;
   /** Which revisions can be read, and what the retention policy is. */
   history(options?: Omit<ReadOptions, "revision">): Promise<HistoryReading>;
   /**

@@ -7,20 +7,21 @@ import type { KeyRange } from "@caucus/kv";
 import {
   type Command,
   encodeCommand,
+  type LockReading,
   listNodes,
   type MembershipPolicy,
+  readLock,
   readMembershipPolicy,
   type StateStore,
   type Transact,
   type TransactResult,
-  validateCommand,
-  validateSessionTag,
 } from "@caucus/kv";
 import type { ClusterId, LogIndex } from "@caucus/raft";
 import type { AdminReply, AdminRequest, NodeCalls } from "@caucus/rpc";
 import type { ActiveMember } from "./active-member.ts";
 import { Administration } from "./administration.ts";
 import { ownDiskLines } from "./autopilot/explanation.ts";
+import { checkedCommand } from "./checked-command.ts";
 import type { Deadlines } from "./deadlines.ts";
 import type {
   Explanation,
@@ -114,15 +115,10 @@ export class MemberService implements KvService {
 
   async write(command: Command, options: WriteOptions = {}): Promise<WriteResult> {
     const { forward = true, isWanted, session, timeoutMs } = options;
-    const problem =
-      validateCommand(command) ??
-      (session === undefined ? undefined : validateSessionTag(session, command));
-    if (problem !== undefined) {
-      throw new CaucusError("invalid_argument", problem, { outcome: "not_applied" });
-    }
+    const checked = checkedCommand(command, options);
     const deadlineMs = arrivalDeadline(this.#parts, timeoutMs);
     const { autopilot, writes } = this.#require("not_applied");
-    const data = encodeCommand(command, session);
+    const data = encodeCommand(checked, session);
     return new Promise((resolve, reject) => {
       writes.submit({ data, deadlineMs, forward, isWanted }, (outcome) => {
         if (outcome.kind === "applied") {
@@ -170,6 +166,11 @@ export class MemberService implements KvService {
       slices.owe(listing.entries.reduce((bytes, { record }) => bytes + record.value.length, 0));
       return listing;
     });
+  }
+
+  async getLock(lock: Uint8Array, options: ReadOptions = {}): Promise<LockReading> {
+    checkKey(lock);
+    return this.#read(options, "ordinary", () => readLock(this.#parts.state, lock));
   }
 
   async history(options: ReadOptions = {}): Promise<HistoryReading> {

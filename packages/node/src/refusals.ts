@@ -105,6 +105,14 @@ export function commandError({ message, reason }: RefusedResult): CaucusError {
       return new CaucusError("not_found", message, { ...NOT_APPLIED, reason: "unknown_lease" });
     case "lease-exists":
       return new CaucusError("conflict", message, { ...NOT_APPLIED, reason: "lease_exists" });
+    case "lock-held":
+      return new CaucusError("lock_held", message, NOT_APPLIED);
+    case "lock-lost":
+      return new CaucusError("lock_lost", message, NOT_APPLIED);
+    case "no-claim":
+      return new CaucusError("not_found", message, { ...NOT_APPLIED, reason: "no_claim" });
+    case "wrong-token":
+      return new CaucusError("conflict", message, { ...NOT_APPLIED, reason: "wrong_token" });
     case "lease-limit":
     case "session-limit":
       return new CaucusError("overloaded", message, { ...NOT_APPLIED, retryAfterSeconds: 60 });

@@ -1,5 +1,5 @@
 /** Decides how a transaction is served: as a read, or through the log. */
-import { assert, CaucusError } from "@caucus/base";
+import { assert } from "@caucus/base";
 import {
   type BranchResult,
   isReadOnly,
@@ -7,21 +7,19 @@ import {
   type StateReader,
   type Transact,
   type TransactResult,
-  validateCommand,
 } from "@caucus/kv";
+import { checkedCommand } from "./checked-command.ts";
 import type { WriteOptions, WriteResult } from "./kv-service.ts";
 import { commandError } from "./refusals.ts";
 
 /**
  * Whether the transaction can be served as a read. Within a session it can't, because a retry must
- * get the same answer.
+ * get the same answer. A fencing token is only ever judged in the log.
  * @throws CaucusError `invalid_argument`
  */
-export function isServedAsRead(command: Transact, { session }: WriteOptions): boolean {
-  if (session !== undefined || !isReadOnly(command)) return false;
-  const problem = validateCommand(command);
-  if (problem === undefined) return true;
-  throw new CaucusError("invalid_argument", problem, { outcome: "not_applied" });
+export function isServedAsRead(command: Transact, options: WriteOptions): boolean {
+  if (options.session !== undefined || !isReadOnly(command)) return false;
+  return checkedCommand(command, options).kind !== "fenced";
 }
 
 /** @throws CaucusError if the state refuses the transaction */

@@ -1,20 +1,21 @@
-import { CaucusError } from "@caucus/base";
 import type { KeyRange } from "@caucus/kv";
 import {
   type Command,
   currentRevision,
   encodeEnvelope,
   KNOWN_STATE_LEVEL,
+  type LockReading,
   listNodes,
+  readLock,
   type SessionTag,
   type StateReader,
   type StateStore,
   type Transact,
   type TransactResult,
-  validateCommand,
 } from "@caucus/kv";
 import { EMPTY_CONFIGURATION } from "@caucus/raft";
 import { openMemoryStorage } from "@caucus/storage";
+import { checkedCommand } from "../src/checked-command.ts";
 import type {
   HistoryReading,
   HistoryStatus,
@@ -102,10 +103,8 @@ export class MemoryKeyValues implements KeyValues, Leases {
     return { result, index, term: 1 };
   }
 
-  async write(command: Command, { session }: WriteOptions = {}): Promise<WriteResult> {
-    const problem = validateCommand(command);
-    if (problem === undefined) return this.apply(command, session);
-    throw new CaucusError("invalid_argument", problem, { outcome: "not_applied" });
+  async write(command: Command, options: WriteOptions = {}): Promise<WriteResult> {
+    return this.apply(checkedCommand(command, options), options.session);
   }
 
   async transact(command: Transact, options: WriteOptions = {}): Promise<TransactResult> {
@@ -122,6 +121,10 @@ export class MemoryKeyValues implements KeyValues, Leases {
   async list(range: KeyRange, limit: number, options: ListOptions = {}): Promise<KeyListing> {
     checkList(range, limit);
     return readList(this.#state, range, limit, options);
+  }
+
+  async getLock(lock: Uint8Array): Promise<LockReading> {
+    return readLock(this.#state, lock);
   }
 
   async history(): Promise<HistoryReading> {

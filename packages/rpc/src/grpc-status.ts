@@ -1,3 +1,4 @@
+/** Converts errors to the statuses of gRPC, and back. */
 import { CaucusError, type ErrorCode, isErrorCode, isErrorReason } from "@caucus/base";
 import { Metadata, type ServiceError, type StatusObject, status } from "@grpc/grpc-js";
 
@@ -13,6 +14,11 @@ const STATUS_OF_CODE: Readonly<Record<ErrorCode, status>> = {
   unavailable: status.UNAVAILABLE,
   timeout: status.DEADLINE_EXCEEDED,
   session_expired: status.FAILED_PRECONDITION,
+  lock_held: status.ABORTED,
+  lock_lost: status.FAILED_PRECONDITION,
+  lease_lost: status.FAILED_PRECONDITION,
+  invalid_value: status.INVALID_ARGUMENT,
+  aborted: status.CANCELLED,
   compacted: status.OUT_OF_RANGE,
   future_revision: status.OUT_OF_RANGE,
   wrong_cluster: status.PERMISSION_DENIED,

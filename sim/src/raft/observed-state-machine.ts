@@ -46,6 +46,8 @@ function resultText(result: CommandResult | undefined): string {
       return `session ${result.revision} ${result.session}`;
     case "lease":
       return `lease ${result.revision} ${result.lease}`;
+    case "claim":
+      return `claim ${result.revision} ${result.token} ${result.isHolder}`;
     case "refused":
       return `refused ${result.reason}`;
     case "transaction":

@@ -47,6 +47,8 @@ export const RAFT_FLOORS = {
   "local read": 470,
   "several keys written": 320,
   "transaction answered": 100,
+  "fenced write": 10,
+  "write fenced out": 10,
   "past read": 400,
   "past read refused": 200,
   "history compacted": 60,

@@ -3,6 +3,7 @@
  */
 import { type Mutant, mutant, patchesOf } from "../kernel/mutant.ts";
 import { HISTORY_MUTANTS } from "./history-mutants.ts";
+import { LOCK_MUTANTS } from "./lock-mutants.ts";
 
 const kv = patchesOf("kv");
 const node = patchesOf("node");
@@ -296,4 +297,5 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   ...SNAPSHOTS,
   ...STATE,
   ...HISTORY_MUTANTS,
+  ...LOCK_MUTANTS,
 ];

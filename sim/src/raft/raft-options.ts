@@ -91,6 +91,8 @@ export interface RaftSwarmOptions {
   readonly driftingClocks: boolean;
   readonly workload: RaftWorkload;
   readonly history: HistoryOptions;
+  /** Number of clients that contend for a lock. */
+  readonly lockClients: number;
   /** Chances per chunk that a snapshot stream breaks, and that the chunk is damaged. */
   readonly snapshotBreakRate: number;
   readonly chunkCorruptionRate: number;
@@ -121,6 +123,7 @@ export function drawRaftOptions(seed: number): RaftSwarmOptions {
     driftingClocks: dice.chance(0.3),
     workload: drawWorkload(dice, electionTimeoutMs),
     history: drawHistory(new Dice(seed, "history"), electionTimeoutMs),
+    lockClients: new Dice(seed, "locks").pick([0, 0, 2, 3]),
     snapshotBreakRate: dice.chance(0.5) ? dice.uniform(0, 0.1) : 0,
     chunkCorruptionRate: dice.chance(0.5) ? dice.uniform(0, 0.2) : 0,
   };

@@ -29,6 +29,7 @@ import { keyBytes, seen } from "./client-wire.ts";
 import { HistoryClient } from "./history-client.ts";
 import { HistoryKeeper } from "./history-keeper.ts";
 import { LevelRise } from "./level-rise.ts";
+import { LockClient } from "./lock-client.ts";
 import { QuorumGuard } from "./quorum-guard.ts";
 import { RaftClient } from "./raft-client.ts";
 import { RAFT_FLOORS } from "./raft-floors.ts";
@@ -84,7 +85,7 @@ class RaftSimulation {
   readonly #nemesis: RaftNemesis;
   readonly #guard: QuorumGuard;
   readonly #clients: RaftClient[] = [];
-  readonly #historyClients: HistoryClient[] = [];
+  readonly #otherClients: (HistoryClient | LockClient)[] = [];
   readonly #watchers: Watcher[] = [];
 
   constructor(request: SimulationRequest) {
@@ -220,7 +221,12 @@ class RaftSimulation {
         dice,
         this.#clientSuite,
       );
-      this.#historyClients.push(client);
+      this.#otherClients.push(client);
+      client.run();
+    }
+    for (let id = 1; id <= this.#world.options.lockClients; id++) {
+      const client = new LockClient(id, this.#world, new Dice(seed, `lock client ${id}`));
+      this.#otherClients.push(client);
       client.run();
     }
     for (let id = 1; id <= history.watchers; id++) this.#watch(`watcher ${id}`);
@@ -249,7 +255,7 @@ class RaftSimulation {
 
   #heal(): void {
     this.#nemesis.end();
-    for (const client of this.#historyClients) client.stop();
+    for (const client of this.#otherClients) client.stop();
     for (const client of this.#clients) client.finish();
     this.#await(LIVENESS_MS_MAX, "healing", () => this.#unrest());
   }

@@ -22,6 +22,8 @@ interface StatusEntry {
 /** The single table that maps error codes to HTTP statuses. */
 export const ERROR_TO_STATUS: Readonly<Record<HttpErrorCode, StatusEntry>> = {
   invalid_argument: { status: 400, title: "Invalid request" },
+  invalid_value: { status: 400, title: "Invalid value" },
+  aborted: { status: 400, title: "Request given up" },
   future_revision: { status: 400, title: "Revision not made yet" },
   forbidden: { status: 403, title: "Forbidden" },
   not_found: { status: 404, title: "Not found" },
@@ -30,6 +32,9 @@ export const ERROR_TO_STATUS: Readonly<Record<HttpErrorCode, StatusEntry>> = {
   conflict: { status: 409, title: "Conflict with the current state" },
   unsafe_change: { status: 409, title: "Too few voters would answer" },
   session_expired: { status: 409, title: "Session expired" },
+  lock_held: { status: 409, title: "Lock held by somebody else" },
+  lock_lost: { status: 409, title: "Lock not held" },
+  lease_lost: { status: 409, title: "Lease lost" },
   wrong_cluster: { status: 409, title: "Wrong cluster" },
   compacted: { status: 410, title: "Revision compacted" },
   precondition_failed: { status: 412, title: "Condition does not hold" },

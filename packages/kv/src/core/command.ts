@@ -1,5 +1,6 @@
 import type { Comparison } from "./keys/comparison.ts";
 import type { LeaseCommand } from "./leases/lease-command.ts";
+import type { FencingToken, LockCommand } from "./locks/lock-command.ts";
 import type { Transact } from "./transact/transact.ts";
 
 /**
@@ -24,7 +25,9 @@ export type Command =
   | Compact
   | SweepHistory
   | SetRetention
-  | LeaseCommand;
+  | LeaseCommand
+  | LockCommand
+  | FencedCommand;
 
 /**
  * Maximum length of a key that a command may write. The state stores keys in a form in which each
@@ -130,6 +133,13 @@ export interface SetNode {
   readonly kind: "set-node";
   readonly label: number;
   readonly address: string;
+}
+
+/** Executes a command if the token holds the lock at that moment, and refuses it otherwise. */
+export interface FencedCommand extends FencingToken {
+  readonly kind: "fenced";
+  /** Any command that may have a session, but not another fenced one. */
+  readonly command: Command;
 }
 
 /** Opens a client session. The result has its id. */

@@ -11,7 +11,11 @@ import { setRetention } from "./history/retention.ts";
 import { nodeKey } from "./key-layout.ts";
 import { done, type Executed, executeKeyCommand, refused } from "./keys/execute-keys.ts";
 import { executeLeaseCommand } from "./leases/execute-leases.ts";
+import type { LeasedPut } from "./leases/lease-command.ts";
 import { checkBefore } from "./leases/leased-put-check.ts";
+import { executeLockCommand, fencedOut } from "./locks/execute-locks.ts";
+import { isLockCommand } from "./locks/lock-command.ts";
+import { holdsLock } from "./locks/lock-holder.ts";
 import { PAUSED_LABELS_MAX, setMembershipPolicy } from "./membership-policy.ts";
 import type { PendingState } from "./pending-state.ts";
 import { closeSession, openSession, SESSIONS_MAX } from "./sessions.ts";
@@ -20,6 +24,7 @@ import type { StateCounters } from "./state-records.ts";
 import { executeTransact } from "./transact/execute-transact.ts";
 
 export function execute(state: PendingState, counters: StateCounters, command: Command): Executed {
+  if (isLockCommand(command)) return executeLockCommand(state, counters, command);
   switch (command.kind) {
     case "put":
     case "delete":
@@ -33,13 +38,11 @@ export function execute(state: PendingState, counters: StateCounters, command: C
     case "end-lease":
     case "checkpoint-leases":
       return executeLeaseCommand(state, counters, command);
-    case "leased-put": {
-      // K54: the check comes before anything is granted.
-      if (command.conditions.length === 0) return executeLeaseCommand(state, counters, command);
-      const checked = executeTransact(state, counters, checkBefore(command));
-      const holds = checked.result.kind === "transact" && checked.result.succeeded;
-      return holds ? executeLeaseCommand(state, counters, command) : checked;
-    }
+    case "leased-put":
+      return checkAndPut(state, counters, command);
+    case "fenced":
+      if (!holdsLock(state, command)) return fencedOut(counters, command);
+      return execute(state, counters, command.command);
     case "transact":
       return executeTransact(state, counters, command);
     case "set-node":
@@ -80,6 +83,14 @@ export function execute(state: PendingState, counters: StateCounters, command: C
     default:
       return assertNever(command);
   }
+}
+
+/** K54: the check comes before anything is granted. */
+function checkAndPut(state: PendingState, counters: StateCounters, command: LeasedPut): Executed {
+  if (command.conditions.length === 0) return executeLeaseCommand(state, counters, command);
+  const checked = executeTransact(state, counters, checkBefore(command));
+  const holds = checked.result.kind === "transact" && checked.result.succeeded;
+  return holds ? executeLeaseCommand(state, counters, command) : checked;
 }
 
 /** K38: the compaction of a revision that can't be read is refused like reading it. */

@@ -13,6 +13,8 @@
  * | `l` | lease, 8 bytes big-endian | LeaseRecord |
  * | `m` | a name | applied position, configuration, counters, membership policy, level reports |
  * | `n` | label, 8 bytes big-endian | address of a node |
+ * | `p` | lease, 8 bytes big-endian, and the name of a lock | PlaceRecord |
+ * | `q` | the name of a lock | QueueRecord |
  * | `s` | session, 8 bytes big-endian | SessionRecord |
  * | `v` | the user's key, escaped, and a revision, 8 bytes big-endian | the record that this revision replaced or deleted |
  * | `x` | time and session, 8 bytes big-endian each | empty: the session may expire at that time |
@@ -28,6 +30,8 @@ const ATTACHMENT = 0x6b;
 const LEASE = 0x6c;
 const META = 0x6d;
 const NODE = 0x6e;
+const PLACE = 0x70;
+const QUEUE = 0x71;
 const SESSION = 0x73;
 const VERSION = 0x76;
 const EXPIRY = 0x78;
@@ -72,10 +76,7 @@ const DATA_BOUNDS: KeyBounds = boundsOf(DATA);
 const VERSION_BOUNDS: KeyBounds = boundsOf(VERSION);
 
 export function dataKey(key: Uint8Array): Uint8Array {
-  const stateKey = new Uint8Array(1 + key.length);
-  stateKey[0] = DATA;
-  stateKey.set(key, 1);
-  return stateKey;
+  return prefixedKey(DATA, key);
 }
 
 /** Returns the user's key within a state key from `dataBounds`, as a view. */
@@ -174,7 +175,7 @@ export function parseExpiryKey(stateKey: Uint8Array): { expiresAtMs: number; ses
 }
 
 export function leaseKey(lease: bigint): Uint8Array {
-  return leaseIdKey(LEASE, lease, 0);
+  return leaseIdKey(LEASE, lease);
 }
 
 /** Returns the lease within a state key from `leaseKey` or `attachmentKey`. */
@@ -185,9 +186,7 @@ export function leaseId(stateKey: Uint8Array): bigint {
 
 /** Returns the key of the row that attaches a user's key to a lease. */
 export function attachmentKey(lease: bigint, key: Uint8Array): Uint8Array {
-  const stateKey = leaseIdKey(ATTACHMENT, lease, key.length);
-  stateKey.set(key, 9);
-  return stateKey;
+  return leaseIdKey(ATTACHMENT, lease, key);
 }
 
 /** Returns the user's key within a key from `attachmentKey`, as a view. */
@@ -199,13 +198,29 @@ export function attachedKey(stateKey: Uint8Array): Uint8Array {
 export function attachmentsEnd(lease: bigint): Uint8Array {
   return lease === LEASE_ID_MAX
     ? Uint8Array.of(ATTACHMENT + 1)
-    : leaseIdKey(ATTACHMENT, lease + 1n, 0);
+    : leaseIdKey(ATTACHMENT, lease + 1n);
 }
 
-function leaseIdKey(first: number, lease: bigint, more: number): Uint8Array {
-  const stateKey = new Uint8Array(9 + more);
+export function queueKey(lock: Uint8Array): Uint8Array {
+  return prefixedKey(QUEUE, lock);
+}
+
+export function placeKey(lease: bigint, lock: Uint8Array): Uint8Array {
+  return leaseIdKey(PLACE, lease, lock);
+}
+
+function prefixedKey(first: number, rest: Uint8Array): Uint8Array {
+  const stateKey = new Uint8Array(1 + rest.length);
+  stateKey[0] = first;
+  stateKey.set(rest, 1);
+  return stateKey;
+}
+
+function leaseIdKey(first: number, lease: bigint, rest: ArrayLike<number> = []): Uint8Array {
+  const stateKey = new Uint8Array(9 + rest.length);
   stateKey[0] = first;
   new DataView(stateKey.buffer).setBigUint64(1, lease);
+  stateKey.set(rest, 9);
   return stateKey;
 }
 

@@ -1,4 +1,5 @@
 import type { KeyRecord } from "./keys/record.ts";
+import type { ClaimResult } from "./locks/lock-command.ts";
 import type { TransactResult } from "./transact/transact-result.ts";
 
 /** The result of a command that was executed. */
@@ -25,6 +26,7 @@ export type ExecutedResult =
       readonly previous: readonly (KeyRecord | undefined)[];
     }
   | TransactResult
+  | ClaimResult
   | {
       readonly kind: "compare-and-set";
       readonly revision: number;
@@ -63,6 +65,14 @@ export interface RefusedResult {
     | "lease-limit"
     /** The command keeps the value or lease of a key that does not exist. */
     | "missing-key"
+    /** Another lease holds the lock, and the command must not wait. */
+    | "lock-held"
+    /** The token does not hold the lock, or its claim is gone. */
+    | "lock-lost"
+    /** A release names a lease that has no claim. */
+    | "no-claim"
+    /** A release names a token that belongs to another claim. */
+    | "wrong-token"
     | "invalid";
   readonly message: string;
 }

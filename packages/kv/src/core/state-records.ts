@@ -168,3 +168,23 @@ export interface SessionAnswer {
   /** The encoded result. Empty if it was too large to keep. */
   readonly result: Uint8Array;
 }
+
+/** The claims to one lock, named by their leases. A free lock has no such record. */
+export interface QueueRecord {
+  /** The holder. */
+  readonly first: bigint;
+  readonly last: bigint;
+  readonly length: number;
+}
+
+/** The place of one claim in the queue of its lock. */
+export interface PlaceRecord {
+  readonly token: number;
+  /** The leases of its neighbours; 0 at the ends of the queue. */
+  readonly previous: bigint;
+  readonly next: bigint;
+  /** How often `acquire-lock` has asked for the claim. */
+  readonly attempt: number;
+  /** Whether a command has answered that the claim holds the lock. */
+  readonly isConfirmed: boolean;
+}

@@ -17,6 +17,8 @@ import {
 } from "./command.ts";
 import { checkBefore } from "./leases/leased-put-check.ts";
 import { leaseProblem } from "./leases/validate-lease.ts";
+import { isLockCommand } from "./locks/lock-command.ts";
+import { lockProblem } from "./locks/validate-lock.ts";
 import { transactProblem } from "./transact/validate-transact.ts";
 import {
   boundProblem,
@@ -35,6 +37,7 @@ export function validateCommand(
   command: Command,
   level: number = KNOWN_STATE_LEVEL,
 ): string | undefined {
+  if (isLockCommand(command)) return lockProblem(command);
   const newKey = level < 3 ? keyProblem : newKeyProblem;
   switch (command.kind) {
     case "put":
@@ -79,6 +82,8 @@ export function validateCommand(
         leaseProblem(command) ??
         transactProblem(checkBefore(command))
       );
+    case "fenced":
+      return lockProblem(command) ?? fencedProblem(command.command, level);
     case "close-session":
       return numberProblem("session", command.session, 1);
     case "compact":
@@ -114,6 +119,12 @@ export function validateSessionTag(tag: SessionTag, command: Command): string | 
   if (problem !== undefined) return problem;
   if (tag.lowestUnanswered <= tag.sequence) return undefined;
   return `lowestUnanswered must be at most the sequence, ${tag.sequence}, not ${tag.lowestUnanswered}`;
+}
+
+function fencedProblem(command: Command, level: number): string | undefined {
+  const { kind } = command;
+  if (kind === "fenced" || UNTAGGED.has(kind)) return `a ${kind} command can't name a lock`;
+  return validateCommand(command, level);
 }
 
 function addressProblem(address: string): string | undefined {

@@ -7,6 +7,7 @@ import {
   type CloseSession,
   type Command,
   type Compact,
+  type FencedCommand,
   MEMBER_KEY_BYTES_MAX,
   NODE_ADDRESS_BYTES_MAX,
   OLD_KEY_BYTES_MAX,
@@ -17,9 +18,11 @@ import {
 } from "../core/command.ts";
 import type { KeyCommand } from "../core/keys/execute-keys.ts";
 import type { LeaseCommand } from "../core/leases/lease-command.ts";
+import { isLockCommand, type LockCommand } from "../core/locks/lock-command.ts";
 import type { Transact } from "../core/transact/transact.ts";
 import { KNOWN_STATE_LEVEL, readFormatVersion } from "./format-version.ts";
 import { readLeaseCommand, writeLeaseCommand } from "./lease-codec.ts";
+import { readLockCommand, readToken, writeLockCommand, writeToken } from "./lock-codec.ts";
 import {
   readConditions,
   readOperations,
@@ -56,6 +59,8 @@ const SET_RETENTION = 15;
 /** 16 to 19 are in lease-codec.ts. */
 const TRANSACT = 20;
 const CLOSE_SESSION = 21;
+/** Since command format 5. 23 to 27 are in lock-codec.ts, 28 is in lease-codec.ts. */
+const FENCED = 22;
 
 /** A command and, if it has one, the session tag that makes it exactly-once. */
 export interface TaggedCommand {
@@ -75,7 +80,15 @@ export function encodeCommand(command: Command, session?: SessionTag): Uint8Arra
  * @throws DecodeError, or its subclass NewerFormatError
  */
 export function decodeCommand(bytes: Uint8Array): TaggedCommand {
-  return readTaggedCommand(new ByteReader(bytes));
+  const reader = new ByteReader(bytes);
+  const session = readSessionTag(reader);
+  const command = readCommand(reader, reader.u8());
+  reader.end();
+  // Otherwise this build would execute what an older member can't read.
+  if (formatOf(command) - 1 > levelOfCommand(bytes)) {
+    throw new DecodeError(`${command.kind} must have format ${formatOf(command)}, not ${bytes[0]}`);
+  }
+  return { command, session };
 }
 
 /** Returns the encoded command without its session tag, as a view. */
@@ -106,7 +119,8 @@ export function writeTaggedCommand(
   writeCommand(writer, command);
 }
 
-function formatOf({ kind }: Command): number {
+function formatOf(command: Command): number {
+  const { kind } = command;
   switch (kind) {
     case "set-membership-policy":
     case "report-state-level":
@@ -118,12 +132,13 @@ function formatOf({ kind }: Command): number {
     case "grant-lease":
     case "end-lease":
     case "checkpoint-leases":
-    case "leased-put":
     case "transact":
     case "close-session":
       return 4;
+    case "leased-put":
+      return command.conditions.length === 0 ? 4 : 5;
     default:
-      return 1;
+      return kind === "fenced" || isLockCommand(command) ? 5 : 1;
   }
 }
 
@@ -132,13 +147,6 @@ function readSessionTag(reader: ByteReader): SessionTag | undefined {
   return reader.boolean()
     ? { session: reader.varint(), sequence: reader.varint(), lowestUnanswered: reader.varint() }
     : undefined;
-}
-
-function readTaggedCommand(reader: ByteReader): TaggedCommand {
-  const session = readSessionTag(reader);
-  const command = readCommand(reader);
-  reader.end();
-  return { command, session };
 }
 
 function writeCommand(writer: ByteWriter, command: Command): void {
@@ -182,15 +190,21 @@ function writeCommand(writer: ByteWriter, command: Command): void {
     case "leased-put":
       writeLeaseCommand(writer, command);
       return;
+    case "fenced":
+      writer.u8(FENCED);
+      writeToken(writer, command);
+      writeCommand(writer, command.command);
+      return;
     default:
-      writeClusterCommand(writer, command);
+      if (isLockCommand(command)) writeLockCommand(writer, command);
+      else writeClusterCommand(writer, command);
   }
 }
 
 /** Writes a command that changes neither keys nor leases. */
 function writeClusterCommand(
   writer: ByteWriter,
-  command: Exclude<Command, KeyCommand | LeaseCommand>,
+  command: Exclude<Command, KeyCommand | LeaseCommand | LockCommand | FencedCommand>,
 ): void {
   switch (command.kind) {
     case "set-node":
@@ -250,8 +264,7 @@ function writeCommandOfLevel3(
   }
 }
 
-function readCommand(reader: ByteReader): Command {
-  const number = reader.u8();
+function readCommand(reader: ByteReader, number: number): Command {
   switch (number) {
     case PUT:
       return { kind: "put", key: readKey(reader), value: readValue(reader) };
@@ -293,11 +306,11 @@ function readCommand(reader: ByteReader): Command {
     case RAISE_STATE_LEVEL:
       return { kind: "raise-state-level", level: reader.varint(), members: readMembers(reader) };
     default:
-      return readCommandOfLevel3(reader, number);
+      return readCommandSinceLevel3(reader, number);
   }
 }
 
-function readCommandOfLevel3(reader: ByteReader, number: number): Command {
+function readCommandSinceLevel3(reader: ByteReader, number: number): Command {
   switch (number) {
     case COMPACT:
       return { kind: "compact", revision: reader.varint() };
@@ -314,8 +327,14 @@ function readCommandOfLevel3(reader: ByteReader, number: number): Command {
       return readTransact(reader);
     case CLOSE_SESSION:
       return { kind: "close-session", session: reader.varint() };
+    case FENCED: {
+      const token = readToken(reader);
+      const inner = reader.u8();
+      if (inner === FENCED) throw new DecodeError("a fenced command can't contain another one");
+      return { kind: "fenced", ...token, command: readCommand(reader, inner) };
+    }
     default: {
-      const command = readLeaseCommand(reader, number);
+      const command = readLeaseCommand(reader, number) ?? readLockCommand(reader, number);
       if (command !== undefined) return command;
       throw new DecodeError(`command kind ${number} is unknown`);
     }
@@ -359,5 +378,7 @@ function readValue(reader: ByteReader): Uint8Array {
  * one value.
  */
 export function estimateBytes(command: Command): number {
-  return 32 + ("value" in command ? command.key.length + command.value.length : 224);
+  return (
+    32 + ("value" in command && "key" in command ? command.key.length + command.value.length : 224)
+  );
 }

@@ -5,6 +5,7 @@ import {
   CHECKPOINT_LEASES_MAX,
   type LeaseCheckpoint,
   type LeaseCommand,
+  type LeasedPut,
 } from "../core/leases/lease-command.ts";
 import type { LeaseRecord } from "../core/state-records.ts";
 import { readFormatVersion } from "./format-version.ts";
@@ -19,6 +20,8 @@ const GRANT_LEASE = 16;
 const END_LEASE = 17;
 const CHECKPOINT_LEASES = 18;
 const LEASED_PUT = 19;
+/** Since command format 5. */
+const LEASED_PUT_IF = 28;
 
 export function encodeLease(record: LeaseRecord): Uint8Array {
   const writer = new ByteWriter(32);
@@ -68,12 +71,12 @@ export function writeLeaseCommand(writer: ByteWriter, command: LeaseCommand): vo
       }
       return;
     case "leased-put":
-      writer.u8(LEASED_PUT);
+      writer.u8(command.conditions.length > 0 ? LEASED_PUT_IF : LEASED_PUT);
       writer.bytes(command.key);
       writer.bytes(command.value);
       writer.u64BigInt(command.lease);
       writeOptional(writer, command.ttlMs);
-      writeKeyConditions(writer, command.conditions);
+      if (command.conditions.length > 0) writeKeyConditions(writer, command.conditions);
       return;
     default:
       assertNever(command);
@@ -90,17 +93,25 @@ export function readLeaseCommand(reader: ByteReader, number: number): LeaseComma
     case CHECKPOINT_LEASES:
       return { kind: "checkpoint-leases", leases: readCheckpoints(reader) };
     case LEASED_PUT:
+    case LEASED_PUT_IF:
       return {
         kind: "leased-put",
         key: reader.bytes(OLD_KEY_BYTES_MAX),
         value: reader.bytes(VALUE_BYTES_MAX),
         lease: reader.u64BigInt(),
         ttlMs: readOptional(reader),
-        conditions: readKeyConditions(reader),
+        conditions: number === LEASED_PUT ? [] : readSomeConditions(reader),
       };
     default:
       return undefined;
   }
+}
+
+/** Without any, the command would pass for one of format 4, which older builds can't read. */
+function readSomeConditions(reader: ByteReader): LeasedPut["conditions"] {
+  const conditions = readKeyConditions(reader);
+  if (conditions.length === 0) throw new DecodeError("there must be at least 1 condition, not 0");
+  return conditions;
 }
 
 function readCheckpoints(reader: ByteReader): readonly LeaseCheckpoint[] {

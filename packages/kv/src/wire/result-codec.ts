@@ -24,6 +24,7 @@ const SESSION = 4;
 const REFUSED = 5;
 const LEASE = 6;
 const TRANSACT = 8;
+const CLAIM = 9;
 
 type RefusalReason = RefusedResult["reason"];
 
@@ -42,6 +43,10 @@ const REASONS: readonly RefusalReason[] = [
   "lease-limit",
   "missing-key",
   "sequence-reused",
+  "lock-held",
+  "lock-lost",
+  "no-claim",
+  "wrong-token",
 ];
 
 const MESSAGE_BYTES_MAX = 4096;
@@ -85,6 +90,13 @@ export function encodeResult(result: CommandResult): Uint8Array {
       writer.u8(LEASE);
       writer.varint(result.revision);
       writer.u64BigInt(result.lease);
+      break;
+    case "claim":
+      writer.u8(CLAIM);
+      writer.varint(result.revision);
+      writer.varint(result.token);
+      writer.boolean(result.isHolder);
+      writer.varint(result.attempt);
       break;
     case "refused":
       writer.u8(REFUSED);
@@ -146,6 +158,11 @@ function readResult(reader: ByteReader): CommandResult {
     }
     case LEASE:
       return { kind: "lease", revision: reader.varint(), lease: reader.u64BigInt() };
+    case CLAIM: {
+      const [revision, token] = [reader.varint(), reader.varint()];
+      const isHolder = reader.boolean();
+      return { kind: "claim", revision, token, isHolder, attempt: reader.varint() };
+    }
     case TRANSACT: {
       const revision = reader.varint();
       const succeeded = reader.boolean();
@@ -154,6 +171,6 @@ function readResult(reader: ByteReader): CommandResult {
       return { kind: "transact", revision, succeeded, isComplete, results };
     }
     default:
-      throw new DecodeError(`result kind must be 1 to 6 or 8, not ${number}`);
+      throw new DecodeError(`result kind must be 1 to 6, 8 or 9, not ${number}`);
   }
 }

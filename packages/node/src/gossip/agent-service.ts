@@ -44,6 +44,7 @@ export const REFUSED_WITHOUT_RAFT: KeyValues & Leases & ClusterAdministration = 
   transact: refuseChange,
   get: refuse,
   list: refuse,
+  getLock: refuse,
   history: refuse,
   renewLease: refuse,
   getLease: refuse,

@@ -16,6 +16,7 @@ import { electionSafety } from "./election-safety.ts";
 import { eventsAreDifferences } from "./events-are-differences.ts";
 import { executedOnce } from "./executed-once.ts";
 import { fenceHolds } from "./fence-holds.ts";
+import { fencing } from "./fencing.ts";
 import { indexOrder } from "./index-order.ts";
 import { type InflightLimits, inflightLimit } from "./inflight-limit.ts";
 import { keysDieWithLeases } from "./keys-die-with-leases.ts";
@@ -82,6 +83,7 @@ export class RaftSuite {
       pastReadable(as("Past Readable"), reference),
       eventsAreDifferences(as("Events Are Differences"), reference),
       sameHash(as("Same Hash")),
+      fencing(as("Fencing"), reference),
       keysDieWithLeases(as("Keys Die With Leases"), reference),
       recentRevisionsStay(as("Recent Revisions Stay"), reference),
     ];

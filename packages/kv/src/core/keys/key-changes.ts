@@ -9,6 +9,7 @@ import { decodeStoredRecord, encodeRecord } from "../../wire/record-codec.ts";
 import type { KeyEvent } from "../history/event.ts";
 import { dataKey, eventsKey, largeValueKey, versionKey } from "../key-layout.ts";
 import { AttachmentChanges } from "../leases/attachment-changes.ts";
+import { dequeue, enqueue } from "../locks/lock-queue.ts";
 import type { PendingState } from "../pending-state.ts";
 import { changeCounters, type StateCounters } from "../state-records.ts";
 import { SMALL_VALUE_BYTES } from "./key-records.ts";
@@ -35,6 +36,8 @@ interface ReplacedRecord {
 interface LastChange {
   readonly kind: KeyEvent["kind"];
   readonly lease: bigint;
+  /** Whether this revision has created the key, perhaps after deleting it. */
+  readonly isCreated: boolean;
   /** Whether a large value of this revision is stored. */
   readonly hasLargeValue: boolean;
 }
@@ -70,7 +73,8 @@ export class KeyChanges {
       lease,
     };
     const hasLargeValue = this.#hasHistory && value.length > SMALL_VALUE_BYTES;
-    this.#change(key, before, { kind: "put", lease, hasLargeValue });
+    const isCreated = record.createRevision === this.#revision;
+    this.#change(key, before, { kind: "put", lease, isCreated, hasLargeValue });
     if (hasLargeValue) this.#state.put(largeValueKey(this.#revision, key), value);
     this.#state.put(stateKey, encodeRecord(record, hasLargeValue));
     return record;
@@ -92,7 +96,7 @@ export class KeyChanges {
   ): void {
     // Without a history, nobody needs to know what was there.
     const known = this.#hasHistory ? replaced(before) : undefined;
-    this.#change(key, known, { kind, lease: 0n, hasLargeValue: false });
+    this.#change(key, known, { kind, lease: 0n, isCreated: false, hasLargeValue: false });
     this.#state.delete(dataKey(key));
   }
 
@@ -111,7 +115,9 @@ export class KeyChanges {
       const { kind, lease } = last;
       // The command created the key and deleted it again.
       if (before === undefined && kind !== "put") continue;
-      attachments.move(key, before?.record.lease ?? 0n, lease);
+      const leaseBefore = before?.record.lease ?? 0n;
+      attachments.move(key, leaseBefore, lease);
+      if (this.#counters.level >= 4) this.#requeue(key, leaseBefore, last);
       if (before === undefined) {
         events.push({ kind, key, previousRevision: 0, previousBytes: 0 });
         continue;
@@ -142,6 +148,12 @@ export class KeyChanges {
     }
     if (known.last.hasLargeValue) this.#state.delete(largeValueKey(this.#revision, key));
     known.last = last;
+  }
+
+  /** A claim to a lock lasts from the creation of its key for as long as that has its lease. */
+  #requeue(key: Uint8Array, leaseBefore: bigint, { isCreated, lease }: LastChange): void {
+    if (isCreated || lease !== leaseBefore) dequeue(this.#state, key, leaseBefore);
+    if (isCreated) enqueue(this.#state, key, lease, this.#revision);
   }
 
   /** Returns the size of what it has written. */

@@ -25,7 +25,7 @@ export function leaseProblem(command: LeaseCommand): string | undefined {
   }
 }
 
-function idProblem(lease: bigint, min: bigint): string | undefined {
+export function idProblem(lease: bigint, min: bigint): string | undefined {
   if (lease >= min && lease <= LEASE_ID_MAX) return undefined;
   return `lease must be an integer from ${min} to 2^64 - 1, not ${lease}`;
 }

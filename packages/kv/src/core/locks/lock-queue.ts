@@ -1,0 +1,83 @@
+/**
+ * K71: an index of the claims to each lock, in the order of their creation. It follows the keys,
+ * whichever command writes them. It is a doubly linked list, so that everything takes a few point
+ * reads: a scan from the front would have to pass what all earlier holders have left in storage.
+ */
+import { DecodeError } from "@caucus/base";
+import { decodePlace, decodeQueue, encodePlace, encodeQueue } from "../../wire/lock-codec.ts";
+import { placeKey, queueKey } from "../key-layout.ts";
+import type { PendingState } from "../pending-state.ts";
+import type { PointReader } from "../state-meta.ts";
+import type { PlaceRecord, QueueRecord } from "../state-records.ts";
+import { claimedLock } from "./claim-key.ts";
+
+const EMPTY: QueueRecord = { first: 0n, last: 0n, length: 0 };
+
+export function readQueue(reader: PointReader, lock: Uint8Array): QueueRecord {
+  const bytes = reader.get(queueKey(lock));
+  return bytes === undefined ? EMPTY : decodeQueue(bytes);
+}
+
+/** Undefined if the lease has no claim to the lock. */
+export function readPlace(
+  reader: PointReader,
+  lock: Uint8Array,
+  lease: bigint,
+): PlaceRecord | undefined {
+  const bytes = reader.get(placeKey(lease, lock));
+  return bytes === undefined ? undefined : decodePlace(bytes);
+}
+
+/** The claim must exist. */
+export function changePlace(
+  state: PendingState,
+  lock: Uint8Array,
+  lease: bigint,
+  change: Partial<PlaceRecord>,
+): void {
+  const place = readPlace(state, lock, lease);
+  if (place === undefined) throw new DecodeError(`the queue of a lock has lost lease ${lease}`);
+  state.put(placeKey(lease, lock), encodePlace({ ...place, ...change }));
+}
+
+/** Call this when `revision` has created a key of `lease`. Does nothing unless it is a claim. */
+export function enqueue(
+  state: PendingState,
+  key: Uint8Array,
+  lease: bigint,
+  revision: number,
+): void {
+  const lock = claimedLock(key, lease);
+  if (lock === undefined) return;
+  const { first, last, length } = readQueue(state, lock);
+  if (length > 0) {
+    // No two claims to a lock may have the same token. A transaction could create them.
+    if (readPlace(state, lock, last)?.token === revision) return;
+    changePlace(state, lock, last, { next: lease });
+  }
+  const place = { token: revision, previous: last, next: 0n, attempt: 0, isConfirmed: false };
+  state.put(placeKey(lease, lock), encodePlace(place));
+  writeQueue(state, lock, { first: length > 0 ? first : lease, last: lease, length: length + 1 });
+}
+
+/** Call this when a key of `lease` is deleted or leaves the lease. Does nothing unless it is a claim. */
+export function dequeue(state: PendingState, key: Uint8Array, lease: bigint): void {
+  const lock = claimedLock(key, lease);
+  const place = lock && readPlace(state, lock, lease);
+  if (lock === undefined || place === undefined) return;
+  const { next, previous } = place;
+  const { first, last, length } = readQueue(state, lock);
+  state.delete(placeKey(lease, lock));
+  if (previous !== 0n) changePlace(state, lock, previous, { next });
+  if (next !== 0n) changePlace(state, lock, next, { previous });
+  writeQueue(state, lock, {
+    first: first === lease ? next : first,
+    last: last === lease ? previous : last,
+    length: length - 1,
+  });
+}
+
+function writeQueue(state: PendingState, lock: Uint8Array, queue: QueueRecord): void {
+  if (queue.length === 0) state.delete(queueKey(lock));
+  else state.put(queueKey(lock), encodeQueue(queue));
+}
