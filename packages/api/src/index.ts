@@ -50,6 +50,14 @@ export {
   revokeLeaseSchema,
   showLeaseSchema,
 } from "./leases.ts";
+export type { ClaimBody, LockKind } from "./locks.ts";
+export {
+  acquireSchema,
+  claimSchema,
+  proclaimSchema,
+  releaseSchema,
+  showLockSchema,
+} from "./locks.ts";
 export type { KnownMemberBody } from "./members.ts";
 export { membersSchema } from "./members.ts";
 export type { MetricsBody, RaftClusterMetrics, RaftKeyValueMetrics } from "./metrics.ts";
@@ -57,7 +65,13 @@ export { chosenMetricsSchema, metricsSchema, prometheusSchema } from "./metrics.
 export type { ProblemBody } from "./problem.ts";
 export { PROBLEM_TYPE } from "./problem.ts";
 export { closeSessionSchema, openSessionSchema } from "./sessions.ts";
-export type { RenewedLeaseBody, SocketAnswer, SocketRequest, SocketWatchBody } from "./socket.ts";
+export type {
+  RenewedLeaseBody,
+  SocketAcquireBody,
+  SocketAnswer,
+  SocketRequest,
+  SocketWatchBody,
+} from "./socket.ts";
 export {
   RENEWED_PER_MESSAGE_MAX,
   SOCKET_ID_CHARACTERS_MAX,

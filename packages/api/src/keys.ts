@@ -1,7 +1,13 @@
 /** Schemas of the routes under `/api/kv`, whose path is the key and whose body is the value. */
 import { answerOf, bodyOf } from "./body.ts";
 import type { FromSchema } from "./from-schema.ts";
-import { consistencyProperties, stored, timeoutMsSchema, writeQueryProperties } from "./kv.ts";
+import {
+  consistencyProperties,
+  revisionSchema,
+  stored,
+  timeoutMsSchema,
+  writeQueryProperties,
+} from "./kv.ts";
 import { problemResponses } from "./problem.ts";
 
 const key = {
@@ -13,12 +19,6 @@ const params = {
   type: "object",
   required: ["*"],
   properties: { "*": { type: "string", description: "The key.", examples: ["hello"] } },
-} as const;
-
-export const revisionSchema = {
-  type: "string",
-  description: "Read the state as it was at this revision. Default: the latest one.",
-  examples: ["2"],
 } as const;
 
 const record = {

@@ -17,6 +17,12 @@ export const timeoutMsSchema = {
   examples: ["1000"],
 } as const;
 
+export const revisionSchema = {
+  type: "string",
+  description: "Read the state as it was at this revision. Default: the latest one.",
+  examples: ["2"],
+} as const;
+
 export const STALE_MS_MAX = 86_400_000;
 
 export const consistencyProperties = {
@@ -56,6 +62,13 @@ export const writeQueryProperties = {
     description:
       "With `session`: lowest sequence whose answer the client still needs; default `sequence`.",
   },
+  lock: {
+    type: "string",
+    description:
+      "With `token`: write only if that token holds this lock, or leads this election, at the moment of the write. Otherwise the code is `lock_lost`.",
+    examples: ["backup"],
+  },
+  token: { type: "string", description: "With `lock`: the fencing token.", examples: ["2"] },
 } as const;
 export const writeQuery = bodyOf([], writeQueryProperties);
 
@@ -111,6 +124,11 @@ export const writeSchema = {
     encoding: {
       ...encoding,
       description: "Encoding of `value`; default utf-8.",
+    },
+    lease: {
+      type: "string",
+      description: "Id of the lease with which the key dies. Without one, the key stays.",
+      examples: ["1099511627777"],
     },
   }),
   response: { 200: written, ...problemResponses },
@@ -168,7 +186,7 @@ export function readPathSchema(consistency: Consistency) {
 export function readQuerySchema(consistency: Consistency) {
   return {
     ...answerOfRead(consistency),
-    querystring: bodyOf(["key"], { key, timeout_ms: timeoutMsSchema }),
+    querystring: bodyOf(["key"], { key, revision: revisionSchema, timeout_ms: timeoutMsSchema }),
   } as const;
 }
 

@@ -1,6 +1,7 @@
-/** Schemas of the messages of `/api/socket`: one WebSocket for many watches and leases. */
+/** Schemas of the messages of `/api/socket`: one WebSocket for many watches, leases and locks. */
 import { answerOf, bodyOf } from "./body.ts";
 import type { FromSchema } from "./from-schema.ts";
+import { acquireFields, claimSchema } from "./locks.ts";
 import { problemResponses } from "./problem.ts";
 import { watchFields, watchMessageSchema } from "./watch.ts";
 
@@ -14,25 +15,39 @@ const kind = <const Name extends string>(name: Name) => ({ type: "string", enum:
 
 const id = {
   type: "string",
-  description: "Names the watch on this connection.",
+  description: "Names the watch, or the wait for a lock, on this connection.",
   examples: ["w1"],
 } as const;
 
 const newId = {
   ...id,
-  description: `A name for the watch, not in use on this connection: 1 to ${SOCKET_ID_CHARACTERS_MAX} characters.`,
+  description: `A name that is not in use on this connection: 1 to ${SOCKET_ID_CHARACTERS_MAX} characters.`,
 } as const;
 
 const leaseId = { type: "string", description: "Id of a lease." } as const;
+
+const cluster = {
+  type: "string",
+  description: "Like the header Caucus-Cluster: only a member of this cluster serves the message.",
+} as const;
 
 /** What a client can send, by `kind`. */
 export const socketRequestSchemas = {
   watch: {
     description: "Opens a watch. The fields are those of GET /api/watch.",
-    ...bodyOf(["kind", "id"], { kind: kind("watch"), id: newId, ...watchFields }),
+    ...bodyOf(["kind", "id"], { kind: kind("watch"), id: newId, cluster, ...watchFields }),
+  },
+  acquire: {
+    description: "Waits for a lock or an election, like POST /api/locks/{name}, for any time.",
+    ...bodyOf(["kind", "id", "name", "lease"], {
+      kind: kind("acquire"),
+      id: newId,
+      cluster,
+      ...acquireFields,
+    }),
   },
   cancel: {
-    description: "Ends a watch.",
+    description: "Ends a watch, or the wait for a lock.",
     ...bodyOf(["kind", "id"], { kind: kind("cancel"), id }),
   },
   mark: {
@@ -59,6 +74,18 @@ export type SocketRequest = {
 }[keyof RequestSchemas];
 
 export type SocketWatchBody = FromSchema<RequestSchemas["watch"]>;
+
+export type SocketAcquireBody = FromSchema<RequestSchemas["acquire"]>;
+
+const claimed = {
+  description:
+    "`queued`: the lease waits, and was just renewed. `acquired`: it holds the lock, and nothing follows for this id.",
+  ...answerOf({
+    kind: { type: "string", enum: ["queued", "acquired"] },
+    id,
+    ...claimSchema.properties,
+  }),
+} as const;
 
 const opened = {
   description: "The watch is open.",
@@ -102,7 +129,8 @@ const renewed = {
 } as const;
 
 const refused = {
-  description: "A message was refused. The connection stays open.",
+  description:
+    "A message was refused, or the wait for a lock has failed. The connection stays open.",
   ...answerOf({
     kind: kind("error"),
     id: { ...id, type: ["string", "null"], description: "The id in that message, if it has one." },
@@ -122,6 +150,7 @@ const unavailable = {
 /** What a node answers to a message. Whatever else a watch is told is shared with `/api/watch`. */
 export type SocketAnswer =
   | FromSchema<typeof opened>
+  | FromSchema<typeof claimed>
   | FromSchema<typeof canceled>
   | FromSchema<typeof unavailable>
   | FromSchema<typeof renewed>
@@ -156,6 +185,7 @@ export const socketMessageSchema = {
     },
     unavailable,
     canceled,
+    claimed,
     renewed,
     refused,
   ],
@@ -163,7 +193,7 @@ export const socketMessageSchema = {
 
 export const socketSchema = {
   tags: ["keys"],
-  summary: "One WebSocket for many watches and for renewing leases.",
+  summary: "One WebSocket for many watches, for renewing leases and for waiting for locks.",
   description: `Every message is a JSON text with a \`kind\`. A client can send:
 
 - \`{"kind":"watch","id":"w1","prefix":"config/"}\` opens a watch, with the fields of \`GET /api/watch\`. The client
@@ -171,6 +201,7 @@ export const socketSchema = {
 - \`{"kind":"cancel","id":"w1"}\` ends it.
 - \`{"kind":"mark","id":"w1"}\` asks for a mark.
 - \`{"kind":"renew","leases":["1099511627777"]}\` renews up to ${RENEWED_PER_MESSAGE_MAX} leases.
+- \`{"kind":"acquire","id":"l1","name":"backup","lease":"1099511627777"}\` waits for a lock; \`cancel\` leaves the queue.
 
 \`x-client-messages\` has their schemas. After a break, open the watch again with the \`revision\` after the last one that
 \`opened\`, \`mark\` or \`events\` without \`more\` has named: nothing is missed, and nothing comes twice.

@@ -19,6 +19,20 @@ export function nameCluster(app: FastifyInstance, node: Pick<NodeInspection, "cl
   });
 }
 
+/**
+ * The same for a message on a WebSocket. What it opens lasts, so a node without a cluster refuses it
+ * too: it may join another one later.
+ * @throws CaucusError `wrong_cluster` or `unavailable`
+ */
+export function requireCluster(
+  { cluster }: Pick<NodeInspection, "cluster">,
+  meant: string | undefined,
+): void {
+  if (meant === undefined || meant === cluster) return;
+  if (cluster !== undefined) throw misdirected(cluster, meant);
+  throw new CaucusError("unavailable", "this node belongs to no cluster");
+}
+
 function misdirected(cluster: string, meant: string): CaucusError {
   const message = `this node belongs to cluster ${cluster}, but the request is for cluster ${meant.slice(0, 40)}`;
   return new CaucusError("wrong_cluster", message, { outcome: "not_applied" });

@@ -6,7 +6,9 @@ import {
   KEY_BYTES_MAX,
   type KeyRange,
   keyAfter,
+  LOCK_NAME_BYTES_MAX,
   OLD_KEY_BYTES_MAX,
+  parseLeaseId,
   prefixEnd,
   VALUE_BYTES_MAX,
 } from "@caucus/node";
@@ -42,6 +44,11 @@ export function oldKeyBytes(key: unknown, field = "key"): Uint8Array {
   return keyBytes(key, field, OLD_KEY_BYTES_MAX);
 }
 
+/** Like {@link keyBytes}, for the name of a lock or an election. */
+export function lockBytes(name: unknown, field = "name"): Uint8Array {
+  return keyBytes(name, field, LOCK_NAME_BYTES_MAX);
+}
+
 /** The keys that start with `prefix`, without those up to `after`. */
 export function rangeOf(prefix: unknown, after: unknown): KeyRange {
   const start = textBytes(prefix, "prefix", OLD_KEY_BYTES_MAX);
@@ -72,6 +79,13 @@ export function positiveInteger(field: string, text: string): number {
   throw invalid(`${field} must be an integer from 1 to 2^53 - 1, not ${quote(text)}`);
 }
 
+/** Parses the id of a lease. */
+export function leaseId(text: string, field: string): bigint {
+  const lease = parseLeaseId(text);
+  if (lease !== undefined) return lease;
+  throw invalid(`${field} must be a whole number from 1 to 2^64 - 1, not ${quote(text)}`);
+}
+
 /** Encodes a value as UTF-8. It may be empty. */
 export function valueBytes(value: unknown, field = "value"): Uint8Array {
   return textBytes(value, field, VALUE_BYTES_MAX);
@@ -96,7 +110,7 @@ export function encodedValueBytes(
   throw invalid(`${field} must be base64 with padding`);
 }
 
-function textBytes(text: unknown, field: string, bytesMax: number): Uint8Array {
+export function textBytes(text: unknown, field: string, bytesMax: number): Uint8Array {
   if (text === undefined) throw invalid(`${field} is missing`);
   if (typeof text !== "string") throw invalid(`${field} must be a string, not ${nameType(text)}`);
   const length = Buffer.byteLength(text);

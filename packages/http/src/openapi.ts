@@ -49,6 +49,8 @@ export async function registerOpenApi(
       tags: [
         { name: "keys", description: "Reading and writing keys" },
         { name: "leases", description: "Keys that are deleted when their owner is gone" },
+        { name: "locks", description: "One holder at a time, with a queue and fencing tokens" },
+        { name: "elections", description: "One leader at a time, which others can observe" },
         { name: "cluster", description: "Members and their state" },
         { name: "admin", description: "Changing the cluster" },
         { name: "health", description: "For supervisors and load balancers" },

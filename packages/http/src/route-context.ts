@@ -3,6 +3,7 @@ import { CaucusError } from "@caucus/base";
 import {
   AGENT_NOTICE,
   type ClusterAdministration,
+  type FencingToken,
   type KeyValues,
   type Leases,
   type NodeInspection,
@@ -16,7 +17,7 @@ import type { DialectName } from "./dialects/names.ts";
 import type { Problem } from "./errors/problem.ts";
 import type { Forwarder } from "./forwarding/forwarder.ts";
 import type { HttpConnections } from "./http-connections.ts";
-import { invalid, positiveInteger, quote } from "./key-value-input.ts";
+import { invalid, lockBytes, positiveInteger, quote } from "./key-value-input.ts";
 import type { Exporter } from "./metrics/exporter.ts";
 import type { HttpServerConfig } from "./options.ts";
 import type { TypedApp } from "./schema-types.ts";
@@ -81,6 +82,7 @@ export function writeOptions(
   const session = sessionTag(query);
   return {
     forward,
+    fencing: fencingToken(query),
     isWanted: () => !raw.socket.destroyed,
     ...(session === undefined ? {} : { session }),
     ...timeoutOptions(query.timeout_ms),
@@ -98,6 +100,14 @@ function sessionTag(query: WriteQuery): SessionTag | undefined {
     sequence: positiveInteger("sequence", sequence),
     lowestUnanswered: positiveInteger("lowest_unanswered", lowest ?? sequence),
   };
+}
+
+/** H90: nor is it executed without the check of the lock that its client has asked for. */
+function fencingToken({ lock, token }: WriteQuery): FencingToken | undefined {
+  if (lock === undefined && token === undefined) return undefined;
+  if (lock === undefined) throw invalid("lock is missing; token needs one");
+  if (token === undefined) throw invalid("token is missing; lock needs one");
+  return { lock: lockBytes(lock, "lock"), token: positiveInteger("token", token) };
 }
 
 export function readOptions(

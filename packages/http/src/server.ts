@@ -1,4 +1,5 @@
 /** Creates the HTTP server: combines its routes, hooks, limits and WebSockets. */
+import { setMaxListeners } from "node:events";
 import { formatAddress, listenError } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
 import { REFUSED_WITHOUT_RAFT } from "@caucus/node";
@@ -22,6 +23,7 @@ import { Forwarder } from "./forwarding/forwarder.ts";
 import { HealthPort } from "./health-port.ts";
 import { refuseForeignHosts } from "./host-guard.ts";
 import { HttpConnections } from "./http-connections.ts";
+import { LockWaits } from "./locks/lock-waits.ts";
 import { Exporter } from "./metrics/exporter.ts";
 import { registerOpenApi } from "./openapi.ts";
 import {
@@ -45,6 +47,7 @@ import { registerKeyList } from "./routes/key-list.ts";
 import { registerKeyRoutes } from "./routes/keys.ts";
 import { registerKvRoutes } from "./routes/kv.ts";
 import { registerLeaseRoutes } from "./routes/leases.ts";
+import { registerLockRoutes } from "./routes/locks.ts";
 import { registerMemberRoutes } from "./routes/members.ts";
 import { registerMetricsRoutes } from "./routes/metrics.ts";
 import { registerSocketRoute } from "./routes/socket.ts";
@@ -235,6 +238,8 @@ async function registerRoutes(
   stopping: AbortSignal,
 ): Promise<readonly OpenStreams[]> {
   const { config } = context;
+  // Each long poll listens to it.
+  setMaxListeners(0, stopping);
   compileSchemasOnDemand(app);
   await acceptWebSockets(app);
   acceptJsonBodies(app, config.slices);
@@ -262,13 +267,27 @@ async function registerRoutes(
   registerMetricsRoutes(typed, context, metricsOfDialects);
   await registerKeyRoutes(typed, context, stopping);
   await registerDialects(app, context);
-  const { keyValues, leases } = context;
+  const { keyValues, leases, node } = context;
+  const locks = new LockWaits(context);
+  registerLockRoutes(typed, { keyValues, locks, stopping });
   const { eventPingMs: pingMs, logger, rateLimit, slices } = config;
   const room = createEventRoom(logger);
   const limit = limitMessages(app, rateLimit);
+  // Locks come first: their waiters keep their places, which a closed WebSocket would give up.
   return [
+    locks,
     registerWatchRoutes(typed, context, room),
-    registerSocketRoute(typed, { keyValues, leases, slices, limit, room, logger, pingMs }),
+    registerSocketRoute(typed, {
+      keyValues,
+      leases,
+      locks,
+      node,
+      slices,
+      limit,
+      room,
+      logger,
+      pingMs,
+    }),
   ];
 }
 

@@ -42,6 +42,8 @@ const CONDITIONS: Readonly<Record<string, (service: FakeKvService) => void>> = {
     void service.addLearner({ label: 2, address: "127.0.0.1:21002" });
     // It gets the id that the schemas have as an example.
     void service.write({ kind: "grant-lease", lease: 0n, ttlMs: 10_000 });
+    const claim = { lock: Buffer.from("backup"), lease: 1099511627777n, value: Buffer.of(0xff) };
+    void service.write({ kind: "acquire-lock", ...claim, mayWait: false });
     for (const key of ["hello", "a", "b", "1", "2"]) {
       service.putBytes(Buffer.from(key), Buffer.from("x"));
     }
@@ -167,7 +169,7 @@ async function checkOperations(
 /** All operations but those whose answers never end: watch.test.ts tests them. */
 function endingOperations(document: OpenApiDocument): readonly OpenApiOperation[] {
   const isEndless = ({ responses }: OpenApiOperation): boolean =>
-    responses["200"]?.content?.["text/event-stream"] !== undefined;
+    Object.keys(responses["200"]?.content ?? {}).join() === "text/event-stream";
   return operationsOf(document).filter((operation) => !isEndless(operation));
 }
 

@@ -131,7 +131,7 @@ test("H54: leases are renewed, and each one's fate is told", async () => {
 test("H54: a wrong message is answered with what is allowed, and does no harm", async () => {
   const cases: readonly (readonly [message: unknown, detail: RegExp, code?: string])[] = [
     [5, /^a message must be an object, not a number$/],
-    [{}, /^kind must be one of watch, cancel, mark, renew, not missing$/],
+    [{}, /^kind must be one of watch, acquire, cancel, mark, renew, not missing$/],
     [{ kind: "lock", id: "x" }, /^kind must be one of .*, not "lock"$/],
     [{ kind: "watch" }, /^id is missing$/],
     [{ kind: "watch", id: "" }, /^id must have 1 to 64 characters, not 0$/],

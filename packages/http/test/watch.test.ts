@@ -222,11 +222,12 @@ test("waitForChange ends with the next change, also if that was long ago, or whe
   const put = (): void => service.putBytes(key, key);
   put();
   const waitMs = 60_000;
-  await waitForChange(service, key, { revision: 1, waitMs, signal });
-  const waiting = waitForChange(service, key, { revision: 2, waitMs, signal });
+  const range = { from: key, to: Buffer.from("b") };
+  await waitForChange(service, range, { revision: 1, waitMs, signal });
+  const waiting = waitForChange(service, range, { revision: 2, waitMs, signal });
   service.putBytes(Buffer.from("b"), key);
   put();
   await waiting;
-  await waitForChange(service, key, { revision: 4, waitMs: 1, signal });
-  await waitForChange(service, key, { revision: 4, waitMs, signal: AbortSignal.abort() });
+  await waitForChange(service, range, { revision: 4, waitMs: 1, signal });
+  await waitForChange(service, range, { revision: 4, waitMs, signal: AbortSignal.abort() });
 });

@@ -1,9 +1,19 @@
-import type { SocketRequest, SocketWatchBody } from "@caucus/api";
+import type { SocketAcquireBody, SocketRequest, SocketWatchBody } from "@caucus/api";
 import { assertNever, BoundedQueue, CaucusError, type Logger } from "@caucus/base";
-import type { KeyValues, KeyWatch, Leases, TimeSlices } from "@caucus/node";
+import type {
+  ClaimResult,
+  KeyValues,
+  KeyWatch,
+  Leases,
+  NodeInspection,
+  TimeSlices,
+} from "@caucus/node";
 import type { FastifyRequest } from "fastify";
+import { requireCluster } from "../cluster-header.ts";
 import { problemOfThrown } from "../errors/problem.ts";
 import { quote } from "../key-value-input.ts";
+import { acquireOf, claimBody } from "../locks/claim-body.ts";
+import type { LockWaits } from "../locks/lock-waits.ts";
 import type { MemoryRoom } from "../memory-room.ts";
 import type { MessageLimit } from "../rate-limit.ts";
 import { watchOf } from "../watch/watch-input.ts";
@@ -16,7 +26,7 @@ import { Outbox } from "./outbox.ts";
 import { idIn, readMessage } from "./read-message.ts";
 import { SocketWatch } from "./socket-watch.ts";
 
-/** The most watches on one connection. */
+/** The most watches on one connection. Each wait for a lock counts as one. */
 const WATCHES_MAX = 1_000;
 
 /**
@@ -31,6 +41,8 @@ const REFUSED_IN_A_ROW_MAX = 100;
 export interface ClientSocketServices {
   readonly keyValues: Pick<KeyValues, "watch">;
   readonly leases: Pick<Leases, "renewLease">;
+  readonly locks: LockWaits;
+  readonly node: Pick<NodeInspection, "cluster">;
   readonly slices: TimeSlices;
   readonly limit: MessageLimit;
   readonly room: MemoryRoom;
@@ -40,8 +52,8 @@ export interface ClientSocketServices {
 }
 
 /**
- * H54: one client of `/api/socket`, with its watches and the leases that it renews. Its messages are
- * handled one after the other, each when it is its turn, like a request.
+ * H54: one client of `/api/socket`, with its watches, its leases and its waits for locks. Its messages
+ * are handled one after the other, each when it is its turn, like a request.
  */
 export class ClientSocket {
   readonly #services: ClientSocketServices;
@@ -50,7 +62,7 @@ export class ClientSocket {
   readonly #outbox: Outbox;
   readonly #large: LargeMessages;
   readonly #renewals: LeaseRenewals;
-  readonly #watches = new Map<string, SocketWatch>();
+  readonly #watches = new Map<string, Pick<SocketWatch, "close" | "mark">>();
   readonly #arrived = new BoundedQueue<Buffer>(ARRIVED_MAX);
   #isHandling = false;
   #refusedInARow = 0;
@@ -126,10 +138,14 @@ export class ClientSocket {
     }
   }
 
-  #refuse(id: string | null, thrown: unknown): void {
+  #tellError(id: string | null, thrown: unknown): void {
     const { code, detail } = problemOfThrown(thrown, 0);
     if (code === "internal") this.#services.logger.error("a message failed", { reason: detail });
     this.#outbox.answer({ kind: "error", id, code, detail });
+  }
+
+  #refuse(id: string | null, thrown: unknown): void {
+    this.#tellError(id, thrown);
     this.#refusedInARow += 1;
     if (this.#refusedInARow < REFUSED_IN_A_ROW_MAX) return;
     const reason = `${REFUSED_IN_A_ROW_MAX} messages in a row were refused`;
@@ -140,6 +156,9 @@ export class ClientSocket {
     switch (request.kind) {
       case "watch":
         this.#open(request);
+        break;
+      case "acquire":
+        this.#acquire(request);
         break;
       case "cancel":
         this.#watchOf(request.id).close();
@@ -159,19 +178,46 @@ export class ClientSocket {
     }
   }
 
-  #watchOf(id: string): SocketWatch {
+  #watchOf(id: string): Pick<SocketWatch, "close" | "mark"> {
     const watch = this.#watches.get(id);
     if (watch !== undefined) return watch;
     throw new CaucusError("not_found", `there is no watch with the id ${quote(id)}`);
   }
 
-  #open({ id, ...fields }: SocketWatchBody): void {
+  #admit(id: string, cluster: string | undefined): void {
+    requireCluster(this.#services.node, cluster);
     if (this.#watches.has(id)) {
       throw new CaucusError("conflict", `the id ${quote(id)} is in use on this connection`);
     }
     if (this.#watches.size >= WATCHES_MAX) {
       throw CaucusError.overloaded(`one connection can have at most ${WATCHES_MAX} watches`);
     }
+  }
+
+  #acquire({ cluster, id, ...fields }: SocketAcquireBody): void {
+    this.#admit(id, cluster);
+    const command = acquireOf(fields, true);
+    const gone = new AbortController();
+    this.#watches.set(id, { close: () => gone.abort(), mark: () => {} });
+    const tell = (kind: "queued" | "acquired", claim: ClaimResult): void =>
+      this.#outbox.answer({ kind, id, ...claimBody(command, claim) });
+    const queued = (claim: ClaimResult): void => {
+      if (!gone.signal.aborted && !this.#outbox.isBusy) tell("queued", claim);
+    };
+    // After a `cancel`, the id may belong to something else.
+    const finish = (answer: () => void): void => {
+      if (gone.signal.aborted) return;
+      this.#watches.delete(id);
+      answer();
+    };
+    this.#services.locks.acquire({ command, gone: gone.signal, queued }).then(
+      (claim) => finish(() => tell("acquired", claim)),
+      (thrown) => finish(() => this.#tellError(id, thrown)),
+    );
+  }
+
+  #open({ cluster, id, ...fields }: SocketWatchBody): void {
+    this.#admit(id, cluster);
     const ended = (): void => void this.#watches.delete(id);
     const sink = new SocketWatch({ id, outbox: this.#outbox, large: this.#large, ended });
     let watch: KeyWatch;

@@ -1,7 +1,7 @@
 import type { RenewedLeaseBody } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
 import type { Leases } from "@caucus/node";
-import { leaseId } from "../routes/leases.ts";
+import { leaseId } from "../key-value-input.ts";
 
 /** The most leases that one client can be renewing at a time. */
 const UNDER_WAY_MAX = 5_000;

@@ -1,5 +1,5 @@
 import type { ServerResponse } from "node:http";
-import type { KeyValues } from "@caucus/node";
+import type { KeyRange, KeyValues } from "@caucus/node";
 import { invalid, quote, revisionOf } from "../key-value-input.ts";
 import { waitForChange } from "../watch/wait-for-change.ts";
 
@@ -36,7 +36,7 @@ export function waitOf({ after_revision, revision, wait }: WaitQuery): Wait | un
 /** H46: waits as {@link waitForChange} does, but not longer than the client or the server. */
 export async function longPoll(
   keyValues: KeyValues,
-  key: Uint8Array,
+  range: KeyRange,
   { waitMs, revision = 0 }: Wait,
   { answer, stopping }: { readonly answer: ServerResponse; readonly stopping: AbortSignal },
 ): Promise<void> {
@@ -46,7 +46,7 @@ export async function longPoll(
   stopping.addEventListener("abort", end);
   if (stopping.aborted) end();
   try {
-    await waitForChange(keyValues, key, { revision, waitMs, signal: ended.signal });
+    await waitForChange(keyValues, range, { revision, waitMs, signal: ended.signal });
   } finally {
     answer.off("close", end);
     stopping.removeEventListener("abort", end);

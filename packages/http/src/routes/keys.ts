@@ -16,13 +16,14 @@ import {
   type KeyOperation,
   type KeyReading,
   type KeyValues,
+  keyAfter,
   VALUE_BYTES_MAX,
   type WriteResult,
 } from "@caucus/node";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { acceptAnyBytes } from "../bodies/receive-body.ts";
 import { problemOf, sendProblem } from "../errors/problem.ts";
-import { invalid, keyBytes, oldKeyBytes, revisionOf } from "../key-value-input.ts";
+import { invalid, keyBytes, leaseId, oldKeyBytes, revisionOf } from "../key-value-input.ts";
 import { longPoll, waitOf } from "../keys/long-poll.ts";
 import { prefers } from "../keys/preferred-type.ts";
 import { storedBody } from "../keys/record-body.ts";
@@ -31,7 +32,7 @@ import { etagOf, isKnown, writeConditions } from "../keys/write-condition.ts";
 import { chosenReadOptions, type RouteContext, writeOptions } from "../route-context.ts";
 import type { SchemaTypes, TypedApp } from "../schema-types.ts";
 import { keyOf } from "./kv.ts";
-import { checkTtl, leaseId } from "./leases.ts";
+import { checkTtl } from "./leases.ts";
 
 const PATH = "/api/kv/*";
 const RESERVED: readonly string[] = ["compact", "retention"];
@@ -63,7 +64,12 @@ function registerRead(app: TypedApp, keyValues: KeyValues, stopping: AbortSignal
     if (wait !== undefined) {
       const after = wait.revision ?? (await keyValues.get(bytes, options)).revision;
       const until = { answer: reply.raw, stopping };
-      await longPoll(keyValues, bytes, { ...wait, revision: after }, until);
+      await longPoll(
+        keyValues,
+        { from: bytes, to: keyAfter(bytes) },
+        { ...wait, revision: after },
+        until,
+      );
     }
     const reading = await keyValues.get(bytes, options);
     return sendReading(request, reply, key, reading);
@@ -80,8 +86,8 @@ function sendReading(
   if (record === undefined)
     return sendProblem(reply, problemOf("not_found", "there is no such key"));
   const etag = etagOf(record.modRevision);
-  // Caches must ask each time. Whether the answer is JSON depends on `Accept`.
-  reply.header("etag", etag).header("cache-control", "no-cache");
+  setEtag(reply, record.modRevision);
+  // Whether the answer is JSON depends on `Accept`.
   reply.header("vary", [reply.getHeader("vary") ?? [], "Accept"].flat().join(", "));
   if (isKnown(headers["if-none-match"], etag)) return reply.code(304).send();
   if (!prefers(headers.accept, JSON_TYPE, BYTES)) {
@@ -94,6 +100,15 @@ function sendReading(
     revision,
   };
   return reply.type(JSON_TYPE).send(body);
+}
+
+/**
+ * Caches must ask each time. Proxies must not compress, because they then make the ETag weak, and no
+ * write could match it. nginx ignores `no-transform`, but leaves alone what has an encoding.
+ */
+function setEtag(reply: FastifyReply, modRevision: number): void {
+  reply.header("etag", etagOf(modRevision));
+  reply.header("cache-control", "no-cache, no-transform").header("content-encoding", "identity");
 }
 
 function registerWrites(app: TypedApp, context: RouteContext): void {
@@ -116,7 +131,7 @@ function registerWrites(app: TypedApp, context: RouteContext): void {
     const { index, result, term } = written;
     const { revision } = result;
     const owner = result.kind === "lease" ? result.lease : lease;
-    reply.header("etag", etagOf(revision));
+    setEtag(reply, revision);
     return { revision, index, term, ...(owner === 0n ? {} : { lease: owner.toString() }) };
   });
   app.delete(PATH, { schema: deleteKeySchema }, async (request, reply) => {
@@ -173,7 +188,7 @@ function transactionOf(
 }
 
 function refuse(reply: FastifyReply, current: number | undefined): FastifyReply {
-  if (current !== undefined) reply.header("etag", etagOf(current));
+  if (current !== undefined) setEtag(reply, current);
   const detail = "the key is not as If-Match or If-None-Match demands; nothing was written";
   return sendProblem(reply, {
     ...problemOf("precondition_failed", detail),

@@ -10,8 +10,16 @@ import {
   readQuerySchema,
   writeSchema,
 } from "@caucus/api";
-import type { KeyValues } from "@caucus/node";
-import { encodedValueBytes, invalid, keyBytes, oldKeyBytes, quote } from "../key-value-input.ts";
+import type { KeyValues, ReadOptions } from "@caucus/node";
+import {
+  encodedValueBytes,
+  invalid,
+  keyBytes,
+  leaseId,
+  oldKeyBytes,
+  quote,
+  revisionOf,
+} from "../key-value-input.ts";
 import { storedBody } from "../keys/record-body.ts";
 import { type RouteContext, readOptions, writeOptions } from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
@@ -28,9 +36,18 @@ function registerWrites(app: TypedApp, { keyValues, config }: RouteContext): voi
     "/api/write",
     { schema: writeSchema, bodyLimit: config.bodyLimitBytes },
     async (request) => {
-      const { key, value, encoding = "utf-8" } = request.body;
+      const { key, lease, value, encoding = "utf-8" } = request.body;
+      const put = { key: keyBytes(key), value: encodedValueBytes({ value, encoding }) };
       const { result, index, term } = await keyValues.write(
-        { kind: "put", key: keyBytes(key), value: encodedValueBytes({ value, encoding }) },
+        lease === undefined
+          ? { kind: "put", ...put }
+          : {
+              kind: "leased-put",
+              ...put,
+              lease: leaseId(lease, "lease"),
+              ttlMs: undefined,
+              conditions: [],
+            },
         writeOptions(request, config),
       );
       return { success: true, revision: result.revision, index, term };
@@ -53,13 +70,16 @@ function registerReads(
   consistency: Consistency,
 ): void {
   const read = (key: string, timeoutMs: string | undefined): Promise<RecordBody> =>
-    readKey(keyValues, key, consistency, timeoutMs);
+    readKey(keyValues, key, readOptions(consistency, timeoutMs));
 
   app.get(`${path}/*`, { schema: readPathSchema(consistency) }, ({ params, query }) =>
     read(keyOf(params["*"], query.key), query.timeout_ms),
   );
   app.get(path, { schema: readQuerySchema(consistency) }, ({ query }) =>
-    read(query.key, query.timeout_ms),
+    readKey(keyValues, query.key, {
+      ...readOptions(consistency, query.timeout_ms),
+      revision: revisionOf(query.revision),
+    }),
   );
   app.post(path, { schema: readBodySchema(consistency) }, ({ body, query }) =>
     read(body.key, query.timeout_ms),
@@ -76,10 +96,9 @@ export function keyOf(path: string, query: string | undefined): string {
 async function readKey(
   keyValues: KeyValues,
   key: string,
-  consistency: Consistency,
-  timeoutMs: string | undefined,
+  options: ReadOptions,
 ): Promise<RecordBody> {
-  const { record } = await keyValues.get(oldKeyBytes(key), readOptions(consistency, timeoutMs));
+  const { record } = await keyValues.get(oldKeyBytes(key), options);
   if (record === undefined) {
     const none = { create_revision: 0, mod_revision: 0, version: 0 };
     return { key, value: null, encoding: "utf-8", ...none };

@@ -7,8 +7,8 @@ import {
   revokeLeaseSchema,
   showLeaseSchema,
 } from "@caucus/api";
-import { LEASE_TTL_MAX_MS, LEASE_TTL_MIN_MS, parseLeaseId } from "@caucus/node";
-import { firstAfter, invalid, quote } from "../key-value-input.ts";
+import { LEASE_TTL_MAX_MS, LEASE_TTL_MIN_MS } from "@caucus/node";
+import { firstAfter, invalid, leaseId, quote } from "../key-value-input.ts";
 import { type RouteContext, timeoutOptions, writeOptions } from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
 import { listLimit } from "./kv.ts";
@@ -73,13 +73,6 @@ export function registerLeaseRoutes(
 
 function encodingOf(keys: readonly Uint8Array[]): "utf-8" | "base64" {
   return keys.every((key) => isUtf8(key)) ? "utf-8" : "base64";
-}
-
-/** @throws CaucusError `invalid_argument` */
-export function leaseId(text: string, field: string): bigint {
-  const lease = parseLeaseId(text);
-  if (lease !== undefined) return lease;
-  throw invalid(`${field} must be a whole number from 1 to 2^64 - 1, not ${quote(text)}`);
 }
 
 /** `input` is what the request says, for the message. */

@@ -5,6 +5,7 @@ import type { MemoryRoom } from "../memory-room.ts";
 import type { RouteContext } from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
 import { EventStream } from "../watch/event-stream.ts";
+import { beginStream, STREAM_HEADERS } from "../watch/stream-head.ts";
 import { COMPACTED_ID, watchOfQuery } from "../watch/watch-input.ts";
 import { unavailableText } from "../watch/watch-text.ts";
 
@@ -36,11 +37,7 @@ export function registerWatchRoutes(
       const wanted = watchOfQuery(request.query, lastEventId);
       const stream = new EventStream(reply.raw, room);
       const watch = keyValues.watch(wanted, stream);
-      reply.hijack();
-      for (const [name, value] of Object.entries(reply.getHeaders())) {
-        if (value !== undefined) reply.raw.setHeader(name, value);
-      }
-      reply.raw.writeHead(200, STREAM_HEADERS);
+      beginStream(reply);
       streams.add(stream);
       reply.raw.on("close", () => streams.delete(stream));
       stream.begin(watch);
@@ -53,13 +50,6 @@ export function registerWatchRoutes(
     },
   };
 }
-
-const STREAM_HEADERS = {
-  "content-type": "text/event-stream; charset=utf-8",
-  "cache-control": "no-store",
-  // Asks proxies such as nginx not to hold messages back.
-  "x-accel-buffering": "no",
-} as const;
 
 /**
  * H52: an error status would keep a browser from ever trying again. So what can change is told

@@ -1,14 +1,14 @@
-import { type KeyValues, keyAfter } from "@caucus/node";
+import type { KeyRange, KeyValues } from "@caucus/node";
 
 /**
- * Resolves as soon as a key has changed after `revision`, which may be long ago, and at the latest
- * after `waitMs`. Then read the key: this does not say what has changed. Aborting `signal`, as when
- * the client has gone, ends the wait early.
+ * Resolves as soon as a key of the range has changed after `revision`, which may be long ago, and at
+ * the latest after `waitMs`. Then read it: this does not say what has changed. Aborting `signal`, as
+ * when the client has gone, ends the wait early.
  * @throws CaucusError like {@link KeyValues.watch}
  */
 export function waitForChange(
   keyValues: Pick<KeyValues, "watch">,
-  key: Uint8Array,
+  range: KeyRange,
   { revision, signal, waitMs }: WaitOptions,
 ): Promise<void> {
   return new Promise((resolve) => {
@@ -18,7 +18,7 @@ export function waitForChange(
       resolve();
     };
     const watch = keyValues.watch(
-      { range: { from: key, to: keyAfter(key) }, revision: revision + 1 },
+      { range, revision: revision + 1 },
       {
         tell({ kind }) {
           if (kind !== "events") return "ready";

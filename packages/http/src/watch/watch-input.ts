@@ -6,7 +6,7 @@ import { invalid, oldKeyBytes, quote, rangeOf } from "../key-value-input.ts";
 export const COMPACTED_ID = "compacted";
 
 /** The fields of a watch, wherever they come from. */
-export type WatchFields = Omit<SocketWatchBody, "kind" | "id">;
+export type WatchFields = Omit<SocketWatchBody, "kind" | "id" | "cluster">;
 
 /**
  * The watch that a client asks for in a query. `lastEventId`: the id of the last message that it

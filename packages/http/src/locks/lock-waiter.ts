@@ -1,0 +1,137 @@
+/** One request for a lock, from joining its queue until it holds the lock or leaves the queue. */
+import { assert, CaucusError, latin1 } from "@caucus/base";
+import {
+  type AcquireLock,
+  type ClaimResult,
+  type Command,
+  claimKey,
+  type KeyValues,
+  type Leases,
+} from "@caucus/node";
+import type { Sleeper } from "./queue-watch.ts";
+
+/** A lease is renewed four times within its time to live, and at least this often. */
+const RENEW_EVERY_MS_MAX = 5_000;
+const RENEW_RETRY_MS = 200;
+/** A client whose connection has broken keeps its place if it asks again within this time. */
+const GRACE_MS = 500;
+
+export interface LockServices {
+  readonly keyValues: Pick<KeyValues, "getLock" | "watch" | "write">;
+  readonly leases: Pick<Leases, "renewLease">;
+}
+
+export interface LockRequest {
+  readonly command: AcquireLock;
+  /** Default: no limit. */
+  readonly waitMs?: number | undefined;
+  /** Of each write. Default 5,000. */
+  readonly timeoutMs?: number;
+  /** Aborted when the client has gone. */
+  readonly gone: AbortSignal;
+  /** Called after each renewal. */
+  readonly queued: (claim: ClaimResult) => void;
+}
+
+export class LockWaiter implements Sleeper {
+  readonly key: string;
+  readonly #services: LockServices;
+  readonly #request: LockRequest;
+  #isWoken = false;
+  #error: CaucusError | undefined;
+  #interrupt: () => void = () => {};
+  #renewAtMs = 0;
+  /** From then on, the client has reason to think that this node no longer serves it. */
+  #overdueAtMs = 0;
+
+  constructor(services: LockServices, request: LockRequest) {
+    this.key = latin1(claimKey(request.command.lock, request.command.lease));
+    this.#services = services;
+    this.#request = request;
+    request.gone.addEventListener("abort", () => this.#interrupt());
+  }
+
+  wake(): void {
+    this.#isWoken = true;
+    this.#interrupt();
+  }
+
+  fail(error: CaucusError): void {
+    this.#error = error;
+    this.#interrupt();
+  }
+
+  /** H92: resolves only with the result of a log entry which says that the claim holds the lock. */
+  async run(): Promise<ClaimResult> {
+    const { command, gone, waitMs = Number.POSITIVE_INFINITY } = this.#request;
+    const endMs = performance.now() + waitMs;
+    this.#overdueAtMs = performance.now() + GRACE_MS;
+    const claim = await this.#write(command);
+    const named = { lock: command.lock, lease: command.lease, token: claim.token };
+    const withdrawal = { kind: "withdraw-claim", ...named, attempt: claim.attempt } as const;
+    let latest = claim;
+    while (!latest.isHolder) {
+      const nowMs = performance.now();
+      if (this.#error !== undefined) throw this.#error;
+      if (gone.aborted) throw await this.#abandon(withdrawal);
+      if (this.#isWoken) {
+        this.#isWoken = false;
+        latest = await this.#write({ kind: "confirm-claim", ...named });
+      } else if (nowMs >= endMs) {
+        await this.#services.keyValues.write(withdrawal);
+        const message = `the lock was held by others for ${waitMs} ms`;
+        throw new CaucusError("lock_held", message, { outcome: "not_applied" });
+      } else if (nowMs >= this.#renewAtMs) await this.#renew(claim);
+      else await this.#sleep(Math.min(endMs, this.#renewAtMs));
+    }
+    return latest;
+  }
+
+  async #write(command: Command): Promise<ClaimResult> {
+    const { timeoutMs } = this.#request;
+    const { result } = await this.#services.keyValues.write(
+      command,
+      timeoutMs ? { timeoutMs } : {},
+    );
+    assert(result.kind === "claim", "asking for a lock must return a claim");
+    return result;
+  }
+
+  async #renew(claim: ClaimResult): Promise<void> {
+    const { command, queued } = this.#request;
+    try {
+      const { ttlMs } = await this.#services.leases.renewLease(command.lease, { timeoutMs: 1_000 });
+      const everyMs = Math.min(ttlMs / 4, RENEW_EVERY_MS_MAX);
+      this.#renewAtMs = performance.now() + everyMs;
+      this.#overdueAtMs = this.#renewAtMs + everyMs / 2;
+      queued(claim);
+    } catch (thrown) {
+      if (CaucusError.from(thrown).reason === "unknown_lease") throw thrown;
+      this.#renewAtMs = performance.now() + RENEW_RETRY_MS;
+    }
+  }
+
+  /**
+   * H93: a client that has gone leaves the queue. But if this node was late with a renewal, the client
+   * has probably gone to another one: its claim stays, and ends with its lease if it has not.
+   */
+  async #abandon(withdrawal: Command): Promise<CaucusError> {
+    if (performance.now() < this.#overdueAtMs) {
+      const endMs = performance.now() + GRACE_MS;
+      while (performance.now() < endMs && this.#error === undefined) await this.#sleep(endMs);
+      await this.#services.keyValues.write(withdrawal);
+    }
+    return new CaucusError("aborted", "the client no longer waits for the lock");
+  }
+
+  /** Ends early if anything happens. */
+  #sleep(untilMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, untilMs - performance.now());
+      this.#interrupt = () => {
+        clearTimeout(timer);
+        resolve();
+      };
+    });
+  }
+}
