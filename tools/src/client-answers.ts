@@ -1,16 +1,29 @@
 /**
- * Prints packages/client/src/answers.ts: a type and a reader for each answer that the client
- * understands, from the schemas of @caucus/api. `npm run fix` writes the file.
+ * Prints a type and a reader for each answer that the client understands, from the schemas of
+ * @caucus/api: those about the `state` or the `cluster`, as the argument says. `npm run fix` writes
+ * them to packages/client/src/answers/.
  */
 import {
   addLearnerSchema,
+  claimSchema,
+  closeSessionSchema,
   clusterEventSchema,
   clusterSchema,
+  compactHistorySchema,
   deleteSchema,
   explainSchema,
+  grantLeaseSchema,
+  listLeasesSchema,
   listSchema,
   membersSchema,
+  openSessionSchema,
   readyzSchema,
+  retentionSchema,
+  revokeLeaseSchema,
+  showLeaseSchema,
+  showLockSchema,
+  txnSchema,
+  watchMessageSchema,
   writeSchema,
 } from "@caucus/api";
 import { assert } from "@caucus/base";
@@ -30,14 +43,34 @@ interface Schema {
 const cluster = clusterSchema.response[200];
 const list = listSchema.response[200].content["application/json"].schema;
 const members = membersSchema.response[200];
+const lock = showLockSchema("locks").response[200];
 const event = clusterEventSchema.properties.state.properties;
 
 /** Each interface follows the interfaces that it refers to. */
-const INTERFACES: readonly (readonly [name: string, schema: Schema])[] = [
+type Interfaces = readonly (readonly [name: string, schema: Schema])[];
+
+const STATE_INTERFACES: Interfaces = [
   ["WriteReceipt", writeSchema.response[200]],
   ["DeleteAnswer", deleteSchema.response[200]],
-  ["ListEntry", list.properties.entries.items],
-  ["ListPage", list],
+  ["EntryAnswer", list.properties.entries.items],
+  ["PageAnswer", list],
+  ["TxnRecord", txnSchema.response[200].properties.results.items.properties.records.items],
+  ["EventAnswer", watchMessageSchema.properties.events.items],
+  ["EventsAnswer", watchMessageSchema],
+  ["Retention", retentionSchema.response[200]],
+  ["CompactionReceipt", compactHistorySchema.response[200]],
+  ["LeaseGrant", grantLeaseSchema.response[200]],
+  ["LeaseView", showLeaseSchema.response[200]],
+  ["LeasePage", listLeasesSchema.response[200]],
+  ["RevocationReceipt", revokeLeaseSchema.response[200]],
+  ["OpenedSession", openSessionSchema.response[200]],
+  ["ClosedSession", closeSessionSchema.response[200]],
+  ["Claim", claimSchema],
+  ["Holder", lock.properties.holder],
+  ["LockView", lock],
+];
+
+const CLUSTER_INTERFACES: Interfaces = [
   ["NodeView", cluster.properties.node],
   ["MemberView", cluster.properties.members.items],
   ["MembershipPolicy", cluster.properties.policy],
@@ -53,6 +86,8 @@ const INTERFACES: readonly (readonly [name: string, schema: Schema])[] = [
   ["Explanation", explainSchema.response[200]],
   ["NodeReadiness", readyzSchema.response[200]],
 ];
+
+const INTERFACES = process.argv[2] === "cluster" ? CLUSTER_INTERFACES : STATE_INTERFACES;
 
 const NAMES: ReadonlyMap<Schema, string> = new Map(
   INTERFACES.map(([name, schema]) => [schema, name]),
@@ -77,9 +112,20 @@ const interfaces = INTERFACES.map(
     ${commentOf(schema)}export interface ${name} ${typeOfFields(schema)}
     export const read${name}: Read<${name}> = ${readerOfFields(schema)};`,
 );
+const readers = [
+  "boolean",
+  "listOf",
+  "number",
+  "objectOf",
+  "oneOf",
+  "optional",
+  "type Read",
+  "recordOf",
+  "text",
+].filter((name) => interfaces.join().includes(name.replace("type ", "")));
 const source = `
   /** Written by \`npm run fix\` from the schemas of @caucus/api: do not edit. */
-  import { boolean, listOf, number, objectOf, oneOf, optional, type Read, recordOf, text } from "./json.ts";
+  import { ${readers.join()} } from "./json.ts";
   ${interfaces.join("\n")}`;
 process.stdout.write(formatted("packages/client/src/answers.ts", source));
 

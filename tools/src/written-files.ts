@@ -14,7 +14,11 @@ type Programs = ReadonlyMap<string, readonly string[]>;
  * without them.
  */
 export const SOURCES: Programs = new Map([
-  ["packages/client/src/answers.ts", ["tools/dist/src/client-answers.js"]],
+  [
+    "packages/client/src/answers/cluster-answers.ts",
+    ["tools/dist/src/client-answers.js", "cluster"],
+  ],
+  ["packages/client/src/answers/state-answers.ts", ["tools/dist/src/client-answers.js", "state"]],
   ["packages/rpc/src/proto-types.ts", ["tools/dist/src/proto-types.js"]],
 ]);
 

@@ -1,4 +1,15 @@
-import { type NumberOptions, OptionProblems } from "@caucus/base";
+/** The options of a client and of its calls. */
+import {
+  isInRange,
+  type NumberOptions,
+  type NumberRange,
+  numberOption,
+  OptionProblems,
+  rangeText,
+} from "@caucus/base";
+import { nodeTransport } from "./transport/node-transport.ts";
+import type { Transport } from "./transport/transport.ts";
+import { webTransport } from "./transport/web-transport.ts";
 
 export interface ClientOptions {
   /**
@@ -17,21 +28,44 @@ export interface ClientOptions {
    * times this value. Default 50.
    */
   readonly retryPauseMs?: number;
+  /**
+   * A watch leaves a node that has sent nothing for this long, in ms. Default 22,000: the time of two
+   * of the marks that a node sends when nothing changes.
+   */
+  readonly silenceMs?: number;
+  /** Default: `nodeTransport()` in Node.js, and `webTransport()` elsewhere. */
+  readonly transport?: Transport;
+}
+
+export interface CallOptions {
+  /** Timeout of the whole call, 1 to 60,000 ms. Default: the client's. */
+  readonly timeoutMs?: number | undefined;
+  /** Ends the call with the code `aborted`, or with its reason if that is a CaucusError. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 export type ClientConfig = Required<Omit<ClientOptions, "cluster">> &
   Pick<ClientOptions, "cluster">;
 
 /** Default and range of each number. */
-export const CLIENT_OPTIONS: NumberOptions<{ timeoutMs: number; retryPauseMs: number }> = {
+export const CLIENT_OPTIONS: NumberOptions<
+  Pick<ClientConfig, "timeoutMs" | "retryPauseMs" | "silenceMs">
+> = {
   timeoutMs: { default: 5_000, max: 60_000, unit: "ms" },
   retryPauseMs: { default: 50, max: 10_000, unit: "ms" },
+  silenceMs: { default: 22_000, unit: "ms" },
 };
 
 /** Throws CaucusError `invalid_argument`, which lists each problem and what is allowed. */
 export function resolveClientConfig(options: ClientOptions): ClientConfig {
   const problems = new OptionProblems();
-  const { endpoints, cluster, ...timeouts } = options;
+  const isNode = typeof globalThis.process?.getBuiltinModule === "function";
+  const {
+    endpoints = [],
+    cluster,
+    transport = isNode ? nodeTransport() : webTransport(),
+    ...timeouts
+  } = options;
   const config = problems.numbers(CLIENT_OPTIONS, timeouts);
   if (endpoints.length === 0)
     problems.add("endpoints", endpoints, "a list of at least one address");
@@ -42,15 +76,24 @@ export function resolveClientConfig(options: ClientOptions): ClientConfig {
   problems.refuse();
   return {
     ...config,
+    transport,
     endpoints: endpoints.map((endpoint) => endpoint.replace(/\/+$/, "")),
     ...(cluster === undefined ? {} : { cluster }),
   };
 }
 
-/** Throws CaucusError `invalid_argument` unless `timeoutMs` is between 1 and 60,000. */
-export function checkTimeout(timeoutMs: number): number {
+/** Throws CaucusError `invalid_argument` unless the timeout is between 1 and 60,000. */
+export function timeoutOf(
+  config: ClientConfig,
+  { timeoutMs = config.timeoutMs }: CallOptions,
+): number {
+  return checkNumber("timeoutMs", timeoutMs, numberOption(CLIENT_OPTIONS.timeoutMs));
+}
+
+/** Throws CaucusError `invalid_argument` unless the option is in its range. */
+export function checkNumber(name: string, value: number, range: NumberRange): number {
   const problems = new OptionProblems();
-  problems.numbers(CLIENT_OPTIONS, { timeoutMs });
+  if (!isInRange(range, value)) problems.add(name, value, rangeText(range));
   problems.refuse();
-  return timeoutMs;
+  return value;
 }

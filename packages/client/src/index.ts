@@ -1,12 +1,14 @@
-export type { ClusterView, DeleteReceipt, StoredValue } from "./adapted-answers.ts";
+/** The typed client. Its types name `await using`, also in projects whose `lib` lacks that. */
+/// <reference lib="esnext.disposable" preserve="true" />
+
+export { CaucusError, type ErrorCode } from "@caucus/base";
+export type { ClusterView, DeleteReceipt } from "./answers/adapted-answers.ts";
 export type {
   ClusterEvent,
   ClusterState,
   Explanation,
   GossipNode,
   KnownMember,
-  ListEntry,
-  ListPage,
   MembershipDecision,
   MembershipPolicy,
   MembershipReceipt,
@@ -14,18 +16,50 @@ export type {
   NodeReadiness,
   NodeView,
   Nominee,
-  WriteReceipt,
-} from "./answers.ts";
+} from "./answers/cluster-answers.ts";
+export { parseClusterEvent } from "./answers/cluster-event.ts";
 export type {
-  CallOptions,
-  Client,
-  LearnerOptions,
+  Holder,
+  LeaseGrant,
+  LeasePage,
+  LeaseView,
+  LockView,
+  Retention,
+  WriteReceipt,
+} from "./answers/state-answers.ts";
+export { type Client, createClient } from "./client.ts";
+export { type CallOptions, CLIENT_OPTIONS, type ClientOptions } from "./client-config.ts";
+export type { LearnerOptions, PolicyChange, VoterOptions } from "./cluster-calls.ts";
+export type { Keys, PutOptions } from "./keys/keys.ts";
+export type { Mirror, MirrorOptions } from "./keys/mirror.ts";
+export type {
+  KeySelection,
+  ListEntry,
   ListOptions,
-  PolicyChange,
-  VoterOptions,
-} from "./client.ts";
-export { createClient } from "./client.ts";
-export type { ClientOptions } from "./client-config.ts";
-export { CLIENT_OPTIONS } from "./client-config.ts";
-export { parseClusterEvent } from "./cluster-event.ts";
-export { VALUE_BYTES_MAX } from "./encoded-value.ts";
+  ListPage,
+  ReadOptions,
+  StoredValue,
+} from "./keys/reads.ts";
+export type { Session } from "./keys/session.ts";
+export type { Condition, Transaction } from "./keys/transaction.ts";
+export type {
+  BranchResult,
+  OperationResult,
+  TransactionResult,
+} from "./keys/transaction-result.ts";
+export { type StandardSchema, VALUE_BYTES_MAX } from "./keys/value-format.ts";
+export type { Change, LastingOptions, Watch, WatchOptions } from "./keys/watch.ts";
+export type { WriteOptions } from "./keys/writer.ts";
+export type { Lease, LeaseOptions } from "./leases/lease.ts";
+export { TTL_RANGE } from "./leases/lease-calls.ts";
+export { LOCK_TTL_MS, type LockOptions } from "./locks/acquisition.ts";
+export type { HeldLock, Leadership } from "./locks/locks.ts";
+export { type NodeTransportOptions, nodeTransport } from "./transport/node-transport.ts";
+export {
+  NotConnectedError,
+  type Subscription,
+  type Transport,
+  type TransportRequest,
+  type TransportResponse,
+} from "./transport/transport.ts";
+export { webTransport } from "./transport/web-transport.ts";

@@ -12,16 +12,13 @@ import { fieldOf } from "./json.ts";
 const TOO_MANY_REQUESTS = 429;
 
 /** Converts a node's problem+json response to an error. */
-export function errorOfProblem(
-  status: number,
-  body: unknown,
-  retryAfter: string | null,
-): CaucusError {
+export function errorOfProblem(status: number, body: unknown, retryAfter?: string): CaucusError {
   const field = (name: keyof ProblemBody): unknown => fieldOf(body, name);
   const detail = field("detail");
   const reason = field("reason");
   const leader = field("leader");
-  const seconds = retryAfter === null ? Number.NaN : Number(retryAfter);
+  const seconds = Number(retryAfter);
+  const oldest = field("oldest_revision");
   return new CaucusError(
     codeOf(status, field("code")),
     typeof detail === "string"
@@ -31,6 +28,7 @@ export function errorOfProblem(
       reason: isErrorReason(reason) ? reason : undefined,
       outcome: outcomeOf(status, field("outcome")),
       leader: typeof leader === "number" ? leader : undefined,
+      oldestRevision: typeof oldest === "number" ? oldest : undefined,
       retryAfterSeconds: Number.isFinite(seconds) && seconds >= 0 ? seconds : undefined,
     },
   );
@@ -46,6 +44,6 @@ function codeOf(status: number, code: unknown): ErrorCode {
   if (isErrorCode(code)) return code;
   if (status === TOO_MANY_REQUESTS) return "overloaded";
   if (status === 408 || status === 504) return "timeout";
-  if (status === 503) return "unavailable";
+  if (status === 502 || status === 503) return "unavailable";
   return status < 500 ? "invalid_argument" : "internal";
 }

@@ -1,4 +1,4 @@
-/** Basic readers of parsed JSON. The readers in answers.ts are composed of them. */
+/** Basic readers of parsed JSON. The generated readers of this folder are composed of them. */
 import { CaucusError } from "@caucus/base";
 
 /**

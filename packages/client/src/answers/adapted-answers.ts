@@ -2,14 +2,16 @@
 import {
   type ClusterAnswer,
   type KnownMember,
-  type ListEntry,
   readClusterAnswer,
-  readDeleteAnswer,
-  readListEntry,
   readMembersAnswer,
-  type WriteReceipt,
-} from "./answers.ts";
+} from "./cluster-answers.ts";
 import { fieldOf, type Read } from "./json.ts";
+import {
+  type EntryAnswer,
+  readDeleteAnswer,
+  readEntryAnswer,
+  type WriteReceipt,
+} from "./state-answers.ts";
 
 export interface DeleteReceipt extends WriteReceipt {
   /** Whether the key existed. */
@@ -21,15 +23,9 @@ export const readDeleteReceipt: Read<DeleteReceipt> = (json, path) => {
   return { ...receipt, deleted: deleted > 0 };
 };
 
-/** The value of a key, with its revisions and version. */
-export type StoredValue = Omit<ListEntry, "key" | "keyEncoding">;
-
 /** Undefined if the key does not exist. */
-export const readStoredValue: Read<StoredValue | undefined> = (json, path) => {
-  if (fieldOf(json, "value") === null) return undefined;
-  const { key: _, keyEncoding: __, ...stored } = readListEntry(json, path);
-  return stored;
-};
+export const readFoundEntry: Read<EntryAnswer | undefined> = (json, path) =>
+  fieldOf(json, "value") === null ? undefined : readEntryAnswer(json, path);
 
 /** The cluster as one node sees it. */
 export interface ClusterView extends Omit<ClusterAnswer, "leader"> {

@@ -1,4 +1,4 @@
-import { type ClusterEvent, readClusterEvent } from "./answers.ts";
+import { type ClusterEvent, readClusterEvent } from "./cluster-answers.ts";
 import { parseJson } from "./json.ts";
 
 /**

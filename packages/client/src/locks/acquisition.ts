@@ -1,0 +1,98 @@
+/** Waits for a lock, through failures of nodes. Meanwhile, the node renews the lease. */
+import { CaucusError } from "@caucus/base";
+import { fieldOf } from "../answers/json.ts";
+import { type Claim, type LeaseGrant, readClaim } from "../answers/state-answers.ts";
+import { checkNumber } from "../client-config.ts";
+import type { LastingOptions } from "../keys/watch.ts";
+import { keepLease, type Lease, RENEWED_AFTER } from "../leases/lease.ts";
+import { giveUpLease, grantLease, renewLease } from "../leases/lease-calls.ts";
+import { type RequestLoop, stateRequest } from "../requests/request-loop.ts";
+import { Scope } from "../requests/scope.ts";
+import { latestRevision, Retries, subscribe } from "../requests/subscription.ts";
+import { lockPath } from "../transport/api-url.ts";
+
+export const LOCK_TTL_MS = 10_000;
+
+/** A node reports four times within the time to live, and at least this often. */
+const REPORT_MS_MAX = 5_000;
+
+export interface LockOptions extends LastingOptions {
+  /** How long the lock outlives a holder that dies or hangs. From 1,000; default 10,000. */
+  readonly ttlMs?: number | undefined;
+  /** How long to wait for others before failing with `lock_held`. 0 only tries. Default: for ever. */
+  readonly waitMs?: number | undefined;
+}
+
+export interface Candidacy {
+  readonly name: string;
+  readonly value: string;
+}
+
+export interface Acquired {
+  readonly claim: Claim;
+  /** Belongs to this claim alone, so revoking it releases the lock. */
+  readonly lease: Lease;
+}
+
+export async function acquire(
+  loop: RequestLoop,
+  candidacy: Candidacy,
+  options: LockOptions,
+): Promise<Acquired> {
+  const { ttlMs = LOCK_TTL_MS, waitMs = Number.POSITIVE_INFINITY } = options;
+  if (waitMs !== Number.POSITIVE_INFINITY) checkNumber("waitMs", waitMs, { min: 0, unit: "ms" });
+  const route = `POST ${lockPath(candidacy.name)}` as const;
+  const deadlineMs = performance.now() + waitMs;
+  let granted = await grantLease(loop, ttlMs, options);
+  const scope = new Scope(options.signal);
+  const call = { ...options, signal: scope.signal };
+  const retries = new Retries(loop, call);
+  const queued = (): void => {
+    retries.succeeded();
+    const message = `the lock ${JSON.stringify(candidacy.name)} was held by others for ${waitMs} ms`;
+    scope.endAt(deadlineMs, () => new CaucusError("lock_held", message));
+  };
+  const ask = (lease: LeaseGrant): Promise<Claim> => {
+    if (waitMs > 0) return waitInQueue(loop, candidacy, lease, { ...call, queued });
+    const body = { lease: lease.id, value: candidacy.value };
+    return loop.run(stateRequest("repeatable", route, readClaim, { body }), call);
+  };
+  try {
+    for (let failure: CaucusError | undefined; ; await retries.pause()) {
+      try {
+        if (failure !== undefined) await latestRevision(loop, call);
+        // The lease has ended before the lock was used, so nothing is lost but the place.
+        if (failure?.code === "not_found") granted = await grantLease(loop, ttlMs, call);
+        const claim = await ask(granted.answer);
+        const isFresh = performance.now() < granted.sentMs + ttlMs * RENEWED_AFTER;
+        if (!isFresh) granted = await renewLease(loop, claim.lease, call);
+        return { claim, lease: keepLease(loop, granted) };
+      } catch (thrown) {
+        failure = CaucusError.from(thrown);
+        const isLeaseGone = failure.code === "not_found";
+        retries.failed(isLeaseGone ? new CaucusError("unavailable", failure.message) : failure);
+      }
+    }
+  } catch (thrown) {
+    await giveUpLease(loop, granted.answer);
+    throw thrown;
+  } finally {
+    scope.detach();
+  }
+}
+
+async function waitInQueue(
+  loop: RequestLoop,
+  candidacy: Candidacy,
+  { id, ttlMs }: LeaseGrant,
+  { queued, signal }: { readonly queued: () => void; readonly signal: AbortSignal },
+): Promise<Claim> {
+  const wanted = { kind: "acquire", ...candidacy, lease: id } as const;
+  // After two missing reports, half of the time to live is left for finding another node.
+  const silenceMs = 2 * Math.min(ttlMs / 4, REPORT_MS_MAX);
+  for await (const message of subscribe(loop, wanted, silenceMs, signal)) {
+    if (fieldOf(message, "kind") === "acquired") return readClaim(message, "");
+    queued();
+  }
+  throw new CaucusError("unavailable", "the node has ended the wait for the lock");
+}

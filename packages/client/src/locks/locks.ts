@@ -1,0 +1,146 @@
+/** Runs the work of a program while it holds a lock, or leads. */
+import { CaucusError } from "@caucus/base";
+import type { Claim, Holder, LockView } from "../answers/state-answers.ts";
+import type { CallOptions } from "../client-config.ts";
+import type { LastingOptions } from "../keys/watch.ts";
+import { isPassing } from "../requests/failures.ts";
+import { type RequestLoop, stateRequest } from "../requests/request-loop.ts";
+import { abortError, Scope } from "../requests/scope.ts";
+import { lockPath } from "../transport/api-url.ts";
+import { type Acquired, acquire, type LockOptions } from "./acquisition.ts";
+import { nextView, observeHolder, showLock } from "./holder.ts";
+
+/** Pass it as `lock` to each write that must not happen once the lock is lost. */
+export interface HeldLock {
+  readonly name: string;
+  /** The fencing token. It is greater than those of all earlier holders. */
+  readonly token: number;
+  /** Id of a lease that ends when the lock is released. */
+  readonly lease: string;
+  /** Aborted with `lock_lost` when the lock is lost, and with the signal of the call. */
+  readonly signal: AbortSignal;
+}
+
+export interface Leadership extends HeldLock {
+  /** Changes the value that observers see. Rejects with `lock_lost` if another one leads. */
+  readonly proclaim: (value: string, options?: CallOptions) => Promise<void>;
+}
+
+type Work<Held, Result> = (held: Held) => Result | Promise<Result>;
+
+/** Names have 1 to 1,024 bytes. The keys below `name/` belong to the lock. */
+export interface Locks {
+  /**
+   * Waits for the lock, runs `work`, releases the lock, and settles as `work` did. But if the lock was
+   * lost meanwhile, it rejects with `lock_lost`. It always waits for `work`, which should end soon
+   * after its `signal`. A lock is not reentrant.
+   */
+  lock<Result>(name: string, work: Work<HeldLock, Result>, options?: LockOptions): Promise<Result>;
+  /** Like `lock`, with a value of up to 4,096 bytes that observers see. */
+  elect<Result>(
+    name: string,
+    value: string,
+    lead: Work<Leadership, Result>,
+    options?: LockOptions,
+  ): Promise<Result>;
+  /**
+   * Yields who leads, or undefined for nobody: at once, and then after each change. Tokens never
+   * fall. A leader that is gone before the loop asks for the next one is skipped.
+   */
+  observe(name: string, options?: LastingOptions): AsyncIterable<Holder | undefined>;
+  /** Who holds a lock or leads now, and how many wait. */
+  showLock(name: string, options?: CallOptions): Promise<LockView>;
+}
+
+export function locksOf(loop: RequestLoop): Locks {
+  const elect: Locks["elect"] = async (name, value, lead, options = {}) => {
+    if (typeof lead !== "function") {
+      throw new CaucusError("invalid_argument", `the work must be a function, not ${typeof lead}`);
+    }
+    const acquired = await acquire(loop, { name, value }, options);
+    const query = { token: acquired.claim.token };
+    const route = `PUT ${lockPath(name, "elections")}` as const;
+    const proclaim: Leadership["proclaim"] = (value, call) =>
+      loop.run(
+        stateRequest("write", route, () => {}, { query, body: { value } }),
+        call,
+      );
+    try {
+      return await hold(loop, name, acquired, options, (held) => lead({ ...held, proclaim }));
+    } finally {
+      await acquired.lease.revoke();
+    }
+  };
+  return {
+    elect,
+    lock: (name, work, options) => elect(name, "", work, options),
+    observe: (name, options) => observeHolder(loop, name, options),
+    showLock: (name, call) => showLock(loop, name, call),
+  };
+}
+
+async function hold<Result>(
+  loop: RequestLoop,
+  name: string,
+  { claim, lease }: Acquired,
+  options: LockOptions,
+  work: Work<HeldLock, Result>,
+): Promise<Result> {
+  const lost = (thrown: unknown): CaucusError => {
+    const cause = CaucusError.from(thrown);
+    const message = `the lock ${JSON.stringify(name)} was lost: ${cause.message}`;
+    return new CaucusError("lock_lost", message, { cause });
+  };
+  // Ends when the lease is lost, or the claim.
+  const tenure = new Scope(lease.signal);
+  const checkTenure = (): void => {
+    if (!lease.isAlive || tenure.signal.aborted) throw lost(abortError(tenure.signal));
+  };
+  checkTenure();
+  const working = new Scope(options.signal);
+  const { signal } = working;
+  signal.throwIfAborted();
+  tenure.signal.addEventListener("abort", () => working.end(lost(abortError(tenure.signal))));
+  guard(loop, name, claim, tenure.signal).catch((thrown) => tenure.end(CaucusError.from(thrown)));
+  try {
+    return await work({ name, token: claim.token, lease: lease.id, signal });
+  } finally {
+    const wasAlive = lease.isAlive;
+    working.end();
+    // A revocation may not have been noticed yet. If no node can tell, the time of the lease decides.
+    if (wasAlive && !tenure.signal.aborted)
+      await lookOnce(loop, name, claim, options).catch((thrown) => Promise.reject(lost(thrown)));
+    else checkTenure();
+  }
+}
+
+/** Rejects as soon as the claim no longer holds the lock. */
+async function guard(
+  loop: RequestLoop,
+  name: string,
+  claim: Claim,
+  signal: AbortSignal,
+): Promise<never> {
+  for (let { revision } = claim; ; ) {
+    const view = await nextView(loop, name, { key: claim.key, revision }, { signal });
+    requireHolder(view, claim);
+    revision = view.revision;
+  }
+}
+
+async function lookOnce(
+  loop: RequestLoop,
+  name: string,
+  claim: Claim,
+  { timeoutMs }: CallOptions,
+): Promise<void> {
+  try {
+    requireHolder(await showLock(loop, name, { timeoutMs }), claim);
+  } catch (thrown) {
+    if (!isPassing(CaucusError.from(thrown))) throw thrown;
+  }
+}
+
+function requireHolder({ holder }: LockView, { key, token }: Claim): void {
+  if (holder?.token !== token) throw new CaucusError("lock_lost", `its key ${key} is gone`);
+}

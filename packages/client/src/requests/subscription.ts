@@ -1,0 +1,133 @@
+/** What watches and waits for locks share: one stream from one node, and going on after it fails. */
+import { CaucusError } from "@caucus/base";
+import { fieldOf } from "../answers/json.ts";
+import { errorOfProblem } from "../answers/problem.ts";
+import { readRetention } from "../answers/state-answers.ts";
+import type { CallOptions } from "../client-config.ts";
+import type { Subscription } from "../transport/transport.ts";
+import { silence, transportError } from "./attempt.ts";
+import { isPassing } from "./failures.ts";
+import { type RequestLoop, stateRequest } from "./request-loop.ts";
+import { abortError, pause, Scope } from "./scope.ts";
+
+/**
+ * Yields the messages of the preferred node, for as long as it has news.
+ * @throws CaucusError; after a passing one, another node is preferred
+ */
+export async function* subscribe(
+  loop: RequestLoop,
+  subscription: Subscription,
+  silenceMs: number,
+  signal: AbortSignal,
+): AsyncGenerator<unknown> {
+  const { cluster, config, endpoints } = loop;
+  const endpoint = endpoints.preferred;
+  const scope = new Scope(signal);
+  const expectWithin = (limitMs: number): void => {
+    scope.endAt(performance.now() + limitMs, () => silence(endpoint, limitMs));
+    scope.signal.throwIfAborted();
+  };
+  try {
+    expectWithin(silenceMs);
+    const wanted = { ...subscription, cluster };
+    for await (const message of config.transport.subscribe(endpoint, wanted, scope.signal)) {
+      // The time that the caller takes is no silence of the node.
+      expectWithin(Number.POSITIVE_INFINITY);
+      throwIfFailure(endpoint, message);
+      loop.noteRevision(message);
+      yield message;
+      expectWithin(silenceMs);
+    }
+    scope.signal.throwIfAborted();
+  } catch (thrown) {
+    const cause = transportError(endpoint, thrown, scope.signal);
+    // One node of another cluster proves nothing: `latestRevision` asks them all.
+    const isForeign = cause.code === "wrong_cluster";
+    if (signal.aborted || !(isPassing(cause) || isForeign)) throw cause;
+    endpoints.avoid(endpoint);
+    throw isForeign ? new CaucusError("unavailable", cause.message, { cause }) : cause;
+  } finally {
+    scope.end();
+  }
+}
+
+function throwIfFailure(endpoint: string, message: unknown): void {
+  const kind = fieldOf(message, "kind");
+  if (kind === "error") throw errorOfProblem(503, message);
+  if (kind !== "waiting" && kind !== "unavailable") return;
+  throw new CaucusError("unavailable", `${endpoint}: ${fieldOf(message, "reason")}`);
+}
+
+/**
+ * A linearizable read of the revision. It also finds a node that can serve a subscription.
+ * @throws CaucusError `wrong_cluster` if the cluster has less than this client has seen
+ */
+export async function latestRevision(loop: RequestLoop, call: CallOptions): Promise<number> {
+  const seen = loop.seenRevision;
+  const request = stateRequest("read", "GET /api/kv/retention", readRetention);
+  const { revision } = await loop.run(request, call);
+  if (revision >= seen) return revision;
+  throw new CaucusError(
+    "wrong_cluster",
+    `the cluster is at revision ${revision}, but this client has seen ${seen}: it was restored from an older copy. Create a new client`,
+  );
+}
+
+export interface RetryOptions {
+  readonly signal: AbortSignal;
+  /** Whether to go on for ever even if nothing has worked yet. Default: for the client's timeout. */
+  readonly isPatient?: boolean;
+  readonly onInterrupted?: ((error: CaucusError) => void) | undefined;
+}
+
+/** Paces the attempts of something that outlasts failures of nodes. */
+export class Retries {
+  readonly #loop: RequestLoop;
+  readonly #options: RetryOptions;
+  #deadlineMs: number;
+  #pauses = 0;
+
+  constructor(loop: RequestLoop, options: RetryOptions) {
+    this.#loop = loop;
+    this.#options = options;
+    this.#deadlineMs = performance.now() + loop.config.timeoutMs;
+  }
+
+  succeeded(): void {
+    this.#deadlineMs = Number.POSITIVE_INFINITY;
+    this.#pauses = 0;
+  }
+
+  /** Throws the error again, unless another attempt may help. */
+  failed(thrown: unknown): void {
+    const { isPatient, onInterrupted, signal } = this.#options;
+    if (signal.aborted) throw abortError(signal);
+    const error = CaucusError.from(thrown);
+    if (!isPassing(error) || (!isPatient && performance.now() > this.#deadlineMs)) throw error;
+    onInterrupted?.(error);
+  }
+
+  /** The time varies, so that the clients of a node that died do not all come back at once. */
+  pause(): Promise<void> {
+    return pause(this.#loop.pauseMs(this.#pauses++) * (0.5 + Math.random()), this.#options.signal);
+  }
+}
+
+/** Repeats `work` until it succeeds, fails for good, or is aborted. */
+export async function persist<Result>(
+  loop: RequestLoop,
+  options: RetryOptions,
+  work: () => Promise<Result>,
+): Promise<Result> {
+  for (
+    const retries = new Retries(loop, { ...options, isPatient: true });
+    ;
+    await retries.pause()
+  ) {
+    try {
+      return await work();
+    } catch (thrown) {
+      retries.failed(thrown);
+    }
+  }
+}

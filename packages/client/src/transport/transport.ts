@@ -1,0 +1,43 @@
+/** The port through which a client reaches nodes. It neither retries nor measures time. */
+import type { SocketAcquireBody, SocketWatchBody } from "@caucus/api";
+
+/** In a response: the cluster of the node. In a request: the cluster it is meant for. */
+export const CLUSTER_HEADER = "caucus-cluster";
+
+export interface TransportRequest {
+  readonly method: string;
+  readonly url: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string | undefined;
+  readonly signal: AbortSignal;
+}
+
+export interface TransportResponse {
+  readonly status: number;
+  /** `name` is in lower case. */
+  header(name: string): string | undefined;
+  readonly text: string;
+}
+
+/** A watch, or the wait for a lock, as `/api/socket` takes it. */
+export type Subscription = Omit<SocketWatchBody, "id"> | Omit<SocketAcquireBody, "id">;
+
+export interface Transport {
+  /** Resolves with any complete response. Rejects with {@link NotConnectedError} where it can. */
+  send(request: TransportRequest): Promise<TransportResponse>;
+  /**
+   * Yields the messages of one node as `/api/socket` sends them, parsed. Those that nobody has asked
+   * for yet take bounded memory. It may end at any time, and throws if the connection fails. The
+   * caller aborts `signal` when it is done, which frees everything.
+   */
+  subscribe(
+    endpoint: string,
+    subscription: Subscription,
+    signal: AbortSignal,
+  ): AsyncIterable<unknown>;
+}
+
+/** No byte of the request was sent, so even a write can be sent elsewhere. */
+export class NotConnectedError extends Error {
+  override readonly name = "NotConnectedError";
+}

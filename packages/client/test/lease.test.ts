@@ -1,0 +1,73 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { test } from "node:test";
+import { scriptedCluster } from "./scripted-cluster.ts";
+
+const LEASE = { id: "7", ttl_ms: 9_000 };
+const CLAIM = { key: "l/7", lease: "7", token: 5, revision: 5 };
+
+test("a lease is lost within its time after the sending of the last good renewal", async (t) => {
+  const { client, pass } = scriptedCluster(t, {
+    answer() {
+      const nowMs = performance.now();
+      if (nowMs === 0) return LEASE;
+      return nowMs > 3_000
+        ? "hang"
+        : new Promise((resolve) => setTimeout(() => resolve(LEASE), 2_000));
+    },
+  });
+  const { signal } = await client.lease({ ttlMs: 9_000 });
+  await pass(10_000);
+  assert.equal(signal.aborted, false);
+  await pass(1_999);
+  assert.equal(signal.reason?.code, "lease_lost");
+});
+
+test("a lease outlives a node that hangs", async (t) => {
+  const { client, pass } = scriptedCluster(t, {
+    answer: ({ host }) => (host === "a" && performance.now() > 0 ? "hang" : LEASE),
+  });
+  const lease = await client.lease({ ttlMs: 9_000 });
+  await pass(60_000);
+  assert.ok(lease.isAlive);
+});
+
+test("a lease of a year is renewed three times a year", async (t) => {
+  const ttlMs = 365 * 86_400_000;
+  const { client, pass, requests } = scriptedCluster(t, {
+    answer: () => ({ id: "7", ttl_ms: ttlMs }),
+  });
+  const lease = await client.lease({ ttlMs });
+  await pass(1.1 * ttlMs);
+  assert.deepEqual([lease.isAlive, requests.length], [true, 4]);
+});
+
+test("a waiter leaves a silent node with the same lease, and takes a new one if that has ended", async (t) => {
+  let leases = 0;
+  const { client, pass, subscriptions } = scriptedCluster(t, {
+    answer: ({ pathname }) =>
+      pathname === "/api/leases" ? { ...LEASE, id: `${++leases}` } : undefined,
+    streams: [
+      [{ kind: "queued" }],
+      [{ kind: "error", code: "not_found", detail: "" }],
+      [{ kind: "queued" }],
+    ],
+  });
+  const failed = assert.rejects(
+    client.lock("l", () => {}, { ttlMs: 9_000, waitMs: 6_000 }),
+    { code: "lock_held" },
+  );
+  await pass(7_000);
+  await failed;
+  const asked = subscriptions.map((each) => `${each.endpoint} ${"lease" in each && each.lease}`);
+  assert.deepEqual(asked, ["http://a 1", "http://b 1", "http://b 2"]);
+});
+
+test("a lock whose lease can't be renewed is lost, although its work returns", async (t) => {
+  const { client, pass } = scriptedCluster(t, {
+    answer: () => (performance.now() === 0 ? LEASE : "cut"),
+    streams: [[{ kind: "acquired", ...CLAIM }]],
+  });
+  const locked = client.lock("l", ({ signal }) => once(signal, "abort"), { ttlMs: 9_000 });
+  await Promise.all([assert.rejects(locked, { code: "lock_lost" }), pass(20_000)]);
+});

@@ -1,0 +1,82 @@
+import type { TestContext } from "node:test";
+import { setImmediate } from "node:timers/promises";
+import { type Client, createClient, type Subscription, type Transport } from "../src/index.ts";
+
+/** The body of an answer, which is an error if it has a `status`; or "hang", or "cut". */
+type ScriptedAnswer = Readonly<Record<string, unknown>> | "hang" | "cut";
+
+export interface Script {
+  /** Undefined answers only the question for the latest revision, which is 10. */
+  readonly answer?: (url: URL) => ScriptedAnswer | undefined | Promise<ScriptedAnswer>;
+  /** The messages of each subscription. After them, the node is silent. */
+  readonly streams?: readonly Iterable<object | "cut">[];
+}
+
+export interface ScriptedCluster {
+  readonly client: Client;
+  readonly requests: readonly URL[];
+  readonly subscriptions: readonly (Subscription & { readonly endpoint: string })[];
+  /** Lets virtual time pass, in a thousand steps. */
+  pass(durationMs: number): Promise<void>;
+}
+
+export function retentionAt(revision: number): ScriptedAnswer {
+  const policy = { revisions_max: 0, age_max_ms: 0, bytes_max: 0 };
+  return { ...policy, revision, oldest_revision: 1, history_revisions: 0, history_bytes: 0 };
+}
+
+/** A client of the nodes `a` and `b`, without sockets and in virtual time. */
+export function scriptedCluster(
+  { mock }: TestContext,
+  { answer, streams = [] }: Script,
+): ScriptedCluster {
+  let nowMs = 0;
+  const timers = new Set<{ readonly atMs: number; readonly run: () => void }>();
+  mock.method(performance, "now", () => nowMs);
+  mock.method(globalThis, "clearTimeout", timers.delete.bind(timers));
+  mock.method(globalThis, "setTimeout", (run: () => void, delayMs: number) => {
+    if (delayMs >= 2 ** 31) throw new Error(`no platform has a timer of ${delayMs} ms`);
+    const timer = { atMs: nowMs + delayMs, run };
+    timers.add(timer);
+    return timer;
+  });
+  const requests: URL[] = [];
+  const subscriptions: (Subscription & { readonly endpoint: string })[] = [];
+  const transport: Transport = {
+    async send({ signal, url }) {
+      requests.push(new URL(url));
+      const body = (await answer?.(new URL(url))) ?? retentionAt(10);
+      if (body === "cut") throw new Error("cut");
+      if (body === "hang") return hang(signal);
+      return {
+        status: Number(body["status"] ?? 200),
+        header: () => undefined,
+        text: JSON.stringify(body),
+      };
+    },
+    async *subscribe(endpoint, subscription, signal) {
+      for (const message of streams[subscriptions.push({ ...subscription, endpoint }) - 1] ?? []) {
+        if (message === "cut") throw new Error("cut");
+        yield message;
+      }
+      await hang(signal);
+    },
+  };
+  async function pass(durationMs: number): Promise<void> {
+    for (let step = 0; step < 1_000; step++) {
+      await setImmediate();
+      nowMs += durationMs / 1_000;
+      for (const timer of timers) if (timer.atMs <= nowMs && timers.delete(timer)) timer.run();
+    }
+    await setImmediate();
+  }
+  const client = createClient({ endpoints: ["http://a", "http://b"], transport });
+  return { client, requests, subscriptions, pass };
+}
+
+function hang(signal: AbortSignal): Promise<never> {
+  return new Promise((_, reject) => {
+    signal.throwIfAborted();
+    signal.addEventListener("abort", () => reject(signal.reason));
+  });
+}
