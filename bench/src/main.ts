@@ -4,6 +4,7 @@
  */
 import { benchAttacks } from "./attacks/attack-bench.ts";
 import { type BenchRow, printRows } from "./bench-row.ts";
+import { benchFlaps, benchLocks } from "./client-bench.ts";
 import { benchCore } from "./core-bench.ts";
 import { benchFailover, printFailovers } from "./failover-bench.ts";
 import { benchGossipBurst } from "./gossip-burst.ts";
@@ -45,6 +46,8 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchRow[]>>> = {
   history: benchHistory,
   junk: () => benchJunk(),
   leases: benchLeases,
+  locks: benchLocks,
+  flaps: benchFlaps,
   watches: benchWatches,
 };
 

@@ -18,6 +18,22 @@ export const COMMANDS: readonly CommandSource[] = [
     load: async () => (await import("./client/kv-commands.ts")).KV_COMMAND,
   },
   {
+    name: "lease",
+    load: async () => (await import("./client/lease-commands.ts")).LEASE_COMMAND,
+  },
+  {
+    name: "lock",
+    load: async () => (await import("./client/lock-commands.ts")).LOCK_COMMAND,
+  },
+  {
+    name: "elect",
+    load: async () => (await import("./client/lock-commands.ts")).ELECT_COMMAND,
+  },
+  {
+    name: "session",
+    load: async () => (await import("./client/session-commands.ts")).SESSION_COMMAND,
+  },
+  {
     name: "members",
     load: async () => (await import("./client/members-command.ts")).MEMBERS_COMMAND,
   },
@@ -37,7 +53,16 @@ export const COMMANDS: readonly CommandSource[] = [
     name: "rejoin",
     load: async () => (await import("./node/rejoin-command.ts")).REJOIN_COMMAND,
   },
+  {
+    name: "completion",
+    load: async () =>
+      (await import("./command/completion.ts")).completionCommand(() => loadAll(COMMANDS)),
+  },
 ];
+
+export function loadAll(sources: readonly CommandSource[]): Promise<readonly CliCommand[]> {
+  return Promise.all(sources.map((source) => source.load()));
+}
 
 async function loadNodeCommand(): Promise<CliCommand> {
   // Check first: loading the modules below opens about a hundred files, and fails with an obscure

@@ -1,10 +1,10 @@
 import { assertNever, CaucusError } from "@caucus/base";
 import type { CliCommand, CommandContext } from "./command/command.ts";
 import { commandNamed } from "./command/command-group.ts";
-import { EXIT_CODES, ExitError, type ExitName, exitNameOf } from "./command/exit-codes.ts";
+import { EXIT_CODES, type Exit, ExitError, exitNameOf } from "./command/exit-codes.ts";
 import { overviewText } from "./command/help-text.ts";
 import type { AnySchema } from "./command/option-schema.ts";
-import type { CommandSource } from "./commands.ts";
+import { type CommandSource, loadAll } from "./commands.ts";
 import { refuseUnknownVariables } from "./config/read-environment.ts";
 import { packageVersion } from "./version.ts";
 
@@ -16,7 +16,8 @@ export async function runCaucus(
 ): Promise<number> {
   const context: CommandContext = { ...streams, version: packageVersion() };
   try {
-    return EXIT_CODES[await dispatch(argv, commands, context)].code;
+    const exit = await dispatch(argv, commands, context);
+    return typeof exit === "number" ? exit : EXIT_CODES[exit].code;
   } catch (thrown) {
     const message = thrown instanceof Error ? thrown.message : String(thrown);
     context.stderr.write(`caucus: ${message}${outcomeText(thrown)}\n`);
@@ -31,7 +32,7 @@ async function dispatch(
   argv: readonly string[],
   sources: readonly CommandSource[],
   context: CommandContext,
-): Promise<ExitName> {
+): Promise<Exit> {
   const [name, ...rest] = argv;
   switch (name) {
     case undefined:
@@ -64,14 +65,10 @@ async function load(name: string, sources: readonly CommandSource[]): Promise<Cl
   return source === undefined ? commandNamed(name, await loadAll(sources)) : await source.load();
 }
 
-function loadAll(sources: readonly CommandSource[]): Promise<readonly CliCommand[]> {
-  return Promise.all(sources.map((source) => source.load()));
-}
-
 async function printOverview(
   sources: readonly CommandSource[],
   { stdout, version }: CommandContext,
-): Promise<ExitName> {
+): Promise<Exit> {
   stdout.write(overviewText(version, await loadAll(sources)));
   return "ok";
 }

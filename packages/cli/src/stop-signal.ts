@@ -32,7 +32,7 @@ const SIGNALS = ["SIGINT", "SIGTERM"] as const;
  * undoes that at startup. With nohup, no standard stream is a terminal, so SIGHUP counts only if
  * one of them is.
  */
-function hasTerminal(): boolean {
+export function hasTerminal(): boolean {
   return [0, 1, 2].some((descriptor) => isatty(descriptor));
 }
 

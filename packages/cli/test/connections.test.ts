@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { createClient } from "@caucus/client";
 import { CAUCUS_BIN, startProgram } from "../testing/caucus-process.ts";
 import { ask, type Endpoint, notReadyReasons, withCluster, write } from "../testing/index.ts";
 
@@ -78,8 +79,10 @@ test("N69: a node with few files to open serves clients and its storage, however
   });
   // Enough data to make the database open new files.
   const value = "x".repeat(1_000_000);
+  // It stays on one connection. `fetch` would open others, and compete with the crowd each time.
+  const client = createClient({ endpoints: [`http://${apiAddress}`], timeoutMs: 25_000 });
   for (const key of "abcdefghijklmnopqrstuvwxyz") {
-    await eventually(`${key} is written`, () => write({ apiAddress }, key, value));
+    await eventually(`${key} is written`, () => client.write(key, value));
   }
   crowd.leave();
   node.child.kill("SIGTERM");

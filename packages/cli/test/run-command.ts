@@ -26,7 +26,12 @@ export async function runCommand(
   const out: Uint8Array[] = [];
   let err = "";
   const code = await runCaucus(argv, COMMANDS, {
-    stdout: { write: (chunk) => out.push(Buffer.from(chunk as string)) },
+    stdout: {
+      write(chunk, done) {
+        out.push(Buffer.from(chunk as string));
+        done?.();
+      },
+    },
     stderr: { write: (text) => (err += text) },
     stdin: () => {
       if (stdin === undefined) return assert.fail("nobody reads");

@@ -1,5 +1,5 @@
 import type { CliCommand, CommandContext } from "./command.ts";
-import { ExitError, type ExitName } from "./exit-codes.ts";
+import { type Exit, ExitError } from "./exit-codes.ts";
 import { type CommandHelp, commandText } from "./help-text.ts";
 import { nearestName } from "./nearest-name.ts";
 
@@ -23,7 +23,7 @@ export function defineCommandGroup({
   const help = { name, summary, about, ...nothing, subcommands: commands };
   return {
     ...help,
-    async run(argv, context: CommandContext): Promise<ExitName> {
+    async run(argv, context: CommandContext): Promise<Exit> {
       const [word, ...rest] = argv;
       switch (word) {
         case undefined: {

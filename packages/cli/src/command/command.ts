@@ -3,7 +3,7 @@ import { CaucusError } from "@caucus/base";
 import { describeSource, type Layer, type Sources, unwrap } from "../config/layers.ts";
 import { type Environment, readEnvironment } from "../config/read-environment.ts";
 import type { TextSink } from "../console-logger.ts";
-import { ExitError, type ExitName, exitNameOf } from "./exit-codes.ts";
+import { type Exit, ExitError, exitNameOf } from "./exit-codes.ts";
 import { type CommandHelp, commandText } from "./help-text.ts";
 import { type Positional, parseOptions } from "./option-parser.ts";
 import {
@@ -26,7 +26,8 @@ export interface CommandContext {
 
 /** Standard output, for text or raw bytes. */
 export interface ByteSink extends TextSink {
-  write(chunk: string | Uint8Array): unknown;
+  /** `done` is called when the chunk has been taken, or with an error if the reader has gone. */
+  write(chunk: string | Uint8Array, done?: (error?: Error | null) => void): unknown;
 }
 
 /** Standard input, opened only by a command that reads it. */
@@ -37,7 +38,7 @@ export interface ByteSource extends AsyncIterable<Uint8Array> {
 
 export interface CliCommand extends CommandHelp {
   /** Throws {@link ExitError} or CaucusError with a one-line message. */
-  run(argv: readonly string[], context: CommandContext): Promise<ExitName>;
+  run(argv: readonly string[], context: CommandContext): Promise<Exit>;
 }
 
 export interface CommandOptions<Values> {
@@ -57,7 +58,7 @@ export interface CommandOptions<Values> {
     context: CommandContext,
     positionals: readonly string[],
     sources: Sources,
-  ): Promise<ExitName>;
+  ): Promise<Exit>;
 }
 
 /** Combines a schema with the function that receives the parsed values. */
@@ -74,7 +75,7 @@ export function defineCommand<Values>(options: CommandOptions<Values>): CliComma
   };
   return {
     ...help,
-    async run(argv, context): Promise<ExitName> {
+    async run(argv, context): Promise<Exit> {
       // Load on demand: the file reader would double the amount of code that a short command loads.
       const files = "conf" in help.schema ? await import("../config/config-file.ts") : undefined;
       const parsed = parseOptions(options.schema, argv, {

@@ -1,3 +1,4 @@
+/** The exit codes of `caucus`, and which error leads to which. */
 import { CaucusError } from "@caucus/base";
 
 /** All exit codes of `caucus`; `caucus help` prints this table. */
@@ -19,13 +20,20 @@ export const EXIT_CODES = {
     code: 7,
     doc: "the cluster refused: label in use, node removed, another change in progress, too few live voters, …",
   },
-  notFound: { code: 8, doc: "the key does not exist" },
+  notFound: { code: 8, doc: "the key, lease or session does not exist" },
   unknownOutcome: { code: 9, doc: "a write or a change failed, but may have taken effect" },
   diskFull: { code: 10, doc: "the disk is full: make room, then start the node again" },
-  interrupted: { code: 130, doc: "ended at once by a second signal" },
+  conditionFailed: { code: 11, doc: "a condition does not hold, or somebody else holds the lock" },
+  lost: { code: 12, doc: "the lock or lease was lost" },
+  compacted: { code: 13, doc: "the revision is no longer kept" },
+  cannotRun: { code: 127, doc: "the command that was to run under a lock can't be started" },
+  interrupted: { code: 130, doc: "ended by a second signal, or by one while waiting for a lock" },
 } as const;
 
 export type ExitName = keyof typeof EXIT_CODES;
+
+/** One of the codes above by name, or the code of another program that is passed on. */
+export type Exit = ExitName | number;
 
 /** Ends a command with one line on standard error and a documented code. */
 export class ExitError extends Error {
@@ -48,7 +56,17 @@ export function exitNameOf(thrown: unknown): ExitName {
   if (thrown.outcome === "unknown") return "unknownOutcome";
   switch (thrown.code) {
     case "invalid_argument":
+    case "future_revision":
       return "usage";
+    case "lock_held":
+      return "conditionFailed";
+    case "lock_lost":
+    case "lease_lost":
+      return "lost";
+    case "compacted":
+      return "compacted";
+    case "aborted":
+      return "interrupted";
     case "unsupported":
       return "unsupported";
     case "poisoned":

@@ -71,11 +71,16 @@ export function commandText(command: CommandHelp): string {
       "\n",
     );
   }
-  const places = positionals.map((one) =>
-    one.optional === true ? ` [${one.name}]` : ` ${one.name}`,
-  );
+  const places = (isRest: boolean): string =>
+    positionals
+      .filter((one) => (one.isRest === true) === isRest)
+      .map((one) => {
+        const text = isRest ? `-- ${one.name}…` : one.name;
+        return one.optional === true ? ` [${text}]` : ` ${text}`;
+      })
+      .join("");
   return [
-    `Usage: caucus ${name}${places.join("")} [OPTIONS]`,
+    `Usage: caucus ${name}${places(false)} [OPTIONS]${places(true)}`,
     "",
     ...about,
     ...positionals.flatMap((one) => [`  ${one.name}`, ...wrap(one.doc, INDENT), ""]),

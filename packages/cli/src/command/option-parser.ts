@@ -29,6 +29,8 @@ export interface Positional {
   readonly doc: string;
   /** Optional arguments come after all required ones. */
   readonly optional?: boolean;
+  /** Takes all remaining arguments. */
+  readonly isRest?: boolean;
 }
 
 export interface ParserOptions {
@@ -58,8 +60,12 @@ export function parseOptions<Values>(
   if (missing !== undefined && missing.optional !== true) {
     return { kind: "error", message: `${missing.name} is missing: ${missing.doc}` };
   }
+  const restAt = allowed.findIndex(({ isRest }) => isRest === true);
+  if (restAt >= 0 && collected.dashesAt < Math.min(restAt, positionals.length)) {
+    return { kind: "error", message: `${allowed[collected.dashesAt]?.name} is missing before --` };
+  }
   const extra = positionals[allowed.length];
-  if (extra !== undefined) {
+  if (extra !== undefined && restAt < 0) {
     return { kind: "error", message: `unexpected argument ${JSON.stringify(extra)}` };
   }
   return { kind: "values", values, sources, positionals };
@@ -69,6 +75,8 @@ type Collected =
   | {
       readonly kind: "collected";
       readonly layer: Layer;
+      /** How many positional arguments come before `--`; all if there is none. */
+      readonly dashesAt: number;
       readonly positionals: readonly string[];
     }
   | { readonly kind: "help" }
@@ -84,8 +92,8 @@ function collect(schema: AnySchema, argv: readonly string[]): Collected {
     if (argument === "-h" || argument === "--help") return { kind: "help" };
     if (argument === "-V" || argument === "--version") return { kind: "version" };
     if (argument === "--") {
-      positionals.push(...argv.slice(at + 1));
-      break;
+      const all = [...positionals, ...argv.slice(at + 1)];
+      return { kind: "collected", layer, positionals: all, dashesAt: positionals.length };
     }
     if (!argument.startsWith("--")) {
       positionals.push(argument);
@@ -109,7 +117,7 @@ function collect(schema: AnySchema, argv: readonly string[]): Collected {
     const before = layer.get(field)?.texts ?? [];
     layer.set(field, { source: { kind: "flag", name }, texts: [...before, text] });
   }
-  return { kind: "collected", layer, positionals };
+  return { kind: "collected", layer, positionals, dashesAt: positionals.length };
 }
 
 function unknownOption(written: string, names: ReadonlyMap<string, string>): string {

@@ -1,0 +1,165 @@
+/** The commands of `caucus kv` that change keys. */
+import { printable } from "@caucus/base";
+import type { BranchResult, WriteOptions } from "@caucus/client";
+import { type CliCommand, defineCommand } from "../command/command.ts";
+import { ExitError, type ExitName } from "../command/exit-codes.ts";
+import type { OptionSchema } from "../command/option-schema.ts";
+import { givenValue, KEY, missingKey } from "./arguments.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf, jsonText } from "./client-schema.ts";
+import { print, shownValue } from "./output.ts";
+
+interface WriteFlags extends ClientFlags {
+  readonly lock: string | undefined;
+  readonly lockToken: number | undefined;
+  readonly session: number | undefined;
+  readonly sequence: number | undefined;
+}
+
+const WRITE_SCHEMA: OptionSchema<WriteFlags> = {
+  lock: {
+    type: "text",
+    placeholder: "NAME",
+    doc: "Writes only if --lock-token holds this lock, and exits with 12 otherwise. caucus lock sets both for its command, as CAUCUS_LOCK and CAUCUS_LOCK_TOKEN.",
+  },
+  lockToken: { type: "integer", doc: "With --lock: the fencing token." },
+  session: {
+    type: "integer",
+    settableBy: "flag",
+    doc: "An id from caucus session open. The write then counts once, however often it is repeated.",
+  },
+  sequence: {
+    type: "integer",
+    settableBy: "flag",
+    doc: "With --session: the number of the write, counted from 1. A repetition has the same one.",
+  },
+  ...CLIENT_SCHEMA,
+};
+
+function writeOptions({ lock, lockToken, sequence, session }: WriteFlags): WriteOptions {
+  if ((lock === undefined) !== (lockToken === undefined)) {
+    throw new ExitError("usage", "--lock and --lock-token must be given together");
+  }
+  if ((session === undefined) !== (sequence === undefined)) {
+    throw new ExitError("usage", "--session and --sequence must be given together");
+  }
+  return {
+    lock: lock && lockToken ? { name: lock, token: lockToken } : undefined,
+    session: session && sequence ? { id: session, sequence } : undefined,
+  };
+}
+
+interface PutFlags extends WriteFlags {
+  readonly lease: string | undefined;
+  readonly file: string | undefined;
+}
+
+export const PUT: CliCommand = defineCommand<PutFlags>({
+  name: "kv put",
+  otherWords: ["set", "write"],
+  summary: "sets a key",
+  about: [
+    "Sets a key. Returns once a majority of the voters has it on disk. The value comes from the argument, a file or standard input, and can be any bytes up to 1 MiB.",
+  ],
+  positionals: [
+    KEY,
+    {
+      name: "VALUE",
+      doc: "The new value. If missing or -, read from standard input.",
+      optional: true,
+    },
+  ],
+  schema: {
+    file: {
+      type: "path",
+      settableBy: "flag",
+      placeholder: "PATH",
+      doc: "Reads the value from a file.",
+    },
+    lease: {
+      type: "text",
+      settableBy: "flag",
+      placeholder: "ID",
+      doc: "The key is deleted when this lease ends.",
+    },
+    ...WRITE_SCHEMA,
+  },
+  async run(flags, context, [key = "", value]): Promise<ExitName> {
+    const bytes = await givenValue("VALUE", flags.file, value, context.stdin);
+    const receipt = await clientOf(flags).write(key, bytes, {
+      ...writeOptions(flags),
+      lease: flags.lease,
+    });
+    print(context, flags, { key, ...receipt }, `revision ${receipt.revision}`);
+    return "ok";
+  },
+});
+
+export const DELETE: CliCommand = defineCommand<WriteFlags>({
+  name: "kv delete",
+  otherWords: ["del", "remove", "rm"],
+  summary: "deletes a key",
+  about: ["Deletes a key. Exits with 8 if the key does not exist."],
+  positionals: [KEY],
+  schema: WRITE_SCHEMA,
+  async run(flags, context, [key = ""]): Promise<ExitName> {
+    const receipt = await clientOf(flags).delete(key, writeOptions(flags));
+    if (flags.json) context.stdout.write(jsonText({ key, ...receipt }));
+    else if (!receipt.deleted) throw missingKey(key);
+    else context.stdout.write(`revision ${receipt.revision}\n`);
+    return receipt.deleted ? "ok" : "notFound";
+  },
+});
+
+export const TXN: CliCommand = defineCommand<Omit<PutFlags, "lease">>({
+  name: "kv txn",
+  otherWords: ["transaction"],
+  summary: "compares keys, and then reads, writes and deletes others, all at once",
+  about: [
+    "Runs a transaction in the form of POST /api/txn, of up to 1 MiB. Exits with 11 if its conditions do not hold. For example:",
+    `caucus kv txn '{"conditions": [{"key": "a", "exists": false}], "success": [{"op": "put", "key": "a", "value": "1"}], "failure": [{"op": "get", "key": "a"}]}'`,
+  ],
+  positionals: [
+    {
+      name: "JSON",
+      doc: "The transaction. If missing or -, read from standard input.",
+      optional: true,
+    },
+  ],
+  schema: {
+    file: { type: "path", settableBy: "flag", doc: "Reads the transaction from a file." },
+    ...WRITE_SCHEMA,
+  },
+  async run(flags, context, [json]): Promise<ExitName> {
+    const body = parseTransaction(await givenValue("JSON", flags.file, json, context.stdin));
+    const result = await clientOf(flags).transaction(body).commit(writeOptions(flags));
+    print(
+      context,
+      flags,
+      result,
+      [...branchLines(result), `revision ${result.revision}`].join("\n"),
+    );
+    return result.succeeded ? "ok" : "conditionFailed";
+  },
+});
+
+/** The node checks the fields. */
+function parseTransaction(given: string | Uint8Array): object {
+  try {
+    return JSON.parse(
+      typeof given === "string" ? given : new TextDecoder("utf-8", { fatal: true }).decode(given),
+    );
+  } catch (thrown) {
+    throw new ExitError("usage", `the transaction is not JSON: ${(thrown as Error).message}`);
+  }
+}
+
+function branchLines({ results, succeeded }: BranchResult<string>): readonly string[] {
+  const lines = results.flatMap(({ count, op, records, txn }) => {
+    if (txn !== undefined) return branchLines(txn);
+    const shown = records.map(({ encoding = "utf-8", key, value }) =>
+      printable(`  ${key}  ${shownValue({ encoding, value })}`),
+    );
+    return [`${op}: ${count} ${count === 1 ? "key" : "keys"}`, ...shown];
+  });
+  return [succeeded ? "success" : "failure", ...lines.map((line) => `  ${line}`)];
+}

@@ -1,0 +1,55 @@
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { delimiter, join } from "node:path";
+import type * as Library from "@caucus/client";
+import type { JSHandle, Page } from "playwright-core";
+
+const PACKAGES = new URL("../../../../", import.meta.url);
+const imports = {
+  "@caucus/base": "/base/dist/src/index.js",
+  "@caucus/client": "/client/dist/src/index.js",
+};
+const HTML = `<script type="importmap">${JSON.stringify({ imports })}</script>`;
+
+/** The path of an installed program, or undefined. */
+export function installed(name: string): string | undefined {
+  const folders = [...(process.env["PATH"] ?? "").split(delimiter), "/usr/sbin"];
+  return folders.map((folder) => join(folder, name)).find(existsSync);
+}
+
+export interface BrowserPage {
+  readonly page: Page;
+  readonly origin: string;
+  readonly library: JSHandle<typeof Library>;
+}
+
+/** A page in Chromium that has loaded the client as it is built. Fails if it has an uncaught error. */
+export async function withPage(body: (opened: BrowserPage) => Promise<void>): Promise<void> {
+  const { chromium } = await import("playwright-core");
+  const browser = await chromium.launch({ executablePath: installed("chromium") ?? "" });
+  const server = createServer(async ({ url = "" }, response) => {
+    const isScript = /^[\w/-]+\.js$/.test(url);
+    response.setHeader("content-type", isScript ? "text/javascript" : "text/html");
+    response.end(isScript ? await readFile(new URL(`.${url}`, PACKAGES)) : HTML);
+  });
+  try {
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const page = await browser.newPage();
+    const errors: Error[] = [];
+    page.on("pageerror", (error) => errors.push(error));
+    await page.goto(origin);
+    await body({
+      page,
+      origin,
+      library: await page.evaluateHandle(() => import("@caucus/client")),
+    });
+    if (errors.length > 0) throw errors[0];
+  } finally {
+    await browser.close();
+    server.close();
+  }
+}
