@@ -47,7 +47,8 @@ export const socketRequestSchemas = {
     }),
   },
   cancel: {
-    description: "Ends a watch, or the wait for a lock.",
+    description:
+      "Ends a watch, or the wait for a lock. If that is too late, the answer is `acquired`.",
     ...bodyOf(["kind", "id"], { kind: kind("cancel"), id }),
   },
   mark: {
@@ -131,12 +132,15 @@ const renewed = {
 const refused = {
   description:
     "A message was refused, or the wait for a lock has failed. The connection stays open.",
-  ...answerOf({
+  type: "object",
+  required: ["kind", "id", "code", "detail"],
+  properties: {
     kind: kind("error"),
     id: { ...id, type: ["string", "null"], description: "The id in that message, if it has one." },
     code: { type: "string", description: "As in the errors of all other routes." },
     detail: { type: "string", description: "What is wrong and what is allowed." },
-  }),
+    reason: { type: "string", description: "Present only if the code has several causes." },
+  },
 } as const;
 
 const reason = { type: "string" } as const;

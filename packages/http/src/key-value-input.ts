@@ -46,6 +46,8 @@ export function oldKeyBytes(key: unknown, field = "key"): Uint8Array {
 
 /** Like {@link keyBytes}, for the name of a lock or an election. */
 export function lockBytes(name: unknown, field = "name"): Uint8Array {
+  if (name === "." || name === "..")
+    throw invalid(`${field} can't be ${quote(name)}: no path has it`);
   return keyBytes(name, field, LOCK_NAME_BYTES_MAX);
 }
 

@@ -69,7 +69,7 @@ test("H85: a member that can't be reached is passed over; without any, the clien
     const client = await connect(t, (await agentBefore(t, ports)).url);
     assert.equal((await client.ended)[0], 1013);
     const [{ detail, ...error } = {}] = client.messages;
-    assert.deepEqual(error, { kind: "error", id: null, code: "unavailable" });
+    assert.deepEqual(error, { kind: "error", id: null, code: "unavailable", reason: "no_member" });
     assert.match(String(detail), reason);
   }
 });

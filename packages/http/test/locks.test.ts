@@ -193,3 +193,25 @@ test("bad input is refused with the field and what is allowed", () =>
     }
     assert.deepEqual(commands, []);
   }));
+
+/** Lets a `cancel` overtake the write of its `acquire`. Resolves with the kind of the last answer. */
+async function cancelEarly({ service, url }: Scene, name: string, lease: string): Promise<unknown> {
+  const socket = new SocketClient(url);
+  const { write } = service;
+  service.write = (command) => socket.heard({ kind: "renewed" }).then(() => write(command));
+  await socket.opened;
+  socket.send({ kind: "acquire", id: "a", name, lease }, { kind: "cancel", id: "a" });
+  socket.send({ kind: "renew", leases: [lease] });
+  return (await socket.heard({ id: "a" }))[0]?.["kind"];
+}
+
+test("H92: a cancel that comes too late is answered with the lock", () =>
+  withLock(async (scene) => assert.equal(await cancelEarly(scene, "free", "2"), "acquired")));
+
+test("H93: a request that was given up and executed late leaves the one that replaced it alone", () =>
+  withLock(async (scene) => {
+    const waiting = await scene.stream("2");
+    assert.equal(await cancelEarly(scene, "jobs", "2"), "canceled");
+    await scene.send("DELETE", "/api/leases/1");
+    assert.match(await waiting.text(), /event: acquired/);
+  }));

@@ -62,7 +62,8 @@ export class ClientSocket {
   readonly #outbox: Outbox;
   readonly #large: LargeMessages;
   readonly #renewals: LeaseRenewals;
-  readonly #watches = new Map<string, Pick<SocketWatch, "close" | "mark">>();
+  readonly #watches = new Map<string, SocketWatch>();
+  readonly #waits = new Map<string, AbortController>();
   readonly #arrived = new BoundedQueue<Buffer>(ARRIVED_MAX);
   #isHandling = false;
   #refusedInARow = 0;
@@ -84,7 +85,7 @@ export class ClientSocket {
     socket.on("pong", () => heartbeat.heard());
     socket.on("close", () => {
       clearInterval(timer);
-      this.#endWatches();
+      this.#endAll();
     });
   }
 
@@ -93,7 +94,7 @@ export class ClientSocket {
   }
 
   close(code: number, reason: string): void {
-    this.#endWatches();
+    this.#endAll();
     this.#socket.close(code, reason);
   }
 
@@ -103,9 +104,10 @@ export class ClientSocket {
     this.close(CLOSE_CODES.tryLater, "this node can't serve you now, try again later");
   }
 
-  #endWatches(): void {
+  #endAll(): void {
     for (const watch of this.#watches.values()) watch.close();
     this.#watches.clear();
+    for (const wait of this.#waits.values()) wait.abort();
   }
 
   async #handleAll(): Promise<void> {
@@ -139,9 +141,9 @@ export class ClientSocket {
   }
 
   #tellError(id: string | null, thrown: unknown): void {
-    const { code, detail } = problemOfThrown(thrown, 0);
+    const { code, detail, reason } = problemOfThrown(thrown, 0);
     if (code === "internal") this.#services.logger.error("a message failed", { reason: detail });
-    this.#outbox.answer({ kind: "error", id, code, detail });
+    this.#outbox.answer({ kind: "error", id, code, reason, detail });
   }
 
   #refuse(id: string | null, thrown: unknown): void {
@@ -161,9 +163,7 @@ export class ClientSocket {
         this.#acquire(request);
         break;
       case "cancel":
-        this.#watchOf(request.id).close();
-        this.#watches.delete(request.id);
-        this.#outbox.answer({ kind: "canceled", id: request.id });
+        this.#cancel(request.id);
         break;
       case "mark":
         this.#watchOf(request.id).mark();
@@ -178,7 +178,16 @@ export class ClientSocket {
     }
   }
 
-  #watchOf(id: string): Pick<SocketWatch, "close" | "mark"> {
+  #cancel(id: string): void {
+    // A wait answers when it has ended, because it may have got the lock just now.
+    this.#waits.get(id)?.abort();
+    if (this.#waits.has(id)) return;
+    this.#watchOf(id).close();
+    this.#watches.delete(id);
+    this.#outbox.answer({ kind: "canceled", id });
+  }
+
+  #watchOf(id: string): SocketWatch {
     const watch = this.#watches.get(id);
     if (watch !== undefined) return watch;
     throw new CaucusError("not_found", `there is no watch with the id ${quote(id)}`);
@@ -186,10 +195,10 @@ export class ClientSocket {
 
   #admit(id: string, cluster: string | undefined): void {
     requireCluster(this.#services.node, cluster);
-    if (this.#watches.has(id)) {
+    if (this.#watches.has(id) || this.#waits.has(id)) {
       throw new CaucusError("conflict", `the id ${quote(id)} is in use on this connection`);
     }
-    if (this.#watches.size >= WATCHES_MAX) {
+    if (this.#watches.size + this.#waits.size >= WATCHES_MAX) {
       throw CaucusError.overloaded(`one connection can have at most ${WATCHES_MAX} watches`);
     }
   }
@@ -198,22 +207,20 @@ export class ClientSocket {
     this.#admit(id, cluster);
     const command = acquireOf(fields, true);
     const gone = new AbortController();
-    this.#watches.set(id, { close: () => gone.abort(), mark: () => {} });
+    this.#waits.set(id, gone);
     const tell = (kind: "queued" | "acquired", claim: ClaimResult): void =>
       this.#outbox.answer({ kind, id, ...claimBody(command, claim) });
     const queued = (claim: ClaimResult): void => {
       if (!gone.signal.aborted && !this.#outbox.isBusy) tell("queued", claim);
     };
-    // After a `cancel`, the id may belong to something else.
-    const finish = (answer: () => void): void => {
-      if (gone.signal.aborted) return;
-      this.#watches.delete(id);
-      answer();
+    const failed = (thrown: unknown): void => {
+      if (CaucusError.from(thrown).code !== "aborted") this.#tellError(id, thrown);
+      else this.#outbox.answer({ kind: "canceled", id });
     };
-    this.#services.locks.acquire({ command, gone: gone.signal, queued }).then(
-      (claim) => finish(() => tell("acquired", claim)),
-      (thrown) => finish(() => this.#tellError(id, thrown)),
-    );
+    this.#services.locks
+      .acquire({ command, gone: gone.signal, queued })
+      .finally(() => this.#waits.delete(id))
+      .then((claim) => tell("acquired", claim), failed);
   }
 
   #open({ cluster, id, ...fields }: SocketWatchBody): void {

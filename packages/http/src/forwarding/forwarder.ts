@@ -148,7 +148,7 @@ function notTwice(request: FastifyRequest): CaucusError {
 function noMember(request: FastifyRequest, why: string): CaucusError {
   const message = `no member of the cluster can be reached from this node, which only takes part in gossip: ${why}`;
   const options = { retryAfterSeconds: 1, ...outcomeOf(request, "not_applied") };
-  return new CaucusError("unavailable", message, options);
+  return new CaucusError("unavailable", message, { ...options, reason: "no_member" });
 }
 
 function lost(request: FastifyRequest, why: string): CaucusError {

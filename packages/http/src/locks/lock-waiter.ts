@@ -38,17 +38,23 @@ export class LockWaiter implements Sleeper {
   readonly #services: LockServices;
   readonly #request: LockRequest;
   #isWoken = false;
+  #goneAtMs = 0;
   #error: CaucusError | undefined;
   #interrupt: () => void = () => {};
   #renewAtMs = 0;
   /** From then on, the client has reason to think that this node no longer serves it. */
   #overdueAtMs = 0;
+  /** Until then, this may be an old request that has lain in the socket of a node that hung. */
+  #suspectUntilMs = 0;
 
   constructor(services: LockServices, request: LockRequest) {
     this.key = latin1(claimKey(request.command.lock, request.command.lease));
     this.#services = services;
     this.#request = request;
-    request.gone.addEventListener("abort", () => this.#interrupt());
+    request.gone.addEventListener("abort", () => {
+      this.#goneAtMs = performance.now();
+      this.#interrupt();
+    });
   }
 
   wake(): void {
@@ -67,6 +73,7 @@ export class LockWaiter implements Sleeper {
     const endMs = performance.now() + waitMs;
     this.#overdueAtMs = performance.now() + GRACE_MS;
     const claim = await this.#write(command);
+    if (claim.attempt > 1) this.#suspectUntilMs = performance.now() + GRACE_MS;
     const named = { lock: command.lock, lease: command.lease, token: claim.token };
     const withdrawal = { kind: "withdraw-claim", ...named, attempt: claim.attempt } as const;
     let latest = claim;
@@ -112,11 +119,11 @@ export class LockWaiter implements Sleeper {
   }
 
   /**
-   * H93: a client that has gone leaves the queue. But if this node was late with a renewal, the client
-   * has probably gone to another one: its claim stays, and ends with its lease if it has not.
+   * H93: a client that has gone leaves the queue. But if this node was late with the request or with a
+   * renewal, the client has probably gone to another one: its claim stays, or ends with its lease.
    */
   async #abandon(withdrawal: Command): Promise<CaucusError> {
-    if (performance.now() < this.#overdueAtMs) {
+    if (this.#goneAtMs >= this.#suspectUntilMs && performance.now() < this.#overdueAtMs) {
       const endMs = performance.now() + GRACE_MS;
       while (performance.now() < endMs && this.#error === undefined) await this.#sleep(endMs);
       await this.#services.keyValues.write(withdrawal);
