@@ -145,6 +145,15 @@ describe("writes at a busy node", () => {
     assert.equal(node.seen.length, 1, "5 s are more than what is left: it does not wait in vain");
   });
 
+  it("does not wait at an agent that sees no cluster", async () => {
+    await using agent = await startFakeNode(() =>
+      refused(503, "unavailable", { ...NOT_APPLIED, reason: "no_member" }),
+    );
+    const client = createClient({ endpoints: [agent.endpoint] });
+    await assert.rejects(client.write("a", "1"), { message: "because unavailable" });
+    assert.equal(agent.seen.length, 1);
+  });
+
   it("does not repeat bad input, and says that it was not applied", async () => {
     await using node = await startFakeNode(() => refused(400, "invalid_argument"));
     const client = createClient({ endpoints: [node.endpoint] });

@@ -32,6 +32,16 @@ test("a lease outlives a node that hangs", async (t) => {
   assert.ok(lease.isAlive);
 });
 
+test("a lease outlives a proxy that answers 500 for a second", async (t) => {
+  const isBroken = (): boolean => performance.now() > 0 && performance.now() < 4_000;
+  const { client, pass } = scriptedCluster(t, {
+    answer: () => (isBroken() ? { status: 500 } : LEASE),
+  });
+  const lease = await client.lease({ ttlMs: 9_000 });
+  await pass(20_000);
+  assert.ok(lease.isAlive);
+});
+
 test("a lease of a year is renewed three times a year", async (t) => {
   const ttlMs = 365 * 86_400_000;
   const { client, pass, requests } = scriptedCluster(t, {
@@ -49,7 +59,7 @@ test("a waiter leaves a silent node with the same lease, and takes a new one if 
       pathname === "/api/leases" ? { ...LEASE, id: `${++leases}` } : undefined,
     streams: [
       [{ kind: "queued" }],
-      [{ kind: "error", code: "not_found", detail: "" }],
+      [{ kind: "error", code: "not_found", reason: "unknown_lease", detail: "" }],
       [{ kind: "queued" }],
     ],
   });

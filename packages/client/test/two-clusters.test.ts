@@ -47,6 +47,17 @@ describe("endpoints of two clusters", () => {
     await assert.rejects(client.get("a"), { code: "wrong_cluster", message: why });
   });
 
+  it("H17: an election in the own cluster is not mistaken for another cluster", async () => {
+    await using own = await startFakeNode(() => ({ status: 503, body: { code: "no_leader" } }));
+    await using other = await startMember(TWO);
+    const options = {
+      endpoints: [own.endpoint, other.endpoint],
+      cluster: ONE,
+      retryPauseMs: 10_000,
+    };
+    await assert.rejects(createClient(options).get("a"), { code: "no_leader" });
+  });
+
   it("H17: of first requests that are under way together, those to the other cluster fail", async () => {
     let release = (): void => {};
     const released = new Promise<void>((resolve) => {

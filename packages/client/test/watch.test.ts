@@ -80,20 +80,29 @@ test("a loop body of 40 s is no silence, and nothing is read ahead of it", async
   assert.deepEqual(positions(cluster), ["a 11"]);
 });
 
-test("a watch from the future skips what comes before", async (t) => {
-  const cluster = scriptedCluster(t, {
-    streams: [[put(11, "early"), mark(12), put(13, "wanted")]],
-  });
-  const seen = collect(cluster.client.watch("", { from: 13 }));
+test("a position that the cluster has not reached is an error, not silence", async (t) => {
+  const cluster = scriptedCluster(t, {});
+  const seen = collect(cluster.client.watch("", { from: 12 }));
   await cluster.pass(1);
-  assert.deepEqual(seen, ["wanted"]);
+  assert.deepEqual(seen, ["future_revision"]);
 });
 
-test("a cluster that has gone back to an earlier revision ends the watch", async (t) => {
+test("a node that hangs before its first message is left within the timeout", async (t) => {
+  const cluster = scriptedCluster(t, { streams: [[], [put(11, "a")]] });
+  const seen = collect(cluster.client.watch("", { timeoutMs: 1_000 }));
+  await cluster.pass(1_000);
+  assert.deepEqual(seen, ["a"]);
+});
+
+test("a cluster that has gone back to an earlier revision ends the watch, and gets no more writes", async (t) => {
   const cluster = scriptedCluster(t, { streams: [[put(11, "a"), "cut"]] });
   const seen = collect(cluster.client.watch(""));
   await cluster.pass(1_000);
   assert.deepEqual(seen, ["a", "wrong_cluster"]);
+  await assert.rejects(cluster.client.write("a", ""), {
+    code: "wrong_cluster",
+    outcome: "not_applied",
+  });
 });
 
 test("a watch fails if it can't begin, but then outlasts any outage until it is ended", async (t) => {
@@ -137,7 +146,9 @@ test("a mirror watches from the revision of its list, and lists again after a co
   ];
   const cluster = scriptedCluster(t, { answer: () => answers.shift(), streams });
   const changes: (readonly string[])[] = [];
-  const mirror = await cluster.client.json().mirror("", { onChange: (keys) => changes.push(keys) });
+  const mirror = await cluster.client
+    .json()
+    .mirror("", { onChange: (keys) => new Promise(() => changes.push(keys)) });
   await cluster.pass(3_000);
   assert.deepEqual(positions(cluster), ["a 11", "a 31"]);
   assert.match(`${cluster.requests[2]}`, /after=gone.*revision=10/);

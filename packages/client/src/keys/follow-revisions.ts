@@ -23,24 +23,24 @@ export interface Progress {
 /**
  * Yields each revision once, whole and in order, from one node after another. It reads no faster than
  * its caller.
- * @throws CaucusError `compacted`, `wrong_cluster`, `invalid_argument`, or that of the signal
+ * @throws CaucusError `compacted`, `future_revision`, `wrong_cluster`, or that of the signal
  */
 export async function* followRevisions(
   loop: RequestLoop,
   fields: Omit<SocketWatchBody, "id" | "kind" | "revision">,
   options: FollowOptions,
 ): AsyncGenerator<Progress, never> {
-  const { signal } = options;
   let next = options.from ?? options.latest + 1;
   let known: number | undefined = options.latest;
-  for (const retries = new Retries(loop, options); ; await retries.pause()) {
+  if (next > known + 1) throw tooEarly(next, known);
+  const retries = new Retries(loop, options);
+  for (;;) {
     try {
-      const latest: number = known ?? (await latestRevision(loop, { signal }));
+      const latest: number = known ?? (await latestRevision(loop, options));
       known = undefined;
-      // A watch from the future would get no marks, and so look like a node without news.
-      const watch = { ...fields, kind: "watch", revision: Math.min(next, latest + 1) } as const;
+      const watch = { ...fields, kind: "watch", revision: next } as const;
       let events: EventAnswer[] = [];
-      for await (const message of subscribe(loop, watch, loop.config.silenceMs, signal)) {
+      for await (const message of subscribe(loop, watch, loop.config.silenceMs, options)) {
         const kind = fieldOf(message, "kind");
         if (kind === "compacted") throw compacted(next, message);
         if (kind !== "events" && kind !== "mark") continue;
@@ -50,14 +50,21 @@ export async function* followRevisions(
         // A mark can come between two parts of a revision.
         if (part === undefined ? events.length > 0 : part.more) continue;
         const revision = number(fieldOf(message, "revision"), "revision");
-        yield { revision, events: revision < next ? [] : events, isCurrent: revision >= latest };
-        next = Math.max(next, revision + 1);
+        yield { revision, events, isCurrent: revision >= latest };
+        next = revision + 1;
         events = [];
       }
     } catch (thrown) {
       retries.failed(thrown);
     }
+    await retries.pause();
   }
+}
+
+/** A node would wait. But such a position comes from another cluster, or from before a restore. */
+function tooEarly(wanted: number, latest: number): CaucusError {
+  const message = `from must be at most the next revision, ${latest + 1}, not ${wanted}; was the cluster replaced or restored?`;
+  return new CaucusError("future_revision", message);
 }
 
 function compacted(wanted: number, message: unknown): CaucusError {

@@ -12,7 +12,7 @@ import type { LastingOptions } from "./watch.ts";
 const PAGE_KEYS = 1_000;
 
 export interface MirrorOptions extends LastingOptions {
-  /** Called after these keys were written or deleted together. If it fails, the mirror ends. */
+  /** Called after these keys have changed together, and not waited for. If it fails, the mirror ends. */
   readonly onChange?: (keys: readonly string[]) => unknown;
 }
 
@@ -113,8 +113,7 @@ class LiveMirror<Out> implements Mirror<Out> {
   async #run(): Promise<never> {
     for (let isBehind = false; ; isBehind = true) {
       try {
-        if (isBehind)
-          await this.#tell(await persist(this.#loop, this.#options, () => this.#load()));
+        if (isBehind) this.#tell(await persist(this.#loop, this.#options, () => this.#load()));
         await this.#follow();
       } catch (thrown) {
         if (this.signal.aborted || CaucusError.from(thrown).code !== "compacted") throw thrown;
@@ -163,12 +162,15 @@ class LiveMirror<Out> implements Mirror<Out> {
       }
       this.#revision = revision;
       if (isCurrent) this.#currentAtMs = performance.now();
-      await this.#tell(events.map(({ key }) => key));
+      this.#tell(events.map(({ key }) => key));
     }
   }
 
-  async #tell(keys: readonly string[]): Promise<void> {
-    if (keys.length > 0 && !this.signal.aborted) await this.#options.onChange?.(keys);
+  /** Does not wait for the program: the mirror would fall behind without knowing it. */
+  #tell(keys: readonly string[]): void {
+    if (keys.length === 0 || this.signal.aborted) return;
+    const told = Promise.resolve(this.#options.onChange?.(keys));
+    told.catch((thrown) => this.#scope.end(CaucusError.from(thrown)));
   }
 
   #slotOf(key: string, record: Omit<EntryAnswer, "key" | "keyEncoding">): Promise<Slot<Out>> {

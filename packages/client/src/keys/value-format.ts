@@ -38,8 +38,8 @@ interface SchemaIssue {
 export const TEXT: ValueFormat<string | Uint8Array, string> = {
   async encode(value, what) {
     if (typeof value === "string") return { value };
-    if (!ArrayBuffer.isView(value))
-      throw invalid(what, "must be a string or bytes; use json() for others");
+    if (value?.[Symbol.toStringTag] !== "Uint8Array")
+      throw invalid(what, "must be a string or a Uint8Array; use json() for others");
     try {
       return { value: new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(value) };
     } catch {

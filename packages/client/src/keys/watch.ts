@@ -16,7 +16,7 @@ export interface LastingOptions extends CallOptions {
 }
 
 export interface WatchOptions extends LastingOptions {
-  /** The first revision whose changes are wanted. Default: the one after `start`. */
+  /** The first revision whose changes are wanted. Default and maximum: the one after `start`. */
   readonly from?: number | undefined;
   /** The loop ends after this revision. Default: never. */
   readonly until?: number | undefined;

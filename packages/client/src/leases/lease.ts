@@ -50,18 +50,16 @@ export function keepLease(
     const why = failure?.message ?? `it was not renewed within ${ttlMs} ms`;
     return new CaucusError("lease_lost", `lease ${id} is lost: ${why}`, { cause: failure });
   };
-  const isAlive = (): boolean => {
-    life.endAt(sentMs + ttlMs * TRUSTED_FOR, lost);
-    return !signal.aborted;
-  };
+  const endMs = (): number => sentMs + ttlMs * TRUSTED_FOR;
   const onInterrupted = (error: CaucusError): void => {
     failure = error;
   };
 
-  async function renewForEver(): Promise<void> {
+  async function renewForEver(): Promise<never> {
     // All endpoints get their turn before the lease is lost, even if some hang.
     const call = { signal, timeoutMs: Math.min(loop.config.timeoutMs, Math.floor(ttlMs / 2)) };
-    while (isAlive()) {
+    for (;;) {
+      life.endAt(endMs(), lost);
       await pause(sentMs + ttlMs * RENEWED_AFTER - performance.now(), signal);
       ({ sentMs } = await persist(loop, { signal, onInterrupted }, () =>
         renewLease(loop, id, call),
@@ -83,7 +81,8 @@ export function keepLease(
   return {
     ...{ id, ttlMs, signal, revoke },
     get isAlive() {
-      return isAlive();
+      if (performance.now() >= endMs()) life.end(lost());
+      return !signal.aborted;
     },
     [Symbol.asyncDispose]: revoke,
   };

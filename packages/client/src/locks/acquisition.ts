@@ -2,7 +2,7 @@
 import { CaucusError } from "@caucus/base";
 import { fieldOf } from "../answers/json.ts";
 import { type Claim, type LeaseGrant, readClaim } from "../answers/state-answers.ts";
-import { checkNumber } from "../client-config.ts";
+import { type CallOptions, checkNumber } from "../client-config.ts";
 import type { LastingOptions } from "../keys/watch.ts";
 import { keepLease, type Lease, RENEWED_AFTER } from "../leases/lease.ts";
 import { giveUpLease, grantLease, renewLease } from "../leases/lease-calls.ts";
@@ -53,25 +53,27 @@ export async function acquire(
     scope.endAt(deadlineMs, () => new CaucusError("lock_held", message));
   };
   const ask = (lease: LeaseGrant): Promise<Claim> => {
-    if (waitMs > 0) return waitInQueue(loop, candidacy, lease, { ...call, queued });
+    if (waitMs > 0) return waitInQueue(loop, candidacy, lease, call, queued);
     const body = { lease: lease.id, value: candidacy.value };
-    return loop.run(stateRequest("repeatable", route, readClaim, { body }), call);
+    return loop.run(stateRequest("repeatable", route, readClaim, { body, isLatest: true }), call);
   };
   try {
-    for (let failure: CaucusError | undefined; ; await retries.pause()) {
+    let isLeaseGone = false;
+    for (let isFirst = true; ; isFirst = false) {
       try {
-        if (failure !== undefined) await latestRevision(loop, call);
+        if (!isFirst) await latestRevision(loop, call);
         // The lease has ended before the lock was used, so nothing is lost but the place.
-        if (failure?.code === "not_found") granted = await grantLease(loop, ttlMs, call);
+        if (isLeaseGone) granted = await grantLease(loop, ttlMs, call);
+        isLeaseGone = false;
         const claim = await ask(granted.answer);
         const isFresh = performance.now() < granted.sentMs + ttlMs * RENEWED_AFTER;
         if (!isFresh) granted = await renewLease(loop, claim.lease, call);
         return { claim, lease: keepLease(loop, granted) };
       } catch (thrown) {
-        failure = CaucusError.from(thrown);
-        const isLeaseGone = failure.code === "not_found";
-        retries.failed(isLeaseGone ? new CaucusError("unavailable", failure.message) : failure);
+        if (CaucusError.from(thrown).reason === "unknown_lease") isLeaseGone = true;
+        else retries.failed(thrown);
       }
+      await retries.pause();
     }
   } catch (thrown) {
     await giveUpLease(loop, granted.answer);
@@ -85,12 +87,13 @@ async function waitInQueue(
   loop: RequestLoop,
   candidacy: Candidacy,
   { id, ttlMs }: LeaseGrant,
-  { queued, signal }: { readonly queued: () => void; readonly signal: AbortSignal },
+  call: CallOptions,
+  queued: () => void,
 ): Promise<Claim> {
   const wanted = { kind: "acquire", ...candidacy, lease: id } as const;
   // After two missing reports, half of the time to live is left for finding another node.
   const silenceMs = 2 * Math.min(ttlMs / 4, REPORT_MS_MAX);
-  for await (const message of subscribe(loop, wanted, silenceMs, signal)) {
+  for await (const message of subscribe(loop, wanted, silenceMs, call)) {
     if (fieldOf(message, "kind") === "acquired") return readClaim(message, "");
     queued();
   }

@@ -14,7 +14,10 @@ export async function showLock(
   name: string,
   call?: CallOptions,
 ): Promise<LockView> {
-  return loop.run(stateRequest("read", `GET ${lockPath(name)}`, readLockView), call);
+  return loop.run(
+    stateRequest("read", `GET ${lockPath(name)}`, readLockView, { isLatest: true }),
+    call,
+  );
 }
 
 export async function* observeHolder(

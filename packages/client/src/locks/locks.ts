@@ -97,21 +97,23 @@ async function hold<Result>(
     if (!lease.isAlive || tenure.signal.aborted) throw lost(abortError(tenure.signal));
   };
   checkTenure();
-  const working = new Scope(options.signal);
-  const { signal } = working;
+  const scope = new Scope(options.signal);
+  const { signal } = scope;
   signal.throwIfAborted();
-  tenure.signal.addEventListener("abort", () => working.end(lost(abortError(tenure.signal))));
+  tenure.signal.addEventListener("abort", () => scope.end(lost(abortError(tenure.signal))));
   guard(loop, name, claim, tenure.signal).catch((thrown) => tenure.end(CaucusError.from(thrown)));
+  const working = (async () => work({ name, token: claim.token, lease: lease.id, signal }))();
+  await Promise.allSettled([working]);
+  checkTenure();
+  scope.end();
   try {
-    return await work({ name, token: claim.token, lease: lease.id, signal });
-  } finally {
-    const wasAlive = lease.isAlive;
-    working.end();
-    // A revocation may not have been noticed yet. If no node can tell, the time of the lease decides.
-    if (wasAlive && !tenure.signal.aborted)
-      await lookOnce(loop, name, claim, options).catch((thrown) => Promise.reject(lost(thrown)));
-    else checkTenure();
+    // A revocation may not have been noticed yet.
+    requireHolder(await showLock(loop, name, { timeoutMs: options.timeoutMs }), claim);
+  } catch (thrown) {
+    // If no node can tell, it is enough that the lease was alive when the work ended.
+    if (!isPassing(CaucusError.from(thrown))) throw lost(thrown);
   }
+  return working;
 }
 
 /** Rejects as soon as the claim no longer holds the lock. */
@@ -125,19 +127,6 @@ async function guard(
     const view = await nextView(loop, name, { key: claim.key, revision }, { signal });
     requireHolder(view, claim);
     revision = view.revision;
-  }
-}
-
-async function lookOnce(
-  loop: RequestLoop,
-  name: string,
-  claim: Claim,
-  { timeoutMs }: CallOptions,
-): Promise<void> {
-  try {
-    requireHolder(await showLock(loop, name, { timeoutMs }), claim);
-  } catch (thrown) {
-    if (!isPassing(CaucusError.from(thrown))) throw thrown;
   }
 }
 

@@ -33,12 +33,15 @@ export function withOutcome(error: CaucusError, outcome: WriteFailure): CaucusEr
 
 type Failure = Exclude<AttemptOutcome, { readonly kind: "answer" }>;
 
+/** A response says more than its absence, and one of the own cluster says most. */
+const WEIGHTS = { unreachable: 0, lost: 0, foreign: 1, refused: 2 } as const;
+
 export class Failures {
   readonly #safety: Safety;
   readonly #asked = new Set<string>();
   /** Whether any attempt so far may have taken effect. */
   #isInDoubt = false;
-  #hasAnswered = false;
+  #lastWeight = 0;
   #last: CaucusError | undefined;
 
   constructor(safety: Safety) {
@@ -56,13 +59,17 @@ export class Failures {
     this.#isInDoubt ||= kind === "lost" || (kind === "refused" && mayHaveApplied(error));
     if (kind === "refused" && !isPassing(error)) {
       if (this.#safety === "session" && RESULTS.includes(error.code)) this.#isInDoubt = false;
-      throw this.final(error);
+      throw error;
     }
-    if (this.#isInDoubt && this.#safety === "write") throw this.final(error);
-    // A response from one node says more than the failure to reach another.
-    const isAnswer = kind === "refused" || kind === "foreign";
-    if (isAnswer || !this.#hasAnswered) this.#last = error;
-    this.#hasAnswered ||= isAnswer;
+    if (this.#isInDoubt && this.#safety === "write") throw error;
+    if (WEIGHTS[kind] < this.#lastWeight) return;
+    this.#last = error;
+    this.#lastWeight = WEIGHTS[kind];
+  }
+
+  /** A node has executed the request, so whatever fails from now on leaves the caller in doubt. */
+  answered(): void {
+    this.#isInDoubt = true;
   }
 
   /** Adds the outcome to errors of writes; reads have none. */
@@ -76,7 +83,7 @@ export class Failures {
     const tried = cause && `; tried ${[...this.#asked].join(", ")}; last error: ${cause.message}`;
     const message = `no node answered within ${timeoutMs} ms${tried ?? ""}`;
     const options = { cause, reason: cause?.reason, leader: cause?.leader };
-    return this.final(new CaucusError(cause?.code ?? "timeout", message, options));
+    return new CaucusError(cause?.code ?? "timeout", message, options);
   }
 }
 

@@ -7,12 +7,15 @@ import { fieldOf, type Read } from "../answers/json.ts";
 import { type CallOptions, type ClientConfig, timeoutOf } from "../client-config.ts";
 import { type ApiRequest, attempt, otherCluster } from "./attempt.ts";
 import { Endpoints } from "./endpoints.ts";
-import { Failures, isPassing, type Safety, withOutcome } from "./failures.ts";
+import { Failures, isPassing, type Safety } from "./failures.ts";
+import { RevisionGuard } from "./revision-guard.ts";
 import { abortError, pause } from "./scope.ts";
 
 export interface LoopRequest<Answer = unknown> extends ApiRequest {
   readonly safety: Safety;
   readonly read: Read<Answer>;
+  /** Whether `revision` in the answer is the latest one. Default: only for a plain write. */
+  readonly isLatest?: boolean;
 }
 
 /** An answer, and the `performance.now()` at which the request that got it was sent. */
@@ -42,8 +45,8 @@ const CLUSTER: ApiRequest = { method: "GET", path: "/api/cluster" };
 export class RequestLoop {
   readonly config: ClientConfig;
   readonly endpoints: Endpoints;
+  readonly revisions: RevisionGuard = new RevisionGuard();
   #cluster: string | undefined;
-  #seenRevision = 0;
 
   constructor(config: ClientConfig) {
     this.config = config;
@@ -54,16 +57,6 @@ export class RequestLoop {
   /** The cluster whose data this client has seen. It accepts no answer from any other. */
   get cluster(): string | undefined {
     return this.#cluster;
-  }
-
-  /** The latest revision that any answer or message has named. */
-  get seenRevision(): number {
-    return this.#seenRevision;
-  }
-
-  noteRevision(json: unknown): void {
-    const revision = fieldOf(json, "revision");
-    if (typeof revision === "number") this.#seenRevision = Math.max(this.#seenRevision, revision);
   }
 
   /** How long to wait after something has failed this often in a row, counted from 0. */
@@ -80,46 +73,57 @@ export class RequestLoop {
     request: LoopRequest<Answer>,
     call: CallOptions = {},
   ): Promise<Timed<Answer>> {
-    const { config, endpoints } = this;
-    const { safety } = request;
+    const failures = new Failures(request.safety);
+    try {
+      return await this.#tryInTurn(request, call, failures);
+    } catch (thrown) {
+      throw failures.final(CaucusError.from(thrown));
+    }
+  }
+
+  async #tryInTurn<Answer>(
+    request: LoopRequest<Answer>,
+    call: CallOptions,
+    failures: Failures,
+  ): Promise<Timed<Answer>> {
+    const { config, endpoints, revisions } = this;
+    const { safety, isLatest = safety === "write" } = request;
     const { signal } = call;
     const timeoutMs = timeoutOf(config, call);
-    const deadlineMs = performance.now() + timeoutMs;
+    const endMs = performance.now() + timeoutMs;
     const furtherMs =
       safety === "read" ? FURTHER_READ_MS_MIN : Math.min(FURTHER_WRITE_MS_MIN, timeoutMs / 4);
-    const failures = new Failures(safety);
+    const revisionMin = isLatest ? revisions.seen : 0;
     for (let round = 0; ; round++) {
       const tried = new Set<string>();
-      let isAllForeign = true;
+      let isHopeless = true;
       for (let left = endpoints.without(tried); left.length > 0; left = endpoints.without(tried)) {
         const endpoint = left[0] as string;
         const sentMs = performance.now();
-        const remainingMs = deadlineMs - sentMs;
-        if (signal?.aborted) throw failures.final(abortError(signal));
-        if (remainingMs <= (failures.last ? furtherMs : 0)) throw failures.timeIsOver(timeoutMs);
-        // The endpoints share the time, so that a node that hangs does not use it all up. A plain
-        // write gets all of it, because a timeout would leave its outcome unknown.
-        const shareMs = Math.ceil(safety === "write" ? remainingMs : remainingMs / left.length);
+        if (revisions.error !== undefined) throw revisions.error;
+        if (signal?.aborted) throw abortError(signal);
+        if (endMs - sentMs <= (failures.last ? furtherMs : 0)) throw failures.timeIsOver(timeoutMs);
+        const shareMs = shareOf(safety, endMs - sentMs, left.length);
         const options = { ...config, cluster: this.#cluster, timeoutMs: shareMs, signal };
         const outcome = await attempt(endpoint, request, options);
-        if (outcome.kind === "answer")
-          return { answer: this.#accept(request, endpoint, outcome), sentMs };
+        if (outcome.kind === "answer") {
+          failures.answered();
+          this.#recognize(endpoint, outcome.cluster);
+          revisions.note(outcome.body, revisionMin);
+          return { answer: request.read(outcome.body, ""), sentMs };
+        }
         tried.add(endpoint);
-        isAllForeign &&= outcome.kind === "foreign";
+        isHopeless &&= outcome.kind === "foreign" || outcome.error.reason === "no_member";
         const isFaulty = outcome.kind !== "refused" || isPassing(outcome.error);
         if (isFaulty && !signal?.aborted) endpoints.avoid(endpoint);
         failures.add(endpoint, outcome);
-        if (outcome.error.code === "not_leader")
-          await this.#learnLeader(endpoint, deadlineMs, signal);
+        if (outcome.error.code === "not_leader") await this.#learnLeader(endpoint, endMs, signal);
       }
-      if (signal?.aborted) throw failures.final(abortError(signal));
-      if (isAllForeign) throw failures.final(failures.last as CaucusError);
-      const pauseMs = Math.max(
-        this.pauseMs(round),
-        (failures.last?.retryAfterSeconds ?? 0) * 1_000,
-      );
-      if (performance.now() + pauseMs + furtherMs >= deadlineMs)
-        throw failures.timeIsOver(timeoutMs);
+      if (signal?.aborted) throw abortError(signal);
+      if (isHopeless) throw failures.last;
+      const askedMs = (failures.last?.retryAfterSeconds ?? 0) * 1_000;
+      const pauseMs = Math.max(this.pauseMs(round), askedMs);
+      if (performance.now() + pauseMs + furtherMs >= endMs) throw failures.timeIsOver(timeoutMs);
       await pause(pauseMs, signal);
     }
   }
@@ -128,21 +132,10 @@ export class RequestLoop {
    * The first answer decides which cluster this client works with. Other requests may already be on
    * their way by then, so each answer is checked.
    */
-  #accept<Answer>(
-    { read, safety }: LoopRequest<Answer>,
-    endpoint: string,
-    { body, cluster }: { readonly body: unknown; readonly cluster: string | undefined },
-  ): Answer {
-    this.#cluster ??= cluster;
-    try {
-      if (cluster && this.#cluster && cluster !== this.#cluster) {
-        throw otherCluster(endpoint, cluster, this.#cluster);
-      }
-      this.noteRevision(body);
-      return read(body, "");
-    } catch (thrown) {
-      throw safety === "read" ? thrown : withOutcome(CaucusError.from(thrown), "unknown");
-    }
+  #recognize(endpoint: string, found: string | undefined): void {
+    if (found === undefined) return;
+    this.#cluster ??= found;
+    if (found !== this.#cluster) throw otherCluster(endpoint, found, this.#cluster);
   }
 
   /** Asks a node for the leader, which becomes the next endpoint to try. */
@@ -157,12 +150,20 @@ export class RequestLoop {
   }
 }
 
+/**
+ * The timeout of the next attempt. Half of the time is kept for other nodes, in case this one hangs. A
+ * plain write gets all of it, because a timeout would leave its outcome unknown and rule out a retry.
+ */
+function shareOf(safety: Safety, remainingMs: number, endpointsLeft: number): number {
+  return Math.ceil(safety === "write" || endpointsLeft === 1 ? remainingMs : remainingMs / 2);
+}
+
 /** A request about the replicated state. All of those take a timeout. */
 export function stateRequest<Answer>(
   safety: Safety,
   route: `${ApiRequest["method"]} ${string}`,
   read: Read<Answer>,
-  content: Pick<ApiRequest, "body" | "query"> = {},
+  content: Pick<LoopRequest, "body" | "isLatest" | "query"> = {},
 ): LoopRequest<Answer> {
   const [method, path] = route.split(" ") as [ApiRequest["method"], string];
   return { safety, method, path, read, tellTimeout: true, ...content };

@@ -3,7 +3,7 @@ import { CaucusError } from "@caucus/base";
 import { fieldOf } from "../answers/json.ts";
 import { errorOfProblem } from "../answers/problem.ts";
 import { readRetention } from "../answers/state-answers.ts";
-import type { CallOptions } from "../client-config.ts";
+import { type CallOptions, timeoutOf } from "../client-config.ts";
 import type { Subscription } from "../transport/transport.ts";
 import { silence, transportError } from "./attempt.ts";
 import { isPassing } from "./failures.ts";
@@ -18,23 +18,25 @@ export async function* subscribe(
   loop: RequestLoop,
   subscription: Subscription,
   silenceMs: number,
-  signal: AbortSignal,
+  call: CallOptions,
 ): AsyncGenerator<unknown> {
-  const { cluster, config, endpoints } = loop;
+  const { cluster, config, endpoints, revisions } = loop;
   const endpoint = endpoints.preferred;
-  const scope = new Scope(signal);
+  const revisionMin = subscription.kind === "acquire" ? revisions.seen : 0;
+  if (revisions.error !== undefined) throw revisions.error;
+  const scope = new Scope(call.signal);
   const expectWithin = (limitMs: number): void => {
     scope.endAt(performance.now() + limitMs, () => silence(endpoint, limitMs));
     scope.signal.throwIfAborted();
   };
   try {
-    expectWithin(silenceMs);
+    expectWithin(Math.min(silenceMs, timeoutOf(config, call) / 2));
     const wanted = { ...subscription, cluster };
     for await (const message of config.transport.subscribe(endpoint, wanted, scope.signal)) {
       // The time that the caller takes is no silence of the node.
       expectWithin(Number.POSITIVE_INFINITY);
       throwIfFailure(endpoint, message);
-      loop.noteRevision(message);
+      revisions.note(message, revisionMin);
       yield message;
       expectWithin(silenceMs);
     }
@@ -43,7 +45,7 @@ export async function* subscribe(
     const cause = transportError(endpoint, thrown, scope.signal);
     // One node of another cluster proves nothing: `latestRevision` asks them all.
     const isForeign = cause.code === "wrong_cluster";
-    if (signal.aborted || !(isPassing(cause) || isForeign)) throw cause;
+    if (call.signal?.aborted || !(isPassing(cause) || isForeign)) throw cause;
     endpoints.avoid(endpoint);
     throw isForeign ? new CaucusError("unavailable", cause.message, { cause }) : cause;
   } finally {
@@ -63,19 +65,13 @@ function throwIfFailure(endpoint: string, message: unknown): void {
  * @throws CaucusError `wrong_cluster` if the cluster has less than this client has seen
  */
 export async function latestRevision(loop: RequestLoop, call: CallOptions): Promise<number> {
-  const seen = loop.seenRevision;
-  const request = stateRequest("read", "GET /api/kv/retention", readRetention);
-  const { revision } = await loop.run(request, call);
-  if (revision >= seen) return revision;
-  throw new CaucusError(
-    "wrong_cluster",
-    `the cluster is at revision ${revision}, but this client has seen ${seen}: it was restored from an older copy. Create a new client`,
-  );
+  const request = stateRequest("read", "GET /api/kv/retention", readRetention, { isLatest: true });
+  return (await loop.run(request, call)).revision;
 }
 
-export interface RetryOptions {
+export interface RetryOptions extends CallOptions {
   readonly signal: AbortSignal;
-  /** Whether to go on for ever even if nothing has worked yet. Default: for the client's timeout. */
+  /** Whether to go on for ever even if nothing has worked yet. Default: for the timeout. */
   readonly isPatient?: boolean;
   readonly onInterrupted?: ((error: CaucusError) => void) | undefined;
 }
@@ -90,7 +86,7 @@ export class Retries {
   constructor(loop: RequestLoop, options: RetryOptions) {
     this.#loop = loop;
     this.#options = options;
-    this.#deadlineMs = performance.now() + loop.config.timeoutMs;
+    this.#deadlineMs = performance.now() + timeoutOf(loop.config, options);
   }
 
   succeeded(): void {
@@ -103,7 +99,9 @@ export class Retries {
     const { isPatient, onInterrupted, signal } = this.#options;
     if (signal.aborted) throw abortError(signal);
     const error = CaucusError.from(thrown);
-    if (!isPassing(error) || (!isPatient && performance.now() > this.#deadlineMs)) throw error;
+    // A proxy may answer with any status for a while.
+    const mayPass = isPassing(error) || error.code === "internal";
+    if (!mayPass || (!isPatient && performance.now() > this.#deadlineMs)) throw error;
     onInterrupted?.(error);
   }
 
@@ -119,15 +117,13 @@ export async function persist<Result>(
   options: RetryOptions,
   work: () => Promise<Result>,
 ): Promise<Result> {
-  for (
-    const retries = new Retries(loop, { ...options, isPatient: true });
-    ;
-    await retries.pause()
-  ) {
+  const retries = new Retries(loop, { ...options, isPatient: true });
+  for (;;) {
     try {
       return await work();
     } catch (thrown) {
       retries.failed(thrown);
     }
+    await retries.pause();
   }
 }

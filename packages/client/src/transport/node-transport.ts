@@ -36,6 +36,7 @@ export function nodeTransport({ agent }: NodeTransportOptions = {}): Transport {
       if (statusCode !== 200) throw errorOfProblem(statusCode, parseJson(await textOf(response)));
       // Such a node may join another cluster later, and tell of that one's keys.
       if (headers[CLUSTER_HEADER] !== subscription.cluster) throw new Error("it has no cluster");
+      if (subscription.kind === "watch") yield { kind: "opened" };
       const reader = new SentEventReader();
       for await (const text of response) {
         for (const { data, name } of reader.read(text)) yield { ...data, kind: name || "events" };

@@ -8,6 +8,9 @@ import type { Subscription } from "./transport.ts";
  */
 const UNREAD_MAX = 4 * 1_024 * 1_024;
 
+/** As many as a node takes on one connection. */
+const CHANNELS_MAX = 1_000;
+
 /** After these messages, the node has forgotten the subscription. */
 const LAST_KINDS: readonly unknown[] = ["acquired", "compacted", "error", "unavailable"];
 
@@ -38,7 +41,7 @@ export class SharedSocket {
 
   /** Whether new subscriptions may use it. */
   get isUsable(): boolean {
-    return this.#isUsable;
+    return this.#isUsable && this.#channels.size < CHANNELS_MAX;
   }
 
   subscribe(subscription: Subscription, signal: AbortSignal): AsyncIterable<unknown> {

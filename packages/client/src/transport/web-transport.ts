@@ -3,8 +3,8 @@ import type { Transport } from "./transport.ts";
 
 /**
  * The transport of browsers: `fetch`, and one WebSocket for all subscriptions at a node, because they
- * open only six HTTP/1.1 connections to a host. They don't tell a page why a request has failed, so
- * a write to a node that is down has the outcome `unknown`, unless it belongs to a session.
+ * open only six HTTP/1.1 connections to a host. They may repeat a request by themselves, and don't tell
+ * why one has failed, so only writes within a session are safe from happening twice.
  */
 export function webTransport(): Transport {
   const sockets = new Map<string, SharedSocket>();
