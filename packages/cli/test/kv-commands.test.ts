@@ -56,7 +56,7 @@ describe("caucus kv", { concurrency: false }, () => {
     const entry = { ...stored, create_revision: 2, mod_revision: 2, version: 1 };
     assert.deepEqual(found, entry);
     const listed = JSON.parse((await kv(["list", "k", "--json"])).out);
-    assert.deepEqual(listed, { entries: [entry], more: false });
+    assert.deepEqual(listed, { entries: [entry], more: false, revision: 2 });
     assert.equal(JSON.parse((await kv(["delete", "k", "--json"])).out).deleted, true);
     const gone = await kv(["delete", "k", "--json"]);
     assert.deepEqual([gone.code, JSON.parse(gone.out).deleted], [EXIT_CODES.notFound.code, false]);

@@ -7,8 +7,9 @@ import { ExitError } from "../command/exit-codes.ts";
 
 export const KEY = { name: "KEY", doc: "1 to 3,900 bytes of UTF-8." } as const;
 
-export function missingKey(key: string): CaucusError {
-  return new CaucusError("not_found", `the key ${JSON.stringify(key)} does not exist`);
+export function missingKey(key: string, revision?: number): CaucusError {
+  const what = revision === undefined ? "does not exist" : `did not exist at revision ${revision}`;
+  return new CaucusError("not_found", `the key ${JSON.stringify(key)} ${what}`);
 }
 
 export function integerArgument(name: string, text: string): number {

@@ -45,6 +45,7 @@ export const WATCH: CliCommand = defineCommand<WatchFlags>({
   },
   run: (flags, context, [prefix = ""]) =>
     untilStopped(context, (lasting) => {
+      if (flags.exact && prefix === "") throw new ExitError("usage", "--exact needs a key");
       const options = { ...lasting, from: flags.revision, previous: flags.previous };
       const watch = clientOf(flags).watch(flags.exact ? { key: prefix } : prefix, options);
       return printLines(context.stdout, flags, watch, changeText);
@@ -66,7 +67,7 @@ export const HISTORY: CliCommand = defineCommand<ClientFlags>({
       for await (last of client.watch({ key }, { from, until, onInterrupted: reporter(context) }))
         yield last;
       if (last !== undefined) return;
-      const message = `the key ${JSON.stringify(key)} has not changed since revision ${from}, the oldest one that is kept`;
+      const message = `no key ${JSON.stringify(key)} was written or deleted since revision ${from}, the oldest one that is kept`;
       throw new ExitError("notFound", message);
     }
     await printLines(context.stdout, flags, changes(), changeText);

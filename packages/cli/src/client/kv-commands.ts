@@ -54,7 +54,7 @@ const GET: CliCommand = defineCommand<ReadFlags>({
       );
       return found === undefined ? "notFound" : "ok";
     }
-    if (found === undefined) throw missingKey(key);
+    if (found === undefined) throw missingKey(key, flags.revision);
     context.stdout.write(bytesOf(found));
     if (context.stdout.isTTY === true) context.stdout.write("\n");
     return "ok";
@@ -101,10 +101,10 @@ const LIST: CliCommand = defineCommand<ListFlags>({
     ...READ_SCHEMA,
   },
   async run(flags, context, [prefix = ""]): Promise<ExitName> {
-    const { entries, more } = await listAll(clientOf(flags), prefix, flags);
+    const { entries, more, revision } = await listAll(clientOf(flags), prefix, flags);
     if (flags.json) {
       const all = flags.keysOnly ? entries.map(({ key }) => key) : entries.map(apiJson);
-      context.stdout.write(jsonText({ entries: all, more }));
+      context.stdout.write(jsonText({ entries: all, more, revision }));
       return "ok";
     }
     if (flags.keysOnly) {
@@ -119,6 +119,7 @@ const LIST: CliCommand = defineCommand<ListFlags>({
 interface Listed {
   readonly entries: readonly ListEntry[];
   readonly more: boolean;
+  readonly revision: number | undefined;
 }
 
 /** The maximum number of records per request. */
@@ -137,7 +138,7 @@ async function listAll(client: Client, prefix: string, flags: ListFlags): Promis
       ...(flags.local ? { consistency: "local" } : {}),
     });
     entries.push(...page.entries);
-    if (!page.more || entries.length >= flags.limit) return { entries, more: page.more };
+    if (!page.more || entries.length >= flags.limit) return { ...page, entries };
     // All pages show the same moment.
     revision = page.revision;
     const last = page.entries.at(-1);

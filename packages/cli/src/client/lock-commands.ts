@@ -20,8 +20,10 @@ const COMMAND = {
 
 const ABOUT_COMMAND = [
   "The command finds the name and the fencing token in CAUCUS_LOCK and CAUCUS_LOCK_TOKEN. caucus kv reads them, and writes only while they are valid.",
-  "Signals are passed on to the command (SIGHUP only on a terminal), and its exit code becomes that of caucus. If the lock is lost, the command and all that it has started get SIGTERM, then SIGKILL, and the exit code is 12. The command can use standard input and output, but not /dev/tty.",
+  "Signals are passed on to the command (SIGHUP only on a terminal), and its exit code becomes that of caucus. If the lock is lost, the command and all that it has started get SIGTERM, then SIGKILL, and the exit code is 12. The command can use standard input and output, but not /dev/tty, and Ctrl+Z does nothing.",
 ];
+
+const NOTICE_AFTER_MS = 1_000;
 
 const ENDING: readonly NodeJS.Signals[] = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"];
 /** Ctrl+Z must not stop the renewals while the command runs on. */
@@ -138,7 +140,11 @@ async function holdForProgram(
     if (program === undefined) waiting.abort();
     else program.signal(signal);
   };
+  const notice = setTimeout(() => {
+    if (context.stderr.isTTY) context.stderr.write(`caucus: waiting for ${JSON.stringify(name)}\n`);
+  }, NOTICE_AFTER_MS);
   const run = ({ signal, token }: HeldLock): Promise<number> => {
+    clearTimeout(notice);
     program = new GuardedProgram(argv, {
       ...context.environment,
       CAUCUS_ENDPOINT: flags.endpoint.join(),
@@ -158,6 +164,7 @@ async function holdForProgram(
     const options = { ...flags, signal: waiting.signal, onInterrupted: reporter(context) };
     return await clientOf(flags).elect(name, value, run, options);
   } finally {
+    clearTimeout(notice);
     for (const signal of [...ENDING, ...OTHERS]) process.off(signal, passOn).off(signal, onEnding);
   }
 }

@@ -18,9 +18,9 @@ export const EXIT_CODES = {
   unavailable: { code: 6, doc: "no node could answer in time" },
   refused: {
     code: 7,
-    doc: "the cluster refused: label in use, node removed, another change in progress, too few live voters, …",
+    doc: "the cluster refused: session gone, label in use, node removed, another change in progress, too few live voters, …",
   },
-  notFound: { code: 8, doc: "the key, lease or session does not exist" },
+  notFound: { code: 8, doc: "the key or lease does not exist" },
   unknownOutcome: { code: 9, doc: "a write or a change failed, but may have taken effect" },
   diskFull: { code: 10, doc: "the disk is full: make room, then start the node again" },
   conditionFailed: { code: 11, doc: "a condition does not hold, or somebody else holds the lock" },

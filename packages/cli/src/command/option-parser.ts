@@ -64,6 +64,10 @@ export function parseOptions<Values>(
   if (restAt >= 0 && collected.dashesAt < Math.min(restAt, positionals.length)) {
     return { kind: "error", message: `${allowed[collected.dashesAt]?.name} is missing before --` };
   }
+  // An empty variable in a script must not pass for leaving the command out.
+  if (restAt >= 0 && argv.at(-1) === "--" && positionals.length <= restAt) {
+    return { kind: "error", message: `${allowed[restAt]?.name} is missing after --` };
+  }
   const extra = positionals[allowed.length];
   if (extra !== undefined && restAt < 0) {
     return { kind: "error", message: `unexpected argument ${JSON.stringify(extra)}` };

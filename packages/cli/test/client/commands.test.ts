@@ -1,9 +1,10 @@
 /** The commands for history, transactions, leases, sessions and locks, and their completion. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
+import { existsSync } from "node:fs";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { gone, startCaucus } from "../../testing/caucus-process.ts";
+import { CAUCUS_BIN, gone, startCaucus } from "../../testing/caucus-process.ts";
 import { runCommand } from "../run-command.ts";
 import { waitersAre, withClient } from "./served-client.ts";
 
@@ -77,6 +78,7 @@ const LINES = [
   ["lease list", "--json", "x"],
   ["lease show", "1", "0"],
   ["lock", "l true", "-- echo hello"],
+  ["lock", "l", "l --"],
   ["elect", "e --observe", "e -- echo hello"],
   ["session open", "--json", "x"],
   ["session close", "1", "1.5"],
@@ -104,6 +106,13 @@ test("a watch ends quietly when its pipe closes", () =>
     await eventually("its end", () => client.write("a", "2").then(() => watch.end !== undefined));
     assert.deepEqual([watch.end?.code, watch.output().err], [0, ""]);
   }));
+
+test("output that does not fit on its disk is a failure", {
+  skip: !existsSync("/dev/full") && "needs /dev/full",
+}, () => {
+  const argv = ["-c", '"$0" "$1" --version >/dev/full', process.execPath, CAUCUS_BIN];
+  assert.equal(spawnSync("sh", argv).status, 10);
+});
 
 test("caucus lock passes on token, signals and exit code, and keeps others waiting", () =>
   withClient(async (client, CAUCUS_ENDPOINT) => {
