@@ -16,6 +16,13 @@ const CLIENTS = 200;
 const WATCHES = 10;
 const FLAPS = 50;
 
+/** Lets a node collect its garbage at a signal. Only what is left then says anything of leaks. */
+const COLLECTING = [
+  "--expose-gc",
+  "--import",
+  'data:text/javascript,process.on("SIGURG", () => gc())',
+];
+
 export async function benchLocks(): Promise<readonly BenchRow[]> {
   const rows: Row[] = [];
   await withCluster({}, async ({ nodes }) => {
@@ -78,7 +85,7 @@ async function handOver(nodes: readonly NodeProcess[], waiters: number): Promise
 
 /** Linux only. All watches go to one node, and all their connections are cut again and again. */
 export async function benchFlaps(): Promise<readonly BenchRow[]> {
-  await withCluster({ size: 1 }, async (cluster) => {
+  await withCluster({ size: 1, nodeOptions: COLLECTING }, async (cluster) => {
     const node = cluster.node(1);
     const rows = [await usage("before", node)];
     const agent = new Agent({ keepAlive: true });
@@ -94,19 +101,23 @@ export async function benchFlaps(): Promise<readonly BenchRow[]> {
     );
     for (let flaps = 0; flaps <= FLAPS; flaps++) {
       if (flaps > 0) agent.destroy();
+      // Each second cut hits connections that are just coming back.
+      if (flaps % 2 === 1) {
+        await sleep(20 * flaps);
+        continue;
+      }
       await clientOf(node, nodeTransport()).write("key", "");
       await eventually(
         "each watch has each change once",
-        () => changes === (flaps + 1) * watches.length,
+        () => changes === (flaps / 2 + 1) * watches.length,
       );
-      if (flaps % 25 === 0) rows.push(await usage(`after ${flaps} flaps`, node));
+      if (flaps % FLAPS === 0) rows.push(await usage(`after ${flaps} flaps`, node));
     }
     for (const watch of watches) watch.close();
     await loops;
     agent.destroy();
-    // V8 collects what is left only when it has been idle for a while.
-    await sleep(60_000);
-    rows.push(await usage("a minute after the end", node));
+    await sleep(2_000);
+    rows.push(await usage("after the end", node));
     printTable(
       [
         "",
@@ -129,6 +140,8 @@ function clientOf({ apiAddress }: NodeProcess, transport: Transport): Client {
 }
 
 async function usage(name: string, node: NodeProcess): Promise<Row> {
+  node.signal("SIGURG");
+  await sleep(1_000);
   const lines = String((await ask(node, "/metrics/prometheus")).body).split("\n");
   const metric = (series: string): number =>
     Number(

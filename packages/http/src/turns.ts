@@ -14,6 +14,8 @@ export function takeTurns(app: FastifyInstance, lane: ProbeLane): void {
   app.addHook("onRequest", (request, _reply, done) => {
     const begin = (): void =>
       lane.run(request.raw.socket, isWatching(request) ? "watching" : "ordinary", (refusal) => {
+        // H94: whatever the request opened now would wait for a `close` that has come already.
+        if (request.raw.socket.destroyed) return;
         if (refusal !== undefined) refusals.set(request, refusal);
         done();
       });

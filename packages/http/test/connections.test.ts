@@ -2,11 +2,12 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { connect as connectHttp2, createServer as createHttp2Server } from "node:http2";
+import { connect } from "node:net";
 import type { Duplex } from "node:stream";
 import { test } from "node:test";
 import { CaucusError } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
-import type { KeyReading } from "@caucus/node";
+import { type KeyReading, TimeSlices } from "@caucus/node";
 import {
   createHttpServer,
   type GrpcConnections,
@@ -416,5 +417,33 @@ test("H52: a watch without room for its connection gets no error status", async 
     assert.equal(watch, "");
     assert.match(list, /^HTTP\/1\.1 503 /);
     await watching.body?.cancel();
+  });
+});
+
+test("H94: a client that goes before its request is served leaves nothing open", async () => {
+  const slices = new TimeSlices({ monotonicMs: () => performance.now() }, setImmediate);
+  await withServer({ slices }, async ({ address, server, service }) => {
+    const waiting: (() => void)[] = [];
+    let watches = 0;
+    slices.run = (of, work) => (of === "ordinary" ? void waiting.push(work) : work());
+    service.get = () => new Promise((resolve) => waiting.push(() => resolve(NOTHING)));
+    service.watch = () => ({ position: watches++, resume() {}, mark() {}, close: () => watches-- });
+    // The long poll gets as far as its first read.
+    for (const [path, steps] of [
+      ["/api/watch", 0],
+      ["/api/kv/a?wait=60s", 1],
+    ] as const) {
+      const socket = connect(address.port, address.host);
+      socket.write(KEPT_ALIVE.replace("/livez", path));
+      const next = (): Promise<() => void> =>
+        eventually("the next step", () => waiting.shift() ?? false);
+      if (steps === 1) (await next())();
+      const step = await next();
+      socket.destroy();
+      await eventually("it has closed", () => server.connections.counts().http.open === 0);
+      step();
+      await new Promise(setImmediate);
+      assert.equal(watches, 0, path);
+    }
   });
 });

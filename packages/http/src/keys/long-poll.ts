@@ -44,7 +44,7 @@ export async function longPoll(
   const end = (): void => ended.abort();
   answer.once("close", end);
   stopping.addEventListener("abort", end);
-  if (stopping.aborted) end();
+  if (stopping.aborted || answer.destroyed) end();
   try {
     await waitForChange(keyValues, range, { revision, waitMs, signal: ended.signal });
   } finally {
