@@ -3,9 +3,8 @@
  * processes hold 10,000 leases with a key each. A client renews the first half.
  */
 import assert from "node:assert/strict";
-import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@caucus/base/testing";
-import { clusterView, type NodeProcess, withCluster } from "@caucus/cli/testing";
+import { ask, clusterView, type NodeProcess, withCluster } from "@caucus/cli/testing";
 import { WebSocket } from "ws";
 import type { BenchRow } from "./bench-row.ts";
 import { type LoadResult, runHttpLoad, targetOf } from "./http-load.ts";
@@ -16,12 +15,12 @@ const RENEWED = LEASES / 2;
 const TTL_MS = 30_000;
 /** Each second, so that each lease is renewed every five seconds. */
 const RENEWED_AT_ONCE = 1_000;
-/** Leases that nobody renews end at the end of this time, and perhaps later. */
-const MEASURED_MS = TTL_MS + 5_000;
+/** Writes are measured for this long before the leases are due, and after that. */
+const MEASURED_MS = 5_000;
 const WRITERS = 4;
 
-/** The numbers of the leases that have ended, and when. */
-type Ends = readonly { readonly number: number; readonly atMs: number }[];
+/** Leases end in order of their ids. Watching them all would cost as much as ending them. */
+const WATCHED_EVERY = 100;
 
 export async function benchLeases(): Promise<readonly BenchRow[]> {
   await withCluster({ ports: "shared" }, async (cluster) => {
@@ -31,19 +30,24 @@ export async function benchLeases(): Promise<readonly BenchRow[]> {
     const socket = await connect(node);
     const renewing = renew(socket);
     const ends = watchEnds(socket);
-    const before = await write(node, MEASURED_MS / 10);
     await leader.kill("SIGKILL");
     const electedMs = await eventually("another leader", async () => {
       const { leader: next } = await clusterView(node);
       assert.ok(next !== null && next.id !== leader.label);
       return performance.now();
     });
-    await sleep(TTL_MS);
-    const meanwhile = await write(node, MEASURED_MS - TTL_MS);
+    // The first writes only warm up the new leader.
+    await write(node, TTL_MS - MEASURED_MS);
+    const before = await write(node, MEASURED_MS);
+    const meanwhile = await write(node, MEASURED_MS);
     clearInterval(renewing);
     socket.close();
-    printEnds(ends, electedMs);
-    printWrites({ "before the kill": before, "while leases end": meanwhile });
+    await printEnds(
+      node,
+      ends.map((atMs) => atMs - electedMs),
+    );
+    console.log();
+    printWrites({ "just before": before, "while leases end": meanwhile });
   });
   return [];
 }
@@ -52,7 +56,9 @@ async function grantAll({ apiAddress }: NodeProcess): Promise<void> {
   const numbers = Array.from({ length: LEASES }, (_, place) => place + 1).values();
   const grant = async (): Promise<void> => {
     for (const number of numbers) {
-      const path = `/api/kv/leased/${number}?lease=${number}&ttl_ms=${TTL_MS}`;
+      const kind = number % WATCHED_EVERY === 0 ? "left/watched" : "left";
+      const key = `${number <= RENEWED ? "renewed" : kind}/${number}`;
+      const path = `/api/kv/${key}?lease=${number}&ttl_ms=${TTL_MS}`;
       const response = await fetch(`http://${apiAddress}${path}`, { method: "PUT", body: "" });
       assert.equal(response.status, 200, await response.text());
     }
@@ -76,17 +82,14 @@ function renew(socket: WebSocket): NodeJS.Timeout {
   }, 1_000);
 }
 
-function watchEnds(socket: WebSocket): Ends {
-  const ends: { number: number; atMs: number }[] = [];
+/** Returns the times at which leases have ended so far. */
+function watchEnds(socket: WebSocket): readonly number[] {
+  const endsMs: number[] = [];
   socket.on("message", (data) => {
-    const atMs = performance.now();
-    const { events = [] } = JSON.parse(String(data)) as {
-      readonly events?: readonly { readonly type: string; readonly key: string }[];
-    };
-    for (const { key } of events) ends.push({ number: Number(key.split("/")[1]), atMs });
+    if (String(data).includes('"expired"')) endsMs.push(performance.now());
   });
-  socket.send(JSON.stringify({ kind: "watch", id: "ends", prefix: "leased/", only: "deletes" }));
-  return ends;
+  socket.send(JSON.stringify({ kind: "watch", id: "ends", prefix: "left/watched/" }));
+  return endsMs;
 }
 
 function write(node: NodeProcess, durationMs: number): Promise<LoadResult> {
@@ -99,18 +102,15 @@ function write(node: NodeProcess, durationMs: number): Promise<LoadResult> {
   });
 }
 
-function printEnds(ends: Ends, electedMs: number): void {
-  const seconds = ends
-    .filter(({ number }) => number > RENEWED)
-    .map(({ atMs }) => ((atMs - electedMs) / 1_000).toFixed(2));
-  const times = [seconds[0], seconds[seconds.length >> 1], seconds.at(-1)];
+async function printEnds(node: NodeProcess, endsMs: readonly number[]): Promise<void> {
+  const alive = async (prefix: string): Promise<number> =>
+    ((await ask(node, `/api/kv?prefix=${prefix}&count_only=true`)).body as { count: number }).count;
+  const seconds = [0, endsMs.length >> 1, -1].map((place) =>
+    (Number(endsMs.at(place)) / 1_000).toFixed(2),
+  );
   printTable(
-    ["leases", "ended", "first after s", "median s", "last s", "renewed", "ended"],
-    [
-      [LEASES - RENEWED, seconds.length, ...times.map((each) => each ?? "–")].concat([
-        ...[RENEWED, ends.length - seconds.length],
-      ]),
-    ],
+    ["renewed", "alive", "not renewed", "alive", "first end after s", "median", "last"],
+    [[RENEWED, await alive("renewed/"), LEASES - RENEWED, await alive("left/"), ...seconds]],
   );
 }
 

@@ -43,6 +43,10 @@ const EXPIRY = 0x78;
 const ESCAPE = 0xff;
 const TERMINATOR = 0x01;
 
+/** Ids of leases pass through here: a DataView of a small key would first move it off V8's heap. */
+const ID_BYTES = new Uint8Array(8);
+const ID_VIEW = new DataView(ID_BYTES.buffer);
+
 export const APPLIED_KEY: Uint8Array = metaKey("applied");
 export const CONFIGURATION_KEY: Uint8Array = metaKey("configuration");
 export const COUNTERS_KEY: Uint8Array = metaKey("counters");
@@ -181,7 +185,8 @@ export function leaseKey(lease: bigint): Uint8Array {
 /** Returns the lease within a state key from `leaseKey` or `attachmentKey`. */
 export function leaseId(stateKey: Uint8Array): bigint {
   if (stateKey.length < 9) throw new DecodeError("a state key is cut off");
-  return new DataView(stateKey.buffer, stateKey.byteOffset).getBigUint64(1);
+  for (let place = 0; place < 8; place++) ID_BYTES[place] = stateKey[1 + place] as number;
+  return ID_VIEW.getBigUint64(0);
 }
 
 /** Returns the key of the row that attaches a user's key to a lease. */
@@ -219,7 +224,8 @@ function prefixedKey(first: number, rest: Uint8Array): Uint8Array {
 function leaseIdKey(first: number, lease: bigint, rest: ArrayLike<number> = []): Uint8Array {
   const stateKey = new Uint8Array(9 + rest.length);
   stateKey[0] = first;
-  new DataView(stateKey.buffer).setBigUint64(1, lease);
+  ID_VIEW.setBigUint64(0, lease);
+  stateKey.set(ID_BYTES, 1);
   stateKey.set(rest, 9);
   return stateKey;
 }
