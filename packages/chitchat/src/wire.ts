@@ -2,8 +2,7 @@
 import { ByteReader, ByteWriter } from "@caucus/base";
 import type { ChitchatId } from "./core/chitchat-id.ts";
 import type { Delta } from "./core/delta.ts";
-import type { Digest } from "./core/digest.ts";
-import type { GossipMessage } from "./core/message.ts";
+import type { Digest, GossipMessage } from "./core/message.ts";
 import { readChitchatId, writeChitchatId } from "./wire/chitchat-id-codec.ts";
 import { readDelta, writeDelta } from "./wire/delta-codec.ts";
 import { readDigest, writeDigest } from "./wire/digest-codec.ts";
@@ -13,8 +12,7 @@ import { zstd } from "./zstd.ts";
 export { DecodeError } from "@caucus/base";
 export type { ChitchatId } from "./core/chitchat-id.ts";
 export type { Delta, KeyStatus, KeyValueUpdate, NodeDelta } from "./core/delta.ts";
-export type { Digest, NodeDigest } from "./core/digest.ts";
-export type { GossipMessage } from "./core/message.ts";
+export type { Digest, GossipMessage, NodeDigest } from "./core/message.ts";
 export type { SocketAddress } from "./core/socket-address.ts";
 export { formatSocketAddress, parseSocketAddress } from "./core/socket-address.ts";
 

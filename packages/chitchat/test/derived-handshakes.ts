@@ -1,5 +1,5 @@
 /** Handshakes that were not recorded: states and messages are derived by hand from the protocol. */
-import type { NodeDigest } from "../src/core/digest.ts";
+import type { NodeDigest } from "../src/core/message.ts";
 import { encodeMessage, type GossipMessage } from "../src/wire.ts";
 import type { RecordedHandshake } from "./recorded-handshake.ts";
 import { idFromJson, type JsonState } from "./recorded-states.ts";

@@ -12,7 +12,7 @@ import type {
   NodeDelta,
   NodeDeltaHead,
 } from "../src/core/delta.ts";
-import type { Digest } from "../src/core/digest.ts";
+import type { Digest } from "../src/core/message.ts";
 
 export interface RecordedId {
   readonly "node_id:str16": string;

@@ -5,7 +5,7 @@ import { formatIp } from "@caucus/base";
 import fc, { type Arbitrary } from "fast-check";
 import { chitchatIdKey, compareChitchatIds } from "../src/core/chitchat-id.ts";
 import type { Delta, KeyStatus } from "../src/core/delta.ts";
-import type { Digest } from "../src/core/digest.ts";
+import type { Digest } from "../src/core/message.ts";
 import {
   decodeChitchatId,
   decodeDelta,

@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { assertNever, CaucusError } from "@caucus/base";
 import type { CliCommand, CommandContext } from "./command/command.ts";
 import { commandNamed } from "./command/command-group.ts";
@@ -6,7 +7,6 @@ import { overviewText } from "./command/help-text.ts";
 import type { AnySchema } from "./command/option-schema.ts";
 import { type CommandSource, loadAll } from "./commands.ts";
 import { refuseUnknownVariables } from "./config/read-environment.ts";
-import { packageVersion } from "./version.ts";
 
 /** The whole program: runs one command and returns the exit code of the process. */
 export async function runCaucus(
@@ -108,4 +108,12 @@ function outcomeText(thrown: unknown): string {
     default:
       return assertNever(thrown.outcome);
   }
+}
+
+/** The version in this package's package.json. */
+function packageVersion(): string {
+  const text = readFileSync(new URL("../../package.json", import.meta.url), "utf8");
+  const parsed: unknown = JSON.parse(text);
+  const known = typeof parsed === "object" && parsed !== null && "version" in parsed;
+  return known && typeof parsed.version === "string" ? parsed.version : "unknown";
 }

@@ -3,6 +3,7 @@
 
 export { CaucusError, type ErrorCode } from "@caucus/base";
 export type { ClusterView, DeleteReceipt } from "./answers/adapted-answers.ts";
+export { parseClusterEvent } from "./answers/adapted-answers.ts";
 export type {
   ClusterEvent,
   ClusterState,
@@ -17,7 +18,6 @@ export type {
   NodeView,
   Nominee,
 } from "./answers/cluster-answers.ts";
-export { parseClusterEvent } from "./answers/cluster-event.ts";
 export type {
   Holder,
   LeaseGrant,
@@ -53,7 +53,7 @@ export type { WriteOptions } from "./keys/writer.ts";
 export type { Lease, LeaseOptions } from "./leases/lease.ts";
 export { TTL_RANGE } from "./leases/lease-calls.ts";
 export { LOCK_TTL_MS, type LockOptions } from "./locks/acquisition.ts";
-export type { HeldLock, Leadership } from "./locks/locks.ts";
+export type { ElectedLeader, HeldLock } from "./locks/locks.ts";
 export { type NodeTransportOptions, nodeTransport } from "./transport/node-transport.ts";
 export {
   NotConnectedError,

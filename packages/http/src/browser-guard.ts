@@ -5,10 +5,10 @@
  * suppressed by the page.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { hasBody } from "./bodies/has-body.ts";
+import { hasBody } from "./bodies/body-limits.ts";
 import { CLUSTER_HEADER } from "./cluster-header.ts";
 import { problemOf, sendProblem } from "./errors/problem.ts";
-import { REVISION_HEADER } from "./keys/revision-header.ts";
+import { REVISION_HEADER } from "./keys/record-body.ts";
 
 /**
  * H7: refuses requests from pages of other sites, unless their origin is listed. Only listed

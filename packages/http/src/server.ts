@@ -12,8 +12,7 @@ import { nameCluster } from "./cluster-header.ts";
 import { metricsOfDialects } from "./dialects/raft-metrics.ts";
 import { registerDialects, servedDialects } from "./dialects/register-dialects.ts";
 import { answerClientError } from "./errors/client-error.ts";
-import { addErrorHook } from "./errors/error-hook.ts";
-import { sendThrown } from "./errors/problem.ts";
+import { addErrorHook, sendThrown } from "./errors/problem.ts";
 import { formatSchemaErrors } from "./errors/schema-error.ts";
 import { EventFeed } from "./events/event-feed.ts";
 import { eventState } from "./events/event-state.ts";
@@ -58,8 +57,7 @@ import type { SchemaTypes } from "./schema-types.ts";
 import { installSniffer } from "./sniffer.ts";
 import { refuseLateRequests, takeTurns } from "./turns.ts";
 import { createEventRoom } from "./watch/event-room.ts";
-import { acceptWebSockets } from "./websockets/accept-websockets.ts";
-import { CLOSE_CODES } from "./websockets/close-codes.ts";
+import { acceptWebSockets, CLOSE_CODES } from "./websockets/accept-websockets.ts";
 import { UpgradableRequest } from "./websockets/upgradable-request.ts";
 
 export interface HttpServer {

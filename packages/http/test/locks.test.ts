@@ -41,15 +41,15 @@ async function withLock(body: (scene: Scene) => Promise<void>): Promise<void> {
   }).finally(() => server.close());
 }
 
-function verdict(reply: Reply): string {
+function outcomeOf(reply: Reply): string {
   const { code = "", reason = code } = reply.json();
   return `${reply.status} ${reason}`.trim();
 }
 
 test("a try, and a wait whose time is over, leave nothing in the queue", () =>
   withLock(async ({ get, post }) => {
-    assert.equal(verdict(await post(LOCK, { lease: "2" })), "409 lock_held");
-    assert.equal(verdict(await post(`${LOCK}?wait=10ms`, { lease: "2" })), "409 lock_held");
+    assert.equal(outcomeOf(await post(LOCK, { lease: "2" })), "409 lock_held");
+    assert.equal(outcomeOf(await post(`${LOCK}?wait=10ms`, { lease: "2" })), "409 lock_held");
     const holder = { key: "jobs/1", lease: "1", token: 2, value: "one", encoding: "utf-8" };
     assert.deepEqual((await get(LOCK)).json(), { holder, waiters: 0, revision: 4 });
     assert.equal((await post(LOCK, { lease: "1" })).json()["token"], 2);
@@ -57,7 +57,7 @@ test("a try, and a wait whose time is over, leave nothing in the queue", () =>
 
 test("H90: each route writes with the token of the holder, and with no other", () =>
   withLock(async ({ post, send }) => {
-    const verdicts = async (query: string): Promise<readonly string[]> => {
+    const outcomes = async (query: string): Promise<readonly string[]> => {
       const replies = [
         await send("PUT", `/api/kv/a?${query}`),
         await send("PUT", `/api/kv/a?ttl_ms=1000&${query}`, { "if-match": "*" }),
@@ -67,23 +67,23 @@ test("H90: each route writes with the token of the holder, and with no other", (
         await post(`/api/txn?${query}`, { success: [{ op: "put", key: "a", value: "" }] }),
         await post(`/api/txn?${query}`, { success: [{ op: "get", key: "a" }] }),
       ];
-      return [...new Set(replies.map(verdict))];
+      return [...new Set(replies.map(outcomeOf))];
     };
-    assert.deepEqual(await verdicts("lock=jobs&token=2"), ["200"]);
-    assert.deepEqual(await verdicts("lock=other&token=2"), ["409 lock_lost"]);
+    assert.deepEqual(await outcomes("lock=jobs&token=2"), ["200"]);
+    assert.deepEqual(await outcomes("lock=other&token=2"), ["409 lock_lost"]);
     for (const query of ["lock=jobs", "token=2", "lock=jobs&token=", "lock=&token=2"]) {
-      assert.deepEqual(await verdicts(query), ["400 invalid_argument"]);
+      assert.deepEqual(await outcomes(query), ["400 invalid_argument"]);
     }
     await send("DELETE", `${LOCK}?lease=1&token=2`);
-    assert.deepEqual(await verdicts("lock=jobs&token=2"), ["409 lock_lost"]);
+    assert.deepEqual(await outcomes("lock=jobs&token=2"), ["409 lock_lost"]);
     await post(LOCK, { lease: "1" });
-    assert.deepEqual(await verdicts("lock=jobs&token=2"), ["409 lock_lost"]);
+    assert.deepEqual(await outcomes("lock=jobs&token=2"), ["409 lock_lost"]);
   }));
 
 test("a release says what it did", () =>
   withLock(async ({ send }) => {
     const release = async (lease: number): Promise<string> =>
-      verdict(await send("DELETE", `${LOCK}?lease=${lease}&token=2`));
+      outcomeOf(await send("DELETE", `${LOCK}?lease=${lease}&token=2`));
     assert.equal(await release(2), "409 wrong_token");
     assert.equal(await release(1), "200");
     assert.equal(await release(1), "404 no_claim");
@@ -110,7 +110,7 @@ test("H92: a waiter whose lease or key is gone is told so", () =>
     await waiters(2);
     await send("DELETE", "/api/leases/2");
     await send("DELETE", "/api/kv/jobs/3");
-    assert.equal(verdict(await revoked), "404 unknown_lease");
+    assert.equal(outcomeOf(await revoked), "404 unknown_lease");
     assert.match(await deleted.text(), /event: error\n.*"lock_lost"/);
   }));
 
@@ -170,7 +170,7 @@ test("an observer is told what the leader proclaims, and that nobody leads", () 
       get(`${path}?wait=60s&after_revision=2`),
       get(`${path}?wait=60s&after_revision=3`),
     ];
-    assert.equal(verdict(await proclaim(3)), "409 lock_lost");
+    assert.equal(outcomeOf(await proclaim(3)), "409 lock_lost");
     await proclaim(2);
     assert.match((await first).text, /"token":2,"value":"new"/);
     await send("DELETE", `${path}?lease=1&token=2`);

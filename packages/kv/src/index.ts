@@ -90,10 +90,10 @@ export {
   listLeases,
   readLease,
 } from "./core/leases/lease-records.ts";
-export { claimKey } from "./core/locks/claim-key.ts";
 export type { AcquireLock, ClaimResult, FencingToken } from "./core/locks/lock-command.ts";
 export { CLAIM_VALUE_BYTES_MAX, LOCK_NAME_BYTES_MAX } from "./core/locks/lock-command.ts";
 export { type LockReading, readLock } from "./core/locks/lock-holder.ts";
+export { claimKey } from "./core/locks/lock-queue.ts";
 export { PAUSED_LABELS_MAX, readMembershipPolicy } from "./core/membership-policy.ts";
 export { PendingState } from "./core/pending-state.ts";
 export type { CommandResult, ExecutedResult, RefusedResult } from "./core/result.ts";

@@ -5,9 +5,9 @@ import fc from "fast-check";
 import { applyEnvelope } from "../src/core/apply.ts";
 import type { Command } from "../src/core/command.ts";
 import { getRecord } from "../src/core/keys/key-records.ts";
-import { claimKey } from "../src/core/locks/claim-key.ts";
 import type { ClaimResult } from "../src/core/locks/lock-command.ts";
 import { readLock } from "../src/core/locks/lock-holder.ts";
+import { claimKey } from "../src/core/locks/lock-queue.ts";
 import { PendingState } from "../src/core/pending-state.ts";
 import type { CommandResult } from "../src/core/result.ts";
 import { decodeCommand, encodeCommand } from "../src/wire/command-codec.ts";
@@ -27,7 +27,7 @@ function apply(state: PendingState, command: Command): CommandResult {
 }
 
 /** The kind of the result, or why the command was refused. */
-function verdict(state: PendingState, command: Command): string {
+function outcomeOf(state: PendingState, command: Command): string {
   const result = apply(state, command);
   return result.kind === "refused" ? result.reason : result.kind;
 }
@@ -102,7 +102,7 @@ test("K71 K72: whatever writes the claims, the oldest one holds the lock, and on
       assert.deepEqual([holder?.record.createRevision, waiters], [oldest, others.length]);
       for (const token of tokens) seen.add(token);
       for (const token of seen) {
-        assert.equal(verdict(state, fenced(token)), token === oldest ? "done" : "lock-lost");
+        assert.equal(outcomeOf(state, fenced(token)), token === oldest ? "done" : "lock-lost");
       }
     }
     for (const lease of LEASES) apply(state, revoke(lease));
@@ -119,7 +119,7 @@ test("K71: a key that loses its lease is no claim, and its token never counts ag
   assert.equal(readLock(state, lock).holder, undefined);
   const again = acquire(state, 1n);
   assert.ok(again.isHolder && again.token > token);
-  assert.equal(verdict(state, fenced(token)), "lock-lost");
+  assert.equal(outcomeOf(state, fenced(token)), "lock-lost");
 });
 
 test("K71: no two claims share a token, and a name within another is a lock of its own", () => {
@@ -128,7 +128,7 @@ test("K71: no two claims share a token, and a name within another is a lock of i
   assert.equal(readLock(state, lock).waiters, 0);
   const inner = acquire(state, 3n, encodeUtf8("jobs/1"));
   assert.ok(inner.isHolder);
-  assert.equal(verdict(state, fenced(inner.token)), "lock-lost");
+  assert.equal(outcomeOf(state, fenced(inner.token)), "lock-lost");
 });
 
 test("K72: a fenced write and a hand-over read as much with 1,000 waiters as with 2", () => {
@@ -142,8 +142,8 @@ test("K72: a fenced write and a hand-over read as much with 1,000 waiters as wit
       return full.get(key);
     };
     const state = new PendingState({ get, scan: () => assert.fail("a scan") });
-    assert.equal(verdict(state, fenced(token)), "done");
-    assert.equal(verdict(state, release(1n, token)), "done");
+    assert.equal(outcomeOf(state, fenced(token)), "done");
+    assert.equal(outcomeOf(state, release(1n, token)), "done");
     return reads;
   };
   assert.equal(readsWith(1_001), readsWith(3));
@@ -169,20 +169,20 @@ test("K73 K74: a late withdrawal removes neither a claim that was asked for agai
 test("K75: three kinds of wrong release have three answers, and leave the holder alone", () => {
   const state = newState();
   const [released, expired, holder] = [acquire(state, 1n), acquire(state, 2n), acquire(state, 3n)];
-  assert.equal(verdict(state, release(1n, released.token)), "done");
+  assert.equal(outcomeOf(state, release(1n, released.token)), "done");
   apply(state, revoke(2n));
-  assert.equal(verdict(state, release(1n, released.token)), "no-claim");
-  assert.equal(verdict(state, release(2n, expired.token)), "lease-not-found");
-  assert.equal(verdict(state, release(1n, holder.token)), "wrong-token");
-  assert.equal(verdict(state, release(3n, released.token)), "wrong-token");
-  assert.equal(verdict(state, fenced(holder.token)), "done");
+  assert.equal(outcomeOf(state, release(1n, released.token)), "no-claim");
+  assert.equal(outcomeOf(state, release(2n, expired.token)), "lease-not-found");
+  assert.equal(outcomeOf(state, release(1n, holder.token)), "wrong-token");
+  assert.equal(outcomeOf(state, release(3n, released.token)), "wrong-token");
+  assert.equal(outcomeOf(state, fenced(holder.token)), "done");
 });
 
 test("below state level 4, nothing is queued, whichever format a command claims to have", () => {
   const state = newState(3);
-  assert.equal(verdict(state, putClaims(1n)), "transact");
+  assert.equal(outcomeOf(state, putClaims(1n)), "transact");
   assert.equal(readLock(state, lock).holder, undefined);
-  assert.equal(verdict(state, fenced(1)), "state-level");
+  assert.equal(outcomeOf(state, fenced(1)), "state-level");
   assert.throws(() => decodeCommand(encodeCommand(fenced(1)).with(0, 4)), /format 5, not 4/);
 });
 
@@ -190,6 +190,6 @@ test("a fenced command contains neither another one, nor one that only nodes pro
   const state = newState();
   const { token } = acquire(state, 1n);
   const raise = { kind: "raise-state-level", level: 9, members: ["a"] } as const;
-  assert.equal(verdict(state, fenced(token, fenced(token))), "invalid");
-  assert.equal(verdict(state, fenced(token, raise)), "invalid");
+  assert.equal(outcomeOf(state, fenced(token, fenced(token))), "invalid");
+  assert.equal(outcomeOf(state, fenced(token, raise)), "invalid");
 });

@@ -1,9 +1,11 @@
+import { randomBytes } from "node:crypto";
 import { assertNever, CaucusError } from "@caucus/base";
 import { type OpenedStorage, openMemoryStorage, openStorage } from "@caucus/storage";
 import { ClusterNode } from "./cluster-node.ts";
 import { type NodeConfig, type NodeOptions, resolveNodeConfig } from "./node-options.ts";
+import { GrpcNodeRpc } from "./node-rpc.ts";
 import type { RunningNode } from "./running-node.ts";
-import { SYSTEM_RUNTIME } from "./system-runtime.ts";
+import type { Runtime } from "./runtime.ts";
 
 /**
  * Starts one member: opens its storage, listens for gRPC if that has an address of its own, and
@@ -41,3 +43,17 @@ async function openConfigured(
       return assertNever(storage);
   }
 }
+
+/** The real world: this process and the machine it runs on. */
+export const SYSTEM_RUNTIME: Runtime = {
+  clock: { monotonicMs: () => performance.now(), wallMs: () => Date.now() },
+  rng: { next: () => Math.random() },
+  newIdentity: () => randomBytes(16).toString("hex"),
+  defer: (turn) => void setImmediate(turn),
+  repeat(everyMs, run) {
+    const timer = setInterval(run, everyMs);
+    return () => clearInterval(timer);
+  },
+  openRpc: (options) => new GrpcNodeRpc(options),
+  gossip: {},
+};

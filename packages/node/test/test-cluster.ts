@@ -11,7 +11,7 @@ import type { GrpcNodeCalls, Identity } from "@caucus/rpc";
 import type { OpenedStorage } from "@caucus/storage";
 import { ClusterNode } from "../src/cluster-node.ts";
 import { type NodeOptions, resolveNodeConfig } from "../src/node-options.ts";
-import { SYSTEM_RUNTIME } from "../src/system-runtime.ts";
+import { SYSTEM_RUNTIME } from "../src/start-node.ts";
 import { DurableMemory } from "./durable-memory.ts";
 
 /** These tests spend most of their time waiting for elections, so a few run at once. */

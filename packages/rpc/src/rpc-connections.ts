@@ -8,7 +8,6 @@
 import type { Duplex } from "node:stream";
 import { ConnectionRoom, type RoomCounts } from "@caucus/base";
 import { MEMBERS_MAX } from "@caucus/raft";
-import { connectionOf } from "./call-connection.ts";
 
 /** Twice the members, because the old connection of a returning member may still be open. */
 const PEERS_MAX = 2 * MEMBERS_MAX;
@@ -113,4 +112,25 @@ export class RpcConnections {
       this.#peers.heard(connection);
     }
   }
+}
+
+/**
+ * Internals of gRPC and Node.js. Their public APIs reveal only the address of a call's
+ * connection, and only for plain sockets.
+ */
+interface CallWithin {
+  readonly call?: {
+    readonly stream?: {
+      readonly session?: { readonly socket?: { readonly stream?: Duplex } };
+    };
+  };
+}
+
+/**
+ * The connection on which `call` arrived, as the stream that was passed to the gRPC server.
+ * Undefined if it is closed, or if a new version of gRPC keeps it elsewhere. In the latter
+ * case, the test of N68 fails.
+ */
+function connectionOf(call: object): Duplex | undefined {
+  return (call as CallWithin).call?.stream?.session?.socket?.stream;
 }

@@ -7,9 +7,12 @@ export type { IdentityStore, StoredIdentity } from "./identity.ts";
 export { newIdentity, PROMISE_BYTES_MAX } from "./identity.ts";
 export type { Defer } from "./memory/deferred-journal.ts";
 export { DeferredJournal } from "./memory/deferred-journal.ts";
-export { MemoryStorage } from "./memory/memory-storage.ts";
 export type { MemoryStorageOptions } from "./memory/open-memory-storage.ts";
-export { MemoryIdentityStore, openMemoryStorage } from "./memory/open-memory-storage.ts";
+export {
+  MemoryIdentityStore,
+  MemoryStorage,
+  openMemoryStorage,
+} from "./memory/open-memory-storage.ts";
 export { FIRST_GENERATION, StorageImage } from "./memory/storage-image.ts";
 export type { OpenedStorage, StorageCounts, StorageMeter } from "./ports.ts";
 export { isDataDirectory } from "./recognize-data.ts";

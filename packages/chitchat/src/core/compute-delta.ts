@@ -7,8 +7,8 @@ import type { BlockCompression } from "../wire/compression.ts";
 import { DeltaWriter, EMPTY_DELTA } from "../wire/delta-codec.ts";
 import { chitchatIdKey } from "./chitchat-id.ts";
 import type { KeyValueUpdate } from "./delta.ts";
-import type { Digest } from "./digest.ts";
 import { isNonAsciiKey } from "./key-rules.ts";
+import type { Digest } from "./message.ts";
 import type { News, NodeEntry } from "./node-state.ts";
 
 export interface DeltaRequest {

@@ -7,8 +7,7 @@
 import type { AddressProofs } from "./address-proofs.ts";
 import { chitchatIdKey } from "./chitchat-id.ts";
 import type { ClusterState } from "./cluster-state.ts";
-import type { Digest, NodeDigest } from "./digest.ts";
-import type { GossipMessage } from "./message.ts";
+import type { Digest, GossipMessage, NodeDigest } from "./message.ts";
 import type { NodeState } from "./node-state.ts";
 import type { NodeFilter, OutgoingMessages } from "./outgoing-messages.ts";
 import { isSameAddress, type SocketAddress } from "./socket-address.ts";

@@ -7,7 +7,7 @@
 import { DIGEST_ENTRY_BYTES } from "../wire/digest-codec.ts";
 import type { ChitchatConfig } from "./chitchat-config.ts";
 import { chitchatIdKey } from "./chitchat-id.ts";
-import type { Digest } from "./digest.ts";
+import type { Digest } from "./message.ts";
 import type { NodeEntry } from "./node-state.ts";
 import { isSameAddress, type SocketAddress } from "./socket-address.ts";
 

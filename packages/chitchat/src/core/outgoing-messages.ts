@@ -8,8 +8,8 @@ import { encodeAck, encodeSyn, encodeSynAck, encodeWholeMessage } from "../wire/
 import type { ChitchatConfig } from "./chitchat-config.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { computeDelta } from "./compute-delta.ts";
-import type { Digest } from "./digest.ts";
 import type { FailureDetector } from "./failure-detector.ts";
+import type { Digest } from "./message.ts";
 import type { NodeEntry, NodeState } from "./node-state.ts";
 
 /**

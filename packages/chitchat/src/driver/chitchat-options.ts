@@ -1,5 +1,6 @@
 /** The options of `createChitchat`, with their defaults and checks. */
 import { randomInt } from "node:crypto";
+import { performance } from "node:perf_hooks";
 import { encodeUtf8, type Logger, OptionProblems, type Rng, silentLogger } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
 import {
@@ -11,7 +12,6 @@ import { NODE_ID_BYTES_MAX } from "../core/cluster-state.ts";
 import type { ReadonlyNodeState } from "../core/node-state.ts";
 import { parseSocketAddress, type SocketAddress } from "../core/socket-address.ts";
 import { isWellFormed } from "../core/text-order.ts";
-import { nodeTimers } from "./node-timers.ts";
 import type { DatagramTransport, GossipTimers, ResolveHost } from "./ports.ts";
 import { Seeds } from "./seeds.ts";
 import { UdpTransport } from "./udp-transport.ts";
@@ -124,3 +124,12 @@ function readAddress(name: string, text: string, problems: OptionProblems): Sock
   if (address === undefined) problems.add(name, text, "ip:port or [ipv6]:port");
   return address ?? { host: "127.0.0.1", port: 1 };
 }
+
+/** The clock and timers of this process. */
+const nodeTimers: GossipTimers = {
+  monotonicMs: () => performance.now(),
+  startTimer(delayMs, run) {
+    const timer = setTimeout(run, delayMs);
+    return () => clearTimeout(timer);
+  },
+};

@@ -1,6 +1,6 @@
 import { assert, type ByteReader, type ByteWriter } from "@caucus/base";
 import { type ChitchatId, chitchatIdKey, compareChitchatIds } from "../core/chitchat-id.ts";
-import type { Digest, NodeDigest } from "../core/digest.ts";
+import type { Digest, NodeDigest } from "../core/message.ts";
 import { encodeId, KNOWN_IDS } from "./chitchat-id-codec.ts";
 
 /** Size of an entry without its id: heartbeat and two versions. */

@@ -1,7 +1,6 @@
 /** Encodes and decodes the messages of a handshake (see docs/wire/chitchat.md). */
 import { assertNever, type ByteReader, ByteWriter, DecodeError } from "@caucus/base";
-import type { Digest } from "../core/digest.ts";
-import type { GossipMessage } from "../core/message.ts";
+import type { Digest, GossipMessage } from "../core/message.ts";
 import { readString16 } from "./chitchat-id-codec.ts";
 import type { BlockCompression } from "./compression.ts";
 import { type NewsAbove, readDelta, writeDelta } from "./delta-codec.ts";

@@ -6,11 +6,11 @@ import { NODE_SCHEMA, type NodeFlags } from "../node/node-schema.ts";
 import { mergeLayers, type SettingsResult } from "./layers.ts";
 import {
   type Environment,
+  levelOfRustLog,
   readEnvironment,
   refuseUnknownVariables,
   withoutOwnVariables,
 } from "./read-environment.ts";
-import { levelOfRustLog } from "./rust-log.ts";
 
 function read(environment: Environment): SettingsResult<NodeFlags> {
   const result = readEnvironment(NODE_SCHEMA as AnySchema, environment);

@@ -1,11 +1,13 @@
 /** Converts some answers of nodes to a form that is handier for callers. */
 import {
   type ClusterAnswer,
+  type ClusterEvent,
   type KnownMember,
   readClusterAnswer,
+  readClusterEvent,
   readMembersAnswer,
 } from "./cluster-answers.ts";
-import { fieldOf, type Read } from "./json.ts";
+import { fieldOf, parseJson, type Read } from "./json.ts";
 import {
   type EntryAnswer,
   readDeleteAnswer,
@@ -40,3 +42,11 @@ export const readClusterView: Read<ClusterView> = (json, path) => {
 
 export const readKnownMembers: Read<readonly KnownMember[]> = (json, path) =>
   Object.values(readMembersAnswer(json, path).members);
+
+/**
+ * Parses a message that a node sends on the WebSocket `/api/cluster/events`. Throws CaucusError
+ * `internal` for any other text.
+ */
+export function parseClusterEvent(text: string): ClusterEvent {
+  return readClusterEvent(parseJson(text), "");
+}

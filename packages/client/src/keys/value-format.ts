@@ -21,12 +21,12 @@ export interface ValueFormat<In, Out> {
 /** What the client uses of a schema of Zod, Valibot, ArkType and others: https://standardschema.dev. */
 export interface StandardSchema<In, Out> {
   readonly "~standard": {
-    readonly validate: (value: unknown) => SchemaVerdict<Out> | Promise<SchemaVerdict<Out>>;
+    readonly validate: (value: unknown) => SchemaResult<Out> | Promise<SchemaResult<Out>>;
     readonly types?: { readonly input: In; readonly output: Out } | undefined;
   };
 }
 
-type SchemaVerdict<Out> =
+type SchemaResult<Out> =
   | { readonly value: Out; readonly issues?: undefined }
   | { readonly issues: readonly SchemaIssue[] };
 
@@ -67,9 +67,9 @@ export function jsonFormat<In, Out>(schema?: StandardSchema<In, Out>): ValueForm
     const json = encoding === "base64" ? undefined : parseJson(value);
     if (json === undefined) throw invalid(what, "is not JSON");
     if (schema === undefined) return json as Out;
-    const verdict = await schema["~standard"].validate(json);
-    if (verdict.issues === undefined) return verdict.value;
-    throw invalid(what, `does not match the schema: ${verdict.issues.map(issueText).join("; ")}`);
+    const result = await schema["~standard"].validate(json);
+    if (result.issues === undefined) return result.value;
+    throw invalid(what, `does not match the schema: ${result.issues.map(issueText).join("; ")}`);
   }
   return {
     decode,

@@ -11,7 +11,7 @@ import {
 import { type CallOptions, checkNumber } from "../client-config.ts";
 import type { ListOptions } from "../keys/reads.ts";
 import { type RequestLoop, stateRequest, type Timed } from "../requests/request-loop.ts";
-import { pathSegment } from "../transport/api-url.ts";
+import { pathSegment } from "../transport/transport.ts";
 
 /** The times to live that a cluster accepts. */
 export const TTL_RANGE = { min: 1_000, max: 9_000_000_000_000, unit: "ms" } as const;

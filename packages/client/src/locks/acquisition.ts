@@ -9,7 +9,7 @@ import { giveUpLease, grantLease, renewLease } from "../leases/lease-calls.ts";
 import { type RequestLoop, stateRequest } from "../requests/request-loop.ts";
 import { Scope } from "../requests/scope.ts";
 import { latestRevision, Retries, subscribe } from "../requests/subscription.ts";
-import { lockPath } from "../transport/api-url.ts";
+import { lockPath } from "../transport/transport.ts";
 
 export const LOCK_TTL_MS = 10_000;
 

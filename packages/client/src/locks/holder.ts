@@ -6,7 +6,7 @@ import type { LastingOptions } from "../keys/watch.ts";
 import { type RequestLoop, stateRequest } from "../requests/request-loop.ts";
 import { Scope } from "../requests/scope.ts";
 import { persist, type RetryOptions } from "../requests/subscription.ts";
-import { lockPath } from "../transport/api-url.ts";
+import { lockPath } from "../transport/transport.ts";
 
 /** Linearizable. */
 export async function showLock(

@@ -6,7 +6,7 @@ import type { LastingOptions } from "../keys/watch.ts";
 import { isPassing } from "../requests/failures.ts";
 import { type RequestLoop, stateRequest } from "../requests/request-loop.ts";
 import { abortError, Scope } from "../requests/scope.ts";
-import { lockPath } from "../transport/api-url.ts";
+import { lockPath } from "../transport/transport.ts";
 import { type Acquired, acquire, type LockOptions } from "./acquisition.ts";
 import { nextView, observeHolder, showLock } from "./holder.ts";
 
@@ -21,7 +21,7 @@ export interface HeldLock {
   readonly signal: AbortSignal;
 }
 
-export interface Leadership extends HeldLock {
+export interface ElectedLeader extends HeldLock {
   /** Changes the value that observers see. Rejects with `lock_lost` if another one leads. */
   readonly proclaim: (value: string, options?: CallOptions) => Promise<void>;
 }
@@ -40,7 +40,7 @@ export interface Locks {
   elect<Result>(
     name: string,
     value: string,
-    lead: Work<Leadership, Result>,
+    lead: Work<ElectedLeader, Result>,
     options?: LockOptions,
   ): Promise<Result>;
   /**
@@ -60,7 +60,7 @@ export function locksOf(loop: RequestLoop): Locks {
     const acquired = await acquire(loop, { name, value }, options);
     const query = { token: acquired.claim.token };
     const route = `PUT ${lockPath(name, "elections")}` as const;
-    const proclaim: Leadership["proclaim"] = (value, call) =>
+    const proclaim: ElectedLeader["proclaim"] = (value, call) =>
       loop.run(
         stateRequest("write", route, () => {}, { query, body: { value } }),
         call,

@@ -2,8 +2,13 @@
 import { CaucusError } from "@caucus/base";
 import { fieldOf, parseJson } from "../answers/json.ts";
 import { errorOfProblem } from "../answers/problem.ts";
-import { apiUrl, type Query } from "../transport/api-url.ts";
-import { CLUSTER_HEADER, NotConnectedError, type Transport } from "../transport/transport.ts";
+import {
+  apiUrl,
+  CLUSTER_HEADER,
+  NotConnectedError,
+  type Query,
+  type Transport,
+} from "../transport/transport.ts";
 import { abortError, Scope } from "./scope.ts";
 
 export interface ApiRequest {

@@ -3,9 +3,10 @@ import type { Agent, IncomingMessage } from "node:http";
 import { SentEventReader } from "@caucus/base";
 import { parseJson } from "../answers/json.ts";
 import { errorOfProblem } from "../answers/problem.ts";
-import { apiUrl, lockPath } from "./api-url.ts";
 import {
+  apiUrl,
   CLUSTER_HEADER,
+  lockPath,
   NotConnectedError,
   type Subscription,
   type Transport,

@@ -1,5 +1,6 @@
 /** The port through which a client reaches nodes. It neither retries nor measures time. */
 import type { SocketAcquireBody, SocketWatchBody } from "@caucus/api";
+import { CaucusError } from "@caucus/base";
 
 /** In a response: the cluster of the node. In a request: the cluster it is meant for. */
 export const CLUSTER_HEADER = "caucus-cluster";
@@ -40,4 +41,29 @@ export interface Transport {
 /** No byte of the request was sent, so even a write can be sent elsewhere. */
 export class NotConnectedError extends Error {
   override readonly name = "NotConnectedError";
+}
+
+/** Parameters that are undefined are left out. */
+export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
+
+/** `path` starts with a slash. */
+export function apiUrl(endpoint: string, path: string, query: Query = {}): string {
+  const parameters = new URLSearchParams();
+  for (const [name, value] of Object.entries(query)) {
+    if (value !== undefined) parameters.set(name, String(value));
+  }
+  const text = parameters.toString();
+  return text === "" ? `${endpoint}${path}` : `${endpoint}${path}?${text}`;
+}
+
+export function lockPath(name: string, kind: "locks" | "elections" = "locks"): string {
+  return `/api/${kind}/${pathSegment("name", name)}`;
+}
+
+/** @throws CaucusError `invalid_argument` for what would lead to another path, or is no Unicode */
+export function pathSegment(field: string, text: string): string {
+  if (typeof text === "string" && !/^\.{0,2}$|\p{Surrogate}/u.test(text))
+    return encodeURIComponent(text);
+  const message = `${field} must be text other than "", "." and "..", not ${JSON.stringify(text)}`;
+  throw new CaucusError("invalid_argument", message);
 }

@@ -77,3 +77,9 @@ function takerOf(room: MemoryRoom, socket: Socket, answer: ServerResponse): Take
     return CaucusError.overloaded(limit, { outcome: "not_applied" });
   };
 }
+
+/** Whether the headers of a request announce a body. */
+export function hasBody({ headers }: Pick<IncomingMessage, "headers">): boolean {
+  const { "content-length": length = "0", "transfer-encoding": encoding } = headers;
+  return encoding !== undefined || length !== "0";
+}

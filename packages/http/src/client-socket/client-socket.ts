@@ -18,7 +18,7 @@ import type { MemoryRoom } from "../memory-room.ts";
 import type { MessageLimit } from "../rate-limit.ts";
 import { watchOf } from "../watch/watch-input.ts";
 import type { WebSocket } from "../websockets/accept-websockets.ts";
-import { CLOSE_CODES } from "../websockets/close-codes.ts";
+import { CLOSE_CODES } from "../websockets/accept-websockets.ts";
 import { Heartbeat } from "../websockets/heartbeat.ts";
 import { LargeMessages } from "./large-messages.ts";
 import { LeaseRenewals } from "./lease-renewals.ts";

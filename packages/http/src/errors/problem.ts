@@ -1,10 +1,11 @@
 import { PROBLEM_TYPE, type ProblemBody } from "@caucus/api";
-import { CaucusError, isErrorReason } from "@caucus/base";
-import type { FastifyReply, FastifyRequest } from "fastify";
+import { CaucusError, isErrorReason, type Logger } from "@caucus/base";
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import {
   ERROR_TO_STATUS,
   fastifyErrorCode,
   type HttpErrorCode,
+  retryAfterOf,
   statusOf,
 } from "./error-to-status.ts";
 
@@ -60,4 +61,24 @@ export function sendThrown(
   thrown: unknown,
 ): FastifyReply {
   return sendProblem(reply, problemOfThrown(thrown, request.routeOptions.bodyLimit));
+}
+
+/**
+ * Does what all APIs need when a request fails: logs unexpected errors, and sets `Retry-After`
+ * where waiting helps. The error handler of each API runs afterwards and only formats the answer.
+ * Call this before the routes are registered.
+ */
+export function addErrorHook(app: FastifyInstance, logger: Logger): void {
+  app.addHook("onError", (request, reply, thrown, done) => {
+    const error = CaucusError.from(thrown);
+    // Fastify's own errors have a status. They are ordinary answers.
+    if (error.code === "internal" && !thrown.statusCode) {
+      // Do not log the request itself: keys and values do not belong in logs.
+      const route = `${request.method} ${request.routeOptions.url ?? "?"}`;
+      logger.error("a request failed", { route, reason: error.message });
+    }
+    const retryAfter = retryAfterOf(error);
+    if (retryAfter !== undefined) reply.header("retry-after", String(retryAfter));
+    done();
+  });
 }

@@ -1,4 +1,4 @@
-import { CLOSE_CODES } from "../websockets/close-codes.ts";
+import { CLOSE_CODES } from "../websockets/accept-websockets.ts";
 import { type BeatingSocket, Heartbeat } from "../websockets/heartbeat.ts";
 
 /** The part of a WebSocket that the feed uses. */

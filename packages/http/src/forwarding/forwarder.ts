@@ -5,8 +5,8 @@ import { CaucusError, formatAddress } from "@caucus/base";
 import type { GossipService } from "@caucus/node";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { isRead } from "../answers.ts";
-import { hasBody } from "../bodies/has-body.ts";
-import { CLOSE_CODES } from "../websockets/close-codes.ts";
+import { hasBody } from "../bodies/body-limits.ts";
+import { CLOSE_CODES } from "../websockets/accept-websockets.ts";
 import {
   answeredHeaders,
   forwardedHeaders,

@@ -6,7 +6,7 @@ import {
   type ServerResponse,
 } from "node:http";
 import type { Socket } from "node:net";
-import { hasBody } from "../bodies/has-body.ts";
+import { hasBody } from "../bodies/body-limits.ts";
 import type { PooledMember } from "./member-pool.ts";
 
 /** After this time without a connection, in ms, the member counts as unreachable. */

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { CLOSE_CODES } from "../websockets/close-codes.ts";
+import { CLOSE_CODES } from "../websockets/accept-websockets.ts";
 import { closingFrame, FrameProgress } from "../websockets/frame-progress.ts";
 
 /** How long a client has for what it must still read before it is cut off, in ms. */

@@ -16,3 +16,6 @@ export function metadataOf(
 export function storedBody(key: string, record: KeyRecord): StoredBody {
   return { key, ...textOrBase64(record.value), ...metadataOf(record) };
 }
+
+/** Names the latest revision of the store in the answers to reads. */
+export const REVISION_HEADER = "Caucus-Revision";

@@ -1,14 +1,13 @@
 import { assert } from "@caucus/base";
 import type { AgentStatus, NodeStatus } from "@caucus/node";
 import type { FastifyInstance } from "fastify";
-import { Registry } from "prom-client";
+import { collectDefaultMetrics, Registry } from "prom-client";
 import { type HttpServerConfig, hasRaft } from "../options.ts";
 import { declareConnectionSeries } from "./connection-series.ts";
 import { declareGossipSeries } from "./gossip-series.ts";
 import { declareHttpSeries, type OpenNow } from "./http-series.ts";
-import { processRegistry } from "./process-series.ts";
 import { declareRaftCounts, declareRaftSeries } from "./raft-series.ts";
-import { gaugeBy } from "./series.ts";
+import { gauge, gaugeBy } from "./series.ts";
 import {
   declareComparisonSeries,
   declareKvSeries,
@@ -84,4 +83,21 @@ export class Exporter {
       () => [[purpose, service.readiness().isReady ? 1 : 0]],
     );
   }
+}
+
+let registry: Registry | undefined;
+
+/**
+ * Metrics of the process from Node and the operating system, under the names that Node dashboards
+ * expect. All servers of the process share one registry, because its observers of garbage
+ * collection and the event loop never stop.
+ */
+function processRegistry(): Registry {
+  if (registry !== undefined) return registry;
+  registry = new Registry();
+  collectDefaultMetrics({ register: registry });
+  gauge({ registry, name: "process_uptime_seconds", help: "Time since the process started." }, () =>
+    process.uptime(),
+  );
+  return registry;
 }

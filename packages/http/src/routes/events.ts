@@ -4,8 +4,7 @@ import type { EventFeed } from "../events/event-feed.ts";
 import { ABOUT_NODE } from "../forwarding/forward-routes.ts";
 import type { HttpServerConfig } from "../options.ts";
 import type { TypedApp } from "../schema-types.ts";
-import { askForUpgrade, type WebSocket } from "../websockets/accept-websockets.ts";
-import { CLOSE_CODES } from "../websockets/close-codes.ts";
+import { askForUpgrade, CLOSE_CODES, type WebSocket } from "../websockets/accept-websockets.ts";
 import { EVENTS_PATH } from "../websockets/upgradable-request.ts";
 
 /** `GET /api/cluster/events`, which upgrades to a WebSocket. */

@@ -26,8 +26,7 @@ import {
 } from "../key-value-input.ts";
 import { ListStreams, NDJSON_TYPE } from "../keys/list-stream.ts";
 import { prefers } from "../keys/preferred-type.ts";
-import { storedBody } from "../keys/record-body.ts";
-import { REVISION_HEADER } from "../keys/revision-header.ts";
+import { REVISION_HEADER, storedBody } from "../keys/record-body.ts";
 import { chosenReadOptions } from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
 import { listLimit } from "./kv.ts";

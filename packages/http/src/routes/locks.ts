@@ -24,7 +24,7 @@ import type { LockRequest } from "../locks/lock-waiter.ts";
 import type { LockWaits } from "../locks/lock-waits.ts";
 import { timeoutOptions } from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
-import { beginStream } from "../watch/stream-head.ts";
+import { beginStream } from "../watch/event-stream.ts";
 
 interface LockRouteParts {
   readonly keyValues: KeyValues;

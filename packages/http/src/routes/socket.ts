@@ -3,8 +3,7 @@ import type { FastifyRequest } from "fastify";
 import { ClientSocket, type ClientSocketServices } from "../client-socket/client-socket.ts";
 import { whyUnserved } from "../forwarding/forward-routes.ts";
 import type { TypedApp } from "../schema-types.ts";
-import { askForUpgrade } from "../websockets/accept-websockets.ts";
-import { CLOSE_CODES } from "../websockets/close-codes.ts";
+import { askForUpgrade, CLOSE_CODES } from "../websockets/accept-websockets.ts";
 import { SOCKET_PATH } from "../websockets/upgradable-request.ts";
 import type { OpenStreams } from "./watch.ts";
 

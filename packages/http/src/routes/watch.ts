@@ -4,8 +4,7 @@ import { problemOfThrown, sendProblem } from "../errors/problem.ts";
 import type { MemoryRoom } from "../memory-room.ts";
 import type { RouteContext } from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
-import { EventStream } from "../watch/event-stream.ts";
-import { beginStream, STREAM_HEADERS } from "../watch/stream-head.ts";
+import { beginStream, EventStream, STREAM_HEADERS } from "../watch/event-stream.ts";
 import { COMPACTED_ID, watchOfQuery } from "../watch/watch-input.ts";
 import { unavailableText } from "../watch/watch-text.ts";
 

@@ -1,5 +1,6 @@
 import type { ServerResponse } from "node:http";
 import type { KeyWatch, SinkState, WatchEnd, WatchMessage, WatchSink } from "@caucus/node";
+import type { FastifyReply } from "fastify";
 import type { MemoryRoom } from "../memory-room.ts";
 import { ROOM_RETRY_MS, SMALL_BYTES } from "./event-room.ts";
 import { openingText, textOfEnd, textOfMessage } from "./watch-text.ts";
@@ -59,4 +60,20 @@ export class EventStream implements WatchSink {
     this.#watch?.close();
     this.#response.end();
   }
+}
+
+export const STREAM_HEADERS = {
+  "content-type": "text/event-stream; charset=utf-8",
+  "cache-control": "no-store",
+  // Asks proxies such as nginx not to hold messages back.
+  "x-accel-buffering": "no",
+} as const;
+
+/** Writes the head of a stream of Server-Sent Events. Write its messages to `reply.raw`. */
+export function beginStream(reply: FastifyReply): void {
+  reply.hijack();
+  for (const [name, value] of Object.entries(reply.getHeaders())) {
+    if (value !== undefined) reply.raw.setHeader(name, value);
+  }
+  reply.raw.writeHead(200, STREAM_HEADERS);
 }

@@ -27,3 +27,6 @@ export function askForUpgrade(reply: FastifyReply): FastifyReply {
     "this is a WebSocket endpoint: connect with a WebSocket client, which sends Upgrade: websocket";
   return sendProblem(reply, problemOf("upgrade_required", detail));
 }
+
+/** Close codes from RFC 6455 and its registry: going away, policy violation, try again later. */
+export const CLOSE_CODES = { goingAway: 1001, refused: 1008, tryLater: 1013 } as const;

@@ -12,7 +12,7 @@ import { nodeKey } from "./key-layout.ts";
 import { done, type Executed, executeKeyCommand, refused } from "./keys/execute-keys.ts";
 import { executeLeaseCommand } from "./leases/execute-leases.ts";
 import type { LeasedPut } from "./leases/lease-command.ts";
-import { checkBefore } from "./leases/leased-put-check.ts";
+import { checkBefore } from "./leases/lease-command.ts";
 import { executeLockCommand, fencedOut } from "./locks/execute-locks.ts";
 import { isLockCommand } from "./locks/lock-command.ts";
 import { holdsLock } from "./locks/lock-holder.ts";

@@ -15,7 +15,7 @@ import {
   type SetRetention,
   STATE_LEVEL_MAX,
 } from "./command.ts";
-import { checkBefore } from "./leases/leased-put-check.ts";
+import { checkBefore } from "./leases/lease-command.ts";
 import { leaseProblem } from "./leases/validate-lease.ts";
 import { isLockCommand } from "./locks/lock-command.ts";
 import { lockProblem } from "./locks/validate-lock.ts";

@@ -7,8 +7,8 @@ import {
   readAdvertisement,
   SERVICE_KEY,
 } from "./advertisement.ts";
-import { makeNodeName } from "./node-name.ts";
 import { checkServiceInfo, readService, SERVICE_KINDS, serviceObject } from "./service-info.ts";
+import { makeNodeName } from "./start-gossip.ts";
 
 const ADVERTISED: Advertisement = {
   apiAddress: "127.0.0.1:10001",

@@ -1,3 +1,4 @@
+import { randomBytes, randomInt } from "node:crypto";
 import { CaucusError, formatAddress, type Logger, parseAddress, silentLogger } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
 import {
@@ -11,7 +12,6 @@ import type { GossipService } from "../gossip-service.ts";
 import type { GossipRuntime } from "../runtime.ts";
 import { type Advertisement, advertisedKeys } from "./advertisement.ts";
 import { ChitchatGossip } from "./chitchat-gossip.ts";
-import { makeNodeName } from "./node-name.ts";
 import type { ServiceInfo } from "./service-info.ts";
 
 /** How a node takes part in gossip. Addresses are `host:port`; names are resolved at the start. */
@@ -129,4 +129,25 @@ async function withIpAddress(text: string): Promise<string> {
     const message = `the gossip address ${text} can't be used: the name ${address.host} can't be resolved`;
     throw new CaucusError("invalid_argument", message, { cause });
   }
+}
+
+const QUALITIES =
+  "amber bold brisk calm clear crisp eager fair gentle grand keen kind lively lucky merry mild " +
+  "neat nimble proud quick quiet rapid ready sharp silver smooth solid steady sunny swift warm wise";
+const ANIMALS =
+  "badger bear beaver bison crane deer dolphin eagle falcon ferret finch fox gecko hare heron " +
+  "ibex jay koala lark lemur lynx marten newt otter owl puffin raven robin seal stork swan wren";
+
+/**
+ * Makes a name for a node that was given none, for example
+ * `server:127.0.0.1:10001-quick-otter-3f9c`.
+ */
+export function makeNodeName(address: string): string {
+  const suffix = randomBytes(2).toString("hex");
+  return `server:${address}-${pick(QUALITIES)}-${pick(ANIMALS)}-${suffix}`;
+}
+
+function pick(words: string): string {
+  const list = words.split(" ");
+  return list[randomInt(list.length)] ?? "node";
 }

@@ -14,7 +14,7 @@ const LOOK_EVERY_MS = 100;
 /** For the last call, one look and one commit. */
 const SLACK_MS = 500;
 
-interface Leadership {
+interface Reign {
   /** Without the pause. */
   readonly lengthMs: number;
   /** How long there is no leader afterwards. */
@@ -31,7 +31,7 @@ interface Schedule {
   /** When the client stops renewing the lease. */
   readonly renewUntilMs: number;
   readonly commitMs: number;
-  readonly reigns: readonly Leadership[];
+  readonly reigns: readonly Reign[];
 }
 
 interface Pending {
@@ -67,11 +67,11 @@ class World {
     const { reigns, ttlMs } = this.#schedule;
     const endMs = this.#schedule.renewUntilMs + 100 * ttlMs + 600_000;
     for (let number = 0; this.endedAtMs === undefined && this.nowMs < endMs; number++) {
-      this.#reign(reigns[number % reigns.length] as Leadership);
+      this.#reign(reigns[number % reigns.length] as Reign);
     }
   }
 
-  #reign({ gapMs, isLogKept, lengthMs, pauseMs }: Leadership): void {
+  #reign({ gapMs, isLogKept, lengthMs, pauseMs }: Reign): void {
     const clock = new LeaseClock(1);
     // Each leader has a clock with an origin of its own, which does not count its pauses.
     const beganMs = this.nowMs * 3 + 5;
@@ -139,7 +139,7 @@ class World {
   }
 }
 
-const anyReign: fc.Arbitrary<Leadership> = fc.record({
+const anyReign: fc.Arbitrary<Reign> = fc.record({
   lengthMs: fc.oneof(fc.integer({ min: 10, max: 3_000 }), fc.integer({ min: 1_000, max: 40_000 })),
   gapMs: fc.integer({ min: 0, max: 3_000 }),
   pauseMs: fc.oneof(fc.constant(0), fc.integer({ min: 0, max: 30_000 })),

@@ -9,7 +9,6 @@ import { objectionToPuts } from "../leases/execute-leases.ts";
 import { readLease } from "../leases/lease-records.ts";
 import type { PendingState } from "../pending-state.ts";
 import type { PlaceRecord, StateCounters } from "../state-records.ts";
-import { claimKey } from "./claim-key.ts";
 import type {
   AcquireLock,
   FencingToken,
@@ -19,7 +18,7 @@ import type {
   WithdrawClaim,
 } from "./lock-command.ts";
 import { holdsLock } from "./lock-holder.ts";
-import { changePlace, readPlace, readQueue } from "./lock-queue.ts";
+import { changePlace, claimKey, readPlace, readQueue } from "./lock-queue.ts";
 
 type ClaimName = Pick<AcquireLock, "lock" | "lease">;
 

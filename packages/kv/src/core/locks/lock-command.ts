@@ -1,6 +1,6 @@
 /**
  * The commands on locks, since state level 4. A *claim* is the key with which a lease holds a lock or
- * waits for it (claim-key.ts). The oldest claim holds the lock. The revision that created a claim is
+ * waits for it (lock-queue.ts). The oldest claim holds the lock. The revision that created a claim is
  * its *fencing token*. An election is a lock whose claims have values.
  */
 

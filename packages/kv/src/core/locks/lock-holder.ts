@@ -1,9 +1,8 @@
 import { getRecord } from "../keys/key-records.ts";
 import type { KeyEntry } from "../keys/query.ts";
 import { type PointReader, readCounters } from "../state-meta.ts";
-import { claimKey } from "./claim-key.ts";
 import type { FencingToken } from "./lock-command.ts";
-import { readPlace, readQueue } from "./lock-queue.ts";
+import { claimKey, readPlace, readQueue } from "./lock-queue.ts";
 
 export interface LockReading {
   /** The claim that holds the lock; undefined while it is free. */

@@ -3,13 +3,12 @@
  * whichever command writes them. It is a doubly linked list, so that everything takes a few point
  * reads: a scan from the front would have to pass what all earlier holders have left in storage.
  */
-import { DecodeError } from "@caucus/base";
+import { DecodeError, encodeUtf8, latin1 } from "@caucus/base";
 import { decodePlace, decodeQueue, encodePlace, encodeQueue } from "../../wire/lock-codec.ts";
 import { placeKey, queueKey } from "../key-layout.ts";
 import type { PendingState } from "../pending-state.ts";
 import type { PointReader } from "../state-meta.ts";
 import type { PlaceRecord, QueueRecord } from "../state-records.ts";
-import { claimedLock } from "./claim-key.ts";
 
 const EMPTY: QueueRecord = { first: 0n, last: 0n, length: 0 };
 
@@ -80,4 +79,28 @@ export function dequeue(state: PendingState, key: Uint8Array, lease: bigint): vo
 function writeQueue(state: PendingState, lock: Uint8Array, queue: QueueRecord): void {
   if (queue.length === 0) state.delete(queueKey(lock));
   else state.put(queueKey(lock), encodeQueue(queue));
+}
+
+/**
+ * The key of a claim: the name of the lock, a slash, and the id of the lease in hexadecimal. The
+ * clients of etcd use the same keys. They read ids as signed numbers, so large ones have a minus.
+ */
+export function claimKey(lock: Uint8Array, lease: bigint): Uint8Array {
+  const suffix = encodeUtf8(suffixOf(lease));
+  const key = new Uint8Array(lock.length + suffix.length);
+  key.set(lock);
+  key.set(suffix, lock.length);
+  return key;
+}
+
+/** Returns the lock that a key of this lease would claim, as a view; undefined for other keys. */
+function claimedLock(key: Uint8Array, lease: bigint): Uint8Array | undefined {
+  if (lease === 0n) return undefined;
+  const suffix = suffixOf(lease);
+  const end = key.length - suffix.length;
+  return end > 0 && latin1(key.subarray(end)) === suffix ? key.subarray(0, end) : undefined;
+}
+
+function suffixOf(lease: bigint): string {
+  return `/${BigInt.asIntN(64, lease).toString(16)}`;
 }
