@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { createClient } from "@caucus/client";
 import { CAUCUS_BIN, startProgram } from "../testing/caucus-process.ts";
-import { ask, type Endpoint, notReadyReasons, withCluster, write } from "../testing/index.ts";
+import { type Endpoint, notReadyReasons, withCluster, write } from "../testing/index.ts";
 
 const REOPEN_MS = 50;
 
@@ -72,15 +72,17 @@ test("N69: a node with few files to open serves clients and its storage, however
   await eventually("it is ready", async () => {
     assert.deepEqual(await notReadyReasons({ apiAddress }), []);
   });
+  // It connects before the crowd and is never idle. Getting in afterwards would be a matter of luck.
+  const endpoint = `http://${apiAddress}`;
+  const client = createClient({ endpoints: [endpoint], timeoutMs: 25_000 });
+  await client.get("a");
   const crowd = new Crowd({ apiAddress }, 120);
   await eventually("people are told", async () => {
-    const { body } = await ask({ apiAddress }, "/readyz");
-    assert.match(JSON.stringify(body), /client connections are open.*open files, 128/);
+    const { reasons } = await client.health(endpoint);
+    assert.match(reasons.join(), /client connections are open.*open files, 128/);
   });
   // Enough data to make the database open new files.
   const value = "x".repeat(1_000_000);
-  // It stays on one connection. `fetch` would open others, and compete with the crowd each time.
-  const client = createClient({ endpoints: [`http://${apiAddress}`], timeoutMs: 25_000 });
   for (const key of "abcdefghijklmnopqrstuvwxyz") {
     await eventually(`${key} is written`, () => client.write(key, value));
   }
