@@ -52,7 +52,7 @@ class Program {
     });
     this.#run("session", async () => {
       for (let value = 1; ; value++) {
-        await session.write("n", `${value}`, { timeoutMs: 15_000 });
+        await session.write("n", `${value}`, { timeoutMs: 2 * ttlMs });
         this.#saw("session", value);
       }
     });
