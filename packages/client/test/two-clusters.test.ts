@@ -58,6 +58,16 @@ describe("endpoints of two clusters", () => {
     await assert.rejects(createClient(options).get("a"), { code: "no_leader" });
   });
 
+  it("H17: a node that joins another cluster during a call is named as such", async () => {
+    const replies: FakeReply[] = [
+      { status: 503, body: { code: "unavailable" } },
+      { status: 409, headers: { "caucus-cluster": TWO } },
+    ];
+    await using node = await startFakeNode(() => replies.shift() as FakeReply);
+    const client = createClient({ endpoints: [node.endpoint], cluster: ONE });
+    await assert.rejects(client.get("a"), { code: "wrong_cluster" });
+  });
+
   it("H17: of first requests that are under way together, those to the other cluster fail", async () => {
     let release = (): void => {};
     const released = new Promise<void>((resolve) => {

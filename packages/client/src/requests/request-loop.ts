@@ -117,10 +117,10 @@ export class RequestLoop {
         const isFaulty = outcome.kind !== "refused" || isPassing(outcome.error);
         if (isFaulty && !signal?.aborted) endpoints.avoid(endpoint);
         failures.add(endpoint, outcome);
+        if (isHopeless && left.length === 1) throw outcome.error;
         if (outcome.error.code === "not_leader") await this.#learnLeader(endpoint, endMs, signal);
       }
       if (signal?.aborted) throw abortError(signal);
-      if (isHopeless) throw failures.last;
       const askedMs = (failures.last?.retryAfterSeconds ?? 0) * 1_000;
       const pauseMs = Math.max(this.pauseMs(round), askedMs);
       if (performance.now() + pauseMs + furtherMs >= endMs) throw failures.timeIsOver(timeoutMs);
