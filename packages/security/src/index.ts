@@ -1,3 +1,9 @@
+export type { AuditLevel } from "./audit/audit-config.ts";
+export type { AuditHead } from "./audit/audit-line.ts";
+export { type AuditEvent, AuditLog, type AuditOptions } from "./audit/audit-log.ts";
+export { HeadKeeper } from "./audit/head-keeper.ts";
+export { lastAuditLine } from "./audit/read-audit.ts";
+export { verifyAudit } from "./audit/verify-audit.ts";
 export type {
   CertificateRequest,
   CertifiedKey,
@@ -10,6 +16,9 @@ export {
   issueCertificate,
   rootCredentials,
 } from "./certificates/authority.ts";
+export { JWT_REFUSALS, type JwtRefusal } from "./credentials/jwt-config.ts";
+export type { VerifiedJwt } from "./credentials/jwt-rules.ts";
+export { type JwtOptions, type JwtVerdict, JwtVerifier } from "./credentials/jwt-verifier.ts";
 export type { AgentSecret, ClusterSecret, Secret } from "./secrets/secret.ts";
 export { createSecret, formatKeyId } from "./secrets/secret.ts";
 export { parseSecretRing, type SecretRing } from "./secrets/secret-ring.ts";

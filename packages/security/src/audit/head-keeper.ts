@@ -1,0 +1,62 @@
+import { CaucusError, type Logger } from "@caucus/base";
+import type { AuditHead } from "./audit-line.ts";
+import type { AuditLog } from "./audit-log.ts";
+
+/** Where a member keeps its head, out of reach of whoever can change its files. Both calls time out. */
+export interface HeadStore {
+  /** Linearizable. */
+  read(): Promise<AuditHead | undefined>;
+  write(head: AuditHead): Promise<unknown>;
+}
+
+/** Stores the head of a log every `auditHeadMs`, unless there is no new line. */
+export class HeadKeeper {
+  readonly #log: AuditLog;
+  readonly #store: HeadStore;
+  readonly #logger: Logger;
+  readonly #timer: NodeJS.Timeout;
+  #isAnchored = false;
+  #storedSeq = 0;
+  #storing: Promise<void> | undefined;
+
+  constructor(log: AuditLog, store: HeadStore, logger: Logger) {
+    this.#log = log;
+    this.#store = store;
+    this.#logger = logger;
+    this.#timer = setInterval(() => this.#storeOnce(), log.limits.auditHeadMs).unref();
+  }
+
+  /** Stores the head a last time. Never rejects. */
+  async stop(): Promise<void> {
+    clearInterval(this.#timer);
+    await this.#storing;
+    await this.#storeOnce();
+  }
+
+  #storeOnce(): Promise<void> {
+    this.#storing ??= this.#storeHead()
+      .catch((thrown: unknown) => {
+        const reason = CaucusError.from(thrown).message;
+        this.#logger.warn("the head of the audit log was not stored in the cluster", { reason });
+      })
+      .finally(() => {
+        this.#storing = undefined;
+      });
+    return this.#storing;
+  }
+
+  async #storeHead(): Promise<void> {
+    if (!this.#isAnchored) {
+      // The file may have been rewritten while the node was off. The old head is the only proof of
+      // that, so it goes into the chain before it is replaced.
+      const head = await this.#store.read();
+      if (head !== undefined) this.#log.note({ action: "audit.anchor", head });
+      this.#isAnchored = true;
+    }
+    if (!(await this.#log.flush()) && this.#storedSeq === 0) return;
+    const { head } = this.#log;
+    if (head.seq === this.#storedSeq) return;
+    await this.#store.write(head);
+    this.#storedSeq = head.seq;
+  }
+}

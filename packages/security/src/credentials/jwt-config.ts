@@ -1,0 +1,43 @@
+import type { NumberOptions } from "@caucus/base";
+
+/** The algorithms with a public key, which are the default. `none` is never one of them. */
+export const JWT_PUBLIC_ALGORITHMS = ["EdDSA", "ES256", "ES384", "RS256", "PS256"] as const;
+
+export type JwtAlgorithm = (typeof JWT_PUBLIC_ALGORITHMS)[number] | "HS256";
+
+export const JWT_ALGORITHMS: readonly JwtAlgorithm[] = [...JWT_PUBLIC_ALGORITHMS, "HS256"];
+
+export const JWT_ROLES_CLAIM = "roles";
+
+export interface JwtLimits {
+  /** How often the file of keys is read. */
+  readonly jwtReloadMs: number;
+  /** How far ahead `exp` may be. A single JWT can't be revoked, so it should not last long. */
+  readonly jwtLifetimeMsMax: number;
+  /** How many verified JWTs are remembered. */
+  readonly jwtCachedMax: number;
+}
+
+export const JWT_OPTIONS: NumberOptions<JwtLimits> = {
+  jwtReloadMs: { default: 5_000, min: 10, max: 3_600_000, unit: "ms" },
+  jwtLifetimeMsMax: { default: 86_400_000, max: 366 * 86_400_000, unit: "ms" },
+  jwtCachedMax: { default: 10_000, max: 1_000_000 },
+};
+
+/** Why a JWT is refused. Only `jwt_expired` and `jwt_busy` are meant for its sender. */
+export const JWT_REFUSALS = [
+  "jwt_malformed", // too long, or not three parts of base64url with JSON objects
+  "jwt_header", // brings its own key, demands an extension, or is of another type
+  "jwt_algorithm",
+  "jwt_unknown_key",
+  "jwt_signature",
+  "jwt_issuer",
+  "jwt_audience",
+  "jwt_claims", // `exp`, `sub` or the roles are missing, too long or of the wrong type
+  "jwt_lifetime", // expires too far ahead
+  "jwt_not_yet_valid",
+  "jwt_expired",
+  "jwt_busy", // too many wait for verification; this says nothing about the JWT
+] as const;
+
+export type JwtRefusal = (typeof JWT_REFUSALS)[number];

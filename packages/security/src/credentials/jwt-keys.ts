@@ -1,0 +1,93 @@
+/** The keys with which JWTs are verified: a JWK set (RFC 7517), or public keys in PEM. */
+import {
+  createPublicKey,
+  createSecretKey,
+  hash,
+  type JsonWebKey,
+  type KeyObject,
+} from "node:crypto";
+import type { JwtAlgorithm } from "./jwt-config.ts";
+
+export interface JwtKey {
+  /** Its `kid`. A key without one is tried for every JWT. */
+  readonly id: unknown;
+  /** What it may verify. This follows from the key, never from a JWT (RFC 8725 §3.1). */
+  readonly algorithms: readonly string[];
+  readonly material: KeyObject;
+  /** Changes with any of the other fields. */
+  readonly fingerprint: string;
+}
+
+const KEYS_MAX = 32;
+const RSA_BITS_MIN = 2_048;
+const SHARED_BYTES_MIN = 32;
+
+/**
+ * Leaves out keys for other purposes, which providers publish in the same set.
+ * @throws Error whose message repeats nothing of the text, since that may be secret
+ */
+export function parseJwtKeys(text: string): readonly JwtKey[] {
+  const found = text.trimStart().startsWith("{") ? keysOfSet(text) : keysOfPem(text);
+  const keys = found.filter(({ algorithms }) => algorithms.length > 0);
+  if (keys.length > KEYS_MAX)
+    throw new Error(`it has ${keys.length} keys; ${KEYS_MAX} is the most`);
+  if (new Set(keys.map(({ material }) => material.type)).size > 1) {
+    throw new Error("it has both public keys and shared ones, which need a file of their own");
+  }
+  return keys;
+}
+
+const PRIVATE = "it has a private key, but a node needs only the public one";
+
+function keysOfPem(text: string): JwtKey[] {
+  if (text.includes("PRIVATE KEY-----")) throw new Error(PRIVATE);
+  const blocks = text.match(/-----BEGIN [A-Z ]+-----[^-]+-----END [A-Z ]+-----/g);
+  if (blocks === null) throw new Error("it is neither a JWK set nor PEM");
+  return blocks.map((block) => keyOf(orElse("a key is damaged", () => createPublicKey(block))));
+}
+
+function keysOfSet(text: string): JwtKey[] {
+  const { keys } = orElse("it is not valid JSON", () => JSON.parse(text) as { keys?: unknown });
+  if (!Array.isArray(keys)) throw new Error('it has no list "keys"');
+  return keys.filter(isForVerifying).map((key) => {
+    if (key.d !== undefined) throw new Error(PRIVATE);
+    const material = orElse("a key is damaged", () =>
+      key.kty === "oct"
+        ? createSecretKey(key.k ?? "", "base64url")
+        : createPublicKey({ key, format: "jwk" }),
+    );
+    return keyOf(material, key);
+  });
+}
+
+function isForVerifying(key: JsonWebKey | null): key is JsonWebKey {
+  const { kty = "", use = "sig", key_ops: uses = ["verify"] } = key ?? {};
+  const isKnown = ["EC", "OKP", "RSA", "oct"].includes(kty);
+  return isKnown && use === "sig" && Array.isArray(uses) && uses.includes("verify");
+}
+
+function keyOf(material: KeyObject, { alg, kid: id }: JsonWebKey = {}): JwtKey {
+  const algorithms = algorithmsOf(material).filter((each) => (alg ?? each) === each);
+  const content = algorithms.length > 0 && material.export({ format: "jwk" });
+  const fingerprint = hash("sha256", JSON.stringify([id, algorithms, content]));
+  return { id, algorithms, material, fingerprint };
+}
+
+/** None for a key that is too weak (RFC 8725 §3.5). */
+function algorithmsOf(key: KeyObject): readonly JwtAlgorithm[] {
+  const { modulusLength = 0, namedCurve } = key.asymmetricKeyDetails ?? {};
+  if ((key.symmetricKeySize ?? 0) >= SHARED_BYTES_MIN) return ["HS256"];
+  if (key.asymmetricKeyType === "ed25519") return ["EdDSA"];
+  if (key.asymmetricKeyType === "rsa" && modulusLength >= RSA_BITS_MIN) return ["RS256", "PS256"];
+  if (namedCurve === "prime256v1") return ["ES256"];
+  return namedCurve === "secp384r1" ? ["ES384"] : [];
+}
+
+/** The errors of parsers quote their input. */
+function orElse<Parsed>(problem: string, parse: () => Parsed): Parsed {
+  try {
+    return parse();
+  } catch {
+    throw new Error(problem);
+  }
+}

@@ -1,0 +1,1 @@
+export { JwtIssuer } from "./jwt-issuer.ts";
