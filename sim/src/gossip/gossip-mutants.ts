@@ -99,6 +99,8 @@ const APPLYING: readonly Mutant[] = [
   ),
   mutant(
     "older version of a key stored",
+    // Three checks keep an old version out. The first is in the decoder, which skips what is known.
+    chitchat("core/gossip-node", ", this.#newsAbove);", ");"),
     chitchat(
       "core/node-state",
       "({ version, status }) => version > floor &&",
