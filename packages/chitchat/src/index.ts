@@ -1,3 +1,4 @@
+export { aesGcm } from "./aes-gcm.ts";
 export type { ChitchatConfig, ChitchatRuleOptions } from "./core/chitchat-config.ts";
 export { CHITCHAT_DEFAULTS } from "./core/chitchat-config.ts";
 export type { ChitchatId } from "./core/chitchat-id.ts";
@@ -10,6 +11,11 @@ export { LEFT_KEY } from "./core/key-rules.ts";
 export type { ReadonlyNodeState, VersionedValue } from "./core/node-state.ts";
 export type { NodeStateUpdate, NodeStateUpdateOutcome } from "./core/node-state-update.ts";
 export type { OtherCluster } from "./core/other-clusters.ts";
+export type { KeyMismatch } from "./core/seal/key-mismatches.ts";
+export type { SealRefusal, SealStats } from "./core/seal/seal.ts";
+export type { SealCrypto, SessionCipher } from "./core/seal/seal-crypto.ts";
+export type { SealKey, SealOptions } from "./core/seal/seal-options.ts";
+export { formatKeyId } from "./core/seal/seal-options.ts";
 export type { SocketAddress } from "./core/socket-address.ts";
 export { formatSocketAddress, parseSocketAddress } from "./core/socket-address.ts";
 export type { ClusterStateSnapshot, IdSnapshot, NodeStateSnapshot } from "./core/state-snapshot.ts";

@@ -20,4 +20,7 @@ export interface Runtime {
   readonly gossip: GossipRuntime;
 }
 
-export type GossipRuntime = Pick<ChitchatOptions, "generationId" | "rng" | "timers" | "transport">;
+export type GossipRuntime = Pick<
+  ChitchatOptions,
+  "crypto" | "generationId" | "rng" | "timers" | "transport"
+>;

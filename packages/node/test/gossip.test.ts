@@ -187,3 +187,27 @@ describe("gossip alone", () => {
     assert.deepEqual(service.readiness(), { isReady: true, reasons: [AGENT_NOTICE, "a namesake"] });
   });
 });
+
+test("nodes that can't open each other's gossip say why", async (t) => {
+  const start = async (name: string, seeds: readonly string[], id?: number) => {
+    const keys = id === undefined ? undefined : [{ id, key: new Uint8Array(32).fill(id) }];
+    const agent = await startAgent(name, seeds, {
+      seal: keys && { mode: "required", keys: () => keys },
+    });
+    t.after(() => agent.leave());
+    return agent.service;
+  };
+  const seed = await start("seed", [], 2);
+  const seeds = [seed.self.gossip_advertise_addr];
+  const [good, old] = [await start("good", seeds, 2), await start("old", seeds, 1)];
+  await start("plain", seeds);
+  await until(
+    () =>
+      seed.warnings().length === 2 && old.warnings().length === 1 && good.liveNodes().length === 2,
+    () => "both sides have noticed",
+  );
+  assert.match(seed.warnings().join(), /with the secret 00000001, but this node has only 00000002/);
+  assert.match(seed.warnings().join(), /sends plain gossip.*--gossip-seal off/);
+  assert.match(old.warnings().join(), /no seed has answered .* sealed with the secret 00000001/);
+  assert.deepEqual(good.warnings(), []);
+});

@@ -5,6 +5,7 @@
  */
 import { nextInteger, type Rng } from "@caucus/base";
 import { DATAGRAM_BYTES_MAX } from "../wire/limits.ts";
+import { putNewest } from "./newest-entries.ts";
 import { formatSocketAddress, type SocketAddress } from "./socket-address.ts";
 
 /**
@@ -55,11 +56,13 @@ interface Question {
  */
 export class AddressProofs {
   readonly #rng: Rng;
+  readonly #messageBytesMax: number;
   readonly #proofs = new Map<string, Proof>();
   readonly #questions = new Map<string, Question>();
   #round = 0;
 
-  constructor(rng: Rng) {
+  constructor(rng: Rng, messageBytesMax: number) {
+    this.#messageBytesMax = messageBytesMax;
     this.#rng = rng;
   }
 
@@ -82,8 +85,8 @@ export class AddressProofs {
     const proof = this.#proofOf(formatSocketAddress(address), nowMs);
     const hasBudget = proof !== undefined && proof.spent < ROUND_BYTES_MAX;
     return hasBudget
-      ? DATAGRAM_BYTES_MAX
-      : Math.min(DATAGRAM_BYTES_MAX, STRANGER_FACTOR * cameBytes);
+      ? this.#messageBytesMax
+      : Math.min(this.#messageBytesMax, STRANGER_FACTOR * cameBytes);
   }
 
   /** Records that a reply of this many bytes was sent. */
@@ -95,7 +98,7 @@ export class AddressProofs {
   /** Records that a Syn with this heartbeat was sent. */
   ask(address: SocketAddress, heartbeat: bigint, isProbe: boolean): void {
     const question = { heartbeat, isProbe, round: this.#round };
-    put(this.#questions, formatSocketAddress(address), question, QUESTIONS_MAX);
+    putNewest(this.#questions, formatSocketAddress(address), question, QUESTIONS_MAX);
   }
 
   /**
@@ -126,7 +129,7 @@ export class AddressProofs {
   prove(address: SocketAddress, nowMs: number): void {
     const key = formatSocketAddress(address);
     const { round, spent } = this.#proofOf(key, nowMs) ?? { round: this.#round, spent: 0 };
-    put(this.#proofs, key, { sinceMs: nowMs, round, spent }, PROOFS_MAX);
+    putNewest(this.#proofs, key, { sinceMs: nowMs, round, spent }, PROOFS_MAX);
   }
 
   #proofOf(key: string, nowMs: number): Proof | undefined {
@@ -142,11 +145,4 @@ export class AddressProofs {
     }
     return proof;
   }
-}
-
-/** Adds the entry as the newest one. If the map is then too large, evicts the oldest one. */
-function put<V>(map: Map<string, V>, key: string, value: V, sizeMax: number): void {
-  map.delete(key);
-  map.set(key, value);
-  if (map.size > sizeMax) map.delete(map.keys().next().value as string);
 }

@@ -7,7 +7,7 @@ import type { BlockCompression } from "../wire/compression.ts";
 import { DeltaWriter, EMPTY_DELTA } from "../wire/delta-codec.ts";
 import { chitchatIdKey } from "./chitchat-id.ts";
 import type { KeyValueUpdate } from "./delta.ts";
-import { isNonAsciiKey } from "./key-rules.ts";
+import { isNonAsciiKey, isWithin, keyValueBytesMax } from "./key-rules.ts";
 import type { Digest } from "./message.ts";
 import type { News, NodeEntry } from "./node-state.ts";
 
@@ -24,6 +24,8 @@ export interface DeltaRequest {
   /** Size limit of the finished delta. */
   readonly bytesMax: number;
   readonly allowNonAsciiKeys: boolean;
+  /** Size of the largest delta that this node can ever send, if other nodes can send larger ones. */
+  readonly largestBytes?: number | undefined;
 }
 
 interface StaleNode extends NodeEntry {
@@ -78,10 +80,22 @@ function staleNodes(request: DeltaRequest, rng: Rng): StaleNode[] {
     // over.
     const needsReset = peerGc < state.lastGcVersion && peerMax < state.lastGcVersion;
     const fromVersionExcluded = needsReset ? 0n : peerMax;
-    const news = state.newsSince(fromVersionExcluded, isSent);
+    const news = sendable(state.newsSince(fromVersionExcluded, isSent), node, request);
     stale.push({ ...node, fromVersionExcluded, news, tie: rng.next() });
   }
   return stale;
+}
+
+/**
+ * G1: leaves out values of plain nodes that leave no room for a seal. Each would end every delta,
+ * and so hold back all later keys.
+ */
+function sendable(news: News, { encodedId }: NodeEntry, { largestBytes }: DeltaRequest): News {
+  if (largestBytes === undefined) return news;
+  const bytesMax = keyValueBytesMax(encodedId.length, largestBytes);
+  const fits = ({ key, value }: KeyValueUpdate): boolean => isWithin(key, value, bytesMax);
+  if (news.keyValues.every(fits)) return news;
+  return { ...news, keyValues: news.keyValues.filter(fits), encoded: () => undefined };
 }
 
 const isAny = (): boolean => true;

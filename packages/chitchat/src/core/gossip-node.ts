@@ -4,6 +4,7 @@
  */
 import { assertNever, ByteReader, DecodeError, type Rng } from "@caucus/base";
 import type { BlockCompression } from "../wire/compression.ts";
+import { DATAGRAM_BYTES_MAX } from "../wire/limits.ts";
 import { encodeBadCluster, readMessage } from "../wire/message-codec.ts";
 import { AddressProofs } from "./address-proofs.ts";
 import type { ChitchatConfig } from "./chitchat-config.ts";
@@ -31,6 +32,8 @@ export interface GossipNodeOptions {
   readonly config: ChitchatConfig;
   readonly compression: BlockCompression;
   readonly rng: Rng;
+  /** Default: a whole datagram. Less leaves room for a seal. */
+  readonly messageBytesMax?: number;
 }
 
 export type HandleOutcome =
@@ -73,7 +76,7 @@ export class GossipNode {
 
   constructor(options: GossipNodeOptions) {
     this.#options = options;
-    const { config, id } = options;
+    const { config, id, messageBytesMax = DATAGRAM_BYTES_MAX } = options;
     this.cluster = new ClusterState(id, config);
     this.cluster.evict = (key) => {
       const isLive = this.detector.isLive(key);
@@ -81,15 +84,16 @@ export class GossipNode {
       return !isLive;
     };
     this.detector = new FailureDetector(config);
-    this.addresses = new AddressProofs(options.rng);
+    this.addresses = new AddressProofs(options.rng, messageBytesMax);
     this.#messages = new OutgoingMessages({
       ...options,
+      messageBytesMax,
       cluster: this.cluster,
       detector: this.detector,
     });
     this.#handshakes = new Handshakes(this.cluster, this.addresses, this.#messages);
     this.#namesakes = new Namesakes(config.gossipIntervalMs);
-    this.keys = new OwnKeys(this.cluster, config, (event) => this.#emit(event));
+    this.keys = new OwnKeys(this.cluster, config, messageBytesMax, (event) => this.#emit(event));
     this.cluster.self.heartbeat = 1n;
   }
 

@@ -51,14 +51,21 @@ export function checkKeyValue(
         "nodes that use the Rust library; if there are none, set allowNonAsciiKeys",
     );
   }
-  // Encode only if the size could exceed the limit. UTF-8 has at most three bytes per UTF-16 unit.
-  if (3 * (key.length + value.length) <= limits.bytesMax) return;
-  const bytes = encodeUtf8(key).length + encodeUtf8(value).length;
-  if (bytes > limits.bytesMax) {
+  if (!isWithin(key, value, limits.bytesMax)) {
     throw new CaucusError(
       "invalid_argument",
       `key and value must have at most ${limits.bytesMax} bytes in total to fit into one datagram, ` +
-        `not ${bytes}`,
+        `not ${bytesOf(key, value)}`,
     );
   }
+}
+
+/** Whether key and value together have at most `bytesMax` bytes. */
+export function isWithin(key: string, value: string, bytesMax: number): boolean {
+  // Encode only if the size could exceed the limit. UTF-8 has at most three bytes per UTF-16 unit.
+  return 3 * (key.length + value.length) <= bytesMax || bytesOf(key, value) <= bytesMax;
+}
+
+function bytesOf(key: string, value: string): number {
+  return encodeUtf8(key).length + encodeUtf8(value).length;
 }

@@ -27,6 +27,7 @@ export interface OutgoingMessagesOptions {
   readonly config: ChitchatConfig;
   readonly compression: BlockCompression;
   readonly rng: Rng;
+  readonly messageBytesMax: number;
 }
 
 /** Selects the nodes that a digest lists. */
@@ -109,16 +110,18 @@ export class OutgoingMessages {
   ): Uint8Array | undefined {
     const bytesMax = room - HEADER_BYTES - ownDigestBytes;
     if (bytesMax < EMPTY_DELTA.length) return undefined;
-    const { config, compression, rng } = this.#options;
+    const { config, compression, messageBytesMax, rng } = this.#options;
     const request = {
       nodes,
       digest,
       acceptBytesMax: room - RESERVED_BYTES - ownDigestBytes,
       bytesMax,
       allowNonAsciiKeys: config.allowNonAsciiKeys,
+      largestBytes:
+        messageBytesMax < DATAGRAM_BYTES_MAX ? messageBytesMax - HEADER_BYTES : undefined,
     };
     const { delta, isCut } = computeDelta(request, compression, rng);
-    return isCut && room < DATAGRAM_BYTES_MAX ? undefined : delta;
+    return isCut && room < messageBytesMax ? undefined : delta;
   }
 
   /** The nodes that the sender of this digest may be told of. */

@@ -12,7 +12,7 @@ const id = {
 
 test("G19: what changes nothing takes no version, and does not begin a grace period anew", () => {
   const cluster = new ClusterState(id, CHITCHAT_DEFAULTS);
-  const keys = new OwnKeys(cluster, CHITCHAT_DEFAULTS, () => {});
+  const keys = new OwnKeys(cluster, CHITCHAT_DEFAULTS, 65_507, () => {});
   const changes: readonly (readonly [string, boolean, () => unknown])[] = [
     ["set", true, () => keys.set("a", "1", 1)],
     ["set to the same value", false, () => keys.set("a", "1", 2)],

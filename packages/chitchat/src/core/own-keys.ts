@@ -1,6 +1,6 @@
 /** This node's own key-values. Each change that has an effect takes the next version. */
 import { CaucusError } from "@caucus/base";
-import { DATAGRAM_BYTES_MAX, HEADER_BYTES } from "../wire/limits.ts";
+import { HEADER_BYTES } from "../wire/limits.ts";
 import type { ChitchatConfig } from "./chitchat-config.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import type { KeyStatus } from "./delta.ts";
@@ -11,18 +11,25 @@ import { type HeldKeyValue, heldBytes, heldSince, type NodeState } from "./node-
 export class OwnKeys {
   readonly #cluster: ClusterState;
   readonly #config: ChitchatConfig;
+  readonly #messageBytesMax: number;
   readonly #emit: (event: GossipEvent) => void;
 
-  constructor(cluster: ClusterState, config: ChitchatConfig, emit: (event: GossipEvent) => void) {
+  constructor(
+    cluster: ClusterState,
+    config: ChitchatConfig,
+    messageBytesMax: number,
+    emit: (event: GossipEvent) => void,
+  ) {
     this.#cluster = cluster;
     this.#config = config;
+    this.#messageBytesMax = messageBytesMax;
     this.#emit = emit;
   }
 
   /** Maximum size of key and value together, so that they fit into one datagram. */
   get bytesMax(): number {
     const idBytes = this.#cluster.encodedIdOf(this.#cluster.selfKey)?.length ?? 0;
-    return keyValueBytesMax(idBytes, DATAGRAM_BYTES_MAX - HEADER_BYTES);
+    return keyValueBytesMax(idBytes, this.#messageBytesMax - HEADER_BYTES);
   }
 
   get(key: string): string | undefined {

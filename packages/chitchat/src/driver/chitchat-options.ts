@@ -3,6 +3,7 @@ import { randomInt } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import { encodeUtf8, type Logger, OptionProblems, type Rng, silentLogger } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
+import { aesGcm } from "../aes-gcm.ts";
 import {
   type ChitchatConfig,
   type ChitchatRuleOptions,
@@ -10,6 +11,8 @@ import {
 } from "../core/chitchat-config.ts";
 import { NODE_ID_BYTES_MAX } from "../core/cluster-state.ts";
 import type { ReadonlyNodeState } from "../core/node-state.ts";
+import type { SealCrypto } from "../core/seal/seal-crypto.ts";
+import { resolveSealConfig, type SealConfig, type SealOptions } from "../core/seal/seal-options.ts";
 import { parseSocketAddress, type SocketAddress } from "../core/socket-address.ts";
 import { isWellFormed } from "../core/text-order.ts";
 import type { DatagramTransport, GossipTimers, ResolveHost } from "./ports.ts";
@@ -35,12 +38,15 @@ export interface ChitchatOptions extends ChitchatRuleOptions {
    * Filters only what `liveNodeChanges` yields, not `liveNodes` or the choice of gossip partners.
    */
   readonly livenessFilter?: ((node: ReadonlyNodeState) => boolean) | undefined;
+  /** Encrypts and authenticates gossip, which the Rust library can't. Default: plain gossip. */
+  readonly seal?: SealOptions | undefined;
   readonly logger?: Logger | undefined;
   /**
    * Source of the random numbers that choose gossip partners, and of values that strangers must not
    * guess. Default: the system's random numbers.
    */
   readonly rng?: Rng | undefined;
+  readonly crypto?: SealCrypto | undefined;
   readonly transport?: DatagramTransport | undefined;
   readonly timers?: GossipTimers | undefined;
   readonly resolve?: ResolveHost | undefined;
@@ -57,6 +63,8 @@ export interface ChitchatSetup {
   readonly keyValues: Readonly<Record<string, string>>;
   readonly livenessFilter: (node: ReadonlyNodeState) => boolean;
   readonly config: ChitchatConfig;
+  readonly seal: SealConfig | undefined;
+  readonly crypto: SealCrypto;
   readonly logger: Logger;
   readonly rng: Rng;
   readonly transport: DatagramTransport;
@@ -80,6 +88,8 @@ export function resolveChitchatOptions(options: ChitchatOptions): ChitchatSetup 
     generationId = BigInt(Date.now()),
     keyValues = {},
     livenessFilter = () => true,
+    seal: sealOptions,
+    crypto = aesGcm,
     logger = silentLogger,
     rng = systemRng,
     transport = new UdpTransport(logger),
@@ -105,10 +115,11 @@ export function resolveChitchatOptions(options: ChitchatOptions): ChitchatSetup 
     problems.add("listenAddress", listenAddress, allowed);
   }
   const config = resolveChitchatConfig(rules, problems);
+  const seal = sealOptions && resolveSealConfig(sealOptions, problems);
   const found = new Seeds(seeds, resolve, logger, problems);
   problems.refuse();
   return {
-    ...{ nodeId, clusterId, generationId, keyValues, livenessFilter },
+    ...{ nodeId, clusterId, generationId, keyValues, livenessFilter, seal, crypto },
     ...{ listen, advertise, seeds: found, config, logger, rng, transport, timers },
   };
 }

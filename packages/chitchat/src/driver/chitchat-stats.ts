@@ -1,3 +1,5 @@
+import type { SealStats } from "../core/seal/seal.ts";
+
 /** Counters since the start of the node. */
 export interface ChitchatStats {
   readonly rounds: number;
@@ -18,4 +20,6 @@ export interface ChitchatStats {
   readonly answersCut: number;
   /** How many times there was no room for a new node. */
   readonly nodesRefused: number;
+  /** Undefined if gossip is plain. */
+  readonly seal: SealStats | undefined;
 }

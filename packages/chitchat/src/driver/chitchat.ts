@@ -9,6 +9,7 @@ import { GossipNode } from "../core/gossip-node.ts";
 import type { ReadonlyNodeState } from "../core/node-state.ts";
 import type { NodeStateUpdate, NodeStateUpdateOutcome } from "../core/node-state-update.ts";
 import type { OtherCluster } from "../core/other-clusters.ts";
+import type { KeyMismatch } from "../core/seal/key-mismatches.ts";
 import { formatSocketAddress, type SocketAddress } from "../core/socket-address.ts";
 import {
   type ClusterStateSnapshot,
@@ -16,6 +17,8 @@ import {
   snapshotNodes,
   stringifySnapshot,
 } from "../core/state-snapshot.ts";
+import { DATAGRAM_BYTES_MAX } from "../wire/limits.ts";
+import { SEAL_BYTES } from "../wire/seal-codec.ts";
 import { zstd } from "../zstd.ts";
 import {
   type ChitchatOptions,
@@ -26,6 +29,7 @@ import type { ChitchatStats } from "./chitchat-stats.ts";
 import { Inbox } from "./inbox.ts";
 import { type KeyListener, KeyListeners } from "./key-listeners.ts";
 import { LatestValue } from "./latest-value.ts";
+import { MessagePort, type Reply } from "./message-port.ts";
 import type { DatagramPort } from "./ports.ts";
 
 /** Events about members, as opposed to keys. */
@@ -63,15 +67,13 @@ export async function createChitchat(options: ChitchatOptions): Promise<Chitchat
 export class Chitchat {
   readonly #setup: ChitchatSetup;
   readonly #port: DatagramPort;
+  readonly #messages: MessagePort;
   readonly #node: GossipNode;
   readonly #keyListeners: KeyListeners;
   readonly #membershipListeners = new Set<(event: MembershipEvent) => void>();
   readonly #live: LatestValue<readonly ReadonlyNodeState[]>;
   readonly #counts = {
     rounds: 0,
-    datagramsSent: 0,
-    bytesSent: 0,
-    largestSent: 0,
     datagramsReceived: 0,
     bytesReceived: 0,
     malformed: 0,
@@ -92,7 +94,12 @@ export class Chitchat {
     const { nodeId, generationId, advertise, clusterId, config, rng, timers } = setup;
     const gossipAdvertiseAddress = advertise ?? port.localAddress;
     const id = { nodeId, generationId, gossipAdvertiseAddress };
-    this.#node = new GossipNode({ id, clusterId, config, compression: zstd, rng });
+    const messageBytesMax = DATAGRAM_BYTES_MAX - (setup.seal === undefined ? 0 : SEAL_BYTES);
+    this.#node = new GossipNode({ id, clusterId, config, compression: zstd, rng, messageBytesMax });
+    this.#messages = new MessagePort(setup, port, {
+      message: (message, from, reply, nowMs) => this.#handle(message, from, reply, nowMs),
+      greeted: (address, nowMs) => this.#sendSyn(address, nowMs),
+    });
     this.#keyListeners = new KeyListeners(setup.logger);
     const sharedMs = config.gossipIntervalMs * config.receiveShareMax;
     const reserveMs = Math.max(0, config.gossipIntervalMs - sharedMs) / 2;
@@ -101,7 +108,7 @@ export class Chitchat {
       isMember: (from) => this.#node.addresses.isProved(from, this.#nowMs()),
       timers,
       read: (datagram, from, nowMs) => {
-        this.#handle(datagram, from, nowMs);
+        this.#messages.read(datagram, from, nowMs);
         this.#dispatchEvents();
       },
     });
@@ -189,6 +196,11 @@ export class Chitchat {
     return this.#node.otherClusters.recent(this.#nowMs());
   }
 
+  /** Nodes whose gossip was refused in the last minute, because it was plain or had another key. */
+  keyMismatches(): readonly KeyMismatch[] {
+    return this.#messages.seal?.mismatches.recent(this.#nowMs()) ?? [];
+  }
+
   /**
    * Calls `listener` for each value that any node, including this one, sets for a key with the
    * prefix. "" matches all keys. Returns a function that ends the subscription.
@@ -248,15 +260,21 @@ export class Chitchat {
   }
 
   stats(): ChitchatStats {
-    const { unsent } = this.#port;
-    const { answersCut, nodesRefused } = this.#node;
-    const datagramsDropped = this.#inbox.dropped;
-    return { ...this.#counts, datagramsDropped, datagramsUnsent: unsent, answersCut, nodesRefused };
+    const [, ...others] = this.liveNodes();
+    return {
+      ...this.#counts,
+      ...this.#messages.counts,
+      datagramsDropped: this.#inbox.dropped,
+      datagramsUnsent: this.#port.unsent,
+      answersCut: this.#node.answersCut,
+      nodesRefused: this.#node.nodesRefused,
+      seal: this.#messages.seal?.stats(others.map((id) => id.gossipAdvertiseAddress)),
+    };
   }
 
   /** Starts a handshake with this address now. */
   gossip(to: SocketAddress): void {
-    if (!this.#isStopping) this.#send(this.#node.syn(to, this.#nowMs()), to);
+    if (!this.#isStopping) this.#sendSyn(to, this.#nowMs());
   }
 
   /**
@@ -271,8 +289,8 @@ export class Chitchat {
     this.#dispatchEvents();
     const { answersDue, targets } = this.#node.farewells(this.#reachableSeeds(), nowMs);
     for (const target of targets) {
-      this.#send(farewell, target);
-      this.#send(this.#node.syn(target, nowMs), target);
+      this.#messages.send(farewell, target, nowMs);
+      this.#sendSyn(target, nowMs);
     }
     await this.#farewells(answersDue);
     await this.close();
@@ -293,18 +311,18 @@ export class Chitchat {
     this.#inbox.receive(datagram, from);
   }
 
-  #handle(datagram: Uint8Array, from: SocketAddress, nowMs: number): void {
-    const outcome = this.#node.handle(datagram, from, nowMs);
+  #handle(message: Uint8Array, from: SocketAddress, reply: Reply, nowMs: number): void {
+    const outcome = this.#node.handle(message, from, nowMs);
     switch (outcome.kind) {
       case "reply":
-        this.#send(outcome.datagram, from);
-        if (outcome.probe !== undefined) this.#send(outcome.probe, from);
+        reply(outcome.datagram);
+        if (outcome.probe !== undefined) reply(outcome.probe);
         if (outcome.to === "syn-ack" && --this.#farewellsDue === 0) this.#onFarewells();
         break;
       case "wrong-cluster":
         this.#counts.wrongCluster++;
-        if (outcome.introduction !== undefined) this.#send(outcome.introduction, from);
-        if (outcome.datagram !== undefined) this.#send(outcome.datagram, from);
+        if (outcome.introduction !== undefined) reply(outcome.introduction);
+        if (outcome.datagram !== undefined) reply(outcome.datagram);
         if (outcome.met !== undefined) {
           this.#setup.logger.warn("ignoring a node of another gossip cluster", {
             address: formatSocketAddress(from),
@@ -341,7 +359,7 @@ export class Chitchat {
       );
     }
     const targets = this.#node.beginRound(this.#reachableSeeds(), nowMs);
-    for (const target of targets) this.#send(this.#node.syn(target, nowMs), target);
+    for (const target of targets) this.#sendSyn(target, nowMs);
     // If this process was asleep, datagrams are still waiting to be read. In that case, decide in
     // the next round which nodes are live.
     if (missed < MISSED_ROUNDS_MAX) this.#node.endRound(nowMs);
@@ -411,11 +429,8 @@ export class Chitchat {
     return this.#node.liveNodes().filter((node) => this.#setup.livenessFilter(node));
   }
 
-  #send(datagram: Uint8Array, to: SocketAddress): void {
-    this.#counts.datagramsSent++;
-    this.#counts.bytesSent += datagram.length;
-    this.#counts.largestSent = Math.max(this.#counts.largestSent, datagram.length);
-    this.#port.send(datagram, to);
+  #sendSyn(to: SocketAddress, nowMs: number): void {
+    this.#messages.send(this.#node.syn(to, nowMs), to, nowMs);
   }
 
   #nowMs(): number {

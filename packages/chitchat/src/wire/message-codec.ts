@@ -88,6 +88,11 @@ function encodedDelta(
   return writer.finish();
 }
 
+/** Whether the datagram begins with the magic number of a message that is not sealed. */
+export function isPlainMessage(datagram: Uint8Array): boolean {
+  return datagram[0] === (MAGIC & 0xff) && datagram[1] === MAGIC >> 8;
+}
+
 /** Ignores bytes after the end of the message, as every implementation does. */
 export function readMessage(
   reader: ByteReader,

@@ -1,8 +1,8 @@
 import type { ChitchatStats, GossipService } from "@caucus/node";
 import type { Registry } from "prom-client";
-import { counter, gauge, named } from "./series.ts";
+import { counter, counterBy, gauge, named } from "./series.ts";
 
-const COUNTERS: readonly (readonly [string, string, keyof ChitchatStats])[] = [
+const COUNTERS: readonly (readonly [string, string, Exclude<keyof ChitchatStats, "seal">])[] = [
   ["rounds_total", "Rounds of gossip started.", "rounds"],
   ["datagrams_sent_total", "Datagrams sent.", "datagramsSent"],
   [
@@ -45,4 +45,15 @@ export function declareGossipSeries(registry: Registry, gossip: GossipService): 
   );
   for (const [name, help, field] of COUNTERS)
     counter(about(name, help), () => gossip.stats()[field]);
+  counterBy(about("refused_total", "Datagrams that sealed gossip did not believe."), "reason", () =>
+    Object.entries(gossip.stats().seal?.refused ?? {}),
+  );
+  counter(
+    about("greetings_total", "Greetings sent, with which sealed gossip between two nodes begins."),
+    () => gossip.stats().seal?.greetingsSent ?? 0,
+  );
+  gauge(
+    about("plain_peers", "Other live nodes to which this node sends plain gossip."),
+    () => gossip.stats().seal?.plainPeers ?? gossip.liveNodes().length - 1,
+  );
 }

@@ -6,6 +6,7 @@ import type {
   ClusterStateSnapshot,
   IdSnapshot,
   ReadonlyNodeState,
+  SealOptions,
 } from "@caucus/chitchat";
 import { chitchatIdKey, formatSocketAddress } from "@caucus/chitchat";
 import type { GossipedNode, GossipService, GossipState } from "../gossip-service.ts";
@@ -19,6 +20,7 @@ import {
   serviceText,
 } from "./advertisement.ts";
 import { presentLives } from "./present-lives.ts";
+import { sealWarnings } from "./seal-warnings.ts";
 import type { ServiceInfo } from "./service-info.ts";
 
 /**
@@ -30,9 +32,11 @@ const STRANGERS_SHOWN_MAX = 3;
 /** This node's gossip, on top of the chitchat library. */
 export class ChitchatGossip implements GossipService {
   readonly #chitchat: Chitchat;
+  readonly #seal: SealOptions | undefined;
   #service: ServiceInfo;
 
-  constructor(chitchat: Chitchat, service: ServiceInfo) {
+  constructor(chitchat: Chitchat, service: ServiceInfo, seal?: SealOptions) {
+    this.#seal = seal;
     this.#chitchat = chitchat;
     this.#service = service;
   }
@@ -75,7 +79,11 @@ export class ChitchatGossip implements GossipService {
   }
 
   warnings(): readonly string[] {
-    return [...this.#namesakes(), ...this.#strangers()];
+    return [
+      ...this.#namesakes(),
+      ...this.#strangers(),
+      ...sealWarnings(this.#chitchat, this.#seal),
+    ];
   }
 
   #namesakes(): readonly string[] {

@@ -6,6 +6,7 @@ import {
   createChitchat,
   formatSocketAddress,
   type MembershipEvent,
+  type SealOptions,
 } from "@caucus/chitchat";
 import { GOSSIP_CLUSTER } from "../defaults.ts";
 import type { GossipService } from "../gossip-service.ts";
@@ -31,6 +32,8 @@ export interface GossipOptions extends ChitchatRuleOptions {
   readonly seeds?: readonly string[] | undefined;
   /** Default: an API gateway at the API address. */
   readonly service?: ServiceInfo | undefined;
+  /** Default: plain gossip. */
+  readonly seal?: SealOptions | undefined;
   /** Default: none. */
   readonly logger?: Logger | undefined;
 }
@@ -74,7 +77,7 @@ export async function startGossip(
     logger,
     ...runtime,
   });
-  const gossip = new ChitchatGossip(chitchat, service);
+  const gossip = new ChitchatGossip(chitchat, service, options.seal);
   logger.info("starting gossip", {
     node: gossip.self.node_id,
     cluster: gossip.clusterId,
