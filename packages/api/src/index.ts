@@ -1,3 +1,4 @@
+/** The HTTP API of Caucus as JSON schemas, and the types that follow from them. */
 export type { AdminBodies, ChangedBody } from "./admin.ts";
 export {
   addLearnerSchema,
@@ -9,6 +10,23 @@ export {
   removeMemberSchema,
   transferLeadershipSchema,
 } from "./admin.ts";
+export {
+  canSchema,
+  createTokenSchema,
+  deleteRoleSchema,
+  deleteUserSchema,
+  listQuotasSchema,
+  listRolesSchema,
+  listTokensSchema,
+  listUsersSchema,
+  putRoleSchema,
+  putUserSchema,
+  type RoleBody,
+  revokeTokenSchema,
+  setQuotaSchema,
+  type TokenBody,
+  whoamiSchema,
+} from "./auth.ts";
 export type { ClusterBody, MemberBody, SummaryBody } from "./cluster.ts";
 export { clusterSchema, explainSchema, rootSchema } from "./cluster.ts";
 export type { ClusterEventBody } from "./events.ts";

@@ -7,6 +7,10 @@ import type { ErrorReason } from "./error-reason.ts";
 const ERROR_CODES = [
   "invalid_argument", // malformed input; the message names the field, the value and what is allowed
   "not_found",
+  "unauthenticated", // the credential is missing, or not valid
+  "permission_denied", // the credential is valid, but does not allow this
+  "rate_limited", // this client or user asks for more than its limit; try again later
+  "quota_exceeded", // a prefix or a user has as much as it may; only deleting helps
   "conflict", // valid, but refused in the current state (change in progress, label in use, …)
   "unsafe_change", // too few voters would respond after the change; an operator can force it
   "not_leader", // this node is not the leader and forwarding is off

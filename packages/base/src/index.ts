@@ -30,3 +30,4 @@ export type { Rng } from "./rng.ts";
 export { createSeededRng, nextInteger } from "./rng.ts";
 export { type SentEvent, SentEventReader } from "./sent-events.ts";
 export { compareTexts, latin1, lowerBound } from "./text-order.ts";
+export { type Allowance, TokenBucket } from "./token-bucket.ts";

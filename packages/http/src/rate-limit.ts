@@ -1,6 +1,6 @@
+import { CaucusError } from "@caucus/base";
 import rateLimit from "@fastify/rate-limit";
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import { RATE_LIMITED } from "./errors/error-to-status.ts";
 
 /**
  * Maximum requests of each client per window. A client is an IPv4 address or an IPv6 /64 network.
@@ -72,5 +72,5 @@ export function limitMessages(app: FastifyInstance, limit: RateLimit | undefined
 function tooMany({ max, windowMs }: RateLimit, ttlMs: number): Error {
   const seconds = Math.ceil(ttlMs / 1_000);
   const message = `this client sent more than ${max} requests within ${windowMs} ms; try again in ${seconds} s`;
-  return Object.assign(new Error(message), { code: RATE_LIMITED, statusCode: 429 });
+  return new CaucusError("rate_limited", message, { retryAfterSeconds: seconds });
 }

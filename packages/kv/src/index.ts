@@ -1,6 +1,35 @@
 /** The replicated state without I/O: its commands, their effects, and what can be read of it. */
 export type { ApplyOutcome } from "./core/apply.ts";
 export { applyEnvelope } from "./core/apply.ts";
+export type {
+  AuditHeadRecord,
+  AuthRecord,
+  AuthTable,
+  Quota,
+  RecordIn,
+  TokenRecord,
+  UserRecord,
+} from "./core/auth/auth-command.ts";
+export { listAuthRecords, readAuthRecord } from "./core/auth/auth-records.ts";
+export {
+  authorize,
+  EXPIRED_CREDENTIAL,
+  INVALID_CREDENTIAL,
+  NO_CREDENTIAL,
+} from "./core/auth/authorize.ts";
+export { type Demand, demandsOf, onKeys, toHave, toLock } from "./core/auth/demands.ts";
+export { findLapsedClaims } from "./core/auth/lapsed-claims.ts";
+export {
+  type AuthView,
+  expiryOf,
+  type Permissions,
+  permissionsOf,
+} from "./core/auth/permissions.ts";
+export { type Principal, ROLES_MAX, USER_PREFIXES } from "./core/auth/principal.ts";
+export { readQuotas } from "./core/auth/quota-records.ts";
+export type { KeyGrant, Right, RoleRecord, UserLimits, Verb } from "./core/auth/role.ts";
+export { BUILT_IN_ROLES, limitsBy, RIGHTS, VERBS } from "./core/auth/role.ts";
+export { isPlainName, isUserName } from "./core/auth/validate-auth.ts";
 export { compareBytes, keyAfter, prefixEnd } from "./core/byte-order.ts";
 export { objectionToCommand } from "./core/check-command.ts";
 export type {
@@ -60,6 +89,7 @@ export {
 export type { Comparison } from "./core/keys/comparison.ts";
 export type { KeyRange, KeySelection } from "./core/keys/key-range.ts";
 export { getRecord } from "./core/keys/key-records.ts";
+export { describeKeys, simplify } from "./core/keys/key-text.ts";
 export type { KeyEntry, KeyPage, ListQuery, NodeAddress } from "./core/keys/query.ts";
 export {
   currentRevision,
@@ -93,7 +123,7 @@ export {
 export type { AcquireLock, ClaimResult, FencingToken } from "./core/locks/lock-command.ts";
 export { CLAIM_VALUE_BYTES_MAX, LOCK_NAME_BYTES_MAX } from "./core/locks/lock-command.ts";
 export { type LockReading, readLock } from "./core/locks/lock-holder.ts";
-export { claimKey } from "./core/locks/lock-queue.ts";
+export { claimKey, claimRange } from "./core/locks/lock-queue.ts";
 export { PAUSED_LABELS_MAX, readMembershipPolicy } from "./core/membership-policy.ts";
 export { PendingState } from "./core/pending-state.ts";
 export type { CommandResult, ExecutedResult, RefusedResult } from "./core/result.ts";
@@ -114,6 +144,7 @@ export {
 } from "./core/state-meta.ts";
 export type {
   AppliedPosition,
+  AuthCounters,
   LeaseRecord,
   LevelReports,
   MembershipPolicy,
@@ -152,6 +183,7 @@ export type { TaggedCommand } from "./wire/command-codec.ts";
 export { decodeCommand, encodeCommand } from "./wire/command-codec.ts";
 export { encodeEnvelope, isEnvelope, openEnvelope, wrapCommand } from "./wire/envelope-codec.ts";
 export { KNOWN_STATE_LEVEL, NewerFormatError } from "./wire/format-version.ts";
+export { AS_MEMBER, decodePrincipal, encodePrincipal } from "./wire/principal-codec.ts";
 export { decodeRecord, encodeRecord } from "./wire/record-codec.ts";
 export { decodeResult, encodeResult } from "./wire/result-codec.ts";
 export {

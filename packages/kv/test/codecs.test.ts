@@ -3,12 +3,15 @@ import { test } from "node:test";
 import { DecodeError } from "@caucus/base";
 import fc from "fast-check";
 import { OPERATIONS_MAX } from "../src/core/command.ts";
+import { decodeAuthRecord } from "../src/wire/auth-codec.ts";
 import { decodeCommand, encodeCommand } from "../src/wire/command-codec.ts";
 import { encodeEnvelope, openEnvelope, wrapCommand } from "../src/wire/envelope-codec.ts";
 import { decodeEvents } from "../src/wire/events-codec.ts";
 import { NewerFormatError } from "../src/wire/format-version.ts";
 import { decodeLease, encodeLease } from "../src/wire/lease-codec.ts";
 import { decodePlace, decodeQueue } from "../src/wire/lock-codec.ts";
+import { decodePrincipal, encodePrincipal } from "../src/wire/principal-codec.ts";
+import { decodeHoldings, decodeQuotas } from "../src/wire/quota-codec.ts";
 import { decodeRecord, encodeRecord } from "../src/wire/record-codec.ts";
 import { decodeResult, encodeResult } from "../src/wire/result-codec.ts";
 import { decodeSession, encodeSession } from "../src/wire/session-codec.ts";
@@ -32,6 +35,7 @@ import {
   anyRetention,
   anySessionTag,
 } from "./arbitraries.ts";
+import { anyAuthCommand, anyPrincipal } from "./auth-arbitraries.ts";
 import { anyLeaseCommand } from "./lease-arbitraries.ts";
 import { anyTransact, anyTransactResult } from "./transact-arbitraries.ts";
 
@@ -48,6 +52,7 @@ const anyLockCommand = fc
   .map((command) => ({ ...command }));
 
 const anyOfAll = fc.oneof(
+  anyAuthCommand,
   anyLockCommand,
   anyCommand,
   anyHistoryCommand,
@@ -56,6 +61,7 @@ const anyOfAll = fc.oneof(
   anyTransact,
 );
 
+const maybePrincipal = fc.option(anyPrincipal, { nil: undefined });
 const maybeTag = fc.option(anySessionTag, { nil: undefined });
 
 const DECODERS: Readonly<Record<string, (bytes: Uint8Array) => unknown>> = {
@@ -75,6 +81,10 @@ const DECODERS: Readonly<Record<string, (bytes: Uint8Array) => unknown>> = {
   lease: decodeLease,
   queue: decodeQueue,
   place: decodePlace,
+  auth: decodeAuthRecord,
+  principal: decodePrincipal,
+  quotas: decodeQuotas,
+  holdings: decodeHoldings,
 };
 
 test("K1: commands come back as they were, with and without a session", () => {
@@ -94,12 +104,24 @@ const anyStamps = fc.record({
 
 test("K1: the leader wraps the forwarded bytes, and that is the envelope", () => {
   fc.assert(
-    fc.property(anyCommand, maybeTag, anyStamps, (command, session, stamps) => {
-      const encoded = encodeCommand(command, session);
-      const wrapped = wrapCommand(encoded, stamps);
-      assert.deepEqual(wrapped, encodeEnvelope({ command, session, ...stamps }));
-      assert.deepEqual(openEnvelope(wrapped), { stamps: { ...stamps }, command: encoded });
-    }),
+    fc.property(
+      anyCommand,
+      maybeTag,
+      anyStamps,
+      maybePrincipal,
+      (command, session, stamps, who) => {
+        const principal = who && encodePrincipal(who);
+        assert.deepEqual(principal && decodePrincipal(principal), who);
+        const encoded = encodeCommand(command, session);
+        const wrapped = wrapCommand(encoded, stamps, principal);
+        assert.deepEqual(wrapped, encodeEnvelope({ command, session, principal: who, ...stamps }));
+        assert.deepEqual(openEnvelope(wrapped), {
+          stamps: { ...stamps },
+          principal,
+          command: encoded,
+        });
+      },
+    ),
   );
 });
 
@@ -107,9 +129,13 @@ test("K31: fields of the envelope that this build does not know are skipped", ()
   const command = encodeCommand({ kind: "open-session" });
   const time = [1, 8, 7, 0, 0, 0, 0, 0, 0, 0];
   const opened = openEnvelope(
-    Uint8Array.of(2, 3, ...time, 2, 1, 65, 200, 1, 2, 66, 67, ...command),
+    Uint8Array.of(2, 3, ...time, 3, 1, 65, 200, 1, 2, 66, 67, ...command),
   );
-  assert.deepEqual(opened, { stamps: { ...NO_STAMPS, leaderTimeMs: 7 }, command });
+  assert.deepEqual(opened, {
+    stamps: { ...NO_STAMPS, leaderTimeMs: 7 },
+    principal: undefined,
+    command,
+  });
   for (const fields of [
     [2, 2, 1, 65, ...time],
     [1, 1, 7, 0, 0, 0, 0, 0, 0, 0, 0],
@@ -121,7 +147,11 @@ test("K31: fields of the envelope that this build does not know are skipped", ()
 test("K31: an envelope of Caucus 0.1.0 is still read", () => {
   const command = encodeCommand({ kind: "open-session" });
   const bytes = Uint8Array.of(1, 2, 1, 0, 0, 0, 0, 0, 0, ...command);
-  assert.deepEqual(openEnvelope(bytes), { stamps: { ...NO_STAMPS, leaderTimeMs: 258 }, command });
+  assert.deepEqual(openEnvelope(bytes), {
+    stamps: { ...NO_STAMPS, leaderTimeMs: 258 },
+    principal: undefined,
+    command,
+  });
 });
 
 test("K1: results, records and sessions come back as they were", () => {
@@ -134,11 +164,14 @@ test("K1: results, records and sessions come back as they were", () => {
       const reports = new Map([["ab", 2]]);
       assert.deepEqual(decodeLevelReports(encodeLevelReports(reports)), reports);
       const lease = { ttlMs: 2 ** 40, remainingMs: 3, grant: 200, keys: 0, owner: "é" };
-      assert.deepEqual(decodeLease(encodeLease(lease)), lease);
-      for (const level of [2, 3]) {
+      for (const jwtRoles of [[], ["a", "b"]]) {
+        assert.deepEqual(decodeLease(encodeLease({ ...lease, jwtRoles })), { ...lease, jwtRoles });
+      }
+      for (const level of [2, 3, 5]) {
+        const owner = level < 5 ? "" : "token:a";
         const [request, expiryRowMs] = level === 2 ? [0, 0] : [7, 9];
         const answers = new Map([[3, { request, result: encodeResult(result) }]]);
-        const session = { lastUsedMs: 5, lowestUnanswered: 2, expiryRowMs, answers };
+        const session = { lastUsedMs: 5, lowestUnanswered: 2, expiryRowMs, answers, owner };
         assert.deepEqual(decodeSession(encodeSession(session, level)), session);
       }
     }),
@@ -192,11 +225,14 @@ test("K2: a count of operations is checked before anything is read", () => {
 });
 
 test("K3: a newer format is refused with the number found and the newest known", () => {
-  for (const [name, decode] of Object.entries(DECODERS)) {
+  // A principal has no version of its own: it goes by the state level.
+  const { principal: _, ...versioned } = DECODERS;
+  for (const [name, decode] of Object.entries(versioned)) {
     assert.throws(
       () => decode(Uint8Array.of(9, 0, 0)),
       (error: unknown) => {
-        const newest = { command: 5, envelope: 2, counters: 4, record: 2, session: 2 }[name] ?? 1;
+        const newest =
+          { command: 6, envelope: 2, counters: 5, record: 2, session: 3, lease: 2 }[name] ?? 1;
         assert.ok(error instanceof NewerFormatError && error instanceof DecodeError, name);
         assert.match(error.message, new RegExp(`format version 9, but .* up to ${newest}$`));
         assert.deepEqual([error.found, error.newest], [9, newest]);
@@ -248,6 +284,7 @@ test("the bytes of docs/wire/kv.md are the bytes", () => {
     lastSession: 9,
     history,
     leases: { count: 3, lastGrant: 4 },
+    auth: { version: 0, records: 0, isRequired: false, hasQuotas: false },
   };
   assert.equal(hex(encodeCounters({ level: 1, ...counters })), "01038001000002");
   assert.equal(hex(encodeCounters({ level: 2, ...counters })), "0203800100000207");

@@ -7,6 +7,8 @@ import { CaucusError } from "@caucus/base";
 import { type JoinReply, type JoinRequest, type NodeCallHandler, ReceiptBook } from "@caucus/rpc";
 import { forgetfulAdvice, type OpenedStorage } from "@caucus/storage";
 import type { ActiveMember } from "./active-member.ts";
+import { AccessControl } from "./auth/access-control.ts";
+import { AuthKeeper } from "./auth/auth-keeper.ts";
 import { Bootstrap, type Formation } from "./bootstrap/bootstrap.ts";
 import { BootstrapPromises } from "./bootstrap/promises.ts";
 import { Deadlines } from "./deadlines.ts";
@@ -38,6 +40,7 @@ const RPC_CLOSE_MS = 500;
 
 export class ClusterNode implements RunningNode {
   readonly service: MemberService;
+  readonly access: AccessControl;
   readonly metrics: NodeMeter;
   readonly slices: TimeSlices;
   readonly #config: NodeConfig;
@@ -61,7 +64,7 @@ export class ClusterNode implements RunningNode {
     const { identity, stateStore: state } = storage;
     const { memberKey, label } = identity.current;
     const { apiAddress, dataDirectory, logger, rpcAddress, stateLevel } = config;
-    const { clock, newIdentity, rng } = runtime;
+    const { clock, rng } = runtime;
     const self = { key: memberKey, label, rpcAddress, apiAddress };
     const deadlines = new Deadlines(clock.monotonicMs());
     const stalls = new StallWatch(clock);
@@ -115,17 +118,13 @@ export class ClusterNode implements RunningNode {
       ticker: this.#ticker,
       gossip: () => this.gossip?.members() ?? [],
       committed: (latencyMs) => this.metrics.committed(latencyMs),
-      applied: () => watches.changed(),
+      applied: () => {
+        this.access.changed();
+        watches.changed();
+      },
       clusterChanged: () => this.#tellCluster(),
     });
-    this.#bootstrap = new Bootstrap({
-      ...context,
-      ...{ promises, joiner, rng, newIdentity, stateLevel },
-      options: config,
-      gossip: () => this.gossip,
-      createLog: (members, settings) => this.#participation.createLog(members, settings),
-      campaign: () => active()?.raft.driver.campaignNow(),
-    });
+    this.#bootstrap = this.#createBootstrap(joiner);
     this.service = new MemberService({
       ...{ calls, clock, deadlines, stalls, active, state, slices, watches },
       cluster: () => (surrender.yielding === undefined ? promises.cluster : undefined),
@@ -134,12 +133,14 @@ export class ClusterNode implements RunningNode {
       view: () => this.#view(),
       initialize: (force) => this.#bootstrap.createAlone(force),
     });
+    const agreedDateMs = (): number => active()?.clocks.dateMs() ?? 0;
+    this.access = new AccessControl({ ...context, state, service: this.service, agreedDateMs });
   }
 
   /** @throws CaucusError if the address is already in use or the stored state can't be used */
   async start(): Promise<void> {
     const { identity } = this.#storage;
-    const { rpcListenAddress, logger } = this.#config;
+    const { logger, requiresAuth, rpcListenAddress } = this.#config;
     const { cluster, memberKey, startCounter } = identity.current;
     logger.info("starting the node", {
       label: this.#context.self.label,
@@ -152,6 +153,14 @@ export class ClusterNode implements RunningNode {
     if (rpcListenAddress !== undefined) await this.#rpc.listen(rpcListenAddress, "--rpc-addr");
     await this.#startGossip();
     if (this.#active === undefined) this.#lifecycle.background(this.#bootstrap.run());
+    const isLeader = (): boolean => this.#active?.routing.route.kind === "self";
+    const keeper = new AuthKeeper({
+      ...this.#context,
+      access: this.access,
+      isLeader,
+      requiresAuth,
+    });
+    this.#lifecycle.background(keeper.run());
   }
 
   get ended(): Promise<NodeEnd> {
@@ -233,6 +242,20 @@ export class ClusterNode implements RunningNode {
       );
     }
     await this.#promises.create(promise.cluster, async () => {});
+  }
+
+  #createBootstrap(joiner: Joiner): Bootstrap {
+    const { newIdentity, rng } = this.#runtime;
+    return new Bootstrap({
+      ...this.#context,
+      ...{ joiner, rng, newIdentity },
+      promises: this.#promises,
+      stateLevel: this.#config.stateLevel,
+      options: this.#config,
+      gossip: () => this.gossip,
+      createLog: (members, settings) => this.#participation.createLog(members, settings),
+      campaign: () => this.#active?.raft.driver.campaignNow(),
+    });
   }
 
   #openReceipts(): ReceiptBook {

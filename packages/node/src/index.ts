@@ -11,14 +11,19 @@ export type {
 export { stringifySnapshot } from "@caucus/chitchat";
 export type {
   AcquireLock,
+  AuditHeadRecord,
+  AuthRecord,
+  AuthTable,
   ClaimResult,
   Command,
   Comparison,
   Condition,
+  Demand,
   ExecutedResult,
   FencingToken,
   KeyCondition,
   KeyEntry,
+  KeyGrant,
   KeyOperation,
   KeyRange,
   KeyRecord,
@@ -27,28 +32,50 @@ export type {
   MembershipPolicy,
   Operation,
   OperationResult,
+  Principal,
+  Quota,
+  RecordIn,
   RetentionPolicy,
+  Right,
+  RoleRecord,
   SessionTag,
+  TokenRecord,
   Transact,
   TransactResult,
+  UserRecord,
 } from "@caucus/kv";
 export {
+  BUILT_IN_ROLES,
   CLAIM_VALUE_BYTES_MAX,
   COMMAND_BYTES_MAX,
   claimKey,
+  claimRange,
   compareBytes,
+  describeKeys,
+  EXPIRED_CREDENTIAL,
+  expiryOf,
+  INVALID_CREDENTIAL,
+  isPlainName,
+  isUserName,
   KEY_BYTES_MAX,
   keyAfter,
   LEASE_TTL_MAX_MS,
   LEASE_TTL_MIN_MS,
   LIST_BYTES_MAX,
   LOCK_NAME_BYTES_MAX,
+  NO_CREDENTIAL,
   OLD_KEY_BYTES_MAX,
   OPERATIONS_MAX,
+  onKeys,
   parseLeaseId,
   prefixEnd,
+  ROLES_MAX,
   SESSION_TTL_MS,
   SESSION_WINDOW,
+  simplify,
+  toHave,
+  toLock,
+  USER_PREFIXES,
   VALUE_BYTES_MAX,
   validateCommand,
 } from "@caucus/kv";
@@ -60,6 +87,9 @@ export {
 } from "@caucus/raft";
 export type { TableFilesLimit } from "@caucus/storage";
 export { isDataDirectory } from "@caucus/storage";
+export type { AccessControl } from "./auth/access-control.ts";
+export { type Caller, type Credential, type Hold, uncheckedCaller } from "./auth/caller.ts";
+export { CheckedCaller } from "./auth/checked-caller.ts";
 export type { Formation } from "./bootstrap/bootstrap.ts";
 export { discardData } from "./bootstrap/discard-data.ts";
 export type { Advertisement, RaftAdvertisement } from "./gossip/advertisement.ts";
@@ -115,6 +145,7 @@ export type {
 } from "./leases/lease-service.ts";
 export type { NodeCounts, NodeMetrics, NodeObserver, PeerInflight } from "./node-metrics.ts";
 export type { NodeOptions } from "./node-options.ts";
+export { commandError } from "./refusals.ts";
 export type { NodeEnd, RunningNode } from "./running-node.ts";
 export { startNode } from "./start-node.ts";
 export type { WorkClass } from "./time-slices.ts";

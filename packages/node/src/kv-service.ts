@@ -7,6 +7,7 @@ import type {
   KeyRecord,
   LockReading,
   MembershipPolicy,
+  Principal,
   RetentionPolicy,
   SessionTag,
   Transact,
@@ -34,6 +35,11 @@ export interface WriteOptions {
    * immediately with `not_leader` and outcome `not_applied`.
    */
   readonly forward?: boolean;
+  /**
+   * Who asks for the write. This is taken on trust; clients go through a {@link Caller}, which sets
+   * it. Without one, the write fails with `unauthenticated` once the cluster requires authentication.
+   */
+  readonly principal?: Principal | undefined;
   readonly session?: SessionTag;
   /** The write fails with `lock_lost` unless this token holds its lock when the write is applied. */
   readonly fencing?: FencingToken | undefined;
@@ -342,7 +348,7 @@ export interface NodeInspection<Status = NodeStatus | AgentStatus> {
   readiness(): Readiness;
 }
 
-/** Everything that a node with Raft offers to its edges. */
+/** Everything that a node with Raft offers to its edges. It checks no rights, unlike a `Caller`. */
 export interface KvService
   extends KeyValues,
     Leases,

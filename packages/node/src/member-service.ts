@@ -7,6 +7,7 @@ import type { KeyRange } from "@caucus/kv";
 import {
   type Command,
   encodeCommand,
+  encodePrincipal,
   type LockReading,
   listNodes,
   type MembershipPolicy,
@@ -119,8 +120,9 @@ export class MemberService implements KvService {
     const deadlineMs = arrivalDeadline(this.#parts, timeoutMs);
     const { autopilot, writes } = this.#require("not_applied");
     const data = encodeCommand(checked, session);
+    const principal = options.principal && encodePrincipal(options.principal);
     return new Promise((resolve, reject) => {
-      writes.submit({ data, deadlineMs, forward, isWanted }, (outcome) => {
+      writes.submit({ data, principal, deadlineMs, forward, isWanted }, (outcome) => {
         if (outcome.kind === "applied") {
           const { index, result, term } = outcome;
           resolve({ index, result, term });

@@ -78,6 +78,11 @@ export interface NodeOptions {
    * a lower level the node behaves like an older build, which simulations need.
    */
   readonly stateLevel?: number | undefined;
+  /**
+   * Whether this node, when it leads, makes its cluster refuse writes without a principal, for good.
+   * Default false.
+   */
+  readonly requiresAuth?: boolean | undefined;
 }
 
 export interface NodeConfig extends NodeLimits {
@@ -98,6 +103,7 @@ export interface NodeConfig extends NodeLimits {
   readonly logger: Logger;
   readonly version: string;
   readonly stateLevel: number;
+  readonly requiresAuth: boolean;
 }
 
 /** @throws CaucusError `invalid_argument`, which lists the invalid options and what is allowed */
@@ -143,5 +149,6 @@ export function resolveNodeConfig(options: NodeOptions): NodeConfig {
     logger: options.logger ?? silentLogger,
     version: options.version ?? "unknown",
     stateLevel: options.stateLevel ?? KNOWN_STATE_LEVEL,
+    requiresAuth: options.requiresAuth ?? false,
   };
 }

@@ -123,6 +123,25 @@ export function commandError({ message, reason }: RefusedResult): CaucusError {
       return new CaucusError("compacted", message, NOT_APPLIED);
     case "future-revision":
       return new CaucusError("future_revision", message, NOT_APPLIED);
+    case "no-credential":
+      return new CaucusError("unauthenticated", message, {
+        ...NOT_APPLIED,
+        reason: "no_credential",
+      });
+    case "invalid-credential":
+      return new CaucusError("unauthenticated", message, {
+        ...NOT_APPLIED,
+        reason: "invalid_token",
+      });
+    case "expired-credential":
+      return new CaucusError("unauthenticated", message, {
+        ...NOT_APPLIED,
+        reason: "credential_expired",
+      });
+    case "permission-denied":
+      return new CaucusError("permission_denied", message, NOT_APPLIED);
+    case "quota":
+      return new CaucusError("quota_exceeded", message, NOT_APPLIED);
     case "too-many-keys":
     case "invalid":
       return new CaucusError("invalid_argument", message, NOT_APPLIED);

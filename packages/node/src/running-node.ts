@@ -1,5 +1,6 @@
 import type { Duplex } from "node:stream";
 import type { CaucusError } from "@caucus/base";
+import type { AccessControl } from "./auth/access-control.ts";
 import type { Formation } from "./bootstrap/bootstrap.ts";
 import type { GossipService } from "./gossip-service.ts";
 import type { KvService } from "./kv-service.ts";
@@ -18,6 +19,8 @@ export type NodeEnd =
 /** A running node, as seen by its process. */
 export interface RunningNode {
   readonly service: KvService;
+  /** For edges that check the rights of their clients, with a `CheckedCaller` each. */
+  readonly access: AccessControl;
   readonly metrics: NodeMetrics;
   /**
    * gRPC connections: their counts, and the limit on those from strangers. A process that may open

@@ -18,8 +18,10 @@ import { commandError } from "./refusals.ts";
  * @throws CaucusError `invalid_argument`
  */
 export function isServedAsRead(command: Transact, options: WriteOptions): boolean {
-  if (options.session !== undefined || !isReadOnly(command)) return false;
-  return checkedCommand(command, options).kind !== "fenced";
+  const { fencing, session } = options;
+  if (session !== undefined || fencing !== undefined || !isReadOnly(command)) return false;
+  checkedCommand(command, options);
+  return true;
 }
 
 /** @throws CaucusError if the state refuses the transaction */

@@ -31,6 +31,8 @@ import {
 export interface WriteRequest {
   /** Encoded by kv's `encodeCommand`. */
   readonly data: Uint8Array;
+  /** Encoded by kv's `encodePrincipal`; `AS_MEMBER` for the node's own commands. */
+  readonly principal?: Uint8Array | undefined;
   /** Monotonic. */
   readonly deadlineMs: number;
   readonly forward: boolean;
@@ -119,7 +121,8 @@ export class WritePath {
       reply({ kind: "refused", reason: "not-understood" });
       return;
     }
-    const request = { data: write.data, deadlineMs: stalls.arrivedMs() + write.timeoutMs };
+    const { data, principal, timeoutMs } = write;
+    const request = { data, principal, deadlineMs: stalls.arrivedMs() + timeoutMs };
     this.#propose(request, (answer) => reply(encodeReply(answer)));
   }
 
@@ -151,9 +154,8 @@ export class WritePath {
   }
 
   #propose(request: QueuedWrite, done: (reply: LeaderReply) => void): void {
-    const { data, deadlineMs } = request;
     this.#inTurn(this.#large, request, {
-      begin: (answer) => this.#proposeNow(data, deadlineMs, answer),
+      begin: (answer) => this.#proposeNow(request, answer),
       refuse: done,
       done,
     });
@@ -201,18 +203,21 @@ export class WritePath {
   }
 
   /** N51: a write is never proposed after its deadline. */
-  #proposeNow(data: Uint8Array, deadlineMs: number, done: (reply: LeaderReply) => void): void {
+  #proposeNow(
+    { data, deadlineMs, principal }: QueuedWrite,
+    done: (reply: LeaderReply) => void,
+  ): void {
     const { clock, propose, stamps } = this.#parts;
     if (clock.monotonicMs() >= deadlineMs) {
       done({ kind: "refused", reason: "late" });
       return;
     }
-    const envelope = wrapCommand(data, stamps());
+    const envelope = wrapCommand(data, stamps(), principal);
     propose(envelope, deadlineMs, (outcome) => done(replyOfProposal(outcome)));
   }
 
   #forward(
-    { data, deadlineMs }: WriteRequest,
+    { data, deadlineMs, principal }: WriteRequest,
     address: string,
     leader: number,
     done: (attempt: Attempt) => void,
@@ -227,7 +232,7 @@ export class WritePath {
       done(overloaded(`${UNSEEN_MAX} writes are already waiting until this node has applied them`));
       return;
     }
-    calls.forward(address, { data, timeoutMs }, (reply) => {
+    calls.forward(address, { data, principal, timeoutMs }, (reply) => {
       const answer = decodeReply(reply);
       const end = (): void => done(attemptOf(answer, leader));
       if (answer.kind === "applied") applied.wait(answer.index, deadlineMs, end);

@@ -8,10 +8,10 @@
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import type { Logger } from "@caucus/base";
+import { type Allowance, TokenBucket } from "@caucus/base";
 import { ArrivalBudget } from "./arrival-budget.ts";
 import type { ArrivingMessages } from "./arriving-messages.ts";
 import { FrameScanner } from "./frame-scanner.ts";
-import { type Allowance, TokenBucket } from "./token-bucket.ts";
 import { TurnBudget } from "./turn-budget.ts";
 
 /** Calls that each connection may always make. A member makes one, and pings now and then. */

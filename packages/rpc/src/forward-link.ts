@@ -22,8 +22,7 @@ import { nodeCallService } from "./service-definitions.ts";
 /** How often to look for expired writes, in ms. There is no timer per write. */
 const SWEEP_MS = 20;
 
-interface Pending {
-  readonly data: Uint8Array;
+interface Pending extends Pick<ForwardedWrite, "data" | "principal"> {
   readonly reply: (reply: ForwardedReply) => void;
   readonly deadlineMs: number;
   sent: boolean;
@@ -61,7 +60,10 @@ export class ForwardLink {
   }
 
   /** Calls `reply` once, but never before this method returns. */
-  forward({ data, timeoutMs }: ForwardedWrite, reply: (reply: ForwardedReply) => void): void {
+  forward(
+    { data, principal, timeoutMs }: ForwardedWrite,
+    reply: (reply: ForwardedReply) => void,
+  ): void {
     const limit = this.#limitReached(data.length);
     if (limit !== undefined) {
       setImmediate(() => reply({ kind: "overloaded", limit }));
@@ -69,7 +71,7 @@ export class ForwardLink {
     }
     const number = this.#nextNumber++;
     const deadlineMs = performance.now() + timeoutMs;
-    this.#pending.set(number, { data, reply, deadlineMs, sent: false });
+    this.#pending.set(number, { data, principal, reply, deadlineMs, sent: false });
     this.#pendingBytes += data.length;
     this.#unsent.push(number);
     this.#sweepTimer ??= setInterval(() => this.#sweep(), SWEEP_MS);
@@ -159,10 +161,12 @@ export class ForwardLink {
       const pending = this.#pending.get(number);
       // Expired writes have been refused, or will be by the next sweep.
       if (pending === undefined || pending.deadlineMs <= nowMs) continue;
-      const { data, deadlineMs } = pending;
+      const { data, deadlineMs, principal } = pending;
       pending.sent = true;
-      writes.push(toForwardedWriteMessage(number, { data, timeoutMs: deadlineMs - nowMs }));
-      bytes += data.length;
+      writes.push(
+        toForwardedWriteMessage(number, { data, principal, timeoutMs: deadlineMs - nowMs }),
+      );
+      bytes += data.length + (principal?.length ?? 0);
     }
     this.#unsent = this.#unsent.slice(taken);
     return { bytes, writes };

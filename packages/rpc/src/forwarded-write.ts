@@ -13,6 +13,8 @@ import type {
 export interface ForwardedWrite {
   /** Command and session tag in kv's wire format. */
   readonly data: Uint8Array;
+  /** Who has asked for the write, in kv's wire format. */
+  readonly principal?: Uint8Array | undefined;
   /** How long the sender will wait, in ms. After that, the write must not be executed. */
   readonly timeoutMs: number;
 }
@@ -94,16 +96,18 @@ const DOUBTS = {
 /** Longer descriptions of a limit are truncated, because they are only for display. */
 const LIMIT_LENGTH_MAX = 200;
 
+const NOBODY = new Uint8Array(0);
+
 export function toForwardedWriteMessage(
   number: number,
-  { data, timeoutMs }: ForwardedWrite,
+  { data, principal = NOBODY, timeoutMs }: ForwardedWrite,
 ): ForwardedWriteMessage {
-  return { number, data, timeoutMs: Math.ceil(timeoutMs) };
+  return { number, data, principal, timeoutMs: Math.ceil(timeoutMs) };
 }
 
 export function fromForwardedWriteMessage(message: ForwardedWriteMessage): ForwardedWrite {
-  const { data, timeoutMs } = message;
-  return { data, timeoutMs };
+  const { data, principal, timeoutMs } = message;
+  return principal.length === 0 ? { data, timeoutMs } : { data, principal, timeoutMs };
 }
 
 export function toForwardedReplyMessage(

@@ -6,6 +6,10 @@ import { Metadata, type ServiceError, type StatusObject, status } from "@grpc/gr
 const STATUS_OF_CODE: Readonly<Record<ErrorCode, status>> = {
   invalid_argument: status.INVALID_ARGUMENT,
   not_found: status.NOT_FOUND,
+  unauthenticated: status.UNAUTHENTICATED,
+  permission_denied: status.PERMISSION_DENIED,
+  rate_limited: status.RESOURCE_EXHAUSTED,
+  quota_exceeded: status.RESOURCE_EXHAUSTED,
   conflict: status.ABORTED,
   unsafe_change: status.FAILED_PRECONDITION,
   not_leader: status.FAILED_PRECONDITION,

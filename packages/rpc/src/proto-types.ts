@@ -221,6 +221,8 @@ export interface ForwardedWriteMessage {
   readonly data: Uint8Array;
   /** How long the sender will still wait. After that, the write must not be executed. */
   readonly timeoutMs: number;
+  /** Who has asked for the write; empty if nobody knows. It counts only from a proved member. */
+  readonly principal: Uint8Array;
 }
 
 export interface ForwardedRepliesMessage {

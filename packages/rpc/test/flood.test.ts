@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { connect as openSession } from "node:http2";
 import { afterEach, test } from "node:test";
 import { setImmediate as endOfTurn } from "node:timers/promises";
+import type { Allowance } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { numbered, RecordingHandler } from "@caucus/raft/testing";
 import { OWN_CALLS, SHARED_CALLS } from "../src/connection-pacer.ts";
-import type { Allowance } from "../src/token-bucket.ts";
 import { MemoryLogger } from "./memory-logger.ts";
 import { connect, startNode, type TestNode, type TestNodeOptions } from "./test-node.ts";
 

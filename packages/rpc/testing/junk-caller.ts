@@ -188,7 +188,8 @@ export class JunkCaller {
         : Buffer.concat([command, this.#values.bytes(9), cut]);
       const number = this.#values.extreme(count);
       const timeoutMs = this.#values.extreme(300);
-      call.write(requestSerialize({ writes: [{ number, timeoutMs, data }] }));
+      const principal = this.#values.bytes(9);
+      call.write(requestSerialize({ writes: [{ number, timeoutMs, data, principal }] }));
       this.#sent++;
     }
     if (this.#values.isOnceIn(3)) call.write(this.#values.bytes(200));

@@ -75,6 +75,7 @@ export function exitNameOf(thrown: unknown): ExitName {
     case "unsafe_change":
     case "session_expired":
     case "wrong_cluster":
+    case "quota_exceeded":
       return "refused";
     case "not_found":
       return "notFound";
@@ -83,6 +84,7 @@ export function exitNameOf(thrown: unknown): ExitName {
     case "no_leader":
     case "not_leader":
     case "overloaded":
+    case "rate_limited":
       return "unavailable";
     default:
       return "failure";

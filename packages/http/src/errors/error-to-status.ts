@@ -11,7 +11,6 @@ export type HttpErrorCode =
   | "unsupported_media_type"
   | "misdirected"
   | "upgrade_required"
-  | "rate_limited"
   | "headers_too_large";
 
 interface StatusEntry {
@@ -25,6 +24,8 @@ export const ERROR_TO_STATUS: Readonly<Record<HttpErrorCode, StatusEntry>> = {
   invalid_value: { status: 400, title: "Invalid value" },
   aborted: { status: 400, title: "Request given up" },
   future_revision: { status: 400, title: "Revision not made yet" },
+  unauthenticated: { status: 401, title: "Credential needed" },
+  permission_denied: { status: 403, title: "Permission denied" },
   forbidden: { status: 403, title: "Forbidden" },
   not_found: { status: 404, title: "Not found" },
   method_not_allowed: { status: 405, title: "Method not allowed" },
@@ -52,6 +53,7 @@ export const ERROR_TO_STATUS: Readonly<Record<HttpErrorCode, StatusEntry>> = {
   unavailable: { status: 503, title: "Unavailable" },
   poisoned: { status: 503, title: "Storage failed" },
   timeout: { status: 504, title: "Timed out" },
+  quota_exceeded: { status: 507, title: "Quota exceeded" },
 };
 
 /**
@@ -60,7 +62,7 @@ export const ERROR_TO_STATUS: Readonly<Record<HttpErrorCode, StatusEntry>> = {
  */
 export function statusOf(error: CaucusError): number {
   const { status } = ERROR_TO_STATUS[error.code];
-  if (status < 500 || error.outcome === undefined) return status;
+  if (status < 500 || status > 504 || error.outcome === undefined) return status;
   return error.outcome === "unknown" ? 504 : 503;
 }
 
@@ -70,15 +72,11 @@ export function retryAfterOf(error: CaucusError): number | undefined {
   return error.code === "overloaded" ? 1 : undefined;
 }
 
-/** Error code for a client that exceeds the rate limit. */
-export const RATE_LIMITED = "CAUCUS_RATE_LIMITED";
-
 const FASTIFY_CODES: Readonly<Record<string, HttpErrorCode>> = {
   FST_ERR_CTP_BODY_TOO_LARGE: "payload_too_large",
   FST_ERR_CTP_INVALID_MEDIA_TYPE: "unsupported_media_type",
   FST_ERR_CTP_EMPTY_TYPE: "unsupported_media_type",
   FST_ERR_CTP_INVALID_CONTENT_LENGTH: "invalid_argument",
-  [RATE_LIMITED]: "rate_limited",
   FST_ERR_VALIDATION: "invalid_argument",
   FST_ERR_BAD_URL: "invalid_argument",
   FST_ERR_MAX_PARAM_LENGTH: "invalid_argument",

@@ -11,9 +11,13 @@ import {
 } from "../wire/command-codec.ts";
 import { openEnvelope } from "../wire/envelope-codec.ts";
 import { KNOWN_STATE_LEVEL, NewerFormatError } from "../wire/format-version.ts";
+import { decodePrincipal } from "../wire/principal-codec.ts";
 import { fingerprint } from "../wire/session-codec.ts";
+import { authorize } from "./auth/authorize.ts";
+import { demandsOf } from "./auth/demands.ts";
+import { executeAllowed } from "./auth/owners.ts";
+import type { Principal } from "./auth/principal.ts";
 import type { LeaderStamps } from "./command.ts";
-import { execute } from "./execute.ts";
 import type { PendingState } from "./pending-state.ts";
 import { advanceTime } from "./replicated-time.ts";
 import type { CommandResult } from "./result.ts";
@@ -55,6 +59,7 @@ export function applyEnvelope(
 interface DecodedEntry {
   readonly kind: "entry";
   readonly stamps: LeaderStamps;
+  readonly principal: Principal | undefined;
   readonly tagged: TaggedCommand;
   /** The encoded command. */
   readonly bytes: Uint8Array;
@@ -67,7 +72,7 @@ interface DecodedEntry {
  */
 function decodeCommitted(bytes: Uint8Array, level: number): DecodedEntry | ApplyOutcome {
   try {
-    const { command, stamps } = openEnvelope(bytes);
+    const { command, principal: named, stamps } = openEnvelope(bytes);
     const needed = levelOfCommand(command);
     if (needed > level) {
       return refused(
@@ -75,7 +80,8 @@ function decodeCommitted(bytes: Uint8Array, level: number): DecodedEntry | Apply
         `the command needs state level ${needed}, but the cluster is at level ${level}`,
       );
     }
-    return { kind: "entry", stamps, tagged: decodeCommand(command), bytes: command };
+    const principal = level < 5 || named === undefined ? undefined : decodePrincipal(named);
+    return { kind: "entry", stamps, principal, tagged: decodeCommand(command), bytes: command };
   } catch (error) {
     if (error instanceof NewerFormatError) return { kind: "stop", message: error.message };
     if (error instanceof DecodeError) {
@@ -88,7 +94,7 @@ function decodeCommitted(bytes: Uint8Array, level: number): DecodedEntry | Apply
 function applyDecoded(
   state: PendingState,
   before: StateCounters,
-  { bytes, stamps, tagged }: DecodedEntry,
+  { bytes, principal, stamps, tagged }: DecodedEntry,
   knownLevel: number,
 ): ApplyOutcome {
   const { command, session: tag } = tagged;
@@ -100,6 +106,18 @@ function applyDecoded(
     finish(state, before, counters);
     return refused("invalid", problem);
   }
+  // This comes before the session is asked, whose answers are only for those who may still ask.
+  const demands = demandsOf(command, tag);
+  const denial = authorize(
+    { state, auth: counters.auth, dateMs: counters.dateMs },
+    principal,
+    demands,
+  );
+  if (denial !== undefined) {
+    finish(state, before, counters);
+    return { kind: "applied", result: denial };
+  }
+  const allowed = { command, principal, demands };
   if (command.kind === "raise-state-level" && command.level > knownLevel) {
     // If a member does not know the new level yet, every build refuses the command below instead.
     if (whatHoldsLevel(state, counters, command) === undefined) {
@@ -107,7 +125,7 @@ function applyDecoded(
     }
   }
   if (tag === undefined) {
-    const executed = execute(state, counters, command);
+    const executed = executeAllowed(state, counters, allowed);
     finish(state, before, executed.counters);
     return { kind: "applied", result: executed.result };
   }
@@ -118,7 +136,7 @@ function applyDecoded(
       finish(state, before, counters);
       return { kind: "applied", result: decision.result };
     case "execute": {
-      const executed = execute(state, counters, command);
+      const executed = executeAllowed(state, counters, allowed);
       remember(state, tag, decision.session, request, executed.result);
       finish(state, before, executed.counters);
       return { kind: "applied", result: executed.result };
@@ -148,6 +166,7 @@ function haveChanged(before: StateCounters, after: StateCounters): boolean {
     after.nodes !== before.nodes ||
     after.lastSession !== before.lastSession ||
     after.history !== before.history ||
-    after.leases !== before.leases
+    after.leases !== before.leases ||
+    after.auth !== before.auth
   );
 }

@@ -1,3 +1,5 @@
+import type { AuthCommand } from "./auth/auth-command.ts";
+import type { Principal } from "./auth/principal.ts";
 import type { Comparison } from "./keys/comparison.ts";
 import type { LeaseCommand } from "./leases/lease-command.ts";
 import type { FencingToken, LockCommand } from "./locks/lock-command.ts";
@@ -27,6 +29,7 @@ export type Command =
   | SetRetention
   | LeaseCommand
   | LockCommand
+  | AuthCommand
   | FencedCommand;
 
 /**
@@ -251,6 +254,7 @@ export interface LeaderStamps {
 
 /** The content of a command's log entry. Missing timestamps are 0. */
 export interface CommandEnvelope extends Partial<LeaderStamps> {
+  readonly principal?: Principal | undefined;
   readonly session: SessionTag | undefined;
   readonly command: Command;
 }

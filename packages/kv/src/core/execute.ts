@@ -4,6 +4,8 @@
  */
 import { assertNever } from "@caucus/base";
 import { encodeNodeAddress } from "../wire/state-codec.ts";
+import { isAuthCommand } from "./auth/auth-command.ts";
+import { executeAuthCommand } from "./auth/execute-auth.ts";
 import { compareBytes } from "./byte-order.ts";
 import { type Command, NODES_MAX, type SetNode } from "./command.ts";
 import { compact, sweepHistory } from "./history/compaction.ts";
@@ -25,6 +27,7 @@ import { executeTransact } from "./transact/execute-transact.ts";
 
 export function execute(state: PendingState, counters: StateCounters, command: Command): Executed {
   if (isLockCommand(command)) return executeLockCommand(state, counters, command);
+  if (isAuthCommand(command)) return executeAuthCommand(state, counters, command);
   switch (command.kind) {
     case "put":
     case "delete":

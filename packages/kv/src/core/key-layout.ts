@@ -6,12 +6,14 @@
  *
  * | first byte | rest | holds |
  * |---|---|---|
+ * | `a` | a table, 1 byte, and a name | a token, role or user, or the head of an audit log |
  * | `b` | revision, 8 bytes big-endian, and the user's key | a large value that this revision wrote |
  * | `d` | the user's key | the current record |
  * | `e` | revision and part, 8 and 4 bytes big-endian | the events of a revision |
+ * | `h` | the name of a user | Holdings |
  * | `k` | lease, 8 bytes big-endian, and the user's key | empty: the key is attached to the lease |
  * | `l` | lease, 8 bytes big-endian | LeaseRecord |
- * | `m` | a name | applied position, configuration, counters, membership policy, level reports |
+ * | `m` | a name | applied position, configuration, counters, membership policy, level reports, quotas |
  * | `n` | label, 8 bytes big-endian | address of a node |
  * | `p` | lease, 8 bytes big-endian, and the name of a lock | PlaceRecord |
  * | `q` | the name of a lock | QueueRecord |
@@ -19,13 +21,16 @@
  * | `v` | the user's key, escaped, and a revision, 8 bytes big-endian | the record that this revision replaced or deleted |
  * | `x` | time and session, 8 bytes big-endian each | empty: the session may expire at that time |
  */
-import { ByteReader, DecodeError } from "@caucus/base";
+import { ByteReader, DecodeError, encodeUtf8 } from "@caucus/base";
+import { AUTH_TABLES, type AuthTable } from "./auth/auth-command.ts";
 import { compareBytes } from "./byte-order.ts";
 import { LEASE_ID_MAX } from "./leases/lease-command.ts";
 
+const AUTH = 0x61;
 const LARGE_VALUE = 0x62;
 const DATA = 0x64;
 const EVENTS = 0x65;
+const HOLDINGS = 0x68;
 const ATTACHMENT = 0x6b;
 const LEASE = 0x6c;
 const META = 0x6d;
@@ -52,6 +57,7 @@ export const CONFIGURATION_KEY: Uint8Array = metaKey("configuration");
 export const COUNTERS_KEY: Uint8Array = metaKey("counters");
 export const LEVELS_KEY: Uint8Array = metaKey("levels");
 export const MEMBERSHIP_KEY: Uint8Array = metaKey("membership");
+export const QUOTAS_KEY: Uint8Array = metaKey("quotas");
 export const RETENTION_KEY: Uint8Array = metaKey("retention");
 
 /**
@@ -76,11 +82,16 @@ export interface KeyBounds {
 export const NODE_BOUNDS: KeyBounds = boundsOf(NODE);
 export const EXPIRY_BOUNDS: KeyBounds = boundsOf(EXPIRY);
 export const LEASE_BOUNDS: KeyBounds = boundsOf(LEASE);
+export const PLACE_BOUNDS: KeyBounds = boundsOf(PLACE);
 const DATA_BOUNDS: KeyBounds = boundsOf(DATA);
 const VERSION_BOUNDS: KeyBounds = boundsOf(VERSION);
 
 export function dataKey(key: Uint8Array): Uint8Array {
   return prefixedKey(DATA, key);
+}
+
+export function isDataKey(stateKey: Uint8Array): boolean {
+  return stateKey[0] === DATA;
 }
 
 /** Returns the user's key within a state key from `dataBounds`, as a view. */
@@ -182,7 +193,7 @@ export function leaseKey(lease: bigint): Uint8Array {
   return leaseIdKey(LEASE, lease);
 }
 
-/** Returns the lease within a state key from `leaseKey` or `attachmentKey`. */
+/** Returns the lease within a state key from `leaseKey`, `attachmentKey` or `placeKey`. */
 export function leaseId(stateKey: Uint8Array): bigint {
   if (stateKey.length < 9) throw new DecodeError("a state key is cut off");
   for (let place = 0; place < 8; place++) ID_BYTES[place] = stateKey[1 + place] as number;
@@ -212,6 +223,19 @@ export function queueKey(lock: Uint8Array): Uint8Array {
 
 export function placeKey(lease: bigint, lock: Uint8Array): Uint8Array {
   return leaseIdKey(PLACE, lease, lock);
+}
+
+/** Returns the name of the lock within a key from `placeKey`, as a view. */
+export function placeLock(stateKey: Uint8Array): Uint8Array {
+  return stateKey.subarray(9);
+}
+
+export function authKey(table: AuthTable, name: string): Uint8Array {
+  return prefixedKey(AUTH, prefixedKey(AUTH_TABLES.indexOf(table), encodeUtf8(name)));
+}
+
+export function holdingsKey(user: string): Uint8Array {
+  return prefixedKey(HOLDINGS, encodeUtf8(user));
 }
 
 function prefixedKey(first: number, rest: Uint8Array): Uint8Array {

@@ -73,6 +73,13 @@ export interface RefusedResult {
     | "no-claim"
     /** A release names a token that belongs to another claim. */
     | "wrong-token"
+    | "no-credential"
+    /** The token does not exist, or the user is disabled. */
+    | "invalid-credential"
+    | "expired-credential"
+    | "permission-denied"
+    /** A prefix or a user has as much as it may. */
+    | "quota"
     | "invalid";
   readonly message: string;
 }

@@ -5,10 +5,12 @@
  */
 import { decodeResult, encodeResult } from "../wire/result-codec.ts";
 import { decodeSession, encodeSession } from "../wire/session-codec.ts";
+import { changeHoldings } from "./auth/holdings.ts";
 import type { SessionTag } from "./command.ts";
 import { EXPIRY_BOUNDS, expiryKey, parseExpiryKey, sessionKey } from "./key-layout.ts";
 import type { PendingState } from "./pending-state.ts";
 import type { CommandResult } from "./result.ts";
+import type { PointReader } from "./state-meta.ts";
 import type { SessionAnswer, SessionRecord, StateCounters } from "./state-records.ts";
 import { withoutRecords } from "./transact/transact-result.ts";
 
@@ -33,16 +35,24 @@ export type SessionDecision =
   | { readonly kind: "execute"; readonly session: SessionRecord }
   | { readonly kind: "answer"; readonly result: CommandResult };
 
+/** Also returns a session that has expired, until it is removed. */
+export function readSession(reader: PointReader, session: number): SessionRecord | undefined {
+  const bytes = reader.get(sessionKey(session));
+  return bytes === undefined ? undefined : decodeSession(bytes);
+}
+
+export function writeSession(state: PendingState, session: number, record: SessionRecord): void {
+  state.put(sessionKey(session), encodeSession(record, state.counters.level));
+}
+
 /** `request`: the fingerprint of the command. */
 export function admit(
   state: PendingState,
-  { elapsedMs: nowMs, level }: StateCounters,
+  { elapsedMs: nowMs }: StateCounters,
   tag: SessionTag,
   request: number,
 ): SessionDecision {
-  const key = sessionKey(tag.session);
-  const bytes = state.get(key);
-  const stored = bytes === undefined ? undefined : decodeSession(bytes);
+  const stored = readSession(state, tag.session);
   if (stored === undefined || expiresAtMs(stored) <= nowMs) {
     return refuse(
       "session-expired",
@@ -58,7 +68,7 @@ export function admit(
   }
   const answer = session.answers.get(tag.sequence);
   if (answer !== undefined) {
-    state.put(key, encodeSession(session, level));
+    writeSession(state, tag.session, session);
     if (answer.request !== 0 && answer.request !== request) {
       return refuse(
         "sequence-reused",
@@ -96,8 +106,7 @@ export function remember(
   }
   const answer = { request, result: encoded.length > left ? EXECUTED : encoded };
   const answers = new Map(session.answers).set(sequence, answer);
-  const { level } = state.counters;
-  state.put(sessionKey(id), encodeSession({ ...session, answers }, level));
+  writeSession(state, id, { ...session, answers });
 }
 
 /**
@@ -113,7 +122,7 @@ export function openSession(
   const lastUsedMs = counters.elapsedMs;
   const expiryMs = expiresAtMs({ lastUsedMs });
   const record = { lastUsedMs, lowestUnanswered: 1, expiryRowMs: expiryMs, answers: new Map() };
-  state.put(sessionKey(session), encodeSession(record, counters.level));
+  writeSession(state, session, { ...record, owner: "" });
   state.put(expiryKey(expiryMs, session), EXECUTED);
   const opened: StateCounters = {
     ...counters,
@@ -130,10 +139,11 @@ export function closeSession(
   counters: StateCounters,
   session: number,
 ): StateCounters | undefined {
-  const bytes = state.get(sessionKey(session));
-  if (bytes === undefined) return undefined;
+  const record = readSession(state, session);
+  if (record === undefined) return undefined;
+  const { expiryRowMs, owner } = record;
   state.delete(sessionKey(session));
-  const { expiryRowMs } = decodeSession(bytes);
+  changeHoldings(state, owner, "sessions", -1);
   // The sweep finds the row of a session from below state level 3, and counts it then.
   if (expiryRowMs === 0) return counters;
   state.delete(expiryKey(expiryRowMs, session));
@@ -156,19 +166,16 @@ export function sweepSessions(state: PendingState, counters: StateCounters): Sta
     let nextMs = rowMs;
     if (rowMs <= nowMs && place < SWEEP_MAX) {
       state.delete(row.key);
-      const bytes = state.get(sessionKey(session));
-      const record = bytes === undefined ? undefined : decodeSession(bytes);
+      const record = readSession(state, session);
       const expiryMs = record === undefined ? 0 : expiresAtMs(record);
       if (record === undefined || expiryMs <= nowMs) {
         state.delete(sessionKey(session));
+        changeHoldings(state, record?.owner ?? "", "sessions", -1);
         sessions--;
         continue;
       }
       state.put(expiryKey(expiryMs, session), EXECUTED);
-      if (counters.level >= 3) {
-        const moved = { ...record, expiryRowMs: expiryMs };
-        state.put(sessionKey(session), encodeSession(moved, counters.level));
-      }
+      if (counters.level >= 3) writeSession(state, session, { ...record, expiryRowMs: expiryMs });
       nextMs = expiryMs;
     }
     sweepAtMs = sweepAtMs === 0 ? nextMs : Math.min(sweepAtMs, nextMs);

@@ -5,8 +5,9 @@
  * new level, a committed command raises the level. It never falls.
  *
  * Level 1 is the behaviour of Caucus 0.1.0. Level 2 has replicated time, level 3 a history, level 4
- * locks. To change the meaning of an entry or record, or to add a command: raise KNOWN_STATE_LEVEL,
- * branch on the level of the state, and let `raiseStateLevel` convert what the old meaning has left.
+ * locks, level 5 rights and quotas. To change the meaning of an entry or record, or to add a command:
+ * raise KNOWN_STATE_LEVEL, branch on the level of the state, and let `raiseStateLevel` convert what
+ * the old meaning has left.
  */
 import { decodeLevelReports, encodeLevelReports } from "../wire/state-codec.ts";
 import type { RaiseStateLevel, ReportStateLevel } from "./command.ts";

@@ -43,6 +43,7 @@ export interface StateCounters {
   readonly lastSession: number;
   readonly history: HistoryCounters;
   readonly leases: LeaseCounters;
+  readonly auth: AuthCounters;
 }
 
 /**
@@ -64,8 +65,27 @@ export function changeCounters(
     lastSession: changes.lastSession ?? before.lastSession,
     history: changes.history ?? before.history,
     leases: changes.leases ?? before.leases,
+    auth: changes.auth ?? before.auth,
   };
 }
+
+/** Below state level 5, there are no rights and no quotas. */
+export interface AuthCounters {
+  /** Rises with each change of a token, role or user. */
+  readonly version: number;
+  /** Number of tokens, roles and users. */
+  readonly records: number;
+  /** Whether entries without a principal are refused. */
+  readonly isRequired: boolean;
+  readonly hasQuotas: boolean;
+}
+
+export const NO_AUTH: AuthCounters = {
+  version: 0,
+  records: 0,
+  isRequired: false,
+  hasQuotas: false,
+};
 
 /** Below state level 3, there are no leases. */
 export interface LeaseCounters {
@@ -115,8 +135,10 @@ export interface LeaseRecord {
   readonly grant: number;
   /** Number of attached keys. */
   readonly keys: number;
-  /** Who was granted the lease. Empty until Caucus has users. */
+  /** The user that was granted the lease. Empty if it had no credential. */
   readonly owner: string;
+  /** The roles that the JWT of the owner named then. Its locks last as long as these allow them. */
+  readonly jwtRoles: readonly string[];
 }
 
 /** The counters of an empty state. */
@@ -131,6 +153,7 @@ export const NO_COUNTERS: StateCounters = {
   lastSession: 0,
   history: NO_HISTORY,
   leases: NO_LEASES,
+  auth: NO_AUTH,
 };
 
 /** The policy for automatic membership. It is replicated, so every leader follows the same one. */
@@ -156,6 +179,8 @@ export interface SessionRecord {
   /** Time in the session's row of the expiry index. Below state level 3: 0. */
   readonly expiryRowMs: number;
   readonly answers: ReadonlyMap<number, SessionAnswer>;
+  /** The user that opened the session. Empty if it had no credential. */
+  readonly owner: string;
 }
 
 /** A write that a session has executed. */

@@ -1,5 +1,7 @@
 import { assertNever } from "@caucus/base";
 import { KNOWN_STATE_LEVEL } from "../wire/format-version.ts";
+import { isAuthCommand } from "./auth/auth-command.ts";
+import { authProblem } from "./auth/validate-auth.ts";
 import {
   COMMAND_BYTES_MAX,
   type Command,
@@ -38,6 +40,7 @@ export function validateCommand(
   level: number = KNOWN_STATE_LEVEL,
 ): string | undefined {
   if (isLockCommand(command)) return lockProblem(command);
+  if (isAuthCommand(command)) return authProblem(command);
   const newKey = level < 3 ? keyProblem : newKeyProblem;
   switch (command.kind) {
     case "put":

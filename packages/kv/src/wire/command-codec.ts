@@ -3,6 +3,7 @@
  * `encodeCommand` to the leader, which makes a log entry of them (see envelope-codec.ts).
  */
 import { assertNever, ByteReader, ByteWriter, DecodeError } from "@caucus/base";
+import { type AuthCommand, isAuthCommand } from "../core/auth/auth-command.ts";
 import {
   type CloseSession,
   type Command,
@@ -20,6 +21,7 @@ import type { KeyCommand } from "../core/keys/execute-keys.ts";
 import type { LeaseCommand } from "../core/leases/lease-command.ts";
 import { isLockCommand, type LockCommand } from "../core/locks/lock-command.ts";
 import type { Transact } from "../core/transact/transact.ts";
+import { readAuthCommand, writeAuthCommand } from "./auth-codec.ts";
 import { KNOWN_STATE_LEVEL, readFormatVersion } from "./format-version.ts";
 import { readLeaseCommand, writeLeaseCommand } from "./lease-codec.ts";
 import { readLockCommand, readToken, writeLockCommand, writeToken } from "./lock-codec.ts";
@@ -59,7 +61,7 @@ const SET_RETENTION = 15;
 /** 16 to 19 are in lease-codec.ts. */
 const TRANSACT = 20;
 const CLOSE_SESSION = 21;
-/** Since command format 5. 23 to 27 are in lock-codec.ts, 28 is in lease-codec.ts. */
+/** Since command format 5. 23 to 27 are in lock-codec.ts, 28 in lease-codec.ts, more in auth-codec.ts. */
 const FENCED = 22;
 
 /** A command and, if it has one, the session tag that makes it exactly-once. */
@@ -137,8 +139,11 @@ function formatOf(command: Command): number {
       return 4;
     case "leased-put":
       return command.conditions.length === 0 ? 4 : 5;
+    case "fenced":
+      return Math.max(5, formatOf(command.command));
     default:
-      return kind === "fenced" || isLockCommand(command) ? 5 : 1;
+      if (isAuthCommand(command)) return 6;
+      return isLockCommand(command) ? 5 : 1;
   }
 }
 
@@ -197,6 +202,7 @@ function writeCommand(writer: ByteWriter, command: Command): void {
       return;
     default:
       if (isLockCommand(command)) writeLockCommand(writer, command);
+      else if (isAuthCommand(command)) writeAuthCommand(writer, command);
       else writeClusterCommand(writer, command);
   }
 }
@@ -204,7 +210,7 @@ function writeCommand(writer: ByteWriter, command: Command): void {
 /** Writes a command that changes neither keys nor leases. */
 function writeClusterCommand(
   writer: ByteWriter,
-  command: Exclude<Command, KeyCommand | LeaseCommand | LockCommand | FencedCommand>,
+  command: Exclude<Command, KeyCommand | LeaseCommand | LockCommand | AuthCommand | FencedCommand>,
 ): void {
   switch (command.kind) {
     case "set-node":
@@ -334,7 +340,10 @@ function readCommandSinceLevel3(reader: ByteReader, number: number): Command {
       return { kind: "fenced", ...token, command: readCommand(reader, inner) };
     }
     default: {
-      const command = readLeaseCommand(reader, number) ?? readLockCommand(reader, number);
+      const command =
+        readLeaseCommand(reader, number) ??
+        readLockCommand(reader, number) ??
+        readAuthCommand(reader, number);
       if (command !== undefined) return command;
       throw new DecodeError(`command kind ${number} is unknown`);
     }

@@ -1,11 +1,12 @@
 /**
- * Encodes and decodes log entries: the leader's timestamps, followed by an encoded command (see
- * docs/wire/kv.md).
+ * Encodes and decodes log entries: the leader's timestamps and the principal, followed by an encoded
+ * command (see docs/wire/kv.md).
  */
 import { ByteReader, ByteWriter, DecodeError } from "@caucus/base";
 import type { CommandEnvelope, LeaderStamps } from "../core/command.ts";
 import { estimateBytes, writeTaggedCommand } from "./command-codec.ts";
 import { readFormatVersion } from "./format-version.ts";
+import { encodePrincipal } from "./principal-codec.ts";
 
 /**
  * This version never changes, because additions are optional fields. Format 1 held only the leader's
@@ -16,21 +17,26 @@ const ENVELOPE_FORMAT = 2;
 /**
  * Field numbers of the envelope, in ascending order. Never reuse one. A build skips fields that it
  * does not know, so a new field may affect how commands are applied only from a new state level on.
- * Reserved: 2 for the principal, 3 for the remaining time.
+ * Reserved: 3 for the remaining time.
  */
-const FIELDS: ReadonlyMap<number, keyof LeaderStamps> = new Map([
+const FIELDS: ReadonlyMap<number, keyof LeaderStamps | "principal"> = new Map([
   [1, "leaderTimeMs"],
+  [2, "principal"],
   [4, "elapsedMs"],
   [5, "dateMs"],
 ]);
 
 /**
  * Makes the log entry for an encoded command without encoding it again. Timestamps must be safe
- * integers ≥ 0.
+ * integers ≥ 0. `principal` is encoded too.
  */
-export function wrapCommand(command: Uint8Array, stamps: Partial<LeaderStamps>): Uint8Array {
-  const writer = new ByteWriter(ENVELOPE_HEADER_BYTES + command.length);
-  writeEnvelopeHeader(writer, stamps);
+export function wrapCommand(
+  command: Uint8Array,
+  stamps: Partial<LeaderStamps>,
+  principal?: Uint8Array,
+): Uint8Array {
+  const writer = new ByteWriter(ENVELOPE_HEADER_BYTES + (principal?.length ?? 0) + command.length);
+  writeEnvelopeHeader(writer, stamps, principal);
   writer.raw(command);
   return writer.finish();
 }
@@ -39,9 +45,9 @@ export function wrapCommand(command: Uint8Array, stamps: Partial<LeaderStamps>):
  * Returns the same bytes as `wrapCommand(encodeCommand(command, session), stamps)`, in one pass.
  */
 export function encodeEnvelope(envelope: CommandEnvelope): Uint8Array {
-  const { command, session } = envelope;
+  const { command, principal, session } = envelope;
   const writer = new ByteWriter(ENVELOPE_HEADER_BYTES + estimateBytes(command));
-  writeEnvelopeHeader(writer, envelope);
+  writeEnvelopeHeader(writer, envelope, principal && encodePrincipal(principal));
   writeTaggedCommand(writer, command, session);
   return writer.finish();
 }
@@ -49,6 +55,8 @@ export function encodeEnvelope(envelope: CommandEnvelope): Uint8Array {
 /** A log entry whose command is not decoded yet, because it may need a higher state level. */
 export interface OpenedEnvelope {
   readonly stamps: LeaderStamps;
+  /** For `decodePrincipal`. It means nothing below state level 5. */
+  readonly principal: Uint8Array | undefined;
   /** The encoded command, for `levelOfCommand` and `decodeCommand`. A view into the entry. */
   readonly command: Uint8Array;
 }
@@ -57,9 +65,9 @@ export interface OpenedEnvelope {
 export function openEnvelope(bytes: Uint8Array): OpenedEnvelope {
   const reader = new ByteReader(bytes);
   const format = readFormatVersion(reader, "command envelope", ENVELOPE_FORMAT);
-  const stamps =
-    format === 1 ? { leaderTimeMs: reader.u64(), elapsedMs: 0, dateMs: 0 } : readFields(reader);
-  return { stamps, command: reader.raw(reader.remaining) };
+  if (format > 1) return readFields(reader);
+  const stamps = { leaderTimeMs: reader.u64(), elapsedMs: 0, dateMs: 0 };
+  return { stamps, principal: undefined, command: reader.raw(reader.remaining) };
 }
 
 /** Whether this build can open the envelope. Its command may still need a higher state level. */
@@ -75,23 +83,31 @@ export function isEnvelope(bytes: Uint8Array): boolean {
 
 const ENVELOPE_HEADER_BYTES: number = 2 + 10 * FIELDS.size;
 
-function writeEnvelopeHeader(writer: ByteWriter, stamps: Partial<LeaderStamps>): void {
+function writeEnvelopeHeader(
+  writer: ByteWriter,
+  stamps: Partial<LeaderStamps>,
+  principal: Uint8Array | undefined,
+): void {
   writer.u8(ENVELOPE_FORMAT);
   let count = 0;
-  for (const name of FIELDS.values()) if ((stamps[name] ?? 0) !== 0) count++;
+  for (const name of FIELDS.values()) if (name === "principal" ? principal : stamps[name]) count++;
   writer.varint(count);
   for (const [field, name] of FIELDS) {
-    const value = stamps[name] ?? 0;
-    if (value === 0) continue;
+    const value = name === "principal" ? principal : stamps[name];
+    if (value === undefined || value === 0) continue;
     writer.varint(field);
-    writer.varint(8);
-    writer.u64(value);
+    if (typeof value !== "number") writer.bytes(value);
+    else {
+      writer.varint(8);
+      writer.u64(value);
+    }
   }
 }
 
-/** Reads the timestamps. Missing ones are 0. */
-function readFields(reader: ByteReader): LeaderStamps {
+/** Missing timestamps are 0. */
+function readFields(reader: ByteReader): OpenedEnvelope {
   const stamps = { leaderTimeMs: 0, elapsedMs: 0, dateMs: 0 };
+  let principal: Uint8Array | undefined;
   let previous = 0;
   const count = reader.count(2);
   for (let place = 0; place < count; place++) {
@@ -105,9 +121,10 @@ function readFields(reader: ByteReader): LeaderStamps {
     const end = reader.offset + length;
     const name = FIELDS.get(field);
     if (name === undefined) reader.skip(length);
+    else if (name === "principal") principal = reader.raw(length);
     else stamps[name] = reader.u64();
     if (reader.offset !== end)
       throw new DecodeError(`field ${field} does not end after its ${length} bytes`);
   }
-  return stamps;
+  return { stamps, principal, command: reader.raw(reader.remaining) };
 }

@@ -1,5 +1,6 @@
 /** Encodes and decodes leases, and the commands on them (see docs/wire/kv.md). */
 import { assertNever, ByteReader, ByteWriter, DecodeError } from "@caucus/base";
+import { NAME_BYTES_MAX } from "../core/auth/principal.ts";
 import { OLD_KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../core/command.ts";
 import {
   CHECKPOINT_LEASES_MAX,
@@ -10,10 +11,11 @@ import {
 import type { LeaseRecord } from "../core/state-records.ts";
 import { readFormatVersion } from "./format-version.ts";
 import { readOptional, writeOptional } from "./optional-number.ts";
+import { readRoleNames, writeRoleNames } from "./principal-codec.ts";
 import { readKeyConditions, writeKeyConditions } from "./transact-codec.ts";
 
-const LEASE_FORMAT = 1;
-const OWNER_BYTES_MAX = 1_024;
+/** Format 2 exists since state level 5, and only for leases with roles. */
+const LEASE_FORMAT = 2;
 
 /** The commands' numbers on the wire, since command format 4. Never reuse one. */
 const GRANT_LEASE = 16;
@@ -25,25 +27,28 @@ const LEASED_PUT_IF = 28;
 
 export function encodeLease(record: LeaseRecord): Uint8Array {
   const writer = new ByteWriter(32);
-  writer.u8(LEASE_FORMAT);
+  const hasRoles = record.jwtRoles.length > 0;
+  writer.u8(hasRoles ? LEASE_FORMAT : 1);
   writer.varint(record.ttlMs);
   writer.varint(record.remainingMs);
   writer.varint(record.grant);
   writer.varint(record.keys);
   writer.string(record.owner);
+  if (hasRoles) writeRoleNames(writer, record.jwtRoles);
   return writer.finish();
 }
 
 /** @throws DecodeError, or its subclass NewerFormatError */
 export function decodeLease(bytes: Uint8Array): LeaseRecord {
   const reader = new ByteReader(bytes);
-  readFormatVersion(reader, "lease", LEASE_FORMAT);
+  const format = readFormatVersion(reader, "lease", LEASE_FORMAT);
   const record: LeaseRecord = {
     ttlMs: reader.varint(),
     remainingMs: reader.varint(),
     grant: reader.varint(),
     keys: reader.varint(),
-    owner: reader.string(OWNER_BYTES_MAX),
+    owner: reader.string(NAME_BYTES_MAX),
+    jwtRoles: format === 1 ? [] : readRoleNames(reader),
   };
   reader.end();
   return record;

@@ -47,6 +47,11 @@ const REASONS: readonly RefusalReason[] = [
   "lock-lost",
   "no-claim",
   "wrong-token",
+  "no-credential",
+  "invalid-credential",
+  "expired-credential",
+  "permission-denied",
+  "quota",
 ];
 
 const MESSAGE_BYTES_MAX = 4096;

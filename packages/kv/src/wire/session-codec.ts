@@ -2,13 +2,17 @@ import { ByteReader, ByteWriter, crc32, DecodeError } from "@caucus/base";
 import type { SessionAnswer, SessionRecord } from "../core/state-records.ts";
 import { readFormatVersion } from "./format-version.ts";
 
-/** Format 2 exists since state level 3. */
-export const SESSION_FORMAT = 2;
+/** Format 2 exists since state level 3; format 3 since level 5, and only for sessions with an owner. */
+export const SESSION_FORMAT = 3;
 
 export function encodeSession(session: SessionRecord, level: number): Uint8Array {
   const isOld = level < 3;
   const writer = new ByteWriter(64);
-  writer.u8(isOld ? 1 : SESSION_FORMAT);
+  if (session.owner === "") writer.u8(isOld ? 1 : 2);
+  else {
+    writer.u8(SESSION_FORMAT);
+    writer.string(session.owner);
+  }
   writer.varint(session.lastUsedMs);
   writer.varint(session.lowestUnanswered);
   if (!isOld) writer.varint(session.expiryRowMs);
@@ -24,7 +28,9 @@ export function encodeSession(session: SessionRecord, level: number): Uint8Array
 /** @throws DecodeError, or its subclass NewerFormatError */
 export function decodeSession(bytes: Uint8Array): SessionRecord {
   const reader = new ByteReader(bytes);
-  const isOld = readFormatVersion(reader, 'state record "session"', SESSION_FORMAT) === 1;
+  const format = readFormatVersion(reader, 'state record "session"', SESSION_FORMAT);
+  const isOld = format === 1;
+  const owner = format < 3 ? "" : reader.string();
   const lastUsedMs = reader.varint();
   const lowestUnanswered = reader.varint();
   const expiryRowMs = isOld ? 0 : reader.varint();
@@ -38,7 +44,7 @@ export function decodeSession(bytes: Uint8Array): SessionRecord {
   if (answers.size !== count)
     throw new DecodeError("a session has two results for the same sequence");
   reader.end();
-  return { lastUsedMs, lowestUnanswered, expiryRowMs, answers };
+  return { lastUsedMs, lowestUnanswered, expiryRowMs, answers, owner };
 }
 
 /** Up to this size, the length of a request is part of its fingerprint. */

@@ -10,9 +10,11 @@ import {
 } from "../core/command.ts";
 import {
   type AppliedPosition,
+  type AuthCounters,
   type HistoryCounters,
   type LevelReports,
   type MembershipPolicy,
+  NO_AUTH,
   NO_HISTORY,
   NO_LEASES,
   type StateCounters,
@@ -41,6 +43,7 @@ export function encodeCounters(counters: StateCounters): Uint8Array {
     writer.varint(counters.leases.count);
     writer.varint(counters.leases.lastGrant);
   }
+  if (counters.level >= 5) writeAuth(writer, counters.auth);
   return writer.finish();
 }
 
@@ -62,6 +65,22 @@ function readHistory(reader: ByteReader): HistoryCounters {
   };
 }
 
+function writeAuth(writer: ByteWriter, auth: AuthCounters): void {
+  writer.varint(auth.version);
+  writer.varint(auth.records);
+  writer.boolean(auth.isRequired);
+  writer.boolean(auth.hasQuotas);
+}
+
+function readAuth(reader: ByteReader): AuthCounters {
+  return {
+    version: reader.varint(),
+    records: reader.varint(),
+    isRequired: reader.boolean(),
+    hasQuotas: reader.boolean(),
+  };
+}
+
 export function decodeCounters(bytes: Uint8Array): StateCounters {
   const reader = new ByteReader(bytes);
   const level = readFormatVersion(reader, 'state record "counters"', KNOWN_STATE_LEVEL);
@@ -76,6 +95,7 @@ export function decodeCounters(bytes: Uint8Array): StateCounters {
     lastSession: level >= 3 ? reader.varint() : 0,
     history: level >= 3 ? readHistory(reader) : NO_HISTORY,
     leases: level >= 3 ? { count: reader.varint(), lastGrant: reader.varint() } : NO_LEASES,
+    auth: level >= 5 ? readAuth(reader) : NO_AUTH,
   };
   reader.end();
   return counters;

@@ -165,7 +165,7 @@ function readKeys(reader: ByteReader): KeySelection {
   return { from, to: kind === BOUNDED ? reader.bytes(OLD_KEY_BYTES_MAX) : undefined };
 }
 
-function readName<T>(reader: ByteReader, what: string, names: readonly T[]): T {
+export function readName<T>(reader: ByteReader, what: string, names: readonly T[]): T {
   const number = reader.u8();
   const name = names[number];
   if (name === undefined) {
@@ -175,7 +175,7 @@ function readName<T>(reader: ByteReader, what: string, names: readonly T[]): T {
 }
 
 /** Each item has at least three bytes, so a false count can't reserve much memory. */
-function readList<T>(reader: ByteReader, readItem: () => T): readonly T[] {
+export function readList<T>(reader: ByteReader, readItem: () => T): readonly T[] {
   const count = reader.count(3);
   if (count > OPERATIONS_MAX) {
     throw new DecodeError(`a list must have at most ${OPERATIONS_MAX} items, not ${count}`);

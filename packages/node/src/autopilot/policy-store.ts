@@ -1,5 +1,6 @@
 import { CaucusError, type Clock } from "@caucus/base";
 import {
+  AS_MEMBER,
   encodeCommand,
   type MembershipPolicy,
   type PointReader,
@@ -92,7 +93,7 @@ export class PolicyStore {
     const data = encodeCommand(command);
     const deadlineMs = clock.monotonicMs() + WRITE_TIMEOUT_MS;
     return new Promise((resolve, reject) => {
-      writes.submit({ data, deadlineMs, forward: false }, (outcome) => {
+      writes.submit({ data, principal: AS_MEMBER, deadlineMs, forward: false }, (outcome) => {
         if (outcome.kind === "failed") reject(outcome.error);
         else resolve(this.current);
       });

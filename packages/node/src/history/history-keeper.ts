@@ -1,4 +1,5 @@
 import {
+  AS_MEMBER,
   type Command,
   encodeCommand,
   isSwept,
@@ -64,7 +65,7 @@ export class HistoryKeeper {
     const data = encodeCommand(command);
     const deadlineMs = clock.monotonicMs() + WRITE_TIMEOUT_MS;
     return new Promise((resolve) => {
-      writes.submit({ data, deadlineMs, forward: false }, (outcome) =>
+      writes.submit({ data, principal: AS_MEMBER, deadlineMs, forward: false }, (outcome) =>
         resolve(outcome.kind === "applied"),
       );
     });

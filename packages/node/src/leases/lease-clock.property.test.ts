@@ -60,7 +60,7 @@ class World {
     const { renewEveryMs, ttlMs } = schedule;
     this.#schedule = schedule;
     this.#nextRenewalMs = renewEveryMs;
-    this.#record = { ttlMs, remainingMs: ttlMs, grant: 1, keys: 0, owner: "" };
+    this.#record = { ttlMs, remainingMs: ttlMs, grant: 1, keys: 0, owner: "", jwtRoles: [] };
   }
 
   run(): void {

@@ -5,6 +5,7 @@
  */
 import { assertNever, CaucusError, type Clock } from "@caucus/base";
 import {
+  AS_MEMBER,
   CHECKPOINT_LEASES_MAX,
   type Command,
   type CommandResult,
@@ -242,7 +243,7 @@ export class LeaseKeeper {
    */
   #propose(command: Command): Promise<Outcome> {
     const { clock, propose, stamps } = this.#parts;
-    const data = wrapCommand(encodeCommand(command), stamps());
+    const data = wrapCommand(encodeCommand(command), stamps(), AS_MEMBER);
     const deadlineMs = clock.monotonicMs() + PROPOSAL_TIMEOUT_MS;
     return new Promise((resolve) => propose(data, deadlineMs, resolve));
   }

@@ -1,4 +1,5 @@
 import {
+  AS_MEMBER,
   encodeCommand,
   type PointReader,
   readLevelReports,
@@ -59,7 +60,7 @@ export class LevelKeeper {
     const forward = command.kind === "report-state-level";
     if (!forward) this.#proposed = command.level;
     return new Promise((resolve) => {
-      writes.submit({ data, deadlineMs, forward }, (outcome) => {
+      writes.submit({ data, principal: AS_MEMBER, deadlineMs, forward }, (outcome) => {
         if (outcome.kind === "applied" && outcome.result.kind === "done") {
           logger.info(
             forward ? "reported the state level that this build knows" : "raised the state level",

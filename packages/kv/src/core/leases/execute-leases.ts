@@ -4,6 +4,7 @@
  */
 import { assertNever } from "@caucus/base";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
+import { changeHoldings } from "../auth/holdings.ts";
 import { dataKey, leaseKey } from "../key-layout.ts";
 import { done, type Executed, refused } from "../keys/execute-keys.ts";
 import { KeyChanges } from "../keys/key-changes.ts";
@@ -85,7 +86,7 @@ function grantLease(
   // Only somebody who gave such an id himself can have taken it.
   while (wanted === 0n && readLease(state, chosenId(grant)) !== undefined) grant++;
   const lease = wanted === 0n ? chosenId(grant) : wanted;
-  writeLease(state, lease, { ttlMs, remainingMs: ttlMs, grant, keys: 0, owner: "" });
+  writeLease(state, lease, { ttlMs, remainingMs: ttlMs, grant, keys: 0, owner: "", jwtRoles: [] });
   return { lease, counters: { ...counters, leases: { count: count + 1, lastGrant: grant } } };
 }
 
@@ -113,6 +114,7 @@ function endLease(
     if (stored !== undefined) changes.deleteStored(key, stored, kind);
   }
   state.delete(leaseKey(lease));
+  changeHoldings(state, record.owner, "leases", -1);
   const after = changes.finish();
   const leases = { ...after.leases, count: after.leases.count - 1 };
   return done({ ...after, leases }, keys.length);

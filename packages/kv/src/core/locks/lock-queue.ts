@@ -5,11 +5,14 @@
  */
 import { DecodeError, encodeUtf8, latin1 } from "@caucus/base";
 import { decodePlace, decodeQueue, encodePlace, encodeQueue } from "../../wire/lock-codec.ts";
+import { prefixEnd } from "../byte-order.ts";
 import { placeKey, queueKey } from "../key-layout.ts";
+import type { KeyRange } from "../keys/key-range.ts";
 import type { PendingState } from "../pending-state.ts";
 import type { PointReader } from "../state-meta.ts";
 import type { PlaceRecord, QueueRecord } from "../state-records.ts";
 
+const SLASH = 0x2f;
 const EMPTY: QueueRecord = { first: 0n, last: 0n, length: 0 };
 
 export function readQueue(reader: PointReader, lock: Uint8Array): QueueRecord {
@@ -91,6 +94,12 @@ export function claimKey(lock: Uint8Array, lease: bigint): Uint8Array {
   key.set(lock);
   key.set(suffix, lock.length);
   return key;
+}
+
+/** The range that has all claims to a lock. */
+export function claimRange(lock: Uint8Array): KeyRange {
+  const from = Uint8Array.of(...lock, SLASH);
+  return { from, to: prefixEnd(from) };
 }
 
 /** Returns the lock that a key of this lease would claim, as a view; undefined for other keys. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TokenBucket } from "./token-bucket.ts";
+import { TokenBucket } from "@caucus/base";
 
 test("T23: the last bit pays for anything, and the rest is owed", () => {
   let nowMs = 0;

@@ -1,0 +1,302 @@
+/** Schemas of the routes for tokens, roles, users and quotas. */
+import { answerOf, bodyOf, optionalInteger, optionalString } from "./body.ts";
+import type { FromSchema } from "./from-schema.ts";
+import { LIST_LIMIT_DEFAULT, LIST_LIMIT_MAX, timeoutMsSchema } from "./kv.ts";
+import { problemResponses } from "./problem.ts";
+
+const text = (description: string) => ({ type: "string", description }) as const;
+const limit = (what: string) =>
+  ({
+    type: "integer",
+    minimum: 0,
+    maximum: Number.MAX_SAFE_INTEGER,
+    description: `${what} 0: no limit.`,
+  }) as const;
+const date = (what: string) =>
+  ({ ...optionalInteger, description: `${what}, in ms since 1970; null: never.` }) as const;
+
+const tags = ["access"] as const;
+const timeout = bodyOf([], { timeout_ms: timeoutMsSchema });
+const page = bodyOf([], {
+  after: text("Return only what comes after this id or name."),
+  limit: text(`1 to ${LIST_LIMIT_MAX}; default ${LIST_LIMIT_DEFAULT}.`),
+  timeout_ms: timeoutMsSchema,
+});
+const more = { type: "boolean", description: "Whether another page follows." } as const;
+const named = (description: string) => answerOf({ name: text(description) });
+const roles = { type: "array", items: { type: "string" }, examples: [["reader"]] } as const;
+
+const changed = {
+  200: {
+    description: "The change is in force.",
+    ...answerOf({
+      revision: {
+        type: "integer",
+        description: "All later revisions were judged by the new rights.",
+      },
+    }),
+  },
+  ...problemResponses,
+} as const;
+
+const verb = {
+  type: "string",
+  enum: ["read", "write", "delete", "lock"],
+  description: "`read` includes lists, watches, conditions and previous values.",
+} as const;
+
+const right = {
+  type: "string",
+  enum: [
+    "gossip:read",
+    "gossip:write",
+    "registry:write",
+    "cluster:view",
+    "cluster:operate",
+    "metrics",
+    "backup",
+    "leases:manage",
+    "auth:manage",
+  ],
+} as const;
+
+/** One of `key`, `prefix` and `from`. */
+const keys = {
+  key: text("This key."),
+  prefix: text("The keys that begin with this. Empty: all keys."),
+  from: text("The keys from this one on, up to `to`."),
+  to: text("The first key after the range; default: the end of the key space."),
+} as const;
+
+export const whoamiSchema = {
+  tags,
+  summary: "Whom the cluster takes you for.",
+  response: {
+    200: {
+      description: "The user of your credential.",
+      ...answerOf({
+        user: {
+          ...optionalString,
+          description: "root, token:NAME, jwt:SUBJECT or cert:NAME; null without a credential.",
+        },
+        roles,
+        token_id: optionalString,
+        expires_at_ms: date("When the credential expires"),
+      }),
+    },
+    ...problemResponses,
+  },
+} as const;
+
+export const canSchema = {
+  tags,
+  summary: "Whether you may do something, without doing it.",
+  description: "Name either a `right`, or a `verb` with `key`, `prefix` or `from`.",
+  body: { ...bodyOf([], { right, verb, ...keys }), examples: [{ verb: "read", prefix: "jobs/" }] },
+  response: {
+    200: {
+      description: "The decision.",
+      ...answerOf({
+        allowed: { type: "boolean" },
+        reason: { ...optionalString, description: "Why not." },
+      }),
+    },
+    ...problemResponses,
+  },
+} as const;
+
+const token = {
+  id: text("Names the token in lists and logs. It is no secret."),
+  name: text("Tokens with the same name are one user, so that one can replace another."),
+  roles,
+  created_at_ms: { type: "integer" },
+  expires_at_ms: date("When it expires"),
+  used_at_ms: date("When it was last used, to within an hour"),
+  is_invitation: { type: "boolean" },
+} as const;
+
+export const createTokenSchema = {
+  tags,
+  summary: "Create a token. It works on every node at once.",
+  querystring: timeout,
+  body: bodyOf(["name", "roles"], {
+    name: { ...token.name, examples: ["billing"] },
+    roles,
+    ttl_ms: {
+      ...optionalInteger,
+      minimum: 1_000,
+      maximum: 9_000_000_000_000,
+      description: "Time until it expires. Default 90 days; null: never.",
+    },
+  }),
+  response: {
+    200: {
+      description: "The token. Only its hash is stored, so it can't be shown again.",
+      ...answerOf({ token: text("Send it as `Authorization: Bearer TOKEN`."), ...token }),
+    },
+    ...problemResponses,
+  },
+} as const;
+
+const listedToken = answerOf(token);
+export type TokenBody = FromSchema<typeof listedToken>;
+
+export const listTokensSchema = {
+  tags,
+  summary: "List the tokens, in order of their ids. Expired ones are kept for a week.",
+  querystring: page,
+  response: {
+    200: {
+      description: "One page.",
+      ...answerOf({ tokens: { type: "array", items: listedToken }, more }),
+    },
+    ...problemResponses,
+  },
+} as const;
+
+export const revokeTokenSchema = {
+  tags,
+  summary: "Revoke a token. Its streams end within a second.",
+  params: answerOf({ id: token.id }),
+  querystring: timeout,
+  response: changed,
+} as const;
+
+const limits = {
+  requests_per_second: limit("On each node."),
+  write_bytes_per_second: limit("On each node."),
+  streams: limit("Watches, long polls, streamed lists and waits for locks, on each node."),
+  leases: limit("In the whole cluster."),
+  sessions: limit("In the whole cluster."),
+} as const;
+
+const role = {
+  grants: {
+    type: "array",
+    items: bodyOf(["allow"], { allow: { type: "array", items: verb }, ...keys }),
+    examples: [[{ allow: ["read", "write", "delete"], prefix: "jobs/" }]],
+  },
+  rights: { type: "array", items: right },
+} as const;
+
+export const putRoleSchema = {
+  tags,
+  summary: "Create or replace a role.",
+  description: "A user may do what any of its roles allows, within the strictest of their limits.",
+  params: named("Name of the role."),
+  querystring: timeout,
+  body: bodyOf([], { ...role, limits: bodyOf([], limits) }),
+  response: changed,
+} as const;
+
+const listedRole = answerOf({
+  name: { type: "string" },
+  is_built_in: { type: "boolean" },
+  ...role,
+  limits: answerOf(limits),
+});
+export type RoleBody = FromSchema<typeof listedRole>;
+
+export const listRolesSchema = {
+  tags,
+  summary: "List the roles, in order of their names.",
+  querystring: page,
+  response: {
+    200: {
+      description: "One page.",
+      ...answerOf({ roles: { type: "array", items: listedRole }, more }),
+    },
+    ...problemResponses,
+  },
+} as const;
+
+export const deleteRoleSchema = {
+  tags,
+  summary: "Delete a role. Tokens and users keep its name, which then means nothing.",
+  params: named("Name of the role."),
+  querystring: timeout,
+  response: changed,
+} as const;
+
+const userName = named("token:NAME, jwt:SUBJECT or cert:NAME.");
+const user = {
+  roles,
+  is_disabled: { type: "boolean", description: "Whether all its credentials are refused." },
+} as const;
+
+export const putUserSchema = {
+  tags,
+  summary: "Give a user roles in addition to those of its credential, or lock it out.",
+  params: userName,
+  querystring: timeout,
+  body: bodyOf([], user),
+  response: changed,
+} as const;
+
+export const listUsersSchema = {
+  tags,
+  summary: "List the users that were given roles or locked out, in order of their names.",
+  querystring: page,
+  response: {
+    200: {
+      description: "One page.",
+      ...answerOf({
+        users: { type: "array", items: answerOf({ ...userName.properties, ...user }) },
+        more,
+      }),
+    },
+    ...problemResponses,
+  },
+} as const;
+
+export const deleteUserSchema = {
+  tags,
+  summary: "Forget what was set for a user. Its tokens and JWTs keep their own roles.",
+  params: userName,
+  querystring: timeout,
+  response: changed,
+} as const;
+
+const quota = {
+  prefix: { ...keys.prefix, examples: ["jobs/"] },
+  bytes_max: limit("Size of the keys and their current values."),
+  keys_max: limit("Number of keys."),
+} as const;
+
+const quotas = {
+  200: {
+    description: "All quotas, and how much of them is taken.",
+    ...answerOf({
+      quotas: {
+        type: "array",
+        items: answerOf({
+          ...quota,
+          bytes: { type: "integer" },
+          keys: { type: "integer" },
+          is_counted: {
+            type: "boolean",
+            description:
+              "False if setting it was interrupted, so that the sums are too low. Set it again.",
+          },
+        }),
+      },
+    }),
+  },
+  ...problemResponses,
+} as const;
+
+export const setQuotaSchema = {
+  tags,
+  summary: "Limit what the keys with a prefix may take. Without limits, remove the quota.",
+  description: "Writes beyond it fail with 507. Whatever does not raise a sum is always allowed.",
+  querystring: timeout,
+  body: bodyOf(["prefix"], quota),
+  response: quotas,
+} as const;
+
+export const listQuotasSchema = {
+  tags,
+  summary: "List the quotas.",
+  querystring: timeout,
+  response: quotas,
+} as const;

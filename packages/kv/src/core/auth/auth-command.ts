@@ -1,0 +1,96 @@
+/** The records that say who may do what, and the commands on them. They exist since state level 5. */
+import type { RoleRecord } from "./role.ts";
+
+/** Maximum number of tokens, roles and users together. */
+export const AUTH_RECORDS_MAX = 20_000;
+
+/** All dates are in ms since the epoch. */
+export interface TokenRecord {
+  readonly kind: "token";
+  /** The public id of the token. */
+  readonly name: string;
+  /** Tokens with the same label are the same user, so that one can replace another. */
+  readonly label: string;
+  /** SHA-256 of the token, in hexadecimal. The token itself is stored nowhere. */
+  readonly hash: string;
+  readonly roles: readonly string[];
+  /** An invitation is exchanged for the cluster's secret, once. It is good for nothing else. */
+  readonly isInvitation: boolean;
+  readonly createdAtMs: number;
+  /** 0: never. */
+  readonly expiresAtMs: number;
+  /** 0: never. */
+  readonly usedAtMs: number;
+}
+
+/** Gives a user roles in addition to those that its credential names, or locks it out. */
+export interface UserRecord {
+  readonly kind: "user";
+  /** Begins with one of `USER_PREFIXES`. */
+  readonly name: string;
+  readonly roles: readonly string[];
+  readonly isDisabled: boolean;
+}
+
+/** The last line of a member's audit log, kept where whoever alters the file can't reach it. */
+export interface AuditHeadRecord {
+  readonly kind: "audit-head";
+  /** Names the log. */
+  readonly name: string;
+  readonly sequence: number;
+  readonly hash: string;
+}
+
+export type AuthRecord = TokenRecord | RoleRecord | UserRecord | AuditHeadRecord;
+export type AuthTable = AuthRecord["kind"];
+export type RecordIn<Table extends AuthTable> = Extract<AuthRecord, { readonly kind: Table }>;
+
+/** The position in this list is the number on the wire and in state keys, so only append to it. */
+export const AUTH_TABLES: readonly AuthTable[] = ["token", "role", "user", "audit-head"];
+
+/**
+ * Limits what the keys with a prefix may take; 0 means no limit, and two zeros remove the quota. It
+ * also counts some of the keys that exist: repeat it until the `count` of its result is 0.
+ */
+export interface SetQuota {
+  readonly kind: "set-quota";
+  readonly prefix: Uint8Array;
+  /** Of keys and current values together. */
+  readonly bytesMax: number;
+  readonly keysMax: number;
+}
+
+export interface Quota extends Omit<SetQuota, "kind"> {
+  readonly bytes: number;
+  readonly keys: number;
+  /** Keys from this one on are not in the sums yet; undefined once all are. */
+  readonly uncountedFrom: Uint8Array | undefined;
+}
+
+/** What one user has at present. */
+export interface Holdings {
+  readonly leases: number;
+  readonly sessions: number;
+}
+
+export type AuthCommand =
+  /** Creates or replaces a record. The roles that it names must exist. */
+  | { readonly kind: "put-auth-record"; readonly record: AuthRecord }
+  /** The `count` of the result says whether there was such a record. */
+  | { readonly kind: "delete-auth-record"; readonly table: AuthTable; readonly name: string }
+  | { readonly kind: "touch-token"; readonly id: string; readonly usedAtMs: number }
+  /** From here on, an entry without a principal is refused. Nothing undoes this. */
+  | { readonly kind: "require-auth" }
+  | SetQuota;
+
+const KINDS: Readonly<Record<AuthCommand["kind"], true>> = {
+  "put-auth-record": true,
+  "delete-auth-record": true,
+  "touch-token": true,
+  "require-auth": true,
+  "set-quota": true,
+};
+
+export function isAuthCommand(command: { readonly kind: string }): command is AuthCommand {
+  return command.kind in KINDS;
+}

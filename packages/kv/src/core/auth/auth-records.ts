@@ -1,0 +1,39 @@
+/** Reads tokens, roles and users. Throws DecodeError if the state is damaged. */
+import { DecodeError } from "@caucus/base";
+import { decodeAuthRecord } from "../../wire/auth-codec.ts";
+import { keyAfter, prefixEnd } from "../byte-order.ts";
+import { authKey } from "../key-layout.ts";
+import type { PointReader } from "../state-meta.ts";
+import type { StateReader } from "../state-store.ts";
+import type { AuthTable, RecordIn } from "./auth-command.ts";
+import { builtInRole, type RoleRecord } from "./role.ts";
+
+export function readAuthRecord<Table extends AuthTable>(
+  reader: PointReader,
+  table: Table,
+  name: string,
+): RecordIn<Table> | undefined {
+  const bytes = reader.get(authKey(table, name));
+  return bytes === undefined ? undefined : recordIn(table, bytes);
+}
+
+export function readRole(reader: PointReader, name: string): RoleRecord | undefined {
+  return builtInRole(name) ?? readAuthRecord(reader, "role", name);
+}
+
+/** Returns the first stored records with names above `after`, at most `limit`. */
+export function listAuthRecords<Table extends AuthTable>(
+  reader: StateReader,
+  table: Table,
+  after: string,
+  limit: number,
+): readonly RecordIn<Table>[] {
+  const range = { from: keyAfter(authKey(table, after)), to: prefixEnd(authKey(table, "")), limit };
+  return reader.scan(range).map(({ value }) => recordIn(table, value));
+}
+
+function recordIn<Table extends AuthTable>(table: Table, bytes: Uint8Array): RecordIn<Table> {
+  const record = decodeAuthRecord(bytes);
+  if (record.kind !== table) throw new DecodeError(`a ${record.kind} is stored as a ${table}`);
+  return record as RecordIn<Table>;
+}

@@ -1,0 +1,112 @@
+/**
+ * K80: the one function that decides about access. Nodes call it when a request arrives and while a
+ * stream is open, and every replica calls it again when it applies the entry. It sees the principal
+ * and the replicated state, and nothing of the node (docs/decisions/0033).
+ */
+import { assertNever } from "@caucus/base";
+import { describeKeys } from "../keys/key-text.ts";
+import { readLease } from "../leases/lease-records.ts";
+import { holdsLock } from "../locks/lock-holder.ts";
+import { readQueue } from "../locks/lock-queue.ts";
+import type { RefusedResult } from "../result.ts";
+import { readSession } from "../sessions.ts";
+import type { PointReader } from "../state-meta.ts";
+import type { Demand } from "./demands.ts";
+import { type AuthView, covers, expiryOf, type Permissions, permissionsOf } from "./permissions.ts";
+import type { Principal } from "./principal.ts";
+
+/** One text for all that is wrong with a credential, so that it helps nobody who guesses. */
+export const INVALID_CREDENTIAL: RefusedResult = refusal(
+  "invalid-credential",
+  "the credential is not valid: it is malformed or unknown, or has been revoked",
+);
+export const NO_CREDENTIAL: RefusedResult = refusal(
+  "no-credential",
+  "this request needs a credential: a token, a JWT or a client certificate",
+);
+export const EXPIRED_CREDENTIAL: RefusedResult = refusal(
+  "expired-credential",
+  "the credential has expired",
+);
+
+/** Returns why the principal can't have what is demanded; undefined if it can. */
+export function authorize(
+  view: AuthView,
+  principal: Principal | undefined,
+  demands: readonly Demand[],
+): RefusedResult | undefined {
+  if (principal === undefined) {
+    return view.auth.isRequired || demands.some(outlastsAnonymity) ? NO_CREDENTIAL : undefined;
+  }
+  if (principal.kind === "root" || principal.kind === "member") return undefined;
+  const permissions = permissionsOf(view, principal);
+  if (permissions === undefined) return INVALID_CREDENTIAL;
+  const expiresAtMs = expiryOf(principal, permissions);
+  if (expiresAtMs !== 0 && expiresAtMs <= view.dateMs) return EXPIRED_CREDENTIAL;
+  const unmet = demands.find((demand) => !meets(view.state, permissions, demand));
+  if (unmet === undefined) return undefined;
+  return refusal("permission-denied", `${permissions.user} ${describeLack(unmet)}`);
+}
+
+/** While anybody may write, nobody must be able to make a token for the time after that. */
+function outlastsAnonymity(demand: Demand): boolean {
+  return demand.kind === "secret" || (demand.kind === "right" && demand.right === "auth:manage");
+}
+
+function meets(state: PointReader, permissions: Permissions, demand: Demand): boolean {
+  const { ranges, rights } = permissions;
+  switch (demand.kind) {
+    case "keys":
+      return covers(ranges[demand.verb], demand.keys);
+    case "right":
+      return rights.has(demand.right);
+    case "lease":
+      return owns(permissions, readLease(state, demand.lease));
+    case "session":
+      return owns(permissions, readSession(state, demand.session));
+    case "holder": {
+      const lease = readLease(state, readQueue(state, demand.lock).first);
+      return !holdsLock(state, demand) || owns(permissions, lease);
+    }
+    case "another":
+      return ranges.write.length + ranges.delete.length + ranges.lock.length > 0;
+    case "secret":
+    case "member":
+      return false;
+    default:
+      return assertNever(demand);
+  }
+}
+
+function owns(
+  { rights, user }: Permissions,
+  thing: { readonly owner: string } | undefined,
+): boolean {
+  return thing === undefined || thing.owner === user || rights.has("leases:manage");
+}
+
+function describeLack(demand: Demand): string {
+  switch (demand.kind) {
+    case "keys":
+      return `may not ${demand.verb} ${describeKeys(demand.keys)}`;
+    case "right":
+      return `does not have the right ${demand.right}`;
+    case "lease":
+      return `does not own lease ${demand.lease}`;
+    case "session":
+      return `does not own session ${demand.session}`;
+    case "holder":
+      return `does not own the claim with token ${demand.token}`;
+    case "another":
+      return `may not have ${demand.of}, because it may not write, delete or lock any key`;
+    case "secret":
+    case "member":
+      return "may not do this: it takes the cluster's secret";
+    default:
+      return assertNever(demand);
+  }
+}
+
+function refusal(reason: RefusedResult["reason"], message: string): RefusedResult {
+  return { kind: "refused", reason, message };
+}

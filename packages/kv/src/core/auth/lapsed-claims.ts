@@ -1,0 +1,70 @@
+/** Finds the claims to locks whose owners could not make them any more. */
+
+import { decodePlace } from "../../wire/lock-codec.ts";
+import { keyAfter } from "../byte-order.ts";
+import { leaseId, PLACE_BOUNDS, placeLock } from "../key-layout.ts";
+import { readLease } from "../leases/lease-records.ts";
+import type { ReleaseLock } from "../locks/lock-command.ts";
+import { claimKey } from "../locks/lock-queue.ts";
+import type { LeaseRecord } from "../state-records.ts";
+import type { StateReader } from "../state-store.ts";
+import { authorize } from "./authorize.ts";
+import { onKeys, toLock } from "./demands.ts";
+import type { AuthView } from "./permissions.ts";
+import { type Principal, USER_PREFIXES } from "./principal.ts";
+
+const PAGE_CLAIMS = 500;
+
+/** The ids of all tokens, by their label. */
+export type TokensByLabel = ReadonlyMap<string, readonly string[]>;
+
+export interface LapsedClaims {
+  readonly releases: readonly ReleaseLock[];
+  /** Pass it as `from` to look at the next claims; undefined after the last one. */
+  readonly next: Uint8Array | undefined;
+}
+
+/** Looks at one page of all claims. */
+export function findLapsedClaims(
+  view: AuthView & { readonly state: StateReader },
+  tokens: TokensByLabel,
+  from: Uint8Array = PLACE_BOUNDS.from,
+): LapsedClaims {
+  const rows = view.state.scan({ from, to: PLACE_BOUNDS.to, limit: PAGE_CLAIMS });
+  const releases = rows.flatMap(({ key, value }): ReleaseLock[] => {
+    const [lease, lock] = [leaseId(key), placeLock(key)];
+    const record = readLease(view.state, lease);
+    const { attempt, token } = decodePlace(value);
+    // A claim for which nobody has asked was written as an ordinary key.
+    const demands = attempt > 0 ? toLock(lock) : [onKeys("write", { key: claimKey(lock, lease) })];
+    const stands = (principal: Principal): boolean =>
+      authorize(view, principal, demands) === undefined;
+    if (record === undefined || principalsOf(record, tokens).some(stands)) return [];
+    return [{ kind: "release-lock", lock, lease, token }];
+  });
+  const last = rows[PAGE_CLAIMS - 1];
+  return { releases, next: last && keyAfter(last.key) };
+}
+
+/**
+ * The credentials that the owner of a lease may have now. The cluster can't know whether a JWT or a
+ * certificate has been replaced by a newer one. If not, the lease can't be renewed, and expires.
+ */
+function principalsOf(
+  { jwtRoles, owner }: LeaseRecord,
+  tokens: TokensByLabel,
+): readonly Principal[] {
+  const prefix = owner.slice(0, owner.indexOf(":") + 1);
+  const name = owner.slice(prefix.length);
+  switch (prefix) {
+    case USER_PREFIXES.token:
+      return (tokens.get(name) ?? []).map((id) => ({ kind: "token", id }));
+    case USER_PREFIXES.certificate:
+      return [{ kind: "certificate", name, expiresAtMs: 0 }];
+    case USER_PREFIXES.jwt:
+      return [{ kind: "jwt", name, roles: jwtRoles, expiresAtMs: 0 }];
+    default:
+      // The lease is root's, or older than authentication.
+      return [{ kind: "root" }];
+  }
+}

@@ -1,0 +1,53 @@
+/** K83: a lease or a session belongs to the user that has asked for it. */
+import { assert } from "@caucus/base";
+import type { Command } from "../command.ts";
+import { type Executed, refused } from "../keys/execute-keys.ts";
+import { readLease, writeLease } from "../leases/lease-records.ts";
+import type { PendingState } from "../pending-state.ts";
+import { readSession, writeSession } from "../sessions.ts";
+import type { StateCounters } from "../state-records.ts";
+import type { Demand } from "./demands.ts";
+import { changeHoldings, readHoldings } from "./holdings.ts";
+import { permissionsOf } from "./permissions.ts";
+import type { Principal } from "./principal.ts";
+import { executeWithinQuotas } from "./quotas.ts";
+
+/** A command that `authorize` has allowed. */
+export interface Allowed {
+  readonly command: Command;
+  readonly principal: Principal | undefined;
+  readonly demands: readonly Demand[];
+}
+
+/** Executes a command within the limits of its user, who then owns what it has made. */
+export function executeAllowed(
+  state: PendingState,
+  counters: StateCounters,
+  { command, demands, principal }: Allowed,
+): Executed {
+  const of = demands.find((demand) => demand.kind === "another")?.of;
+  if (principal === undefined || of === undefined) {
+    return executeWithinQuotas(state, counters, command);
+  }
+  const permissions = permissionsOf({ state, ...counters }, principal);
+  assert(permissions !== undefined, "a principal that is allowed something has permissions");
+  const { limits, user: owner } = permissions;
+  const held = readHoldings(state, owner)[of];
+  if (limits[of] > 0 && held >= limits[of]) {
+    return refused(counters, "quota", `${owner} has ${held} ${of}, allowed are ${limits[of]}`);
+  }
+  const executed = executeWithinQuotas(state, counters, command);
+  const { result } = executed;
+  if (result.kind === "lease") {
+    const lease = readLease(state, result.lease);
+    assert(lease !== undefined, "a lease that was just granted exists");
+    const jwtRoles = principal.kind === "jwt" ? principal.roles : [];
+    writeLease(state, result.lease, { ...lease, owner, jwtRoles });
+  } else if (result.kind === "session") {
+    const session = readSession(state, result.session);
+    assert(session !== undefined, "a session that was just opened exists");
+    writeSession(state, result.session, { ...session, owner });
+  } else return executed;
+  changeHoldings(state, owner, of, 1);
+  return executed;
+}

@@ -1,0 +1,142 @@
+/** Finds out what a principal may do, by adding up its roles. */
+import { assertNever } from "@caucus/base";
+import { compareBytes } from "../byte-order.ts";
+import type { KeyRange, KeySelection } from "../keys/key-range.ts";
+import type { PointReader } from "../state-meta.ts";
+import type { AuthCounters } from "../state-records.ts";
+import type { TokenRecord } from "./auth-command.ts";
+import { readAuthRecord, readRole } from "./auth-records.ts";
+import { type Principal, USER_PREFIXES } from "./principal.ts";
+import { limitsBy, type Right, type UserLimits, VERBS, type Verb } from "./role.ts";
+
+export interface Permissions {
+  readonly user: string;
+  /** Those of its roles that exist. */
+  readonly roles: readonly string[];
+  /** In order, and with a gap between any two. */
+  readonly ranges: Readonly<Record<Verb, readonly KeyRange[]>>;
+  readonly rights: ReadonlySet<Right>;
+  /** The strictest that any of its roles sets. */
+  readonly limits: UserLimits;
+  readonly token: TokenRecord | undefined;
+}
+
+/** All that a decision about access may depend on: one moment of the replicated state. */
+export interface AuthView {
+  readonly state: PointReader;
+  readonly auth: AuthCounters;
+  /** The cluster's date, in ms since the epoch. */
+  readonly dateMs: number;
+}
+
+interface Remembered {
+  readonly version: number;
+  readonly byPrincipal: Map<string, Permissions>;
+}
+
+/** Saves several reads for each request. Whatever could change an answer changes the version. */
+const remembered = new WeakMap<PointReader, Remembered>();
+const REMEMBERED_MAX = 10_000;
+
+/** Undefined for a token that does not exist, and for a user that is disabled. */
+export function permissionsOf(
+  { auth, state }: AuthView,
+  principal: Principal,
+): Permissions | undefined {
+  let known = remembered.get(state);
+  if (known?.version !== auth.version || known.byPrincipal.size >= REMEMBERED_MAX) {
+    known = { version: auth.version, byPrincipal: new Map() };
+    remembered.set(state, known);
+  }
+  const key = keyOf(principal);
+  const before = known.byPrincipal.get(key);
+  if (before !== undefined) return before;
+  const found = lookUp(state, principal);
+  if (found !== undefined) known.byPrincipal.set(key, found);
+  return found;
+}
+
+/** When the credential ends, in ms since the epoch; 0 if it never does. */
+export function expiryOf(principal: Principal, { token }: Permissions): number {
+  return "expiresAtMs" in principal ? principal.expiresAtMs : (token?.expiresAtMs ?? 0);
+}
+
+/** Whether all of the keys are in the ranges of one verb. An empty range counts as its first key. */
+export function covers(ranges: readonly KeyRange[], keys: KeySelection): boolean {
+  const first = "key" in keys ? keys.key : keys.from;
+  const range = ranges.find(({ to }) => to === undefined || compareBytes(first, to) < 0);
+  if (range === undefined || compareBytes(first, range.from) < 0) return false;
+  return "key" in keys || !endsLater(keys, range);
+}
+
+function endsLater({ to }: KeyRange, than: KeyRange): boolean {
+  return than.to !== undefined && (to === undefined || compareBytes(to, than.to) > 0);
+}
+
+function keyOf(principal: Principal): string {
+  if (principal.kind === "token") return `#${principal.id}`;
+  if (principal.kind === "jwt") return JSON.stringify([principal.name, principal.roles]);
+  return principal.kind === "certificate" ? `@${principal.name}` : principal.kind;
+}
+
+function lookUp(state: PointReader, principal: Principal): Permissions | undefined {
+  switch (principal.kind) {
+    case "root":
+    case "member":
+      return addUp(state, principal.kind, ["admin"]);
+    case "token": {
+      const token = readAuthRecord(state, "token", principal.id);
+      if (token === undefined || token.isInvitation) return undefined;
+      return addUp(state, USER_PREFIXES.token + token.label, token.roles, token);
+    }
+    case "certificate":
+      return addUp(state, USER_PREFIXES.certificate + principal.name, []);
+    case "jwt":
+      return addUp(state, USER_PREFIXES.jwt + principal.name, principal.roles);
+    default:
+      return assertNever(principal);
+  }
+}
+
+function addUp(
+  state: PointReader,
+  user: string,
+  named: readonly string[],
+  token?: TokenRecord,
+): Permissions | undefined {
+  const record = readAuthRecord(state, "user", user);
+  if (record?.isDisabled === true) return undefined;
+  const names = new Set([...named, ...(record?.roles ?? [])]);
+  const roles = [...names].flatMap((name) => readRole(state, name) ?? []);
+  const grants = roles.flatMap((role) => role.grants);
+  const ranges = VERBS.map((verb) => [
+    verb,
+    join(grants.filter(({ verbs }) => verbs.includes(verb))),
+  ]);
+  return {
+    user,
+    roles: roles.map(({ name }) => name),
+    ranges: Object.fromEntries(ranges) as Permissions["ranges"],
+    rights: new Set(roles.flatMap(({ rights }) => rights)),
+    limits: limitsBy((name) => strictest(roles.map(({ limits }) => limits[name]))),
+    token,
+  };
+}
+
+function strictest(limits: readonly number[]): number {
+  const set = limits.filter((limit) => limit > 0);
+  return set.length === 0 ? 0 : Math.min(...set);
+}
+
+/** Joins ranges that overlap or touch, so that a request may span several grants. */
+function join(ranges: KeyRange[]): readonly KeyRange[] {
+  const joined: KeyRange[] = [];
+  for (const range of ranges.sort((a, b) => compareBytes(a.from, b.from))) {
+    const last = joined.at(-1);
+    if (last === undefined || (last.to !== undefined && compareBytes(last.to, range.from) < 0)) {
+      joined.push(range);
+    } else if (endsLater(range, last))
+      joined[joined.length - 1] = { from: last.from, to: range.to };
+  }
+  return joined;
+}

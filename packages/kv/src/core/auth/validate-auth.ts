@@ -1,0 +1,127 @@
+/** Each function returns what is wrong with its argument, or undefined if nothing is. */
+import { assertNever, encodeUtf8 } from "@caucus/base";
+import { compareBytes } from "../byte-order.ts";
+import { numberProblem } from "../validate-fields.ts";
+import type { AuthCommand, AuthRecord, AuthTable } from "./auth-command.ts";
+import { NAME_BYTES_MAX, ROLES_MAX, USER_PREFIXES } from "./principal.ts";
+import { builtInRole, GRANTS_MAX, type KeyGrant, LIMITS } from "./role.ts";
+
+type Problem = string | undefined;
+
+/** Maximum length of the bounds of a grant, and of the prefix of a quota, in bytes. */
+const BOUND_BYTES_MAX = 512;
+
+export function authProblem(command: AuthCommand): Problem {
+  switch (command.kind) {
+    case "put-auth-record":
+      return nameProblem(command.record.kind, command.record.name) ?? recordProblem(command.record);
+    case "delete-auth-record":
+      return nameProblem(command.table, command.name);
+    case "touch-token":
+      return nameProblem("token", command.id) ?? numberProblem("usedAtMs", command.usedAtMs, 0);
+    case "require-auth":
+      return undefined;
+    case "set-quota":
+      return (
+        lengthProblem("prefix", command.prefix) ??
+        numberProblem("bytesMax", command.bytesMax, 0) ??
+        numberProblem("keysMax", command.keysMax, 0)
+      );
+    default:
+      return assertNever(command);
+  }
+}
+
+/** Whether the text can be the name of a role, or the label of a token. */
+export function isPlainName(text: string): boolean {
+  return /^[A-Za-z0-9][\w.@-]{0,63}$/.test(text);
+}
+
+/** Whether the text can be the name of a user. */
+export function isUserName(text: string): boolean {
+  const prefix = Object.values(USER_PREFIXES).find((each) => text.startsWith(each));
+  if (prefix === undefined || text === prefix || /[\p{Cc}\p{Cs}]/u.test(text)) return false;
+  return encodeUtf8(text).length <= NAME_BYTES_MAX;
+}
+
+function nameProblem(table: AuthTable, name: string): Problem {
+  if (table === "token") {
+    // The message leaves the value out, because it may well be the token itself.
+    return /^[0-9a-f]{16}$/.test(name) ? undefined : "id must be 16 hexadecimal digits";
+  }
+  if (table === "user") {
+    if (isUserName(name)) return undefined;
+    return `name must be token:NAME, jwt:SUBJECT or cert:NAME, with at most ${NAME_BYTES_MAX} bytes, not ${quoted(name)}`;
+  }
+  if (table === "role" && builtInRole(name) !== undefined) {
+    return `the role "${name}" is built in and can't be changed`;
+  }
+  return plainNameProblem("name", name);
+}
+
+function plainNameProblem(field: string, name: string): Problem {
+  if (isPlainName(name)) return undefined;
+  return `${field} must be 1 to 64 letters, digits and _ . @ -, beginning with a letter or digit, not ${quoted(name)}`;
+}
+
+function recordProblem(record: AuthRecord): Problem {
+  switch (record.kind) {
+    case "token":
+      return firstOf([
+        plainNameProblem("name", record.label),
+        hashProblem(record.hash),
+        rolesProblem(record.roles),
+        ...(["createdAtMs", "expiresAtMs", "usedAtMs"] as const).map((field) =>
+          numberProblem(field, record[field], 0),
+        ),
+      ]);
+    case "role":
+      return firstOf([
+        countProblem("grants", record.grants, GRANTS_MAX),
+        ...record.grants.map(grantProblem),
+        ...LIMITS.map((name) => numberProblem(name, record.limits[name], 0)),
+      ]);
+    case "user":
+      return rolesProblem(record.roles);
+    case "audit-head":
+      return numberProblem("sequence", record.sequence, 0) ?? hashProblem(record.hash);
+    default:
+      return assertNever(record);
+  }
+}
+
+function grantProblem({ from, to, verbs }: KeyGrant, place: number): Problem {
+  const field = `grants[${place}]`;
+  if (verbs.length === 0) return `${field} must allow at least one verb`;
+  if (to !== undefined && compareBytes(from, to) >= 0) return `${field}.to must be above its from`;
+  return (
+    lengthProblem(`the keys of ${field}`, from) ?? lengthProblem(`the keys of ${field}`, to ?? from)
+  );
+}
+
+function rolesProblem(roles: readonly string[]): Problem {
+  const ofNames = roles.map((name, place) => plainNameProblem(`roles[${place}]`, name));
+  return countProblem("roles", roles, ROLES_MAX) ?? firstOf(ofNames);
+}
+
+function hashProblem(hash: string): Problem {
+  return /^[0-9a-f]{64}$/.test(hash) ? undefined : "hash must be 64 hexadecimal digits";
+}
+
+function countProblem(field: string, { length }: readonly unknown[], max: number): Problem {
+  return length <= max ? undefined : `${field} must have at most ${max} items, not ${length}`;
+}
+
+function lengthProblem(field: string, { length }: Uint8Array): Problem {
+  if (length <= BOUND_BYTES_MAX) return undefined;
+  return `${field} must have at most ${BOUND_BYTES_MAX} bytes, not ${length}`;
+}
+
+function firstOf(problems: readonly Problem[]): Problem {
+  return problems.find((problem) => problem !== undefined);
+}
+
+/** Short enough to leave out the secret part of a token that was given by mistake. */
+function quoted(text: string): string {
+  return JSON.stringify(text.length > 24 ? `${text.slice(0, 24)}...` : text);
+}

@@ -1,0 +1,62 @@
+/** Encodes and decodes principals (see docs/wire/kv.md). A new kind needs a new state level. */
+import { ByteReader, ByteWriter, DecodeError } from "@caucus/base";
+import {
+  NAME_BYTES_MAX,
+  type Principal,
+  ROLES_MAX,
+  USER_PREFIXES,
+} from "../core/auth/principal.ts";
+import { isUserName } from "../core/auth/validate-auth.ts";
+import { readName } from "./transact-codec.ts";
+
+/** The number of each kind is its position in the list. */
+const KINDS: readonly Principal["kind"][] = ["root", "member", "token", "certificate", "jwt"];
+
+export function encodePrincipal(principal: Principal): Uint8Array {
+  const writer = new ByteWriter(32);
+  writer.u8(KINDS.indexOf(principal.kind));
+  if (principal.kind === "token") writer.string(principal.id);
+  if ("name" in principal) {
+    writer.string(principal.name);
+    writer.varint(principal.expiresAtMs);
+  }
+  if (principal.kind === "jwt") writeRoleNames(writer, principal.roles);
+  return writer.finish();
+}
+
+/** The encoded principal of the commands that members propose on their own. */
+export const AS_MEMBER: Uint8Array = encodePrincipal({ kind: "member" });
+
+/** @throws DecodeError */
+export function decodePrincipal(bytes: Uint8Array): Principal {
+  const reader = new ByteReader(bytes);
+  const principal = readPrincipal(reader);
+  reader.end();
+  return principal;
+}
+
+function readPrincipal(reader: ByteReader): Principal {
+  const kind = readName(reader, "principal", KINDS);
+  if (kind === "root" || kind === "member") return { kind };
+  const name = reader.string(NAME_BYTES_MAX);
+  if (kind === "token") return { kind, id: name };
+  // The name may become the owner of a record, which must be readable afterwards.
+  if (!isUserName(USER_PREFIXES[kind] + name))
+    throw new DecodeError("a principal has no valid name");
+  const expiresAtMs = reader.varint();
+  if (kind === "certificate") return { kind, name, expiresAtMs };
+  return { kind, name, expiresAtMs, roles: readRoleNames(reader) };
+}
+
+export function writeRoleNames(writer: ByteWriter, roles: readonly string[]): void {
+  writer.varint(roles.length);
+  for (const role of roles) writer.string(role);
+}
+
+export function readRoleNames(reader: ByteReader): readonly string[] {
+  const length = reader.count(1);
+  if (length > ROLES_MAX) {
+    throw new DecodeError(`there must be at most ${ROLES_MAX} roles, not ${length}`);
+  }
+  return Array.from({ length }, () => reader.string(NAME_BYTES_MAX));
+}

@@ -1,0 +1,124 @@
+import {
+  type AuthCounters,
+  type AuthTable,
+  type AuthView,
+  type Command,
+  listAuthRecords,
+  type Quota,
+  type RecordIn,
+  readAuthRecord,
+  readCounters,
+  readQuotas,
+  type StateCounters,
+  type StateReader,
+  type TokenRecord,
+} from "@caucus/kv";
+import type { KeyValues, WriteResult } from "../kv-service.ts";
+import type { Leases } from "../leases/lease-service.ts";
+import type { NodeContext } from "../node-context.ts";
+import { Holds } from "./holds.ts";
+import { UserMeters } from "./user-meters.ts";
+
+/** Finding the date of the voters' clocks takes longer than judging a request. */
+const DATE_EVERY_MS = 500;
+/** How often the last use of a token is recorded. Each time costs a log entry. */
+const TOUCH_EVERY_MS = 3_600_000;
+const TOUCHED_MAX = 20_000;
+
+export interface AccessControlParts extends Pick<NodeContext, "clock" | "signal" | "sleep"> {
+  readonly state: StateReader;
+  readonly service: KeyValues & Leases;
+  /** The time that the voters' clocks agree on, in ms since the epoch; 0 if they do not. */
+  readonly agreedDateMs: () => number;
+}
+
+/** What one node knows about rights, and what all of its `CheckedCaller`s share. */
+export class AccessControl {
+  /** Checks no rights. */
+  readonly service: KeyValues & Leases;
+  readonly holds: Holds;
+  readonly meters: UserMeters;
+  readonly #parts: AccessControlParts;
+  /** When this node last recorded the use of each token. */
+  readonly #touchedMs = new Map<string, number>();
+  #counters: StateCounters | undefined;
+  #date = { dateMs: 0, atMs: Number.NEGATIVE_INFINITY };
+
+  constructor(parts: AccessControlParts) {
+    this.#parts = parts;
+    this.service = parts.service;
+    this.holds = new Holds(parts);
+    this.meters = new UserMeters(parts.clock);
+  }
+
+  /** Call this whenever the state has changed. */
+  changed(): void {
+    this.#counters = undefined;
+  }
+
+  /** From what this node has applied, like everything below. */
+  get auth(): AuthCounters {
+    return this.#latest().auth;
+  }
+
+  /** The cluster's date. While the voters' clocks disagree, this node's own has to do. */
+  dateMs(): number {
+    const { agreedDateMs, clock } = this.#parts;
+    const atMs = clock.monotonicMs();
+    if (atMs - this.#date.atMs >= DATE_EVERY_MS) {
+      this.#date = {
+        atMs,
+        dateMs: agreedDateMs() || Math.max(clock.wallMs(), this.#latest().dateMs),
+      };
+    }
+    return Math.floor(this.#date.dateMs + atMs - this.#date.atMs);
+  }
+
+  view(): AuthView & { readonly state: StateReader } {
+    return { state: this.#parts.state, auth: this.auth, dateMs: this.dateMs() };
+  }
+
+  read<Table extends AuthTable>(table: Table, name: string): RecordIn<Table> | undefined {
+    return readAuthRecord(this.#parts.state, table, name);
+  }
+
+  list<Table extends AuthTable>(
+    table: Table,
+    after: string,
+    limit: number,
+  ): readonly RecordIn<Table>[] {
+    return listAuthRecords(this.#parts.state, table, after, limit);
+  }
+
+  quotas(): readonly Quota[] {
+    return readQuotas(this.#parts.state);
+  }
+
+  /**
+   * Resolves once this node has applied every write that was acknowledged before the call, or
+   * `maxStaleMs` before it. Fails like a linearizable read.
+   */
+  async catchUp(maxStaleMs = 0): Promise<void> {
+    await this.service.history(maxStaleMs === 0 ? {} : { consistency: "local", maxStaleMs });
+  }
+
+  /** Writes on the node's own behalf. */
+  writeAsMember(command: Command): Promise<WriteResult> {
+    return this.service.write(command, { principal: { kind: "member" } });
+  }
+
+  /** Records in the background that a token is in use. */
+  touch({ name: id, usedAtMs: recordedMs }: TokenRecord, usedAtMs: number): void {
+    if (usedAtMs - Math.max(recordedMs, this.#touchedMs.get(id) ?? 0) < TOUCH_EVERY_MS) return;
+    if (this.#touchedMs.size >= TOUCHED_MAX) this.#touchedMs.clear();
+    this.#touchedMs.set(id, usedAtMs);
+    this.writeAsMember({ kind: "touch-token", id, usedAtMs }).catch(() =>
+      this.#touchedMs.delete(id),
+    );
+  }
+
+  #latest(): StateCounters {
+    this.#counters ??= readCounters(this.#parts.state);
+    return this.#counters;
+  }
+}

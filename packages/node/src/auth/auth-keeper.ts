@@ -1,0 +1,105 @@
+import { CaucusError } from "@caucus/base";
+import { type Command, findLapsedClaims, readStateLevel, type TokenRecord } from "@caucus/kv";
+import type { NodeContext } from "../node-context.ts";
+import type { AccessControl } from "./access-control.ts";
+
+const LOOK_EVERY_MS = 250;
+/** Between two pages of tokens or claims, so that clients get their turn. */
+const PAUSE_MS = 1;
+const PAGE_TOKENS = 1_000;
+/** For this long, an expired token is still listed, and its client is told why it is refused. */
+const EXPIRED_KEPT_MS: number = 7 * 86_400_000;
+
+export interface AuthKeeperParts extends Pick<NodeContext, "logger" | "signal" | "sleep"> {
+  readonly access: AccessControl;
+  readonly isLeader: () => boolean;
+  /** Whether this node refuses clients without a credential, whatever the state says. */
+  readonly requiresAuth: boolean;
+}
+
+/**
+ * N104: while this node leads, makes the cluster require authentication if the node does, takes locks
+ * from users who may no longer have them, and removes tokens that expired long ago.
+ */
+export class AuthKeeper {
+  readonly #parts: AuthKeeperParts;
+  /** There is nothing to do until the rights have another version, or this date has come. */
+  #done = { version: 0, untilMs: Number.POSITIVE_INFINITY };
+
+  constructor(parts: AuthKeeperParts) {
+    this.#parts = parts;
+  }
+
+  /** Resolves when the node stops. */
+  async run(): Promise<void> {
+    const { isLeader, signal, sleep } = this.#parts;
+    while (!signal.aborted) {
+      try {
+        if (isLeader()) await this.#step();
+      } catch (thrown) {
+        // A write has failed. The next step tries again.
+        if (!(thrown instanceof CaucusError)) throw thrown;
+      }
+      await sleep(LOOK_EVERY_MS);
+    }
+  }
+
+  async #step(): Promise<void> {
+    const { access, logger, requiresAuth } = this.#parts;
+    const { auth, dateMs, state } = access.view();
+    if (requiresAuth && !auth.isRequired && readStateLevel(state) >= 5) {
+      await access.writeAsMember({ kind: "require-auth" });
+      logger.info("the cluster requires authentication from now on");
+    }
+    if (auth.version === this.#done.version && dateMs < this.#done.untilMs) return;
+    await access.catchUp();
+    const { version } = access.auth;
+    const tokens = await this.#tokens();
+    await this.#releaseLapsedClaims(tokens, version);
+    const mortal = tokens.filter(({ expiresAtMs }) => expiresAtMs !== 0);
+    const old = mortal.filter(({ expiresAtMs }) => expiresAtMs + EXPIRED_KEPT_MS <= dateMs);
+    await this.#write(
+      old
+        .slice(0, PAGE_TOKENS)
+        .map(({ name }) => ({ kind: "delete-auth-record", table: "token", name })),
+    );
+    const untilMs = mortal
+      .map(({ expiresAtMs }) => expiresAtMs + (expiresAtMs > dateMs ? 0 : EXPIRED_KEPT_MS))
+      .reduce((first, next) => Math.min(first, next), Number.POSITIVE_INFINITY);
+    this.#done = { version, untilMs };
+  }
+
+  async #tokens(): Promise<readonly TokenRecord[]> {
+    const tokens: TokenRecord[] = [];
+    for (;;) {
+      const page = this.#parts.access.list("token", tokens.at(-1)?.name ?? "", PAGE_TOKENS);
+      tokens.push(...page);
+      if (page.length < PAGE_TOKENS) return tokens;
+      await this.#pause();
+    }
+  }
+
+  /** Stops if the rights change meanwhile: a token that is not in `tokens` may justify a claim. */
+  async #releaseLapsedClaims(tokens: readonly TokenRecord[], version: number): Promise<void> {
+    const { access } = this.#parts;
+    const byLabel = new Map<string, string[]>(tokens.map(({ label }) => [label, []]));
+    for (const { label, name } of tokens) byLabel.get(label)?.push(name);
+    let from: Uint8Array | undefined;
+    while (access.auth.version === version) {
+      const { next, releases } = findLapsedClaims(access.view(), byLabel, from);
+      await this.#write(releases);
+      if (next === undefined) return;
+      from = next;
+      await this.#pause();
+    }
+  }
+
+  async #write(commands: readonly Command[]): Promise<void> {
+    await Promise.all(commands.map((command) => this.#parts.access.writeAsMember(command)));
+  }
+
+  async #pause(): Promise<void> {
+    await this.#parts.sleep(PAUSE_MS);
+    if (this.#parts.signal.aborted) throw new CaucusError("aborted", "the node is stopping");
+  }
+}

@@ -1,0 +1,155 @@
+/**
+ * Judges what one client asks of this node.
+ *
+ * N100: a no is given only from a state that is at least as new as the request. A yes may come from
+ * an older one where something else makes up for that: writes are judged again when they are
+ * applied, linearizable reads when they are read, and streams as the state moves on.
+ */
+import { CaucusError } from "@caucus/base";
+import {
+  authorize,
+  type Demand,
+  INVALID_CREDENTIAL,
+  type Permissions,
+  type Principal,
+  permissionsOf,
+  type RefusedResult,
+  type Right,
+} from "@caucus/kv";
+import { commandError } from "../refusals.ts";
+import type { AccessControl } from "./access-control.ts";
+import type { Caller, Credential, Hold } from "./caller.ts";
+import { CheckedService, RIGHTS_STALE_MS_MAX } from "./checked-service.ts";
+
+/** Nothing judges these a second time, and they can't be taken back. */
+const GRAVE_RIGHTS: ReadonlySet<Right> = new Set(["cluster:operate", "auth:manage", "backup"]);
+
+export class CheckedCaller implements Caller {
+  readonly keyValues: CheckedService;
+  readonly leases: CheckedService;
+  readonly principal: Principal | undefined;
+  /** Is told of each refusal for lack of a credential, a right or room within a limit. */
+  readonly refused: (error: CaucusError) => void;
+  readonly #access: AccessControl;
+  readonly #credential: Credential;
+  #permissions: Permissions | undefined;
+  #demands: readonly Demand[] = [];
+
+  constructor(
+    access: AccessControl,
+    credential: Credential,
+    refused: (error: CaucusError) => void,
+  ) {
+    this.#access = access;
+    this.#credential = credential;
+    this.refused = refused;
+    this.principal = credential.principal;
+    this.keyValues = new CheckedService(access, this);
+    this.leases = this.keyValues;
+  }
+
+  /** As they were when the credential was last found to be genuine; undefined if it never was. */
+  get permissions(): Permissions | undefined {
+    return this.#permissions;
+  }
+
+  /** What was judged last. */
+  get demands(): readonly Demand[] {
+    return this.#demands;
+  }
+
+  /** Whether the state can take its rights away. */
+  get isRevocable(): boolean {
+    return this.principal !== undefined && this.principal.kind !== "root";
+  }
+
+  /** Judges by what this node has applied, however old that is. */
+  objection(demands: readonly Demand[]): RefusedResult | undefined {
+    const { isWithdrawn, principal, tokenHash } = this.#credential;
+    const view = this.#access.view();
+    this.#demands = demands;
+    if (principal === undefined) return authorize(view, principal, demands);
+    const permissions = permissionsOf(view, principal);
+    // The time that comparing hashes takes tells nothing about the token.
+    if (permissions?.token?.hash !== tokenHash) return INVALID_CREDENTIAL;
+    this.#permissions = permissions ?? this.#permissions;
+    const objection = authorize(view, principal, demands);
+    if (objection !== undefined) return objection;
+    if (permissions?.token !== undefined) this.#access.touch(permissions.token, view.dateMs);
+    return isWithdrawn?.() === true ? INVALID_CREDENTIAL : undefined;
+  }
+
+  /** Throws the {@link objection}, if there is one. */
+  check(demands: readonly Demand[]): void {
+    const objection = this.objection(demands);
+    if (objection !== undefined) this.#refuse(commandError(objection));
+  }
+
+  /** Catches up first. Nothing has been done yet, whatever goes wrong. */
+  async checkAnew(demands: readonly Demand[], maxStaleMs = 0): Promise<void> {
+    try {
+      if (this.isRevocable) await this.#access.catchUp(maxStaleMs);
+    } catch (thrown) {
+      const { code, retryAfterSeconds } = CaucusError.from(thrown);
+      const message = `this node can't check the credential now, because its cluster does not answer (${code})`;
+      throw new CaucusError(code, message, { outcome: "not_applied", retryAfterSeconds });
+    }
+    if (maxStaleMs > 0 && this.objection(demands) !== undefined) await this.checkAnew(demands);
+    else this.check(demands);
+  }
+
+  /** Whether {@link require} would succeed without waiting for anything. */
+  hasAtOnce(demands: readonly Demand[]): boolean {
+    return this.objection(demands) === undefined && demands.every(worksWithoutQuorum);
+  }
+
+  async require(demands: readonly Demand[]): Promise<void> {
+    if (this.hasAtOnce(demands)) return;
+    const isGrave = demands.some(({ kind }) => kind === "right" || kind === "secret");
+    await this.checkAnew(demands, isGrave ? 0 : RIGHTS_STALE_MS_MAX);
+  }
+
+  hold(demands: readonly Demand[], end: (error: CaucusError) => void): Hold {
+    this.check(demands);
+    const { holds, meters } = this.#access;
+    // A connection that only carries streams is none itself.
+    const released = demands.length > 0 ? this.#measure((of) => meters.openStream(of)) : undefined;
+    const objection = (): CaucusError | undefined => {
+      const found = this.objection(demands);
+      if (found === undefined) return undefined;
+      const { code, message, reason } = commandError(found);
+      const error = new CaucusError(code, message, {
+        reason: reason === "credential_expired" ? reason : "permission_revoked",
+      });
+      this.refused(error);
+      return error;
+    };
+    return holds.add(objection, end, () => released?.());
+  }
+
+  countRequest(): void {
+    this.#measure((of) => this.#access.meters.spend(of, "requestsPerSecond", () => 1));
+  }
+
+  countWrite(bytes: () => number): void {
+    this.#measure((of) => this.#access.meters.spend(of, "writeBytesPerSecond", bytes));
+  }
+
+  #measure<T>(measure: (of: Permissions) => T): T | undefined {
+    try {
+      return this.#permissions && measure(this.#permissions);
+    } catch (thrown) {
+      return this.#refuse(CaucusError.from(thrown));
+    }
+  }
+
+  #refuse(error: CaucusError): never {
+    this.refused(error);
+    throw error;
+  }
+}
+
+/** Gossip and metrics are needed most when there is no leader. */
+function worksWithoutQuorum(demand: Demand): boolean {
+  return demand.kind === "right" && !GRAVE_RIGHTS.has(demand.right);
+}

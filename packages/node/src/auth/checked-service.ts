@@ -1,0 +1,180 @@
+/** The keys and leases of a node, as far as one client may use them. */
+import { CaucusError, type ErrorCode } from "@caucus/base";
+import {
+  type Command,
+  claimRange,
+  type Demand,
+  demandsOf,
+  encodeCommand,
+  type KeyRange,
+  type LockReading,
+  onKeys,
+  type Principal,
+  type RefusedResult,
+  readLease,
+  type Transact,
+  type TransactResult,
+  toHave,
+} from "@caucus/kv";
+import { checkedCommand } from "../checked-command.ts";
+import type {
+  HistoryReading,
+  KeyListing,
+  KeyReading,
+  KeyValues,
+  ListOptions,
+  ReadOptions,
+  WriteOptions,
+  WriteResult,
+} from "../kv-service.ts";
+import type {
+  LeaseKeys,
+  LeaseListing,
+  LeaseOptions,
+  LeaseReading,
+  LeaseRenewal,
+  Leases,
+} from "../leases/lease-service.ts";
+import { isServedAsRead, transactResult } from "../transactions.ts";
+import type { KeyWatch, WatchRequest, WatchSink } from "../watch/key-watch.ts";
+import type { AccessControl } from "./access-control.ts";
+import type { Caller } from "./caller.ts";
+
+/** N102: for how long a node that has lost its cluster still hands out keys by the rights it knows. */
+export const RIGHTS_STALE_MS_MAX = 10_000;
+
+const REFUSED_IN_APPLY: ReadonlySet<ErrorCode> = new Set([
+  "unauthenticated",
+  "permission_denied",
+  "quota_exceeded",
+]);
+
+/** Implemented, and described, by `CheckedCaller`. */
+interface Judge extends Pick<Caller, "hold" | "require"> {
+  readonly principal: Principal | undefined;
+  readonly isRevocable: boolean;
+  objection(demands: readonly Demand[]): RefusedResult | undefined;
+  check(demands: readonly Demand[]): void;
+  checkAnew(demands: readonly Demand[]): Promise<void>;
+  countWrite(bytes: () => number): void;
+  refused(error: CaucusError): void;
+}
+
+export class CheckedService implements KeyValues, Leases {
+  readonly #access: AccessControl;
+  readonly #service: KeyValues & Leases;
+  readonly #judge: Judge;
+
+  constructor(access: AccessControl, judge: Judge) {
+    this.#access = access;
+    this.#service = access.service;
+    this.#judge = judge;
+  }
+
+  async write(command: Command, options: WriteOptions = {}): Promise<WriteResult> {
+    const judge = this.#judge;
+    const demands = demandsOf(checkedCommand(command, options), options.session);
+    if (judge.objection(demands) !== undefined) await judge.checkAnew(demands);
+    judge.countWrite(() => encodeCommand(command).length);
+    try {
+      return await this.#service.write(command, { ...options, principal: judge.principal });
+    } catch (thrown) {
+      if (thrown instanceof CaucusError && REFUSED_IN_APPLY.has(thrown.code)) judge.refused(thrown);
+      throw thrown;
+    }
+  }
+
+  async transact(command: Transact, options: WriteOptions = {}): Promise<TransactResult> {
+    if (!isServedAsRead(command, options))
+      return transactResult(await this.write(command, options));
+    return this.#read(demandsOf(command), () => this.#service.transact(command, options));
+  }
+
+  get(key: Uint8Array, options: ReadOptions = {}): Promise<KeyReading> {
+    return this.#read([onKeys("read", { key })], () =>
+      this.#service.get(key, this.#recent(options)),
+    );
+  }
+
+  list(range: KeyRange, limit: number, options: ListOptions = {}): Promise<KeyListing> {
+    return this.#read([onKeys("read", range)], () =>
+      this.#service.list(range, limit, this.#recent(options)),
+    );
+  }
+
+  getLock(lock: Uint8Array, options: ReadOptions = {}): Promise<LockReading> {
+    return this.#read([onKeys("read", claimRange(lock))], () =>
+      this.#service.getLock(lock, this.#recent(options)),
+    );
+  }
+
+  history(options: ReadOptions = {}): Promise<HistoryReading> {
+    return this.#read([], () => this.#service.history(options));
+  }
+
+  /** N101: nothing is told once this node has applied the end of the right. */
+  watch(request: WatchRequest, sink: WatchSink): KeyWatch {
+    let watch: KeyWatch;
+    const hold = this.#judge.hold([onKeys("read", request.range)], (error) => {
+      watch.close();
+      sink.end({ kind: "failed", error });
+    });
+    try {
+      watch = this.#service.watch(request, {
+        tell: (message) => (hold.stands() ? sink.tell(message) : "declined"),
+        end(reason) {
+          hold.release();
+          sink.end(reason);
+        },
+      });
+    } catch (thrown) {
+      hold.release();
+      throw thrown;
+    }
+    return {
+      get position() {
+        return watch.position;
+      },
+      resume: () => watch.resume(),
+      mark: () => watch.mark(),
+      close() {
+        hold.release();
+        watch.close();
+      },
+    };
+  }
+
+  /** A renewal is no log entry, so this is its only check. A new lease may not have arrived here. */
+  async renewLease(lease: bigint, options?: LeaseOptions): Promise<LeaseRenewal> {
+    const demands = [{ kind: "lease", lease } as const];
+    const isKnown = readLease(this.#access.view().state, lease) !== undefined;
+    await (isKnown ? this.#judge.require(demands) : this.#judge.checkAnew(demands));
+    return this.#service.renewLease(lease, options);
+  }
+
+  getLease(lease: bigint, keys: LeaseKeys, options?: LeaseOptions): Promise<LeaseReading> {
+    return this.#read([{ kind: "lease", lease }], () =>
+      this.#service.getLease(lease, keys, options),
+    );
+  }
+
+  listLeases(after: bigint, limit: number, options?: LeaseOptions): Promise<LeaseListing> {
+    return this.#read([toHave("leases:manage")], () =>
+      this.#service.listLeases(after, limit, options),
+    );
+  }
+
+  /** The read may bring this node up to date, so the second look is the one that counts. */
+  async #read<T>(demands: readonly Demand[], read: () => Promise<T>): Promise<T> {
+    if (this.#judge.objection(demands) !== undefined) await this.#judge.checkAnew(demands);
+    const result = await read();
+    this.#judge.check(demands);
+    return result;
+  }
+
+  #recent<Options extends ReadOptions>(options: Options): Options {
+    if (options.consistency !== "local" || !this.#judge.isRevocable) return options;
+    const { maxStaleMs = RIGHTS_STALE_MS_MAX } = options;
+    return { ...options, maxStaleMs: Math.min(maxStaleMs, RIGHTS_STALE_MS_MAX) };
+  }
+}

@@ -1,0 +1,60 @@
+import { CaucusError } from "@caucus/base";
+import type { NodeContext } from "../node-context.ts";
+import type { Hold } from "./caller.ts";
+
+/** Rights also end without any event, when a credential expires. So streams are looked at in turn. */
+const LOOK_EVERY_MS = 250;
+
+interface OpenHold extends Hold {
+  /** Ends the stream, because it does not stand or the node serves nothing any more. */
+  end(): void;
+}
+
+/** N101: all streams of a node that last only as long as a right. */
+export class Holds {
+  readonly #context: Pick<NodeContext, "signal" | "sleep">;
+  readonly #open = new Set<OpenHold>();
+  #isLooking = false;
+
+  constructor(context: Pick<NodeContext, "signal" | "sleep">) {
+    this.#context = context;
+  }
+
+  /** `released` is called once, however the stream ends. */
+  add(
+    objection: () => CaucusError | undefined,
+    end: (error: CaucusError) => void,
+    released: () => void,
+  ): Hold {
+    let error: CaucusError | undefined;
+    const hold: OpenHold = {
+      stands() {
+        error ??= objection();
+        return error === undefined;
+      },
+      release: () => {
+        if (this.#open.delete(hold)) released();
+      },
+      end() {
+        hold.release();
+        end(error ?? new CaucusError("unavailable", "this node no longer serves its cluster"));
+      },
+    };
+    this.#open.add(hold);
+    if (!this.#isLooking) void this.#look();
+    return hold;
+  }
+
+  async #look(): Promise<void> {
+    const { signal, sleep } = this.#context;
+    this.#isLooking = true;
+    while (this.#open.size > 0) {
+      await sleep(LOOK_EVERY_MS);
+      // The latest first, so that each watch is told before the WebSocket that carries it closes.
+      for (const hold of [...this.#open].reverse()) {
+        if (this.#open.has(hold) && (signal.aborted || !hold.stands())) hold.end();
+      }
+    }
+    this.#isLooking = false;
+  }
+}

@@ -1,0 +1,64 @@
+import { CaucusError, type Clock, TokenBucket } from "@caucus/base";
+import type { Permissions } from "@caucus/kv";
+
+/** Beyond this, the bucket that was made first is forgotten, and its user starts afresh. */
+const BUCKETS_MAX = 20_000;
+
+const RATES = {
+  requestsPerSecond: "requests per second",
+  writeBytesPerSecond: "written bytes per second",
+} as const;
+
+/** N103: measures each user against those of its limits that hold on one node. */
+export class UserMeters {
+  readonly #clock: Clock;
+  readonly #buckets = new Map<string, TokenBucket>();
+  readonly #streams = new Map<string, number>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /**
+   * A user can save up the allowance of one second. `cost` is asked only if there is a limit.
+   * @throws CaucusError `rate_limited`
+   */
+  spend({ limits, user }: Permissions, rate: keyof typeof RATES, cost: () => number): void {
+    const limit = limits[rate];
+    if (limit === 0 || this.#bucket(`${rate} ${limit} ${user}`, limit).spend(cost())) return;
+    throw beyond(user, `${limit} ${RATES[rate]}`);
+  }
+
+  /**
+   * Returns what to call when the stream has ended.
+   * @throws CaucusError `rate_limited`
+   */
+  openStream({ limits, user }: Permissions): () => void {
+    const open = this.#streams.get(user) ?? 0;
+    if (limits.streams > 0 && open >= limits.streams)
+      throw beyond(user, `${limits.streams} streams`);
+    this.#streams.set(user, open + 1);
+    return () => {
+      const left = (this.#streams.get(user) ?? 1) - 1;
+      if (left === 0) this.#streams.delete(user);
+      else this.#streams.set(user, left);
+    };
+  }
+
+  #bucket(name: string, perSecond: number): TokenBucket {
+    const known = this.#buckets.get(name);
+    if (known !== undefined) return known;
+    const [oldest = ""] = this.#buckets.keys();
+    if (this.#buckets.size >= BUCKETS_MAX) this.#buckets.delete(oldest);
+    const bucket = new TokenBucket({ perSecond, burst: perSecond }, () =>
+      this.#clock.monotonicMs(),
+    );
+    this.#buckets.set(name, bucket);
+    return bucket;
+  }
+}
+
+function beyond(user: string, limit: string): CaucusError {
+  const message = `${user} has reached its limit of ${limit} on this node`;
+  return new CaucusError("rate_limited", message, { outcome: "not_applied", retryAfterSeconds: 1 });
+}
