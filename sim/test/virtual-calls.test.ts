@@ -34,9 +34,9 @@ testNodeCalls("simulated", async (handler) => {
     machineAt: (address: string) => machines[Number(address) - 1],
   };
   const asker = machines[0]?.process as unknown as NodeProcess;
-  const calls = new VirtualCalls(world as unknown as NodesWorld, asker);
+  const calls = new VirtualCalls(world as unknown as NodesWorld, asker, "proved");
   return {
-    ...{ calls, address: "2", deadAddress: "3" },
+    ...{ calls, address: "2", deadAddress: "3", caller: "proved" },
     async until(what, isSo) {
       while (!isSo()) {
         const isOver = !scheduler.step();

@@ -82,6 +82,7 @@ export type { MetricsBody, RaftClusterMetrics, RaftKeyValueMetrics } from "./met
 export { chosenMetricsSchema, metricsSchema, prometheusSchema } from "./metrics.ts";
 export type { ProblemBody } from "./problem.ts";
 export { PROBLEM_TYPE } from "./problem.ts";
+export { caSchema, type SecretsBody, secretsSchema } from "./secrets.ts";
 export { closeSessionSchema, openSessionSchema } from "./sessions.ts";
 export type {
   RenewedLeaseBody,

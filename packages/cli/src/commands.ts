@@ -46,6 +46,10 @@ export const COMMANDS: readonly CommandSource[] = [
     load: async () => (await import("./cluster/cluster-command.ts")).CLUSTER_COMMAND,
   },
   {
+    name: "secret",
+    load: async () => (await import("./secret/secret-command.ts")).SECRET_COMMAND,
+  },
+  {
     name: "config",
     load: async () => (await import("./config/config-command.ts")).CONFIG_COMMAND,
   },

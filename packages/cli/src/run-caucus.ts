@@ -5,6 +5,7 @@ import { commandNamed } from "./command/command-group.ts";
 import { EXIT_CODES, type Exit, ExitError, exitNameOf } from "./command/exit-codes.ts";
 import { overviewText } from "./command/help-text.ts";
 import type { AnySchema } from "./command/option-schema.ts";
+import { holdsSecret, withoutSecrets } from "./command/secret-text.ts";
 import { type CommandSource, loadAll } from "./commands.ts";
 import { refuseUnknownVariables } from "./config/read-environment.ts";
 
@@ -20,9 +21,9 @@ export async function runCaucus(
     return typeof exit === "number" ? exit : EXIT_CODES[exit].code;
   } catch (thrown) {
     const message = thrown instanceof Error ? thrown.message : String(thrown);
-    context.stderr.write(`caucus: ${message}${outcomeText(thrown)}\n`);
+    context.stderr.write(`caucus: ${withoutSecrets(message)}${outcomeText(thrown)}\n`);
     if (context.environment["CAUCUS_LOG"] === "debug" && thrown instanceof Error) {
-      context.stderr.write(`${thrown.stack}\n`);
+      context.stderr.write(withoutSecrets(`${thrown.stack}\n`));
     }
     return EXIT_CODES[exitNameOf(thrown)].code;
   }
@@ -33,6 +34,12 @@ async function dispatch(
   sources: readonly CommandSource[],
   context: CommandContext,
 ): Promise<Exit> {
+  if (argv.some(holdsSecret)) {
+    throw new ExitError(
+      "usage",
+      "a secret must not be an argument, which every user of this machine can see: put it into a file for --secret-file or --invitation-file",
+    );
+  }
   const [name, ...rest] = argv;
   switch (name) {
     case undefined:

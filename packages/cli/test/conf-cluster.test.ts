@@ -189,7 +189,7 @@ test("S3-32: files with sections, of which the first has join = [], make one clu
     writeFileSync(
       node.file,
       `node_id = ${node.label}\nhttp_addr = "${node.apiAddress}"\n\n` +
-        `[raft]\naddress = "0.0.0.0${port}"\nadvertise_host = "127.0.0.1"\njoin = [${joined}]\n\n` +
+        `insecure = true\n[raft]\naddress = "0.0.0.0${port}"\nadvertise_host = "127.0.0.1"\njoin = [${joined}]\n\n` +
         `[rocksdb]\ndata_path = "${node.dataPath}"\n`,
     );
     return { ...node, raft };

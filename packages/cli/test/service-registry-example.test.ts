@@ -32,6 +32,7 @@ describe("caucus node without --id", { concurrency: false }, () => {
     await using third = startCaucus([
       ...["node", "--listen-addr", `0.0.0.0:${three}`, "--gossip-addr", `0.0.0.0:${gossip}`],
       ...["--public_addr", `localhost:${three}`, ...seed, "--seed", `127.0.0.1:${two}`],
+      "--insecure",
     ]);
     const agents: readonly CaucusProcess[] = [first, second, third];
     await Promise.all(agents.map((agent) => agent.saw(/listening on http/)));

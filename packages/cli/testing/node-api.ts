@@ -1,8 +1,11 @@
 /**
  * Calls the HTTP API of a real node in tests. `ask` returns every answer unchanged, even an error.
  */
+
 import assert from "node:assert/strict";
 import type { ClusterBody, RecordBody } from "@caucus/api";
+import type { RootCredentials } from "@caucus/security";
+import { requestHttps } from "@caucus/security/testing";
 
 const ASK_LIMIT_MS = 30_000;
 
@@ -25,16 +28,27 @@ export interface AskOptions {
 /** A node as its clients know it: the address of its HTTP server. */
 export interface Endpoint {
   readonly apiAddress: string;
+  /** If present, requests use HTTPS with these certificates. */
+  readonly tls?: Partial<RootCredentials> | undefined;
 }
 
 /** Rejects only when the node can't be reached or does not answer within the limit. */
 export async function ask(
-  { apiAddress }: Endpoint,
+  { apiAddress, tls }: Endpoint,
   path: string,
   { json, limitMs = ASK_LIMIT_MS }: AskOptions = {},
 ): Promise<Answer> {
+  const signal = AbortSignal.timeout(limitMs);
+  if (tls !== undefined) {
+    const { status, text } = await requestHttps(`https://${apiAddress}${path}`, {
+      ...tls,
+      json,
+      signal,
+    });
+    return { status, body: parsed(text) };
+  }
   const response = await fetch(`http://${apiAddress}${path}`, {
-    signal: AbortSignal.timeout(limitMs),
+    signal,
     ...(json === undefined
       ? {}
       : {

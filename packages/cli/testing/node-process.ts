@@ -24,7 +24,9 @@ export class NodeProcess implements NodePlace {
   readonly apiAddress: string;
   readonly rpcAddress: string;
   readonly dataDirectory: string;
-  readonly flags: readonly string[];
+  /** Both may be changed for the next process. */
+  flags: readonly string[];
+  tls: Endpoint["tls"];
   readonly nodeOptions: readonly string[];
   /**
    * The script that the node's next process runs: bin/caucus.js of this build or of another one.
@@ -38,6 +40,7 @@ export class NodeProcess implements NodePlace {
     this.apiAddress = place.apiAddress;
     this.rpcAddress = place.rpcAddress;
     this.dataDirectory = place.dataDirectory;
+    this.tls = place.tls;
     this.flags = place.flags;
     this.nodeOptions = place.nodeOptions ?? [];
   }

@@ -1,9 +1,11 @@
 /** A cluster of real processes on loopback, each with RocksDB in a temporary directory. */
+
 import assert from "node:assert/strict";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { type ClusterSecret, rootCredentials } from "@caucus/security";
 import { clusterView, notReadyReasons } from "./node-api.ts";
 import { type NodePlace, NodeProcess } from "./node-process.ts";
 
@@ -17,6 +19,8 @@ export interface ProcessClusterOptions {
   readonly size?: number;
   /** `separate`: --rpc-addr and --api-addr; `shared`: --listen. Default `separate`. */
   readonly ports?: "separate" | "shared";
+  /** Secures the cluster. `ask` and the like then call its nodes as root. Default: none. */
+  readonly secret?: ClusterSecret;
   /** Further arguments of every node. */
   readonly flags?: readonly string[];
   /** Arguments of Node.js itself. */
@@ -41,6 +45,7 @@ export class ProcessCluster {
   readonly #directory: string;
   readonly #options: ProcessClusterOptions;
   readonly #nodes: NodeProcess[] = [];
+  #tls: NodePlace["tls"];
 
   private constructor(directory: string, options: ProcessClusterOptions) {
     this.#directory = directory;
@@ -63,6 +68,11 @@ export class ProcessCluster {
   /** The initial nodes by label, from 1, then those that were added. */
   get nodes(): readonly NodeProcess[] {
     return this.#nodes;
+  }
+
+  /** The file from which all nodes read the option `secret`. */
+  get secretFile(): string {
+    return join(this.#directory, "secret");
   }
 
   get running(): readonly NodeProcess[] {
@@ -118,6 +128,11 @@ export class ProcessCluster {
   }
 
   async #form(size: number): Promise<void> {
+    const { secret } = this.#options;
+    if (secret !== undefined) {
+      await writeFile(this.secretFile, secret.reveal(), { mode: 0o600 });
+      this.#tls = await rootCredentials([secret]);
+    }
     const addresses = await this.#freeAddresses(size);
     for (const [position, address] of addresses.entries()) {
       const others = addresses.filter((other) => other !== address);
@@ -134,11 +149,13 @@ export class ProcessCluster {
   }
 
   #place(place: FurtherNode & NodeAddresses): NodeProcess {
+    const secured = this.#tls === undefined ? [] : ["--secret-file", this.secretFile];
     const node = new NodeProcess({
       dataDirectory: join(this.#directory, `data-${this.#nodes.length + 1}`),
       nodeOptions: this.#options.nodeOptions ?? [],
+      tls: this.#tls,
       ...place,
-      flags: [...(this.#options.flags ?? []), ...place.flags],
+      flags: [...secured, ...(this.#options.flags ?? []), ...place.flags],
     });
     if (this.#options.program !== undefined) node.program = this.#options.program;
     this.#nodes.push(node);

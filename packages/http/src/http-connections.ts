@@ -129,7 +129,7 @@ export class HttpConnections {
     return this.#health.enter(socket);
   }
 
-  /** The connection speaks HTTP/2: the rpc server owns it from now on. */
+  /** The rpc server owns the connection from now on, or the TLS connection on top of it does. */
   handedOver(socket: Socket): void {
     this.#newcomers.leave(socket);
   }

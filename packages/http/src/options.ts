@@ -1,4 +1,5 @@
 /** The options of the HTTP server, with their defaults and checks. */
+
 import type { Duplex } from "node:stream";
 import {
   isInRange,
@@ -16,6 +17,7 @@ import {
   type NodeMetrics,
   TimeSlices,
 } from "@caucus/node";
+import type { NodeSecurity } from "@caucus/security";
 import { HTTP_OPTIONS, type HttpLimits } from "./defaults.ts";
 import { DIALECTS, type DialectName } from "./dialects/names.ts";
 import type { RateLimit } from "./rate-limit.ts";
@@ -49,6 +51,10 @@ export interface HttpServerOptions extends Partially<HttpLimits> {
   readonly slices?: TimeSlices;
   /** If absent, the port serves only HTTP/1.1 and answers an HTTP/2 preface with 400. */
   readonly grpc?: GrpcConnections;
+  /** If absent, the port speaks no TLS. */
+  readonly security?: NodeSecurity | undefined;
+  /** Whether the node can be reached beyond loopback without a secret. Default false. */
+  readonly isInsecure?: boolean;
   readonly logger?: Logger;
   /**
    * Where a second port listens that serves only health checks and metrics. Default: there is none.
@@ -76,7 +82,7 @@ export interface HttpServerOptions extends Partially<HttpLimits> {
 }
 
 /** Options without a default. */
-type Optional = "grpc" | "healthAddress" | "gossip" | "metrics" | "rateLimit";
+type Optional = "grpc" | "healthAddress" | "gossip" | "metrics" | "rateLimit" | "security";
 
 export type HttpServerConfig = HttpLimits &
   Required<Omit<HttpServerOptions, keyof HttpLimits | Optional>> &
@@ -103,6 +109,7 @@ export function resolveHttpServerConfig(options: HttpServerOptions): HttpServerC
   return {
     slices: new TimeSlices({ monotonicMs: () => performance.now() }, setImmediate),
     logger: silentLogger,
+    isInsecure: false,
     hosts: [],
     corsOrigins: [],
     dialects,

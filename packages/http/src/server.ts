@@ -1,4 +1,5 @@
 /** Creates the HTTP server: combines its routes, hooks, limits and WebSockets. */
+
 import { setMaxListeners } from "node:events";
 import { formatAddress, listenError } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
@@ -49,6 +50,7 @@ import { registerLeaseRoutes } from "./routes/leases.ts";
 import { registerLockRoutes } from "./routes/locks.ts";
 import { registerMemberRoutes } from "./routes/members.ts";
 import { registerMetricsRoutes } from "./routes/metrics.ts";
+import { registerSecretRoutes } from "./routes/secrets.ts";
 import { registerSocketRoute } from "./routes/socket.ts";
 import { registerTransactionRoutes } from "./routes/transactions.ts";
 import { type OpenStreams, registerWatchRoutes } from "./routes/watch.ts";
@@ -136,9 +138,16 @@ export async function createHttpServer(options: HttpServerOptions): Promise<Http
     stopping.signal,
   );
   await app.ready();
-  const { grpc, slices, sniffTimeoutMs: timeoutMs } = config;
+  const { grpc, security, slices, sniffTimeoutMs: timeoutMs } = config;
   limitPipelining(app.server, slices, (socket) => connections.openRequests(socket));
-  const serve = installSniffer(app.server, { grpc, connections, lane, slices, timeoutMs });
+  const serve = installSniffer(app.server, {
+    grpc,
+    connections,
+    lane,
+    security,
+    slices,
+    timeoutMs,
+  });
   return {
     async listen(host, port) {
       if (config.healthAddress !== undefined) await health.listen(config.healthAddress, serve);
@@ -261,6 +270,7 @@ async function registerRoutes(
   registerEventRoutes(typed, config, feed);
   registerMemberRoutes(typed, context);
   registerAdminRoutes(typed, context);
+  registerSecretRoutes(typed, context);
   registerHealthRoutes(typed, context);
   registerMetricsRoutes(typed, context, metricsOfDialects);
   await registerKeyRoutes(typed, context, stopping);

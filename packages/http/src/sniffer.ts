@@ -2,12 +2,15 @@
  * Serves HTTP/1.1 and gRPC on one port. Fastify's own server listens and enforces its timeouts for
  * heads and requests. Only its `connection` listeners are held back until the first bytes are
  * known. An HTTP/2 connection begins with the preface `PRI * HTTP/2.0`, and no HTTP/1 method is
- * `PRI`.
+ * `PRI`. After a TLS handshake, the decrypted connection arrives like a new one, so all limits apply
+ * to it in the same way.
  */
+
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import type { TimeSlices } from "@caucus/node";
-import { refuseConnection } from "./errors/client-error.ts";
+import { beginsTls, type NodeSecurity } from "@caucus/security";
+import { refuseConnection, refusePlaintext } from "./errors/client-error.ts";
 import type { HttpConnections } from "./http-connections.ts";
 import type { GrpcConnections } from "./options.ts";
 import type { ProbeLane } from "./probe-lane.ts";
@@ -20,6 +23,7 @@ export interface SnifferOptions {
   readonly grpc: GrpcConnections | undefined;
   readonly connections: HttpConnections;
   readonly slices: Pick<TimeSlices, "connectionCame">;
+  readonly security: NodeSecurity | undefined;
   readonly lane: ProbeLane;
   /** Cuts a connection whose protocol is still unknown after this time. */
   readonly timeoutMs: number;
@@ -37,28 +41,39 @@ export function installSniffer(server: Server, options: SnifferOptions): (socket
   const serve = (socket: Socket): void => {
     for (const listener of listeners) listener.call(server, socket);
   };
-  server.on("connection", (socket: Socket) => {
-    slices.connectionCame();
+  /** `security` is undefined inside of TLS, and on a node without a secret. */
+  const receive = (socket: Socket, security: NodeSecurity | undefined): void => {
     connections.arrived(socket);
     sniff(socket, timeoutMs, (isHttp2, bytes, handOver) => {
       const isWatching = !isHttp2 && beginsWatching(bytes);
       lane.run(socket, isWatching ? "watching" : "connecting", (busy) => {
         if (!handOver()) return;
-        if (isHttp2 && grpc !== undefined) {
+        if (security !== undefined && beginsTls(bytes)) {
+          // Even a busy node shakes hands: the caller may be a member, and others must be told.
+          security.accept(socket, (secured) => {
+            connections.handedOver(socket);
+            receive(secured, undefined);
+          });
+        } else if (isHttp2 && grpc !== undefined) {
           connections.handedOver(socket);
           grpc.injectConnection(socket);
-          return;
-        }
-        const refusal = busy?.message ?? connections.admit(socket, isWatching);
-        if (refusal !== undefined) {
-          refuseConnection(socket, bytes, refusal);
-          return;
-        }
-        serve(socket);
-        // The stream is still paused: the HTTP parser gets no data until it resumes.
-        socket.resume();
+        } else if (security?.admitPlain(socket) === false) refusePlaintext(socket);
+        else admit(socket, bytes, busy?.message ?? connections.admit(socket, isWatching));
       });
     });
+  };
+  const admit = (socket: Socket, bytes: Buffer, refusal: string | undefined): void => {
+    if (refusal !== undefined) {
+      refuseConnection(socket, bytes, refusal);
+      return;
+    }
+    serve(socket);
+    // The stream is still paused: the HTTP parser gets no data until it resumes.
+    socket.resume();
+  };
+  server.on("connection", (socket: Socket) => {
+    slices.connectionCame();
+    receive(socket, options.security);
   });
   return serve;
 }

@@ -1,10 +1,12 @@
 /**
  * The metrics for Prometheus: all are documented and correct, and clients can't add series at will.
  */
+
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import type { NodeCounts, NodeMetrics, NodeObserver } from "@caucus/node";
+import { createSecret, NodeSecurity } from "@caucus/security";
 import { type Api, createApi } from "./api.ts";
 import { withGossip } from "./gossip-api.ts";
 
@@ -105,6 +107,7 @@ test("/metrics?format= decides, whatever the client accepts", async () => {
 test("H22: docs/operating/metrics.md lists every metric with its type, and no other", async () => {
   const document = await readFile(DOCUMENT, "utf8");
   const rows = [...document.matchAll(/^\| `([a-z0-9_]+)` \| (\w+) \|(.*)$/gm)];
+  const security = await NodeSecurity.create({ ring: [createSecret()], mode: "mixed" });
   const documented = new Set(rows.map(([, name, type]) => `${name} ${type}`));
   await withGossip(
     ["n1"],
@@ -118,7 +121,7 @@ test("H22: docs/operating/metrics.md lists every metric with its type, and no ot
       const untrue = [...documented].filter((name) => !served.has(name) && isSure(name));
       assert.deepEqual(untrue, [], "documented, but not published");
     },
-    { agents: false, http: { metrics: fakeMetrics() } },
+    { agents: false, http: { metrics: fakeMetrics(), security } },
   );
 });
 

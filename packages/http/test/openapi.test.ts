@@ -48,6 +48,8 @@ const GOSSIP_ROUTES = [
 
 const ROUTES = [
   "GET /",
+  "GET /api/ca",
+  "GET /api/secrets",
   "GET /api/cluster",
   "GET /api/cluster/events",
   "GET /api/cluster/explain",

@@ -1,4 +1,5 @@
 import { connect, type Socket } from "node:net";
+import { type ConnectionOptions, connect as connectTls } from "node:tls";
 import type { HttpAddress } from "../src/index.ts";
 
 /** A connection; `closed` resolves with everything that the server sent until the end. */
@@ -10,8 +11,12 @@ export interface Conversation {
 /** Far above the timeouts under test: if a connection stays open longer, the test fails. */
 const PATIENCE_MS = 10_000;
 
-export async function converse(address: HttpAddress): Promise<Conversation> {
-  const socket = connect(address.port, address.host);
+/** With `tls`, the conversation is encrypted. */
+export async function converse(
+  address: HttpAddress,
+  tls?: ConnectionOptions,
+): Promise<Conversation> {
+  const socket = tls === undefined ? connect(address) : connectTls({ ...address, ...tls });
   let heard = "";
   socket.setEncoding("latin1");
   socket.on("data", (text: string) => {
@@ -30,14 +35,18 @@ export async function converse(address: HttpAddress): Promise<Conversation> {
     });
   });
   await new Promise<void>((resolve) => {
-    socket.once("connect", resolve);
+    socket.once(tls === undefined ? "connect" : "secureConnect", resolve);
   });
   return { socket, closed };
 }
 
 /** Sends each of `pieces` in a packet of its own, then waits until the connection closes. */
-export async function say(address: HttpAddress, pieces: readonly string[]): Promise<string> {
-  const { socket, closed } = await converse(address);
+export async function say(
+  address: HttpAddress,
+  pieces: readonly string[],
+  tls?: ConnectionOptions,
+): Promise<string> {
+  const { socket, closed } = await converse(address, tls);
   socket.setNoDelay(true);
   for (const piece of pieces) {
     await new Promise((resolve) => {

@@ -63,7 +63,7 @@ export class ClusterNode implements RunningNode {
   constructor(config: NodeConfig, storage: OpenedStorage, runtime: Runtime) {
     const { identity, stateStore: state } = storage;
     const { memberKey, label } = identity.current;
-    const { apiAddress, dataDirectory, logger, rpcAddress, stateLevel } = config;
+    const { apiAddress, dataDirectory, logger, rpcAddress, security, stateLevel } = config;
     const { clock, rng } = runtime;
     const self = { key: memberKey, label, rpcAddress, apiAddress };
     const deadlines = new Deadlines(clock.monotonicMs());
@@ -91,7 +91,7 @@ export class ClusterNode implements RunningNode {
       yieldsTo: () => this.#surrender.yielding?.to,
       admin: (request) => this.service.answerAdmin(request),
     });
-    const rpc = runtime.openRpc({ handler: this.#handler, receipts, rng, logger });
+    const rpc = runtime.openRpc({ handler: this.#handler, receipts, rng, logger, security });
     this.#rpc = rpc;
     const { calls } = rpc;
     const { signal } = lifecycle;

@@ -18,6 +18,7 @@ import {
   resolveRaftConfig,
   resolveRaftDriverConfig,
 } from "@caucus/raft";
+import type { NodeSecurity } from "@caucus/security";
 import type { TableFilesLimit } from "@caucus/storage";
 import {
   AUTOPILOT_OPTIONS,
@@ -69,6 +70,8 @@ export interface NodeOptions {
   readonly raftDriver?: RaftDriverOptions | undefined;
   /** Default: the node does not gossip. Its gossip name defaults to `node-<label>`. */
   readonly gossip?: GossipOptions | undefined;
+  /** Default: none, so all connections are plain and anybody may call. */
+  readonly security?: NodeSecurity | undefined;
   /** Default: none. */
   readonly logger?: Logger | undefined;
   /** Shown by `status`. Default "unknown". */
@@ -100,6 +103,7 @@ export interface NodeConfig extends NodeLimits {
   readonly raft: RaftConfig;
   readonly raftDriver: RaftDriverConfig;
   readonly gossip: GossipOptions | undefined;
+  readonly security: NodeSecurity | undefined;
   readonly logger: Logger;
   readonly version: string;
   readonly stateLevel: number;
@@ -146,6 +150,7 @@ export function resolveNodeConfig(options: NodeOptions): NodeConfig {
     raft,
     raftDriver,
     gossip: options.gossip,
+    security: options.security,
     logger: options.logger ?? silentLogger,
     version: options.version ?? "unknown",
     stateLevel: options.stateLevel ?? KNOWN_STATE_LEVEL,

@@ -13,6 +13,7 @@ import {
   type RpcConnections,
   type RpcServer,
 } from "@caucus/rpc";
+import type { NodeSecurity } from "@caucus/security";
 
 export interface NodeRpcOptions {
   /** Handles calls from other nodes. */
@@ -20,6 +21,8 @@ export interface NodeRpcOptions {
   readonly receipts: ReceiptBook;
   readonly rng: Rng;
   readonly logger: Logger;
+  /** Undefined on a node without a secret. */
+  readonly security?: NodeSecurity | undefined;
 }
 
 /**
@@ -64,17 +67,18 @@ export interface NodeRpc {
 
 /** {@link NodeRpc} over gRPC. */
 export class GrpcNodeRpc implements NodeRpc {
-  readonly calls: GrpcNodeCalls = new GrpcNodeCalls();
+  readonly calls: GrpcNodeCalls;
   readonly #options: NodeRpcOptions;
   readonly #registry: PeerRegistry;
   readonly #server: RpcServer;
   #transport: GrpcPeerTransport | undefined;
 
   constructor(options: NodeRpcOptions) {
-    const { handler, logger, receipts } = options;
+    const { handler, logger, receipts, security } = options;
+    this.calls = new GrpcNodeCalls(undefined, security);
     this.#options = options;
     this.#registry = new PeerRegistry(receipts);
-    this.#server = createRpcServer({ handler, registry: this.#registry, logger });
+    this.#server = createRpcServer({ handler, registry: this.#registry, logger, security });
   }
 
   get connectionsSlowed(): number {
@@ -86,8 +90,14 @@ export class GrpcNodeRpc implements NodeRpc {
   }
 
   openTransport(self: LocalPeer): NodeTransport {
-    const { logger, rng } = this.#options;
-    this.#transport = new GrpcPeerTransport({ self, registry: this.#registry, rng, logger });
+    const { logger, rng, security } = this.#options;
+    this.#transport = new GrpcPeerTransport({
+      self,
+      registry: this.#registry,
+      rng,
+      logger,
+      security,
+    });
     return this.#transport;
   }
 

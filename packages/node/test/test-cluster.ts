@@ -2,12 +2,14 @@
  * Whole nodes in one process, with memory storage and real gRPC on 127.0.0.1. Each address belongs
  * to a socket server of the test, which passes its connections to the node, as the HTTP port does.
  */
+
 import { createServer, type Server, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import type { RaftOptions } from "@caucus/raft";
 import type { GrpcNodeCalls, Identity } from "@caucus/rpc";
+import { NodeSecurity, type NodeSecurityOptions } from "@caucus/security";
 import type { OpenedStorage } from "@caucus/storage";
 import { ClusterNode } from "../src/cluster-node.ts";
 import { type NodeOptions, resolveNodeConfig } from "../src/node-options.ts";
@@ -55,7 +57,9 @@ export class TestNode {
       ...options,
       autopilot: { replaceAfterMs: 700, settleMs: 300, ...options.autopilot },
     });
-    this.#node = new ClusterNode(config, storage ?? this.disk.open(), SYSTEM_RUNTIME);
+    const opened = storage ?? this.disk.open();
+    if (config.security) await config.security.certify(opened.identity.current.memberKey);
+    this.#node = new ClusterNode(config, opened, SYSTEM_RUNTIME);
     await this.#node.start();
   }
 
@@ -132,6 +136,19 @@ export async function formCluster(
   const join = nodes.map((node) => node.address);
   await Promise.all(nodes.map((node) => node.start({ join, ...options })));
   await Promise.all(nodes.map((node) => isReady(node)));
+}
+
+/** Like {@link formCluster}, with a secret. Returns the security of each node. */
+export async function formSecuredCluster(
+  nodes: readonly TestNode[],
+  secured: NodeSecurityOptions,
+  options: Partial<NodeOptions> = {},
+): Promise<readonly NodeSecurity[]> {
+  const join = nodes.map((node) => node.address);
+  const all = await Promise.all(nodes.map(() => NodeSecurity.create(secured)));
+  await Promise.all(nodes.map((node, at) => node.start({ join, security: all[at], ...options })));
+  await Promise.all(nodes.map((node) => isReady(node)));
+  return all;
 }
 
 export async function isReady(node: TestNode): Promise<void> {

@@ -3,8 +3,8 @@
  * each with its remaining time. A write that was never sent is certainly in no log. A write that
  * was sent but not answered is `unknown`.
  */
-import { Client, type ClientDuplexStream, credentials } from "@grpc/grpc-js";
-import { clientOptions } from "./channel-options.ts";
+import type { Client, ClientDuplexStream } from "@grpc/grpc-js";
+import { type DialContext, dial } from "./dial.ts";
 import {
   type ForwardedReply,
   type ForwardedWrite,
@@ -40,6 +40,7 @@ interface ForwardAttempt {
 export class ForwardLink {
   readonly #address: string;
   readonly #config: RpcConfig;
+  readonly #context: DialContext;
   readonly #pending: Map<number, Pending> = new Map();
   /** Numbers of the writes that have not been sent yet. Some of them may have expired. */
   #unsent: number[] = [];
@@ -47,11 +48,13 @@ export class ForwardLink {
   #isFlushQueued: boolean = false;
   #nextNumber = 1;
   #pendingBytes = 0;
+  #retired: (() => void) | undefined;
   #sweepTimer: NodeJS.Timeout | undefined;
 
-  constructor(address: string, config: RpcConfig) {
+  constructor(address: string, context: DialContext) {
     this.#address = address;
-    this.#config = config;
+    this.#config = context.config;
+    this.#context = context;
   }
 
   /** Number of unanswered writes. */
@@ -92,6 +95,12 @@ export class ForwardLink {
     this.#fail();
   }
 
+  /** Closes the stream once all pending writes are answered, and then calls `closed`. */
+  retire(closed: () => void): void {
+    this.#retired = closed;
+    if (this.#pending.size === 0) this.close();
+  }
+
   /** The limit that another write would exceed, if any. */
   #limitReached(bytes: number): string | undefined {
     const { forwardsMax, forwardBytesMax } = this.#config;
@@ -103,11 +112,7 @@ export class ForwardLink {
   }
 
   #connect(): void {
-    const client = new Client(
-      this.#address,
-      credentials.createInsecure(),
-      clientOptions(this.#config),
-    );
+    const client = dial({ address: this.#address }, this.#context);
     const { path, requestSerialize, responseDeserialize } = nodeCallService.Forward;
     const call: ForwardAttempt["call"] = client.makeBidiStreamRequest(
       path,
@@ -179,6 +184,7 @@ export class ForwardLink {
     this.#pendingBytes -= pending.data.length;
     if (this.#pending.size === 0) this.#stopSweeping();
     pending.reply(reply);
+    if (this.#retired !== undefined && this.#pending.size === 0) this.close();
   }
 
   #sweep(): void {
@@ -206,6 +212,7 @@ export class ForwardLink {
       attempt.call.cancel();
       attempt.client.close();
     }
+    this.#retired?.();
     this.#unsent = [];
     const pending = [...this.#pending.values()];
     this.#pending.clear();

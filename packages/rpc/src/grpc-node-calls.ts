@@ -1,13 +1,13 @@
 import { CaucusError } from "@caucus/base";
 import type { ClusterId, MemberKey } from "@caucus/raft";
+import { type NodeSecurity, type TlsIdentity, whyNotMember } from "@caucus/security";
 import {
-  Client,
+  type Client,
   connectivityState,
-  credentials,
   type MethodDefinition,
   type ServiceError,
 } from "@grpc/grpc-js";
-import { clientOptions } from "./channel-options.ts";
+import { type Callee, type DialContext, dial } from "./dial.ts";
 import { ForwardLink } from "./forward-link.ts";
 import type { ForwardedReply, ForwardedWrite } from "./forwarded-write.ts";
 import { fromServiceError } from "./grpc-status.ts";
@@ -41,17 +41,29 @@ const FORWARD_LINKS_MAX = 8;
  * call can't affect the next one.
  */
 export class GrpcNodeCalls implements NodeCalls {
-  readonly #config: RpcConfig;
+  readonly #context: DialContext;
   readonly #forwards: Map<string, ForwardLink> = new Map();
+  /** Streams from before the node's secrets changed, which still wait for answers. */
+  readonly #retiring: Set<ForwardLink> = new Set();
+  readonly #stopFollowing: (() => void) | undefined;
   readonly #clients: Set<Client> = new Set();
   #isClosed: boolean = false;
 
-  constructor(config: RpcConfig = RPC_DEFAULTS) {
-    this.#config = config;
+  constructor(config: RpcConfig = RPC_DEFAULTS, security?: NodeSecurity) {
+    this.#context = { config, security };
+    this.#stopFollowing = security?.onChange(() => this.#retireForwards());
   }
 
   async identify(address: string, timeoutMs: number): Promise<Identity> {
-    return fromIdentityMessage(await this.#call(nodeCallService.Identify, address, {}, timeoutMs));
+    let proved: TlsIdentity | undefined;
+    const reply = await this.#call(nodeCallService.Identify, address, {}, timeoutMs, (callee) => {
+      proved = callee;
+    });
+    const identity = fromIdentityMessage(reply);
+    const refusal = proved && whyNotMember(proved, identity.member.key);
+    if (refusal === undefined) return identity;
+    this.#context.security?.refusedPeers.note("callee", address, refusal);
+    throw new CaucusError("unavailable", `${address} is refused: ${refusal.message}`);
   }
 
   async prepareBootstrap(
@@ -101,16 +113,26 @@ export class GrpcNodeCalls implements NodeCalls {
   /** Closes all connections. Pending calls fail, and pending forwarded writes are answered. */
   close(): void {
     this.#isClosed = true;
-    for (const link of this.#forwards.values()) link.close();
+    this.#stopFollowing?.();
+    for (const link of [...this.#forwards.values(), ...this.#retiring]) link.close();
     this.#forwards.clear();
     for (const client of this.#clients) client.close();
+  }
+
+  /** T32: further writes take new connections, and no write in flight loses its answer. */
+  #retireForwards(): void {
+    for (const link of this.#forwards.values()) {
+      this.#retiring.add(link);
+      link.retire(() => this.#retiring.delete(link));
+    }
+    this.#forwards.clear();
   }
 
   #forwardTo(address: string): ForwardLink {
     const known = this.#forwards.get(address);
     if (known !== undefined) return known;
     if (this.#forwards.size >= FORWARD_LINKS_MAX) this.#closeOldestForward();
-    const link = new ForwardLink(address, this.#config);
+    const link = new ForwardLink(address, this.#context);
     this.#forwards.set(address, link);
     return link;
   }
@@ -127,15 +149,16 @@ export class GrpcNodeCalls implements NodeCalls {
     address: string,
     request: Request,
     timeoutMs: number,
+    proved: Callee["proved"] = () => {},
   ): Promise<Reply> {
     const { path, requestSerialize, responseDeserialize } = method;
     if (this.#isClosed) {
       const message = `this node is stopping and no longer calls ${address}`;
       return Promise.reject(new CaucusError("unavailable", message));
     }
-    const client = new Client(address, credentials.createInsecure(), clientOptions(this.#config));
+    const client = dial({ address, proved }, this.#context);
     this.#clients.add(client);
-    const { handshakeTimeoutMs } = this.#config;
+    const { handshakeTimeoutMs } = this.#context.config;
     return new Promise((resolve, reject) => {
       const deadline = Date.now() + timeoutMs;
       const answered = (error: ServiceError | null, reply?: Reply): void => {

@@ -9,6 +9,7 @@ import {
   type SnapshotOutcome,
   type SnapshotSource,
 } from "@caucus/raft";
+import type { NodeSecurity } from "@caucus/security";
 import { type LinkContext, type LinkState, PeerLink } from "./peer-link.ts";
 import type { PeerRegistry } from "./peer-registry.ts";
 import type { LocalPeer } from "./protocol.ts";
@@ -25,6 +26,8 @@ export interface GrpcPeerTransportOptions {
   readonly rng: Rng;
   /** Default: RPC_DEFAULTS. */
   readonly config?: RpcConfig;
+  /** Default: none, so all connections are plain. */
+  readonly security?: NodeSecurity | undefined;
   readonly logger?: Logger;
 }
 
@@ -47,11 +50,15 @@ export class GrpcPeerTransport implements PeerTransport {
   readonly #suggestions: Map<MemberKey, readonly string[]> = new Map();
   /** Timers that end the links to former members. */
   readonly #leaving: Map<MemberKey, NodeJS.Timeout> = new Map();
+  readonly #stopFollowing: (() => void) | undefined;
   #isClosed: boolean = false;
 
   constructor(options: GrpcPeerTransportOptions) {
-    const { self, registry, rng, config = RPC_DEFAULTS, logger = silentLogger } = options;
-    this.#context = { self, registry, rng, config, logger };
+    const { self, registry, rng, security, config = RPC_DEFAULTS, logger = silentLogger } = options;
+    this.#context = { self, registry, rng, config, logger, security };
+    this.#stopFollowing = security?.onChange(() => {
+      for (const link of this.#links.values()) link.authenticateAgain();
+    });
     registry.observe((key, restarted) => this.#called(key, restarted));
   }
 
@@ -144,6 +151,7 @@ export class GrpcPeerTransport implements PeerTransport {
   /** Ends all streams and snapshots at once. Snapshots end as `failed`. */
   close(): void {
     this.#isClosed = true;
+    this.#stopFollowing?.();
     this.#context.registry.observe(undefined);
     for (const link of this.#links.values()) link.close();
     this.#links.clear();

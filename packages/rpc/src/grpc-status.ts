@@ -60,6 +60,11 @@ export function fromServiceError(error: ServiceError, address: string): CaucusEr
 /** Finds the system's error code, such as ECONNREFUSED, in the gRPC library's own text. */
 const SYSTEM_ERROR: RegExp = /\bE[A-Z]{3,}[A-Z_]*\b/;
 
+/** gRPC keeps only the text of an error in connecting, so the reason is marked within it. */
+export function refusedCallee(why: string): Error {
+  return new Error(`<refused>${why}</refused>`);
+}
+
 /**
  * Describes a failure in a sentence. Includes the error message of another node, but
  * not that of the gRPC library.
@@ -67,6 +72,8 @@ const SYSTEM_ERROR: RegExp = /\bE[A-Z]{3,}[A-Z_]*\b/;
 export function describeFailure(error: Error, address: string): string {
   const { code, details = "", metadata } = error as Partial<ServiceError>;
   if (metadata?.get(CODE_TRAILER).length && details !== "") return `${address}: ${details}`;
+  const why = /<refused>(.{1,500})<\/refused>/.exec(details)?.[1];
+  if (why !== undefined) return `${address} is refused: ${why}`;
   const reason = SYSTEM_ERROR.exec(details || error.message)?.[0];
   switch (code) {
     case status.DEADLINE_EXCEEDED:

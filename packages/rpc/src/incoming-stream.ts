@@ -170,6 +170,8 @@ export class IncomingStream {
     }
     try {
       const { key } = checkMember(hello.member, "member");
+      const refusal = this.#context.guard.refusal(this.#call, "the hello", key);
+      if (refusal !== undefined) return { reason: "WRONG_KEY", message: refusal.message };
       if (key === own) {
         return { reason: "WRONG_KEY", message: `the caller has the same key as this node, ${own}` };
       }

@@ -15,6 +15,7 @@ export type {
   AdminReply,
   AdminRequest,
   BootstrapPromise,
+  CallerProof,
   Failure,
   Identity,
   JoinReply,

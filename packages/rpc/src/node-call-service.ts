@@ -1,6 +1,7 @@
 /**
  * The server side of the Cluster service: checks each request and passes it to the NodeCallHandler.
  */
+
 import { CaucusError } from "@caucus/base";
 import {
   type handleBidiStreamingCall,
@@ -9,6 +10,7 @@ import {
   type ServerDuplexStream,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
+import type { CallGuard } from "./call-guard.ts";
 import {
   type ForwardedReply,
   fromForwardedWriteMessage,
@@ -23,7 +25,7 @@ import {
   toJoinReplyMessage,
   toPromiseReplyMessage,
 } from "./node-call-wire.ts";
-import type { NodeCallHandler } from "./node-calls.ts";
+import type { CallerProof, NodeCallHandler } from "./node-calls.ts";
 import type {
   AdminReplyMessage,
   AdminRequestMessage,
@@ -51,12 +53,13 @@ export interface NodeCallServing {
 /** `refused` is called for invalid requests, which no real member sends. */
 export function serveNodeCalls(
   handler: NodeCallHandler,
+  guard: CallGuard,
   refused: (why: string) => void,
 ): NodeCallServing {
   const open = new OpenCalls();
-  const forwards = new ForwardStreams(handler, open);
+  const forwards = new ForwardStreams(handler, guard, open);
   return {
-    implementation: implement(handler, forwards, open, refused),
+    implementation: implement(handler, guard, forwards, open, refused),
     drain: () => {
       forwards.drain();
       return open.ended();
@@ -89,52 +92,63 @@ class OpenCalls {
 
 function implement(
   handler: NodeCallHandler,
+  guard: CallGuard,
   forwards: ForwardStreams,
   open: OpenCalls,
   refused: (why: string) => void,
 ): UntypedServiceImplementation {
-  const unary = <Request, Reply>(method: (request: Request) => Promise<Reply>) =>
+  const unary = <Request, Reply>(method: (request: Request, call: object) => Promise<Reply>) =>
     answerUnary(method, open, refused);
+  /** Returns `key` if the caller may speak in the name of that member. */
+  const own = (call: object, what: string, key: string): string => {
+    const refusal = guard.refusal(call, what, key);
+    if (refusal !== undefined) throw refusal;
+    return key;
+  };
   return {
     Identify: unary<IdentifyRequestMessage, IdentityMessage>(async () =>
       toIdentityMessage(handler.identify()),
     ),
-    Promise: unary<BootstrapPromiseMessage, PromiseReplyMessage>(async (request) =>
-      toPromiseReplyMessage(await handler.prepareBootstrap(fromPromiseMessage(request))),
-    ),
-    Withdraw: unary<PromiseNameMessage, DoneMessage>(async ({ asker, cluster }) => {
+    Promise: unary<BootstrapPromiseMessage, PromiseReplyMessage>(async (message, call) => {
+      const request = fromPromiseMessage(message);
+      own(call, "Promise", request.asker);
+      return toPromiseReplyMessage(await handler.prepareBootstrap(request));
+    }),
+    Withdraw: unary<PromiseNameMessage, DoneMessage>(async ({ asker, cluster }, call) => {
       await handler.abortBootstrap(
-        checkIdentity(asker, "asker"),
+        own(call, "Withdraw", checkIdentity(asker, "asker")),
         checkIdentity(cluster, "cluster"),
       );
       return {};
     }),
-    Invite: unary<PromiseNameMessage, DoneMessage>(async ({ asker, cluster }) => {
+    Invite: unary<PromiseNameMessage, DoneMessage>(async ({ asker, cluster }, call) => {
       await handler.commitBootstrap(
-        checkIdentity(asker, "asker"),
+        own(call, "Invite", checkIdentity(asker, "asker")),
         checkIdentity(cluster, "cluster"),
       );
       return {};
     }),
-    Join: unary<JoinRequestMessage, JoinReplyMessage>(async (request) =>
-      toJoinReplyMessage(await handler.join(fromJoinMessage(request))),
-    ),
-    Admin: unary<AdminRequestMessage, AdminReplyMessage>(async (request) =>
-      toAdminReplyMessage(await handler.admin(request)),
+    Join: unary<JoinRequestMessage, JoinReplyMessage>(async (message, call) => {
+      const request = fromJoinMessage(message);
+      own(call, "Join", request.member.key);
+      return toJoinReplyMessage(await handler.join(request));
+    }),
+    Admin: unary<AdminRequestMessage, AdminReplyMessage>(async (request, call) =>
+      toAdminReplyMessage(await handler.admin(request, guard.proofOf(call))),
     ),
     Forward: forwards.handle,
   };
 }
 
 function answerUnary<Request, Reply>(
-  method: (request: Request) => Promise<Reply>,
+  method: (request: Request, call: object) => Promise<Reply>,
   open: OpenCalls,
   refused: (why: string) => void,
 ): handleUnaryCall<Request, Reply> {
   return (call, respond) => {
     open.begin();
     // A method that throws is treated like one that rejects.
-    const answering = new Promise<Reply>((resolve) => resolve(method(call.request)));
+    const answering = new Promise<Reply>((resolve) => resolve(method(call.request, call)));
     answering
       .then(
         (reply) => respond(null, reply),
@@ -152,10 +166,12 @@ type ForwardCall = ServerDuplexStream<ForwardedWritesMessage, ForwardedRepliesMe
 
 class ForwardStreams {
   readonly #handler: NodeCallHandler;
+  readonly #guard: CallGuard;
   readonly #openCalls: OpenCalls;
   readonly #streams: Set<ForwardStream> = new Set();
 
-  constructor(handler: NodeCallHandler, open: OpenCalls) {
+  constructor(handler: NodeCallHandler, guard: CallGuard, open: OpenCalls) {
+    this.#guard = guard;
     this.#handler = handler;
     this.#openCalls = open;
   }
@@ -163,7 +179,7 @@ class ForwardStreams {
   readonly handle: handleBidiStreamingCall<ForwardedWritesMessage, ForwardedRepliesMessage> = (
     call,
   ) => {
-    const stream = new ForwardStream(call, this.#handler);
+    const stream = new ForwardStream(call, this.#handler, this.#guard.proofOf(call));
     this.#streams.add(stream);
     this.#openCalls.begin();
     const close = (): void => {
@@ -191,12 +207,14 @@ class ForwardStreams {
 class ForwardStream {
   readonly #call: ForwardCall;
   readonly #handler: NodeCallHandler;
+  readonly #caller: CallerProof;
   #replies: ForwardedReplyMessage[] = [];
   #unanswered = 0;
   #isDraining: boolean = false;
   #isOpen: boolean = true;
 
-  constructor(call: ForwardCall, handler: NodeCallHandler) {
+  constructor(call: ForwardCall, handler: NodeCallHandler, caller: CallerProof) {
+    this.#caller = caller;
     this.#call = call;
     this.#handler = handler;
   }
@@ -204,9 +222,8 @@ class ForwardStream {
   take(writes: readonly ForwardedWriteMessage[]): void {
     this.#unanswered += writes.length;
     for (const write of writes) {
-      this.#handler.forward(fromForwardedWriteMessage(write), (reply) => {
-        this.#reply(write.number, reply);
-      });
+      const answer = (reply: ForwardedReply): void => this.#reply(write.number, reply);
+      this.#handler.forward(fromForwardedWriteMessage(write), answer, this.#caller);
     }
   }
 

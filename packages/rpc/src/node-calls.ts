@@ -110,6 +110,12 @@ export interface Failure extends Omit<CaucusErrorOptions, "cause"> {
   readonly message: string;
 }
 
+/**
+ * Whether a caller has proved with a certificate that it is a member. Unproved callers only reach a
+ * node that has no secret, or is in mixed mode.
+ */
+export type CallerProof = "proved" | "unproved";
+
 /** Answers calls from other nodes. Any method may be called at any time. */
 export interface NodeCallHandler {
   identify(): Identity;
@@ -119,9 +125,9 @@ export interface NodeCallHandler {
   /** The promised cluster now exists: join it. */
   commitBootstrap(asker: MemberKey, cluster: ClusterId): Promise<void>;
   join(request: JoinRequest): Promise<JoinReply>;
-  admin(request: AdminRequest): Promise<AdminReply>;
+  admin(request: AdminRequest, caller: CallerProof): Promise<AdminReply>;
   /** Executes a forwarded write before its time is up, or not at all. Calls `reply` once. */
-  forward(write: ForwardedWrite, reply: (reply: ForwardedReply) => void): void;
+  forward(write: ForwardedWrite, reply: (reply: ForwardedReply) => void, caller: CallerProof): void;
 }
 
 /** The client side of {@link NodeCallHandler}. All methods reject with CaucusError. */

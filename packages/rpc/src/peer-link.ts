@@ -10,8 +10,8 @@
  */
 import { CaucusError, type Logger, type Rng } from "@caucus/base";
 import { encodeMessages, type FrameHeader, type MemberKey, type Message } from "@caucus/raft";
-import { Client, type ClientDuplexStream, credentials } from "@grpc/grpc-js";
-import { clientOptions } from "./channel-options.ts";
+import type { Client, ClientDuplexStream } from "@grpc/grpc-js";
+import { type DialContext, dial } from "./dial.ts";
 import { FrameQueue } from "./frame-queue.ts";
 import { describeFailure } from "./grpc-status.ts";
 import type { PeerRegistry } from "./peer-registry.ts";
@@ -24,15 +24,13 @@ import type {
 } from "./proto-types.ts";
 import { type LocalPeer, PEER_PROTOCOL } from "./protocol.ts";
 import { fromReceiptTableMessage } from "./receipt-wire.ts";
-import type { RpcConfig } from "./rpc-config.ts";
 import { peerService } from "./service-definitions.ts";
 
 export type LinkState = "waiting" | "connecting" | "open";
 
 /** Shared by all links of a transport. */
-export interface LinkContext {
+export interface LinkContext extends DialContext {
   readonly self: LocalPeer;
-  readonly config: RpcConfig;
   readonly registry: PeerRegistry;
   readonly rng: Rng;
   readonly logger: Logger;
@@ -130,6 +128,12 @@ export class PeerLink {
     this.connectNow();
   }
 
+  /** Call when the node's secrets have changed, so that both ends prove themselves again. */
+  authenticateAgain(): void {
+    this.#drop();
+    this.connectNow();
+  }
+
   /** Call when the peer is known to be up: skips the rest of the back-off. */
   connectNow(): void {
     if (this.#isClosed || this.#attempt !== undefined) return;
@@ -147,7 +151,7 @@ export class PeerLink {
 
   #connect(address: string): void {
     const { config, self } = this.#context;
-    const client = new Client(address, credentials.createInsecure(), clientOptions(config));
+    const client = dial({ address, key: this.key }, this.#context);
     const { path, requestSerialize, responseDeserialize } = peerService.Messages;
     const call: MessageStream = client.makeBidiStreamRequest(
       path,
@@ -232,7 +236,7 @@ export class PeerLink {
     const { address } = attempt;
     const isPeer = refusal.key === this.key && refusal.cluster === self.cluster;
     if (refusal.reason === "OLD_COPY" && isPeer) registry.receipts.refused();
-    if (refusal.reason === "WRONG_KEY") {
+    if (refusal.reason === "WRONG_KEY" && refusal.key !== this.key) {
       this.#report(`the node at ${address} has key ${refusal.key}, not ${this.key}`);
     } else {
       // A peer without a cluster will soon join one, so this needs no warning.

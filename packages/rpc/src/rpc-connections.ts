@@ -5,9 +5,11 @@
  * full, the connection that has been silent for longest is closed to make room. Members ping every
  * second, so idle strangers go first.
  */
+
 import type { Duplex } from "node:stream";
 import { ConnectionRoom, type RoomCounts } from "@caucus/base";
 import { MEMBERS_MAX } from "@caucus/raft";
+import { identityOf } from "@caucus/security";
 
 /** Twice the members, because the old connection of a returning member may still be open. */
 const PEERS_MAX = 2 * MEMBERS_MAX;
@@ -62,13 +64,25 @@ export class RpcConnections {
     this.#strangers.setMax(Math.min(max, STRANGERS_MAX));
   }
 
-  /** `served` is the stream that gRPC reads and writes in place of `connection`. */
-  enter(connection: Connection, served: Duplex): void {
-    this.#byServed.set(served, connection);
+  /** Returns false if there is no room, because proved members have taken it all. */
+  enter(connection: Connection): boolean {
     connection.once("close", () => {
       if (!this.#strangers.leave(connection)) this.#peers.leave(connection);
     });
-    this.#strangers.enter(connection);
+    if (!this.#strangers.enter(connection)) return false;
+    // No stranger can replace a connection with a member's certificate.
+    if (identityOf(connection).kind === "member") this.#strangers.begin(connection);
+    return true;
+  }
+
+  /** Call when the TLS connection on top of `connection` is about to enter in its place. */
+  leave(connection: Connection): void {
+    this.#strangers.leave(connection);
+  }
+
+  /** `served` is the stream that gRPC reads and writes in place of `connection`. */
+  serve(connection: Connection, served: Duplex): void {
+    this.#byServed.set(served, connection);
   }
 
   isPeer(connection: Duplex): boolean {
@@ -77,12 +91,12 @@ export class RpcConnections {
 
   /** Remote address of a call. */
   addressOf(call: object): string | undefined {
-    return this.#of(call)?.remoteAddress;
+    return this.of(call)?.remoteAddress;
   }
 
   /** N68: call when a member has proved its identity on the connection of `call`. */
   welcome(call: object): void {
-    const connection = this.#of(call);
+    const connection = this.of(call);
     if (connection !== undefined && this.#strangers.leave(connection)) {
       this.#welcomed.add(connection);
       this.#peers.enter(connection);
@@ -98,7 +112,8 @@ export class RpcConnections {
     clearInterval(this.#timer);
   }
 
-  #of(call: object): Connection | undefined {
+  /** The connection on which a call arrived; undefined once it is closed. */
+  of(call: object): Connection | undefined {
     const served = connectionOf(call);
     return served && this.#byServed.get(served);
   }

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Server as NetServer } from "node:net";
 import type { Duplex } from "node:stream";
+import { TLSSocket } from "node:tls";
 import {
   type Address,
   CaucusError,
@@ -11,7 +12,9 @@ import {
   silentLogger,
 } from "@caucus/base";
 import type { PeerHandler } from "@caucus/raft";
-import { Server, ServerCredentials } from "@grpc/grpc-js";
+import { beginsTls, HANDSHAKE_MS, identityOf, type NodeSecurity } from "@caucus/security";
+import { type Server, ServerCredentials } from "@grpc/grpc-js";
+import { CallGuard } from "./call-guard.ts";
 import { serverOptions } from "./channel-options.ts";
 import { ConnectionPacer } from "./connection-pacer.ts";
 import { GrpcNodeCalls } from "./grpc-node-calls.ts";
@@ -34,6 +37,9 @@ const BACKLOG = 4_096;
 /** Time limit for the last replies to leave the sockets, in ms. */
 const FLUSH_MS = 100;
 
+/** A caller that is not a member keeps its connection just long enough to be told so, in ms. */
+const REFUSED_MS = 5_000;
+
 export interface RpcServerOptions {
   /** Handles calls from other nodes. Also supplies this node's identity at each handshake. */
   readonly handler: NodeCallHandler;
@@ -41,6 +47,8 @@ export interface RpcServerOptions {
   readonly registry: PeerRegistry;
   /** Default: RPC_DEFAULTS. */
   readonly config?: RpcConfig;
+  /** Default: none, so all connections are plain and anybody may call. */
+  readonly security?: NodeSecurity | undefined;
   readonly logger?: Logger;
 }
 
@@ -55,7 +63,7 @@ export interface RpcServer {
   listen(address: string, option?: string): Promise<string>;
   /** Connections on all ports. */
   readonly connections: Pick<RpcConnections, "counts" | "setStrangersMax">;
-  /** Takes over a connection that started with the HTTP/2 preface. */
+  /** Takes over a connection that started with the HTTP/2 preface, or with a TLS handshake. */
   injectConnection(socket: Duplex): void;
   /** Number of connections that were slowed down or closed because they sent too much. */
   readonly connectionsSlowed: number;
@@ -73,6 +81,7 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
  */
 class GrpcServer implements RpcServer {
   readonly #logger: Logger;
+  readonly #security: NodeSecurity | undefined;
   readonly #server: Server;
   readonly #injector: ReturnType<Server["createConnectionInjector"]>;
   readonly #pacer: ConnectionPacer;
@@ -86,13 +95,16 @@ class GrpcServer implements RpcServer {
   #closing: Promise<void> | undefined;
 
   constructor(options: RpcServerOptions) {
-    const { handler, registry, config = RPC_DEFAULTS, logger = silentLogger } = options;
+    const { handler, registry, security, config = RPC_DEFAULTS, logger = silentLogger } = options;
     this.#logger = logger;
-    this.#calls = new GrpcNodeCalls(config);
+    this.#calls = new GrpcNodeCalls(config, security);
+    this.#security = security;
+    const guard = new CallGuard(security, this.connections);
     const context: ServerContext = {
       config,
       registry,
       logger,
+      guard,
       calls: this.#calls,
       connections: this.connections,
       identify: () => handler.identify(),
@@ -100,13 +112,13 @@ class GrpcServer implements RpcServer {
     };
     this.#pacer = new ConnectionPacer(logger, (socket) => this.connections.isPeer(socket));
     this.#streams = new PeerStreams(context);
-    this.#serving = serveNodeCalls(handler, (why) => this.#peerHandler?.refused(undefined, why));
-    this.#server = new Server(serverOptions(config));
-    this.#server.addService(peerService, {
-      Messages: this.#streams.handle,
-      Snapshot: snapshotService(context),
-    });
-    this.#server.addService(nodeCallService, this.#serving.implementation);
+    this.#serving = serveNodeCalls(handler, guard, (why) =>
+      this.#peerHandler?.refused(undefined, why),
+    );
+    this.#server = guard.createServer(serverOptions(config), [
+      [peerService, { Messages: this.#streams.handle, Snapshot: snapshotService(context) }],
+      [nodeCallService, this.#serving.implementation],
+    ]);
     this.#injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
   }
 
@@ -121,7 +133,7 @@ class GrpcServer implements RpcServer {
 
   async listen(address: string, option = "the rpc address"): Promise<string> {
     const { host, port } = addressOf(address);
-    const listener = createServer((socket) => this.injectConnection(socket));
+    const listener = createServer({ noDelay: true }, (socket) => this.injectConnection(socket));
     listener.listen({ port, host, backlog: BACKLOG });
     try {
       await once(listener, "listening");
@@ -138,12 +150,34 @@ class GrpcServer implements RpcServer {
   injectConnection(socket: Duplex): void {
     // The calls on a connection handle its failure.
     socket.on("error", () => {});
-    if (this.#closing !== undefined || socket.destroyed) {
+    if (this.#closing !== undefined || socket.destroyed || !this.connections.enter(socket)) {
       socket.destroy();
-      return;
-    }
+    } else if (this.#security === undefined) this.#serve(socket);
+    else if (socket instanceof TLSSocket) {
+      if (identityOf(socket).kind !== "member") closeAfter(REFUSED_MS, socket);
+      this.#serve(socket);
+    } else this.#secure(socket, this.#security);
+  }
+
+  /** The first byte tells whether a connection begins TLS. */
+  #secure(socket: Duplex, security: NodeSecurity): void {
+    const timer = closeAfter(HANDSHAKE_MS, socket);
+    socket.resume().once("data", (bytes: Buffer) => {
+      clearTimeout(timer);
+      socket.pause().unshift(bytes);
+      if (beginsTls(bytes)) {
+        security.accept(socket, (secured) => {
+          this.connections.leave(socket);
+          this.injectConnection(secured);
+        });
+      } else if (this.#closing === undefined && security.admitPlain(socket)) this.#serve(socket);
+      else socket.destroy();
+    });
+  }
+
+  #serve(socket: Duplex): void {
     const paced = this.#pacer.pace(socket);
-    this.connections.enter(socket, paced);
+    this.connections.serve(socket, paced);
     this.#injector.injectConnection(paced);
   }
 
@@ -184,6 +218,12 @@ class GrpcServer implements RpcServer {
       ),
     );
   }
+}
+
+function closeAfter(limitMs: number, socket: Duplex): NodeJS.Timeout {
+  const timer = setTimeout(() => socket.destroy(), limitMs);
+  socket.once("close", () => clearTimeout(timer));
+  return timer;
 }
 
 /** Resolves when `work` has resolved, or after `limitMs`. */

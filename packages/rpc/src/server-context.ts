@@ -1,5 +1,6 @@
 import type { Logger } from "@caucus/base";
 import type { PeerHandler } from "@caucus/raft";
+import type { CallGuard } from "./call-guard.ts";
 import type { Identity, NodeCalls } from "./node-calls.ts";
 import type { PeerRegistry } from "./peer-registry.ts";
 import type { RpcConfig } from "./rpc-config.ts";
@@ -10,6 +11,7 @@ export interface ServerContext {
   readonly config: RpcConfig;
   readonly registry: PeerRegistry;
   readonly logger: Logger;
+  readonly guard: Pick<CallGuard, "refusal">;
   readonly calls: Pick<NodeCalls, "identify">;
   readonly connections: Pick<RpcConnections, "addressOf" | "welcome">;
   /** The current identity of this node. */

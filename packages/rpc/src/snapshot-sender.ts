@@ -4,8 +4,8 @@ import {
   type SnapshotOutcome,
   type SnapshotSource,
 } from "@caucus/raft";
-import { Client, type ClientWritableStream, credentials } from "@grpc/grpc-js";
-import { clientOptions } from "./channel-options.ts";
+import type { ClientWritableStream } from "@grpc/grpc-js";
+import { dial } from "./dial.ts";
 import { describeFailure } from "./grpc-status.ts";
 import type { LinkContext } from "./peer-link.ts";
 import type { SnapshotAnswerMessage, SnapshotPartMessage } from "./proto-types.ts";
@@ -29,11 +29,11 @@ export function startSnapshotSending(
   address: string,
   header: SnapshotHeader,
   source: SnapshotSource,
-  context: Pick<LinkContext, "config" | "logger">,
+  context: Pick<LinkContext, "config" | "logger" | "security">,
   done: (outcome: SnapshotOutcome) => void,
 ): SnapshotSending {
   const { config, logger } = context;
-  const client = new Client(address, credentials.createInsecure(), clientOptions(config));
+  const client = dial({ address, key: header.to }, context);
   const { path, requestSerialize, responseDeserialize } = peerService.Snapshot;
   let ended = false;
   let stall: NodeJS.Timeout | undefined;

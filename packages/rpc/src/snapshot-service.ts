@@ -86,6 +86,8 @@ class SnapshotReception {
   #begin(bytes: Uint8Array | undefined): void {
     if (bytes === undefined) throw new DecodeError("the snapshot has no header");
     const header = decodeSnapshotHeader(bytes);
+    const refusal = this.#context.guard.refusal(this.#call, "the snapshot", header.from);
+    if (refusal !== undefined) throw refusal;
     const { member, cluster } = this.#context.identify();
     if (header.cluster !== cluster || header.to !== member.key) {
       const message = `this node is member ${member.key} of cluster ${cluster ?? "none"}`;

@@ -1,6 +1,7 @@
 import { createSeededRng, type Logger, silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import type { ClusterId, Member, MemberKey, PeerHandler, ReceiptTable } from "@caucus/raft";
+import type { NodeSecurity } from "@caucus/security";
 import { GrpcPeerTransport } from "../src/grpc-peer-transport.ts";
 import type { NodeCallHandler } from "../src/node-calls.ts";
 import { PeerRegistry } from "../src/peer-registry.ts";
@@ -27,6 +28,7 @@ export interface TestNodeOptions {
   /** Default: any free port. */
   readonly address?: string;
   readonly config?: Partial<RpcConfig>;
+  readonly security?: NodeSecurity | undefined;
   readonly logger?: Logger;
   readonly calls?: Partial<NodeCallHandler>;
 }
@@ -71,13 +73,15 @@ export async function startNode(options: TestNodeOptions): Promise<TestNode> {
     forward: () => {},
     ...options.calls,
   };
-  const server = createRpcServer({ handler, registry, config, logger });
+  const { security } = options;
+  await security?.certify(key);
+  const server = createRpcServer({ handler, registry, config, logger, security });
   server.setPeerHandler(options.handler);
   const rpcAddress = await server.listen(options.address ?? "127.0.0.1:0");
   member = { ...member, rpcAddress };
   const self = { member, cluster, startCounter };
   const rng = createSeededRng(label);
-  const transport = new GrpcPeerTransport({ self, registry, rng, config, logger });
+  const transport = new GrpcPeerTransport({ self, registry, rng, config, logger, security });
   const stop = async (): Promise<void> => {
     transport.close();
     await server.close(200);

@@ -8,6 +8,7 @@ import { CaucusError } from "@caucus/base";
 import type { ForwardedReply, ForwardedWrite } from "../src/forwarded-write.ts";
 import type {
   AdminReply,
+  CallerProof,
   Identity,
   JoinReply,
   NodeCallHandler,
@@ -18,6 +19,8 @@ import type {
 /** A node that makes calls, and another one that answers them with the test's handler. */
 export interface CallPair {
   readonly calls: NodeCalls;
+  /** What the calling node has proved to the other. */
+  readonly caller: CallerProof;
   /** Address of the handler. */
   readonly address: string;
   /** An address at which no node listens. */
@@ -31,7 +34,8 @@ export interface CallPair {
 export type StartCallPair = (handler: Partial<NodeCallHandler>) => Promise<CallPair>;
 
 const CLUSTER = "c".repeat(32);
-const KEY = "1".repeat(32);
+/** The key of both nodes, as far as the requests and replies of the suite are concerned. */
+export const KEY: string = "1".repeat(32);
 const MEMBER = { key: KEY, label: 1, rpcAddress: "127.0.0.1:1", apiAddress: "127.0.0.1:2" };
 
 const NEWCOMER: Identity = {
@@ -178,7 +182,7 @@ function testAnswers(start: StartCallPair): void {
       [[KEY, CLUSTER], [undefined], () => calls.abortBootstrap(address, KEY, CLUSTER, 4_000)],
       [[KEY, CLUSTER], [undefined], () => calls.commitBootstrap(address, KEY, CLUSTER, 4_000)],
       [JOIN, JOINS, () => calls.join(address, JOIN, 4_000)],
-      [ADMIN, ADMIN_REPLIES, () => calls.admin(address, ADMIN, 4_000)],
+      [[ADMIN, pair.caller], ADMIN_REPLIES, () => calls.admin(address, ADMIN, 4_000)],
     ];
     for (const [request, answers, call] of cases) {
       for (const reply of answers) {
@@ -226,6 +230,14 @@ function testForwarding(start: StartCallPair): void {
     }
     await pair.until("all are answered", () => answers.length === WRITE_REPLIES.length);
     for (const [at, answer] of answers) assert.deepEqual(plain(answer), plain(WRITE_REPLIES[at]));
+  });
+
+  it("T29: the leader learns whether a write comes from a proved member", async () => {
+    const callers: CallerProof[] = [];
+    const pair = await start({ forward: (_write, _reply, caller) => void callers.push(caller) });
+    pair.calls.forward(pair.address, { data: Uint8Array.of(1), timeoutMs: 4_000 }, () => {});
+    await pair.until("it is taken", () => callers.length === 1);
+    assert.deepEqual(callers, [pair.caller]);
   });
 
   it("T16: the leader learns how much time is left", async () => {

@@ -16,9 +16,14 @@ export {
   issueCertificate,
   rootCredentials,
 } from "./certificates/authority.ts";
+export { checkCertifiedKey, parseCertificates } from "./certificates/own-certificates.ts";
 export { JWT_REFUSALS, type JwtRefusal } from "./credentials/jwt-config.ts";
 export type { VerifiedJwt } from "./credentials/jwt-rules.ts";
 export { type JwtOptions, type JwtVerdict, JwtVerifier } from "./credentials/jwt-verifier.ts";
 export type { AgentSecret, ClusterSecret, Secret } from "./secrets/secret.ts";
 export { createSecret, formatKeyId } from "./secrets/secret.ts";
 export { parseSecretRing, type SecretRing } from "./secrets/secret-ring.ts";
+export { NodeSecurity, type NodeSecurityOptions } from "./tls/node-security.ts";
+export type { SecurityMaterial, SecurityMode } from "./tls/security-material.ts";
+export { beginsTls, HANDSHAKE_MS, identityOf } from "./tls/tls-acceptor.ts";
+export { type TlsIdentity, type TlsRefusal, whyNotMember } from "./tls/tls-identity.ts";

@@ -1,1 +1,2 @@
-export { JwtIssuer } from "./jwt-issuer.ts";
+export { type HttpsAnswer, type HttpsOptions, requestHttps } from "./https-request.ts";
+export { certificateFor } from "./test-certificates.ts";

@@ -9,6 +9,7 @@ import type {
   AdminReply,
   AdminRequest,
   BootstrapPromise,
+  CallerProof,
   ForwardedReply,
   ForwardedWrite,
   Identity,
@@ -31,10 +32,13 @@ const LOOK_MS_MAX = 1_500;
 export class VirtualCalls implements NodeCalls {
   readonly #world: NodesWorld;
   readonly #process: NodePeer;
+  readonly #proof: CallerProof;
   /** When this process last asked another node for its identity. */
   #lookedMs = 0;
 
-  constructor(world: NodesWorld, process: NodePeer) {
+  /** `proof` is `proved` for a process with a member's certificate. */
+  constructor(world: NodesWorld, process: NodePeer, proof: CallerProof = "unproved") {
+    this.#proof = proof;
     this.#world = world;
     this.#process = process;
   }
@@ -94,7 +98,9 @@ export class VirtualCalls implements NodeCalls {
   }
 
   admin(address: string, request: AdminRequest, timeoutMs: number): Promise<AdminReply> {
-    return this.#call("admin", address, timeoutMs, (handler) => handler.admin(request));
+    return this.#call("admin", address, timeoutMs, (handler) =>
+      handler.admin(request, this.#proof),
+    );
   }
 
   forward(address: string, write: ForwardedWrite, reply: (reply: ForwardedReply) => void): void {
@@ -110,10 +116,11 @@ export class VirtualCalls implements NodeCalls {
     this.#travel(
       address,
       (handler, back) => {
-        handler.forward(copy, (answer) => {
+        const answered = (answer: ForwardedReply): void => {
           const copied = structuredClone(answer);
           back(() => end(copied));
-        });
+        };
+        handler.forward(copy, answered, this.#proof);
       },
       (back) => back(() => end({ kind: "refused", reason: "unreachable" })),
     );

@@ -6,6 +6,7 @@ import {
   type OptionSpec,
   type OptionValue,
 } from "./option-schema.ts";
+import { holdsSecret } from "./secret-text.ts";
 
 export type ParsedValue =
   | { readonly kind: "value"; readonly value: OptionValue }
@@ -16,6 +17,9 @@ export type ParsedValue =
  * Only lists accept more than one text.
  */
 export function parseValue(name: string, spec: OptionSpec, texts: readonly string[]): ParsedValue {
+  if (texts.some(holdsSecret)) {
+    return { kind: "error", message: `${name} must be ${allowedText(spec)}, not a secret` };
+  }
   if (isList(spec)) return parseList(name, spec, texts);
   const [text, ...more] = texts;
   if (text === undefined) return { kind: "error", message: `${name} needs a value` };

@@ -10,6 +10,10 @@ export interface Environment {
 
 const PREFIX = "CAUCUS_";
 
+/** These hold secrets. They belong to no option, so that nothing shows their values. */
+export const SECRET_VARIABLE = "CAUCUS_SECRET";
+export const INVITATION_VARIABLE = "CAUCUS_INVITATION";
+
 /** Short names, in addition to those derived from the schema. */
 const SHORT_NAMES: Readonly<Record<string, string>> = { CAUCUS_LOG: "logLevel" };
 
@@ -55,6 +59,7 @@ export function refuseUnknownVariables(
   environment: Environment,
 ): InvalidValue | undefined {
   const known = new Set(schemas.flatMap((schema) => [...variablesOf(schema).keys()]));
+  known.add(SECRET_VARIABLE).add(INVITATION_VARIABLE);
   for (const [name, text] of Object.entries(environment)) {
     if (!name.startsWith(PREFIX) || known.has(name) || (text ?? "") === "") continue;
     const reason = REFUSED[name];

@@ -1,4 +1,5 @@
 /** `caucus node`: runs one node until a signal, the end of its parent process, or a failure. */
+
 import { resolve } from "node:path";
 import type { Logger } from "@caucus/base";
 import { AGENT_NOTICE } from "@caucus/node";
@@ -12,6 +13,7 @@ import { resolveAgentSettings, resolveMemberSettings } from "./member-settings.t
 import { NODE_GROUPS, NODE_SCHEMA, type NodeFlags } from "./node-schema.ts";
 import { checkPorts, type WantedPort } from "./port-check.ts";
 import type { Addresses } from "./resolve-addresses.ts";
+import { type Protection, startSecurity } from "./start-security.ts";
 import { createStartupMessages, type StartupMessages } from "./startup-messages.ts";
 
 /**
@@ -43,7 +45,8 @@ interface Starters {
 /** How to start the node, once its addresses are known to be free. */
 interface Plan {
   readonly addresses: Addresses;
-  readonly start: () => Promise<RunningMember>;
+  readonly hosts: readonly string[];
+  readonly start: (protection: Protection) => Promise<RunningMember>;
   /** Fields of the log line that reports where the node listens. */
   readonly facts: Readonly<Record<string, string | number>>;
   /** Only for a member with a configuration file. */
@@ -65,17 +68,30 @@ async function runNode(
   }
   const plan = planOf(flags, context, starters, logger);
   const stop = watchStop(flags);
+  const ended = new AbortController();
   try {
     await checkPorts(
       wantedPorts(plan.addresses, flags),
       (why, { option }) => `${why}; choose another address with ${option}`,
     );
-    plan.messages?.begin();
-    const member = await plan.start();
-    announce(plan, logger);
+    const { addresses, hosts } = plan;
+    const { environment } = context;
+    const protection = await startSecurity({
+      flags,
+      environment,
+      addresses,
+      hosts,
+      logger,
+      signal: ended.signal,
+    });
+    const url = `${protection.security === undefined ? "http" : "https"}://${addresses.api}`;
+    plan.messages?.begin(url);
+    const member = await plan.start(protection);
+    announce(url, plan, logger);
     if (flags.id === undefined) logger.info(AGENT_NOTICE);
     return await runUntilStopped(member, stop.requested, plan.messages, logger);
   } finally {
+    ended.abort();
     stop.dispose();
   }
 }
@@ -99,19 +115,26 @@ function planOf(
 ): Plan {
   if (flags.id === undefined) {
     const settings = resolveAgentSettings(flags, version);
-    const { addresses } = settings;
-    return { addresses, start: () => startAgent(settings, logger), facts: {}, messages: undefined };
+    const { addresses, http } = settings;
+    return {
+      addresses,
+      hosts: http.hosts ?? [],
+      start: (protection) => startAgent({ ...settings, http: { ...http, ...protection } }, logger),
+      facts: {},
+      messages: undefined,
+    };
   }
   const settings = resolveMemberSettings(flags, flags.id, version);
   const say = (line: string): void => {
     if (flags.logFormat !== "json") stdout.write(`${line}\n`);
     else if (line !== "") logger.info(line);
   };
-  const { addresses } = settings;
+  const { addresses, http } = settings;
   const { dataDirectory, label, storage } = settings.node;
   return {
     addresses,
-    start: () => startMember(settings, logger),
+    hosts: http.hosts ?? [],
+    start: (protection) => startMember({ ...settings, http: { ...http, ...protection } }, logger),
     facts: {
       id: label,
       rpc: addresses.rpc,
@@ -191,8 +214,8 @@ function optionsOfAddresses(
   };
 }
 
-function announce({ addresses, facts }: Plan, logger: Logger): void {
-  logger.info(`listening on http://${addresses.api}`, {
+function announce(url: string, { addresses, facts }: Plan, logger: Logger): void {
+  logger.info(`listening on ${url}`, {
     ...facts,
     gossip: addresses.gossip,
     ...(addresses.publicApi === addresses.api ? {} : { publicApi: addresses.publicApi }),

@@ -1,4 +1,5 @@
 /** The options of `caucus node` in groups, as `--help` and the documentation show them. */
+
 import {
   AUTOPILOT_OPTIONS,
   type AutopilotConfig,
@@ -14,6 +15,7 @@ import {
 } from "../command/option-schema.ts";
 import { GOSSIP_SCHEMA, type GossipFlags } from "./gossip-schema.ts";
 import { HTTP_SCHEMA, type HttpFlags } from "./http-schema.ts";
+import { SECURITY_SCHEMA, type SecurityFlags } from "./security-schema.ts";
 
 export type LogLevel = "debug" | "info" | "warn" | "error" | "silent";
 export type LogFormat = "auto" | "pretty" | "json";
@@ -73,6 +75,7 @@ export type NodeFlags = IdentityFlags &
   ClusterFlags &
   GossipFlags &
   HttpFlags &
+  SecurityFlags &
   TimingFlags &
   RaftLimitFlags &
   LogFlags &
@@ -260,6 +263,7 @@ export const NODE_SCHEMA: OptionSchema<NodeFlags> = {
   ...CLUSTER_SCHEMA,
   ...GOSSIP_SCHEMA,
   ...HTTP_SCHEMA,
+  ...SECURITY_SCHEMA,
   ...TIMING_SCHEMA,
   ...RAFT_LIMIT_SCHEMA,
   ...LOG_SCHEMA,
@@ -272,6 +276,7 @@ export const NODE_GROUPS: readonly OptionGroup[] = [
   group("Data and cluster", CLUSTER_SCHEMA),
   group("Gossip and services", GOSSIP_SCHEMA),
   group("HTTP", HTTP_SCHEMA),
+  group("Security", SECURITY_SCHEMA),
   group("Consensus", { ...TIMING_SCHEMA, ...RAFT_LIMIT_SCHEMA }),
   group("Log and process", { ...LOG_SCHEMA, ...PROCESS_SCHEMA }),
 ];

@@ -64,7 +64,8 @@ async function startNodeOf(
   const tableFiles = tableFilesLimit(settings.maxOpenFiles, filesMax);
   try {
     const gossip = { ...settings.gossip, logger };
-    return await startNode({ ...settings.node, tableFiles, gossip, logger });
+    const { security } = settings.http;
+    return await startNode({ ...settings.node, security, tableFiles, gossip, logger });
   } catch (thrown) {
     throw startFailure(CaucusError.from(thrown), settings);
   }

@@ -9,8 +9,8 @@ import type { Formation } from "@caucus/node";
 import type { MemberSettings, StartProgress } from "./member.ts";
 
 export interface StartupMessages {
-  /** Called before anything is opened. */
-  begin(): void;
+  /** Called before anything is opened. `url` is that of the API; default: plain HTTP. */
+  begin(url?: string): void;
   /** Follows a started member until everything is printed, or `signal` is aborted. */
   follow(progress: () => StartProgress, signal: AbortSignal): Promise<void>;
   /** Called before the member stops. */
@@ -28,8 +28,10 @@ export function createStartupMessages(
   const sayAll = (lines: readonly string[]): void => {
     for (const line of lines) say(line);
   };
+  let apiUrl = `http://${settings.addresses.api}`;
   return {
-    begin(): void {
+    begin(url = apiUrl): void {
+      apiUrl = url;
       sayAll([...configurationLines(settings), "", "Creating Raft node..."]);
     },
     async follow(progress, signal): Promise<void> {
@@ -41,7 +43,7 @@ export function createStartupMessages(
       say("Waiting for initial log to be committed...");
       while (!signal.aborted && !progress().hasCommitted) await sleep(POLL_MS);
       if (signal.aborted) return;
-      sayAll(["✓ Initial log committed successfully!", "", ...serverLines(settings)]);
+      sayAll(["✓ Initial log committed successfully!", "", ...serverLines(apiUrl, settings)]);
     },
     stopping(): void {
       sayAll(["", "Shutting down Raft node..."]);
@@ -104,8 +106,7 @@ function configurationLines(settings: MemberSettings): string[] {
   ];
 }
 
-function serverLines({ addresses, http }: MemberSettings): string[] {
-  const url = `http://${addresses.api}`;
+function serverLines(url: string, { http }: MemberSettings): string[] {
   const dialect = [
     `  GET  ${url}/get?key=<key>    - Get a value by key`,
     `  POST ${url}/set             - Set a key-value pair`,

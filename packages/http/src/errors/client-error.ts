@@ -37,6 +37,13 @@ export function refuseConnection(socket: Socket, firstBytes: Buffer, detail: str
   closeLater(socket);
 }
 
+/** Does not redirect: a client that followed would keep sending its token in the clear first. */
+export function refusePlaintext(socket: Socket): void {
+  socket.on("error", () => {}).resume();
+  socket.end(textOf(problemOf("invalid_argument", "this port speaks TLS: use https://")));
+  closeLater(socket);
+}
+
 function textOf(problem: Problem, headers: string = ""): string {
   const body = JSON.stringify(problem);
   return (

@@ -14,6 +14,7 @@ import {
   declareStorageSeries,
   declareWatchSeries,
 } from "./storage-series.ts";
+import { declareTlsSeries } from "./tls-series.ts";
 
 /** The text exposition format of Prometheus, version 0.0.4. */
 export const PROMETHEUS_TYPE: string = Registry.PROMETHEUS_CONTENT_TYPE;
@@ -48,6 +49,7 @@ export class Exporter {
       metrics.observe({ committed, synced: declareStorageSeries(registry, metrics) });
     }
     if (gossip !== undefined) declareGossipSeries(registry, gossip);
+    declareTlsSeries(registry, config);
     declareHttpSeries(registry, app, open);
     declareConnectionSeries(registry, () => ({
       ...open().connections,

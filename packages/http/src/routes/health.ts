@@ -24,6 +24,8 @@ export function registerHealthRoutes(
         ...reasons,
         ...(forwarder === undefined ? [] : [forwarder.describe()]),
         ...connections.warnings(),
+        ...(config.security?.warnings() ?? []),
+        ...(config.isInsecure ? ["this node runs with --insecure, which keeps nobody out"] : []),
         ...config.warnings(),
       ],
     });

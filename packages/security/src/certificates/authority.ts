@@ -22,6 +22,9 @@ export const CLUSTER_SERVER_NAME = "cluster.caucus.internal";
 
 export const ROOT_URI = "caucus://root";
 
+/** Followed by the member's key. */
+export const MEMBER_URI = "caucus://member/";
+
 export const DAY_MS = 86_400_000;
 
 /** Leaves room for clocks that are ten minutes apart. */

@@ -1,0 +1,45 @@
+/** `caucus secret`: makes the secret of a cluster, and follows its rotation. */
+import { createSecret } from "@caucus/security";
+import { type CliCommand, defineCommand } from "../command/command.ts";
+import { defineCommandGroup } from "../command/command-group.ts";
+import { ExitError } from "../command/exit-codes.ts";
+import { readSecretRing, SECRET_SCHEMA, type SecretFlags } from "./secret-source.ts";
+
+const CREATE_COMMAND: CliCommand = defineCommand<Record<never, never>>({
+  name: "secret create",
+  summary: "prints a new secret for a cluster",
+  about: [
+    "Prints one line. Put it into a file that only the nodes' user can read, and give that to every member with --secret-file. Whoever has the secret can do everything in the cluster.",
+  ],
+  schema: {},
+  async run(_flags, { stdout }) {
+    stdout.write(`${createSecret().reveal()}\n`);
+    return "ok";
+  },
+});
+
+const AGENT_COMMAND: CliCommand = defineCommand<SecretFlags>({
+  name: "secret agent",
+  summary: "prints the weaker secret for nodes that only gossip",
+  about: [
+    "Prints one line for each secret of the cluster. With it, a node can gossip and recognize the members, but it can't become a member or root.",
+  ],
+  schema: SECRET_SCHEMA,
+  async run(flags, { environment, stdout }) {
+    const ring = await readSecretRing(flags, environment);
+    if (ring === undefined)
+      throw new ExitError("usage", "the cluster's secret is missing: add --secret-file FILE");
+    for (const secret of ring)
+      stdout.write(`${(secret.kind === "agent" ? secret : secret.agent).reveal()}\n`);
+    return "ok";
+  },
+});
+
+export const SECRET_COMMAND: CliCommand = defineCommandGroup({
+  name: "secret",
+  summary: "makes and rotates the secret that secures a cluster",
+  about: [
+    "One secret turns on TLS, sealed gossip and authentication. See docs/operating/security.md.",
+  ],
+  commands: [CREATE_COMMAND, AGENT_COMMAND],
+});

@@ -1,0 +1,86 @@
+/** Opens connections to other nodes: plain ones, or TLS in which the callee proves to be a member. */
+import { once } from "node:events";
+import { connect, type Socket } from "node:net";
+import {
+  type NodeSecurity,
+  type TlsIdentity,
+  type TlsRefusal,
+  whyNotMember,
+} from "@caucus/security";
+import { type ChannelCredentials, Client, credentials, type experimental } from "@grpc/grpc-js";
+import { clientOptions } from "./channel-options.ts";
+import { refusedCallee } from "./grpc-status.ts";
+import type { RpcConfig } from "./rpc-config.ts";
+
+export interface DialContext {
+  readonly config: RpcConfig;
+  /** Undefined on a node without a secret. */
+  readonly security?: NodeSecurity | undefined;
+}
+
+export interface Callee {
+  readonly address: string;
+  /** The member that must answer. Default: any member. */
+  readonly key?: string;
+  /** Called with the callee's identity once TLS has proved it. */
+  readonly proved?: (identity: TlsIdentity) => void;
+}
+
+/** What OpenSSL reports when a handshake is answered in plain HTTP/1.1 or HTTP/2. */
+const NOT_TLS = /^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)$/;
+
+/** Returns a client with a connection of its own. */
+export function dial(callee: Callee, { config, security }: DialContext): Client {
+  const chosen =
+    security === undefined
+      ? credentials.createInsecure()
+      : credentialsOf((socket) => secure(socket, callee, security, config.handshakeTimeoutMs));
+  return new Client(callee.address, chosen, clientOptions(config));
+}
+
+/** T31: nothing is sent to a callee before it has proved who it is, except in mixed mode. */
+async function secure(
+  plain: Socket,
+  { address, key, proved }: Callee,
+  security: NodeSecurity,
+  timeoutMs: number,
+): Promise<experimental.SecureConnectResult> {
+  const { remoteAddress: host = "", remotePort: port = 0 } = plain;
+  const refuse = (refusal: TlsRefusal): never => {
+    security.refusedPeers.note("callee", address, refusal);
+    throw refusedCallee(refusal.message);
+  };
+  const secured = await security.connect(plain, timeoutMs).catch((error: NodeJS.ErrnoException) => {
+    if (!NOT_TLS.test(error.code ?? "")) throw error;
+  });
+  if (secured === undefined) {
+    if (security.mode === "required")
+      refuse({
+        reason: "anonymous",
+        message: "it does not speak TLS, so it runs without a secret",
+      });
+    const socket = connect({ host, port, noDelay: true });
+    await once(socket, "connect");
+    return { socket, secure: false };
+  }
+  const refusal = whyNotMember(secured.identity, key);
+  if (refusal !== undefined) refuse(refusal);
+  proved?.(secured.identity);
+  return { socket: secured.socket, secure: true };
+}
+
+/**
+ * gRPC's own TLS can neither fall back to a plain connection nor say what is wrong with a
+ * certificate, so its connector is replaced. If a later gRPC ignored that, calls would fail, and
+ * not go out unprotected.
+ */
+function credentialsOf(connect: experimental.SecureConnector["connect"]): ChannelCredentials {
+  const connector: experimental.SecureConnector = {
+    connect,
+    waitForReady: () => Promise.resolve(),
+    getCallCredentials: () => credentials.createEmpty(),
+    destroy: () => {},
+  };
+  const unusable = credentials.createFromSecureContext({ context: undefined });
+  return Object.assign(unusable, { _createSecureConnector: () => connector });
+}

@@ -1,0 +1,176 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect as connectTcp, createServer } from "node:net";
+import { type TestContext, test } from "node:test";
+import { type ConnectionOptions, connect } from "node:tls";
+import { eventually, portOf } from "@caucus/base/testing";
+import { certificateFor } from "../../testing/test-certificates.ts";
+import { authorityBundle, DAY_MS, rootCredentials } from "../certificates/authority.ts";
+import { createSecret } from "../secrets/secret.ts";
+import { NodeSecurity, type NodeSecurityOptions } from "./node-security.ts";
+import { HANDSHAKE_MS, identityOf } from "./tls-acceptor.ts";
+
+const [SECRET, COMPANY] = [createSecret(), createSecret()];
+const clientCa = await authorityBundle([COMPANY]);
+const host = "127.0.0.1";
+
+/** A server that answers whatever it is sent with the identity of the sender. */
+async function serve(t: TestContext, options: Partial<NodeSecurityOptions> = {}) {
+  const security = await NodeSecurity.create({ ring: [SECRET], ...options });
+  const server = createServer((socket) => {
+    t.after(() => socket.destroy());
+    security.accept(socket, (secured) =>
+      secured.on("data", () => secured.write(JSON.stringify(identityOf(secured)))),
+    );
+  });
+  await once(server.listen(0, host), "listening");
+  t.after(() => server.close());
+  const port = portOf(server);
+  const call = async (own: ConnectionOptions = {}) => {
+    const socket = connect({ host, port, ca: security.authorities, ...own }).on("error", () => {});
+    const ask = async () => {
+      socket.write("?");
+      return JSON.parse(String(await once(socket, "data")));
+    };
+    return { socket, ask, identity: await ask() };
+  };
+  return { security, server, port, call };
+}
+
+test("T30: only the secret makes root and members; the CA for clients makes clients", async (t) => {
+  const { call } = await serve(t, { clientCa });
+  for (const [issuer, name, expected] of [
+    [SECRET, "caucus://root", "root"],
+    [SECRET, "caucus://member/ab", "member ab"],
+    [SECRET, "x://y, URI:caucus://root", "client"],
+    [COMPANY, "billing", "client billing"],
+    [COMPANY, "spiffe://shop/cart", "client spiffe://shop/cart"],
+    [COMPANY, "caucus://root", "none"],
+    [COMPANY, "caucus://member/ab", "none"],
+    [createSecret(), "billing", "none"],
+  ] as const) {
+    const { identity } = await call(await certificateFor(issuer, name));
+    const found = `${identity.kind} ${identity.key ?? identity.name}`;
+    assert.ok(found.startsWith(expected), `${name} is ${found}`);
+  }
+  assert.deepEqual((await call()).identity, { kind: "none" });
+});
+
+test("T30: a CA for clients that copies the name of the secret's CA still makes no root", async (t) => {
+  const twin = { ...COMPANY, keyId: SECRET.keyId };
+  const { call } = await serve(t, { clientCa: await authorityBundle([twin]) });
+  assert.equal((await call(await certificateFor(twin, "caucus://root"))).identity.kind, "none");
+});
+
+test("clients see the operator's certificate, and root can still verify the node by the secret", async (t) => {
+  const { call } = await serve(t, { server: await certificateFor(COMPANY, host) });
+  await call({ ca: clientCa });
+  const { identity } = await call({
+    ...(await rootCredentials([SECRET], DAY_MS)),
+    ca: await authorityBundle([SECRET.agent]),
+  });
+  assert.equal(identity.kind, "root");
+  assert.ok(Math.abs(identity.expiresAtMs - Date.now() - DAY_MS) < 60_000);
+});
+
+test("old versions and weak ciphers fail, and no session is resumed or renegotiated", async (t) => {
+  const { call, security } = await serve(t);
+  for (const [version, ciphers] of [
+    ["TLSv1", "ALL"],
+    ["TLSv1.1", "ALL"],
+    ["TLSv1.2", "ALL:eNULL:!AESGCM:!CHACHA20"],
+  ] as const) {
+    await assert.rejects(
+      call({ minVersion: version, maxVersion: version, ciphers: `${ciphers}:@SECLEVEL=0` }),
+      /alert/,
+    );
+  }
+  assert.equal(security.counts().handshakeFailures.protocol, 3);
+  for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
+    const session = (await call({ maxVersion })).socket.getSession();
+    assert.equal((await call({ maxVersion, session })).socket.isSessionReused(), false);
+  }
+  const { socket } = await call({ maxVersion: "TLSv1.2" });
+  const outcome = await new Promise((resolve) =>
+    socket.on("error", resolve).renegotiate({}, resolve),
+  );
+  assert.match(String(outcome), /no renegotiation/);
+});
+
+test("handshakes that never finish keep nobody out, and are cut after five seconds", async (t) => {
+  const { call, port, security, server } = await serve(t);
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const closed: Promise<unknown>[] = [];
+  for (let count = 0; count < 100; count++) {
+    const socket = connectTcp(port, host).on("error", () => {});
+    socket.write(Buffer.of(0x16, 3, 1));
+    closed.push(new Promise((resolve) => socket.on("close", resolve)));
+    await once(server, "connection");
+  }
+  const { ask } = await call();
+  t.mock.timers.tick(HANDSHAKE_MS);
+  await Promise.all(closed);
+  await ask();
+  assert.deepEqual(security.counts().handshakeFailures, { timeout: 100, protocol: 0, closed: 0 });
+});
+
+test("T32: adding a CA closes no connection, and removing one closes those it vouched for", async (t) => {
+  const { call, security } = await serve(t, { clientCa });
+  const client = await call(await certificateFor(COMPANY, "billing"));
+  const root = await call(await rootCredentials([SECRET]));
+  const next = await authorityBundle([createSecret()]);
+  await security.update({ clientCa: next + clientCa });
+  await client.ask();
+  await security.update({ clientCa: next });
+  await eventually("the client is cut off", () => client.socket.closed);
+  await root.ask();
+  assert.equal(security.connectionsUnder(SECRET.keyId), 1);
+});
+
+test("T32: a handshake that began before a secret was removed does not get in after", async (t) => {
+  const { call, port, security, server } = await serve(t);
+  const socket = connectTcp(port, host);
+  await once(server, "connection");
+  await security.update({ ring: [COMPANY] });
+  void call({ ...(await rootCredentials([SECRET])), socket }).catch(() => {});
+  await eventually("it is closed", () => security.counts().handshakeFailures.closed === 1);
+});
+
+test("a certificate is renewed after a week, and after the clock has jumped either way", async (t) => {
+  let nowMs = Date.UTC(2030, 0);
+  const { call, security } = await serve(t, { nowMs: () => nowMs });
+  const { ask } = await call({ rejectUnauthorized: false });
+  for (const [days, daysLeft] of [
+    [6, 24],
+    [1, 30],
+    [400, 30],
+    [-400, 30],
+  ] as const) {
+    nowMs += days * DAY_MS;
+    await security.renew();
+    const { socket } = await call({ rejectUnauthorized: false });
+    const endMs = Date.parse(socket.getPeerCertificate().valid_to);
+    assert.equal(endMs, nowMs + daysLeft * DAY_MS);
+    assert.equal(security.counts().certificateEnds.get("server"), endMs);
+    assert.deepEqual(security.warnings(), []);
+  }
+  await ask();
+});
+
+test("an operator's certificate that ends soon is a warning", async () => {
+  const server = await certificateFor(COMPANY, host, { lifetimeMs: 5 * DAY_MS });
+  const security = await NodeSecurity.create({ ring: [SECRET], server });
+  assert.match(security.warnings().join(), /^the server certificate expires at 2/);
+});
+
+test("an agent secret makes no member, and does not replace a cluster secret", async () => {
+  const ring = [SECRET.agent] as const;
+  await assert.rejects(
+    (await NodeSecurity.create({ ring })).certify("ab"),
+    /needs the cluster secret/,
+  );
+  await assert.rejects(
+    (await NodeSecurity.create({ ring: [SECRET] })).update({ ring }),
+    /no other kind/,
+  );
+});

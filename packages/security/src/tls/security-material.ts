@@ -1,0 +1,22 @@
+import type { CertifiedKey } from "../certificates/authority.ts";
+import type { SecretRing } from "../secrets/secret-ring.ts";
+
+/** `mixed` also accepts plain connections, so that a running cluster can be secured node by node. */
+export type SecurityMode = "mixed" | "required";
+
+/** What the operator gives a node. Each part can be replaced while the node runs. All are PEM. */
+export interface SecurityMaterial {
+  readonly ring: SecretRing;
+  /** The certificate, or chain, that clients see. Default: one derived from the secret. */
+  readonly server?: CertifiedKey;
+  /** The CAs whose certificates identify clients. Default: none but the secret's. */
+  readonly clientCa?: string;
+  /** How members recognize each other. Default: by certificates derived from the secret. */
+  readonly peer?: PeerCertificates;
+}
+
+export interface PeerCertificates extends CertifiedKey {
+  readonly ca: string;
+  /** A member's certificate must be valid for one of these host names. */
+  readonly allowedNames: readonly string[];
+}

@@ -1,0 +1,127 @@
+/**
+ * The server's end of TLS, for sockets that something else has accepted. They pass through a
+ * `tls.Server` that never listens, because a bare `TLSSocket` would not verify the client.
+ */
+import type { Duplex } from "node:stream";
+import { createServer, type Server, type TLSSocket } from "node:tls";
+import { ConnectionRoom } from "@caucus/base";
+import { pemBlocks } from "../certificates/own-certificates.ts";
+import type { SecurityMaterial } from "./security-material.ts";
+import { PEER_SERVER_NAME, type TlsContexts } from "./tls-contexts.ts";
+import { identify, NOBODY, type TlsIdentity } from "./tls-identity.ts";
+
+/** Time limit for a whole handshake, however steadily its bytes trickle in, in ms. */
+export const HANDSHAKE_MS = 5_000;
+
+/** A further handshake replaces the oldest, so those that never finish keep nobody out. */
+const HANDSHAKES_MAX = 1_024;
+
+/** `closed`: by the client, or by this node to make room. */
+export type HandshakeFailure = "timeout" | "protocol" | "closed";
+
+const identities = new WeakMap<object, TlsIdentity>();
+
+/** Who has opened this connection to the node, as verified once in its handshake. */
+export function identityOf(socket: object): TlsIdentity {
+  return identities.get(socket) ?? NOBODY;
+}
+
+/** Whether the first bytes of a connection begin a TLS handshake. */
+export function beginsTls(bytes: Uint8Array): boolean {
+  return bytes[0] === 0x16;
+}
+
+/** Node offers no public way from a TLS socket to the one below it. */
+type Accepted = TLSSocket & { readonly _parent: Duplex; readonly servername: unknown };
+
+export class TlsAcceptor {
+  readonly failures: Record<HandshakeFailure, number> = { timeout: 0, protocol: 0, closed: 0 };
+  readonly #room = new ConnectionRoom<Duplex>({ max: HANDSHAKES_MAX, quietMs: 0, nowMs: () => 0 });
+  readonly #handshakes = new WeakMap<Duplex, (outcome: TLSSocket | HandshakeFailure) => void>();
+  /** The open connections that have an identity, each with what it was verified against. */
+  readonly #verified = new Map<TLSSocket, SecurityMaterial>();
+  #server: Server;
+  #material: SecurityMaterial;
+
+  constructor(contexts: TlsContexts) {
+    this.#server = this.#createServer(contexts);
+    this.#material = contexts.material;
+  }
+
+  /** T32: applies to new connections, and closes the open ones whose issuer is no longer trusted. */
+  use(contexts: TlsContexts): void {
+    this.#server = this.#createServer(contexts);
+    this.#material = contexts.material;
+    for (const [socket, material] of this.#verified) {
+      if (!isStillTrusted(identityOf(socket), material, this.#material)) socket.destroy();
+    }
+  }
+
+  /** The number of open connections whose certificate comes from the secret with `keyId`. */
+  connectionsUnder(keyId: number): number {
+    const all = [...this.#verified.keys()].map(identityOf);
+    return all.filter((identity) => identity.kind !== "none" && identity.issuer === keyId).length;
+  }
+
+  /** Calls `secured` after the handshake. If that fails, closes `socket` instead. */
+  accept(socket: Duplex, secured: (socket: TLSSocket) => void): void {
+    const { allowHalfOpen } = socket;
+    const end = (outcome: TLSSocket | HandshakeFailure): void => {
+      if (!this.#handshakes.delete(socket)) return;
+      clearTimeout(timer);
+      this.#room.leave(socket);
+      if (typeof outcome === "string") {
+        this.failures[outcome]++;
+        socket.destroy();
+      } else {
+        outcome.allowHalfOpen = allowHalfOpen;
+        secured(outcome);
+      }
+    };
+    const timer = setTimeout(() => end("timeout"), HANDSHAKE_MS);
+    // A client that hangs up during the handshake must not keep its place.
+    socket.allowHalfOpen = false;
+    socket.once("close", () => end("closed"));
+    this.#handshakes.set(socket, end);
+    this.#room.enter(socket);
+    this.#server.emit("connection", socket);
+  }
+
+  #createServer({ material, serverOptions }: TlsContexts): Server {
+    const server = createServer(serverOptions);
+    server.on("tlsClientError", ({ code }: NodeJS.ErrnoException, socket: Accepted) => {
+      this.#handshakes.get(socket._parent)?.(code?.startsWith("ERR_SSL") ? "protocol" : "closed");
+    });
+    server.on("secureConnection", (socket: Accepted) => {
+      socket.on("error", () => socket.destroy());
+      const identity = identify(socket, material, socket.servername === PEER_SERVER_NAME);
+      identities.set(socket, identity);
+      if (identity.kind !== "none") {
+        this.#verified.set(socket, material);
+        socket.once("close", () => this.#verified.delete(socket));
+      }
+      // A secret may have been removed during the handshake.
+      const isTrusted = isStillTrusted(identity, material, this.#material);
+      this.#handshakes.get(socket._parent)?.(isTrusted ? socket : "closed");
+    });
+    return server;
+  }
+}
+
+function isStillTrusted(
+  identity: TlsIdentity,
+  then: SecurityMaterial,
+  now: SecurityMaterial,
+): boolean {
+  if (identity.kind === "none") return true;
+  if (identity.issuer === "clientCa") return keepsAll(then.clientCa, now.clientCa);
+  if (identity.issuer === "peer") return keepsAll(then.peer?.ca, now.peer?.ca);
+  return now.ring.some(({ keyId }) => keyId === identity.issuer);
+}
+
+/** TLS does not tell which CA of a file has vouched for a connection, so all of them must stay. */
+function keepsAll(then = "", now = ""): boolean {
+  if (then === now) return true;
+  const kept = pemBlocks(now);
+  return pemBlocks(then).every((block) => kept.includes(block));
+}

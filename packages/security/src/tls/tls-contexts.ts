@@ -1,0 +1,103 @@
+/** Turns what a node was given into what TLS needs. The result is replaced whole, never changed. */
+import { constants } from "node:crypto";
+import { createSecureContext, type SecureContext, type TlsOptions } from "node:tls";
+import {
+  authorityBundle,
+  type CertifiedKey,
+  CLUSTER_SERVER_NAME,
+  DAY_MS,
+  issueCertificate,
+  MEMBER_URI,
+} from "../certificates/authority.ts";
+import { endOf, parseCertificates } from "../certificates/own-certificates.ts";
+import type { SecurityMaterial } from "./security-material.ts";
+
+/** The name that members ask each other for (SNI). */
+export const PEER_SERVER_NAME = "peer.caucus.internal";
+
+const LIFETIME_MS = 30 * DAY_MS;
+
+export interface TlsContexts {
+  readonly material: SecurityMaterial;
+  readonly issuedAtMs: number;
+  /** The CA certificates of the secrets, as PEM. */
+  readonly authorities: string;
+  readonly serverOptions: TlsOptions;
+  /** For both ends of connections between members. */
+  readonly peer: SecureContext;
+  /** When the first certificate of each use expires, in ms since the epoch. */
+  readonly ends: ReadonlyMap<string, number>;
+}
+
+export interface CertificateSubject {
+  /** Host names and IP addresses at which clients reach the node. */
+  readonly hosts: readonly string[];
+  /** Undefined for a node without Raft. */
+  readonly memberKey: string | undefined;
+}
+
+const PROTOCOL: TlsOptions = {
+  minVersion: "TLSv1.2",
+  ciphers: "ECDHE+AESGCM:ECDHE+CHACHA20",
+  // A resumed or renegotiated session could carry an identity that was verified by other rules.
+  secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
+};
+
+export async function createTlsContexts(
+  material: SecurityMaterial,
+  subject: CertificateSubject,
+  nowMs: number,
+): Promise<TlsContexts> {
+  const authorities = await authorityBundle(material.ring);
+  const derived = await deriveCertificate(material, subject, nowMs);
+  const { clientCa, server = derived } = material;
+  const forClients = { ...PROTOCOL, ca: authorities + (clientCa ?? "") };
+  const forPeers = material.peer ?? { ...derived, ca: authorities };
+  const peer = createSecureContext({ ...forPeers, minVersion: "TLSv1.3" });
+  const byName = new Map([[PEER_SERVER_NAME, peer]]);
+  if (derived !== undefined)
+    byName.set(CLUSTER_SERVER_NAME, createSecureContext({ ...forClients, ...derived }));
+  const serverOptions: TlsOptions = {
+    ...forClients,
+    ...server,
+    // In this order: browsers and curl offer both and must get HTTP/1.1; gRPC offers only h2.
+    ALPNProtocols: ["http/1.1", "h2"],
+    SNICallback: (name, use) => use(null, byName.get(name)),
+    requestCert: true,
+    // Clients with a token need no certificate. `identify` looks at the result of the verification.
+    rejectUnauthorized: false,
+  };
+  const ends = endsOf({
+    server: server?.cert,
+    peer: forPeers.cert,
+    peer_ca: material.peer?.ca,
+    client_ca: clientCa,
+  });
+  return { material, issuedAtMs: nowMs, authorities, serverOptions, peer, ends };
+}
+
+/** Undefined with an agent secret, which can't issue certificates. */
+async function deriveCertificate(
+  { ring: [secret] }: SecurityMaterial,
+  { hosts, memberKey }: CertificateSubject,
+  nowMs: number,
+): Promise<CertifiedKey | undefined> {
+  if (secret.kind === "agent") return undefined;
+  const names = [
+    CLUSTER_SERVER_NAME,
+    ...new Set(["localhost", "127.0.0.1", "::1", ...hosts]),
+  ] as const;
+  return await issueCertificate(secret, {
+    ...{ nowMs, lifetimeMs: LIFETIME_MS },
+    names: memberKey === undefined ? names : [MEMBER_URI + memberKey, ...names],
+    usages: memberKey === undefined ? ["serverAuth"] : ["serverAuth", "clientAuth"],
+  });
+}
+
+function endsOf(byUse: Readonly<Record<string, string | undefined>>): Map<string, number> {
+  const ends = new Map<string, number>();
+  for (const [use, pem] of Object.entries(byUse)) {
+    if (pem !== undefined) ends.set(use, Math.min(...parseCertificates(pem).map(endOf)));
+  }
+  return ends;
+}
