@@ -4,3 +4,20 @@ export function medianOf(numbers: readonly number[]): number {
   const middle = sorted.slice((sorted.length - 1) >> 1, (sorted.length >> 1) + 1);
   return middle.reduce((sum, each) => sum + each, 0) / middle.length;
 }
+
+/**
+ * An interval that holds the true median with a confidence of at least 95 %, whatever the
+ * distribution of the independent samples is (the sign test). Undefined for fewer than six.
+ */
+export function medianInterval(samples: readonly number[]): readonly [number, number] | undefined {
+  const sorted = samples.toSorted((left, right) => left - right);
+  // The number of samples below the true median is binomial. Each tail may have 2.5 %.
+  let rank = 0;
+  let probability = 0.5 ** sorted.length;
+  for (let tail = probability; tail <= 0.025 && rank < sorted.length; tail += probability) {
+    rank++;
+    probability *= (sorted.length - rank + 1) / rank;
+  }
+  const [low, high] = [sorted[rank - 1], sorted[sorted.length - rank]];
+  return low === undefined || high === undefined ? undefined : [low, high];
+}

@@ -1,4 +1,4 @@
-import { medianOf } from "../median.ts";
+import { medianInterval, medianOf } from "../median.ts";
 import type { CaseResult, Measurement } from "./rounds.ts";
 
 export function median(rounds: readonly Measurement[], field: keyof Measurement): number {
@@ -7,12 +7,15 @@ export function median(rounds: readonly Measurement[], field: keyof Measurement)
 
 /**
  * For each other system: the first system's throughput divided by the other's, as the median over
- * all rounds.
+ * all rounds. With enough rounds, its 95 % confidence interval follows: `× 0.97 (0.94 to 1.01)`.
  */
-export function ratios({ systems: [first, ...others] }: CaseResult): readonly number[] {
-  return others.map(({ rounds }) =>
-    medianOf(
-      rounds.map(({ perSecond }, round) => (first?.rounds[round]?.perSecond ?? 0) / perSecond),
-    ),
-  );
+export function ratios({ systems: [first, ...others] }: CaseResult): readonly string[] {
+  return others.map(({ rounds }) => {
+    const paired = rounds.map(
+      ({ perSecond }, round) => (first?.rounds[round]?.perSecond ?? 0) / perSecond,
+    );
+    const ratio = `× ${medianOf(paired).toFixed(2)}`;
+    const interval = medianInterval(paired)?.map((end) => end.toFixed(2));
+    return interval === undefined ? ratio : `${ratio} (${interval.join(" to ")})`;
+  });
 }

@@ -25,7 +25,7 @@ ${results.map(section).join("\n")}</html>
 
 function section(result: CaseResult): string {
   const { at, connections, operation, valueBytes } = result.measured;
-  const compared = ratios(result).map((ratio) => `× ${ratio.toFixed(2)}`);
+  const compared = ratios(result);
   const title = `${operation}, ${connections} connections to ${at}, ${valueBytes} B`;
   return `<h2>${title} <small>${compared.join(", ")}</small></h2>${bars(result)}`;
 }

@@ -1,34 +1,24 @@
 /**
- * `npm run bench [-- --full] [--json FILE] [--html FILE]`: measures Caucus and, if installed, etcd
- * in the same run. `npm run bench -- compare COMMIT-OR-DIR` compares with another commit, or with
- * the folder of a built checkout, instead.
+ * `npm run bench` measures Caucus and, if installed, etcd in the same run. `npm run bench -- compare
+ * [BUILD] BUILD` compares two builds instead, each a commit or the folder of a built checkout. The
+ * first is this one by default.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism, cpus } from "node:os";
-import { parseArgs } from "node:util";
 import { etcdVersion } from "@caucus/base/testing";
 import { residentMegabytes } from "../process-usage.ts";
-import { type BenchCase, FULL_CASES, SHORT_CASES } from "./bench-case.ts";
 import { startCaucus } from "./caucus-system.ts";
 import { startEtcd } from "./etcd-system.ts";
 import { htmlPage } from "./html-page.ts";
 import { withBuild } from "./other-build.ts";
+import { type ProductOptions, readProductOptions } from "./product-options.ts";
 import { type CaseResult, fill, measureCase, type RoundsOptions } from "./rounds.ts";
 import type { System } from "./system.ts";
 import { tableHead, tableLines } from "./table.ts";
 
-const SHORT: RoundsOptions = { rounds: 3, durationMs: 3_000 };
-const FULL: RoundsOptions = { rounds: 5, durationMs: 4_000 };
-
-interface ProductOptions {
-  readonly cases: readonly BenchCase[];
-  readonly rounds: RoundsOptions;
-  readonly json: string | undefined;
-  readonly html: string | undefined;
-}
-
 export async function benchProduct(args: readonly string[]): Promise<void> {
-  const options = readOptions(args);
+  const options = readProductOptions(args);
+  if (options.builds.length > 0) throw new Error(`unexpected argument ${options.builds[0]}`);
   const version = await etcdVersion();
   if (version === undefined) console.log("etcd is not installed: nothing stands beside Caucus\n");
   await run(options, async () => [
@@ -38,26 +28,19 @@ export async function benchProduct(args: readonly string[]): Promise<void> {
 }
 
 export async function benchCommit(args: readonly string[]): Promise<void> {
-  const [build, ...others] = args;
-  if (build === undefined) throw new Error("name a commit, or the folder of a built checkout");
-  const options = readOptions(others);
-  await withBuild(build, (checkout) =>
-    run(options, async () => [await startCaucus("this build"), await startCaucus(build, checkout)]),
-  );
-}
-
-function readOptions(args: readonly string[]): ProductOptions {
-  const { values } = parseArgs({
-    args: [...args],
-    options: { full: { type: "boolean" }, json: { type: "string" }, html: { type: "string" } },
-  });
-  const isFull = values.full === true;
-  return {
-    cases: isFull ? FULL_CASES : SHORT_CASES,
-    rounds: isFull ? FULL : SHORT,
-    json: values.json,
-    html: values.html,
-  };
+  const options = readProductOptions(args);
+  const [base, build, ...surplus] = options.builds.toReversed();
+  if (base === undefined || surplus.length > 0) {
+    throw new Error("name one or two builds, each a commit or the folder of a built checkout");
+  }
+  const compare = (checkout?: string): Promise<void> =>
+    withBuild(base, (baseCheckout) =>
+      run(options, async () => [
+        await startCaucus(build ?? "this build", checkout),
+        await startCaucus(base, baseCheckout),
+      ]),
+    );
+  await (build === undefined ? compare() : withBuild(build, compare));
 }
 
 async function run(options: ProductOptions, start: () => Promise<System[]>): Promise<void> {

@@ -1,5 +1,6 @@
 /**
  * Measures systems side by side: each round runs all of them in turn, so a busy moment affects all.
+ * The order is reversed in every other round, so that going first is no advantage.
  */
 import { randomBytes } from "node:crypto";
 import { type HttpRequest, type LoadResult, runHttpLoad } from "../http-load.ts";
@@ -37,7 +38,8 @@ export async function measureCase(
 ): Promise<CaseResult> {
   const results = systems.map(({ name }) => ({ name, rounds: [] as Measurement[] }));
   for (let round = 0; round < rounds; round++) {
-    for (const [place, system] of systems.entries()) {
+    const turns = [...systems.entries()];
+    for (const [place, system] of round % 2 === 0 ? turns : turns.reverse()) {
       await load(system, measured, durationMs * WARM_UP);
       results[place]?.rounds.push(await measure(system, measured, durationMs));
     }

@@ -29,7 +29,7 @@ export function tableLines(result: CaseResult): string {
     .map(({ name, rounds }, place) => {
       const rates = rounds.map(({ perSecond }) => Math.round(perSecond));
       const rate = Math.round(median(rounds, "perSecond"));
-      const ratio = place === 0 ? "" : `× ${compared[place - 1]?.toFixed(2)}`;
+      const ratio = place === 0 ? "" : compared[place - 1];
       const times = (["medianMs", "p99Ms", "p999Ms"] as const).map((field) =>
         median(rounds, field).toFixed(1),
       );
