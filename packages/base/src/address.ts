@@ -14,7 +14,7 @@ export interface Address {
  * Captures either an IPv6 address and its zone (such as `%eth0`), or a name or IPv4 address. The
  * last group is the port.
  */
-const ADDRESS = /^(?:\[([\da-f:.]+)(%[\w.-]+)?\]|([\p{L}\p{M}\p{N}._-]{1,253})):(\d{1,5})$/iu;
+const ADDRESS = /^(?:\[([\da-fA-F:.]+)(%[\w.-]+)?\]|([\p{L}\p{M}\p{N}._-]{1,253})):(\d{1,5})$/u;
 
 /**
  * Parses `host:port` or `[ipv6]:port`. Returns undefined if `text` is neither, or if the port is

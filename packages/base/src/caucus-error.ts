@@ -66,6 +66,11 @@ export class CaucusError extends Error {
   readonly retryAfterSeconds: number | undefined;
   readonly oldestRevision: number | undefined;
 
+  /** `instanceof` also accepts the errors of another copy of this package, such as a bundled one. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    return value instanceof Error && value.name === "CaucusError";
+  }
+
   constructor(code: ErrorCode, message: string, options: CaucusErrorOptions = {}) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
     this.code = code;

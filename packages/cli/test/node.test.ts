@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { appendFileSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { appendFileSync, existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
@@ -162,22 +162,6 @@ describe("the data directory of caucus node", () => {
       const file = join(directory, "file");
       appendFileSync(file, "x");
       assert.match(await refused(1, file), /the data directory .*file can't be used: EEXIST/);
-    } finally {
-      rmSync(directory, { recursive: true });
-    }
-  });
-});
-
-describe("bin/caucus.js", () => {
-  it("says what to run when nothing is built", async () => {
-    const directory = mkdtempSync(join(tmpdir(), "caucus-test-"));
-    try {
-      const script = join(directory, "bin", "caucus.mjs");
-      mkdirSync(join(directory, "bin"));
-      copyFileSync(CAUCUS_BIN, script);
-      await using ran = startProgram(process.execPath, [script]);
-      assert.equal((await ran.ended).code, 1);
-      assert.equal(ran.output().err, "caucus: not built yet; run npm run build first\n");
     } finally {
       rmSync(directory, { recursive: true });
     }

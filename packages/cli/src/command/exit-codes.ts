@@ -40,6 +40,11 @@ export class ExitError extends Error {
   override readonly name = "ExitError";
   readonly exit: ExitName;
 
+  /** The bundle has its own copy of this class, and catches the errors of the other one. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    return value instanceof Error && value.name === "ExitError";
+  }
+
   constructor(exit: ExitName, message: string, cause?: unknown) {
     super(message, cause === undefined ? undefined : { cause });
     this.exit = exit;

@@ -1,0 +1,40 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { cpSync, mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { test } from "node:test";
+import { CAUCUS_BIN } from "../testing/caucus-process.ts";
+
+const MAIN = "cli/dist/src/main.js";
+const BUNDLE = "cli/dist/bundle/caucus.cjs";
+const COMPILED = "client/dist/tsconfig.tsbuildinfo";
+
+/** Runs bin/caucus.js beside files that print their names, the oldest first. */
+function runBeside(...files: readonly string[]): string {
+  const packages = mkdtempSync(join(tmpdir(), "caucus-test-"));
+  try {
+    cpSync(dirname(CAUCUS_BIN), join(packages, "cli/bin"), { recursive: true });
+    for (const [seconds, file] of files.entries()) {
+      const path = join(packages, file);
+      mkdirSync(dirname(path), { recursive: true });
+      writeFileSync(path, `process.stdout.write("${file}")`);
+      utimesSync(path, seconds, seconds);
+    }
+    const ran = spawnSync(process.execPath, [join(packages, "cli/bin/caucus.js")]);
+    return `${ran.status} ${ran.stdout}${ran.stderr}`;
+  } finally {
+    rmSync(packages, { recursive: true });
+  }
+}
+
+test("bin/caucus.js says what to run when nothing is built", () => {
+  assert.equal(runBeside(), "1 caucus: not built yet; run npm run build first\n");
+});
+
+test("bin/caucus.js starts the bundle, unless the compiler has run since it was made", () => {
+  assert.equal(runBeside(BUNDLE, MAIN), `0 ${BUNDLE}`, "as npm installs it");
+  assert.equal(runBeside(MAIN, COMPILED, BUNDLE), `0 ${BUNDLE}`);
+  assert.equal(runBeside(MAIN, BUNDLE, COMPILED), `0 ${MAIN}`);
+  assert.equal(runBeside(MAIN, COMPILED), `0 ${MAIN}`);
+});
