@@ -5,10 +5,10 @@
  */
 import { availableParallelism } from "node:os";
 import { relative, resolve } from "node:path";
-import { finished } from "node:stream/promises";
 import { run } from "node:test";
 import { spec } from "node:test/reporters";
 import { pathToFileURL } from "node:url";
+import { withSourcePositions } from "./source-positions.ts";
 import { listFiles } from "./source-tree.ts";
 import { longestFirst, parseTestArguments, selectTestFiles, sourceOf } from "./test-files.ts";
 import { workspacesOf } from "./workspaces.ts";
@@ -54,6 +54,8 @@ async function runFiles(
   timeoutMs: number,
 ): Promise<RunResult> {
   giveChildrenDeadline(timeoutMs);
+  // No test talks to another machine, and reading these would double what a process costs to start.
+  delete process.env["NODE_EXTRA_CA_CERTS"];
   const files = paths.map((path) => resolve(root, path));
   const known = new Set(files);
   const secondsByFile = new Map<string, number>();
@@ -86,8 +88,7 @@ async function runFiles(
     }
   });
   const report = events.compose<NodeJS.ReadWriteStream>(new spec());
-  report.pipe(process.stdout, { end: false });
-  await finished(report);
+  for await (const text of report) process.stdout.write(withSourcePositions(String(text)));
   return { failed: failed || secondsByFile.size < files.length, secondsByFile, totals };
 }
 
@@ -97,7 +98,7 @@ function giveChildrenDeadline(timeoutMs: number): void {
   const outer = process.env["NODE_OPTIONS"] ?? "";
   process.env["CAUCUS_TEST_OUTER_NODE_OPTIONS"] = outer;
   process.env["CAUCUS_TEST_FILE_DEADLINE_MS"] = String(timeoutMs);
-  process.env["NODE_OPTIONS"] = `${outer} --enable-source-maps --import=${preload}`.trim();
+  process.env["NODE_OPTIONS"] = `${outer} --import=${preload}`.trim();
 }
 
 try {

@@ -21,7 +21,7 @@ const STEPS: readonly Step[] = [
   { name: "rules of the repository", command: [node, "tools/dist/src/tidy.js"] },
   {
     name: "tests",
-    command: [node, "--enable-source-maps", "tools/dist/src/run-tests.js"],
+    command: [node, "tools/dist/src/run-tests.js"],
   },
   {
     name: `simulation of ${SIMULATED_SEEDS} seeds`,
