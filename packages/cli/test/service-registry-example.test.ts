@@ -147,6 +147,10 @@ describe("seeds, --id and ports of caucus node", { concurrency: false }, () => {
     assert.equal(values["__caucus_key"], node.key);
     assert.equal(values["__caucus_id"], "7");
     assert.equal(values["__caucus_rpc_addr"], address);
+    // A node says goodbye only to those that it knows.
+    await eventually("the agent in the gossip of the member", async () => {
+      return (await viewOf(port)).live_nodes.length === 2;
+    });
     member.child.kill("SIGTERM");
     assert.equal((await member.ended).code, 0);
     await eventually("its goodbye", async () => {
