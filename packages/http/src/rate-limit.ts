@@ -1,5 +1,4 @@
 import { CaucusError } from "@caucus/base";
-import rateLimit from "@fastify/rate-limit";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 /**
@@ -46,7 +45,7 @@ export async function limitRequests(
 ): Promise<void> {
   if (limit === undefined) return;
   const { max, windowMs } = limit;
-  await app.register(rateLimit, {
+  await app.register(import("@fastify/rate-limit"), {
     max,
     timeWindow: windowMs,
     cache: CLIENTS_MAX,
