@@ -1,29 +1,37 @@
 /**
  * Prints a type and a reader for each answer that the client understands, from the schemas of
- * @caucus/api: those about the `state` or the `cluster`, as the argument says. `npm run fix` writes
+ * @caucus/api: those about `state`, `cluster` or `auth`, as the argument says. `npm run fix` writes
  * them to packages/client/src/answers/.
  */
 import {
   addLearnerSchema,
+  canSchema,
   claimSchema,
   closeSessionSchema,
   clusterEventSchema,
   clusterSchema,
   compactHistorySchema,
+  createTokenSchema,
   deleteSchema,
   explainSchema,
   grantLeaseSchema,
   listLeasesSchema,
+  listQuotasSchema,
+  listRolesSchema,
   listSchema,
+  listTokensSchema,
+  listUsersSchema,
   membersSchema,
   openSessionSchema,
   readyzSchema,
   retentionSchema,
   revokeLeaseSchema,
+  revokeTokenSchema,
   showLeaseSchema,
   showLockSchema,
   txnSchema,
   watchMessageSchema,
+  whoamiSchema,
   writeSchema,
 } from "@caucus/api";
 import { assert } from "@caucus/base";
@@ -37,7 +45,7 @@ interface Schema {
   readonly items?: Schema;
   readonly required?: readonly string[];
   readonly properties?: Readonly<Record<string, Schema>>;
-  readonly additionalProperties?: Schema;
+  readonly additionalProperties?: Schema | false;
 }
 
 const cluster = clusterSchema.response[200];
@@ -87,7 +95,22 @@ const CLUSTER_INTERFACES: Interfaces = [
   ["NodeReadiness", readyzSchema.response[200]],
 ];
 
-const INTERFACES = process.argv[2] === "cluster" ? CLUSTER_INTERFACES : STATE_INTERFACES;
+const role = listRolesSchema.response[200].properties.roles.items;
+
+const AUTH_INTERFACES: Interfaces = [
+  ["Identity", whoamiSchema.response[200]],
+  ["AccessDecision", canSchema.response[200]],
+  ["AuthReceipt", revokeTokenSchema.response[200]],
+  ["CreatedToken", createTokenSchema.response[200]],
+  ["TokenView", listTokensSchema.response[200].properties.tokens.items],
+  ["GrantView", role.properties.grants.items],
+  ["RoleView", role],
+  ["UserView", listUsersSchema.response[200].properties.users.items],
+  ["QuotaView", listQuotasSchema.response[200].properties.quotas.items],
+];
+
+const TOPICS = { state: STATE_INTERFACES, cluster: CLUSTER_INTERFACES, auth: AUTH_INTERFACES };
+const INTERFACES = TOPICS[process.argv[2] as keyof typeof TOPICS];
 
 const NAMES: ReadonlyMap<Schema, string> = new Map(
   INTERFACES.map(([name, schema]) => [schema, name]),
@@ -148,8 +171,8 @@ function readerOfFields(object: Schema): string {
 function typeOf(schema: Schema): string {
   const { additionalProperties, items } = schema;
   if (schema.enum !== undefined) return choicesOf(schema).join(" | ");
-  if (items !== undefined) return `readonly ${typeOf(items)}[]`;
-  if (additionalProperties !== undefined) {
+  if (items !== undefined) return `readonly (${typeOf(items)})[]`;
+  if (additionalProperties) {
     return `Readonly<Record<string, ${typeOf(additionalProperties)}>>`;
   }
   return NAMES.get(schema) ?? scalarOf(schema)?.[0] ?? typeOfFields(schema);
@@ -159,7 +182,7 @@ function readerOf(schema: Schema): string {
   const { additionalProperties, items } = schema;
   if (schema.enum !== undefined) return `oneOf(${choicesOf(schema).join(", ")})`;
   if (items !== undefined) return `listOf(${readerOf(items)})`;
-  if (additionalProperties !== undefined) return `recordOf(${readerOf(additionalProperties)})`;
+  if (additionalProperties) return `recordOf(${readerOf(additionalProperties)})`;
   const name = NAMES.get(schema);
   return name === undefined ? (scalarOf(schema)?.[1] ?? readerOfFields(schema)) : `read${name}`;
 }

@@ -31,8 +31,10 @@ export const ERROR_REASONS = {
   wrong_token: "the token is not the one with which this lease holds the lock or waits for it",
 } as const;
 
-/** Why a node stops or does not start. Never sent to another process. */
+/** Why a node stops or does not start, or a client does not connect. Never sent to another process. */
 type EndReason =
+  /** TLS has failed in a way that trying again does not change. */
+  | "tls"
   /** Another process uses the data directory. */
   | "directory_in_use"
   /** Acknowledged writes of the node differ from those of its leader. */

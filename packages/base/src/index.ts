@@ -1,5 +1,6 @@
 export type { Address } from "./address.ts";
 export { compareAddresses, formatAddress, parseAddress } from "./address.ts";
+export { apiJson } from "./api-json.ts";
 export { assert, assertNever, InvariantViolation } from "./assert.ts";
 export { BoundedQueue } from "./bounded-queue.ts";
 export { ByteReader, DecodeError, utf8At } from "./byte-reader.ts";
@@ -28,6 +29,7 @@ export {
 export { printable } from "./printable.ts";
 export type { Rng } from "./rng.ts";
 export { createSeededRng, nextInteger } from "./rng.ts";
+export { holdsSecret, withoutSecrets } from "./secret-text.ts";
 export { type SentEvent, SentEventReader } from "./sent-events.ts";
 export { compareTexts, latin1, lowerBound } from "./text-order.ts";
 export { type Allowance, TokenBucket } from "./token-bucket.ts";

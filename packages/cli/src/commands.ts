@@ -50,6 +50,14 @@ export const COMMANDS: readonly CommandSource[] = [
     load: async () => (await import("./secret/secret-command.ts")).SECRET_COMMAND,
   },
   {
+    name: "auth",
+    load: async () => (await import("./auth/auth-command.ts")).AUTH_COMMAND,
+  },
+  {
+    name: "profile",
+    load: async () => (await import("./access/profile-commands.ts")).PROFILE_COMMAND,
+  },
+  {
     name: "config",
     load: async () => (await import("./config/config-command.ts")).CONFIG_COMMAND,
   },

@@ -62,6 +62,7 @@ describe("help", () => {
       const { code, out } = await run(command.name, "--help");
       assert.equal(code, 0);
       for (const [field, spec] of Object.entries(command.schema)) {
+        if (spec.settableBy === "environment") continue;
         const start = out.indexOf(`\n  --${optionName(field)}`);
         assert.notEqual(start, -1, field);
         const next = out.indexOf("\n  --", start + 1);

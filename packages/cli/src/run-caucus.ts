@@ -1,11 +1,10 @@
 import { readFileSync } from "node:fs";
-import { assertNever, CaucusError } from "@caucus/base";
+import { assertNever, CaucusError, holdsSecret, withoutSecrets } from "@caucus/base";
 import type { CliCommand, CommandContext } from "./command/command.ts";
 import { commandNamed } from "./command/command-group.ts";
 import { EXIT_CODES, type Exit, ExitError, exitNameOf } from "./command/exit-codes.ts";
 import { overviewText } from "./command/help-text.ts";
 import type { AnySchema } from "./command/option-schema.ts";
-import { holdsSecret, withoutSecrets } from "./command/secret-text.ts";
 import { type CommandSource, loadAll } from "./commands.ts";
 import { refuseUnknownVariables } from "./config/read-environment.ts";
 
@@ -37,7 +36,7 @@ async function dispatch(
   if (argv.some(holdsSecret)) {
     throw new ExitError(
       "usage",
-      "a secret must not be an argument, which every user of this machine can see: put it into a file for --secret-file or --invitation-file",
+      "a secret must not be an argument, which every user of this machine can see: put it into a file for --secret-file, --token-file or --invitation-file",
     );
   }
   const [name, ...rest] = argv;

@@ -10,6 +10,7 @@ import {
 import { nodeTransport } from "./transport/node-transport.ts";
 import type { Transport } from "./transport/transport.ts";
 import { webTransport } from "./transport/web-transport.ts";
+import { type TokenSource, withToken } from "./transport/with-token.ts";
 
 export interface ClientOptions {
   /**
@@ -21,6 +22,11 @@ export interface ClientOptions {
    * Default: the cluster of the first node that answers.
    */
   readonly cluster?: string;
+  /**
+   * A token or JWT. A function is called before the first request, and whenever a node refuses what
+   * it gave. Tokens are sent only over https, or to this machine.
+   */
+  readonly token?: TokenSource | undefined;
   /** Timeout of a whole call, including all its attempts, in ms. Default 5,000; 1 to 60,000. */
   readonly timeoutMs?: number;
   /**
@@ -44,7 +50,7 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-export type ClientConfig = Required<Omit<ClientOptions, "cluster">> &
+export type ClientConfig = Required<Omit<ClientOptions, "cluster" | "token">> &
   Pick<ClientOptions, "cluster">;
 
 /** Default and range of each number. */
@@ -63,6 +69,7 @@ export function resolveClientConfig(options: ClientOptions): ClientConfig {
   const {
     endpoints = [],
     cluster,
+    token,
     transport = isNode ? nodeTransport() : webTransport(),
     ...timeouts
   } = options;
@@ -76,7 +83,7 @@ export function resolveClientConfig(options: ClientOptions): ClientConfig {
   problems.refuse();
   return {
     ...config,
-    transport,
+    transport: token === undefined ? transport : withToken(transport, token),
     endpoints: endpoints.map((endpoint) => endpoint.replace(/\/+$/, "")),
     ...(cluster === undefined ? {} : { cluster }),
   };

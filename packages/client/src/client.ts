@@ -1,3 +1,4 @@
+import { type AuthCalls, authOf } from "./auth-calls.ts";
 import { type CallOptions, type ClientOptions, resolveClientConfig } from "./client-config.ts";
 import { type ClusterCalls, clusterCallsOf } from "./cluster-calls.ts";
 import { type HistoryCalls, historyOf } from "./keys/history.ts";
@@ -19,6 +20,7 @@ export interface Client extends Keys, Locks, HistoryCalls, ClusterCalls {
   lease(options: LeaseOptions): Promise<Lease>;
   /** The same keys, with writes that count exactly once. `signal` ends the session. */
   session(options?: CallOptions): Promise<Session>;
+  readonly auth: AuthCalls;
   readonly leases: LeaseCalls;
   readonly sessions: Sessions;
 }
@@ -33,6 +35,7 @@ export function createClient(options: ClientOptions): Client {
     ...clusterCallsOf(loop),
     lease: (wanted) => openLease(loop, wanted),
     session: (call) => openSession(loop, call),
+    auth: authOf(loop),
     leases: leasesOf(loop),
     sessions: sessionsOf(loop),
   };

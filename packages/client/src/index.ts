@@ -5,6 +5,17 @@ export { CaucusError, type ErrorCode } from "@caucus/base";
 export type { ClusterView, DeleteReceipt } from "./answers/adapted-answers.ts";
 export { parseClusterEvent } from "./answers/adapted-answers.ts";
 export type {
+  AccessDecision,
+  AuthReceipt,
+  CreatedToken,
+  GrantView,
+  Identity,
+  QuotaView,
+  RoleView,
+  TokenView,
+  UserView,
+} from "./answers/auth-answers.ts";
+export type {
   ClusterEvent,
   ClusterState,
   Explanation,
@@ -27,6 +38,7 @@ export type {
   Retention,
   WriteReceipt,
 } from "./answers/state-answers.ts";
+export type { AccessQuestion, QuotaLimits, RoleContent, TokenRequest } from "./auth-calls.ts";
 export { type Client, createClient } from "./client.ts";
 export { type CallOptions, CLIENT_OPTIONS, type ClientOptions } from "./client-config.ts";
 export type { LearnerOptions, PolicyChange, VoterOptions } from "./cluster-calls.ts";
@@ -63,3 +75,4 @@ export {
   type TransportResponse,
 } from "./transport/transport.ts";
 export { webTransport } from "./transport/web-transport.ts";
+export type { TokenSource } from "./transport/with-token.ts";

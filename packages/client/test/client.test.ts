@@ -129,7 +129,7 @@ describe("failing writes", () => {
     const endpoints = [busy.endpoint, node.endpoint];
     assert.equal((await createClient({ endpoints }).write("a", "1")).revision, 7);
     const alone = createClient({ endpoints: [busy.endpoint], timeoutMs: 300 });
-    await assert.rejects(alone.write("a", "1"), { code: "overloaded", outcome: "not_applied" });
+    await assert.rejects(alone.write("a", "1"), { code: "rate_limited", outcome: "not_applied" });
   });
 });
 

@@ -1,13 +1,23 @@
 import type { TestContext } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { type Client, createClient, type Subscription, type Transport } from "../src/index.ts";
+import {
+  type Client,
+  createClient,
+  type Subscription,
+  type TokenSource,
+  type Transport,
+} from "../src/index.ts";
 
 /** The body of an answer, which is an error if it has a `status`; or "hang", or "cut". */
 type ScriptedAnswer = Readonly<Record<string, unknown>> | "hang" | "cut";
 
 export interface Script {
+  readonly token?: TokenSource;
   /** Undefined answers only the question for the latest revision, which is 10. */
-  readonly answer?: (url: URL) => ScriptedAnswer | undefined | Promise<ScriptedAnswer>;
+  readonly answer?: (
+    url: URL,
+    authorization?: string,
+  ) => ScriptedAnswer | undefined | Promise<ScriptedAnswer>;
   /** The messages of each subscription. After them, the node is silent. */
   readonly streams?: readonly Iterable<object | "cut">[];
 }
@@ -28,7 +38,7 @@ export function retentionAt(revision: number): ScriptedAnswer {
 /** A client of the nodes `a` and `b`, without sockets and in virtual time. */
 export function scriptedCluster(
   { mock }: TestContext,
-  { answer, streams = [] }: Script,
+  { answer, streams = [], token }: Script,
 ): ScriptedCluster {
   let nowMs = 0;
   const timers = new Set<{ readonly atMs: number; readonly run: () => void }>();
@@ -43,14 +53,14 @@ export function scriptedCluster(
   const requests: URL[] = [];
   const subscriptions: (Subscription & { readonly endpoint: string })[] = [];
   const transport: Transport = {
-    async send({ signal, url }) {
+    async send({ headers, signal, url }) {
       requests.push(new URL(url));
-      const body = (await answer?.(new URL(url))) ?? retentionAt(10);
+      const body = (await answer?.(new URL(url), headers["authorization"])) ?? retentionAt(10);
       if (body === "cut") throw new Error("cut");
       if (body === "hang") return hang(signal);
       return {
         status: Number(body["status"] ?? 200),
-        header: () => undefined,
+        header: (name) => body[name]?.toString(),
         text: JSON.stringify(body),
       };
     },
@@ -70,7 +80,8 @@ export function scriptedCluster(
     }
     await setImmediate();
   }
-  const client = createClient({ endpoints: ["http://a", "http://b"], transport });
+  const scheme = token === undefined ? "http" : "https";
+  const client = createClient({ endpoints: [`${scheme}://a`, `${scheme}://b`], token, transport });
   return { client, requests, subscriptions, pass };
 }
 

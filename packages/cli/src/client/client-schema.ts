@@ -1,8 +1,12 @@
+import type { Partially } from "@caucus/base";
 import { CLIENT_OPTIONS, type Client, createClient } from "@caucus/client";
+import { accessOptions } from "../access/access-options.ts";
+import { ACCESS_SCHEMA, type AccessFlags } from "../access/access-schema.ts";
 import { declared, type OptionSchema } from "../command/option-schema.ts";
 
 /** The flags of every command that talks to a cluster. */
-export interface ClientFlags {
+export interface ClientFlags extends AccessFlags {
+  readonly profile: string | undefined;
   readonly endpoint: readonly string[];
   readonly json: boolean;
   readonly timeoutMs: number;
@@ -23,14 +27,26 @@ export const CLIENT_SCHEMA: OptionSchema<ClientFlags> = {
   endpoint: {
     type: "endpoint-list",
     default: DEFAULT_ENDPOINTS,
-    doc: "HTTP addresses of one or more nodes of the cluster, tried in turn. The environment variable CAUCUS_ENDPOINT sets another default.",
+    doc: "HTTP addresses of one or more nodes of the cluster, tried in turn. With a CA or a credential, host:port means https. The environment variable CAUCUS_ENDPOINT sets another default.",
   },
   json: { type: "flag", doc: "Prints JSON for programs." },
   timeoutMs: declared(CLIENT_OPTIONS.timeoutMs, "How long the command waits for answers in total."),
+  profile: {
+    type: "text",
+    placeholder: "NAME",
+    doc: "Takes addresses, CA and credential from this profile; see caucus profile.",
+  },
+  ...ACCESS_SCHEMA,
 };
 
-export function clientOf({ endpoint, timeoutMs }: Omit<ClientFlags, "json">): Client {
-  return createClient({ endpoints: endpoint, timeoutMs });
+export function clientOf(flags: Pick<ClientFlags, "endpoint"> & Partially<ClientFlags>): Client {
+  const { endpoint: endpoints, timeoutMs } = flags;
+  return createClient({ endpoints, ...(timeoutMs && { timeoutMs }), ...accessOptions(flags) });
+}
+
+/** The endpoint of another member, which is reached in the same way as the given ones. */
+export function endpointAt({ endpoint }: ClientFlags, address: string): string {
+  return `${endpoint.some((given) => given.startsWith("https:")) ? "https" : "http"}://${address}`;
 }
 
 /** Formats the output of `--json`. */

@@ -1,5 +1,5 @@
 /** `caucus kv`: reads and writes keys from a shell. Values can be arbitrary bytes. */
-import { printable } from "@caucus/base";
+import { apiJson, printable } from "@caucus/base";
 import type { Client, ListEntry } from "@caucus/client";
 import { type CliCommand, defineCommand } from "../command/command.ts";
 import { defineCommandGroup } from "../command/command-group.ts";
@@ -8,7 +8,7 @@ import type { OptionSchema } from "../command/option-schema.ts";
 import { KEY, missingKey } from "./arguments.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf, jsonText } from "./client-schema.ts";
 import { COMPACT, HISTORY, RETENTION, WATCH } from "./history-commands.ts";
-import { apiJson, bytesOf, shownValue } from "./output.ts";
+import { bytesOf, shownValue } from "./output.ts";
 import { tableText } from "./table-text.ts";
 import { DELETE, PUT, TXN } from "./write-commands.ts";
 

@@ -1,6 +1,7 @@
 /** `caucus lock` and `caucus elect`: run a program while holding a lock, or show who holds it. */
 import { printable } from "@caucus/base";
 import { type HeldLock, type Holder, LOCK_TTL_MS, TTL_RANGE } from "@caucus/client";
+import { accessVariables } from "../access/access-layers.ts";
 import { type CliCommand, type CommandContext, defineCommand } from "../command/command.ts";
 import { type Exit, ExitError } from "../command/exit-codes.ts";
 import type { OptionSchema } from "../command/option-schema.ts";
@@ -147,6 +148,7 @@ async function holdForProgram(
     clearTimeout(notice);
     program = new GuardedProgram(argv, {
       ...context.environment,
+      ...accessVariables(flags),
       CAUCUS_ENDPOINT: flags.endpoint.join(),
       CAUCUS_LOCK: name,
       CAUCUS_LOCK_TOKEN: `${token}`,

@@ -1,19 +1,8 @@
 /** What commands print of the results of the client. */
+import { apiJson } from "@caucus/base";
 import type { StoredValue } from "@caucus/client";
 import type { ByteSink, CommandContext } from "../command/command.ts";
 import { jsonText } from "./client-schema.ts";
-
-/** Gives a result the field names of the HTTP API, which everything that `--json` prints has. */
-export function apiJson(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(apiJson);
-  if (typeof value !== "object" || value === null) return value;
-  return Object.fromEntries(
-    Object.entries(value).map(([name, field]) => [
-      name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`),
-      apiJson(field),
-    ]),
-  );
-}
 
 /** Prints `result` for programs, or `text` for people. */
 export function print(

@@ -1,13 +1,14 @@
 /** `caucus status`: shows the cluster as its nodes see it. */
+import { CaucusError } from "@caucus/base";
 import type { Client, ClusterView, MemberView } from "@caucus/client";
 import { type CliCommand, type CommandContext, defineCommand } from "../command/command.ts";
-import { ExitError, type ExitName } from "../command/exit-codes.ts";
+import { ExitError, type ExitName, exitNameOf } from "../command/exit-codes.ts";
 import type { OptionSchema } from "../command/option-schema.ts";
 import {
   CLIENT_SCHEMA,
   type ClientFlags,
   clientOf,
-  DEFAULT_ENDPOINTS,
+  endpointAt,
   jsonText,
 } from "./client-schema.ts";
 import { tableText } from "./table-text.ts";
@@ -31,7 +32,8 @@ export const STATUS_COMMAND: CliCommand = defineCommand<ClientFlags>({
   summary: "shows the members of a cluster, its leader, terms and log indexes",
   about: ["Shows the members of a cluster, who leads, and how far each member's log has come."],
   schema: STATUS_SCHEMA,
-  run: runStatus,
+  run: (flags, context, _, sources) =>
+    runStatus(flags, context, sources["endpoint"]?.kind === "default"),
 });
 
 /** One row of the table: a member of the cluster, or a non-member at one of the given endpoints. */
@@ -40,21 +42,26 @@ interface NodeReport {
   readonly member: MemberView | undefined;
   readonly view: ClusterView | undefined;
   /** Why `view` is undefined. */
-  readonly error: string | undefined;
+  readonly error: CaucusError | undefined;
 }
 
-async function runStatus(flags: ClientFlags, context: CommandContext): Promise<ExitName> {
+async function runStatus(
+  flags: ClientFlags,
+  context: CommandContext,
+  isDefault: boolean,
+): Promise<ExitName> {
   const client = clientOf(flags);
   const given = await Promise.all(flags.endpoint.map((one) => reportOf(client, one, undefined)));
   const seen = bestView(given);
   if (seen === undefined) {
-    const reasons = given.map((report) => report.error).join("; ");
+    const refused = given.find(({ error }) => ["denied", "usage"].includes(exitNameOf(error)));
+    if (refused !== undefined) throw refused.error;
+    const reasons = given.map((report) => report.error?.message).join("; ");
     throw new ExitError("unavailable", `no node answered: ${reasons}`);
   }
   // The user did not choose the default endpoints, so leave out those that do not answer.
-  const isDefault = flags.endpoint === DEFAULT_ENDPOINTS;
   const wanted = isDefault ? given.filter((report) => report.view !== undefined) : given;
-  const reports = await withMembers(client, seen, wanted);
+  const reports = await withMembers(client, flags, seen, wanted);
   context.stdout.write(flags.json ? jsonText(jsonOf(seen, reports)) : readableText(seen, reports));
   return "ok";
 }
@@ -67,8 +74,7 @@ async function reportOf(
   try {
     return { endpoint, member, view: await client.status(endpoint), error: undefined };
   } catch (thrown) {
-    const error = thrown instanceof Error ? thrown.message : String(thrown);
-    return { endpoint, member, view: undefined, error };
+    return { endpoint, member, view: undefined, error: CaucusError.from(thrown) };
   }
 }
 
@@ -84,6 +90,7 @@ function bestView(reports: readonly NodeReport[]): ClusterView | undefined {
 /** All members by id, then the non-members at the given endpoints. */
 async function withMembers(
   client: Client,
+  flags: ClientFlags,
   seen: ClusterView,
   given: readonly NodeReport[],
 ): Promise<readonly NodeReport[]> {
@@ -92,7 +99,7 @@ async function withMembers(
     members.map(async (member) => {
       const asked = given.find((report) => report.view?.node.id === member.id);
       if (asked !== undefined) return { ...asked, member };
-      return await reportOf(client, `http://${member.apiAddress}`, member);
+      return await reportOf(client, endpointAt(flags, member.apiAddress), member);
     }),
   );
   const endpoints = new Set(known.map((report) => report.endpoint));
@@ -107,7 +114,7 @@ function readableText(seen: ClusterView, reports: readonly NodeReport[]): string
     member?.role ?? "no",
     view === undefined ? "no answer" : roleText(view),
     ...[view?.term, view?.commitIndex, view?.appliedIndex, view?.lastLogIndex].map(numberText),
-    view?.node.version ?? error ?? "",
+    view?.node.version ?? error?.message ?? "",
   ]);
   const leader = seen.leader === undefined ? "none known" : `node ${seen.leader}`;
   const change = seen.joint ? ", membership change in progress" : "";
@@ -139,7 +146,7 @@ function jsonOf(seen: ClusterView, reports: readonly NodeReport[]): object {
     applied_index: view?.appliedIndex ?? null,
     last_log_index: view?.lastLogIndex ?? null,
     version: view?.node.version ?? null,
-    error: error ?? null,
+    error: error?.message ?? null,
   }));
   return {
     cluster_id: seen.clusterId ?? null,

@@ -55,7 +55,8 @@ const ADD: CliCommand = defineCommand<AddFlags>({
     const deadlineMs = performance.now() + flags.timeoutMs;
     const client = clientOf(flags);
     const receipt = await client.addLearner(id, rpcAddress === undefined ? {} : { rpcAddress });
-    if (!flags.noWait) await untilCaughtUp(client, id, deadlineMs, context);
+    if (!flags.noWait)
+      await untilCaughtUp(() => leaderView(client, flags), id, deadlineMs, context);
     // A node that already votes stays a voter.
     const role = receipt.voters.includes(id) ? "voter" : "learner";
     const said = `node ${id} is a ${role}${flags.noWait ? "" : " and up to date"}`;
@@ -68,7 +69,7 @@ const CATCH_UP_POLL_MS = 100;
 
 /** Waits until the node has every entry that was committed when the wait began. */
 async function untilCaughtUp(
-  client: Client,
+  look: () => Promise<ClusterView>,
   id: number,
   deadlineMs: number,
   { stderr }: CommandContext,
@@ -77,7 +78,7 @@ async function untilCaughtUp(
   let target: number | undefined;
   try {
     while (performance.now() < deadlineMs) {
-      const view = await leaderView(client);
+      const view = await look();
       const match = view.members.find((member) => member.id === id)?.matchIndex ?? 0;
       target ??= view.commitIndex;
       if (match >= target) return;

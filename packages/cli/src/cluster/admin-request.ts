@@ -1,6 +1,6 @@
 /** Shared by the commands that manage the members of a cluster. */
-import { type Client, type ClusterView, createClient } from "@caucus/client";
-import { CLIENT_SCHEMA, type ClientFlags } from "../client/client-schema.ts";
+import type { Client, ClusterView } from "@caucus/client";
+import { CLIENT_SCHEMA, type ClientFlags, endpointAt } from "../client/client-schema.ts";
 import { ExitError } from "../command/exit-codes.ts";
 import type { OptionSchema } from "../command/option-schema.ts";
 
@@ -24,13 +24,12 @@ export function idOf(text: string | undefined): number {
  * Returns the leader's view, because it has the most details. If the leader does not respond,
  * returns the view of another node.
  */
-export async function leaderView(client: Client): Promise<ClusterView> {
+export async function leaderView(client: Client, flags: ClientFlags): Promise<ClusterView> {
   const view = await client.cluster();
   const leader = view.members.find((member) => member.isLeader);
   if (leader === undefined || leader.id === view.node.id) return view;
-  const endpoint = `http://${leader.apiAddress}`;
   try {
-    return await createClient({ endpoints: [endpoint], timeoutMs: 1_000 }).status(endpoint);
+    return await client.status(endpointAt(flags, leader.apiAddress), { timeoutMs: 1_000 });
   } catch {
     return view;
   }

@@ -1,4 +1,6 @@
 import { CaucusError } from "@caucus/base";
+import type { Client } from "@caucus/client";
+import { clientOf } from "../client/client-schema.ts";
 import { ExitError } from "../command/exit-codes.ts";
 import type { AnySchema } from "../command/option-schema.ts";
 import { readConfigLayer, readConfigText } from "../config/config-file.ts";
@@ -7,6 +9,7 @@ import { type Environment, readEnvironment } from "../config/read-environment.ts
 import { resolveMemberSettings } from "../node/member-settings.ts";
 import { NODE_SCHEMA, type NodeFlags } from "../node/node-schema.ts";
 import type { Addresses } from "../node/resolve-addresses.ts";
+import { secretSourceOf } from "../secret/secret-source.ts";
 import type { LocalNode } from "./cluster-directory.ts";
 
 /** The settings of a node that other processes need. */
@@ -15,6 +18,9 @@ export interface NodeConf {
   /** The node's `--id`. */
   readonly label: number;
   readonly addresses: Addresses;
+  readonly endpoint: string;
+  /** A client, by default of this node alone. It is root if the node has a secret. */
+  client(timeoutMs?: number, endpoints?: readonly string[]): Client;
   /** An absolute path; undefined if the node keeps its data in memory. */
   readonly dataDir: string | undefined;
 }
@@ -36,7 +42,20 @@ export function readNodeConf(node: LocalNode, environment: Environment): NodeCon
   try {
     const settings = resolveMemberSettings(flags, flags.id, "");
     const { addresses } = settings;
-    return { node, label: flags.id, addresses, dataDir: settings.node.dataDirectory };
+    const source = secretSourceOf(flags, environment);
+    const access =
+      source?.kind === "variable" ? { secret: source.text } : { secretFile: source?.path };
+    const endpoint = `${source === undefined ? "http" : "https"}://${addresses.api}`;
+    const client: NodeConf["client"] = (timeoutMs, endpoints = [endpoint]) =>
+      clientOf({ ...access, endpoint: endpoints, timeoutMs });
+    return {
+      node,
+      label: flags.id,
+      addresses,
+      endpoint,
+      client,
+      dataDir: settings.node.dataDirectory,
+    };
   } catch (thrown) {
     const { message } = CaucusError.from(thrown);
     throw new ExitError("usage", `${shownConf}: ${message}`, thrown);

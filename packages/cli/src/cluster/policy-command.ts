@@ -44,7 +44,7 @@ export const POLICY_COMMAND: CliCommand = defineCommand<PolicyFlags>({
     };
     const isChange = Object.keys(change).length > 0;
     const changed = isChange ? await client.setMembershipPolicy(change) : undefined;
-    const view = await leaderView(client);
+    const view = await leaderView(client, flags);
     const policy = changed ?? view.policy;
     const { decisions } = view;
     context.stdout.write(

@@ -3,7 +3,6 @@
  * ready.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { createClient } from "@caucus/client";
 import { jsonText } from "../client/client-schema.ts";
 import { type CliCommand, defineCommand } from "../command/command.ts";
 import { ExitError, type ExitName } from "../command/exit-codes.ts";
@@ -133,11 +132,9 @@ async function waitUntilReady(
   }
 }
 
-async function whyNotReady({ addresses, node }: NodeConf): Promise<string | undefined> {
-  const endpoint = `http://${addresses.api}`;
+async function whyNotReady({ client, endpoint, node }: NodeConf): Promise<string | undefined> {
   try {
-    const client = createClient({ endpoints: [endpoint], timeoutMs: 1_000 });
-    const { ready, reasons } = await client.health(endpoint);
+    const { ready, reasons } = await client(1_000).health(endpoint);
     return ready ? undefined : `Node ${node.name} is not ready: ${reasons.join("; ")}`;
   } catch (thrown) {
     const reason = thrown instanceof Error ? thrown.message : String(thrown);

@@ -2,7 +2,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { accessSync, closeSync, constants } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { createClient } from "@caucus/client";
 import { EXIT_CODES, ExitError, type ExitName } from "../command/exit-codes.ts";
 import { MAIN_PATH } from "../main-path.ts";
 import { makeDirectory } from "../make-directory.ts";
@@ -125,14 +124,14 @@ function spawnNode(node: LocalNode, level: string | undefined): ChildProcess {
 
 async function untilListening(
   child: ChildProcess,
-  { addresses, node }: NodeConf,
+  conf: NodeConf,
   showProgress: () => void,
 ): Promise<void> {
   let end: ExitName | undefined;
   child.once("error", () => (end = "failure"));
   child.once("exit", (code) => (end = exitOf(code)));
-  const endpoint = `http://${addresses.api}`;
-  const client = createClient({ endpoints: [endpoint], timeoutMs: 1_000 });
+  const { addresses, endpoint, node } = conf;
+  const client = conf.client(1_000);
   const deadlineMs = performance.now() + LISTEN_LIMIT_MS;
   while (performance.now() < deadlineMs) {
     if (end !== undefined) {

@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Client, createClient } from "@caucus/client";
 import type { ClusterReport } from "./cluster-report.ts";
 import type { NodeConf } from "./node-conf.ts";
 
@@ -22,23 +21,22 @@ export interface TestResult {
   readonly nodes: readonly TestedNode[];
 }
 
-/** Checks the health of every node, writes a key, and reads it from each node. Never rejects. */
+/** Checks the health of every node, writes a key, and reads it from each node. */
 export async function testNodes(
   confs: readonly NodeConf[],
   value: string,
   report: ClusterReport,
 ): Promise<TestResult> {
-  const endpoints = confs.map(({ addresses }) => `http://${addresses.api}`);
-  const client = createClient({ endpoints });
+  const endpoints = confs.map(({ endpoint }) => endpoint);
   const healthy = new Set<NodeConf>();
   for (const conf of confs) {
     report.info(`Checking ${conf.node.name}...`);
-    if (await isHealthy(client, conf, report)) healthy.add(conf);
+    if (await isHealthy(conf, report)) healthy.add(conf);
   }
   report.info("Setting a test key...");
   const isWritten = await attempt(report, async () => {
-    const { revision } = await client.write(TEST_KEY, value);
-    report.success(`${TEST_KEY} is ${JSON.stringify(value)} (revision ${revision})`);
+    const receipt = await confs[0]?.client(undefined, endpoints).write(TEST_KEY, value);
+    report.success(`${TEST_KEY} is ${JSON.stringify(value)} (revision ${receipt?.revision})`);
   });
   const nodes: TestedNode[] = [];
   if (isWritten) report.info("Reading the test key from all nodes...");
@@ -55,8 +53,9 @@ export async function testNodes(
   return { passed, nodes };
 }
 
-async function isHealthy(client: Client, conf: NodeConf, report: ClusterReport): Promise<boolean> {
-  const endpoint = `http://${conf.addresses.api}`;
+async function isHealthy(conf: NodeConf, report: ClusterReport): Promise<boolean> {
+  const { endpoint } = conf;
+  const client = conf.client();
   return await attempt(report, async () => {
     const { ready, reasons } = await client.health(endpoint);
     if (!ready) throw new Error(`${conf.node.name} is not ready: ${reasons.join("; ")}`);
@@ -72,7 +71,7 @@ async function readFrom(
   value: string,
   report: ClusterReport,
 ): Promise<string | null | undefined> {
-  const client = createClient({ endpoints: [`http://${conf.addresses.api}`], timeoutMs: 2_000 });
+  const client = conf.client(2_000);
   const deadlineMs = performance.now() + REPLICATION_LIMIT_MS;
   let found: string | null = null;
   const look = async (): Promise<void> => {

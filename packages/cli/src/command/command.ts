@@ -1,5 +1,6 @@
 /** Defines commands from a schema of their options and a function, and runs them. */
 import { CaucusError } from "@caucus/base";
+import { accessLayer } from "../access/access-layers.ts";
 import { describeSource, type Layer, type Sources, unwrap } from "../config/layers.ts";
 import { type Environment, readEnvironment } from "../config/read-environment.ts";
 import type { TextSink } from "../console-logger.ts";
@@ -80,7 +81,12 @@ export function defineCommand<Values>(options: CommandOptions<Values>): CliComma
       const files = "conf" in help.schema ? await import("../config/config-file.ts") : undefined;
       const parsed = parseOptions(options.schema, argv, {
         positionals: help.positionals,
-        below: (flags) => layersBelow(help, flags, context.environment, files),
+        layers(flags) {
+          const layers = [flags, ...layersBelow(help, flags, context.environment, files)];
+          return "profile" in help.schema
+            ? [accessLayer(help.schema, layers, context.environment)]
+            : layers;
+        },
       });
       switch (parsed.kind) {
         case "help":

@@ -86,7 +86,8 @@ function rulesOf({ name, schema, subcommands }: CommandHelp): Rules {
       `${name} *--${optionName(field)} `,
       "choices" in spec ? spec.choices : [],
     ]);
-  const flags = [...Object.keys(schema), "help"].map((field) => `--${optionName(field)}`);
+  const fields = Object.keys(schema).filter((field) => schema[field]?.settableBy !== "environment");
+  const flags = [...fields, "help"].map((field) => `--${optionName(field)}`);
   return [...values, [`${name} *`, flags]];
 }
 

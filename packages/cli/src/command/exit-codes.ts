@@ -26,6 +26,7 @@ export const EXIT_CODES = {
   conditionFailed: { code: 11, doc: "a condition does not hold, or somebody else holds the lock" },
   lost: { code: 12, doc: "the lock or lease was lost" },
   compacted: { code: 13, doc: "the revision is no longer kept" },
+  denied: { code: 14, doc: "the credential is missing or refused, or lacks the right" },
   cannotRun: { code: 127, doc: "the command that was to run under a lock can't be started" },
   interrupted: { code: 130, doc: "ended by a second signal, or by one while waiting for a lock" },
 } as const;
@@ -63,6 +64,9 @@ export function exitNameOf(thrown: unknown): ExitName {
     case "invalid_argument":
     case "future_revision":
       return "usage";
+    case "unauthenticated":
+    case "permission_denied":
+      return "denied";
     case "lock_held":
       return "conditionFailed";
     case "lock_lost":

@@ -1,4 +1,5 @@
 /** Writes the help texts, from the same schemas that are used to parse the options. */
+import { variableName } from "../config/read-environment.ts";
 import { EXIT_CODES } from "./exit-codes.ts";
 import type { Positional } from "./option-parser.ts";
 import {
@@ -105,6 +106,9 @@ function schemaLines(schema: AnySchema): readonly string[] {
 }
 
 function optionLines(name: string, spec: OptionSpec): string[] {
+  if (spec.settableBy === "environment") {
+    return [`  ${variableName(name)} (in the environment)`, ...wrap(spec.doc, INDENT), ""];
+  }
   const names = [name, ...(spec.aliases ?? [])].map((one) => `--${one}`).join(", ");
   const value = spec.type === "flag" ? "" : ` ${spec.placeholder ?? placeholder(spec)}`;
   const fallback = defaultText(spec);

@@ -78,7 +78,7 @@ describe("parseOptions", () => {
   it("takes the value of another source, and names that source when its value is bad", () => {
     const below = (text: string): ParserOptions => {
       const source = { kind: "environment", name: "CAUCUS_LOG" } as const;
-      return { below: () => [new Map([["logLevel", { source, texts: [text] }]])] };
+      return { layers: (flags) => [flags, new Map([["logLevel", { source, texts: [text] }]])] };
     };
     assert.equal(valuesOf([], below("debug")).logLevel, "debug");
     assert.equal(valuesOf(["--log-level", "warn"], below("debug")).logLevel, "warn");

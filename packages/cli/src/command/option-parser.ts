@@ -6,6 +6,7 @@ import {
   type RawValue,
   type Sources,
 } from "../config/layers.ts";
+import { variableName } from "../config/read-environment.ts";
 import { nearestName } from "./nearest-name.ts";
 import { type AnySchema, namesOf, type OptionSchema } from "./option-schema.ts";
 
@@ -36,8 +37,8 @@ export interface Positional {
 export interface ParserOptions {
   /** Default none. */
   readonly positionals?: readonly Positional[];
-  /** Layers for options not given as flags, highest priority first. Default none. */
-  readonly below?: (flags: Layer) => readonly Layer[];
+  /** All layers, highest priority first. Default: only the flags. */
+  readonly layers?: (flags: Layer) => readonly Layer[];
 }
 
 /**
@@ -52,7 +53,7 @@ export function parseOptions<Values>(
   const collected = collect(schema as AnySchema, argv);
   if (collected.kind !== "collected") return collected;
   const { layer, positionals } = collected;
-  const merged = mergeLayers(schema, [layer, ...(options.below?.(layer) ?? [])]);
+  const merged = mergeLayers(schema, options.layers?.(layer) ?? [layer]);
   if (merged.kind === "error") return merged;
   const { sources, values } = merged;
   const allowed = options.positionals ?? [];
@@ -108,6 +109,10 @@ function collect(schema: AnySchema, argv: readonly string[]): Collected {
     const field = names.get(name.slice(2).replaceAll("_", "-"));
     if (field === undefined) {
       return { kind: "error", message: unknownOption(name, names) };
+    }
+    if (schema[field]?.settableBy === "environment") {
+      const message = `${name} is refused, because every user of this machine can see arguments; use ${name}-file or ${variableName(field)}`;
+      return { kind: "error", message };
     }
     let text = equals < 0 ? undefined : argument.slice(equals + 1);
     if (text === undefined && schema[field]?.type === "flag") text = "true";

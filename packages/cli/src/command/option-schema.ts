@@ -15,9 +15,9 @@ interface OptionBase {
   readonly placeholder?: string;
   /**
    * Where the option may be set: only by a flag, by a flag or the environment, or (default) also in
-   * a configuration file.
+   * a configuration file. Secrets are only for the environment: every user can see arguments.
    */
-  readonly settableBy?: "flag" | "flag-or-environment";
+  readonly settableBy?: "flag" | "environment" | "flag-or-environment";
 }
 
 /** `--bootstrap`, or `--bootstrap=false`. */
@@ -234,7 +234,7 @@ export function allowedText(spec: OptionSpec): string {
     case "address-list":
       return "host:port, like 127.0.0.1:10001 or [::1]:10001, with a port from 1 to 65535";
     case "endpoint-list":
-      return "http://host:port or host:port";
+      return "http://host:port, https://host:port or host:port";
     case "host-list":
       return "a name like db1.example, without a port";
     case "origin-list":

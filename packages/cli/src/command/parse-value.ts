@@ -1,4 +1,4 @@
-import { formatAddress, isInRange, parseAddress } from "@caucus/base";
+import { formatAddress, holdsSecret, isInRange, parseAddress } from "@caucus/base";
 import {
   allowedText,
   isList,
@@ -6,7 +6,6 @@ import {
   type OptionSpec,
   type OptionValue,
 } from "./option-schema.ts";
-import { holdsSecret } from "./secret-text.ts";
 
 export type ParsedValue =
   | { readonly kind: "value"; readonly value: OptionValue }
@@ -17,7 +16,7 @@ export type ParsedValue =
  * Only lists accept more than one text.
  */
 export function parseValue(name: string, spec: OptionSpec, texts: readonly string[]): ParsedValue {
-  if (texts.some(holdsSecret)) {
+  if (spec.settableBy !== "environment" && texts.some(holdsSecret)) {
     return { kind: "error", message: `${name} must be ${allowedText(spec)}, not a secret` };
   }
   if (isList(spec)) return parseList(name, spec, texts);

@@ -94,7 +94,7 @@ function variablesOf(schema: AnySchema): ReadonlyMap<string, string> {
 }
 
 /** `data-dir` → `CAUCUS_DATA_DIR`. */
-function variableName(option: string): string {
+export function variableName(option: string): string {
   return PREFIX + option.replaceAll("-", "_").toUpperCase();
 }
 

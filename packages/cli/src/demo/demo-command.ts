@@ -3,7 +3,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Client, createClient } from "@caucus/client";
+import type { Client } from "@caucus/client";
+import { clientOf } from "../client/client-schema.ts";
 import { type CliCommand, type CommandContext, defineCommand } from "../command/command.ts";
 import { EXIT_CODES, ExitError, type ExitName, exitNameOf } from "../command/exit-codes.ts";
 import { checkPorts } from "../node/port-check.ts";
@@ -11,6 +12,7 @@ import { watchStopSignals } from "../stop-signal.ts";
 import { type ChildEnd, type DemoChild, describeEnd, startDemoChild } from "./demo-child.ts";
 import { createDemoOutput, type DemoOutput, welcomeText } from "./demo-output.ts";
 import { DEMO_NODES, DEMO_SCHEMA, type DemoFlags } from "./demo-schema.ts";
+import { type DemoFiles, prepareSecret, prepareToken } from "./demo-security.ts";
 import { reviveOnSignal } from "./revive-nodes.ts";
 
 const HOST = "127.0.0.1";
@@ -67,15 +69,23 @@ async function runCluster(
     },
   });
   try {
+    const files = flags.secure ? await prepareSecret(dataDir) : undefined;
+    const secret = files === undefined ? [] : ["--secret-file", files.secretFile];
     const start = (label: number): DemoChild => {
-      const args = nodeArguments(flags, storage, ports, label, dataDir);
+      const args = [...nodeArguments(flags, storage, ports, label, dataDir), ...secret];
       const onLine = (line: string): void => output.nodeLine(label, line);
       const child = startDemoChild({ label, args, environment: context.environment, onLine });
       children.push(child);
       return child;
     };
     for (const index of ports.keys()) start(index + 1);
-    await watchOver(children, ports, dataDir, { output, context, start, stop: stop.requested });
+    await watchOver(children, ports, dataDir, {
+      output,
+      context,
+      files,
+      start,
+      stop: stop.requested,
+    });
   } finally {
     await stopAll(children);
     if (temporary) await rm(dataDir, { recursive: true, force: true });
@@ -85,6 +95,8 @@ async function runCluster(
 }
 
 interface DemoRun {
+  /** Undefined without `--secure`. */
+  readonly files: DemoFiles | undefined;
   readonly output: DemoOutput;
   readonly context: CommandContext;
   /** Starts the node with this label and adds it to the children. */
@@ -96,14 +108,15 @@ async function watchOver(
   children: readonly DemoChild[],
   ports: readonly number[],
   dataDir: string,
-  { output, context, start, stop }: DemoRun,
+  { output, context, files, start, stop }: DemoRun,
 ): Promise<void> {
-  const client = createClient({ endpoints: ports.map((port) => `http://${HOST}:${port}`) });
+  const endpoints = ports.map((port) => `${files ? "https" : "http"}://${HOST}:${port}`);
+  const client = clientOf({ endpoint: endpoints, secretFile: files?.secretFile });
   const readiness = new AbortController();
   const first = await Promise.race([
     stop,
     ...children.map((child) => child.ended),
-    whenReady(client, ports, readiness.signal),
+    whenReady(client, endpoints, readiness.signal),
   ]);
   readiness.abort();
   if (typeof first === "object" && "label" in first) throw startFailure(first);
@@ -111,9 +124,10 @@ async function watchOver(
     const nodes = children.map(({ label, pid }, index) => ({
       label,
       pid,
-      address: `${HOST}:${ports[index]}`,
+      endpoint: `${endpoints[index]}`,
     }));
-    context.stdout.write(welcomeText(nodes, dataDir));
+    if (files !== undefined) await prepareToken(client, files);
+    context.stdout.write(welcomeText(nodes, dataDir, files));
   } else if (typeof first === "object") {
     throw new ExitError(
       "unavailable",
@@ -147,13 +161,13 @@ function startFailure(end: ChildEnd): ExitError {
  */
 async function whenReady(
   client: Client,
-  ports: readonly number[],
+  endpoints: readonly string[],
   signal: AbortSignal,
 ): Promise<"ready" | { readonly reasons: readonly string[] }> {
   const deadline = performance.now() + READY_LIMIT_MS;
   let reasons: readonly string[] = [];
   while (performance.now() < deadline && !signal.aborted) {
-    const answers = await Promise.all(ports.map((port) => whyNotReady(client, port)));
+    const answers = await Promise.all(endpoints.map((endpoint) => whyNotReady(client, endpoint)));
     reasons = answers.flat();
     if (reasons.length === 0) return "ready";
     await sleep(POLL_MS);
@@ -161,13 +175,11 @@ async function whenReady(
   return { reasons };
 }
 
-async function whyNotReady(client: Client, port: number): Promise<readonly string[]> {
+async function whyNotReady(client: Client, endpoint: string): Promise<readonly string[]> {
   try {
-    const { ready, reasons } = await client.health(`http://${HOST}:${port}`, {
-      timeoutMs: 1_000,
-    });
+    const { ready, reasons } = await client.health(endpoint, { timeoutMs: 1_000 });
     if (ready) return [];
-    return reasons.length === 0 ? [`port ${port} is not ready`] : reasons;
+    return reasons.length === 0 ? [`${endpoint} is not ready`] : reasons;
   } catch (thrown) {
     return [thrown instanceof Error ? thrown.message : String(thrown)];
   }

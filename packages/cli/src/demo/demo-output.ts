@@ -1,5 +1,6 @@
 /** The output of the demo: its own lines, and the log lines of its nodes. */
 import { createLinePrinter, type TextSink, wantsColour } from "../console-logger.ts";
+import type { DemoFiles } from "./demo-security.ts";
 
 /** ANSI colours of the prefixes, one per node, then the demo's own. */
 const PREFIX_COLOURS = [36, 35, 33] as const;
@@ -30,27 +31,36 @@ export function createDemoOutput(sink: TextSink, noColour: string | undefined): 
 
 export interface DemoNodeView {
   readonly label: number;
-  readonly address: string;
+  readonly endpoint: string;
   readonly pid: number | undefined;
 }
 
 /** Commands to try. The lines have no prefix, so that they can be copied. */
-export function welcomeText(nodes: readonly DemoNodeView[], dataDir: string): string {
-  const at = (index: number): string => `http://${nodes[index % nodes.length]?.address}`;
+export function welcomeText(
+  nodes: readonly DemoNodeView[],
+  dataDir: string,
+  files?: DemoFiles,
+): string {
+  const at = (index: number): string => `${nodes[index % nodes.length]?.endpoint}`;
+  const curl =
+    files === undefined
+      ? "curl"
+      : `curl --cacert ${quoted(files.caFile)} -H @${quoted(files.headerFile)}`;
   const json = "-H 'Content-Type: application/json'";
   return [
     "",
     "The cluster is ready:",
     "",
-    ...nodes.map((node) => `  node ${node.label}   http://${node.address}   pid ${node.pid}`),
+    ...nodes.map((node) => `  node ${node.label}   ${node.endpoint}   pid ${node.pid}`),
     "",
     "Write on one node, read on the others (the API in a browser: open a node's address):",
     "",
-    `  curl -X POST ${at(0)}/api/write ${json} -d '{"key":"hello","value":"world"}'`,
-    `  curl ${at(1)}/api/consistent_read/hello`,
-    `  curl ${at(2)}/api/read/hello`,
-    `  curl ${at(0)}/api/cluster`,
+    `  ${curl} -X POST ${at(0)}/api/write ${json} -d '{"key":"hello","value":"world"}'`,
+    `  ${curl} ${at(1)}/api/consistent_read/hello`,
+    `  ${curl} ${at(2)}/api/read/hello`,
+    `  ${curl} ${at(0)}/api/cluster`,
     "",
+    ...(files === undefined ? [] : securityLines(at(0), files)),
     "See what happens when a node dies: kill -9 its pid, then write and read again.",
     "The demo then says how to start it again.",
     `Data: ${dataDir}`,
@@ -58,4 +68,21 @@ export function welcomeText(nodes: readonly DemoNodeView[], dataDir: string): st
     "",
     "",
   ].join("\n");
+}
+
+function securityLines(endpoint: string, { caFile, secretFile, tokenFile }: DemoFiles): string[] {
+  const ca = quoted(caFile);
+  return [
+    "Without the token you get 401. With the secret you are root:",
+    "",
+    `  curl --cacert ${ca} ${endpoint}/api/read/hello`,
+    `  npx caucus kv get hello --endpoint ${endpoint} --ca-file ${ca} --token-file ${quoted(tokenFile)}`,
+    `  npx caucus auth token list --endpoint ${endpoint} --secret-file ${quoted(secretFile)}`,
+    "",
+  ];
+}
+
+/** As one word of a shell. */
+function quoted(path: string): string {
+  return /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 }

@@ -5,6 +5,7 @@ import { LOG_SCHEMA, type LogLevel } from "../node/node-schema.ts";
 export const DEMO_NODES = 3;
 
 export interface DemoFlags {
+  readonly secure: boolean;
   readonly portBase: number;
   readonly dataDir: string | undefined;
   readonly storage: "auto" | "rocksdb" | "memory";
@@ -12,6 +13,10 @@ export interface DemoFlags {
 }
 
 export const DEMO_SCHEMA: OptionSchema<DemoFlags> = {
+  secure: {
+    type: "flag",
+    doc: "Creates a secret, which turns on TLS, sealed gossip and authentication, and a token to try them with.",
+  },
   portBase: {
     type: "integer",
     min: 1,

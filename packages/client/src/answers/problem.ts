@@ -42,7 +42,9 @@ function outcomeOf(status: number, told: unknown): WriteFailure | undefined {
 /** A status without a code comes from a proxy, or from a server that is not a Caucus node. */
 function codeOf(status: number, code: unknown): ErrorCode {
   if (isErrorCode(code)) return code;
-  if (status === TOO_MANY_REQUESTS) return "overloaded";
+  if (status === TOO_MANY_REQUESTS) return "rate_limited";
+  if (status === 401) return "unauthenticated";
+  if (status === 403) return "permission_denied";
   if (status === 408 || status === 504) return "timeout";
   if (status === 502 || status === 503) return "unavailable";
   return status < 500 ? "invalid_argument" : "internal";

@@ -77,6 +77,9 @@ export async function attempt(
     }
     return { kind: "refused", error: errorOfProblem(status, body, header("retry-after")) };
   } catch (thrown) {
+    if (thrown instanceof CaucusError && thrown !== scope.signal.reason) {
+      return { kind: thrown.code === "unavailable" ? "unreachable" : "refused", error: thrown };
+    }
     const kind = thrown instanceof NotConnectedError ? "unreachable" : "lost";
     return { kind, error: transportError(endpoint, thrown, scope.signal) };
   } finally {

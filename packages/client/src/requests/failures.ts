@@ -13,6 +13,7 @@ const PASSING: readonly ErrorCode[] = [
   "not_leader",
   "no_leader",
   "overloaded",
+  "rate_limited",
   "unavailable",
   "timeout",
   "poisoned",
@@ -32,6 +33,11 @@ export function withOutcome(error: CaucusError, outcome: WriteFailure): CaucusEr
 }
 
 type Failure = Exclude<AttemptOutcome, { readonly kind: "answer" }>;
+
+/** Whether this node would fail in the same way however often it was asked. */
+export function isLasting({ error: { reason }, kind }: Failure): boolean {
+  return kind === "foreign" || reason === "no_member" || reason === "tls";
+}
 
 /** A response says more than its absence, and one of the own cluster says most. */
 const WEIGHTS = { unreachable: 0, lost: 0, foreign: 1, refused: 2 } as const;
@@ -62,9 +68,10 @@ export class Failures {
       throw error;
     }
     if (this.#isInDoubt && this.#safety === "write") throw error;
-    if (WEIGHTS[kind] < this.#lastWeight) return;
+    const weight = error.reason === "tls" ? WEIGHTS.foreign : WEIGHTS[kind];
+    if (weight < this.#lastWeight) return;
     this.#last = error;
-    this.#lastWeight = WEIGHTS[kind];
+    this.#lastWeight = weight;
   }
 
   /** A node has executed the request, so whatever fails from now on leaves the caller in doubt. */
@@ -82,7 +89,8 @@ export class Failures {
     const cause = this.#last;
     const tried = cause && `; tried ${[...this.#asked].join(", ")}; last error: ${cause.message}`;
     const message = `no node answered within ${timeoutMs} ms${tried ?? ""}`;
-    const options = { cause, reason: cause?.reason, leader: cause?.leader };
+    const { leader, reason, retryAfterSeconds } = cause ?? {};
+    const options = { cause, leader, reason, retryAfterSeconds };
     return new CaucusError(cause?.code ?? "timeout", message, options);
   }
 }

@@ -7,7 +7,7 @@ import { fieldOf, type Read } from "../answers/json.ts";
 import { type CallOptions, type ClientConfig, timeoutOf } from "../client-config.ts";
 import { type ApiRequest, attempt, otherCluster } from "./attempt.ts";
 import { Endpoints } from "./endpoints.ts";
-import { Failures, isPassing, type Safety } from "./failures.ts";
+import { Failures, isLasting, isPassing, type Safety } from "./failures.ts";
 import { RevisionGuard } from "./revision-guard.ts";
 import { abortError, pause } from "./scope.ts";
 
@@ -113,7 +113,7 @@ export class RequestLoop {
           return { answer: request.read(outcome.body, ""), sentMs };
         }
         tried.add(endpoint);
-        isHopeless &&= outcome.kind === "foreign" || outcome.error.reason === "no_member";
+        isHopeless &&= isLasting(outcome);
         const isFaulty = outcome.kind !== "refused" || isPassing(outcome.error);
         if (isFaulty && !signal?.aborted) endpoints.avoid(endpoint);
         failures.add(endpoint, outcome);

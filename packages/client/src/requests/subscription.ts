@@ -43,11 +43,12 @@ export async function* subscribe(
     scope.signal.throwIfAborted();
   } catch (thrown) {
     const cause = transportError(endpoint, thrown, scope.signal);
-    // One node of another cluster proves nothing: `latestRevision` asks them all.
-    const isForeign = cause.code === "wrong_cluster";
-    if (call.signal?.aborted || !(isPassing(cause) || isForeign)) throw cause;
+    // One node of another cluster proves nothing: `latestRevision` asks them all. That request
+    // also replaces a credential that has expired, or else fails for good.
+    const isInDoubt = cause.code === "wrong_cluster" || cause.code === "unauthenticated";
+    if (call.signal?.aborted || !(isPassing(cause) || isInDoubt)) throw cause;
     endpoints.avoid(endpoint);
-    throw isForeign ? new CaucusError("unavailable", cause.message, { cause }) : cause;
+    throw isInDoubt ? new CaucusError("unavailable", cause.message, { cause }) : cause;
   } finally {
     scope.end();
   }
@@ -82,6 +83,8 @@ export class Retries {
   readonly #options: RetryOptions;
   #deadlineMs: number;
   #pauses = 0;
+  /** How long a node has told this client to hold back. */
+  #askedMs = 0;
 
   constructor(loop: RequestLoop, options: RetryOptions) {
     this.#loop = loop;
@@ -102,12 +105,15 @@ export class Retries {
     // A proxy may answer with any status for a while.
     const mayPass = isPassing(error) || error.code === "internal";
     if (!mayPass || (!isPatient && performance.now() > this.#deadlineMs)) throw error;
+    if (error.code === "rate_limited") this.#askedMs = (error.retryAfterSeconds ?? 1) * 1_000;
     onInterrupted?.(error);
   }
 
   /** The time varies, so that the clients of a node that died do not all come back at once. */
   pause(): Promise<void> {
-    return pause(this.#loop.pauseMs(this.#pauses++) * (0.5 + Math.random()), this.#options.signal);
+    const pauseMs = this.#askedMs + this.#loop.pauseMs(this.#pauses++) * (0.5 + Math.random());
+    this.#askedMs = 0;
+    return pause(pauseMs, this.#options.signal);
   }
 }
 

@@ -1,10 +1,11 @@
 /** The transport of Node.js: `node:http` or `node:https`, with Server-Sent Events for subscriptions. */
-import type { Agent, IncomingMessage } from "node:http";
-import { SentEventReader } from "@caucus/base";
+import type { IncomingMessage, RequestOptions } from "node:http";
+import { CaucusError, SentEventReader } from "@caucus/base";
 import { parseJson } from "../answers/json.ts";
 import { errorOfProblem } from "../answers/problem.ts";
 import {
   apiUrl,
+  bearerHeader,
   CLUSTER_HEADER,
   lockPath,
   NotConnectedError,
@@ -17,24 +18,32 @@ import {
 const CONNECT_MS_MAX = 2_500;
 
 export interface NodeTransportOptions {
-  /**
-   * An `http.Agent`, or an `https.Agent` with a CA and a certificate. Default: the global one of
-   * Node.js, which keeps connections alive.
-   */
+  /** The CAs that vouch for nodes, as PEM. Default: those that Node.js trusts. */
+  readonly ca?: string | Uint8Array | undefined;
+  /** A client certificate and its private key, as PEM. */
+  readonly cert?: string | Uint8Array | undefined;
+  readonly key?: string | Uint8Array | undefined;
+  /** The name that certificates of nodes must have. Default: the host of the endpoint. */
+  readonly servername?: string | undefined;
+  /** An `http.Agent` or `https.Agent`. Default: the global one, which keeps connections alive. */
   readonly agent?: object;
 }
 
-export function nodeTransport({ agent }: NodeTransportOptions = {}): Transport {
+/** @throws CaucusError `invalid_argument` for a CA, certificate or key that can't be used */
+export function nodeTransport(options: NodeTransportOptions = {}): Transport {
+  checkPems(options);
   return {
     async send(request) {
-      const response = await begin(request, agent);
+      const response = await begin(request, options);
       const header = (name: string): string | undefined => response.headers[name]?.toString();
       return { status: response.statusCode ?? 0, header, text: await textOf(response) };
     },
-    async *subscribe(endpoint, subscription, signal) {
-      const response = await begin(requestOf(endpoint, subscription, signal), agent);
+    async *subscribe(endpoint, subscription, signal, token) {
+      const response = await begin(requestOf(endpoint, subscription, signal, token), options);
       const { headers, statusCode = 0 } = response;
-      if (statusCode !== 200) throw errorOfProblem(statusCode, parseJson(await textOf(response)));
+      if (statusCode !== 200) {
+        throw errorOfProblem(statusCode, parseJson(await textOf(response)), headers["retry-after"]);
+      }
       // Such a node may join another cluster later, and tell of that one's keys.
       if (headers[CLUSTER_HEADER] !== subscription.cluster) throw new Error("it has no cluster");
       if (subscription.kind === "watch") yield { kind: "opened" };
@@ -46,12 +55,62 @@ export function nodeTransport({ agent }: NodeTransportOptions = {}): Transport {
   };
 }
 
+function checkPems({ ca, cert, key }: NodeTransportOptions): void {
+  if ((ca ?? cert ?? key) === undefined) return;
+  const { createPrivateKey, X509Certificate } = process.getBuiltinModule("node:crypto");
+  let problem = "the CA must be one or more certificates in PEM";
+  try {
+    if (ca !== undefined) new X509Certificate(Buffer.from(ca).toString());
+    if ((cert ?? key) === undefined) return;
+    problem = "a client certificate and its own private key must be given together, in PEM";
+    const certificate = new X509Certificate(Buffer.from(cert ?? "").toString());
+    if (certificate.checkPrivateKey(createPrivateKey(Buffer.from(key ?? "")))) return;
+  } catch {
+    // OpenSSL's own words would not help.
+  }
+  throw new CaucusError("invalid_argument", problem);
+}
+
+/** The codes of Node.js and OpenSSL, in words. */
+const TLS_FAILURES: readonly (readonly [code: RegExp, words: string])[] = [
+  [
+    /SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)|CERT_SIGNATURE/,
+    "its certificate is not from a CA that this client trusts; give the client the current CA of the cluster",
+  ],
+  [
+    /ALTNAME/,
+    "its certificate is for other names; use one of those, or add this one to the node's --http-hosts",
+  ],
+  [/CERT_HAS_EXPIRED/, "its certificate has expired, or the clock of this machine is ahead"],
+  [
+    /CERT_NOT_YET_VALID/,
+    "its certificate is not valid yet, or the clock of this machine is behind",
+  ],
+  [/INVALID_PURPOSE/, "its certificate is not meant for a server"],
+  [
+    /WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/,
+    "it does not speak TLS; a node without a secret needs http://",
+  ],
+];
+
+function tlsError(url: string, cause: NodeJS.ErrnoException): CaucusError | undefined {
+  const words = TLS_FAILURES.find(([code]) => code.test(cause.code ?? ""))?.[1];
+  if (words === undefined) return undefined;
+  const message = `no secure connection to ${new URL(url).origin}: ${words} (${cause.code})`;
+  return new CaucusError("unavailable", message, { cause, reason: "tls" });
+}
+
 function requestOf(
   endpoint: string,
   { cluster, ...subscription }: Subscription,
   signal: AbortSignal,
+  token: string | undefined,
 ): TransportRequest {
-  const headers = { accept: "text/event-stream", ...(cluster && { [CLUSTER_HEADER]: cluster }) };
+  const headers = {
+    accept: "text/event-stream",
+    ...bearerHeader(token),
+    ...(cluster && { [CLUSTER_HEADER]: cluster }),
+  };
   if (subscription.kind === "watch") {
     const url = apiUrl(endpoint, "/api/watch", { ...subscription, kind: undefined });
     return { method: "GET", url, headers, body: undefined, signal };
@@ -67,13 +126,13 @@ function requestOf(
 }
 
 /** Resolves once the head of the response has come. */
-function begin(wanted: TransportRequest, agent: object | undefined): Promise<IncomingMessage> {
+function begin(wanted: TransportRequest, options: NodeTransportOptions): Promise<IncomingMessage> {
   const { body, headers, method, signal, url } = wanted;
   const isSecure = url.startsWith("https:");
   // Not an import, so that browsers and bundlers can load this file.
   const { request } = process.getBuiltinModule(isSecure ? "node:https" : "node:http");
   return new Promise((resolve, reject) => {
-    const sending = request(url, { method, headers, signal, agent: agent as Agent | undefined });
+    const sending = request(url, { ...(options as RequestOptions), method, headers, signal });
     let isSent = false;
     sending.once("socket", (socket) => {
       const timer = setTimeout(() => sending.destroy(new Error("ETIMEDOUT")), CONNECT_MS_MAX);
@@ -90,8 +149,11 @@ function begin(wanted: TransportRequest, agent: object | undefined): Promise<Inc
     sending.on("error", () => {});
     sending.once("error", (cause: NodeJS.ErrnoException) => {
       if (isSent) reject(cause);
-      else if (sending.reusedSocket && !signal.aborted) resolve(begin(wanted, agent));
-      else reject(new NotConnectedError(cause.code ?? cause.message, { cause }));
+      else if (sending.reusedSocket && !signal.aborted) resolve(begin(wanted, options));
+      else
+        reject(
+          tlsError(url, cause) ?? new NotConnectedError(cause.code ?? cause.message, { cause }),
+        );
     });
     sending.once("response", (response) => resolve(response.setEncoding("utf8")));
   });

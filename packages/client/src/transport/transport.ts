@@ -24,7 +24,10 @@ export interface TransportResponse {
 export type Subscription = Omit<SocketWatchBody, "id"> | Omit<SocketAcquireBody, "id">;
 
 export interface Transport {
-  /** Resolves with any complete response. Rejects with {@link NotConnectedError} where it can. */
+  /**
+   * Resolves with any complete response. Rejects with {@link NotConnectedError} where it can, and
+   * with a CaucusError if it refuses to send the request.
+   */
   send(request: TransportRequest): Promise<TransportResponse>;
   /**
    * Yields the messages of one node as `/api/socket` sends them, parsed. Those that nobody has asked
@@ -35,12 +38,17 @@ export interface Transport {
     endpoint: string,
     subscription: Subscription,
     signal: AbortSignal,
+    token?: string,
   ): AsyncIterable<unknown>;
 }
 
 /** No byte of the request was sent, so even a write can be sent elsewhere. */
 export class NotConnectedError extends Error {
   override readonly name = "NotConnectedError";
+}
+
+export function bearerHeader(token: string | undefined): Readonly<Record<string, string>> {
+  return token === undefined ? {} : { authorization: `Bearer ${token}` };
 }
 
 /** Parameters that are undefined are left out. */

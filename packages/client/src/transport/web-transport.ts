@@ -14,13 +14,20 @@ export function webTransport(): Transport {
       const header = (name: string): string | undefined => response.headers.get(name) ?? undefined;
       return { status: response.status, header, text: await response.text() };
     },
-    subscribe(endpoint, subscription, signal) {
+    subscribe(endpoint, subscription, signal, token) {
       const known = sockets.get(endpoint);
-      const socket = known?.isUsable ? known : new SharedSocket(endpoint);
+      const socket = known?.isUsableWith(token) ? known : new SharedSocket(endpoint, token);
       sockets.set(endpoint, socket);
       return socket.subscribe(subscription, signal);
     },
   };
+}
+
+/** A page can set no header of a WebSocket but this one. URLs would end up in logs. */
+function protocolsOf(token: string | undefined): string[] {
+  if (token === undefined) return [];
+  const base64url = btoa(token).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+  return ["caucus.v1", `caucus.bearer.${base64url}`];
 }
 
 /**
@@ -46,12 +53,17 @@ interface Channel {
 /** One WebSocket to `/api/socket` of a node. It closes with its last subscription. */
 class SharedSocket {
   readonly #socket: WebSocket;
+  readonly #token: string | undefined;
   readonly #channels = new Map<string, Channel>();
   #lastId = 0;
   #isUsable = true;
 
-  constructor(endpoint: string) {
-    const socket = new WebSocket(`${endpoint.replace(/^http/, "ws")}/api/socket`);
+  constructor(endpoint: string, token: string | undefined) {
+    const socket = new WebSocket(
+      `${endpoint.replace(/^http/, "ws")}/api/socket`,
+      protocolsOf(token),
+    );
+    this.#token = token;
     this.#socket = socket;
     socket.onopen = () => {
       for (const { opening } of this.#channels.values()) socket.send(opening);
@@ -62,8 +74,8 @@ class SharedSocket {
   }
 
   /** Whether new subscriptions may use it. */
-  get isUsable(): boolean {
-    return this.#isUsable && this.#channels.size < CHANNELS_MAX;
+  isUsableWith(token: string | undefined): boolean {
+    return this.#isUsable && this.#token === token && this.#channels.size < CHANNELS_MAX;
   }
 
   subscribe(subscription: Subscription, signal: AbortSignal): AsyncIterable<unknown> {

@@ -1,0 +1,154 @@
+/** Who may do what: tokens, roles, users and quotas. */
+import { apiJson, type Partially } from "@caucus/base";
+import {
+  type AccessDecision,
+  type AuthReceipt,
+  type CreatedToken,
+  type GrantView,
+  type Identity,
+  type QuotaView,
+  type RoleView,
+  readAccessDecision,
+  readAuthReceipt,
+  readCreatedToken,
+  readIdentity,
+  readQuotaView,
+  readRoleView,
+  readTokenView,
+  readUserView,
+  type TokenView,
+  type UserView,
+} from "./answers/auth-answers.ts";
+import { boolean, fieldOf, listOf, type Read } from "./answers/json.ts";
+import { type CallOptions, checkNumber } from "./client-config.ts";
+import { type RequestLoop, stateRequest } from "./requests/request-loop.ts";
+import { pathSegment } from "./transport/transport.ts";
+
+/** One of `key`, `prefix` and `from`. */
+type SomeKeys = Partially<Omit<GrantView, "allow">>;
+
+export type AccessQuestion =
+  | { readonly right: RoleView["rights"][number] }
+  | (SomeKeys & { readonly verb: GrantView["allow"][number] });
+
+export interface TokenRequest extends Pick<TokenView, "name" | "roles"> {
+  /** From 1,000. Default 90 days. */
+  readonly ttlMs?: number | "never" | undefined;
+}
+
+export interface RoleContent {
+  readonly grants?: readonly (SomeKeys & Pick<GrantView, "allow">)[];
+  readonly rights?: RoleView["rights"];
+  readonly limits?: Partially<RoleView["limits"]>;
+}
+
+export type QuotaLimits = Partially<Pick<QuotaView, "bytesMax" | "keysMax">>;
+
+/** All calls but the first two need the right `auth:manage`. Lists are complete. */
+export interface AuthCalls {
+  whoami(options?: CallOptions): Promise<Identity>;
+  /** Whether this client may do something, without doing it. */
+  can(question: AccessQuestion, options?: CallOptions): Promise<AccessDecision>;
+  /** The only time that the token is shown. It works on every node at once. */
+  createToken(wanted: TokenRequest, options?: CallOptions): Promise<CreatedToken>;
+  listTokens(options?: CallOptions): Promise<readonly TokenView[]>;
+  revokeToken(id: string, options?: CallOptions): Promise<AuthReceipt>;
+  /** Creates or replaces the role. */
+  setRole(name: string, role: RoleContent, options?: CallOptions): Promise<AuthReceipt>;
+  listRoles(options?: CallOptions): Promise<readonly RoleView[]>;
+  deleteRole(name: string, options?: CallOptions): Promise<AuthReceipt>;
+  /** Gives `token:NAME`, `jwt:SUBJECT` or `cert:NAME` further roles, or locks it out. */
+  setUser(
+    name: string,
+    user: Partially<Omit<UserView, "name">>,
+    options?: CallOptions,
+  ): Promise<AuthReceipt>;
+  listUsers(options?: CallOptions): Promise<readonly UserView[]>;
+  deleteUser(name: string, options?: CallOptions): Promise<AuthReceipt>;
+  /** Without limits, removes the quota. Resolves with all quotas. */
+  setQuota(
+    prefix: string,
+    limits: QuotaLimits,
+    options?: CallOptions,
+  ): Promise<readonly QuotaView[]>;
+  listQuotas(options?: CallOptions): Promise<readonly QuotaView[]>;
+}
+
+type Collection = "tokens" | "roles" | "users";
+
+const readQuotas: Read<readonly QuotaView[]> = (json) =>
+  listOf(readQuotaView)(fieldOf(json, "quotas"), "quotas");
+
+export function authOf(loop: RequestLoop): AuthCalls {
+  /** Without content, deletes. */
+  async function change(
+    what: Collection,
+    name: string,
+    call?: CallOptions,
+    content?: object,
+  ): Promise<AuthReceipt> {
+    const route =
+      `${content ? "PUT" : "DELETE"} /api/auth/${what}/${pathSegment("name", name)}` as const;
+    return await loop.run(
+      stateRequest("write", route, readAuthReceipt, { body: apiJson(content) }),
+      call,
+    );
+  }
+  return {
+    whoami: (call) =>
+      loop.run(
+        { safety: "read", method: "GET", path: "/api/auth/whoami", read: readIdentity },
+        call,
+      ),
+    can: (body, call) =>
+      loop.run(
+        { safety: "read", method: "POST", path: "/api/auth/can", body, read: readAccessDecision },
+        call,
+      ),
+    async createToken({ name, roles, ttlMs }, call) {
+      // JSON would turn NaN into null, which means never.
+      if (ttlMs !== undefined && ttlMs !== "never")
+        checkNumber("ttlMs", ttlMs, { min: 1_000, unit: "ms" });
+      const body = { name, roles, ttl_ms: ttlMs === "never" ? null : ttlMs };
+      return await loop.run(
+        stateRequest("write", "POST /api/auth/tokens", readCreatedToken, { body }),
+        call,
+      );
+    },
+    listTokens: (call) => listAll(loop, "tokens", readTokenView, call),
+    // If this is given a whole token, only its id goes into the URL.
+    revokeToken: (id, call) => change("tokens", /^caucus_([^_]+)_/.exec(id)?.[1] ?? id, call),
+    setRole: (name, role, call) => change("roles", name, call, { ...role }),
+    listRoles: (call) => listAll(loop, "roles", readRoleView, call),
+    deleteRole: (name, call) => change("roles", name, call),
+    setUser: (name, user, call) => change("users", name, call, { ...user }),
+    listUsers: (call) => listAll(loop, "users", readUserView, call),
+    deleteUser: (name, call) => change("users", name, call),
+    setQuota(prefix, { bytesMax, keysMax }, call) {
+      const body = apiJson({ prefix, bytesMax, keysMax });
+      return loop.run(
+        stateRequest("repeatable", "PUT /api/auth/quotas", readQuotas, { body }),
+        call,
+      );
+    },
+    listQuotas: (call) => loop.run(stateRequest("read", "GET /api/auth/quotas", readQuotas), call),
+  };
+}
+
+async function listAll<Item extends { readonly id?: string; readonly name: string }>(
+  loop: RequestLoop,
+  what: Collection,
+  readItem: Read<Item>,
+  call?: CallOptions,
+): Promise<readonly Item[]> {
+  const items: Item[] = [];
+  for (;;) {
+    const query = { after: items.at(-1)?.id ?? items.at(-1)?.name };
+    const page = await loop.run(
+      stateRequest("read", `GET /api/auth/${what}`, (json) => json, { query }),
+      call,
+    );
+    items.push(...listOf(readItem)(fieldOf(page, what), what));
+    if (!boolean(fieldOf(page, "more"), "more")) return items;
+  }
+}

@@ -1,0 +1,88 @@
+/** Adds the client's token to whatever a transport sends, and replaces a token that is refused. */
+import { CaucusError } from "@caucus/base";
+import { Scope } from "../requests/scope.ts";
+import { bearerHeader, NotConnectedError, type Transport } from "./transport.ts";
+
+/** A token or JWT, or a function that gets a fresh one. */
+export type TokenSource = string | (() => string | Promise<string>);
+
+const UNAUTHENTICATED = 401;
+
+export function withToken(transport: Transport, source: TokenSource): Transport {
+  const tokens = new Tokens(source);
+  return {
+    async send(request) {
+      const { headers, signal, url } = request;
+      requirePrivate(url);
+      const send = (token: string): ReturnType<Transport["send"]> =>
+        transport.send({ ...request, headers: { ...headers, ...bearerHeader(token) } });
+      const token = await tokens.next(undefined, signal);
+      const response = await send(token);
+      if (response.status !== UNAUTHENTICATED) return response;
+      // A request that gets this status has had no effect, so even a write can be sent again.
+      const fresh = await tokens.next(token, signal);
+      return fresh === token ? response : send(fresh);
+    },
+    async *subscribe(endpoint, subscription, signal) {
+      requirePrivate(endpoint);
+      const token = await tokens.next(undefined, signal);
+      signal.throwIfAborted();
+      yield* transport.subscribe(endpoint, subscription, signal, token);
+    },
+  };
+}
+
+function requirePrivate(url: string): void {
+  if (/^https:|^http:\/\/(localhost|127(\.\d+){3}|\[::1\])(:\d+)?(\/|$)/.test(url)) return;
+  const message = `a token is sent only over https or to this machine, not to ${new URL(url).origin}`;
+  throw new CaucusError("invalid_argument", message);
+}
+
+class Tokens {
+  readonly #fetch: () => string | Promise<string>;
+  #current: string | undefined;
+  /** Shared by all calls that need a token at the same time. */
+  #coming: Promise<string> | undefined;
+
+  constructor(source: TokenSource) {
+    this.#fetch = typeof source === "function" ? source : () => source;
+  }
+
+  /** The current token, unless that is the `refused` one. */
+  async next(refused: string | undefined, signal: AbortSignal): Promise<string> {
+    if (this.#current !== undefined && this.#current !== refused) return this.#current;
+    const scope = new Scope(signal);
+    this.#coming ??= this.#renew();
+    const coming = this.#coming;
+    try {
+      return await new Promise((resolve, reject) => {
+        const giveUp = (): void => reject(new NotConnectedError("no token came in time"));
+        coming.then(resolve, reject);
+        if (signal.aborted) giveUp();
+        else scope.signal.addEventListener("abort", giveUp);
+      });
+    } finally {
+      scope.detach();
+      if (this.#coming === coming) this.#coming = undefined;
+    }
+  }
+
+  async #renew(): Promise<string> {
+    let given: unknown;
+    try {
+      given = await this.#fetch();
+    } catch (cause) {
+      throw new NotConnectedError(`no token: ${CaucusError.from(cause).message}`, { cause });
+    }
+    // Files end with a line break.
+    const token = typeof given === "string" ? given.trim() : "";
+    if (!/^[\w.~+/=-]+$/.test(token)) {
+      throw new CaucusError("invalid_argument", "the token must be one word: a token or a JWT");
+    }
+    if (/^caucus-(secret|agent)-/.test(token)) {
+      throw new CaucusError("invalid_argument", "that is a secret, not a token; it was not sent");
+    }
+    this.#current = token;
+    return token;
+  }
+}
