@@ -1,5 +1,6 @@
 /** Bugs planted in gossip, each as small as possible. Each breaks a rule of docs/spec/gossip.md. */
 import { type Mutant, mutant, patchesOf } from "../kernel/mutant.ts";
+import { SEAL_MUTANTS } from "./seal-mutants.ts";
 
 const chitchat = patchesOf("chitchat");
 
@@ -223,4 +224,5 @@ export const GOSSIP_MUTANTS: readonly Mutant[] = [
   ...APPLYING,
   ...MEMBERS,
   ...STRANGERS,
+  ...SEAL_MUTANTS,
 ];

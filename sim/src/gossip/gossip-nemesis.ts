@@ -49,6 +49,7 @@ export class GossipNemesis {
     for (const fault of this.#faults(options.faults)) {
       if (fault.intervalMs > 0) this.#repeat(fault);
     }
+    if (options.seal.rotationMs > 0) this.#rotateLater();
   }
 
   /**
@@ -95,6 +96,18 @@ export class GossipNemesis {
       this.#world.quietTime.disturb(0);
       fault.strike();
       this.#repeat(fault);
+    });
+  }
+
+  /** G31: a rotation is no fault, so the world stays calm. It may stop at any step. */
+  #rotateLater(): void {
+    const { counters, options, scheduler, sealing, trace } = this.#world;
+    scheduler.after(this.#dice.exponential(options.seal.rotationMs), () => {
+      if (this.#isOver) return;
+      counters.add("key ring changed");
+      trace.record("fault", 0, 6, 0, "key ring changed");
+      sealing.rotate();
+      this.#rotateLater();
     });
   }
 

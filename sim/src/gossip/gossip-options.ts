@@ -49,6 +49,16 @@ export type GossipRules = Required<
   >
 >;
 
+export interface GossipSeal {
+  /** Each process starts in one of these. Two of them are a cluster that is being migrated. */
+  readonly modes: readonly ("off" | "mixed" | "required")[];
+  readonly ageMsMax: number;
+  /** Mean time between two attacks of the eavesdropper, in ms. */
+  readonly attackMs: number;
+  /** Mean time between two changes of a machine's keys, in ms; 0 means never. */
+  readonly rotationMs: number;
+}
+
 export interface GossipSwarmOptions {
   readonly seed: number;
   readonly nodes: number;
@@ -57,6 +67,7 @@ export interface GossipSwarmOptions {
   /** Number of nodes that stay down in the end. The others must notice and forget them. */
   readonly absentees: number;
   readonly rules: GossipRules;
+  readonly seal: GossipSeal;
   readonly network: NetworkOptions;
   readonly faults: GossipFaultIntervals;
   /** Mean downtime of a machine, in ms. */
@@ -84,6 +95,7 @@ export function drawGossipOptions(seed: number): GossipSwarmOptions {
     seedNodes,
     absentees: dice.integer(Math.min(3, nodes - seedNodes + 1)),
     rules: drawRules(dice, gossipIntervalMs),
+    seal: drawSeal(new Dice(seed, "seal"), gossipIntervalMs),
     network: drawNetwork(dice, gossipIntervalMs),
     // A quarter of the seeds have no faults, to check that no running node is declared dead.
     faults: dice.chance(0.25)
@@ -116,6 +128,21 @@ function drawRules(dice: Dice, gossipIntervalMs: number): GossipRules {
     markedForDeletionGraceMs: intervals([3, 10, 30, 100]),
     // A quarter of the default, so that fewer made-up nodes are needed to fill a digest.
     digestBytesMax: 16_000,
+  };
+}
+
+function drawSeal(dice: Dice, gossipIntervalMs: number): GossipSeal {
+  if (dice.chance(0.7)) return { modes: ["off"], ageMsMax: 0, attackMs: 0, rotationMs: 0 };
+  return {
+    modes: dice.pick<GossipSeal["modes"]>([
+      ["required"],
+      ["required"],
+      ["off", "mixed"],
+      ["mixed", "required"],
+    ]),
+    ageMsMax: dice.pick([5_000, 20_000, 300_000]),
+    attackMs: gossipIntervalMs * dice.pick([0.2, 1]),
+    rotationMs: gossipIntervalMs * dice.pick([0, 3, 10]),
   };
 }
 

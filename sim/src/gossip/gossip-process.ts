@@ -13,15 +13,17 @@ import {
   type GossipTimers,
   LEFT_KEY,
   type MembershipEvent,
+  type SealOptions,
   type SocketAddress,
 } from "@caucus/chitchat";
-import { decodeMessage, type GossipMessage } from "@caucus/chitchat/wire";
+import { decodeMessage, decodeSealHeader, type GossipMessage } from "@caucus/chitchat/wire";
 import { type EventHost, EventLoop } from "../kernel/event-loop.ts";
 import { addressOf, CLUSTER_ID, labelOf, nameOf } from "./addresses.ts";
-import type { Cause, ObservedProcess } from "./checkers/gossip-checker.ts";
+import type { Cause, ObservedProcess, SentContent } from "./checkers/gossip-checker.ts";
 import type { GossipRules } from "./gossip-options.ts";
 import type { GossipWorld } from "./gossip-world.ts";
 import { type KnownState, viewOf } from "./known-state.ts";
+import type { Sealed } from "./sealing.ts";
 
 const LARGE_BYTES = 32 * 1024;
 
@@ -34,6 +36,7 @@ export interface GossipHost extends EventHost {
 export class GossipProcess implements ObservedProcess {
   readonly label: number;
   readonly rules: GossipRules;
+  readonly seal: SealOptions | undefined;
   readonly startedMs: number;
   readonly #world: GossipWorld;
   readonly #host: GossipHost;
@@ -49,6 +52,7 @@ export class GossipProcess implements ObservedProcess {
   #cause: Cause = "start";
   #isLeaving = false;
   #hasRaised = false;
+  #lastSealed: Sealed | undefined;
   /**
    * The last datagram sent and its decoded message. A round sends the same datagram to several
    * peers, so it need not be decoded again for each.
@@ -67,6 +71,7 @@ export class GossipProcess implements ObservedProcess {
     });
     this.label = host.label;
     this.rules = world.options.rules;
+    this.seal = world.sealing.drawSeal(host.label);
     this.startedMs = this.nowMs;
   }
 
@@ -126,6 +131,11 @@ export class GossipProcess implements ObservedProcess {
         ),
         generationId: this.#generation,
         rng: world.dice,
+        seal: this.seal,
+        crypto: world.sealing.observedCrypto((sealed) => {
+          this.#lastSealed = sealed;
+          world.suite.sealed(this, sealed);
+        }),
         timers: this.#timers(),
         transport: { open: (_, onDatagram) => this.#open(onDatagram) },
       });
@@ -152,7 +162,7 @@ export class GossipProcess implements ObservedProcess {
   receive(datagram: Uint8Array, from: SocketAddress): void {
     this.enter("datagram", () => {
       this.#world.trace.record("deliver", this.label, labelOf(from), datagram.length);
-      this.#world.suite.received(this, datagram.length, from);
+      this.#world.suite.received(this, datagram, from);
       this.#handler(datagram, from);
     });
   }
@@ -219,7 +229,7 @@ export class GossipProcess implements ObservedProcess {
   #send(datagram: Uint8Array, to: SocketAddress): void {
     if (this.isEnded) return;
     const { trace, network, suite, counters } = this.#world;
-    const message = this.#decoded(datagram);
+    const message = this.#contentOf(datagram);
     const label = labelOf(to);
     const text = trace.readable ? `${message?.kind} of ${datagram.length} bytes to ${label}` : "";
     trace.record("send", this.label, label, datagram.length, text);
@@ -231,8 +241,17 @@ export class GossipProcess implements ObservedProcess {
     }
     // The sender may reuse its buffer.
     const copy = new Uint8Array(datagram);
-    this.#world.overheard(copy);
+    this.#world.overheard(copy, this.#host.address, to);
     network.send(this.label, label, () => this.#world.deliver(label, copy, this.#host.address));
+  }
+
+  #contentOf(datagram: Uint8Array): SentContent | undefined {
+    if (this.#lastSealed?.datagram !== datagram) {
+      // G27: to the peers of such a node, a plain message is as good as garbage.
+      return this.seal?.mode === "required" ? undefined : this.#decoded(datagram);
+    }
+    const kind = decodeSealHeader(datagram)?.kind;
+    return kind === "message" ? this.#decoded(this.#lastSealed.body) : kind && { kind };
   }
 
   #decoded(datagram: Uint8Array): GossipMessage | undefined {

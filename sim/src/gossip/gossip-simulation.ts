@@ -13,6 +13,7 @@ import { Adversary } from "./adversary.ts";
 import { unrest } from "./checkers/convergence.ts";
 import { GossipSuite } from "./checkers/gossip-suite.ts";
 import { hasBoundedLoss, hasBoundedRules } from "./checkers/no-false-death.ts";
+import { Eavesdropper } from "./eavesdropper.ts";
 import { GOSSIP_FLOORS } from "./gossip-floors.ts";
 import { type GossipCluster, GossipMachine } from "./gossip-machine.ts";
 import { GossipNemesis } from "./gossip-nemesis.ts";
@@ -22,6 +23,7 @@ import { Owners } from "./owners.ts";
 import { PromiseBarrier } from "./promise-barrier.ts";
 import { QuietTime } from "./quiet-time.ts";
 import { Reflector } from "./reflector.ts";
+import { Sealing } from "./sealing.ts";
 
 /**
  * Rounds within which updates reach all nodes of a healed cluster, even if they fill many
@@ -53,6 +55,7 @@ class GossipSimulation {
   readonly #trace: Trace;
   readonly #suite: GossipSuite;
   readonly #world: GossipCluster;
+  readonly #eavesdropper: Eavesdropper;
   readonly #nemesis: GossipNemesis;
 
   constructor(request: SimulationRequest) {
@@ -82,13 +85,17 @@ class GossipSimulation {
       suite: this.#suite,
       network,
       owners,
+      sealing: new Sealing(options),
       quietTime,
       barrier: new PromiseBarrier(),
       dice: new Dice(seed, "world"),
       machines: this.#machines,
       deliver: (label, datagram, from) =>
         this.#machines[label - 1]?.process?.receive(datagram, from),
-      overheard: (datagram) => adversary.overhear(datagram),
+      overheard: (datagram, from, to) => {
+        adversary.overhear(datagram);
+        this.#eavesdropper.overhear({ datagram, from, to });
+      },
       strayed: (datagram, to) => reflector.hear(datagram, to),
       isOver: () => this.#nemesis.isOver,
     };
@@ -96,13 +103,18 @@ class GossipSimulation {
       this.#machines.push(new GossipMachine(this.#world, label));
     }
     const adversary = new Adversary(this.#world, new Dice(seed, "stranger"));
+    this.#eavesdropper = new Eavesdropper(this.#world, new Dice(seed, "eavesdropper"));
     const reflector = new Reflector(this.#world, new Dice(seed, "reflector"));
     this.#nemesis = new GossipNemesis(this.#world, new Dice(seed, "nemesis"), adversary, reflector);
   }
 
   async run(steps: number): Promise<SimulationResult> {
     this.#nemesis.run();
-    while (this.#scheduler.steps < steps && this.#suite.violation === undefined) {
+    // The eavesdropper strikes so often that it would crowd out the work of the nodes.
+    while (
+      this.#scheduler.steps - this.#eavesdropper.strikes < steps &&
+      this.#suite.violation === undefined
+    ) {
       await this.#step();
     }
     const restMs = this.#suite.violation === undefined ? await this.#heal() : 0;

@@ -9,6 +9,7 @@ import { type NodeHost, NodeProcess } from "./node-process.ts";
 import type { NodePlan } from "./nodes-options.ts";
 import type { NodesWorld } from "./nodes-world.ts";
 import { SimulatedDirectory } from "./simulated-directory.ts";
+import { SEAL } from "./virtual-gossip.ts";
 
 /** `refused`: the cluster does not accept this node in its current state. `gone`: lost for good. */
 export type NodeMachineState = "down" | "up" | "refused" | "gone";
@@ -120,6 +121,7 @@ export class NodeMachine implements NodeHost {
             listenAddress: this.address,
             seeds: gossipSeeds.map(addressOf),
             gossipIntervalMs: options.gossipIntervalMs,
+            seal: options.isGossipSealed ? SEAL : undefined,
           }
         : undefined,
     };

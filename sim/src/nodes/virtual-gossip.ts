@@ -1,8 +1,14 @@
-import type { SocketAddress } from "@caucus/chitchat";
+import type { SealOptions, SocketAddress } from "@caucus/chitchat";
 import type { GossipRuntime } from "@caucus/node/testing";
-import type { Dice } from "../kernel/dice.ts";
+import { Dice } from "../kernel/dice.ts";
 import type { EventLoop } from "../kernel/event-loop.ts";
+import { seededCrypto } from "../kernel/seeded-crypto.ts";
 import type { NodePeer, NodesWorld } from "./nodes-world.ts";
+
+const KEYS = [{ id: 1, key: new Uint8Array(32).fill(1) }];
+
+/** Of all nodes, in the runs with sealed gossip. */
+export const SEAL: SealOptions = { mode: "required", keys: () => KEYS };
 
 /** The gossip of one process: datagrams on a separate network, timers in virtual time. */
 export function virtualGossip(
@@ -16,6 +22,10 @@ export function virtualGossip(
     // The same as the library's default, but from this machine's clock.
     generationId: BigInt(clock.wallMs()),
     rng,
+    // Not from `rng`, which repeats when an old copy of a data directory is started.
+    crypto: seededCrypto(
+      new Dice(world.options.seed, `session ${process.label} ${world.scheduler.steps}`),
+    ),
     timers: {
       monotonicMs: () => clock.monotonicMs(),
       startTimer: (delayMs, run) => loop.after(delayMs, run),

@@ -19,9 +19,9 @@ export function deadForgotten(report: Report): GossipChecker {
       report(`node ${process.label} forgot ${event.id.nodeId}, ${when}`);
     },
     sent(process, message) {
-      if (message === undefined || message.kind === "bad-cluster") return;
-      const digest = message.kind === "ack" ? [] : message.digest;
-      const delta = message.kind === "syn" ? [] : message.delta;
+      if (message === undefined) return;
+      const digest = "digest" in message ? message.digest : [];
+      const delta = "delta" in message ? message.delta : [];
       for (const { id } of [...digest, ...delta]) {
         const key = chitchatIdKey(id);
         const sinceMs = process.dead.get(key);

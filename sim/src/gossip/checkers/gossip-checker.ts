@@ -1,16 +1,24 @@
-import type { MembershipEvent, SocketAddress } from "@caucus/chitchat";
+import type { MembershipEvent, SealOptions, SocketAddress } from "@caucus/chitchat";
 import type { GossipMessage } from "@caucus/chitchat/wire";
 import type { GossipRules } from "../gossip-options.ts";
 import type { KnownState } from "../known-state.ts";
 import type { WrittenEntry } from "../owners.ts";
+import type { Sealed } from "../sealing.ts";
 
 /** What made a process do something. */
 export type Cause = "start" | "round" | "datagram" | "write" | "leave";
+
+/** What a datagram carries, under its seal if it has one. */
+export type SentContent =
+  | GossipMessage
+  | { readonly kind: "hello" }
+  | { readonly kind: "greeting" };
 
 /** One process, from its start to its end. */
 export interface ObservedProcess {
   readonly label: number;
   readonly rules: GossipRules;
+  readonly seal?: SealOptions | undefined;
   /** Key of its current id, which changes when the process takes a higher generation. */
   readonly idKey: string;
   /** Current time on the process's own monotonic clock. */
@@ -47,10 +55,12 @@ export interface GossipChecker {
   /** The application on this node has set or deleted a key. */
   wrote?(process: ObservedProcess, entry: WrittenEntry): void;
   membership?(process: ObservedProcess, event: MembershipEvent): void;
+  /** A datagram was sealed, and is about to be sent. */
+  sealed?(process: ObservedProcess, sealed: Sealed): void;
   /** A datagram is being sent; `message` is undefined if it cannot be decoded. */
   sent?(
     process: ObservedProcess,
-    message: GossipMessage | undefined,
+    message: SentContent | undefined,
     bytes: number,
     to: SocketAddress,
   ): void;
@@ -58,7 +68,7 @@ export interface GossipChecker {
    * A datagram has arrived that claims to come from `from`. Everything sent in the same event is a
    * response to it.
    */
-  received?(process: ObservedProcess, bytes: number, from: SocketAddress): void;
+  received?(process: ObservedProcess, datagram: Uint8Array, from: SocketAddress): void;
   /**
    * What the process knows about an id has changed. Called at the end of the event, when
    * `process.views` already contains `after`.

@@ -6,10 +6,12 @@ import type { Report } from "../../kernel/violation.ts";
 import { drawGossipOptions } from "../gossip-options.ts";
 import type { KnownState } from "../known-state.ts";
 import { Owners } from "../owners.ts";
+import { believedOnce } from "./believed-once.ts";
 import { unrest } from "./convergence.ts";
 import { datagramLimits } from "./datagram-limits.ts";
 import { deadForgotten } from "./dead-forgotten.ts";
 import { faithfulCopy } from "./faithful-copy.ts";
+import { fewGreetings } from "./few-greetings.ts";
 import type { Cause, GossipChecker, ObservedProcess, ViewChange } from "./gossip-checker.ts";
 import { hearsayBounded } from "./hearsay-bounded.ts";
 import { leftIsDead } from "./left-is-dead.ts";
@@ -22,6 +24,7 @@ import { noResurrection } from "./no-resurrection.ts";
 import { notHidden } from "./not-hidden.ts";
 import { ownState } from "./own-state.ts";
 import { silenceNoticed } from "./silence-noticed.ts";
+import { uniqueNonces } from "./unique-nonces.ts";
 
 const RULES = {
   gossipIntervalMs: 100,
@@ -73,6 +76,7 @@ type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 class FakeProcess implements Mutable<ObservedProcess> {
   label = 1;
   rules = RULES;
+  seal: ObservedProcess["seal"] = { mode: "required", keys: () => [], ageMsMax: 5_000 };
   idKey: string = SELF;
   nowMs = 0;
   startedMs = 0;
@@ -306,13 +310,14 @@ test("No Reflection: long answers to an address at which no node runs", () => {
   const victim = { host: "10.0.0.2", port: 53 };
   const bench = new Bench(noReflection);
   const step = (cameFrom: typeof victim | undefined, answers: readonly number[]): void => {
-    if (cameFrom !== undefined) bench.checker.received?.(bench.process, 100, cameFrom);
+    if (cameFrom !== undefined)
+      bench.checker.received?.(bench.process, new Uint8Array(100), cameFrom);
     for (const bytes of answers) bench.checker.sent?.(bench.process, undefined, bytes, victim);
     bench.checker.stepped?.(bench.process, "datagram", new Set());
   };
   step(victim, [300, 100]);
   step(undefined, [400]);
-  bench.checker.received?.(bench.process, 10, PEER);
+  bench.checker.received?.(bench.process, new Uint8Array(10), PEER);
   bench.checker.sent?.(bench.process, undefined, 60_000, PEER);
   bench.checker.stepped?.(bench.process, "datagram", new Set());
   bench.isContent();
@@ -381,4 +386,48 @@ test("Convergence: differing keys, unknown, live and forgotten nodes are named",
   const deaf = pair();
   deaf[1].live = new Set([OTHER]);
   assert.match(unrest(deaf) ?? "", /node 2 does not count self.* as live/);
+});
+
+function greeting(keyStream: string) {
+  const datagram = new Uint8Array(64);
+  datagram.set([0xca, 0x5e, 1, 2, keyStream.charCodeAt(0)]);
+  return { datagram, body: new Uint8Array(4), keyStream };
+}
+
+test("Unique Nonces: a key stream is used twice", () => {
+  const { checker, process, violations } = new Bench(uniqueNonces);
+  for (const name of "aba") checker.sealed?.(process, greeting(name));
+  assert.equal(violations.length, 1);
+});
+
+test("Believed Once: a datagram is repeated, forged, from before the start, or old", () => {
+  const bench = new Bench(believedOnce);
+  const { checker, process } = bench;
+  const believe = (name: string): void => {
+    checker.received?.(process, greeting(name).datagram, PEER);
+    bench.change(SELF, view({}));
+  };
+  checker.ended?.(process);
+  checker.sealed?.(process, greeting("e"));
+  checker.started?.(process);
+  for (const name of "ab") checker.sealed?.(process, greeting(name));
+  for (const name of "aaxe") believe(name);
+  process.nowMs = 5_001;
+  believe("b");
+  assert.deepEqual(
+    bench.violations.map((text) => text.split(" that ")[1]),
+    ["was believed before", "no node has sealed", "was sealed before its start", "is 5001 ms old"],
+  );
+});
+
+test("Few Greetings: the eleventh in a second, and one that is too long", () => {
+  const { checker, process, violations } = new Bench(fewGreetings);
+  for (let count = 1; count <= 11; count++) {
+    checker.received?.(process, new Uint8Array(count === 1 ? 63 : 64), PEER);
+    checker.sealed?.(process, greeting("a"));
+  }
+  assert.deepEqual(violations, [
+    "node 1 answers 63 bytes with a greeting of 64",
+    "node 1 greets 127.0.0.1:10002 11 times in a second",
+  ]);
 });

@@ -1,15 +1,23 @@
 /** Runs all checkers on one gossip simulation and remembers the first violation. */
 import type { MembershipEvent, SocketAddress } from "@caucus/chitchat";
-import type { GossipMessage } from "@caucus/chitchat/wire";
 import type { Counters } from "../../kernel/counters.ts";
 import type { Report, Violation } from "../../kernel/violation.ts";
 import type { GossipCounterName } from "../gossip-floors.ts";
 import type { GossipSwarmOptions } from "../gossip-options.ts";
 import type { Owners, WrittenEntry } from "../owners.ts";
+import type { Sealed } from "../sealing.ts";
+import { believedOnce } from "./believed-once.ts";
 import { datagramLimits } from "./datagram-limits.ts";
 import { deadForgotten } from "./dead-forgotten.ts";
 import { faithfulCopy } from "./faithful-copy.ts";
-import type { Cause, GossipChecker, ObservedProcess, ViewChange } from "./gossip-checker.ts";
+import { fewGreetings } from "./few-greetings.ts";
+import type {
+  Cause,
+  GossipChecker,
+  ObservedProcess,
+  SentContent,
+  ViewChange,
+} from "./gossip-checker.ts";
 import { hearsayBounded } from "./hearsay-bounded.ts";
 import { leftIsDead } from "./left-is-dead.ts";
 import { markedCollected } from "./marked-collected.ts";
@@ -21,6 +29,7 @@ import { noResurrection } from "./no-resurrection.ts";
 import { notHidden } from "./not-hidden.ts";
 import { ownState } from "./own-state.ts";
 import { silenceNoticed } from "./silence-noticed.ts";
+import { uniqueNonces } from "./unique-nonces.ts";
 
 export interface GossipSuiteOptions {
   readonly options: Pick<GossipSwarmOptions, "rules">;
@@ -39,6 +48,9 @@ export class GossipSuite {
       (message) =>
         this.report(property, message);
     const checkers = [
+      believedOnce(as("Believed Once")),
+      uniqueNonces(as("Unique Nonces")),
+      fewGreetings(as("Few Greetings")),
       ownState(as("Own State")),
       faithfulCopy(as("Faithful Copy"), owners),
       monotonicVersions(as("Monotonic Versions")),
@@ -86,17 +98,21 @@ export class GossipSuite {
     for (const checker of this.#checkers) checker.membership?.(process, event);
   }
 
+  sealed(process: ObservedProcess, sealed: Sealed): void {
+    for (const checker of this.#checkers) checker.sealed?.(process, sealed);
+  }
+
   sent(
     process: ObservedProcess,
-    message: GossipMessage | undefined,
+    message: SentContent | undefined,
     bytes: number,
     to: SocketAddress,
   ): void {
     for (const checker of this.#checkers) checker.sent?.(process, message, bytes, to);
   }
 
-  received(process: ObservedProcess, bytes: number, from: SocketAddress): void {
-    for (const checker of this.#checkers) checker.received?.(process, bytes, from);
+  received(process: ObservedProcess, datagram: Uint8Array, from: SocketAddress): void {
+    for (const checker of this.#checkers) checker.received?.(process, datagram, from);
   }
 
   changed(process: ObservedProcess, change: ViewChange, cause: Cause): void {

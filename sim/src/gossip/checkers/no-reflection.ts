@@ -16,7 +16,7 @@ const UNASKED_BYTES_MAX = 400;
 export function noReflection(report: Report): GossipChecker {
   let cause: { readonly from: string; readonly bytes: number; answered: number } | undefined;
   return {
-    received(_process, bytes, from) {
+    received(_process, { length: bytes }, from) {
       cause = { from: formatSocketAddress(from), bytes, answered: 0 };
     },
     sent(process, _message, bytes, to) {
