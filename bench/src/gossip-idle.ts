@@ -24,7 +24,10 @@ export async function benchGossipIdle(): Promise<readonly BenchRow[]> {
     const pairs: { readonly plain: number; readonly sealed: number }[] = [];
     for (let pair = 0; pair < PAIRS; pair++) {
       const plain = await measure(size, undefined);
-      pairs.push({ plain, sealed: await measure(size, { mode: "required", keys: () => keys }) });
+      pairs.push({
+        plain,
+        sealed: await measure(size, { mode: () => "required", keys: () => keys }),
+      });
     }
     const ratios = pairs.map(({ plain, sealed }) => sealed / plain);
     rows.push([

@@ -8,8 +8,8 @@ import { VirtualCluster } from "../testing/virtual-cluster.ts";
 
 export const KEY: SealKey = { id: 0x0a0b0c0d, key: new Uint8Array(32).fill(1) };
 export const OTHER_KEY: SealKey = { id: 0xfffe0001, key: new Uint8Array(32).fill(2) };
-export const REQUIRED: SealOptions = { mode: "required", keys: () => [KEY] };
-export const MIXED: SealOptions = { ...REQUIRED, mode: "mixed" };
+export const REQUIRED: SealOptions = { mode: () => "required", keys: () => [KEY] };
+export const MIXED: SealOptions = { ...REQUIRED, mode: () => "mixed" };
 
 export interface Recording {
   readonly datagram: Uint8Array;

@@ -192,7 +192,7 @@ test("nodes that can't open each other's gossip say why", async (t) => {
   const start = async (name: string, seeds: readonly string[], id?: number) => {
     const keys = id === undefined ? undefined : [{ id, key: new Uint8Array(32).fill(id) }];
     const agent = await startAgent(name, seeds, {
-      seal: keys && { mode: "required", keys: () => keys },
+      seal: keys && { mode: () => "required", keys: () => keys },
     });
     t.after(() => agent.leave());
     return agent.service;

@@ -248,7 +248,7 @@ export class GossipProcess implements ObservedProcess {
   #contentOf(datagram: Uint8Array): SentContent | undefined {
     if (this.#lastSealed?.datagram !== datagram) {
       // G27: to the peers of such a node, a plain message is as good as garbage.
-      return this.seal?.mode === "required" ? undefined : this.#decoded(datagram);
+      return this.seal?.mode() === "required" ? undefined : this.#decoded(datagram);
     }
     const kind = decodeSealHeader(datagram)?.kind;
     return kind === "message" ? this.#decoded(this.#lastSealed.body) : kind && { kind };

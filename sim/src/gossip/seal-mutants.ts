@@ -33,7 +33,7 @@ export const SEAL_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "seal: plain gossip accepted",
-    chitchat("core/seal/seal", 'this.#config.mode === "required"', "false"),
+    chitchat("core/seal/seal", 'this.#config.mode() === "required"', "false"),
   ),
   mutant(
     "seal: greetings without limit",

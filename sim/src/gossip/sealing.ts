@@ -33,7 +33,7 @@ export class Sealing {
     const mode = this.#dice.pick(modes);
     return mode === "off"
       ? undefined
-      : { mode, ageMsMax, keys: () => this.#rings[label - 1] ?? [] };
+      : { mode: () => mode, ageMsMax, keys: () => this.#rings[label - 1] ?? [] };
   }
 
   /** Takes the next of the three steps of a rotation on the next machine. */

@@ -8,7 +8,7 @@ import type { NodePeer, NodesWorld } from "./nodes-world.ts";
 const KEYS = [{ id: 1, key: new Uint8Array(32).fill(1) }];
 
 /** Of all nodes, in the runs with sealed gossip. */
-export const SEAL: SealOptions = { mode: "required", keys: () => KEYS };
+export const SEAL: SealOptions = { mode: () => "required", keys: () => KEYS };
 
 /** The gossip of one process: datagrams on a separate network, timers in virtual time. */
 export function virtualGossip(

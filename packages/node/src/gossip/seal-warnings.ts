@@ -17,7 +17,7 @@ export function sealWarnings(chitchat: Chitchat, seal: SealOptions | undefined):
   const ids = seal.keys().map(({ id }) => formatKeyId(id));
   const mismatches = chitchat.keyMismatches().slice(0, SHOWN_MAX);
   if (mismatches.length > 0) return mismatches.map((mismatch) => describe(mismatch, ids));
-  if (seal.mode === "mixed" || !isUnanswered(chitchat)) return [];
+  if (seal.mode() === "mixed" || !isUnanswered(chitchat)) return [];
   return [
     `no seed has answered this node's gossip, which is sealed with the secret ${ids[0]}. ` +
       "If the seeds are running, check that they have this secret: otherwise they do not answer",

@@ -25,7 +25,7 @@ export function believedOnce(report: Report): GossipChecker {
       origins.set(hashOf(datagram), { clocks, isBelieved: false });
     },
     received(process, datagram) {
-      if (process.seal?.mode === "required") arrived = datagram;
+      if (process.seal?.mode() === "required") arrived = datagram;
     },
     changed(process) {
       if (arrived === undefined) return;

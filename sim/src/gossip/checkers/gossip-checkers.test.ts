@@ -76,7 +76,7 @@ type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 class FakeProcess implements Mutable<ObservedProcess> {
   label = 1;
   rules = RULES;
-  seal: ObservedProcess["seal"] = { mode: "required", keys: () => [], ageMsMax: 5_000 };
+  seal: ObservedProcess["seal"] = { mode: () => "required", keys: () => [], ageMsMax: 5_000 };
   idKey: string = SELF;
   nowMs = 0;
   startedMs = 0;

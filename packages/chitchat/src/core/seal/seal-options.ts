@@ -12,9 +12,9 @@ export interface SealKey {
 export interface SealOptions {
   /**
    * `required` neither sends nor accepts plain gossip. `mixed` does both, so that a running cluster
-   * can move from plain to sealed gossip; it keeps nobody out.
+   * can move from plain to sealed gossip; it keeps nobody out. It is read for each datagram.
    */
-  readonly mode: "mixed" | "required";
+  readonly mode: () => "mixed" | "required";
   /**
    * The key ring, which must never be empty: the first key seals, and all keys open. It is read for
    * each datagram, so it can change while the node runs. What is derived from a key is kept for as
@@ -46,7 +46,8 @@ const SEAL_OPTIONS: NumberOptions<SealNumbers> = {
 /** Fills in defaults, and adds all invalid options to `problems`. */
 export function resolveSealConfig(options: SealOptions, problems: OptionProblems): SealConfig {
   const { mode, keys, ...numbers } = options;
-  if (mode !== "mixed" && mode !== "required") problems.add("seal.mode", mode, "mixed or required");
+  if (!["mixed", "required"].includes(mode()))
+    problems.add("seal.mode", mode(), "mixed or required");
   if (keys().length === 0) problems.add("the number of seal.keys", 0, "at least 1");
   for (const { id, key } of keys()) {
     if (id !== id >>> 0) problems.add("the id of a seal key", id, "an integer from 0 to 2^32 - 1");

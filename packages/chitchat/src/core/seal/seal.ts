@@ -139,7 +139,7 @@ export class Seal {
   }
 
   #openPlain(message: Uint8Array, from: SocketAddress, nowMs: number): OpenOutcome {
-    if (this.#config.mode === "required") {
+    if (this.#config.mode() === "required") {
       return this.#mismatch("plain", { address: from, keyId: undefined }, nowMs);
     }
     this.#peers.get(formatSocketAddress(from))?.heardPlain();
@@ -180,7 +180,7 @@ export class Seal {
   }
 
   #isPlain(peer: SealPeer | undefined): boolean {
-    return this.#config.mode === "mixed" && peer?.isSealing !== true;
+    return this.#config.mode() === "mixed" && peer?.isSealing !== true;
   }
 
   #peerAt(address: SocketAddress): SealPeer {
