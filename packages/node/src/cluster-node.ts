@@ -209,11 +209,16 @@ export class ClusterNode implements RunningNode {
   }
 
   async #startGossip(): Promise<void> {
-    const { gossip, logger, version } = this.#config;
+    const { gossip, logger, security, version } = this.#config;
     if (gossip === undefined) return;
     const { apiAddress, key, label, rpcAddress } = this.#context.self;
     this.#gossip = await startGossip(
-      { ...gossip, nodeName: gossip.nodeName ?? `node-${label}`, logger: gossip.logger ?? logger },
+      {
+        security,
+        ...gossip,
+        nodeName: gossip.nodeName ?? `node-${label}`,
+        logger: gossip.logger ?? logger,
+      },
       { apiAddress, version, raft: { label, key, rpcAddress, cluster: undefined } },
       this.#runtime.gossip,
     );

@@ -40,6 +40,8 @@ export interface GossipService {
   /** Nodes with another cluster id are ignored. */
   readonly clusterId: string;
   readonly self: IdSnapshot;
+  /** Whether plain gossip is refused. */
+  readonly isSealRequired: boolean;
   /**
    * Live nodes, starting with this one. Another node counts as dead until its heartbeat has been
    * seen to increase.

@@ -95,6 +95,7 @@ export { discardData } from "./bootstrap/discard-data.ts";
 export type { Advertisement, RaftAdvertisement } from "./gossip/advertisement.ts";
 export type { AgentOptions } from "./gossip/agent-service.ts";
 export { AGENT_NOTICE, createAgentService, REFUSED_WITHOUT_RAFT } from "./gossip/agent-service.ts";
+export type { GossipSealMode } from "./gossip/gossip-security.ts";
 export type { ServiceInfo, ServiceKind, ServiceType } from "./gossip/service-info.ts";
 export {
   checkServiceInfo,

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it, test } from "node:test";
 import { CaucusError, silentLogger } from "@caucus/base";
+import { createSecret, NodeSecurity } from "@caucus/security";
 import {
   AGENT_NOTICE,
   createAgentService,
@@ -190,10 +191,9 @@ describe("gossip alone", () => {
 
 test("nodes that can't open each other's gossip say why", async (t) => {
   const start = async (name: string, seeds: readonly string[], id?: number) => {
-    const keys = id === undefined ? undefined : [{ id, key: new Uint8Array(32).fill(id) }];
-    const agent = await startAgent(name, seeds, {
-      seal: keys && { mode: () => "required", keys: () => keys },
-    });
+    const ring =
+      id === undefined ? undefined : [{ keyId: id, gossipKey: () => new Uint8Array(32).fill(id) }];
+    const agent = await startAgent(name, seeds, { security: ring && { mode: "required", ring } });
     t.after(() => agent.leave());
     return agent.service;
   };
@@ -210,4 +210,33 @@ test("nodes that can't open each other's gossip say why", async (t) => {
   assert.match(seed.warnings().join(), /sends plain gossip.*--gossip-seal off/);
   assert.match(old.warnings().join(), /no seed has answered .* sealed with the secret 00000001/);
   assert.deepEqual(good.warnings(), []);
+});
+
+test("gossip follows the secrets and the mode of its node, unless it is told to stay open", async (t) => {
+  const security = await NodeSecurity.create({ ring: [createSecret().agent], mode: "mixed" });
+  const start = async (name: string, options: Partial<GossipOptions>) => {
+    const agent = await startAgent(name, [], options);
+    t.after(() => agent.leave());
+    return agent.service;
+  };
+  const seed = await start("seed", { security });
+  const seeds = [seed.self.gossip_advertise_addr];
+  const open = await start("open", { security, seeds, sealMode: "off" });
+  await until(
+    () => seed.stats().seal?.plainPeers === 1,
+    () => "the plain node is live",
+  );
+  security.require();
+  assert.deepEqual([seed.isSealRequired, open.isSealRequired], [true, false]);
+  await until(
+    () => seed.stats().seal?.refused.plain !== 0,
+    () => "plain gossip is refused",
+  );
+  const ring = [createSecret().agent] as const;
+  const next = await start("next", { security: { mode: "required", ring }, seeds });
+  await security.update({ ring });
+  await until(
+    () => next.liveNodes().length > 1,
+    () => "the new secret is in use",
+  );
 });

@@ -9,7 +9,7 @@ import { type NodeHost, NodeProcess } from "./node-process.ts";
 import type { NodePlan } from "./nodes-options.ts";
 import type { NodesWorld } from "./nodes-world.ts";
 import { SimulatedDirectory } from "./simulated-directory.ts";
-import { SEAL } from "./virtual-gossip.ts";
+import { GOSSIP_SECURITY } from "./virtual-gossip.ts";
 
 /** `refused`: the cluster does not accept this node in its current state. `gone`: lost for good. */
 export type NodeMachineState = "down" | "up" | "refused" | "gone";
@@ -121,7 +121,7 @@ export class NodeMachine implements NodeHost {
             listenAddress: this.address,
             seeds: gossipSeeds.map(addressOf),
             gossipIntervalMs: options.gossipIntervalMs,
-            seal: options.isGossipSealed ? SEAL : undefined,
+            security: options.isGossipSealed ? GOSSIP_SECURITY : undefined,
           }
         : undefined,
     };

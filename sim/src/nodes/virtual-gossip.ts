@@ -1,14 +1,16 @@
-import type { SealOptions, SocketAddress } from "@caucus/chitchat";
+import type { SocketAddress } from "@caucus/chitchat";
+import type { GossipOptions } from "@caucus/node";
 import type { GossipRuntime } from "@caucus/node/testing";
 import { Dice } from "../kernel/dice.ts";
 import type { EventLoop } from "../kernel/event-loop.ts";
 import { seededCrypto } from "../kernel/seeded-crypto.ts";
 import type { NodePeer, NodesWorld } from "./nodes-world.ts";
 
-const KEYS = [{ id: 1, key: new Uint8Array(32).fill(1) }];
-
 /** Of all nodes, in the runs with sealed gossip. */
-export const SEAL: SealOptions = { mode: () => "required", keys: () => KEYS };
+export const GOSSIP_SECURITY: GossipOptions["security"] = {
+  mode: "required",
+  ring: [{ keyId: 1, gossipKey: () => new Uint8Array(32).fill(1) }],
+};
 
 /** The gossip of one process: datagrams on a separate network, timers in virtual time. */
 export function virtualGossip(

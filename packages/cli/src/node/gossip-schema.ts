@@ -1,3 +1,4 @@
+import type { GossipSealMode } from "@caucus/node";
 import {
   GOSSIP_CLUSTER,
   GOSSIP_OPTIONS,
@@ -12,6 +13,7 @@ export interface GossipFlags {
   readonly nodeName: string | undefined;
   readonly clusterId: string;
   readonly seed: readonly string[];
+  readonly gossipSeal: GossipSealMode;
   readonly intervalMs: number;
   readonly phiThreshold: number;
   readonly deadNodeGraceMs: number;
@@ -47,6 +49,12 @@ export const GOSSIP_SCHEMA: OptionSchema<GossipFlags> = {
     type: "address-list",
     aliases: ["seeds", "seed-gossip-addrs"],
     doc: "Gossip addresses of other nodes, to find the cluster. Names are resolved again every minute. Without any, a node that uses one port for everything tries the addresses of --join.",
+  },
+  gossipSeal: {
+    type: "choice",
+    choices: ["auto", "mixed", "off"],
+    default: "auto",
+    doc: "With a secret: auto seals gossip as --security-mode says. off leaves it open to everybody, for clusters with nodes of the Rust library. mixed is the step between the two.",
   },
   intervalMs: {
     ...declared(GOSSIP_OPTIONS.gossipIntervalMs, "The time between two rounds of gossip."),

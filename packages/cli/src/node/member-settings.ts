@@ -130,6 +130,7 @@ function gossipOptions(flags: NodeFlags, addresses: Addresses): GossipOptions {
     listenAddress: gossip,
     advertiseAddress: publicGossip,
     nodeName: flags.nodeName,
+    sealMode: flags.gossipSeal,
     seeds: flags.seed.length > 0 ? flags.seed : fallback,
     service: checkServiceInfo(flags.service, publicApi, flags.shard),
   };

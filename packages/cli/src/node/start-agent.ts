@@ -10,7 +10,7 @@ import { startHttp } from "./start-http.ts";
 export async function startAgent(settings: AgentSettings, logger: Logger): Promise<RunningMember> {
   const { addresses, version } = settings;
   const about = { apiAddress: addresses.publicApi, version };
-  const options = { ...settings.gossip, logger };
+  const options = { ...settings.gossip, security: settings.http.security, logger };
   const gossip = await startGossip(options, { ...about, raft: undefined }).catch(
     (thrown: unknown) => {
       throw gossipFailure(CaucusError.from(thrown));

@@ -4,11 +4,20 @@ import { counter, counterBy, gauge, gaugeBy, named } from "./series.ts";
 
 export function declareTlsSeries(
   registry: Registry,
-  { isInsecure, security }: HttpServerConfig,
+  { gossip, isInsecure, security }: HttpServerConfig,
 ): void {
   const about = named(registry, "caucus");
-  gauge(about("insecure", "1 in mixed mode, and beyond loopback without a secret."), () =>
-    Number(isInsecure || security?.mode === "mixed"),
+  gauge(
+    about(
+      "insecure",
+      "1 in mixed mode, with a secret but open gossip, and beyond loopback without a secret.",
+    ),
+    () =>
+      Number(
+        isInsecure ||
+          security?.mode === "mixed" ||
+          (security !== undefined && gossip?.isSealRequired === false),
+      ),
   );
   if (security === undefined) return;
   gaugeBy(

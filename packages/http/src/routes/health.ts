@@ -4,6 +4,9 @@ import type { FastifyReply } from "fastify";
 import type { RouteContext } from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
 
+const OPEN_GOSSIP =
+  "because of --gossip-seal, whoever reaches this node over UDP can read and forge gossip";
+
 export function registerHealthRoutes(
   app: TypedApp,
   { config, connections, forwarder, node }: RouteContext,
@@ -25,6 +28,9 @@ export function registerHealthRoutes(
         ...(forwarder === undefined ? [] : [forwarder.describe()]),
         ...connections.warnings(),
         ...(config.security?.warnings() ?? []),
+        ...(config.security?.mode === "required" && config.gossip?.isSealRequired === false
+          ? [OPEN_GOSSIP]
+          : []),
         ...(config.isInsecure ? ["this node runs with --insecure, which keeps nobody out"] : []),
         ...config.warnings(),
       ],

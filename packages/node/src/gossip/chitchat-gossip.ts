@@ -49,6 +49,10 @@ export class ChitchatGossip implements GossipService {
     return idOf(this.#chitchat);
   }
 
+  get isSealRequired(): boolean {
+    return this.#seal?.mode() === "required";
+  }
+
   liveNodes(): readonly IdSnapshot[] {
     return this.#chitchat.liveNodes().map((id) => idOf({ id }));
   }

@@ -6,13 +6,13 @@ import {
   createChitchat,
   formatSocketAddress,
   type MembershipEvent,
-  type SealOptions,
 } from "@caucus/chitchat";
 import { GOSSIP_CLUSTER } from "../defaults.ts";
 import type { GossipService } from "../gossip-service.ts";
 import type { GossipRuntime } from "../runtime.ts";
 import { type Advertisement, advertisedKeys } from "./advertisement.ts";
 import { ChitchatGossip } from "./chitchat-gossip.ts";
+import { type GossipSealMode, type GossipSecurity, sealOf } from "./gossip-security.ts";
 import type { ServiceInfo } from "./service-info.ts";
 
 /** How a node takes part in gossip. Addresses are `host:port`; names are resolved at the start. */
@@ -32,8 +32,10 @@ export interface GossipOptions extends ChitchatRuleOptions {
   readonly seeds?: readonly string[] | undefined;
   /** Default: an API gateway at the API address. */
   readonly service?: ServiceInfo | undefined;
-  /** Default: plain gossip. */
-  readonly seal?: SealOptions | undefined;
+  /** Seals gossip. Default: that of the member; without any, gossip is plain. */
+  readonly security?: GossipSecurity | undefined;
+  /** Default `auto`. A cluster with nodes of the Rust library needs `off`. */
+  readonly sealMode?: GossipSealMode | undefined;
   /** Default: none. */
   readonly logger?: Logger | undefined;
 }
@@ -63,8 +65,11 @@ export async function startGossip(
     nodeName = makeNodeName(about.apiAddress),
     service = { type: "api_gateway", host: about.apiAddress, shard: 0 },
     logger = silentLogger,
+    security,
+    sealMode = "auto",
     ...more
   } = options;
+  const seal = sealOf(security, sealMode);
   const chitchat = await createChitchat({
     clusterId: GOSSIP_CLUSTER,
     ...more,
@@ -75,9 +80,10 @@ export async function startGossip(
       : { advertiseAddress: await withIpAddress(advertiseAddress) }),
     keyValues: advertisedKeys({ ...about, service }),
     logger,
+    seal,
     ...runtime,
   });
-  const gossip = new ChitchatGossip(chitchat, service, options.seal);
+  const gossip = new ChitchatGossip(chitchat, service, seal);
   logger.info("starting gossip", {
     node: gossip.self.node_id,
     cluster: gossip.clusterId,
