@@ -32,6 +32,16 @@ const member = {
     gossip_node_id: optionalString,
     gossip_addr: optionalString,
     version: optionalString,
+    security_mode: {
+      type: ["string", "null"],
+      enum: ["mixed", "required", null],
+      description: "Null if gossip shows no secret for the node.",
+    },
+    secret_ids: {
+      type: ["array", "null"],
+      items: { type: "string" },
+      description: "The ids of its secrets, the one in use first.",
+    },
   }),
 } as const;
 

@@ -54,6 +54,7 @@ describe("members", () => {
     const ghost: KnownMemberBody = {
       ...{ id: "n", node_id: "n", endpoint: null, rpc_addr: null, role: null, version: null },
       ...{ is_self: false, is_leader: false, state: "dead", live: false },
+      ...{ security_mode: null, secret_ids: null },
       ...{ service: null, host: null, shard: null, gossip_node_id: "n", gossip_addr: "h:4" },
     };
     const voter: KnownMemberBody = {

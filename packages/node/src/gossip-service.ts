@@ -1,4 +1,5 @@
 import type { ChitchatStats, ClusterStateSnapshot, IdSnapshot } from "@caucus/chitchat";
+import type { SecurityMode } from "@caucus/security";
 import type { ServiceInfo } from "./gossip/service-info.ts";
 
 /**
@@ -19,6 +20,9 @@ export interface GossipedNode {
   readonly service: ServiceInfo | undefined;
   readonly apiAddress: string | undefined;
   readonly version: string | undefined;
+  /** Only nodes with a secret have these two. The secret in use comes first. */
+  readonly securityMode?: SecurityMode | undefined;
+  readonly secretIds?: readonly string[] | undefined;
   /** Only nodes that take part in Raft have this field and those below. */
   readonly label: number | undefined;
   readonly key: string | undefined;

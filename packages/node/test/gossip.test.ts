@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it, test } from "node:test";
 import { CaucusError, silentLogger } from "@caucus/base";
-import { createSecret, NodeSecurity } from "@caucus/security";
+import { createSecret, formatKeyId, NodeSecurity } from "@caucus/security";
 import {
   AGENT_NOTICE,
   createAgentService,
@@ -236,7 +236,12 @@ test("gossip follows the secrets and the mode of its node, unless it is told to 
   const next = await start("next", { security: { mode: "required", ring }, seeds });
   await security.update({ ring });
   await until(
-    () => next.liveNodes().length > 1,
+    () => next.members().some(({ id, isLive }) => isLive && id.node_id === "seed"),
     () => "the new secret is in use",
+  );
+  const seen = next.members().find(({ id }) => id.node_id === "seed");
+  assert.deepEqual(
+    [seen?.securityMode, seen?.secretIds],
+    ["required", [formatKeyId(ring[0].keyId)]],
   );
 });

@@ -376,6 +376,10 @@ export interface KnownMember {
   readonly gossipNodeId: string | undefined;
   readonly gossipAddress: string | undefined;
   readonly version: string | undefined;
+  /** Undefined if gossip shows no secret for the node. */
+  readonly securityMode: "mixed" | "required" | undefined;
+  /** The ids of its secrets, the one in use first. */
+  readonly secretIds: readonly string[] | undefined;
 }
 export const readKnownMember: Read<KnownMember> = objectOf({
   id: ["id", text],
@@ -392,6 +396,8 @@ export const readKnownMember: Read<KnownMember> = objectOf({
   gossipNodeId: ["gossip_node_id", optional(text)],
   gossipAddress: ["gossip_addr", optional(text)],
   version: ["version", optional(text)],
+  securityMode: ["security_mode", optional(oneOf("mixed", "required"))],
+  secretIds: ["secret_ids", optional(listOf(text))],
 });
 
 export interface MembersAnswer {

@@ -73,5 +73,7 @@ function memberBody(
     gossip_node_id: node?.id.node_id ?? null,
     gossip_addr: node?.id.gossip_advertise_addr ?? null,
     version: node?.version ?? null,
+    security_mode: node?.securityMode ?? null,
+    secret_ids: node?.secretIds ?? null,
   };
 }

@@ -31,6 +31,8 @@ const NOTHING = {
   rpcAddress: undefined,
   cluster: undefined,
   yieldsTo: undefined,
+  securityMode: undefined,
+  secretIds: undefined,
 };
 
 describe("what a node tells of itself", () => {
@@ -39,7 +41,7 @@ describe("what a node tells of itself", () => {
     const keys = advertisedKeys(ADVERTISED);
     assert.deepEqual(
       readAdvertisement((key) => keys[key]),
-      { ...agent, ...raft, yieldsTo: undefined },
+      { ...NOTHING, ...agent, ...raft },
     );
     const fewer = advertisedKeys({ ...agent, raft: undefined });
     assert.deepEqual(

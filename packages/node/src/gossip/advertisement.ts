@@ -1,5 +1,7 @@
 /** The keys by which a node describes itself in gossip, and the checks on what other nodes send. */
 import { parseAddress } from "@caucus/base";
+import { formatKeyId, type SecurityMode } from "@caucus/security";
+import type { GossipSecurity } from "./gossip-security.ts";
 import { readService, type ServiceInfo, serviceObject } from "./service-info.ts";
 
 /**
@@ -18,6 +20,8 @@ const KEYS = {
   rpcAddress: `${RESERVED_PREFIX}rpc_addr`,
   cluster: `${RESERVED_PREFIX}cluster`,
   yieldsTo: `${RESERVED_PREFIX}yields_to`,
+  securityMode: `${RESERVED_PREFIX}security_mode`,
+  secretIds: `${RESERVED_PREFIX}secret_ids`,
 } as const;
 
 /** How others find and identify a node that takes part in Raft. */
@@ -77,6 +81,17 @@ export function advertisedYield(cluster: string): {
   return { gone: KEYS.cluster, said: { [KEYS.yieldsTo]: cluster } };
 }
 
+/** The keys of a node with a secret. They let an operator check agents, which may be out of reach. */
+export function advertisedSecurity({
+  mode,
+  ring,
+}: GossipSecurity): Readonly<Record<string, string>> {
+  return {
+    [KEYS.securityMode]: mode,
+    [KEYS.secretIds]: ring.map(({ keyId }) => formatKeyId(keyId)).join(),
+  };
+}
+
 export function serviceText(service: ServiceInfo): string {
   return JSON.stringify(serviceObject(service));
 }
@@ -90,6 +105,8 @@ export interface ReadAdvertisement {
   readonly rpcAddress: string | undefined;
   readonly cluster: string | undefined;
   readonly yieldsTo: string | undefined;
+  readonly securityMode: SecurityMode | undefined;
+  readonly secretIds: readonly string[] | undefined;
 }
 
 /** Longer values from other nodes are ignored. */
@@ -115,6 +132,8 @@ export function readAdvertisement(get: (key: string) => string | undefined): Rea
     key: text(KEYS.key, /^[0-9a-f]{32}$/),
     rpcAddress: address(KEYS.rpcAddress),
     cluster: text(KEYS.cluster, /^[0-9a-f]{32}$/),
+    securityMode: (["mixed", "required"] as const).find((mode) => mode === get(KEYS.securityMode)),
+    secretIds: text(KEYS.secretIds, /^[0-9a-f]{8}(,[0-9a-f]{8})*$/)?.split(","),
     yieldsTo: text(KEYS.yieldsTo, /^[0-9a-f]{32}$/),
   };
 }

@@ -12,6 +12,7 @@ import { chitchatIdKey, formatSocketAddress } from "@caucus/chitchat";
 import type { GossipedNode, GossipService, GossipState } from "../gossip-service.ts";
 import {
   advertisedCluster,
+  advertisedSecurity,
   advertisedYield,
   isReservedKey,
   RESERVED_PREFIX,
@@ -19,6 +20,7 @@ import {
   SERVICE_KEY,
   serviceText,
 } from "./advertisement.ts";
+import type { GossipSecurity } from "./gossip-security.ts";
 import { presentLives } from "./present-lives.ts";
 import { sealWarnings } from "./seal-warnings.ts";
 import type { ServiceInfo } from "./service-info.ts";
@@ -156,6 +158,11 @@ export class ChitchatGossip implements GossipService {
     const { gone, said } = advertisedYield(cluster);
     this.#chitchat.delete(gone);
     this.#say(said);
+  }
+
+  /** Announces the mode and the ids of the secrets, as they are now. */
+  securedBy(security: GossipSecurity): void {
+    this.#say(advertisedSecurity(security));
   }
 
   #say(keyValues: Readonly<Record<string, string>>): void {

@@ -1,10 +1,11 @@
 import type { SealKey, SealOptions } from "@caucus/chitchat";
 import type { Secret, SecurityMode } from "@caucus/security";
 
-/** What gossip reads of a `NodeSecurity`. Both may change while the node runs. */
+/** What gossip reads of a `NodeSecurity`. Mode and ring may change while the node runs. */
 export interface GossipSecurity {
   readonly mode: SecurityMode;
   readonly ring: readonly Pick<Secret, "keyId" | "gossipKey">[];
+  onChange?(listener: () => void): () => void;
 }
 
 /** `auto` follows the mode of the node's security. The others leave gossip open in spite of it. */

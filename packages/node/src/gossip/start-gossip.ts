@@ -90,12 +90,15 @@ export async function startGossip(
     address: gossip.self.gossip_advertise_addr,
   });
   chitchat.subscribeMembership((event) => logOwnIdentity(event, gossip, logger));
+  if (security !== undefined) gossip.securedBy(security);
+  const unsubscribe = security?.onChange?.(() => gossip.securedBy(security));
   let left: Promise<void> | undefined;
   return {
     service: gossip,
     joinedCluster: (cluster) => gossip.joinedCluster(cluster),
     yieldsTo: (cluster) => gossip.yieldsTo(cluster),
     leave() {
+      unsubscribe?.();
       left ??= chitchat.leave();
       return left;
     },
