@@ -7,7 +7,6 @@ import { availableParallelism } from "node:os";
 import { relative, resolve } from "node:path";
 import { run } from "node:test";
 import { spec } from "node:test/reporters";
-import { pathToFileURL } from "node:url";
 import { withSourcePositions } from "./source-positions.ts";
 import { listFiles } from "./source-tree.ts";
 import { longestFirst, parseTestArguments, selectTestFiles, sourceOf } from "./test-files.ts";
@@ -37,6 +36,7 @@ async function main(): Promise<void> {
   for (const path of stale) console.log(`not run, its source is gone (npm run fix): ${path}`);
   if (selected.length === 0) throw new Error("no test file matches");
 
+  if (!selection.long) preload("optimize-later.js");
   const timeoutMs = selection.long ? LONG_FILE_TIMEOUT_MS : FILE_TIMEOUT_MS;
   const result = await runFiles(root, longestFirst(selected, workspacesOf(root)), timeoutMs);
   const slowest = [...result.secondsByFile].sort((a, b) => b[1] - a[1]).slice(0, SLOWEST_SHOWN);
@@ -92,13 +92,16 @@ async function runFiles(
   return { failed: failed || secondsByFile.size < files.length, secondsByFile, totals };
 }
 
-/** Passes options in the environment: in Node 20, `run` can't pass them to its children. */
 function giveChildrenDeadline(timeoutMs: number): void {
-  const preload = pathToFileURL(resolve(import.meta.dirname, "file-deadline.js")).href;
-  const outer = process.env["NODE_OPTIONS"] ?? "";
-  process.env["CAUCUS_TEST_OUTER_NODE_OPTIONS"] = outer;
+  process.env["CAUCUS_TEST_OUTER_NODE_OPTIONS"] = process.env["NODE_OPTIONS"] ?? "";
   process.env["CAUCUS_TEST_FILE_DEADLINE_MS"] = String(timeoutMs);
-  process.env["NODE_OPTIONS"] = `${outer} --import=${preload}`.trim();
+  preload("file-deadline.js");
+}
+
+/** Passes the option in the environment: in Node 20, `run` can't pass it to its children. */
+function preload(file: string): void {
+  const url = new URL(file, import.meta.url);
+  process.env["NODE_OPTIONS"] = `${process.env["NODE_OPTIONS"] ?? ""} --import=${url}`.trim();
 }
 
 try {
