@@ -81,7 +81,7 @@ export class PatchedBuild {
       if (!existsSync(source)) continue;
       cpSync(source, join(target, folder), {
         recursive: true,
-        filter: (path) => !path.endsWith(".d.ts") && !path.endsWith(".d.ts.map"),
+        filter: (path) => !/\.(d\.ts|map|test\.js)$/.test(path),
       });
     }
   }
