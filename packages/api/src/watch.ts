@@ -98,6 +98,7 @@ comes back with it in \`Last-Event-ID\`, as browsers do by themselves, misses no
 - \`compacted\`: the next events are no longer kept; \`oldest_revision\` can still be read. The stream ends. A browser
   that comes back gets 204, which ends its attempts.
 - \`unavailable\`: this node can't serve the watch now. The stream ends; try again, or use another node.
+- \`error\`: the credential or the right has ended, and so does the stream. The data is a problem, as in an answer.
 
 For many watches on one connection, use the WebSocket at \`/api/socket\`.`,
   querystring: query,

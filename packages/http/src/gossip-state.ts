@@ -42,8 +42,11 @@ export function registerGossipState(
 ): void {
   const state = gossipStateAnswer(gossip, slices);
   for (const path of [prefix, `${prefix}/`]) {
-    app.get<{ Reply: Buffer }>(path, { schema: gossipStateSchema }, async (_request, reply) =>
-      reply.type("application/json; charset=utf-8").send(await state.get()),
+    app.get<{ Reply: Buffer }>(
+      path,
+      { access: "gossip:read", schema: gossipStateSchema },
+      async (_request, reply) =>
+        reply.type("application/json; charset=utf-8").send(await state.get()),
     );
   }
 }

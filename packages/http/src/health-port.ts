@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
 import { formatAddress, listenError } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
-import type { FastifyInstance } from "fastify";
+import type { FastifyInstance, FastifyRequest } from "fastify";
 import { problemOf, sendProblem } from "./errors/problem.ts";
 import type { HttpConnections } from "./http-connections.ts";
 import type { HttpAddress } from "./options.ts";
@@ -47,6 +47,11 @@ export class HealthPort {
       reply.raw.once("finish", () => socket.destroySoon());
       sendProblem(reply.header("connection", "close"), problemOf("not_found", NOT_SERVED));
     });
+  }
+
+  /** Whether the request came over this port. */
+  has({ raw }: FastifyRequest): boolean {
+    return this.#sockets.has(raw.socket);
   }
 
   get address(): HttpAddress | undefined {

@@ -5,6 +5,7 @@ import swagger from "@fastify/swagger";
 import type { FastifySwaggerUiOptions } from "@fastify/swagger-ui";
 import swaggerUi from "@fastify/swagger-ui";
 import type { FastifyInstance, FastifySchema } from "fastify";
+import type { RouteAccess } from "./auth/gate.ts";
 import { CLUSTER_HEADER, describeClusterHeader } from "./cluster-header.ts";
 import { dialectPrefix } from "./dialects/names.ts";
 import type { Dialect } from "./route-context.ts";
@@ -47,11 +48,13 @@ export async function registerOpenApi(
           `in the header ${CLUSTER_HEADER}. If a request names a cluster there, all others refuse it.` +
           `\n\nIf a \`code\` has several causes, \`reason\` tells them apart:\n\n${describeReasons()}`,
       },
+      components: { securitySchemes: SECURITY_SCHEMES },
       tags: [
         { name: "keys", description: "Reading and writing keys" },
         { name: "leases", description: "Keys that are deleted when their owner is gone" },
         { name: "locks", description: "One holder at a time, with a queue and fencing tokens" },
         { name: "elections", description: "One leader at a time, which others can observe" },
+        { name: "access", description: "Tokens, roles, users and quotas" },
         { name: "cluster", description: "Members and their state" },
         { name: "admin", description: "Changing the cluster" },
         { name: "health", description: "For supervisors and load balancers" },
@@ -66,11 +69,12 @@ export async function registerOpenApi(
       "openapiObject" in described
         ? describeClusterHeader(described.openapiObject)
         : described.swaggerObject,
-    transform: ({ schema, url }) => describeWildcard({ schema, url }),
+    transform: ({ route, schema, url }) =>
+      describeWildcard({ schema: describeAccess(schema, route.access), url }),
   });
   // Built once: all routes are registered before the first request.
   let text: string | undefined;
-  app.get("/spec", { schema: specSchema }, async (_request, reply) => {
+  app.get("/spec", { access: "public", schema: specSchema }, async (_request, reply) => {
     text ??= JSON.stringify(app.swagger());
     return reply.type("application/json; charset=utf-8").send(text);
   });
@@ -80,6 +84,20 @@ export async function registerOpenApi(
     staticCSP: CONTENT_POLICY,
     uiConfig: { url: "/spec", tryItOutEnabled: true },
   });
+}
+
+const SECURITY_SCHEMES = {
+  bearer: {
+    type: "http",
+    scheme: "bearer",
+    description:
+      "A token or a JWT. A client certificate does as well. A cluster without a secret needs none.",
+  },
+} as const;
+
+function describeAccess(schema: FastifySchema, access: RouteAccess = "public"): FastifySchema {
+  if (access === "public") return schema;
+  return { ...schema, security: [{ bearer: access === "credential" ? [] : [access] }] };
 }
 
 function describeReasons(): string {

@@ -11,13 +11,15 @@ import {
   silentLogger,
 } from "@caucus/base";
 import {
+  type AccessControl,
   type GossipService,
   type KvService,
   type NodeInspection,
   type NodeMetrics,
+  REFUSED_WITHOUT_RAFT,
   TimeSlices,
 } from "@caucus/node";
-import type { NodeSecurity } from "@caucus/security";
+import type { JwtVerifier, NodeSecurity } from "@caucus/security";
 import { HTTP_OPTIONS, type HttpLimits } from "./defaults.ts";
 import { DIALECTS, type DialectName } from "./dialects/names.ts";
 import type { RateLimit } from "./rate-limit.ts";
@@ -51,8 +53,12 @@ export interface HttpServerOptions extends Partially<HttpLimits> {
   readonly slices?: TimeSlices;
   /** If absent, the port serves only HTTP/1.1 and answers an HTTP/2 preface with 400. */
   readonly grpc?: GrpcConnections;
-  /** If absent, the port speaks no TLS. */
+  /** If absent, the port speaks no TLS, and asks for no credential. */
   readonly security?: NodeSecurity | undefined;
+  /** That of the node. A member with `security` needs it. */
+  readonly access?: AccessControl | undefined;
+  /** If absent, no JWT is accepted. */
+  readonly jwt?: JwtVerifier | undefined;
   /** Whether the node can be reached beyond loopback without a secret. Default false. */
   readonly isInsecure?: boolean;
   readonly logger?: Logger;
@@ -82,7 +88,15 @@ export interface HttpServerOptions extends Partially<HttpLimits> {
 }
 
 /** Options without a default. */
-type Optional = "grpc" | "healthAddress" | "gossip" | "metrics" | "rateLimit" | "security";
+type Optional =
+  | "grpc"
+  | "healthAddress"
+  | "gossip"
+  | "metrics"
+  | "rateLimit"
+  | "security"
+  | "access"
+  | "jwt";
 
 export type HttpServerConfig = HttpLimits &
   Required<Omit<HttpServerOptions, keyof HttpLimits | Optional>> &
@@ -90,6 +104,11 @@ export type HttpServerConfig = HttpLimits &
 
 export function hasRaft(service: KvService | NodeInspection): service is KvService {
   return service.status().state !== "gossip-only";
+}
+
+/** On a node without Raft, the result refuses every call. It checks no rights. */
+export function raftServiceOf(service: KvService | NodeInspection): typeof REFUSED_WITHOUT_RAFT {
+  return hasRaft(service) ? service : REFUSED_WITHOUT_RAFT;
 }
 
 /** Throws CaucusError `invalid_argument`, which lists each problem and what is allowed. */

@@ -4,8 +4,6 @@ import {
   AGENT_NOTICE,
   type ClusterAdministration,
   type FencingToken,
-  type KeyValues,
-  type Leases,
   type NodeInspection,
   type NodeStatus,
   type ReadOptions,
@@ -13,6 +11,7 @@ import {
   type WriteOptions,
 } from "@caucus/node";
 import type { FastifyReply, FastifyRequest } from "fastify";
+import type { Gate } from "./auth/gate.ts";
 import type { DialectName } from "./dialects/names.ts";
 import type { Problem } from "./errors/problem.ts";
 import type { Forwarder } from "./forwarding/forwarder.ts";
@@ -26,9 +25,7 @@ import type { TypedApp } from "./schema-types.ts";
 export interface RouteContext {
   /** The dialects that this server serves. */
   readonly dialects: readonly Dialect[];
-  /** On a node without Raft, `keyValues`, `leases` and `administration` refuse every call. */
-  readonly keyValues: KeyValues;
-  readonly leases: Leases;
+  /** On a node without Raft, it refuses every call. Keys and leases are in `request.caller`. */
   readonly administration: ClusterAdministration;
   readonly node: NodeInspection;
   /** Undefined on a node with Raft, which answers everything itself. */
@@ -36,6 +33,7 @@ export interface RouteContext {
   readonly config: HttpServerConfig;
   readonly connections: Pick<HttpConnections, "warnings">;
   readonly exporter: Exporter;
+  readonly gate: Gate;
 }
 
 /** The API of another program, which this server offers in addition to its own. */

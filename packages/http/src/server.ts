@@ -3,9 +3,11 @@
 import { setMaxListeners } from "node:events";
 import { formatAddress, listenError } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
-import { REFUSED_WITHOUT_RAFT } from "@caucus/node";
 import { type FastifyInstance, fastify } from "fastify";
 import { createAnswerRoom, limitAnswers } from "./answers.ts";
+import { AccessRefusals } from "./auth/access-refusals.ts";
+import { createGate } from "./auth/create-gate.ts";
+import { guardRoutes } from "./auth/gate.ts";
 import { createBodyRoom, limitBodies, SMALL_BODY_BYTES } from "./bodies/body-limits.ts";
 import { acceptJsonBodies } from "./bodies/json-body.ts";
 import { guardAgainstBrowsers } from "./browser-guard.ts";
@@ -31,6 +33,7 @@ import {
   type HttpServerConfig,
   type HttpServerOptions,
   hasRaft,
+  raftServiceOf,
   resolveHttpServerConfig,
 } from "./options.ts";
 import { limitPipelining } from "./pipelining.ts";
@@ -39,7 +42,8 @@ import { limitMessages, limitRequests } from "./rate-limit.ts";
 import type { RouteContext } from "./route-context.ts";
 import { refuseUnknownRoutes } from "./route-table.ts";
 import { registerAdminRoutes } from "./routes/admin.ts";
-import { registerClusterRoutes } from "./routes/cluster.ts";
+import { registerAuthRoutes } from "./routes/auth.ts";
+import { registerClusterRoutes, SWAGGER_UI_PREFIX } from "./routes/cluster.ts";
 import { registerEventRoutes } from "./routes/events.ts";
 import { registerHealthRoutes } from "./routes/health.ts";
 import { registerHistoryRoutes } from "./routes/history.ts";
@@ -50,6 +54,7 @@ import { registerLeaseRoutes } from "./routes/leases.ts";
 import { registerLockRoutes } from "./routes/locks.ts";
 import { registerMemberRoutes } from "./routes/members.ts";
 import { registerMetricsRoutes } from "./routes/metrics.ts";
+import { registerQuotaRoutes } from "./routes/quotas.ts";
 import { registerSecretRoutes } from "./routes/secrets.ts";
 import { registerSocketRoute } from "./routes/socket.ts";
 import { registerTransactionRoutes } from "./routes/transactions.ts";
@@ -113,7 +118,8 @@ export async function createHttpServer(options: HttpServerOptions): Promise<Http
   const feed = createFeed(config);
   const bodies = createBodyRoom(config.bodyLimitBytes, config.logger);
   const answers = createAnswerRoom(config.logger);
-  const exporter = new Exporter(config, app, () => ({
+  const refusals = new AccessRefusals();
+  const exporter = new Exporter(config, app, refusals, () => ({
     connections: connections.counts(),
     eventClients: feed.size,
     bodies,
@@ -126,9 +132,8 @@ export async function createHttpServer(options: HttpServerOptions): Promise<Http
   limitBodies(app, bodies);
   limitAnswers(app, answers);
   const dialects = servedDialects(config);
-  const { service: node } = config;
-  const member = hasRaft(node) ? node : REFUSED_WITHOUT_RAFT;
-  const services = { node, keyValues: member, leases: member, administration: member };
+  const gate = createGate(config, refusals, health);
+  const services = { node: config.service, administration: raftServiceOf(config.service), gate };
   const forwarder = createForwarder(app, config);
   const stopping = new AbortController();
   const streams = await registerRoutes(
@@ -259,43 +264,36 @@ async function registerRoutes(
   app.setErrorHandler((thrown, request, reply) => sendThrown(request, reply, thrown));
   await limitRequests(app, config.rateLimit);
   forwardRoutes(app, context.forwarder, (url) => url.startsWith("/api/"));
+  guardRoutes(app, context.gate, SWAGGER_UI_PREFIX);
   await registerOpenApi(app, config.service.status().version, context.dialects);
   const typed = app.withTypeProvider<SchemaTypes>();
   registerKvRoutes(typed, context);
   registerTransactionRoutes(typed, context);
   registerLeaseRoutes(typed, context);
-  registerKeyList(typed, context.keyValues);
+  registerKeyList(typed);
   registerHistoryRoutes(typed, context);
   registerClusterRoutes(typed, context);
   registerEventRoutes(typed, config, feed);
   registerMemberRoutes(typed, context);
   registerAdminRoutes(typed, context);
   registerSecretRoutes(typed, context);
+  registerAuthRoutes(typed, config);
+  registerQuotaRoutes(typed);
   registerHealthRoutes(typed, context);
   registerMetricsRoutes(typed, context, metricsOfDialects);
   await registerKeyRoutes(typed, context, stopping);
   await registerDialects(app, context);
-  const { keyValues, leases, node } = context;
-  const locks = new LockWaits(context);
-  registerLockRoutes(typed, { keyValues, locks, stopping });
+  const { node } = context;
+  const locks = new LockWaits(raftServiceOf(config.service));
+  registerLockRoutes(typed, { locks, stopping });
   const { eventPingMs: pingMs, logger, rateLimit, slices } = config;
   const room = createEventRoom(logger);
   const limit = limitMessages(app, rateLimit);
   // Locks come first: their waiters keep their places, which a closed WebSocket would give up.
   return [
     locks,
-    registerWatchRoutes(typed, context, room),
-    registerSocketRoute(typed, {
-      keyValues,
-      leases,
-      locks,
-      node,
-      slices,
-      limit,
-      room,
-      logger,
-      pingMs,
-    }),
+    registerWatchRoutes(typed, room),
+    registerSocketRoute(typed, { locks, node, slices, limit, room, logger, pingMs }),
   ];
 }
 

@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import type { NodeCounts, NodeMetrics, NodeObserver } from "@caucus/node";
+import { MemoryKeyValues } from "@caucus/node/testing";
 import { createSecret, NodeSecurity } from "@caucus/security";
 import { type Api, createApi } from "./api.ts";
 import { withGossip } from "./gossip-api.ts";
@@ -121,7 +122,10 @@ test("H22: docs/operating/metrics.md lists every metric with its type, and no ot
       const untrue = [...documented].filter((name) => !served.has(name) && isSure(name));
       assert.deepEqual(untrue, [], "documented, but not published");
     },
-    { agents: false, http: { metrics: fakeMetrics(), security } },
+    {
+      agents: false,
+      http: { metrics: fakeMetrics(), security, access: new MemoryKeyValues().access },
+    },
   );
 });
 

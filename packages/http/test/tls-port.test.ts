@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { type TestContext, test } from "node:test";
 import type { TLSSocket } from "node:tls";
 import { eventually } from "@caucus/base/testing";
+import { MemoryKeyValues } from "@caucus/node/testing";
 import { createSecret, NodeSecurity, rootCredentials, type SecurityMode } from "@caucus/security";
 import { requestHttps } from "@caucus/security/testing";
 import { createHttpServer, type HttpServerOptions } from "../src/index.ts";
@@ -21,7 +22,13 @@ async function serve(
   mode: SecurityMode = "required",
 ) {
   const security = await NodeSecurity.create({ ring, mode });
-  const server = await createHttpServer({ service: createFakeKvService(), security, ...options });
+  const data = new MemoryKeyValues();
+  const server = await createHttpServer({
+    service: createFakeKvService({ data }),
+    access: data.access,
+    security,
+    ...options,
+  });
   t.after(() => server.close());
   const address = await server.listen("127.0.0.1", 0);
   const get = async (path: string): Promise<string> =>

@@ -45,6 +45,7 @@ export function fakeKeyValues(
       requireCluster();
       return state.data.history();
     },
+    quotas: () => state.data.quotas(),
     async renewLease(lease) {
       requireCluster();
       return state.data.renewLease(lease);

@@ -8,6 +8,7 @@ import type {
   LockReading,
   MembershipPolicy,
   Principal,
+  Quota,
   RetentionPolicy,
   SessionTag,
   Transact,
@@ -290,6 +291,8 @@ export interface KeyValues {
   getLock(lock: Uint8Array, options?: Omit<ReadOptions, "revision">): Promise<LockReading>;
   /** Which revisions can be read, and what the retention policy is. */
   history(options?: Omit<ReadOptions, "revision">): Promise<HistoryReading>;
+  /** The quotas of all prefixes, and how much of them is taken. */
+  quotas(options?: Omit<ReadOptions, "revision">): Promise<readonly Quota[]>;
   /**
    * Tells `sink` of all changes in a range, from what this node has applied. Throws CaucusError
    * `invalid_argument`, `overloaded` if too many watches are open, or `unavailable`.

@@ -11,8 +11,10 @@ import {
   type LockReading,
   listNodes,
   type MembershipPolicy,
+  type Quota,
   readLock,
   readMembershipPolicy,
+  readQuotas,
   type StateStore,
   type Transact,
   type TransactResult,
@@ -177,6 +179,10 @@ export class MemberService implements KvService {
 
   async history(options: ReadOptions = {}): Promise<HistoryReading> {
     return this.#read(options, "ordinary", () => readHistory(this.#parts.state));
+  }
+
+  async quotas(options: ReadOptions = {}): Promise<readonly Quota[]> {
+    return this.#read(options, "ordinary", () => readQuotas(this.#parts.state));
   }
 
   async renewLease(lease: bigint, { timeoutMs }: LeaseOptions = {}): Promise<LeaseRenewal> {

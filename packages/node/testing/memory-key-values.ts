@@ -1,3 +1,4 @@
+import { setTimeout } from "node:timers/promises";
 import type { KeyRange } from "@caucus/kv";
 import {
   type Command,
@@ -6,7 +7,10 @@ import {
   KNOWN_STATE_LEVEL,
   type LockReading,
   listNodes,
+  type Principal,
+  type Quota,
   readLock,
+  readQuotas,
   type SessionTag,
   type StateReader,
   type StateStore,
@@ -15,6 +19,7 @@ import {
 } from "@caucus/kv";
 import { EMPTY_CONFIGURATION } from "@caucus/raft";
 import { openMemoryStorage } from "@caucus/storage";
+import { AccessControl } from "../src/auth/access-control.ts";
 import { checkedCommand } from "../src/checked-command.ts";
 import type {
   HistoryReading,
@@ -62,6 +67,7 @@ export class MemoryKeyValues implements KeyValues, Leases {
   readonly #state: StateStore;
   readonly #machine: KvStateMachine;
   readonly watches: WatchHub;
+  readonly access: AccessControl;
 
   /** `state`: an empty store. */
   constructor(state: StateStore = openMemoryStorage({ label: 1 }).stateStore) {
@@ -72,6 +78,14 @@ export class MemoryKeyValues implements KeyValues, Leases {
       nowMs: () => performance.now(),
       turn: (work) => void setImmediate(work),
       watchesMax: 1_000,
+    });
+    this.access = new AccessControl({
+      state,
+      service: this,
+      clock: { monotonicMs: () => performance.now(), wallMs: () => Date.now() },
+      signal: new AbortController().signal,
+      sleep: (ms) => setTimeout(ms, undefined, { ref: false }),
+      agreedDateMs: () => 0,
     });
     this.apply({ kind: "report-state-level", ...LEVEL });
     this.apply({ kind: "raise-state-level", ...LEVEL });
@@ -90,13 +104,14 @@ export class MemoryKeyValues implements KeyValues, Leases {
   }
 
   /** @throws CaucusError if the state refuses the command */
-  apply(command: Command, session?: SessionTag): WriteResult {
+  apply(command: Command, session?: SessionTag, principal?: Principal): WriteResult {
     const index = this.#machine.appliedIndex + 1;
-    const data = encodeEnvelope({ command, session, elapsedMs: index, dateMs: index });
+    const data = encodeEnvelope({ command, session, principal, elapsedMs: index, dateMs: index });
     const entry = { kind: "command", index, term: 1, data } as const;
     const configuration = EMPTY_CONFIGURATION;
     const meta = { index, term: 1, configuration, configurationIndex: 0 };
     const [result] = this.#machine.apply([{ entry, meta }]);
+    this.access.changed();
     this.watches.changed();
     if (result === undefined) throw new Error("a command has no result");
     if (result.kind === "refused") throw commandError(result);
@@ -104,7 +119,7 @@ export class MemoryKeyValues implements KeyValues, Leases {
   }
 
   async write(command: Command, options: WriteOptions = {}): Promise<WriteResult> {
-    return this.apply(checkedCommand(command, options), options.session);
+    return this.apply(checkedCommand(command, options), options.session, options.principal);
   }
 
   async transact(command: Transact, options: WriteOptions = {}): Promise<TransactResult> {
@@ -129,6 +144,10 @@ export class MemoryKeyValues implements KeyValues, Leases {
 
   async history(): Promise<HistoryReading> {
     return readHistory(this.#state);
+  }
+
+  async quotas(): Promise<readonly Quota[]> {
+    return readQuotas(this.#state);
   }
 
   async renewLease(lease: bigint): Promise<LeaseRenewal> {

@@ -20,6 +20,7 @@ export { checkCertifiedKey, parseCertificates } from "./certificates/own-certifi
 export { JWT_REFUSALS, type JwtRefusal } from "./credentials/jwt-config.ts";
 export type { VerifiedJwt } from "./credentials/jwt-rules.ts";
 export { type JwtOptions, type JwtVerdict, JwtVerifier } from "./credentials/jwt-verifier.ts";
+export { createToken, type HashedToken, parseToken } from "./credentials/token.ts";
 export type { AgentSecret, ClusterSecret, Secret } from "./secrets/secret.ts";
 export { createSecret, formatKeyId } from "./secrets/secret.ts";
 export { parseSecretRing, type SecretRing } from "./secrets/secret-ring.ts";

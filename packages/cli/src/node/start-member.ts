@@ -22,6 +22,7 @@ export async function startMember(
       api: settings.addresses.api,
       service: node.service,
       gossip: node.gossip,
+      access: node.access,
       metrics: node.metrics,
       slices: node.slices,
       listenOption: sharesPort(settings) ? "--listen" : "--api-addr",

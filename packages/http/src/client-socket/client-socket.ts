@@ -1,14 +1,9 @@
 import type { SocketAcquireBody, SocketRequest, SocketWatchBody } from "@caucus/api";
 import { assertNever, BoundedQueue, CaucusError, type Logger } from "@caucus/base";
-import type {
-  ClaimResult,
-  KeyValues,
-  KeyWatch,
-  Leases,
-  NodeInspection,
-  TimeSlices,
-} from "@caucus/node";
+import type { ClaimResult, KeyWatch, NodeInspection, TimeSlices } from "@caucus/node";
+import { onKeys } from "@caucus/node";
 import type { FastifyRequest } from "fastify";
+import { holdSocket } from "../auth/hold-socket.ts";
 import { requireCluster } from "../cluster-header.ts";
 import { problemOfThrown } from "../errors/problem.ts";
 import { quote } from "../key-value-input.ts";
@@ -39,8 +34,6 @@ const ARRIVED_MAX = 2_000;
 const REFUSED_IN_A_ROW_MAX = 100;
 
 export interface ClientSocketServices {
-  readonly keyValues: Pick<KeyValues, "watch">;
-  readonly leases: Pick<Leases, "renewLease">;
   readonly locks: LockWaits;
   readonly node: Pick<NodeInspection, "cluster">;
   readonly slices: TimeSlices;
@@ -76,7 +69,7 @@ export class ClientSocket {
     const heartbeat = new Heartbeat(socket);
     const timer = setInterval(() => heartbeat.beat(), services.pingMs);
     this.#large = new LargeMessages(upgrade.raw.socket, services.room, heartbeat);
-    this.#renewals = new LeaseRenewals(services.leases);
+    this.#renewals = new LeaseRenewals(upgrade.caller.leases);
     socket.on("message", (data, isBinary) => {
       if (isBinary) this.close(CLOSE_CODES.refused, "messages must be text, not binary");
       else if (this.#arrived.push(data as Buffer)) void this.#handleAll();
@@ -85,6 +78,10 @@ export class ClientSocket {
     socket.on("pong", () => heartbeat.heard());
     socket.on("close", () => {
       clearInterval(timer);
+      this.#endAll();
+    });
+    holdSocket(socket, upgrade.caller, [], (error) => {
+      this.#tellError(null, error);
       this.#endAll();
     });
   }
@@ -131,8 +128,9 @@ export class ClientSocket {
         // A watch that is opened now would never be closed.
         if (!this.#isOpen) return;
         message = parse(data);
-        if (message === undefined) this.close(CLOSE_CODES.refused, "messages must be JSON");
-        else this.#serve(readMessage(message, this.#upgrade));
+        if (message === undefined) return this.close(CLOSE_CODES.refused, "messages must be JSON");
+        this.#upgrade.caller.countRequest();
+        return this.#serve(readMessage(message, this.#upgrade));
       });
       this.#refusedInARow = 0;
     } catch (thrown) {
@@ -154,10 +152,10 @@ export class ClientSocket {
     this.close(CLOSE_CODES.refused, reason);
   }
 
-  #serve(request: SocketRequest): void {
+  async #serve(request: SocketRequest): Promise<void> {
     switch (request.kind) {
       case "watch":
-        this.#open(request);
+        await this.#open(request);
         break;
       case "acquire":
         this.#acquire(request);
@@ -218,18 +216,21 @@ export class ClientSocket {
       else this.#outbox.answer({ kind: "canceled", id });
     };
     this.#services.locks
-      .acquire({ command, gone: gone.signal, queued })
+      .acquire({ caller: this.#upgrade.caller, command, gone: gone.signal, queued })
       .finally(() => this.#waits.delete(id))
       .then((claim) => tell("acquired", claim), failed);
   }
 
-  #open({ cluster, id, ...fields }: SocketWatchBody): void {
+  async #open({ cluster, id, ...fields }: SocketWatchBody): Promise<void> {
     this.#admit(id, cluster);
     const ended = (): void => void this.#watches.delete(id);
     const sink = new SocketWatch({ id, outbox: this.#outbox, large: this.#large, ended });
     let watch: KeyWatch;
     try {
-      watch = this.#services.keyValues.watch(watchOf(fields), sink);
+      const [{ caller }, wanted] = [this.#upgrade, watchOf(fields)];
+      await caller.require([onKeys("read", wanted.range)]);
+      if (!this.#isOpen) return;
+      watch = caller.keyValues.watch(wanted, sink);
     } catch (thrown) {
       const { detail, status } = problemOfThrown(thrown, 0);
       if (status < 500) throw thrown;

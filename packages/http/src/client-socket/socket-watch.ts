@@ -1,6 +1,6 @@
 import type { KeyWatch, SinkState, WatchEnd, WatchMessage, WatchSink } from "@caucus/node";
 import { SMALL_BYTES } from "../watch/event-room.ts";
-import { textOfEnd, textOfMessage } from "../watch/watch-text.ts";
+import { nameOfEnd, textOfEnd, textOfMessage } from "../watch/watch-text.ts";
 import type { LargeMessages } from "./large-messages.ts";
 import type { Outbox } from "./outbox.ts";
 
@@ -48,8 +48,7 @@ export class SocketWatch implements WatchSink {
   }
 
   end(reason: WatchEnd): void {
-    const kind = reason.kind === "compacted" ? "compacted" : "unavailable";
-    this.#send(kind, textOfEnd(reason).data);
+    this.#send(nameOfEnd(reason), textOfEnd(reason).data);
     this.#parts.large.leave(this);
     this.#parts.ended();
   }

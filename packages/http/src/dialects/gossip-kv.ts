@@ -46,6 +46,7 @@ function register(app: TypedApp, { config }: RouteContext, prefix: string): void
     app.get(
       prefix + path,
       {
+        access: "gossip:write",
         schema: { ...setKeySchema, hide: path.endsWith("/") },
         exposeHeadRoute: false,
         onRequest: refuseUnprovenPages,
@@ -61,6 +62,7 @@ function register(app: TypedApp, { config }: RouteContext, prefix: string): void
     app.get(
       prefix + path,
       {
+        access: "gossip:write",
         schema: { ...deleteKeySchema, hide: path.endsWith("/") },
         exposeHeadRoute: false,
         onRequest: refuseUnprovenPages,

@@ -33,19 +33,25 @@ export function registerRaftClusterAdmin(
   if (prefix === "") return;
   app.get(
     `${prefix}/health`,
-    { schema: clusterHealthSchema, config: ABOUT_NODE },
+    { access: "cluster:view", schema: clusterHealthSchema, config: ABOUT_NODE },
     async (_request, reply) => sendHealth(node, reply),
   );
-  app.get(`${prefix}/metrics`, { schema: clusterMetricsSchema, config: ABOUT_NODE }, async () =>
-    raftClusterMetrics(raftStatus(node)),
+  app.get(
+    `${prefix}/metrics`,
+    { access: "metrics", schema: clusterMetricsSchema, config: ABOUT_NODE },
+    async () => raftClusterMetrics(raftStatus(node)),
   );
-  app.get(`${prefix}/members`, { schema: clusterMembersSchema }, async () => {
-    const members = raftStatus(node).configuration.members.map(({ label, rpcAddress }) => [
-      String(label),
-      { node_id: label, endpoint: rpcAddress },
-    ]);
-    return { success: true, members: Object.fromEntries(members) };
-  });
+  app.get(
+    `${prefix}/members`,
+    { access: "cluster:view", schema: clusterMembersSchema },
+    async () => {
+      const members = raftStatus(node).configuration.members.map(({ label, rpcAddress }) => [
+        String(label),
+        { node_id: label, endpoint: rpcAddress },
+      ]);
+      return { success: true, members: Object.fromEntries(members) };
+    },
+  );
 }
 
 function registerMembership(
@@ -53,17 +59,25 @@ function registerMembership(
   administration: ClusterAdministration,
   prefix: string,
 ): void {
-  app.post(`${prefix}/join`, { schema: joinSchema }, async ({ body }) => {
-    const label = checkLabel(body.node_id, "node_id");
-    const address = checkAddress(body.endpoint, "endpoint");
-    await addVoter(administration, label, address, body.force ?? false);
-    return { success: true, message: `Node ${label} joined the cluster successfully` };
-  });
-  app.post(`${prefix}/leave`, { schema: leaveSchema }, async ({ body }) => {
-    const label = checkLabel(body.node_id, "node_id");
-    await administration.removeMember({ label, force: body.force ?? false });
-    return { success: true, message: `Node ${label} left the cluster successfully` };
-  });
+  app.post(
+    `${prefix}/join`,
+    { access: "cluster:operate", schema: joinSchema },
+    async ({ body }) => {
+      const label = checkLabel(body.node_id, "node_id");
+      const address = checkAddress(body.endpoint, "endpoint");
+      await addVoter(administration, label, address, body.force ?? false);
+      return { success: true, message: `Node ${label} joined the cluster successfully` };
+    },
+  );
+  app.post(
+    `${prefix}/leave`,
+    { access: "cluster:operate", schema: leaveSchema },
+    async ({ body }) => {
+      const label = checkLabel(body.node_id, "node_id");
+      await administration.removeMember({ label, force: body.force ?? false });
+      return { success: true, message: `Node ${label} left the cluster successfully` };
+    },
+  );
 }
 
 /**
@@ -93,7 +107,7 @@ function registerSnapshots(
 ): void {
   app.post(
     `${prefix}/trigger_snapshot`,
-    { schema: triggerSnapshotSchema, config: ABOUT_NODE },
+    { access: "cluster:operate", schema: triggerSnapshotSchema, config: ABOUT_NODE },
     async (request) => {
       requireNoBody(request.body);
       await administration.purgeLog();
@@ -109,7 +123,7 @@ function registerSnapshots(
   );
   app.post(
     `${prefix}/purge_log`,
-    { schema: purgeLogSchema, config: ABOUT_NODE },
+    { access: "cluster:operate", schema: purgeLogSchema, config: ABOUT_NODE },
     async ({ body }) => {
       const limits = [body?.upto, body?.upto_index].filter((limit) => limit !== undefined);
       const index = await administration.purgeLog(
@@ -120,7 +134,7 @@ function registerSnapshots(
   );
   app.get(
     `${prefix}/snapshot_status`,
-    { schema: snapshotStatusSchema, config: ABOUT_NODE },
+    { access: "cluster:view", schema: snapshotStatusSchema, config: ABOUT_NODE },
     async () => {
       const { snapshot } = raftStatus(node);
       return {

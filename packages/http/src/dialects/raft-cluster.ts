@@ -48,28 +48,32 @@ function register(app: TypedApp, everywhere: RouteContext, prefix: string): void
   formatErrors(app, node);
   const forwardWrites = prefix === "" && config.forwardWrites;
   const context: RouteContext = { ...everywhere, config: { ...config, forwardWrites } };
-  registerReads(app, context, prefix);
+  registerReads(app, prefix);
   registerWrites(app, context, prefix);
   registerAtomicWrites(app, context, prefix);
   registerRaftClusterAdmin(app, context, prefix);
 }
 
-function registerReads(app: TypedApp, { keyValues }: RouteContext, prefix: string): void {
+function registerReads(app: TypedApp, prefix: string): void {
   app.get(
     `${prefix}/get`,
-    { schema: getSchema, preValidation: refuseBadEncoding },
-    async ({ query: { key } }) => {
-      const { record } = await keyValues.get(oldKeyBytes(key), LOCAL);
+    { access: "credential", schema: getSchema, preValidation: refuseBadEncoding },
+    async ({ caller, query: { key } }) => {
+      const { record } = await caller.keyValues.get(oldKeyBytes(key), LOCAL);
       return { key, ...(record === undefined ? { value: null } : valueBody(record.value)) };
     },
   );
   app.get(
     `${prefix}/prefix`,
-    { schema: prefixSchema, preValidation: refuseBadEncoding },
-    async ({ query }) => {
+    { access: "credential", schema: prefixSchema, preValidation: refuseBadEncoding },
+    async ({ caller, query }) => {
       const { after, limit } = query;
       const limitMax = limit === undefined ? LIST_LIMIT_MAX : listLimit(limit);
-      const { entries, next } = await keyValues.list(rangeOf(query.prefix, after), limitMax, LOCAL);
+      const { entries, next } = await caller.keyValues.list(
+        rangeOf(query.prefix, after),
+        limitMax,
+        LOCAL,
+      );
       const more = next !== undefined;
       if (more && limit === undefined) throw tooMany(entries.length);
       const items = entries.map(({ key, record }) => ({
@@ -89,26 +93,26 @@ function tooMany(found: number): Error {
   );
 }
 
-function registerWrites(app: TypedApp, { keyValues, config }: RouteContext, prefix: string): void {
+function registerWrites(app: TypedApp, { config }: RouteContext, prefix: string): void {
   app.post(
     `${prefix}/set`,
-    { schema: setSchema, bodyLimit: config.bodyLimitBytes },
+    { access: "credential", schema: setSchema, bodyLimit: config.bodyLimitBytes },
     async (request) => {
       const { key, value } = request.body;
       const command = { kind: "put", key: keyBytes(key), value: valueBytes(value) } as const;
-      await keyValues.write(command, writeOptions(request, config));
+      await request.caller.keyValues.write(command, writeOptions(request, config));
       return { success: true, message: `Key '${key}' set successfully` };
     },
   );
-  app.post(`${prefix}/delete`, { schema: removeSchema }, async (request) => {
+  app.post(`${prefix}/delete`, { access: "credential", schema: removeSchema }, async (request) => {
     const { key } = request.body;
     const command = { kind: "delete", key: oldKeyBytes(key) } as const;
-    await keyValues.write(command, writeOptions(request, config));
+    await request.caller.keyValues.write(command, writeOptions(request, config));
     return { success: true, message: `Key '${key}' deleted successfully` };
   });
   app.post(
     `${prefix}/getset`,
-    { schema: getSetSchema, bodyLimit: config.bodyLimitBytes },
+    { access: "credential", schema: getSetSchema, bodyLimit: config.bodyLimitBytes },
     async (request) => {
       const { key, value } = request.body;
       const command = {
@@ -116,7 +120,10 @@ function registerWrites(app: TypedApp, { keyValues, config }: RouteContext, pref
         key: keyBytes(key),
         value: valueBytes(value),
       } as const;
-      const { result } = await keyValues.write(command, writeOptions(request, config));
+      const { result } = await request.caller.keyValues.write(
+        command,
+        writeOptions(request, config),
+      );
       const previous = result.kind === "done" ? result.previous : undefined;
       const old = previous === undefined ? undefined : textOrBase64(previous.value);
       return {
@@ -130,29 +137,28 @@ function registerWrites(app: TypedApp, { keyValues, config }: RouteContext, pref
   );
 }
 
-function registerAtomicWrites(
-  app: TypedApp,
-  { keyValues, config }: RouteContext,
-  prefix: string,
-): void {
+function registerAtomicWrites(app: TypedApp, { config }: RouteContext, prefix: string): void {
   app.post(
     `${prefix}/batch_write`,
-    { schema: batchWriteSchema, bodyLimit: config.bodyLimitBytes },
+    { access: "credential", schema: batchWriteSchema, bodyLimit: config.bodyLimitBytes },
     async (request) => {
       const operations = toOperations(request.body.operations, "operations");
       if (operations.length === 0) return { success: true, message: "No operations to perform" };
       const command = { kind: "batch", operations } as const;
-      await keyValues.write(command, writeOptions(request, config));
+      await request.caller.keyValues.write(command, writeOptions(request, config));
       const message = `Batch write successful: ${operations.length} operations applied`;
       return { success: true, message };
     },
   );
   app.post(
     `${prefix}/txn`,
-    { schema: transactionSchema, bodyLimit: config.bodyLimitBytes },
+    { access: "credential", schema: transactionSchema, bodyLimit: config.bodyLimitBytes },
     async (request) => {
       const command = toTransaction(request.body);
-      const { result } = await keyValues.write(command, writeOptions(request, config));
+      const { result } = await request.caller.keyValues.write(
+        command,
+        writeOptions(request, config),
+      );
       assert(result.kind === "transaction", "a transaction must have the result of a transaction");
       const previous = result.previous.map((record) => record && textOrBase64(record.value));
       return {

@@ -54,25 +54,29 @@ function register(app: TypedApp, context: RouteContext, prefix: string): void {
   registerKeyRoutes(app, context, prefix);
   registerMemberRoutes(app, context, prefix);
   if (prefix !== "") {
-    app.get(`${prefix}/metrics`, { schema: metricsSchema, config: ABOUT_NODE }, async () => ({
-      Ok: raftKeyValueMetrics(raftStatus(context.node)),
-    }));
+    app.get(
+      `${prefix}/metrics`,
+      { access: "metrics", schema: metricsSchema, config: ABOUT_NODE },
+      async () => ({
+        Ok: raftKeyValueMetrics(raftStatus(context.node)),
+      }),
+    );
   }
 }
 
-function registerKeyRoutes(
-  app: TypedApp,
-  { keyValues, config }: RouteContext,
-  prefix: string,
-): void {
-  const writing = { schema: writeSchema, bodyLimit: config.bodyLimitBytes };
+function registerKeyRoutes(app: TypedApp, { config }: RouteContext, prefix: string): void {
+  const writing = {
+    access: "credential",
+    schema: writeSchema,
+    bodyLimit: config.bodyLimitBytes,
+  } as const;
   app.post(`${prefix}/write`, writing, async (request) => {
     const { command, echo } = parseWrite(request.body);
     const options = {
       forward: config.forwardWrites,
       isWanted: () => !request.raw.socket.destroyed,
     };
-    const { index, result, term } = await keyValues.write(command, options);
+    const { index, result, term } = await request.caller.keyValues.write(command, options);
     let data: WrittenBody["data"] = { value: echo };
     if (result.kind === "compare-and-set") {
       const { current } = result;
@@ -81,17 +85,26 @@ function registerKeyRoutes(
     return { Ok: { log_id: { term, index }, data, membership: null } };
   });
 
-  const read = async (body: unknown, consistency: Consistency): Promise<{ Ok: string }> => {
+  const read = async (
+    { body, caller }: FastifyRequest,
+    consistency: Consistency,
+  ): Promise<{ Ok: string }> => {
     const key = oldKeyBytes(body, "the body");
-    const { record } = await keyValues.get(key, readOptions(consistency, undefined));
+    const { record } = await caller.keyValues.get(key, readOptions(consistency, undefined));
     return { Ok: record === undefined ? "" : requireText(record.value) };
   };
-  app.post(`${prefix}/read`, { schema: readSchema }, ({ body }) => read(body, "local"));
-  app.post(`${prefix}/follower_read`, { schema: linearizableReadSchema }, ({ body }) =>
-    read(body, "linearizable"),
+  app.post(`${prefix}/read`, { access: "credential", schema: readSchema }, (request) =>
+    read(request, "local"),
   );
-  app.post(`${prefix}/linearizable_read`, { schema: linearizableReadSchema }, ({ body }) =>
-    read(body, "linearizable"),
+  app.post(
+    `${prefix}/follower_read`,
+    { access: "credential", schema: linearizableReadSchema },
+    (request) => read(request, "linearizable"),
+  );
+  app.post(
+    `${prefix}/linearizable_read`,
+    { access: "credential", schema: linearizableReadSchema },
+    (request) => read(request, "linearizable"),
   );
 }
 
@@ -116,21 +129,29 @@ function registerMemberRoutes(
   { administration, node }: RouteContext,
   prefix: string,
 ): void {
-  app.post(`${prefix}/init`, { schema: initSchema, config: ABOUT_NODE }, async (request) => {
-    checkInitBody(request.body, raftStatus(node).label);
-    await administration.initialize();
-    return { Ok: null };
-  });
-  app.post(`${prefix}/add-learner`, { schema: addLearnerSchema }, async (request) => {
-    const { index, term } = await administration.addLearner(parseAddLearner(request.body));
-    const membershipLogId = { term, index };
-    // `addLearner` has waited for the learner to catch up, so the learner has all entries up to
-    // this one.
-    return { Ok: { membership_log_id: membershipLogId, matched: membershipLogId } };
-  });
+  app.post(
+    `${prefix}/init`,
+    { access: "cluster:operate", schema: initSchema, config: ABOUT_NODE },
+    async (request) => {
+      checkInitBody(request.body, raftStatus(node).label);
+      await administration.initialize();
+      return { Ok: null };
+    },
+  );
+  app.post(
+    `${prefix}/add-learner`,
+    { access: "cluster:operate", schema: addLearnerSchema },
+    async (request) => {
+      const { index, term } = await administration.addLearner(parseAddLearner(request.body));
+      const membershipLogId = { term, index };
+      // `addLearner` has waited for the learner to catch up, so the learner has all entries up to
+      // this one.
+      return { Ok: { membership_log_id: membershipLogId, matched: membershipLogId } };
+    },
+  );
   app.post(
     `${prefix}/change-membership`,
-    { schema: changeMembershipSchema },
+    { access: "cluster:operate", schema: changeMembershipSchema },
     async ({ body, query }) => {
       // `raft-key-value` removes dropped voters from the cluster instead of keeping them as
       // learners.
@@ -141,6 +162,7 @@ function registerMemberRoutes(
   app.route({
     method: ["GET", "POST"],
     url: `${prefix}/list-nodes`,
+    access: "cluster:view",
     schema: listNodesSchema,
     handler: async () => ({
       Ok: Object.fromEntries(

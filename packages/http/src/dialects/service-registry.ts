@@ -28,6 +28,7 @@ function register(app: TypedApp, { config }: RouteContext, prefix: string): void
   app.get(
     `${prefix}/update_service`,
     {
+      access: "registry:write",
       schema: updateServiceSchema(SERVICE_KINDS),
       exposeHeadRoute: false,
       onRequest: refuseUnprovenPages,
@@ -41,7 +42,7 @@ function register(app: TypedApp, { config }: RouteContext, prefix: string): void
   );
   if (prefix === "") return;
   registerGossipState(app, gossip, slices, prefix);
-  app.get(`${prefix}/members`, { schema: membersSchema }, async () => ({
+  app.get(`${prefix}/members`, { access: "gossip:read", schema: membersSchema }, async () => ({
     members: gossip.members().map(({ id, service }) => ({
       id: id.node_id,
       service: service === undefined ? null : serviceObject(service),

@@ -77,6 +77,10 @@ export function addErrorHook(app: FastifyInstance, logger: Logger): void {
       const route = `${request.method} ${request.routeOptions.url ?? "?"}`;
       logger.error("a request failed", { route, reason: error.message });
     }
+    if (error.code === "unauthenticated") {
+      const cause = error.reason === "no_credential" ? "" : ', error="invalid_token"';
+      reply.header("www-authenticate", `Bearer realm="caucus"${cause}`);
+    }
     const retryAfter = retryAfterOf(error);
     if (retryAfter !== undefined) reply.header("retry-after", String(retryAfter));
     done();

@@ -1,5 +1,5 @@
 import type { ServerResponse } from "node:http";
-import type { KeyRange, KeyValues } from "@caucus/node";
+import { type Caller, type KeyRange, onKeys } from "@caucus/node";
 import { invalid, quote, revisionOf } from "../key-value-input.ts";
 import { waitForChange } from "../watch/wait-for-change.ts";
 
@@ -35,18 +35,19 @@ export function waitOf({ after_revision, revision, wait }: WaitQuery): Wait | un
 
 /** H46: waits as {@link waitForChange} does, but not longer than the client or the server. */
 export async function longPoll(
-  keyValues: KeyValues,
+  caller: Caller,
   range: KeyRange,
   { waitMs, revision = 0 }: Wait,
   { answer, stopping }: { readonly answer: ServerResponse; readonly stopping: AbortSignal },
 ): Promise<void> {
+  await caller.require([onKeys("read", range)]);
   const ended = new AbortController();
   const end = (): void => ended.abort();
   answer.once("close", end);
   stopping.addEventListener("abort", end);
   if (stopping.aborted || answer.destroyed) end();
   try {
-    await waitForChange(keyValues, range, { revision, waitMs, signal: ended.signal });
+    await waitForChange(caller.keyValues, range, { revision, waitMs, signal: ended.signal });
   } finally {
     answer.off("close", end);
     stopping.removeEventListener("abort", end);

@@ -2,11 +2,10 @@
 import { assert, CaucusError, latin1 } from "@caucus/base";
 import {
   type AcquireLock,
+  type Caller,
   type ClaimResult,
   type Command,
   claimKey,
-  type KeyValues,
-  type Leases,
 } from "@caucus/node";
 import type { Sleeper } from "./queue-watch.ts";
 
@@ -16,12 +15,8 @@ const RENEW_RETRY_MS = 200;
 /** A client whose connection has broken keeps its place if it asks again within this time. */
 const GRACE_MS = 500;
 
-export interface LockServices {
-  readonly keyValues: Pick<KeyValues, "getLock" | "watch" | "write">;
-  readonly leases: Pick<Leases, "renewLease">;
-}
-
 export interface LockRequest {
+  readonly caller: Caller;
   readonly command: AcquireLock;
   /** Default: no limit. */
   readonly waitMs?: number | undefined;
@@ -35,7 +30,6 @@ export interface LockRequest {
 
 export class LockWaiter implements Sleeper {
   readonly key: string;
-  readonly #services: LockServices;
   readonly #request: LockRequest;
   #isWoken = false;
   #goneAtMs = 0;
@@ -47,9 +41,8 @@ export class LockWaiter implements Sleeper {
   /** Until then, this may be an old request that has lain in the socket of a node that hung. */
   #suspectUntilMs = 0;
 
-  constructor(services: LockServices, request: LockRequest) {
+  constructor(request: LockRequest) {
     this.key = latin1(claimKey(request.command.lock, request.command.lease));
-    this.#services = services;
     this.#request = request;
     request.gone.addEventListener("abort", () => {
       this.#goneAtMs = performance.now();
@@ -85,7 +78,7 @@ export class LockWaiter implements Sleeper {
         this.#isWoken = false;
         latest = await this.#write({ kind: "confirm-claim", ...named });
       } else if (nowMs >= endMs) {
-        await this.#services.keyValues.write(withdrawal);
+        await this.#request.caller.keyValues.write(withdrawal);
         const message = `the lock was held by others for ${waitMs} ms`;
         throw new CaucusError("lock_held", message, { outcome: "not_applied" });
       } else if (nowMs >= this.#renewAtMs) await this.#renew(claim);
@@ -96,7 +89,7 @@ export class LockWaiter implements Sleeper {
 
   async #write(command: Command): Promise<ClaimResult> {
     const { timeoutMs } = this.#request;
-    const { result } = await this.#services.keyValues.write(
+    const { result } = await this.#request.caller.keyValues.write(
       command,
       timeoutMs ? { timeoutMs } : {},
     );
@@ -107,7 +100,9 @@ export class LockWaiter implements Sleeper {
   async #renew(claim: ClaimResult): Promise<void> {
     const { command, queued } = this.#request;
     try {
-      const { ttlMs } = await this.#services.leases.renewLease(command.lease, { timeoutMs: 1_000 });
+      const { ttlMs } = await this.#request.caller.leases.renewLease(command.lease, {
+        timeoutMs: 1_000,
+      });
       const everyMs = Math.min(ttlMs / 4, RENEW_EVERY_MS_MAX);
       this.#renewAtMs = performance.now() + everyMs;
       this.#overdueAtMs = this.#renewAtMs + everyMs / 2;
@@ -126,7 +121,7 @@ export class LockWaiter implements Sleeper {
     if (this.#goneAtMs >= this.#suspectUntilMs && performance.now() < this.#overdueAtMs) {
       const endMs = performance.now() + GRACE_MS;
       while (performance.now() < endMs && this.#error === undefined) await this.#sleep(endMs);
-      await this.#services.keyValues.write(withdrawal);
+      await this.#request.caller.keyValues.write(withdrawal);
     }
     return new CaucusError("aborted", "the client no longer waits for the lock");
   }

@@ -1,8 +1,8 @@
 import { CaucusError, latin1 } from "@caucus/base";
 import {
+  claimRange,
   type KeyValues,
   type KeyWatch,
-  prefixEnd,
   type SinkState,
   type WatchEnd,
   type WatchMessage,
@@ -17,8 +17,6 @@ export interface Sleeper {
   wake(): void;
   fail(error: CaucusError): void;
 }
-
-const SLASH = 0x2f;
 
 /**
  * H91: one watch for all who wait for one lock on this node. When a claim changes, it wakes only the
@@ -43,11 +41,10 @@ export class QueueWatch implements WatchSink {
     lock: Uint8Array,
     closed: () => void,
   ) {
-    const from = Uint8Array.of(...lock, SLASH);
     this.#keyValues = keyValues;
     this.#lock = lock;
     this.#closed = closed;
-    this.#watch = keyValues.watch({ range: { from, to: prefixEnd(from) } }, this);
+    this.#watch = keyValues.watch({ range: claimRange(lock) }, this);
   }
 
   add(sleeper: Sleeper): void {

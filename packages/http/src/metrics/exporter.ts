@@ -2,7 +2,9 @@ import { assert } from "@caucus/base";
 import type { AgentStatus, NodeStatus } from "@caucus/node";
 import type { FastifyInstance } from "fastify";
 import { collectDefaultMetrics, Registry } from "prom-client";
+import type { AccessRefusals } from "../auth/access-refusals.ts";
 import { type HttpServerConfig, hasRaft } from "../options.ts";
+import { declareAccessSeries } from "./access-series.ts";
 import { declareConnectionSeries } from "./connection-series.ts";
 import { declareGossipSeries } from "./gossip-series.ts";
 import { declareHttpSeries, type OpenNow } from "./http-series.ts";
@@ -28,7 +30,12 @@ export class Exporter {
   /**
    * Create this before the routes of `app` are registered. A node without Raft has no Raft metrics.
    */
-  constructor(config: HttpServerConfig, app: FastifyInstance, open: () => OpenNow) {
+  constructor(
+    config: HttpServerConfig,
+    app: FastifyInstance,
+    refusals: AccessRefusals,
+    open: () => OpenNow,
+  ) {
     const { gossip, metrics, service } = config;
     const registry = this.#registry;
     this.#config = config;
@@ -50,6 +57,7 @@ export class Exporter {
     }
     if (gossip !== undefined) declareGossipSeries(registry, gossip);
     declareTlsSeries(registry, config);
+    declareAccessSeries(registry, refusals);
     declareHttpSeries(registry, app, open);
     declareConnectionSeries(registry, () => ({
       ...open().connections,

@@ -29,52 +29,68 @@ export function registerAdminRoutes(app: TypedApp, context: RouteContext): void 
 
 function registerChangeRoutes(app: TypedApp, context: RouteContext): void {
   const { administration } = context;
-  app.post("/api/init", { schema: initSchema, config: ABOUT_NODE }, async ({ body, query }) => {
-    requireNoBody(body);
-    await administration.initialize({ force: query.force === "true" });
-    return { success: true };
-  });
-  app.post("/api/add-learner", { schema: addLearnerSchema }, async ({ body }) => {
-    const field = body.rpc_addr === undefined ? "api_addr" : "rpc_addr";
-    const address = body[field];
-    const result = await administration.addLearner({
-      label: checkLabel(body.node_id, "node_id"),
-      ...(address === undefined ? {} : { address: checkAddress(address, field) }),
-      ...(body.wait === undefined ? {} : { wait: body.wait }),
-    });
-    return changedBody(result);
-  });
-  app.post("/api/change-membership", { schema: changeMembershipSchema }, async ({ body }) => {
-    const expected = body.expected_configuration_index;
-    const result = await administration.changeMembership({
-      voters: checkVoters(body.members),
-      retainDropped: body.retain_dropped ?? false,
-      force: body.force ?? false,
-      ...(expected === undefined ? {} : { expectedConfigurationIndex: expected }),
-    });
-    return changedBody(result);
-  });
+  app.post(
+    "/api/init",
+    { access: "cluster:operate", schema: initSchema, config: ABOUT_NODE },
+    async ({ body, query }) => {
+      requireNoBody(body);
+      await administration.initialize({ force: query.force === "true" });
+      return { success: true };
+    },
+  );
+  app.post(
+    "/api/add-learner",
+    { access: "cluster:operate", schema: addLearnerSchema },
+    async ({ body }) => {
+      const field = body.rpc_addr === undefined ? "api_addr" : "rpc_addr";
+      const address = body[field];
+      const result = await administration.addLearner({
+        label: checkLabel(body.node_id, "node_id"),
+        ...(address === undefined ? {} : { address: checkAddress(address, field) }),
+        ...(body.wait === undefined ? {} : { wait: body.wait }),
+      });
+      return changedBody(result);
+    },
+  );
+  app.post(
+    "/api/change-membership",
+    { access: "cluster:operate", schema: changeMembershipSchema },
+    async ({ body }) => {
+      const expected = body.expected_configuration_index;
+      const result = await administration.changeMembership({
+        voters: checkVoters(body.members),
+        retainDropped: body.retain_dropped ?? false,
+        force: body.force ?? false,
+        ...(expected === undefined ? {} : { expectedConfigurationIndex: expected }),
+      });
+      return changedBody(result);
+    },
+  );
   app.post(
     "/api/promote",
-    { schema: promoteSchema },
+    { access: "cluster:operate", schema: promoteSchema },
     async ({ body: { force = false, node_id } }) =>
       changedBody(await promote(context, checkLabel(node_id, "node_id"), force)),
   );
-  app.post("/api/remove-member", { schema: removeMemberSchema }, async ({ body }) => {
-    const expected = body.expected_configuration_index;
-    const result = await administration.removeMember({
-      label: checkLabel(body.node_id, "node_id"),
-      force: body.force ?? false,
-      ...(expected === undefined ? {} : { expectedConfigurationIndex: expected }),
-    });
-    return changedBody(result);
-  });
+  app.post(
+    "/api/remove-member",
+    { access: "cluster:operate", schema: removeMemberSchema },
+    async ({ body }) => {
+      const expected = body.expected_configuration_index;
+      const result = await administration.removeMember({
+        label: checkLabel(body.node_id, "node_id"),
+        force: body.force ?? false,
+        ...(expected === undefined ? {} : { expectedConfigurationIndex: expected }),
+      });
+      return changedBody(result);
+    },
+  );
 }
 
 function registerPolicyRoutes(app: TypedApp, { administration }: RouteContext): void {
   app.post(
     "/api/membership-policy",
-    { schema: membershipPolicySchema },
+    { access: "cluster:operate", schema: membershipPolicySchema },
     async ({ body: { automatic, readmit } }) => {
       const labels = readmit?.map((label, place) => checkLabel(label, `readmit.${place}`));
       const policy = await administration.setMembershipPolicy({
@@ -84,14 +100,22 @@ function registerPolicyRoutes(app: TypedApp, { administration }: RouteContext): 
       return { success: true, ...policy };
     },
   );
-  app.post("/api/transfer-leadership", { schema: transferLeadershipSchema }, async ({ body }) => {
-    await administration.transferLeadership(body.node_id);
-    return { success: true };
-  });
-  app.post("/api/compact", { schema: compactSchema, config: ABOUT_NODE }, async (request) => {
-    requireNoBody(request.body);
-    return { success: true, index: await administration.purgeLog() };
-  });
+  app.post(
+    "/api/transfer-leadership",
+    { access: "cluster:operate", schema: transferLeadershipSchema },
+    async ({ body }) => {
+      await administration.transferLeadership(body.node_id);
+      return { success: true };
+    },
+  );
+  app.post(
+    "/api/compact",
+    { access: "cluster:operate", schema: compactSchema, config: ABOUT_NODE },
+    async (request) => {
+      requireNoBody(request.body);
+      return { success: true, index: await administration.purgeLog() };
+    },
+  );
 }
 
 /**

@@ -16,6 +16,7 @@ import type {
   NodeInspection,
   NodeStatus,
 } from "@caucus/node";
+import type { FastifyReply, FastifyRequest } from "fastify";
 import { gossipStateAnswer } from "../gossip-state.ts";
 import { type RouteContext, raftStatus } from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
@@ -45,18 +46,31 @@ export function registerClusterRoutes(
           return { raft, links };
         })
       : undefined;
-  app.get("/api/cluster", { schema: clusterSchema }, async () =>
+  app.get("/api/cluster", { access: "cluster:view", schema: clusterSchema }, async () =>
     clusterState(node, administration, gossip),
   );
-  app.get("/api/cluster/explain", { schema: explainSchema }, () => administration.explain());
-  app.get<{ Reply: Buffer | SummaryBody }>("/", { schema: rootSchema }, async (request, reply) => {
-    reply.header("vary", "Accept");
-    if (request.headers.accept?.includes("text/html") === true) {
-      return reply.redirect(`${SWAGGER_UI_PREFIX}/`, 302);
-    }
-    if (state === undefined) return summaryBody(node.status(), gossip);
-    return reply.type("application/json; charset=utf-8").send(await state.get());
-  });
+  app.get("/api/cluster/explain", { access: "cluster:view", schema: explainSchema }, () =>
+    administration.explain(),
+  );
+  app.get<{ Reply: Buffer | SummaryBody }>(
+    "/",
+    { access: "gossip:read", schema: rootSchema, onRequest: redirectBrowsers },
+    async (_request, reply) => {
+      if (state === undefined) return summaryBody(node.status(), gossip);
+      return reply.type("application/json; charset=utf-8").send(await state.get());
+    },
+  );
+}
+
+/** This comes before the gate, since a person who types the address can't send a token. */
+function redirectBrowsers(
+  { headers }: FastifyRequest,
+  reply: FastifyReply,
+  done: () => void,
+): void {
+  reply.header("vary", "Accept");
+  if (headers.accept?.includes("text/html") === true) reply.redirect(`${SWAGGER_UI_PREFIX}/`, 302);
+  else done();
 }
 
 /** Throws `unavailable` on a node without Raft. */

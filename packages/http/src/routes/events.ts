@@ -1,5 +1,7 @@
 import { eventsSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
+import { toHave } from "@caucus/node";
+import { holdSocket } from "../auth/hold-socket.ts";
 import type { EventFeed } from "../events/event-feed.ts";
 import { ABOUT_NODE } from "../forwarding/forward-routes.ts";
 import type { HttpServerConfig } from "../options.ts";
@@ -16,6 +18,7 @@ export function registerEventRoutes(
   app.route({
     method: "GET",
     url: EVENTS_PATH,
+    access: "cluster:view",
     schema: eventsSchema,
     config: ABOUT_NODE,
     exposeHeadRoute: false,
@@ -23,7 +26,10 @@ export function registerEventRoutes(
       done(request.ws && feed.isFull ? tooMany(config) : undefined);
     },
     handler: async (_request, reply) => askForUpgrade(reply),
-    wsHandler: (socket: WebSocket) => serve(socket, config, feed),
+    wsHandler: (socket: WebSocket, { caller }) => {
+      holdSocket(socket, caller, [toHave("cluster:view")]);
+      serve(socket, config, feed);
+    },
   });
 }
 

@@ -9,19 +9,23 @@ const OPEN_GOSSIP =
 
 export function registerHealthRoutes(
   app: TypedApp,
-  { config, connections, forwarder, node }: RouteContext,
+  { config, connections, forwarder, gate, node }: RouteContext,
 ): void {
-  app.get("/health", { schema: healthSchema }, async (_request, reply) => sendHealth(node, reply));
+  app.get("/health", { access: "cluster:view", schema: healthSchema }, async (_request, reply) =>
+    sendHealth(node, reply),
+  );
   // `/healthz` is the name that older probes use.
   for (const path of ["/livez", "/healthz"]) {
-    app.get(path, { schema: livezSchema }, async (_request, reply) => {
+    app.get(path, { access: "public", schema: livezSchema }, async (_request, reply) => {
       const { isPoisoned } = node;
       return reply.code(isPoisoned ? 503 : 200).send({ status: isPoisoned ? "poisoned" : "ok" });
     });
   }
-  app.get("/readyz", { schema: readyzSchema }, async (_request, reply) => {
+  app.get("/readyz", { access: "public", schema: readyzSchema }, async (request, reply) => {
     const { isReady, reasons } = node.readiness();
-    return reply.code(isReady ? 200 : 503).send({
+    reply.code(isReady ? 200 : 503);
+    if (!(await gate.reveals(request, "cluster:view"))) return { ready: isReady, reasons: [] };
+    return reply.send({
       ready: isReady,
       reasons: [
         ...reasons,

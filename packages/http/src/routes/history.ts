@@ -9,29 +9,43 @@ import type { HistoryReading } from "@caucus/node";
 import { type RouteContext, readOptions, writeOptions } from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
 
-export function registerHistoryRoutes(app: TypedApp, { config, keyValues }: RouteContext): void {
-  app.get("/api/kv/retention", { schema: retentionSchema }, async ({ query }) =>
-    historyBody(await keyValues.history(readOptions("linearizable", query.timeout_ms))),
+export function registerHistoryRoutes(app: TypedApp, { config }: RouteContext): void {
+  app.get(
+    "/api/kv/retention",
+    { access: "credential", schema: retentionSchema },
+    async ({ caller, query }) =>
+      historyBody(await caller.keyValues.history(readOptions("linearizable", query.timeout_ms))),
   );
-  app.put("/api/kv/retention", { schema: setRetentionSchema }, async (request) => {
-    const { body } = request;
-    const limits = {
-      revisionsMax: body.revisions_max,
-      ageMaxMs: body.age_max_ms,
-      bytesMax: body.bytes_max,
-    };
-    await keyValues.write({ kind: "set-retention", ...limits }, writeOptions(request, config));
-    // Whoever applied the write, this node has applied it too.
-    return historyBody(await keyValues.history({ consistency: "local" }));
-  });
-  app.post("/api/kv/compact", { schema: compactHistorySchema }, async (request) => {
-    const { revision } = request.body;
-    const { result } = await keyValues.write(
-      { kind: "compact", revision },
-      writeOptions(request, config),
-    );
-    return { revision: result.revision, oldest_revision: revision };
-  });
+  app.put(
+    "/api/kv/retention",
+    { access: "cluster:operate", schema: setRetentionSchema },
+    async (request) => {
+      const { body } = request;
+      const limits = {
+        revisionsMax: body.revisions_max,
+        ageMaxMs: body.age_max_ms,
+        bytesMax: body.bytes_max,
+      };
+      await request.caller.keyValues.write(
+        { kind: "set-retention", ...limits },
+        writeOptions(request, config),
+      );
+      // Whoever applied the write, this node has applied it too.
+      return historyBody(await request.caller.keyValues.history({ consistency: "local" }));
+    },
+  );
+  app.post(
+    "/api/kv/compact",
+    { access: "cluster:operate", schema: compactHistorySchema },
+    async (request) => {
+      const { revision } = request.body;
+      const { result } = await request.caller.keyValues.write(
+        { kind: "compact", revision },
+        writeOptions(request, config),
+      );
+      return { revision: result.revision, oldest_revision: revision };
+    },
+  );
 }
 
 function historyBody({ policy, ...history }: HistoryReading): HistoryBody {

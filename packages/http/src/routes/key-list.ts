@@ -14,6 +14,7 @@ import {
   type KeyRange,
   type KeyValues,
   type ListOptions,
+  onKeys,
 } from "@caucus/node";
 import type { FastifyReply } from "fastify";
 import {
@@ -31,10 +32,10 @@ import { chosenReadOptions } from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
 import { listLimit } from "./kv.ts";
 
-export function registerKeyList(app: TypedApp, keyValues: KeyValues): void {
+export function registerKeyList(app: TypedApp): void {
   const streams = new ListStreams();
-  app.get("/api/kv", { schema: listSchema }, async (request, reply) => {
-    const { headers, query } = request;
+  app.get("/api/kv", { access: "credential", schema: listSchema }, async (request, reply) => {
+    const { caller, headers, query } = request;
     const limit = listLimit(query.limit);
     const isCounted = query.count_only === "true";
     const isStream =
@@ -44,7 +45,8 @@ export function registerKeyList(app: TypedApp, keyValues: KeyValues): void {
     if (isStream && query.limit !== undefined) {
       throw invalid("limit can't be used for a stream, which is always the whole list");
     }
-    const list = new KeyList(keyValues, rangeOfQuery(query), {
+    const range = rangeOfQuery(query);
+    const list = new KeyList(caller.keyValues, range, {
       ...chosenReadOptions(query),
       revision: revisionOf(query.revision),
       keysOnly: isCounted || query.keys_only === "true",
@@ -53,7 +55,7 @@ export function registerKeyList(app: TypedApp, keyValues: KeyValues): void {
     const { latest, revision } = list;
     reply.header(REVISION_HEADER, latest).type("application/json");
     if (isStream) {
-      return sendStream(reply, streams.start(list.pages(first), entryBody));
+      return sendStream(reply, range, streams.start(list.pages(first), entryBody));
     }
     if (isCounted) {
       let count = 0;
@@ -68,7 +70,15 @@ export function registerKeyList(app: TypedApp, keyValues: KeyValues): void {
   });
 }
 
-function sendStream(reply: FastifyReply, stream: Readable): FastifyReply {
+/** Each page is judged when it is read. The hold is for a client that has stopped reading. */
+function sendStream(reply: FastifyReply, range: KeyRange, stream: Readable): FastifyReply {
+  try {
+    const hold = reply.request.caller.hold([onKeys("read", range)], () => reply.raw.destroy());
+    stream.once("close", () => hold.release());
+  } catch (thrown) {
+    stream.destroy();
+    throw thrown;
+  }
   return reply.type(NDJSON_TYPE).send(stream);
 }
 

@@ -15,7 +15,6 @@ import {
   type KeyCondition,
   type KeyOperation,
   type KeyReading,
-  type KeyValues,
   keyAfter,
   VALUE_BYTES_MAX,
   type WriteResult,
@@ -47,14 +46,15 @@ export async function registerKeyRoutes(
   await app.register(async (scope) => {
     acceptAnyBytes(scope, context.config.slices);
     const typed = scope.withTypeProvider<SchemaTypes>();
-    registerRead(typed, context.keyValues, stopping);
+    registerRead(typed, stopping);
     registerWrites(typed, context);
   });
 }
 
-function registerRead(app: TypedApp, keyValues: KeyValues, stopping: AbortSignal): void {
-  app.get(PATH, { schema: getKeySchema }, async (request, reply) => {
-    const { params, query } = request;
+function registerRead(app: TypedApp, stopping: AbortSignal): void {
+  app.get(PATH, { access: "credential", schema: getKeySchema }, async (request, reply) => {
+    const { caller, params, query } = request;
+    const { keyValues } = caller;
     const key = keyAt(params["*"], query.key);
     const revision = revisionOf(query.revision);
     const options = { ...chosenReadOptions(query), revision };
@@ -64,7 +64,7 @@ function registerRead(app: TypedApp, keyValues: KeyValues, stopping: AbortSignal
       const after = wait.revision ?? (await keyValues.get(bytes, options)).revision;
       const until = { answer: reply.raw, stopping };
       await longPoll(
-        keyValues,
+        caller,
         { from: bytes, to: keyAfter(bytes) },
         { ...wait, revision: after },
         until,
@@ -112,28 +112,32 @@ function setEtag(reply: FastifyReply, modRevision: number): void {
 
 function registerWrites(app: TypedApp, context: RouteContext): void {
   const bodyLimit = Math.min(VALUE_BYTES_MAX, context.config.bodyLimitBytes);
-  app.put(PATH, { schema: putKeySchema, bodyLimit }, async (request, reply) => {
-    const { body, params, query } = request;
-    const key = keyBytes(keyAt(params["*"], query.key));
-    // Without a body, there is nothing to parse.
-    const value = body instanceof Uint8Array ? body : new Uint8Array(0);
-    const { lease, ttlMs } = leaseOf(query);
-    const written = await write(context, request, key, (conditions) => {
-      if (lease !== 0n || ttlMs !== undefined) {
-        return { kind: "leased-put", key, value, lease, ttlMs, conditions };
-      }
-      if (conditions.length === 0) return { kind: "put", key, value };
-      const put = { kind: "put", key, value, lease, returnPrevious: false } as const;
-      return transactionOf(key, conditions, put);
-    });
-    if ("current" in written) return refuse(reply, written.current);
-    const { index, result, term } = written;
-    const { revision } = result;
-    const owner = result.kind === "lease" ? result.lease : lease;
-    setEtag(reply, revision);
-    return { revision, index, term, ...(owner === 0n ? {} : { lease: owner.toString() }) };
-  });
-  app.delete(PATH, { schema: deleteKeySchema }, async (request, reply) => {
+  app.put(
+    PATH,
+    { access: "credential", schema: putKeySchema, bodyLimit },
+    async (request, reply) => {
+      const { body, params, query } = request;
+      const key = keyBytes(keyAt(params["*"], query.key));
+      // Without a body, there is nothing to parse.
+      const value = body instanceof Uint8Array ? body : new Uint8Array(0);
+      const { lease, ttlMs } = leaseOf(query);
+      const written = await write(context, request, key, (conditions) => {
+        if (lease !== 0n || ttlMs !== undefined) {
+          return { kind: "leased-put", key, value, lease, ttlMs, conditions };
+        }
+        if (conditions.length === 0) return { kind: "put", key, value };
+        const put = { kind: "put", key, value, lease, returnPrevious: false } as const;
+        return transactionOf(key, conditions, put);
+      });
+      if ("current" in written) return refuse(reply, written.current);
+      const { index, result, term } = written;
+      const { revision } = result;
+      const owner = result.kind === "lease" ? result.lease : lease;
+      setEtag(reply, revision);
+      return { revision, index, term, ...(owner === 0n ? {} : { lease: owner.toString() }) };
+    },
+  );
+  app.delete(PATH, { access: "credential", schema: deleteKeySchema }, async (request, reply) => {
     const key = oldKeyBytes(keyAt(request.params["*"], request.query.key));
     const written = await write(context, request, key, (conditions) => {
       if (conditions.length === 0) return { kind: "delete", key };
@@ -155,7 +159,7 @@ interface Refused {
 }
 
 async function write(
-  { config, keyValues }: RouteContext,
+  { config }: RouteContext,
   request: FastifyRequest<{ Querystring: WriteQuery }>,
   key: Uint8Array,
   commandOf: (conditions: readonly KeyCondition[]) => Command,
@@ -163,7 +167,7 @@ async function write(
   const options = writeOptions(request, config);
   const conditions = writeConditions(key, request.headers);
   if (conditions === "never") return { current: undefined };
-  const written = await keyValues.write(commandOf(conditions), options);
+  const written = await request.caller.keyValues.write(commandOf(conditions), options);
   const { result } = written;
   if (result.kind !== "transact" || result.succeeded) return written;
   const [found] = result.results;

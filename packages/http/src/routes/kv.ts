@@ -10,7 +10,7 @@ import {
   readQuerySchema,
   writeSchema,
 } from "@caucus/api";
-import type { KeyValues, ReadOptions } from "@caucus/node";
+import type { Caller, ReadOptions } from "@caucus/node";
 import {
   encodedValueBytes,
   invalid,
@@ -27,18 +27,18 @@ import type { TypedApp } from "../schema-types.ts";
 /** The key routes of `gossip-and-raft`, and variants of its reads for keys that do not fit in a path. */
 export function registerKvRoutes(app: TypedApp, context: RouteContext): void {
   registerWrites(app, context);
-  registerReads(app, context.keyValues, "/api/read", "local");
-  registerReads(app, context.keyValues, "/api/consistent_read", "linearizable");
+  registerReads(app, "/api/read", "local");
+  registerReads(app, "/api/consistent_read", "linearizable");
 }
 
-function registerWrites(app: TypedApp, { keyValues, config }: RouteContext): void {
+function registerWrites(app: TypedApp, { config }: RouteContext): void {
   app.post(
     "/api/write",
-    { schema: writeSchema, bodyLimit: config.bodyLimitBytes },
+    { access: "credential", schema: writeSchema, bodyLimit: config.bodyLimitBytes },
     async (request) => {
       const { key, lease, value, encoding = "utf-8" } = request.body;
       const put = { key: keyBytes(key), value: encodedValueBytes({ value, encoding }) };
-      const { result, index, term } = await keyValues.write(
+      const { result, index, term } = await request.caller.keyValues.write(
         lease === undefined
           ? { kind: "put", ...put }
           : {
@@ -53,8 +53,8 @@ function registerWrites(app: TypedApp, { keyValues, config }: RouteContext): voi
       return { success: true, revision: result.revision, index, term };
     },
   );
-  app.post("/api/delete", { schema: deleteSchema }, async (request) => {
-    const { result, index, term } = await keyValues.write(
+  app.post("/api/delete", { access: "credential", schema: deleteSchema }, async (request) => {
+    const { result, index, term } = await request.caller.keyValues.write(
       { kind: "delete", key: oldKeyBytes(request.body.key) },
       writeOptions(request, config),
     );
@@ -63,26 +63,28 @@ function registerWrites(app: TypedApp, { keyValues, config }: RouteContext): voi
   });
 }
 
-function registerReads(
-  app: TypedApp,
-  keyValues: KeyValues,
-  path: string,
-  consistency: Consistency,
-): void {
-  const read = (key: string, timeoutMs: string | undefined): Promise<RecordBody> =>
-    readKey(keyValues, key, readOptions(consistency, timeoutMs));
+function registerReads(app: TypedApp, path: string, consistency: Consistency): void {
+  const read = (caller: Caller, key: string, timeoutMs: string | undefined): Promise<RecordBody> =>
+    readKey(caller, key, readOptions(consistency, timeoutMs));
 
-  app.get(`${path}/*`, { schema: readPathSchema(consistency) }, ({ params, query }) =>
-    read(keyOf(params["*"], query.key), query.timeout_ms),
+  app.get(
+    `${path}/*`,
+    { access: "credential", schema: readPathSchema(consistency) },
+    ({ params, query, caller }) => read(caller, keyOf(params["*"], query.key), query.timeout_ms),
   );
-  app.get(path, { schema: readQuerySchema(consistency) }, ({ query }) =>
-    readKey(keyValues, query.key, {
-      ...readOptions(consistency, query.timeout_ms),
-      revision: revisionOf(query.revision),
-    }),
+  app.get(
+    path,
+    { access: "credential", schema: readQuerySchema(consistency) },
+    ({ query, caller }) =>
+      readKey(caller, query.key, {
+        ...readOptions(consistency, query.timeout_ms),
+        revision: revisionOf(query.revision),
+      }),
   );
-  app.post(path, { schema: readBodySchema(consistency) }, ({ body, query }) =>
-    read(body.key, query.timeout_ms),
+  app.post(
+    path,
+    { access: "credential", schema: readBodySchema(consistency) },
+    ({ body, query, caller }) => read(caller, body.key, query.timeout_ms),
   );
 }
 
@@ -94,7 +96,7 @@ export function keyOf(path: string, query: string | undefined): string {
 }
 
 async function readKey(
-  keyValues: KeyValues,
+  { keyValues }: Caller,
   key: string,
   options: ReadOptions,
 ): Promise<RecordBody> {

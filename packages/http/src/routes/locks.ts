@@ -6,17 +6,10 @@ import {
   releaseSchema,
   showLockSchema,
 } from "@caucus/api";
-import type { KeyValues } from "@caucus/node";
+import { claimRange } from "@caucus/node";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { problemOfThrown } from "../errors/problem.ts";
-import {
-  invalid,
-  leaseId,
-  lockBytes,
-  positiveInteger,
-  rangeOf,
-  textOrBase64,
-} from "../key-value-input.ts";
+import { invalid, leaseId, lockBytes, positiveInteger, textOrBase64 } from "../key-value-input.ts";
 import { longPoll, waitOf } from "../keys/long-poll.ts";
 import { prefers } from "../keys/preferred-type.ts";
 import { acquireOf, claimBody, claimValue } from "../locks/claim-body.ts";
@@ -25,48 +18,69 @@ import type { LockWaits } from "../locks/lock-waits.ts";
 import { timeoutOptions } from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
 import { beginStream } from "../watch/event-stream.ts";
+import { watchText } from "../watch/watch-text.ts";
 
 interface LockRouteParts {
-  readonly keyValues: KeyValues;
   readonly locks: LockWaits;
   readonly stopping: AbortSignal;
 }
 
 export function registerLockRoutes(app: TypedApp, parts: LockRouteParts): void {
-  const { keyValues, locks } = parts;
+  const { locks } = parts;
   for (const kind of ["locks", "elections"] as const) {
     registerAcquire(app, kind, locks);
     registerShow(app, kind, parts);
-    app.delete(`/api/${kind}/:name`, { schema: releaseSchema(kind) }, async ({ params, query }) => {
+    app.delete(
+      `/api/${kind}/:name`,
+      { access: "credential", schema: releaseSchema(kind) },
+      async ({ params, query, caller }) => {
+        const claim = {
+          lock: lockBytes(params.name),
+          token: positiveInteger("token", query.token),
+        };
+        const { result } = await caller.keyValues.write(
+          { kind: "release-lock", ...claim, lease: leaseId(query.lease, "lease") },
+          timeoutOptions(query.timeout_ms),
+        );
+        return { revision: result.revision };
+      },
+    );
+  }
+  app.put(
+    "/api/elections/:name",
+    { access: "credential", schema: proclaimSchema },
+    async ({ body, params, query, caller }) => {
       const claim = { lock: lockBytes(params.name), token: positiveInteger("token", query.token) };
-      const { result } = await keyValues.write(
-        { kind: "release-lock", ...claim, lease: leaseId(query.lease, "lease") },
+      const { result } = await caller.keyValues.write(
+        { kind: "proclaim", ...claim, value: claimValue(body.value) },
         timeoutOptions(query.timeout_ms),
       );
       return { revision: result.revision };
-    });
-  }
-  app.put("/api/elections/:name", { schema: proclaimSchema }, async ({ body, params, query }) => {
-    const claim = { lock: lockBytes(params.name), token: positiveInteger("token", query.token) };
-    const { result } = await keyValues.write(
-      { kind: "proclaim", ...claim, value: claimValue(body.value) },
-      timeoutOptions(query.timeout_ms),
-    );
-    return { revision: result.revision };
-  });
+    },
+  );
 }
 
 function registerAcquire(app: TypedApp, kind: LockKind, locks: LockWaits): void {
-  const options = { schema: acquireSchema(kind), preValidation: requireLease };
+  const options = {
+    access: "credential",
+    schema: acquireSchema(kind),
+    preValidation: requireLease,
+  } as const;
   app.post(`/api/${kind}/:name`, options, async (request, reply) => {
-    const { body, headers, params, query, raw } = request;
+    const { body, caller, headers, params, query, raw } = request;
     const isStream = prefers(headers.accept, "text/event-stream", "application/json");
     const waitMs = waitOf(query)?.waitMs;
     const command = acquireOf({ ...body, ...params }, isStream || waitMs !== undefined);
     const gone = new AbortController();
     reply.raw.once("close", () => gone.abort());
     if (raw.socket.destroyed) gone.abort();
-    const wanted = { command, waitMs, gone: gone.signal, ...timeoutOptions(query.timeout_ms) };
+    const wanted = {
+      caller,
+      command,
+      waitMs,
+      gone: gone.signal,
+      ...timeoutOptions(query.timeout_ms),
+    };
     if (isStream) return streamClaim(reply, locks, wanted);
     const claim = await locks.acquire({ ...wanted, queued: () => {} });
     reply.type("application/json");
@@ -92,7 +106,7 @@ async function streamClaim(
   const { raw } = reply;
   const send = (name: string, data: object): void => {
     if (!raw.headersSent) beginStream(reply);
-    raw.write(`event: ${name}\ndata: ${JSON.stringify(data)}\n\n`);
+    raw.write(watchText({ name, data }).event);
   };
   try {
     const held = await locks.acquire({
@@ -110,25 +124,29 @@ async function streamClaim(
   return reply;
 }
 
-function registerShow(
-  app: TypedApp,
-  kind: LockKind,
-  { keyValues, stopping }: LockRouteParts,
-): void {
-  app.get(`/api/${kind}/:name`, { schema: showLockSchema(kind) }, async (request, reply) => {
-    const { params, query } = request;
-    const lock = lockBytes(params.name);
-    const options = timeoutOptions(query.timeout_ms);
-    const wait = waitOf(query);
-    if (wait !== undefined) {
-      const revision = wait.revision ?? (await keyValues.getLock(lock, options)).revision;
-      const claims = rangeOf(`${params.name}/`, undefined);
-      await longPoll(keyValues, claims, { ...wait, revision }, { answer: reply.raw, stopping });
-    }
-    const { holder, ...rest } = await keyValues.getLock(lock, options);
-    if (holder === undefined) return { holder: null, ...rest };
-    const { createRevision: token, lease, value } = holder.record;
-    const key = Buffer.from(holder.key).toString();
-    return { holder: { key, lease: lease.toString(), token, ...textOrBase64(value) }, ...rest };
-  });
+function registerShow(app: TypedApp, kind: LockKind, { stopping }: LockRouteParts): void {
+  app.get(
+    `/api/${kind}/:name`,
+    { access: "credential", schema: showLockSchema(kind) },
+    async (request, reply) => {
+      const { caller, params, query } = request;
+      const lock = lockBytes(params.name);
+      const options = timeoutOptions(query.timeout_ms);
+      const wait = waitOf(query);
+      if (wait !== undefined) {
+        const revision = wait.revision ?? (await caller.keyValues.getLock(lock, options)).revision;
+        await longPoll(
+          caller,
+          claimRange(lock),
+          { ...wait, revision },
+          { answer: reply.raw, stopping },
+        );
+      }
+      const { holder, ...rest } = await caller.keyValues.getLock(lock, options);
+      if (holder === undefined) return { holder: null, ...rest };
+      const { createRevision: token, lease, value } = holder.record;
+      const key = Buffer.from(holder.key).toString();
+      return { holder: { key, lease: lease.toString(), token, ...textOrBase64(value) }, ...rest };
+    },
+  );
 }

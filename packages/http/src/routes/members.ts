@@ -14,7 +14,7 @@ import type { TypedApp } from "../schema-types.ts";
  * Lists every known node: members of the Raft cluster and nodes that gossip. Most nodes are both.
  */
 export function registerMemberRoutes(app: TypedApp, { config, node }: RouteContext): void {
-  app.get("/members", { schema: membersSchema }, async () => ({
+  app.get("/members", { access: "gossip:read", schema: membersSchema }, async () => ({
     success: true,
     members: membersById(node.status(), config.gossip),
   }));

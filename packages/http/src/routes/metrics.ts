@@ -18,18 +18,27 @@ export function registerMetricsRoutes(
   json: (status: NodeStatus) => MetricsBody,
 ): void {
   const prometheus = new SharedAnswer(config.slices, () => exporter.text());
-  app.get("/metrics", { schema: chosenMetricsSchema }, async ({ headers, query }, reply) => {
-    reply.header("vary", "Accept");
-    const format = query.format ?? formatOf(headers.accept ?? "");
-    if (format === "prometheus") return sendPrometheus(prometheus, reply);
-    return reply.type("application/json; charset=utf-8").send(json(raftStatus(node)));
-  });
-  // The program `gossip-and-raft` serves its metrics at this path.
-  app.post("/api/metrics", { schema: metricsSchema, config: ABOUT_NODE }, async (_request, reply) =>
-    reply.type("application/json; charset=utf-8").send(json(raftStatus(node))),
+  app.get(
+    "/metrics",
+    { access: "metrics", schema: chosenMetricsSchema },
+    async ({ headers, query }, reply) => {
+      reply.header("vary", "Accept");
+      const format = query.format ?? formatOf(headers.accept ?? "");
+      if (format === "prometheus") return sendPrometheus(prometheus, reply);
+      return reply.type("application/json; charset=utf-8").send(json(raftStatus(node)));
+    },
   );
-  app.get("/metrics/prometheus", { schema: prometheusSchema }, async (_request, reply) =>
-    sendPrometheus(prometheus, reply),
+  // The program `gossip-and-raft` serves its metrics at this path.
+  app.post(
+    "/api/metrics",
+    { access: "metrics", schema: metricsSchema, config: ABOUT_NODE },
+    async (_request, reply) =>
+      reply.type("application/json; charset=utf-8").send(json(raftStatus(node))),
+  );
+  app.get(
+    "/metrics/prometheus",
+    { access: "metrics", schema: prometheusSchema },
+    async (_request, reply) => sendPrometheus(prometheus, reply),
   );
 }
 

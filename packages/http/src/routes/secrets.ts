@@ -6,21 +6,29 @@ import type { RouteContext } from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
 
 export function registerSecretRoutes(app: TypedApp, context: RouteContext): void {
-  app.get("/api/ca", { schema: caSchema, config: ABOUT_NODE }, async (_request, reply) => {
-    const { authorities } = securityOf(context);
-    return reply.type("text/plain").send(authorities);
-  });
-  app.get("/api/secrets", { schema: secretsSchema, config: ABOUT_NODE }, async () => {
-    const security = securityOf(context);
-    return {
-      mode: security.mode,
-      secrets: security.ring.map(({ keyId }) => ({
-        id: formatKeyId(keyId),
-        connections: security.connectionsUnder(keyId),
-      })),
-      plain_connections: security.counts().plaintextOpen,
-    };
-  });
+  app.get(
+    "/api/ca",
+    { access: "public", schema: caSchema, config: ABOUT_NODE },
+    async (_request, reply) => {
+      const { authorities } = securityOf(context);
+      return reply.type("text/plain").send(authorities);
+    },
+  );
+  app.get(
+    "/api/secrets",
+    { access: "cluster:view", schema: secretsSchema, config: ABOUT_NODE },
+    async () => {
+      const security = securityOf(context);
+      return {
+        mode: security.mode,
+        secrets: security.ring.map(({ keyId }) => ({
+          id: formatKeyId(keyId),
+          connections: security.connectionsUnder(keyId),
+        })),
+        plain_connections: security.counts().plaintextOpen,
+      };
+    },
+  );
 }
 
 function securityOf({ config: { security } }: RouteContext): NodeSecurity {

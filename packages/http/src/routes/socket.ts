@@ -16,6 +16,7 @@ export function registerSocketRoute(app: TypedApp, services: ClientSocketService
   app.route({
     method: "GET",
     url: SOCKET_PATH,
+    access: "credential",
     schema: socketSchema,
     exposeHeadRoute: false,
     handler: async (_request, reply) => askForUpgrade(reply),

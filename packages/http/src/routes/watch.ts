@@ -1,8 +1,8 @@
 import { watchSchema } from "@caucus/api";
+import { onKeys } from "@caucus/node";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { problemOfThrown, sendProblem } from "../errors/problem.ts";
 import type { MemoryRoom } from "../memory-room.ts";
-import type { RouteContext } from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
 import { beginStream, EventStream, STREAM_HEADERS } from "../watch/event-stream.ts";
 import { COMPACTED_ID, watchOfQuery } from "../watch/watch-input.ts";
@@ -18,24 +18,25 @@ export interface OpenStreams {
 }
 
 /** `GET /api/watch`, as Server-Sent Events. */
-export function registerWatchRoutes(
-  app: TypedApp,
-  { keyValues }: RouteContext,
-  room: MemoryRoom,
-): OpenStreams {
+export function registerWatchRoutes(app: TypedApp, room: MemoryRoom): OpenStreams {
   const streams = new Set<EventStream>();
   app.route({
     method: "GET",
     url: "/api/watch",
+    access: "credential",
     schema: watchSchema,
     exposeHeadRoute: false,
     errorHandler: (thrown, request, reply) => answerFailure(thrown, request, reply),
-    handler: (request, reply) => {
+    handler: async (request, reply) => {
       const lastEventId = request.headers["last-event-id"];
       if (lastEventId === COMPACTED_ID) return reply.code(204).send();
       const wanted = watchOfQuery(request.query, lastEventId);
+      const { caller, raw } = request;
+      await caller.require([onKeys("read", wanted.range)]);
+      // H94: the client may have gone meanwhile.
+      if (raw.socket.destroyed) return reply.hijack();
       const stream = new EventStream(reply.raw, room);
-      const watch = keyValues.watch(wanted, stream);
+      const watch = caller.keyValues.watch(wanted, stream);
       beginStream(reply);
       streams.add(stream);
       reply.raw.on("close", () => streams.delete(stream));
@@ -60,7 +61,10 @@ function answerFailure(
   reply: FastifyReply,
 ): FastifyReply {
   const problem = problemOfThrown(thrown, request.routeOptions.bodyLimit);
-  if (problem.status < 500 && problem.status !== 429) return sendProblem(reply, problem);
+  // `EventSource` can't send a token, so whoever has sent one understands a status.
+  const isPassing =
+    problem.status >= 500 || (problem.status === 429 && !request.headers.authorization);
+  if (!isPassing) return sendProblem(reply, problem);
   const { event } = unavailableText(problem.detail);
   return reply.code(200).headers(STREAM_HEADERS).send(`retry: ${RETRY_MS}\n${event.toString()}`);
 }

@@ -26,7 +26,7 @@ export function watchOfQuery(query: WatchQuery, lastEventId: string | undefined)
 export function watchOf(fields: WatchFields): WatchRequest {
   const { only, prev_kv: previous = false, revision } = fields;
   return {
-    range: watchedRange(fields),
+    range: selectedRange(fields),
     revision,
     puts: only !== "deletes",
     deletes: only !== "puts",
@@ -34,7 +34,8 @@ export function watchOf(fields: WatchFields): WatchRequest {
   };
 }
 
-function watchedRange({ from, key, prefix, to }: WatchFields): KeyRange {
+/** All keys if none are named. */
+export function selectedRange({ from, key, prefix, to }: WatchFields): KeyRange {
   const ways = [key, prefix, from ?? to].filter((way) => way !== undefined);
   if (ways.length > 1) throw invalid("give only one of key, prefix, and from with to");
   if (key !== undefined) {

@@ -1,6 +1,7 @@
 /** Encodes what a watch is told, for Server-Sent Events and for WebSockets. */
 import type { WatchEventBody, WatchMessageBody } from "@caucus/api";
 import type { KeyRecord, RevisionMessage, WatchEnd, WatchEvent, WatchMessage } from "@caucus/node";
+import { problemOfThrown } from "../errors/problem.ts";
 import { textOrBase64 } from "../key-value-input.ts";
 import { metadataOf } from "../keys/record-body.ts";
 import { COMPACTED_ID } from "./watch-input.ts";
@@ -33,8 +34,18 @@ export function textOfMessage(message: WatchMessage): WatchText {
   return text;
 }
 
+/** After `error`, which tells of a right that has ended, no other node would serve the watch either. */
+export function nameOfEnd(end: WatchEnd): "compacted" | "error" | "unavailable" {
+  if (end.kind === "compacted") return "compacted";
+  const { code } = end.error;
+  return code === "unauthenticated" || code === "permission_denied" ? "error" : "unavailable";
+}
+
 export function textOfEnd(end: WatchEnd): WatchText {
-  if (end.kind === "failed") return unavailableText(end.error.message);
+  if (end.kind === "failed") {
+    if (nameOfEnd(end) === "unavailable") return unavailableText(end.error.message);
+    return watchText({ name: "error", data: problemOfThrown(end.error, 0) });
+  }
   const data = { oldest_revision: end.oldest };
   return watchText({ name: "compacted", id: COMPACTED_ID, data });
 }
@@ -52,7 +63,7 @@ interface EventText {
 }
 
 /** JSON has no line breaks, so the data is always one line. */
-function watchText({ data, id, name }: EventText): WatchText {
+export function watchText({ data, id, name }: EventText): WatchText {
   const head = `${name === undefined ? "" : `event: ${name}\n`}${idText(id)}data: `;
   const event = Buffer.from(`${head}${JSON.stringify(data)}\n\n`);
   return { event, data: event.subarray(head.length, -2) };

@@ -14,10 +14,18 @@ const RECEIVED_BYTES_MAX = 64 * 1_024;
  */
 export async function acceptWebSockets(app: TypedApp): Promise<void> {
   await app.register(websocket, {
-    options: { maxPayload: RECEIVED_BYTES_MAX },
+    options: { maxPayload: RECEIVED_BYTES_MAX, handleProtocols: chooseProtocol },
     // The library itself closes a client that breaks the protocol, with the matching code.
     errorHandler: () => {},
   });
+}
+
+/** A browser sends its credential as a subprotocol: this, followed by the credential in base64url. */
+export const BEARER_PROTOCOL = "caucus.bearer.";
+
+/** The answer never repeats a credential. */
+function chooseProtocol(offered: ReadonlySet<string>): string | false {
+  return [...offered].find((protocol) => !protocol.startsWith(BEARER_PROTOCOL)) ?? false;
 }
 
 /** Answers a plain request to the path of a WebSocket. */

@@ -4,11 +4,9 @@ import {
   type AuthView,
   type Command,
   listAuthRecords,
-  type Quota,
   type RecordIn,
   readAuthRecord,
   readCounters,
-  readQuotas,
   type StateCounters,
   type StateReader,
   type TokenRecord,
@@ -88,10 +86,6 @@ export class AccessControl {
     limit: number,
   ): readonly RecordIn<Table>[] {
     return listAuthRecords(this.#parts.state, table, after, limit);
-  }
-
-  quotas(): readonly Quota[] {
-    return readQuotas(this.#parts.state);
   }
 
   /**

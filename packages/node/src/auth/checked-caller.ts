@@ -92,7 +92,7 @@ export class CheckedCaller implements Caller {
     } catch (thrown) {
       const { code, retryAfterSeconds } = CaucusError.from(thrown);
       const message = `this node can't check the credential now, because its cluster does not answer (${code})`;
-      throw new CaucusError(code, message, { outcome: "not_applied", retryAfterSeconds });
+      throw new CaucusError("unavailable", message, { outcome: "not_applied", retryAfterSeconds });
     }
     if (maxStaleMs > 0 && this.objection(demands) !== undefined) await this.checkAnew(demands);
     else this.check(demands);

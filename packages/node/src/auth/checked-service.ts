@@ -10,6 +10,7 @@ import {
   type LockReading,
   onKeys,
   type Principal,
+  type Quota,
   type RefusedResult,
   readLease,
   type Transact,
@@ -110,6 +111,14 @@ export class CheckedService implements KeyValues, Leases {
 
   history(options: ReadOptions = {}): Promise<HistoryReading> {
     return this.#read([], () => this.#service.history(options));
+  }
+
+  /** Those who set quotas see them too. */
+  quotas(options: ReadOptions = {}): Promise<readonly Quota[]> {
+    const mayOperate = this.#judge.objection([toHave("cluster:operate")]) === undefined;
+    return this.#read([toHave(mayOperate ? "cluster:operate" : "cluster:view")], () =>
+      this.#service.quotas(options),
+    );
   }
 
   /** N101: nothing is told once this node has applied the end of the right. */

@@ -46,6 +46,7 @@ export const REFUSED_WITHOUT_RAFT: KeyValues & Leases & ClusterAdministration = 
   list: refuse,
   getLock: refuse,
   history: refuse,
+  quotas: refuse,
   renewLease: refuse,
   getLease: refuse,
   listLeases: refuse,

@@ -1,0 +1,83 @@
+/** Reads the credential of a request: from a header if it has one, otherwise from its connection. */
+import { type Credential, isPlainName, isUserName, ROLES_MAX, USER_PREFIXES } from "@caucus/node";
+import {
+  identityOf,
+  type JwtRefusal,
+  type JwtVerifier,
+  parseToken,
+  type VerifiedJwt,
+} from "@caucus/security";
+import type { FastifyRequest } from "fastify";
+import { BEARER_PROTOCOL } from "../websockets/accept-websockets.ts";
+
+/** Why a credential is of no use, whatever the state says. */
+export interface BadCredential {
+  readonly failure: "malformed" | "in_url" | "certificate" | JwtRefusal;
+  /** Only where it helps the client without helping somebody who guesses. */
+  readonly hint?: string;
+}
+
+export type Shown = Credential | BadCredential;
+
+const MALFORMED: BadCredential = { failure: "malformed" };
+const IN_URL: BadCredential = {
+  failure: "in_url",
+  hint: "a token in a URL is not accepted, because URLs end up in logs; revoke it, and send a new one as Authorization: Bearer TOKEN",
+};
+
+/** Returns a promise only for a JWT that is new to this node. */
+export function shownCredential(
+  request: FastifyRequest,
+  jwts: JwtVerifier | undefined,
+): Shown | Promise<Shown> {
+  const text = bearerOf(request);
+  if (text === undefined)
+    return /[?&](access_)?token=(caucus_|eyJ)/.test(request.url) ? IN_URL : ofConnection(request);
+  const token = parseToken(text);
+  if (token !== undefined)
+    return { principal: { kind: "token", id: token.id }, tokenHash: token.hash };
+  if (jwts === undefined || !text.includes(".")) return MALFORMED;
+  const known = jwts.cached(text);
+  if (known !== undefined) return ofJwt(known, jwts);
+  return jwts
+    .verify(text)
+    .then((verdict) =>
+      verdict.kind === "verified" ? ofJwt(verdict.jwt, jwts) : { failure: verdict.reason },
+    );
+}
+
+/** Empty if the header has another scheme. Browsers can't set it for a WebSocket. */
+export function bearerOf({ headers }: FastifyRequest): string | undefined {
+  const { authorization, "sec-websocket-protocol": protocols } = headers;
+  if (authorization !== undefined) return /^bearer +(\S+)$/i.exec(authorization)?.[1] ?? "";
+  const offered = protocols?.split(",").map((protocol) => protocol.trim());
+  const encoded = offered?.find((protocol) => protocol.startsWith(BEARER_PROTOCOL));
+  return encoded && Buffer.from(encoded.slice(BEARER_PROTOCOL.length), "base64url").toString();
+}
+
+function ofJwt(jwt: VerifiedJwt, jwts: JwtVerifier): Shown {
+  const { expiresAtMs, subject: name } = jwt;
+  if (!isUserName(USER_PREFIXES.jwt + name)) return { failure: "jwt_claims" };
+  const roles = jwt.roles.filter(isPlainName).slice(0, ROLES_MAX);
+  return {
+    principal: { kind: "jwt", name, roles, expiresAtMs },
+    // When it expires is decided by the cluster's date.
+    isWithdrawn: () => jwts.whyEnded(jwt) === "jwt_unknown_key",
+  };
+}
+
+function ofConnection({ raw }: FastifyRequest): Shown {
+  const identity = identityOf(raw.socket);
+  if (identity.kind === "root") return { principal: { kind: "root" } };
+  if (identity.kind === "none") {
+    const { refusal } = identity;
+    return refusal === undefined
+      ? { principal: undefined }
+      : { failure: "certificate", hint: refusal.message };
+  }
+  if (identity.kind === "client" && isUserName(USER_PREFIXES.certificate + identity.name)) {
+    const { expiresAtMs, name } = identity;
+    return { principal: { kind: "certificate", name, expiresAtMs } };
+  }
+  return { failure: "certificate", hint: "the certificate does not name a client" };
+}
