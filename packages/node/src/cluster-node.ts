@@ -2,6 +2,7 @@
  * One cluster member: connects storage, Raft, rpc and the service, and shuts them down in the right
  * order. It makes no decisions of its own.
  */
+
 import type { Duplex } from "node:stream";
 import { CaucusError } from "@caucus/base";
 import { type JoinReply, type JoinRequest, type NodeCallHandler, ReceiptBook } from "@caucus/rpc";
@@ -9,6 +10,7 @@ import { forgetfulAdvice, type OpenedStorage } from "@caucus/storage";
 import type { ActiveMember } from "./active-member.ts";
 import { AccessControl } from "./auth/access-control.ts";
 import { AuthKeeper } from "./auth/auth-keeper.ts";
+import { keepSecurityFloor } from "./auth/security-floor.ts";
 import { Bootstrap, type Formation } from "./bootstrap/bootstrap.ts";
 import { BootstrapPromises } from "./bootstrap/promises.ts";
 import { Deadlines } from "./deadlines.ts";
@@ -135,6 +137,16 @@ export class ClusterNode implements RunningNode {
     });
     const agreedDateMs = (): number => active()?.clocks.dateMs() ?? 0;
     this.access = new AccessControl({ ...context, state, service: this.service, agreedDateMs });
+  }
+
+  /**
+   * Call this before `start`, except in a simulation, which has no TLS.
+   * @throws CaucusError `invalid_argument` if the node lacks the secret that it needs
+   */
+  async secure(): Promise<void> {
+    const { security } = this.#config;
+    keepSecurityFloor(security, this.access, this.#lifecycle);
+    await security?.certify(this.#context.self.key);
   }
 
   /** @throws CaucusError if the address is already in use or the stored state can't be used */

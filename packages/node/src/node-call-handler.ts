@@ -4,8 +4,6 @@ import type {
   AdminReply,
   AdminRequest,
   BootstrapPromise,
-  ForwardedReply,
-  ForwardedWrite,
   Identity,
   JoinReply,
   JoinRequest,
@@ -70,10 +68,12 @@ export function createNodeCallHandler(parts: NodeCallHandlerParts): NodeCallHand
       return { kind: "wait", message: `node ${self.label} belongs to no cluster yet` };
     },
     admin,
-    forward(write: ForwardedWrite, reply: (reply: ForwardedReply) => void): void {
+    forward(write, reply, caller): void {
+      // N121: a principal is the word of a member, so it counts only from a proved one.
+      const believed = caller === "proved" ? write : { ...write, principal: undefined };
       const member = serving();
       if (member === undefined) reply({ kind: "not-leader" });
-      else member.writes.acceptForwarded(write, reply);
+      else member.writes.acceptForwarded(believed, reply);
     },
   };
 }

@@ -83,7 +83,7 @@ export interface NodeOptions {
   readonly stateLevel?: number | undefined;
   /**
    * Whether this node, when it leads, makes its cluster refuse writes without a principal, for good.
-   * Default false.
+   * Default: whether `security` is in mode `required`.
    */
   readonly requiresAuth?: boolean | undefined;
 }
@@ -154,6 +154,6 @@ export function resolveNodeConfig(options: NodeOptions): NodeConfig {
     logger: options.logger ?? silentLogger,
     version: options.version ?? "unknown",
     stateLevel: options.stateLevel ?? KNOWN_STATE_LEVEL,
-    requiresAuth: options.requiresAuth ?? false,
+    requiresAuth: options.requiresAuth ?? options.security?.mode === "required",
   };
 }

@@ -18,8 +18,8 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   let node: ClusterNode | undefined;
   const storage = await openConfigured(config, (error) => node?.poison(error));
   try {
-    await config.security?.certify(storage.identity.current.memberKey);
     node = new ClusterNode(config, storage, SYSTEM_RUNTIME);
+    await node.secure();
     await node.start();
     return node;
   } catch (thrown) {

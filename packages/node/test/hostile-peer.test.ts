@@ -2,6 +2,7 @@
  * A stranger sends messages that no real node would send. It knows the cluster's id and keys, which
  * every node reveals to anyone who asks.
  */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createSeededRng, silentLogger } from "@caucus/base";
@@ -14,9 +15,11 @@ import {
   PeerRegistry,
   ReceiptBook,
 } from "@caucus/rpc";
+import { createSecret, NodeSecurity } from "@caucus/security";
 import {
   followersOf,
   formCluster,
+  formSecuredCluster,
   get,
   identityOf,
   isReady,
@@ -36,9 +39,10 @@ const STRANGER: Member = {
 
 /** The transport of a stranger that pretends to be `member` and knows the receipts of its disk. */
 function transportOf(
-  { cluster = "", receipts }: Identity,
+  { cluster = "", receipts }: Pick<Identity, "cluster" | "receipts">,
   member: Member,
   members: readonly Member[],
+  security?: NodeSecurity,
 ): GrpcPeerTransport {
   const save = (): Promise<void> => Promise.resolve();
   const { key } = member;
@@ -49,6 +53,7 @@ function transportOf(
     registry: new PeerRegistry(new ReceiptBook(book)),
     rng: createSeededRng(1),
     logger: silentLogger,
+    security,
   });
   transport.setPeers(members);
   return transport;
@@ -184,5 +189,44 @@ test("R29 R32 K36 N64: no wrong frame, write, snapshot or request ends a node, n
     await Promise.all(nodes.map(isReady));
     assert.equal(await get(nodes[1], "a"), "1");
     assert.ok((await leaderOf(nodes)).service.status().term < term + 100);
+  });
+});
+
+test("T29: without the secret, even an absent member's key and receipts do not raise the term", async () => {
+  await withNodes(2, async ([victim, absent]) => {
+    const secret = createSecret();
+    const [security] = await formSecuredCluster([victim, absent], { ring: [secret] });
+    const calls = new GrpcNodeCalls(undefined, security);
+    const [known, { member }] = [await identityOf(calls, victim), await identityOf(calls, absent)];
+    await absent.stop();
+    // It trusts the victim, but signs its own certificate with another secret.
+    const forger = await NodeSecurity.create({ ring: [createSecret(), secret] });
+    await forger.certify(member.key);
+    const transport = transportOf(known, member, [known.member], forger);
+    const term = victim.service.status().term + 1_000;
+    const heads = { from: member.key, to: known.member.key, term, commit: 0, readRound: 0 };
+    const sendUntil = (isOver: () => boolean): Promise<void> =>
+      until(
+        () => {
+          transport.send({
+            kind: "append",
+            ...heads,
+            previousIndex: 0,
+            previousTerm: 0,
+            entries: [],
+          });
+          return isOver();
+        },
+        () => "the message has had its effect",
+      );
+    try {
+      await sendUntil(() => (security?.refusedPeers.counts.get("chain") ?? 0) >= 3);
+      assert.ok(victim.service.status().term < term);
+      // Nothing but the certificate was wrong.
+      await forger.update({ ring: [secret] });
+      await sendUntil(() => victim.service.status().term >= term);
+    } finally {
+      transport.close();
+    }
   });
 });

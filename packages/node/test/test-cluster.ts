@@ -57,9 +57,9 @@ export class TestNode {
       ...options,
       autopilot: { replaceAfterMs: 700, settleMs: 300, ...options.autopilot },
     });
-    const opened = storage ?? this.disk.open();
-    if (config.security) await config.security.certify(opened.identity.current.memberKey);
-    this.#node = new ClusterNode(config, opened, SYSTEM_RUNTIME);
+    const node = new ClusterNode(config, storage ?? this.disk.open(), SYSTEM_RUNTIME);
+    if (config.security !== undefined) await node.secure();
+    this.#node = node;
     await this.#node.start();
   }
 
