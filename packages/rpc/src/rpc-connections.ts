@@ -86,7 +86,7 @@ export class RpcConnections {
   }
 
   isPeer(connection: Duplex): boolean {
-    return this.#welcomed.has(connection);
+    return this.#welcomed.has(connection) || identityOf(connection).kind === "member";
   }
 
   /** Remote address of a call. */

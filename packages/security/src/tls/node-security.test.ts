@@ -1,12 +1,14 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect as connectTcp, createServer } from "node:net";
+import { Duplex } from "node:stream";
 import { type TestContext, test } from "node:test";
 import { type ConnectionOptions, connect } from "node:tls";
 import { eventually, portOf } from "@caucus/base/testing";
 import { certificateFor } from "../../testing/test-certificates.ts";
 import { authorityBundle, DAY_MS, rootCredentials } from "../certificates/authority.ts";
 import { createSecret } from "../secrets/secret.ts";
+import { HANDSHAKES_PER_TURN } from "./handshake-turns.ts";
 import { NodeSecurity, type NodeSecurityOptions } from "./node-security.ts";
 import { HANDSHAKE_MS, identityOf } from "./tls-acceptor.ts";
 
@@ -114,6 +116,27 @@ test("handshakes that never finish keep nobody out, and are cut after five secon
   assert.deepEqual(security.counts().handshakeFailures, { timeout: 100, protocol: 0, closed: 0 });
 });
 
+test("H123: hellos that are completed at the same moment are answered a few in each turn", async (t) => {
+  const { call, port } = await serve(t);
+  const hello = await new Promise<Buffer>((write) =>
+    connect({ socket: new Duplex({ read() {}, write }) }),
+  );
+  const sockets = Array.from({ length: 6 * HANDSHAKES_PER_TURN }, () =>
+    connectTcp(port, host).on("error", () => {}),
+  );
+  await Promise.all(
+    sockets.map((socket) => new Promise((sent) => socket.write(hello.subarray(0, -1), sent))),
+  );
+  await call();
+  for (const socket of sockets) socket.write(hello.subarray(-1));
+  for (let answered = 0; answered < sockets.length; ) {
+    await new Promise(setImmediate);
+    const before = answered;
+    answered = sockets.filter(({ bytesRead, closed }) => bytesRead > 0 || closed).length;
+    assert.ok(answered - before <= 2 * HANDSHAKES_PER_TURN, `${answered - before} in one turn`);
+  }
+});
+
 test("T32: adding a CA closes no connection, and removing one closes those it vouched for", async (t) => {
   const { call, security } = await serve(t, { clientCa });
   const client = await call(await certificateFor(COMPANY, "billing"));
@@ -131,6 +154,8 @@ test("T32: a handshake that began before a secret was removed does not get in af
   const { call, port, security, server } = await serve(t);
   const socket = connectTcp(port, host);
   await once(server, "connection");
+  // Handshakes begin in order.
+  await call();
   await security.update({ ring: [COMPANY] });
   void call({ ...(await rootCredentials([SECRET])), socket }).catch(() => {});
   await eventually("it is closed", () => security.counts().handshakeFailures.closed === 1);

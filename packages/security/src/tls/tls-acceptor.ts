@@ -2,10 +2,12 @@
  * The server's end of TLS, for sockets that something else has accepted. They pass through a
  * `tls.Server` that never listens, because a bare `TLSSocket` would not verify the client.
  */
+
 import type { Duplex } from "node:stream";
 import { createServer, type Server, type TLSSocket } from "node:tls";
 import { ConnectionRoom } from "@caucus/base";
 import { pemBlocks } from "../certificates/own-certificates.ts";
+import { HandshakeTurns } from "./handshake-turns.ts";
 import type { SecurityMaterial } from "./security-material.ts";
 import { PEER_SERVER_NAME, type TlsContexts } from "./tls-contexts.ts";
 import { identify, NOBODY, type TlsIdentity } from "./tls-identity.ts";
@@ -32,11 +34,12 @@ export function beginsTls(bytes: Uint8Array): boolean {
 }
 
 /** Node offers no public way from a TLS socket to the one below it. */
-type Accepted = TLSSocket & { readonly _parent: Duplex; readonly servername: unknown };
+type Accepted = TLSSocket & { readonly _parent: Duplex };
 
 export class TlsAcceptor {
   readonly failures: Record<HandshakeFailure, number> = { timeout: 0, protocol: 0, closed: 0 };
   readonly #room = new ConnectionRoom<Duplex>({ max: HANDSHAKES_MAX, quietMs: 0, nowMs: () => 0 });
+  readonly #turns = new HandshakeTurns();
   readonly #handshakes = new WeakMap<Duplex, (outcome: TLSSocket | HandshakeFailure) => void>();
   /** The open connections that have an identity, each with what it was verified against. */
   readonly #verified = new Map<TLSSocket, SecurityMaterial>();
@@ -70,6 +73,7 @@ export class TlsAcceptor {
       if (!this.#handshakes.delete(socket)) return;
       clearTimeout(timer);
       this.#room.leave(socket);
+      this.#turns.leave(socket);
       if (typeof outcome === "string") {
         this.failures[outcome]++;
         socket.destroy();
@@ -81,20 +85,28 @@ export class TlsAcceptor {
     const timer = setTimeout(() => end("timeout"), HANDSHAKE_MS);
     // A client that hangs up during the handshake must not keep its place.
     socket.allowHalfOpen = false;
-    socket.once("close", () => end("closed"));
+    socket.on("error", () => {}).once("close", () => end("closed"));
     this.#handshakes.set(socket, end);
     this.#room.enter(socket);
-    this.#server.emit("connection", socket);
+    this.#turns.enter(socket, () => this.#server.emit("connection", socket));
   }
 
-  #createServer({ material, serverOptions }: TlsContexts): Server {
-    const server = createServer(serverOptions);
+  #createServer({ byName, material, serverOptions }: TlsContexts): Server {
+    // Noted when the CAs are chosen: a client may give another name in a second hello.
+    const peers = new WeakSet<object>();
+    const server = createServer({
+      ...serverOptions,
+      SNICallback(this: TLSSocket, name, use) {
+        if (name === PEER_SERVER_NAME) peers.add(this);
+        use(null, byName.get(name));
+      },
+    });
     server.on("tlsClientError", ({ code }: NodeJS.ErrnoException, socket: Accepted) => {
       this.#handshakes.get(socket._parent)?.(code?.startsWith("ERR_SSL") ? "protocol" : "closed");
     });
     server.on("secureConnection", (socket: Accepted) => {
       socket.on("error", () => socket.destroy());
-      const identity = identify(socket, material, socket.servername === PEER_SERVER_NAME);
+      const identity = identify(socket, material, peers.has(socket));
       identities.set(socket, identity);
       if (identity.kind !== "none") {
         this.#verified.set(socket, material);

@@ -23,6 +23,8 @@ export interface TlsContexts {
   /** The CA certificates of the secrets, as PEM. */
   readonly authorities: string;
   readonly serverOptions: TlsOptions;
+  /** For clients that ask for one of these names (SNI). */
+  readonly byName: ReadonlyMap<string, SecureContext>;
   /** For both ends of connections between members. */
   readonly peer: SecureContext;
   /** When the first certificate of each use expires, in ms since the epoch. */
@@ -62,7 +64,6 @@ export async function createTlsContexts(
     ...server,
     // In this order: browsers and curl offer both and must get HTTP/1.1; gRPC offers only h2.
     ALPNProtocols: ["http/1.1", "h2"],
-    SNICallback: (name, use) => use(null, byName.get(name)),
     requestCert: true,
     // Clients with a token need no certificate. `identify` looks at the result of the verification.
     rejectUnauthorized: false,
@@ -73,7 +74,7 @@ export async function createTlsContexts(
     peer_ca: material.peer?.ca,
     client_ca: clientCa,
   });
-  return { material, issuedAtMs: nowMs, authorities, serverOptions, peer, ends };
+  return { material, issuedAtMs: nowMs, authorities, serverOptions, byName, peer, ends };
 }
 
 /** Undefined with an agent secret, which can't issue certificates. */
