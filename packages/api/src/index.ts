@@ -82,7 +82,16 @@ export type { MetricsBody, RaftClusterMetrics, RaftKeyValueMetrics } from "./met
 export { chosenMetricsSchema, metricsSchema, prometheusSchema } from "./metrics.ts";
 export type { ProblemBody } from "./problem.ts";
 export { PROBLEM_TYPE } from "./problem.ts";
-export { caSchema, type SecretsBody, secretsSchema } from "./secrets.ts";
+export {
+  caSchema,
+  INVITATION_TTL_MS,
+  type InvitationBody,
+  inviteSchema,
+  type RedeemedBody,
+  redeemSchema,
+  type SecretsBody,
+  secretsSchema,
+} from "./secrets.ts";
 export { closeSessionSchema, openSessionSchema } from "./sessions.ts";
 export type {
   RenewedLeaseBody,

@@ -1,3 +1,4 @@
+import { answerOf, bodyOf } from "./body.ts";
 import type { FromSchema } from "./from-schema.ts";
 import { problemResponses } from "./problem.ts";
 
@@ -42,4 +43,46 @@ export const secretsSchema = {
   summary:
     "The security mode of this node, and the public ids of its secrets. 404 without a secret.",
   response: { 200: secrets, ...problemResponses },
+} as const;
+
+export const INVITATION_TTL_MS = { default: 3_600_000, min: 1_000, max: 604_800_000 } as const;
+
+const invitation = {
+  description: "The invitation. It is not stored, so it can't be shown again.",
+  ...answerOf({
+    invitation: { type: "string" },
+    id: { type: "string", description: "Names it among the tokens." },
+    expires_at_ms: { type: "integer" },
+  }),
+} as const;
+
+export type InvitationBody = FromSchema<typeof invitation>;
+
+export const inviteSchema = {
+  tags: ["access"],
+  summary:
+    "Create an invitation, which a new member can exchange for the secret once. Only for root.",
+  body: bodyOf([], {
+    ttl_ms: {
+      type: "integer",
+      minimum: INVITATION_TTL_MS.min,
+      maximum: INVITATION_TTL_MS.max,
+      description: "Time until it expires. Default: an hour.",
+    },
+  }),
+  response: { 200: invitation, ...problemResponses },
+} as const;
+
+const redeemed = {
+  description: "The lines for the secret file of the new member.",
+  ...answerOf({ secrets: { type: "array", items: { type: "string" } } }),
+} as const;
+
+export type RedeemedBody = FromSchema<typeof redeemed>;
+
+export const redeemSchema = {
+  tags: ["access"],
+  summary: "Exchange the code of an invitation for the secret. Only over TLS.",
+  body: bodyOf(["code"], { code: { type: "string" } }),
+  response: { 200: redeemed, ...problemResponses },
 } as const;

@@ -58,6 +58,10 @@ export const COMMANDS: readonly CommandSource[] = [
     load: async () => (await import("./access/profile-commands.ts")).PROFILE_COMMAND,
   },
   {
+    name: "invite",
+    load: async () => (await import("./secret/invite-command.ts")).INVITE_COMMAND,
+  },
+  {
     name: "config",
     load: async () => (await import("./config/config-command.ts")).CONFIG_COMMAND,
   },

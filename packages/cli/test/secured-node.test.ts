@@ -5,7 +5,7 @@ import { Agent } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { eventually, freePorts } from "@caucus/base/testing";
+import { eventually, freePortRow, freePorts } from "@caucus/base/testing";
 import { authorityBundle, type CertifiedKey, createSecret } from "@caucus/security";
 import { certificateFor, requestHttps } from "@caucus/security/testing";
 import { ask, notReadyReasons, ProcessCluster, readConsistent, write } from "../testing/index.ts";
@@ -27,7 +27,12 @@ await mount(await certificateFor(firstCa, "127.0.0.1"));
 const flags = ["cert", "key"].map(
   (part) => `--tls-${part}-file=${join(directory, "..data", part)}`,
 );
-const cluster = await ProcessCluster.start({ size: 1, ports: "shared", secret, flags });
+const cluster = await ProcessCluster.start({
+  size: 1,
+  ports: "shared",
+  secret,
+  flags: [...flags, "--gossip-look-ms=100"],
+});
 const node = cluster.node(1);
 after(() => Promise.all([cluster.stop(), rm(directory, { recursive: true })]));
 
@@ -64,6 +69,14 @@ test("a node without a secret does not listen on all interfaces", async () => {
   ]);
   assert.equal(code, 2);
   assert.match(err, /^caucus: without a secret, .*--secret-file.*loopback.*--insecure\n$/);
+  const row = await freePortRow(5);
+  const demo = await runCommand([
+    "node",
+    "--demo",
+    `--listen=0.0.0.0:${row}`,
+    `--gossip-addr=127.0.0.1:${row}`,
+  ]);
+  assert.match(demo.err, /or add --insecure/);
 });
 
 test("N120: the member does not start without its secret, nor fall back to mixed mode", async () => {

@@ -1,4 +1,5 @@
 import { Agent, request } from "node:http";
+import { Agent as HttpsAgent } from "node:https";
 import type { Answer, Endpoint } from "./node-api.ts";
 
 /**
@@ -6,12 +7,22 @@ import type { Answer, Endpoint } from "./node-api.ts";
  * the next node only if it can't connect.
  */
 export class KeptAliveClient {
-  readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
+  readonly #agent: Agent;
+  readonly #scheme: string;
+  readonly #headers: Readonly<Record<string, string>>;
   readonly #nodes: readonly Endpoint[];
   #at: number;
 
   /** `first`: position of the node to ask first. */
-  constructor(nodes: readonly Endpoint[], first = 0) {
+  constructor(
+    nodes: readonly Endpoint[],
+    first = 0,
+    secured?: { readonly ca: string; readonly token: string },
+  ) {
+    const options = { keepAlive: true, maxSockets: 1 };
+    this.#agent = secured ? new HttpsAgent({ ...options, ca: secured.ca }) : new Agent(options);
+    this.#scheme = secured ? "https" : "http";
+    this.#headers = secured ? { authorization: `Bearer ${secured.token}` } : {};
     this.#nodes = nodes;
     this.#at = first % nodes.length;
   }
@@ -34,8 +45,8 @@ export class KeptAliveClient {
   }
 
   #ask(method: "GET" | "POST", path: string, body: unknown): Promise<Answer> {
-    const url = `http://${this.#nodes[this.#at]?.apiAddress}${path}`;
-    const headers = { "content-type": "application/json" };
+    const url = `${this.#scheme}://${this.#nodes[this.#at]?.apiAddress}${path}`;
+    const headers = { "content-type": "application/json", ...this.#headers };
     return new Promise((resolve, reject) => {
       const asking = request(url, { agent: this.#agent, method, headers }, (response) => {
         let text = "";

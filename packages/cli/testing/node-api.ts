@@ -29,7 +29,7 @@ export interface AskOptions {
 export interface Endpoint {
   readonly apiAddress: string;
   /** If present, requests use HTTPS with these certificates. */
-  readonly tls?: Partial<RootCredentials> | undefined;
+  readonly tls?: (Partial<RootCredentials> & { readonly rejectUnauthorized?: boolean }) | undefined;
 }
 
 /** Rejects only when the node can't be reached or does not answer within the limit. */

@@ -21,6 +21,8 @@ export interface ProcessClusterOptions {
   readonly ports?: "separate" | "shared";
   /** Secures the cluster. `ask` and the like then call its nodes as root. Default: none. */
   readonly secret?: ClusterSecret;
+  /** With `secret`: how to call the nodes instead. */
+  readonly tls?: NodePlace["tls"];
   /** Further arguments of every node. */
   readonly flags?: readonly string[];
   /** Arguments of Node.js itself. */
@@ -108,7 +110,12 @@ export class ProcessCluster {
   async ready(among: readonly NodeProcess[] = this.running): Promise<void> {
     for (const node of among) {
       await eventually(`node ${node.label} is ready`, async () => {
-        assert.deepEqual(await notReadyReasons(node), []);
+        // The warning about mixed mode never goes away.
+        const reasons = await notReadyReasons(node);
+        assert.deepEqual(
+          reasons.filter((reason) => !reason.includes("mixed mode")),
+          [],
+        );
       });
     }
   }
@@ -131,7 +138,7 @@ export class ProcessCluster {
     const { secret } = this.#options;
     if (secret !== undefined) {
       await writeFile(this.secretFile, secret.reveal(), { mode: 0o600 });
-      this.#tls = await rootCredentials([secret]);
+      this.#tls = this.#options.tls ?? (await rootCredentials([secret]));
     }
     const addresses = await this.#freeAddresses(size);
     for (const [position, address] of addresses.entries()) {

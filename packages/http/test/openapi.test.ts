@@ -48,6 +48,8 @@ const GOSSIP_ROUTES = [
 
 const ROUTES = [
   "GET /",
+  "POST /api/auth/invitations",
+  "POST /api/auth/invitations/redeem",
   "GET /api/ca",
   "GET /api/secrets",
   "GET /api/auth/whoami",

@@ -21,6 +21,12 @@ export { JWT_REFUSALS, type JwtRefusal } from "./credentials/jwt-config.ts";
 export type { VerifiedJwt } from "./credentials/jwt-rules.ts";
 export { type JwtOptions, type JwtVerdict, JwtVerifier } from "./credentials/jwt-verifier.ts";
 export { createToken, type HashedToken, parseToken } from "./credentials/token.ts";
+export {
+  createInvitation,
+  type Invitation,
+  parseInvitation,
+  verifyInvitationCode,
+} from "./secrets/invitation.ts";
 export type { AgentSecret, ClusterSecret, Secret } from "./secrets/secret.ts";
 export { createSecret, formatKeyId } from "./secrets/secret.ts";
 export { parseSecretRing, type SecretRing } from "./secrets/secret-ring.ts";

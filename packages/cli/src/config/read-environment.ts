@@ -10,9 +10,8 @@ export interface Environment {
 
 const PREFIX = "CAUCUS_";
 
-/** These hold secrets. They belong to no option, so that nothing shows their values. */
+/** A node has no option for it, so that `config show` has no value to show. */
 export const SECRET_VARIABLE = "CAUCUS_SECRET";
-export const INVITATION_VARIABLE = "CAUCUS_INVITATION";
 
 /** Short names, in addition to those derived from the schema. */
 const SHORT_NAMES: Readonly<Record<string, string>> = { CAUCUS_LOG: "logLevel" };
@@ -59,7 +58,7 @@ export function refuseUnknownVariables(
   environment: Environment,
 ): InvalidValue | undefined {
   const known = new Set(schemas.flatMap((schema) => [...variablesOf(schema).keys()]));
-  known.add(SECRET_VARIABLE).add(INVITATION_VARIABLE);
+  known.add(SECRET_VARIABLE);
   for (const [name, text] of Object.entries(environment)) {
     if (!name.startsWith(PREFIX) || known.has(name) || (text ?? "") === "") continue;
     const reason = REFUSED[name];

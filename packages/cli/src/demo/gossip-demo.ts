@@ -1,4 +1,5 @@
 /** `caucus node --demo`: five nodes without Raft, each with its own service, in one terminal. */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import {
   CaucusError,
@@ -15,6 +16,8 @@ import type { AgentSettings, RunningMember, StartAgent } from "../node/member.ts
 import { gossipRules, httpSettings } from "../node/member-settings.ts";
 import type { NodeFlags } from "../node/node-schema.ts";
 import { checkPorts } from "../node/port-check.ts";
+import { firstBeyondLoopback } from "../node/start-security.ts";
+import { secretSourceOf } from "../secret/secret-source.ts";
 import type { StopSignal } from "../stop-signal.ts";
 
 interface DemoNode {
@@ -76,6 +79,7 @@ export async function runGossipDemo(demo: GossipDemo): Promise<ExitName> {
       ]),
       (why, { option }) => `${why}; choose the first of ${nodes.length} others with ${option}`,
     );
+    await refuseExposure(demo, nodes);
     const say = (text: string): void => void context.stdout.write(`${text}\n`);
     say("🚀 Starting chitchat cluster demo with 5 nodes...");
     for (const node of nodes) {
@@ -92,6 +96,21 @@ export async function runGossipDemo(demo: GossipDemo): Promise<ExitName> {
     await Promise.all(running.map((node) => node.stop()));
     stop.dispose();
   }
+}
+
+async function refuseExposure(
+  { context, flags, logger }: GossipDemo,
+  nodes: readonly DemoNode[],
+): Promise<void> {
+  if (secretSourceOf(flags, context.environment) !== undefined) {
+    throw new CaucusError("invalid_argument", "--demo takes no secret; try caucus demo --secure");
+  }
+  const open = await firstBeyondLoopback(nodes.flatMap(({ api, gossip }) => [api, gossip]));
+  if (open === undefined) return;
+  const danger = `whoever reaches ${open} can read and change everything in this demo`;
+  if (!flags.insecure)
+    throw new CaucusError("invalid_argument", `${danger}: use 127.0.0.1, or add --insecure`);
+  logger.warn(danger);
 }
 
 /** Pauses between two starts. If a stop is requested meanwhile, returns the reason at once. */

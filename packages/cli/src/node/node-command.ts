@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import type { Logger } from "@caucus/base";
 import { AGENT_NOTICE } from "@caucus/node";
 import { type CliCommand, type CommandContext, defineCommand } from "../command/command.ts";
-import { EXIT_CODES, type ExitName } from "../command/exit-codes.ts";
+import { EXIT_CODES, ExitError, type ExitName } from "../command/exit-codes.ts";
 import { createConsoleLogger, openLogFile, wantsColour } from "../console-logger.ts";
 import { runGossipDemo } from "../demo/gossip-demo.ts";
 import { type StopSignal, watchStopSignals } from "../stop-signal.ts";
@@ -66,7 +66,7 @@ async function runNode(
   if (flags.logFile !== undefined && flags.logFormat !== "json") {
     context.stdout.write(`Logging to file: ${flags.logFile}\n`);
   }
-  const plan = planOf(flags, context, starters, logger);
+  let plan = planOf(flags, context, starters, logger);
   const stop = watchStop(flags);
   const ended = new AbortController();
   try {
@@ -74,6 +74,9 @@ async function runNode(
       wantedPorts(plan.addresses, flags),
       (why, { option }) => `${why}; choose another address with ${option}`,
     );
+    // Only now, so that a mistake in the other options costs no invitation.
+    if (flags.invitationFile !== undefined)
+      plan = planOf(await invited(flags, flags.invitationFile), context, starters, logger);
     const { addresses, hosts } = plan;
     const { environment } = context;
     const protection = await startSecurity({
@@ -94,6 +97,19 @@ async function runNode(
     ended.abort();
     stop.dispose();
   }
+}
+
+/** Fetches the secret if need be, and adds the members to join. */
+async function invited(flags: NodeFlags, invitationFile: string): Promise<NodeFlags> {
+  if (flags.id === undefined || flags.secretFile === undefined) {
+    throw new ExitError(
+      "usage",
+      "--invitation-file needs --id, and --secret-file to say where the secret is to be kept",
+    );
+  }
+  const { acceptInvitation } = await import("../secret/accept-invitation.ts");
+  const members = await acceptInvitation(invitationFile, flags.secretFile);
+  return flags.join?.length ? flags : { ...flags, join: members };
 }
 
 function loggerOf(flags: NodeFlags, { environment, stderr, stdout }: CommandContext): Logger {

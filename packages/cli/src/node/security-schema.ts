@@ -4,6 +4,7 @@ import { SECRET_SCHEMA, type SecretFlags } from "../secret/secret-source.ts";
 
 /** The flags of `caucus node` for its secret and its certificates. */
 export interface SecurityFlags extends SecretFlags {
+  readonly invitationFile: string | undefined;
   readonly securityMode: SecurityMode;
   readonly insecure: boolean;
   readonly tlsCertFile: string | undefined;
@@ -17,6 +18,12 @@ export interface SecurityFlags extends SecretFlags {
 
 export const SECURITY_SCHEMA: OptionSchema<SecurityFlags> = {
   ...SECRET_SCHEMA,
+  invitationFile: {
+    type: "path",
+    placeholder: "FILE",
+    defaultText: "none",
+    doc: "A file with the line that caucus invite prints. If --secret-file does not exist yet, the node fetches the secret and writes it there. Without --join, it joins the members that the invitation names.",
+  },
   securityMode: {
     type: "choice",
     choices: ["required", "mixed"],

@@ -87,7 +87,9 @@ async function startWithoutSecret({
 }
 
 /** A name that can't be resolved here may well mean something to other machines. */
-async function firstBeyondLoopback(addresses: readonly string[]): Promise<string | undefined> {
+export async function firstBeyondLoopback(
+  addresses: readonly string[],
+): Promise<string | undefined> {
   for (const address of new Set(addresses)) {
     const ips = await resolveHost(parseAddress(address)?.host ?? address).catch(() => [""]);
     if (!ips.every((ip) => /^(::ffff:)?127\.|^::1$/.test(ip))) return address;

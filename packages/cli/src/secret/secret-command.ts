@@ -1,9 +1,12 @@
 /** `caucus secret`: makes the secret of a cluster, and follows its rotation. */
-import { createSecret } from "@caucus/security";
+
+import { authorityBundle, authorityPin, createSecret, type SecretRing } from "@caucus/security";
 import { type CliCommand, defineCommand } from "../command/command.ts";
 import { defineCommandGroup } from "../command/command-group.ts";
 import { ExitError } from "../command/exit-codes.ts";
+import type { Environment } from "../config/read-environment.ts";
 import { readSecretRing, SECRET_SCHEMA, type SecretFlags } from "./secret-source.ts";
+import { SECRET_STATUS_COMMAND } from "./secret-status-command.ts";
 
 const CREATE_COMMAND: CliCommand = defineCommand<Record<never, never>>({
   name: "secret create",
@@ -26,11 +29,25 @@ const AGENT_COMMAND: CliCommand = defineCommand<SecretFlags>({
   ],
   schema: SECRET_SCHEMA,
   async run(flags, { environment, stdout }) {
-    const ring = await readSecretRing(flags, environment);
-    if (ring === undefined)
-      throw new ExitError("usage", "the cluster's secret is missing: add --secret-file FILE");
+    const ring = await requireRing(flags, environment);
     for (const secret of ring)
       stdout.write(`${(secret.kind === "agent" ? secret : secret.agent).reveal()}\n`);
+    return "ok";
+  },
+});
+
+const CA_COMMAND: CliCommand = defineCommand<SecretFlags & { readonly pin: boolean }>({
+  name: "secret ca",
+  summary: "prints the CA certificate with which clients verify the nodes",
+  about: ["Prints one certificate for each secret, as PEM. They are public. No node is asked."],
+  schema: {
+    ...SECRET_SCHEMA,
+    pin: { type: "flag", settableBy: "flag", doc: "Prints the value for --ca-pin instead." },
+  },
+  async run(flags, { environment, stdout }) {
+    const ring = await requireRing(flags, environment);
+    const pins = ring.map(({ authorityPublicKey }) => authorityPin(authorityPublicKey));
+    stdout.write(flags.pin ? `${pins.join()}\n` : await authorityBundle(ring));
     return "ok";
   },
 });
@@ -41,5 +58,12 @@ export const SECRET_COMMAND: CliCommand = defineCommandGroup({
   about: [
     "One secret turns on TLS, sealed gossip and authentication. See docs/operating/security.md.",
   ],
-  commands: [CREATE_COMMAND, AGENT_COMMAND],
+  commands: [CREATE_COMMAND, AGENT_COMMAND, CA_COMMAND, SECRET_STATUS_COMMAND],
 });
+
+async function requireRing(flags: SecretFlags, environment: Environment): Promise<SecretRing> {
+  const ring = await readSecretRing(flags, environment);
+  if (ring === undefined)
+    throw new ExitError("usage", "the cluster's secret is missing: add --secret-file FILE");
+  return ring;
+}

@@ -4,8 +4,10 @@ import { formatKeyId, type NodeSecurity } from "@caucus/security";
 import { ABOUT_NODE } from "../forwarding/forward-routes.ts";
 import type { RouteContext } from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
+import { registerInvitationRoutes } from "./invitations.ts";
 
 export function registerSecretRoutes(app: TypedApp, context: RouteContext): void {
+  registerInvitationRoutes(app, context);
   app.get(
     "/api/ca",
     { access: "public", schema: caSchema, config: ABOUT_NODE },

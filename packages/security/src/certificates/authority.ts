@@ -30,6 +30,9 @@ export const DAY_MS = 86_400_000;
 /** Leaves room for clocks that are ten minutes apart. */
 const ROOT_LIFETIME_MS = 3_600_000;
 
+/** The public part of a secret, which is enough to verify certificates. */
+export type Authority = Pick<Secret, "keyId" | "authorityPublicKey">;
+
 /** A certificate and its private key as PEM, named as in the options of `node:tls`. */
 export interface CertifiedKey {
   readonly cert: string;
@@ -49,7 +52,7 @@ export interface CertificateRequest {
  * The CA certificates of all `secrets` as PEM. An agent can't sign with the CA's key and signs its
  * copy with a random one. That does no harm: TLS trusts a CA for its key, not for its own signature.
  */
-export async function authorityBundle(secrets: readonly Secret[]): Promise<string> {
+export async function authorityBundle(secrets: readonly Authority[]): Promise<string> {
   const certificates = secrets.map((secret) =>
     sign(secret, {
       subject: authorityOf(secret),
@@ -115,13 +118,17 @@ export async function rootCredentials(
   return { ...own, ca: await authorityBundle(ring), servername: CLUSTER_SERVER_NAME };
 }
 
-async function sign(secret: Secret, content: Omit<CertificateContent, "issuer">): Promise<string> {
+async function sign(
+  secret: Authority | ClusterSecret,
+  content: Omit<CertificateContent, "issuer">,
+): Promise<string> {
   const { signCertificate } = await import("./x509.ts");
-  const key = secret.kind === "cluster" ? secret.authorityPrivateKey() : createKeyPair().privateKey;
+  const key =
+    "authorityPrivateKey" in secret ? secret.authorityPrivateKey() : createKeyPair().privateKey;
   return signCertificate({ ...content, issuer: authorityOf(secret) }, key);
 }
 
-function authorityOf({ authorityPublicKey, keyId }: Secret): CertificateContent["issuer"] {
+function authorityOf({ authorityPublicKey, keyId }: Authority): CertificateContent["issuer"] {
   return { name: `Caucus secret ${formatKeyId(keyId)}`, publicKey: authorityPublicKey };
 }
 

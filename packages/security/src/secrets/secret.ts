@@ -42,6 +42,7 @@ export interface ClusterSecret extends SharedKeys {
   readonly kind: "cluster";
   readonly agent: AgentSecret;
   authorityPrivateKey(): KeyObject;
+  invitationKey(): Uint8Array;
 }
 
 export type Secret = ClusterSecret | AgentSecret;
@@ -94,6 +95,7 @@ function clusterSecret(bytes: Buffer): ClusterSecret {
         format: "jwk",
         key: { ...jwkOf(point), d: scalar.toString("base64url") },
       }),
+    invitationKey: () => derive(bytes, "invitation", KEY_BYTES),
     reveal: () => encodeCheckedText(CLUSTER_PREFIX, bytes),
   };
 }
