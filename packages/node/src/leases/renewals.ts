@@ -28,8 +28,8 @@ interface Waiting {
   readonly reject: (error: CaucusError) => void;
   /** Whether its deadline has passed. */
   isOver: boolean;
-  /** Why it has not succeeded yet. */
-  error: CaucusError;
+  /** Why its last attempt has failed. */
+  error: CaucusError | undefined;
 }
 
 /**
@@ -56,10 +56,16 @@ export class Renewals {
     return new Promise((resolve, reject) => {
       const deadline = this.#parts.deadlines.add(deadlineMs, () => {
         waiting.isOver = true;
-        reject(waiting.error);
+        reject(waiting.error ?? new CaucusError("timeout", "the leader did not answer in time"));
       });
-      const error = new CaucusError("timeout", "the leader did not answer in time");
-      const waiting: Waiting = { lease, deadline, resolve, reject, isOver: false, error };
+      const waiting: Waiting = {
+        lease,
+        deadline,
+        resolve,
+        reject,
+        isOver: false,
+        error: undefined,
+      };
       this.#waiting.push(waiting);
       if (!this.#isRunning) void this.#run();
     });
