@@ -26,7 +26,12 @@ export async function benchLeases(): Promise<readonly BenchRow[]> {
   await withCluster({ ports: "shared" }, async (cluster) => {
     const leader = await cluster.leader();
     const [node] = cluster.nodes.filter((each) => each !== leader) as [NodeProcess];
+    const dueMs = performance.now() + TTL_MS;
     await grantAll(leader);
+    assert.ok(
+      performance.now() < dueMs,
+      "the machine is too busy: leases ended before all were granted",
+    );
     const socket = await connect(node);
     const renewing = renew(socket);
     const ends = watchEnds(socket);
