@@ -165,7 +165,10 @@ test("K1: results, records and sessions come back as they were", () => {
       assert.deepEqual(decodeLevelReports(encodeLevelReports(reports)), reports);
       const lease = { ttlMs: 2 ** 40, remainingMs: 3, grant: 200, keys: 0, owner: "é" };
       for (const jwtRoles of [[], ["a", "b"]]) {
-        assert.deepEqual(decodeLease(encodeLease({ ...lease, jwtRoles })), { ...lease, jwtRoles });
+        for (const onlyKey of [undefined, Uint8Array.of(0, 7)]) {
+          const whole = { ...lease, jwtRoles, onlyKey };
+          assert.deepEqual(decodeLease(encodeLease(whole)), whole);
+        }
       }
       for (const level of [2, 3, 5]) {
         const owner = level < 5 ? "" : "token:a";

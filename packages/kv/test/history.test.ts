@@ -1,5 +1,5 @@
 /**
- * Applies random commands at state level 4, compactions included, and compares what can be read of
+ * Applies random commands at state level 5, compactions included, and compares what can be read of
  * the past with a model that keeps all of it.
  */
 import assert from "node:assert/strict";
@@ -29,7 +29,7 @@ import { MapStateStore } from "./map-state-store.ts";
 import { type ModelEvent, StateModel } from "./state-model.ts";
 import { anyTransact } from "./transact-arbitraries.ts";
 
-const LEVEL = { level: 4, members: ["a"] };
+const LEVEL = { level: 5, members: ["a"] };
 const NOTHING = new Uint8Array(0);
 
 function apply(state: PendingState, command: Command, elapsedMs = 1): CommandResult {
@@ -38,7 +38,7 @@ function apply(state: PendingState, command: Command, elapsedMs = 1): CommandRes
   return outcome.result;
 }
 
-/** A new state at level 4. */
+/** A new state at level 5. */
 function newState(store: MapStateStore = new MapStateStore()): PendingState {
   const state = new PendingState(store);
   apply(state, { kind: "report-state-level", ...LEVEL });
@@ -101,10 +101,14 @@ test("K37 K38 K40 K51 K61: every readable revision is what the state was then, e
 
 function compareLeases(reader: StateReader, model: StateModel): void {
   const expected = [...model.leases].map(([lease, rest]) => {
-    return { lease, ...rest, keys: model.keysOf(lease).length, owner: "" };
+    return { lease, ...rest, keys: model.keysOf(lease).length, owner: "", jwtRoles: [] };
   });
   expected.sort((a, b) => (a.lease < b.lease ? -1 : 1));
-  assert.deepEqual(listLeases(reader, 0n, 100), expected);
+  const found = listLeases(reader, 0n, 100).map(({ onlyKey, ...entry }) => {
+    if (onlyKey !== undefined) assert.deepEqual([latin1(onlyKey)], model.keysOf(entry.lease));
+    return entry;
+  });
+  assert.deepEqual(found, expected);
   assert.equal(readCounters(reader).leases.count, model.leases.size);
   for (const { lease } of expected) {
     const keys = listLeaseKeys(reader, lease, NOTHING, 100);

@@ -6,7 +6,7 @@ import { readEvents } from "../src/core/history/history.ts";
 import { getRecord } from "../src/core/keys/key-records.ts";
 import { currentRevision } from "../src/core/keys/query.ts";
 import { LEASE_KEYS_MAX, LEASES_MAX } from "../src/core/leases/execute-leases.ts";
-import type { LeasedPut } from "../src/core/leases/lease-command.ts";
+import { type LeasedPut, ONLY_KEY_BYTES_MAX } from "../src/core/leases/lease-command.ts";
 import { readLease } from "../src/core/leases/lease-records.ts";
 import { PendingState } from "../src/core/pending-state.ts";
 import type { CommandResult } from "../src/core/result.ts";
@@ -98,6 +98,29 @@ test("K52: a lease with as many keys as it can have ends in one revision", () =>
   const ended = apply(state, { kind: "end-lease", lease: 7n, expiredGrant: undefined });
   assert.ok(ended.kind === "done" && ended.count === LEASE_KEYS_MAX);
   assert.equal(ended.revision, revision + 1);
+});
+
+test("K52: from level 5 on, a lease names its key for as long as that is the only one", () => {
+  const state = newState();
+  const named = (command: Command): Uint8Array | undefined => {
+    apply(state, command);
+    return readLease(state, 7n)?.onlyKey;
+  };
+  const detach = (key: number): Command => ({
+    kind: "put",
+    key: Uint8Array.of(key),
+    value: NOTHING,
+  });
+  grant(state, 7n);
+  assert.equal(named(leasedPut([1], 7n)), undefined, "builds of level 4 could not read it");
+  apply(state, { kind: "report-state-level", ...LEVEL, level: 5 });
+  apply(state, { kind: "raise-state-level", ...LEVEL, level: 5 });
+  apply(state, detach(1));
+  assert.deepEqual(named(leasedPut([1], 7n)), Uint8Array.of(1));
+  assert.equal(named(leasedPut([2], 7n)), undefined);
+  assert.equal(named(detach(1)), undefined);
+  apply(state, detach(2));
+  assert.equal(named(leasedPut(Array(ONLY_KEY_BYTES_MAX + 1).fill(1), 7n)), undefined);
 });
 
 test("K53: an expiry and a checkpoint do not concern a later lease with the same id", () => {

@@ -135,6 +135,11 @@ export interface LeaseRecord {
   readonly grant: number;
   /** Number of attached keys. */
   readonly keys: number;
+  /**
+   * Since state level 5: the attached key, if it is short and has had no other beside it. Most leases
+   * have one key, and a scan for it would cost as much as the rest of their end.
+   */
+  readonly onlyKey: Uint8Array | undefined;
   /** The user that was granted the lease. Empty if it had no credential. */
   readonly owner: string;
   /** The roles that the JWT of the owner named then. Its locks last as long as these allow them. */

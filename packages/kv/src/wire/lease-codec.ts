@@ -7,6 +7,7 @@ import {
   type LeaseCheckpoint,
   type LeaseCommand,
   type LeasedPut,
+  ONLY_KEY_BYTES_MAX,
 } from "../core/leases/lease-command.ts";
 import type { LeaseRecord } from "../core/state-records.ts";
 import { readFormatVersion } from "./format-version.ts";
@@ -14,7 +15,7 @@ import { readOptional, writeOptional } from "./optional-number.ts";
 import { readRoleNames, writeRoleNames } from "./principal-codec.ts";
 import { readKeyConditions, writeKeyConditions } from "./transact-codec.ts";
 
-/** Format 2 exists since state level 5, and only for leases with roles. */
+/** Format 2 exists since state level 5, and only for leases with roles or `onlyKey`. */
 const LEASE_FORMAT = 2;
 
 /** The commands' numbers on the wire, since command format 4. Never reuse one. */
@@ -26,15 +27,19 @@ const LEASED_PUT = 19;
 const LEASED_PUT_IF = 28;
 
 export function encodeLease(record: LeaseRecord): Uint8Array {
-  const writer = new ByteWriter(32);
-  const hasRoles = record.jwtRoles.length > 0;
-  writer.u8(hasRoles ? LEASE_FORMAT : 1);
+  const writer = new ByteWriter();
+  const { jwtRoles, onlyKey } = record;
+  const format = jwtRoles.length > 0 || onlyKey !== undefined ? LEASE_FORMAT : 1;
+  writer.u8(format);
   writer.varint(record.ttlMs);
   writer.varint(record.remainingMs);
   writer.varint(record.grant);
   writer.varint(record.keys);
   writer.string(record.owner);
-  if (hasRoles) writeRoleNames(writer, record.jwtRoles);
+  if (format === 1) return writer.finish();
+  writeRoleNames(writer, jwtRoles);
+  writer.boolean(onlyKey !== undefined);
+  if (onlyKey !== undefined) writer.bytes(onlyKey);
   return writer.finish();
 }
 
@@ -49,6 +54,7 @@ export function decodeLease(bytes: Uint8Array): LeaseRecord {
     keys: reader.varint(),
     owner: reader.string(NAME_BYTES_MAX),
     jwtRoles: format === 1 ? [] : readRoleNames(reader),
+    onlyKey: format > 1 && reader.boolean() ? reader.bytes(ONLY_KEY_BYTES_MAX) : undefined,
   };
   reader.end();
   return record;

@@ -60,7 +60,15 @@ class World {
     const { renewEveryMs, ttlMs } = schedule;
     this.#schedule = schedule;
     this.#nextRenewalMs = renewEveryMs;
-    this.#record = { ttlMs, remainingMs: ttlMs, grant: 1, keys: 0, owner: "", jwtRoles: [] };
+    this.#record = {
+      ttlMs,
+      remainingMs: ttlMs,
+      grant: 1,
+      keys: 0,
+      onlyKey: undefined,
+      owner: "",
+      jwtRoles: [],
+    };
   }
 
   run(): void {

@@ -128,7 +128,7 @@ export class KeyChanges {
       bytes += previousBytes;
     }
     if (events.length === 0) return this.#counters;
-    attachments.finish();
+    attachments.finish(this.#counters.level);
     bytes += this.#writeEvents(events);
     const { compactedRevision, revisions, sweptPart, sweptRevision } = history;
     return changeCounters(this.#counters, {

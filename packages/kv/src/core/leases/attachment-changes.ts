@@ -1,14 +1,21 @@
 import { attachmentKey } from "../key-layout.ts";
 import type { PendingState } from "../pending-state.ts";
+import { ONLY_KEY_BYTES_MAX } from "./lease-command.ts";
 import { readLease, writeLease } from "./lease-records.ts";
 
 const ATTACHED = new Uint8Array(0);
 
+interface LeaseChange {
+  /** How many more keys the lease has than before. */
+  added: number;
+  /** One of the keys that the command has attached, if its record could name it. */
+  shortKey: Uint8Array | undefined;
+}
+
 /** K51: attaches and detaches the keys that one command has changed. */
 export class AttachmentChanges {
   readonly #state: PendingState;
-  /** How many more keys each lease has than before. */
-  readonly #added: Map<bigint, number> = new Map();
+  readonly #changes: Map<bigint, LeaseChange> = new Map();
 
   constructor(state: PendingState) {
     this.#state = state;
@@ -19,20 +26,30 @@ export class AttachmentChanges {
     if (from === to) return;
     if (from !== 0n) {
       this.#state.delete(attachmentKey(from, key));
-      this.#added.set(from, (this.#added.get(from) ?? 0) - 1);
+      this.#changeOf(from).added--;
     }
     if (to !== 0n) {
       this.#state.put(attachmentKey(to, key), ATTACHED);
-      this.#added.set(to, (this.#added.get(to) ?? 0) + 1);
+      const change = this.#changeOf(to);
+      change.added++;
+      if (key.length <= ONLY_KEY_BYTES_MAX) change.shortKey = key;
     }
   }
 
-  /** Writes the numbers of keys. A lease that the command has ended has no record any more. */
-  finish(): void {
-    for (const [lease, added] of this.#added) {
+  /** Updates the records of the leases. One that the command has ended has no record any more. */
+  finish(level: number): void {
+    for (const [lease, { added, shortKey }] of this.#changes) {
       const record = readLease(this.#state, lease);
-      if (record === undefined || added === 0) continue;
-      writeLease(this.#state, lease, { ...record, keys: record.keys + added });
+      if (record === undefined) continue;
+      const keys = record.keys + added;
+      const onlyKey = level >= 5 && keys === 1 ? shortKey : undefined;
+      writeLease(this.#state, lease, { ...record, keys, onlyKey });
     }
+  }
+
+  #changeOf(lease: bigint): LeaseChange {
+    const change = this.#changes.get(lease) ?? { added: 0, shortKey: undefined };
+    this.#changes.set(lease, change);
+    return change;
   }
 }

@@ -86,7 +86,15 @@ function grantLease(
   // Only somebody who gave such an id himself can have taken it.
   while (wanted === 0n && readLease(state, chosenId(grant)) !== undefined) grant++;
   const lease = wanted === 0n ? chosenId(grant) : wanted;
-  writeLease(state, lease, { ttlMs, remainingMs: ttlMs, grant, keys: 0, owner: "", jwtRoles: [] });
+  writeLease(state, lease, {
+    ttlMs,
+    remainingMs: ttlMs,
+    grant,
+    keys: 0,
+    onlyKey: undefined,
+    owner: "",
+    jwtRoles: [],
+  });
   return { lease, counters: { ...counters, leases: { count: count + 1, lastGrant: grant } } };
 }
 
@@ -108,7 +116,10 @@ function endLease(
   const changes = new KeyChanges(state, counters);
   const kind = expiredGrant === undefined ? "revoked" : "expired";
   // The exact limit ends the scan before it meets what is left of leases that have ended.
-  const keys = listLeaseKeys(state, lease, new Uint8Array(0), record.keys);
+  const keys =
+    record.onlyKey !== undefined
+      ? [record.onlyKey]
+      : listLeaseKeys(state, lease, new Uint8Array(0), record.keys);
   for (const key of keys) {
     const stored = state.get(dataKey(key));
     if (stored !== undefined) changes.deleteStored(key, stored, kind);

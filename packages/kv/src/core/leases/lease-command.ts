@@ -13,6 +13,8 @@ export function parseLeaseId(text: string): bigint | undefined {
 /** Minimum and maximum time to live of a lease, in ms. */
 export const LEASE_TTL_MIN_MS = 1_000;
 export const LEASE_TTL_MAX_MS = 9_000_000_000_000;
+/** Maximum length of a key that the record of its lease names. Each checkpoint writes it again. */
+export const ONLY_KEY_BYTES_MAX = 256;
 /** Maximum number of leases in one checkpoint. */
 export const CHECKPOINT_LEASES_MAX = 1_000;
 
