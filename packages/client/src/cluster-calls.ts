@@ -15,7 +15,7 @@ import {
 import type { Read } from "./answers/json.ts";
 import { type CallOptions, timeoutOf } from "./client-config.ts";
 import { type ApiRequest, attempt } from "./requests/attempt.ts";
-import type { RequestLoop } from "./requests/request-loop.ts";
+import { CLUSTER, type RequestLoop } from "./requests/request-loop.ts";
 
 export interface LearnerOptions extends CallOptions {
   /** `host:port` of the learner's gRPC server. Default: the address that the cluster knows. */
@@ -115,7 +115,6 @@ function forced(id: number, force = false): AdminBodies["promote"] {
   return force ? { node_id: id, force } : { node_id: id };
 }
 
-const CLUSTER: ApiRequest = { method: "GET", path: "/api/cluster" };
 const MEMBERS: ApiRequest = { method: "GET", path: "/members" };
 const EXPLAIN: ApiRequest = { method: "GET", path: "/api/cluster/explain" };
 /** A node responds with 503 when it is not ready. */

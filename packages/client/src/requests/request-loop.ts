@@ -40,7 +40,7 @@ const FURTHER_READ_MS_MIN = 50;
  */
 const LEADER_MS_MAX = 1_000;
 
-const CLUSTER: ApiRequest = { method: "GET", path: "/api/cluster" };
+export const CLUSTER: ApiRequest = { method: "GET", path: "/api/cluster" };
 
 export class RequestLoop {
   readonly config: ClientConfig;
