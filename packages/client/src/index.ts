@@ -60,12 +60,13 @@ export type {
   TransactionResult,
 } from "./keys/transaction-result.ts";
 export { type StandardSchema, VALUE_BYTES_MAX } from "./keys/value-format.ts";
-export type { Change, LastingOptions, Watch, WatchOptions } from "./keys/watch.ts";
+export type { Change, Watch, WatchOptions } from "./keys/watch.ts";
 export type { WriteOptions } from "./keys/writer.ts";
 export type { Lease, LeaseOptions } from "./leases/lease.ts";
 export { TTL_RANGE } from "./leases/lease-calls.ts";
 export { LOCK_TTL_MS, type LockOptions } from "./locks/acquisition.ts";
 export type { ElectedLeader, HeldLock } from "./locks/locks.ts";
+export type { LastingOptions } from "./requests/subscription.ts";
 export { type NodeTransportOptions, nodeTransport } from "./transport/node-transport.ts";
 export {
   NotConnectedError,

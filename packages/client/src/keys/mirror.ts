@@ -3,11 +3,10 @@ import { CaucusError } from "@caucus/base";
 import type { EntryAnswer } from "../answers/state-answers.ts";
 import type { RequestLoop } from "../requests/request-loop.ts";
 import { Scope } from "../requests/scope.ts";
-import { latestRevision, persist } from "../requests/subscription.ts";
+import { type LastingOptions, latestRevision, persist } from "../requests/subscription.ts";
 import { followRevisions } from "./follow-revisions.ts";
 import { readPage } from "./reads.ts";
 import { decodeRecord, type ValueFormat } from "./value-format.ts";
-import type { LastingOptions } from "./watch.ts";
 
 const PAGE_KEYS = 1_000;
 

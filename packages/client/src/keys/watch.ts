@@ -1,19 +1,13 @@
 /** The changes of keys as a program sees them: one by one, with values of its own type. */
 import { CaucusError } from "@caucus/base";
 import type { EventAnswer } from "../answers/state-answers.ts";
-import { type CallOptions, checkNumber } from "../client-config.ts";
+import { checkNumber } from "../client-config.ts";
 import type { RequestLoop } from "../requests/request-loop.ts";
 import { Scope } from "../requests/scope.ts";
-import { latestRevision } from "../requests/subscription.ts";
+import { type LastingOptions, latestRevision } from "../requests/subscription.ts";
 import { followRevisions } from "./follow-revisions.ts";
 import type { KeySelection } from "./reads.ts";
 import { type Decoded, decodeRecord, type ValueFormat } from "./value-format.ts";
-
-/** `timeoutMs` concerns only the start. After that, a watch waits for the cluster for any time. */
-export interface LastingOptions extends CallOptions {
-  /** Told of each failure after which the client tries again. */
-  readonly onInterrupted?: ((error: CaucusError) => void) | undefined;
-}
 
 export interface WatchOptions extends LastingOptions {
   /** The first revision whose changes are wanted. Default and maximum: the one after `start`. */

@@ -3,12 +3,16 @@ import { CaucusError } from "@caucus/base";
 import { fieldOf } from "../answers/json.ts";
 import { type Claim, type LeaseGrant, readClaim } from "../answers/state-answers.ts";
 import { type CallOptions, checkNumber } from "../client-config.ts";
-import type { LastingOptions } from "../keys/watch.ts";
 import { keepLease, type Lease, RENEWED_AFTER } from "../leases/lease.ts";
 import { giveUpLease, grantLease, renewLease } from "../leases/lease-calls.ts";
 import { type RequestLoop, stateRequest } from "../requests/request-loop.ts";
 import { Scope } from "../requests/scope.ts";
-import { latestRevision, Retries, subscribe } from "../requests/subscription.ts";
+import {
+  type LastingOptions,
+  latestRevision,
+  Retries,
+  subscribe,
+} from "../requests/subscription.ts";
 import { lockPath } from "../transport/transport.ts";
 
 export const LOCK_TTL_MS = 10_000;

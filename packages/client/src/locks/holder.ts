@@ -2,10 +2,9 @@ import { CaucusError } from "@caucus/base";
 import { type Holder, type LockView, readLockView } from "../answers/state-answers.ts";
 import type { CallOptions } from "../client-config.ts";
 import { followRevisions } from "../keys/follow-revisions.ts";
-import type { LastingOptions } from "../keys/watch.ts";
 import { type RequestLoop, stateRequest } from "../requests/request-loop.ts";
 import { Scope } from "../requests/scope.ts";
-import { persist, type RetryOptions } from "../requests/subscription.ts";
+import { type LastingOptions, persist, type RetryOptions } from "../requests/subscription.ts";
 import { lockPath } from "../transport/transport.ts";
 
 /** Linearizable. */

@@ -2,10 +2,10 @@
 import { CaucusError } from "@caucus/base";
 import type { Claim, Holder, LockView } from "../answers/state-answers.ts";
 import type { CallOptions } from "../client-config.ts";
-import type { LastingOptions } from "../keys/watch.ts";
 import { isPassing } from "../requests/failures.ts";
 import { type RequestLoop, stateRequest } from "../requests/request-loop.ts";
 import { abortError, Scope } from "../requests/scope.ts";
+import type { LastingOptions } from "../requests/subscription.ts";
 import { lockPath } from "../transport/transport.ts";
 import { type Acquired, acquire, type LockOptions } from "./acquisition.ts";
 import { nextView, observeHolder, showLock } from "./holder.ts";

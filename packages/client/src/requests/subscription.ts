@@ -70,11 +70,16 @@ export async function latestRevision(loop: RequestLoop, call: CallOptions): Prom
   return (await loop.run(request, call)).revision;
 }
 
-export interface RetryOptions extends CallOptions {
+/** `timeoutMs` concerns only the start. After that, a watch waits for the cluster for any time. */
+export interface LastingOptions extends CallOptions {
+  /** Told of each failure after which the client tries again. */
+  readonly onInterrupted?: ((error: CaucusError) => void) | undefined;
+}
+
+export interface RetryOptions extends LastingOptions {
   readonly signal: AbortSignal;
   /** Whether to go on for ever even if nothing has worked yet. Default: for the timeout. */
   readonly isPatient?: boolean;
-  readonly onInterrupted?: ((error: CaucusError) => void) | undefined;
 }
 
 /** Paces the attempts of something that outlasts failures of nodes. */
