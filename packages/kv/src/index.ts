@@ -169,7 +169,7 @@ export type {
   PutKey,
   Transact,
 } from "./core/transact/transact.ts";
-export { TRANSACT_DEPTH_MAX, TRANSACT_KEYS_MAX } from "./core/transact/transact.ts";
+export { guardedBy, TRANSACT_DEPTH_MAX, TRANSACT_KEYS_MAX } from "./core/transact/transact.ts";
 export type {
   BranchResult,
   DeleteResult,

@@ -54,6 +54,7 @@ export {
   describeKeys,
   EXPIRED_CREDENTIAL,
   expiryOf,
+  guardedBy,
   INVALID_CREDENTIAL,
   isPlainName,
   isUserName,

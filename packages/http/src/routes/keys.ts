@@ -12,8 +12,8 @@ import {
 } from "@caucus/api";
 import {
   type Command,
+  guardedBy,
   type KeyCondition,
-  type KeyOperation,
   type KeyReading,
   keyAfter,
   VALUE_BYTES_MAX,
@@ -125,9 +125,10 @@ function registerWrites(app: TypedApp, context: RouteContext): void {
         if (lease !== 0n || ttlMs !== undefined) {
           return { kind: "leased-put", key, value, lease, ttlMs, conditions };
         }
+        // A transaction costs more than a plain command.
         if (conditions.length === 0) return { kind: "put", key, value };
         const put = { kind: "put", key, value, lease, returnPrevious: false } as const;
-        return transactionOf(key, conditions, put);
+        return guardedBy({ key, conditions }, put);
       });
       if ("current" in written) return refuse(reply, written.current);
       const { index, result, term } = written;
@@ -142,7 +143,7 @@ function registerWrites(app: TypedApp, context: RouteContext): void {
     const written = await write(context, request, key, (conditions) => {
       if (conditions.length === 0) return { kind: "delete", key };
       const deletion = { kind: "delete", keys: { key }, returnPrevious: false } as const;
-      return transactionOf(key, conditions, deletion);
+      return guardedBy({ key, conditions }, deletion);
     });
     if ("current" in written) return refuse(reply, written.current);
     const { index, result, term } = written;
@@ -172,22 +173,6 @@ async function write(
   if (result.kind !== "transact" || result.succeeded) return written;
   const [found] = result.results;
   return { current: found?.kind === "get" ? found.entries[0]?.record.modRevision : undefined };
-}
-
-/** Costs more than a plain command, so it is only for a write with conditions. */
-function transactionOf(
-  key: Uint8Array,
-  conditions: readonly KeyCondition[],
-  operation: KeyOperation,
-): Command {
-  const look = {
-    kind: "get",
-    keys: { key },
-    revision: undefined,
-    returns: "keys",
-    limit: 1,
-  } as const;
-  return { kind: "transact", conditions, success: [operation], failure: [look] };
 }
 
 function refuse(reply: FastifyReply, current: number | undefined): FastifyReply {

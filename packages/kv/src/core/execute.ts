@@ -14,7 +14,6 @@ import { nodeKey } from "./key-layout.ts";
 import { done, type Executed, executeKeyCommand, refused } from "./keys/execute-keys.ts";
 import { executeLeaseCommand } from "./leases/execute-leases.ts";
 import type { LeasedPut } from "./leases/lease-command.ts";
-import { checkBefore } from "./leases/lease-command.ts";
 import { executeLockCommand, fencedOut } from "./locks/execute-locks.ts";
 import { isLockCommand } from "./locks/lock-command.ts";
 import { holdsLock } from "./locks/lock-holder.ts";
@@ -24,6 +23,7 @@ import { closeSession, openSession, SESSIONS_MAX } from "./sessions.ts";
 import { raiseStateLevel, reportStateLevel, whatHoldsLevel } from "./state-level.ts";
 import type { StateCounters } from "./state-records.ts";
 import { executeTransact } from "./transact/execute-transact.ts";
+import { guardedBy } from "./transact/transact.ts";
 
 export function execute(state: PendingState, counters: StateCounters, command: Command): Executed {
   if (isLockCommand(command)) return executeLockCommand(state, counters, command);
@@ -91,7 +91,7 @@ export function execute(state: PendingState, counters: StateCounters, command: C
 /** K54: the check comes before anything is granted. */
 function checkAndPut(state: PendingState, counters: StateCounters, command: LeasedPut): Executed {
   if (command.conditions.length === 0) return executeLeaseCommand(state, counters, command);
-  const checked = executeTransact(state, counters, checkBefore(command));
+  const checked = executeTransact(state, counters, guardedBy(command));
   const holds = checked.result.kind === "transact" && checked.result.succeeded;
   return holds ? executeLeaseCommand(state, counters, command) : checked;
 }

@@ -17,10 +17,10 @@ import {
   type SetRetention,
   STATE_LEVEL_MAX,
 } from "./command.ts";
-import { checkBefore } from "./leases/lease-command.ts";
 import { leaseProblem } from "./leases/validate-lease.ts";
 import { isLockCommand } from "./locks/lock-command.ts";
 import { lockProblem } from "./locks/validate-lock.ts";
+import { guardedBy } from "./transact/transact.ts";
 import { transactProblem } from "./transact/validate-transact.ts";
 import {
   boundProblem,
@@ -83,7 +83,7 @@ export function validateCommand(
         newKey("key", command.key) ??
         valueProblem("value", command.value) ??
         leaseProblem(command) ??
-        transactProblem(checkBefore(command))
+        transactProblem(guardedBy(command))
       );
     case "fenced":
       return lockProblem(command) ?? fencedProblem(command.command, level);

@@ -1,5 +1,5 @@
 /** The commands on leases. Ids are unsigned 64-bit numbers from 1; they exist since state level 3. */
-import type { KeyCondition, Transact } from "../transact/transact.ts";
+import type { KeyCondition } from "../transact/transact.ts";
 
 /** The largest id of a lease. */
 export const LEASE_ID_MAX = 0xffff_ffff_ffff_ffffn;
@@ -71,18 +71,3 @@ export interface LeasedPut {
 }
 
 export type LeaseCommand = GrantLease | EndLease | CheckpointLeases | LeasedPut;
-
-/**
- * Returns the transaction that checks the conditions of a leased put. It writes nothing, and tells
- * what the key is like if they do not hold.
- */
-export function checkBefore({ conditions, key }: LeasedPut): Transact {
-  const look = {
-    kind: "get",
-    keys: { key },
-    revision: undefined,
-    returns: "keys",
-    limit: 1,
-  } as const;
-  return { kind: "transact", conditions, success: [], failure: [look] };
-}

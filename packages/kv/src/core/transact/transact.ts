@@ -79,3 +79,21 @@ export interface DeleteKeys {
   readonly keys: KeySelection;
   readonly returnPrevious: boolean;
 }
+
+/**
+ * Returns a transaction that performs `success` if the conditions hold. Otherwise it gets the key
+ * without its value, so that the caller learns what the key is like.
+ */
+export function guardedBy(
+  { conditions, key }: { readonly conditions: readonly KeyCondition[]; readonly key: Uint8Array },
+  ...success: readonly KeyOperation[]
+): Transact {
+  const look = {
+    kind: "get",
+    keys: { key },
+    revision: undefined,
+    returns: "keys",
+    limit: 1,
+  } as const;
+  return { kind: "transact", conditions, success, failure: [look] };
+}
