@@ -5,6 +5,7 @@
  */
 import {
   addLearnerSchema,
+  auditHeadsSchema,
   canSchema,
   claimSchema,
   closeSessionSchema,
@@ -106,6 +107,7 @@ const AUTH_INTERFACES: Interfaces = [
   ["GrantView", role.properties.grants.items],
   ["RoleView", role],
   ["UserView", listUsersSchema.response[200].properties.users.items],
+  ["StoredAuditHead", auditHeadsSchema.response[200].properties.heads.items],
   ["QuotaView", listQuotasSchema.response[200].properties.quotas.items],
 ];
 

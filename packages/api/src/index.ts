@@ -10,6 +10,7 @@ export {
   removeMemberSchema,
   transferLeadershipSchema,
 } from "./admin.ts";
+export { auditHeadsSchema } from "./audit.ts";
 export {
   canSchema,
   createTokenSchema,

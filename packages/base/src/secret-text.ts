@@ -1,6 +1,6 @@
 /** Secrets, invitations and tokens. The group is the part that may be shown. */
 const SECRET = /(caucus-(?:secret|agent|invite)-1-|caucus_[\da-f]{16}_)[\w-]{40,}/g;
-const JWT = /\beyJ[\w-]{8,512}\.eyJ[\w.-]+/g;
+const JWT = /(?<![\w-])eyJ[\w-]+\.eyJ[\w.-]+/g;
 
 /** Hides any secret or credential that has ended up in a message, such as in place of a path. */
 export function withoutSecrets(text: string): string {

@@ -54,6 +54,10 @@ export const COMMANDS: readonly CommandSource[] = [
     load: async () => (await import("./auth/auth-command.ts")).AUTH_COMMAND,
   },
   {
+    name: "audit",
+    load: async () => (await import("./audit/audit-command.ts")).AUDIT_COMMAND,
+  },
+  {
     name: "profile",
     load: async () => (await import("./access/profile-commands.ts")).PROFILE_COMMAND,
   },

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { promisify } from "node:util";
+import { holdsSecret } from "@caucus/base";
 import { close, eventually, freePortRow, listen } from "@caucus/base/testing";
 import { createClient } from "@caucus/client";
 import { EXIT_CODES } from "../src/command/exit-codes.ts";
@@ -16,6 +17,7 @@ import {
   startCaucus,
   startProgram,
 } from "../testing/caucus-process.ts";
+import { runCommand } from "./run-command.ts";
 
 const run = promisify(execFile);
 
@@ -78,6 +80,21 @@ describe("caucus demo", { concurrency: false }, () => {
     assert.deepEqual([...demo.nodePids, revived].filter(isAlive), []);
     assert.ok(!existsSync(demo.dataDir), "the temporary directory is removed");
     assert.equal(started.output().err, "");
+  });
+
+  it("prints lines that work with --secure, but no token", async () => {
+    const demo = await startDemo("--secure");
+    await using started = demo.started;
+    const [write, read, , , anonymous] = demo.curlLines;
+    assert.match(await shell(write), /"success":true/);
+    assert.match(await shell(read), /"value":"world"/);
+    assert.match(await shell(anonymous), /"status":401/);
+    const [get, list] = started.printed().match(/(?<=npx caucus ).*/g) ?? [];
+    assert.match((await runCommand(`${get}`.split(" "))).out, /^world/);
+    assert.match((await runCommand(`${list}`.split(" "))).out, / demo +admin /);
+    started.child.kill("SIGINT");
+    assert.deepEqual(await started.ended, { code: 0, signal: null });
+    assert.ok(!holdsSecret(started.printed()) && !existsSync(demo.dataDir));
   });
 
   it("keeps data in memory where RocksDB has no build, and fails when no node is left", async () => {

@@ -14,8 +14,10 @@ import {
   readIdentity,
   readQuotaView,
   readRoleView,
+  readStoredAuditHead,
   readTokenView,
   readUserView,
+  type StoredAuditHead,
   type TokenView,
   type UserView,
 } from "./answers/auth-answers.ts";
@@ -44,7 +46,7 @@ export interface RoleContent {
 
 export type QuotaLimits = Partially<Pick<QuotaView, "bytesMax" | "keysMax">>;
 
-/** All calls but the first two need the right `auth:manage`. Lists are complete. */
+/** Tokens, roles and users need the right `auth:manage`, and setting quotas `cluster:operate`. Lists are complete. */
 export interface AuthCalls {
   whoami(options?: CallOptions): Promise<Identity>;
   /** Whether this client may do something, without doing it. */
@@ -72,12 +74,16 @@ export interface AuthCalls {
     options?: CallOptions,
   ): Promise<readonly QuotaView[]>;
   listQuotas(options?: CallOptions): Promise<readonly QuotaView[]>;
+  /** The last line of each member's audit log that the cluster knows of. */
+  auditHeads(options?: CallOptions): Promise<readonly StoredAuditHead[]>;
 }
 
 type Collection = "tokens" | "roles" | "users";
 
 const readQuotas: Read<readonly QuotaView[]> = (json) =>
   listOf(readQuotaView)(fieldOf(json, "quotas"), "quotas");
+const readHeads: Read<readonly StoredAuditHead[]> = (json) =>
+  listOf(readStoredAuditHead)(fieldOf(json, "heads"), "heads");
 
 export function authOf(loop: RequestLoop): AuthCalls {
   /** Without content, deletes. */
@@ -126,12 +132,11 @@ export function authOf(loop: RequestLoop): AuthCalls {
     deleteUser: (name, call) => change("users", name, call),
     setQuota(prefix, { bytesMax, keysMax }, call) {
       const body = apiJson({ prefix, bytesMax, keysMax });
-      return loop.run(
-        stateRequest("repeatable", "PUT /api/auth/quotas", readQuotas, { body }),
-        call,
-      );
+      return loop.run(stateRequest("repeatable", "PUT /api/quotas", readQuotas, { body }), call);
     },
-    listQuotas: (call) => loop.run(stateRequest("read", "GET /api/auth/quotas", readQuotas), call),
+    auditHeads: (call) =>
+      loop.run({ safety: "read", method: "GET", path: "/api/audit/heads", read: readHeads }, call),
+    listQuotas: (call) => loop.run(stateRequest("read", "GET /api/quotas", readQuotas), call),
   };
 }
 

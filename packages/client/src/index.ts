@@ -12,6 +12,7 @@ export type {
   Identity,
   QuotaView,
   RoleView,
+  StoredAuditHead,
   TokenView,
   UserView,
 } from "./answers/auth-answers.ts";

@@ -20,6 +20,7 @@ import {
   TimeSlices,
 } from "@caucus/node";
 import type { JwtVerifier, NodeSecurity } from "@caucus/security";
+import type { Audit } from "./audit/audit-requests.ts";
 import { HTTP_OPTIONS, type HttpLimits } from "./defaults.ts";
 import { DIALECTS, type DialectName } from "./dialects/names.ts";
 import type { RateLimit } from "./rate-limit.ts";
@@ -57,6 +58,8 @@ export interface HttpServerOptions extends Partially<HttpLimits> {
   readonly security?: NodeSecurity | undefined;
   /** That of the node. A member with `security` needs it. */
   readonly access?: AccessControl | undefined;
+  /** If absent, nothing is recorded. */
+  readonly audit?: Audit | undefined;
   /** If absent, no JWT is accepted. */
   readonly jwt?: JwtVerifier | undefined;
   /** Whether the node can be reached beyond loopback without a secret. Default false. */
@@ -96,6 +99,7 @@ type Optional =
   | "rateLimit"
   | "security"
   | "access"
+  | "audit"
   | "jwt";
 
 export type HttpServerConfig = HttpLimits &

@@ -5,6 +5,7 @@ import { formatAddress, listenError } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
 import { type FastifyInstance, fastify } from "fastify";
 import { createAnswerRoom, limitAnswers } from "./answers.ts";
+import { auditRequests } from "./audit/audit-requests.ts";
 import { AccessRefusals } from "./auth/access-refusals.ts";
 import { createGate } from "./auth/create-gate.ts";
 import { guardRoutes } from "./auth/gate.ts";
@@ -42,6 +43,7 @@ import { limitMessages, limitRequests } from "./rate-limit.ts";
 import type { RouteContext } from "./route-context.ts";
 import { refuseUnknownRoutes } from "./route-table.ts";
 import { registerAdminRoutes } from "./routes/admin.ts";
+import { registerAuditRoutes } from "./routes/audit.ts";
 import { registerAuthRoutes } from "./routes/auth.ts";
 import { registerClusterRoutes, SWAGGER_UI_PREFIX } from "./routes/cluster.ts";
 import { registerEventRoutes } from "./routes/events.ts";
@@ -119,6 +121,7 @@ export async function createHttpServer(options: HttpServerOptions): Promise<Http
   const bodies = createBodyRoom(config.bodyLimitBytes, config.logger);
   const answers = createAnswerRoom(config.logger);
   const refusals = new AccessRefusals();
+  if (config.audit !== undefined) auditRequests(app, config.audit, refusals);
   const exporter = new Exporter(config, app, refusals, () => ({
     connections: connections.counts(),
     eventClients: feed.size,
@@ -278,6 +281,7 @@ async function registerRoutes(
   registerAdminRoutes(typed, context);
   registerSecretRoutes(typed, context);
   registerAuthRoutes(typed, config);
+  registerAuditRoutes(typed, config);
   registerQuotaRoutes(typed);
   registerHealthRoutes(typed, context);
   registerMetricsRoutes(typed, context, metricsOfDialects);

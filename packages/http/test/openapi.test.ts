@@ -52,6 +52,7 @@ const ROUTES = [
   "POST /api/auth/invitations/redeem",
   "GET /api/ca",
   "GET /api/secrets",
+  "GET /api/audit/heads",
   "GET /api/auth/whoami",
   "POST /api/auth/can",
   "GET /api/auth/tokens",

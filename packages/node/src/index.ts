@@ -89,8 +89,14 @@ export {
 export type { TableFilesLimit } from "@caucus/storage";
 export { isDataDirectory } from "@caucus/storage";
 export type { AccessControl } from "./auth/access-control.ts";
-export { type Caller, type Credential, type Hold, uncheckedCaller } from "./auth/caller.ts";
-export { CheckedCaller } from "./auth/checked-caller.ts";
+export {
+  type Caller,
+  type Credential,
+  type Hold,
+  type KeyUse,
+  uncheckedCaller,
+} from "./auth/caller.ts";
+export { CheckedCaller, GRAVE_RIGHTS } from "./auth/checked-caller.ts";
 export type { Formation } from "./bootstrap/bootstrap.ts";
 export { discardData } from "./bootstrap/discard-data.ts";
 export type { Advertisement, RaftAdvertisement } from "./gossip/advertisement.ts";

@@ -32,6 +32,7 @@ export async function derivedTls(
   origin: string,
   signal: AbortSignal,
 ): Promise<NodeTransportOptions> {
+  if (caPin === undefined && !origin.startsWith("https:")) return {};
   const ring = secret === undefined ? undefined : parseSecretRing(secret, source);
   const root = ring !== undefined && isRoot ? await rootCredentials(ring) : undefined;
   if (own.ca !== undefined) return { cert: root?.cert, key: root?.key, ...own };

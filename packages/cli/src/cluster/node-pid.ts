@@ -56,7 +56,7 @@ function pidText(path: string): string | undefined {
 }
 
 /** Empty if there is no such process, or if it is a zombie. */
-function commandLine(pid: number): string {
+export function commandLine(pid: number): string {
   try {
     if (process.platform === "linux") {
       return readFileSync(`/proc/${pid}/cmdline`, "utf8").replaceAll("\0", " ").trimEnd();

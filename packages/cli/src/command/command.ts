@@ -101,11 +101,7 @@ export function defineCommand<Values>(options: CommandOptions<Values>): CliComma
           try {
             return await options.run(parsed.values, context, parsed.positionals, parsed.sources);
           } catch (thrown) {
-            throw withOrigins(
-              withEndpointHint(thrown, parsed.sources),
-              help.schema,
-              parsed.sources,
-            );
+            throw withOrigins(withHint(thrown, parsed.sources), help.schema, parsed.sources);
           }
       }
     },
@@ -131,11 +127,20 @@ function layersBelow(
   return [environment, unwrap(files.readConfigLayer(help.schema, path, found.text)).layer];
 }
 
-/** Adds a hint if only the default addresses were tried: the user may have meant other nodes. */
-function withEndpointHint(thrown: unknown, sources: Sources): unknown {
+/** Names the options that may help, which neither a node nor the client knows. */
+function hintFor(thrown: unknown, sources: Sources): string | undefined {
+  const { reason } = CaucusError.from(thrown);
+  if (reason === "no_credential")
+    return "; use --token-file, --cert-file, --secret-file or --profile";
+  if (reason === "tls") return "; the CA comes from --ca-file, --ca-pin or --secret-file";
   if (sources["endpoint"]?.kind !== "default" || exitNameOf(thrown) !== "unavailable")
-    return thrown;
-  const hint = "; these are the default addresses, and --endpoint HOST:PORT sets others";
+    return undefined;
+  return "; these are the default addresses, and --endpoint HOST:PORT sets others";
+}
+
+function withHint(thrown: unknown, sources: Sources): unknown {
+  const hint = hintFor(thrown, sources);
+  if (hint === undefined) return thrown;
   if (thrown instanceof ExitError) return new ExitError(thrown.exit, thrown.message + hint, thrown);
   const { code, message, outcome } = CaucusError.from(thrown);
   const options = outcome === undefined ? {} : { outcome };

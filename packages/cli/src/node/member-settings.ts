@@ -11,9 +11,11 @@ import {
   RAFT_DRIVER_OPTIONS,
   RAFT_OPTIONS,
 } from "@caucus/node/defaults";
+import { auditSettings } from "../audit/audit-schema.ts";
 import { optionName } from "../command/option-schema.ts";
 import type { GossipFlags } from "./gossip-schema.ts";
 import { type HttpFlags, RATE_LIMIT_WINDOW_MS } from "./http-schema.ts";
+import { jwtSettings } from "./jwt-schema.ts";
 import type { AgentSettings, HttpSettings, MemberSettings } from "./member.ts";
 import type { NodeFlags } from "./node-schema.ts";
 import { type Addresses, resolveAddresses } from "./resolve-addresses.ts";
@@ -24,7 +26,16 @@ function defaultDataDir(label: number): string {
 }
 
 /** Flags that a node without Raft refuses, because they would have no effect. */
-const MEMBER_FLAGS = ["rpcAddr", "dataDir", "join", "bootstrap", "bootstrapExpect"] as const;
+const MEMBER_FLAGS = [
+  "rpcAddr",
+  "dataDir",
+  "join",
+  "bootstrap",
+  "bootstrapExpect",
+  "jwtKeysFile",
+  "auditFile",
+  "auditRequired",
+] as const;
 
 /** Throws CaucusError `invalid_argument`, also for flags that only a member can use. */
 export function resolveAgentSettings(flags: NodeFlags, version: string): AgentSettings {
@@ -77,6 +88,8 @@ export function resolveMemberSettings(
     addresses,
     gossip: gossipOptions(flags, addresses),
     http: httpSettings(flags, addresses),
+    jwt: jwtSettings(flags),
+    audit: auditSettings(flags),
     maxOpenFiles: flags.maxOpenFiles,
     node: {
       label,

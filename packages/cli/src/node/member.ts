@@ -2,6 +2,8 @@ import type { Logger } from "@caucus/base";
 import type { HttpServerOptions } from "@caucus/http";
 import type { HttpLimits } from "@caucus/http/defaults";
 import type { Formation, GossipOptions, NodeOptions } from "@caucus/node";
+import type { JwtOptions } from "@caucus/security";
+import type { AuditSettings } from "../audit/audit-schema.ts";
 import type { ExitError } from "../command/exit-codes.ts";
 import type { Addresses } from "./resolve-addresses.ts";
 
@@ -24,6 +26,8 @@ export interface AgentSettings {
 export interface MemberSettings extends Omit<AgentSettings, "version"> {
   /** The options of the node itself, except those that are added when it starts. */
   readonly node: Omit<NodeOptions, "gossip" | "logger" | "tableFiles">;
+  readonly jwt: JwtOptions | undefined;
+  readonly audit: AuditSettings | undefined;
   /** The maximum number of table files that the database may have. Undefined: no limit. */
   readonly maxOpenFiles: number | undefined;
 }

@@ -7,6 +7,7 @@ import {
   RAFT_DRIVER_OPTIONS,
   RAFT_OPTIONS,
 } from "@caucus/node/defaults";
+import { AUDIT_SCHEMA, type AuditFlags } from "../audit/audit-schema.ts";
 import {
   type AnySchema,
   declared,
@@ -15,6 +16,7 @@ import {
 } from "../command/option-schema.ts";
 import { GOSSIP_SCHEMA, type GossipFlags } from "./gossip-schema.ts";
 import { HTTP_SCHEMA, type HttpFlags } from "./http-schema.ts";
+import { JWT_SCHEMA, type JwtFlags } from "./jwt-schema.ts";
 import { SECURITY_SCHEMA, type SecurityFlags } from "./security-schema.ts";
 
 export type LogLevel = "debug" | "info" | "warn" | "error" | "silent";
@@ -76,6 +78,8 @@ export type NodeFlags = IdentityFlags &
   GossipFlags &
   HttpFlags &
   SecurityFlags &
+  JwtFlags &
+  AuditFlags &
   TimingFlags &
   RaftLimitFlags &
   LogFlags &
@@ -264,6 +268,8 @@ export const NODE_SCHEMA: OptionSchema<NodeFlags> = {
   ...GOSSIP_SCHEMA,
   ...HTTP_SCHEMA,
   ...SECURITY_SCHEMA,
+  ...JWT_SCHEMA,
+  ...AUDIT_SCHEMA,
   ...TIMING_SCHEMA,
   ...RAFT_LIMIT_SCHEMA,
   ...LOG_SCHEMA,
@@ -277,6 +283,8 @@ export const NODE_GROUPS: readonly OptionGroup[] = [
   group("Gossip and services", GOSSIP_SCHEMA),
   group("HTTP", HTTP_SCHEMA),
   group("Security", SECURITY_SCHEMA),
+  group("JSON Web Tokens", JWT_SCHEMA),
+  group("Audit log", AUDIT_SCHEMA),
   group("Consensus", { ...TIMING_SCHEMA, ...RAFT_LIMIT_SCHEMA }),
   group("Log and process", { ...LOG_SCHEMA, ...PROCESS_SCHEMA }),
 ];

@@ -22,7 +22,10 @@ export async function startHttp(start: HttpStart): Promise<{ close(): Promise<vo
   if (address === undefined)
     throw new CaucusError("invalid_argument", `the HTTP address must be host:port, not ${api}`);
   let files: OpenFilesWatch | undefined;
-  const warnings = (): readonly string[] => files?.warnings() ?? [];
+  const warnings = (): readonly string[] => [
+    ...(files?.warnings() ?? []),
+    ...(options.audit?.log.warnings() ?? []),
+  ];
   const http = await createHttpServer({ ...options, warnings });
   if (filesMax !== undefined) {
     files = new OpenFilesWatch({ filesMax, clientsMax, http, node, logger });

@@ -2,6 +2,8 @@
 import { assertNever, CaucusError, type Logger } from "@caucus/base";
 import type { GrpcConnections } from "@caucus/http";
 import { type RunningNode, startNode } from "@caucus/node";
+import { JwtVerifier } from "@caucus/security";
+import { type RunningAudit, startAudit } from "../audit/start-audit.ts";
 import { ExitError, exitNameOf, isDiskFull, systemCode } from "../command/exit-codes.ts";
 import type { MemberSettings, RunningMember, StartProgress } from "./member.ts";
 import { openFilesMax, RAISE_LIMIT, tableFilesLimit } from "./open-files.ts";
@@ -12,13 +14,29 @@ export async function startMember(
   settings: MemberSettings,
   logger: Logger,
 ): Promise<RunningMember> {
+  const { security } = settings.http;
+  if (security === undefined && (settings.jwt ?? settings.audit) !== undefined) {
+    throw new CaucusError(
+      "invalid_argument",
+      "--jwt-keys-file and --audit-file need a secret: add --secret-file FILE",
+    );
+  }
+  const jwt = settings.jwt && (await JwtVerifier.open({ ...settings.jwt, logger }));
   const filesMax = openFilesMax();
   const node = await startNodeOf(settings, filesMax, logger);
   const isRestart = node.service.status().cluster !== undefined;
+  let audit: RunningAudit | undefined;
+  const stopNode = async (): Promise<void> => {
+    jwt?.close();
+    await audit?.close();
+    await node.stop();
+  };
   try {
+    audit =
+      security && settings.audit && (await startAudit(settings.audit, node, security, logger));
     const http = await startHttp({
       ...settings.http,
-      ...{ node, filesMax, logger },
+      ...{ node, filesMax, logger, jwt, audit },
       api: settings.addresses.api,
       service: node.service,
       gossip: node.gossip,
@@ -26,7 +44,7 @@ export async function startMember(
       metrics: node.metrics,
       slices: node.slices,
       listenOption: sharesPort(settings) ? "--listen" : "--api-addr",
-      ...(sharesPort(settings) ? { grpc: grpcOf(node) } : {}),
+      ...(sharesPort(settings) ? { grpc: grpcOf(node, stopNode) } : {}),
     });
     return {
       failed: failureOf(node, settings),
@@ -38,11 +56,11 @@ export async function startMember(
         // node too.
         await node.handOver();
         await http.close();
-        await node.stop();
+        await stopNode();
       },
     };
   } catch (thrown) {
-    await node.stop();
+    await stopNode();
     throw thrown;
   }
 }
@@ -113,10 +131,10 @@ function sharesPort({ node }: MemberSettings): boolean {
 }
 
 /** The node's side of a shared port. Closing it stops the node, after the last HTTP request. */
-function grpcOf(node: RunningNode): GrpcConnections {
+function grpcOf(node: RunningNode, close: () => Promise<void>): GrpcConnections {
   return {
     injectConnection: (connection) => node.injectConnection(connection),
-    close: () => node.stop(),
+    close,
   };
 }
 

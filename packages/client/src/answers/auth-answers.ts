@@ -179,6 +179,22 @@ export const readUserView: Read<UserView> = objectOf({
   isDisabled: ["is_disabled", boolean],
 });
 
+export interface StoredAuditHead {
+  /** The key of the member. */
+  readonly member: string;
+  /** Undefined if it is no longer a member. */
+  readonly nodeId: number | undefined;
+  readonly seq: number;
+  /** SHA-256 of that line, in hexadecimal. */
+  readonly hash: string;
+}
+export const readStoredAuditHead: Read<StoredAuditHead> = objectOf({
+  member: ["member", text],
+  nodeId: ["node_id", optional(number)],
+  seq: ["seq", number],
+  hash: ["hash", text],
+});
+
 export interface QuotaView {
   /** The keys that begin with this. Empty: all keys. */
   readonly prefix: string;

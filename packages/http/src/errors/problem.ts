@@ -1,5 +1,5 @@
 import { PROBLEM_TYPE, type ProblemBody } from "@caucus/api";
-import { CaucusError, isErrorReason, type Logger } from "@caucus/base";
+import { CaucusError, isErrorReason, type Logger, withoutSecrets } from "@caucus/base";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import {
   ERROR_TO_STATUS,
@@ -15,7 +15,13 @@ export interface Problem extends ProblemBody {
 
 export function problemOf(code: HttpErrorCode, detail: string): Problem {
   const { status, title } = ERROR_TO_STATUS[code];
-  return { type: `urn:caucus:problem:${code}`, title, status, detail, code };
+  return {
+    type: `urn:caucus:problem:${code}`,
+    title,
+    status,
+    detail: withoutSecrets(detail),
+    code,
+  };
 }
 
 function problemOfError(error: CaucusError): Problem {

@@ -5,6 +5,7 @@ import { collectDefaultMetrics, Registry } from "prom-client";
 import type { AccessRefusals } from "../auth/access-refusals.ts";
 import { type HttpServerConfig, hasRaft } from "../options.ts";
 import { declareAccessSeries } from "./access-series.ts";
+import { declareAuditSeries, declareJwtSeries } from "./audit-series.ts";
 import { declareConnectionSeries } from "./connection-series.ts";
 import { declareGossipSeries } from "./gossip-series.ts";
 import { declareHttpSeries, type OpenNow } from "./http-series.ts";
@@ -58,6 +59,10 @@ export class Exporter {
     if (gossip !== undefined) declareGossipSeries(registry, gossip);
     declareTlsSeries(registry, config);
     declareAccessSeries(registry, refusals);
+    if (config.security !== undefined) {
+      declareAuditSeries(registry, config.audit?.log);
+      declareJwtSeries(registry, config.jwt);
+    }
     declareHttpSeries(registry, app, open);
     declareConnectionSeries(registry, () => ({
       ...open().connections,

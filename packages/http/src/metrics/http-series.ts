@@ -36,10 +36,14 @@ export function declareHttpSeries(
     buckets: DURATION_BUCKETS_SECONDS,
     registers: [registry],
   });
-  declareOpenSeries(named(registry, "caucus_http"), open);
+  const about = named(registry, "caucus_http");
+  let misdirected = 0;
+  counter(about("host_refused_total", "Requests refused for their Host."), () => misdirected);
+  declareOpenSeries(about, open);
   app.addHook("onResponse", (request, reply, done) => {
     const route = request.routeOptions.url ?? NO_ROUTE;
     const { method } = request;
+    if (reply.statusCode === 421) misdirected++;
     requests.inc({ route, method, status: `${Math.floor(reply.statusCode / 100)}xx` });
     durations.observe({ route, method }, reply.elapsedTime / 1_000);
     done();

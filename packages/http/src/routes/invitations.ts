@@ -10,6 +10,7 @@ import {
   type SecretRing,
   verifyInvitationCode,
 } from "@caucus/security";
+import { type RecordStep, stepRecorder } from "../audit/audit-requests.ts";
 import { ABOUT_NODE } from "../forwarding/forward-routes.ts";
 import { type RouteContext, raftStatus } from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
@@ -42,7 +43,8 @@ export function registerInvitationRoutes(app: TypedApp, context: RouteContext): 
   app.post(
     "/api/auth/invitations/redeem",
     { access: "public", schema: redeemSchema, config: ABOUT_NODE },
-    async ({ body, ip, raw }, reply) => {
+    async (request, reply) => {
+      const { body, ip, raw } = request;
       const { access, ring, secret } = inviterOf(context);
       if (!(raw.socket instanceof TLSSocket))
         throw new CaucusError(
@@ -51,12 +53,15 @@ export function registerInvitationRoutes(app: TypedApp, context: RouteContext): 
         );
       // A made-up code costs no round of heartbeats.
       const id = verifyInvitationCode(secret, body.code);
-      if (id === undefined || !(await useUp(access, id))) {
+      const audit = stepRecorder(context.config.audit, request, { id });
+      if (id === undefined || !(await useUp(access, id, audit))) {
+        await audit("denied");
         throw new CaucusError(
           "permission_denied",
           "the invitation is not valid: it was used, revoked or altered, or has expired",
         );
       }
+      await audit("allowed");
       context.config.logger.warn("gave the secret to the holder of an invitation", {
         id,
         address: ip,
@@ -68,10 +73,11 @@ export function registerInvitationRoutes(app: TypedApp, context: RouteContext): 
 }
 
 /** Of all who try this for one invitation, on whichever nodes, only one deletes its record. */
-async function useUp(access: AccessControl, name: string): Promise<boolean> {
+async function useUp(access: AccessControl, name: string, audit: RecordStep): Promise<boolean> {
   await access.catchUp();
   const record = access.read("token", name);
   if (record?.isInvitation !== true || record.expiresAtMs <= access.dateMs()) return false;
+  await audit("attempted");
   const { result } = await access.writeAsMember({
     kind: "delete-auth-record",
     table: "token",

@@ -33,6 +33,14 @@ export interface Caller {
   countRequest(): void;
 }
 
+/** A read, watch or write that was permitted. */
+export interface KeyUse {
+  readonly demands: readonly Demand[];
+  readonly isWrite: boolean;
+  readonly revision?: number;
+  readonly error?: CaucusError;
+}
+
 export interface Hold {
   /** Asks now. After a no, `end` follows. */
   stands(): boolean;

@@ -18,11 +18,15 @@ import {
 } from "@caucus/kv";
 import { commandError } from "../refusals.ts";
 import type { AccessControl } from "./access-control.ts";
-import type { Caller, Credential, Hold } from "./caller.ts";
+import type { Caller, Credential, Hold, KeyUse } from "./caller.ts";
 import { CheckedService, RIGHTS_STALE_MS_MAX } from "./checked-service.ts";
 
 /** Nothing judges these a second time, and they can't be taken back. */
-const GRAVE_RIGHTS: ReadonlySet<Right> = new Set(["cluster:operate", "auth:manage", "backup"]);
+export const GRAVE_RIGHTS: ReadonlySet<Right> = new Set([
+  "cluster:operate",
+  "auth:manage",
+  "backup",
+]);
 
 export class CheckedCaller implements Caller {
   readonly keyValues: CheckedService;
@@ -30,6 +34,8 @@ export class CheckedCaller implements Caller {
   readonly principal: Principal | undefined;
   /** Is told of each refusal for lack of a credential, a right or room within a limit. */
   readonly refused: (error: CaucusError) => void;
+  /** Set by whoever wants to be told. */
+  used: ((use: KeyUse) => void) | undefined;
   readonly #access: AccessControl;
   readonly #credential: Credential;
   #permissions: Permissions | undefined;

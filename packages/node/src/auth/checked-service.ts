@@ -39,7 +39,7 @@ import type {
 import { isServedAsRead, transactResult } from "../transactions.ts";
 import type { KeyWatch, WatchRequest, WatchSink } from "../watch/key-watch.ts";
 import type { AccessControl } from "./access-control.ts";
-import type { Caller } from "./caller.ts";
+import type { Caller, KeyUse } from "./caller.ts";
 
 /** N102: for how long a node that has lost its cluster still hands out keys by the rights it knows. */
 export const RIGHTS_STALE_MS_MAX = 10_000;
@@ -54,6 +54,7 @@ const REFUSED_IN_APPLY: ReadonlySet<ErrorCode> = new Set([
 interface Judge extends Pick<Caller, "hold" | "require"> {
   readonly principal: Principal | undefined;
   readonly isRevocable: boolean;
+  readonly used: ((use: KeyUse) => void) | undefined;
   objection(demands: readonly Demand[]): RefusedResult | undefined;
   check(demands: readonly Demand[]): void;
   checkAnew(demands: readonly Demand[]): Promise<void>;
@@ -78,9 +79,15 @@ export class CheckedService implements KeyValues, Leases {
     if (judge.objection(demands) !== undefined) await judge.checkAnew(demands);
     judge.countWrite(() => encodeCommand(command).length);
     try {
-      return await this.#service.write(command, { ...options, principal: judge.principal });
+      const written = await this.#service.write(command, {
+        ...options,
+        principal: judge.principal,
+      });
+      judge.used?.({ demands, isWrite: true, revision: written.result.revision });
+      return written;
     } catch (thrown) {
       if (thrown instanceof CaucusError && REFUSED_IN_APPLY.has(thrown.code)) judge.refused(thrown);
+      else judge.used?.({ demands, isWrite: true, error: CaucusError.from(thrown) });
       throw thrown;
     }
   }
@@ -124,7 +131,8 @@ export class CheckedService implements KeyValues, Leases {
   /** N101: nothing is told once this node has applied the end of the right. */
   watch(request: WatchRequest, sink: WatchSink): KeyWatch {
     let watch: KeyWatch;
-    const hold = this.#judge.hold([onKeys("read", request.range)], (error) => {
+    const demands = [onKeys("read", request.range)];
+    const hold = this.#judge.hold(demands, (error) => {
       watch.close();
       sink.end({ kind: "failed", error });
     });
@@ -140,6 +148,7 @@ export class CheckedService implements KeyValues, Leases {
       hold.release();
       throw thrown;
     }
+    this.#judge.used?.({ demands, isWrite: false });
     return {
       get position() {
         return watch.position;
@@ -178,6 +187,7 @@ export class CheckedService implements KeyValues, Leases {
     if (this.#judge.objection(demands) !== undefined) await this.#judge.checkAnew(demands);
     const result = await read();
     this.#judge.check(demands);
+    this.#judge.used?.({ demands, isWrite: false });
     return result;
   }
 

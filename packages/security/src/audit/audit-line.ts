@@ -1,5 +1,6 @@
 /** One line of the audit log: JSON that begins with its number and the hash of the line before it. */
 import { hash } from "node:crypto";
+import { withoutSecrets } from "@caucus/base";
 
 /** A line's number and hash. It vouches for that line and for all before it. */
 export interface AuditHead {
@@ -32,7 +33,7 @@ export interface ParsedLine extends AuditHead {
 }
 
 export function lineAfter(head: AuditHead, fields: object): AuditHead & { readonly text: string } {
-  const text = `${openingAfter(head)}${JSON.stringify(fields).slice(1)}`;
+  const text = `${openingAfter(head)}${withoutSecrets(JSON.stringify(fields)).slice(1)}`;
   return { seq: head.seq + 1, hash: hash("sha256", text), text };
 }
 

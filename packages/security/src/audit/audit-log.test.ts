@@ -50,7 +50,7 @@ async function problemsOf(file: string, head?: AuditHead, from?: number): Promis
 const linesIn = async (file: string): Promise<string[]> =>
   (await readFile(file, "utf8")).split(/(?<=\n)/);
 
-test("a line that is removed, altered or added is named, and so is a cut end", () =>
+test("H142: a line that is removed, altered or added is named, and so is a cut end", () =>
   withFile(async (file) => {
     const head = await run({ file });
     assert.equal((await stat(file)).mode & 0o777, 0o600);
@@ -87,7 +87,7 @@ test("a torn last line is no tampering, before a restart or after it", () =>
     assert.deepEqual([problems, remarks.length], [[], 3]);
   }));
 
-test("a restart hides neither a cut end nor a chain that was made anew", () =>
+test("H142: a restart hides neither a cut end nor a chain that was made anew", () =>
   withFile(async (file) => {
     let head = await run({ file });
     await writeFile(file, (await linesIn(file)).slice(0, 3));
@@ -157,9 +157,9 @@ test(
       for (let count = 0; count < 100; count++) log.record("writes", EVENT);
       assert.ok(log.record("admin", EVENT) && log.counts.queuedBytes < 4_096);
       assert.deepEqual([await log.flush(), log.head.seq], [false, 0]);
-      assert.match(String(log.problem), /ENOSPC/);
+      assert.match(log.warnings().join(), /ENOSPC/);
       await rm(file);
-      await eventually("a write", () => log.problem === undefined);
+      await eventually("a write", () => log.warnings().length === 0);
       await log.close();
       const { lines, problems, remarks } = await verifyAudit(file, { head: log.head });
       assert.deepEqual([problems, lines + log.counts.lost], [[], 104]);

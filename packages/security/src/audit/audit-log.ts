@@ -19,7 +19,7 @@ export interface AuditOptions extends Partially<AuditLimits> {
   /** Default `admin`. */
   readonly level?: AuditLevel;
   /** Who writes: fields of every line. */
-  readonly writer?: () => object;
+  readonly writer?: object;
   /** The head that the cluster has for this member, as far as is known at the start. */
   readonly head?: AuditHead | undefined;
   readonly logger?: Logger;
@@ -102,9 +102,9 @@ export class AuditLog {
     return this.#counts;
   }
 
-  /** Why the last write has failed; undefined if it has not. */
-  get problem(): string | undefined {
-    return this.#problem;
+  /** Says why the last write has failed, if it has. */
+  warnings(): readonly string[] {
+    return this.#problem === undefined ? [] : [`the audit log can't be written: ${this.#problem}`];
   }
 
   /** Whether permitted requests of this level are to be recorded. Refusals always are. */
@@ -161,7 +161,7 @@ export class AuditLog {
 
   #enqueue(fields: object): void {
     const time = new Date().toISOString();
-    const line = lineAfter(this.#newest, { time, ...this.#options.writer?.(), ...fields });
+    const line = lineAfter(this.#newest, { time, ...this.#options.writer, ...fields });
     this.#newest = line;
     this.#queue.push(line.text);
     this.#counts.queuedBytes += Buffer.byteLength(line.text);

@@ -9,7 +9,9 @@ export interface HeadStore {
   write(head: AuditHead): Promise<unknown>;
 }
 
-/** Stores the head of a log every `auditHeadMs`, unless there is no new line. */
+const RETRY_MS = 1_000;
+
+/** Stores the head of a log soon after the start, and then every `auditHeadMs`, unless there is no new line. */
 export class HeadKeeper {
   readonly #log: AuditLog;
   readonly #store: HeadStore;
@@ -17,27 +19,30 @@ export class HeadKeeper {
   readonly #timer: NodeJS.Timeout;
   #isAnchored = false;
   #storedSeq = 0;
+  #dueMs = 0;
   #storing: Promise<void> | undefined;
 
   constructor(log: AuditLog, store: HeadStore, logger: Logger) {
     this.#log = log;
     this.#store = store;
     this.#logger = logger;
-    this.#timer = setInterval(() => this.#storeOnce(), log.limits.auditHeadMs).unref();
+    const look = (): unknown => performance.now() >= this.#dueMs && this.#storeOnce("debug");
+    this.#timer = setInterval(look, Math.min(RETRY_MS, log.limits.auditHeadMs)).unref();
   }
 
   /** Stores the head a last time. Never rejects. */
   async stop(): Promise<void> {
     clearInterval(this.#timer);
     await this.#storing;
-    await this.#storeOnce();
+    await this.#storeOnce("warn");
   }
 
-  #storeOnce(): Promise<void> {
+  /** A node without a leader says so already, so only the last failure is worth a warning. */
+  #storeOnce(level: "debug" | "warn"): Promise<void> {
     this.#storing ??= this.#storeHead()
       .catch((thrown: unknown) => {
         const reason = CaucusError.from(thrown).message;
-        this.#logger.warn("the head of the audit log was not stored in the cluster", { reason });
+        this.#logger[level]("the head of the audit log was not stored in the cluster", { reason });
       })
       .finally(() => {
         this.#storing = undefined;
@@ -58,5 +63,6 @@ export class HeadKeeper {
     if (head.seq === this.#storedSeq) return;
     await this.#store.write(head);
     this.#storedSeq = head.seq;
+    this.#dueMs = performance.now() + this.#log.limits.auditHeadMs;
   }
 }

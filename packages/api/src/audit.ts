@@ -1,0 +1,24 @@
+import { answerOf, optionalInteger } from "./body.ts";
+import { problemResponses } from "./problem.ts";
+
+export const auditHeadsSchema = {
+  tags: ["access"],
+  summary: "The last line of each member's audit log that the cluster knows of.",
+  response: {
+    200: {
+      description: "What `caucus audit verify` compares a file with.",
+      ...answerOf({
+        heads: {
+          type: "array",
+          items: answerOf({
+            member: { type: "string", description: "The key of the member." },
+            node_id: { ...optionalInteger, description: "Null if it is no longer a member." },
+            seq: { type: "integer" },
+            hash: { type: "string", description: "SHA-256 of that line, in hexadecimal." },
+          }),
+        },
+      }),
+    },
+    ...problemResponses,
+  },
+} as const;
