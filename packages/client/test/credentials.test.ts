@@ -59,6 +59,16 @@ test("calls share one fresh token, and give up if that is refused too", async (t
   assert.equal(made, 3);
 });
 
+test("a token is also replaced if its address is throttled for bad ones", async (t) => {
+  let made = 0;
+  const { client } = scriptedCluster(t, {
+    token: () => `t${++made}`,
+    answer: () =>
+      made === 1 ? { status: 429, reason: "invalid_token", "retry-after": 60 } : undefined,
+  });
+  assert.equal((await client.retention()).revision, 10);
+});
+
 test("a source of tokens that fails or hangs sends nothing, and is asked again", async (t) => {
   const results = [() => Promise.reject(new Error("down")), () => new Promise<string>(() => {})];
   const { client, pass, requests } = scriptedCluster(t, {

@@ -1,12 +1,23 @@
 /** Adds the client's token to whatever a transport sends, and replaces a token that is refused. */
 import { CaucusError } from "@caucus/base";
+import { fieldOf, parseJson } from "../answers/json.ts";
 import { Scope } from "../requests/scope.ts";
-import { bearerHeader, NotConnectedError, type Transport } from "./transport.ts";
+import {
+  bearerHeader,
+  NotConnectedError,
+  type Transport,
+  type TransportResponse,
+} from "./transport.ts";
 
 /** A token or JWT, or a function that gets a fresh one. */
 export type TokenSource = string | (() => string | Promise<string>);
 
-const UNAUTHENTICATED = 401;
+/** An address that has sent many bad credentials gets 429 in place of 401. */
+function refusesToken({ status, text }: TransportResponse): boolean {
+  return (
+    status === 401 || (status === 429 && fieldOf(parseJson(text), "reason") === "invalid_token")
+  );
+}
 
 export function withToken(transport: Transport, source: TokenSource): Transport {
   const tokens = new Tokens(source);
@@ -14,12 +25,12 @@ export function withToken(transport: Transport, source: TokenSource): Transport 
     async send(request) {
       const { headers, signal, url } = request;
       requirePrivate(url);
-      const send = (token: string): ReturnType<Transport["send"]> =>
+      const send = (token: string): Promise<TransportResponse> =>
         transport.send({ ...request, headers: { ...headers, ...bearerHeader(token) } });
       const token = await tokens.next(undefined, signal);
       const response = await send(token);
-      if (response.status !== UNAUTHENTICATED) return response;
-      // A request that gets this status has had no effect, so even a write can be sent again.
+      if (!refusesToken(response)) return response;
+      // Such a request has had no effect, so even a write can be sent again.
       const fresh = await tokens.next(token, signal);
       return fresh === token ? response : send(fresh);
     },

@@ -18,7 +18,11 @@ export class FailureThrottle {
     if (this.#buckets.get(addressOf(request))?.spend(0) !== false) return undefined;
     const message = `the credential is not valid, like more than ${FAILURES_PER_MINUTE} others from this address within a minute`;
     const retryAfterSeconds = 60 / FAILURES_PER_MINUTE;
-    return new CaucusError("rate_limited", message, { outcome: "not_applied", retryAfterSeconds });
+    return new CaucusError("rate_limited", message, {
+      reason: "invalid_token",
+      outcome: "not_applied",
+      retryAfterSeconds,
+    });
   }
 
   failed(request: FastifyRequest): void {
