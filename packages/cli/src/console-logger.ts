@@ -1,7 +1,8 @@
+import { createRequire } from "node:module";
 import { dirname } from "node:path";
 import type { LogFields, Logger } from "@caucus/base";
 import { pino } from "pino";
-import pinoPretty from "pino-pretty";
+import type PinoPretty from "pino-pretty";
 import { ExitError, systemCode } from "./command/exit-codes.ts";
 import { makeDirectory } from "./make-directory.ts";
 import type { LogFormat, LogLevel } from "./node/node-schema.ts";
@@ -66,6 +67,8 @@ export function openLogFile(path: string, fallback: TextSink): TextSink {
 
 /** Makes one JSON log line readable; returns any other text unchanged. */
 export function createLinePrinter(colour: boolean): (line: string) => string {
+  // Loaded on demand: nodes that log JSON, as all do without a terminal, start sooner without it.
+  const pinoPretty: typeof PinoPretty = createRequire(import.meta.url)("pino-pretty");
   const pretty = pinoPretty.prettyFactory({
     colorize: colour,
     singleLine: true,
