@@ -19,6 +19,9 @@ import {
   write,
 } from "../testing/index.ts";
 
+/** A single node, which need not look for another cluster before it creates its own. */
+const ALONE = { size: 1, flags: ["--gossip-look-ms", "0"] };
+
 /** Longer than any deadline for a connection that never sends a whole request. */
 const CUT_OFF_MS_MAX = 45_000;
 
@@ -108,7 +111,7 @@ async function refusesToStart(
 describe("bad input", { concurrency: true }, () => {
   for (const ports of ["separate", "shared"] as const) {
     it(`a node on ${ports} ports outlives bad requests, half-sent ones and garbage`, async () => {
-      await withCluster({ size: 1, ports }, async ({ nodes: [node] }) => {
+      await withCluster({ ...ALONE, ports }, async ({ nodes: [node] }) => {
         assert.ok(node !== undefined);
         const garbage = cutsOffGarbage(node);
         await Promise.all([garbage, refusesBadRequests(node)]);
@@ -118,7 +121,7 @@ describe("bad input", { concurrency: true }, () => {
   }
 
   it("processes with bad options, a taken port or a directory in use end with the reason", async () => {
-    await withCluster({ size: 1 }, async (cluster) => {
+    await withCluster(ALONE, async (cluster) => {
       const { apiAddress, dataDirectory } = cluster.node(1);
       const refused: readonly Parameters<typeof refusesToStart>[] = [
         [
@@ -138,8 +141,8 @@ describe("bad input", { concurrency: true }, () => {
   });
 
   it("a node of another cluster is not taken in, and says that it sees two", async () => {
-    await withCluster({ size: 1 }, async (first) => {
-      await withCluster({ size: 1 }, async (second) => {
+    await withCluster(ALONE, async (first) => {
+      await withCluster(ALONE, async (second) => {
         const [here, there] = [first.node(1), second.node(1)];
         const ids = (await Promise.all([here, there].map(clusterView))).map(
           (view) => view.cluster_id,
