@@ -41,9 +41,7 @@ export class HeldLease {
     const key = new TextEncoder().encode(`lease ${lease}`);
     const command = { kind: "leased-put", key, value: key, lease, ttlMs, conditions: [] } as const;
     try {
-      const { index } = await process.call(timeoutMs, (service) =>
-        service.write(command, { timeoutMs }),
-      );
+      const { index } = await process.call(timeoutMs, () => process.write(command, { timeoutMs }));
       this.#index = index;
       this.#promised(sentMs);
       return true;

@@ -109,6 +109,7 @@ export class NodeMachine implements NodeHost {
       apiAddress: `10.0.0.${this.plan.host}:8080`,
       storage: "memory",
       stateLevel: this.stateLevel,
+      requiresAuth: options.isSecured,
       join: join.map(addressOf),
       bootstrap,
       bootstrapExpect,
@@ -121,7 +122,7 @@ export class NodeMachine implements NodeHost {
             listenAddress: this.address,
             seeds: gossipSeeds.map(addressOf),
             gossipIntervalMs: options.gossipIntervalMs,
-            security: options.isGossipSealed ? GOSSIP_SECURITY : undefined,
+            security: options.isSecured ? GOSSIP_SECURITY : undefined,
           }
         : undefined,
     };

@@ -5,7 +5,7 @@
  */
 import { assert, type LogFields, type Logger } from "@caucus/base";
 import type { SocketAddress } from "@caucus/chitchat";
-import type { NodeOptions } from "@caucus/node";
+import type { Command, NodeOptions, WriteOptions, WriteResult } from "@caucus/node";
 import { ClusterNode, type Runtime, resolveNodeConfig } from "@caucus/node/testing";
 import {
   type Configuration,
@@ -184,6 +184,12 @@ export class NodeProcess implements NodePeer, DirectoryOwner {
           .finally(() => timer.cancel());
       });
     });
+  }
+
+  /** Writes as a client that may do everything. Call this within an event of the process. */
+  write(command: Command, options: WriteOptions): Promise<WriteResult> {
+    const principal = this.#world.options.isSecured ? ({ kind: "root" } as const) : undefined;
+    return this.member.service.write(command, { ...options, principal });
   }
 
   /** Called after an event, once all promises that it settled have continued. */

@@ -107,7 +107,7 @@ export class NodesClients {
     const command = { kind: "put", key: bytes, value: bytes } as const;
     suite.sending(process, key, sentMs + timeoutMs);
     process.enter(() => {
-      process.member.service.write(command, { timeoutMs }).then(
+      process.write(command, { timeoutMs }).then(
         () => {
           const { cluster } = process.identity;
           counters.add("write acknowledged");

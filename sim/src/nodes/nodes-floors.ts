@@ -62,6 +62,10 @@ export const NODES_FLOORS = {
   "watch compacted": 5,
   "watch without news": 30,
   "history compacted": 20,
+  "token accepted": 220,
+  "token revoked": 80,
+  "token refused": 280,
+  "intruder refused": 50,
   // Networks and snapshot streams need these counters, but here links keep the order and chunks
   // arrive undamaged.
   "message reordered": 0,

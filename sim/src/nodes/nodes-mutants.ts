@@ -1,5 +1,6 @@
 /** Bugs planted in how nodes form and run a cluster, each as small as possible. */
 import { type Mutant, mutant, patchesOf } from "../kernel/mutant.ts";
+import { AUTH_MUTANTS } from "./auth-mutants.ts";
 import { LEASE_MUTANTS } from "./lease-mutants.ts";
 import { TIME_MUTANTS } from "./time-mutants.ts";
 import { WATCH_MUTANTS } from "./watch-mutants.ts";
@@ -276,6 +277,7 @@ export const NODES_MUTANTS: readonly Mutant[] = [
   ...TIME_MUTANTS,
   ...LEASE_MUTANTS,
   ...WATCH_MUTANTS,
+  ...AUTH_MUTANTS,
   ...PROMISES,
   ...CHANGES,
   ...SILENCE,

@@ -95,7 +95,8 @@ export interface NodesSwarmOptions {
   readonly deadVoterAfterMs: number;
   /** Whether nodes gossip. If not, they know each other only from lists. */
   readonly gossips: boolean;
-  readonly isGossipSealed: boolean;
+  /** Whether gossip is sealed, members prove who they are, and leaders require authentication. */
+  readonly isSecured: boolean;
   readonly gossipIntervalMs: number;
   readonly network: NetworkOptions;
   readonly gossipNetwork: NetworkOptions;
@@ -147,7 +148,7 @@ export function drawNodesOptions(seed: number): NodesSwarmOptions {
     settleMs: dice.pick([500, 3_000]),
     deadVoterAfterMs: dice.pick([4_000, 10_000]),
     gossips: !isByList || dice.chance(0.7),
-    isGossipSealed: new Dice(seed, "seal").chance(0.25),
+    isSecured: new Dice(seed, "seal").chance(0.25),
     gossipIntervalMs: dice.pick([200, 500]),
     network: drawNetwork(dice, 0),
     gossipNetwork: drawNetwork(dice, dice.pick([0, 0.05])),

@@ -31,6 +31,7 @@ import { drawNodesOptions, type NodesSwarmOptions } from "./nodes-options.ts";
 import { unrest } from "./nodes-rest.ts";
 import type { SimulatedDirectory } from "./simulated-directory.ts";
 import { TimeProbe } from "./time-probe.ts";
+import { TokenHolders } from "./token-holders.ts";
 import { WatchedClusters } from "./watched-clusters.ts";
 
 /** Virtual time within which the nodes must come to rest once everything is healed, in ms. */
@@ -60,6 +61,7 @@ class NodesSimulation {
   readonly #clients: NodesClients;
   readonly #leaseHolders: LeaseHolders;
   readonly #watchedClusters: WatchedClusters;
+  readonly #tokenHolders: TokenHolders;
   readonly #fork: Fork;
   readonly #touched = new Set<NodeProcess>();
 
@@ -107,6 +109,7 @@ class NodesSimulation {
     this.#fork = new Fork(this.#world, guard);
     this.#clients = new NodesClients(this.#world, new Dice(seed, "clients"));
     this.#leaseHolders = new LeaseHolders(this.#world, new Dice(seed, "lease holders"));
+    this.#tokenHolders = new TokenHolders(this.#world, new Dice(seed, "token holders"));
     this.#watchedClusters = new WatchedClusters(this.#world);
   }
 
@@ -149,6 +152,7 @@ class NodesSimulation {
     this.#operator.run();
     this.#clients.run();
     this.#leaseHolders.run();
+    this.#tokenHolders.run();
     this.#watchedClusters.run();
     if (this.#world.options.founding === "forked") this.#fork.run();
     while (this.#scheduler.steps < steps && this.#suite.violation === undefined) await this.#step();
@@ -179,6 +183,7 @@ class NodesSimulation {
     this.#operator.end();
     this.#clients.end();
     this.#leaseHolders.end();
+    this.#tokenHolders.end();
     this.#watchedClusters.end();
     const deadlineMs = this.#scheduler.nowMs + NODES_LIVENESS_MS_MAX;
     let nextCheckMs = this.#scheduler.nowMs;

@@ -53,7 +53,7 @@ export class TimeProbe {
   #write(process: NodeProcess): void {
     const key = encoder.encode("time");
     process.enter(() => {
-      process.member.service.write({ kind: "put", key, value: key }, { timeoutMs: PAUSE_MS }).then(
+      process.write({ kind: "put", key, value: key }, { timeoutMs: PAUSE_MS }).then(
         () => this.#compare(process),
         (thrown: unknown) => {
           this.#missing = String(thrown);

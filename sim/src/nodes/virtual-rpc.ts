@@ -44,7 +44,7 @@ export class VirtualRpc implements NodeRpc {
     this.#process = process;
     this.#receipts = options.receipts;
     this.handler = options.handler;
-    this.calls = new VirtualCalls(world, process);
+    this.calls = new VirtualCalls(world, process, world.options.isSecured ? "proved" : "unproved");
   }
 
   openTransport(self: LocalPeer): NodeTransport {

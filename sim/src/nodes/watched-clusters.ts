@@ -187,7 +187,7 @@ export class WatchedClusters {
     if (level < 3) return;
     const options = { timeoutMs: TIMEOUT_MS };
     process.enter(() => {
-      process.member.service.write({ kind: "compact", revision }, options).then(
+      process.write({ kind: "compact", revision }, options).then(
         () => this.#world.counters.add("history compacted"),
         () => {},
       );

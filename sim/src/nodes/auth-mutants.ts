@@ -1,0 +1,45 @@
+/** Bugs planted in how nodes and replicas decide about access. */
+import { type Mutant, mutant, patchesOf } from "../kernel/mutant.ts";
+
+const kv = patchesOf("kv");
+const node = patchesOf("node");
+
+export const AUTH_MUTANTS: readonly Mutant[] = [
+  mutant(
+    "rights checked only at the edge",
+    kv("core/apply", "if (denial !== undefined)", "if (denial !== undefined && !principal)"),
+  ),
+  mutant(
+    "rights: roles taken from the envelope",
+    // A JWT is the one principal that names roles, so the edge passes those of a token off as one.
+    node(
+      "auth/checked-service",
+      "principal: judge.principal",
+      'principal: { kind: "jwt", name: "a", roles: judge.permissions.roles, expiresAtMs: 0 }',
+    ),
+  ),
+  mutant(
+    "rights: principal believed without a member's certificate",
+    node("node-call-handler", 'caller === "proved" ? write', "true ? write"),
+  ),
+  mutant(
+    "rights: entry without a principal accepted after the switch",
+    kv("core/auth/authorize", "view.auth.isRequired ||", ""),
+  ),
+  mutant(
+    "rights refused from stale state",
+    node("auth/checked-caller", "await this.#access.catchUp(maxStaleMs);", ";"),
+  ),
+  mutant(
+    "rights not checked again after a read",
+    node("auth/checked-service", "this.#judge.check(demands);", ""),
+  ),
+  mutant(
+    "rights of a watch checked only now and then",
+    node("auth/checked-service", "hold.stands() ?", "true ?"),
+  ),
+  mutant(
+    "rights remembered after they have changed",
+    kv("core/auth/permissions", "known?.version !== auth.version", "known === undefined"),
+  ),
+];
