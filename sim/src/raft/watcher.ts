@@ -77,7 +77,9 @@ export class Watcher {
     const { connectionMs, dice, world } = this.#parts;
     const { network, scheduler } = world;
     scheduler.after(network.delayMs(), () => this.#connect());
-    scheduler.after(dice.exponential(connectionMs), () => {
+    // It waits this long even if its watch or its node has ended, which must not outlast healing.
+    const lastsMs = Math.min(dice.exponential(connectionMs), 3 * connectionMs);
+    scheduler.after(lastsMs, () => {
       this.#disconnect();
       this.run();
     });
