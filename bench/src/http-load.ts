@@ -4,11 +4,18 @@
  */
 import { connect, type Socket } from "node:net";
 import { performance } from "node:perf_hooks";
+import { connect as connectTls } from "node:tls";
 import { type Address, assert, parseAddress } from "@caucus/base";
+
+export interface HttpTarget extends Address {
+  /** If present, connections use TLS, and trust this CA. */
+  readonly ca?: string | undefined;
+  readonly token?: string | undefined;
+}
 
 export interface HttpLoad {
   /** Connection `n` talks to target `n mod length`. */
-  readonly targets: readonly Address[];
+  readonly targets: readonly HttpTarget[];
   readonly connections: number;
   readonly durationMs: number;
   /** The most requests per second, of all connections together. Default: no limit. */
@@ -66,9 +73,9 @@ function runConnection(
   endMs: number,
   latenciesMs: number[],
 ): Promise<void> {
-  const target = load.targets[connection % load.targets.length] as Address;
+  const target = load.targets[connection % load.targets.length] as HttpTarget;
   return new Promise((resolve, reject) => {
-    const socket = connect({ ...target, noDelay: true });
+    const socket = (target.ca === undefined ? connect(target) : connectTls(target)).setNoDelay();
     let received = Buffer.alloc(0);
     let count = 0;
     let sentMs = 0;
@@ -91,7 +98,7 @@ function runConnection(
       writeRequest(socket, target, request);
     };
     socket.once("error", reject);
-    socket.on("connect", send);
+    socket.on(target.ca === undefined ? "connect" : "secureConnect", send);
     socket.on("data", (chunk) => {
       received = received.length === 0 ? chunk : Buffer.concat([received, chunk]);
       const length = answerLength(received);
@@ -109,9 +116,10 @@ function runConnection(
   });
 }
 
-function writeRequest(socket: Socket, target: Address, request: HttpRequest): void {
+function writeRequest(socket: Socket, target: HttpTarget, request: HttpRequest): void {
   const { method, path, body } = request;
-  const head = `${method} ${path} HTTP/1.1\r\nhost: ${target.host}:${target.port}\r\n`;
+  const bearer = target.token === undefined ? "" : `authorization: Bearer ${target.token}\r\n`;
+  const head = `${method} ${path} HTTP/1.1\r\nhost: ${target.host}:${target.port}\r\n${bearer}`;
   if (body === undefined) {
     socket.write(`${head}\r\n`);
   } else {

@@ -18,6 +18,7 @@ import { benchLeases } from "./lease-bench.ts";
 import { fillPage } from "./performance-page.ts";
 import { benchCommit, benchProduct } from "./product/product-bench.ts";
 import { benchRestart } from "./restart-bench.ts";
+import { benchSecured } from "./secured/secured-bench.ts";
 import { benchWatches } from "./watch-bench.ts";
 
 /** Benchmarks that take their own arguments. */
@@ -26,6 +27,7 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<voi
   compare: benchCommit,
   "gossip-burst": benchGossipBurst,
   page: fillPage,
+  secured: benchSecured,
 };
 
 /** Rates are printed together at the end, everything else immediately. */

@@ -1,9 +1,12 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ProcessCluster } from "@caucus/cli/testing";
+import { ask, ProcessCluster, type ProcessClusterOptions } from "@caucus/cli/testing";
+import { createSecret } from "@caucus/security";
 import { targetOf } from "../http-load.ts";
 import type { Requests, System } from "./system.ts";
 
-const REQUESTS: Requests = {
+export const CAUCUS_REQUESTS: Requests = {
   write: (key, value) => ({
     method: "POST",
     path: "/api/write",
@@ -14,21 +17,50 @@ const REQUESTS: Requests = {
 };
 
 /** `checkout` is another built checkout to run the nodes from. Default: this one. */
-export async function startCaucus(name: string, checkout?: string): Promise<System> {
+export function startCaucus(name: string, checkout?: string): Promise<System> {
+  return start(
+    name,
+    checkout === undefined ? {} : { program: join(checkout, "packages/cli/bin/caucus.js") },
+  );
+}
+
+/** With mutual TLS, sealed gossip, HTTPS and an audit log. Each request shows a token. */
+export async function startSecuredCaucus(name: string): Promise<System> {
+  const logs = await mkdtemp(join(tmpdir(), "caucus-audit-"));
+  const system = await start(name, {
+    secret: createSecret(),
+    formedBy: (addresses, place) => [
+      "--join",
+      addresses.join(),
+      "--audit-file",
+      join(logs, `${place}.log`),
+    ],
+  });
+  return { ...system, stop: () => system.stop().then(() => rm(logs, { recursive: true })) };
+}
+
+async function start(name: string, options: ProcessClusterOptions): Promise<System> {
   const beganMs = performance.now();
   const cluster = await ProcessCluster.start({
+    ...options,
     ports: "shared",
     flags: ["--log-level", "warn"],
-    ...(checkout === undefined ? {} : { program: join(checkout, "packages/cli/bin/caucus.js") }),
   });
   const startMs = performance.now() - beganMs;
   const leader = await cluster.leader();
   const nodes = [leader, ...cluster.nodes.filter((node) => node !== leader)];
+  const created =
+    leader.tls &&
+    (await ask(leader, "/api/auth/tokens", { json: { name: "bench", roles: ["writer"] } }));
+  const access = {
+    ca: leader.tls?.ca,
+    token: (created?.body as { token: string } | undefined)?.token,
+  };
   return {
     name,
     startMs,
-    requests: REQUESTS,
-    nodes: nodes.map((node) => ({ ...targetOf(node), pid: node.pid })),
+    requests: CAUCUS_REQUESTS,
+    nodes: nodes.map((node) => ({ ...targetOf(node), ...access, pid: node.pid })),
     stop: () => cluster.stop(),
   };
 }

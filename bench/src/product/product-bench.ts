@@ -21,7 +21,7 @@ export async function benchProduct(args: readonly string[]): Promise<void> {
   if (options.builds.length > 0) throw new Error(`unexpected argument ${options.builds[0]}`);
   const version = await etcdVersion();
   if (version === undefined) console.log("etcd is not installed: nothing stands beside Caucus\n");
-  await run(options, async () => [
+  await compareSystems(options, async () => [
     await startCaucus(`caucus ${ownVersion()}`),
     ...(version === undefined ? [] : [await startEtcd(`etcd ${version}`)]),
   ]);
@@ -35,7 +35,7 @@ export async function benchCommit(args: readonly string[]): Promise<void> {
   }
   const compare = (checkout?: string): Promise<void> =>
     withBuild(base, (baseCheckout) =>
-      run(options, async () => [
+      compareSystems(options, async () => [
         await startCaucus(build ?? "this build", checkout),
         await startCaucus(base, baseCheckout),
       ]),
@@ -43,7 +43,10 @@ export async function benchCommit(args: readonly string[]): Promise<void> {
   await (build === undefined ? compare() : withBuild(build, compare));
 }
 
-async function run(options: ProductOptions, start: () => Promise<System[]>): Promise<void> {
+export async function compareSystems(
+  options: ProductOptions,
+  start: () => Promise<System[]>,
+): Promise<void> {
   const facts = surroundings(options.rounds);
   for (const [name, text] of facts) console.log(`- ${name}: ${text}`);
   const results: CaseResult[] = [];

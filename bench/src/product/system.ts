@@ -1,5 +1,4 @@
-import type { Address } from "@caucus/base";
-import type { HttpRequest } from "../http-load.ts";
+import type { HttpRequest, HttpTarget } from "../http-load.ts";
 
 /**
  * Three processes on this machine that serve keys over HTTP and sync every confirmed write to disk.
@@ -14,7 +13,7 @@ export interface System {
   stop(): Promise<void>;
 }
 
-export interface SystemNode extends Address {
+export interface SystemNode extends HttpTarget {
   readonly pid: number;
 }
 
