@@ -100,7 +100,11 @@ async function replaceAll(
   assert.match(await getAndSet(first), /"success":true/);
 }
 
-async function replace(cluster: ProcessCluster, node: NodeProcess, program: string): Promise<void> {
+export async function replace(
+  cluster: ProcessCluster,
+  node: NodeProcess,
+  program: string,
+): Promise<void> {
   const { code } = await node.kill("SIGTERM");
   assert.equal(code, 0, `node ${node.label} ended with ${code}:\n${node.output}`);
   node.program = program;
@@ -158,7 +162,7 @@ class TypedLoad {
  * Waits until all nodes have applied the same entries, stops them gracefully, and hashes their
  * states.
  */
-async function statesOf(cluster: ProcessCluster): Promise<ReadonlySet<string>> {
+export async function statesOf(cluster: ProcessCluster): Promise<ReadonlySet<string>> {
   await eventually("all have applied the same", async () => {
     const indexes = await Promise.all(
       cluster.nodes.map((node) => clusterField(node, "applied_index")),
