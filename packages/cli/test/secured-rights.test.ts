@@ -44,7 +44,7 @@ function send(
 
 type Operations = Record<string, { readonly security?: [{ readonly bearer: readonly string[] }] }>;
 
-test("H100: every route refuses a stranger and a user without its right, but for the public ones", async () => {
+test("H100, S0-74, S1-51: every route refuses a stranger and a user without its right, but for the public ones", async () => {
   const { token } = await auth.createToken({ name: "idle", roles: [] });
   const { paths } = (await ask(leader, "/spec")).body as { paths: Record<string, Operations> };
   const open: string[] = [];

@@ -23,7 +23,7 @@ test("H100: a route that does not say who may use it can't be registered", () =>
   );
 });
 
-test("H101: all bad tokens get the same answer, but for one that has expired", async (t) => {
+test("H101, S3-71: all bad tokens get the same answer, but for one that has expired", async (t) => {
   const api = await serveSecured(t);
   const [mortal, revoked] = [await api.user("mortal", {}, 1_000), await api.user("revoked", {})];
   assert.equal((await api.json(revoked, WHOAMI))["user"], "token:revoked");

@@ -36,7 +36,7 @@ async function serve(
   return { address, get, security, server };
 }
 
-test("H120: a plain request is told to use https, and a broken handshake is counted", async (t) => {
+test("H120, S3-70: a plain request is told to use https, and a broken handshake is counted", async (t) => {
   const { address, get, security } = await serve(t);
   assert.match(await say(address, [READ]), /^HTTP\/1.1 400 .*use https:\/\//s);
   await say(address, ["\x16 is not a handshake"]);
