@@ -22,13 +22,15 @@ export const aesGcm: SealCrypto = {
     const key = createSecretKey(hmac.digest());
     return {
       seal(nonce, header, body) {
-        const cipher = createCipheriv(ALGORITHM, key, nonce, WHOLE_TAG).setAAD(header);
+        const cipher = createCipheriv(ALGORITHM, key, pooled(nonce), WHOLE_TAG);
+        cipher.setAAD(pooled(header));
         return asArray(
           Buffer.concat([header, cipher.update(body), cipher.final(), cipher.getAuthTag()]),
         );
       },
       open(nonce, header, sealed) {
-        const decipher = createDecipheriv(ALGORITHM, key, nonce, WHOLE_TAG).setAAD(header);
+        const decipher = createDecipheriv(ALGORITHM, key, pooled(nonce), WHOLE_TAG);
+        decipher.setAAD(header);
         const body = decipher.update(sealed.subarray(0, -TAG_BYTES));
         try {
           decipher.setAuthTag(sealed.subarray(-TAG_BYTES)).final();
@@ -40,6 +42,11 @@ export const aesGcm: SealCrypto = {
     };
   },
 };
+
+/** Native code would move a small array off V8's heap, which costs more than a copy in Node's pool. */
+function pooled(bytes: Uint8Array): Buffer {
+  return Buffer.from(bytes);
+}
 
 /** Readers are faster on plain arrays than on a Buffer. */
 function asArray({ buffer, byteOffset, length }: Buffer): Uint8Array {

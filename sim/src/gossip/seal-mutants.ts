@@ -12,16 +12,16 @@ export const SEAL_MUTANTS: readonly Mutant[] = [
   mutant("seal: tag not checked", chitchat("aes-gcm", "return undefined;", "")),
   mutant(
     "seal: header not authenticated",
-    chitchat("aes-gcm", ".setAAD(header);\n                return", ";\nreturn"),
-    chitchat("aes-gcm", ".setAAD(header);\n                const", ";\nconst"),
+    chitchat("aes-gcm", "cipher.setAAD(pooled(header));", ""),
+    chitchat("aes-gcm", "decipher.setAAD(header);", ""),
   ),
   mutant(
     "seal: replay window off",
-    chitchat("core/seal/sender-sessions", "window.add(counter);", ""),
+    chitchat("core/seal/sender-sessions", "session.window.add(counter);", ""),
   ),
   mutant(
     "seal: replay window forgotten too early",
-    chitchat("core/seal/sender-sessions", "nowMs - heardMs <= this.#config.ageMsMax", "false"),
+    chitchat("core/seal/sender-sessions", "nowMs - heardMs > this.#config.ageMsMax", "true"),
   ),
   mutant(
     "seal: session not checked",

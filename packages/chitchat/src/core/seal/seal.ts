@@ -185,7 +185,9 @@ export class Seal {
 
   #peerAt(address: SocketAddress): SealPeer {
     const name = formatSocketAddress(address);
-    const peer = this.#peers.get(name) ?? new SealPeer();
+    const known = this.#peers.get(name);
+    if (known !== undefined) return known;
+    const peer = new SealPeer();
     putNewest(this.#peers, name, peer, ADDRESSES_MAX);
     return peer;
   }

@@ -1,16 +1,15 @@
 import { latin1 } from "@caucus/base";
 import { nonceOf, SEAL_HEADER_BYTES, type SealHeader } from "../../wire/seal-codec.ts";
-import { putNewest } from "../newest-entries.ts";
 import { ReplayWindow } from "./replay-window.ts";
 import type { SealCrypto, SessionCipher } from "./seal-crypto.ts";
 import type { SealConfig } from "./seal-options.ts";
 
 interface SenderSession {
   /** The key of the ring from which `cipher` was derived. */
-  readonly key: Uint8Array;
-  readonly cipher: SessionCipher;
+  key: Uint8Array;
+  cipher: SessionCipher;
   readonly window: ReplayWindow;
-  readonly heardMs: number;
+  heardMs: number;
 }
 
 type NotOpened = "unknown_key" | "replayed" | "bad_tag" | "no_room";
@@ -19,7 +18,6 @@ type NotOpened = "unknown_key" | "replayed" | "bad_tag" | "no_room";
 export class SenderSessions {
   readonly #config: SealConfig;
   readonly #crypto: SealCrypto;
-  /** The one that has been silent for longest comes first. */
   readonly #sessions = new Map<string, SenderSession>();
 
   constructor(config: SealConfig, crypto: SealCrypto) {
@@ -43,14 +41,12 @@ export class SenderSessions {
     );
     if (body === undefined) return "bad_tag";
     if (known === undefined && !this.#makeRoom(nowMs)) return "no_room";
-    const window = known?.window ?? new ReplayWindow();
-    window.add(counter);
-    putNewest(
-      this.#sessions,
-      name,
-      { key, cipher, window, heardMs: nowMs },
-      this.#config.sessionsMax,
-    );
+    const session = known ?? { key, cipher, window: new ReplayWindow(), heardMs: nowMs };
+    if (known === undefined) this.#sessions.set(name, session);
+    session.key = key;
+    session.cipher = cipher;
+    session.heardMs = nowMs;
+    session.window.add(counter);
     return body;
   }
 
@@ -60,8 +56,7 @@ export class SenderSessions {
    */
   #makeRoom(nowMs: number): boolean {
     for (const [name, { heardMs }] of this.#sessions) {
-      if (nowMs - heardMs <= this.#config.ageMsMax) break;
-      this.#sessions.delete(name);
+      if (nowMs - heardMs > this.#config.ageMsMax) this.#sessions.delete(name);
     }
     return this.#sessions.size < this.#config.sessionsMax;
   }
