@@ -66,11 +66,9 @@ function sendError(
   }
   const error = CaucusError.from(thrown);
   const route = (request.routeOptions.url ?? "").split("/").at(-1) ?? "";
-  const { outcome } = error;
-  return reply.code(statusOf(error)).send({
-    error: describe(error, route, node),
-    ...(outcome === undefined ? {} : { outcome }),
-  });
+  // As text, because the route's schema for this status may be another one: 503 of `/health` is.
+  const body = JSON.stringify({ error: describe(error, route, node), outcome: error.outcome });
+  return reply.code(statusOf(error)).type("application/json").send(body);
 }
 
 function describe(error: CaucusError, route: string, node: NodeInspection): string {
