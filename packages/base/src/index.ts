@@ -13,7 +13,7 @@ export type { Occupant, RoomCounts, RoomOptions } from "./connection-room.ts";
 export { ConnectionRoom } from "./connection-room.ts";
 export type { ErrorReason } from "./error-reason.ts";
 export { ERROR_REASONS, isErrorReason } from "./error-reason.ts";
-export { formatIp, parseIp } from "./ip-address.ts";
+export { formatIp, isLoopback, parseIp } from "./ip-address.ts";
 export { listenError, listenFailureText } from "./listen-error.ts";
 export type { LogFields, Logger } from "./logger.ts";
 export { silentLogger } from "./logger.ts";

@@ -74,3 +74,8 @@ function parseGroups(text: string, isEnd: boolean): number[] | undefined {
   }
   return octets;
 }
+
+/** Whether an IP address, as the system writes it, can be reached only from this machine. */
+export function isLoopback(ip: string): boolean {
+  return /^(::ffff:)?127\.|^::1$/.test(ip);
+}

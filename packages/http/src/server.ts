@@ -21,6 +21,7 @@ import { formatSchemaErrors } from "./errors/schema-error.ts";
 import { EventFeed } from "./events/event-feed.ts";
 import { eventState } from "./events/event-state.ts";
 import { Farewell } from "./farewell.ts";
+import { followSecurityMode } from "./forwarding/follow-security-mode.ts";
 import { forwardRoutes } from "./forwarding/forward-routes.ts";
 import { Forwarder } from "./forwarding/forwarder.ts";
 import { HealthPort } from "./health-port.ts";
@@ -135,10 +136,10 @@ export async function createHttpServer(options: HttpServerOptions): Promise<Http
   limitBodies(app, bodies);
   limitAnswers(app, answers);
   const dialects = servedDialects(config);
-  const gate = createGate(config, refusals, health);
-  const services = { node: config.service, administration: raftServiceOf(config.service), gate };
-  const forwarder = createForwarder(app, config);
   const stopping = new AbortController();
+  const forwarder = createForwarder(app, config, stopping.signal);
+  const gate = createGate(config, refusals, health, forwarder);
+  const services = { node: config.service, administration: raftServiceOf(config.service), gate };
   const streams = await registerRoutes(
     app,
     { ...services, forwarder, config, dialects, connections, exporter },
@@ -218,10 +219,13 @@ function createFastify(config: HttpServerConfig): FastifyInstance {
 /** Undefined on a node with Raft, which answers everything itself. */
 function createForwarder(
   app: FastifyInstance,
-  { gossip, service }: HttpServerConfig,
+  config: HttpServerConfig,
+  stopping: AbortSignal,
 ): Forwarder | undefined {
+  const { gossip, security, service } = config;
   if (hasRaft(service) || gossip === undefined) return undefined;
-  const forwarder = new Forwarder(gossip);
+  const forwarder = new Forwarder(gossip, config);
+  if (security !== undefined) void followSecurityMode(security, forwarder, stopping);
   app.addHook("onClose", async () => forwarder.close());
   return forwarder;
 }

@@ -87,7 +87,7 @@ async function runNode(
       logger,
       signal: ended.signal,
     });
-    const url = `${protection.security === undefined ? "http" : "https"}://${addresses.api}`;
+    const url = `${protection.security?.hasCertificate === true ? "https" : "http"}://${addresses.api}`;
     plan.messages?.begin(url);
     const member = await plan.start(protection);
     announce(url, plan, logger);

@@ -1,7 +1,7 @@
 /** Secures a node if it has a secret, and keeps one without a secret from facing a network. */
 import { stat } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
-import { CaucusError, type Logger, parseAddress } from "@caucus/base";
+import { CaucusError, isLoopback, type Logger, parseAddress } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
 import { formatKeyId, NodeSecurity } from "@caucus/security";
 import type { Environment } from "../config/read-environment.ts";
@@ -54,6 +54,7 @@ export async function startSecurity(start: SecurityStart): Promise<Protection> {
     hosts,
     logger,
   });
+  if (!security.hasCertificate) await refuseOpenAgent(start.addresses);
   logger.info("security is on", {
     mode,
     keyIds: security.ring.map(({ keyId }) => formatKeyId(keyId)).join(),
@@ -86,13 +87,21 @@ async function startWithoutSecret({
   return { security: undefined, isInsecure: true };
 }
 
+/** H133: its clients would send their tokens over the network in clear. */
+async function refuseOpenAgent({ api }: Addresses): Promise<void> {
+  if ((await firstBeyondLoopback([api])) === undefined) return;
+  throw invalid(
+    `an agent secret can't issue a certificate for ${api}: serve clients on loopback (--listen 127.0.0.1:PORT --gossip-addr ${api}), add --tls-cert-file and --tls-key-file, or use the cluster secret`,
+  );
+}
+
 /** A name that can't be resolved here may well mean something to other machines. */
 export async function firstBeyondLoopback(
   addresses: readonly string[],
 ): Promise<string | undefined> {
   for (const address of new Set(addresses)) {
     const ips = await resolveHost(parseAddress(address)?.host ?? address).catch(() => [""]);
-    if (!ips.every((ip) => /^(::ffff:)?127\.|^::1$/.test(ip))) return address;
+    if (!ips.every(isLoopback)) return address;
   }
   return undefined;
 }

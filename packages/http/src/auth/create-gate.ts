@@ -1,8 +1,10 @@
 import { assert } from "@caucus/base";
 import { uncheckedCaller } from "@caucus/node";
+import type { Forwarder } from "../forwarding/forwarder.ts";
 import type { HealthPort } from "../health-port.ts";
 import { type HttpServerConfig, raftServiceOf } from "../options.ts";
 import type { AccessRefusals } from "./access-refusals.ts";
+import { AgentGate } from "./agent-gate.ts";
 import { type Gate, openGate } from "./gate.ts";
 import { MemberGate } from "./member-gate.ts";
 
@@ -11,8 +13,9 @@ export function createGate(
   config: HttpServerConfig,
   refusals: AccessRefusals,
   health: HealthPort,
+  forwarder: Forwarder | undefined,
 ): Gate {
-  const gate = gateOfMainPort(config, refusals);
+  const gate = gateOfMainPort(config, refusals, forwarder);
   return {
     admit: (request, demands) => (health.has(request) ? undefined : gate.admit(request, demands)),
     reveals: async (request, right) => health.has(request) || gate.reveals(request, right),
@@ -22,10 +25,12 @@ export function createGate(
 function gateOfMainPort(
   { access, jwt, security, service }: HttpServerConfig,
   refusals: AccessRefusals,
+  forwarder: Forwarder | undefined,
 ): Gate {
   if (security === undefined) {
     return openGate(uncheckedCaller(raftServiceOf(service)));
   }
+  if (forwarder !== undefined) return new AgentGate({ forwarder, refusals, security });
   assert(access !== undefined, "a server with `security` needs `access` too");
   return new MemberGate({ access, jwt, refusals, security });
 }

@@ -5,6 +5,8 @@ declare module "fastify" {
   interface FastifyContextConfig {
     /** Whether a route concerns only the node that is asked, so that another can't answer it. */
     isAboutNode?: boolean;
+    /** Set by {@link forwardRoutes}. */
+    isPassedOn?: boolean;
   }
 }
 
@@ -23,7 +25,7 @@ const unserved = new WeakMap<FastifyRequest, Error>();
 
 /**
  * Passes on the requests for all routes that are registered in `app` later, if `concerns` holds for
- * their URL. That happens after all checks of the client, and before anything is parsed.
+ * their URL. That happens before anything is parsed. The member checks the credential.
  */
 export function forwardRoutes(
   app: FastifyInstance,
@@ -43,6 +45,7 @@ export function forwardRoutes(
   };
   app.addHook("onRoute", (route) => {
     if (route.config?.isAboutNode === true || !concerns(route.url)) return;
+    route.config = { ...route.config, isPassedOn: true };
     route.onRequest = [route.onRequest ?? [], forward].flat();
   });
 }

@@ -1,12 +1,14 @@
 /** Passes requests on from a node without Raft to a member of the cluster. */
 import type { IncomingMessage } from "node:http";
 import { type Duplex, PassThrough } from "node:stream";
-import { CaucusError, formatAddress } from "@caucus/base";
-import type { GossipService } from "@caucus/node";
+import { CaucusError, type CaucusErrorOptions, formatAddress } from "@caucus/base";
+import type { GossipService, Right } from "@caucus/node";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { isRead } from "../answers.ts";
 import { hasBody } from "../bodies/body-limits.ts";
+import type { HttpServerConfig } from "../options.ts";
 import { CLOSE_CODES } from "../websockets/accept-websockets.ts";
+import { askMember } from "./ask-member.ts";
 import {
   answeredHeaders,
   forwardedHeaders,
@@ -25,13 +27,15 @@ const TRIES_MAX = 3;
  * the first has certainly not executed it, or if it only reads.
  */
 export class Forwarder {
+  readonly #config: HttpServerConfig;
   readonly #pool: MemberPool;
   /** Ends each open answer of `/api/watch`, and each WebSocket. */
   readonly #streams = new Set<() => void>();
   #isStopping = false;
 
-  constructor(gossip: Pick<GossipService, "members">) {
-    this.#pool = new MemberPool(gossip);
+  constructor(gossip: Pick<GossipService, "members">, config: HttpServerConfig) {
+    this.#config = config;
+    this.#pool = new MemberPool(gossip, config.security);
   }
 
   /** What this node can do with requests now, as a sentence for `/readyz`. */
@@ -64,13 +68,31 @@ export class Forwarder {
         this.#join(request, reply, outcome);
         return;
       }
-      this.#pool.avoid(member);
-      const failure = `${nameOf(member)}: ${outcome.reason}`;
+      const failure = this.#failed(member, outcome.reason);
       const isSafe = outcome.kind === "unreachable" || (isRead(request) && !hasBody(request));
-      if (!isSafe || reply.raw.destroyed) throw lost(request, failure);
+      if (!isSafe || reply.raw.destroyed) throw lost(request, this.#shown(failure));
       failures.push(failure);
     }
-    throw noMember(request, failures.length === 0 ? this.#pool.summary : failures.join("; "));
+    throw this.#noMember(failures, outcomeOf(request, "not_applied"));
+  }
+
+  /**
+   * H131: resolves with undefined if a member says that the holder of `bearer` has the right. Otherwise
+   * with its refusal, or with `unavailable` if no member has decided.
+   */
+  async objection(bearer: string | undefined, right: Right): Promise<CaucusError | undefined> {
+    const shown = bearer === undefined ? {} : { authorization: `Bearer ${bearer}` };
+    const headers = forwardedHeaders(shown, this.#pool.cluster);
+    const failures: string[] = [];
+    for (const member of this.#pool.members().slice(0, TRIES_MAX)) {
+      try {
+        return await askMember(member, headers, right);
+      } catch (thrown) {
+        if (this.#isStopping) break;
+        failures.push(this.#failed(member, CaucusError.from(thrown).message));
+      }
+    }
+    return this.#noMember(failures, { outcome: "not_applied" });
   }
 
   /**
@@ -87,6 +109,32 @@ export class Forwarder {
     this.#pool.close();
   }
 
+  /** Returns the failure in words. */
+  #failed(member: PooledMember, reason: string): string {
+    const failure = `${nameOf(member)}: ${reason}`;
+    if (this.#pool.avoid(member)) this.#config.logger.info(`no answer from ${failure}`);
+    return failure;
+  }
+
+  /** Without a member, nobody has checked the client, so a secured node tells it no names or addresses. */
+  #shown(why: string): string {
+    return this.#config.security === undefined ? why : "see the log of this node";
+  }
+
+  #noMember(failures: readonly string[], options: CaucusErrorOptions): CaucusError {
+    const unseen =
+      this.#config.security === undefined
+        ? this.#pool.summary
+        : "gossip shows none; check its seeds and its secret";
+    const why = failures.length === 0 ? unseen : this.#shown(failures.join("; "));
+    const message = `no member of the cluster can be reached from this node, which only takes part in gossip: ${why}`;
+    return new CaucusError("unavailable", message, {
+      ...options,
+      retryAfterSeconds: 1,
+      reason: "no_member",
+    });
+  }
+
   #answer(
     request: FastifyRequest,
     reply: FastifyReply,
@@ -101,7 +149,7 @@ export class Forwarder {
     answer.once("error", ({ message }) => {
       // Sent only if the client has not got anything yet. Otherwise its connection is cut, so that
       // it does not mistake a part for the whole.
-      body.destroy(lost(request, `${nameOf(member)}: ${message}`));
+      body.destroy(lost(request, this.#shown(`${nameOf(member)}: ${message}`)));
     });
     answer.pipe(body);
     if (headers["content-type"]?.startsWith("text/event-stream") === true) {
@@ -143,12 +191,6 @@ function notTwice(request: FastifyRequest): CaucusError {
     "this node only takes part in gossip, and so does the one that passed this request on; " +
     "a request is passed on only once";
   return new CaucusError("unavailable", message, outcomeOf(request, "not_applied"));
-}
-
-function noMember(request: FastifyRequest, why: string): CaucusError {
-  const message = `no member of the cluster can be reached from this node, which only takes part in gossip: ${why}`;
-  const options = { retryAfterSeconds: 1, ...outcomeOf(request, "not_applied") };
-  return new CaucusError("unavailable", message, { ...options, reason: "no_member" });
 }
 
 function lost(request: FastifyRequest, why: string): CaucusError {

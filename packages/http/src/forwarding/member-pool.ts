@@ -1,7 +1,9 @@
-import { Agent } from "node:http";
+import { Agent, type ClientRequest, type RequestOptions, request } from "node:http";
+import { request as requestByTls, Agent as TlsAgent } from "node:https";
 import type { Socket } from "node:net";
 import { type Address, formatAddress } from "@caucus/base";
 import type { GossipService } from "@caucus/node";
+import { CLUSTER_SERVER_NAME, type NodeSecurity } from "@caucus/security";
 import { type ClusterInSight, clusterInSight } from "./cluster-in-sight.ts";
 
 /** How often this looks into gossip, in ms. */
@@ -20,12 +22,13 @@ const IDLE_MAX = 64;
 export interface PooledMember {
   readonly label: number;
   readonly address: Address;
-  readonly connections: Agent;
-  /** The connections that have become WebSockets, which `connections` no longer knows. */
+  request(options: Pick<RequestOptions, "headers" | "method" | "path">): ClientRequest;
+  /** The connections that have become WebSockets, which the HTTP agent no longer knows. */
   readonly webSockets: Set<Socket>;
 }
 
-interface Link extends Pick<PooledMember, "connections" | "webSockets"> {
+interface Link extends Pick<PooledMember, "webSockets"> {
+  readonly connections: Agent;
   /**
    * From 0 to 1. Requests go to the member with the lowest. It is random, so that many nodes spread
    * over the members.
@@ -37,11 +40,13 @@ interface Link extends Pick<PooledMember, "connections" | "webSockets"> {
 /** The members to which a node without Raft passes requests on, as gossip shows them. */
 export class MemberPool {
   readonly #gossip: Pick<GossipService, "members">;
+  readonly #security: NodeSecurity | undefined;
   readonly #links = new Map<string, Link>();
   readonly #timer: NodeJS.Timeout;
   #sight: ClusterInSight = clusterInSight([], undefined);
 
-  constructor(gossip: Pick<GossipService, "members">) {
+  constructor(gossip: Pick<GossipService, "members">, security: NodeSecurity | undefined) {
+    this.#security = security;
     this.#gossip = gossip;
     this.#timer = setInterval(() => this.#look(), LOOK_MS).unref();
     this.#look();
@@ -64,20 +69,39 @@ export class MemberPool {
       .map(({ address, isLive, label }) => {
         const { avoidedUntilMs, connections, rank, webSockets } = this.#linkTo(address);
         const place = rank + (isLive ? 0 : 1) + (avoidedUntilMs > nowMs ? 2 : 0);
-        return { address, label, connections, webSockets, place };
+        const request: PooledMember["request"] = (options) =>
+          this.#request({ ...options, ...address, agent: connections });
+        return { address, label, request, webSockets, place };
       })
       .sort((a, b) => a.place - b.place);
   }
 
-  /** Prefers other members for a while, because this one has failed. */
-  avoid({ address }: PooledMember): void {
-    this.#linkTo(address).avoidedUntilMs = performance.now() + AVOIDED_MS;
+  /** Prefers other members for a while, because this one has failed. Returns whether that is news. */
+  avoid({ address }: PooledMember): boolean {
+    const link = this.#linkTo(address);
+    const isNews = link.avoidedUntilMs <= performance.now();
+    link.avoidedUntilMs = performance.now() + AVOIDED_MS;
+    return isNews;
   }
 
   /** Cuts all connections. */
   close(): void {
     clearInterval(this.#timer);
     for (const link of this.#links.values()) cut(link);
+  }
+
+  /**
+   * H130: any agent can claim in gossip to be a member, so only the certificate counts. This node shows
+   * none itself. Node pools connections by `ca`, so none is reused after a secret was removed.
+   */
+  #request(options: RequestOptions): ClientRequest {
+    if (this.#security === undefined) return request(options);
+    return requestByTls({
+      ...options,
+      ca: this.#security.authorities,
+      servername: CLUSTER_SERVER_NAME,
+      rejectUnauthorized: true,
+    });
   }
 
   #look(): void {
@@ -99,7 +123,8 @@ export class MemberPool {
     const text = formatAddress(address);
     const known = this.#links.get(text);
     if (known !== undefined) return known;
-    const connections = new Agent({ keepAlive: true, maxFreeSockets: IDLE_MAX, timeout: IDLE_MS });
+    const pooling = { keepAlive: true, maxFreeSockets: IDLE_MAX, timeout: IDLE_MS };
+    const connections = this.#security === undefined ? new Agent(pooling) : new TlsAgent(pooling);
     const webSockets = new Set<Socket>();
     const link = { connections, webSockets, rank: Math.random(), avoidedUntilMs: 0 };
     this.#links.set(text, link);

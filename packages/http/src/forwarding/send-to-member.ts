@@ -1,9 +1,8 @@
-import {
-  type ClientRequest,
-  type IncomingMessage,
-  type OutgoingHttpHeaders,
-  request,
-  type ServerResponse,
+import type {
+  ClientRequest,
+  IncomingMessage,
+  OutgoingHttpHeaders,
+  ServerResponse,
 } from "node:http";
 import type { Socket } from "node:net";
 import { hasBody } from "../bodies/body-limits.ts";
@@ -27,13 +26,13 @@ export type SendOutcome =
  * connection of the client closes, also after the answer has begun.
  */
 export function sendToMember(
-  { address, connections, webSockets }: PooledMember,
+  { request, webSockets }: PooledMember,
   { raw, response }: { readonly raw: IncomingMessage; readonly response: ServerResponse },
   headers: OutgoingHttpHeaders,
 ): Promise<SendOutcome> {
   return new Promise((resolve) => {
     const { method, url: path } = raw;
-    const sending = request({ ...address, agent: connections, method, path, headers });
+    const sending = request({ method, path, headers });
     let isConnected = false;
     const timer = setTimeout(() => {
       sending.destroy(new Error(`no connection within ${CONNECT_MS_MAX} ms`));
@@ -67,7 +66,8 @@ export function sendToMember(
 
 function whenConnected(sending: ClientRequest, begin: () => void): void {
   sending.once("socket", (socket) => {
-    if (socket.connecting) socket.once("connect", begin);
+    const connected = sending.protocol === "https:" ? "secureConnect" : "connect";
+    if (socket.connecting) socket.once(connected, begin);
     else begin();
   });
 }

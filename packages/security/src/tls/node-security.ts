@@ -5,7 +5,7 @@
 import { once } from "node:events";
 import type { Duplex } from "node:stream";
 import { connect, type TLSSocket } from "node:tls";
-import { CaucusError, type Logger, silentLogger } from "@caucus/base";
+import { CaucusError, isLoopback, type Logger, silentLogger } from "@caucus/base";
 import { DAY_MS } from "../certificates/authority.ts";
 import type { SecretRing } from "../secrets/secret-ring.ts";
 import { RefusedPeers } from "./refused-peers.ts";
@@ -96,6 +96,11 @@ export class NodeSecurity {
     return this.#contexts.material.ring;
   }
 
+  /** False for a node with an agent secret, unless it was given a certificate. */
+  get hasCertificate(): boolean {
+    return this.#contexts.serverOptions.cert !== undefined;
+  }
+
   /** The CA certificates of all secrets in the ring, as PEM. */
   get authorities(): string {
     return this.#contexts.authorities;
@@ -175,7 +180,9 @@ export class NodeSecurity {
   }
 
   /** Whether a connection without TLS may be served. If not, the caller must close it. */
-  admitPlain(socket: Duplex): boolean {
+  admitPlain(socket: Duplex & { readonly remoteAddress?: string | undefined }): boolean {
+    // H133: such a client still needs a credential.
+    if (!this.hasCertificate && isLoopback(socket.remoteAddress ?? "")) return true;
     if (this.#mode === "required") {
       this.#plaintextRefused++;
       return false;
