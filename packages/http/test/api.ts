@@ -32,7 +32,11 @@ export async function createApi(
   options: Partial<HttpServerOptions> = {},
   service: FakeKvService = createFakeKvService(),
 ): Promise<Api> {
-  const server = await createHttpServer({ service, ...options });
+  return apiOf(await createHttpServer({ service, ...options }), service);
+}
+
+/** `always`: headers of every request. */
+export function apiOf(server: HttpServer, service: FakeKvService, always: object = {}): Api {
   const send = async (
     method: string,
     url: string,
@@ -42,7 +46,7 @@ export async function createApi(
     const reply = await server.inject({
       method: method as "GET",
       url,
-      headers,
+      headers: { ...always, ...headers },
       ...(payload === undefined ? {} : { payload }),
     });
     return {

@@ -8,7 +8,7 @@ import { startNode } from "@caucus/node";
 import { Validator } from "@seriousme/openapi-schema-validator";
 import fc from "fast-check";
 import type { FakeKvService } from "../testing/index.ts";
-import { type Api, createApi, type Reply } from "./api.ts";
+import { type Api, apiOf, createApi, type Reply } from "./api.ts";
 import { withGossip } from "./gossip-api.ts";
 import {
   assertDocumented,
@@ -20,6 +20,7 @@ import {
   type Parameter,
 } from "./openapi-document.ts";
 import { arbitraryOf, type Schema } from "./schema-arbitrary.ts";
+import { serveSecured } from "./secured-api.ts";
 
 const RUNS = 30;
 
@@ -100,6 +101,17 @@ test("H20: with Raft and gossip, each answer is documented", async () => {
 
 test("H20: with gossip alone, each answer is documented", async () => {
   await withGossip(["n1"], async (api) => checkOperations(api as Api, () => {}));
+});
+
+test("H20: with a secret, an administrator gets documented answers about rights", async (t) => {
+  const secured = await serveSecured(t);
+  const { headers } = await secured.user("boss", { rights: ["auth:manage"] });
+  const api = apiOf(secured.server, secured.service, headers);
+  assert.equal((await api.get("/api/auth/tokens")).status, 200);
+  await checkOperations(api, () => {}, {
+    numRuns: RUNS,
+    isAsked: ({ path }) => path.startsWith("/api/auth/"),
+  });
 });
 
 /** These operations wait for nodes that do not exist, or remove the node from its own cluster. */
@@ -258,7 +270,8 @@ function bodiesOf(operation: OpenApiOperation): fc.Arbitrary<string | undefined>
   if (schema === undefined) {
     return fc.oneof({ weight: 4, arbitrary: none }, fc.constantFrom("{}", "[]", "5", "{", ""));
   }
-  const valid = arbitraryOf(schema);
+  const { example } = operation.requestBody?.content["application/json"] ?? {};
+  const valid = arbitraryOf(example === undefined ? schema : { ...schema, examples: [example] });
   const json = (values: fc.Arbitrary<unknown>): fc.Arbitrary<string> =>
     values.map((value) => JSON.stringify(value) ?? "null");
   return fc.oneof(

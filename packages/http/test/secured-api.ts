@@ -11,7 +11,7 @@ import {
 } from "@caucus/security";
 import { type HttpsAnswer, type HttpsOptions, requestHttps } from "@caucus/security/testing";
 import { createHttpServer, type HttpServer, type HttpServerOptions } from "../src/index.ts";
-import { createFakeKvService } from "../testing/index.ts";
+import { createFakeKvService, type FakeKvService } from "../testing/index.ts";
 
 export const secret: ClusterSecret = createSecret();
 export const root: RootCredentials = await rootCredentials([secret]);
@@ -29,6 +29,7 @@ export function bearer(token: string): Bearer {
 export interface SecuredApi {
   readonly url: string;
   readonly server: HttpServer;
+  readonly service: FakeKvService;
   readonly data: MemoryKeyValues;
   /** `line` is a method and a path. */
   ask(who: HttpsOptions, line: string, json?: unknown): Promise<HttpsAnswer>;
@@ -52,7 +53,7 @@ export async function serveSecured(
   t.after(() => server.close());
   const url = `https://127.0.0.1:${(await server.listen("127.0.0.1", 0)).port}`;
   const api: SecuredApi = {
-    ...{ url, server, data },
+    ...{ url, server, service, data },
     ask(who, line, json) {
       const [method, path] = line.split(" ");
       return requestHttps(url + path, { ...who, method, json });
