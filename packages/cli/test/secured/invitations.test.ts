@@ -14,9 +14,9 @@ import {
   parseInvitation,
 } from "@caucus/security";
 import { certificateFor } from "@caucus/security/testing";
-import { acceptInvitation } from "../src/secret/accept-invitation.ts";
-import { ask, type Endpoint, ProcessCluster } from "../testing/index.ts";
-import { runCommand } from "./run-command.ts";
+import { acceptInvitation } from "../../src/secret/accept-invitation.ts";
+import { ask, type Endpoint, ProcessCluster } from "../../testing/index.ts";
+import { runCommand } from "../run-command.ts";
 
 const secret = createSecret();
 // Mixed mode, in which plain requests reach the routes too.

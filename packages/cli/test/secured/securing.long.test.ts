@@ -25,8 +25,8 @@ import {
   readConsistent,
   withCluster,
   write,
-} from "../testing/index.ts";
-import { runCommand } from "./run-command.ts";
+} from "../../testing/index.ts";
+import { runCommand } from "../run-command.ts";
 
 const DAY_MS = 86_400_000;
 const WRITERS = 9;

@@ -8,8 +8,14 @@ import { after, test } from "node:test";
 import { eventually, freePortRow, freePorts } from "@caucus/base/testing";
 import { authorityBundle, type CertifiedKey, createSecret } from "@caucus/security";
 import { certificateFor, requestHttps } from "@caucus/security/testing";
-import { ask, notReadyReasons, ProcessCluster, readConsistent, write } from "../testing/index.ts";
-import { runCommand } from "./run-command.ts";
+import {
+  ask,
+  notReadyReasons,
+  ProcessCluster,
+  readConsistent,
+  write,
+} from "../../testing/index.ts";
+import { runCommand } from "../run-command.ts";
 
 const [secret, firstCa, secondCa] = [createSecret(), createSecret(), createSecret()];
 const directory = await mkdtemp(join(tmpdir(), "caucus-secured-"));
