@@ -109,7 +109,7 @@ function microsOf(isAllowed: () => boolean): string {
 async function measureFlood({ durationMs, rounds }: RoundsOptions): Promise<void> {
   const system = await startSecuredCaucus("secured");
   const [target] = system.nodes as readonly HttpTarget[] as [HttpTarget];
-  const agent = new Agent({ ca: target.ca, keepAlive: true, maxSockets: 8 });
+  const agent = new Agent({ ca: target.ca, keepAlive: true, maxSockets: 64 });
   const statuses = new Map<number, number>();
   const guess = (): void => {
     const headers = { authorization: `Bearer ${createToken().text}` };

@@ -127,3 +127,12 @@ test("N100, N102: a node that is cut off neither refuses a new token nor honours
   assert.equal(ofWrite, 401);
   assert.equal((await ask(leader, "/api/kv/late")).status, 404);
 });
+
+test("N100: a new token works at once even from an address that is throttled", async () => {
+  const follower = cluster.nodes.findLast((node) => node !== leader) as NodeProcess;
+  for (let round = 0; round < 10; round++) {
+    while ((await send(follower, "bad", "GET /api/read/a")).status === 401);
+    const { token } = await auth.createToken({ name: "new", roles: ["reader"] });
+    assert.equal((await send(follower, token, "GET /api/read/a")).status, 200);
+  }
+});

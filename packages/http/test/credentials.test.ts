@@ -81,6 +81,20 @@ test("H102: an address that keeps failing gets 429, but its good token and other
   );
 });
 
+test("a token that has expired does not use up the limit of its successor", async (t) => {
+  const api = await serveSecured(t);
+  const role = { limits: { requests_per_second: 1 } };
+  const [old, next] = [await api.user("app", role), await api.user("app", role)];
+  const record = api.data.access.read("token", old.id);
+  assert.ok(record !== undefined);
+  await api.data.access.writeAsMember({
+    kind: "put-auth-record",
+    record: { ...record, expiresAtMs: 1 },
+  });
+  for (let count = 0; count < 5; count++) assert.equal((await api.ask(old, WHOAMI)).status, 401);
+  await api.json(next, WHOAMI);
+});
+
 test("a certificate has the roles of its user, and a bad token beside it is not overlooked", async (t) => {
   const api = await serveSecured(t);
   const app = { ...nobody, ...(await certificateFor(secret, "app")) };

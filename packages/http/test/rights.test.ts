@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
-import { get } from "node:https";
+import { get, request } from "node:https";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
@@ -76,6 +76,28 @@ test("a lease can be renewed and seen only by its owner", async (t) => {
     assert.match((await api.ask(other, line)).text, /"status":403.*does not own lease 7/);
     await api.json(owner, line);
   }
+});
+
+test("a right that has ended is of no use to a lease, or to a request whose body was held back", async (t) => {
+  const api = await serveSecured(t);
+  const user = await api.user("user", { ...ALL_OF_A, rights: ["cluster:operate"] });
+  const headers = { ...user.headers, "content-type": "application/json" };
+  const held = request(`${api.url}/api/membership-policy`, {
+    ca: user.ca,
+    method: "POST",
+    headers,
+    agent: false,
+  });
+  held.write("{");
+  await eventually(
+    "the gate has let it in",
+    () => api.data.access.read("token", user.id)?.usedAtMs !== 0,
+  );
+  await api.json(user, "POST /api/leases", { id: "7", ttl_ms: 60_000 });
+  await api.json(root, "DELETE /api/auth/roles/user");
+  const [response] = await once(held.end('"automatic":true}'), "response");
+  assert.match(await text(response), /"status":403/);
+  assert.equal((await api.ask(user, "POST /api/leases/7/keep-alive")).status, 403);
 });
 
 test("N101: whatever lasts ends with its token, and tells nothing that came later", async (t) => {

@@ -17,7 +17,14 @@ export {
   INVALID_CREDENTIAL,
   NO_CREDENTIAL,
 } from "./core/auth/authorize.ts";
-export { type Demand, demandsOf, onKeys, toHave, toLock } from "./core/auth/demands.ts";
+export {
+  type Demand,
+  demandsOf,
+  onKeys,
+  TO_HAVE_LEASES,
+  toHave,
+  toLock,
+} from "./core/auth/demands.ts";
 export { findLapsedClaims } from "./core/auth/lapsed-claims.ts";
 export {
   type AuthView,

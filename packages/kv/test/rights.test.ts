@@ -221,6 +221,10 @@ test("a claim lapses when no credential of its owner could make it any more", ()
       ({ lease }) => lease,
     );
   };
+  secured.apply(first, { ...LEASED, lease: 1n, key: encodeUtf8(`a/${"x".repeat(1_100)}/1`) });
+  const promoted = { ...jwt, roles: ["writer"], name: "bob" };
+  secured.apply({ ...promoted, roles: ["u"] }, GRANT);
+  assert.equal(secured.outcome(promoted, { ...ACQUIRE, lock: b }), "ok");
   secured.revoke(first);
   assert.deepEqual(lapsed(), []);
   secured.revoke(second);

@@ -74,6 +74,7 @@ export {
   SESSION_TTL_MS,
   SESSION_WINDOW,
   simplify,
+  TO_HAVE_LEASES,
   toHave,
   toLock,
   USER_PREFIXES,

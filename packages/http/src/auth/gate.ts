@@ -1,6 +1,12 @@
 import { assert } from "@caucus/base";
 import { type Caller, type Demand, type Right, toHave } from "@caucus/node";
-import type { FastifyInstance, FastifyRequest, onRequestHookHandler } from "fastify";
+import type {
+  FastifyInstance,
+  FastifyRequest,
+  onRequestHookHandler,
+  preHandlerHookHandler,
+} from "fastify";
+import { hasBody } from "../bodies/body-limits.ts";
 
 /**
  * Who may use a route: anybody, whoever has this right, or whoever has a valid `credential`. Keys and
@@ -63,5 +69,13 @@ export function guardRoutes(app: FastifyInstance, gate: Gate, publicPrefix: stri
       else admitted.then(() => request.raw.socket.destroyed || done(), done);
     };
     route.onRequest = [route.onRequest ?? [], admit].flat();
+    if (demands.length === 0) return;
+    // A client can hold back its body until its right has ended.
+    const admitAgain: preHandlerHookHandler = (request, _reply, done) => {
+      if (hasBody(request) && request.caller !== undefined)
+        request.caller.require(demands).then(() => done(), done);
+      else done();
+    };
+    route.preHandler = [route.preHandler ?? [], admitAgain].flat();
   });
 }

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
 import {
   type AccessControl,
@@ -18,6 +19,8 @@ import { FailureThrottle } from "./failure-throttle.ts";
 import type { Gate } from "./gate.ts";
 import { type BadCredential, type Shown, shownCredential } from "./shown-credential.ts";
 
+const THROTTLED_PAUSE_MS = 20;
+
 export interface MemberGateParts {
   readonly access: AccessControl;
   readonly security: Pick<NodeSecurity, "mode">;
@@ -29,6 +32,7 @@ export interface MemberGateParts {
 export class MemberGate implements Gate {
   readonly #parts: MemberGateParts;
   readonly #throttle = new FailureThrottle();
+  #nextCatchUp: Promise<unknown> | undefined;
 
   constructor(parts: MemberGateParts) {
     this.#parts = parts;
@@ -61,12 +65,33 @@ export class MemberGate implements Gate {
       refusals.note(request, error);
     });
     request.caller = caller;
-    const hasAtOnce = caller.hasAtOnce(demands);
-    // Refusing a credential that this node does not know takes a round of heartbeats.
-    if (shown.principal !== undefined && caller.permissions === undefined)
-      this.#throttleNow(request);
+    if (!caller.hasAtOnce(demands)) return this.#judgeAnew(request, caller, demands);
     if (!isWatching(request)) caller.countRequest();
-    return hasAtOnce ? undefined : caller.require(demands);
+    return undefined;
+  }
+
+  async #judgeAnew(
+    request: FastifyRequest,
+    caller: CheckedCaller,
+    demands: readonly Demand[],
+  ): Promise<void> {
+    const isUnknown = (): boolean => caller.objection([]) === INVALID_CREDENTIAL;
+    if (isUnknown() && this.#throttle.objection(request) !== undefined) {
+      await this.#catchUpLater();
+      if (isUnknown()) this.#throttleNow(request);
+    }
+    // A credential that has expired must not use up what its successor is allowed.
+    if (caller.objection([]) === undefined && !isWatching(request)) caller.countRequest();
+    await caller.require(demands);
+  }
+
+  /** Even a throttled address may have a token that is new. All such requests share one read. */
+  #catchUpLater(): Promise<unknown> {
+    this.#nextCatchUp ??= sleep(THROTTLED_PAUSE_MS).then(() => {
+      this.#nextCatchUp = undefined;
+      return this.#parts.access.catchUp().catch(() => {});
+    });
+    return this.#nextCatchUp;
   }
 
   /** The state may not require a credential yet, but this node does. */

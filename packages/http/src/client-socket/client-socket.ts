@@ -1,7 +1,7 @@
 import type { SocketAcquireBody, SocketRequest, SocketWatchBody } from "@caucus/api";
 import { assertNever, BoundedQueue, CaucusError, type Logger } from "@caucus/base";
 import type { ClaimResult, KeyWatch, NodeInspection, TimeSlices } from "@caucus/node";
-import { onKeys } from "@caucus/node";
+import { onKeys, TO_HAVE_LEASES } from "@caucus/node";
 import type { FastifyRequest } from "fastify";
 import { holdSocket } from "../auth/hold-socket.ts";
 import { requireCluster } from "../cluster-header.ts";
@@ -167,6 +167,8 @@ export class ClientSocket {
         this.#watchOf(request.id).mark();
         break;
       case "renew":
+        // Otherwise whoever may have no lease would get a thousand refusals for one message.
+        await this.#upgrade.caller.require([TO_HAVE_LEASES]);
         void this.#renewals.renew(request.leases).then((leases) => {
           this.#outbox.answer({ kind: "renewed", leases });
         });

@@ -142,7 +142,7 @@ export interface LeaseRecord {
   readonly onlyKey: Uint8Array | undefined;
   /** The user that was granted the lease. Empty if it had no credential. */
   readonly owner: string;
-  /** The roles that the JWT of the owner named then. Its locks last as long as these allow them. */
+  /** The roles of the JWTs with which its owner has used it. Its locks last while these allow them. */
   readonly jwtRoles: readonly string[];
 }
 

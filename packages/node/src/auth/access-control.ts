@@ -39,6 +39,7 @@ export class AccessControl {
   readonly #parts: AccessControlParts;
   /** When this node last recorded the use of each token. */
   readonly #touchedMs = new Map<string, number>();
+  readonly #catchUps = new Map<number, Promise<unknown>>();
   #counters: StateCounters | undefined;
   #date = { dateMs: 0, atMs: Number.NEGATIVE_INFINITY };
 
@@ -92,8 +93,16 @@ export class AccessControl {
    * Resolves once this node has applied every write that was acknowledged before the call, or
    * `maxStaleMs` before it. Fails like a linearizable read.
    */
-  async catchUp(maxStaleMs = 0): Promise<void> {
-    await this.service.history(maxStaleMs === 0 ? {} : { consistency: "local", maxStaleMs });
+  catchUp(maxStaleMs = 0): Promise<unknown> {
+    // One message can renew a thousand leases. Calls share a read that has not begun yet.
+    const shared =
+      this.#catchUps.get(maxStaleMs) ??
+      Promise.resolve().then(() => {
+        this.#catchUps.delete(maxStaleMs);
+        return this.service.history(maxStaleMs === 0 ? {} : { consistency: "local", maxStaleMs });
+      });
+    this.#catchUps.set(maxStaleMs, shared);
+    return shared;
   }
 
   /** Writes on the node's own behalf. */

@@ -13,6 +13,7 @@ import {
   type Quota,
   type RefusedResult,
   readLease,
+  TO_HAVE_LEASES,
   type Transact,
   type TransactResult,
   toHave,
@@ -164,7 +165,7 @@ export class CheckedService implements KeyValues, Leases {
 
   /** A renewal is no log entry, so this is its only check. A new lease may not have arrived here. */
   async renewLease(lease: bigint, options?: LeaseOptions): Promise<LeaseRenewal> {
-    const demands = [{ kind: "lease", lease } as const];
+    const demands = [{ kind: "lease", lease } as const, TO_HAVE_LEASES];
     const isKnown = readLease(this.#access.view().state, lease) !== undefined;
     await (isKnown ? this.#judge.require(demands) : this.#judge.checkAnew(demands));
     return this.#service.renewLease(lease, options);

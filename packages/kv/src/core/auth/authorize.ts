@@ -69,7 +69,10 @@ function meets(state: PointReader, permissions: Permissions, demand: Demand): bo
       return !holdsLock(state, demand) || owns(permissions, lease);
     }
     case "another":
-      return ranges.write.length + ranges.delete.length + ranges.lock.length > 0;
+      return (
+        rights.has("leases:manage") ||
+        ranges.write.length + ranges.delete.length + ranges.lock.length > 0
+      );
     case "secret":
     case "member":
       return false;

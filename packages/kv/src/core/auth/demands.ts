@@ -68,11 +68,11 @@ function ofCommand(command: Command): Demand[] {
     case "leased-put": {
       const { conditions, lease, ttlMs } = command;
       const seen = conditions.length === 0 ? [] : [...conditions, { keys: command }];
-      const holding: Demand = ttlMs === undefined ? { kind: "lease", lease } : ANOTHER_LEASE;
+      const holding: Demand = ttlMs === undefined ? { kind: "lease", lease } : TO_HAVE_LEASES;
       return [...ofLeasedKey(command), holding, ...seen.map(ofCondition)];
     }
     case "grant-lease":
-      return [ANOTHER_LEASE];
+      return [TO_HAVE_LEASES];
     case "end-lease":
       return [
         command.expiredGrant === undefined ? { kind: "lease", lease: command.lease } : MEMBER,
@@ -100,7 +100,7 @@ function ofCommand(command: Command): Demand[] {
 
 const MEMBER: Demand = { kind: "member" };
 const SECRET: Demand = { kind: "secret" };
-const ANOTHER_LEASE: Demand = { kind: "another", of: "leases" };
+export const TO_HAVE_LEASES: Demand = { kind: "another", of: "leases" };
 
 function ofChange(operation: Operation): Demand {
   return onKeys(operation.kind === "put" ? "write" : "delete", operation);

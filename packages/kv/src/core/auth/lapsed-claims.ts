@@ -4,7 +4,7 @@ import { decodePlace } from "../../wire/lock-codec.ts";
 import { keyAfter } from "../byte-order.ts";
 import { leaseId, PLACE_BOUNDS, placeLock } from "../key-layout.ts";
 import { readLease } from "../leases/lease-records.ts";
-import type { ReleaseLock } from "../locks/lock-command.ts";
+import { LOCK_NAME_BYTES_MAX, type ReleaseLock } from "../locks/lock-command.ts";
 import { claimKey } from "../locks/lock-queue.ts";
 import type { LeaseRecord } from "../state-records.ts";
 import type { StateReader } from "../state-store.ts";
@@ -33,6 +33,8 @@ export function findLapsedClaims(
   const rows = view.state.scan({ from, to: PLACE_BOUNDS.to, limit: PAGE_CLAIMS });
   const releases = rows.flatMap(({ key, value }): ReleaseLock[] => {
     const [lease, lock] = [leaseId(key), placeLock(key)];
+    // Such a key only looks like a claim: no command can name its lock.
+    if (lock.length > LOCK_NAME_BYTES_MAX) return [];
     const record = readLease(view.state, lease);
     const { attempt, token } = decodePlace(value);
     // A claim for which nobody has asked was written as an ordinary key.

@@ -9,7 +9,7 @@ import type { StateCounters } from "../state-records.ts";
 import type { Demand } from "./demands.ts";
 import { changeHoldings, readHoldings } from "./holdings.ts";
 import { permissionsOf } from "./permissions.ts";
-import type { Principal } from "./principal.ts";
+import { type Principal, ROLES_MAX, USER_PREFIXES } from "./principal.ts";
 import { executeWithinQuotas } from "./quotas.ts";
 
 /** A command that `authorize` has allowed. */
@@ -25,6 +25,7 @@ export function executeAllowed(
   counters: StateCounters,
   { command, demands, principal }: Allowed,
 ): Executed {
+  if (principal?.kind === "jwt") noteRoles(state, principal, demands);
   const of = demands.find((demand) => demand.kind === "another")?.of;
   if (principal === undefined || of === undefined) {
     return executeWithinQuotas(state, counters, command);
@@ -50,4 +51,19 @@ export function executeAllowed(
   } else return executed;
   changeHoldings(state, owner, of, 1);
   return executed;
+}
+
+/** A newer JWT may name more roles, and make a claim by them. The lease must know, or that would lapse. */
+function noteRoles(
+  state: PendingState,
+  { name, roles }: Extract<Principal, { readonly kind: "jwt" }>,
+  demands: readonly Demand[],
+): void {
+  for (const { lease } of demands.filter((demand) => demand.kind === "lease")) {
+    const record = readLease(state, lease);
+    if (record?.owner !== USER_PREFIXES.jwt + name) continue;
+    if (roles.every((role) => record.jwtRoles.includes(role))) continue;
+    const jwtRoles = [...new Set([...roles, ...record.jwtRoles])].slice(0, ROLES_MAX);
+    writeLease(state, lease, { ...record, jwtRoles });
+  }
 }
