@@ -109,6 +109,7 @@ test("a client certificate has the roles of its user", async () => {
 });
 
 test("a profile is private, holds no token, yields to flags, and reaches a command under a lock", async () => {
+  await root.write("a/empty", "");
   await gives(`profile set work --ca-pin ${PIN} ${AS_APP}`, 0, /saved/);
   const path = file(".config/caucus/profiles/work.json");
   assert.equal(statSync(path).mode & 0o777, 0o600);
@@ -116,7 +117,7 @@ test("a profile is private, holds no token, yields to flags, and reaches a comma
   const other = { CAUCUS_ENDPOINT: "127.0.0.1:1", CAUCUS_CA_FILE: "none", CAUCUS_TOKEN: "bad" };
   await gives(`auth whoami --profile work --secret-file ${cluster.secretFile}`, 0, /root/, other);
   await gives(
-    `lock a/cli --profile work -- ${process.execPath} ${CAUCUS_BIN} kv put a/3 x`,
+    `lock a/cli --profile work -- ${process.execPath} ${CAUCUS_BIN} kv get a/empty`,
     0,
     /^$/,
     other,
