@@ -13,6 +13,10 @@ export const auditHeadsSchema = {
           items: answerOf({
             member: { type: "string", description: "The key of the member." },
             node_id: { ...optionalInteger, description: "Null if it is no longer a member." },
+            pruned_through: {
+              type: "integer",
+              description: "The last line that it has deleted as too old.",
+            },
             seq: { type: "integer" },
             hash: { type: "string", description: "SHA-256 of that line, in hexadecimal." },
           }),

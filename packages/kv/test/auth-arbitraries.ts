@@ -26,7 +26,13 @@ const record = fc.oneof(
     limits: fc.nat().map((base) => limitsBy(({ length }) => base + length)),
   }),
   plain({ kind: fc.constant("user"), name, roles, isDisabled: fc.boolean() }),
-  plain({ kind: fc.constant("audit-head"), name, sequence: number, hash: name }),
+  plain({
+    kind: fc.constant("audit-head"),
+    name,
+    prunedThrough: number,
+    sequence: number,
+    hash: name,
+  }),
 );
 
 export const anyAuthCommand: fc.Arbitrary<AuthCommand> = fc.oneof(

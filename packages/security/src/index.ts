@@ -1,5 +1,5 @@
 export type { AuditLevel } from "./audit/audit-config.ts";
-export type { AuditHead } from "./audit/audit-line.ts";
+export type { KeptHead } from "./audit/audit-line.ts";
 export { type AuditEvent, AuditLog, type AuditOptions } from "./audit/audit-log.ts";
 export { HeadKeeper } from "./audit/head-keeper.ts";
 export { lastAuditLine } from "./audit/read-audit.ts";

@@ -46,12 +46,12 @@ const VERIFY = defineCommand<VerifyFlags>({
     // The head comes first: the file of a running node only grows.
     const head = flags.offline ? undefined : await headOf(file, flags);
     const report = await verifyAudit(file, { head, from: flags.from }).catch(unreadable);
-    const { last, lines, problems, remarks } = report;
+    const { firstSeq, last, lines, problems, remarks } = report;
     const vouched =
       head === undefined
         ? "not compared with the cluster"
         : `the cluster vouches for node ${head.nodeId ?? head.member} up to seq ${head.seq}`;
-    const verdict = `${problems.length === 0 ? "intact" : "NOT INTACT"}: ${lines} lines up to seq ${last.seq}; ${vouched}`;
+    const verdict = `${problems.length === 0 ? "intact" : "NOT INTACT"}: ${lines} lines from seq ${firstSeq} up to seq ${last.seq}; ${vouched}`;
     const text = [...remarks.map((remark) => `note: ${remark}`), ...problems, verdict];
     print(context, flags, { ...report, head }, text.map(printable).join("\n"));
     return problems.length === 0 ? "ok" : "failure";

@@ -3,10 +3,10 @@ import { dirname } from "node:path";
 import type { Logger } from "@caucus/base";
 import type { RunningNode } from "@caucus/node";
 import {
-  type AuditHead,
   AuditLog,
   formatKeyId,
   HeadKeeper,
+  type KeptHead,
   type NodeSecurity,
 } from "@caucus/security";
 import { makeDirectory } from "../make-directory.ts";
@@ -30,9 +30,11 @@ export async function startAudit(
   logger: Logger,
 ): Promise<RunningAudit> {
   const { key: name, label } = service.status();
-  const known = (): AuditHead | undefined => {
+  const known = (): KeptHead | undefined => {
     const record = access.read("audit-head", name);
-    return record && { seq: record.sequence, hash: record.hash };
+    return (
+      record && { seq: record.sequence, hash: record.hash, prunedThrough: record.prunedThrough }
+    );
   };
   try {
     makeDirectory(dirname(options.file));
@@ -43,9 +45,12 @@ export async function startAudit(
   const log = await AuditLog.open({ ...options, writer, head: known(), logger });
   const store = {
     read: () => service.history(BRIEFLY).then(known),
-    write: ({ hash, seq: sequence }: AuditHead) =>
+    write: ({ hash, prunedThrough, seq: sequence }: KeptHead) =>
       service.write(
-        { kind: "put-auth-record", record: { kind: "audit-head", name, sequence, hash } },
+        {
+          kind: "put-auth-record",
+          record: { kind: "audit-head", name, prunedThrough, sequence, hash },
+        },
         { ...BRIEFLY, principal: { kind: "member" } },
       ),
   };

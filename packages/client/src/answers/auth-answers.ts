@@ -184,6 +184,8 @@ export interface StoredAuditHead {
   readonly member: string;
   /** Undefined if it is no longer a member. */
   readonly nodeId: number | undefined;
+  /** The last line that it has deleted as too old. */
+  readonly prunedThrough: number;
   readonly seq: number;
   /** SHA-256 of that line, in hexadecimal. */
   readonly hash: string;
@@ -191,6 +193,7 @@ export interface StoredAuditHead {
 export const readStoredAuditHead: Read<StoredAuditHead> = objectOf({
   member: ["member", text],
   nodeId: ["node_id", optional(number)],
+  prunedThrough: ["pruned_through", number],
   seq: ["seq", number],
   hash: ["hash", text],
 });

@@ -37,10 +37,10 @@ export function eventOf(
   };
 }
 
-export function resourcesOf(demands: readonly Demand[]): object {
+export function resourcesOf(demands: readonly Demand[], max: number = RESOURCES_MAX): object {
   if (demands.length === 0) return {};
-  const omitted = demands.length > RESOURCES_MAX ? demands.length - RESOURCES_MAX : undefined;
-  return { resources: demands.slice(0, RESOURCES_MAX).map(resourceOf), resources_omitted: omitted };
+  const omitted = demands.length > max ? demands.length - max : undefined;
+  return { resources: demands.slice(0, max).map(resourceOf), resources_omitted: omitted };
 }
 
 function resourceOf(demand: Demand): object {

@@ -6,6 +6,9 @@ import type { FastifyInstance, FastifyRequest, RouteOptions } from "fastify";
 import type { AccessRefusals } from "../auth/access-refusals.ts";
 import { type Arrival, arrivalOf, eventOf, keyText, resourcesOf } from "./audit-fields.ts";
 
+/** Anybody can cause a refusal, so its line is kept short. */
+const REFUSED_RESOURCES_MAX = 4;
+
 export interface Audit {
   readonly log: AuditLog;
   /** Whether administration is refused unless its line is on the disk first. */
@@ -75,7 +78,7 @@ class Auditor {
       code,
       reason: failure ?? reason,
       claimed_token_id: shown?.kind === "token" ? shown.id : undefined,
-      ...resourcesOf(checked?.demands ?? []),
+      ...resourcesOf(checked?.demands ?? [], REFUSED_RESOURCES_MAX),
     });
   }
 

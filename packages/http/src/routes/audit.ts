@@ -10,12 +10,15 @@ export function registerAuditRoutes(app: TypedApp, { access, service }: HttpServ
     if (access === undefined || !hasRaft(service)) return { heads: [] };
     await access.catchUp();
     const { members } = service.status().configuration;
-    const heads = access.list("audit-head", "", HEADS_MAX).map(({ hash, name, sequence }) => ({
-      member: name,
-      node_id: members.find(({ key }) => key === name)?.label ?? null,
-      seq: sequence,
-      hash,
-    }));
+    const heads = access
+      .list("audit-head", "", HEADS_MAX)
+      .map(({ hash, name, prunedThrough, sequence }) => ({
+        member: name,
+        node_id: members.find(({ key }) => key === name)?.label ?? null,
+        pruned_through: prunedThrough,
+        seq: sequence,
+        hash,
+      }));
     return { heads };
   });
 }

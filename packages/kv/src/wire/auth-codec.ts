@@ -108,6 +108,7 @@ function writeRecord(writer: ByteWriter, record: AuthRecord): void {
       writer.boolean(record.isDisabled);
       return;
     case "audit-head":
+      writer.varint(record.prunedThrough);
       writer.varint(record.sequence);
       writer.string(record.hash);
       return;
@@ -140,7 +141,13 @@ function readRecord(reader: ByteReader): AuthRecord {
     case "user":
       return { kind, name, roles: readRoleNames(reader), isDisabled: reader.boolean() };
     case "audit-head":
-      return { kind, name, sequence: reader.varint(), hash: readText(reader) };
+      return {
+        kind,
+        name,
+        prunedThrough: reader.varint(),
+        sequence: reader.varint(),
+        hash: readText(reader),
+      };
     default:
       return assertNever(kind);
   }

@@ -65,7 +65,10 @@ export async function rotateIfDue(
   // The file has only a torn line, and must not replace the one before it.
   if (rotated.includes(nameFor(lastSeq))) return undefined;
   await rename(path, join(directory, nameFor(lastSeq)));
-  const surplus = [...rotated.sort(), nameFor(lastSeq)].slice(0, -limits.auditFilesMax);
+  const surplus = [
+    ...rotated.filter((name) => seqOf(name) < lastSeq).sort(),
+    nameFor(lastSeq),
+  ].slice(0, -limits.auditFilesMax);
   for (const name of surplus) await rm(join(directory, name));
   return surplus.map(seqOf).at(-1);
 }

@@ -9,6 +9,11 @@ export interface AuditHead {
   readonly hash: string;
 }
 
+/** What the cluster keeps of a log. A line that tells of pruning could be forged, so that is here too. */
+export interface KeptHead extends AuditHead {
+  readonly prunedThrough: number;
+}
+
 /** What the first line follows. */
 export const NO_LINES: AuditHead = { seq: 0, hash: "0".repeat(64) };
 
@@ -19,7 +24,7 @@ export type AuditNote =
   | { readonly action: "audit.anchor"; readonly head: AuditHead }
   /** The node has deleted the lines up to this one, as too old. */
   | { readonly action: "audit.prune"; readonly through: number }
-  /** So many events have no line: too many refusals in a second, or a full queue. */
+  /** So many events have no line: too many refusals, or a full queue. */
   | { readonly action: "audit.collapsed" | "audit.lost"; readonly count: number };
 
 /** The fields that matter to the chain. */

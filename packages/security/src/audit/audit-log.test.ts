@@ -18,7 +18,7 @@ import { promisify } from "node:util";
 import { gzipSync } from "node:zlib";
 import { silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
-import { type AuditHead, lineAfter } from "./audit-line.ts";
+import { type KeptHead, lineAfter } from "./audit-line.ts";
 import { AuditLog, type AuditOptions } from "./audit-log.ts";
 import { HeadKeeper } from "./head-keeper.ts";
 import { auditFilesOf } from "./read-audit.ts";
@@ -33,7 +33,7 @@ async function withFile(use: (file: string) => Promise<void>): Promise<void> {
 }
 
 /** One life of a node: its start, the events and its stop, each in a batch of its own. */
-async function run(options: AuditOptions, events = 3): Promise<AuditHead> {
+async function run(options: AuditOptions, events = 3): Promise<KeptHead> {
   const log = await AuditLog.open(options);
   for (let count = 0; count < events; count++) {
     log.record("admin", EVENT);
@@ -43,7 +43,7 @@ async function run(options: AuditOptions, events = 3): Promise<AuditHead> {
   return log.head;
 }
 
-async function problemsOf(file: string, head?: AuditHead, from?: number): Promise<string> {
+async function problemsOf(file: string, head?: KeptHead, from?: number): Promise<string> {
   return (await verifyAudit(file, { head, from })).problems.join("\n").replaceAll(file, "log");
 }
 
@@ -98,7 +98,7 @@ test("H142: a restart hides neither a cut end nor a chain that was made anew", (
     await run({ file }, 7);
     const log = await AuditLog.open({ file, head, auditHeadMs: 10 });
     const heads = [head];
-    const store = { read: async () => head, write: async (next: AuditHead) => heads.push(next) };
+    const store = { read: async () => head, write: async (next: KeptHead) => heads.push(next) };
     const keeper = new HeadKeeper(log, store, silentLogger);
     await eventually("a new head", () => heads.length > 1);
     await log.close();
@@ -118,6 +118,20 @@ test("files that the node deletes as too old are not missed, but any other is", 
     await rm(String(files[0]));
     assert.match(await problemsOf(file, head), /seq 3 is missing/);
     assert.equal(await problemsOf(file, head, 4), "");
+  }));
+
+test("H142: a forged line about pruning excuses nothing, even after a restart", () =>
+  withFile(async (file) => {
+    const head = await run({ file });
+    const prune = { prev: "", action: "audit.prune", through: 4 };
+    await writeFile(
+      file,
+      (await linesIn(file)).with(0, `${JSON.stringify({ seq: 1, ...prune })}\n`),
+    );
+    assert.match(await problemsOf(file, head), /seq 1 was altered/);
+    await writeFile(file, JSON.stringify({ seq: 6, ...prune, through: 5 }));
+    assert.match(await problemsOf(file, head), /seq 1 to 5 are missing/);
+    assert.match(await problemsOf(file, await run({ file, head }, 0)), /seq 1 to 5 are missing/);
   }));
 
 test("an old file is rotated however small it is", ({ mock }) =>
@@ -185,11 +199,15 @@ test("a batch of which the disk takes only a part goes on with the torn line", L
 test("a flood of strangers is collapsed into a count, and hides no other refusal", () =>
   withFile(async (file) => {
     const log = await AuditLog.open({ file });
-    for (let count = 0; count < 500; count++)
+    for (let count = 0; count < 5_000; count++)
       log.record("reads", { action: "read", outcome: "denied" });
     assert.ok(log.record("writes", { ...EVENT, outcome: "denied" }));
     await log.close();
-    assert.match(await readFile(file, "utf8"), /"audit.collapsed","count":490/);
+    assert.match(
+      await readFile(file, "utf8"),
+      new RegExp(`"audit.collapsed","count":${log.counts.collapsed}`),
+    );
+    assert.ok((await stat(file)).size < 300_000);
   }));
 
 test("a path that can't be a log is refused at the start", () =>

@@ -7,10 +7,17 @@ import {
   type Partially,
   pickDeclared,
   silentLogger,
+  TokenBucket,
 } from "@caucus/base";
 import { AUDIT_LEVELS, AUDIT_OPTIONS, type AuditLevel, type AuditLimits } from "./audit-config.ts";
 import { appendLines, rotateIfDue } from "./audit-file.ts";
-import { type AuditHead, type AuditNote, lineAfter, NO_LINES } from "./audit-line.ts";
+import {
+  type AuditHead,
+  type AuditNote,
+  type KeptHead,
+  lineAfter,
+  NO_LINES,
+} from "./audit-line.ts";
 import { lastAuditLine } from "./read-audit.ts";
 
 export interface AuditOptions extends Partially<AuditLimits> {
@@ -45,8 +52,11 @@ export interface AuditCounts {
 const BATCH_MS = 100;
 /** A disk that takes longer counts as failing. */
 const FLUSH_MS_MAX = 2_000;
-/** Strangers have their own budget, so that a flood of them hides no refusal of somebody known. */
-const DENIALS_PER_SECOND = { known: 100, stranger: 10 } as const;
+/**
+ * Bytes for refusals, so that nobody without rights can push old lines out of the log in less than a
+ * week. Strangers have their own, so that a flood of them hides no refusal of somebody known.
+ */
+const DENIAL_BYTES = { perSecond: 1_024, burst: 256 * 1_024 } as const;
 
 export class AuditLog {
   readonly limits: AuditLimits;
@@ -56,9 +66,13 @@ export class AuditLog {
   readonly #counts = { lines: 0, collapsed: 0, lost: 0, writeFailures: 0, queuedBytes: 0 };
   /** How many events without a line the log has told of. */
   readonly #noted = { collapsed: 0, lost: 0 };
-  #denials = { known: 0, stranger: 0 };
+  readonly #denials = {
+    known: new TokenBucket(DENIAL_BYTES, () => performance.now()),
+    stranger: new TokenBucket(DENIAL_BYTES, () => performance.now()),
+  };
   #newest: AuditHead = NO_LINES;
   #durable: AuditHead = NO_LINES;
+  #prunedThrough = 0;
   #problem: string | undefined;
   #writing: Promise<void> | undefined;
   #timers: readonly NodeJS.Timeout[] = [];
@@ -93,9 +107,9 @@ export class AuditLog {
     this.#logger = options.logger ?? silentLogger;
   }
 
-  /** The last line that this process has brought safely to the disk. */
-  get head(): AuditHead {
-    return { seq: this.#durable.seq, hash: this.#durable.hash };
+  /** The last line that this process has brought safely to the disk, and the last that it has deleted. */
+  get head(): KeptHead {
+    return { seq: this.#durable.seq, hash: this.#durable.hash, prunedThrough: this.#prunedThrough };
   }
 
   get counts(): AuditCounts {
@@ -116,7 +130,7 @@ export class AuditLog {
   record(level: AuditLevel, event: AuditEvent): boolean {
     const isDenial = event.outcome === "denied";
     const caller = event.principal === undefined ? "stranger" : "known";
-    if (isDenial && ++this.#denials[caller] > DENIALS_PER_SECOND[caller]) {
+    if (isDenial && !this.#denials[caller].spend(0)) {
       this.#counts.collapsed++;
       return false;
     }
@@ -124,7 +138,8 @@ export class AuditLog {
       this.#counts.lost++;
       return false;
     }
-    this.#enqueue(event);
+    const bytes = this.#enqueue(event);
+    if (isDenial) this.#denials[caller].spend(bytes);
     return true;
   }
 
@@ -159,16 +174,17 @@ export class AuditLog {
     return this.#counts.queuedBytes < this.limits.auditQueueBytesMax * share;
   }
 
-  #enqueue(fields: object): void {
+  #enqueue(fields: object): number {
     const time = new Date().toISOString();
     const line = lineAfter(this.#newest, { time, ...this.#options.writer, ...fields });
     this.#newest = line;
     this.#queue.push(line.text);
-    this.#counts.queuedBytes += Buffer.byteLength(line.text);
+    const bytes = Buffer.byteLength(line.text);
+    this.#counts.queuedBytes += bytes;
+    return bytes;
   }
 
   #endSecond(): void {
-    this.#denials = { known: 0, stranger: 0 };
     if (this.#problem !== undefined || !this.#hasRoom(1)) return;
     for (const what of ["collapsed", "lost"] as const) {
       const count = this.#counts[what] - this.#noted[what];
@@ -190,6 +206,7 @@ export class AuditLog {
   async #writeBatch(): Promise<void> {
     const { file } = this.#options;
     const through = await rotateIfDue(file, this.#newest.seq - this.#queue.length, this.limits);
+    this.#prunedThrough = through ?? this.#prunedThrough;
     if (through !== undefined) this.note({ action: "audit.prune", through });
     // One line shows whether a failing disk works again, at less cost than a full queue.
     if (this.#problem !== undefined) await this.#append(1);

@@ -1,17 +1,17 @@
 import { CaucusError, type Logger } from "@caucus/base";
-import type { AuditHead } from "./audit-line.ts";
+import type { KeptHead } from "./audit-line.ts";
 import type { AuditLog } from "./audit-log.ts";
 
 /** Where a member keeps its head, out of reach of whoever can change its files. Both calls time out. */
 export interface HeadStore {
   /** Linearizable. */
-  read(): Promise<AuditHead | undefined>;
-  write(head: AuditHead): Promise<unknown>;
+  read(): Promise<KeptHead | undefined>;
+  write(head: KeptHead): Promise<unknown>;
 }
 
 const RETRY_MS = 1_000;
 
-/** Stores the head of a log soon after the start, and then every `auditHeadMs`, unless there is no new line. */
+/** Stores the head of a log soon after the start and after pruning, and else every `auditHeadMs`. */
 export class HeadKeeper {
   readonly #log: AuditLog;
   readonly #store: HeadStore;
@@ -19,6 +19,7 @@ export class HeadKeeper {
   readonly #timer: NodeJS.Timeout;
   #isAnchored = false;
   #storedSeq = 0;
+  #prunedThrough = 0;
   #dueMs = 0;
   #storing: Promise<void> | undefined;
 
@@ -26,7 +27,9 @@ export class HeadKeeper {
     this.#log = log;
     this.#store = store;
     this.#logger = logger;
-    const look = (): unknown => performance.now() >= this.#dueMs && this.#storeOnce("debug");
+    const look = (): unknown =>
+      (performance.now() >= this.#dueMs || log.head.prunedThrough > this.#prunedThrough) &&
+      this.#storeOnce("debug");
     this.#timer = setInterval(look, Math.min(RETRY_MS, log.limits.auditHeadMs)).unref();
   }
 
@@ -55,13 +58,19 @@ export class HeadKeeper {
       // The file may have been rewritten while the node was off. The old head is the only proof of
       // that, so it goes into the chain before it is replaced.
       const head = await this.#store.read();
-      if (head !== undefined) this.#log.note({ action: "audit.anchor", head });
+      if (head !== undefined) {
+        const { prunedThrough, ...line } = head;
+        this.#prunedThrough = prunedThrough;
+        this.#log.note({ action: "audit.anchor", head: line });
+      }
       this.#isAnchored = true;
     }
     if (!(await this.#log.flush()) && this.#storedSeq === 0) return;
     const { head } = this.#log;
     if (head.seq === this.#storedSeq) return;
-    await this.#store.write(head);
+    const prunedThrough = Math.max(head.prunedThrough, this.#prunedThrough);
+    await this.#store.write({ ...head, prunedThrough });
+    this.#prunedThrough = prunedThrough;
     this.#storedSeq = head.seq;
     this.#dueMs = performance.now() + this.#log.limits.auditHeadMs;
   }

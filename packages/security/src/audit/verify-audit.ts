@@ -1,10 +1,17 @@
 /** Finds the lines of an audit log that were removed, altered or added. */
-import { type AuditHead, isTornAfter, NO_LINES, type ParsedLine, parseLine } from "./audit-line.ts";
+import {
+  type AuditHead,
+  isTornAfter,
+  type KeptHead,
+  NO_LINES,
+  type ParsedLine,
+  parseLine,
+} from "./audit-line.ts";
 import { auditFilesOf, linesOf } from "./read-audit.ts";
 
 export interface VerifyOptions {
   /** From the cluster. Without it, neither a cut end nor a chain that was made anew is found. */
-  readonly head?: AuditHead | undefined;
+  readonly head?: KeptHead | undefined;
   /** Lines before this one were deleted on purpose. Default: those that the node says it deleted. */
   readonly from?: number | undefined;
 }
@@ -12,6 +19,7 @@ export interface VerifyOptions {
 export interface AuditReport {
   readonly files: number;
   readonly lines: number;
+  readonly firstSeq: number;
   readonly last: AuditHead;
   /** Signs of tampering; the first hundred. */
   readonly problems: readonly string[];
@@ -41,6 +49,8 @@ class Chain {
   readonly #vouched = new Map<number, string[]>();
   readonly #problems: string[] = [];
   readonly #remarks: string[] = [];
+  readonly #head: KeptHead | undefined;
+  #firstSeq = 0;
   #from: number;
   /** The last line that is known to have existed. */
   #through = 0;
@@ -49,14 +59,16 @@ class Chain {
   #lines = 0;
 
   constructor({ from = 1, head }: VerifyOptions) {
-    this.#from = from;
+    this.#head = head;
+    this.#from = Math.max(from, (head?.prunedThrough ?? 0) + 1);
     if (head !== undefined) this.#vouch(head);
   }
 
   learn(text: string): void {
     const { anchor, prunedThrough = 0 } = parseLine(text) ?? {};
     if (anchor !== undefined) this.#vouch(anchor);
-    this.#from = Math.max(this.#from, prunedThrough + 1);
+    // Without the cluster, there is only the word of the file.
+    if (this.#head === undefined) this.#from = Math.max(this.#from, prunedThrough + 1);
   }
 
   follow(text: string, place: string): void {
@@ -66,7 +78,8 @@ class Chain {
       else add(this.#remarks, place, "a torn line, as a kill or a full disk leaves it");
       return;
     }
-    if (line.seq >= this.#from) this.#check(line, place);
+    this.#check(line, place);
+    this.#firstSeq ||= line.seq;
     if (line.lost > 0) add(this.#remarks, place, `${line.lost} events could not be written`);
     this.#last = { seq: line.seq, hash: line.hash };
     this.#lastPlace = place;
@@ -81,10 +94,16 @@ class Chain {
         this.#lastPlace ?? path,
         `${missing(last.seq + 1, this.#through)} at the end`,
       );
-    } else if (last.seq < this.#from) {
-      add(this.#problems, path, `there are no lines from seq ${this.#from} on`);
+    } else if ((this.#head ?? last).seq < this.#from) {
+      add(this.#problems, path, `nothing vouches for the lines from seq ${this.#from} on`);
     }
-    return { lines: this.#lines, last, problems: this.#problems, remarks: this.#remarks };
+    return {
+      lines: this.#lines,
+      firstSeq: this.#firstSeq,
+      last,
+      problems: this.#problems,
+      remarks: this.#remarks,
+    };
   }
 
   #vouch({ hash, seq }: AuditHead): void {
@@ -97,7 +116,7 @@ class Chain {
     const expected = Math.max(last.seq + 1, this.#from);
     if (seq > expected) {
       add(this.#problems, place, `${missing(expected, seq - 1)} before this line`);
-    } else if (seq < expected) {
+    } else if (seq <= last.seq) {
       add(this.#problems, place, `seq ${seq} follows seq ${last.seq}: lines were added or moved`);
     } else if (seq === last.seq + 1 && prev !== last.hash) {
       const text = `seq ${last.seq} was altered: the next line has another hash for it`;

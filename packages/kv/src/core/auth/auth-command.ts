@@ -37,6 +37,8 @@ export interface AuditHeadRecord {
   readonly kind: "audit-head";
   /** Names the log. */
   readonly name: string;
+  /** The member itself has deleted the lines up to this one, as too old. */
+  readonly prunedThrough: number;
   readonly sequence: number;
   readonly hash: string;
 }

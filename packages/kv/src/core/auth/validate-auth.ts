@@ -84,7 +84,11 @@ function recordProblem(record: AuthRecord): Problem {
     case "user":
       return rolesProblem(record.roles);
     case "audit-head":
-      return numberProblem("sequence", record.sequence, 0) ?? hashProblem(record.hash);
+      return (
+        numberProblem("sequence", record.sequence, 0) ??
+        numberProblem("prunedThrough", record.prunedThrough, 0) ??
+        hashProblem(record.hash)
+      );
     default:
       return assertNever(record);
   }
