@@ -54,7 +54,9 @@ async function runStatus(
   const given = await Promise.all(flags.endpoint.map((one) => reportOf(client, one, undefined)));
   const seen = bestView(given);
   if (seen === undefined) {
-    const refused = given.find(({ error }) => ["denied", "usage"].includes(exitNameOf(error)));
+    const refused = given.find(
+      ({ error }) => error?.reason === "tls" || ["denied", "usage"].includes(exitNameOf(error)),
+    );
     if (refused !== undefined) throw refused.error;
     const reasons = given.map((report) => report.error?.message).join("; ");
     throw new ExitError("unavailable", `no node answered: ${reasons}`);

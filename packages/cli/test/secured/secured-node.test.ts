@@ -144,6 +144,7 @@ test("mistakes are explained", async () => {
     [`kv put k v --secret-file ${file("token")}`, 2, /secret/],
     [`kv put k v --token-file ${cluster.secretFile}`, 2, /a secret, not a token/],
     [`kv get k --endpoint http://${node.apiAddress}`, 2, /https/],
+    [`status --ca-file ${file("client-ca")}`, 6, /--ca-pin or --secret-file/],
     ["kv get k --ca-pin 12", 2, /64 hexadecimal digits/],
     ["kv get k --token t", 2, /use --token-file or CAUCUS_TOKEN/],
     ["kv get k --token-file /dev/zero", 2, /--token-file can't be read/],
