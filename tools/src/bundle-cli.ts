@@ -8,7 +8,7 @@ import { build, type OnResolveArgs, type Plugin } from "esbuild";
 
 const SOURCES = resolve(import.meta.dirname, "../../../packages/cli/dist/src");
 /** At the same depth as the sources, so that paths from `import.meta.url` lead to the same files. */
-const BUNDLE = join(SOURCES, "../bundle/caucus.cjs");
+const BUNDLE = join(SOURCES, "../bundle/caucus.js");
 const BUNDLED_PACKAGES = ["@caucus/base", "@caucus/client"];
 
 /** Returns how the bundle imports a module, or undefined if the module is part of the bundle. */
@@ -21,6 +21,18 @@ function importOf({ importer, kind, path, resolveDir }: OnResolveArgs): string |
     ? relative(dirname(BUNDLE), join(resolveDir, path)).replaceAll(sep, "/")
     : undefined;
 }
+
+/** Imports would be hoisted to the top of the bundle, so that each command loads what any of them needs. */
+const BUILT_INS: Plugin = {
+  name: "built-ins",
+  setup({ onLoad, onResolve }) {
+    const namespace = "built-in";
+    onResolve({ filter: /^node:/ }, ({ path }) => ({ path, namespace }));
+    onLoad({ filter: /./, namespace }, ({ path }) => ({
+      contents: `module.exports = process.getBuiltinModule("${path}");`,
+    }));
+  },
+};
 
 const EXTERNALS: Plugin = {
   name: "externals",
@@ -36,12 +48,10 @@ await build({
   entryPoints: [join(SOURCES, "main.js")],
   outfile: BUNDLE,
   bundle: true,
-  // Imports at the top of an ES module would make each command load what any of them needs.
-  format: "cjs",
-  define: { "import.meta.url": "bundleUrl" },
-  banner: {
-    js: '"use strict"; const bundleUrl = require("node:url").pathToFileURL(__filename).href;',
-  },
+  format: "esm",
+  // The same clock. Touching `performance` loads all of node:perf_hooks.
+  define: { "performance.now": "uptimeMs" },
+  banner: { js: "const uptimeMs = () => process.uptime() * 1000;" },
   platform: "node",
-  plugins: [EXTERNALS],
+  plugins: [BUILT_INS, EXTERNALS],
 });

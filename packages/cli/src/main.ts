@@ -13,13 +13,9 @@ process.stdout.once("error", (error) => {
   });
 });
 
-// A command that never finishes has failed. The bundle is CommonJS, which has no top-level await.
-process.exitCode = 1;
-void runCaucus(process.argv.slice(2), COMMANDS, {
+process.exitCode = await runCaucus(process.argv.slice(2), COMMANDS, {
   stdout: process.stdout,
   stderr: process.stderr,
   stdin: () => process.stdin,
   environment: process.env,
-}).then((code) => {
-  process.exitCode = code;
 });

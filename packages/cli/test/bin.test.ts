@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { CAUCUS_BIN } from "../testing/caucus-process.ts";
 
 const MAIN = "cli/dist/src/main.js";
-const BUNDLE = "cli/dist/bundle/caucus.cjs";
+const BUNDLE = "cli/dist/bundle/caucus.js";
 const COMPILED = "client/dist/tsconfig.tsbuildinfo";
 
 /** Runs bin/caucus.js beside files that print their names, the oldest first. */

@@ -87,9 +87,7 @@ export class Repository {
     const manifests = new Map<string, Manifest>();
     for (const path of this.withEnding("package.json")) {
       const folder = path === "package.json" ? "" : path.slice(0, -"/package.json".length);
-      const manifest = JSON.parse(this.#texts.get(path) ?? "{}") as Manifest;
-      // One that only names the module system of its folder is no package.
-      if (Object.keys(manifest).join() !== "type") manifests.set(folder, manifest);
+      manifests.set(folder, JSON.parse(this.#texts.get(path) ?? "{}") as Manifest);
     }
     return manifests;
   }
