@@ -61,6 +61,8 @@ export class GossipNemesis {
     const { network, machines, trace, options, quietTime } = this.#world;
     trace.record("heal", 0, 0, 0, "everything");
     network.calm();
+    // Nodes must agree even while they seal with different keys.
+    if (options.seal.rotationMs > 0) this.#world.sealing.rotateHalfway();
     quietTime.disturb(0);
     for (const { clock } of machines) clock.setRate(1);
     for (const machine of this.#dice.sample(machines.slice(options.seedNodes), options.absentees)) {
@@ -99,7 +101,7 @@ export class GossipNemesis {
     });
   }
 
-  /** G31: a rotation is no fault, so the world stays calm. It may stop at any step. */
+  /** G31: a rotation is no fault, so the world stays calm. */
   #rotateLater(): void {
     const { counters, options, scheduler, sealing, trace } = this.#world;
     scheduler.after(this.#dice.exponential(options.seal.rotationMs), () => {

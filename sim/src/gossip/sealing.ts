@@ -45,6 +45,12 @@ export class Sealing {
     this.#rings[this.#changes++ % nodes] = [[old, next], [next, old], [next]][step % 3] ?? [];
   }
 
+  /** Goes on until only the first machine seals with the new key. */
+  rotateHalfway(): void {
+    const { nodes } = this.#options;
+    while (this.#changes % (3 * nodes) !== nodes + 1) this.rotate();
+  }
+
   /** Cryptography that reports all that it seals. */
   observedCrypto(onSealed: (sealed: Sealed) => void): SealCrypto {
     const crypto = seededCrypto(this.#dice);
