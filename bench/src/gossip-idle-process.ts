@@ -9,7 +9,9 @@ import {
 } from "@caucus/chitchat";
 
 const INTERVAL_MS = 500;
-const MEASURED_MS = 20_000;
+/** With so little to do, it takes this long until the code is compiled and the heap has settled. */
+const WARM_UP_MS = 30_000;
+const MEASURED_MS = 30_000;
 const KEYS = [{ id: 1, key: randomBytes(32) }];
 const SEAL: SealOptions = { mode: () => "required", keys: () => KEYS };
 
@@ -38,7 +40,7 @@ async function measure(size: number, seal: SealOptions | undefined): Promise<Idl
     for (const other of nodes.toSpliced(at, 1)) node.gossip(other.listenAddress);
     await sleep(size / 2);
   }
-  await sleep(2_000);
+  await sleep(WARM_UP_MS);
   const usage = process.cpuUsage();
   const startMs = performance.now();
   await sleep(MEASURED_MS);

@@ -10,7 +10,7 @@ import type { IdleUsage } from "./gossip-idle-process.ts";
 import { printTable } from "./print-table.ts";
 
 const PROGRAM = fileURLToPath(new URL("./gossip-idle-process.js", import.meta.url));
-const PAIRS = 3;
+const PAIRS = 2;
 
 export async function benchGossipIdle(): Promise<readonly BenchRow[]> {
   const rows: string[][] = [];
