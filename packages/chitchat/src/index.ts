@@ -15,7 +15,6 @@ export type { KeyMismatch } from "./core/seal/key-mismatches.ts";
 export type { SealRefusal, SealStats } from "./core/seal/seal.ts";
 export type { SealCrypto, SessionCipher } from "./core/seal/seal-crypto.ts";
 export type { SealKey, SealOptions } from "./core/seal/seal-options.ts";
-export { formatKeyId } from "./core/seal/seal-options.ts";
 export type { SocketAddress } from "./core/socket-address.ts";
 export { formatSocketAddress, parseSocketAddress } from "./core/socket-address.ts";
 export type { ClusterStateSnapshot, IdSnapshot, NodeStateSnapshot } from "./core/state-snapshot.ts";

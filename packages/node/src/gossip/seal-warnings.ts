@@ -1,10 +1,10 @@
 import {
   type Chitchat,
-  formatKeyId,
   formatSocketAddress,
   type KeyMismatch,
   type SealOptions,
 } from "@caucus/chitchat";
+import { formatKeyId } from "@caucus/security";
 
 /** A few examples are enough to see what is wrong. */
 const SHOWN_MAX = 3;
