@@ -1,5 +1,5 @@
 /** Decides who is at the other end of a connection, from the certificate that TLS has verified. */
-import type { X509Certificate } from "node:crypto";
+import { X509Certificate } from "node:crypto";
 import type { TLSSocket } from "node:tls";
 import { printable } from "@caucus/base";
 import { MEMBER_URI, ROOT_URI } from "../certificates/authority.ts";
@@ -49,8 +49,10 @@ export function identify(
   material: SecurityMaterial,
   isBetweenPeers: boolean,
 ): TlsIdentity {
-  const certificate = socket.getPeerX509Certificate();
-  if (certificate === undefined) return NOBODY;
+  // In Node 20, `getPeerX509Certificate` never frees the rest of the chain, which anybody can send.
+  const bytes: Buffer | undefined = socket.getPeerCertificate()?.raw;
+  if (bytes === undefined) return NOBODY;
+  const certificate = new X509Certificate(bytes);
   if (!socket.authorized)
     return unverified(certificate, String(socket.authorizationError), material);
   const { peer, ring } = material;
