@@ -260,7 +260,7 @@ async function registerRoutes(
   // Each long poll listens to it.
   setMaxListeners(0, stopping);
   compileSchemasOnDemand(app);
-  await acceptWebSockets(app);
+  await acceptWebSockets(app, config.headersTimeoutMs);
   acceptJsonBodies(app, config.slices);
   nameCluster(app, config.service);
   guardAgainstBrowsers(app, config.corsOrigins);

@@ -43,6 +43,12 @@ export function installSniffer(server: Server, options: SnifferOptions): (socket
   };
   /** `security` is undefined inside of TLS, and on a node without a secret. */
   const receive = (socket: Socket, security: NodeSecurity | undefined): void => {
+    // H36: a connection that was reset has no address, and would not count as its client's. Node
+    // remembers an address that was read once.
+    if (socket.remoteAddress === undefined) {
+      socket.destroy();
+      return;
+    }
     connections.arrived(socket);
     sniff(socket, timeoutMs, (isHttp2, bytes, handOver) => {
       const isWatching = !isHttp2 && beginsWatching(bytes);

@@ -111,3 +111,15 @@ test("H121: a stopping server answers what still arrives, and ends unfinished ha
   await Promise.all([closing, unfinished.closed]);
   assert.deepEqual(security.counts().handshakeFailures, { timeout: 0, protocol: 0, closed: 1 });
 });
+
+test("H121: a WebSocket handshake that is never answered does not keep its place", async (t) => {
+  const { address, server } = await serve(
+    t,
+    { headersTimeoutMs: 300, connectionTimeoutMs: 300 },
+    "mixed",
+  );
+  const upgrade =
+    "GET /api/socket HTTP/1.1\r\nHost: localhost\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n";
+  await Promise.all([root, undefined].map((tls) => say(address, [READ + upgrade], tls)));
+  await eventually("no place is taken", () => server.connections.counts().http.open === 0);
+});

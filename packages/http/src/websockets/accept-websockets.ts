@@ -12,7 +12,10 @@ const RECEIVED_BYTES_MAX = 64 * 1_024;
  * Call this before adding any hook that may refuse a request. Otherwise the connections of refused
  * handshakes stay open: Node no longer manages them, and only the WebSocket library closes them.
  */
-export async function acceptWebSockets(app: TypedApp): Promise<void> {
+export async function acceptWebSockets(app: TypedApp, handshakeMs: number): Promise<void> {
+  // A handshake may never be answered: it was pipelined, or its TLS connection was reset, after which
+  // a write can stay pending. Whoever accepts a WebSocket turns this timeout off.
+  app.server.on("upgrade", ({ socket }) => socket.setTimeout(handshakeMs, () => socket.destroy()));
   await app.register(websocket, {
     options: { maxPayload: RECEIVED_BYTES_MAX, handleProtocols: chooseProtocol },
     // The library itself closes a client that breaks the protocol, with the matching code.
