@@ -2,6 +2,7 @@
  * A small HTTP/1.1 load generator. It uses raw sockets to leave the machine's CPU to the cluster.
  * Each connection has one request in flight.
  */
+import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { performance } from "node:perf_hooks";
 import { connect as connectTls } from "node:tls";
@@ -20,6 +21,8 @@ export interface HttpLoad {
   readonly durationMs: number;
   /** The most requests per second, of all connections together. Default: no limit. */
   readonly perSecondMax?: number;
+  /** Called when all connections are open, and the time begins. */
+  readonly connected?: (() => void) | undefined;
   /** The next request of a connection; undefined ends the connection early. */
   readonly request: (connection: number, count: number) => HttpRequest | undefined;
 }
@@ -51,10 +54,14 @@ const ANSWER_BYTES_MAX = 4 * 1024 * 1024;
 /** Runs for `durationMs`. Any answer other than a 200 ends the run with an error that quotes it. */
 export async function runHttpLoad(load: HttpLoad): Promise<LoadResult> {
   const latenciesMs: number[] = [];
+  const sockets = await Promise.all(
+    Array.from({ length: load.connections }, (_, connection) => open(targetAt(load, connection))),
+  );
+  load.connected?.();
   const endMs = performance.now() + load.durationMs;
   await Promise.all(
-    Array.from({ length: load.connections }, (_, connection) =>
-      runConnection(load, connection, endMs, latenciesMs),
+    sockets.map((socket, connection) =>
+      runConnection(load, socket, connection, endMs, latenciesMs),
     ),
   );
   latenciesMs.sort((left, right) => left - right);
@@ -67,15 +74,25 @@ export async function runHttpLoad(load: HttpLoad): Promise<LoadResult> {
   };
 }
 
+function targetAt({ targets }: HttpLoad, connection: number): HttpTarget {
+  return targets[connection % targets.length] as HttpTarget;
+}
+
+async function open(target: HttpTarget): Promise<Socket> {
+  const socket = target.ca === undefined ? connect(target) : connectTls(target);
+  await once(socket, target.ca === undefined ? "connect" : "secureConnect");
+  return socket.setNoDelay();
+}
+
 function runConnection(
   load: HttpLoad,
+  socket: Socket,
   connection: number,
   endMs: number,
   latenciesMs: number[],
 ): Promise<void> {
-  const target = load.targets[connection % load.targets.length] as HttpTarget;
+  const target = targetAt(load, connection);
   return new Promise((resolve, reject) => {
-    const socket = (target.ca === undefined ? connect(target) : connectTls(target)).setNoDelay();
     let received = Buffer.alloc(0);
     let count = 0;
     let sentMs = 0;
@@ -98,7 +115,7 @@ function runConnection(
       writeRequest(socket, target, request);
     };
     socket.once("error", reject);
-    socket.on(target.ca === undefined ? "connect" : "secureConnect", send);
+    send();
     socket.on("data", (chunk) => {
       received = received.length === 0 ? chunk : Buffer.concat([received, chunk]);
       const length = answerLength(received);

@@ -65,8 +65,10 @@ async function measure(
   durationMs: number,
 ): Promise<Measurement> {
   const usedMs = (): number => system.nodes.reduce((sum, { pid }) => sum + processorMs(pid), 0);
-  const before = usedMs();
-  const result = await load(system, measured, durationMs);
+  let before = 0;
+  const result = await load(system, measured, durationMs, () => {
+    before = usedMs();
+  });
   const operations = (result.perSecond * durationMs) / 1_000;
   return { ...result, processorMicros: ((usedMs() - before) * 1_000) / operations };
 }
@@ -75,12 +77,14 @@ function load(
   { nodes, requests }: System,
   { at, connections, operation, valueBytes }: BenchCase,
   durationMs: number,
+  connected?: () => void,
 ): Promise<LoadResult> {
   const value = textOf(valueBytes);
   return runHttpLoad({
     targets: at === "leader" ? nodes.slice(0, 1) : nodes,
     connections,
     durationMs,
+    connected,
     request: (connection, count) => {
       const key = `key-${(connection * 31 + count) % KEYS}`;
       return requestOf(requests, operation, count, key, value);

@@ -17,6 +17,7 @@ import { measureCase, type RoundsOptions } from "../product/rounds.ts";
 import type { System } from "../product/system.ts";
 import { tableHead, tableLines } from "../product/table.ts";
 
+const FLOOD_ROUNDS = 7;
 const CALLS = 100_000;
 
 export async function benchSecured(args: readonly string[]): Promise<void> {
@@ -27,7 +28,7 @@ export async function benchSecured(args: readonly string[]): Promise<void> {
   ]);
   await measureBare(options.rounds);
   await measureChecks();
-  await measureFlood(options.rounds);
+  await measureFlood();
 }
 
 /** What TLS alone costs. */
@@ -106,7 +107,7 @@ function microsOf(isAllowed: () => boolean): string {
 }
 
 /** What 1,000 bad tokens a second from the same address do to reads with a good one. */
-async function measureFlood({ durationMs, rounds }: RoundsOptions): Promise<void> {
+async function measureFlood(): Promise<void> {
   const system = await startSecuredCaucus("secured");
   const [target] = system.nodes as readonly HttpTarget[] as [HttpTarget];
   const agent = new Agent({ ca: target.ca, keepAlive: true, maxSockets: 64 });
@@ -121,11 +122,11 @@ async function measureFlood({ durationMs, rounds }: RoundsOptions): Promise<void
   const load = {
     targets: [target],
     connections: 16,
-    durationMs,
+    durationMs: 1_500,
     request: () => CAUCUS_REQUESTS.linearizableRead("a"),
   };
   const ratios: number[] = [];
-  for (let round = 0; round < rounds; round++) {
+  for (let round = 0; round < FLOOD_ROUNDS; round++) {
     const quiet = await runHttpLoad(load);
     let dueMs = performance.now();
     const timer = setInterval(() => {
