@@ -80,10 +80,10 @@ export class CheckedService implements KeyValues, Leases {
     if (judge.objection(demands) !== undefined) await judge.checkAnew(demands);
     judge.countWrite(() => encodeCommand(command).length);
     try {
-      const written = await this.#service.write(command, {
-        ...options,
-        principal: judge.principal,
-      });
+      const written = await this.#service.write(
+        command,
+        withFields(options, { principal: judge.principal }),
+      );
       judge.used?.({ demands, isWrite: true, revision: written.result.revision });
       return written;
     } catch (thrown) {
@@ -195,6 +195,14 @@ export class CheckedService implements KeyValues, Leases {
   #recent<Options extends ReadOptions>(options: Options): Options {
     if (options.consistency !== "local" || !this.#judge.isRevocable) return options;
     const { maxStaleMs = RIGHTS_STALE_MS_MAX } = options;
-    return { ...options, maxStaleMs: Math.min(maxStaleMs, RIGHTS_STALE_MS_MAX) };
+    return withFields(options, { maxStaleMs: Math.min(maxStaleMs, RIGHTS_STALE_MS_MAX) });
   }
+}
+
+/** A spread that adds a field is slow in Node.js 20, and so is reading its result: 4 % of a read. */
+function withFields<Options extends object>(
+  options: Options,
+  fields: ReadOptions | WriteOptions,
+): Options {
+  return Object.assign({}, options, fields);
 }
