@@ -23,7 +23,7 @@ const OPERATIONS = 10_000;
 const WORKERS = 25;
 const CLOCK_STEP_MS = 600_000;
 
-function clientOf({ apiAddress, tls }: NodeProcess, token?: () => string): Client {
+function clientOf({ apiAddress, tls }: NodeProcess, token?: string): Client {
   const transport = nodeTransport(token === undefined ? tls : { ca: tls?.ca });
   return createClient({
     endpoints: [`https://${apiAddress}`],
@@ -63,7 +63,7 @@ async function work(
     roles: ["app"],
     ttlMs: CLOCK_STEP_MS / 2,
   });
-  const client = clientOf(node, () => dice.pick([jwt, token]));
+  const clients = [clientOf(node, jwt), clientOf(node, token)];
   const operate = (): Promise<unknown> => {
     const key = `${dice.pick(["a", "b"])}/${dice.between(1, 200)}`;
     if (dice.chance(0.01)) return auth.setQuota("a/", { keysMax: dice.between(50, 200) });
@@ -72,6 +72,7 @@ async function work(
         grants: [{ allow: ["write", "delete"], prefix: dice.pick(["", "a/"]) }],
       });
     }
+    const client = dice.pick(clients);
     return dice.chance(0.3) ? client.delete(key) : client.write(key, "value");
   };
   const worker = async (): Promise<void> => {

@@ -41,7 +41,8 @@ export class AccessControl {
   readonly #touchedMs = new Map<string, number>();
   readonly #catchUps = new Map<number, Promise<unknown>>();
   #counters: StateCounters | undefined;
-  #date = { dateMs: 0, atMs: Number.NEGATIVE_INFINITY };
+  #askedMs = Number.NEGATIVE_INFINITY;
+  #dateOffsetMs: number | undefined;
 
   constructor(parts: AccessControlParts) {
     this.#parts = parts;
@@ -60,17 +61,20 @@ export class AccessControl {
     return this.#latest().auth;
   }
 
-  /** The cluster's date. While the voters' clocks disagree, this node's own has to do. */
+  /**
+   * The cluster's date. While the voters' clocks disagree, it goes on from their last agreement, as the
+   * replicated date does. Only a node that knows of none has to trust its own clock.
+   */
   dateMs(): number {
     const { agreedDateMs, clock } = this.#parts;
-    const atMs = clock.monotonicMs();
-    if (atMs - this.#date.atMs >= DATE_EVERY_MS) {
-      this.#date = {
-        atMs,
-        dateMs: agreedDateMs() || Math.max(clock.wallMs(), this.#latest().dateMs),
-      };
+    const nowMs = clock.monotonicMs();
+    if (nowMs - this.#askedMs >= DATE_EVERY_MS) {
+      this.#askedMs = nowMs;
+      const agreedMs = agreedDateMs();
+      if (agreedMs !== 0) this.#dateOffsetMs = agreedMs - nowMs;
     }
-    return Math.floor(this.#date.dateMs + atMs - this.#date.atMs);
+    if (this.#dateOffsetMs !== undefined) return Math.floor(nowMs + this.#dateOffsetMs);
+    return Math.floor(Math.max(clock.wallMs(), this.#latest().dateMs));
   }
 
   view(): AuthView & { readonly state: StateReader } {
