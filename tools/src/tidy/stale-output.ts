@@ -12,6 +12,8 @@ export function staleOutput(repository: Repository): Problem[] {
 export function staleFiles(repository: Repository): string[] {
   return [...repository.paths].filter((path) => {
     if (!isBuilt(path) || !/\.(js|d\.ts)(\.map)?$/.test(path)) return false;
+    // The bundle is made anew by each build, from many sources.
+    if (path.includes("/dist/bundle/")) return false;
     const compiled = path.replace(/\.(?:js|d\.ts)(?:\.map)?$/, ".js");
     return !repository.paths.has(sourceOf(compiled));
   });
