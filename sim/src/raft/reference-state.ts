@@ -8,6 +8,7 @@ import {
   type Command,
   decodeCommand,
   type KeyRecord,
+  listLeaseKeys,
   listRecords,
   openEnvelope,
   PendingState,
@@ -85,6 +86,11 @@ export class ReferenceState {
   /** Whether a lease exists now. */
   hasLease(lease: bigint): boolean {
     return readLease(this.#image, lease) !== undefined;
+  }
+
+  /** The keys that the index of a lease lists now. */
+  keysOf(lease: bigint): readonly string[] {
+    return listLeaseKeys(this.#image, lease, NO_KEY, KEYS_MAX).map((key) => keyText(key));
   }
 
   /** The records after the last entry. */

@@ -234,7 +234,7 @@ test("K51 Keys Die With Leases: a key whose lease is gone, and one deleted with 
   const { current } = afterCommands(commands).reference;
   /** The lease has a key, and then `ended` ends. */
   const judge = (hasLease: boolean, ended: bigint): number => {
-    const state = { current, hasLease: () => hasLease };
+    const state = { current, hasLease: () => hasLease, keysOf: () => [] };
     return objections(
       (report) => keysDieWithLeases(report, state),
       (checker) => {

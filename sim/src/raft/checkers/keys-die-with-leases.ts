@@ -7,7 +7,7 @@ import type { RaftChecker } from "./raft-checker.ts";
 /** K51: the end of a lease deletes the keys that belong to it, and no others. */
 export function keysDieWithLeases(
   report: Report,
-  reference: Pick<ReferenceState, "current" | "hasLease">,
+  reference: Pick<ReferenceState, "current" | "hasLease" | "keysOf">,
 ): RaftChecker {
   let judged = 0;
   let before: KeyRecords = new Map();
@@ -19,6 +19,14 @@ export function keysDieWithLeases(
       for (const [key, { lease }] of after) {
         if (lease === 0n || reference.hasLease(lease)) continue;
         report(`after entry ${entry.index}, ${key} belongs to lease ${lease}, which is not there`);
+      }
+      for (const [key, { lease }] of before) {
+        const hasLeft = lease !== 0n && after.get(key)?.lease !== lease;
+        if (hasLeft && reference.keysOf(lease).includes(key)) {
+          report(
+            `after entry ${entry.index}, lease ${lease} still lists ${key}, which has left it`,
+          );
+        }
       }
       const ended = endedLease(entry);
       for (const [key, { lease }] of before) {
