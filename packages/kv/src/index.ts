@@ -2,13 +2,11 @@
 export type { ApplyOutcome } from "./core/apply.ts";
 export { applyEnvelope } from "./core/apply.ts";
 export type {
-  AuditHeadRecord,
   AuthRecord,
   AuthTable,
   Quota,
   RecordIn,
   TokenRecord,
-  UserRecord,
 } from "./core/auth/auth-command.ts";
 export { listAuthRecords, readAuthRecord } from "./core/auth/auth-records.ts";
 export {
@@ -96,7 +94,7 @@ export {
 export type { Comparison } from "./core/keys/comparison.ts";
 export type { KeyRange, KeySelection } from "./core/keys/key-range.ts";
 export { getRecord } from "./core/keys/key-records.ts";
-export { describeKeys, simplify } from "./core/keys/key-text.ts";
+export { simplify } from "./core/keys/key-text.ts";
 export type { KeyEntry, KeyPage, ListQuery, NodeAddress } from "./core/keys/query.ts";
 export {
   currentRevision,
@@ -190,7 +188,7 @@ export type { TaggedCommand } from "./wire/command-codec.ts";
 export { decodeCommand, encodeCommand } from "./wire/command-codec.ts";
 export { encodeEnvelope, isEnvelope, openEnvelope, wrapCommand } from "./wire/envelope-codec.ts";
 export { KNOWN_STATE_LEVEL, NewerFormatError } from "./wire/format-version.ts";
-export { AS_MEMBER, decodePrincipal, encodePrincipal } from "./wire/principal-codec.ts";
+export { AS_MEMBER, encodePrincipal } from "./wire/principal-codec.ts";
 export { decodeRecord, encodeRecord } from "./wire/record-codec.ts";
 export { decodeResult, encodeResult } from "./wire/result-codec.ts";
 export {

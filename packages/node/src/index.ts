@@ -11,7 +11,6 @@ export type {
 export { stringifySnapshot } from "@caucus/chitchat";
 export type {
   AcquireLock,
-  AuditHeadRecord,
   AuthRecord,
   AuthTable,
   ClaimResult,
@@ -42,7 +41,6 @@ export type {
   TokenRecord,
   Transact,
   TransactResult,
-  UserRecord,
 } from "@caucus/kv";
 export {
   BUILT_IN_ROLES,
@@ -51,7 +49,6 @@ export {
   claimKey,
   claimRange,
   compareBytes,
-  describeKeys,
   EXPIRED_CREDENTIAL,
   expiryOf,
   guardedBy,
