@@ -17,6 +17,7 @@ export { formatIp, isLoopback, parseIp } from "./ip-address.ts";
 export { listenError, listenFailureText } from "./listen-error.ts";
 export type { LogFields, Logger } from "./logger.ts";
 export { silentLogger } from "./logger.ts";
+export { putNewest } from "./newest-entries.ts";
 export type { NumberDeclaration, NumberOptions, NumberRange, Partially } from "./options.ts";
 export {
   defaultsOf,

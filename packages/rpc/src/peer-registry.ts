@@ -1,3 +1,4 @@
+import { putNewest } from "@caucus/base";
 import type { Member, MemberKey } from "@caucus/raft";
 import type { ReceiptBook } from "./receipt-book.ts";
 
@@ -56,11 +57,7 @@ export class PeerRegistry {
 
   /** Call after a handshake with `key` in either direction. */
   recordHandshake(key: MemberKey, startCounter: number, rpcAddress: string): void {
-    // Delete first, so that the map stays in the order of the latest handshakes.
-    this.#peers.delete(key);
-    this.#peers.set(key, { startCounter, rpcAddress, contactMs: this.#nowMs() });
-    const oldest = this.#peers.keys().next();
-    if (this.#peers.size > PEERS_MAX && !oldest.done) this.#peers.delete(oldest.value);
+    putNewest(this.#peers, key, { startCounter, rpcAddress, contactMs: this.#nowMs() }, PEERS_MAX);
   }
 
   /** Call when something has arrived from `key`. */

@@ -7,6 +7,7 @@
  * content is older than it was, no matter how often the node has been started since. Members share
  * what they know about all disks, and known numbers never decrease.
  */
+import { putNewest } from "@caucus/base";
 import type { MemberKey, Receipts, ReceiptTable } from "@caucus/raft";
 
 /**
@@ -82,10 +83,7 @@ export class ReceiptBook {
     const last = this.#given.get(holder);
     if (last?.startCounter === startCounter && !anew) return last.number;
     const number = ++this.#lastGiven;
-    this.#given.delete(holder);
-    this.#given.set(holder, { startCounter, number });
-    const [oldest] = this.#given.keys();
-    if (this.#given.size > HOLDERS_MAX && oldest !== undefined) this.#given.delete(oldest);
+    putNewest(this.#given, holder, { startCounter, number }, HOLDERS_MAX);
     return number;
   }
 

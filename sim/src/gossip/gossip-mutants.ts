@@ -134,7 +134,11 @@ const MEMBERS: readonly Mutant[] = [
   ),
   mutant(
     "echo of a forgotten node taken in",
-    chitchat("core/cluster-state", "this.#forgotten.set(key, state.heartbeat);", ""),
+    chitchat(
+      "core/cluster-state",
+      "putNewest(this.#forgotten, key, state.heartbeat, this.#limits.forgottenNodesMax);",
+      "",
+    ),
   ),
   mutant(
     "earlier life not noticed",

@@ -3,9 +3,8 @@
  * can be forged, so a long reply could flood a victim that never sent anything. Only proved
  * addresses therefore get long replies.
  */
-import { nextInteger, type Rng } from "@caucus/base";
+import { nextInteger, putNewest, type Rng } from "@caucus/base";
 import { DATAGRAM_BYTES_MAX } from "../wire/limits.ts";
-import { putNewest } from "./newest-entries.ts";
 import { formatSocketAddress, type SocketAddress } from "./socket-address.ts";
 
 /**

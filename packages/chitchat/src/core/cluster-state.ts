@@ -2,6 +2,7 @@
  * All known nodes, including this one. Their number and size are limited, because any host can send
  * datagrams that name new nodes.
  */
+import { putNewest } from "@caucus/base";
 import { encodeId } from "../wire/chitchat-id-codec.ts";
 import { DIGEST_ENTRY_BYTES, DIGEST_HEADER_BYTES } from "../wire/digest-codec.ts";
 import type { ChitchatConfig } from "./chitchat-config.ts";
@@ -186,11 +187,7 @@ export class ClusterState {
   forget(key: string): NodeState | undefined {
     const state = this.remove(key);
     if (state === undefined) return undefined;
-    this.#forgotten.delete(key);
-    this.#forgotten.set(key, state.heartbeat);
-    if (this.#forgotten.size > this.#limits.forgottenNodesMax) {
-      this.#forgotten.delete(this.#forgotten.keys().next().value as string);
-    }
+    putNewest(this.#forgotten, key, state.heartbeat, this.#limits.forgottenNodesMax);
     return state;
   }
 

@@ -1,4 +1,4 @@
-import { CaucusError, TokenBucket } from "@caucus/base";
+import { CaucusError, putNewest, TokenBucket } from "@caucus/base";
 import type { FastifyRequest } from "fastify";
 import { clientNetwork } from "../client-network.ts";
 
@@ -28,10 +28,9 @@ export class FailureThrottle {
   failed(request: FastifyRequest): void {
     const address = addressOf(request);
     const allowance = { perSecond: FAILURES_PER_MINUTE / 60, burst: FAILURES_PER_MINUTE };
-    const bucket =
-      this.#buckets.get(address) ?? new TokenBucket(allowance, () => performance.now());
-    const [oldest = ""] = this.#buckets.set(address, bucket).keys();
-    if (this.#buckets.size > ADDRESSES_MAX) this.#buckets.delete(oldest);
+    const known = this.#buckets.get(address);
+    const bucket = known ?? new TokenBucket(allowance, () => performance.now());
+    if (known === undefined) putNewest(this.#buckets, address, bucket, ADDRESSES_MAX);
     bucket.spend(1);
   }
 }

@@ -1,4 +1,4 @@
-import { CaucusError, type Clock, TokenBucket } from "@caucus/base";
+import { CaucusError, type Clock, putNewest, TokenBucket } from "@caucus/base";
 import type { Permissions } from "@caucus/kv";
 
 /** Beyond this, the bucket that was made first is forgotten, and its user starts afresh. */
@@ -48,12 +48,10 @@ export class UserMeters {
   #bucket(name: string, perSecond: number): TokenBucket {
     const known = this.#buckets.get(name);
     if (known !== undefined) return known;
-    const [oldest = ""] = this.#buckets.keys();
-    if (this.#buckets.size >= BUCKETS_MAX) this.#buckets.delete(oldest);
     const bucket = new TokenBucket({ perSecond, burst: perSecond }, () =>
       this.#clock.monotonicMs(),
     );
-    this.#buckets.set(name, bucket);
+    putNewest(this.#buckets, name, bucket, BUCKETS_MAX);
     return bucket;
   }
 }

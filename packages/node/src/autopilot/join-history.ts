@@ -1,4 +1,4 @@
-import type { Clock } from "@caucus/base";
+import { type Clock, putNewest } from "@caucus/base";
 import type { LogIndex, MemberKey } from "@caucus/raft";
 import type { JoinRequest } from "@caucus/rpc";
 
@@ -68,9 +68,6 @@ export class JoinHistory {
   }
 
   #put(key: MemberKey, record: JoinRecord): void {
-    this.#records.delete(key);
-    this.#records.set(key, record);
-    const [oldest] = this.#records.keys();
-    if (this.#records.size > KEYS_MAX && oldest !== undefined) this.#records.delete(oldest);
+    putNewest(this.#records, key, record, KEYS_MAX);
   }
 }

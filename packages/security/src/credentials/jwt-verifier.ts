@@ -6,6 +6,7 @@ import {
   OptionProblems,
   type Partially,
   pickDeclared,
+  putNewest,
   silentLogger,
 } from "@caucus/base";
 import {
@@ -150,11 +151,7 @@ export class JwtVerifier {
     // The key may have been removed while the JWT waited.
     const ended = this.whyEnded(found);
     if (ended !== undefined) return refused(ended);
-    if (this.#cache.size >= this.#config.jwtCachedMax) {
-      const [oldest = ""] = this.#cache.keys();
-      this.#cache.delete(oldest);
-    }
-    this.#cache.set(digest, found);
+    putNewest(this.#cache, digest, found, this.#config.jwtCachedMax);
     return { kind: "verified", jwt: found };
   }
 }

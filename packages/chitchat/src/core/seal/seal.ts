@@ -3,6 +3,7 @@
  * believed if it is authentic, arrives for the first time, and repeats a recent stamp of this run of
  * this node. A sender that has no such stamp gets one in a greeting (docs/decisions/0032).
  */
+import { putNewest } from "@caucus/base";
 import { isPlainMessage } from "../../wire/message-codec.ts";
 import {
   ADDRESSEE_BYTES,
@@ -13,7 +14,6 @@ import {
   type Stamp,
   shortCounter,
 } from "../../wire/seal-codec.ts";
-import { putNewest } from "../newest-entries.ts";
 import { formatSocketAddress, type SocketAddress } from "../socket-address.ts";
 import { type KeyMismatch, KeyMismatches } from "./key-mismatches.ts";
 import { OwnSession } from "./own-session.ts";
