@@ -8,11 +8,13 @@ import { systemCode } from "./command/exit-codes.ts";
  * created.
  */
 export function makeDirectory(path: string): void {
+  // Asked first, because another process may create the parent just after the attempt has failed.
+  const hadParent = isDirectory(dirname(path));
   try {
     mkdirSync(path);
   } catch (thrown) {
     if (isDirectory(path)) return;
-    if (systemCode(thrown) !== "ENOENT" || isDirectory(dirname(path))) throw thrown;
+    if (systemCode(thrown) !== "ENOENT" || hadParent) throw thrown;
     makeDirectory(dirname(path));
     makeDirectory(path);
   }

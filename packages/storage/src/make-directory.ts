@@ -9,12 +9,14 @@ const MODE = 0o700;
  * which never returns if a file system such as /proc reports "not found" for a new name.
  */
 export async function makeDirectory(path: string): Promise<void> {
+  // Asked first, because another process may create the parent just after the attempt has failed.
+  const hadParent = await isDirectory(dirname(path));
   try {
     await mkdir(path, MODE);
   } catch (thrown) {
     if (await isDirectory(path)) return;
     const isParentMissing = (thrown as NodeJS.ErrnoException).code === "ENOENT";
-    if (!isParentMissing || (await isDirectory(dirname(path)))) throw thrown;
+    if (!isParentMissing || hadParent) throw thrown;
     await makeDirectory(dirname(path));
     await makeDirectory(path);
   }
