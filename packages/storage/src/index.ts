@@ -1,4 +1,7 @@
 export { divergedAdvice, forgetfulAdvice } from "./data-directory.ts";
+export { discardStorage } from "./database/discard-data.ts";
+export type { StorageOptions, TableFilesLimit } from "./database/open-storage.ts";
+export { openStorage } from "./database/open-storage.ts";
 export type { Fence, FenceCheck, LogPosition, RecoveredLog } from "./fence/fence.ts";
 export { checkFence, decodeFence, encodeFence, lowerFence, newFence } from "./fence/fence.ts";
 export type { FenceWrite } from "./fence/fence-slots.ts";
@@ -17,9 +20,6 @@ export { FIRST_GENERATION, StorageImage } from "./memory/storage-image.ts";
 export type { OpenedStorage, StorageCounts, StorageMeter } from "./ports.ts";
 export { isDataDirectory } from "./recognize-data.ts";
 export { ROCKSDB_PLATFORMS } from "./rocksdb/binding.ts";
-export { discardStorage } from "./rocksdb/discard-data.ts";
-export type { StorageOptions, TableFilesLimit } from "./rocksdb/open-storage.ts";
-export { openStorage } from "./rocksdb/open-storage.ts";
 export type {
   FenceStep,
   Journal,

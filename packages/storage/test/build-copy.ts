@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 /** A copy of this build that a test can modify. */
 export interface BuildCopy {
   readonly writerProgram: string;
-  /** Path of the compiled src/rocksdb/writer-thread.ts. */
+  /** Path of the compiled src/database/writer-thread.ts. */
   readonly writerThread: string;
 }
 
@@ -33,6 +33,6 @@ export async function copyBuild(
   }
   return {
     writerProgram: join(storage, "dist", "test", "writer-program.js"),
-    writerThread: join(storage, "dist", "src", "rocksdb", "writer-thread.js"),
+    writerThread: join(storage, "dist", "src", "database", "writer-thread.js"),
   };
 }

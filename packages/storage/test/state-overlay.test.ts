@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { DatabaseStateStore } from "../src/database/database-state-store.ts";
 import { Generations } from "../src/generation-install.ts";
 import { loadRocksBinding } from "../src/rocksdb/binding.ts";
 import { RocksDatabase } from "../src/rocksdb/rocks-database.ts";
-import { RocksStateStore } from "../src/rocksdb/rocks-state-store.ts";
 import type { Journal, JournalCallback } from "../src/storage-write.ts";
 import { temporaryDirectory } from "./child-process.ts";
 
@@ -18,7 +18,7 @@ test("S1: an older write that is taken does not uncover what a newer one has rep
       append: (_write, _durable, written) => void taken.push(written),
       flush: () => undefined,
     };
-    const store = new RocksStateStore(database, journal, new Generations(1));
+    const store = new DatabaseStateStore(database, journal, new Generations(1));
     const shown = (): unknown => [
       store.get(KEY)?.[0],
       store.scan({ from: KEY, to: undefined, limit: 9 }).map(({ value }) => value[0]),

@@ -1,4 +1,5 @@
 import { assert } from "@caucus/base";
+import { LOG_COLUMN, STATE_COLUMN } from "../database/key-layout.ts";
 import type {
   Column,
   DatabaseContext,
@@ -6,7 +7,6 @@ import type {
   IteratorOptions,
   RocksBinding,
 } from "./binding.ts";
-import { LOG_COLUMN, STATE_COLUMN } from "./key-layout.ts";
 
 /**
  * Small memtables also keep the write-ahead log small, because RocksDB deletes that log once both

@@ -19,16 +19,16 @@ import type { LogTail } from "../log/log-tail.ts";
 import { makeDirectory } from "../make-directory.ts";
 import { FIRST_GENERATION } from "../memory/storage-image.ts";
 import type { OpenedStorage } from "../ports.ts";
+import { loadRocksBinding, type RocksBinding } from "../rocksdb/binding.ts";
+import { RocksDatabase } from "../rocksdb/rocks-database.ts";
 import { storageFailure } from "../storage-failure.ts";
 import type { FenceStep } from "../storage-write.ts";
-import { loadRocksBinding, type RocksBinding } from "./binding.ts";
+import { DatabaseLogStore, ENTRY_CACHE_BYTES } from "./database-log-store.ts";
+import { DatabaseStateStore } from "./database-state-store.ts";
+import { DatabaseWriter, startWriterThread } from "./database-writer.ts";
 import { generationKey, STATE_FROM, STATE_TO } from "./key-layout.ts";
 import type { MetaRecord } from "./meta-record.ts";
 import { readMeta, recoverLog } from "./recover-log.ts";
-import { RocksDatabase } from "./rocks-database.ts";
-import { ENTRY_CACHE_BYTES, RocksLogStore } from "./rocks-log-store.ts";
-import { RocksStateStore } from "./rocks-state-store.ts";
-import { RocksWriter, startWriterThread } from "./rocks-writer.ts";
 
 /**
  * Limits the number of table files. A database with more of them is refused with `conflict`,
@@ -201,7 +201,7 @@ async function startStores(
   tail: LogTail,
   options: StorageOptions,
 ): Promise<OpenedStorage> {
-  const writer = new RocksWriter(meta, options.onPoisoned ?? (() => undefined));
+  const writer = new DatabaseWriter(meta, options.onPoisoned ?? (() => undefined));
   const start = { handle: database.handle, fencePath: directory.fence };
   const thread = startWriterThread(writer, start);
   const generations = new Generations(meta.generation);
@@ -216,14 +216,14 @@ async function startStores(
     await thread.close();
     throw error;
   }
-  const logStore = new RocksLogStore(
+  const logStore = new DatabaseLogStore(
     database,
     tail,
     writer,
     generations,
     options.entryCacheBytes ?? ENTRY_CACHE_BYTES,
   );
-  const stateStore = new RocksStateStore(database, writer, generations);
+  const stateStore = new DatabaseStateStore(database, writer, generations);
   const identityFile = new IdentityFile(directory.identity, identity);
   let closing: Promise<void> | undefined;
   const close = async (): Promise<void> => {

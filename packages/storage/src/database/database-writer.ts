@@ -32,7 +32,7 @@ interface QueuedWrite {
   readonly written: JournalCallback | undefined;
 }
 
-/** The writer thread, as RocksWriter sees it. */
+/** The writer thread, as DatabaseWriter sees it. */
 export interface WriterPort {
   post(request: WriterRequest, transfer: readonly ArrayBuffer[]): void;
 }
@@ -41,7 +41,7 @@ export interface WriterPort {
  * The main thread's side of the writer thread. Numbers the writes, sends all writes of one turn
  * together, and calls their callbacks in order. Never blocks.
  */
-export class RocksWriter implements Journal {
+export class DatabaseWriter implements Journal {
   readonly #encoder: WriteEncoder;
   readonly #onPoisoned: (error: Error) => void;
   #port: WriterPort | undefined;
@@ -201,7 +201,7 @@ export class RocksWriter implements Journal {
  * `close` never rejects.
  */
 export function startWriterThread(
-  writer: RocksWriter,
+  writer: DatabaseWriter,
   start: WriterStart,
 ): { close(): Promise<void> } {
   const thread = new Worker(new URL("./writer-thread.js", import.meta.url), { workerData: start });

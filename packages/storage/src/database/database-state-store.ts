@@ -9,11 +9,11 @@ import type {
 } from "@caucus/kv";
 import { bytesToText } from "../bytes-text.ts";
 import { GenerationInstall, type Generations } from "../generation-install.ts";
+import type { RocksDatabase, RocksRow } from "../rocksdb/rocks-database.ts";
 import type { Journal } from "../storage-write.ts";
+import { DatabaseSnapshot } from "./database-snapshot.ts";
 import { GENERATION_PREFIX_BYTES, generationKey, stateKey } from "./key-layout.ts";
 import { ReadCache } from "./read-cache.ts";
-import type { RocksDatabase, RocksRow } from "./rocks-database.ts";
-import { RocksSnapshot } from "./rocks-snapshot.ts";
 import { type Unwritten, UnwrittenChanges } from "./unwritten-changes.ts";
 
 const SCAN_PAGE_RECORDS = 128;
@@ -23,13 +23,13 @@ const SCAN_PAGE_BYTES: number = 1024 * 1024;
  * The state in RocksDB. Reads go through an overlay with the changes that
  * RocksDB does not have yet.
  */
-export class RocksStateStore implements StateStore {
+export class DatabaseStateStore implements StateStore {
   readonly #database: RocksDatabase;
   readonly #journal: Journal;
   readonly #generations: Generations;
   readonly #cache: ReadCache = new ReadCache();
   readonly #overlay: UnwrittenChanges = new UnwrittenChanges();
-  readonly #snapshots: Set<RocksSnapshot> = new Set();
+  readonly #snapshots: Set<DatabaseSnapshot> = new Set();
   #durableWrites = 0;
 
   constructor(database: RocksDatabase, journal: Journal, generations: Generations) {
@@ -99,7 +99,7 @@ export class RocksStateStore implements StateStore {
 
   snapshot(): StateSnapshot {
     const generation = this.#generations.inForce;
-    const snapshot: RocksSnapshot = new RocksSnapshot(this.#database, generation, () => {
+    const snapshot: DatabaseSnapshot = new DatabaseSnapshot(this.#database, generation, () => {
       this.#snapshots.delete(snapshot);
     });
     this.#snapshots.add(snapshot);

@@ -12,10 +12,10 @@ import type { Generations } from "../generation-install.ts";
 import { EntryCache } from "../log/entry-cache.ts";
 import type { LogTail } from "../log/log-tail.ts";
 import { LogWriter } from "../log/log-writer.ts";
+import type { RocksDatabase } from "../rocksdb/rocks-database.ts";
 import type { Journal } from "../storage-write.ts";
 import { entryKey } from "./key-layout.ts";
 import { decodeLogRecord } from "./log-record.ts";
-import type { RocksDatabase } from "./rocks-database.ts";
 
 /** Default size limit of the recent entries kept in memory, as counted by `entryBytes`. */
 export const ENTRY_CACHE_BYTES: number = 32 * 1024 * 1024;
@@ -24,7 +24,7 @@ const READ_PAGE_BYTES: number = 1024 * 1024;
 /**
  * The log in RocksDB. Terms and recent entries come from memory, older entries from the database.
  */
-export class RocksLogStore implements LogStore {
+export class DatabaseLogStore implements LogStore {
   readonly opened: LogState;
   readonly #database: RocksDatabase;
   readonly #tail: LogTail;

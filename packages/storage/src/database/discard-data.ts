@@ -8,7 +8,7 @@ import { newFence } from "../fence/fence.ts";
 import { FenceSlots } from "../fence/fence-slots.ts";
 import { encodeIdentity, newIdentity, type StoredIdentity } from "../identity.ts";
 import { readIdentityFile } from "../identity-file.ts";
-import { loadRocksBinding } from "./binding.ts";
+import { loadRocksBinding } from "../rocksdb/binding.ts";
 import { openDatabase } from "./open-storage.ts";
 
 /**

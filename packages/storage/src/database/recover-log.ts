@@ -1,10 +1,10 @@
 import { DecodeError } from "@caucus/base";
 import { type DataDirectory, unusable } from "../data-directory.ts";
 import { LogTail } from "../log/log-tail.ts";
+import type { RocksDatabase } from "../rocksdb/rocks-database.ts";
 import { ENTRIES_TO, entryIndex, entryKey, META_KEY } from "./key-layout.ts";
 import { decodeLogRecord } from "./log-record.ts";
 import { decodeMetaRecord, type MetaRecord } from "./meta-record.ts";
-import type { RocksDatabase } from "./rocks-database.ts";
 
 const PAGE_BYTES: number = 4 * 1024 * 1024;
 

@@ -1,7 +1,7 @@
 import { assert } from "@caucus/base";
 import type { StateRecord, StateSnapshot } from "@caucus/kv";
+import type { RocksDatabase, RocksIterator } from "../rocksdb/rocks-database.ts";
 import { GENERATION_PREFIX_BYTES, generationKey, stateKey } from "./key-layout.ts";
-import type { RocksDatabase, RocksIterator } from "./rocks-database.ts";
 
 const PAGE_RECORDS = 128;
 const PAGE_BYTES: number = 256 * 1024;
@@ -10,7 +10,7 @@ const PAGE_BYTES: number = 256 * 1024;
  * Reads a generation as it was when the snapshot was opened. `next` and `get` share one iterator,
  * so that both read the same point in time. After a `get`, `next` first moves the iterator back.
  */
-export class RocksSnapshot implements StateSnapshot {
+export class DatabaseSnapshot implements StateSnapshot {
   readonly #iterator: RocksIterator;
   readonly #generation: number;
   readonly #onClose: () => void;

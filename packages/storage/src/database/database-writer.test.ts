@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it, test } from "node:test";
 import type { StorageWrite } from "../storage-write.ts";
-import { RocksWriter } from "./rocks-writer.ts";
+import { DatabaseWriter } from "./database-writer.ts";
 import type { GroupWriteRequest, WriterRequest } from "./writer-protocol.ts";
 
 const META = {
@@ -15,14 +15,14 @@ const STATE: StorageWrite = { kind: "state", generation: 1, changes: [] };
 const SYNCED: StorageWrite = { kind: "generation-seal", generation: 2 };
 
 function newWriter(): {
-  writer: RocksWriter;
+  writer: DatabaseWriter;
   posted: WriterRequest[];
   calls: string[];
   append: (name: string, write: StorageWrite) => void;
 } {
   const posted: WriterRequest[] = [];
   const calls: string[] = [];
-  const writer = new RocksWriter(META, (error) => void calls.push(`poisoned: ${error.message}`));
+  const writer = new DatabaseWriter(META, (error) => void calls.push(`poisoned: ${error.message}`));
   writer.connect({ post: (request) => void posted.push(request) });
   const append = (name: string, write: StorageWrite): void => {
     writer.append(
@@ -38,7 +38,7 @@ test("a full disk and a lack of open files can be told from other failures", () 
   const errors: Error[] = [];
   const messages = ["No space left on device: While appending", "Too many open files", "EIO"];
   for (const message of messages.map((said) => `IO error: ${said}`)) {
-    new RocksWriter(META, (error) => errors.push(error)).receive({ kind: "failed", message });
+    new DatabaseWriter(META, (error) => errors.push(error)).receive({ kind: "failed", message });
   }
   const codes = errors.map(({ cause }) => (cause as NodeJS.ErrnoException | undefined)?.code);
   assert.deepEqual(codes, ["ENOSPC", "EMFILE", undefined]);
@@ -46,7 +46,7 @@ test("a full disk and a lack of open files can be told from other failures", () 
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-describe("RocksWriter", () => {
+describe("DatabaseWriter", () => {
   it("hands over the writes of one turn together", async () => {
     const { posted, append } = newWriter();
     append("a", STATE);

@@ -8,13 +8,13 @@
 import { parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
 import { assert } from "@caucus/base";
 import { FenceFile } from "../fence/fence-file.ts";
-import type { FenceStep } from "../storage-write.ts";
 import {
   type Column,
   type DatabaseContext,
   loadRocksBinding,
   type RocksBinding,
-} from "./binding.ts";
+} from "../rocksdb/binding.ts";
+import type { FenceStep } from "../storage-write.ts";
 import { SYNC_KEY } from "./key-layout.ts";
 import { decodeOperations } from "./write-encoder.ts";
 import {
