@@ -15,8 +15,8 @@ export type { ErrorReason } from "./error-reason.ts";
 export { ERROR_REASONS, isErrorReason } from "./error-reason.ts";
 export { formatIp, isLoopback, parseIp } from "./ip-address.ts";
 export { listenError, listenFailureText } from "./listen-error.ts";
-export type { LogFields, Logger } from "./logger.ts";
-export { silentLogger } from "./logger.ts";
+export type { LogFields, Logger, LogLevel, LogLevelSwitch } from "./logger.ts";
+export { LOG_LEVELS, silentLogger } from "./logger.ts";
 export { putNewest } from "./newest-entries.ts";
 export type { NumberDeclaration, NumberOptions, NumberRange, Partially } from "./options.ts";
 export {

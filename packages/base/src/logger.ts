@@ -16,6 +16,18 @@ export interface Logger {
   error(message: string, fields?: LogFields): void;
 }
 
+/** From the most lines to the fewest. */
+export const LOG_LEVELS = ["debug", "info", "warn", "error", "silent"] as const;
+export type LogLevel = (typeof LOG_LEVELS)[number];
+
+/** Changes the level of a logger while it runs. */
+export interface LogLevelSwitch {
+  /** The level that the process started with. */
+  readonly configured: LogLevel;
+  readonly current: LogLevel;
+  set(level: LogLevel): void;
+}
+
 /** Drops everything; the default of libraries and tests. */
 export const silentLogger: Logger = {
   debug() {},

@@ -1,11 +1,11 @@
 import { createRequire } from "node:module";
 import { dirname } from "node:path";
-import type { LogFields, Logger } from "@caucus/base";
+import type { LogFields, Logger, LogLevel } from "@caucus/base";
 import { pino } from "pino";
 import type PinoPretty from "pino-pretty";
 import { ExitError, systemCode } from "./command/exit-codes.ts";
 import { makeDirectory } from "./make-directory.ts";
-import type { LogFormat, LogLevel } from "./node/node-schema.ts";
+import type { LogFormat } from "./node/node-schema.ts";
 
 /** The part of a stream that logs need. */
 export interface TextSink {

@@ -115,7 +115,7 @@ function answerPreflight(reply: FastifyReply): void {
     .header("access-control-allow-methods", "GET, HEAD, POST, PUT, DELETE")
     .header(
       "access-control-allow-headers",
-      `Content-Type, Accept, Authorization, If-Match, If-None-Match, Last-Event-ID, ${CLUSTER_HEADER}`,
+      `Content-Type, Accept, Authorization, If-Match, If-None-Match, Last-Event-ID, traceparent, tracestate, ${CLUSTER_HEADER}`,
     )
     .header("access-control-max-age", "600")
     .send();

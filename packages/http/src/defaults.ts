@@ -34,6 +34,8 @@ export interface HttpLimits {
   readonly connectionTimeoutMs: number;
   /** How long `close` waits for requests in progress before it cuts them. Default 3,000. */
   readonly closeGraceMs: number;
+  /** A request that takes this long is logged, with where its time went. Default 500. */
+  readonly slowRequestMs: number;
 }
 
 /** The default and the range of each limit and timeout. */
@@ -47,6 +49,7 @@ export const HTTP_OPTIONS: NumberOptions<HttpLimits> = {
   requestTimeoutMs: timeout(30_000),
   connectionTimeoutMs: timeout(75_000),
   closeGraceMs: timeout(3_000),
+  slowRequestMs: timeout(500),
 };
 
 function timeout(fallbackMs: number): NumberDeclaration {

@@ -4,6 +4,7 @@ import type { Duplex } from "node:stream";
 import {
   isInRange,
   type Logger,
+  type LogLevelSwitch,
   OptionProblems,
   type Partially,
   pickDeclared,
@@ -65,6 +66,8 @@ export interface HttpServerOptions extends Partially<HttpLimits> {
   /** Whether the node can be reached beyond loopback without a secret. Default false. */
   readonly isInsecure?: boolean;
   readonly logger?: Logger;
+  /** That of `logger`. If absent, the level can't be read or changed over HTTP. */
+  readonly logLevel?: LogLevelSwitch | undefined;
   /**
    * Where a second port listens that serves only health checks and metrics. Default: there is none.
    */
@@ -95,6 +98,7 @@ type Optional =
   | "grpc"
   | "healthAddress"
   | "gossip"
+  | "logLevel"
   | "metrics"
   | "rateLimit"
   | "security"

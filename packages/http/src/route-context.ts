@@ -7,6 +7,7 @@ import {
   type NodeInspection,
   type NodeStatus,
   type ReadOptions,
+  type RequestTrace,
   type SessionTag,
   type WriteOptions,
 } from "@caucus/node";
@@ -73,13 +74,15 @@ export function leaderLabel(node: NodeInspection): number | undefined {
 const TIMEOUT_MS_MAX = 60_000;
 
 export function writeOptions(
-  { query, raw }: Pick<FastifyRequest, "raw"> & { readonly query: WriteQuery },
+  request: Pick<FastifyRequest, "raw"> & RequestTrace & { readonly query: WriteQuery },
   config: HttpServerConfig,
 ): WriteOptions {
+  const { query, raw } = request;
   const forward = query.forward === undefined ? config.forwardWrites : query.forward === "true";
   const session = sessionTag(query);
   return {
     forward,
+    trace: request,
     fencing: fencingToken(query),
     isWanted: () => !raw.socket.destroyed,
     ...(session === undefined ? {} : { session }),

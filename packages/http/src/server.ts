@@ -131,7 +131,7 @@ export async function createHttpServer(options: HttpServerOptions): Promise<Http
     slices: config.slices,
   }));
   const lane = new ProbeLane(config.slices);
-  takeTurns(app, lane);
+  takeTurns(app, lane, config.slices);
   const health = new HealthPort(app, connections, lane, (error) => warnOfLoss(config, error));
   limitBodies(app, bodies);
   limitAnswers(app, answers);

@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import type { CaucusError } from "@caucus/base";
+import type { TimeSlices } from "@caucus/node";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { ProbeLane } from "./probe-lane.ts";
 import { isWatching } from "./rate-limit.ts";
@@ -10,13 +11,14 @@ import { isWatching } from "./rate-limit.ts";
  * have been sent. Call this before adding any hook that may answer, because refusing a request
  * costs time too.
  */
-export function takeTurns(app: FastifyInstance, lane: ProbeLane): void {
+export function takeTurns(app: FastifyInstance, lane: ProbeLane, slices: TimeSlices): void {
   app.addHook("onRequest", (request, _reply, done) => {
     const begin = (): void =>
       lane.run(request.raw.socket, isWatching(request) ? "watching" : "ordinary", (refusal) => {
         // H94: whatever the request opened now would wait for a `close` that has come already.
         if (request.raw.socket.destroyed) return;
         if (refusal !== undefined) refusals.set(request, refusal);
+        request.turnMs = Math.floor(slices.waitedMs);
         done();
       });
     const behind = pipelined.get(request.raw.socket);

@@ -58,6 +58,7 @@ function fakeMetrics(counts: NodeCounts = COUNTS): FakeMetrics {
   return {
     observers,
     counts: () => counts,
+    stages: () => undefined,
     diskBytes: async () => 4_096,
     observe: (observer) => void observers.push(observer),
   };

@@ -152,6 +152,7 @@ export type {
 export type { NodeCounts, NodeMetrics, NodeObserver, PeerInflight } from "./node-metrics.ts";
 export type { NodeOptions } from "./node-options.ts";
 export { commandError } from "./refusals.ts";
+export { type RequestTrace, UNFINISHED } from "./request-trace.ts";
 export type { NodeEnd, RunningNode } from "./running-node.ts";
 export { startNode } from "./start-node.ts";
 export type { WorkClass } from "./time-slices.ts";

@@ -16,6 +16,7 @@ import type {
 } from "@caucus/kv";
 import type { Configuration, LogIndex, Member, MemberKey, Term } from "@caucus/raft";
 import type { Leases } from "./leases/lease-service.ts";
+import type { RequestTrace } from "./request-trace.ts";
 import type { KeyWatch, WatchRequest, WatchSink } from "./watch/key-watch.ts";
 
 /**
@@ -49,6 +50,7 @@ export interface WriteOptions {
    * the answer any more, and the write is not made. Default: it always begins.
    */
   readonly isWanted?: () => boolean;
+  readonly trace?: RequestTrace;
 }
 
 export interface ReadOptions {
@@ -67,6 +69,7 @@ export interface ReadOptions {
    * it is no longer kept, and with `future_revision` if this node does not have it yet.
    */
   readonly revision?: number | undefined;
+  readonly trace?: RequestTrace;
 }
 
 export interface ListOptions extends ReadOptions {

@@ -59,6 +59,7 @@ import type { ServiceRefusal } from "./node-context.ts";
 import { nodeReadiness, nodeStatus, type StatusView } from "./node-status.ts";
 import { ReadPath } from "./read-path.ts";
 import { arrivalDeadline, refuseLate, requestDeadline } from "./request-deadline.ts";
+import { UNFINISHED } from "./request-trace.ts";
 import type { StallWatch } from "./stall-watch.ts";
 import { checkKey, checkLimit, checkList, readHistory, readKey, readList } from "./state-reads.ts";
 import type { TimeSlices, WorkClass } from "./time-slices.ts";
@@ -117,16 +118,18 @@ export class MemberService implements KvService {
   }
 
   async write(command: Command, options: WriteOptions = {}): Promise<WriteResult> {
-    const { forward = true, isWanted, session, timeoutMs } = options;
+    const { forward = true, isWanted, session, timeoutMs, trace } = options;
     const checked = checkedCommand(command, options);
     const deadlineMs = arrivalDeadline(this.#parts, timeoutMs);
     const { autopilot, writes } = this.#require("not_applied");
     const data = encodeCommand(checked, session);
     const principal = options.principal && encodePrincipal(options.principal);
+    if (trace !== undefined) trace.logIndex = UNFINISHED;
     return new Promise((resolve, reject) => {
       writes.submit({ data, principal, deadlineMs, forward, isWanted }, (outcome) => {
         if (outcome.kind === "applied") {
           const { index, result, term } = outcome;
+          if (trace !== undefined) trace.logIndex = index;
           resolve({ index, result, term });
           return;
         }
@@ -334,7 +337,7 @@ export class MemberService implements KvService {
     if (consistency === "local" && isFreshEnough) return read();
     if (joinLoop.isRemoved) throw new CaucusError("unavailable", REMOVED);
     const confirm = raft.driver.read.bind(raft.driver);
-    return this.#reads.confirmed(confirm, deadlineMs, read);
+    return this.#reads.confirmed(confirm, deadlineMs, read, options.trace);
   }
 
   /**

@@ -1,4 +1,4 @@
-import { memberOf } from "@caucus/raft";
+import { type EntryStages, type LogIndex, memberOf } from "@caucus/raft";
 import type { StorageMeter } from "@caucus/storage";
 import type { ActiveMember } from "./active-member.ts";
 import type { NodeCounts, NodeMetrics, NodeObserver, PeerInflight } from "./node-metrics.ts";
@@ -44,6 +44,10 @@ export class NodeMeter implements NodeMetrics {
 
   async diskBytes(): Promise<number> {
     return (await this.#storage?.diskBytes()) ?? 0;
+  }
+
+  stages(index: LogIndex | undefined, ageMsMax: number): EntryStages | undefined {
+    return this.#active()?.raft.driver.stages(index, ageMsMax);
   }
 
   observe(observer: NodeObserver): void {

@@ -1,4 +1,4 @@
-import type { DriverCounts } from "@caucus/raft";
+import type { DriverCounts, EntryStages, LogIndex } from "@caucus/raft";
 import type { RpcConnectionCounts } from "@caucus/rpc";
 import type { StorageCounts } from "@caucus/storage";
 import type { WatchCounts } from "./watch/watch-hub.ts";
@@ -46,6 +46,11 @@ export interface NodeMetrics {
   counts(): NodeCounts;
   /** Size of the database files in bytes; 0 when nothing is stored on disk. */
   diskBytes(): Promise<number>;
+  /**
+   * Where the time of a recent log entry went. Without an index: that of the oldest entry that was
+   * written within `ageMsMax` and still waits. Undefined if no such entry is known.
+   */
+  stages(index: LogIndex | undefined, ageMsMax: number): EntryStages | undefined;
   /** Sets the observer, which receives all events from now on. There can be only one. */
   observe(observer: NodeObserver): void;
 }

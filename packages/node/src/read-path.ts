@@ -1,6 +1,7 @@
 import type { Clock } from "@caucus/base";
 import type { ReadOutcome } from "@caucus/raft";
 import { readError } from "./refusals.ts";
+import { type RequestTrace, UNFINISHED } from "./request-trace.ts";
 
 type Confirm = (deadlineMs: number, done: (outcome: ReadOutcome) => void) => void;
 
@@ -52,11 +53,19 @@ export class ReadPath {
   }
 
   /** Like {@link readConfirmed}. */
-  confirmed<T>(confirm: Confirm, deadlineMs: number, read: () => Promise<T>): Promise<T> {
+  confirmed<T>(
+    confirm: Confirm,
+    deadlineMs: number,
+    read: () => Promise<T>,
+    trace?: RequestTrace,
+  ): Promise<T> {
     const began = this.#now();
+    if (trace !== undefined) trace.confirmMs = UNFINISHED;
     return readConfirmed(confirm, deadlineMs, () => {
       const last = this.#confirmed?.monotonicMs ?? Number.NEGATIVE_INFINITY;
       if (began.monotonicMs > last) this.#confirmed = began;
+      if (trace !== undefined)
+        trace.confirmMs = Math.floor(this.#clock.monotonicMs() - began.monotonicMs);
       return read();
     });
   }

@@ -30,6 +30,7 @@ export { Raft } from "./core/raft.ts";
 export type { RaftConfig, RaftOptions } from "./core/raft-config.ts";
 export { RAFT_DEFAULTS, resolveRaftConfig } from "./core/raft-config.ts";
 export type { PeerProgress, RaftView } from "./core/raft-view.ts";
+export type { EntryStages } from "./driver/batch-timer.ts";
 export type { RaftDriverConfig, RaftDriverOptions } from "./driver/driver-config.ts";
 export {
   RAFT_DRIVER_DEFAULTS,

@@ -1,5 +1,6 @@
+import type { LogLevel } from "@caucus/base";
 import type { OptionSchema } from "../command/option-schema.ts";
-import { LOG_SCHEMA, type LogLevel } from "../node/node-schema.ts";
+import { LOG_SCHEMA } from "../node/node-schema.ts";
 
 /** How many nodes the demo runs. */
 export const DEMO_NODES = 3;

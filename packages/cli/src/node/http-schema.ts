@@ -89,6 +89,10 @@ export const HTTP_SCHEMA: OptionSchema<HttpFlags> = {
     HTTP_OPTIONS.connectionTimeoutMs,
     "Closes a connection after this time without traffic.",
   ),
+  slowRequestMs: declared(
+    HTTP_OPTIONS.slowRequestMs,
+    "Logs a warning for a request that takes this long, with where its time went.",
+  ),
   closeGraceMs: declared(
     HTTP_OPTIONS.closeGraceMs,
     "How long a stopping node waits for requests in progress before it closes their connections.",

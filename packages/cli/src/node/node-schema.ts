@@ -1,5 +1,6 @@
 /** The options of `caucus node` in groups, as `--help` and the documentation show them. */
 
+import { LOG_LEVELS, type LogLevel } from "@caucus/base";
 import {
   AUTOPILOT_OPTIONS,
   type AutopilotConfig,
@@ -19,7 +20,6 @@ import { HTTP_SCHEMA, type HttpFlags } from "./http-schema.ts";
 import { JWT_SCHEMA, type JwtFlags } from "./jwt-schema.ts";
 import { SECURITY_SCHEMA, type SecurityFlags } from "./security-schema.ts";
 
-export type LogLevel = "debug" | "info" | "warn" | "error" | "silent";
 export type LogFormat = "auto" | "pretty" | "json";
 
 /** The level and the format of log lines; the same flags for every command that runs nodes. */
@@ -88,7 +88,7 @@ export type NodeFlags = IdentityFlags &
 export const LOG_SCHEMA: OptionSchema<LogFlags> = {
   logLevel: {
     type: "choice",
-    choices: ["debug", "info", "warn", "error", "silent"],
+    choices: LOG_LEVELS,
     default: "info",
     doc: "The least severe level to log. CAUCUS_LOG also sets it, and so does the default level in RUST_LOG.",
   },

@@ -4,6 +4,7 @@ import { withoutSecrets } from "@caucus/base";
 import { CheckedCaller, type Demand, simplify } from "@caucus/node";
 import type { AuditEvent } from "@caucus/security";
 import type { FastifyRequest } from "fastify";
+import { traceFields } from "../logs/trace-context.ts";
 
 const RESOURCES_MAX = 128;
 const KEY_CHARACTERS_MAX = 256;
@@ -34,6 +35,7 @@ export function eventOf(
     source,
     tls,
     request_id: id,
+    ...traceFields(request),
   };
 }
 

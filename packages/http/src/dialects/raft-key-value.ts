@@ -23,7 +23,7 @@ import { fastifyErrorCode } from "../errors/error-to-status.ts";
 import { problemOfThrown } from "../errors/problem.ts";
 import { ABOUT_NODE } from "../forwarding/forward-routes.ts";
 import { oldKeyBytes, textOrBase64 } from "../key-value-input.ts";
-import { type Dialect, type RouteContext, raftStatus, readOptions } from "../route-context.ts";
+import { type Dialect, type RouteContext, raftStatus } from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
 import { errorAnswer } from "./raft-key-value-error.ts";
 import {
@@ -74,6 +74,7 @@ function registerKeyRoutes(app: TypedApp, { config }: RouteContext, prefix: stri
     const { command, echo } = parseWrite(request.body);
     const options = {
       forward: config.forwardWrites,
+      trace: request,
       isWanted: () => !request.raw.socket.destroyed,
     };
     const { index, result, term } = await request.caller.keyValues.write(command, options);
@@ -86,11 +87,11 @@ function registerKeyRoutes(app: TypedApp, { config }: RouteContext, prefix: stri
   });
 
   const read = async (
-    { body, caller }: FastifyRequest,
+    request: FastifyRequest,
     consistency: Consistency,
   ): Promise<{ Ok: string }> => {
-    const key = oldKeyBytes(body, "the body");
-    const { record } = await caller.keyValues.get(key, readOptions(consistency, undefined));
+    const key = oldKeyBytes(request.body, "the body");
+    const { record } = await request.caller.keyValues.get(key, { consistency, trace: request });
     return { Ok: record === undefined ? "" : requireText(record.value) };
   };
   app.post(`${prefix}/read`, { access: "credential", schema: readSchema }, (request) =>

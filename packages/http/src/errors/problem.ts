@@ -1,6 +1,7 @@
 import { PROBLEM_TYPE, type ProblemBody } from "@caucus/api";
 import { CaucusError, isErrorReason, type Logger, withoutSecrets } from "@caucus/base";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { traceFields } from "../logs/trace-context.ts";
 import {
   ERROR_TO_STATUS,
   fastifyErrorCode,
@@ -81,7 +82,7 @@ export function addErrorHook(app: FastifyInstance, logger: Logger): void {
     if (error.code === "internal" && !thrown.statusCode) {
       // Do not log the request itself: keys and values do not belong in logs.
       const route = `${request.method} ${request.routeOptions.url ?? "?"}`;
-      logger.error("a request failed", { route, reason: error.message });
+      logger.error("a request failed", { route, reason: error.message, ...traceFields(request) });
     }
     if (error.code === "unauthenticated") {
       const cause = error.reason === "no_credential" ? "" : ', error="invalid_token"';

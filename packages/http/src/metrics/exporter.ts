@@ -3,6 +3,7 @@ import type { AgentStatus, NodeStatus } from "@caucus/node";
 import type { FastifyInstance } from "fastify";
 import { collectDefaultMetrics, Registry } from "prom-client";
 import type { AccessRefusals } from "../auth/access-refusals.ts";
+import { RequestLog } from "../logs/request-log.ts";
 import { type HttpServerConfig, hasRaft } from "../options.ts";
 import { declareAccessSeries } from "./access-series.ts";
 import { declareAuditSeries, declareJwtSeries } from "./audit-series.ts";
@@ -63,7 +64,7 @@ export class Exporter {
       declareAuditSeries(registry, config.audit?.log);
       declareJwtSeries(registry, config.jwt);
     }
-    declareHttpSeries(registry, app, open);
+    declareHttpSeries(registry, app, open, new RequestLog(app, config));
     declareConnectionSeries(registry, () => ({
       ...open().connections,
       ...metrics?.counts().connections,

@@ -1,7 +1,9 @@
+/** The metrics of the HTTP server. */
 import type { TimeSlices } from "@caucus/node";
 import type { FastifyInstance } from "fastify";
 import { Counter, Histogram, type Registry } from "prom-client";
 import type { HttpConnectionCounts } from "../http-connections.ts";
+import type { RequestLog } from "../logs/request-log.ts";
 import type { MemoryRoom } from "../memory-room.ts";
 import { counter, DURATION_BUCKETS_SECONDS, gauge, named } from "./series.ts";
 
@@ -22,6 +24,7 @@ export function declareHttpSeries(
   registry: Registry,
   app: FastifyInstance,
   open: () => OpenNow,
+  log: RequestLog,
 ): void {
   const requests = new Counter({
     name: "caucus_http_requests_total",
@@ -39,13 +42,19 @@ export function declareHttpSeries(
   const about = named(registry, "caucus_http");
   let misdirected = 0;
   counter(about("host_refused_total", "Requests refused for their Host."), () => misdirected);
+  counter(
+    about("slow_requests_total", "Requests that took longer than --slow-request-ms."),
+    () => log.slow,
+  );
   declareOpenSeries(about, open);
   app.addHook("onResponse", (request, reply, done) => {
     const route = request.routeOptions.url ?? NO_ROUTE;
     const { method } = request;
     if (reply.statusCode === 421) misdirected++;
     requests.inc({ route, method, status: `${Math.floor(reply.statusCode / 100)}xx` });
-    durations.observe({ route, method }, reply.elapsedTime / 1_000);
+    const totalMs = reply.elapsedTime;
+    durations.observe({ route, method }, totalMs / 1_000);
+    log.answered(request, reply, totalMs);
     done();
   });
 }

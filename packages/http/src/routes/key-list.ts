@@ -48,6 +48,7 @@ export function registerKeyList(app: TypedApp): void {
     const range = rangeOfQuery(query);
     const list = new KeyList(caller.keyValues, range, {
       ...chosenReadOptions(query),
+      trace: request,
       revision: revisionOf(query.revision),
       keysOnly: isCounted || query.keys_only === "true",
     });

@@ -57,7 +57,7 @@ function registerRead(app: TypedApp, stopping: AbortSignal): void {
     const { keyValues } = caller;
     const key = keyAt(params["*"], query.key);
     const revision = revisionOf(query.revision);
-    const options = { ...chosenReadOptions(query), revision };
+    const options = { ...chosenReadOptions(query), revision, trace: request };
     const bytes = oldKeyBytes(key);
     const wait = waitOf(query);
     if (wait !== undefined) {

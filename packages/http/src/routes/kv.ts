@@ -11,6 +11,7 @@ import {
   writeSchema,
 } from "@caucus/api";
 import type { Caller, ReadOptions } from "@caucus/node";
+import type { FastifyRequest } from "fastify";
 import {
   encodedValueBytes,
   invalid,
@@ -21,7 +22,7 @@ import {
   revisionOf,
 } from "../key-value-input.ts";
 import { storedBody } from "../keys/record-body.ts";
-import { type RouteContext, readOptions, writeOptions } from "../route-context.ts";
+import { type RouteContext, timeoutOptions, writeOptions } from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
 
 /** The key routes of `gossip-and-raft`, and variants of its reads for keys that do not fit in a path. */
@@ -63,28 +64,25 @@ function registerWrites(app: TypedApp, { config }: RouteContext): void {
   });
 }
 
-function registerReads(app: TypedApp, path: string, consistency: Consistency): void {
-  const read = (caller: Caller, key: string, timeoutMs: string | undefined): Promise<RecordBody> =>
-    readKey(caller, key, readOptions(consistency, timeoutMs));
+type ReadRequest = FastifyRequest<{ Querystring: { readonly timeout_ms?: string | undefined } }>;
 
-  app.get(
-    `${path}/*`,
-    { access: "credential", schema: readPathSchema(consistency) },
-    ({ params, query, caller }) => read(caller, keyOf(params["*"], query.key), query.timeout_ms),
+function registerReads(app: TypedApp, path: string, consistency: Consistency): void {
+  const read = (request: ReadRequest, key: string, revision?: number): Promise<RecordBody> =>
+    readKey(request.caller, key, {
+      consistency,
+      revision,
+      trace: request,
+      ...timeoutOptions(request.query.timeout_ms),
+    });
+
+  app.get(`${path}/*`, { access: "credential", schema: readPathSchema(consistency) }, (request) =>
+    read(request, keyOf(request.params["*"], request.query.key)),
   );
-  app.get(
-    path,
-    { access: "credential", schema: readQuerySchema(consistency) },
-    ({ query, caller }) =>
-      readKey(caller, query.key, {
-        ...readOptions(consistency, query.timeout_ms),
-        revision: revisionOf(query.revision),
-      }),
+  app.get(path, { access: "credential", schema: readQuerySchema(consistency) }, (request) =>
+    read(request, request.query.key, revisionOf(request.query.revision)),
   );
-  app.post(
-    path,
-    { access: "credential", schema: readBodySchema(consistency) },
-    ({ body, query, caller }) => read(caller, body.key, query.timeout_ms),
+  app.post(path, { access: "credential", schema: readBodySchema(consistency) }, (request) =>
+    read(request, request.body.key),
   );
 }
 

@@ -16,7 +16,7 @@ import type { Message, SnapshotReceived } from "../core/message.ts";
 import type { Output, PersistBatch } from "../core/output.ts";
 import { type Appended, Raft } from "../core/raft.ts";
 import type { RaftView } from "../core/raft-view.ts";
-import { CommitTimer } from "./commit-timer.ts";
+import { BatchTimer, type EntryStages } from "./batch-timer.ts";
 import { DiskWatch } from "./disk-watch.ts";
 import { copyOf, type DriverCounts, type MutableCounts, newCounts } from "./driver-counts.ts";
 import type { RaftDriverParts } from "./driver-parts.ts";
@@ -59,7 +59,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   readonly #snapshots: SnapshotTransfers = new SnapshotTransfers();
   readonly #compactor: LogCompactor;
   readonly #counts: MutableCounts = newCounts();
-  readonly #commits: CommitTimer;
+  readonly #batches: BatchTimer;
   readonly #lag: LagMeter;
   readonly #disk: DiskWatch;
   readonly #refusals: RefusalLog;
@@ -108,7 +108,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     this.#proposals = new PendingProposals(driverConfig.proposalsMax, this.#counts.proposals);
     this.#reads = new PendingReads(driverConfig.readersMax, this.#counts.reads);
     this.#lag = new LagMeter(raftConfig.electionTimeoutMs);
-    this.#commits = new CommitTimer((latencyMs) => parts.observer?.committed?.(latencyMs));
+    this.#batches = new BatchTimer((latencyMs) => parts.observer?.committed?.(latencyMs));
     this.#appliedIndex = stateMachine.opened.index;
     this.#appliedTerm = stateMachine.opened.term;
   }
@@ -284,6 +284,11 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     return { ...copyOf(this.#counts), ...waiting };
   }
 
+  /** Where the time of a recent entry went; see {@link BatchTimer.stages}. */
+  stages(index: LogIndex | undefined, ageMsMax: number): EntryStages | undefined {
+    return this.#batches.stages(index, ageMsMax, this.#parts.nowMs());
+  }
+
   /** The core's own view of its state. Cheaper than `status`. */
   view(): RaftView {
     return this.#raft.view();
@@ -387,8 +392,9 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
       "R7: a snapshot must be installed together with its data",
     );
     const { hardState, entries, sequence, snapshot } = batch;
-    const last = entries.at(-1);
-    if (last !== undefined) this.#commits.written(last.index, this.#nowMs);
+    const first = entries[0]?.index;
+    if (first !== undefined)
+      this.#batches.written(sequence, first, first + entries.length - 1, this.#nowMs);
     this.#parts.logStore.write({ hardState, entries, install }, (error) => {
       this.#guard(() => {
         if (error !== undefined) {
@@ -396,6 +402,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
           return;
         }
         if (snapshot !== undefined) this.#installed(snapshot);
+        this.#batches.persisted(sequence, this.#parts.nowMs());
         this.#raft.persisted(sequence);
         this.#schedule();
       });
@@ -441,8 +448,8 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     this.#lag.observe(view.watermark, this.#appliedIndex);
     this.#admin.settle(view, this.#nowMs);
     this.#disk.look(view);
-    if (view.role === "leader") this.#commits.committed(view.commitIndex, this.#nowMs);
-    else this.#commits.clear();
+    this.#batches.committed(view.commitIndex, view.role === "leader", this.#nowMs);
+    if (output.committed.length > 0) this.#batches.applied(this.#appliedIndex, this.#parts.nowMs());
     if (this.#seen !== undefined && looksAlike(view, this.#seen)) return;
     countChange(this.#counts, this.#seen, view);
     logChange(this.#logger, this.#seen, view);
