@@ -1,14 +1,18 @@
 /**
- * The last step of the build: joins the commands that only ask a cluster, with the client, into one
- * file. Node.js needs about a millisecond to load a module, and `caucus kv get` has eighty. All other
- * commands, and so every node, run from the compiler's own output.
+ * The last step of the build. Node.js needs about a millisecond to load a module, `caucus kv get` has
+ * eighty, and `caucus node` more than a thousand. So each becomes one file (docs/decisions/0001).
  */
+import { execFileSync } from "node:child_process";
+import { readFileSync, rmSync } from "node:fs";
+import { isBuiltin } from "node:module";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { build, type OnResolveArgs, type Plugin } from "esbuild";
 
 const SOURCES = resolve(import.meta.dirname, "../../../packages/cli/dist/src");
 /** At the same depth as the sources, so that paths from `import.meta.url` lead to the same files. */
 const BUNDLE = join(SOURCES, "../bundle/caucus.js");
+/** With all dependencies. It is not published. */
+const NODE_BUNDLE = join(SOURCES, "../bundle/node.js");
 const BUNDLED_PACKAGES = ["@caucus/base", "@caucus/client"];
 
 /** Returns how the bundle imports a module, or undefined if the module is part of the bundle. */
@@ -17,9 +21,11 @@ function importOf({ importer, kind, path, resolveDir }: OnResolveArgs): string |
   if (!path.startsWith(".")) return path;
   const isOnDemand = kind === "dynamic-import" && importer.startsWith(SOURCES);
   const isClientCommand = importer === join(SOURCES, "commands.js") && path.startsWith("./client/");
-  return isOnDemand && !isClientCommand
-    ? relative(dirname(BUNDLE), join(resolveDir, path)).replaceAll(sep, "/")
-    : undefined;
+  return isOnDemand && !isClientCommand ? fromBundle(join(resolveDir, path)) : undefined;
+}
+
+function fromBundle(path: string): string {
+  return relative(dirname(BUNDLE), path).replaceAll(sep, "/");
 }
 
 /** Imports would be hoisted to the top of the bundle, so that each command loads what any of them needs. */
@@ -27,7 +33,9 @@ const BUILT_INS: Plugin = {
   name: "built-ins",
   setup({ onLoad, onResolve }) {
     const namespace = "built-in";
-    onResolve({ filter: /^node:/ }, ({ path }) => ({ path, namespace }));
+    onResolve({ filter: /^[a-z]/ }, ({ path }) =>
+      isBuiltin(path) ? { path, namespace } : undefined,
+    );
     onLoad({ filter: /./, namespace }, ({ path }) => ({
       contents: `module.exports = process.getBuiltinModule("${path}");`,
     }));
@@ -44,6 +52,46 @@ const EXTERNALS: Plugin = {
   },
 };
 
+/** Modules find the files beside them, such as threads and native code, as if they were not bundled. */
+const ORIGINS: Plugin = {
+  name: "origins",
+  setup({ onLoad }) {
+    onLoad({ filter: /\.[cm]?js$/, namespace: "file" }, ({ path }) => {
+      const url = `new URL(${JSON.stringify(fromBundle(path))}, bundleUrl).href`;
+      const contents = readFileSync(path, "utf8")
+        .replaceAll("import.meta.url", url)
+        .replaceAll(/\b__dirname\b/g, `folderOfUrl(${url})`);
+      return { contents };
+    });
+  },
+};
+
+/** A function, because Node.js 20 can keep the compiled code of scripts, but not that of modules. */
+const NODE_BANNER = `(async (bundleUrl) => {
+"use strict";
+const require = process.getBuiltinModule("node:module").createRequire(bundleUrl);
+const folderOfUrl = (url) => require("node:path").dirname(require("node:url").fileURLToPath(url));`;
+
+// V8 compares only the length of a script with that of its compiled code, so none may be left over.
+rmSync(dirname(BUNDLE), { recursive: true, force: true });
+
+await build({
+  entryPoints: [join(SOURCES, "main.js")],
+  outfile: NODE_BUNDLE,
+  bundle: true,
+  format: "esm",
+  banner: { js: NODE_BANNER },
+  footer: { js: "})" },
+  platform: "node",
+  // The text stays in memory, and takes twice as much if one comment in it is not ASCII.
+  minifyWhitespace: true,
+  legalComments: "none",
+  lineLimit: 200,
+  external: ["*.wasm"],
+  supported: { "dynamic-import": false },
+  plugins: [BUILT_INS, ORIGINS],
+});
+
 await build({
   entryPoints: [join(SOURCES, "main.js")],
   outfile: BUNDLE,
@@ -55,3 +103,9 @@ await build({
   platform: "node",
   plugins: [BUILT_INS, EXTERNALS],
 });
+
+execFileSync(process.execPath, [
+  join(import.meta.dirname, "compile-node-bundle.js"),
+  "node",
+  "--help",
+]);

@@ -8,5 +8,6 @@ import { setFlagsFromString } from "node:v8";
 import { isMainThread } from "node:worker_threads";
 
 if (isMainThread && process.version.startsWith("v20.")) {
-  setFlagsFromString("--interrupt-budget=700000");
+  // Not at once: with other flags, V8 refuses the compiled code that a process starts from.
+  setTimeout(() => setFlagsFromString("--interrupt-budget=700000"), 500).unref();
 }

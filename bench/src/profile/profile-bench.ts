@@ -16,7 +16,8 @@ const SHOWN = 20;
 
 const [what = ""] = process.argv.slice(2);
 const folder = mkdtempSync(join(tmpdir(), "caucus-profile-"));
-const options = ["--cpu-prof", `--cpu-prof-dir=${folder}`];
+// With source maps, a node does not run from its bundle, which has no packages to tell apart.
+const options = ["--enable-source-maps", "--cpu-prof", `--cpu-prof-dir=${folder}`];
 try {
   if (what === "core") print(profileCore());
   else if (what === "leader" || what === "follower") print(await profileNode(what));

@@ -2,22 +2,41 @@
 /** Committed, unlike dist/, so that npm can link the command before the first build. */
 
 // An import would load all that node:fs can do, streams included.
-const { statSync } = process.getBuiltinModule("node:fs");
+const { readdirSync, readFileSync, statSync } = process.getBuiltinModule("node:fs");
 
 const MAIN = "../dist/src/main.js";
 /** The same program, which starts faster (tools/src/bundle-cli.ts). */
 const BUNDLE = "../dist/bundle/caucus.js";
+/** The same for `caucus node`, and what V8 has compiled of it. Only a checkout has them. */
+const NODE_BUNDLE = "../dist/bundle/node.js";
+const NODE_CODE = "../dist/bundle/node.cache";
+
+const urlOf = (path) => new URL(path, import.meta.url);
 
 /** When a file was written; -Infinity if it does not exist. */
-const writtenMs = (path) =>
-  statSync(new URL(path, import.meta.url), { throwIfNoEntry: false })?.mtimeMs ?? -Infinity;
+const writtenMs = (path) => statSync(urlOf(path), { throwIfNoEntry: false })?.mtimeMs ?? -Infinity;
 
-// In a checkout, the compiler may have run alone since the bundle was made.
-const compiledMs = ["base", "client", "cli"].map((name) =>
-  writtenMs(`../../${name}/dist/tsconfig.tsbuildinfo`),
-);
+/** In a checkout, the compiler or npm may have run alone since a bundle was made. */
+const isCurrent = (bundle, packages) =>
+  packages.every(
+    (name) => writtenMs(bundle) > writtenMs(`../../${name}/dist/tsconfig.tsbuildinfo`),
+  );
 
-if (writtenMs(BUNDLE) > Math.max(...compiledMs)) {
+const hasNodeBundle = () =>
+  writtenMs(NODE_CODE) > writtenMs("../../../node_modules/.package-lock.json") &&
+  isCurrent(NODE_CODE, readdirSync(urlOf("../..")));
+
+function runNodeBundle() {
+  const { Script } = process.getBuiltinModule("node:vm");
+  const url = urlOf(NODE_BUNDLE);
+  // V8 ignores code that another version has compiled.
+  const options = { filename: url.href, cachedData: readFileSync(urlOf(NODE_CODE)) };
+  return new Script(readFileSync(url, "utf8"), options).runInThisContext()(url.href);
+}
+
+if (process.argv[2] === "node" && !process.sourceMapsEnabled && hasNodeBundle()) {
+  await runNodeBundle();
+} else if (isCurrent(BUNDLE, ["base", "client", "cli"])) {
   await import(BUNDLE);
 } else if (writtenMs(MAIN) > -Infinity) {
   await import(MAIN);

@@ -8,6 +8,8 @@ import { CAUCUS_BIN } from "../testing/caucus-process.ts";
 
 const MAIN = "cli/dist/src/main.js";
 const BUNDLE = "cli/dist/bundle/caucus.js";
+const NODE_BUNDLE = "cli/dist/bundle/node.js";
+const NODE_CODE = "cli/dist/bundle/node.cache";
 const COMPILED = "client/dist/tsconfig.tsbuildinfo";
 
 /** Runs bin/caucus.js beside files that print their names, the oldest first. */
@@ -18,10 +20,10 @@ function runBeside(...files: readonly string[]): string {
     for (const [seconds, file] of files.entries()) {
       const path = join(packages, file);
       mkdirSync(dirname(path), { recursive: true });
-      writeFileSync(path, `process.stdout.write("${file}")`);
+      writeFileSync(path, `process.stdout.write("${file}"); () => {}`);
       utimesSync(path, seconds, seconds);
     }
-    const ran = spawnSync(process.execPath, [join(packages, "cli/bin/caucus.js")]);
+    const ran = spawnSync(process.execPath, [join(packages, "cli/bin/caucus.js"), "node"]);
     return `${ran.status} ${ran.stdout}${ran.stderr}`;
   } finally {
     rmSync(packages, { recursive: true });
@@ -37,4 +39,10 @@ test("bin/caucus.js starts the bundle, unless the compiler has run since it was 
   assert.equal(runBeside(MAIN, COMPILED, BUNDLE), `0 ${BUNDLE}`);
   assert.equal(runBeside(MAIN, BUNDLE, COMPILED), `0 ${MAIN}`);
   assert.equal(runBeside(MAIN, COMPILED), `0 ${MAIN}`);
+});
+
+test("a node starts from its own bundle, even if V8 can't use the compiled code, but never from an old one", () => {
+  const built = [MAIN, NODE_BUNDLE, BUNDLE, NODE_CODE];
+  assert.equal(runBeside(...built), `0 ${NODE_BUNDLE}`);
+  assert.equal(runBeside(...built, "raft/dist/tsconfig.tsbuildinfo"), `0 ${BUNDLE}`);
 });
