@@ -48,3 +48,12 @@ export const readyzSchema = {
     "Readiness. 503 with reasons while the node cannot serve every request or lags behind the others.",
   response: { 200: ready, 503: ready, "4xx": problemResponses["4xx"] },
 } as const;
+
+const leader = answerOf({ is_leader: { type: "boolean" } });
+
+export const leaderSchema = {
+  tags: ["health"],
+  summary:
+    "For load balancers. 200 only on the leader, once a quorum has confirmed it; otherwise 503 within a second.",
+  response: { 200: leader, 503: leader, "4xx": problemResponses["4xx"] },
+} as const;

@@ -35,7 +35,7 @@ export { clusterEventSchema, eventsSchema } from "./events.ts";
 export type { FromSchema } from "./from-schema.ts";
 export { gossipStateSchema } from "./gossip-state.ts";
 export type { HealthBody } from "./health.ts";
-export { healthSchema, livezSchema, readyzSchema } from "./health.ts";
+export { healthSchema, leaderSchema, livezSchema, readyzSchema } from "./health.ts";
 export type { HistoryBody } from "./history.ts";
 export { compactHistorySchema, retentionSchema, setRetentionSchema } from "./history.ts";
 export type { KeyBody } from "./keys.ts";

@@ -1,5 +1,6 @@
 export type { ClusterBody, RecordBody } from "@caucus/api";
-export type { ProcessEnd } from "./caucus-process.ts";
+export { type CaucusProcess, type ProcessEnd, startProgram } from "./caucus-process.ts";
+export { installed } from "./installed.ts";
 export { KeptAliveClient } from "./kept-alive.ts";
 export { FAULTY_MACHINES, setFaults } from "./machine-faults.ts";
 export {

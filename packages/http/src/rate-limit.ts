@@ -20,6 +20,7 @@ const WATCHING: ReadonlySet<string | undefined> = new Set([
   "/livez",
   "/healthz",
   "/readyz",
+  "/leader",
   "/health",
   "/metrics",
   "/metrics/prometheus",

@@ -21,7 +21,14 @@ test("H38: a second port serves health checks and metrics, and nothing else", as
   const server = await createHttpServer({ service, healthAddress: HERE });
   const address = await server.listen(HERE.host, HERE.port);
   const health = healthAddressOf(server);
-  for (const path of ["/livez", "/healthz", "/readyz", "/health", "/metrics?format=prometheus"]) {
+  for (const path of [
+    "/livez",
+    "/healthz",
+    "/readyz",
+    "/leader",
+    "/health",
+    "/metrics?format=prometheus",
+  ]) {
     assert.match(await say(health, get(path)), /^HTTP\/1\.1 200 /, path);
   }
   const upgrade =

@@ -129,6 +129,7 @@ test("H131: without a credential, or without a member, only the public routes of
     new Set([
       "GET /api/ca",
       "GET /healthz",
+      "GET /leader",
       "GET /livez",
       "GET /readyz",
       "GET /spec",

@@ -81,6 +81,9 @@ export function createFakeKvService(
     get isPoisoned() {
       return this.status().state === "poisoned";
     },
+    async confirmLeadership() {
+      return this.status().role === "leader";
+    },
     failWith(code, message = `failing as ${code}`, failure = {}) {
       state.failure = code && new CaucusError(code, message, failure);
     },

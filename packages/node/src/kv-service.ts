@@ -352,6 +352,11 @@ export interface NodeInspection<Status = NodeStatus | AgentStatus> {
   readonly isPoisoned: boolean;
   status(): Status;
   readiness(): Readiness;
+  /**
+   * Whether this node leads, as a quorum has confirmed after the call. False if that takes more than
+   * a second. Never rejects.
+   */
+  confirmLeadership(): Promise<boolean>;
 }
 
 /** Everything that a node with Raft offers to its edges. It checks no rights, unlike a `Caller`. */

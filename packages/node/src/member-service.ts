@@ -71,6 +71,9 @@ import type { WatchHub } from "./watch/watch-hub.ts";
 /** Short, because a person is waiting. If the leader does not respond, the explanation says so. */
 const EXPLAIN_TIMEOUT_MS = 1_500;
 
+/** Shorter than the time that load balancers usually give a health check. */
+const LEADERSHIP_TIMEOUT_MS = 1_000;
+
 export interface MemberServiceParts {
   readonly state: StateStore;
   readonly calls: Pick<NodeCalls, "admin">;
@@ -269,6 +272,13 @@ export class MemberService implements KvService {
 
   readiness(): Readiness {
     return nodeReadiness(this.#parts.view());
+  }
+
+  async confirmLeadership(): Promise<boolean> {
+    const leads = (): boolean => this.#parts.active()?.raft.status().role === "leader";
+    if (!leads()) return false;
+    // H170: ask again afterwards, because a successor would confirm the read too.
+    return this.#read({ timeoutMs: LEADERSHIP_TIMEOUT_MS }, "watching", leads).catch(() => false);
   }
 
   membership(): MembershipView {

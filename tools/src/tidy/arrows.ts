@@ -24,6 +24,7 @@ const ARROWS: ReadonlyMap<string, readonly string[] | "any"> = new Map<
   ["packages/http", ["api", "node", "security"]],
   ["packages/cli", ["api", "client", "node", "http", "security"]],
   ["packages/dashboard", ["client"]],
+  ["deploy", "any"],
   ["sim", "any"],
   ["bench", "any"],
   ["tools", ["api"]],
@@ -39,7 +40,7 @@ const SIM_ARROWS: ReadonlyMap<string, readonly string[]> = new Map([
   ["nodes", ["kernel", "raft"]],
 ]);
 
-const NEVER_IMPORTED: ReadonlySet<string> = new Set(["sim", "bench", "tools"]);
+const NEVER_IMPORTED: ReadonlySet<string> = new Set(["deploy", "sim", "bench", "tools"]);
 
 /** Imports and manifests follow the arrows; core and wire import only themselves and base. */
 export function dependencyArrows(repository: Repository): Problem[] {

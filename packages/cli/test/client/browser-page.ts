@@ -1,11 +1,10 @@
 import { once } from "node:events";
-import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { delimiter, join } from "node:path";
 import type * as Library from "@caucus/client";
 import type { JSHandle, Page } from "playwright-core";
+import { installed } from "../../testing/installed.ts";
 
 const PACKAGES = new URL("../../../../", import.meta.url);
 const imports = {
@@ -13,12 +12,6 @@ const imports = {
   "@caucus/client": "/client/dist/src/index.js",
 };
 const HTML = `<script type="importmap">${JSON.stringify({ imports })}</script>`;
-
-/** The path of an installed program, or undefined. */
-export function installed(name: string): string | undefined {
-  const folders = [...(process.env["PATH"] ?? "").split(delimiter), "/usr/sbin"];
-  return folders.map((folder) => join(folder, name)).find(existsSync);
-}
 
 export interface BrowserPage {
   readonly page: Page;

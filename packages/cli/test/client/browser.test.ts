@@ -5,7 +5,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@caucus/base/testing";
 import { type CaucusError, type Client, createClient } from "@caucus/client";
 import { withCluster } from "../../testing/index.ts";
-import { installed, withPage } from "./browser-page.ts";
+import { installed } from "../../testing/installed.ts";
+import { withPage } from "./browser-page.ts";
 import { endpointsOf, waitersAre } from "./served-client.ts";
 
 const skip = installed("chromium") === undefined && "chromium is not installed";

@@ -8,7 +8,8 @@ import { eventually, freePorts } from "@caucus/base/testing";
 import { type Client, createClient } from "@caucus/client";
 import { startProgram } from "../../testing/caucus-process.ts";
 import { withCluster } from "../../testing/index.ts";
-import { installed, withPage } from "./browser-page.ts";
+import { installed } from "../../testing/installed.ts";
+import { withPage } from "./browser-page.ts";
 
 const skip = !(installed("nginx") && installed("chromium")) && "needs nginx and chromium";
 

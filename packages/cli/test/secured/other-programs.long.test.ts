@@ -5,7 +5,8 @@ import { mkdirSync } from "node:fs";
 import { after, test } from "node:test";
 import { requestHttps } from "@caucus/security/testing";
 import type { Page } from "playwright-core";
-import { type BrowserPage, installed, withPage } from "../client/browser-page.ts";
+import { installed } from "../../testing/installed.ts";
+import { type BrowserPage, withPage } from "../client/browser-page.ts";
 import { startSecuredNode } from "./secured-node.ts";
 
 const NAME = "db.caucus.test";

@@ -1,4 +1,10 @@
-import { type HealthBody, healthSchema, livezSchema, readyzSchema } from "@caucus/api";
+import {
+  type HealthBody,
+  healthSchema,
+  leaderSchema,
+  livezSchema,
+  readyzSchema,
+} from "@caucus/api";
 import type { NodeInspection, NodeStatus } from "@caucus/node";
 import type { FastifyReply } from "fastify";
 import type { RouteContext } from "../route-context.ts";
@@ -21,6 +27,10 @@ export function registerHealthRoutes(
       return reply.code(isPoisoned ? 503 : 200).send({ status: isPoisoned ? "poisoned" : "ok" });
     });
   }
+  app.get("/leader", { access: "public", schema: leaderSchema }, async (_request, reply) => {
+    const isLeader = await node.confirmLeadership();
+    return reply.code(isLeader ? 200 : 503).send({ is_leader: isLeader });
+  });
   app.get("/readyz", { access: "public", schema: readyzSchema }, async (request, reply) => {
     const { isReady, reasons } = node.readiness();
     reply.code(isReady ? 200 : 503);

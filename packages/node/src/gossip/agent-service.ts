@@ -32,6 +32,7 @@ export function createAgentService(options: AgentOptions): NodeInspection<AgentS
     isPoisoned: false,
     status: () => ({ state: "gossip-only", apiAddress, version }),
     readiness: () => ({ isReady: true, reasons: [AGENT_NOTICE, ...gossip.warnings()] }),
+    confirmLeadership: async () => false,
   };
 }
 

@@ -1,0 +1,27 @@
+/** What load balancers and monitors expect of a running cluster. */
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+import { eventually } from "@caucus/base/testing";
+import { ask, type NodeProcess, ProcessCluster } from "@caucus/cli/testing";
+import { createSecret } from "@caucus/security";
+
+const cluster = await ProcessCluster.start({ secret: createSecret() });
+after(() => cluster.stop());
+
+/** Asks without a credential. */
+async function leads({ apiAddress }: NodeProcess): Promise<boolean> {
+  const { body, status } = await ask({ apiAddress, tls: { rejectUnauthorized: false } }, "/leader");
+  assert.deepEqual(body, { is_leader: status === 200 });
+  return status === 200;
+}
+
+test("H170, S3-72: /leader answers 200 only on a leader that a quorum confirms", async () => {
+  const leader = await eventually("the leader alone says so", async () => {
+    const known = await cluster.leader();
+    for (const node of cluster.nodes) assert.equal(await leads(node), node === known);
+    return known;
+  });
+  await Promise.all(cluster.nodes.filter((node) => node !== leader).map((node) => node.kill()));
+  // At once, while it still takes itself for the leader.
+  assert.equal(await leads(leader), false);
+});
