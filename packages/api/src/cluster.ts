@@ -102,7 +102,7 @@ const node = answerOf({
   api_addr: apiAddress,
   rpc_addr: rpcAddress,
   version: { type: "string" },
-  storage: { type: "string", enum: ["rocksdb", "memory"] },
+  storage: { type: "string", enum: ["rocksdb", "lmdb", "memory"] },
   state: { type: "string", enum: ["waiting", "running", "poisoned", "stopping"] },
   role: { type: "string", enum: ["follower", "pre-candidate", "candidate", "leader", "learner"] },
 });

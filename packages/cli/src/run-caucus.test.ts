@@ -158,7 +158,10 @@ describe("caucus", () => {
   it("says bad input in one line, with the exit code of usage", async () => {
     const ran = await run("node", "--id", "1", "--storage", "sqlite");
     assert.equal(ran.code, 2);
-    assert.equal(ran.err, 'caucus: --storage must be one of rocksdb, memory, not "sqlite"\n');
+    assert.equal(
+      ran.err,
+      'caucus: --storage must be one of auto, rocksdb, lmdb, memory, not "sqlite"\n',
+    );
     const contradiction = await run("node", "--id", "1", "--bootstrap", "--join", "a:1");
     assert.equal(contradiction.code, 2);
   });

@@ -130,7 +130,12 @@ describe("bad input", { concurrency: true }, () => {
           "usage",
           /unknown option --jion; .*--join/,
         ],
-        [cluster, { label: 2, flags: ["--storage", "tape"] }, "usage", /one of rocksdb, memory/],
+        [
+          cluster,
+          { label: 2, flags: ["--storage", "tape"] },
+          "usage",
+          /one of auto, rocksdb, lmdb, memory/,
+        ],
         [cluster, { label: 2, flags: ["--join", "here"] }, "usage", /must be host:port.*"here"/],
         [cluster, { label: 2, apiAddress, flags: [] }, "addressInUse", /in use.*--api-addr/],
         [cluster, { label: 1, dataDirectory, flags: [] }, "storage", /data-1/],

@@ -44,7 +44,7 @@ describe("caucus config show", () => {
       { key: "api_addr", value: "127.0.0.1:9", source: "flag", from: "--http_addr" },
       { key: "rpc_addr", value: "127.0.0.1:9", source: "derived", from: null },
       { key: "node_name", value: "node-7", source: "derived", from: null },
-      { key: "storage", value: "rocksdb", source: "default", from: null },
+      { key: "storage", value: "auto", source: "default", from: null },
       { key: "public_addr", value: null, source: "default", from: null },
     ];
     for (const setting of expected) assert.deepEqual(settings.get(setting.key), setting);

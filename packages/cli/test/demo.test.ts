@@ -97,18 +97,20 @@ describe("caucus demo", { concurrency: false }, () => {
     assert.ok(!holdsSecret(started.printed()) && !existsSync(demo.dataDir));
   });
 
-  it("keeps data in memory where RocksDB has no build, and fails when no node is left", async () => {
+  it("uses LMDB where RocksDB has no build, and fails when no node is left", async () => {
     const directory = mkdtempSync(join(tmpdir(), "caucus-test-"));
     try {
       const block = join(directory, "block-rocksdb.cjs");
       writeFileSync(block, BLOCK_ROCKSDB);
       const portBase = await freePortRow(3);
-      await using started = startCaucus(["demo", "--port-base", String(portBase)], {
-        NODE_OPTIONS: `--require ${block}`,
-      });
-      await started.saw(/RocksDB does not work here: starting again with --storage memory/);
+      await using started = startCaucus(
+        ["demo", "--port-base", String(portBase), "--log-level", "info"],
+        {
+          NODE_OPTIONS: `--require ${block}`,
+        },
+      );
       await started.saw(/Ctrl\+C stops all nodes\.\n/);
-      assert.match(started.output().out, /caucus: RocksDB storage can't be loaded on /);
+      assert.match(started.output().out, /listening on .*storage\W+lmdb/);
       for (const pid of nodePidsOf(started)) process.kill(pid, "SIGKILL");
       assert.equal((await started.ended).code, EXIT_CODES.failure.code);
       assert.match(started.output().err, /^caucus: all nodes have ended\n$/);

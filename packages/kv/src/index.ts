@@ -91,6 +91,7 @@ export {
   RETENTION_AGE_MIN_MS,
   readRetention,
 } from "./core/history/retention.ts";
+export { overlongKey } from "./core/key-layout.ts";
 export type { Comparison } from "./core/keys/comparison.ts";
 export type { KeyRange, KeySelection } from "./core/keys/key-range.ts";
 export { getRecord } from "./core/keys/key-records.ts";

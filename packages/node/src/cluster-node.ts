@@ -328,7 +328,8 @@ export class ClusterNode implements RunningNode {
 
   #view(): StatusView {
     const active = this.#active;
-    const { storage, version } = this.#config;
+    const { version } = this.#config;
+    const storage = this.#storage.kind;
     const { poison, refusal, state } = this.#lifecycle;
     return {
       ...{ poison, state, storage, version },

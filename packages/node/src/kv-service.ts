@@ -229,7 +229,7 @@ export interface NodeStatus {
   readonly apiAddress: string;
   readonly rpcAddress: string;
   readonly version: string;
-  readonly storage: "rocksdb" | "memory";
+  readonly storage: "rocksdb" | "lmdb" | "memory";
   /** `waiting`: the node belongs to no cluster yet, or its cluster has yielded to another. */
   readonly state: "waiting" | "running" | "poisoned" | "stopping";
   readonly role: NodeRole;

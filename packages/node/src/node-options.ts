@@ -19,7 +19,7 @@ import {
   resolveRaftDriverConfig,
 } from "@caucus/raft";
 import type { NodeSecurity } from "@caucus/security";
-import type { TableFilesLimit } from "@caucus/storage";
+import type { EngineChoice, TableFilesLimit } from "@caucus/storage";
 import {
   AUTOPILOT_OPTIONS,
   type AutopilotConfig,
@@ -41,9 +41,9 @@ export interface NodeOptions {
   readonly rpcAddress?: string | undefined;
   /** Where clients reach this node's HTTP API. */
   readonly apiAddress: string;
-  /** Required with rocksdb; created if it does not exist. */
+  /** Required unless storage is `memory`; created if it does not exist. */
   readonly dataDirectory?: string | undefined;
-  readonly storage: "rocksdb" | "memory";
+  readonly storage: EngineChoice | "memory";
   /** Limit on the database's table files. Default: none. */
   readonly tableFiles?: TableFilesLimit | undefined;
   /** gRPC addresses of nodes to form or join a cluster with. Default none. */
@@ -94,7 +94,7 @@ export interface NodeConfig extends NodeLimits {
   readonly rpcAddress: string;
   readonly apiAddress: string;
   readonly dataDirectory: string | undefined;
-  readonly storage: "rocksdb" | "memory";
+  readonly storage: EngineChoice | "memory";
   readonly tableFiles: TableFilesLimit | undefined;
   readonly join: readonly string[];
   readonly bootstrap: boolean;
@@ -126,8 +126,8 @@ export function resolveNodeConfig(options: NodeOptions): NodeConfig {
   if (parseAddress(rpcAddress) === undefined) {
     problems.add("rpcAddress", rpcAddress, "host:port with a port of 1 to 65535");
   }
-  if (options.storage === "rocksdb" && dataDirectory === undefined) {
-    problems.add("dataDirectory", dataDirectory, "a path if storage is rocksdb");
+  if (options.storage !== "memory" && dataDirectory === undefined) {
+    problems.add("dataDirectory", dataDirectory, "a path unless storage is memory");
   }
   const numbers = problems.numbers(NODE_OPTIONS, pickDeclared(NODE_OPTIONS, options));
   const autopilot = problems.numbers(AUTOPILOT_OPTIONS, options.autopilot);

@@ -18,7 +18,7 @@ export interface StatusView {
   readonly self: Member;
   readonly cluster: ClusterId | undefined;
   readonly version: string;
-  readonly storage: "rocksdb" | "memory";
+  readonly storage: "rocksdb" | "lmdb" | "memory";
   readonly state: NodeStatus["state"];
   /** Undefined while the node belongs to no cluster. */
   readonly raft: RaftStatus | undefined;

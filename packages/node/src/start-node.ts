@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { assertNever, CaucusError } from "@caucus/base";
+import { CaucusError } from "@caucus/base";
 import { type OpenedStorage, openMemoryStorage, openStorage } from "@caucus/storage";
 import { ClusterNode } from "./cluster-node.ts";
 import { type NodeConfig, type NodeOptions, resolveNodeConfig } from "./node-options.ts";
@@ -35,14 +35,9 @@ async function openConfigured(
   onPoisoned: (error: Error) => void,
 ): Promise<OpenedStorage> {
   const { dataDirectory, label, storage, tableFiles } = config;
-  switch (storage) {
-    case "memory":
-      return openMemoryStorage({ label });
-    case "rocksdb":
-      return openStorage({ directory: dataDirectory ?? ".", label, onPoisoned, tableFiles });
-    default:
-      return assertNever(storage);
-  }
+  if (storage === "memory") return openMemoryStorage({ label });
+  const directory = dataDirectory ?? ".";
+  return await openStorage({ directory, engine: storage, label, onPoisoned, tableFiles });
 }
 
 /** The real world: this process and the machine it runs on. */

@@ -42,6 +42,8 @@ function isThere(path: string): Promise<boolean> {
 
 /** Makes created, renamed and removed entries of a directory durable. */
 export async function syncDirectory(path: string): Promise<void> {
+  // Windows refuses to sync a directory. NTFS records these changes in its journal.
+  if (process.platform === "win32") return;
   const directory = await open(path, "r");
   try {
     await directory.sync();

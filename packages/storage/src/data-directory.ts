@@ -6,7 +6,7 @@ export interface DataDirectory {
   readonly root: string;
   readonly identity: string;
   readonly fence: string;
-  /** Directory of RocksDB. Its lock guards the whole data directory. */
+  /** Directory of the engine. Its lock guards the whole data directory. */
   readonly database: string;
 }
 
@@ -29,6 +29,15 @@ export function unusable(directory: DataDirectory, message: string, cause?: unkn
     `${message}. ${forgetfulAdvice(directory.root)}`,
     cause === undefined ? {} : { cause },
   );
+}
+
+export function damagedDatabase(directory: DataDirectory, how: string): CaucusError {
+  return unusable(directory, `the database ${directory.database} is damaged: ${how}`);
+}
+
+export function inUse({ root }: DataDirectory): CaucusError {
+  const message = `the data directory ${root} is in use by another process`;
+  return new CaucusError("conflict", message, { reason: "directory_in_use" });
 }
 
 /** Returns advice for operators about a data directory that has lost data. */

@@ -7,19 +7,17 @@ export class Generations {
   #inForce: number;
   #highest: number;
 
-  constructor(inForce: number) {
+  /** `highestUnused` is a generation whose records may not all be deleted yet. */
+  constructor(inForce: number, highestUnused = 0) {
     this.#inForce = inForce;
-    this.#highest = inForce;
+    this.#highest = Math.max(inForce, highestUnused);
   }
 
   get inForce(): number {
     return this.#inForce;
   }
 
-  /**
-   * Returns the number for a new generation. Opening the storage has dropped all generations but
-   * the current one, so any higher number is free.
-   */
+  /** Returns the number for a new generation. */
   take(): number {
     this.#highest += 1;
     return this.#highest;
@@ -33,22 +31,32 @@ export class Generations {
   }
 }
 
+/** Returns why an engine can't hold these records, or undefined if it can. */
+type Refusal = (records: readonly StateRecord[]) => Error | undefined;
+
 /**
- * A new generation of the state while it is being received. RocksDB and memory storage both use
+ * A new generation of the state while it is being received. Disk and memory storage both use
  * this class, with different journals.
  */
 export class GenerationInstall implements StateInstall {
   readonly generation: number;
   readonly #journal: Journal;
+  readonly #refusalOf: Refusal | undefined;
   #state: "open" | "sealing" | "sealed" | "flipping" | "discarded" = "open";
 
-  constructor(journal: Journal, generation: number) {
+  constructor(journal: Journal, generation: number, refusalOf?: Refusal) {
+    this.#refusalOf = refusalOf;
     this.#journal = journal;
     this.generation = generation;
   }
 
   put(records: readonly StateRecord[], done: (error?: Error) => void): void {
     assert(this.#state === "open", `records can't be added to a generation that is ${this.#state}`);
+    const refusal = this.#refusalOf?.(records);
+    if (refusal !== undefined) {
+      queueMicrotask(() => done(refusal));
+      return;
+    }
     const write = { kind: "generation-put", generation: this.generation, records } as const;
     this.#journal.append(write, () => undefined, done);
   }

@@ -1,5 +1,6 @@
 export { divergedAdvice, forgetfulAdvice } from "./data-directory.ts";
 export { discardStorage } from "./database/discard-data.ts";
+export { engineOf } from "./database/engines.ts";
 export type { StorageOptions, TableFilesLimit } from "./database/open-storage.ts";
 export { openStorage } from "./database/open-storage.ts";
 export type { Fence, FenceCheck, LogPosition, RecoveredLog } from "./fence/fence.ts";
@@ -17,9 +18,14 @@ export {
   openMemoryStorage,
 } from "./memory/open-memory-storage.ts";
 export { FIRST_GENERATION, StorageImage } from "./memory/storage-image.ts";
-export type { OpenedStorage, StorageCounts, StorageMeter } from "./ports.ts";
+export type {
+  EngineChoice,
+  EngineName,
+  OpenedStorage,
+  StorageCounts,
+  StorageMeter,
+} from "./ports.ts";
 export { isDataDirectory } from "./recognize-data.ts";
-export { ROCKSDB_PLATFORMS } from "./rocksdb/binding.ts";
 export type {
   FenceStep,
   Journal,

@@ -2,6 +2,11 @@ import type { StateStore } from "@caucus/kv";
 import type { LogStore } from "@caucus/raft";
 import type { IdentityStore } from "./identity.ts";
 
+export type EngineName = "rocksdb" | "lmdb";
+
+/** `auto` is the directory's engine. For a new one, it is RocksDB if that loads, otherwise LMDB. */
+export type EngineChoice = EngineName | "auto";
+
 /** Counts what storage has done since it was opened, and how much is waiting now. */
 export interface StorageCounts {
   /** Number of writes to the disk. Each one includes everything that was queued. */
@@ -18,6 +23,8 @@ export interface StorageMeter {
   counts(): StorageCounts;
   /** Total size of the database files. */
   diskBytes(): Promise<number>;
+  /** How much of that is free for new data. The file of LMDB never shrinks. */
+  reusableBytes(): number;
   /**
    * From now on, calls `synced` with the duration of each fsynced write. There
    * can be only one listener.
@@ -27,7 +34,7 @@ export interface StorageMeter {
 
 /** A member's storage, opened and owned by this process. */
 export interface OpenedStorage {
-  readonly kind: "rocksdb" | "memory";
+  readonly kind: EngineName | "memory";
   readonly identity: IdentityStore;
   readonly logStore: LogStore;
   readonly stateStore: StateStore;

@@ -1,8 +1,8 @@
 import { CaucusError } from "@caucus/base";
 
-/** RocksDB reports system errors only as text. These patterns recover the error codes. */
+/** The engines report system errors only as text. These patterns recover the error codes. */
 const SAID: readonly (readonly [RegExp, string])[] = [
-  [/No space left on device|Disk quota exceeded/i, "ENOSPC"],
+  [/No space left on device|Quota exceeded|not enough space on the disk/i, "ENOSPC"],
   [/Too many open files/i, "EMFILE"],
 ];
 

@@ -3,8 +3,10 @@ import { spawnSync } from "node:child_process";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
+import type { EngineName } from "@caucus/storage";
 import { copyBuild } from "./build-copy.ts";
 import { startProgram, temporaryDirectory, WRITER_PROGRAM } from "./child-process.ts";
+import { ENGINES } from "./harness.ts";
 
 const BATCHES = 40;
 
@@ -18,38 +20,61 @@ function whyNoTrace(): string | undefined {
 
 const skip: string | false = whyNoTrace() ?? false;
 
-// SIGKILL does not affect the page cache, so kill.test.ts would pass even without any fsync.
-test("S3, S5, S12: each acknowledged group of batches is fsynced, and not on the main thread", {
-  skip,
-}, async () => {
-  const directory = await temporaryDirectory();
-  try {
-    await assertSynced(WRITER_PROGRAM, directory.path);
-  } finally {
-    await directory.remove();
-  }
-});
+/** The calls that make a batch durable, in order, and how a build can be made to leave them out. */
+const FLUSHES = {
+  rocksdb: {
+    calls: [/f(data)?sync\(\d+<[^>]*\/db\/\d+\.log>/],
+    patch: ["rocksdb/rocks-engine.js", "{ sync }", "{ sync: false }"],
+  },
+  lmdb: {
+    // First the pages, then the meta page that refers to them.
+    calls: [/f(data)?sync\(\d+<[^>]*\/db\/data\.mdb>/, /pwrite64\(O_DSYNC<[^>]*\/db\/data\.mdb>/],
+    patch: ["lmdb/environment.js", "overlappingSync: false", "noSync: true"],
+  },
+} as const;
 
-test("a build with sync off fails that test", { skip }, async () => {
-  const directory = await temporaryDirectory();
-  try {
-    const program = await buildWithoutSync(join(directory.path, "build"));
-    const data = join(directory.path, "data");
-    await mkdir(data);
-    await assert.rejects(assertSynced(program, data), /batches were acknowledged/);
-  } finally {
-    await directory.remove();
-  }
-});
+for (const engine of ENGINES) {
+  // SIGKILL does not affect the page cache, so kill.test.ts would pass even without any fsync.
+  test(`S3, S5, S12: ${engine} fsyncs each batch before it is acknowledged, and not on the main thread`, {
+    skip,
+  }, async () => {
+    const directory = await temporaryDirectory();
+    try {
+      await assertSynced(engine, WRITER_PROGRAM, directory.path);
+    } finally {
+      await directory.remove();
+    }
+  });
+
+  test(`a build of ${engine} with sync off fails that test`, { skip }, async () => {
+    const directory = await temporaryDirectory();
+    try {
+      const program = await buildWithoutSync(engine, join(directory.path, "build"));
+      const data = join(directory.path, "data");
+      await mkdir(data);
+      await assert.rejects(assertSynced(engine, program, data), /acknowledged before its flush/);
+    } finally {
+      await directory.remove();
+    }
+  });
+}
 
 /**
  * Checks that every batch is fsynced. Each batch waits for the previous one, so they are never
  * written as a group.
  */
-async function assertSynced(program: string, directory: string): Promise<void> {
+async function assertSynced(engine: EngineName, program: string, directory: string): Promise<void> {
   const trace = join(directory, "trace");
-  const strace = ["-f", "-y", "-e", "trace=fdatasync,fsync", "-o", trace];
-  const node = [process.execPath, program, join(directory, "data"), String(BATCHES)];
+  const strace = [
+    "-f",
+    "-y",
+    "-e",
+    "trace=fdatasync,fsync,openat,write,pwrite64",
+    "--seccomp-bpf",
+    "-o",
+    trace,
+  ];
+  const node = [process.execPath, program, join(directory, "data"), engine, String(BATCHES)];
   const running = startProgram("strace", [...strace, ...node]);
   try {
     assert.equal(await running.ended, 0);
@@ -58,12 +83,19 @@ async function assertSynced(program: string, directory: string): Promise<void> {
   }
   const acked = running.lines.filter((line) => line.kind === "acked");
   assert.equal(acked.length, BATCHES);
-  const calls = (await readFile(trace, "utf8")).split("\n");
-  const synced = calls.filter((call) => SYNC_OF_LOG.test(call)).length;
-  assert.ok(
-    synced >= acked.length,
-    `${acked.length} batches were acknowledged after ${synced} fsyncs of the log`,
-  );
+  const calls = completedCalls(await readFile(trace, "utf8"));
+  const flush = FLUSHES[engine].calls;
+  let [done, seen] = [0, 0];
+  for (const call of calls) {
+    if (flush[done]?.test(call)) done += 1;
+    if (!call.includes(" write(1<")) continue;
+    if (call.includes("acked")) {
+      seen += 1;
+      assert.equal(done, flush.length, `batch ${seen} was acknowledged before its flush`);
+    }
+    done = 0;
+  }
+  assert.equal(seen, BATCHES);
   const terms = new Set(acked.map(({ term }) => term)).size;
   const fenced = calls.filter((call) => SYNC_OF_FENCE.test(call)).length;
   assert.ok(fenced >= terms, `S5: ${terms} new terms after ${fenced} fsyncs of the fence`);
@@ -74,15 +106,31 @@ async function assertSynced(program: string, directory: string): Promise<void> {
   assert.deepEqual(blocking, [], "S12: the main thread never waits for the disk");
 }
 
-const SYNC_OF_LOG = /f(data)?sync\(\d+<[^>]*\/db\/\d+\.log>/;
+/**
+ * Returns the calls in the order in which they returned. In writes, `O_DSYNC` stands for the
+ * descriptor that was opened with that flag.
+ */
+function completedCalls(trace: string): readonly string[] {
+  const begun = new Map<string | undefined, string>();
+  const calls: string[] = [];
+  for (const line of trace.split("\n")) {
+    const [thread] = line.split(" ");
+    if (line.endsWith("<unfinished ...>")) begun.set(thread, line);
+    else calls.push(line.includes(" resumed>") ? `${begun.get(thread)}${line}` : line);
+  }
+  const descriptor = /O_DSYNC.* = (\d+)</.exec(calls.join("\n"))?.[1];
+  return calls.map((call) => call.replace(`pwrite64(${descriptor}<`, "pwrite64(O_DSYNC<"));
+}
+
 const SYNC_OF_FENCE = /f(data)?sync\(\d+<[^>]*\/fence>/;
 
 /** Copies this build and removes the fsync from the only place that requests it. */
-async function buildWithoutSync(target: string): Promise<string> {
-  const build = await copyBuild(target, { binding: true });
-  const source = await readFile(build.writerThread, "utf8");
-  const parts = source.split("{ sync: true }");
+async function buildWithoutSync(engine: EngineName, target: string): Promise<string> {
+  const build = await copyBuild(target, [engine]);
+  const [file, right, wrong] = FLUSHES[engine].patch;
+  const source = await readFile(join(build.sources, file), "utf8");
+  const parts = source.split(right);
   assert.equal(parts.length, 2, "the patch must match exactly once");
-  await writeFile(build.writerThread, parts.join("{ sync: false }"));
+  await writeFile(join(build.sources, file), parts.join(wrong));
   return build.writerProgram;
 }

@@ -4,6 +4,8 @@ import type { StateStoreHarness } from "@caucus/kv/testing";
 import { EMPTY_CONFIGURATION, type LogBatch, type LogStore } from "@caucus/raft";
 import type { LogStoreHarness } from "@caucus/raft/testing";
 
+export const ENGINES = ["rocksdb", "lmdb"] as const;
+
 /** What the suites need from the storage under test. */
 export interface StorageUnderTest {
   readonly logStore: LogStore;

@@ -7,7 +7,6 @@ import { CaucusError, crc32 } from "@caucus/base";
 import type { Entry } from "@caucus/raft";
 import { discardStorage, newIdentity, openMemoryStorage, openStorage } from "@caucus/storage";
 import { entryKey, META_KEY } from "../src/database/key-layout.ts";
-import { loadRocksBinding } from "../src/rocksdb/binding.ts";
 import { copyBuild } from "./build-copy.ts";
 import { startProgram, temporaryDirectory, WRITER_PROGRAM } from "./child-process.ts";
 import { batch, settled } from "./harness.ts";
@@ -178,9 +177,9 @@ describe("a file that is kept for a person", () => {
 
 describe("opening", () => {
   withDirectory(
-    "without the binding says what is supported and what works instead",
+    "without any engine says what is supported and what works instead",
     async (directory) => {
-      const build = await copyBuild(join(directory, "build"), { binding: false });
+      const build = await copyBuild(join(directory, "build"), []);
       const program = startProgram(process.execPath, [
         build.writerProgram,
         join(directory, "data"),
@@ -266,7 +265,7 @@ describe("a log that is not whole", () => {
         const entries = [entry(1), entry(2), entry(3)];
         await settled((done) => storage.logStore.write(batch({ entries }), done));
         await storage.close();
-        await damageRecord(join(directory, "db"), change.key, change.value);
+        await damageRecord(directory, change.key, change.value);
         await assert.rejects(openStorage({ directory, label: 1 }), withCode(code, says));
       }
     },
@@ -318,11 +317,11 @@ async function writeOneEntry(directory: string): Promise<void> {
 
 /** Sets one byte of a record to 255. If `at` is undefined, deletes the record. */
 async function damageRecord(
-  database: string,
+  directory: string,
   key: Uint8Array,
   at: number | undefined,
 ): Promise<void> {
-  await changeRawLog(loadRocksBinding(), database, (raw) => {
+  await changeRawLog(directory, (raw) => {
     const value = raw.get(key);
     if (at === undefined || value === undefined) raw.delete(key);
     else raw.put(key, value.with(at, 255));

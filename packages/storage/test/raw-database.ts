@@ -1,5 +1,5 @@
-import type { RocksBinding } from "../src/rocksdb/binding.ts";
-import { RocksDatabase } from "../src/rocksdb/rocks-database.ts";
+import { dataDirectory } from "../src/data-directory.ts";
+import { chooseEngine } from "../src/database/engines.ts";
 
 /** Reads and writes the log column directly, bypassing the storage. */
 export interface RawLog {
@@ -8,20 +8,15 @@ export interface RawLog {
   delete(key: Uint8Array): void;
 }
 
-export async function changeRawLog(
-  binding: RocksBinding,
-  location: string,
-  change: (log: RawLog) => void,
-): Promise<void> {
-  const database = await RocksDatabase.open(binding, location);
-  const context = binding.db_init(database.handle);
-  const options = { column: database.log };
-  const batch = binding.batch_init();
+export async function changeRawLog(root: string, change: (log: RawLog) => void): Promise<void> {
+  const engine = await chooseEngine(root, "auto");
+  const database = await engine.open(dataDirectory(root));
+  const writer = engine.attach(database.handle);
   change({
-    get: (key) => database.get(database.log, key),
-    put: (key, value) => binding.batch_put(batch, key, value, options),
-    delete: (key) => binding.batch_del(batch, key, options),
+    get: (key) => database.get("log", key),
+    put: (key, value) => writer.commit((add) => add("log", key, value), true),
+    delete: (key) => writer.commit((add) => add("log", key, undefined), true),
   });
-  binding.batch_write(context, batch, { sync: true });
+  writer.close();
   await database.close();
 }

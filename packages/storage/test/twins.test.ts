@@ -1,5 +1,5 @@
 /**
- * Makes the same random writes to RocksDB and to memory storage. All reads must
+ * Makes the same random writes to an engine and to memory storage. All reads must
  * agree, also after reopening.
  */
 import assert from "node:assert/strict";
@@ -7,27 +7,35 @@ import { test } from "node:test";
 import { createSeededRng, nextInteger, type Rng } from "@caucus/base";
 import type { StateChange } from "@caucus/kv";
 import { EMPTY_CONFIGURATION, type Entry, type HardState, type LogBatch } from "@caucus/raft";
-import { DeferredJournal, MemoryStorage, openStorage, StorageImage } from "@caucus/storage";
+import {
+  DeferredJournal,
+  type EngineName,
+  MemoryStorage,
+  openStorage,
+  StorageImage,
+} from "@caucus/storage";
 import { temporaryDirectory } from "./child-process.ts";
-import { batch, type StorageUnderTest, settled } from "./harness.ts";
+import { batch, ENGINES, type StorageUnderTest, settled } from "./harness.ts";
 
-const SEEDS = 4;
+const SEEDS = { rocksdb: 4, lmdb: 1 };
 const STEPS = 150;
 /** Small enough that most reads combine cached entries with entries from the database. */
 const ENTRY_CACHE_BYTES = 500;
 
-for (let seed = 1; seed <= SEEDS; seed++) {
-  test(`S1, S7, S8: RocksDB reads as its twin in memory does, seed ${seed}`, async () => {
-    const directory = await temporaryDirectory();
-    const twins = new Twins(createSeededRng(seed), directory.path);
-    try {
-      await twins.open();
-      for (let step = 0; step < STEPS; step++) await twins.step();
-    } finally {
-      await twins.close();
-      await directory.remove();
-    }
-  });
+for (const engine of ENGINES) {
+  for (let seed = 1; seed <= SEEDS[engine]; seed++) {
+    test(`S1, S7, S8: ${engine} reads as its twin in memory does, seed ${seed}`, async () => {
+      const directory = await temporaryDirectory();
+      const twins = new Twins(createSeededRng(seed), directory.path, engine);
+      try {
+        await twins.open();
+        for (let step = 0; step < STEPS; step++) await twins.step();
+      } finally {
+        await twins.close();
+        await directory.remove();
+      }
+    });
+  }
 }
 
 type Stores = Pick<StorageUnderTest, "logStore" | "stateStore" | "close">;
@@ -35,29 +43,31 @@ type Stores = Pick<StorageUnderTest, "logStore" | "stateStore" | "close">;
 class Twins {
   readonly #rng: Rng;
   readonly #directory: string;
+  readonly #engine: EngineName;
   readonly #image = new StorageImage("0123456789abcdef0123456789abcdef");
-  #rocks: Stores | undefined;
+  #disk: Stores | undefined;
   #memory: Stores | undefined;
   #first = 1;
   #last = 0;
   #hardState: HardState = { term: 0, vote: undefined };
 
-  constructor(rng: Rng, directory: string) {
+  constructor(rng: Rng, directory: string, engine: EngineName) {
+    this.#engine = engine;
     this.#rng = rng;
     this.#directory = directory;
   }
 
   async open(): Promise<void> {
-    const limit = { entryCacheBytes: ENTRY_CACHE_BYTES };
-    this.#rocks = await openStorage({ directory: this.#directory, label: 1, ...limit });
+    const options = { engine: this.#engine, entryCacheBytes: ENTRY_CACHE_BYTES };
+    this.#disk = await openStorage({ directory: this.#directory, label: 1, ...options });
     const journal = new DeferredJournal((run) => void setImmediate(run));
     const { logStore, stateStore } = new MemoryStorage(this.#image, journal);
     this.#memory = { logStore, stateStore, close: () => settled((done) => logStore.close(done)) };
-    assert.deepEqual(this.#rocks.logStore.opened, logStore.opened);
+    assert.deepEqual(this.#disk.logStore.opened, logStore.opened);
   }
 
   async close(): Promise<void> {
-    await this.#rocks?.close();
+    await this.#disk?.close();
     await this.#memory?.close();
   }
 
@@ -81,8 +91,8 @@ class Twins {
   }
 
   get #both(): readonly Stores[] {
-    assert.ok(this.#rocks !== undefined && this.#memory !== undefined);
-    return [this.#rocks, this.#memory];
+    assert.ok(this.#disk !== undefined && this.#memory !== undefined);
+    return [this.#disk, this.#memory];
   }
 
   #write(parts: Partial<LogBatch>): Promise<unknown> {
@@ -139,7 +149,7 @@ class Twins {
   }
 
   #compare(): void {
-    const [rocks, memory] = this.#both.map(({ logStore, stateStore }) => {
+    const [disk, memory] = this.#both.map(({ logStore, stateStore }) => {
       const from = this.#first + nextInteger(createSeededRng(this.#last), 10);
       const to = this.#last + 1;
       return {
@@ -149,6 +159,6 @@ class Twins {
         one: stateStore.get(Uint8Array.of(7, 0xff)),
       };
     });
-    assert.deepEqual(rocks, memory);
+    assert.deepEqual(disk, memory);
   }
 }

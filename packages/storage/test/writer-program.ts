@@ -1,13 +1,15 @@
 /**
- * Uses the disk as a member does, but has no network. Opens the storage in argv[2] and checks
- * everything in it. Then writes like a Raft node (appends, new terms that replace the tail, applied
- * state, compaction) and prints each index that was reported as durable. With argv[3], writes that
+ * Uses the disk as a member does, but has no network. Opens the storage in argv[2], with the
+ * engine in argv[3], and checks everything in it.
+ *
+ * Then writes like a Raft node (appends, new terms that replace the tail, applied
+ * state, compaction) and prints each index that was reported as durable. With argv[4], writes that
  * many batches one after another and exits. Without it, keeps several batches in flight until it is
  * killed.
  */
 import assert from "node:assert/strict";
 import type { Entry } from "@caucus/raft";
-import { type OpenedStorage, openStorage } from "../src/index.ts";
+import { type EngineChoice, type OpenedStorage, openStorage } from "../src/index.ts";
 import type { ProgramLine } from "./child-process.ts";
 import { batch, settled } from "./harness.ts";
 
@@ -17,7 +19,7 @@ const KEYS = 50;
 /** Number of batches in flight. Those that queue up during an fsync are written together. */
 const IN_FLIGHT = 4;
 
-const [directory = "", batches] = process.argv.slice(2);
+const [directory = "", engine, batches] = process.argv.slice(2);
 
 function print(line: ProgramLine): void {
   process.stdout.write(`${JSON.stringify(line)}\n`);
@@ -131,6 +133,7 @@ class Member {
 try {
   const storage = await openStorage({
     directory,
+    engine: engine as EngineChoice | undefined,
     label: 1,
     onPoisoned: ({ message }) => print({ kind: "poisoned", message }),
   });

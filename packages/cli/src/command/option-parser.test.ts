@@ -69,7 +69,7 @@ describe("parseOptions", () => {
 
   it("gives every option that is not named its default", () => {
     const values = valuesOf([]);
-    assert.equal(values.storage, "rocksdb");
+    assert.equal(values.storage, "auto");
     assert.equal(values.electionTimeoutMs, 600);
     assert.equal(values.listen, undefined);
     assert.equal(values.logLevel, "info");
@@ -112,7 +112,7 @@ const BAD: readonly (readonly [readonly string[], RegExp])[] = [
     /^unknown option --electoin_timeout_ms; did you mean --election-timeout-ms\?$/,
   ],
   [["--zzzzzz"], /^unknown option --zzzzzz; see --help$/],
-  [["--storage", "sqlite"], /^--storage must be one of rocksdb, memory, not "sqlite"/],
+  [["--storage", "sqlite"], /^--storage must be one of auto, rocksdb, lmdb, memory, not "sqlite"/],
   [["--listen", "10001"], /^--listen must be host:port, like.*, not "10001"/],
   [["--listen", "127.0.0.1:0"], /port from 1 to 65535/],
   [["--listen", "127.0.0.1:65536"], /port from 1 to 65535/],

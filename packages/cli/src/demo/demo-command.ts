@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "@caucus/client";
 import { clientOf } from "../client/client-schema.ts";
 import { type CliCommand, type CommandContext, defineCommand } from "../command/command.ts";
-import { EXIT_CODES, ExitError, type ExitName, exitNameOf } from "../command/exit-codes.ts";
+import { EXIT_CODES, ExitError, type ExitName } from "../command/exit-codes.ts";
 import { checkPorts } from "../node/port-check.ts";
 import { watchStopSignals } from "../stop-signal.ts";
 import { type ChildEnd, type DemoChild, describeEnd, startDemoChild } from "./demo-child.ts";
@@ -31,23 +31,8 @@ export const DEMO_COMMAND: CliCommand = defineCommand<DemoFlags>({
   run: runDemo,
 });
 
-async function runDemo(flags: DemoFlags, context: CommandContext): Promise<ExitName> {
-  if (flags.storage !== "auto") return await runCluster(flags, flags.storage, context);
-  try {
-    return await runCluster(flags, "rocksdb", context);
-  } catch (thrown) {
-    if (exitNameOf(thrown) !== "unsupported") throw thrown;
-    context.stdout.write("\nRocksDB does not work here: starting again with --storage memory\n\n");
-    return await runCluster(flags, "memory", context);
-  }
-}
-
 /** By the time this settles, every process that it started has ended. */
-async function runCluster(
-  flags: DemoFlags,
-  storage: "rocksdb" | "memory",
-  context: CommandContext,
-): Promise<ExitName> {
+async function runDemo(flags: DemoFlags, context: CommandContext): Promise<ExitName> {
   const ports = Array.from({ length: DEMO_NODES }, (_, index) => flags.portBase + index);
   await checkPorts(
     ports.map((port) => ({ address: `${HOST}:${port}`, protocol: "tcp" })),
@@ -72,7 +57,7 @@ async function runCluster(
     const files = flags.secure ? await prepareSecret(dataDir) : undefined;
     const secret = files === undefined ? [] : ["--secret-file", files.secretFile];
     const start = (label: number): DemoChild => {
-      const args = [...nodeArguments(flags, storage, ports, label, dataDir), ...secret];
+      const args = [...nodeArguments(flags, ports, label, dataDir), ...secret];
       const onLine = (line: string): void => output.nodeLine(label, line);
       const child = startDemoChild({ label, args, environment: context.environment, onLine });
       children.push(child);
@@ -187,7 +172,6 @@ async function whyNotReady(client: Client, endpoint: string): Promise<readonly s
 
 function nodeArguments(
   flags: DemoFlags,
-  storage: "rocksdb" | "memory",
   ports: readonly number[],
   label: number,
   dataDir: string,
@@ -198,7 +182,7 @@ function nodeArguments(
     ...["--id", String(label)],
     ...["--listen", own],
     ...["--join", others.join(",")],
-    ...["--storage", storage],
+    ...["--storage", flags.storage],
     ...["--data-dir", join(dataDir, `node-${label}`)],
     ...["--log-level", flags.logLevel],
   ];

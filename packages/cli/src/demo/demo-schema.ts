@@ -9,7 +9,7 @@ export interface DemoFlags {
   readonly secure: boolean;
   readonly portBase: number;
   readonly dataDir: string | undefined;
-  readonly storage: "auto" | "rocksdb" | "memory";
+  readonly storage: "auto" | "rocksdb" | "lmdb" | "memory";
   readonly logLevel: LogLevel;
 }
 
@@ -33,9 +33,9 @@ export const DEMO_SCHEMA: OptionSchema<DemoFlags> = {
   },
   storage: {
     type: "choice",
-    choices: ["auto", "rocksdb", "memory"],
+    choices: ["auto", "rocksdb", "lmdb", "memory"],
     default: "auto",
-    doc: "Where the nodes keep the log and the data. auto is rocksdb, or memory (with a warning) on a platform without a build of RocksDB.",
+    doc: "Where the nodes keep the log and the data. auto is rocksdb, or lmdb on a platform without a build of RocksDB.",
   },
   logLevel: LOG_SCHEMA.logLevel,
 };

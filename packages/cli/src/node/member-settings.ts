@@ -100,7 +100,7 @@ export function resolveMemberSettings(
       apiAddress: addresses.publicApi,
       storage,
       dataDirectory:
-        storage === "rocksdb" ? resolve(flags.dataDir ?? defaultDataDir(label)) : undefined,
+        storage === "memory" ? undefined : resolve(flags.dataDir ?? defaultDataDir(label)),
       join,
       bootstrap: flags.bootstrap ?? isFirst(flags),
       bootstrapExpect: flags.bootstrapExpect,

@@ -46,6 +46,8 @@ export interface StartProgress {
 export interface RunningMember {
   /** Resolves when the member can't continue: its storage failed, or the cluster refuses it. */
   readonly failed: Promise<ExitError>;
+  /** The storage engine in use. A node without Raft has none. */
+  readonly storage?: string;
   /** Undefined for a node without Raft. */
   readonly progress: (() => StartProgress) | undefined;
   /**

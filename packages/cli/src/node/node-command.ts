@@ -90,7 +90,7 @@ async function runNode(
     const url = `${protection.security?.hasCertificate === true ? "https" : "http"}://${addresses.api}`;
     plan.messages?.begin(url);
     const member = await plan.start(protection);
-    announce(url, plan, logger);
+    announce(url, plan, member, logger);
     if (flags.id === undefined) logger.info(AGENT_NOTICE);
     return await runUntilStopped(member, stop.requested, plan.messages, logger);
   } finally {
@@ -146,7 +146,7 @@ function planOf(
     else if (line !== "") logger.info(line);
   };
   const { addresses, http } = settings;
-  const { dataDirectory, label, storage } = settings.node;
+  const { dataDirectory, label } = settings.node;
   return {
     addresses,
     hosts: http.hosts ?? [],
@@ -154,7 +154,6 @@ function planOf(
     facts: {
       id: label,
       rpc: addresses.rpc,
-      storage,
       ...(dataDirectory === undefined ? {} : { dataDir: dataDirectory }),
     },
     messages: flags.conf === undefined ? undefined : createStartupMessages(settings, say),
@@ -230,9 +229,15 @@ function optionsOfAddresses(
   };
 }
 
-function announce(url: string, { addresses, facts }: Plan, logger: Logger): void {
+function announce(
+  url: string,
+  { addresses, facts }: Plan,
+  { storage }: RunningMember,
+  logger: Logger,
+): void {
   logger.info(`listening on ${url}`, {
     ...facts,
+    ...(storage === undefined ? {} : { storage }),
     gossip: addresses.gossip,
     ...(addresses.publicApi === addresses.api ? {} : { publicApi: addresses.publicApi }),
   });

@@ -57,7 +57,7 @@ export interface IdentityFlags {
 /** Where the data is, and which cluster it belongs to. */
 export interface ClusterFlags extends AutopilotConfig {
   readonly dataDir: string | undefined;
-  readonly storage: "rocksdb" | "memory";
+  readonly storage: "auto" | "rocksdb" | "lmdb" | "memory";
   readonly maxOpenFiles: number | undefined;
   /** Undefined: not set. Empty: there is no node to join. */
   readonly join: readonly string[] | undefined;
@@ -162,9 +162,9 @@ const CLUSTER_SCHEMA: OptionSchema<ClusterFlags> = {
   },
   storage: {
     type: "choice",
-    choices: ["rocksdb", "memory"],
-    default: "rocksdb",
-    doc: "Where to keep the log and the data. memory loses everything when the process ends.",
+    choices: ["auto", "rocksdb", "lmdb", "memory"],
+    default: "auto",
+    doc: "Where to keep the log and the data. auto is the engine of the data directory; for a new one, rocksdb where it can be loaded, otherwise lmdb. memory loses everything when the process ends.",
   },
   maxOpenFiles: {
     type: "integer",

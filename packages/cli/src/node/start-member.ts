@@ -48,6 +48,7 @@ export async function startMember(
     });
     return {
       failed: failureOf(node, settings),
+      storage: node.service.status().storage,
       progress: () => progressOf(node, isRestart),
       async stop(): Promise<void> {
         // Transfer leadership while everything still works. On a shared port, other nodes forward

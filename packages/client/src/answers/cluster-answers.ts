@@ -22,7 +22,7 @@ export interface NodeView {
   /** host:port for Raft. */
   readonly rpcAddress: string;
   readonly version: string;
-  readonly storage: "rocksdb" | "memory";
+  readonly storage: "rocksdb" | "lmdb" | "memory";
   readonly state: "waiting" | "running" | "poisoned" | "stopping";
   readonly role: "follower" | "pre-candidate" | "candidate" | "leader" | "learner";
 }
@@ -32,7 +32,7 @@ export const readNodeView: Read<NodeView> = objectOf({
   apiAddress: ["api_addr", text],
   rpcAddress: ["rpc_addr", text],
   version: ["version", text],
-  storage: ["storage", oneOf("rocksdb", "memory")],
+  storage: ["storage", oneOf("rocksdb", "lmdb", "memory")],
   state: ["state", oneOf("waiting", "running", "poisoned", "stopping")],
   role: ["role", oneOf("follower", "pre-candidate", "candidate", "leader", "learner")],
 });

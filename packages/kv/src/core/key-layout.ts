@@ -151,6 +151,21 @@ export function parseVersionKey(stateKey: Uint8Array): { key: Uint8Array; revisi
   return { key: key.subarray(0, length), revision: readNumber(stateKey, end + 2) };
 }
 
+/**
+ * Returns the user's key within a state key if a store with keys of at most `bytesMax` bytes can't
+ * hold this record, or the version that it becomes when the key is changed or deleted.
+ */
+export function overlongKey(stateKey: Uint8Array, bytesMax: number): Uint8Array | undefined {
+  if (2 * stateKey.length + 10 <= bytesMax) return undefined;
+  if (isDataKey(stateKey)) {
+    const key = userKey(stateKey);
+    return versionKey(key, 0).length > bytesMax ? key : undefined;
+  }
+  if (stateKey.length <= bytesMax) return undefined;
+  // The other long keys have a revision or a lease before the user's key.
+  return stateKey[0] === VERSION ? parseVersionKey(stateKey).key : stateKey.subarray(9);
+}
+
 /** Returns the key of the events of a revision. Part 0 is the first one. */
 export function eventsKey(revision: number, part: number): Uint8Array {
   const stateKey = new Uint8Array(13);

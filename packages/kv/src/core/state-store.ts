@@ -45,7 +45,10 @@ export interface StateStore extends StateReader {
   beginInstall(): StateInstall;
 }
 
-/** A frozen view of the state, in key order. */
+/**
+ * A frozen view of the state, in key order. A store that can no longer keep it makes `get` and
+ * `next` throw `unavailable`.
+ */
 export interface StateSnapshot {
   get(key: Uint8Array): Uint8Array | undefined;
   /**

@@ -12,8 +12,8 @@ import type { Generations } from "../generation-install.ts";
 import { EntryCache } from "../log/entry-cache.ts";
 import type { LogTail } from "../log/log-tail.ts";
 import { LogWriter } from "../log/log-writer.ts";
-import type { RocksDatabase } from "../rocksdb/rocks-database.ts";
 import type { Journal } from "../storage-write.ts";
+import type { Database } from "./engine.ts";
 import { entryKey } from "./key-layout.ts";
 import { decodeLogRecord } from "./log-record.ts";
 
@@ -22,11 +22,11 @@ export const ENTRY_CACHE_BYTES: number = 32 * 1024 * 1024;
 const READ_PAGE_BYTES: number = 1024 * 1024;
 
 /**
- * The log in RocksDB. Terms and recent entries come from memory, older entries from the database.
+ * The log in a database. Terms and recent entries come from memory, older entries from the database.
  */
 export class DatabaseLogStore implements LogStore {
   readonly opened: LogState;
-  readonly #database: RocksDatabase;
+  readonly #database: Database;
   readonly #tail: LogTail;
   readonly #writer: LogWriter;
   readonly #cache: EntryCache;
@@ -34,7 +34,7 @@ export class DatabaseLogStore implements LogStore {
 
   /** `tail` must already cover all entries of the database. */
   constructor(
-    database: RocksDatabase,
+    database: Database,
     tail: LogTail,
     journal: Journal,
     generations: Generations,
@@ -106,8 +106,7 @@ export class DatabaseLogStore implements LogStore {
     const entries: Entry[] = [];
     let bytes = 0;
     const pageBytes = Math.min(bytesMax, READ_PAGE_BYTES);
-    const { log } = this.#database;
-    this.#database.readValues(log, entryKey(from), entryKey(to), pageBytes, (values) => {
+    this.#database.readValues("log", entryKey(from), entryKey(to), pageBytes, (values) => {
       for (const value of values) {
         // The checksum covers the index, so a missing entry is detected.
         const entry = decodeLogRecord(from + entries.length, value);

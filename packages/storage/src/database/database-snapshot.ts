@@ -1,6 +1,6 @@
 import { assert } from "@caucus/base";
 import type { StateRecord, StateSnapshot } from "@caucus/kv";
-import type { RocksDatabase, RocksIterator } from "../rocksdb/rocks-database.ts";
+import type { Database, RowIterator } from "./engine.ts";
 import { GENERATION_PREFIX_BYTES, generationKey, stateKey } from "./key-layout.ts";
 
 const PAGE_RECORDS = 128;
@@ -9,9 +9,10 @@ const PAGE_BYTES: number = 256 * 1024;
 /**
  * Reads a generation as it was when the snapshot was opened. `next` and `get` share one iterator,
  * so that both read the same point in time. After a `get`, `next` first moves the iterator back.
+ * Only for engines whose iterators stay at their point in time, however long they are open.
  */
 export class DatabaseSnapshot implements StateSnapshot {
-  readonly #iterator: RocksIterator;
+  readonly #iterator: RowIterator;
   readonly #generation: number;
   readonly #onClose: () => void;
   #page: readonly StateRecord[] = [];
@@ -21,10 +22,10 @@ export class DatabaseSnapshot implements StateSnapshot {
   #hasMoved: boolean = false;
   #isClosed: boolean = false;
 
-  constructor(database: RocksDatabase, generation: number, onClose: () => void) {
+  constructor(database: Database, generation: number, onClose: () => void) {
     const from = generationKey(generation);
     const to = generationKey(generation + 1);
-    this.#iterator = database.iterate(database.state, from, to, PAGE_BYTES);
+    this.#iterator = database.iterate("state", from, to, PAGE_BYTES);
     this.#generation = generation;
     this.#onClose = onClose;
   }

@@ -9,9 +9,9 @@ import type {
 } from "@caucus/kv";
 import { bytesToText } from "../bytes-text.ts";
 import { GenerationInstall, type Generations } from "../generation-install.ts";
-import type { RocksDatabase, RocksRow } from "../rocksdb/rocks-database.ts";
 import type { Journal } from "../storage-write.ts";
 import { DatabaseSnapshot } from "./database-snapshot.ts";
+import type { Database, Row } from "./engine.ts";
 import { GENERATION_PREFIX_BYTES, generationKey, stateKey } from "./key-layout.ts";
 import { ReadCache } from "./read-cache.ts";
 import { type Unwritten, UnwrittenChanges } from "./unwritten-changes.ts";
@@ -20,11 +20,11 @@ const SCAN_PAGE_RECORDS = 128;
 const SCAN_PAGE_BYTES: number = 1024 * 1024;
 
 /**
- * The state in RocksDB. Reads go through an overlay with the changes that
- * RocksDB does not have yet.
+ * The state in a database. Reads go through an overlay with the changes that
+ * the database does not have yet.
  */
 export class DatabaseStateStore implements StateStore {
-  readonly #database: RocksDatabase;
+  readonly #database: Database;
   readonly #journal: Journal;
   readonly #generations: Generations;
   readonly #cache: ReadCache = new ReadCache();
@@ -32,7 +32,7 @@ export class DatabaseStateStore implements StateStore {
   readonly #snapshots: Set<DatabaseSnapshot> = new Set();
   #durableWrites = 0;
 
-  constructor(database: RocksDatabase, journal: Journal, generations: Generations) {
+  constructor(database: Database, journal: Journal, generations: Generations) {
     this.#database = database;
     this.#journal = journal;
     this.#generations = generations;
@@ -45,7 +45,7 @@ export class DatabaseStateStore implements StateStore {
     if (cached !== undefined) return cached;
     const unwritten = this.#overlay.get(text);
     if (unwritten !== undefined) return unwritten.value;
-    const value = this.#database.get(this.#database.state, prefixed);
+    const value = this.#database.get("state", prefixed);
     if (value !== undefined) this.#cache.add(text, value);
     return value;
   }
@@ -58,9 +58,9 @@ export class DatabaseStateStore implements StateStore {
     const end = bytesToText(to);
     if (range.limit <= 0 || bytesToText(from) >= end) return [];
     const overlay = this.#overlay.between(bytesToText(from), end);
-    const iterator = this.#database.iterate(this.#database.state, from, to, SCAN_PAGE_BYTES);
+    const iterator = this.#database.iterate("state", from, to, SCAN_PAGE_BYTES);
     let pageRecords = Math.min(range.limit, SCAN_PAGE_RECORDS);
-    const nextPage = (): readonly RocksRow[] => {
+    const nextPage = (): readonly Row[] => {
       const page = iterator.next(pageRecords);
       // The scan needs further pages if changes hide records of this one, maybe many.
       pageRecords = SCAN_PAGE_RECORDS;
@@ -118,7 +118,7 @@ export class DatabaseStateStore implements StateStore {
 
 /** Merges stored records and the overlay in key order. If both have a key, the overlay wins. */
 function mergeOverlay(
-  nextPage: () => readonly RocksRow[],
+  nextPage: () => readonly Row[],
   overlay: Iterator<readonly [string, Unwritten], undefined>,
   limit: number,
 ): StateRecord[] {

@@ -9,6 +9,7 @@ import {
   type JournalCallback,
   type StorageWrite,
 } from "../storage-write.ts";
+import type { Database } from "./engine.ts";
 import type { MetaRecord } from "./meta-record.ts";
 import { WriteEncoder } from "./write-encoder.ts";
 import {
@@ -202,12 +203,17 @@ export class DatabaseWriter implements Journal {
  */
 export function startWriterThread(
   writer: DatabaseWriter,
-  start: WriterStart,
+  database: Database,
+  fencePath: string,
 ): { close(): Promise<void> } {
+  const start: WriterStart = { engine: database.engine, handle: database.handle, fencePath };
   const thread = new Worker(new URL("./writer-thread.js", import.meta.url), { workerData: start });
   let closing = false;
   const ended = new Promise<void>((resolve) => thread.once("exit", () => resolve()));
-  thread.on("message", (reply: WriterReply) => writer.receive(reply));
+  thread.on("message", (reply: WriterReply) => {
+    database.refresh();
+    writer.receive(reply);
+  });
   thread.on("error", (error) => {
     writer.poison(
       new CaucusError("poisoned", `the storage's writer thread failed: ${error.message}`),

@@ -8,8 +8,7 @@ import { newFence } from "../fence/fence.ts";
 import { FenceSlots } from "../fence/fence-slots.ts";
 import { encodeIdentity, newIdentity, type StoredIdentity } from "../identity.ts";
 import { readIdentityFile } from "../identity-file.ts";
-import { loadRocksBinding } from "../rocksdb/binding.ts";
-import { openDatabase } from "./open-storage.ts";
+import { chooseEngine, openDatabase } from "./engines.ts";
 
 /**
  * Removes the log and state of a stopped member, for `caucus rejoin --discard-data`. The member
@@ -51,7 +50,7 @@ export async function discardStorage(
 async function refuseWhileRunning(root: string): Promise<void> {
   const directory = dataDirectory(root);
   try {
-    const database = await openDatabase(loadRocksBinding(), directory);
+    const database = await openDatabase(await chooseEngine(root, "auto"), directory);
     await database.close();
   } catch (error) {
     const { code, reason } = CaucusError.from(error);

@@ -1,6 +1,6 @@
 import type { LogIndex } from "@caucus/raft";
 
-/** The key layout of RocksDB (see docs/wire/storage.md). */
+/** The key layout of the database (see docs/wire/storage.md). */
 export const DATABASE_FORMAT = 1;
 
 /** Column family for the hard state, the start of the log and the entries. */

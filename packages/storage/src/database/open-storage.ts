@@ -18,14 +18,12 @@ import { IdentityFile, readIdentityFile } from "../identity-file.ts";
 import type { LogTail } from "../log/log-tail.ts";
 import { makeDirectory } from "../make-directory.ts";
 import { FIRST_GENERATION } from "../memory/storage-image.ts";
-import type { OpenedStorage } from "../ports.ts";
-import { loadRocksBinding, type RocksBinding } from "../rocksdb/binding.ts";
-import { RocksDatabase } from "../rocksdb/rocks-database.ts";
-import { storageFailure } from "../storage-failure.ts";
+import type { EngineChoice, OpenedStorage } from "../ports.ts";
 import type { FenceStep } from "../storage-write.ts";
 import { DatabaseLogStore, ENTRY_CACHE_BYTES } from "./database-log-store.ts";
-import { DatabaseStateStore } from "./database-state-store.ts";
 import { DatabaseWriter, startWriterThread } from "./database-writer.ts";
+import type { Database } from "./engine.ts";
+import { chooseEngine, openDatabase } from "./engines.ts";
 import { generationKey, STATE_FROM, STATE_TO } from "./key-layout.ts";
 import type { MetaRecord } from "./meta-record.ts";
 import { readMeta, recoverLog } from "./recover-log.ts";
@@ -45,6 +43,8 @@ export interface StorageOptions {
   readonly directory: string;
   /** The node's `--id`. A directory that belongs to a node with another id is refused. */
   readonly label: number;
+  /** Default: `auto`. A directory of another engine is refused. */
+  readonly engine?: EngineChoice | undefined;
   /** Called at most once, after a write or an fsync has failed. Default: does nothing. */
   readonly onPoisoned?: (error: Error) => void;
   /** Size limit of the recent log entries kept in memory. Default ENTRY_CACHE_BYTES (32 MiB). */
@@ -54,17 +54,17 @@ export interface StorageOptions {
 }
 
 /**
- * Opens the RocksDB storage of one member. Rejects with CaucusError: `unsupported` (no build
- * for this platform, or a newer format), `conflict` (in use, owned by another label, or too
+ * Opens the storage of one member. Rejects with CaucusError: `unsupported` (no build
+ * for this platform, or a newer format), `conflict` (in use, owned by another label or engine, or too
  * many table files), `poisoned` (damaged, or behind its fence; the message names the files
  * and explains what to do).
  */
 export async function openStorage(options: StorageOptions): Promise<OpenedStorage> {
-  const binding = loadRocksBinding();
   const directory = dataDirectory(resolve(options.directory));
+  const engine = await chooseEngine(directory.root, options.engine ?? "auto");
   await makeDirectory(directory.root);
   await refuseTooManyFiles(directory, options.tableFiles);
-  const database = await openDatabase(binding, directory);
+  const database = await openDatabase(engine, directory);
   try {
     return await openStores(database, directory, options);
   } catch (error) {
@@ -87,32 +87,8 @@ async function refuseTooManyFiles(
   );
 }
 
-/** Opens the database, and locks the directory against other processes. */
-export async function openDatabase(
-  binding: RocksBinding,
-  directory: DataDirectory,
-): Promise<RocksDatabase> {
-  try {
-    await makeDirectory(directory.database);
-    return await RocksDatabase.open(binding, directory.database);
-  } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException;
-    if (code === "LEVEL_LOCKED") {
-      throw new CaucusError(
-        "conflict",
-        `the data directory ${directory.root} is in use by another process`,
-        { cause: error, reason: "directory_in_use" },
-      );
-    }
-    if (code === "LEVEL_CORRUPTION") {
-      throw unusable(directory, `the database ${directory.database} is damaged: ${message}`, error);
-    }
-    throw storageFailure(`the database ${directory.database} can't be opened: ${message}`, error);
-  }
-}
-
 async function openStores(
-  database: RocksDatabase,
+  database: Database,
   directory: DataDirectory,
   options: StorageOptions,
 ): Promise<OpenedStorage> {
@@ -194,7 +170,7 @@ async function holdAgainstFence(
 }
 
 async function startStores(
-  database: RocksDatabase,
+  database: Database,
   directory: DataDirectory,
   identity: StoredIdentity,
   meta: MetaRecord,
@@ -202,10 +178,10 @@ async function startStores(
   options: StorageOptions,
 ): Promise<OpenedStorage> {
   const writer = new DatabaseWriter(meta, options.onPoisoned ?? (() => undefined));
-  const start = { handle: database.handle, fencePath: directory.fence };
-  const thread = startWriterThread(writer, start);
-  const generations = new Generations(meta.generation);
-  for (const generation of unusedGenerations(database, meta.generation)) {
+  const thread = startWriterThread(writer, database, directory.fence);
+  const unused = unusedGenerations(database, meta.generation);
+  const generations = new Generations(meta.generation, unused.at(-1));
+  for (const generation of unused) {
     writer.append({ kind: "generation-drop", generation }, () => undefined);
   }
   try {
@@ -223,7 +199,7 @@ async function startStores(
     generations,
     options.entryCacheBytes ?? ENTRY_CACHE_BYTES,
   );
-  const stateStore = new DatabaseStateStore(database, writer, generations);
+  const stateStore = database.openState(writer, generations);
   const identityFile = new IdentityFile(directory.identity, identity);
   let closing: Promise<void> | undefined;
   const close = async (): Promise<void> => {
@@ -237,13 +213,14 @@ async function startStores(
     });
   };
   return {
-    kind: "rocksdb",
+    kind: database.engine,
     identity: identityFile,
     logStore,
     stateStore,
     meter: {
       counts: () => writer.counts(),
       observe: (synced) => writer.observe(synced),
+      reusableBytes: () => database.reusableBytes(),
       diskBytes: () => directoryBytes(directory.database),
     },
     async keepFile(name, chunks) {
@@ -289,9 +266,9 @@ function openingStep(tail: LogTail): FenceStep {
  * Returns the generations that are not in use, by seeking from one to the next. Generations without
  * records are not found, but need not be dropped either.
  */
-function unusedGenerations(database: RocksDatabase, inForce: number): readonly number[] {
+function unusedGenerations(database: Database, inForce: number): readonly number[] {
   const unused: number[] = [];
-  const iterator = database.iterate(database.state, STATE_FROM, STATE_TO, 1);
+  const iterator = database.iterate("state", STATE_FROM, STATE_TO, 1);
   try {
     let row = iterator.next(1)[0];
     while (row !== undefined) {

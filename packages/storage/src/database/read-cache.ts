@@ -5,7 +5,7 @@ const RECORD_BYTES_MAX = 2_048;
 
 /**
  * The current values of keys that were read lately. Most of what a small read costs is the call of
- * RocksDB's binding, and every request needs the same few records, such as the counters.
+ * the engine's binding, and every request needs the same few records, such as the counters.
  */
 export class ReadCache {
   #recent: Map<string, Uint8Array> = new Map();

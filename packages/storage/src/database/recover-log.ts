@@ -1,7 +1,7 @@
 import { DecodeError } from "@caucus/base";
 import { type DataDirectory, unusable } from "../data-directory.ts";
 import { LogTail } from "../log/log-tail.ts";
-import type { RocksDatabase } from "../rocksdb/rocks-database.ts";
+import type { Database } from "./engine.ts";
 import { ENTRIES_TO, entryIndex, entryKey, META_KEY } from "./key-layout.ts";
 import { decodeLogRecord } from "./log-record.ts";
 import { decodeMetaRecord, type MetaRecord } from "./meta-record.ts";
@@ -9,11 +9,8 @@ import { decodeMetaRecord, type MetaRecord } from "./meta-record.ts";
 const PAGE_BYTES: number = 4 * 1024 * 1024;
 
 /** Returns undefined if the database was never written. */
-export function readMeta(
-  database: RocksDatabase,
-  directory: DataDirectory,
-): MetaRecord | undefined {
-  const record = database.get(database.log, META_KEY);
+export function readMeta(database: Database, directory: DataDirectory): MetaRecord | undefined {
+  const record = database.get("log", META_KEY);
   if (record === undefined) return undefined;
   return decoding(
     directory,
@@ -28,7 +25,7 @@ export function readMeta(
  * event loop after each page.
  */
 export async function recoverLog(
-  database: RocksDatabase,
+  database: Database,
   directory: DataDirectory,
   meta: MetaRecord,
 ): Promise<LogTail> {
@@ -41,10 +38,10 @@ export async function recoverLog(
 }
 
 /** Reads one page of the log. Returns false at the end of the log. */
-function recoverSome(database: RocksDatabase, directory: DataDirectory, tail: LogTail): boolean {
+function recoverSome(database: Database, directory: DataDirectory, tail: LogTail): boolean {
   let count = 0;
   const from = entryKey(tail.last.index + 1);
-  database.readValues(database.log, from, ENTRIES_TO, PAGE_BYTES, (values) => {
+  database.readValues("log", from, ENTRIES_TO, PAGE_BYTES, (values) => {
     count = values.length;
     for (const value of values) {
       const { index, term } = tail.last;
@@ -68,9 +65,9 @@ function recoverSome(database: RocksDatabase, directory: DataDirectory, tail: Lo
  * Determines whether an entry is missing or damaged. The checksum of an entry covers its index, so
  * a missing entry at first looks like a damaged one.
  */
-function missingOrDamaged(database: RocksDatabase, index: number): () => string {
+function missingOrDamaged(database: Database, index: number): () => string {
   return () => {
-    const iterator = database.iterate(database.log, entryKey(index), ENTRIES_TO, 1);
+    const iterator = database.iterate("log", entryKey(index), ENTRIES_TO, 1);
     try {
       const found = iterator.next(1)[0];
       const next = found === undefined ? index : entryIndex(found.key);

@@ -12,7 +12,7 @@ import {
 import { encodeLogRecord } from "./log-record.ts";
 import { encodeMetaRecord, type MetaRecord } from "./meta-record.ts";
 
-/** One operation of a RocksDB batch, in the form that the writer thread reads. */
+/** One operation of a batch, in the form that the writer thread reads. */
 export interface BatchOperation {
   readonly column: "log" | "state";
   readonly key: Uint8Array;

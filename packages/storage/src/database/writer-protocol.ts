@@ -1,10 +1,13 @@
+import type { EngineName } from "../ports.ts";
 import type { FenceStep } from "../storage-write.ts";
+import type { DatabaseHandle } from "./engine.ts";
 import type { PackedWrites } from "./write-encoder.ts";
 
 /** Start parameters of the writer thread. */
 export interface WriterStart {
   /** Handle of the database, which the main thread has opened and owns. */
-  readonly handle: bigint;
+  readonly handle: DatabaseHandle;
+  readonly engine: EngineName;
   readonly fencePath: string;
 }
 

@@ -1,6 +1,5 @@
 /** Types of the native RocksDB binding, and the function that loads it. */
 import { createRequire } from "node:module";
-import { CaucusError } from "@caucus/base";
 
 /** Opaque pointers of the binding. */
 export interface DatabaseContext {
@@ -87,25 +86,6 @@ export interface RocksBinding {
   ): void;
 }
 
-/** The platforms for which the binding has builds, for messages and the README. */
-export const ROCKSDB_PLATFORMS = "Linux x64 with glibc 2.34 or newer, macOS arm64";
-
-/**
- * Loads the native binding. Throws `unsupported` if the optional dependency is missing or has no
- * build for this platform.
- */
 export function loadRocksBinding(): RocksBinding {
-  try {
-    return createRequire(import.meta.url)("@nxtedition/rocksdb/binding.js") as RocksBinding;
-  } catch (cause) {
-    const reason =
-      cause instanceof Error ? (cause.message.split("\n")[0] as string) : String(cause);
-    throw new CaucusError(
-      "unsupported",
-      `RocksDB storage can't be loaded on ${process.platform} ${process.arch}: ${reason}. ` +
-        `It is supported on ${ROCKSDB_PLATFORMS}. ` +
-        "To run without it, use --storage memory, which loses all data when the node stops.",
-      { cause },
-    );
-  }
+  return createRequire(import.meta.url)("@nxtedition/rocksdb/binding.js") as RocksBinding;
 }

@@ -1,5 +1,9 @@
 import { assert } from "@caucus/base";
+import { DatabaseStateStore } from "../database/database-state-store.ts";
+import type { ColumnName, Database, Row, RowIterator } from "../database/engine.ts";
 import { LOG_COLUMN, STATE_COLUMN } from "../database/key-layout.ts";
+import type { Generations } from "../generation-install.ts";
+import type { Journal } from "../storage-write.ts";
 import type {
   Column,
   DatabaseContext,
@@ -38,9 +42,9 @@ const VALUES_PER_PAGE = 512;
  * The database that this process has opened. Reads run on this thread, and the
  * writer thread uses the handle.
  */
-export class RocksDatabase {
-  readonly log: Column;
-  readonly state: Column;
+export class RocksDatabase implements Database {
+  readonly engine = "rocksdb";
+  readonly #columns: Readonly<Record<ColumnName, Column>>;
   readonly #binding: RocksBinding;
   /** Must stay referenced: the binding closes the database when this is garbage-collected. */
   readonly #context: DatabaseContext;
@@ -53,8 +57,7 @@ export class RocksDatabase {
   ) {
     this.#binding = binding;
     this.#context = context;
-    this.log = columns[LOG_COLUMN] as Column;
-    this.state = columns[STATE_COLUMN] as Column;
+    this.#columns = { log: columns[LOG_COLUMN] as Column, state: columns[STATE_COLUMN] as Column };
   }
 
   /**
@@ -71,31 +74,26 @@ export class RocksDatabase {
     });
   }
 
-  /** Lets the writer thread attach to this database. Valid until `close`. */
   get handle(): bigint {
     this.#assertOpen();
     return this.#binding.db_get_handle(this.#context);
   }
 
-  get(column: Column, key: Uint8Array): Uint8Array | undefined {
+  get(column: ColumnName, key: Uint8Array): Uint8Array | undefined {
     this.#assertOpen();
-    const options = { column, valueEncoding: "buffer" } as const;
+    const options = { column: this.#columns[column], valueEncoding: "buffer" } as const;
     const value = this.#binding.db_get_many_sync(this.#context, [key], options)[0];
     return value === undefined ? undefined : plain(value);
   }
 
   /** Returns an iterator over a frozen view of [from, to). The caller must close it. */
-  iterate(column: Column, from: Uint8Array, to: Uint8Array, pageBytes: number): RocksIterator {
+  iterate(column: ColumnName, from: Uint8Array, to: Uint8Array, pageBytes: number): RowIterator {
     const context = this.#iterator(column, from, to, pageBytes, true);
     return new RocksIterator(this.#binding, context, () => this.#isClosed);
   }
 
-  /**
-   * Calls `page` with the values of [from, to) in key order, about `pageBytes` and at most
-   * VALUES_PER_PAGE at a time. Stops when `page` returns false or no values are left.
-   */
   readValues(
-    column: Column,
+    column: ColumnName,
     from: Uint8Array,
     to: Uint8Array,
     pageBytes: number,
@@ -114,7 +112,19 @@ export class RocksDatabase {
     }
   }
 
-  /** Closes the database. The writer thread must have ended. */
+  refresh(): void {
+    // Every read sees the latest write.
+  }
+
+  /** RocksDB gives free space back to the file system. */
+  reusableBytes(): number {
+    return 0;
+  }
+
+  openState(journal: Journal, generations: Generations): DatabaseStateStore {
+    return new DatabaseStateStore(this, journal, generations);
+  }
+
   close(): Promise<void> {
     this.#assertOpen();
     this.#isClosed = true;
@@ -126,7 +136,7 @@ export class RocksDatabase {
   }
 
   #iterator(
-    column: Column,
+    column: ColumnName,
     from: Uint8Array,
     to: Uint8Array,
     highWaterMarkBytes: number,
@@ -135,7 +145,7 @@ export class RocksDatabase {
     this.#assertOpen();
     const encodings = { keyEncoding: "buffer", valueEncoding: "buffer" } as const;
     const options: IteratorOptions = {
-      column,
+      column: this.#columns[column],
       gte: from,
       lt: to,
       highWaterMarkBytes,
@@ -150,13 +160,8 @@ export class RocksDatabase {
   }
 }
 
-export interface RocksRow {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array;
-}
-
 /** The records of one range in key order, as they were when the iterator was created. */
-export class RocksIterator {
+class RocksIterator implements RowIterator {
   readonly #binding: RocksBinding;
   readonly #iterator: IteratorContext;
   readonly #databaseClosed: () => boolean;
@@ -169,23 +174,18 @@ export class RocksIterator {
     this.#databaseClosed = databaseClosed;
   }
 
-  /**
-   * Returns the next records: up to `count`, and about as many bytes as one page. Returns
-   * an empty list at the end.
-   */
-  next(count: number): readonly RocksRow[] {
+  next(count: number): readonly Row[] {
     this.#assertOpen();
     if (this.#isFinished) return [];
     const { rows, finished } = this.#binding.iterator_nextv_sync(this.#iterator, count);
     this.#isFinished = finished;
-    const records: RocksRow[] = [];
+    const records: Row[] = [];
     for (let i = 0; i + 1 < rows.length; i += 2) {
       records.push({ key: plain(rows[i] as Uint8Array), value: plain(rows[i + 1] as Uint8Array) });
     }
     return records;
   }
 
-  /** Continues at the first key at or after `key`, which must be in the range. */
   seek(key: Uint8Array): void {
     this.#assertOpen();
     this.#isFinished = false;

@@ -4,30 +4,33 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { testStateStore } from "@caucus/kv/testing";
 import { testLogStore } from "@caucus/raft/testing";
-import { openStorage } from "@caucus/storage";
-import { logStoreHarness, type StorageUnderTest, stateStoreHarness } from "./harness.ts";
+import { openStorage, type StorageOptions } from "@caucus/storage";
+import { ENGINES, logStoreHarness, type StorageUnderTest, stateStoreHarness } from "./harness.ts";
 
-// S2-07: log and state are both in RocksDB.
-testLogStore("RocksDB", async () => logStoreHarness(await openNew()));
-testStateStore("RocksDB", async () => stateStoreHarness(await openNew()));
-// Without a cache, every entry that the database has is read from the database.
-testLogStore("RocksDB without an entry cache", async () => logStoreHarness(await openNew(0)));
+// S2-07: log and state are both in one database.
+for (const engine of ENGINES) {
+  testLogStore(engine, async () => logStoreHarness(await openNew({ engine })));
+  testStateStore(engine, async () => stateStoreHarness(await openNew({ engine })));
+  // Without a cache, every entry that the database has is read from the database.
+  testLogStore(`${engine} without an entry cache`, async () =>
+    logStoreHarness(await openNew({ engine, entryCacheBytes: 0 })),
+  );
+}
 
-async function openNew(entryCacheBytes?: number): Promise<StorageUnderTest> {
-  return await open(await mkdtemp(join(tmpdir(), "caucus-storage-")), entryCacheBytes);
+async function openNew(options: Partial<StorageOptions>): Promise<StorageUnderTest> {
+  return await open(await mkdtemp(join(tmpdir(), "caucus-storage-")), options);
 }
 
 async function open(
   directory: string,
-  entryCacheBytes: number | undefined,
+  options: Partial<StorageOptions>,
 ): Promise<StorageUnderTest> {
-  const limit = entryCacheBytes === undefined ? {} : { entryCacheBytes };
-  const { logStore, stateStore, close } = await openStorage({ directory, label: 1, ...limit });
+  const { logStore, stateStore, close } = await openStorage({ directory, label: 1, ...options });
   const storage: StorageUnderTest = {
     logStore,
     stateStore,
     close,
-    open: () => open(directory, entryCacheBytes),
+    open: () => open(directory, options),
     async remove() {
       if (canLimitFiles) limitFiles("unlimited");
       await rm(directory, { recursive: true, force: true });

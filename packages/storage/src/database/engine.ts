@@ -1,0 +1,87 @@
+/**
+ * What a storage engine provides: two ordered byte maps that one thread reads while another writes
+ * them atomically. Stores, formats, fence and recovery are built on this, once for all engines.
+ */
+import type { StateStore } from "@caucus/kv";
+import type { DataDirectory } from "../data-directory.ts";
+import type { Generations } from "../generation-install.ts";
+import type { EngineName, StorageCounts } from "../ports.ts";
+import type { Journal } from "../storage-write.ts";
+
+export type ColumnName = "log" | "state";
+
+export interface Engine {
+  readonly name: EngineName;
+  /** Opens or creates the database, and locks the directory against other processes. */
+  open(directory: DataDirectory): Promise<Database>;
+  /** Gives the writer thread access to a database that the main thread has opened. */
+  attach(handle: DatabaseHandle): BatchWriter;
+}
+
+/** Identifies an open database to the other threads of the process. */
+export type DatabaseHandle = bigint | string;
+
+/** An open database, as the main thread sees it. */
+export interface Database {
+  readonly engine: EngineName;
+  /** Valid until `close`. */
+  readonly handle: DatabaseHandle;
+  get(column: ColumnName, key: Uint8Array): Uint8Array | undefined;
+  /** Returns an iterator over [from, to). The caller must close it. */
+  iterate(column: ColumnName, from: Uint8Array, to: Uint8Array, pageBytes: number): RowIterator;
+  /**
+   * Calls `page` with the values of [from, to) in key order, about `pageBytes` at a time. Stops
+   * when `page` returns false or no values are left.
+   */
+  readValues(
+    column: ColumnName,
+    from: Uint8Array,
+    to: Uint8Array,
+    pageBytes: number,
+    page: (values: readonly Uint8Array[]) => boolean,
+  ): void;
+  /** Makes later reads see everything that the writer thread has committed so far. */
+  refresh(): void;
+  /** Bytes within the database's files that hold nothing and will be used again. */
+  reusableBytes(): number;
+  /** Engines differ in how they keep a snapshot of the state. */
+  openState(journal: CountedJournal, generations: Generations): StateStore & { close(): void };
+  /** The writer thread must have ended. */
+  close(): Promise<void>;
+}
+
+export type CountedJournal = Journal & { counts(): StorageCounts };
+
+export interface Row {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+}
+
+/** The records of one range in key order. Within one turn, they are of one point in time. */
+export interface RowIterator {
+  /** Returns up to `count` records, and about as many bytes as one page. Empty at the end. */
+  next(count: number): readonly Row[];
+  /** Continues at the first key at or after `key`, which must be in the range. */
+  seek(key: Uint8Array): void;
+  close(): void;
+}
+
+/** Adds an operation to a batch. Without a value, it deletes the key. */
+export type AddOperation = (
+  column: ColumnName,
+  key: Uint8Array,
+  value: Uint8Array | undefined,
+) => void;
+
+/** An open database, as the writer thread sees it. All calls block, and throw if the disk fails. */
+export interface BatchWriter {
+  /** How long a write that needs no fsync should wait for others to share a commit with. */
+  readonly lingerMs: number;
+  /** Whether a cleared range still has records. Each commit, even an empty one, deletes some. */
+  readonly isClearing: boolean;
+  /** Atomically writes what `fill` adds. With `sync`, all commits so far are then on disk. */
+  commit(fill: (add: AddOperation) => void, sync: boolean): void;
+  /** Deletes [from, to), now or later, and not atomically. Nothing may be written there again. */
+  clear(column: ColumnName, from: Uint8Array, to: Uint8Array): void;
+  close(): void;
+}

@@ -1,0 +1,62 @@
+/** The part of the package `lmdb` that we use, and its options (docs/decisions/0036). */
+import { createRequire } from "node:module";
+
+export const PAGE_BYTES = 8_192;
+/** The longest key that the package accepts with pages of this size. */
+export const STORED_KEY_BYTES_MAX = 4_026;
+
+export interface StoredRange {
+  readonly start: Uint8Array;
+  readonly end: Uint8Array;
+  readonly exclusiveStart: boolean;
+  readonly inclusiveEnd: boolean;
+  readonly limit: number;
+}
+
+export interface TreeStats {
+  readonly treeBranchPageCount: number;
+  readonly treeLeafPageCount: number;
+  readonly overflowPages: number;
+}
+
+/** Declared here, so that Caucus compiles where the optional package is missing. */
+export interface Environment {
+  getBinary(key: Uint8Array): Uint8Array | undefined;
+  getRange(range: Partial<StoredRange>): Iterable<{ key: Uint8Array; value: Uint8Array }>;
+  getKeys(range: StoredRange): Iterable<Uint8Array>;
+  /** Reads only the meta page. */
+  getStats(): TreeStats & { readonly lastPageNumber: number; readonly free: TreeStats };
+  /** Ends the transaction that reads share. The package also does this after every turn. */
+  resetReadTxn(): void;
+  /** A table with a line for each reader of any process, which begins with its process id. */
+  readerList(): string;
+  /** Returns once the transaction is on disk. Aborts it if `write` throws. */
+  transactionSync(write: () => void): void;
+  putSync(key: Uint8Array, value: Uint8Array): void;
+  removeSync(key: Uint8Array): void;
+  close(): Promise<void>;
+}
+
+const OPTIONS = {
+  noSubdir: false,
+  encoding: "binary",
+  keyEncoding: "binary",
+  pageSize: PAGE_BYTES,
+  permissionsMode: 0o600,
+  maxReaders: 16,
+  // Address space, neither memory nor disk. The package maps more when the file outgrows it.
+  mapSize: process.arch.endsWith("64") ? 2 ** 34 : 2 ** 28,
+  // S3: by default, a commit may return before it is flushed.
+  overlappingSync: false,
+  // With a writable map, a full disk would be a signal instead of an error.
+  useWritemap: false,
+} as const;
+
+/**
+ * Loads the package, and returns the function that opens the database in a directory. Threads that
+ * open the same directory share one database.
+ */
+export function loadOpener(): (path: string) => Environment {
+  const lmdb = createRequire(import.meta.url)("lmdb") as { open(options: object): Environment };
+  return (path) => lmdb.open({ ...OPTIONS, path });
+}

@@ -1,0 +1,119 @@
+import { assert } from "@caucus/base";
+import { keyAfter } from "@caucus/kv";
+import { type DataDirectory, damagedDatabase } from "../data-directory.ts";
+import type { ColumnName, CountedJournal, Database, Row, RowIterator } from "../database/engine.ts";
+import type { Generations } from "../generation-install.ts";
+import {
+  type Environment,
+  PAGE_BYTES,
+  STORED_KEY_BYTES_MAX,
+  type TreeStats,
+} from "./environment.ts";
+import { LmdbStateStore } from "./lmdb-state-store.ts";
+import { COLUMN_PREFIX_BYTES, checkedValue, storedKey, storedRange } from "./stored-record.ts";
+
+const VALUES_PER_PAGE = 512;
+const META_PAGES = 2;
+
+/**
+ * Reads LMDB on the main thread. S16: no cursor outlives a call, so no read transaction outlives a
+ * turn of the event loop. While one is open, LMDB can't reuse any page, and its file grows.
+ */
+export class LmdbDatabase implements Database {
+  readonly engine = "lmdb";
+  readonly handle: string;
+  readonly #environment: Environment;
+  readonly #directory: DataDirectory;
+  #isClosed = false;
+
+  constructor(environment: Environment, directory: DataDirectory) {
+    this.handle = directory.database;
+    this.#environment = environment;
+    this.#directory = directory;
+  }
+
+  get(column: ColumnName, key: Uint8Array): Uint8Array | undefined {
+    const stored = storedKey(column, key);
+    if (stored.length > STORED_KEY_BYTES_MAX) return undefined;
+    const value = this.#open().getBinary(stored);
+    return value === undefined ? undefined : this.#checked(stored, value);
+  }
+
+  iterate(column: ColumnName, from: Uint8Array, to: Uint8Array, pageBytes: number): RowIterator {
+    let start = from;
+    let last: Row | undefined;
+    return {
+      next: (count) => {
+        if (last !== undefined) start = keyAfter(last.key);
+        const rows: Row[] = [];
+        let bytes = 0;
+        for (const { key, value } of this.#open().getRange(storedRange(column, start, to, count))) {
+          const offset = key.byteOffset + COLUMN_PREFIX_BYTES;
+          rows.push({
+            key: new Uint8Array(key.buffer, offset, key.length - COLUMN_PREFIX_BYTES),
+            value: this.#checked(key, value),
+          });
+          bytes += key.length + value.length;
+          if (bytes > pageBytes) break;
+        }
+        last = rows.at(-1);
+        return rows;
+      },
+      seek(key) {
+        start = key;
+        last = undefined;
+      },
+      close: () => undefined,
+    };
+  }
+
+  readValues(
+    column: ColumnName,
+    from: Uint8Array,
+    to: Uint8Array,
+    pageBytes: number,
+    page: (values: readonly Uint8Array[]) => boolean,
+  ): void {
+    const iterator = this.iterate(column, from, to, pageBytes);
+    for (let more = true; more; ) {
+      const values = iterator.next(VALUES_PER_PAGE).map(({ value }) => value);
+      more = page(values) && values.length > 0;
+    }
+  }
+
+  refresh(): void {
+    this.#environment.resetReadTxn();
+  }
+
+  reusableBytes(): number {
+    if (this.#isClosed) return 0;
+    const stats = this.#environment.getStats();
+    const used = META_PAGES + pagesOf(stats) + pagesOf(stats.free);
+    return Math.max(0, stats.lastPageNumber + 1 - used) * PAGE_BYTES;
+  }
+
+  openState(journal: CountedJournal, generations: Generations): LmdbStateStore {
+    return new LmdbStateStore(this, journal, generations);
+  }
+
+  close(): Promise<void> {
+    const environment = this.#open();
+    this.#isClosed = true;
+    return environment.close();
+  }
+
+  #checked(key: Uint8Array, stored: Uint8Array): Uint8Array {
+    const value = checkedValue(key, stored);
+    if (value !== undefined) return value;
+    throw damagedDatabase(this.#directory, "a record has a wrong checksum");
+  }
+
+  #open(): Environment {
+    assert(!this.#isClosed, "the database is closed");
+    return this.#environment;
+  }
+}
+
+function pagesOf(tree: TreeStats): number {
+  return tree.treeBranchPageCount + tree.treeLeafPageCount + tree.overflowPages;
+}

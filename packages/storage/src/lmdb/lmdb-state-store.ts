@@ -1,0 +1,130 @@
+import { CaucusError } from "@caucus/base";
+import {
+  KEY_BYTES_MAX,
+  overlongKey,
+  type StateChange,
+  type StateInstall,
+  type StateRange,
+  type StateRecord,
+  type StateSnapshot,
+  type StateStore,
+} from "@caucus/kv";
+import { DatabaseStateStore } from "../database/database-state-store.ts";
+import type { CountedJournal, Database } from "../database/engine.ts";
+import { GENERATION_PREFIX_BYTES } from "../database/key-layout.ts";
+import { GenerationInstall, Generations } from "../generation-install.ts";
+import { STORED_KEY_BYTES_MAX } from "./environment.ts";
+import { COLUMN_PREFIX_BYTES } from "./stored-record.ts";
+import { UndoSnapshot } from "./undo-snapshot.ts";
+
+const STATE_KEY_BYTES_MAX: number =
+  STORED_KEY_BYTES_MAX - COLUMN_PREFIX_BYTES - GENERATION_PREFIX_BYTES;
+
+const MIB: number = 1024 * 1024;
+/** The most that the undo records of all open snapshots may hold. The oldest snapshot ends first. */
+export const UNDO_BYTES_MAX: number = 1024 * MIB;
+/** Undo records may fill the queue of the writer, which is in memory, only this far. */
+export const UNDO_WAITING_BYTES_MAX: number = 128 * MIB;
+
+/** The state in LMDB: the shared store, with snapshots by undo records and a limit for keys. */
+export class LmdbStateStore implements StateStore {
+  readonly #database: Database;
+  readonly #journal: CountedJournal;
+  readonly #generations: Generations;
+  readonly #state: DatabaseStateStore;
+  /** Oldest first. */
+  readonly #snapshots: Set<UndoSnapshot> = new Set();
+
+  constructor(database: Database, journal: CountedJournal, generations: Generations) {
+    this.#database = database;
+    this.#journal = journal;
+    this.#generations = generations;
+    this.#state = new DatabaseStateStore(database, journal, generations);
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    return this.#state.get(key);
+  }
+
+  scan(range: StateRange): readonly StateRecord[] {
+    return this.#state.scan(range);
+  }
+
+  /** Throws `unsupported`, and writes nothing, if a key is too long. */
+  write(changes: readonly StateChange[]): void {
+    const refusal = refusalOfKeys(changes);
+    if (refusal !== undefined) throw refusal;
+    if (this.#snapshots.size > 0) this.#preserve(changes);
+    this.#state.write(changes);
+  }
+
+  durableWrites(): number {
+    return this.#state.durableWrites();
+  }
+
+  snapshot(): StateSnapshot {
+    const { inForce } = this.#generations;
+    // The undo records are a generation of their own, so opening removes them after a crash.
+    const generation = this.#generations.take();
+    const snapshot: UndoSnapshot = new UndoSnapshot({
+      state: this.#state,
+      undo: new DatabaseStateStore(this.#database, this.#journal, new Generations(generation)),
+      check: () => {
+        if (this.#generations.inForce === inForce) return;
+        throw givenUp("this node has replaced its state with the leader's");
+      },
+      release: () => {
+        this.#snapshots.delete(snapshot);
+        if (snapshot.undoBytes === 0) return;
+        this.#journal.append({ kind: "generation-drop", generation }, () => undefined);
+      },
+    });
+    this.#snapshots.add(snapshot);
+    return snapshot;
+  }
+
+  beginInstall(): StateInstall {
+    return new GenerationInstall(this.#journal, this.#generations.take(), refusalOfKeys);
+  }
+
+  close(): void {
+    for (const snapshot of this.#snapshots) snapshot.close();
+  }
+
+  /** S16: a snapshot that needs too much is given up. A write never waits for a reader. */
+  #preserve(changes: readonly StateChange[]): void {
+    let bytes = 0;
+    for (const snapshot of [...this.#snapshots].reverse()) {
+      const onDisk = UNDO_BYTES_MAX - bytes - snapshot.undoBytes;
+      const inMemory = UNDO_WAITING_BYTES_MAX - this.#journal.counts().bytesWaiting;
+      if (onDisk >= 0 && snapshot.preserve(changes, Math.min(onDisk, inMemory))) {
+        bytes += snapshot.undoBytes;
+      } else if (onDisk < inMemory) {
+        snapshot.fail(givenUp(`more than ${UNDO_BYTES_MAX / MIB} MiB changed while it was read`));
+      } else {
+        snapshot.fail(givenUp(`more than ${UNDO_WAITING_BYTES_MAX / MIB} MiB changed at once`));
+      }
+    }
+  }
+}
+
+function givenUp(why: string): CaucusError {
+  return new CaucusError("unavailable", `the snapshot was given up, because ${why}; try again`);
+}
+
+/** S17: names the first key that LMDB can't hold. Only earlier versions accepted such keys. */
+function refusalOfKeys(changes: readonly StateChange[]): CaucusError | undefined {
+  for (const change of changes) {
+    const key = change.value && overlongKey(change.key, STATE_KEY_BYTES_MAX);
+    if (key === undefined) continue;
+    const beginning = JSON.stringify(new TextDecoder().decode(key.subarray(0, 64)));
+    return new CaucusError(
+      "unsupported",
+      `the key of ${key.length} bytes that begins with ${beginning} is too long for LMDB: keys ` +
+        `should have at most ${KEY_BYTES_MAX} bytes, where a zero byte counts twice. Use an empty ` +
+        "data directory with --storage rocksdb, or first remove the key and its history from " +
+        "the cluster (docs/operating/storage-engines.md)",
+    );
+  }
+  return undefined;
+}

@@ -1,0 +1,54 @@
+import { assert } from "@caucus/base";
+import { damagedDatabase, inUse } from "../data-directory.ts";
+import type { BatchWriter, DatabaseHandle, Engine } from "../database/engine.ts";
+import { SYNC_KEY } from "../database/key-layout.ts";
+import { type Column, loadRocksBinding, type RocksBinding } from "./binding.ts";
+import { RocksDatabase } from "./rocks-database.ts";
+
+/** Throws if the optional dependency is missing or has no build for this platform. */
+export function loadRocks(): Engine {
+  const binding = loadRocksBinding();
+  return {
+    name: "rocksdb",
+    async open(directory) {
+      try {
+        return await RocksDatabase.open(binding, directory.database);
+      } catch (error) {
+        const { code, message } = error as NodeJS.ErrnoException;
+        if (code === "LEVEL_LOCKED") throw inUse(directory);
+        if (code === "LEVEL_CORRUPTION") throw damagedDatabase(directory, message);
+        throw error;
+      }
+    },
+    attach: (handle) => attach(binding, handle),
+  };
+}
+
+function attach(binding: RocksBinding, handle: DatabaseHandle): BatchWriter {
+  const database = binding.db_init(handle);
+  const columns = binding.db_open(database, {}, () => undefined);
+  assert(columns !== undefined, "the database is not open");
+  const options = {
+    log: { column: columns["log"] as Column },
+    state: { column: columns["state"] as Column },
+  };
+  return {
+    lingerMs: 0,
+    isClearing: false,
+    commit(fill, sync) {
+      const batch = binding.batch_init();
+      let isEmpty = true;
+      fill((column, key, value) => {
+        if (value === undefined) binding.batch_del(batch, key, options[column]);
+        else binding.batch_put(batch, key, value, options[column]);
+        isEmpty = false;
+      });
+      if (sync && isEmpty) binding.batch_put(batch, SYNC_KEY, new Uint8Array(0), options.log);
+      if (sync || !isEmpty) binding.batch_write(database, batch, { sync });
+      binding.batch_clear(batch);
+    },
+    clear: (column, gte, lt) => binding.db_clear(database, { ...options[column], gte, lt }),
+    // The main thread owns the database.
+    close: () => undefined,
+  };
+}
