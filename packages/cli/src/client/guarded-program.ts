@@ -1,12 +1,12 @@
 /** A program that may run only while a lock is held. */
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { constants } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ExitError, systemCode } from "../command/exit-codes.ts";
 import type { Environment } from "../config/read-environment.ts";
+import { HAS_GROUPS, spawnWatched } from "./watchdog.ts";
 
-const HAS_GROUPS = process.platform !== "win32";
 const LOOK_EVERY_MS = 20;
 
 export interface Guard {
@@ -19,9 +19,12 @@ export interface Guard {
 /** It gets a process group of its own, so that signals also reach whatever it has started. */
 export class GuardedProgram {
   readonly #child: ChildProcess;
+  readonly #watchdog: ChildProcess | undefined;
 
-  constructor([file = "", ...args]: readonly string[], env: Environment) {
-    this.#child = spawn(file, args, { env, stdio: "inherit", detached: HAS_GROUPS });
+  constructor(argv: readonly string[], env: Environment) {
+    const { program, watchdog } = spawnWatched(argv, env);
+    this.#child = program;
+    this.#watchdog = watchdog;
   }
 
   /** Returns false if none of its processes is left. Signal 0 only asks that. */
@@ -36,7 +39,6 @@ export class GuardedProgram {
 
   /** Resolves with its exit code, as a shell would report it. Call this at once. */
   async finished({ graceMs, signal }: Guard): Promise<number> {
-    const watchdog = this.#startWatchdog();
     let stopped: Promise<void> | undefined;
     const stop = (): void => {
       stopped = this.#stop(graceMs);
@@ -51,7 +53,7 @@ export class GuardedProgram {
       throw new ExitError("cannotRun", `${file} can't be started (${systemCode(thrown)})`);
     } finally {
       signal.removeEventListener("abort", stop);
-      watchdog?.kill("SIGKILL");
+      this.#watchdog?.kill("SIGKILL");
     }
   }
 
@@ -60,18 +62,5 @@ export class GuardedProgram {
     this.signal("SIGTERM");
     while (this.signal(0) && performance.now() < endMs) await sleep(LOOK_EVERY_MS);
     this.signal("SIGKILL");
-  }
-
-  /** If this process is killed, nobody renews the lock. Its pipe then closes, and a shell takes over. */
-  #startWatchdog(): ChildProcess | undefined {
-    const { pid } = this.#child;
-    if (pid === undefined || !HAS_GROUPS) return undefined;
-    const script = `read -r line; kill -s KILL -- -${pid}`;
-    const shell = spawn("/bin/sh", ["-c", script], {
-      stdio: ["pipe", "ignore", "ignore"],
-      detached: true,
-    });
-    // An image without a shell does without.
-    return shell.on("error", () => {}).pid === undefined ? undefined : shell;
   }
 }
