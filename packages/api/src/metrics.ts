@@ -62,16 +62,20 @@ const rootMetrics = {
 
 export type MetricsBody = FromSchema<typeof rootMetrics>;
 
+const texts = {
+  "text/plain": { schema: { type: "string" } },
+  "application/openmetrics-text": { schema: { type: "string" } },
+} as const;
+
 export const metricsSchema = {
   tags: ["metrics"],
-  summary:
-    "Metrics as JSON, or as Prometheus text if the client accepts text/plain or OpenMetrics.",
+  summary: "Metrics as JSON, or as Prometheus text or OpenMetrics if the client accepts these.",
   response: {
     200: {
       description: "Metrics",
       content: {
         "application/json": { schema: rootMetrics },
-        "text/plain": { schema: { type: "string" } },
+        ...texts,
       },
     },
     ...problemResponses,
@@ -94,11 +98,11 @@ export const chosenMetricsSchema = {
 
 export const prometheusSchema = {
   tags: ["metrics"],
-  summary: "Metrics as Prometheus text, whatever the Accept header says.",
+  summary: "Metrics as Prometheus text, or as OpenMetrics if the client prefers that.",
   response: {
     200: {
-      description: "Exposition format 0.0.4",
-      content: { "text/plain": { schema: { type: "string" } } },
+      description: "Exposition format 0.0.4, or OpenMetrics 1.0",
+      content: texts,
     },
     ...problemResponses,
   },

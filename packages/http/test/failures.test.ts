@@ -157,7 +157,10 @@ test("/metrics is Prometheus text for scrapers and JSON for everybody else", asy
     "application/openmetrics-text;version=1.0.0;q=0.5,text/plain;version=0.0.4;q=0.3,*/*;q=0.1";
   for (const accept of [prometheus, "text/plain", "application/openmetrics-text"]) {
     const reply = await api.get("/metrics", { accept });
-    assert.match(reply.type, /^text\/plain; version=0\.0\.4/, accept);
+    assert.match(
+      reply.type,
+      accept === "text/plain" ? /^text\/plain; version=0\.0\.4/ : /openmetrics/,
+    );
     assert.match(reply.text, /^caucus_raft_term 1$/m);
   }
   for (const accept of ["*/*", "application/json, text/plain, */*"]) {

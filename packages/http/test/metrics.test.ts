@@ -97,6 +97,22 @@ test("S0-73, S1-52, S3-73, H22: the text is well-formed, and every series has he
   }
 });
 
+test("a client that prefers OpenMetrics gets the same series in that format", async () => {
+  const api = await createApi({ metrics: fakeMetrics() });
+  const accept = "application/openmetrics-text;version=1.0.0;q=0.5,text/plain;q=0.3,*/*;q=0.2";
+  for (const path of ["/metrics", "/metrics/prometheus"]) {
+    const { text, type } = await api.get(path, { accept });
+    assert.match(type, /^application\/openmetrics-text; version=1\.0\.0/);
+    assert.match(text, /^# TYPE caucus_raft_campaigns counter\ncaucus_raft_campaigns_total 5$/m);
+    assert.match(text, /\n# EOF\n$/);
+    assert.doesNotMatch(text, /\n\n|_total counter/);
+    const families = text.match(/^# TYPE \w+/gm) ?? [];
+    assert.equal(new Set(families).size, families.length, "no counter takes the name of a gauge");
+    const plain = await api.get(path, { accept: accept.replace("0.3", "0.9") });
+    assert.match(plain.text, /^# TYPE caucus_raft_campaigns_total counter$/m);
+  }
+});
+
 test("/metrics?format= decides, whatever the client accepts", async () => {
   const api = await createApi({ metrics: fakeMetrics() });
   const text = await api.get("/metrics?format=prometheus", { accept: "application/json" });

@@ -7,7 +7,9 @@ import {
 import type { NodeStatus } from "@caucus/node";
 import type { FastifyReply } from "fastify";
 import { ABOUT_NODE } from "../forwarding/forward-routes.ts";
+import { prefers } from "../keys/preferred-type.ts";
 import { PROMETHEUS_TYPE } from "../metrics/exporter.ts";
+import { OPEN_METRICS, OPEN_METRICS_TYPE, openMetricsOf } from "../metrics/open-metrics.ts";
 import { type RouteContext, raftStatus } from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
 import { SharedAnswer } from "../shared-answer.ts";
@@ -45,7 +47,7 @@ export function registerMetricsRoutes(
 /** JSON wins if a client accepts both: some HTTP libraries add `text/plain` to JSON by default. */
 function formatOf(accept: string): "json" | "prometheus" {
   if (accept.includes("application/json")) return "json";
-  const isText = accept.includes("text/plain") || accept.includes("application/openmetrics-text");
+  const isText = accept.includes("text/plain") || accept.includes(OPEN_METRICS);
   return isText ? "prometheus" : "json";
 }
 
@@ -53,5 +55,8 @@ async function sendPrometheus(
   text: SharedAnswer<string>,
   reply: FastifyReply,
 ): Promise<FastifyReply> {
+  reply.header("vary", "Accept");
+  if (prefers(reply.request.headers.accept, OPEN_METRICS, "text/plain"))
+    return reply.type(OPEN_METRICS_TYPE).send(openMetricsOf(await text.get()));
   return reply.type(PROMETHEUS_TYPE).send(await text.get());
 }
