@@ -77,6 +77,7 @@ export {
   releaseSchema,
   showLockSchema,
 } from "./locks.ts";
+export { type LogLevelBody, logLevelSchema, setLogLevelSchema } from "./log-level.ts";
 export type { KnownMemberBody } from "./members.ts";
 export { membersSchema } from "./members.ts";
 export type { MetricsBody, RaftClusterMetrics, RaftKeyValueMetrics } from "./metrics.ts";

@@ -206,6 +206,7 @@ const entry = {
       ...encoding,
       description: "Encoding of `key`: base64 only if the bytes are not valid UTF-8.",
     },
+    lease: { type: "string", description: "In a list: the lease of the key, if it has one." },
   },
 } as const;
 

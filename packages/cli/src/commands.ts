@@ -2,6 +2,7 @@ import type { CliCommand } from "./command/command.ts";
 
 /** A command whose modules are loaded on demand, because most runs need only one command. */
 export interface CommandSource {
+  /** One word, or two if the first is a command of its own, which need not be loaded then. */
   readonly name: string;
   load(): Promise<CliCommand>;
 }
@@ -13,6 +14,10 @@ export const COMMANDS: readonly CommandSource[] = [
     load: async () => (await import("./demo/demo-command.ts")).DEMO_COMMAND,
   },
   { name: "node", load: loadNodeCommand },
+  {
+    name: "node log-level",
+    load: async () => (await import("./node/log-level-command.ts")).LOG_LEVEL_COMMAND,
+  },
   {
     name: "kv",
     load: async () => (await import("./client/kv-commands.ts")).KV_COMMAND,
@@ -32,6 +37,14 @@ export const COMMANDS: readonly CommandSource[] = [
   {
     name: "session",
     load: async () => (await import("./client/session-commands.ts")).SESSION_COMMAND,
+  },
+  {
+    name: "export",
+    load: async () => (await import("./export/export-command.ts")).EXPORT_COMMAND,
+  },
+  {
+    name: "import",
+    load: async () => (await import("./export/import-command.ts")).IMPORT_COMMAND,
   },
   {
     name: "members",

@@ -1,6 +1,7 @@
+/** The log of a node: its format, its level and its file. */
 import { createRequire } from "node:module";
 import { dirname } from "node:path";
-import type { LogFields, Logger, LogLevel } from "@caucus/base";
+import type { LogFields, Logger, LogLevel, LogLevelSwitch } from "@caucus/base";
 import { pino } from "pino";
 import type PinoPretty from "pino-pretty";
 import { ExitError, systemCode } from "./command/exit-codes.ts";
@@ -21,11 +22,15 @@ export interface ConsoleLoggerOptions {
   readonly sink: TextSink;
 }
 
+export interface ConsoleLogger extends Logger {
+  readonly level: LogLevelSwitch;
+}
+
 /**
  * A {@link Logger} that uses pino. Writes readable lines, or one JSON object per line. The format
  * `auto` means readable lines on a terminal.
  */
-export function createConsoleLogger(options: ConsoleLoggerOptions): Logger {
+export function createConsoleLogger(options: ConsoleLoggerOptions): ConsoleLogger {
   const { format, sink } = options;
   const readable = format === "pretty" || (format === "auto" && sink.isTTY === true);
   const pretty = readable ? createLinePrinter(options.colour) : (line: string) => line;
@@ -33,12 +38,32 @@ export function createConsoleLogger(options: ConsoleLoggerOptions): Logger {
     { level: options.level, base: null, timestamp: pino.stdTimeFunctions.isoTime },
     { write: (line: string): void => void sink.write(pretty(line)) },
   );
+  const level = {
+    configured: options.level,
+    current: options.level,
+    set(to: LogLevel): void {
+      // Whatever the two levels are, the log must say why it has become so quiet or so busy.
+      log.level = "info";
+      log.info({ from: level.current, to }, "the log level was changed");
+      log.level = to;
+      level.current = to;
+    },
+  };
   return {
+    level,
     debug: (message: string, fields?: LogFields) => log.debug(fields, message),
     info: (message: string, fields?: LogFields) => log.info(fields, message),
     warn: (message: string, fields?: LogFields) => log.warn(fields, message),
     error: (message: string, fields?: LogFields) => log.error(fields, message),
   };
+}
+
+/** Until `ended`, SIGUSR2 switches to debug and back. SIGUSR1 would start the debugger of Node.js. */
+export function switchOnSignal(level: LogLevelSwitch, ended: AbortSignal): void {
+  const usual = level.configured === "debug" ? "info" : level.configured;
+  const toggle = (): void => level.set(level.current === "debug" ? usual : "debug");
+  process.on("SIGUSR2", toggle);
+  ended.addEventListener("abort", () => process.off("SIGUSR2", toggle));
 }
 
 /**

@@ -39,14 +39,14 @@ async function dispatch(
       "a secret must not be an argument, which every user of this machine can see: put it into a file for --secret-file, --token-file or --invitation-file",
     );
   }
-  const [name, ...rest] = argv;
+  const [name, ...rest] = nameFirst(argv, sources);
   switch (name) {
     case undefined:
     case "-h":
     case "--help":
       return await printOverview(sources, context);
     case "help": {
-      const [topic, ...more] = rest;
+      const [topic, ...more] = nameFirst(rest, sources);
       if (topic === undefined) return await printOverview(sources, context);
       return await (await load(topic, sources)).run([...more, "--help"], context);
     }
@@ -60,6 +60,12 @@ async function dispatch(
       return await command.run(rest, context);
     }
   }
+}
+
+/** Joins the first two words if together they are the name of a command. */
+function nameFirst(argv: readonly string[], sources: readonly CommandSource[]): readonly string[] {
+  const both = argv.slice(0, 2).join(" ");
+  return sources.some(({ name }) => name === both) ? [both, ...argv.slice(2)] : argv;
 }
 
 /**

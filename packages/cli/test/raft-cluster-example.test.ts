@@ -159,6 +159,8 @@ async function followsLogs({ logOf, script, ...local }: TemporaryCluster): Promi
   await follow.saw(
     /\[INFO\] Showing logs for node1 \(Ctrl\+C to exit\)\.\.\.\n[\s\S]*listening on/,
   );
+  const { out } = await local.cluster("logs", "node1", "--once", "--json");
+  for (const line of out.trimEnd().split("\n")) assert.equal(typeof JSON.parse(line).msg, "string");
   const { code, err } = await script("logs", "node9");
   assert.equal(code, EXIT_CODES.usage.code);
   assert.equal(err, "[ERROR] Invalid node: node9\nAvailable nodes: node1 node2 node3\n");

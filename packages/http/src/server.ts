@@ -55,6 +55,7 @@ import { registerKeyRoutes } from "./routes/keys.ts";
 import { registerKvRoutes } from "./routes/kv.ts";
 import { registerLeaseRoutes } from "./routes/leases.ts";
 import { registerLockRoutes } from "./routes/locks.ts";
+import { registerLogLevelRoutes } from "./routes/log-level.ts";
 import { registerMemberRoutes } from "./routes/members.ts";
 import { registerMetricsRoutes } from "./routes/metrics.ts";
 import { registerQuotaRoutes } from "./routes/quotas.ts";
@@ -286,6 +287,7 @@ async function registerRoutes(
   registerSecretRoutes(typed, context);
   registerAuthRoutes(typed, config);
   registerAuditRoutes(typed, config);
+  registerLogLevelRoutes(typed, config);
   registerQuotaRoutes(typed);
   registerHealthRoutes(typed, context);
   registerMetricsRoutes(typed, context, metricsOfDialects);

@@ -52,6 +52,8 @@ const ROUTES = [
   "POST /api/auth/invitations/redeem",
   "GET /api/ca",
   "GET /api/secrets",
+  "GET /api/log-level",
+  "PUT /api/log-level",
   "GET /api/audit/heads",
   "GET /api/auth/whoami",
   "POST /api/auth/can",

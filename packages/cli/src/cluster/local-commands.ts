@@ -16,6 +16,7 @@ import {
   nodeNamed,
 } from "./cluster-directory.ts";
 import { followLog } from "./follow-log.ts";
+import { asJsonLines } from "./json-lines.ts";
 import { readNodeConf } from "./node-conf.ts";
 import { processStateOf } from "./node-pid.ts";
 import {
@@ -139,6 +140,10 @@ const LOGS: CliCommand = defineCommand<ShowLogFlags>({
       doc: "Prints the existing log and exits, instead of following it.",
     },
     ...DIRECTORY_SCHEMA,
+    json: {
+      ...DIRECTORY_SCHEMA.json,
+      doc: 'Prints one JSON object per line. Plain text in the log becomes {"msg": …}.',
+    },
   },
   run: (flags, context, [name]) =>
     onDirectory(flags, context, async ({ directory, report }) => {
@@ -149,7 +154,7 @@ const LOGS: CliCommand = defineCommand<ShowLogFlags>({
       }
       if (!flags.once) report.info(`Showing logs for ${node.name} (Ctrl+C to exit)...`);
       const signal = flags.once ? undefined : watchStopSignals({ again: endAtOnce });
-      const { stdout: sink } = context;
+      const sink = flags.json ? asJsonLines(context.stdout) : context.stdout;
       try {
         const { lines } = flags;
         await followLog({ path: node.logPath, sink, lines, stop: signal?.requested });

@@ -62,14 +62,15 @@ export function completionCommand(commands: () => Promise<readonly CommandHelp[]
         throw new ExitError("usage", message);
       }
       const all = await commands();
-      const names = all.map(({ name }) => name);
+      const names = all.map(({ name }) => name).filter((name) => !name.includes(" "));
       const first: Rules = [
         [" ", [...names, "help"]],
         ["help ", names],
         ["completion ", SHELLS],
         ["* -- *", []],
       ];
-      stdout.write(script([...first, ...all.flatMap(rulesOf)]));
+      // The rules of `node log-level` must come before those of `node`.
+      stdout.write(script([...first, ...all.toReversed().flatMap(rulesOf)]));
       return "ok";
     },
   });

@@ -5,7 +5,13 @@ import type { Logger } from "@caucus/base";
 import { AGENT_NOTICE } from "@caucus/node";
 import { type CliCommand, type CommandContext, defineCommand } from "../command/command.ts";
 import { EXIT_CODES, ExitError, type ExitName } from "../command/exit-codes.ts";
-import { createConsoleLogger, openLogFile, wantsColour } from "../console-logger.ts";
+import {
+  type ConsoleLogger,
+  createConsoleLogger,
+  openLogFile,
+  switchOnSignal,
+  wantsColour,
+} from "../console-logger.ts";
 import { runGossipDemo } from "../demo/gossip-demo.ts";
 import { type StopSignal, watchStopSignals } from "../stop-signal.ts";
 import type { RunningMember, StartAgent, StartMember } from "./member.ts";
@@ -27,7 +33,7 @@ export function createNodeCommand(startMember: StartMember, startAgent: StartAge
     name: "node",
     summary: "runs one node of a cluster",
     about: [
-      "Runs one node until Ctrl+C or SIGTERM. It then hands over its leadership, announces in gossip that it leaves, and stops. A second signal ends the process at once.",
+      "Runs one node until Ctrl+C or SIGTERM. It then hands over its leadership, announces in gossip that it leaves, and stops. A second signal ends the process at once. SIGUSR2 switches its log to the level debug and back; see also caucus node log-level.",
       "With --id, the node takes part in consensus and serves the key-value store. A node that belongs to no cluster yet creates one with --bootstrap or --bootstrap-expect, creates or joins one with --join, joins the one it finds by gossip with --seed, or waits for POST /init.",
       "Without --id, it only takes part in gossip: every node sees the keys and the service of every other, and which nodes are alive. It passes requests for keys on to the cluster that it sees.",
     ],
@@ -69,6 +75,7 @@ async function runNode(
   let plan = planOf(flags, context, starters, logger);
   const stop = watchStop(flags);
   const ended = new AbortController();
+  switchOnSignal(logger.level, ended.signal);
   try {
     await checkPorts(
       wantedPorts(plan.addresses, flags),
@@ -112,7 +119,10 @@ async function invited(flags: NodeFlags, invitationFile: string): Promise<NodeFl
   return flags.join?.length ? flags : { ...flags, join: members };
 }
 
-function loggerOf(flags: NodeFlags, { environment, stderr, stdout }: CommandContext): Logger {
+function loggerOf(
+  flags: NodeFlags,
+  { environment, stderr, stdout }: CommandContext,
+): ConsoleLogger {
   const { logFile, logFormat: format, logLevel: level } = flags;
   const sink = logFile === undefined ? stdout : openLogFile(resolve(logFile), stderr);
   return createConsoleLogger({
@@ -127,15 +137,17 @@ function planOf(
   flags: NodeFlags,
   { stdout, version }: CommandContext,
   { startAgent, startMember }: Starters,
-  logger: Logger,
+  logger: ConsoleLogger,
 ): Plan {
+  const logLevel = logger.level;
   if (flags.id === undefined) {
     const settings = resolveAgentSettings(flags, version);
     const { addresses, http } = settings;
     return {
       addresses,
       hosts: http.hosts ?? [],
-      start: (protection) => startAgent({ ...settings, http: { ...http, ...protection } }, logger),
+      start: (protection) =>
+        startAgent({ ...settings, http: { ...http, ...protection, logLevel } }, logger),
       facts: {},
       messages: undefined,
     };
@@ -150,7 +162,8 @@ function planOf(
   return {
     addresses,
     hosts: http.hosts ?? [],
-    start: (protection) => startMember({ ...settings, http: { ...http, ...protection } }, logger),
+    start: (protection) =>
+      startMember({ ...settings, http: { ...http, ...protection, logLevel } }, logger),
     facts: {
       id: label,
       rpc: addresses.rpc,

@@ -1,16 +1,18 @@
 import { CaucusError, isErrorCode, printable } from "@caucus/base";
-import { type ClientOptions, nodeTransport } from "@caucus/client";
+import { type ClientOptions, nodeTransport, type TransportResponse } from "@caucus/client";
 
 export interface NodeRequest extends Pick<ClientOptions, "token" | "transport"> {
   readonly path: string;
-  /** Sent as JSON with POST. */
+  /** Default: POST with a body, otherwise GET. */
+  readonly method?: "PUT";
+  /** Sent as JSON. */
   readonly body?: object;
   /** For each node. */
   readonly timeoutMs: number;
 }
 
 /**
- * For the routes about the secret, which are no business of the client library. Asks one node after
+ * For the routes that are no business of the client library. Asks one node after
  * the other until one answers, or refuses in a way that the others would too.
  */
 export async function askNodes<Body>(
@@ -20,7 +22,7 @@ export async function askNodes<Body>(
   const failures: string[] = [];
   for (const endpoint of endpoints) {
     try {
-      return (await askNode(endpoint, request)) as Body;
+      return JSON.parse((await askNode(endpoint, request)).text);
     } catch (thrown) {
       const { code, message } = CaucusError.from(thrown);
       if (["unauthenticated", "permission_denied", "invalid_argument"].includes(code)) throw thrown;
@@ -30,13 +32,14 @@ export async function askNodes<Body>(
   throw new CaucusError("unavailable", failures.join("; "));
 }
 
-async function askNode(
+/** Rejects unless the status is 200. */
+export async function askNode(
   endpoint: string,
-  { body, path, timeoutMs, token, transport = nodeTransport() }: NodeRequest,
-): Promise<unknown> {
+  { body, method, path, timeoutMs, token, transport = nodeTransport() }: NodeRequest,
+): Promise<TransportResponse> {
   const shown = typeof token === "function" ? await token() : token;
-  const { status, text } = await transport.send({
-    method: body === undefined ? "GET" : "POST",
+  const response = await transport.send({
+    method: method ?? (body === undefined ? "GET" : "POST"),
     url: endpoint + path,
     headers: {
       "content-type": "application/json",
@@ -45,8 +48,8 @@ async function askNode(
     body: JSON.stringify(body),
     signal: AbortSignal.timeout(timeoutMs),
   });
-  const answer: { readonly code?: unknown; readonly detail?: unknown } = JSON.parse(text);
-  if (status === 200) return answer;
+  if (response.status === 200) return response;
+  const answer: { readonly code?: unknown; readonly detail?: unknown } = JSON.parse(response.text);
   throw new CaucusError(
     isErrorCode(answer.code) ? answer.code : "unavailable",
     printable(String(answer.detail)),

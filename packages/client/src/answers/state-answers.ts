@@ -46,6 +46,8 @@ export interface EntryAnswer {
   readonly version: number;
   /** Encoding of `key`: base64 only if the bytes are not valid UTF-8. */
   readonly keyEncoding: "utf-8" | "base64" | undefined;
+  /** In a list: the lease of the key, if it has one. */
+  readonly lease: string | undefined;
 }
 export const readEntryAnswer: Read<EntryAnswer> = objectOf({
   key: ["key", text],
@@ -55,6 +57,7 @@ export const readEntryAnswer: Read<EntryAnswer> = objectOf({
   modRevision: ["mod_revision", number],
   version: ["version", number],
   keyEncoding: ["key_encoding", optional(oneOf("utf-8", "base64"))],
+  lease: ["lease", optional(text)],
 });
 
 /** One page of a list. */

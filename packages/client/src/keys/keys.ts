@@ -64,7 +64,7 @@ export function keysOf<In, Out>(
 ): Keys<In, Out> {
   async function stored(entry: EntryAnswer | undefined): Promise<StoredValue<Out> | undefined> {
     if (entry === undefined) return undefined;
-    const { key, keyEncoding: _, ...record } = entry;
+    const { key, keyEncoding: _, lease: __, ...record } = entry;
     return decodeRecord(format, key, record);
   }
   return {

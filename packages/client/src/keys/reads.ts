@@ -7,7 +7,7 @@ import type { Decoded } from "./value-format.ts";
 
 /** A key with its value, its revisions and its version. */
 export type ListEntry<Value = string> = Decoded<EntryAnswer, Value>;
-export type StoredValue<Value = string> = Omit<ListEntry<Value>, "key" | "keyEncoding">;
+export type StoredValue<Value = string> = Omit<ListEntry<Value>, "key" | "keyEncoding" | "lease">;
 
 export interface ListPage<Value = string> extends Omit<PageAnswer, "entries"> {
   readonly entries: readonly ListEntry<Value>[];

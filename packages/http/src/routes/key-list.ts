@@ -157,5 +157,6 @@ function rangeOfQuery({ after, after_encoding, from, prefix = "", to }: ListQuer
 
 function entryBody({ key, record }: KeyEntry): ListEntryBody {
   const { encoding, value } = textOrBase64(key);
-  return { ...storedBody(value, record), key_encoding: encoding };
+  const lease = record.lease === 0n ? undefined : String(record.lease);
+  return { ...storedBody(value, record), key_encoding: encoding, lease };
 }

@@ -1,0 +1,100 @@
+/** `caucus export` and `caucus import`, against the real HTTP server and the real state. */
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { COMMANDS } from "../src/commands.ts";
+import { runCaucus } from "../src/run-caucus.ts";
+import { withClient } from "./client/served-client.ts";
+import { type Ran, runCommand } from "./run-command.ts";
+
+const line = (key: string, value: unknown = "1", more: object = {}): string =>
+  `${JSON.stringify({ key, value, ...more })}\n`;
+const many = (count: number): string =>
+  Array.from({ length: count }, (_, at) => line(`a/${1_000 + at}`)).join("");
+
+function run(endpoint: string, words: string, input: string | Buffer = ""): Promise<Ran> {
+  return runCommand([...words.split(" "), "--endpoint", endpoint], { stdin: Buffer.from(input) });
+}
+
+test("an export has what was imported, byte for byte, at one revision and without leased keys", () =>
+  withClient(async (client, endpoint) => {
+    const binary = '{"key":"YS//","key_encoding":"base64","value":"/wA=","encoding":"base64"}\n';
+    const lines = many(1_100) + line("a/large", "x".repeat(2 ** 20)) + line("a/ü\n", "") + binary;
+    assert.equal((await run(endpoint, "import -", lines + line("b"))).out, "imported 1104 keys\n");
+    await using lease = await client.lease({ ttlMs: 60_000 });
+    const { revision } = await client.write("a/leased", "1", { lease });
+    const printed = { out: "", err: "" };
+    const exportTo = (written: () => Promise<Error | undefined>): Promise<number> =>
+      runCaucus(["export", "--prefix", "a/", "--endpoint", endpoint], COMMANDS, {
+        stdout: {
+          write(chunk, done) {
+            printed.out += chunk;
+            void written().then(done);
+          },
+        },
+        stderr: { write: (text) => (printed.err += text) },
+        stdin: assert.fail,
+        environment: {},
+      });
+    assert.equal(await exportTo(async () => void (await client.write("a/2099", "meanwhile"))), 0);
+    assert.ok(printed.out === lines);
+    assert.equal(
+      printed.err,
+      `exported 1103 keys at revision ${revision}; left out 1 key with a lease\n`,
+    );
+    assert.equal(
+      (await run(endpoint, `export --prefix a/2099 --revision ${revision}`)).out,
+      line("a/2099"),
+    );
+    assert.equal((await run(endpoint, "export --revision 999999")).code, 2);
+    assert.equal(await exportTo(async () => new Error("the disk is full")), 1);
+  }));
+
+test("an import overwrites nothing unless it is told to, and says how far it came", () =>
+  withClient(async (client, endpoint) => {
+    await client.write("a/1260", "old");
+    const refused = await run(endpoint, "import -", many(300));
+    assert.equal(refused.code, 11);
+    assert.match(refused.err, /line 261: the key "a\/1260" exists already.*only lines 1 to 250/);
+    const kept = await run(endpoint, "import - --existing keep --json", many(300));
+    assert.deepEqual(JSON.parse(kept.out), { imported: 49, kept: 251 });
+    assert.equal((await client.get("a/1260"))?.value, "old");
+    await run(
+      endpoint,
+      "import - --existing overwrite",
+      `${line("a/1260")}\r\n${line("a/1260", "last").trim()}`,
+    );
+    assert.equal((await client.get("a/1260"))?.value, "last");
+  }));
+
+test("a bad line is refused by its number, and nothing of its file is written", (t) =>
+  withClient(async (client, endpoint) => {
+    const directory = mkdtempSync(join(tmpdir(), "caucus-import-"));
+    t.after(() => rmSync(directory, { recursive: true }));
+    const file = join(directory, "keys");
+    for (const [bad, problem] of [
+      ['{"key":"a","val', "it must be a JSON object"],
+      ["null", "it must be a JSON object"],
+      ["\xff", "it must be UTF-8"],
+      [line("k", 1), "value must be a string"],
+      [line(""), "key must have 1 to 3900 bytes, not 0"],
+      [line("\ud800"), "key must be valid utf-8"],
+      [line("k", "x".repeat(2 ** 20 + 1)), "value must have 0 to 1048576 bytes"],
+      [line("k", "?", { encoding: "base64" }), "value must be valid base64"],
+      [line("k", "", { encoding: "hex" }), 'encoding must be utf-8 or base64, not "hex"'],
+      [line("k", "", { lease: "1" }), "a field must be one of"],
+    ]) {
+      writeFileSync(file, many(300) + bad, "latin1");
+      const { code, err } = await run(endpoint, `import ${file}`);
+      assert.ok(code === 2 && err.includes(`line 301: ${problem}`), err);
+    }
+    assert.match(
+      (await run(endpoint, "import -", Buffer.alloc(2 ** 23))).err,
+      /line 1: it must have at most/,
+    );
+    assert.match((await run(endpoint, `import ${directory}`)).err, /can't be read \(EISDIR\)/);
+    assert.match((await run(endpoint, `import ${file}-not`)).err, /can't be read \(ENOENT\)/);
+    assert.deepEqual((await client.list("")).entries, []);
+  }));
