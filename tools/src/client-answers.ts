@@ -6,6 +6,7 @@
 import {
   addLearnerSchema,
   auditHeadsSchema,
+  backupStatusSchema,
   canSchema,
   claimSchema,
   closeSessionSchema,
@@ -94,6 +95,7 @@ const CLUSTER_INTERFACES: Interfaces = [
   ["MembershipReceipt", addLearnerSchema.response[200]],
   ["Explanation", explainSchema.response[200]],
   ["NodeReadiness", readyzSchema.response[200]],
+  ["BackupView", backupStatusSchema.response[200]],
 ];
 
 const role = listRolesSchema.response[200].properties.roles.items;

@@ -28,6 +28,7 @@ export {
   type TokenBody,
   whoamiSchema,
 } from "./auth.ts";
+export { backupSchema, backupStatusSchema } from "./backup.ts";
 export type { ClusterBody, MemberBody, SummaryBody } from "./cluster.ts";
 export { clusterSchema, explainSchema, rootSchema } from "./cluster.ts";
 export type { ClusterEventBody } from "./events.ts";

@@ -1,4 +1,5 @@
 import { type AuthCalls, authOf } from "./auth-calls.ts";
+import { type BackupCalls, backupCallsOf } from "./backup-calls.ts";
 import { type CallOptions, type ClientOptions, resolveClientConfig } from "./client-config.ts";
 import { type ClusterCalls, clusterCallsOf } from "./cluster-calls.ts";
 import { type HistoryCalls, historyOf } from "./keys/history.ts";
@@ -15,7 +16,7 @@ import { RequestLoop } from "./requests/request-loop.ts";
  * A client of one cluster. Every method rejects with CaucusError; errors of writes have an `outcome`,
  * `not_applied` or `unknown`. The client itself needs no closing, but what it returns may.
  */
-export interface Client extends Keys, Locks, HistoryCalls, ClusterCalls {
+export interface Client extends Keys, Locks, HistoryCalls, ClusterCalls, BackupCalls {
   /** A lease that is renewed until it is revoked. It keeps a process of Node.js alive. */
   lease(options: LeaseOptions): Promise<Lease>;
   /** The same keys, with writes that count exactly once. `signal` ends the session. */
@@ -33,6 +34,7 @@ export function createClient(options: ClientOptions): Client {
     ...locksOf(loop),
     ...historyOf(loop),
     ...clusterCallsOf(loop),
+    ...backupCallsOf(loop),
     lease: (wanted) => openLease(loop, wanted),
     session: (call) => openSession(loop, call),
     auth: authOf(loop),

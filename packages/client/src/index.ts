@@ -17,6 +17,7 @@ export type {
   UserView,
 } from "./answers/auth-answers.ts";
 export type {
+  BackupView,
   ClusterEvent,
   ClusterState,
   Explanation,
@@ -40,6 +41,7 @@ export type {
   WriteReceipt,
 } from "./answers/state-answers.ts";
 export type { AccessQuestion, QuotaLimits, RoleContent, TokenRequest } from "./auth-calls.ts";
+export type { BackupCalls, BackupOptions } from "./backup-calls.ts";
 export { type Client, createClient } from "./client.ts";
 export { type CallOptions, CLIENT_OPTIONS, type ClientOptions } from "./client-config.ts";
 export type { LearnerOptions, PolicyChange, VoterOptions } from "./cluster-calls.ts";

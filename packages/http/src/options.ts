@@ -13,6 +13,7 @@ import {
 } from "@caucus/base";
 import {
   type AccessControl,
+  type Backups,
   type GossipService,
   type KvService,
   type NodeInspection,
@@ -59,6 +60,8 @@ export interface HttpServerOptions extends Partially<HttpLimits> {
   readonly security?: NodeSecurity | undefined;
   /** That of the node. A member with `security` needs it. */
   readonly access?: AccessControl | undefined;
+  /** If absent, the routes for backups answer 503. */
+  readonly backups?: Backups | undefined;
   /** If absent, nothing is recorded. */
   readonly audit?: Audit | undefined;
   /** If absent, no JWT is accepted. */
@@ -104,6 +107,7 @@ type Optional =
   | "security"
   | "access"
   | "audit"
+  | "backups"
   | "jwt";
 
 export type HttpServerConfig = HttpLimits &

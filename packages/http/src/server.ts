@@ -46,6 +46,7 @@ import { refuseUnknownRoutes } from "./route-table.ts";
 import { registerAdminRoutes } from "./routes/admin.ts";
 import { registerAuditRoutes } from "./routes/audit.ts";
 import { registerAuthRoutes } from "./routes/auth.ts";
+import { registerBackupRoutes } from "./routes/backup.ts";
 import { registerClusterRoutes, SWAGGER_UI_PREFIX } from "./routes/cluster.ts";
 import { registerEventRoutes } from "./routes/events.ts";
 import { registerHealthRoutes } from "./routes/health.ts";
@@ -288,6 +289,7 @@ async function registerRoutes(
   registerAuthRoutes(typed, config);
   registerAuditRoutes(typed, config);
   registerLogLevelRoutes(typed, config);
+  registerBackupRoutes(typed, config);
   registerQuotaRoutes(typed);
   registerHealthRoutes(typed, context);
   registerMetricsRoutes(typed, context, metricsOfDialects);

@@ -1,5 +1,6 @@
 import { createHttpServer, type HttpServer, type HttpServerOptions } from "../src/index.ts";
 import { createFakeKvService, type FakeKvService } from "../testing/index.ts";
+import { fakeBackups } from "./fake-backups.ts";
 
 export interface Reply {
   readonly status: number;
@@ -32,7 +33,7 @@ export async function createApi(
   options: Partial<HttpServerOptions> = {},
   service: FakeKvService = createFakeKvService(),
 ): Promise<Api> {
-  return apiOf(await createHttpServer({ service, ...options }), service);
+  return apiOf(await createHttpServer({ backups: fakeBackups(), service, ...options }), service);
 }
 
 /** `always`: headers of every request. */

@@ -55,6 +55,8 @@ const ROUTES = [
   "GET /api/log-level",
   "PUT /api/log-level",
   "GET /api/audit/heads",
+  "GET /api/backup",
+  "GET /api/backup/status",
   "GET /api/auth/whoami",
   "POST /api/auth/can",
   "GET /api/auth/tokens",

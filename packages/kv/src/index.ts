@@ -35,6 +35,20 @@ export { readQuotas } from "./core/auth/quota-records.ts";
 export type { KeyGrant, Right, RoleRecord, UserLimits, Verb } from "./core/auth/role.ts";
 export { BUILT_IN_ROLES, limitsBy, RIGHTS, VERBS } from "./core/auth/role.ts";
 export { isPlainName, isUserName } from "./core/auth/validate-auth.ts";
+export {
+  BACKUP_PAGE_RECORDS,
+  type BackupPage,
+  backupPages,
+  digestedBytes,
+} from "./core/backup/backup-pages.ts";
+export {
+  BACKUP_TEXT_LENGTH_MAX,
+  type BackupStatus,
+  NO_BACKUPS,
+} from "./core/backup/backup-record.ts";
+export { readBackupStatus } from "./core/backup/backup-status.ts";
+export { checkRecord } from "./core/backup/check-record.ts";
+export { readOrigins, restoreState } from "./core/backup/restored-state.ts";
 export { compareBytes, keyAfter, prefixEnd } from "./core/byte-order.ts";
 export { objectionToCommand } from "./core/check-command.ts";
 export type {

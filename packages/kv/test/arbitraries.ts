@@ -108,6 +108,16 @@ export const anyRetention: fc.Arbitrary<Command> = record({
   bytesMax: anyLimit,
 });
 
+export const anyBackupStatus: fc.Arbitrary<Command> = record({
+  kind: fc.constant("set-backup-status" as const),
+  status: record({
+    ...{ version: whole, everyMs: whole, attemptedAtMs: whole, attemptedBy: whole },
+    ...{ succeededAtMs: whole, label: whole, file: fc.string(), revision: whole, bytes: whole },
+    ...{ verifiedAtMs: whole, downloadedAtMs: whole, failedAtMs: whole, failures: whole },
+    error: fc.string({ unit: "grapheme" }),
+  }),
+});
+
 export const anySessionTag: fc.Arbitrary<SessionTag> = record({
   session: whole,
   sequence: whole,

@@ -28,6 +28,7 @@ import {
   encodeMembershipPolicy,
 } from "../src/wire/state-codec.ts";
 import {
+  anyBackupStatus,
   anyCommand,
   anyHistoryCommand,
   anyRecord,
@@ -57,6 +58,7 @@ const anyOfAll = fc.oneof(
   anyCommand,
   anyHistoryCommand,
   anyRetention,
+  anyBackupStatus,
   anyLeaseCommand,
   anyTransact,
 );
@@ -235,7 +237,7 @@ test("K3: a newer format is refused with the number found and the newest known",
       () => decode(Uint8Array.of(9, 0, 0)),
       (error: unknown) => {
         const newest =
-          { command: 6, envelope: 2, counters: 5, record: 2, session: 3, lease: 2 }[name] ?? 1;
+          { command: 7, envelope: 2, counters: 6, record: 2, session: 3, lease: 2 }[name] ?? 1;
         assert.ok(error instanceof NewerFormatError && error instanceof DecodeError, name);
         assert.match(error.message, new RegExp(`format version 9, but .* up to ${newest}$`));
         assert.deepEqual([error.found, error.newest], [9, newest]);

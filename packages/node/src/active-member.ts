@@ -4,6 +4,7 @@ import type { IdentityStore } from "@caucus/storage";
 import type { AppliedWaits } from "./applied-waits.ts";
 import { Autopilot } from "./autopilot/autopilot.ts";
 import type { AutopilotLimits } from "./autopilot/autopilot-options.ts";
+import { type DigestRequest, digestKeys } from "./backup/key-digest.ts";
 import type { Deadlines } from "./deadlines.ts";
 import type { GossipedNode } from "./gossip-service.ts";
 import { HistoryComparison } from "./history/history-comparison.ts";
@@ -38,6 +39,7 @@ export interface ActiveMember {
   readonly level: LevelKeeper;
   readonly history: HistoryKeeper;
   readonly comparison: HistoryComparison;
+  readonly digestKeys: (request: DigestRequest) => Promise<string>;
   readonly scout: AddressScout;
   readonly time: LeaderTime;
   readonly clocks: ClockWatch;
@@ -102,6 +104,8 @@ export function createActiveMember(context: NodeContext, parts: ActiveMemberPart
     ...{ raft, applied, routing, writes, time, clocks, leases, level },
     history: new HistoryKeeper({ ...context, raft, state, time, writes }),
     comparison: new HistoryComparison({ ...context, raft, slices, state }),
+    digestKeys: (request) =>
+      digestKeys({ ...context, cluster: raft.cluster, slices, state }, request),
     autopilot: new Autopilot({
       ...context,
       ...{ gossip, limits, neededLevel, raft, state, transport, writes },

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { checkAdminInput, checkAdminMethod, checkAdminResult, parseJson } from "./admin-calls.ts";
+import { checkAdminInput, checkAdminMethod, checkAdminResult } from "./admin-calls.ts";
+import { parseJson } from "./json-fields.ts";
 
 test("N64: what an administrator can ask for is taken as it is", () => {
   const change = {

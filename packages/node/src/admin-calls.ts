@@ -8,17 +8,33 @@ import { type MembershipPolicy, PAUSED_LABELS_MAX, parseLeaseId } from "@caucus/
 import {
   ADDRESS_BYTES_MAX,
   type Configuration,
-  isIdentity,
   MEMBERS_MAX,
   type Member,
   REMOVED_KEYS_MAX,
 } from "@caucus/raft";
+import type { DigestRequest } from "./backup/key-digest.ts";
 import type {
   ComparedHashes,
   ComparedSpan,
   HashReport,
   MemberHash,
 } from "./history/comparison-rules.ts";
+import {
+  type Field,
+  type Fields,
+  flag,
+  index,
+  key,
+  label,
+  labels,
+  listOf,
+  objectOf,
+  optional,
+  problemWith,
+  sha256,
+  shown,
+  text,
+} from "./json-fields.ts";
 import type {
   Explanation,
   LearnerRequest,
@@ -39,6 +55,8 @@ export interface AdminCalls {
   readonly "renew-leases": Call<{ readonly leases: readonly string[] }, LeaseTimes>;
   readonly "lease-time": Call<{ readonly lease: string }, { readonly remainingMs: number }>;
   readonly "compare-history": Call<HashReport, ComparedHashes>;
+  /** The only call that any member answers. */
+  readonly "digest-keys": Call<DigestRequest, { readonly digest: string }>;
 }
 
 /** The time to live of each lease in ms; 0 if it does not exist. */
@@ -59,38 +77,14 @@ export type AdminResult<Method extends AdminMethod> = AdminCalls[Method]["result
 /** Maximum number of leases in one call. */
 export const RENEWED_LEASES_MAX = 1_000;
 
-interface Field {
-  /** Follows "must be" in the error message. */
-  readonly allowed: string;
-  readonly accepts: (value: unknown) => boolean;
-  readonly isOptional?: true;
-}
-
-type Fields<T> = Readonly<Record<keyof T, Field>>;
-
-const label: Field = {
-  allowed: "a positive integer",
-  accepts: (value) => isInRange({}, value),
-};
-const index: Field = {
-  allowed: "a non-negative integer",
-  accepts: (value) => isInRange({ min: 0 }, value),
-};
-const flag: Field = { allowed: "true or false", accepts: (value) => typeof value === "boolean" };
-const text: Field = { allowed: "a string", accepts: (value) => typeof value === "string" };
 const address: Field = {
   allowed: `a string of at most ${ADDRESS_BYTES_MAX} characters`,
   accepts: (value) => typeof value === "string" && value.length <= ADDRESS_BYTES_MAX,
-};
-const key: Field = {
-  allowed: "32 lowercase hex digits",
-  accepts: (value) => typeof value === "string" && isIdentity(value),
 };
 const lease: Field = {
   allowed: "the id of a lease as text",
   accepts: (value) => typeof value === "string" && parseLeaseId(value) !== undefined,
 };
-const labels = (countMax: number): Field => listOf("labels", label, countMax);
 const keys = (countMax: number): Field => listOf("keys", key, countMax);
 const texts: Field = listOf("strings", text, 1_000);
 
@@ -152,6 +146,10 @@ const FIELDS: {
     result: { ttlsMs: listOf("times", index, RENEWED_LEASES_MAX) },
   },
   "lease-time": { request: { lease }, result: { remainingMs: index } },
+  "digest-keys": {
+    request: { cluster: key, revision: index, from: text, to: optional(text) },
+    result: { digest: sha256 },
+  },
   "compare-history": {
     request: { key, span: optional(objectOf("a span of revisions", span)), hash: optional(hash) },
     result: {
@@ -190,52 +188,6 @@ export function checkAdminResult<Method extends AdminMethod>(
   if (problem === undefined) return result as AdminResult<Method>;
   const message = `the leader sent an unexpected response: ${problem}`;
   throw new CaucusError("unsupported", message, { outcome: "unknown" });
-}
-
-/** Returns undefined, which no check accepts, if the text is not JSON. */
-export function parseJson(json: string): unknown {
-  try {
-    return JSON.parse(json);
-  } catch {
-    return undefined;
-  }
-}
-
-function problemWith(
-  fields: Readonly<Record<string, Field>>,
-  input: unknown,
-  of: string,
-): string | undefined {
-  if (typeof input !== "object" || input === null || Array.isArray(input)) {
-    return `the body of ${of} must be a JSON object`;
-  }
-  for (const [name, field] of Object.entries(fields)) {
-    const value = Object.hasOwn(input, name) ? (input as Record<string, unknown>)[name] : undefined;
-    if (value === undefined ? field.isOptional : field.accepts(value)) continue;
-    if (value === undefined) return `${name} of ${of} is missing`;
-    return `${name} of ${of} must be ${field.allowed}, not ${shown(value)}`;
-  }
-  return undefined;
-}
-
-function optional(field: Field): Field {
-  return { ...field, isOptional: true };
-}
-
-function listOf(plural: string, { accepts }: Field, countMax: number): Field {
-  return {
-    allowed: `a list of at most ${countMax} ${plural}`,
-    accepts: (value) =>
-      Array.isArray(value) && value.length <= countMax && value.every((item) => accepts(item)),
-  };
-}
-
-function objectOf(name: string, fields: Readonly<Record<string, Field>>): Field {
-  return { allowed: name, accepts: (value) => problemWith(fields, value, name) === undefined };
-}
-
-function shown(value: unknown): string {
-  return JSON.stringify(value).slice(0, 40);
 }
 
 function invalid(message: string): CaucusError {

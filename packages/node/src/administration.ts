@@ -12,12 +12,12 @@ import {
   type AdminResult,
   checkAdminInput,
   checkAdminMethod,
-  parseJson,
 } from "./admin-calls.ts";
-import { askLeader } from "./ask-leader.ts";
+import { askMember } from "./ask-member.ts";
 import { CHANGE_TIMEOUT_MS } from "./autopilot/membership-changes.ts";
 import { CATCH_UP_TIMEOUT_MS } from "./autopilot/operator-changes.ts";
 import type { Deadlines } from "./deadlines.ts";
+import { parseJson } from "./json-fields.ts";
 import { WAITING_MAX } from "./leader-routing.ts";
 import { replyError } from "./refusals.ts";
 import { arrivalDeadline, refuseLate, waitForRetry } from "./request-deadline.ts";
@@ -60,7 +60,8 @@ export class Administration {
       // An explanation changes nothing, so it does no harm if it comes late.
       if (method !== "explain") refuseLate(clock, deadlineMs);
       const active = require();
-      if (active.routing.route.kind !== "self") throw replyError({ kind: "not-leader" });
+      const canAnswer = method === "digest-keys" || active.routing.route.kind === "self";
+      if (!canAnswer) throw replyError({ kind: "not-leader" });
       const result = JSON.stringify(await run(active, method, input, deadlineMs));
       return { kind: "done", result, appliedIndex: active.raft.status().appliedIndex };
     } catch (thrown) {
@@ -81,7 +82,7 @@ export class Administration {
     const { route } = this.#parts.require().routing;
     if (route.kind !== "other") throw new CaucusError("no_leader", "no other node is the leader");
     const limits = { beginWithinMs: timeoutMs, timeoutMs };
-    const { result } = await askLeader(this.#parts.calls, route.leader, method, input, limits);
+    const { result } = await askMember(this.#parts.calls, route.leader, method, input, limits);
     return result;
   }
 
@@ -106,7 +107,7 @@ export class Administration {
         if (route.kind === "self") return await run(active, method, input, deadlineMs);
         if (route.kind === "other") {
           const limits = { beginWithinMs: leftMs, timeoutMs: CALL_TIMEOUT_MS };
-          const answer = await askLeader(calls, route.leader, method, input, limits);
+          const answer = await askMember(calls, route.leader, method, input, limits);
           await this.#seen(active, answer.appliedIndex);
           return answer.result;
         }
@@ -171,6 +172,7 @@ const RUNNERS: Runners = {
     return { remainingMs: active.leases.remainingMs(BigInt(lease)) };
   },
   "compare-history": async ({ comparison }, report) => comparison.answer(report),
+  "digest-keys": async ({ digestKeys }, request) => ({ digest: await digestKeys(request) }),
 };
 
 function run<Method extends AdminMethod>(

@@ -11,6 +11,7 @@ import type { ActiveMember } from "./active-member.ts";
 import { AccessControl } from "./auth/access-control.ts";
 import { AuthKeeper } from "./auth/auth-keeper.ts";
 import { keepSecurityFloor } from "./auth/security-floor.ts";
+import { NodeBackups } from "./backup/node-backups.ts";
 import { Bootstrap, type Formation } from "./bootstrap/bootstrap.ts";
 import { BootstrapPromises } from "./bootstrap/promises.ts";
 import { Deadlines } from "./deadlines.ts";
@@ -43,6 +44,7 @@ const RPC_CLOSE_MS = 500;
 export class ClusterNode implements RunningNode {
   readonly service: MemberService;
   readonly access: AccessControl;
+  readonly backups: NodeBackups;
   readonly metrics: NodeMeter;
   readonly slices: TimeSlices;
   readonly #config: NodeConfig;
@@ -137,6 +139,8 @@ export class ClusterNode implements RunningNode {
     });
     const agreedDateMs = (): number => active()?.clocks.dateMs() ?? 0;
     this.access = new AccessControl({ ...context, state, service: this.service, agreedDateMs });
+    const { access, service } = this;
+    this.backups = new NodeBackups({ ...context, access, service, slices, state });
   }
 
   /**

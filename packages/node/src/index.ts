@@ -13,6 +13,7 @@ export type {
   AcquireLock,
   AuthRecord,
   AuthTable,
+  BackupStatus,
   ClaimResult,
   Command,
   Comparison,
@@ -61,6 +62,7 @@ export {
   LEASE_TTL_MIN_MS,
   LIST_BYTES_MAX,
   LOCK_NAME_BYTES_MAX,
+  NO_BACKUPS,
   NO_CREDENTIAL,
   OLD_KEY_BYTES_MAX,
   OPERATIONS_MAX,
@@ -85,7 +87,7 @@ export {
   memberWithLabel,
 } from "@caucus/raft";
 export type { TableFilesLimit } from "@caucus/storage";
-export { isDataDirectory } from "@caucus/storage";
+export { isDataDirectory, makeDirectory, syncDirectory } from "@caucus/storage";
 export type { AccessControl } from "./auth/access-control.ts";
 export {
   type Caller,
@@ -95,6 +97,10 @@ export {
   uncheckedCaller,
 } from "./auth/caller.ts";
 export { CheckedCaller, GRAVE_RIGHTS } from "./auth/checked-caller.ts";
+export type { BackupManifest } from "./backup/backup-format.ts";
+export type { Backups, OpenBackup } from "./backup/node-backups.ts";
+export { BACKUP_MS_MAX } from "./backup/pinned-snapshot.ts";
+export { type BackupSummary, readBackup, readManifest } from "./backup/read-backup.ts";
 export type { Formation } from "./bootstrap/bootstrap.ts";
 export { discardData } from "./bootstrap/discard-data.ts";
 export type { Advertisement, RaftAdvertisement } from "./gossip/advertisement.ts";

@@ -1,6 +1,7 @@
 import type { Duplex } from "node:stream";
 import type { CaucusError } from "@caucus/base";
 import type { AccessControl } from "./auth/access-control.ts";
+import type { Backups } from "./backup/node-backups.ts";
 import type { Formation } from "./bootstrap/bootstrap.ts";
 import type { GossipService } from "./gossip-service.ts";
 import type { KvService } from "./kv-service.ts";
@@ -21,6 +22,7 @@ export interface RunningNode {
   readonly service: KvService;
   /** For edges that check the rights of their clients, with a `CheckedCaller` each. */
   readonly access: AccessControl;
+  readonly backups: Backups;
   readonly metrics: NodeMetrics;
   /**
    * gRPC connections: their counts, and the limit on those from strangers. A process that may open

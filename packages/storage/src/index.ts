@@ -1,3 +1,4 @@
+export { syncDirectory } from "./atomic-file.ts";
 export { divergedAdvice, forgetfulAdvice } from "./data-directory.ts";
 export { discardStorage } from "./database/discard-data.ts";
 export { engineOf } from "./database/engines.ts";
@@ -9,6 +10,7 @@ export type { FenceWrite } from "./fence/fence-slots.ts";
 export { FENCE_FILE_BYTES, FENCE_SLOT_BYTES, FenceSlots } from "./fence/fence-slots.ts";
 export type { IdentityStore, StoredIdentity } from "./identity.ts";
 export { newIdentity, PROMISE_BYTES_MAX } from "./identity.ts";
+export { makeDirectory } from "./make-directory.ts";
 export type { Defer } from "./memory/deferred-journal.ts";
 export { DeferredJournal } from "./memory/deferred-journal.ts";
 export type { MemoryStorageOptions } from "./memory/open-memory-storage.ts";

@@ -12,6 +12,7 @@ import {
   RAFT_OPTIONS,
 } from "@caucus/node/defaults";
 import { auditSettings } from "../audit/audit-schema.ts";
+import { backupSettings } from "../backup/backup-schema.ts";
 import { optionName } from "../command/option-schema.ts";
 import type { GossipFlags } from "./gossip-schema.ts";
 import { type HttpFlags, RATE_LIMIT_WINDOW_MS } from "./http-schema.ts";
@@ -35,6 +36,7 @@ const MEMBER_FLAGS = [
   "jwtKeysFile",
   "auditFile",
   "auditRequired",
+  "backupDir",
 ] as const;
 
 /** Throws CaucusError `invalid_argument`, also for flags that only a member can use. */
@@ -90,6 +92,7 @@ export function resolveMemberSettings(
     http: httpSettings(flags, addresses),
     jwt: jwtSettings(flags),
     audit: auditSettings(flags),
+    backup: backupSettings(flags),
     maxOpenFiles: flags.maxOpenFiles,
     node: {
       label,

@@ -4,6 +4,7 @@ import type { HttpLimits } from "@caucus/http/defaults";
 import type { Formation, GossipOptions, NodeOptions } from "@caucus/node";
 import type { JwtOptions } from "@caucus/security";
 import type { AuditSettings } from "../audit/audit-schema.ts";
+import type { BackupSettings } from "../backup/backup-schema.ts";
 import type { ExitError } from "../command/exit-codes.ts";
 import type { Addresses } from "./resolve-addresses.ts";
 
@@ -28,6 +29,7 @@ export interface MemberSettings extends Omit<AgentSettings, "version"> {
   readonly node: Omit<NodeOptions, "gossip" | "logger" | "tableFiles">;
   readonly jwt: JwtOptions | undefined;
   readonly audit: AuditSettings | undefined;
+  readonly backup: BackupSettings | undefined;
   /** The maximum number of table files that the database may have. Undefined: no limit. */
   readonly maxOpenFiles: number | undefined;
 }

@@ -9,6 +9,7 @@ import {
   RAFT_OPTIONS,
 } from "@caucus/node/defaults";
 import { AUDIT_SCHEMA, type AuditFlags } from "../audit/audit-schema.ts";
+import { BACKUP_SCHEMA, type BackupFlags } from "../backup/backup-schema.ts";
 import {
   type AnySchema,
   declared,
@@ -80,6 +81,7 @@ export type NodeFlags = IdentityFlags &
   SecurityFlags &
   JwtFlags &
   AuditFlags &
+  BackupFlags &
   TimingFlags &
   RaftLimitFlags &
   LogFlags &
@@ -270,6 +272,7 @@ export const NODE_SCHEMA: OptionSchema<NodeFlags> = {
   ...SECURITY_SCHEMA,
   ...JWT_SCHEMA,
   ...AUDIT_SCHEMA,
+  ...BACKUP_SCHEMA,
   ...TIMING_SCHEMA,
   ...RAFT_LIMIT_SCHEMA,
   ...LOG_SCHEMA,
@@ -285,6 +288,7 @@ export const NODE_GROUPS: readonly OptionGroup[] = [
   group("Security", SECURITY_SCHEMA),
   group("JSON Web Tokens", JWT_SCHEMA),
   group("Audit log", AUDIT_SCHEMA),
+  group("Scheduled backups", BACKUP_SCHEMA),
   group("Consensus", { ...TIMING_SCHEMA, ...RAFT_LIMIT_SCHEMA }),
   group("Log and process", { ...LOG_SCHEMA, ...PROCESS_SCHEMA }),
 ];

@@ -4,6 +4,7 @@ import type { GrpcConnections } from "@caucus/http";
 import { type RunningNode, startNode } from "@caucus/node";
 import { JwtVerifier } from "@caucus/security";
 import { type RunningAudit, startAudit } from "../audit/start-audit.ts";
+import { BackupSchedule } from "../backup/backup-schedule.ts";
 import { ExitError, exitNameOf, isDiskFull, systemCode } from "../command/exit-codes.ts";
 import type { MemberSettings, RunningMember, StartProgress } from "./member.ts";
 import { openFilesMax, RAISE_LIMIT, tableFilesLimit } from "./open-files.ts";
@@ -26,8 +27,10 @@ export async function startMember(
   const node = await startNodeOf(settings, filesMax, logger);
   const isRestart = node.service.status().cluster !== undefined;
   let audit: RunningAudit | undefined;
+  const schedule = settings.backup && new BackupSchedule(settings.backup, node, logger);
   const stopNode = async (): Promise<void> => {
     jwt?.close();
+    schedule?.stop();
     await audit?.close();
     await node.stop();
   };
@@ -41,6 +44,7 @@ export async function startMember(
       service: node.service,
       gossip: node.gossip,
       access: node.access,
+      backups: node.backups,
       metrics: node.metrics,
       slices: node.slices,
       listenOption: sharesPort(settings) ? "--listen" : "--api-addr",

@@ -451,3 +451,36 @@ export const readNodeReadiness: Read<NodeReadiness> = objectOf({
   ready: ["ready", boolean],
   reasons: ["reasons", listOf(text)],
 });
+
+/** The latest backups. Dates are in ms since the epoch; 0 means never. */
+export interface BackupView {
+  /** Interval of scheduled backups; 0 if there never were any. */
+  readonly everyMs: number;
+  /** When the last good one began. */
+  readonly succeededAtMs: number;
+  /** The node that has its file. */
+  readonly nodeId: number;
+  readonly file: string;
+  readonly revision: number;
+  readonly bytes: number;
+  /** When one was last read back intact. */
+  readonly verifiedAtMs: number;
+  /** When a client was last sent a whole backup that is not local. */
+  readonly downloadedAtMs: number;
+  /** How often making or reading back has failed. */
+  readonly failures: number;
+  /** The last failure; empty if a backup has succeeded since. */
+  readonly error: string;
+}
+export const readBackupView: Read<BackupView> = objectOf({
+  everyMs: ["every_ms", number],
+  succeededAtMs: ["succeeded_at_ms", number],
+  nodeId: ["node_id", number],
+  file: ["file", text],
+  revision: ["revision", number],
+  bytes: ["bytes", number],
+  verifiedAtMs: ["verified_at_ms", number],
+  downloadedAtMs: ["downloaded_at_ms", number],
+  failures: ["failures", number],
+  error: ["error", text],
+});

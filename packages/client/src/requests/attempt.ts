@@ -25,6 +25,8 @@ export interface ApiRequest {
   readonly body?: unknown;
   /** Statuses other than 2xx whose body is a regular answer. */
   readonly answers?: readonly number[];
+  /** The answer is a stream of bytes. The timeout ends when it begins; the signal still cuts it. */
+  readonly isDownload?: boolean;
 }
 
 export type AttemptOutcome =
@@ -55,7 +57,8 @@ export async function attempt(
   const scope = new Scope(signal);
   scope.endAt(performance.now() + timeoutMs, () => silence(endpoint, timeoutMs));
   try {
-    const { header, status, text } = await transport.send({
+    const { isDownload } = request;
+    const { bytes, header, status, text } = await transport.send({
       method: request.method,
       url: urlOf(endpoint, request, timeoutMs),
       headers: {
@@ -64,10 +67,11 @@ export async function attempt(
         ...(cluster === undefined ? {} : { [CLUSTER_HEADER]: cluster }),
       },
       body: JSON.stringify(request.body),
-      signal: scope.signal,
+      signal: isDownload ? new Scope(scope.signal, signal).signal : scope.signal,
+      isDownload,
     });
     const answering = header(CLUSTER_HEADER);
-    const body = parseJson(text);
+    const body = bytes ?? parseJson(text);
     if (status < 300 || request.answers?.includes(status) === true) {
       if (body !== undefined) return { kind: "answer", body, cluster: answering };
       return { kind: "lost", error: notUnderstood(endpoint) };

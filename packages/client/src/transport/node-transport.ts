@@ -36,7 +36,10 @@ export function nodeTransport(options: NodeTransportOptions = {}): Transport {
     async send(request) {
       const response = await begin(request, options);
       const header = (name: string): string | undefined => response.headers[name]?.toString();
-      return { status: response.statusCode ?? 0, header, text: await textOf(response) };
+      const { statusCode: status = 0 } = response;
+      if (request.isDownload && status === 200)
+        return { status, header, text: "", bytes: response };
+      return { status, header, text: await textOf(response) };
     },
     async *subscribe(endpoint, subscription, signal, token) {
       const response = await begin(requestOf(endpoint, subscription, signal, token), options);
@@ -48,7 +51,7 @@ export function nodeTransport(options: NodeTransportOptions = {}): Transport {
       if (headers[CLUSTER_HEADER] !== subscription.cluster) throw new Error("it has no cluster");
       if (subscription.kind === "watch") yield { kind: "opened" };
       const reader = new SentEventReader();
-      for await (const text of response) {
+      for await (const text of response.setEncoding("utf8")) {
         for (const { data, name } of reader.read(text)) yield { ...data, kind: name || "events" };
       }
     },
@@ -155,12 +158,12 @@ function begin(wanted: TransportRequest, options: NodeTransportOptions): Promise
           tlsError(url, cause) ?? new NotConnectedError(cause.code ?? cause.message, { cause }),
         );
     });
-    sending.once("response", (response) => resolve(response.setEncoding("utf8")));
+    sending.once("response", resolve);
   });
 }
 
 async function textOf(response: IncomingMessage): Promise<string> {
   let text = "";
-  for await (const chunk of response) text += chunk;
+  for await (const chunk of response.setEncoding("utf8")) text += chunk;
   return text;
 }

@@ -11,6 +11,8 @@ export interface TransportRequest {
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string | undefined;
   readonly signal: AbortSignal;
+  /** Whether a response with status 200 comes as `bytes`, as soon as its head is there. */
+  readonly isDownload?: boolean | undefined;
 }
 
 export interface TransportResponse {
@@ -18,6 +20,7 @@ export interface TransportResponse {
   /** `name` is in lower case. */
   header(name: string): string | undefined;
   readonly text: string;
+  readonly bytes?: AsyncIterable<Uint8Array> | undefined;
 }
 
 /** A watch, or the wait for a lock, as `/api/socket` takes it. */

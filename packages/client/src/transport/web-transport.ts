@@ -9,10 +9,13 @@ import type { Subscription, Transport } from "./transport.ts";
 export function webTransport(): Transport {
   const sockets = new Map<string, SharedSocket>();
   return {
-    async send({ body = null, url, ...request }) {
+    async send({ body = null, isDownload, url, ...request }) {
       const response = await fetch(url, { ...request, body });
       const header = (name: string): string | undefined => response.headers.get(name) ?? undefined;
-      return { status: response.status, header, text: await response.text() };
+      const { status } = response;
+      if (isDownload && status === 200)
+        return { status, header, text: "", bytes: response.body ?? undefined };
+      return { status, header, text: await response.text() };
     },
     subscribe(endpoint, subscription, signal, token) {
       const known = sockets.get(endpoint);

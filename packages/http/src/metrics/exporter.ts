@@ -7,6 +7,7 @@ import { RequestLog } from "../logs/request-log.ts";
 import { type HttpServerConfig, hasRaft } from "../options.ts";
 import { declareAccessSeries } from "./access-series.ts";
 import { declareAuditSeries, declareJwtSeries } from "./audit-series.ts";
+import { declareBackupSeries } from "./backup-series.ts";
 import { declareConnectionSeries } from "./connection-series.ts";
 import { declareGossipSeries } from "./gossip-series.ts";
 import { declareHttpSeries, type OpenNow } from "./http-series.ts";
@@ -38,7 +39,7 @@ export class Exporter {
     refusals: AccessRefusals,
     open: () => OpenNow,
   ) {
-    const { gossip, metrics, service } = config;
+    const { backups, gossip, metrics, service } = config;
     const registry = this.#registry;
     this.#config = config;
     this.#status = service.status();
@@ -57,6 +58,7 @@ export class Exporter {
       declareComparisonSeries(registry, metrics);
       metrics.observe({ committed, synced: declareStorageSeries(registry, metrics) });
     }
+    if (backups !== undefined) declareBackupSeries(registry, () => backups.status());
     if (gossip !== undefined) declareGossipSeries(registry, gossip);
     declareTlsSeries(registry, config);
     declareAccessSeries(registry, refusals);

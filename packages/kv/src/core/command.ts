@@ -1,5 +1,6 @@
 import type { AuthCommand } from "./auth/auth-command.ts";
 import type { Principal } from "./auth/principal.ts";
+import type { SetBackupStatus } from "./backup/backup-record.ts";
 import type { Comparison } from "./keys/comparison.ts";
 import type { LeaseCommand } from "./leases/lease-command.ts";
 import type { FencingToken, LockCommand } from "./locks/lock-command.ts";
@@ -27,6 +28,7 @@ export type Command =
   | Compact
   | SweepHistory
   | SetRetention
+  | SetBackupStatus
   | LeaseCommand
   | LockCommand
   | AuthCommand

@@ -6,6 +6,7 @@ import { assertNever } from "@caucus/base";
 import { encodeNodeAddress } from "../wire/state-codec.ts";
 import { isAuthCommand } from "./auth/auth-command.ts";
 import { executeAuthCommand } from "./auth/execute-auth.ts";
+import { setBackupStatus } from "./backup/backup-status.ts";
 import { compareBytes } from "./byte-order.ts";
 import { type Command, NODES_MAX, type SetNode } from "./command.ts";
 import { compact, sweepHistory } from "./history/compaction.ts";
@@ -71,6 +72,8 @@ export function execute(state: PendingState, counters: StateCounters, command: C
     }
     case "set-retention":
       return done(counters, setRetention(state, command) ? 1 : 0);
+    case "set-backup-status":
+      return done(counters, setBackupStatus(state, command.status) ? 1 : 0);
     case "compact":
       return compactTo(counters, command.revision);
     case "sweep-history":

@@ -13,7 +13,7 @@
  * | `h` | the name of a user | Holdings |
  * | `k` | lease, 8 bytes big-endian, and the user's key | empty: the key is attached to the lease |
  * | `l` | lease, 8 bytes big-endian | LeaseRecord |
- * | `m` | a name | applied position, configuration, counters, membership policy, level reports, quotas |
+ * | `m` | a name | applied position, configuration, counters, membership policy, level reports, quotas, backups, origins |
  * | `n` | label, 8 bytes big-endian | address of a node |
  * | `p` | lease, 8 bytes big-endian, and the name of a lock | PlaceRecord |
  * | `q` | the name of a lock | QueueRecord |
@@ -41,6 +41,43 @@ const SESSION = 0x73;
 const VERSION = 0x76;
 const EXPIRY = 0x78;
 
+export type RecordKind =
+  | "auth"
+  | "largeValue"
+  | "data"
+  | "events"
+  | "holdings"
+  | "attachment"
+  | "lease"
+  | "meta"
+  | "node"
+  | "place"
+  | "queue"
+  | "session"
+  | "version"
+  | "expiry";
+
+const KINDS: Readonly<Record<number, RecordKind>> = {
+  [AUTH]: "auth",
+  [LARGE_VALUE]: "largeValue",
+  [DATA]: "data",
+  [EVENTS]: "events",
+  [HOLDINGS]: "holdings",
+  [ATTACHMENT]: "attachment",
+  [LEASE]: "lease",
+  [META]: "meta",
+  [NODE]: "node",
+  [PLACE]: "place",
+  [QUEUE]: "queue",
+  [SESSION]: "session",
+  [VERSION]: "version",
+  [EXPIRY]: "expiry",
+};
+
+export function recordKind(stateKey: Uint8Array): RecordKind | undefined {
+  return KINDS[stateKey[0] ?? 0];
+}
+
 /**
  * A user's key ends with 00 01 in a version key, and 00 in it becomes 00 ff. So version keys sort by
  * user key first, also where one user key begins with another.
@@ -53,10 +90,12 @@ const ID_BYTES = new Uint8Array(8);
 const ID_VIEW = new DataView(ID_BYTES.buffer);
 
 export const APPLIED_KEY: Uint8Array = metaKey("applied");
+export const BACKUPS_KEY: Uint8Array = metaKey("backups");
 export const CONFIGURATION_KEY: Uint8Array = metaKey("configuration");
 export const COUNTERS_KEY: Uint8Array = metaKey("counters");
 export const LEVELS_KEY: Uint8Array = metaKey("levels");
 export const MEMBERSHIP_KEY: Uint8Array = metaKey("membership");
+export const ORIGINS_KEY: Uint8Array = metaKey("origins");
 export const QUOTAS_KEY: Uint8Array = metaKey("quotas");
 export const RETENTION_KEY: Uint8Array = metaKey("retention");
 

@@ -2,6 +2,7 @@ import { assertNever } from "@caucus/base";
 import { KNOWN_STATE_LEVEL } from "../wire/format-version.ts";
 import { isAuthCommand } from "./auth/auth-command.ts";
 import { authProblem } from "./auth/validate-auth.ts";
+import { backupStatusProblem } from "./backup/backup-status.ts";
 import {
   COMMAND_BYTES_MAX,
   type Command,
@@ -93,6 +94,8 @@ export function validateCommand(
       return numberProblem("revision", command.revision, 1);
     case "set-retention":
       return retentionProblem(command);
+    case "set-backup-status":
+      return backupStatusProblem(command.status);
     case "set-membership-policy":
       return policyProblem(command);
     case "report-state-level":

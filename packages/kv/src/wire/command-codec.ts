@@ -22,6 +22,7 @@ import type { LeaseCommand } from "../core/leases/lease-command.ts";
 import { isLockCommand, type LockCommand } from "../core/locks/lock-command.ts";
 import type { Transact } from "../core/transact/transact.ts";
 import { readAuthCommand, writeAuthCommand } from "./auth-codec.ts";
+import { readBackupFields, writeBackupFields } from "./backup-codec.ts";
 import { KNOWN_STATE_LEVEL, readFormatVersion } from "./format-version.ts";
 import { readLeaseCommand, writeLeaseCommand } from "./lease-codec.ts";
 import { readLockCommand, readToken, writeLockCommand, writeToken } from "./lock-codec.ts";
@@ -63,6 +64,8 @@ const TRANSACT = 20;
 const CLOSE_SESSION = 21;
 /** Since command format 5. 23 to 27 are in lock-codec.ts, 28 in lease-codec.ts, more in auth-codec.ts. */
 const FENCED = 22;
+/** Since command format 7. */
+const SET_BACKUP_STATUS = 34;
 
 /** A command and, if it has one, the session tag that makes it exactly-once. */
 export interface TaggedCommand {
@@ -141,6 +144,8 @@ function formatOf(command: Command): number {
       return command.conditions.length === 0 ? 4 : 5;
     case "fenced":
       return Math.max(5, formatOf(command.command));
+    case "set-backup-status":
+      return 7;
     default:
       if (isAuthCommand(command)) return 6;
       return isLockCommand(command) ? 5 : 1;
@@ -233,6 +238,10 @@ function writeClusterCommand(
       writer.varint(command.level);
       writer.varint(command.members.length);
       for (const member of command.members) writer.string(member);
+      return;
+    case "set-backup-status":
+      writer.u8(SET_BACKUP_STATUS);
+      writeBackupFields(writer, command.status);
       return;
     default:
       writeCommandOfLevel3(writer, command);
@@ -333,6 +342,8 @@ function readCommandSinceLevel3(reader: ByteReader, number: number): Command {
       return readTransact(reader);
     case CLOSE_SESSION:
       return { kind: "close-session", session: reader.varint() };
+    case SET_BACKUP_STATUS:
+      return { kind: "set-backup-status", status: readBackupFields(reader) };
     case FENCED: {
       const token = readToken(reader);
       const inner = reader.u8();

@@ -8,7 +8,8 @@ import { EMPTY_CONFIGURATION, type Member } from "@caucus/raft";
 import type { NodeCalls } from "@caucus/rpc";
 import { FIVE_MEMBERS } from "../../test/autopilot-states.ts";
 import { abortedWhen, testContext } from "../../test/test-context.ts";
-import { checkAdminInput, parseJson } from "../admin-calls.ts";
+import { checkAdminInput } from "../admin-calls.ts";
+import { parseJson } from "../json-fields.ts";
 import { HistoryComparison } from "./history-comparison.ts";
 
 const MINUTE_MS = 60_000;

@@ -6,7 +6,7 @@
 import { CaucusError } from "@caucus/base";
 import { oldestRevision, readCounters } from "@caucus/kv";
 import { type Member, type MemberKey, memberOf } from "@caucus/raft";
-import { askLeader } from "../ask-leader.ts";
+import { askMember } from "../ask-member.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { RaftMember } from "../raft-member.ts";
 import {
@@ -124,7 +124,7 @@ export class HistoryComparison {
     const { key } = self;
     const limits = { beginWithinMs: ANSWER_TIMEOUT_MS, timeoutMs: ANSWER_TIMEOUT_MS };
     const report = { key, span: this.#round?.span, hash: this.#round?.hashes.get(key) };
-    const answer = await askLeader(calls, leader, "compare-history", report, limits).catch(
+    const answer = await askMember(calls, leader, "compare-history", report, limits).catch(
       () => undefined,
     );
     const span = answer?.result.span;

@@ -89,6 +89,7 @@ function ofCommand(command: Command): Demand[] {
     case "compact":
       return [toHave("cluster:operate")];
     case "checkpoint-leases":
+    case "set-backup-status":
     case "sweep-history":
     case "report-state-level":
     case "raise-state-level":

@@ -6,8 +6,8 @@ import {
   type AdminMethod,
   type AdminResult,
   checkAdminResult,
-  parseJson,
 } from "./admin-calls.ts";
+import { parseJson } from "./json-fields.ts";
 
 export interface AskLimits {
   /** The leader refuses a change that it could only begin later than this. */
@@ -16,10 +16,10 @@ export interface AskLimits {
 }
 
 /**
- * Sends one admin call to the member that is believed to lead, without retries.
+ * Sends one admin call to a member, without retries.
  * @throws CaucusError
  */
-export async function askLeader<Method extends AdminMethod>(
+export async function askMember<Method extends AdminMethod>(
   calls: Pick<NodeCalls, "admin">,
   { rpcAddress }: Member,
   method: Method,

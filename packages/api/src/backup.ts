@@ -1,0 +1,58 @@
+import { answerOf, bodyOf } from "./body.ts";
+import { timeoutMsSchema } from "./kv.ts";
+import { problemResponses } from "./problem.ts";
+
+export const backupSchema = {
+  tags: ["cluster"],
+  summary: "A backup of the whole state at one revision.",
+  description:
+    "If the backup fails after it has begun, its last frame says why, and the connection is cut. Check a saved one with `caucus backup verify`.",
+  querystring: bodyOf([], {
+    consistency: {
+      type: "string",
+      enum: ["linearizable", "local"],
+      description:
+        "By default, it has every write that was acknowledged before the request. `local` asks no other node, and its manifest says how old it is.",
+    },
+    timeout_ms: timeoutMsSchema,
+  }),
+  response: {
+    200: {
+      description: "The format is described in docs/wire/backup.md.",
+      content: { "application/octet-stream": { schema: { type: "string", format: "binary" } } },
+    },
+    ...problemResponses,
+  },
+} as const;
+
+export const backupStatusSchema = {
+  tags: ["cluster"],
+  summary: "When the last backups were made, as far as this node knows.",
+  response: {
+    200: {
+      description: "The latest backups. Dates are in ms since the epoch; 0 means never.",
+      ...answerOf({
+        every_ms: {
+          type: "integer",
+          description: "Interval of scheduled backups; 0 if there never were any.",
+        },
+        succeeded_at_ms: { type: "integer", description: "When the last good one began." },
+        node_id: { type: "integer", description: "The node that has its file." },
+        file: { type: "string" },
+        revision: { type: "integer" },
+        bytes: { type: "integer" },
+        verified_at_ms: { type: "integer", description: "When one was last read back intact." },
+        downloaded_at_ms: {
+          type: "integer",
+          description: "When a client was last sent a whole backup that is not local.",
+        },
+        failures: { type: "integer", description: "How often making or reading back has failed." },
+        error: {
+          type: "string",
+          description: "The last failure; empty if a backup has succeeded since.",
+        },
+      }),
+    },
+    ...problemResponses,
+  },
+} as const;

@@ -1,0 +1,39 @@
+import { randomBytes } from "node:crypto";
+import { open, rename, rm } from "node:fs/promises";
+import { dirname } from "node:path";
+import { type BackupSummary, readBackup, syncDirectory } from "@caucus/node";
+
+/** Passes a backup on to `write`, and verifies it on the way. */
+export function copyBackup(
+  source: AsyncIterable<Uint8Array>,
+  write: (bytes: Uint8Array) => Promise<void>,
+): Promise<BackupSummary> {
+  async function* written(): AsyncGenerator<Uint8Array> {
+    for await (const bytes of source) {
+      await write(bytes);
+      yield bytes;
+    }
+  }
+  return readBackup(written());
+}
+
+/** The file gets its name only when it is whole, verified and on the disk. Only its owner can read it. */
+export async function saveBackup(
+  source: AsyncIterable<Uint8Array>,
+  path: string,
+): Promise<BackupSummary> {
+  // Two runs may overlap, as those of cron do.
+  const part = `${path}.${randomBytes(4).toString("hex")}.part`;
+  const file = await open(part, "wx", 0o600);
+  try {
+    const summary = await copyBackup(source, (bytes) => file.appendFile(bytes));
+    await file.sync();
+    await file.close();
+    await rename(part, path);
+    await syncDirectory(dirname(path));
+    return summary;
+  } finally {
+    await file.close();
+    await rm(part, { force: true });
+  }
+}

@@ -1,0 +1,115 @@
+/** Makes the scheduled backups of a member, deletes old ones, and reads the newest back once a week. */
+import { createReadStream } from "node:fs";
+import { readdir, rm } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { CaucusError, type Logger } from "@caucus/base";
+import { type BackupStatus, makeDirectory, type RunningNode, readBackup } from "@caucus/node";
+import { saveBackup } from "./backup-file.ts";
+import type { BackupSettings } from "./backup-schema.ts";
+import {
+  backupName,
+  isBackupDue,
+  isProofDue,
+  type ScheduleView,
+  surplusFiles,
+} from "./schedule-rules.ts";
+
+const LOOK_EVERY_MS = 250;
+
+export class BackupSchedule {
+  readonly #settings: BackupSettings;
+  readonly #node: Pick<RunningNode, "access" | "backups" | "service">;
+  readonly #logger: Logger;
+  readonly #label: number;
+  readonly #stopping = new AbortController();
+
+  constructor(
+    settings: BackupSettings,
+    node: Pick<RunningNode, "access" | "backups" | "service">,
+    logger: Logger,
+  ) {
+    this.#settings = settings;
+    this.#node = node;
+    this.#logger = logger;
+    this.#label = node.service.status().label;
+    void this.#run();
+  }
+
+  /** Waits for nothing, because the directory may hang. A backup in progress ends with the node. */
+  stop(): void {
+    this.#stopping.abort();
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#stopping;
+    while (!signal.aborted) {
+      await this.#look().catch((thrown) => {
+        this.#logger.debug(
+          `the status of backups can't be changed now: ${CaucusError.from(thrown).message}`,
+        );
+      });
+      await sleep(LOOK_EVERY_MS, undefined, { ref: false });
+    }
+  }
+
+  async #look(): Promise<void> {
+    const { access, backups, service } = this.#node;
+    const view: ScheduleView = { ...this.#settings, label: this.#label, nowMs: access.dateMs() };
+    if (isProofDue(backups.status(), view)) {
+      await access.catchUp();
+      const status = backups.status();
+      if (isProofDue(status, view))
+        await this.#record(`read back ${status.file}`, this.#prove(status, view));
+    } else if (isBackupDue(backups.status(), view) && service.status().stateLevel >= 6) {
+      const claim = { everyMs: view.everyMs, attemptedAtMs: view.nowMs, attemptedBy: view.label };
+      const isOwn = await backups.changeStatus((status) =>
+        isBackupDue(status, view) ? claim : undefined,
+      );
+      if (isOwn)
+        await this.#record(`save a backup in ${this.#settings.directory}`, this.#save(view));
+    }
+  }
+
+  async #record(task: string, work: Promise<Partial<BackupStatus>>): Promise<void> {
+    const { access, backups } = this.#node;
+    const outcome = await work.catch((thrown) => CaucusError.from(thrown).message);
+    if (this.#stopping.signal.aborted) return;
+    if (typeof outcome !== "string") {
+      await backups.changeStatus(() => outcome);
+      return;
+    }
+    const error = `node ${this.#label} could not ${task}: ${outcome}`;
+    this.#logger.error(error);
+    await backups.changeStatus(({ failures }) => ({
+      error,
+      failedAtMs: access.dateMs(),
+      failures: failures + 1,
+    }));
+  }
+
+  async #save({ label, nowMs }: ScheduleView): Promise<Partial<BackupStatus>> {
+    const { directory, keep } = this.#settings;
+    await makeDirectory(directory);
+    const backup = await this.#node.backups.open();
+    const file = join(directory, backupName(backup.manifest));
+    const { bytes, notCompared, revision } = await saveBackup(backup.bytes, file).finally(
+      backup.close,
+    );
+    this.#logger.info("saved a backup", { file, bytes, notCompared });
+    for (const name of surplusFiles(await readdir(directory), backup.manifest, keep)) {
+      await rm(join(directory, name), { force: true }).catch(({ message }: Error) => {
+        this.#logger.warn(`an old backup can't be deleted: ${message}`);
+      });
+    }
+    return { succeededAtMs: nowMs, label, file, revision, bytes, error: "" };
+  }
+
+  async #prove({ file }: BackupStatus, { nowMs }: ScheduleView): Promise<Partial<BackupStatus>> {
+    // The status comes from other members too, so it never leads out of the directory.
+    const path = join(this.#settings.directory, basename(file));
+    await readBackup(createReadStream(path, { signal: this.#stopping.signal }));
+    this.#logger.info("read a backup back, and it is intact", { file });
+    return { verifiedAtMs: nowMs };
+  }
+}

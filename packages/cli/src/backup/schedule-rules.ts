@@ -1,0 +1,78 @@
+/** Decides when a member makes a scheduled backup or reads one back, and which files go. Pure. */
+import { BACKUP_MS_MAX, type BackupManifest, type BackupStatus } from "@caucus/node";
+
+const RETRY_MS = 60_000;
+const VERIFY_EVERY_MS: number = 7 * 86_400_000;
+/** The head start of the member that should make the backup. */
+const TURN_MS = 2_000;
+/** A date that is further ahead came from a wrong clock, and must not hold up backups. */
+const AHEAD_MS_MAX = 60_000;
+
+export interface ScheduleView {
+  readonly label: number;
+  readonly everyMs: number;
+  readonly nowMs: number;
+}
+
+/**
+ * The same member goes on for as long as it succeeds, so that the files stay together. After a
+ * failure, the others get their turn first.
+ */
+export function isBackupDue(
+  status: BackupStatus,
+  { everyMs, label, nowMs }: ScheduleView,
+): boolean {
+  const { attemptedAtMs, attemptedBy, failedAtMs, succeededAtMs } = status;
+  const isOwn = attemptedBy === label;
+  const retryMs = Math.min(everyMs, RETRY_MS);
+  if (status.error !== "" && failedAtMs >= attemptedAtMs) {
+    return hasPassed(retryMs + (isOwn ? TURN_MS : 0), failedAtMs, nowMs);
+  }
+  if (succeededAtMs === attemptedAtMs)
+    return hasPassed(everyMs + (isOwn ? 0 : TURN_MS), attemptedAtMs, nowMs);
+  // The attempt has no outcome. Only its own member knows that it is not running any more.
+  return hasPassed(
+    isOwn ? retryMs : Math.min(everyMs, BACKUP_MS_MAX) + RETRY_MS,
+    attemptedAtMs,
+    nowMs,
+  );
+}
+
+export function isProofDue(status: BackupStatus, { label, nowMs }: ScheduleView): boolean {
+  return (
+    status.label === label &&
+    status.error === "" &&
+    hasPassed(VERIFY_EVERY_MS, status.verifiedAtMs, nowMs)
+  );
+}
+
+function hasPassed(durationMs: number, sinceMs: number, nowMs: number): boolean {
+  return nowMs >= sinceMs + durationMs || sinceMs > nowMs + AHEAD_MS_MAX;
+}
+
+type Named = Pick<BackupManifest, "cluster" | "createdAtMs" | "revision">;
+
+export function backupName({ cluster, createdAtMs, revision }: Named): string {
+  const date = new Date(createdAtMs).toISOString().replace(/[-:]|\.\d+/g, "");
+  return `caucus-${cluster}-${date}-r${revision}.backup`;
+}
+
+/**
+ * The files to delete once `newest` is saved: this cluster's oldest backups, and the parts that
+ * killed nodes have left. Age goes by revision first, because clocks can be wrong.
+ */
+export function surplusFiles(
+  names: readonly string[],
+  newest: Named,
+  keep: number,
+): readonly string[] {
+  const pattern = new RegExp(
+    `^caucus-${newest.cluster}-\\d{8}T\\d{6}Z-r(\\d+)\\.backup(\\.\\w{8}\\.part)?$`,
+  );
+  const revisionOf = (name: string): number => Number(pattern.exec(name)?.[1]);
+  const ordered = names
+    .filter((name) => revisionOf(name) <= newest.revision && name !== backupName(newest))
+    .sort((a, b) => revisionOf(b) - revisionOf(a) || (a < b ? 1 : -1));
+  const kept = new Set(ordered.filter((name) => name.endsWith(".backup")).slice(0, keep - 1));
+  return ordered.filter((name) => !kept.has(name));
+}

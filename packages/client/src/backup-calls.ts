@@ -1,0 +1,64 @@
+import { CaucusError } from "@caucus/base";
+import { type BackupView, readBackupView } from "./answers/cluster-answers.ts";
+import type { CallOptions } from "./client-config.ts";
+import { type RequestLoop, stateRequest } from "./requests/request-loop.ts";
+import { abortError, Scope } from "./requests/scope.ts";
+
+/** Twice the time after which a node that still runs gives up and says why. */
+const SILENCE_MS_MAX = 60_000;
+
+export interface BackupOptions extends CallOptions {
+  /** `local` works without a leader, but may lack the latest writes. Default `linearizable`. */
+  readonly consistency?: "linearizable" | "local";
+}
+
+export interface BackupCalls {
+  /**
+   * The bytes of a backup, from the first node that begins one within the timeout. They arrive no
+   * faster than they are taken. Throws if the node does not send all of them.
+   */
+  backup(options?: BackupOptions): AsyncIterable<Uint8Array>;
+  /** When the last backups were made, as far as one of the nodes knows. */
+  backupStatus(options?: CallOptions): Promise<BackupView>;
+}
+
+export function backupCallsOf(loop: RequestLoop): BackupCalls {
+  return {
+    backup: (options = {}) => download(loop, options),
+    backupStatus: (call) =>
+      loop.run(
+        { safety: "read", method: "GET", path: "/api/backup/status", read: readBackupView },
+        call,
+      ),
+  };
+}
+
+async function* download(
+  loop: RequestLoop,
+  { consistency, ...call }: BackupOptions,
+): AsyncGenerator<Uint8Array> {
+  const scope = new Scope(call.signal);
+  const { signal } = scope;
+  const read = (body: unknown) => body as AsyncIterable<Uint8Array>;
+  const request = stateRequest("read", "GET /api/backup", read, { query: { consistency } });
+  let offset = 0;
+  const cut = (why: string): CaucusError =>
+    new CaucusError("unavailable", `the backup fails at offset ${offset}: ${why}`);
+  const waitFor = (ms: number): void =>
+    scope.endAt(performance.now() + ms, () => cut(`the node has sent nothing for ${ms} ms`));
+  try {
+    const body = await loop.run({ ...request, isDownload: true }, { ...call, signal });
+    waitFor(SILENCE_MS_MAX);
+    for await (const bytes of body) {
+      offset += bytes.length;
+      waitFor(Number.POSITIVE_INFINITY);
+      yield bytes;
+      waitFor(SILENCE_MS_MAX);
+    }
+  } catch (thrown) {
+    if (signal.aborted) throw abortError(signal);
+    throw thrown instanceof CaucusError ? thrown : cut("the connection broke");
+  } finally {
+    scope.end();
+  }
+}

@@ -1,0 +1,61 @@
+import { DecodeError } from "@caucus/base";
+import { decodeAuthRecord } from "../../wire/auth-codec.ts";
+import { decodeEvents } from "../../wire/events-codec.ts";
+import { decodeLease } from "../../wire/lease-codec.ts";
+import { decodePlace, decodeQueue } from "../../wire/lock-codec.ts";
+import { decodeHoldings } from "../../wire/quota-codec.ts";
+import { decodeStoredRecord } from "../../wire/record-codec.ts";
+import { decodeSession } from "../../wire/session-codec.ts";
+import { decodeNodeAddress } from "../../wire/state-codec.ts";
+import { readQuotas } from "../auth/quota-records.ts";
+import { compareBytes } from "../byte-order.ts";
+import { readRetention } from "../history/retention.ts";
+import { leaseId, parseExpiryKey, type RecordKind, recordKind } from "../key-layout.ts";
+import { readMembershipPolicy } from "../membership-policy.ts";
+import { type PointReader, readAppliedPosition, readCounters } from "../state-meta.ts";
+import type { StateRecord } from "../state-store.ts";
+import { readOrigins } from "./restored-state.ts";
+
+const DECODERS: Readonly<Record<RecordKind, (value: Uint8Array, key: Uint8Array) => unknown>> = {
+  auth: decodeAuthRecord,
+  largeValue: (value) => value,
+  data: decodeStoredRecord,
+  events: decodeEvents,
+  holdings: decodeHoldings,
+  attachment: (_, key) => leaseId(key),
+  lease: decodeLease,
+  meta: decodeMeta,
+  node: decodeNodeAddress,
+  place: decodePlace,
+  queue: decodeQueue,
+  session: decodeSession,
+  version: decodeStoredRecord,
+  expiry: (_, key) => parseExpiryKey(key),
+};
+
+/**
+ * Decodes any record of a state, and returns its kind.
+ * @throws DecodeError
+ */
+export function checkRecord({ key, value }: StateRecord): RecordKind {
+  const kind = recordKind(key);
+  if (kind === undefined) throw new DecodeError(`a record has the unknown kind ${key[0]}`);
+  DECODERS[kind](value, key);
+  return kind;
+}
+
+/** Decodes those that a restore needs or keeps. */
+function decodeMeta(value: Uint8Array, key: Uint8Array): unknown {
+  const alone: PointReader = {
+    get: (other) => (compareBytes(other, key) === 0 ? value : undefined),
+  };
+  const readers = [
+    readAppliedPosition,
+    readCounters,
+    readMembershipPolicy,
+    readOrigins,
+    readQuotas,
+    readRetention,
+  ];
+  return readers.map((read) => read(alone));
+}

@@ -1,0 +1,86 @@
+/** Turns the state of one cluster into the first state of another. */
+import { decodeOrigins, encodeOrigins } from "../../wire/backup-codec.ts";
+import { encodeMembershipPolicy } from "../../wire/state-codec.ts";
+import { AUTH_RECORDS_MAX } from "../auth/auth-command.ts";
+import { listAuthRecords } from "../auth/auth-records.ts";
+import { executeAuthCommand } from "../auth/execute-auth.ts";
+import { compact } from "../history/compaction.ts";
+import {
+  BACKUPS_KEY,
+  EXPIRY_BOUNDS,
+  LEVELS_KEY,
+  MEMBERSHIP_KEY,
+  nodeKey,
+  ORIGINS_KEY,
+  parseExpiryKey,
+} from "../key-layout.ts";
+import { listNodes } from "../keys/query.ts";
+import { readMembershipPolicy } from "../membership-policy.ts";
+import type { PendingState } from "../pending-state.ts";
+import { closeSession, SESSIONS_MAX } from "../sessions.ts";
+import type { PointReader } from "../state-meta.ts";
+
+const ORIGINS_MAX = 32;
+
+export interface Restoration {
+  /** The cluster whose state this was. */
+  readonly origin: string;
+  /** More than the number of revisions, sessions or leases that it can have made since. */
+  readonly gap: number;
+  readonly revokesTokens: boolean;
+}
+
+/** The clusters from which this one was restored, directly or not. The latest comes first. */
+export function readOrigins(reader: PointReader): readonly string[] {
+  const bytes = reader.get(ORIGINS_KEY);
+  return bytes === undefined ? [] : decodeOrigins(bytes);
+}
+
+/** Changes no key. Returns the number of tokens that are kept. */
+export function restoreState(
+  state: PendingState,
+  { gap, origin, revokesTokens }: Restoration,
+): number {
+  state.put(ORIGINS_KEY, encodeOrigins([origin, ...readOrigins(state)].slice(0, ORIGINS_MAX)));
+  forgetMembers(state);
+  closeSessions(state);
+  skipNumbers(state, gap);
+  const tokens = listAuthRecords(state, "token", "", AUTH_RECORDS_MAX);
+  // An invitation that was used after the backup would be good for the secret once more.
+  const revoked = tokens.filter(({ isInvitation }) => revokesTokens || isInvitation);
+  for (const { name } of revoked) {
+    const command = { kind: "delete-auth-record", table: "token", name } as const;
+    state.counters = executeAuthCommand(state, state.counters, command).counters;
+  }
+  return tokens.length - revoked.length;
+}
+
+function forgetMembers(state: PendingState): void {
+  for (const { label } of listNodes(state)) state.delete(nodeKey(label));
+  state.counters = { ...state.counters, nodes: 0 };
+  state.put(MEMBERSHIP_KEY, encodeMembershipPolicy({ ...readMembershipPolicy(state), paused: [] }));
+  state.delete(LEVELS_KEY);
+  state.delete(BACKUPS_KEY);
+}
+
+/** A session that lacks its latest writes can't promise to execute each of them once. */
+function closeSessions(state: PendingState): void {
+  for (const { key } of state.scan({ ...EXPIRY_BOUNDS, limit: SESSIONS_MAX })) {
+    closeSession(state, state.counters, parseExpiryKey(key).session);
+    state.delete(key);
+  }
+  state.counters = { ...state.counters, sessions: 0, sweepAtMs: 0 };
+}
+
+/** No number is given out twice. Whoever asks for an older revision is told to read everything anew. */
+function skipNumbers(state: PendingState, gap: number): void {
+  const { lastSession, leases, level } = state.counters;
+  const revision = state.counters.revision + gap;
+  state.counters = { ...state.counters, revision };
+  if (level < 3) return;
+  state.counters = {
+    ...compact(state.counters, revision),
+    lastSession: lastSession + gap,
+    leases: { ...leases, lastGrant: leases.lastGrant + gap },
+  };
+}

@@ -1,0 +1,94 @@
+import { createHash } from "node:crypto";
+import { crc32 } from "node:zlib";
+import { DecodeError } from "@caucus/base";
+import { NewerFormatError, SNAPSHOT_CHUNK_BYTES_MAX } from "@caucus/kv";
+import {
+  CHECKSUM_BYTES,
+  FRAME_HEAD_BYTES,
+  FRAME_KINDS,
+  type FrameKind,
+  MAGIC,
+} from "./backup-format.ts";
+
+/** Takes the frames of a backup from pieces of any size. Throws DecodeError about `offset`. */
+export class FrameReader {
+  readonly #source: AsyncIterator<Uint8Array>;
+  readonly #hash = createHash("sha256");
+  #rest: Buffer = Buffer.alloc(0);
+  #taken = 0;
+  #offset = 0;
+
+  constructor(source: AsyncIterator<Uint8Array>) {
+    this.#source = source;
+  }
+
+  /** Where the latest frame begins or, once the bytes have run out, where they end. */
+  get offset(): number {
+    return this.#offset;
+  }
+
+  /** Of everything that has been read. */
+  sha256(): string {
+    return this.#hash.copy().digest("hex");
+  }
+
+  async begin(): Promise<void> {
+    const magic = await this.#take(MAGIC.length);
+    if (magic.equals(MAGIC)) return;
+    const format = Number(/^caucus-backup-(\d+)/.exec(magic.toString("latin1"))?.[1]);
+    if (format > 1) throw new NewerFormatError("it", format, 1);
+    throw new DecodeError("it does not begin like a backup of Caucus");
+  }
+
+  /** Returns the payload of the next frame, which must be of this kind. */
+  async next(expected: FrameKind): Promise<Buffer> {
+    this.#offset = this.#taken;
+    const head = checked(await this.#take(FRAME_HEAD_BYTES), "the head of the frame there");
+    const kind = FRAME_KINDS[head.readUInt8(0) - 1] ?? head.readUInt8(0);
+    const length = head.readUInt32LE(1);
+    if (length > SNAPSHOT_CHUNK_BYTES_MAX) {
+      throw new DecodeError(
+        `a frame must have at most ${SNAPSHOT_CHUNK_BYTES_MAX} bytes, not ${length}`,
+      );
+    }
+    const bytes = await this.#take(length + CHECKSUM_BYTES);
+    const payload = checked(bytes, `the frame from there to ${this.#taken}`);
+    if (kind === expected) return payload;
+    if (kind === "failure")
+      throw new DecodeError(`the node gave up, because ${payload.toString("utf8", 0, 1_000)}`);
+    throw new DecodeError(`the kind of the frame must be ${expected}, not ${kind}`);
+  }
+
+  async end(): Promise<void> {
+    this.#offset = this.#taken;
+    if (await this.#has(1)) throw new DecodeError("it continues after its trailer");
+  }
+
+  async #take(length: number): Promise<Buffer> {
+    if (!(await this.#has(length))) {
+      this.#offset = this.#taken + this.#rest.length;
+      throw new DecodeError("it is cut off there");
+    }
+    const bytes = this.#rest.subarray(0, length);
+    this.#rest = this.#rest.subarray(length);
+    this.#taken += length;
+    this.#hash.update(bytes);
+    return bytes;
+  }
+
+  async #has(length: number): Promise<boolean> {
+    while (this.#rest.length < length) {
+      const { done, value } = await this.#source.next();
+      if (done === true) return false;
+      this.#rest = Buffer.concat([this.#rest, value]);
+    }
+    return true;
+  }
+}
+
+/** Returns the bytes without the checksum at their end. */
+function checked(bytes: Buffer, what: string): Buffer {
+  const content = bytes.subarray(0, -CHECKSUM_BYTES);
+  if (crc32(content) === bytes.readUInt32LE(content.length)) return content;
+  throw new DecodeError(`the checksum of ${what} is wrong`);
+}

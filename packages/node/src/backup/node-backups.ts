@@ -1,0 +1,127 @@
+/** Makes backups of a running member, and keeps their status in the cluster. */
+import { assert, CaucusError } from "@caucus/base";
+import {
+  BACKUP_TEXT_LENGTH_MAX,
+  type BackupStatus,
+  readAppliedPosition,
+  readBackupStatus,
+  readCounters,
+  type StateSnapshot,
+  type StateStore,
+} from "@caucus/kv";
+import type { AccessControl } from "../auth/access-control.ts";
+import type { KvService, ReadOptions } from "../kv-service.ts";
+import type { NodeContext } from "../node-context.ts";
+import type { BackupManifest } from "./backup-format.ts";
+import { PinnedSnapshot, type PinnedSnapshotParts } from "./pinned-snapshot.ts";
+import { Witnesses } from "./witnesses.ts";
+import { writeBackup } from "./write-backup.ts";
+
+/** Enough for a scheduled backup and one of an operator. */
+const OPEN_MAX = 2;
+/** How long storage may take to show in a snapshot what has been applied, in ms. */
+const SNAPSHOT_WAIT_MS = 5_000;
+
+export interface OpenBackup {
+  readonly manifest: BackupManifest;
+  /** Can be read once. Throws CaucusError after a last frame that has the same message. */
+  readonly bytes: AsyncIterable<Uint8Array>;
+  /** Call this however the reading has ended. If it has not, it fails for this reason. */
+  close(why?: string): void;
+}
+
+/** Returns the fields to change, or undefined to leave the status as it is. */
+export type StatusChange = (status: BackupStatus) => Partial<BackupStatus> | undefined;
+
+export interface NodeBackupsParts extends NodeContext, PinnedSnapshotParts {
+  readonly state: StateStore;
+  readonly service: Pick<KvService, "history" | "status">;
+  readonly access: Pick<AccessControl, "catchUp" | "dateMs" | "writeAsMember">;
+}
+
+/** What the edges use. It checks no rights. */
+export type Backups = Pick<NodeBackups, keyof NodeBackups>;
+
+export class NodeBackups {
+  readonly #parts: NodeBackupsParts;
+  #pinned: readonly PinnedSnapshot[] = [];
+
+  constructor(parts: NodeBackupsParts) {
+    this.#parts = parts;
+  }
+
+  /** Fails like a read, or with `overloaded`. */
+  async open(options: Pick<ReadOptions, "consistency" | "timeoutMs"> = {}): Promise<OpenBackup> {
+    const { access, calls, self, service } = this.#parts;
+    const createdAtMs = access.dateMs();
+    await service.history(options);
+    const { appliedIndex, cluster, configuration, leader, version } = service.status();
+    assert(cluster !== undefined, "a node without a cluster serves no reads");
+    if (appliedIndex === 0) throw new CaucusError("unavailable", "this node has no data yet");
+    const snapshot = await this.#snapshotWith(appliedIndex);
+    const pinned = this.#pin(snapshot);
+    const { dateMs, level: stateLevel, revision } = readCounters(snapshot);
+    const isLocal = options.consistency === "local";
+    const manifest: BackupManifest = {
+      ...{ cluster, label: self.label, version, createdAtMs, isLocal },
+      completeUntilMs: isLocal ? dateMs : createdAtMs,
+      ...{ revision, ...readAppliedPosition(snapshot), stateLevel },
+    };
+    // The leader comes first, because it has just answered and is never behind.
+    const others = configuration.members
+      .filter(({ key }) => key !== self.key)
+      .sort((a, b) => Number(b.key === leader?.key) - Number(a.key === leader?.key));
+    const bytes = writeBackup(manifest, pinned.pages(), new Witnesses(calls, manifest, others));
+    return { manifest, bytes, close: (why) => pinned.close(why) };
+  }
+
+  /** From what this node has applied. */
+  status(): BackupStatus {
+    return readBackupStatus(this.#parts.state);
+  }
+
+  /**
+   * Asks `change` again whenever another member was faster. Returns whether the status was changed.
+   * Fails like a write.
+   */
+  async changeStatus(change: StatusChange): Promise<boolean> {
+    const { access } = this.#parts;
+    for (;;) {
+      await access.catchUp();
+      const before = this.status();
+      const changes = change(before);
+      if (changes === undefined) return false;
+      const status = { ...before, ...changes, version: before.version + 1 };
+      status.error = status.error.slice(0, BACKUP_TEXT_LENGTH_MAX);
+      const { result } = await access.writeAsMember({ kind: "set-backup-status", status });
+      if (result.kind === "done" && result.count === 1) return true;
+    }
+  }
+
+  /** A snapshot lacks what is still on its way to storage, and that may be acknowledged already. */
+  async #snapshotWith(index: number): Promise<StateSnapshot> {
+    const { clock, signal, sleep, state } = this.#parts;
+    const endMs = clock.monotonicMs() + SNAPSHOT_WAIT_MS;
+    while (!signal.aborted && clock.monotonicMs() < endMs) {
+      const snapshot = state.snapshot();
+      if (readAppliedPosition(snapshot).index >= index) return snapshot;
+      snapshot.close();
+      await sleep(1);
+    }
+    throw new CaucusError(
+      "unavailable",
+      "the disk of this node has not taken the latest writes yet; use another node",
+    );
+  }
+
+  #pin(snapshot: StateSnapshot): PinnedSnapshot {
+    const open = this.#pinned.filter(({ isOpen }) => isOpen);
+    if (open.length >= OPEN_MAX) {
+      snapshot.close();
+      throw CaucusError.overloaded(`a node makes at most ${OPEN_MAX} backups at once`);
+    }
+    const pinned = new PinnedSnapshot(this.#parts, snapshot);
+    this.#pinned = [...open, pinned];
+    return pinned;
+  }
+}

@@ -1,0 +1,106 @@
+import { promisify } from "node:util";
+import { inflateRaw } from "node:zlib";
+import { CaucusError, DecodeError, printable } from "@caucus/base";
+import {
+  checkRecord,
+  NewerFormatError,
+  readAppliedPosition,
+  readCounters,
+  SNAPSHOT_CHUNK_BYTES_MAX,
+  SnapshotChunkReader,
+  type StateRecord,
+} from "@caucus/kv";
+import { type Fields, parseJson, problemWith } from "../json-fields.ts";
+import {
+  type BackupManifest,
+  type BackupTrailer,
+  MANIFEST_FIELDS,
+  TRAILER_FIELDS,
+} from "./backup-format.ts";
+import { FrameReader } from "./frame-reader.ts";
+
+export interface BackupSummary extends BackupManifest, BackupTrailer {
+  readonly bytes: number;
+}
+
+export type RecordSink = (records: readonly StateRecord[]) => Promise<void>;
+
+/**
+ * Reads a backup to its end, one frame at a time, and decodes every record. What `sink` was given
+ * counts only once this has resolved.
+ * @throws CaucusError with the offset and the reason: `unsupported` for a newer format, otherwise
+ * `internal`. Errors of `source` and `sink` pass unchanged.
+ */
+export function readBackup(
+  source: AsyncIterable<Uint8Array>,
+  sink?: RecordSink,
+): Promise<BackupSummary> {
+  return withFrames(source, async (frames, manifest) => {
+    const chunks = new SnapshotChunkReader();
+    let keys = 0;
+    while (!chunks.finished) {
+      const records = chunks.read(await inflate(await frames.next("records")));
+      for (const record of records) if (checkRecord(record) === "data") keys++;
+      await sink?.(records);
+    }
+    const sha256 = frames.sha256();
+    const trailer = await nextJson(frames, "trailer", TRAILER_FIELDS);
+    const { level: stateLevel, revision } = readCounters(chunks);
+    const found = { sha256, keys, stateLevel, revision, ...readAppliedPosition(chunks) };
+    const said = { ...manifest, ...trailer };
+    for (const field of Object.keys(found) as (keyof typeof found)[]) {
+      if (found[field] === said[field]) continue;
+      throw new DecodeError(`${field} must be ${said[field]}, as it says, not ${found[field]}`);
+    }
+    await frames.end();
+    return { ...said, bytes: frames.offset };
+  });
+}
+
+/** Reads only the beginning of a backup. Throws like {@link readBackup}. */
+export function readManifest(source: AsyncIterable<Uint8Array>): Promise<BackupManifest> {
+  return withFrames(source, async (_, manifest) => manifest);
+}
+
+async function withFrames<Result>(
+  source: AsyncIterable<Uint8Array>,
+  read: (frames: FrameReader, manifest: BackupManifest) => Promise<Result>,
+): Promise<Result> {
+  const pieces = source[Symbol.asyncIterator]();
+  const frames = new FrameReader(pieces);
+  try {
+    await frames.begin();
+    return await read(frames, await nextJson(frames, "manifest", MANIFEST_FIELDS));
+  } catch (thrown) {
+    if (!(thrown instanceof DecodeError)) throw thrown;
+    throw new CaucusError(
+      thrown instanceof NewerFormatError ? "unsupported" : "internal",
+      `the backup fails at offset ${frames.offset}: ${printable(thrown.message)}`,
+    );
+  } finally {
+    await pieces.return?.();
+  }
+}
+
+/** Leaves out the fields that this build does not know. */
+async function nextJson<Part>(
+  frames: FrameReader,
+  kind: "manifest" | "trailer",
+  fields: Fields<Part>,
+): Promise<Part> {
+  const json = parseJson((await frames.next(kind)).toString());
+  const problem = problemWith(fields, json, `the ${kind}`);
+  if (problem !== undefined) throw new DecodeError(problem);
+  const known = Object.entries(json as object).filter(([name]) => Object.hasOwn(fields, name));
+  return Object.fromEntries(known) as Part;
+}
+
+async function inflate(payload: Buffer): Promise<Uint8Array> {
+  try {
+    const options = { maxOutputLength: SNAPSHOT_CHUNK_BYTES_MAX, chunkSize: 128 * 1_024 };
+    // Views of a plain array cost less than those of a Buffer, and each record has several.
+    return new Uint8Array(await promisify(inflateRaw)(payload, options));
+  } catch (thrown) {
+    throw new DecodeError(`a frame can't be decompressed: ${CaucusError.from(thrown).message}`);
+  }
+}
