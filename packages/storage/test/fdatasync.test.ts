@@ -118,7 +118,7 @@ function completedCalls(trace: string): readonly string[] {
     if (line.endsWith("<unfinished ...>")) begun.set(thread, line);
     else calls.push(line.includes(" resumed>") ? `${begun.get(thread)}${line}` : line);
   }
-  const descriptor = /O_DSYNC.* = (\d+)</.exec(calls.join("\n"))?.[1];
+  const descriptor = /db\/data\.mdb", .*O_DSYNC.* = (\d+)</.exec(calls.join("\n"))?.[1];
   return calls.map((call) => call.replace(`pwrite64(${descriptor}<`, "pwrite64(O_DSYNC<"));
 }
 

@@ -1,5 +1,8 @@
 /** The part of the package `lmdb` that we use, and its options (docs/decisions/0036). */
+
+import { appendFile, stat } from "node:fs/promises";
 import { createRequire } from "node:module";
+import { join } from "node:path";
 
 export const PAGE_BYTES = 8_192;
 /** The longest key that the package accepts with pages of this size. */
@@ -52,11 +55,22 @@ const OPTIONS = {
   useWritemap: false,
 } as const;
 
-/**
- * Loads the package, and returns the function that opens the database in a directory. Threads that
- * open the same directory share one database.
- */
-export function loadOpener(): (path: string) => Environment {
+/** Opens the database in a directory. Threads that open the same one share it. */
+export type Opener = (path: string) => Environment;
+
+export function loadOpener(): Opener {
   const lmdb = createRequire(import.meta.url)("lmdb") as { open(options: object): Environment };
   return (path) => lmdb.open({ ...OPTIONS, path });
+}
+
+/** LMDB would map a sparse file, and the first write to it on a full disk would raise SIGBUS. */
+export async function allocateLockFile(directory: string): Promise<void> {
+  const path = join(directory, "lock.mdb");
+  const found = await stat(path).catch(() => undefined);
+  // An existing file must not be opened: closing it would drop this process's locks on it.
+  if (!found?.size) await appendFile(path, new Uint8Array(4_096), { mode: 0o600 });
+}
+
+export function isDamage(error: unknown): error is Error {
+  return error instanceof Error && /^MDB_(INVALID|CORRUPTED)/.test(error.message);
 }

@@ -3,6 +3,7 @@ import { keyAfter } from "@caucus/kv";
 import { type DataDirectory, damagedDatabase } from "../data-directory.ts";
 import type { ColumnName, CountedJournal, Database, Row, RowIterator } from "../database/engine.ts";
 import type { Generations } from "../generation-install.ts";
+import type { DirectoryLock } from "./directory-lock.ts";
 import {
   type Environment,
   PAGE_BYTES,
@@ -24,12 +25,14 @@ export class LmdbDatabase implements Database {
   readonly handle: string;
   readonly #environment: Environment;
   readonly #directory: DataDirectory;
+  readonly #lock: DirectoryLock;
   #isClosed = false;
 
-  constructor(environment: Environment, directory: DataDirectory) {
+  constructor(environment: Environment, directory: DataDirectory, lock: DirectoryLock) {
     this.handle = directory.database;
     this.#environment = environment;
     this.#directory = directory;
+    this.#lock = lock;
   }
 
   get(column: ColumnName, key: Uint8Array): Uint8Array | undefined {
@@ -96,10 +99,11 @@ export class LmdbDatabase implements Database {
     return new LmdbStateStore(this, journal, generations);
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
     const environment = this.#open();
     this.#isClosed = true;
-    return environment.close();
+    await environment.close();
+    await this.#lock.close();
   }
 
   #checked(key: Uint8Array, stored: Uint8Array): Uint8Array {

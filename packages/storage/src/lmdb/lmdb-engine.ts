@@ -1,13 +1,21 @@
 /** Opens LMDB, and adds what it lacks: a lock, and errors where it would raise a signal. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { appendFile, stat } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { syncDirectory } from "../atomic-file.ts";
-import { type DataDirectory, damagedDatabase, inUse } from "../data-directory.ts";
+import { type DataDirectory, damagedDatabase } from "../data-directory.ts";
 import type { Database, Engine } from "../database/engine.ts";
-import { type Environment, loadOpener, PAGE_BYTES } from "./environment.ts";
+import { lockDirectory } from "./directory-lock.ts";
+import {
+  allocateLockFile,
+  type Environment,
+  isDamage,
+  loadOpener,
+  type Opener,
+  PAGE_BYTES,
+} from "./environment.ts";
 import { LmdbBatchWriter } from "./lmdb-batch-writer.ts";
 import { LmdbDatabase } from "./lmdb-database.ts";
 
@@ -21,42 +29,20 @@ export function loadLmdb(): Engine {
   };
 }
 
-async function openChecked(
-  open: (path: string) => Environment,
-  directory: DataDirectory,
-): Promise<Database> {
-  await allocateLockFile(join(directory.database, "lock.mdb"));
+async function openChecked(open: Opener, directory: DataDirectory): Promise<Database> {
+  const lock = await lockDirectory(open, directory);
   let environment: Environment | undefined;
   try {
+    await allocateLockFile(directory.database);
     environment = open(directory.database);
-    if (!becomeOnlyReader(environment)) throw inUse(directory);
     await refuseCutFile(environment, directory);
     await syncDirectory(directory.database);
-    return new LmdbDatabase(environment, directory);
+    return new LmdbDatabase(environment, directory, lock);
   } catch (error) {
     await environment?.close();
-    const { message } = error as Error;
-    throw /^MDB_(INVALID|CORRUPTED)/.test(message) ? damagedDatabase(directory, message) : error;
+    await lock.close();
+    throw isDamage(error) ? damagedDatabase(directory, error.message) : error;
   }
-}
-
-/** LMDB would map a sparse file, and the first write to it on a full disk would raise SIGBUS. */
-async function allocateLockFile(path: string): Promise<void> {
-  const found = await stat(path).catch(() => undefined);
-  // An existing file must not be opened: closing it would drop this process's locks on it.
-  if (!found?.size) await appendFile(path, new Uint8Array(4_096), { mode: 0o600 });
-}
-
-/**
- * S11: LMDB lets processes share a database, but lists those that read it. A process stays in that
- * list from its first read until it closes the database or dies, which LMDB tells by a file lock.
- * Of two that enter it at the same moment, at least one sees the other.
- */
-function becomeOnlyReader(environment: Environment): boolean {
-  const readers = (): number => environment.readerList().match(/^ *\d+ /gm)?.length ?? 0;
-  if (readers() > 0) return false;
-  environment.getStats();
-  return readers() === 1;
 }
 
 /**
