@@ -47,3 +47,15 @@ test("any sequence of pushes and shifts behaves like a plain array with a limit"
     }),
   );
 });
+
+test("remove takes items from anywhere, and keeps the order of the others", () => {
+  const queue = new BoundedQueue<number>(9);
+  for (const item of [1, 2, 3]) queue.push(item);
+  queue.shift();
+  for (const item of [4, 5]) queue.push(item);
+  assert.deepEqual(
+    queue.remove((item) => item % 2 === 0),
+    [2, 4],
+  );
+  assert.deepEqual([queue.first, queue.shift(), queue.first, queue.length], [3, 3, 5, 1]);
+});

@@ -25,6 +25,22 @@ export class BoundedQueue<T> {
     return true;
   }
 
+  /** The item that `shift` would return. */
+  get first(): T | undefined {
+    return this.#headIndex < this.#head.length ? this.#head[this.#headIndex] : this.#tail[0];
+  }
+
+  /** Removes the items that match, and returns them in order. */
+  remove(matches: (item: T) => boolean): T[] {
+    const items = this.#head.slice(this.#headIndex).concat(this.#tail);
+    const removed = items.filter(matches);
+    if (removed.length === 0) return removed;
+    this.#head = [];
+    this.#headIndex = 0;
+    this.#tail = items.filter((item) => !matches(item));
+    return removed;
+  }
+
   shift(): T | undefined {
     if (this.#headIndex === this.#head.length) {
       if (this.#tail.length === 0) return undefined;

@@ -180,3 +180,13 @@ test("a reader over a part of a buffer stays inside it", () => {
   assert.equal(reader.u8(), 3);
   assert.throws(() => reader.u8(), DecodeError);
 });
+
+test("pooled writers never touch each other's bytes, even if they outgrow their room", () => {
+  const writers = Array.from({ length: 200 }, (_, place) => ByteWriter.pooled(3 * place));
+  for (let byte = 0; byte < 300; byte++) {
+    for (const [place, writer] of writers.entries()) writer.u8(place);
+  }
+  for (const [place, writer] of writers.entries()) {
+    assert.deepEqual(writer.finish(), new Uint8Array(300).fill(place));
+  }
+});

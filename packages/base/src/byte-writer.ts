@@ -15,6 +15,16 @@ const HEAP_BYTES_MAX = 64;
 /** Up to this length, a loop over ASCII is faster than the platform's encoder. */
 const ASCII_LOOP_LENGTH_MAX = 48;
 
+/**
+ * Larger arrays need memory outside the heap, which takes longer to get and to free than to fill. So
+ * up to this size, {@link ByteWriter.pooled} cuts them from a slab. No part of a slab is ever used
+ * twice: the garbage collector frees it with its last array.
+ */
+const POOLED_BYTES_MAX = 512;
+const SLAB_BYTES = 4_096;
+let slab = new Uint8Array(0);
+let slabUsed = 0;
+
 /** Builds the message only on failure, because building it costs more than the check. */
 function assertInteger(value: number, max: number): void {
   if (Number.isInteger(value) && value >= 0 && value <= max) return;
@@ -26,8 +36,25 @@ export class ByteWriter {
   #buffer: Uint8Array;
   #length = 0;
 
-  constructor(initialBytes: number = HEAP_BYTES_MAX) {
-    this.#buffer = new Uint8Array(initialBytes);
+  /** `room` is the size to begin with, in bytes, or an array that the writer takes over. */
+  constructor(room: number | Uint8Array = HEAP_BYTES_MAX) {
+    this.#buffer = typeof room === "number" ? new Uint8Array(room) : room;
+  }
+
+  /**
+   * For what is written for each request. The result may share its `buffer` with others, so never
+   * transfer that to a thread, and it keeps up to 4 KiB alive.
+   */
+  static pooled(bytes: number): ByteWriter {
+    if (bytes > POOLED_BYTES_MAX) return new ByteWriter(bytes);
+    // Not on the heap either, because V8 would move it from there when a reader takes a view.
+    const room = Math.max(bytes, HEAP_BYTES_MAX + 1);
+    if (slabUsed + room > slab.length) {
+      slab = new Uint8Array(SLAB_BYTES);
+      slabUsed = 0;
+    }
+    slabUsed += room;
+    return new ByteWriter(slab.subarray(slabUsed - room, slabUsed));
   }
 
   get length(): number {
@@ -56,7 +83,7 @@ export class ByteWriter {
   u64(value: number): void {
     assertInteger(value, Number.MAX_SAFE_INTEGER);
     this.#reserve(8);
-    this.#setU32(this.#length, value % 0x100000000);
+    this.#setU32(this.#length, value >>> 0);
     this.#setU32(this.#length + 4, Math.floor(value / 0x100000000));
     this.#length += 8;
   }
@@ -74,10 +101,10 @@ export class ByteWriter {
 
   varint(value: number): void {
     assertInteger(value, Number.MAX_SAFE_INTEGER);
-    this.#reserve(8);
+    this.#reserve(value > 0x7f ? 8 : 1);
     let rest = value;
     while (rest > 0x7f) {
-      this.#buffer[this.#length++] = (rest % 128) | 0x80;
+      this.#buffer[this.#length++] = (rest & 0x7f) | 0x80;
       rest = Math.floor(rest / 128);
     }
     this.#buffer[this.#length++] = rest;
@@ -102,6 +129,13 @@ export class ByteWriter {
 
   /** A varint length, then UTF-8. */
   string(text: string): void {
+    const start = this.#length;
+    if (text.length <= ASCII_LOOP_LENGTH_MAX) {
+      this.u8(text.length);
+      this.#reserve(text.length);
+      if (this.#ascii(text)) return;
+    }
+    this.#length = start;
     this.bytes(encodeUtf8(text));
   }
 
@@ -166,7 +200,7 @@ export class ByteWriter {
     // Leave some room after a large value. Otherwise the few bytes that follow it would double the
     // buffer.
     const grown = new Uint8Array(Math.max(needed + (needed >>> 3), this.#buffer.length * 2));
-    grown.set(this.#buffer.subarray(0, this.#length));
+    grown.set(this.#buffer);
     this.#buffer = grown;
   }
 

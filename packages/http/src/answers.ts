@@ -85,8 +85,9 @@ function textLength(value: unknown): number {
   return Object.values(value).reduce((sum: number, part) => sum + textLength(part), 0);
 }
 
-export function isRead({ method, routeOptions: { url = "" } }: FastifyRequest): boolean {
-  return method === "GET" || method === "HEAD" || READS.test(url);
+export function isRead(request: FastifyRequest): boolean {
+  const { method } = request;
+  return method === "GET" || method === "HEAD" || READS.test(request.routeOptions.url ?? "");
 }
 
 /** Calls `taken` with the size of each piece when the next one is requested. */

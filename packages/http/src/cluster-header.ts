@@ -8,12 +8,13 @@ import type { NodeInspection } from "@caucus/node";
 import type { FastifyInstance } from "fastify";
 
 export const CLUSTER_HEADER = "Caucus-Cluster";
+const HEADER_KEY = CLUSTER_HEADER.toLowerCase();
 
 export function nameCluster(app: FastifyInstance, node: Pick<NodeInspection, "cluster">): void {
   app.addHook("onRequest", (request, reply, done) => {
     const { cluster } = node;
-    if (cluster !== undefined) reply.header(CLUSTER_HEADER, cluster);
-    const meant = request.headers[CLUSTER_HEADER.toLowerCase()];
+    if (cluster !== undefined) reply.header(HEADER_KEY, cluster);
+    const meant = request.headers[HEADER_KEY];
     const isMisdirected = cluster !== undefined && meant !== undefined && meant !== cluster;
     done(isMisdirected ? misdirected(cluster, String(meant)) : undefined);
   });

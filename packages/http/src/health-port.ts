@@ -39,7 +39,7 @@ export class HealthPort {
     this.#lost = lost;
     app.addHook("onRequest", (request, reply, done) => {
       const { socket } = request.raw;
-      if (isWatching(request) || !this.#sockets.has(socket)) {
+      if (!this.#sockets.has(socket) || isWatching(request)) {
         done();
         return;
       }

@@ -42,7 +42,7 @@ export function limitPipelining(
         // it to a WebSocket.
         socket.resume();
       }
-      parse(bytes.subarray(0, end));
+      parse(end === bytes.length ? bytes : bytes.subarray(0, end));
     };
     socket.off("data", parse);
     // On an upgrade, Node calls `off("data", parse)`. That removes `parsePiece` too, because its

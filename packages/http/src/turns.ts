@@ -31,7 +31,7 @@ export function takeTurns(app: FastifyInstance, lane: ProbeLane, slices: TimeSli
   });
   app.addHook("onResponse", (request, _reply, done) => {
     const next = pipelined.get(request.raw.socket)?.shift();
-    if (next === undefined) pipelined.delete(request.raw.socket);
+    if (next === undefined) pipelined.set(request.raw.socket, undefined);
     else next();
     done();
   });
@@ -48,4 +48,4 @@ export function refuseLateRequests(app: FastifyInstance): void {
 const refusals = new WeakMap<FastifyRequest, CaucusError>();
 
 /** For each connection, the pipelined requests waiting for the current one. */
-const pipelined = new WeakMap<Socket, (() => void)[]>();
+const pipelined = new WeakMap<Socket, (() => void)[] | undefined>();

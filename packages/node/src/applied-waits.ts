@@ -14,7 +14,7 @@ interface Waiting {
 export class AppliedWaits {
   readonly #deadlines: Deadlines;
   readonly #isStuck: () => boolean;
-  readonly #waiting = new Set<Waiting>();
+  #waiting = new Set<Waiting>();
   /**
    * Starting at 0 is safe: no request waits for an entry that was applied before the node started.
    */
@@ -46,6 +46,8 @@ export class AppliedWaits {
       done();
     });
     const waiting: Waiting = { index, deadline, done };
+    // The tables that an old Set outgrows keep finished requests alive until a full garbage collection.
+    if (this.#waiting.size === 0) this.#waiting = new Set();
     this.#waiting.add(waiting);
   }
 

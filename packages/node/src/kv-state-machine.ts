@@ -100,11 +100,11 @@ export class KvStateMachine implements StateMachine<CommandResult> {
       const expected = this.#appliedIndex + results.length + 1;
       assert(
         entry.index === expected,
-        `N1: the next entry to apply must be ${expected}, not ${entry.index}`,
+        () => `N1: the next entry to apply must be ${expected}, not ${entry.index}`,
       );
       assert(
         meta.index === entry.index,
-        `entry ${entry.index} has the metadata of entry ${meta.index}`,
+        () => `entry ${entry.index} has the metadata of entry ${meta.index}`,
       );
       results.push(this.#applyEntry(pending, entry));
     }
@@ -140,7 +140,7 @@ export class KvStateMachine implements StateMachine<CommandResult> {
 
   installed(meta: SnapshotMeta): void {
     const difference = differenceOf(readMeta(this.#store), meta);
-    assert(difference === undefined, `N1: the installed state ${difference}`);
+    assert(difference === undefined, () => `N1: the installed state ${difference}`);
     this.#appliedIndex = meta.index;
     this.#durableIndex = meta.index;
     // Pending writes to the replaced state say nothing about the new one.

@@ -345,7 +345,7 @@ function writeNumber(stateKey: Uint8Array, at: number, number: number): void {
   // A loop, because a DataView costs more than everything else here.
   let rest = number;
   for (let place = at + 7; place >= at; place--) {
-    stateKey[place] = rest % 256;
+    stateKey[place] = rest & 0xff;
     rest = Math.floor(rest / 256);
   }
 }

@@ -43,19 +43,18 @@ export class PendingState implements StateReader {
     this.#hasNewCounters = true;
   }
 
-  put(key: Uint8Array, value: Uint8Array): void {
-    this.#change({ key, value });
+  put(key: Uint8Array, value: Uint8Array, text?: string): void {
+    this.#change(key, value, text);
   }
 
   delete(key: Uint8Array): void {
-    this.#change({ key, value: undefined });
+    this.#change(key, undefined);
   }
 
-  get(key: Uint8Array): Uint8Array | undefined {
-    const text = latin1(key);
+  get(key: Uint8Array, text: string = latin1(key)): Uint8Array | undefined {
     if (this.#hasNewCounters && text === COUNTERS_TEXT) this.#encodeCounters();
     const change = this.#changes.get(text);
-    return change === undefined ? this.#base.get(key) : change.value;
+    return change === undefined ? this.#base.get(key, text) : change.value;
   }
 
   scan(range: StateRange): readonly StateRecord[] {
@@ -102,13 +101,12 @@ export class PendingState implements StateReader {
   #encodeCounters(): void {
     if (!this.#hasNewCounters) return;
     this.#hasNewCounters = false;
-    this.#change({ key: COUNTERS_KEY, value: encodeCounters(this.counters) });
+    this.#change(COUNTERS_KEY, encodeCounters(this.counters));
   }
 
-  #change(change: StateChange): void {
-    const text = latin1(change.key);
-    if (!this.#changes.has(text)) this.#unordered.push(text);
-    this.#changes.set(text, change);
+  #change(key: Uint8Array, value: Uint8Array | undefined, text: string = latin1(key)): void {
+    const { size } = this.#changes;
+    if (this.#changes.set(text, { key, value, text }).size > size) this.#unordered.push(text);
   }
 
   /** Returns the positions in `#ordered` of the changed keys in the range: [from, to). */

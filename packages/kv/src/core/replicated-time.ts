@@ -20,7 +20,9 @@ export function advanceTime(before: StateCounters, stamps: LeaderStamps): StateC
     return changeCounters(before, { elapsedMs: Math.max(before.elapsedMs, stamps.leaderTimeMs) });
   }
   const elapsedMs = Math.max(before.elapsedMs, stamps.elapsedMs);
-  return changeCounters(before, { elapsedMs, dateMs: nextDate(before, elapsedMs, stamps.dateMs) });
+  const dateMs = nextDate(before, elapsedMs, stamps.dateMs);
+  const isSame = elapsedMs === before.elapsedMs && dateMs === before.dateMs;
+  return isSame ? before : changeCounters(before, { elapsedMs, dateMs });
 }
 
 function nextDate({ dateMs, elapsedMs }: StateCounters, nowMs: number, stampMs: number): number {

@@ -2,6 +2,8 @@
 export interface StateChange {
   readonly key: Uint8Array;
   readonly value: Uint8Array | undefined;
+  /** `latin1(key)`, if it is at hand. Maps need the key as text, and it is hashed only once. */
+  readonly text?: string;
 }
 
 /** One key of the state and its value. */
@@ -22,7 +24,8 @@ export interface StateRange {
 
 /** Reads the latest applied state, whether or not it is on disk yet. */
 export interface StateReader {
-  get(key: Uint8Array): Uint8Array | undefined;
+  /** `text` is as in {@link StateChange}. */
+  get(key: Uint8Array, text?: string): Uint8Array | undefined;
   scan(range: StateRange): readonly StateRecord[];
 }
 

@@ -75,7 +75,7 @@ export interface TaggedCommand {
 
 /** Encodes a command in the form that is sent to the leader. Call `validateCommand` first. */
 export function encodeCommand(command: Command, session?: SessionTag): Uint8Array {
-  const writer = new ByteWriter(estimateBytes(command));
+  const writer = ByteWriter.pooled(estimateBytes(command));
   writeTaggedCommand(writer, command, session);
   return writer.finish();
 }

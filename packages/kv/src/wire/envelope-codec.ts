@@ -19,12 +19,7 @@ const ENVELOPE_FORMAT = 2;
  * does not know, so a new field may affect how commands are applied only from a new state level on.
  * Reserved: 3 for the remaining time.
  */
-const FIELDS: ReadonlyMap<number, keyof LeaderStamps | "principal"> = new Map([
-  [1, "leaderTimeMs"],
-  [2, "principal"],
-  [4, "elapsedMs"],
-  [5, "dateMs"],
-]);
+const FIELDS = { leaderTimeMs: 1, principal: 2, elapsedMs: 4, dateMs: 5 } as const;
 
 /**
  * Makes the log entry for an encoded command without encoding it again. Timestamps must be safe
@@ -35,7 +30,9 @@ export function wrapCommand(
   stamps: Partial<LeaderStamps>,
   principal?: Uint8Array,
 ): Uint8Array {
-  const writer = new ByteWriter(ENVELOPE_HEADER_BYTES + (principal?.length ?? 0) + command.length);
+  const writer = ByteWriter.pooled(
+    ENVELOPE_HEADER_BYTES + (principal?.length ?? 0) + command.length,
+  );
   writeEnvelopeHeader(writer, stamps, principal);
   writer.raw(command);
   return writer.finish();
@@ -46,7 +43,7 @@ export function wrapCommand(
  */
 export function encodeEnvelope(envelope: CommandEnvelope): Uint8Array {
   const { command, principal, session } = envelope;
-  const writer = new ByteWriter(ENVELOPE_HEADER_BYTES + estimateBytes(command));
+  const writer = ByteWriter.pooled(ENVELOPE_HEADER_BYTES + estimateBytes(command));
   writeEnvelopeHeader(writer, envelope, principal && encodePrincipal(principal));
   writeTaggedCommand(writer, command, session);
   return writer.finish();
@@ -81,7 +78,7 @@ export function isEnvelope(bytes: Uint8Array): boolean {
   }
 }
 
-const ENVELOPE_HEADER_BYTES: number = 2 + 10 * FIELDS.size;
+const ENVELOPE_HEADER_BYTES: number = 2 + 10 * Object.keys(FIELDS).length;
 
 function writeEnvelopeHeader(
   writer: ByteWriter,
@@ -89,19 +86,23 @@ function writeEnvelopeHeader(
   principal: Uint8Array | undefined,
 ): void {
   writer.u8(ENVELOPE_FORMAT);
-  let count = 0;
-  for (const name of FIELDS.values()) if (name === "principal" ? principal : stamps[name]) count++;
-  writer.varint(count);
-  for (const [field, name] of FIELDS) {
-    const value = name === "principal" ? principal : stamps[name];
-    if (value === undefined || value === 0) continue;
-    writer.varint(field);
-    if (typeof value !== "number") writer.bytes(value);
-    else {
-      writer.varint(8);
-      writer.u64(value);
-    }
+  const { dateMs = 0, elapsedMs = 0, leaderTimeMs = 0 } = stamps;
+  const stampCount = Math.sign(leaderTimeMs) + Math.sign(elapsedMs) + Math.sign(dateMs);
+  writer.varint(stampCount + (principal === undefined ? 0 : 1));
+  writeStamp(writer, FIELDS.leaderTimeMs, leaderTimeMs);
+  if (principal !== undefined) {
+    writer.varint(FIELDS.principal);
+    writer.bytes(principal);
   }
+  writeStamp(writer, FIELDS.elapsedMs, elapsedMs);
+  writeStamp(writer, FIELDS.dateMs, dateMs);
+}
+
+function writeStamp(writer: ByteWriter, field: number, stampMs: number): void {
+  if (stampMs === 0) return;
+  writer.varint(field);
+  writer.varint(8);
+  writer.u64(stampMs);
 }
 
 /** Missing timestamps are 0. */
@@ -119,10 +120,11 @@ function readFields(reader: ByteReader): OpenedEnvelope {
     previous = field;
     const length = reader.varint();
     const end = reader.offset + length;
-    const name = FIELDS.get(field);
-    if (name === undefined) reader.skip(length);
-    else if (name === "principal") principal = reader.raw(length);
-    else stamps[name] = reader.u64();
+    if (field === FIELDS.leaderTimeMs) stamps.leaderTimeMs = reader.u64();
+    else if (field === FIELDS.principal) principal = reader.raw(length);
+    else if (field === FIELDS.elapsedMs) stamps.elapsedMs = reader.u64();
+    else if (field === FIELDS.dateMs) stamps.dateMs = reader.u64();
+    else reader.skip(length);
     if (reader.offset !== end)
       throw new DecodeError(`field ${field} does not end after its ${length} bytes`);
   }

@@ -25,7 +25,7 @@ export function decodeRecord(bytes: Uint8Array): KeyRecord {
 export function encodeRecord(record: KeyRecord, isApart: boolean = false): Uint8Array {
   const { lease, value } = record;
   const isPlain = lease === 0n && !isApart;
-  const writer = new ByteWriter(42 + (isApart ? 0 : value.length));
+  const writer = ByteWriter.pooled(42 + (isApart ? 0 : value.length));
   writer.u8(isPlain ? 1 : RECORD_FORMAT);
   writer.varint(record.createRevision);
   writer.varint(record.modRevision);

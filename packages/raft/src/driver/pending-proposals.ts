@@ -1,10 +1,12 @@
+import { BoundedQueue } from "@caucus/base";
 import type { Entry } from "../core/entry.ts";
 import type { LogIndex, Term } from "../core/identity.ts";
-import type { Doubt, ProposalOutcome } from "./outcome.ts";
+import type { ProposalOutcome } from "./outcome.ts";
 
 type Done<Result> = (outcome: ProposalOutcome<Result>) => void;
 
 interface Pending<Result> {
+  readonly index: LogIndex;
   readonly term: Term;
   readonly deadlineMs: number;
   readonly done: Done<Result>;
@@ -14,36 +16,43 @@ interface Pending<Result> {
 export class PendingProposals<Result> {
   readonly #max: number;
   readonly #ended: Record<ProposalOutcome["kind"], number>;
-  readonly #pending = new Map<LogIndex, Pending<Result>>();
+  /**
+   * In the order of their indexes. Not a Map: the tables that it outgrows would keep finished requests
+   * alive until the next full garbage collection.
+   */
+  readonly #pending: BoundedQueue<Pending<Result>>;
+  #lastIndex: LogIndex = 0;
 
   /** `ended` holds the counters to increment, by outcome. */
   constructor(max: number, ended: Record<ProposalOutcome["kind"], number>) {
     this.#max = max;
+    this.#pending = new BoundedQueue(max);
     this.#ended = ended;
   }
 
   get size(): number {
-    return this.#pending.size;
+    return this.#pending.length;
   }
 
   isFull(): boolean {
-    return this.#pending.size >= this.#max;
+    return this.#pending.length >= this.#max;
   }
 
   add(index: LogIndex, term: Term, deadlineMs: number, done: Done<Result>): void {
-    // An earlier proposal of this node had the same index and was truncated. Another member may
-    // still have its entry, so the outcome is unknown.
-    const overwritten = this.#pending.get(index);
-    this.#pending.set(index, { term, deadlineMs, done });
-    if (overwritten !== undefined)
-      this.#end(overwritten, { kind: "unknown", why: "not-committed" });
+    // Earlier proposals of this node may have been truncated. Another member may still have their
+    // entries, so the outcome is unknown.
+    const truncated =
+      index > this.#lastIndex ? [] : this.#pending.remove((each) => each.index >= index);
+    this.#lastIndex = index;
+    this.#pending.push({ index, term, deadlineMs, done });
+    for (const pending of truncated) this.#end(pending, { kind: "unknown", why: "not-committed" });
   }
 
   /** Reports an applied entry to the proposal that is waiting for its index, if any. */
   applied(entry: Entry, result: Result | undefined): void {
-    const pending = this.#pending.get(entry.index);
-    if (pending === undefined) return;
-    this.#pending.delete(entry.index);
+    const pending = this.#pending.first;
+    if (pending?.index !== entry.index) return;
+    this.#pending.shift();
     if (pending.term === entry.term) {
       this.#end(pending, {
         kind: "applied",
@@ -59,27 +68,22 @@ export class PendingProposals<Result> {
 
   /** Ends the proposals up to `index`, because a snapshot has replaced their entries. */
   skipped(index: LogIndex): void {
-    this.#finish((at) => (at <= index ? "skipped" : undefined));
+    for (const pending of this.#pending.remove((each) => each.index <= index)) {
+      this.#end(pending, { kind: "unknown", why: "skipped" });
+    }
   }
 
   expire(nowMs: number, commitIndex: LogIndex): void {
-    this.#finish((index, { deadlineMs }) => {
-      if (nowMs < deadlineMs) return undefined;
-      return index <= commitIndex ? "not-applied" : "not-committed";
-    });
+    if (this.size === 0) return;
+    for (const pending of this.#pending.remove(({ deadlineMs }) => nowMs >= deadlineMs)) {
+      const why = pending.index <= commitIndex ? "not-applied" : "not-committed";
+      this.#end(pending, { kind: "unknown", why });
+    }
   }
 
   stop(): void {
-    this.#finish(() => "stopped");
-  }
-
-  /** Ends the proposals for which `whyOver` returns a reason. */
-  #finish(whyOver: (index: LogIndex, pending: Pending<Result>) => Doubt | undefined): void {
-    for (const [index, pending] of this.#pending) {
-      const why = whyOver(index, pending);
-      if (why === undefined) continue;
-      this.#pending.delete(index);
-      this.#end(pending, { kind: "unknown", why });
+    for (const pending of this.#pending.remove(() => true)) {
+      this.#end(pending, { kind: "unknown", why: "stopped" });
     }
   }
 

@@ -12,7 +12,7 @@ const HEX: readonly string[] = Array.from({ length: 256 }, (_, byte) =>
 export function writeIdentity(writer: ByteWriter, identity: string): void {
   assert(
     isIdentity(identity),
-    `an identity must be 32 lowercase hex digits, not ${JSON.stringify(identity)}`,
+    () => `an identity must be 32 lowercase hex digits, not ${JSON.stringify(identity)}`,
   );
   for (let at = 0; at < identity.length; at += 2) {
     writer.u8(hexDigit(identity.charCodeAt(at)) * 16 + hexDigit(identity.charCodeAt(at + 1)));

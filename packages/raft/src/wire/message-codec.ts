@@ -54,7 +54,7 @@ export type Frame =
 
 /** Encodes one frame. All messages must be from `header.from` to `header.to`. */
 export function encodeMessages(header: FrameHeader, messages: readonly Message[]): Uint8Array {
-  const writer = new ByteWriter(sizeHint(messages));
+  const writer = ByteWriter.pooled(sizeHint(messages));
   writer.u8(FRAME_VERSION);
   writeIdentity(writer, header.cluster);
   writeIdentity(writer, header.from);
@@ -63,7 +63,7 @@ export function encodeMessages(header: FrameHeader, messages: readonly Message[]
   for (const message of messages) {
     assert(
       message.from === header.from && message.to === header.to,
-      `${message.kind} from ${message.from} to ${message.to} is in a frame for other members`,
+      () => `${message.kind} from ${message.from} to ${message.to} is in a frame for other members`,
     );
     writeMessage(writer, message);
   }
@@ -87,7 +87,7 @@ export function decodeMessages(bytes: Uint8Array, expected: FrameHeader): Frame 
   const count = reader.count(MESSAGE_BYTES_MIN);
   const messages: Message[] = [];
   for (let i = 0; i < count; i++) {
-    messages.push(readMessage(reader, from, to, bytes.buffer.byteLength));
+    messages.push(readMessage(reader, expected.from, expected.to, bytes.buffer.byteLength));
   }
   reader.end();
   return { kind: "messages", messages };

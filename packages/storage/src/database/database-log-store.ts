@@ -18,7 +18,7 @@ import { entryKey } from "./key-layout.ts";
 import { decodeLogRecord } from "./log-record.ts";
 
 /** Default size limit of the recent entries kept in memory, as counted by `entryBytes`. */
-export const ENTRY_CACHE_BYTES: number = 32 * 1024 * 1024;
+export const ENTRY_CACHE_BYTES: number = 8 * 1024 * 1024;
 const READ_PAGE_BYTES: number = 1024 * 1024;
 
 /**
@@ -55,7 +55,7 @@ export class DatabaseLogStore implements LogStore {
 
   term(index: LogIndex): Term {
     const term = this.#tail.termAt(index);
-    assert(term !== undefined, `the log has no entry ${index}`);
+    assert(term !== undefined, () => `the log has no entry ${index}`);
     return term;
   }
 
@@ -64,7 +64,7 @@ export class DatabaseLogStore implements LogStore {
     const compacted = this.#tail.compacted.index;
     assert(
       from > compacted && to <= last + 1,
-      `entries ${from} to ${to} of ${compacted} to ${last}`,
+      () => `entries ${from} to ${to} of ${compacted} to ${last}`,
     );
     const cached = Math.min(to, this.#cache.first);
     const entries: Entry[] = from < cached ? this.#read(from, cached, bytesMax) : [];
@@ -72,7 +72,10 @@ export class DatabaseLogStore implements LogStore {
     for (let index = from + entries.length; index < to; index++) {
       if (bytes >= bytesMax && index > from) break;
       const entry = this.#cache.get(index);
-      assert(entry !== undefined, `entry ${index} is neither in the cache nor in the database`);
+      assert(
+        entry !== undefined,
+        () => `entry ${index} is neither in the cache nor in the database`,
+      );
       entries.push(entry);
       bytes += entryBytes(entry);
     }
@@ -117,7 +120,7 @@ export class DatabaseLogStore implements LogStore {
       return true;
     });
     const complete = from + entries.length === to || bytes >= bytesMax;
-    assert(complete, `entry ${from + entries.length} is not in the database`);
+    assert(complete, () => `entry ${from + entries.length} is not in the database`);
     return entries;
   }
 }

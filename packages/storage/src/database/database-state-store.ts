@@ -16,6 +16,8 @@ import { GENERATION_PREFIX_BYTES, generationKey, stateKey } from "./key-layout.t
 import { ReadCache } from "./read-cache.ts";
 import { type Unwritten, UnwrittenChanges } from "./unwritten-changes.ts";
 
+/** As text, keys have only units up to 0xff. */
+const AFTER_ALL_KEYS = "\u0100";
 const SCAN_PAGE_RECORDS = 128;
 const SCAN_PAGE_BYTES: number = 1024 * 1024;
 
@@ -27,8 +29,10 @@ export class DatabaseStateStore implements StateStore {
   readonly #database: Database;
   readonly #journal: Journal;
   readonly #generations: Generations;
-  readonly #cache: ReadCache = new ReadCache();
-  readonly #overlay: UnwrittenChanges = new UnwrittenChanges();
+  #cache: ReadCache = new ReadCache();
+  #overlay: UnwrittenChanges = new UnwrittenChanges();
+  /** The generation that the cache and the overlay belong to. */
+  #known: number | undefined;
   readonly #snapshots: Set<DatabaseSnapshot> = new Set();
   #durableWrites = 0;
 
@@ -38,26 +42,26 @@ export class DatabaseStateStore implements StateStore {
     this.#generations = generations;
   }
 
-  get(key: Uint8Array): Uint8Array | undefined {
-    const prefixed = stateKey(this.#generations.inForce, key);
-    const text = bytesToText(prefixed);
+  get(key: Uint8Array, text: string = bytesToText(key)): Uint8Array | undefined {
+    const generation = this.#generation();
     const cached = this.#cache.get(text);
     if (cached !== undefined) return cached;
     const unwritten = this.#overlay.get(text);
     if (unwritten !== undefined) return unwritten.value;
-    const value = this.#database.get("state", prefixed);
+    const value = this.#database.get("state", stateKey(generation, key));
     if (value !== undefined) this.#cache.add(text, value);
     return value;
   }
 
   scan(range: StateRange): readonly StateRecord[] {
-    const generation = this.#generations.inForce;
+    const generation = this.#generation();
     const from = stateKey(generation, range.from);
     const to =
       range.to === undefined ? generationKey(generation + 1) : stateKey(generation, range.to);
-    const end = bytesToText(to);
-    if (range.limit <= 0 || bytesToText(from) >= end) return [];
-    const overlay = this.#overlay.between(bytesToText(from), end);
+    const start = bytesToText(range.from);
+    const end = range.to === undefined ? AFTER_ALL_KEYS : bytesToText(range.to);
+    if (range.limit <= 0 || start >= end) return [];
+    const overlay = this.#overlay.between(start, end);
     const iterator = this.#database.iterate("state", from, to, SCAN_PAGE_BYTES);
     let pageRecords = Math.min(range.limit, SCAN_PAGE_RECORDS);
     const nextPage = (): readonly Row[] => {
@@ -74,13 +78,13 @@ export class DatabaseStateStore implements StateStore {
   }
 
   write(changes: readonly StateChange[]): void {
-    const generation = this.#generations.inForce;
-    const texts = changes.map(({ key, value }) => {
-      const text = bytesToText(stateKey(generation, key));
+    const generation = this.#generation();
+    const texts = changes.map(({ key, text = bytesToText(key), value }) => {
       this.#cache.update(text, value);
       return text;
     });
-    const write = this.#overlay.add(texts, changes);
+    const overlay = this.#overlay;
+    const write = overlay.add(texts, changes);
     this.#journal.append(
       { kind: "state", generation, changes },
       (error) => {
@@ -88,7 +92,7 @@ export class DatabaseStateStore implements StateStore {
       },
       (error) => {
         // A poisoned store keeps its overlay, so that reads still see what they have seen before.
-        if (error === undefined) this.#overlay.written(write);
+        if (error === undefined) overlay.written(write);
       },
     );
   }
@@ -114,6 +118,17 @@ export class DatabaseStateStore implements StateStore {
   close(): void {
     for (const snapshot of [...this.#snapshots]) snapshot.close();
   }
+
+  /** The generation in force. What was remembered of another one is dropped. */
+  #generation(): number {
+    const { inForce } = this.#generations;
+    if (inForce !== this.#known) {
+      this.#known = inForce;
+      this.#cache = new ReadCache();
+      this.#overlay = new UnwrittenChanges();
+    }
+    return inForce;
+  }
 }
 
 /** Merges stored records and the overlay in key order. If both have a key, the overlay wins. */
@@ -132,7 +147,8 @@ function mergeOverlay(
       row = 0;
     }
     const stored = page[row];
-    const storedText = stored === undefined ? undefined : bytesToText(stored.key);
+    const storedText =
+      stored === undefined ? undefined : bytesToText(stored.key).slice(GENERATION_PREFIX_BYTES);
     const [overText, unwritten] = over ?? [undefined, undefined];
     if (overText === undefined || unwritten === undefined) {
       if (stored === undefined) break;

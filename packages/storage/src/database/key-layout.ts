@@ -23,10 +23,9 @@ export const ENTRIES_TO: Uint8Array = Uint8Array.of(ENTRY_PREFIX + 1);
 /** The index is big-endian, so that byte order equals log order. */
 export function entryKey(index: LogIndex): Uint8Array {
   const key = new Uint8Array(9);
-  const view = new DataView(key.buffer);
-  view.setUint8(0, ENTRY_PREFIX);
-  view.setUint32(1, Math.floor(index / 0x100000000));
-  view.setUint32(5, index % 0x100000000);
+  key[0] = ENTRY_PREFIX;
+  setU32(key, 1, Math.floor(index / 0x100000000));
+  setU32(key, 5, index);
   return key;
 }
 
@@ -46,11 +45,7 @@ const NOTHING = new Uint8Array(0);
 
 export function stateKey(generation: number, key: Uint8Array): Uint8Array {
   const prefixed = new Uint8Array(GENERATION_PREFIX_BYTES + key.length);
-  // Big-endian. A DataView would cost more than everything else here.
-  prefixed[0] = generation >>> 24;
-  prefixed[1] = generation >>> 16;
-  prefixed[2] = generation >>> 8;
-  prefixed[3] = generation;
+  setU32(prefixed, 0, generation);
   prefixed.set(key, GENERATION_PREFIX_BYTES);
   return prefixed;
 }
@@ -58,3 +53,11 @@ export function stateKey(generation: number, key: Uint8Array): Uint8Array {
 /** Bounds of all generations: the lowest key, and the end of the highest usable generation. */
 export const STATE_FROM: Uint8Array = generationKey(0);
 export const STATE_TO: Uint8Array = generationKey(0xffffffff);
+
+/** The lowest 32 bits, big-endian. A DataView would first move the key off V8's heap. */
+function setU32(key: Uint8Array, at: number, value: number): void {
+  key[at] = value >>> 24;
+  key[at + 1] = value >>> 16;
+  key[at + 2] = value >>> 8;
+  key[at + 3] = value;
+}

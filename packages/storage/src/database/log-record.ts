@@ -1,5 +1,5 @@
-import { crc32 } from "node:zlib";
-import { ByteReader, CaucusError, DecodeError } from "@caucus/base";
+import { crc32 as nativeCrc32 } from "node:zlib";
+import { ByteReader, ByteWriter, CaucusError, crc32, DecodeError } from "@caucus/base";
 import type { Entry, EntryKind, LogIndex } from "@caucus/raft";
 
 const LOG_RECORD_FORMAT = 1;
@@ -9,15 +9,15 @@ const HEADER_BYTES = 14;
 
 /** Encodes a record: format, CRC-32 of (index, term, kind, data), term, kind, data. */
 export function encodeLogRecord(entry: Entry): Uint8Array {
-  const { data } = entry;
-  const record = new Uint8Array(HEADER_BYTES + data.length);
-  const view = new DataView(record.buffer);
-  record[0] = LOG_RECORD_FORMAT;
-  view.setUint32(5, entry.term % 0x100000000, true);
-  view.setUint32(9, Math.floor(entry.term / 0x100000000), true);
-  record[13] = KINDS.indexOf(entry.kind);
-  record.set(data, HEADER_BYTES);
-  view.setUint32(1, checksum(entry.index, record), true);
+  const writer = ByteWriter.pooled(HEADER_BYTES + entry.data.length);
+  writer.u8(LOG_RECORD_FORMAT);
+  writer.u32(0);
+  writer.u64(entry.term);
+  writer.u8(KINDS.indexOf(entry.kind));
+  writer.raw(entry.data);
+  const record = writer.finish();
+  const sum = checksum(entry.index, record);
+  for (let place = 0; place < 4; place++) record[1 + place] = sum >>> (8 * place);
   return record;
 }
 
@@ -48,10 +48,13 @@ export function decodeLogRecord(index: LogIndex, record: Uint8Array): Entry {
  * The index is only in the key. The checksum covers it too, so that a misplaced record is detected.
  */
 function checksum(index: LogIndex, record: Uint8Array): number {
-  const view = new DataView(indexBytes.buffer);
-  view.setUint32(0, index % 0x100000000, true);
-  view.setUint32(4, Math.floor(index / 0x100000000), true);
-  return crc32(record.subarray(5), crc32(indexBytes));
+  indexView.setUint32(0, index, true);
+  indexView.setUint32(4, Math.floor(index / 0x100000000), true);
+  const sumOf = record.length < NATIVE_BYTES_MIN ? crc32 : nativeCrc32;
+  return sumOf(record.subarray(5), crc32(indexBytes));
 }
 
+/** For fewer bytes, calling native code costs more than it saves. */
+const NATIVE_BYTES_MIN = 256;
 const indexBytes = new Uint8Array(8);
+const indexView = new DataView(indexBytes.buffer);

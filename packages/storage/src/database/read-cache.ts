@@ -34,6 +34,11 @@ export class ReadCache {
 
   /** Call this for every write. Keys that nobody reads do not enter the cache. */
   update(key: string, value: Uint8Array | undefined): void {
+    const fits = value !== undefined && key.length + value.length <= RECORD_BYTES_MAX;
+    if (fits && this.#recent.has(key)) {
+      this.#recent.set(key, value);
+      return;
+    }
     const isKnown = this.#recent.delete(key) || this.#older.delete(key);
     if (isKnown && value !== undefined) this.add(key, value);
   }

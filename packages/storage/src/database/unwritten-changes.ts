@@ -12,7 +12,7 @@ export interface Unwritten extends StateChange {
 }
 
 interface UnwrittenWrite {
-  /** Database keys, including the generation, as text. */
+  /** Keys as text. */
   readonly texts: string[];
   isSorted: boolean;
 }
@@ -26,12 +26,12 @@ interface Run {
 
 export class UnwrittenChanges {
   /** The newest change of each key. */
-  readonly #newest: Map<string, Unwritten> = new Map();
+  #newest: Map<string, Unwritten> = new Map();
   readonly #writes: Map<number, UnwrittenWrite> = new Map();
   #lastWrite = 0;
 
   /**
-   * Takes over `texts`, the database keys of the changes. Returns the number of the write, for
+   * Takes over `texts`, the keys of the changes. Returns the number of the write, for
    * {@link written}.
    */
   add(texts: string[], changes: readonly StateChange[]): number {
@@ -46,13 +46,17 @@ export class UnwrittenChanges {
 
   /** Forgets a write, because the database has it now. */
   written(write: number): void {
-    for (const text of this.#writes.get(write)?.texts ?? []) {
+    const texts = this.#writes.get(write)?.texts ?? [];
+    this.#writes.delete(write);
+    if (this.#writes.size === 0) {
+      this.#newest = new Map();
+      return;
+    }
+    for (const text of texts) {
       if (this.#newest.get(text)?.write === write) this.#newest.delete(text);
     }
-    this.#writes.delete(write);
   }
 
-  /** `key` is a database key. */
   get(key: string): Unwritten | undefined {
     return this.#newest.get(key);
   }

@@ -42,8 +42,8 @@ export class LmdbStateStore implements StateStore {
     this.#state = new DatabaseStateStore(database, journal, generations);
   }
 
-  get(key: Uint8Array): Uint8Array | undefined {
-    return this.#state.get(key);
+  get(key: Uint8Array, text?: string): Uint8Array | undefined {
+    return this.#state.get(key, text);
   }
 
   scan(range: StateRange): readonly StateRecord[] {

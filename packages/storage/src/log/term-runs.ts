@@ -32,10 +32,10 @@ export class TermRuns {
 
   append(index: LogIndex, term: Term): void {
     const last = this.last;
-    assert(index === last.index + 1, `entry ${index} can't follow entry ${last.index}`);
+    assert(index === last.index + 1, () => `entry ${index} can't follow entry ${last.index}`);
     assert(
       term >= last.term,
-      `entry ${index} has term ${term}, but the one before it has term ${last.term}`,
+      () => `entry ${index} has term ${term}, but the one before it has term ${last.term}`,
     );
     if (term !== this.#runs.at(-1)?.term) this.#runs.push({ first: index, term });
     this.#lastIndex = index;
@@ -45,7 +45,7 @@ export class TermRuns {
   truncateAfter(index: LogIndex): void {
     assert(
       index >= this.#compacted.index,
-      `the log can't be truncated after ${index}, which is compacted`,
+      () => `the log can't be truncated after ${index}, which is compacted`,
     );
     while ((this.#runs.at(-1)?.first ?? 0) > index) this.#runs.pop();
     this.#lastIndex = Math.min(this.#lastIndex, index);
@@ -54,7 +54,10 @@ export class TermRuns {
   /** Forgets all entries up to `index`, but keeps the term at `index`. */
   compactTo(index: LogIndex): void {
     const term = this.termAt(index);
-    assert(term !== undefined, `the log can't be compacted up to ${index}, which is not in it`);
+    assert(
+      term !== undefined,
+      () => `the log can't be compacted up to ${index}, which is not in it`,
+    );
     this.#compacted = { index, term };
     const kept = this.#runs.findLastIndex((run) => run.first <= index + 1);
     if (kept > 0) this.#runs = this.#runs.slice(kept);

@@ -2,22 +2,25 @@ import { lowerBound } from "@caucus/base";
 import type { StateRange, StateRecord } from "@caucus/kv";
 import { bytesToText, textToBytes } from "../bytes-text.ts";
 
-/** Up to CHUNK_RECORDS_MAX records in key order. Immutable: a change replaces the whole chunk. */
+/** Up to CHUNK_RECORDS_MAX records in key order. Only its owner may change it. */
 interface Chunk {
-  readonly keys: readonly string[];
-  readonly values: readonly Uint8Array[];
+  readonly keys: string[];
+  readonly values: Uint8Array[];
+  readonly owner: symbol;
 }
 
 const CHUNK_RECORDS_MAX = 128;
-const EMPTY: Chunk = { keys: [], values: [] };
+const EMPTY: Chunk = { keys: [], values: [], owner: Symbol() };
 
 /**
- * An ordered map from bytes to bytes, stored as a list of immutable chunks. A copy costs one
+ * An ordered map from bytes to bytes, stored as a list of chunks. A copy costs one
  * reference per chunk, so a snapshot of a large map is cheap and stays frozen.
  */
 export class ByteMap {
   #chunks: Chunk[];
   #size: number;
+  /** Marks the chunks that no copy shares. */
+  #owner = Symbol();
 
   constructor(chunks: Chunk[] = [EMPTY], size = 0) {
     this.#chunks = chunks;
@@ -29,51 +32,42 @@ export class ByteMap {
   }
 
   copy(): ByteMap {
+    this.#owner = Symbol();
     return new ByteMap(this.#chunks.slice(), this.#size);
   }
 
-  get(key: Uint8Array): Uint8Array | undefined {
-    const text = bytesToText(key);
+  get(key: Uint8Array, text: string = bytesToText(key)): Uint8Array | undefined {
     const chunk = this.#chunks[this.#chunkOf(text)] as Chunk;
     const at = lowerBound(chunk.keys, text);
     return chunk.keys[at] === text ? chunk.values[at] : undefined;
   }
 
-  set(key: Uint8Array, value: Uint8Array): void {
-    const text = bytesToText(key);
+  set(key: Uint8Array, value: Uint8Array, text: string = bytesToText(key)): void {
     const chunkIndex = this.#chunkOf(text);
-    const chunk = this.#chunks[chunkIndex] as Chunk;
-    const at = lowerBound(chunk.keys, text);
-    if (chunk.keys[at] === text) {
-      this.#chunks[chunkIndex] = { keys: chunk.keys, values: chunk.values.with(at, value) };
+    const { keys, owner, values } = this.#own(chunkIndex);
+    const at = lowerBound(keys, text);
+    if (keys[at] === text) {
+      values[at] = value;
       return;
     }
     this.#size += 1;
-    const keys = chunk.keys.toSpliced(at, 0, text);
-    const values = chunk.values.toSpliced(at, 0, value);
-    if (keys.length <= CHUNK_RECORDS_MAX) {
-      this.#chunks[chunkIndex] = { keys, values };
-      return;
-    }
+    keys.splice(at, 0, text);
+    values.splice(at, 0, value);
+    if (keys.length <= CHUNK_RECORDS_MAX) return;
     const half = keys.length >> 1;
-    const left = { keys: keys.slice(0, half), values: values.slice(0, half) };
-    const right = { keys: keys.slice(half), values: values.slice(half) };
-    this.#chunks.splice(chunkIndex, 1, left, right);
+    const right = { keys: keys.splice(half), values: values.splice(half), owner };
+    this.#chunks.splice(chunkIndex + 1, 0, right);
   }
 
-  delete(key: Uint8Array): void {
-    const text = bytesToText(key);
+  delete(key: Uint8Array, text: string = bytesToText(key)): void {
     const chunkIndex = this.#chunkOf(text);
-    const chunk = this.#chunks[chunkIndex] as Chunk;
-    const at = lowerBound(chunk.keys, text);
-    if (chunk.keys[at] !== text) return;
+    const { keys, values } = this.#own(chunkIndex);
+    const at = lowerBound(keys, text);
+    if (keys[at] !== text) return;
     this.#size -= 1;
-    if (chunk.keys.length === 1 && this.#chunks.length > 1) {
-      this.#chunks.splice(chunkIndex, 1);
-      return;
-    }
-    const keys = chunk.keys.toSpliced(at, 1);
-    this.#chunks[chunkIndex] = { keys, values: chunk.values.toSpliced(at, 1) };
+    keys.splice(at, 1);
+    values.splice(at, 1);
+    if (keys.length === 0 && this.#chunks.length > 1) this.#chunks.splice(chunkIndex, 1);
   }
 
   scan(range: StateRange): readonly StateRecord[] {
@@ -88,6 +82,15 @@ export class ByteMap {
     // The smallest string above `after` is `after` plus a zero byte.
     const from = after === undefined ? "" : `${bytesToText(after)}\0`;
     return this.#collect(from, undefined, Number.POSITIVE_INFINITY, bytesMax);
+  }
+
+  /** Returns a chunk to change. One that is shared is copied first. */
+  #own(chunkIndex: number): Chunk {
+    const chunk = this.#chunks[chunkIndex] as Chunk;
+    if (chunk.owner === this.#owner) return chunk;
+    const own = { keys: chunk.keys.slice(), values: chunk.values.slice(), owner: this.#owner };
+    this.#chunks[chunkIndex] = own;
+    return own;
   }
 
   #collect(

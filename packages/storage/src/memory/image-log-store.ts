@@ -38,7 +38,7 @@ export class ImageLogStore implements LogStore {
 
   term(index: LogIndex): Term {
     const term = this.#tail.termAt(index);
-    assert(term !== undefined, `the log has no entry ${index}`);
+    assert(term !== undefined, () => `the log has no entry ${index}`);
     return term;
   }
 
@@ -47,7 +47,7 @@ export class ImageLogStore implements LogStore {
     let bytes = 0;
     for (let index = from; index < to && (bytes < bytesMax || index === from); index++) {
       const entry = this.#image.entry(index);
-      assert(entry !== undefined, `the log has no entry ${index}`);
+      assert(entry !== undefined, () => `the log has no entry ${index}`);
       entries.push(entry);
       bytes += entryBytes(entry);
     }

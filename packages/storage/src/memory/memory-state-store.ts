@@ -25,8 +25,8 @@ export class MemoryStateStore implements StateStore {
     this.#generations = generations;
   }
 
-  get(key: Uint8Array): Uint8Array | undefined {
-    return this.#state().get(key);
+  get(key: Uint8Array, text?: string): Uint8Array | undefined {
+    return this.#state().get(key, text);
   }
 
   scan(range: StateRange): readonly StateRecord[] {

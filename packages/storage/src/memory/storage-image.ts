@@ -66,7 +66,7 @@ export class StorageImage implements RecoveredLog {
   /** Returns the state of a generation. Callers must not change it. */
   state(generation: number): ByteMap {
     const map = this.#generations.get(generation);
-    assert(map !== undefined, `generation ${generation} does not exist`);
+    assert(map !== undefined, () => `generation ${generation} does not exist`);
     return map;
   }
 
@@ -87,9 +87,9 @@ export class StorageImage implements RecoveredLog {
         return;
       case "state": {
         const map = this.state(write.generation);
-        for (const { key, value } of write.changes) {
-          if (value === undefined) map.delete(key);
-          else map.set(key, value);
+        for (const { key, text, value } of write.changes) {
+          if (value === undefined) map.delete(key, text);
+          else map.set(key, value, text);
         }
         return;
       }

@@ -66,6 +66,8 @@ export function planCompaction(reader: StateReader, nowMs: number): number | und
   const surplus = surplusRevisions(history, policy);
   const old = nowMs - RETENTION_AGE_MIN_MS;
   const tooOld = policy.ageMaxMs > 0 ? Math.min(old, nowMs - policy.ageMaxMs - 1) : -1;
+  // The usual case, which needs no search: even the first revision may stay.
+  if (first.elapsedMs > (surplus > 0 ? old : tooOld)) return undefined;
   const oldest = Math.max(
     lastRevisionOf(reader, { from: revision, to: Math.min(latest, revision + surplus) }, old),
     lastRevisionOf(reader, { from: revision, to: latest }, tooOld),

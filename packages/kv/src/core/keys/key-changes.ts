@@ -48,6 +48,7 @@ export class KeyChanges {
   readonly #revision: number;
   /** Whether the state has a history, which begins with state level 3. */
   readonly #hasHistory: boolean;
+  /** By state key, as text. */
   readonly #keys: Map<string, ChangedKey> = new Map();
   /** Whether the command did anything. Without a history, this alone makes a revision. */
   #hasChanged: boolean = false;
@@ -62,7 +63,8 @@ export class KeyChanges {
   /** The key dies with `lease`, which must exist; 0 for none. Check `objectionToPuts` first. */
   put(key: Uint8Array, value: Uint8Array, lease = 0n): KeyRecord {
     const stateKey = dataKey(key);
-    const bytes = this.#state.get(stateKey);
+    const text = latin1(stateKey);
+    const bytes = this.#state.get(stateKey, text);
     const before = bytes === undefined ? undefined : replaced(bytes);
     const previous = before?.record;
     const record: KeyRecord = {
@@ -74,9 +76,9 @@ export class KeyChanges {
     };
     const hasLargeValue = this.#hasHistory && value.length > SMALL_VALUE_BYTES;
     const isCreated = record.createRevision === this.#revision;
-    this.#change(key, before, { kind: "put", lease, isCreated, hasLargeValue });
+    this.#change(key, text, before, { kind: "put", lease, isCreated, hasLargeValue });
     if (hasLargeValue) this.#state.put(largeValueKey(this.#revision, key), value);
-    this.#state.put(stateKey, encodeRecord(record, hasLargeValue));
+    this.#state.put(stateKey, encodeRecord(record, hasLargeValue), text);
     return record;
   }
 
@@ -96,8 +98,14 @@ export class KeyChanges {
   ): void {
     // Without a history, nobody needs to know what was there.
     const known = this.#hasHistory ? replaced(before) : undefined;
-    this.#change(key, known, { kind, lease: 0n, isCreated: false, hasLargeValue: false });
-    this.#state.delete(dataKey(key));
+    const stateKey = dataKey(key);
+    this.#change(key, latin1(stateKey), known, {
+      kind,
+      lease: 0n,
+      isCreated: false,
+      hasLargeValue: false,
+    });
+    this.#state.delete(stateKey);
   }
 
   /** Writes the history. Returns the counters, with the next revision if any key has changed. */
@@ -137,10 +145,14 @@ export class KeyChanges {
     });
   }
 
-  #change(key: Uint8Array, before: ReplacedRecord | undefined, last: LastChange): void {
+  #change(
+    key: Uint8Array,
+    text: string,
+    before: ReplacedRecord | undefined,
+    last: LastChange,
+  ): void {
     this.#hasChanged = true;
     if (!this.#hasHistory) return;
-    const text = latin1(key);
     const known = this.#keys.get(text);
     if (known === undefined) {
       this.#keys.set(text, { key, before, last });

@@ -10,7 +10,7 @@ import { done, type Executed, refused } from "../keys/execute-keys.ts";
 import { KeyChanges } from "../keys/key-changes.ts";
 import type { PendingState } from "../pending-state.ts";
 import type { RefusedResult } from "../result.ts";
-import type { StateCounters } from "../state-records.ts";
+import { changeCounters, type StateCounters } from "../state-records.ts";
 import type {
   CheckpointLeases,
   EndLease,
@@ -128,7 +128,7 @@ function endLease(
   changeHoldings(state, record.owner, "leases", -1);
   const after = changes.finish();
   const leases = { ...after.leases, count: after.leases.count - 1 };
-  return done({ ...after, leases }, keys.length);
+  return done(changeCounters(after, { leases }), keys.length);
 }
 
 /** Returns the number of leases whose remaining time it has changed. */

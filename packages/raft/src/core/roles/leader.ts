@@ -113,12 +113,13 @@ export function maybeCommit(raft: RaftState, leader: LeaderRole): void {
  */
 function releaseUnsettled(raft: RaftState, leader: LeaderRole): void {
   const settledIndex = Math.min(raft.log.commitIndex, raft.log.durableIndex);
-  while (leader.unsettled.length > 0) {
-    const oldest = leader.unsettled[0] as { index: LogIndex; bytes: number };
-    if (oldest.index > settledIndex) break;
-    leader.unsettledBytes -= oldest.bytes;
-    leader.unsettled.shift();
+  let settled = 0;
+  for (const { bytes, index } of leader.unsettled) {
+    if (index > settledIndex) break;
+    leader.unsettledBytes -= bytes;
+    settled++;
   }
+  leader.unsettled.splice(0, settled);
 }
 
 function afterCommit(raft: RaftState, leader: LeaderRole): void {
