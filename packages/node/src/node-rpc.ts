@@ -51,8 +51,8 @@ export interface NodeRpc {
   readonly connectionsSlowed: number;
   /** Connections that others have opened to this node. */
   readonly connections: NodeConnections;
-  /** Call once, as soon as the node belongs to a cluster. */
-  openTransport(self: LocalPeer): NodeTransport;
+  /** Call once, as soon as the node belongs to a cluster. `down`: nobody listens at a member's address. */
+  openTransport(self: LocalPeer, down: (key: MemberKey) => void): NodeTransport;
   /**
    * Messages from peers are refused until a handler is set, and again once it is set to undefined.
    */
@@ -89,10 +89,11 @@ export class GrpcNodeRpc implements NodeRpc {
     return this.#server.connections;
   }
 
-  openTransport(self: LocalPeer): NodeTransport {
+  openTransport(self: LocalPeer, down: (key: MemberKey) => void): NodeTransport {
     const { logger, rng, security } = this.#options;
     this.#transport = new GrpcPeerTransport({
       self,
+      down,
       registry: this.#registry,
       rng,
       logger,

@@ -111,9 +111,11 @@ export class Participation {
     const { autopilot: limits, join, stateLevel } = config;
     const { identity, logStore, stateStore } = storage;
     const { startCounter } = identity.current;
-    const transport = rpc.openTransport({ member: self, cluster, startCounter });
+    const transport = rpc.openTransport({ member: self, cluster, startCounter }, (key) =>
+      raft.driver.reportDown(key),
+    );
     const applied = new AppliedWaits(deadlines, () => raft.isDiskHanging());
-    const raft = new RaftMember({
+    const raft: RaftMember = new RaftMember({
       ...{ self, cluster, startCounter, logStore, stateStore, stateLevel, transport, logger },
       ...{ committed, runtime },
       logState: this.#logState,
@@ -147,6 +149,8 @@ export class Participation {
     if (lifecycle.life.kind !== "returning") return;
     lifecycle.enter({ kind: "member", active });
     this.#changed();
+    // The only voter has no leader to wait for.
+    if (active.raft.configuration().voters.length === 1) active.raft.driver.campaignNow();
     ticker.drive(() => {
       active.raft.driver.tick();
       active.time.look();

@@ -68,3 +68,23 @@ test("a voter that hangs can be removed, and disturbs nobody when it wakes up", 
   assert.equal(cluster.leaderLabel(), leader);
   assert.equal(cluster.raft(leader).view().term, term);
 });
+
+/** Returns whether the leader is replaced in less than the shortest election timeout. */
+function isReplacedEarly({ isDown, reports }: { isDown: boolean; reports: number }): boolean {
+  const cluster = new CoreCluster({ voters: 3 });
+  const leader = cluster.elect();
+  const { electionTimeoutMs, heartbeatIntervalMs } = cluster.config;
+  const reporting = [1, 2, 3].filter((label) => label !== leader).slice(0, reports);
+  if (isDown) cluster.isolate([leader]);
+  for (let passedMs = 20; passedMs < electionTimeoutMs - heartbeatIntervalMs; passedMs += 10) {
+    for (const label of reporting) cluster.raft(label).reportDown(keyOf(leader));
+    cluster.run(10);
+  }
+  return cluster.leaderLabel() !== leader;
+}
+
+test("R36: a leader is replaced early if a quorum is told that it is down, and it is silent", () => {
+  assert.equal(isReplacedEarly({ isDown: true, reports: 2 }), true);
+  assert.equal(isReplacedEarly({ isDown: true, reports: 1 }), false);
+  assert.equal(isReplacedEarly({ isDown: false, reports: 2 }), false);
+});

@@ -41,7 +41,7 @@ export class ForwardLink {
   readonly #address: string;
   readonly #config: RpcConfig;
   readonly #context: DialContext;
-  readonly #pending: Map<number, Pending> = new Map();
+  #pending: Map<number, Pending> = new Map();
   /** Numbers of the writes that have not been sent yet. Some of them may have expired. */
   #unsent: number[] = [];
   #attempt: ForwardAttempt | undefined;
@@ -74,14 +74,18 @@ export class ForwardLink {
     }
     const number = this.#nextNumber++;
     const deadlineMs = performance.now() + timeoutMs;
+    // The tables that an old Map outgrows keep finished requests alive until a full garbage collection.
+    if (this.#pending.size === 0) this.#pending = new Map();
     this.#pending.set(number, { data, principal, reply, deadlineMs, sent: false });
     this.#pendingBytes += data.length;
     this.#unsent.push(number);
     this.#sweepTimer ??= setInterval(() => this.#sweep(), SWEEP_MS);
     if (this.#isFlushQueued) return;
     this.#isFlushQueued = true;
-    queueMicrotask(() => {
+    // One frame for all requests of this turn. A microtask would run after each client's socket.
+    setImmediate(() => {
       this.#isFlushQueued = false;
+      if (this.#unsent.length === 0) return;
       if (this.#attempt === undefined) this.#connect();
       else this.#flush();
     });
@@ -182,12 +186,12 @@ export class ForwardLink {
     if (pending === undefined) return;
     this.#pending.delete(number);
     this.#pendingBytes -= pending.data.length;
-    if (this.#pending.size === 0) this.#stopSweeping();
     pending.reply(reply);
     if (this.#retired !== undefined && this.#pending.size === 0) this.close();
   }
 
   #sweep(): void {
+    if (this.#pending.size === 0) this.#stopSweeping();
     const nowMs = performance.now();
     for (const [number, { deadlineMs, sent }] of this.#pending) {
       if (deadlineMs > nowMs) continue;

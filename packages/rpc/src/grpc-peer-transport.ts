@@ -29,6 +29,8 @@ export interface GrpcPeerTransportOptions {
   /** Default: none, so all connections are plain. */
   readonly security?: NodeSecurity | undefined;
   readonly logger?: Logger;
+  /** Called each time that nobody listens at a member's address. */
+  readonly down?: (key: MemberKey) => void;
 }
 
 /** State of the link to a peer, for status reports. */
@@ -55,7 +57,7 @@ export class GrpcPeerTransport implements PeerTransport {
 
   constructor(options: GrpcPeerTransportOptions) {
     const { self, registry, rng, security, config = RPC_DEFAULTS, logger = silentLogger } = options;
-    this.#context = { self, registry, rng, config, logger, security };
+    this.#context = { self, registry, rng, config, logger, security, down: options.down };
     this.#stopFollowing = security?.onChange(() => {
       for (const link of this.#links.values()) link.authenticateAgain();
     });

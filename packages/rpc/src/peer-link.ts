@@ -34,6 +34,7 @@ export interface LinkContext extends DialContext {
   readonly registry: PeerRegistry;
   readonly rng: Rng;
   readonly logger: Logger;
+  readonly down: ((key: MemberKey) => void) | undefined;
 }
 
 type MessageStream = ClientDuplexStream<PeerMessage, PeerAnswerMessage>;
@@ -165,7 +166,10 @@ export class PeerLink {
     const attempt: LinkAttempt = { client, call, address, timer };
     this.#attempt = attempt;
     this.#state = "connecting";
-    call.on("error", (error) => fail(describeFailure(error, address)));
+    call.on("error", (error) => {
+      if (error.message.includes("ECONNREFUSED")) this.#context.down?.(this.key);
+      fail(describeFailure(error, address));
+    });
     call.on("end", () => fail("the peer closed the stream"));
     call.on("drain", () => this.#flush());
     call.on("data", (answer: PeerAnswerMessage) => {

@@ -118,7 +118,7 @@ test("T28: of many large writes a stream is given what leaves at once, and the o
     const write = { data: new Uint8Array(1024 * 1024), timeoutMs: 5_000 };
     calls.forward(rpcAddress, write, (reply) => replies.push(reply));
   }
-  await Promise.resolve();
+  await new Promise(setImmediate);
   calls.close();
   assert.equal(replies.length, 21);
   const unsent = replies.filter(({ kind }) => kind === "refused");

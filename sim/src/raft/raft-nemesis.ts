@@ -122,7 +122,13 @@ export class RaftNemesis {
     for (const machine of this.#dice.sample(running, count)) {
       this.#world.counters.add("crash");
       machine.crash();
+      this.#reportDown(machine);
     }
+  }
+
+  /** R36: tells the others that a process is gone. Of one that only stalls, that is a lie. */
+  #reportDown({ key }: RaftMachine): void {
+    for (const { node } of this.#world.machines) node?.enter(() => node.driver.reportDown(key));
   }
 
   /** Stops a process as SIGTERM does: a leader transfers its leadership first. */
@@ -186,6 +192,7 @@ export class RaftNemesis {
       `stalls ${stallMs} ms`,
     );
     machine.stalledUntilMs = this.#world.scheduler.nowMs + stallMs;
+    this.#reportDown(machine);
   }
 
   #drift(): void {

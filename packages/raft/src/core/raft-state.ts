@@ -54,6 +54,8 @@ export class RaftState {
   electionDeadlineMs = 0;
   /** When the last message from the leader of this term arrived. */
   leaderContactMs: number = Number.NEGATIVE_INFINITY;
+  /** Whether the leader was reported to be down, and has not been heard since. */
+  isLeaderSuspected = false;
   /** A received snapshot that the next batch installs. */
   snapshotToInstall: SnapshotMeta | undefined;
 
@@ -88,7 +90,7 @@ export class RaftState {
   advanceTo(monotonicMs: number): void {
     const { heartbeatIntervalMs } = this.config;
     const turnMs = monotonicMs - this.monotonicMs;
-    assert(turnMs >= 0, `time went back from ${this.monotonicMs} to ${monotonicMs}`);
+    assert(turnMs >= 0, () => `time went back from ${this.monotonicMs} to ${monotonicMs}`);
     this.nowMs += Math.min(turnMs, heartbeatIntervalMs);
     this.monotonicMs = monotonicMs;
     if (turnMs <= heartbeatIntervalMs || this.role.kind !== "leader") return;
@@ -183,10 +185,27 @@ export class RaftState {
    */
   hasLiveLeader(): boolean {
     if (this.role.kind === "leader") return true;
-    return (
-      this.leader() !== undefined &&
-      this.nowMs - this.leaderContactMs < this.config.electionTimeoutMs
-    );
+    return this.leader() !== undefined && this.nowMs - this.leaderContactMs < this.#silenceMsMax();
+  }
+
+  /**
+   * R36: a leader that is reported to be down may miss two heartbeats, instead of a whole election
+   * timeout. A quorum must think so, or the pre-vote fails.
+   */
+  suspectLeader(): void {
+    if (this.isLeaderSuspected) return;
+    this.isLeaderSuspected = true;
+    const { heartbeatIntervalMs } = this.config;
+    const silentMs = Math.max(this.nowMs, this.leaderContactMs + this.#silenceMsMax());
+    const spreadMs = this.rng.next() * 2 * (heartbeatIntervalMs + this.durability.lastTookMs);
+    this.electionDeadlineMs = Math.min(this.electionDeadlineMs, silentMs + Math.floor(spreadMs));
+  }
+
+  #silenceMsMax(): number {
+    const { electionTimeoutMs, heartbeatIntervalMs } = this.config;
+    return this.isLeaderSuspected
+      ? Math.min(2 * heartbeatIntervalMs, electionTimeoutMs)
+      : electionTimeoutMs;
   }
 
   commitTo(index: LogIndex): void {

@@ -23,7 +23,7 @@ import { assertInvariants } from "./raft-invariants.ts";
 import { RaftState } from "./raft-state.ts";
 import { type PeerProgress, peersOf, type RaftView, viewOf } from "./raft-view.ts";
 import { OwnReads } from "./reads/own-reads.ts";
-import { replicate } from "./replication/replicate.ts";
+import { isAwaitingCommit, replicate } from "./replication/replicate.ts";
 import { electionTimeout } from "./roles/election.ts";
 import {
   answerReads,
@@ -126,6 +126,12 @@ export class Raft {
   campaignNow(): void {
     const raft = this.#state;
     if (raft.leader() === undefined) raft.electionDeadlineMs = raft.nowMs;
+  }
+
+  /** Call this when a member's process seems to be gone. A wrong report does no harm (R36). */
+  reportDown(key: MemberKey): void {
+    const raft = this.#state;
+    if (raft.role.kind === "follower" && raft.role.leader === key) raft.suspectLeader();
   }
 
   /**
@@ -299,6 +305,17 @@ export class Raft {
     raft.snapshotTargets = [];
     assertInvariants(raft);
     return output;
+  }
+
+  /**
+   * Whether the next output may be put off until more is committed, because it has nothing but new
+   * entries. They then form a larger batch, and travel with the new commit index (thesis §10.2.2).
+   */
+  canOutputWait(): boolean {
+    const raft = this.#state;
+    const isQuiet =
+      raft.messages.length + raft.confirmedReads.length === 0 && !this.hasMoreToApply();
+    return isQuiet && raft.role.kind === "leader" && isAwaitingCommit(raft, raft.role);
   }
 
   /** Whether more committed entries are waiting for the next output. */

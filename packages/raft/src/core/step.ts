@@ -133,5 +133,6 @@ function followLeader(raft: RaftState, message: Message | SnapshotReceived): voi
     becomeFollower(raft, message.term, message.from);
   }
   raft.leaderContactMs = raft.nowMs;
+  raft.isLeaderSuspected = false;
   raft.resetElectionTimer();
 }

@@ -46,6 +46,13 @@ export class PendingReads {
     this.#arrived.push(reader);
   }
 
+  /** Whether reads have arrived, and no earlier round is still waiting for the leader. */
+  isRoundDue(): boolean {
+    if (this.#arrived.length === 0) return false;
+    for (const { index } of this.#rounds.values()) if (index === undefined) return false;
+    return true;
+  }
+
   /**
    * Starts a round for the reads that have arrived. If the core has too many pending requests, the
    * reads wait for the next turn.
@@ -66,7 +73,8 @@ export class PendingReads {
     for (const [number, { index, readers }] of this.#rounds) {
       if (index === undefined || index > appliedIndex) continue;
       this.#rounds.delete(number);
-      this.#finish(readers, { kind: "ready", index });
+      // Emptied, because old tables of the Map keep a round alive until a full garbage collection.
+      this.#finish(readers.splice(0), { kind: "ready", index });
     }
   }
 

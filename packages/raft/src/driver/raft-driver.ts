@@ -118,7 +118,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     if (this.#isStopped) return;
     this.#proposals.expire(this.#nowMs, this.#raft.view().commitIndex);
     this.#reads.expire(this.#nowMs, this.#raft.view().leader !== undefined, this.#raft);
-    this.#turn();
+    this.#turn("tick");
   }
 
   /**
@@ -127,6 +127,14 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
    */
   campaignNow(): void {
     if (!this.#isStopped) this.#raft.campaignNow();
+  }
+
+  /**
+   * Call this when nobody listens at a member's address. If that is the leader, it is replaced sooner
+   * than after an election timeout.
+   */
+  reportDown(key: MemberKey): void {
+    if (!this.#isStopped) this.#raft.reportDown(key);
   }
 
   /**
@@ -341,11 +349,15 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     this.#isScheduled = true;
     this.#parts.schedule(() => {
       this.#isScheduled = false;
-      this.#turn();
+      this.#turn("event");
     });
   }
 
-  #turn(): void {
+  /**
+   * R35: messages and disk writes cost about the same however much they carry. So new writes wait for
+   * the commit of earlier ones, and new reads for the earlier round, but at most until the next tick.
+   */
+  #turn(cause: "event" | "tick"): void {
     this.#guard(() => {
       this.#advanceClock();
       for (let message = this.#inbox.shift(); message; message = this.#inbox.shift()) {
@@ -353,6 +365,8 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
         if (objection !== undefined) this.refused(message.from, objection);
       }
       this.#raft.tick();
+      if (cause === "tick" || this.#reads.isRoundDue()) this.#reads.begin(this.#raft);
+      else if (this.#raft.canOutputWait()) return;
       this.#work();
     });
   }
@@ -373,7 +387,6 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
 
   /** Takes one output from the core and carries it out. */
   #work(): void {
-    this.#reads.begin(this.#raft);
     const output = this.#raft.takeOutput();
     for (const message of output.messages) this.#parts.transport.send(message);
     this.#counts.messagesSent += output.messages.length;
@@ -382,7 +395,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     this.#answer(output);
     for (const to of output.snapshotTargets) this.#sendSnapshot(to);
     this.#compactor.maybeCompact(this.#appliedIndex, this.#snapshots.streamingIndex());
-    if (this.#raft.hasMoreToApply()) this.#schedule();
+    if (this.#raft.hasMoreToApply() || this.#reads.isRoundDue()) this.#schedule();
   }
 
   #write(batch: PersistBatch): void {

@@ -49,9 +49,10 @@ export class RaftLog {
     if (index === this.compactedIndex) return this.compactedTerm;
     assert(
       index > this.compactedIndex && index <= this.lastIndex,
-      `the term of entry ${index} is unknown: the log has ${this.compactedIndex}..${this.lastIndex}`,
+      () =>
+        `the term of entry ${index} is unknown: the log has ${this.compactedIndex}..${this.lastIndex}`,
     );
-    const pendingFrom = this.#pendingFrom();
+    const pendingFrom = this.pendingFrom();
     if (index >= pendingFrom) return (this.#pending[index - pendingFrom] as Entry).term;
     return this.#reader.term(index);
   }
@@ -86,10 +87,11 @@ export class RaftLog {
   entries(from: LogIndex, to: LogIndex, bytesMax: number): readonly Entry[] {
     assert(
       from > this.compactedIndex && to <= this.lastIndex + 1,
-      `entries ${from}..${to} are unknown: the log has ${this.compactedIndex}..${this.lastIndex}`,
+      () =>
+        `entries ${from}..${to} are unknown: the log has ${this.compactedIndex}..${this.lastIndex}`,
     );
     if (from >= to) return [];
-    const pendingFrom = this.#pendingFrom();
+    const pendingFrom = this.pendingFrom();
     const stored =
       from < pendingFrom ? this.#reader.entries(from, Math.min(to, pendingFrom), bytesMax) : [];
     const reached = from + stored.length;
@@ -114,9 +116,10 @@ export class RaftLog {
     if (first === undefined) return;
     assert(
       first.index > this.commitIndex,
-      `entry ${first.index} would replace a committed one (the commit index is ${this.commitIndex})`,
+      () =>
+        `entry ${first.index} would replace a committed one (the commit index is ${this.commitIndex})`,
     );
-    assert(first.index <= this.lastIndex + 1, `there is a gap before entry ${first.index}`);
+    assert(first.index <= this.lastIndex + 1, () => `there is a gap before entry ${first.index}`);
     if (first.index <= this.lastIndex) this.#truncateFrom(first.index);
     for (const entry of entries) this.#pending.push(entry);
     const last = entries[entries.length - 1] as Entry;
@@ -165,7 +168,7 @@ export class RaftLog {
   compact(index: LogIndex): void {
     assert(
       index <= this.appliedIndex,
-      `entry ${index} can't be compacted, because it is not applied`,
+      () => `entry ${index} can't be compacted, because it is not applied`,
     );
     if (index <= this.compactedIndex) return;
     this.compactedTerm = this.term(index);
@@ -173,12 +176,12 @@ export class RaftLog {
   }
 
   #truncateFrom(index: LogIndex): void {
-    const pendingFrom = this.#pendingFrom();
+    const pendingFrom = this.pendingFrom();
     this.#pending.length = Math.max(0, index - pendingFrom);
     this.durableIndex = Math.min(this.durableIndex, index - 1);
   }
 
-  #pendingFrom(): LogIndex {
+  pendingFrom(): LogIndex {
     return this.lastIndex + 1 - this.#pending.length;
   }
 }

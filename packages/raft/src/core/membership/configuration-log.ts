@@ -40,7 +40,7 @@ export class ConfigurationLog {
   }
 
   append(logged: LoggedConfiguration): void {
-    assert(logged.index > this.latest().index, `configuration ${logged.index} is not newer`);
+    assert(logged.index > this.latest().index, () => `configuration ${logged.index} is not newer`);
     this.#logged.push(logged);
   }
 

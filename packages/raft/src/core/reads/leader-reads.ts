@@ -3,7 +3,6 @@
  * arrival and joins the next round. A round is confirmed once a quorum has replied to a heartbeat
  * or append that was sent after the round began. Reads that arrive in the same turn share a round.
  */
-import { assert } from "@caucus/base";
 import type { LogIndex } from "../identity.ts";
 import type { ReadContext } from "../message.ts";
 
@@ -56,9 +55,7 @@ export class LeaderReads {
    * Begins the next round if any read is waiting for it. Returns whether heartbeats must be sent.
    */
   beginRound(): boolean {
-    const last = this.#waiting[this.#waiting.length - 1];
-    if (last === undefined || last.round <= this.round) return false;
-    assert(last.round === this.round + 1, "reads wait for at most the next round");
+    if (!this.needsRound()) return false;
     this.round++;
     return true;
   }
@@ -72,6 +69,11 @@ export class LeaderReads {
       count++;
     }
     return this.#waiting.splice(0, count);
+  }
+
+  /** Whether reads have arrived since the latest round began. */
+  needsRound(): boolean {
+    return (this.#waiting.at(-1)?.round ?? 0) > this.round;
   }
 
   hasWaiting(): boolean {

@@ -97,3 +97,18 @@ export function broadcastHeartbeat(raft: RaftState, leader: LeaderRole): void {
     });
   }
 }
+
+/**
+ * R35: whether the leader waits for a commit, and has nothing to send but entries that were proposed
+ * meanwhile. A follower that is catching up is never kept waiting.
+ */
+export function isAwaitingCommit({ log, self }: RaftState, leader: LeaderRole): boolean {
+  const pendingFrom = log.pendingFrom();
+  const isBatchUnderWay = log.commitIndex >= leader.termStart && log.commitIndex + 1 < pendingFrom;
+  if (!isBatchUnderWay || leader.reads.needsRound()) return false;
+  for (const progress of leader.progress.values()) {
+    if (progress.key !== self && progress.isReady() && progress.nextIndex < pendingFrom)
+      return false;
+  }
+  return true;
+}
