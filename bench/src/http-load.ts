@@ -23,18 +23,22 @@ export interface HttpLoad {
   readonly perSecondMax?: number;
   /** Called when all connections are open, and the time begins. */
   readonly connected?: (() => void) | undefined;
+  /** Takes each answer other than a 200, with its head. Default: such an answer ends the run. */
+  readonly refused?: (answer: string) => void;
   /** The next request of a connection; undefined ends the connection early. */
   readonly request: (connection: number, count: number) => HttpRequest | undefined;
 }
 
 export interface HttpRequest {
-  readonly method: "GET" | "POST";
+  readonly method: "GET" | "POST" | "PUT";
   readonly path: string;
   /** JSON text. */
   readonly body?: string;
 }
 
 export interface LoadResult {
+  /** How many requests got a 200. */
+  readonly answers: number;
   readonly perSecond: number;
   /** Time from sending a request to receiving its whole answer, in ms. */
   readonly medianMs: number;
@@ -51,23 +55,26 @@ export function targetOf({ apiAddress }: { readonly apiAddress: string }): Addre
 
 const ANSWER_BYTES_MAX = 4 * 1024 * 1024;
 
-/** Runs for `durationMs`. Any answer other than a 200 ends the run with an error that quotes it. */
+/** Runs for `durationMs`. Then it waits for the last answers, and that time counts too. */
 export async function runHttpLoad(load: HttpLoad): Promise<LoadResult> {
   const latenciesMs: number[] = [];
   const sockets = await Promise.all(
     Array.from({ length: load.connections }, (_, connection) => open(targetAt(load, connection))),
   );
   load.connected?.();
-  const endMs = performance.now() + load.durationMs;
+  const beganMs = performance.now();
+  const endMs = beganMs + load.durationMs;
   await Promise.all(
     sockets.map((socket, connection) =>
       runConnection(load, socket, connection, endMs, latenciesMs),
     ),
   );
+  const seconds = (performance.now() - beganMs) / 1_000;
   latenciesMs.sort((left, right) => left - right);
   const at = (share: number): number => latenciesMs[Math.floor(latenciesMs.length * share)] ?? 0;
   return {
-    perSecond: latenciesMs.length / (load.durationMs / 1000),
+    answers: latenciesMs.length,
+    perSecond: latenciesMs.length / seconds,
     medianMs: at(0.5),
     p99Ms: at(0.99),
     p999Ms: at(0.999),
@@ -121,13 +128,14 @@ function runConnection(
       const length = answerLength(received);
       if (received.length > ANSWER_BYTES_MAX) reject(new Error("an answer above 4 MiB"));
       if (length === undefined || received.length < length) return;
-      if (!received.subarray(0, 16).includes(" 200 ")) {
+      if (received.subarray(0, 16).includes(" 200 ")) latenciesMs.push(performance.now() - sentMs);
+      else if (load.refused !== undefined) load.refused(received.toString("utf8", 0, length));
+      else {
         reject(new Error(`answered ${received.toString("utf8", 0, 500)}`));
         socket.destroy();
         return;
       }
       received = received.subarray(length);
-      latenciesMs.push(performance.now() - sentMs);
       send();
     });
   });

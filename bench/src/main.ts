@@ -15,8 +15,10 @@ import { benchGossipThousand } from "./gossip-thousand.ts";
 import { benchHistory } from "./history-bench.ts";
 import { benchJunk } from "./junk-bench.ts";
 import { benchLeases } from "./lease-bench.ts";
+import { benchOverload } from "./overload-bench.ts";
 import { fillPage } from "./performance-page.ts";
 import { benchCommit, benchProduct } from "./product/product-bench.ts";
+import { benchScale } from "./product/scale-bench.ts";
 import { benchRestart } from "./restart-bench.ts";
 import { benchSecured } from "./secured/secured-bench.ts";
 import { benchWatches } from "./watch-bench.ts";
@@ -27,16 +29,18 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<voi
   compare: benchCommit,
   "gossip-burst": benchGossipBurst,
   page: fillPage,
+  restart: benchRestart,
+  scale: benchScale,
   secured: benchSecured,
 };
 
 /** Rates are printed together at the end, everything else immediately. */
 const BENCHES: Readonly<Record<string, () => Promise<readonly BenchRow[]>>> = {
   failover: async () => {
-    printFailovers(await benchFailover({ kills: 10, stops: 5, clients: 6 }));
+    printFailovers(await benchFailover({ kills: 20, stops: 5, clients: 6 }));
     return [];
   },
-  restart: benchRestart,
+  overload: benchOverload,
   core: async () => [
     ...(await benchCore("no-op", [1, 64, 1024], 2_000)),
     ...(await benchCore("kv", [1, 64, 1024], 2_000)),

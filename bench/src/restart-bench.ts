@@ -1,52 +1,75 @@
 /**
- * Measures how long a node takes until it is ready in a cluster with a million keys: after a
- * restart, and as a new member that must first receive all of them.
+ * `npm run bench restart [BUILD]`: the memory of a node and the time until it is ready, when it is
+ * empty and with a million keys. BUILD is a commit or the folder of a built checkout.
  */
 import assert from "node:assert/strict";
-import { withCluster } from "@caucus/cli/testing";
-import type { BenchRow } from "./bench-row.ts";
-import { targetOf } from "./http-load.ts";
+import { join } from "node:path";
+import { type NodeProcess, type ProcessCluster, withCluster } from "@caucus/cli/testing";
+import { runHttpLoad, targetOf } from "./http-load.ts";
 import { printTable } from "./print-table.ts";
+import { residentMegabytes } from "./process-usage.ts";
+import { CAUCUS_REQUESTS } from "./product/caucus-system.ts";
+import { withBuild } from "./product/other-build.ts";
 import { writeKeys } from "./write-keys.ts";
 
 const KEYS = 1_000_000;
 const RESTARTS = 3;
 
-export async function benchRestart(): Promise<readonly BenchRow[]> {
-  await withCluster({ ports: "shared" }, async (cluster) => {
-    const secondsOf = async (work: () => Promise<void>): Promise<string> => {
-      const beganMs = performance.now();
-      await work();
-      return ((performance.now() - beganMs) / 1_000).toFixed(1);
-    };
-    const leader = await cluster.leader();
-    const filled = await secondsOf(() => writeKeys(targetOf(leader), KEYS));
-    const follower = cluster.nodes.find((node) => node !== leader);
-    assert.ok(follower !== undefined);
-    await cluster.ready();
-    const restarts: string[] = [];
-    for (let restart = 0; restart < RESTARTS; restart++) {
-      await follower.kill("SIGTERM");
-      restarts.push(
-        await secondsOf(async () => {
-          await follower.start();
-          await cluster.ready([follower]);
-        }),
-      );
-    }
-    const joined = await cluster.add({ label: 4, flags: ["--join", leader.rpcAddress] });
-    const caughtUp = await secondsOf(async () => {
-      await joined.start();
-      await cluster.ready([joined]);
-    });
-    printTable(
-      [`with ${KEYS.toLocaleString("en")} keys`, "seconds"],
+export async function benchRestart([build = "."]: readonly string[]): Promise<void> {
+  await withBuild(build, (checkout) =>
+    withCluster(
+      { ports: "shared", program: join(checkout, "packages/cli/bin/caucus.js") },
+      measure,
+    ),
+  );
+}
+
+async function measure(cluster: ProcessCluster): Promise<void> {
+  const leader = await cluster.leader();
+  const follower = cluster.nodes.find((node) => node !== leader);
+  assert.ok(follower !== undefined);
+  const memory = (): string =>
+    cluster.nodes.map(({ pid }) => residentMegabytes(pid).toFixed(0)).join(", ");
+  printTable(
+    ["three nodes, fsync", "measured"],
+    [
+      ["empty: memory, MB", memory()],
+      ["empty: a follower restarts, s until it is ready", await restarts(cluster, follower)],
       [
-        ["writing them, 1,000 in a request, one request at a time", filled],
-        ["a follower restarts, until it is ready", restarts.join(", ")],
-        ["a new node joins, until it is ready", caughtUp],
+        "1,000,000 keys, 500 in a request: keys/s",
+        Math.round(await writeKeys(targetOf(leader), KEYS)),
       ],
-    );
+      ["then: memory, MB", memory()],
+      ["then: a follower restarts, s", await restarts(cluster, follower)],
+      ["then: a new node joins beside 100 writes/s, s", await joinBesideWrites(cluster, leader)],
+    ],
+  );
+}
+
+async function restarts(cluster: ProcessCluster, node: NodeProcess): Promise<string> {
+  const seconds: string[] = [];
+  for (let restart = 0; restart < RESTARTS; restart++) {
+    await node.kill("SIGTERM");
+    seconds.push(await secondsToReady(cluster, node));
+  }
+  return seconds.join(", ");
+}
+
+async function joinBesideWrites(cluster: ProcessCluster, leader: NodeProcess): Promise<string> {
+  let seconds: string | undefined;
+  const writing = runHttpLoad({
+    ...{ targets: [targetOf(leader)], connections: 4, durationMs: 600_000, perSecondMax: 100 },
+    request: () => (seconds === undefined ? CAUCUS_REQUESTS.write("beside", "x") : undefined),
   });
-  return [];
+  const joined = await cluster.add({ label: 4, flags: ["--join", leader.rpcAddress] });
+  seconds = await secondsToReady(cluster, joined);
+  await writing;
+  return seconds;
+}
+
+async function secondsToReady(cluster: ProcessCluster, node: NodeProcess): Promise<string> {
+  const beganMs = performance.now();
+  await node.start();
+  await cluster.ready([node]);
+  return ((performance.now() - beganMs) / 1_000).toFixed(2);
 }

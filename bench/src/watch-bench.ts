@@ -92,7 +92,7 @@ async function run(
 }
 
 /** `delaysMs`: collects how late each event came; undefined reads nothing after the head. */
-function watch(
+export function watch(
   { host, port }: Address,
   prefix: string,
   delaysMs: number[] | undefined,

@@ -1,19 +1,31 @@
 import type { Address } from "@caucus/base";
+import { type HttpRequest, runHttpLoad } from "./http-load.ts";
 
-const KEYS_PER_REQUEST = 1_000;
+const KEYS_PER_REQUEST = 500;
 
-/** Writes `listed-000000`, `listed-000001` and so on. `count` is a multiple of 1,000. */
-export async function writeKeys({ host, port }: Address, count: number): Promise<void> {
-  for (let first = 0; first < count; first += KEYS_PER_REQUEST) {
-    const operations = Array.from({ length: KEYS_PER_REQUEST }, (_, place) => {
-      const number = String(first + place).padStart(6, "0");
-      return { op: "set", key: `listed-${number}`, value: `value-${number}` };
-    });
-    const response = await fetch(`http://${host}:${port}/batch_write`, {
-      method: "POST",
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify({ operations }),
-    });
-    if (!response.ok) throw new Error(`the keys were refused: ${await response.text()}`);
-  }
+const listedKey = (number: number): string => `listed-${String(number).padStart(6, "0")}`;
+
+/**
+ * Writes `count` keys, a multiple of 500, over four connections: by default `listed-000000`,
+ * `listed-000001` and so on. Returns the keys per second.
+ */
+export async function writeKeys(
+  target: Address,
+  count: number,
+  keyOf: (number: number) => string = listedKey,
+): Promise<number> {
+  let next = 0;
+  const { perSecond } = await runHttpLoad({
+    ...{ targets: [target], connections: 4, durationMs: Number.POSITIVE_INFINITY },
+    request: () => (next < count ? batchOf(KEYS_PER_REQUEST, () => keyOf(next++)) : undefined),
+  });
+  return perSecond * KEYS_PER_REQUEST;
+}
+
+function batchOf(length: number, nextKey: () => string): HttpRequest {
+  const operations = Array.from({ length }, () => {
+    const key = nextKey();
+    return { op: "set", key, value: `value-${key.slice(-6)}` };
+  });
+  return { method: "POST", path: "/batch_write", body: JSON.stringify({ operations }) };
 }

@@ -18,7 +18,7 @@ interface Work {
 
 /** Pages through 1,000 keys at a time, each client starting at a different page. */
 const LISTS: Work = {
-  prepare: (target) => writeKeys(target, KEYS),
+  prepare: async (target) => void (await writeKeys(target, KEYS)),
   request(target) {
     const pages = Array.from({ length: KEYS / 1_000 }, (_, page) => {
       const after = `listed-${String(page * 1_000).padStart(6, "0")}`;

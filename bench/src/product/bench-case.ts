@@ -5,13 +5,15 @@ export interface BenchCase {
   readonly connections: number;
   readonly at: "leader" | "all nodes";
   readonly valueBytes: number;
+  /** Each request picks one of this many keys at random. Default 1,000. */
+  readonly keys?: number;
 }
 
 const OPERATIONS = ["write", "linearizable read", "local read", "9 reads, 1 write"] as const;
 
 const KIB = 1024;
 
-/** These take about two minutes, including the time to start the systems. */
+/** These take two to three minutes, including the time to start the systems. */
 export const SHORT_CASES: readonly BenchCase[] = [
   { operation: "write", connections: 1, at: "leader", valueBytes: 100 },
   ...OPERATIONS.map(
@@ -22,6 +24,8 @@ export const SHORT_CASES: readonly BenchCase[] = [
       valueBytes: 100,
     }),
   ),
+  { operation: "write", connections: 64, at: "leader", valueBytes: 100 },
+  { operation: "linearizable read", connections: 64, at: "leader", valueBytes: 100 },
 ];
 
 export const FULL_CASES: readonly BenchCase[] = OPERATIONS.flatMap((operation) => [

@@ -18,7 +18,7 @@ export const CAUCUS_REQUESTS: Requests = {
 
 /** `checkout` is another built checkout to run the nodes from. Default: this one. */
 export function startCaucus(name: string, checkout?: string): Promise<System> {
-  return start(
+  return startCaucusWith(
     name,
     checkout === undefined ? {} : { program: join(checkout, "packages/cli/bin/caucus.js") },
   );
@@ -27,7 +27,7 @@ export function startCaucus(name: string, checkout?: string): Promise<System> {
 /** With mutual TLS, sealed gossip, HTTPS and an audit log. Each request shows a token. */
 export async function startSecuredCaucus(name: string): Promise<System> {
   const logs = await mkdtemp(join(tmpdir(), "caucus-audit-"));
-  const system = await start(name, {
+  const system = await startCaucusWith(name, {
     secret: createSecret(),
     formedBy: (addresses, place) => [
       "--join",
@@ -39,7 +39,10 @@ export async function startSecuredCaucus(name: string): Promise<System> {
   return { ...system, stop: () => system.stop().then(() => rm(logs, { recursive: true })) };
 }
 
-async function start(name: string, options: ProcessClusterOptions): Promise<System> {
+export async function startCaucusWith(
+  name: string,
+  options: ProcessClusterOptions,
+): Promise<System> {
   const beganMs = performance.now();
   const cluster = await ProcessCluster.start({
     ...options,

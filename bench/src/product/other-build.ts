@@ -35,3 +35,11 @@ function run(cwd: string, command: string, ...args: readonly string[]): void {
   const { status } = spawnSync(command, args, { cwd, stdio: ["ignore", "ignore", "inherit"] });
   if (status !== 0) throw new Error(`${command} ${args.join(" ")} failed`);
 }
+
+/** The newest tag of a version among the ancestors of this commit. */
+export function lastRelease(): string {
+  const describe = ["describe", "--tags", "--abbrev=0", "--match", "v[0-9]*"];
+  const { status, stdout } = spawnSync("git", describe, { encoding: "utf8" });
+  if (status === 0) return stdout.trim();
+  throw new Error("no release is tagged as vX.Y.Z; name a commit to compare with, such as HEAD");
+}

@@ -1,7 +1,7 @@
 /**
  * `npm run bench` measures Caucus and, if installed, etcd in the same run. `npm run bench -- compare
- * [BUILD] BUILD` compares two builds instead, each a commit or the folder of a built checkout. The
- * first is this one by default.
+ * [[BUILD] BUILD]` compares two builds instead, each a commit or the folder of a built checkout. The
+ * first is this one by default, and the second the last release.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism, cpus } from "node:os";
@@ -10,9 +10,9 @@ import { residentMegabytes } from "../process-usage.ts";
 import { startCaucus } from "./caucus-system.ts";
 import { startEtcd } from "./etcd-system.ts";
 import { htmlPage } from "./html-page.ts";
-import { withBuild } from "./other-build.ts";
+import { lastRelease, withBuild } from "./other-build.ts";
 import { type ProductOptions, readProductOptions } from "./product-options.ts";
-import { type CaseResult, fill, measureCase, type RoundsOptions } from "./rounds.ts";
+import { type CaseResult, fill, measureCase, type RoundsOptions, warmUp } from "./rounds.ts";
 import type { System } from "./system.ts";
 import { tableHead, tableLines } from "./table.ts";
 
@@ -29,9 +29,9 @@ export async function benchProduct(args: readonly string[]): Promise<void> {
 
 export async function benchCommit(args: readonly string[]): Promise<void> {
   const options = readProductOptions(args);
-  const [base, build, ...surplus] = options.builds.toReversed();
-  if (base === undefined || surplus.length > 0) {
-    throw new Error("name one or two builds, each a commit or the folder of a built checkout");
+  const [base = lastRelease(), build, ...surplus] = options.builds.toReversed();
+  if (surplus.length > 0) {
+    throw new Error("name at most two builds, each a commit or the folder of a built checkout");
   }
   const compare = (checkout?: string): Promise<void> =>
     withBuild(base, (baseCheckout) =>
@@ -53,6 +53,10 @@ export async function compareSystems(
   const systems = await start();
   try {
     console.log(`\n${tableHead()}`);
+    for (const system of systems) {
+      await warmUp(system, "write");
+      await warmUp(system, "linearizable read");
+    }
     let valueBytes = 0;
     for (const measured of options.cases) {
       if (measured.valueBytes !== valueBytes) {
@@ -84,7 +88,10 @@ function surroundings({ durationMs, rounds }: RoundsOptions): Map<string, string
     ["nodes", "3 processes on this machine, every confirmed write synced to disk (fsync)"],
     ["machine", `${availableParallelism()} cores, ${cpus()[0]?.model ?? "unknown"}`],
     ["Node.js", process.versions.node],
-    ["rounds", `${rounds} of ${durationMs / 1_000} s each, the systems in turn; medians`],
+    [
+      "rounds",
+      `${rounds} of ${durationMs / 1_000} s each, the systems in turn, after a warm-up; medians`,
+    ],
   ]);
 }
 

@@ -2,7 +2,7 @@ import { parseArgs } from "node:util";
 import { type BenchCase, FULL_CASES, SHORT_CASES } from "./bench-case.ts";
 import type { RoundsOptions } from "./rounds.ts";
 
-const SHORT = { cases: SHORT_CASES, rounds: 3, durationMs: 3_000 };
+const SHORT = { cases: SHORT_CASES, rounds: 5, durationMs: 1_200 };
 const FULL = { cases: FULL_CASES, rounds: 5, durationMs: 4_000 };
 
 export interface ProductOptions {

@@ -9,6 +9,7 @@ import type { BenchCase } from "./bench-case.ts";
 import type { Requests, System } from "./system.ts";
 
 const KEYS = 1_000;
+const WARM_UP_REQUESTS = 30_000;
 
 /** Length of the warm-up before each measurement, as a fraction of the measurement. */
 const WARM_UP = 0.25;
@@ -47,6 +48,17 @@ export async function measureCase(
   return { measured, systems: results };
 }
 
+/**
+ * V8 needs tens of thousands of requests to optimize their code, and until then a node is up to three
+ * times slower. The benches are about nodes that have been running for a while.
+ */
+export async function warmUp(system: System, operation: BenchCase["operation"]): Promise<void> {
+  const warming = { operation, connections: 64, at: "all nodes", valueBytes: 100 } as const;
+  for (let answers = 0; answers < WARM_UP_REQUESTS; ) {
+    answers += (await load(system, warming, 1_000)).answers;
+  }
+}
+
 /** Writes the keys that the reads need. */
 export async function fill(system: System, valueBytes: number): Promise<void> {
   const value = textOf(valueBytes);
@@ -59,7 +71,7 @@ export async function fill(system: System, valueBytes: number): Promise<void> {
   });
 }
 
-async function measure(
+export async function measure(
   system: System,
   measured: BenchCase,
   durationMs: number,
@@ -69,13 +81,12 @@ async function measure(
   const result = await load(system, measured, durationMs, () => {
     before = usedMs();
   });
-  const operations = (result.perSecond * durationMs) / 1_000;
-  return { ...result, processorMicros: ((usedMs() - before) * 1_000) / operations };
+  return { ...result, processorMicros: ((usedMs() - before) * 1_000) / result.answers };
 }
 
 function load(
   { nodes, requests }: System,
-  { at, connections, operation, valueBytes }: BenchCase,
+  { at, connections, keys = KEYS, operation, valueBytes }: BenchCase,
   durationMs: number,
   connected?: () => void,
 ): Promise<LoadResult> {
@@ -85,8 +96,8 @@ function load(
     connections,
     durationMs,
     connected,
-    request: (connection, count) => {
-      const key = `key-${(connection * 31 + count) % KEYS}`;
+    request: (_connection, count) => {
+      const key = `key-${Math.floor(Math.random() * keys)}`;
       return requestOf(requests, operation, count, key, value);
     },
   });

@@ -13,7 +13,7 @@ import { medianOf } from "../median.ts";
 import { CAUCUS_REQUESTS, startCaucus, startSecuredCaucus } from "../product/caucus-system.ts";
 import { compareSystems } from "../product/product-bench.ts";
 import { readProductOptions } from "../product/product-options.ts";
-import { measureCase, type RoundsOptions } from "../product/rounds.ts";
+import { measureCase, type RoundsOptions, warmUp } from "../product/rounds.ts";
 import type { System } from "../product/system.ts";
 import { tableHead, tableLines } from "../product/table.ts";
 
@@ -43,6 +43,7 @@ async function measureBare(rounds: RoundsOptions): Promise<void> {
     at: "all nodes",
     valueBytes: 100,
   } as const;
+  for (const system of systems) await warmUp(system, "local read");
   console.log(`\n${tableHead()}\n${tableLines(await measureCase(systems, reads, rounds))}`);
   for (const system of systems) await system.stop();
 }
