@@ -18,6 +18,8 @@ export class PendingState implements StateReader {
   /** The keys in order, without those in `#unordered`. Only scans need the order. */
   #ordered: string[] = [];
   #unordered: string[] = [];
+  /** What the reader has for the keys of the last `prefetch`. */
+  #prefetched: ReadonlyMap<string, Uint8Array | undefined> | undefined;
   /**
    * Nearly every command reads and changes the counters, so they are encoded only when somebody
    * needs their bytes.
@@ -54,7 +56,16 @@ export class PendingState implements StateReader {
   get(key: Uint8Array, text: string = latin1(key)): Uint8Array | undefined {
     if (this.#hasNewCounters && text === COUNTERS_TEXT) this.#encodeCounters();
     const change = this.#changes.get(text);
-    return change === undefined ? this.#base.get(key, text) : change.value;
+    if (change !== undefined) return change.value;
+    return this.#prefetched?.has(text) ? this.#prefetched.get(text) : this.#base.get(key, text);
+  }
+
+  /** Reads keys together that are about to be read one by one. It changes no result. */
+  prefetch(keys: readonly Uint8Array[]): void {
+    if (this.#base.getMany === undefined) return;
+    const texts = keys.map(latin1);
+    const values = this.#base.getMany(keys, texts);
+    this.#prefetched = new Map(texts.map((text, place) => [text, values[place]]));
   }
 
   scan(range: StateRange): readonly StateRecord[] {

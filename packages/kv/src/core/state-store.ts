@@ -26,6 +26,11 @@ export interface StateRange {
 export interface StateReader {
   /** `text` is as in {@link StateChange}. */
   get(key: Uint8Array, text?: string): Uint8Array | undefined;
+  /** Like `get` for each key. Only a store that is faster this way has it. */
+  getMany?(
+    keys: readonly Uint8Array[],
+    texts: readonly string[],
+  ): readonly (Uint8Array | undefined)[];
   scan(range: StateRange): readonly StateRecord[];
 }
 

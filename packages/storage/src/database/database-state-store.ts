@@ -53,6 +53,22 @@ export class DatabaseStateStore implements StateStore {
     return value;
   }
 
+  /** Bypasses the cache, which a large batch would only flush. */
+  getMany(
+    keys: readonly Uint8Array[],
+    texts: readonly string[],
+  ): readonly (Uint8Array | undefined)[] {
+    const generation = this.#generation();
+    const stored = this.#database.getMany(
+      "state",
+      keys.map((key) => stateKey(generation, key)),
+    );
+    return texts.map((text, place) => {
+      const unwritten = this.#overlay.get(text);
+      return unwritten === undefined ? stored[place] : unwritten.value;
+    });
+  }
+
   scan(range: StateRange): readonly StateRecord[] {
     const generation = this.#generation();
     const from = stateKey(generation, range.from);

@@ -27,6 +27,7 @@ export interface Database {
   /** Valid until `close`. */
   readonly handle: DatabaseHandle;
   get(column: ColumnName, key: Uint8Array): Uint8Array | undefined;
+  getMany(column: ColumnName, keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[];
   /** Returns an iterator over [from, to). The caller must close it. */
   iterate(column: ColumnName, from: Uint8Array, to: Uint8Array, pageBytes: number): RowIterator;
   /**

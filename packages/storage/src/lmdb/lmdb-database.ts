@@ -35,6 +35,10 @@ export class LmdbDatabase implements Database {
     this.#lock = lock;
   }
 
+  getMany(column: ColumnName, keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] {
+    return keys.map((key) => this.get(column, key));
+  }
+
   get(column: ColumnName, key: Uint8Array): Uint8Array | undefined {
     const stored = storedKey(column, key);
     if (stored.length > STORED_KEY_BYTES_MAX) return undefined;

@@ -53,7 +53,7 @@ export interface RocksBinding {
     database: DatabaseContext,
     keys: readonly Uint8Array[],
     options: { readonly column: Column; readonly valueEncoding: "buffer" },
-  ): readonly (Uint8Array | undefined)[];
+  ): readonly (Uint8Array | undefined | null)[];
   /** Deletes a range by writing one range tombstone at once, without a sync. */
   db_clear(
     database: DatabaseContext,

@@ -80,10 +80,19 @@ export class RocksDatabase implements Database {
   }
 
   get(column: ColumnName, key: Uint8Array): Uint8Array | undefined {
+    return this.getMany(column, [key])[0];
+  }
+
+  /** Most of what a small read costs is the call of the binding. */
+  getMany(column: ColumnName, keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] {
     this.#assertOpen();
     const options = { column: this.#columns[column], valueEncoding: "buffer" } as const;
-    const value = this.#binding.db_get_many_sync(this.#context, [key], options)[0];
-    return value === undefined ? undefined : plain(value);
+    // For native code, V8 would give each small key memory of its own. Buffers come from a pool.
+    const pooled = keys.map((key) => Buffer.from(key));
+    return this.#binding.db_get_many_sync(this.#context, pooled, options).map((value) => {
+      assert(value !== null, "the values of one read must have less than 2 GiB");
+      return value && plain(value);
+    });
   }
 
   /** Returns an iterator over a frozen view of [from, to). The caller must close it. */

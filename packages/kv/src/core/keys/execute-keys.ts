@@ -80,6 +80,7 @@ export function executeKeyCommand(
 }
 
 function runAll(changes: KeyChanges, operations: readonly Operation[]): void {
+  changes.prefetch(operations);
   for (const operation of operations) {
     if (operation.kind === "put") changes.put(operation.key, operation.value);
     else changes.delete(operation.key);

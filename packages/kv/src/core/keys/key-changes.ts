@@ -60,6 +60,11 @@ export class KeyChanges {
     this.#hasHistory = counters.level >= 3;
   }
 
+  /** Call this before changing many keys. Without a history, records can be too large to hold at once. */
+  prefetch(operations: readonly { readonly key: Uint8Array }[]): void {
+    if (this.#hasHistory) this.#state.prefetch(operations.map(({ key }) => dataKey(key)));
+  }
+
   /** The key dies with `lease`, which must exist; 0 for none. Check `objectionToPuts` first. */
   put(key: Uint8Array, value: Uint8Array, lease = 0n): KeyRecord {
     const stateKey = dataKey(key);
