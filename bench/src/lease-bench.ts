@@ -57,18 +57,17 @@ export async function benchLeases(): Promise<readonly BenchRow[]> {
   return [];
 }
 
-async function grantAll({ apiAddress }: NodeProcess): Promise<void> {
-  const numbers = Array.from({ length: LEASES }, (_, place) => place + 1).values();
-  const grant = async (): Promise<void> => {
-    for (const number of numbers) {
+async function grantAll(node: NodeProcess): Promise<void> {
+  let number = 0;
+  await runHttpLoad({
+    ...{ targets: [targetOf(node)], connections: 64, durationMs: Number.POSITIVE_INFINITY },
+    request() {
+      if (++number > LEASES) return undefined;
       const kind = number % WATCHED_EVERY === 0 ? "left/watched" : "left";
       const key = `${number <= RENEWED ? "renewed" : kind}/${number}`;
-      const path = `/api/kv/${key}?lease=${number}&ttl_ms=${TTL_MS}`;
-      const response = await fetch(`http://${apiAddress}${path}`, { method: "PUT", body: "" });
-      assert.equal(response.status, 200, await response.text());
-    }
-  };
-  await Promise.all(Array.from({ length: 64 }, grant));
+      return { method: "PUT", path: `/api/kv/${key}?lease=${number}&ttl_ms=${TTL_MS}`, body: "" };
+    },
+  });
 }
 
 function connect({ apiAddress }: NodeProcess): Promise<WebSocket> {
