@@ -16,16 +16,19 @@ const LEVEL = { level: 3, members: ["a"] };
 const LIMITS = { revisionsMax: 10, ageMaxMs: 0, bytesMax: 0 };
 
 /** Lets a node look at a state with 2,000 old revisions, for `looks` times. */
-async function keep(role: "leader" | "follower", looks: number) {
+async function keep(role: "leader" | "follower", looks: number, putsPerPause = 0) {
   const state = new PendingState({ get: () => undefined, scan: () => [] });
   const apply = (command: Command, elapsedMs: number) =>
     applyEnvelope(state, encodeEnvelope({ command, session: undefined, elapsedMs }));
   apply({ kind: "report-state-level", ...LEVEL }, 1);
   apply({ kind: "raise-state-level", ...LEVEL }, 1);
   apply({ kind: "set-retention", ...LIMITS }, 1);
-  for (let place = 0; place < 2_000; place++) {
-    apply({ kind: "put", key: Uint8Array.of(1), value: Uint8Array.of(1) }, 1);
-  }
+  const put = (count: number): void => {
+    for (let place = 0; place < count; place++) {
+      apply({ kind: "put", key: Uint8Array.of(1), value: Uint8Array.of(1) }, 1);
+    }
+  };
+  put(2_000);
   const log: string[] = [];
   const submit: HistoryKeeperParts["writes"]["submit"] = ({ data, forward }, done) => {
     assert.equal(forward, false);
@@ -41,6 +44,7 @@ async function keep(role: "leader" | "follower", looks: number) {
       signal: abortedWhen(() => looks === 0),
       sleep: async (ms) => {
         looks--;
+        put(putsPerPause);
         log.push(`${ms} ms`);
       },
     }),
@@ -62,4 +66,9 @@ test("N90: a follower leaves it to the leader", async () => {
   const { history, log } = await keep("follower", 2);
   assert.deepEqual(log, ["500 ms", "500 ms"]);
   assert.equal(history.revisions, 2_000);
+});
+
+test("N90: the sweeping keeps ahead of fast writes", async () => {
+  const { history } = await keep("leader", 4, 500);
+  assert.ok(history.sweptRevision > 3 * 500, `swept up to ${history.sweptRevision}`);
 });

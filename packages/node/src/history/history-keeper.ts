@@ -15,10 +15,12 @@ import type { WritePath } from "../write-path.ts";
 const LOOK_EVERY_MS = 500;
 /**
  * Pause between two commands while there is something to do, in ms. Each removes the history of up
- * to 128 writes, which takes 2 to 3 ms. So the keeper keeps pace with some 8,000 writes per second,
- * and leaves most of the time to clients.
+ * to 128 writes, which takes 2 to 3 ms. That leaves most of the time to clients.
  */
 const PAUSE_MS = 10;
+/** So that the history does not outgrow the sweeping, each this many new revisions add a sweep. */
+const REVISIONS_PER_SWEEP = 128;
+const SWEEPS_MAX = 16;
 const WRITE_TIMEOUT_MS = 5_000;
 
 export interface HistoryKeeperParts extends NodeContext {
@@ -30,7 +32,7 @@ export interface HistoryKeeperParts extends NodeContext {
 
 /**
  * N90: while this node leads, compacts the history as the retention policy demands, and removes what
- * a compaction has made needless, whoever asked for it. One command at a time, with pauses.
+ * a compaction has made needless, whoever asked for it. In small steps, with pauses.
  */
 export class HistoryKeeper {
   readonly #parts: HistoryKeeperParts;
@@ -41,9 +43,16 @@ export class HistoryKeeper {
 
   /** Resolves when the node stops. */
   async run(): Promise<void> {
-    const { signal, sleep } = this.#parts;
+    const { signal, sleep, state } = this.#parts;
+    let before = Number.POSITIVE_INFINITY;
     while (!signal.aborted) {
       const command = this.#next();
+      const { revision } = readCounters(state);
+      if (command?.kind === "sweep-history") {
+        const more = Math.min(SWEEPS_MAX - 1, (revision - before) / REVISIONS_PER_SWEEP);
+        for (let sweep = 1; sweep <= more; sweep++) void this.#propose(command);
+      }
+      before = revision;
       const isDone = command !== undefined && (await this.#propose(command));
       await sleep(isDone ? PAUSE_MS : LOOK_EVERY_MS);
     }
