@@ -47,13 +47,16 @@ export function replyOfProposal(outcome: ProposalOutcome<CommandResult>): Leader
 }
 
 export function encodeReply(reply: LeaderReply): ForwardedReply {
-  return reply.kind === "applied" ? { ...reply, result: encodeResult(reply.result) } : reply;
+  if (reply.kind !== "applied") return reply;
+  const { index, kind, result, term } = reply;
+  return { kind, index, term, result: encodeResult(result) };
 }
 
 export function decodeReply(reply: ForwardedReply): LeaderReply {
   if (reply.kind !== "applied") return reply;
   try {
-    return { ...reply, result: decodeResult(reply.result) };
+    const { index, kind, result, term } = reply;
+    return { kind, index, term, result: decodeResult(result) };
   } catch {
     return { kind: "unknown", reason: "other" };
   }

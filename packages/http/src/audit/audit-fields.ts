@@ -1,4 +1,5 @@
 /** What an audit line says about a request. H140: never a value, a header or the URL. */
+import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { withoutSecrets } from "@caucus/base";
 import { CheckedCaller, type Demand, simplify } from "@caucus/node";
@@ -9,16 +10,30 @@ import { traceFields } from "../logs/trace-context.ts";
 const RESOURCES_MAX = 128;
 const KEY_CHARACTERS_MAX = 256;
 
-/** Taken when the request arrives: a closed socket no longer knows its peer. */
-export interface Arrival {
+interface Peer {
   readonly source: string | undefined;
   readonly tls: string | undefined;
+}
+
+const peers = new WeakMap<Socket, Peer>();
+
+/** Call this when a request arrives, too: a closed socket no longer knows its peer. */
+export function peerOf(socket: Socket): Peer {
+  const known = peers.get(socket);
+  if (known !== undefined) return known;
+  const tls = (socket instanceof TLSSocket && socket.getProtocol()) || undefined;
+  const peer = { source: socket.remoteAddress, tls };
+  peers.set(socket, peer);
+  return peer;
+}
+
+export interface Arrival extends Peer {
   readonly atMs: number;
 }
 
 export function arrivalOf({ raw: { socket } }: FastifyRequest): Arrival {
-  const tls = (socket instanceof TLSSocket && socket.getProtocol()) || undefined;
-  return { source: socket.remoteAddress, tls, atMs: performance.now() };
+  const { source, tls } = peerOf(socket);
+  return { source, tls, atMs: performance.now() };
 }
 
 export function eventOf(

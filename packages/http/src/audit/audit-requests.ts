@@ -4,7 +4,7 @@ import { CheckedCaller, GRAVE_RIGHTS, type KeyUse } from "@caucus/node";
 import type { AuditEvent, AuditLevel, AuditLog } from "@caucus/security";
 import type { FastifyInstance, FastifyRequest, RouteOptions } from "fastify";
 import type { AccessRefusals } from "../auth/access-refusals.ts";
-import { type Arrival, arrivalOf, eventOf, keyText, resourcesOf } from "./audit-fields.ts";
+import { type Arrival, arrivalOf, eventOf, keyText, peerOf, resourcesOf } from "./audit-fields.ts";
 
 /** Anybody can cause a refusal, so its line is kept short. */
 const REFUSED_RESOURCES_MAX = 4;
@@ -86,7 +86,9 @@ class Auditor {
     const { access = "public" } = route;
     if (access === "public") return;
     const arrived: typeof route.onRequest = (request, _reply, done) => {
-      this.#of(request);
+      // The lines about keys have no duration, and most such requests get no line at all.
+      if (access === "credential") peerOf(request.raw.socket);
+      else this.#of(request);
       done();
     };
     route.onRequest = [arrived, route.onRequest ?? []].flat();

@@ -14,7 +14,9 @@ export function metadataOf(
 }
 
 export function storedBody(key: string, record: KeyRecord): StoredBody {
-  return { key, ...textOrBase64(record.value), ...metadataOf(record) };
+  const { encoding, value } = textOrBase64(record.value);
+  const { create_revision, mod_revision, version } = metadataOf(record);
+  return { key, value, encoding, create_revision, mod_revision, version };
 }
 
 /** Names the latest revision of the store in the answers to reads. */

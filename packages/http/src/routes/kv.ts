@@ -41,7 +41,7 @@ function registerWrites(app: TypedApp, { config }: RouteContext): void {
       const put = { key: keyBytes(key), value: encodedValueBytes({ value, encoding }) };
       const { result, index, term } = await request.caller.keyValues.write(
         lease === undefined
-          ? { kind: "put", ...put }
+          ? { kind: "put", key: put.key, value: put.value }
           : {
               kind: "leased-put",
               ...put,

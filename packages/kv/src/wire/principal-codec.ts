@@ -13,7 +13,7 @@ import { readName } from "./transact-codec.ts";
 const KINDS: readonly Principal["kind"][] = ["root", "member", "token", "certificate", "jwt"];
 
 export function encodePrincipal(principal: Principal): Uint8Array {
-  const writer = new ByteWriter(32);
+  const writer = ByteWriter.pooled(32);
   writer.u8(KINDS.indexOf(principal.kind));
   if (principal.kind === "token") writer.string(principal.id);
   if ("name" in principal) {
@@ -58,5 +58,7 @@ export function readRoleNames(reader: ByteReader): readonly string[] {
   if (length > ROLES_MAX) {
     throw new DecodeError(`there must be at most ${ROLES_MAX} roles, not ${length}`);
   }
-  return Array.from({ length }, () => reader.string(NAME_BYTES_MAX));
+  const roles: string[] = [];
+  while (roles.length < length) roles.push(reader.string(NAME_BYTES_MAX));
+  return roles;
 }

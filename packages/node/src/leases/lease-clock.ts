@@ -64,7 +64,8 @@ export class LeaseClock {
     const checkpointMs = nowMs + FIRST_CHECKPOINT_MS;
     this.#due.delete(lease);
     this.#leases.set(lease, {
-      ...{ grant, ttlMs },
+      grant,
+      ttlMs,
       deadlineMs: nowMs + remainingMs,
       dueSinceMs: undefined,
       inherited: isInherited ? { sinceMs: nowMs, checkpointMs } : undefined,

@@ -107,7 +107,12 @@ export class ClusterWatch {
   }
 
   async #lookAtListed(): Promise<void> {
-    const { clock, cluster, join } = this.#parts;
+    const { clock, cluster, gossip } = this.#parts;
+    // Each call is a new connection. If a member were replaced, gossip would show that or go silent.
+    const mates = gossip().filter((node) => node.isLive && node.cluster === cluster);
+    const join = this.#parts.join.filter(
+      (listed) => !mates.some(({ rpcAddress }) => rpcAddress === listed),
+    );
     const answers = await Promise.all(join.map((address) => this.#identify(address)));
     this.#listedMs = clock.monotonicMs();
     const found = new Map<string, ClusterId>();

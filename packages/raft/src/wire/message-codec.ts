@@ -236,7 +236,7 @@ function detachEntries(entries: readonly Entry[], retainedBytes: number): readon
     copy.set(entry.data, at);
     const data = copy.subarray(at, end);
     at = end;
-    return { ...entry, data };
+    return { index: entry.index, term: entry.term, kind: entry.kind, data };
   });
 }
 

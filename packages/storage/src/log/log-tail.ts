@@ -79,7 +79,12 @@ export class LogTail {
           : { meta: batch.install.meta, generation },
       fence: {
         keep,
-        tip: { ...hardState, lastIndex: last.index, lastTerm: last.term },
+        tip: {
+          term: hardState.term,
+          vote: hardState.vote,
+          lastIndex: last.index,
+          lastTerm: last.term,
+        },
         hardStateChanged: hardState.term !== previous.term || hardState.vote !== previous.vote,
       },
     };

@@ -82,7 +82,11 @@ export function readEvents(
     to: eventsKey(Number.MAX_SAFE_INTEGER, 0),
     limit,
   });
-  return rows.map(({ key, value }) => ({ ...parseEventsKey(key), ...decodeEvents(value) }));
+  return rows.map(({ key, value }) => {
+    const { part, revision } = parseEventsKey(key);
+    const { elapsedMs, events } = decodeEvents(value);
+    return { revision, part, elapsedMs, events };
+  });
 }
 
 /**

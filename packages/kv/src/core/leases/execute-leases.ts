@@ -95,7 +95,10 @@ function grantLease(
     owner: "",
     jwtRoles: [],
   });
-  return { lease, counters: { ...counters, leases: { count: count + 1, lastGrant: grant } } };
+  return {
+    lease,
+    counters: changeCounters(counters, { leases: { count: count + 1, lastGrant: grant } }),
+  };
 }
 
 function chosenId(grant: number): bigint {
@@ -127,7 +130,7 @@ function endLease(
   state.delete(leaseKey(lease));
   changeHoldings(state, record.owner, "leases", -1);
   const after = changes.finish();
-  const leases = { ...after.leases, count: after.leases.count - 1 };
+  const leases = { count: after.leases.count - 1, lastGrant: after.leases.lastGrant };
   return done(changeCounters(after, { leases }), keys.length);
 }
 
