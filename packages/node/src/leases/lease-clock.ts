@@ -19,9 +19,10 @@ const CHECKPOINT_GROWTH = 1.6;
 
 /**
  * A lease ends this long after it was first found due. What has arrived by then is read first, for
- * example after a pause.
+ * example after a pause. One that was inherited and never renewed has had the election on top of its
+ * time, so it gets a last call only if the leader may be behind with reading.
  */
-const LAST_CALL_MS = 200;
+export const LAST_CALL_MS = 200;
 
 interface TimedLease {
   readonly grant: number;
@@ -103,13 +104,17 @@ export class LeaseClock {
     return timed === undefined ? undefined : Math.max(0, Math.ceil(timed.deadlineMs - nowMs));
   }
 
-  /** Finds the leases that are due, and returns those that need a checkpoint now, at most `limit`. */
-  look(nowMs: number, limit: number): readonly LeaseCheckpoint[] {
+  /**
+   * Finds the leases that are due, and returns those that need a checkpoint now, at most `limit`.
+   * `isCalm`: no tick was late for as long as a last call takes.
+   */
+  look(nowMs: number, limit: number, isCalm = false): readonly LeaseCheckpoint[] {
     const checkpoints: LeaseCheckpoint[] = [];
     for (const [lease, timed] of this.#leases) {
       if (timed.deadlineMs <= nowMs) {
         timed.dueSinceMs ??= nowMs;
-        if (nowMs - timed.dueSinceMs >= LAST_CALL_MS && !timed.isEnding) this.#due.add(lease);
+        const lastCallMs = isCalm && timed.inherited !== undefined ? 0 : LAST_CALL_MS;
+        if (nowMs - timed.dueSinceMs >= lastCallMs && !timed.isEnding) this.#due.add(lease);
         continue;
       }
       const { inherited } = timed;

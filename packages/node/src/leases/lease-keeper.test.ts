@@ -178,3 +178,15 @@ test("N84: an end that was not appended does not count, and is proposed again", 
   assert.equal(await leader.commit(), 1);
   assert.equal(readLease(leader.state, FIRST), undefined);
 });
+
+test("an inherited lease ends when it is due, but after a pause only once waiting renewals are read", async () => {
+  for (const pauseMs of [0, 100]) {
+    const leader = new Harness(1);
+    leader.reignAgain();
+    await leader.pass(TTL_MS);
+    leader.view.nowMs += pauseMs;
+    await leader.pass(100);
+    await leader.commit();
+    assert.equal(readLease(leader.state, FIRST) !== undefined, pauseMs > 0);
+  }
+});

@@ -25,10 +25,12 @@ import type { ProposalOutcome, RaftView, ReadOutcome, Term } from "@caucus/raft"
 import { readConfirmed } from "../read-path.ts";
 import { replyError } from "../refusals.ts";
 import { replyOfProposal } from "../write-reply.ts";
-import { type GrantedLease, LeaseClock } from "./lease-clock.ts";
+import { type GrantedLease, LAST_CALL_MS, LeaseClock } from "./lease-clock.ts";
 
 /** Looking at all leases takes 1 to 2 ms per 100,000 of them. */
 const LOOK_EVERY_MS = 100;
+/** A longer gap between two ticks means that the process was paused or busy. */
+const LATE_TICK_MS = 50;
 /** Number of leases that a new leader reads at each tick. */
 const LOADED_MAX = 2_000;
 /** N84: maximum number of ends in the log at a time, so that they don't delay the writes of clients. */
@@ -77,6 +79,9 @@ export class LeaseKeeper {
   readonly #parts: LeaseKeeperParts;
   #reign: Reign | undefined;
   #lookAtMs = 0;
+  /** Monotonic times of the last tick, and of the last one that was late. */
+  #tickedMs = Number.NEGATIVE_INFINITY;
+  #lateMs = 0;
 
   constructor(parts: LeaseKeeperParts) {
     this.#parts = parts;
@@ -87,11 +92,14 @@ export class LeaseKeeper {
     const reign = this.#current();
     if (reign === undefined) return;
     const { nowMs } = this.#parts.view();
+    const tickMs = this.#parts.clock.monotonicMs();
+    if (tickMs - this.#tickedMs > LATE_TICK_MS) this.#lateMs = tickMs;
+    this.#tickedMs = tickMs;
     if (reign.loaded !== undefined) this.#load(reign, reign.loaded);
     if (nowMs < this.#lookAtMs) return;
     this.#lookAtMs = nowMs + LOOK_EVERY_MS;
     const limit = reign.isCheckpointing ? 0 : CHECKPOINT_LEASES_MAX;
-    const checkpoints = reign.clock.look(nowMs, limit);
+    const checkpoints = reign.clock.look(nowMs, limit, tickMs - this.#lateMs >= LAST_CALL_MS);
     if (checkpoints.length > 0) void this.#checkpoint(reign, checkpoints);
     this.#end(reign);
   }
