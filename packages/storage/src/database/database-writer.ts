@@ -207,7 +207,11 @@ export function startWriterThread(
   fencePath: string,
 ): { close(): Promise<void> } {
   const start: WriterStart = { engine: database.engine, handle: database.handle, fencePath };
-  const thread = new Worker(new URL("./writer-thread.js", import.meta.url), { workerData: start });
+  const thread = new Worker(new URL("./writer-thread.js", import.meta.url), {
+    workerData: start,
+    // Nothing in the thread outlives a write, so a larger young generation would only take memory.
+    resourceLimits: { maxYoungGenerationSizeMb: 3 },
+  });
   let closing = false;
   const ended = new Promise<void>((resolve) => thread.once("exit", () => resolve()));
   thread.on("message", (reply: WriterReply) => {
