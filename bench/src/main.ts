@@ -2,6 +2,7 @@
  * `npm run bench [name …]`: prints measurements, without judging them. Without a name, it measures
  * Caucus as a product, next to etcd if that is installed.
  */
+import { benchApply } from "./apply-bench.ts";
 import { benchAttacks } from "./attacks/attack-bench.ts";
 import { type BenchRow, printRows } from "./bench-row.ts";
 import { benchFlaps, benchLocks } from "./client-bench.ts";
@@ -17,7 +18,7 @@ import { benchJunk } from "./junk-bench.ts";
 import { benchLeases } from "./lease-bench.ts";
 import { benchOverload } from "./overload-bench.ts";
 import { fillPage } from "./performance-page.ts";
-import { benchCommit, benchProduct } from "./product/product-bench.ts";
+import { benchCommit, benchFloor, benchProduct } from "./product/product-bench.ts";
 import { benchScale } from "./product/scale-bench.ts";
 import { benchRestart } from "./restart-bench.ts";
 import { benchSecured } from "./secured/secured-bench.ts";
@@ -28,6 +29,7 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<voi
   attacks: benchAttacks,
   compare: benchCommit,
   "gossip-burst": benchGossipBurst,
+  floor: benchFloor,
   page: fillPage,
   restart: benchRestart,
   scale: benchScale,
@@ -41,6 +43,7 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchRow[]>>> = {
     return [];
   },
   overload: benchOverload,
+  apply: benchApply,
   core: async () => [
     ...(await benchCore("no-op", [1, 64, 1024], 2_000)),
     ...(await benchCore("kv", [1, 64, 1024], 2_000)),

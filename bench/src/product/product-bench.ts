@@ -7,6 +7,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism, cpus } from "node:os";
 import { etcdVersion } from "@caucus/base/testing";
 import { residentMegabytes } from "../process-usage.ts";
+import { startBare } from "./bare-system.ts";
 import { startCaucus } from "./caucus-system.ts";
 import { startEtcd } from "./etcd-system.ts";
 import { htmlPage } from "./html-page.ts";
@@ -24,6 +25,14 @@ export async function benchProduct(args: readonly string[]): Promise<void> {
   await compareSystems(options, async () => [
     await startCaucus(`caucus ${ownVersion()}`),
     ...(version === undefined ? [] : [await startEtcd(`etcd ${version}`)]),
+  ]);
+}
+
+/** `npm run bench -- floor`: how much of a request is HTTP, which no change to Caucus can save. */
+export function benchFloor(args: readonly string[]): Promise<void> {
+  return compareSystems(readProductOptions(args), async () => [
+    await startCaucus("caucus"),
+    await startBare("bare Fastify, no storage", false),
   ]);
 }
 

@@ -1,20 +1,18 @@
 /** `npm run bench -- secured`: what security costs. It takes the options of the comparison with etcd. */
-import { fork } from "node:child_process";
-import { once } from "node:events";
 import { Agent } from "node:https";
 import { assert, encodeUtf8 } from "@caucus/base";
 import { authorize, demandsOf } from "@caucus/kv";
 import { CheckedCaller } from "@caucus/node";
 import { MemoryKeyValues } from "@caucus/node/testing";
-import { authorityBundle, createSecret, createToken, parseToken } from "@caucus/security";
-import { certificateFor, requestHttps } from "@caucus/security/testing";
+import { createToken, parseToken } from "@caucus/security";
+import { requestHttps } from "@caucus/security/testing";
 import { type HttpTarget, runHttpLoad } from "../http-load.ts";
 import { medianOf } from "../median.ts";
+import { startBare } from "../product/bare-system.ts";
 import { CAUCUS_REQUESTS, startCaucus, startSecuredCaucus } from "../product/caucus-system.ts";
 import { compareSystems } from "../product/product-bench.ts";
 import { readProductOptions } from "../product/product-options.ts";
 import { measureCase, type RoundsOptions, warmUp } from "../product/rounds.ts";
-import type { System } from "../product/system.ts";
 import { tableHead, tableLines } from "../product/table.ts";
 
 const FLOOD_ROUNDS = 7;
@@ -46,22 +44,6 @@ async function measureBare(rounds: RoundsOptions): Promise<void> {
   for (const system of systems) await warmUp(system, "local read");
   console.log(`\n${tableHead()}\n${tableLines(await measureCase(systems, reads, rounds))}`);
   for (const system of systems) await system.stop();
-}
-
-async function startBare(name: string, hasTls: boolean): Promise<System> {
-  const secret = createSecret();
-  const https = hasTls ? await certificateFor(secret, "127.0.0.1") : null;
-  const ca = hasTls ? await authorityBundle([secret]) : undefined;
-  const children = [1, 2, 3].map(() => fork(new URL("./bare-server.js", import.meta.url)));
-  const nodes = children.map(async (child) => {
-    child.send({ https });
-    const [port] = await once(child, "message");
-    return { host: "127.0.0.1", port, ca, pid: child.pid ?? 0 };
-  });
-  const stop = async (): Promise<void> => {
-    for (const child of children) child.disconnect();
-  };
-  return { name, nodes: await Promise.all(nodes), requests: CAUCUS_REQUESTS, startMs: 0, stop };
 }
 
 async function measureChecks(): Promise<void> {
