@@ -107,7 +107,10 @@ class SnapshotReception {
     let taken = false;
     receiver.write(chunk, (error) => {
       taken = true;
-      if (error !== undefined) return this.fail(error);
+      if (error !== undefined) {
+        this.#context.logger.warn("can't store the leader's snapshot", { why: error.message });
+        return this.fail(error);
+      }
       this.#watch();
       this.#call.resume();
     });
