@@ -11,6 +11,7 @@ import {
   withCluster,
   write,
 } from "../testing/index.ts";
+import { haveEqualHashes, MIXED_ENGINES } from "./mixed-engines.ts";
 
 /** Retries until a write is acknowledged: at first there may be no leader. */
 async function writeEventually(node: NodeProcess, key: string, value: string): Promise<void> {
@@ -129,10 +130,11 @@ async function goesOnWhileTheLeaderHangs(cluster: ProcessCluster): Promise<void>
 }
 
 test("S2-03, S3-04: three processes serve, and go on when the leader hangs, is killed or told to stop", async () => {
-  await withCluster({ ports: "shared" }, async (cluster) => {
+  await withCluster(MIXED_ENGINES, async (cluster) => {
     await servesWhatNode3Wrote(cluster);
     await goesOnWhileTheLeaderHangs(cluster);
     await goesOnWhenTheLeaderIsKilled(cluster);
     await goesOnWhenTheLeaderIsToldToStop(cluster);
+    await haveEqualHashes(cluster);
   });
 });
