@@ -11,6 +11,7 @@ const ERROR_CODES = [
   "permission_denied", // the credential is valid, but does not allow this
   "rate_limited", // this client or user asks for more than its limit; try again later
   "quota_exceeded", // a prefix or a user has as much as it may; only deleting helps
+  "disk_full", // too many voters have no room for more data; deletes and compaction go on
   "conflict", // valid, but refused in the current state (change in progress, label in use, …)
   "unsafe_change", // too few voters would respond after the change; an operator can force it
   "not_leader", // this node is not the leader and forwarding is off

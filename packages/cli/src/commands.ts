@@ -108,5 +108,6 @@ async function loadNodeCommand(): Promise<CliCommand> {
   const { createNodeCommand } = await import("./node/node-command.ts");
   const { startMember } = await import("./node/start-member.ts");
   const { startAgent } = await import("./node/start-agent.ts");
-  return createNodeCommand(startMember, startAgent);
+  const { outlastingDisk } = await import("./node/lasting-member.ts");
+  return createNodeCommand(outlastingDisk(startMember), startAgent);
 }

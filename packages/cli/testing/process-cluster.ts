@@ -23,6 +23,8 @@ export interface ProcessClusterOptions {
   readonly secret?: ClusterSecret;
   /** With `secret`: how to call the nodes instead. */
   readonly tls?: NodePlace["tls"];
+  /** Those of the first nodes. Default: temporary ones. */
+  readonly dataDirectories?: readonly string[];
   /** Further arguments of every node. */
   readonly flags?: readonly string[];
   /** Arguments of Node.js itself. */
@@ -158,7 +160,9 @@ export class ProcessCluster {
   #place(place: FurtherNode & NodeAddresses): NodeProcess {
     const secured = this.#tls === undefined ? [] : ["--secret-file", this.secretFile];
     const node = new NodeProcess({
-      dataDirectory: join(this.#directory, `data-${this.#nodes.length + 1}`),
+      dataDirectory:
+        this.#options.dataDirectories?.[this.#nodes.length] ??
+        join(this.#directory, `data-${this.#nodes.length + 1}`),
       nodeOptions: this.#options.nodeOptions ?? [],
       tls: this.#tls,
       ...place,

@@ -5,3 +5,4 @@ export type { GrpcConnections, HttpAddress, HttpServerOptions } from "./options.
 export type { RateLimit } from "./rate-limit.ts";
 export type { HttpServer } from "./server.ts";
 export { createHttpServer } from "./server.ts";
+export { startStandbyServer } from "./standby-server.ts";

@@ -89,7 +89,7 @@ export function installSniffer(server: Server, options: SnifferOptions): (socket
  * three bytes. The socket is then paused, and its bytes are put back. If it ends or fails before it
  * is handed over, it is destroyed.
  */
-function sniff(
+export function sniff(
   socket: Socket,
   timeoutMs: number,
   tell: (isHttp2: boolean, bytes: Buffer, handOver: () => boolean) => void,

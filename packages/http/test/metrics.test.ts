@@ -17,6 +17,9 @@ const COUNTS: NodeCounts = {
   watches: { open: 21, behind: 22 },
   clockErrorMs: -7_000,
   isDataSuspect: true,
+  disk: undefined,
+  isRefusingPuts: false,
+  putsRefused: 0,
   comparedRevision: 23,
   connectionsSlowed: 8,
   connections: {

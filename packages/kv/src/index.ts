@@ -145,6 +145,7 @@ export { CLAIM_VALUE_BYTES_MAX, LOCK_NAME_BYTES_MAX } from "./core/locks/lock-co
 export { type LockReading, readLock } from "./core/locks/lock-holder.ts";
 export { claimKey, claimRange } from "./core/locks/lock-queue.ts";
 export { PAUSED_LABELS_MAX, readMembershipPolicy } from "./core/membership-policy.ts";
+export { needsRoom } from "./core/needs-room.ts";
 export { PendingState } from "./core/pending-state.ts";
 export type { CommandResult, ExecutedResult, RefusedResult } from "./core/result.ts";
 export {

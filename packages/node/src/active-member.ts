@@ -1,11 +1,12 @@
 import type { StateStore } from "@caucus/kv";
 import type { NodeCalls } from "@caucus/rpc";
-import type { IdentityStore } from "@caucus/storage";
+import type { DiskSpace, IdentityStore } from "@caucus/storage";
 import type { AppliedWaits } from "./applied-waits.ts";
 import { Autopilot } from "./autopilot/autopilot.ts";
 import type { AutopilotLimits } from "./autopilot/autopilot-options.ts";
 import { type DigestRequest, digestKeys } from "./backup/key-digest.ts";
 import type { Deadlines } from "./deadlines.ts";
+import { DiskKeeper } from "./disk/disk-keeper.ts";
 import type { GossipedNode } from "./gossip-service.ts";
 import { HistoryComparison } from "./history/history-comparison.ts";
 import { HistoryKeeper } from "./history/history-keeper.ts";
@@ -44,6 +45,7 @@ export interface ActiveMember {
   readonly time: LeaderTime;
   readonly clocks: ClockWatch;
   readonly leases: LeaseKeeper;
+  readonly disk: DiskKeeper;
 }
 
 export interface ActiveMemberParts {
@@ -54,6 +56,7 @@ export interface ActiveMemberParts {
   /** The newest state level that this node accepts. */
   readonly stateLevel: number;
   readonly identity: IdentityStore;
+  readonly space: DiskSpace | undefined;
   readonly join: readonly string[];
   readonly joiner: Joiner;
   /**
@@ -85,9 +88,12 @@ export function createActiveMember(context: NodeContext, parts: ActiveMemberPart
     },
     dateMs: () => clocks.dateMs(),
   });
+  const { reachableMs } = limits;
+  const disk = new DiskKeeper({ ...context, raft, reachableMs, state, space: parts.space });
   const writes = new WritePath({
     ...{ applied, calls, clock, deadlines, routing, stalls, stateLevel, whyRefused },
     stamps: () => time.stamps(),
+    whyNoRoom: (data) => disk.leader.refusalOf(data),
     refused: (why) => raft.driver.refused(undefined, why),
     propose: (data, deadlineMs, done) => raft.driver.propose(data, deadlineMs, done),
   });
@@ -101,7 +107,7 @@ export function createActiveMember(context: NodeContext, parts: ActiveMemberPart
   const level = new LevelKeeper({ ...context, raft, state, stateLevel, writes });
   const neededLevel = (): number => level.needed;
   return {
-    ...{ raft, applied, routing, writes, time, clocks, leases, level },
+    ...{ raft, applied, routing, writes, time, clocks, leases, level, disk },
     history: new HistoryKeeper({ ...context, raft, state, time, writes }),
     comparison: new HistoryComparison({ ...context, raft, slices, state }),
     digestKeys: (request) =>
@@ -109,6 +115,7 @@ export function createActiveMember(context: NodeContext, parts: ActiveMemberPart
     autopilot: new Autopilot({
       ...context,
       ...{ gossip, limits, neededLevel, raft, state, transport, writes },
+      diskLines: (asker) => disk.leader.explain(asker),
     }),
     joinLoop: new JoinLoop({
       ...context,
@@ -132,6 +139,7 @@ export function createActiveMember(context: NodeContext, parts: ActiveMemberPart
 export function runningLoops({
   clocks,
   level,
+  disk,
   history,
   comparison,
   autopilot,
@@ -141,6 +149,7 @@ export function runningLoops({
 }: ActiveMember): Promise<void>[] {
   return [
     clocks.run(),
+    disk.run(),
     joinLoop.run(),
     watch.run(),
     scout.run(),

@@ -12,7 +12,9 @@ import {
   type Member,
   REMOVED_KEYS_MAX,
 } from "@caucus/raft";
+import { DISK_STATES } from "@caucus/storage";
 import type { DigestRequest } from "./backup/key-digest.ts";
+import type { DiskOrders, DiskReport } from "./disk/disk-rules.ts";
 import type {
   ComparedHashes,
   ComparedSpan,
@@ -57,6 +59,7 @@ export interface AdminCalls {
   readonly "compare-history": Call<HashReport, ComparedHashes>;
   /** The only call that any member answers. */
   readonly "digest-keys": Call<DigestRequest, { readonly digest: string }>;
+  readonly "report-disk": Call<DiskReport, DiskOrders>;
 }
 
 /** The time to live of each lease in ms; 0 if it does not exist. */
@@ -84,6 +87,10 @@ const address: Field = {
 const lease: Field = {
   allowed: "the id of a lease as text",
   accepts: (value) => typeof value === "string" && parseLeaseId(value) !== undefined,
+};
+const diskState: Field = {
+  allowed: `one of ${DISK_STATES.join(", ")}`,
+  accepts: (value) => DISK_STATES.some((state) => state === value),
 };
 const keys = (countMax: number): Field => listOf("keys", key, countMax);
 const texts: Field = listOf("strings", text, 1_000);
@@ -149,6 +156,10 @@ const FIELDS: {
   "digest-keys": {
     request: { cluster: key, revision: index, from: text, to: optional(text) },
     result: { digest: sha256 },
+  },
+  "report-disk": {
+    request: { key, state: diskState },
+    result: { mustFollow: flag, neededAfter: index },
   },
   "compare-history": {
     request: { key, span: optional(objectOf("a span of revisions", span)), hash: optional(hash) },

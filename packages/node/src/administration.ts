@@ -171,6 +171,7 @@ const RUNNERS: Runners = {
   "lease-time": async (active, { lease }) => {
     return { remainingMs: active.leases.remainingMs(BigInt(lease)) };
   },
+  "report-disk": async ({ disk }, report) => disk.answer(report),
   "compare-history": async ({ comparison }, report) => comparison.answer(report),
   "digest-keys": async ({ digestKeys }, request) => ({ digest: await digestKeys(request) }),
 };

@@ -105,7 +105,7 @@ export class ClusterNode implements RunningNode {
     this.slices = slices;
     const { watchesMax } = config;
     const watches = createNodeWatches({ clock, lifecycle, runtime, slices, state, watchesMax });
-    this.metrics = new NodeMeter(storage.meter, active, rpc, watches);
+    this.metrics = new NodeMeter(storage, active, rpc, watches);
     this.#surrender = new Surrender({
       ...context,
       ...{ identity, storage, state, dataDirectory },
@@ -345,6 +345,7 @@ export class ClusterNode implements RunningNode {
       waitsFor: this.#bootstrap.waitsFor,
       openRequest: refusal?.message ?? active?.joinLoop.open,
       isRemoved: active?.joinLoop.isRemoved === true,
+      isPaused: active?.disk.isPaused === true,
       otherCluster: active?.watch.otherCluster,
       yields: this.#surrender.advice,
       warnings: this.#warnings(),
@@ -352,7 +353,11 @@ export class ClusterNode implements RunningNode {
   }
 
   #warnings(): readonly string[] {
-    const own = [this.#active?.clocks.warning, this.#active?.comparison.warning];
+    const own = [
+      this.#active?.clocks.warning,
+      this.#active?.comparison.warning,
+      this.#active?.disk.warning,
+    ];
     return [...(this.gossip?.warnings() ?? []), ...own.filter((warning) => warning !== undefined)];
   }
 }

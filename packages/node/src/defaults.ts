@@ -20,11 +20,14 @@ export interface NodeLimits {
   readonly gossipLookMs: number;
   /** Maximum number of open watches. */
   readonly watchesMax: number;
+  /** Room that is set aside for when the disk is full; 0 chooses it by the size of the disk. */
+  readonly diskReserveBytes: number;
 }
 
 export const NODE_OPTIONS: NumberOptions<NodeLimits> = {
   gossipLookMs: { default: 3_000, min: 0, max: 600_000, unit: "ms" },
   watchesMax: { default: 10_000, max: 1_000_000, unit: "watches" },
+  diskReserveBytes: { default: 0, min: 0, unit: "bytes" },
 };
 
 /** The name of the gossip cluster unless another is given. */

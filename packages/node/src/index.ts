@@ -86,8 +86,16 @@ export {
   memberOf,
   memberWithLabel,
 } from "@caucus/raft";
-export type { TableFilesLimit } from "@caucus/storage";
-export { isDataDirectory, makeDirectory, syncDirectory } from "@caucus/storage";
+export type { DiskReading, TableFilesLimit } from "@caucus/storage";
+export {
+  DISK_STATES,
+  diskRefusal,
+  isDataDirectory,
+  makeDirectory,
+  makeWritable,
+  refuseStrayFiles,
+  syncDirectory,
+} from "@caucus/storage";
 export type { AccessControl } from "./auth/access-control.ts";
 export {
   type Caller,

@@ -26,6 +26,7 @@ import { Administration } from "./administration.ts";
 import { ownDiskLines } from "./autopilot/explanation.ts";
 import { checkedCommand } from "./checked-command.ts";
 import type { Deadlines } from "./deadlines.ts";
+import { PAUSED } from "./disk/disk-words.ts";
 import type {
   Explanation,
   HistoryReading,
@@ -336,7 +337,7 @@ export class MemberService implements KvService {
     // The timeout starts now, not when the request arrived: a late read does no harm.
     const deadlineMs = requestDeadline(this.#parts.clock.monotonicMs(), timeoutMs);
     const { slices } = this.#parts;
-    const { raft, joinLoop } = this.#require(undefined);
+    const { disk, raft, joinLoop } = this.#require(undefined);
     const read = (): Promise<T> =>
       slices.call(of, () => {
         // Check again when the turn comes: the node may have stopped in the meantime.
@@ -346,6 +347,7 @@ export class MemberService implements KvService {
     const isFreshEnough = maxStaleMs === undefined || this.#reads.isWithin(maxStaleMs);
     if (consistency === "local" && isFreshEnough) return read();
     if (joinLoop.isRemoved) throw new CaucusError("unavailable", REMOVED);
+    if (disk.isPaused) throw new CaucusError("unavailable", PAUSED);
     const confirm = raft.driver.read.bind(raft.driver);
     return this.#reads.confirmed(confirm, deadlineMs, read, options.trace);
   }

@@ -1,5 +1,5 @@
 import { type EntryStages, type LogIndex, memberOf } from "@caucus/raft";
-import type { StorageMeter } from "@caucus/storage";
+import type { OpenedStorage } from "@caucus/storage";
 import type { ActiveMember } from "./active-member.ts";
 import type { NodeCounts, NodeMetrics, NodeObserver, PeerInflight } from "./node-metrics.ts";
 import type { NodeRpc } from "./node-rpc.ts";
@@ -8,7 +8,7 @@ import type { WatchHub } from "./watch/watch-hub.ts";
 
 /** Gathers the counters of Raft, rpc and storage. */
 export class NodeMeter implements NodeMetrics {
-  readonly #storage: StorageMeter | undefined;
+  readonly #storage: Pick<OpenedStorage, "meter" | "space">;
   readonly #active: () => ActiveMember | undefined;
   readonly #rpc: Pick<NodeRpc, "connections" | "connectionsSlowed">;
   readonly #watches: Pick<WatchHub, "counts">;
@@ -16,7 +16,7 @@ export class NodeMeter implements NodeMetrics {
 
   /** `active` returns undefined while the node belongs to no cluster. */
   constructor(
-    storage: StorageMeter | undefined,
+    storage: Pick<OpenedStorage, "meter" | "space">,
     active: () => ActiveMember | undefined,
     rpc: Pick<NodeRpc, "connections" | "connectionsSlowed">,
     watches: Pick<WatchHub, "counts">,
@@ -37,13 +37,16 @@ export class NodeMeter implements NodeMetrics {
       clockErrorMs: active?.clocks.errorMs ?? 0,
       isDataSuspect: active?.comparison.isSuspect === true,
       comparedRevision: active?.comparison.comparedRevision ?? 0,
+      disk: this.#storage.space?.reading,
+      isRefusingPuts: active?.disk.leader.isRefusing === true,
+      putsRefused: active?.disk.leader.refusedCount ?? 0,
       connectionsSlowed: this.#rpc.connectionsSlowed,
-      storage: this.#storage?.counts(),
+      storage: this.#storage.meter?.counts(),
     };
   }
 
   async diskBytes(): Promise<number> {
-    return (await this.#storage?.diskBytes()) ?? 0;
+    return (await this.#storage.meter?.diskBytes()) ?? 0;
   }
 
   stages(index: LogIndex | undefined, ageMsMax: number): EntryStages | undefined {
@@ -52,7 +55,7 @@ export class NodeMeter implements NodeMetrics {
 
   observe(observer: NodeObserver): void {
     this.#observer = observer;
-    this.#storage?.observe((durationMs) => observer.synced(durationMs));
+    this.#storage.meter?.observe((durationMs) => observer.synced(durationMs));
   }
 
   /** Called by the Raft driver. */

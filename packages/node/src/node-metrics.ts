@@ -1,6 +1,6 @@
 import type { DriverCounts, EntryStages, LogIndex } from "@caucus/raft";
 import type { RpcConnectionCounts } from "@caucus/rpc";
-import type { StorageCounts } from "@caucus/storage";
+import type { DiskReading, StorageCounts } from "@caucus/storage";
 import type { WatchCounts } from "./watch/watch-hub.ts";
 
 /** Receives timings, once per batch and never per entry. Callbacks must return quickly. */
@@ -39,6 +39,10 @@ export interface NodeCounts {
   readonly connectionsSlowed: number;
   /** Undefined when nothing is stored on disk. */
   readonly storage: StorageCounts | undefined;
+  readonly disk: DiskReading | undefined;
+  /** Whether this node leads, and refuses writes that add data because disks are full. */
+  readonly isRefusingPuts: boolean;
+  readonly putsRefused: number;
 }
 
 /** Counters and timings of a node that takes part in Raft, ready to be published. */

@@ -28,6 +28,9 @@ import {
 import { NODE_OPTIONS, type NodeLimits } from "./defaults.ts";
 import type { GossipOptions } from "./gossip/start-gossip.ts";
 
+/** A smaller reserve would not even hold one large write. */
+const RESERVE_BYTES_MIN = 8 * 1024 * 1024;
+
 /** Options of one node. Addresses are `host:port`, already resolved and checked. */
 export interface NodeOptions {
   /** The number given as `--id`: a positive safe integer, unique in the cluster. */
@@ -62,6 +65,8 @@ export interface NodeOptions {
   readonly gossipLookMs?: number | undefined;
   /** Maximum number of open watches. Default 10,000. */
   readonly watchesMax?: number | undefined;
+  /** Room that is set aside for when the disk is full. Default 0: chosen by the size of the disk. */
+  readonly diskReserveBytes?: number | undefined;
   /** Default: {@link AUTOPILOT_OPTIONS}. */
   readonly autopilot?: Partially<AutopilotConfig> | undefined;
   /** Default: {@link RAFT_OPTIONS}. */
@@ -130,6 +135,10 @@ export function resolveNodeConfig(options: NodeOptions): NodeConfig {
     problems.add("dataDirectory", dataDirectory, "a path unless storage is memory");
   }
   const numbers = problems.numbers(NODE_OPTIONS, pickDeclared(NODE_OPTIONS, options));
+  const { diskReserveBytes } = numbers;
+  if (diskReserveBytes > 0 && diskReserveBytes < RESERVE_BYTES_MIN) {
+    problems.add("diskReserveBytes", diskReserveBytes, `0, or at least ${RESERVE_BYTES_MIN}`);
+  }
   const autopilot = problems.numbers(AUTOPILOT_OPTIONS, options.autopilot);
   const raft = resolveRaftConfig(options.raft ?? {}, problems);
   const raftDriver = resolveRaftDriverConfig(options.raftDriver ?? {}, problems);

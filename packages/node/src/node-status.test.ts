@@ -40,6 +40,7 @@ const READY: StatusView = {
   waitsFor: "it belongs to no cluster",
   openRequest: undefined,
   isRemoved: false,
+  isPaused: false,
   otherCluster: undefined,
   poison: undefined,
   yields: undefined,

@@ -10,6 +10,7 @@ import {
   type MemberKey,
   type RaftStatus,
 } from "@caucus/raft";
+import { PAUSED } from "./disk/disk-words.ts";
 import type { NodeRole, NodeStatus, PeerStatus, Readiness } from "./kv-service.ts";
 import { historyStatus } from "./state-reads.ts";
 
@@ -33,6 +34,8 @@ export interface StatusView {
   readonly openRequest: string | undefined;
   /** Whether the node was permanently removed from its cluster. */
   readonly isRemoved: boolean;
+  /** Whether the node takes no entries, because its disk is full. */
+  readonly isPaused: boolean;
   /** A sentence about another cluster in sight. */
   readonly otherCluster: string | undefined;
   readonly poison: Error | undefined;
@@ -108,6 +111,7 @@ function reasonsOf(view: StatusView): string[] {
       `this node does not vote yet: it will replace the voter with its label, ${self.label}`,
     );
   }
+  if (view.isPaused) reasons.push(PAUSED);
   if (view.leader === undefined) reasons.push("no leader is known");
   else if (!raft.lag.isCaughtUp) reasons.push(describeLag(raft));
   if (raft.diskWaitMs >= HANGING_DISK_MS) {

@@ -6,6 +6,7 @@ import { type ActiveMember, createActiveMember, runningLoops } from "./active-me
 import { AppliedWaits } from "./applied-waits.ts";
 import { bootstrapLog, type InitialSettings } from "./bootstrap/bootstrap-log.ts";
 import type { Deadlines } from "./deadlines.ts";
+import { withinRoom } from "./disk/snapshot-room.ts";
 import type { GossipedNode } from "./gossip-service.ts";
 import { introduce } from "./introduction.ts";
 import type { Joiner } from "./join/joiner.ts";
@@ -114,7 +115,10 @@ export class Participation {
     const transport = rpc.openTransport({ member: self, cluster, startCounter }, (key) =>
       raft.driver.reportDown(key),
     );
-    const applied = new AppliedWaits(deadlines, () => raft.isDiskHanging());
+    const applied = new AppliedWaits(
+      deadlines,
+      (): boolean => raft.isDiskHanging() || active.disk.isPaused,
+    );
     const raft: RaftMember = new RaftMember({
       ...{ self, cluster, startCounter, logStore, stateStore, stateLevel, transport, logger },
       ...{ committed, runtime },
@@ -133,6 +137,7 @@ export class Participation {
       ...{ raft, transport, applied, deadlines, identity, stateLevel, gossip, join, joiner },
       ...{ limits, slices, stalls },
       state: stateStore,
+      space: storage.space,
       identify: this.#identify,
       whyRefused: () => lifecycle.whyRefused(),
       yieldTo: (to, members) => this.#yieldTo(to, members),
@@ -145,7 +150,7 @@ export class Participation {
 
   /** N16: Raft starts here and nowhere else. */
   #beginRaft(active: ActiveMember): void {
-    const { lifecycle, rpc, surrender, ticker } = this.#parts;
+    const { context, lifecycle, rpc, storage, surrender, ticker } = this.#parts;
     if (lifecycle.life.kind !== "returning") return;
     lifecycle.enter({ kind: "member", active });
     this.#changed();
@@ -156,7 +161,8 @@ export class Participation {
       active.time.look();
       active.leases.tick();
     });
-    rpc.setPeerHandler(active.raft.driver);
+    const { driver } = active.raft;
+    rpc.setPeerHandler(storage.space ? withinRoom(driver, storage.space, context.clock) : driver);
     if (surrender.yielding !== undefined) this.#yield(active);
     for (const loop of runningLoops(active)) lifecycle.background(loop);
   }

@@ -7,6 +7,7 @@ import { assertNever, CaucusError } from "@caucus/base";
 import type { RefusedResult, RevisionProblem } from "@caucus/kv";
 import type { ChangeOutcome, Doubt, ReadOutcome, TransferOutcome } from "@caucus/raft";
 import type { WriteDoubt, WriteRefusal, WriteReply } from "@caucus/rpc";
+import { PUTS_REFUSED } from "./disk/disk-words.ts";
 
 /** A leader's reply to a write, unless the write was applied. */
 export type FailedReply = Exclude<WriteReply<never>, { readonly kind: "applied" }>;
@@ -58,6 +59,8 @@ function refusalError(reason: WriteRefusal, who: string): CaucusError {
         `the version of the leader, ${who}, does not support this command`,
         { ...NOT_APPLIED, reason: "state_level" },
       );
+    case "disk-full":
+      return new CaucusError("disk_full", PUTS_REFUSED, NOT_APPLIED);
     case "unreachable":
       return new CaucusError("unavailable", `the leader, ${who}, can't be reached`, NOT_APPLIED);
     case "other": {

@@ -37,7 +37,15 @@ async function openConfigured(
   const { dataDirectory, label, storage, tableFiles } = config;
   if (storage === "memory") return openMemoryStorage({ label });
   const directory = dataDirectory ?? ".";
-  return await openStorage({ directory, engine: storage, label, onPoisoned, tableFiles });
+  const reserveBytes = config.diskReserveBytes;
+  return await openStorage({
+    directory,
+    engine: storage,
+    label,
+    onPoisoned,
+    reserveBytes,
+    tableFiles,
+  });
 }
 
 /** The real world: this process and the machine it runs on. */

@@ -10,7 +10,7 @@
 import { assertNever, CaucusError, type Clock, type ErrorCode } from "@caucus/base";
 import { type CommandResult, type LeaderStamps, objectionToCommand, wrapCommand } from "@caucus/kv";
 import type { Member, ProposalOutcome } from "@caucus/raft";
-import type { ForwardedReply, ForwardedWrite, NodeCalls } from "@caucus/rpc";
+import type { ForwardedReply, ForwardedWrite, NodeCalls, WriteRefusal } from "@caucus/rpc";
 import type { AppliedWaits } from "./applied-waits.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { LARGE_WRITE_BYTES, LargeWrites, WAITING_BYTES_MAX } from "./large-writes.ts";
@@ -59,6 +59,8 @@ export interface WritePathParts {
   readonly stateLevel: number;
   /** Counts and logs something that another member should not have sent. */
   readonly refused: (why: string) => void;
+  /** N150: why the disks have no room for this command; nearly always undefined. */
+  readonly whyNoRoom: (data: Uint8Array) => WriteRefusal | undefined;
   /** The leader's timestamps for an entry that is being appended now. */
   readonly stamps: () => LeaderStamps;
   readonly routing: LeaderRouting;
@@ -210,6 +212,11 @@ export class WritePath {
     const { clock, propose, stamps } = this.#parts;
     if (clock.monotonicMs() >= deadlineMs) {
       done({ kind: "refused", reason: "late" });
+      return;
+    }
+    const reason = this.#parts.whyNoRoom(data);
+    if (reason !== undefined) {
+      done({ kind: "refused", reason });
       return;
     }
     const envelope = wrapCommand(data, stamps(), principal);

@@ -78,5 +78,7 @@ function mayBeSentAgain(reply: FailedReply, leader: number | undefined): boolean
   // Another node could still accept the write, but this node is stopping. Only the client can send
   // the write there.
   if (reply.reason === "stopping") return leader !== undefined;
-  return reply.reason !== "late" && reply.reason !== "not-understood";
+  return (
+    reply.reason !== "late" && reply.reason !== "not-understood" && reply.reason !== "disk-full"
+  );
 }

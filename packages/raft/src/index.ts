@@ -26,6 +26,7 @@ export type { MembershipChange } from "./core/membership/membership-change.ts";
 export { leaveJoint, planChange } from "./core/membership/plan-change.ts";
 export type { Message, MessageKind, ReadContext } from "./core/message.ts";
 export type { Output, PersistBatch } from "./core/output.ts";
+export { quorumValue } from "./core/quorum/joint.ts";
 export { Raft } from "./core/raft.ts";
 export type { RaftConfig, RaftOptions } from "./core/raft-config.ts";
 export { RAFT_DEFAULTS, resolveRaftConfig } from "./core/raft-config.ts";

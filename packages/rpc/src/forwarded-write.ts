@@ -30,6 +30,8 @@ export type WriteRefusal =
   | "stopping"
   /** The leader can't read or apply the command. */
   | "not-understood"
+  /** The command adds data, and too many voters have no room for it. */
+  | "disk-full"
   /** Reported by the sending node itself: the write never left it. */
   | "unreachable"
   /** A reason that only a newer version knows. */
@@ -83,6 +85,7 @@ const REFUSALS = {
   SUPERSEDED: "superseded",
   STOPPING: "stopping",
   NOT_UNDERSTOOD: "not-understood",
+  DISK_FULL: "disk-full",
 } as const satisfies Record<ForwardedReplyRefusal, WriteRefusal>;
 
 const DOUBTS = {

@@ -9,6 +9,7 @@ const STATUS_OF_CODE: Readonly<Record<ErrorCode, status>> = {
   unauthenticated: status.UNAUTHENTICATED,
   permission_denied: status.PERMISSION_DENIED,
   rate_limited: status.RESOURCE_EXHAUSTED,
+  disk_full: status.RESOURCE_EXHAUSTED,
   quota_exceeded: status.RESOURCE_EXHAUSTED,
   conflict: status.ABORTED,
   unsafe_change: status.FAILED_PRECONDITION,

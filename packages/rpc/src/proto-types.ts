@@ -245,7 +245,8 @@ export type ForwardedReplyRefusal =
   | "HANDING_OVER"
   | "SUPERSEDED"
   | "STOPPING"
-  | "NOT_UNDERSTOOD";
+  | "NOT_UNDERSTOOD"
+  | "DISK_FULL";
 
 export type ForwardedReplyDoubt =
   | "OTHER_DOUBT"

@@ -109,9 +109,17 @@ const WRITE_REPLIES: readonly ForwardedReply[] = [
   { kind: "not-leader" },
   { kind: "overloaded", limit: "64 proposals" },
   { kind: "overloaded", limit: "" },
-  ...(["late", "handing-over", "superseded", "stopping", "not-understood", "other"] as const).map(
-    (reason) => ({ kind: "refused", reason }) as const,
-  ),
+  ...(
+    [
+      "late",
+      "handing-over",
+      "superseded",
+      "stopping",
+      "not-understood",
+      "disk-full",
+      "other",
+    ] as const
+  ).map((reason) => ({ kind: "refused", reason }) as const),
   ...(["not-committed", "not-applied", "skipped", "stopped", "other"] as const).map(
     (reason) => ({ kind: "unknown", reason }) as const,
   ),

@@ -8,6 +8,8 @@ export interface DataDirectory {
   readonly fence: string;
   /** Directory of the engine. Its lock guards the whole data directory. */
   readonly database: string;
+  readonly reserve: string;
+  readonly reserveInodes: string;
 }
 
 export function dataDirectory(root: string): DataDirectory {
@@ -16,6 +18,8 @@ export function dataDirectory(root: string): DataDirectory {
     identity: join(root, "identity"),
     fence: join(root, "fence"),
     database: join(root, "db"),
+    reserve: join(root, "reserve"),
+    reserveInodes: join(root, "reserve-inodes"),
   };
 }
 

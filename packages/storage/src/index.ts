@@ -21,6 +21,8 @@ export {
 } from "./memory/open-memory-storage.ts";
 export { FIRST_GENERATION, StorageImage } from "./memory/storage-image.ts";
 export type {
+  DiskReading,
+  DiskSpace,
   EngineChoice,
   EngineName,
   OpenedStorage,
@@ -28,6 +30,10 @@ export type {
   StorageMeter,
 } from "./ports.ts";
 export { isDataDirectory } from "./recognize-data.ts";
+export type { DiskState } from "./space/disk-state.ts";
+export { DISK_STATES, isShortOfRoom } from "./space/disk-state.ts";
+export { makeWritable } from "./space/make-writable.ts";
+export { diskRefusal } from "./storage-failure.ts";
 export type {
   FenceStep,
   Journal,
@@ -36,3 +42,4 @@ export type {
   StorageWrite,
 } from "./storage-write.ts";
 export { isSynced } from "./storage-write.ts";
+export { refuseStrayFiles } from "./stray-files.ts";

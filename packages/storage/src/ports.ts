@@ -1,6 +1,7 @@
 import type { StateStore } from "@caucus/kv";
 import type { LogStore } from "@caucus/raft";
 import type { IdentityStore } from "./identity.ts";
+import type { DiskRoom, DiskState } from "./space/disk-state.ts";
 
 export type EngineName = "rocksdb" | "lmdb";
 
@@ -32,6 +33,30 @@ export interface StorageMeter {
   observe(synced: (durationMs: number) => void): void;
 }
 
+export interface DiskReading {
+  readonly state: DiskState;
+  /** Whether the disk is full, or writes could fill it within a second. */
+  readonly isNearlyFull: boolean;
+  /** What there is least of. */
+  readonly lacks: "space" | "inodes" | "quota";
+  readonly sizeBytes: number;
+  /** Includes free room inside the engine's files, but not the reserve. */
+  readonly free: DiskRoom;
+  /** How much of the reserve is allocated. */
+  readonly reserveBytes: number;
+  readonly reserveTargetBytes: number;
+}
+
+/** The room on a storage's disk. It has no timer of its own. */
+export interface DiskSpace {
+  /** As of the last look. */
+  readonly reading: DiskReading;
+  /** Measures again, and adds to the reserve or gives it up. Never rejects. */
+  look(): Promise<void>;
+  /** Makes the engine begin to free the room of deleted records. Costly: only for a full disk. */
+  reclaim(): void;
+}
+
 /** A member's storage, opened and owned by this process. */
 export interface OpenedStorage {
   readonly kind: EngineName | "memory";
@@ -40,6 +65,8 @@ export interface OpenedStorage {
   readonly stateStore: StateStore;
   /** Undefined if the storage has no disk. */
   readonly meter?: StorageMeter | undefined;
+  /** Undefined if the storage has no disk. */
+  readonly space?: DiskSpace | undefined;
   /**
    * Saves a text file for operators next to the data, either completely or not at all. Never
    * overwrites an existing file. Returns the path. Undefined if the storage has no disk.

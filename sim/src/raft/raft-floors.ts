@@ -21,6 +21,8 @@ export const RAFT_FLOORS = {
   "failed fsync": 4,
   "slow disk": 170,
   "hanging disk": 80,
+  "full disk": 50,
+  "full disks at rest": 20,
   "everybody paused at rest": 99,
   "leader's disk hangs at rest": 18,
   "clock drift": 170,

@@ -145,6 +145,22 @@ const REPLICATION: readonly Mutant[] = [
 
 const DISKS: readonly Mutant[] = [
   mutant(
+    "full disk takes entries while paused",
+    raft("core/roles/follower", "if (raft.fullDisks.isPaused)", "if (false)"),
+  ),
+  mutant(
+    "full disk campaigns like any other",
+    raft("core/roles/election", "if (letsOthersGoFirst(raft))", "if (false)"),
+  ),
+  mutant(
+    "full disk never campaigns",
+    raft("core/roles/election", "electionTimeouts <= FULL_DISK_TIMEOUTS", "true"),
+  ),
+  mutant(
+    "full disk chosen as successor",
+    raft("core/roles/transfer", "!raft.fullDisks.members.has(key)", "true"),
+  ),
+  mutant(
     "leader with a hanging disk leads on",
     raft("core/roles/hanging-disk", "if (transferee !== undefined)", "if (false)"),
   ),

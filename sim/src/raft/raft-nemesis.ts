@@ -59,6 +59,7 @@ export class RaftNemesis {
       machine.clock.setRate(1);
       machine.disk.slowness = 1;
       machine.disk.resume();
+      machine.node?.setFullDisks([], false);
       machine.diskOptions = { ...machine.diskOptions, failureRate: 0 };
     }
   }
@@ -94,6 +95,7 @@ export class RaftNemesis {
       { intervalMs: intervals.clockDriftMs, strike: () => this.#drift() },
       { intervalMs: intervals.slowDiskMs, strike: () => this.#slowDisk() },
       { intervalMs: intervals.hangingDiskMs, strike: () => this.#hangDisk() },
+      { intervalMs: intervals.fullDiskMs, strike: () => this.#fillDisks() },
       { intervalMs: intervals.forgetMs, strike: () => this.#forget() },
       { intervalMs: intervals.wipeMs, strike: () => this.#wipe() },
       { intervalMs: intervals.membershipMs, strike: () => operator.changeMembership() },
@@ -227,6 +229,18 @@ export class RaftNemesis {
     this.#world.trace.record("fault", label, 4, Math.floor(hangsMs), `disk hangs ${hangsMs} ms`);
     disk.hang();
     this.#after(hangsMs, () => disk.resume());
+  }
+
+  /** Tells one node that its disk and some others are full. Nodes need not agree on that. */
+  #fillDisks(): void {
+    const { counters, machines, options, trace } = this.#world;
+    const { key, label, node } = this.#dice.pick(machines);
+    const others = machines.filter(() => this.#dice.chance(0.3)).map((other) => other.key);
+    const fullMs = this.#dice.exponential(options.raft.electionTimeoutMs * 3);
+    counters.add("full disk");
+    trace.record("fault", label, 5, Math.floor(fullMs), `disk is full ${fullMs} ms`);
+    node?.setFullDisks([key, ...others], this.#dice.chance(0.7));
+    this.#after(fullMs, () => node?.setFullDisks([], false));
   }
 
   /** Makes a disk silently lose some fsynced records, which the fence must detect. */

@@ -19,6 +19,7 @@ export interface RaftFaultIntervals {
   readonly clockDriftMs: number;
   readonly slowDiskMs: number;
   readonly hangingDiskMs: number;
+  readonly fullDiskMs: number;
   readonly forgetMs: number;
   readonly wipeMs: number;
   readonly membershipMs: number;
@@ -188,6 +189,7 @@ function drawFaults(dice: Dice, electionTimeoutMs: number): RaftFaultIntervals {
     membershipMs: often(0.7, 0.5, 6),
     transferMs: often(0.4, 1, 8),
     compactionMs: often(0.5, 0.3, 6),
+    fullDiskMs: often(0.3, 3, 15),
   };
 }
 

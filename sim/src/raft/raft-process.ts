@@ -69,6 +69,7 @@ export class RaftProcess implements ObservedNode, WatchableNode {
   readonly #watches: WatchHub;
   readonly machine: RaftHost;
   status: ObservedStatus;
+  isPaused = false;
   readonly #world: RaftWorld;
   readonly #session: DiskSession;
   readonly #loop: EventLoop;
@@ -122,6 +123,11 @@ export class RaftProcess implements ObservedNode, WatchableNode {
   /** Runs one event of this process. */
   enter(event: () => void): void {
     this.#loop.run(event);
+  }
+
+  setFullDisks(keys: readonly MemberKey[], isPaused: boolean): void {
+    this.isPaused = isPaused;
+    this.driver.setFullDisks({ members: new Set(keys), isPaused });
   }
 
   /** The replicated time. It runs faster than the simulation, so that a run lasts long enough. */

@@ -26,6 +26,7 @@ import { ClientSuite } from "./checkers/client-suite.ts";
 import { RaftSuite } from "./checkers/raft-suite.ts";
 import { ClientHistory, type SeenRecord } from "./client-history.ts";
 import { keyBytes, seen } from "./client-wire.ts";
+import { tryFullDisks } from "./full-disk-trial.ts";
 import { HistoryClient } from "./history-client.ts";
 import { HistoryKeeper } from "./history-keeper.ts";
 import { LevelRise } from "./level-rise.ts";
@@ -148,6 +149,7 @@ class RaftSimulation {
     const restMs = this.#scheduler.nowMs - healedMs;
     if (this.#suite.violation === undefined) this.#pauseEverybody();
     if (this.#suite.violation === undefined) this.#hangLeader();
+    if (this.#suite.violation === undefined) this.#fillDisks();
     if (this.#suite.violation === undefined) this.#judge();
     return {
       seed: this.#world.options.seed,
@@ -312,6 +314,15 @@ class RaftSimulation {
     this.#await(LIVENESS_MS_MAX, since, () => this.#unanswered());
     disk.resume();
     this.#await(LIVENESS_MS_MAX, "the last disk went on", () => this.#unrest());
+  }
+
+  #fillDisks(): void {
+    tryFullDisks({
+      world: this.#world,
+      leader: () => this.#operator.leader(),
+      until: (since, missing) => this.#await(LIVENESS_MS_MAX, since, missing),
+      unrest: () => this.#unrest(),
+    });
   }
 
   /** Runs the simulation until `missing` returns undefined, for at most `limitMs`. */

@@ -22,7 +22,7 @@ export const EXIT_CODES = {
   },
   notFound: { code: 8, doc: "the key or lease does not exist" },
   unknownOutcome: { code: 9, doc: "a write or a change failed, but may have taken effect" },
-  diskFull: { code: 10, doc: "the disk is full: make room, then start the node again" },
+  diskFull: { code: 10, doc: "a disk is full, here or in the cluster: make room, then try again" },
   conditionFailed: { code: 11, doc: "a condition does not hold, or somebody else holds the lock" },
   lost: { code: 12, doc: "the lock or lease was lost" },
   compacted: { code: 13, doc: "the revision is no longer kept" },
@@ -78,6 +78,8 @@ export function exitNameOf(thrown: unknown): ExitName {
       return "interrupted";
     case "unsupported":
       return "unsupported";
+    case "disk_full":
+      return "diskFull";
     case "poisoned":
       return "storage";
     case "conflict":

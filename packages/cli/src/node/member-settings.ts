@@ -93,6 +93,9 @@ export function resolveMemberSettings(
     jwt: jwtSettings(flags),
     audit: auditSettings(flags),
     backup: backupSettings(flags),
+    namedPaths: Object.entries(flags).flatMap(([name, value]) =>
+      /(File|Dir|^conf)$/.test(name) && typeof value === "string" ? resolve(value) : [],
+    ),
     maxOpenFiles: flags.maxOpenFiles,
     node: {
       label,

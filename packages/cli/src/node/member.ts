@@ -27,6 +27,8 @@ export interface AgentSettings {
 export interface MemberSettings extends Omit<AgentSettings, "version"> {
   /** The options of the node itself, except those that are added when it starts. */
   readonly node: Omit<NodeOptions, "gossip" | "logger" | "tableFiles">;
+  /** The files and directories that options name. A new data directory may contain them. */
+  readonly namedPaths: readonly string[];
   readonly jwt: JwtOptions | undefined;
   readonly audit: AuditSettings | undefined;
   readonly backup: BackupSettings | undefined;

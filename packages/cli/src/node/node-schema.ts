@@ -66,6 +66,7 @@ export interface ClusterFlags extends AutopilotConfig {
   readonly bootstrapExpect: number | undefined;
   readonly gossipLookMs: number;
   readonly watchesMax: number;
+  readonly diskReserveBytes: number;
 }
 
 export interface ProcessFlags {
@@ -168,6 +169,10 @@ const CLUSTER_SCHEMA: OptionSchema<ClusterFlags> = {
     default: "auto",
     doc: "Where to keep the log and the data. auto is the engine of the data directory; for a new one, rocksdb where it can be loaded, otherwise lmdb. memory loses everything when the process ends.",
   },
+  diskReserveBytes: declared(
+    NODE_OPTIONS.diskReserveBytes,
+    "Room that the node sets aside, so that deletes and compaction still work when its disk is full. 0 means an eighth of the file system, from 16 to 256 MiB.",
+  ),
   maxOpenFiles: {
     type: "integer",
     min: 1,

@@ -1,7 +1,7 @@
 /** Assembles a member: the node, and the HTTP server on top. */
 import { assertNever, CaucusError, type Logger } from "@caucus/base";
 import type { GrpcConnections } from "@caucus/http";
-import { type RunningNode, startNode } from "@caucus/node";
+import { type RunningNode, refuseStrayFiles, startNode } from "@caucus/node";
 import { JwtVerifier } from "@caucus/security";
 import { type RunningAudit, startAudit } from "../audit/start-audit.ts";
 import { BackupSchedule } from "../backup/backup-schedule.ts";
@@ -89,6 +89,8 @@ async function startNodeOf(
   try {
     const gossip = { ...settings.gossip, logger };
     const { security } = settings.http;
+    const { dataDirectory } = settings.node;
+    if (dataDirectory !== undefined) await refuseStrayFiles(dataDirectory, settings.namedPaths);
     return await startNode({ ...settings.node, security, tableFiles, gossip, logger });
   } catch (thrown) {
     throw startFailure(CaucusError.from(thrown), settings);

@@ -53,6 +53,7 @@ export const ERROR_TO_STATUS: Readonly<Record<HttpErrorCode, StatusEntry>> = {
   unavailable: { status: 503, title: "Unavailable" },
   poisoned: { status: 503, title: "Storage failed" },
   timeout: { status: 504, title: "Timed out" },
+  disk_full: { status: 507, title: "Disks full" },
   quota_exceeded: { status: 507, title: "Quota exceeded" },
 };
 

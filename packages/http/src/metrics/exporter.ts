@@ -9,6 +9,7 @@ import { declareAccessSeries } from "./access-series.ts";
 import { declareAuditSeries, declareJwtSeries } from "./audit-series.ts";
 import { declareBackupSeries } from "./backup-series.ts";
 import { declareConnectionSeries } from "./connection-series.ts";
+import { declareDiskSeries } from "./disk-series.ts";
 import { declareGossipSeries } from "./gossip-series.ts";
 import { declareHttpSeries, type OpenNow } from "./http-series.ts";
 import { declareRaftCounts, declareRaftSeries } from "./raft-series.ts";
@@ -55,6 +56,7 @@ export class Exporter {
     if (metrics !== undefined) {
       const committed = declareRaftCounts(registry, () => metrics.counts());
       declareWatchSeries(registry, metrics);
+      declareDiskSeries(registry, metrics);
       declareComparisonSeries(registry, metrics);
       metrics.observe({ committed, synced: declareStorageSeries(registry, metrics) });
     }

@@ -30,6 +30,8 @@ export interface AutopilotParts extends NodeContext {
   /** All nodes that gossip knows; empty if this node does not gossip. */
   readonly gossip: () => readonly GossipedNode[];
   readonly limits: AutopilotLimits;
+  /** Sentences about full disks, for the member that asks. */
+  readonly diskLines: (asker: MemberKey) => readonly string[];
 }
 
 /** N44: tells the operator of the winning cluster about a node whose own cluster has yielded. */
@@ -116,7 +118,8 @@ export class Autopilot {
       deadVoterAfterMs: limits.deadVoterAfterMs,
       otherClusters: this.#otherClusters(),
     });
-    return { ...explained, upgrade: this.upgrade() };
+    const leader = [...explained.leader, ...this.#parts.diskLines(about)];
+    return { ...explained, leader, upgrade: this.upgrade() };
   }
 
   /** Explains which state level the cluster has, and which members keep it from rising. */

@@ -15,6 +15,7 @@ import type { Message } from "./message.ts";
 import type { ConfirmedRead } from "./output.ts";
 import type { RaftConfig } from "./raft-config.ts";
 import type { OwnReads } from "./reads/own-reads.ts";
+import { type FullDisks, NO_FULL_DISKS } from "./roles/full-disks.ts";
 import { followerOf, type Role } from "./roles/role.ts";
 
 /**
@@ -56,6 +57,9 @@ export class RaftState {
   leaderContactMs: number = Number.NEGATIVE_INFINITY;
   /** Whether the leader was reported to be down, and has not been heard since. */
   isLeaderSuspected = false;
+  fullDisks: FullDisks = NO_FULL_DISKS;
+  /** How often the election timer has expired since the last message from a leader. */
+  electionTimeouts = 0;
   /** A received snapshot that the next batch installs. */
   snapshotToInstall: SnapshotMeta | undefined;
 

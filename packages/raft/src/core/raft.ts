@@ -25,6 +25,7 @@ import { type PeerProgress, peersOf, type RaftView, viewOf } from "./raft-view.t
 import { OwnReads } from "./reads/own-reads.ts";
 import { isAwaitingCommit, replicate } from "./replication/replicate.ts";
 import { electionTimeout } from "./roles/election.ts";
+import type { FullDisks } from "./roles/full-disks.ts";
 import {
   answerReads,
   appendAsLeader,
@@ -134,6 +135,10 @@ export class Raft {
     if (raft.role.kind === "follower" && raft.role.leader === key) raft.suspectLeader();
   }
 
+  setFullDisks(disks: FullDisks): void {
+    this.#state.fullDisks = disks;
+  }
+
   /**
    * Handles one message from a peer to this node. R29: if the message is refused, returns the
    * reason and changes nothing.
@@ -215,6 +220,10 @@ export class Raft {
     }
     if (chosen === raft.self)
       return { kind: "invalid", message: "the target is already the leader" };
+    const { members: full } = raft.fullDisks;
+    if (target !== undefined && full.has(target) && !full.has(raft.self)) {
+      return { kind: "invalid", message: "the disk of the target is full" };
+    }
     startTransfer(raft, role, progress, "lead-on");
     return { kind: "started", target: chosen };
   }

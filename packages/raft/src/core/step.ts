@@ -134,5 +134,6 @@ function followLeader(raft: RaftState, message: Message | SnapshotReceived): voi
   }
   raft.leaderContactMs = raft.nowMs;
   raft.isLeaderSuspected = false;
+  raft.electionTimeouts = 0;
   raft.resetElectionTimer();
 }

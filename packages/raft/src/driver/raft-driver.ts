@@ -16,6 +16,7 @@ import type { Message, SnapshotReceived } from "../core/message.ts";
 import type { Output, PersistBatch } from "../core/output.ts";
 import { type Appended, Raft } from "../core/raft.ts";
 import type { RaftView } from "../core/raft-view.ts";
+import type { FullDisks } from "../core/roles/full-disks.ts";
 import { BatchTimer, type EntryStages } from "./batch-timer.ts";
 import { DiskWatch } from "./disk-watch.ts";
 import { copyOf, type DriverCounts, type MutableCounts, newCounts } from "./driver-counts.ts";
@@ -127,6 +128,11 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
    */
   campaignNow(): void {
     if (!this.#isStopped) this.#raft.campaignNow();
+  }
+
+  /** Says which disks are full. It holds until the next call. */
+  setFullDisks(disks: FullDisks): void {
+    this.#raft.setFullDisks(disks);
   }
 
   /**

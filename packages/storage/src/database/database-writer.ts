@@ -205,7 +205,7 @@ export function startWriterThread(
   writer: DatabaseWriter,
   database: Database,
   fencePath: string,
-): { close(): Promise<void> } {
+): { reclaim(bufferBytes: number): void; close(): Promise<void> } {
   const start: WriterStart = { engine: database.engine, handle: database.handle, fencePath };
   const thread = new Worker(new URL("./writer-thread.js", import.meta.url), {
     workerData: start,
@@ -229,6 +229,8 @@ export function startWriterThread(
   });
   writer.connect({ post: (request, transfer) => thread.postMessage(request, transfer) });
   return {
+    reclaim: (bufferBytes) =>
+      thread.postMessage({ kind: "reclaim", bufferBytes } satisfies WriterRequest),
     async close(): Promise<void> {
       closing = true;
       thread.postMessage({ kind: "close" } satisfies WriterRequest);

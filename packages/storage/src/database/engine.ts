@@ -10,10 +10,16 @@ import type { Journal } from "../storage-write.ts";
 
 export type ColumnName = "log" | "state";
 
+/** The usual size of a write buffer. A small disk gets a smaller one. */
+export const BUFFER_BYTES_MAX: number = 64 * 1024 * 1024;
+
 export interface Engine {
   readonly name: EngineName;
-  /** Opens or creates the database, and locks the directory against other processes. */
-  open(directory: DataDirectory): Promise<Database>;
+  /**
+   * Opens or creates the database, and locks the directory against other processes. If the engine
+   * buffers writes, it needs about `bufferBytes` of room on the disk to write them out.
+   */
+  open(directory: DataDirectory, bufferBytes?: number): Promise<Database>;
   /** Gives the writer thread access to a database that the main thread has opened. */
   attach(handle: DatabaseHandle): BatchWriter;
 }
@@ -78,11 +84,13 @@ export type AddOperation = (
 export interface BatchWriter {
   /** How long a write that needs no fsync should wait for others to share a commit with. */
   readonly lingerMs: number;
-  /** Whether a cleared range still has records. Each commit, even an empty one, deletes some. */
+  /** Whether `clear` or `reclaim` has work left. Each commit, even an empty one, does some. */
   readonly isClearing: boolean;
   /** Atomically writes what `fill` adds. With `sync`, all commits so far are then on disk. */
   commit(fill: (add: AddOperation) => void, sync: boolean): void;
   /** Deletes [from, to), now or later, and not atomically. Nothing may be written there again. */
   clear(column: ColumnName, from: Uint8Array, to: Uint8Array): void;
+  /** Begins to free the room of deleted records. Absent if the engine does that unasked. */
+  reclaim?(bufferBytes: number): void;
   close(): void;
 }

@@ -78,11 +78,15 @@ async function loadFirst(names: readonly EngineName[], advice: string): Promise<
 }
 
 /** Opens the database, and locks the directory against other processes. */
-export async function openDatabase(engine: Engine, directory: DataDirectory): Promise<Database> {
+export async function openDatabase(
+  engine: Engine,
+  directory: DataDirectory,
+  bufferBytes?: number,
+): Promise<Database> {
   try {
     const isNew = engineOf(directory.root) !== engine.name;
     await makeDirectory(directory.database);
-    const database = await engine.open(directory);
+    const database = await engine.open(directory, bufferBytes);
     if (!isNew || enginesIn(directory).length === 1) return database;
     // The lock of one engine does not keep out a process that starts with the other.
     await database.close();

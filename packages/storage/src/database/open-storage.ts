@@ -19,6 +19,8 @@ import type { LogTail } from "../log/log-tail.ts";
 import { makeDirectory } from "../make-directory.ts";
 import { FIRST_GENERATION } from "../memory/storage-image.ts";
 import type { EngineChoice, OpenedStorage } from "../ports.ts";
+import { DirectorySpace } from "../space/directory-space.ts";
+import { planSpace, type SpacePlan } from "../space/file-system.ts";
 import type { FenceStep } from "../storage-write.ts";
 import { DatabaseLogStore, ENTRY_CACHE_BYTES } from "./database-log-store.ts";
 import { DatabaseWriter, startWriterThread } from "./database-writer.ts";
@@ -49,9 +51,13 @@ export interface StorageOptions {
   readonly onPoisoned?: (error: Error) => void;
   /** Size limit of the recent log entries kept in memory. Default ENTRY_CACHE_BYTES (32 MiB). */
   readonly entryCacheBytes?: number;
+  /** Room to set aside for a full disk. Default, or 0: by the size of the file system. */
+  readonly reserveBytes?: number;
   /** Limit for the table files of the database. Default: no limit. */
   readonly tableFiles?: TableFilesLimit | undefined;
 }
+
+type PlannedOptions = StorageOptions & { readonly plan: SpacePlan };
 
 /**
  * Opens the storage of one member. Rejects with CaucusError: `unsupported` (no build
@@ -64,11 +70,13 @@ export async function openStorage(options: StorageOptions): Promise<OpenedStorag
   const engine = await chooseEngine(directory.root, options.engine ?? "auto");
   await makeDirectory(directory.root);
   await refuseTooManyFiles(directory, options.tableFiles);
-  const database = await openDatabase(engine, directory);
+  const plan = await planSpace(directory.root, options.reserveBytes);
+  const database = await openDatabase(engine, directory, plan.bufferBytes);
   try {
-    return await openStores(database, directory, options);
+    return await openStores(database, directory, { ...options, plan });
   } catch (error) {
-    await database.close();
+    // If the disk has failed, closing fails too.
+    await database.close().catch(() => undefined);
     throw error;
   }
 }
@@ -90,7 +98,7 @@ async function refuseTooManyFiles(
 async function openStores(
   database: Database,
   directory: DataDirectory,
-  options: StorageOptions,
+  options: PlannedOptions,
 ): Promise<OpenedStorage> {
   const held = readMeta(database, directory);
   const before = await readIdentityFile(directory.identity);
@@ -175,7 +183,7 @@ async function startStores(
   identity: StoredIdentity,
   meta: MetaRecord,
   tail: LogTail,
-  options: StorageOptions,
+  options: PlannedOptions,
 ): Promise<OpenedStorage> {
   const writer = new DatabaseWriter(meta, options.onPoisoned ?? (() => undefined));
   const thread = startWriterThread(writer, database, directory.fence);
@@ -201,9 +209,11 @@ async function startStores(
   );
   const stateStore = database.openState(writer, generations);
   const identityFile = new IdentityFile(directory.identity, identity);
+  const space = new DirectorySpace({ ...options.plan, database, directory, thread, writer });
+  await space.open();
   let closing: Promise<void> | undefined;
   const close = async (): Promise<void> => {
-    await identityFile.close();
+    await Promise.all([space.close(), identityFile.close()]);
     await new Promise<void>((done) => logStore.close(done));
     await thread.close();
     stateStore.close();
@@ -217,6 +227,7 @@ async function startStores(
     identity: identityFile,
     logStore,
     stateStore,
+    space,
     meter: {
       counts: () => writer.counts(),
       observe: (synced) => writer.observe(synced),

@@ -20,7 +20,10 @@ export interface GroupWriteRequest extends PackedWrites {
   readonly fence: FenceStep | undefined;
 }
 
-export type WriterRequest = GroupWriteRequest | { readonly kind: "close" };
+export type WriterRequest =
+  | GroupWriteRequest
+  | { readonly kind: "reclaim"; readonly bufferBytes: number }
+  | { readonly kind: "close" };
 
 export type WriterReply =
   /** All writes up to number `last` can be read. If `durable`, they are also on disk. */

@@ -93,8 +93,11 @@ port.on("message", (first: WriterRequest) => {
       port.close();
       return;
     }
-    waiting.push(request);
-    canLinger &&= !request.synced;
+    if (request.kind === "reclaim") database.reclaim?.(request.bufferBytes);
+    else {
+      waiting.push(request);
+      canLinger &&= !request.synced;
+    }
     request = receiveMessageOnPort(port)?.message as WriterRequest | undefined;
   }
   if (canLinger) writeSoon();

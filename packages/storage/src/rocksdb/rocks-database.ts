@@ -1,6 +1,12 @@
 import { assert } from "@caucus/base";
 import { DatabaseStateStore } from "../database/database-state-store.ts";
-import type { ColumnName, Database, Row, RowIterator } from "../database/engine.ts";
+import {
+  BUFFER_BYTES_MAX,
+  type ColumnName,
+  type Database,
+  type Row,
+  type RowIterator,
+} from "../database/engine.ts";
 import { LOG_COLUMN, STATE_COLUMN } from "../database/key-layout.ts";
 import type { Generations } from "../generation-install.ts";
 import type { Journal } from "../storage-write.ts";
@@ -17,23 +23,22 @@ import type {
  * columns have been flushed. Opening the database replays it. The binding's own option for limiting
  * the write-ahead log does not help: it sets a different field.
  */
-const COLUMN_OPTIONS = {
-  compaction: "level",
-  memtableMemoryBudget: 64 * 1024 * 1024,
-  cacheSize: 32 * 1024 * 1024,
-} as const;
-
-const OPEN_OPTIONS = {
-  createIfMissing: true,
-  walCompression: false,
-  parallelism: 1,
-  columns: {
-    default: { memtableMemoryBudget: 1024 * 1024 },
-    // Entries are written once, rarely read and soon deleted, so compressing them is wasted work.
-    [LOG_COLUMN]: { ...COLUMN_OPTIONS, compression: false },
-    [STATE_COLUMN]: COLUMN_OPTIONS,
-  },
-} as const;
+function openOptions(bufferBytes: number): object {
+  const buffered = { compaction: "level", memtableMemoryBudget: bufferBytes };
+  const column = { ...buffered, cacheSize: 32 * 1024 * 1024 };
+  return {
+    createIfMissing: true,
+    walCompression: false,
+    parallelism: 1,
+    columns: {
+      // Unused, but the largest memtable decides how much is allocated for the write-ahead log.
+      default: buffered,
+      // Entries are written once, rarely read and soon deleted, so compressing them is wasted work.
+      [LOG_COLUMN]: { ...column, compression: false },
+      [STATE_COLUMN]: column,
+    },
+  };
+}
 
 /** Maximum number of values in a page, which matters when the values are small. */
 const VALUES_PER_PAGE = 512;
@@ -64,10 +69,14 @@ export class RocksDatabase implements Database {
    * Opens the database at `location`, whose parent must exist. Rejects with
    * the binding's coded errors.
    */
-  static open(binding: RocksBinding, location: string): Promise<RocksDatabase> {
+  static open(
+    binding: RocksBinding,
+    location: string,
+    bufferBytes: number = BUFFER_BYTES_MAX,
+  ): Promise<RocksDatabase> {
     const context = binding.db_init(location);
     return new Promise((resolve, reject) => {
-      binding.db_open(context, OPEN_OPTIONS, (error, columns) => {
+      binding.db_open(context, openOptions(bufferBytes), (error, columns) => {
         if (error !== null) reject(error);
         else resolve(new RocksDatabase(binding, context, columns ?? {}));
       });

@@ -1,8 +1,9 @@
 import { assert } from "@caucus/base";
 import { damagedDatabase, inUse } from "../data-directory.ts";
-import type { BatchWriter, DatabaseHandle, Engine } from "../database/engine.ts";
+import type { AddOperation, BatchWriter, DatabaseHandle, Engine } from "../database/engine.ts";
 import { SYNC_KEY } from "../database/key-layout.ts";
 import { type Column, loadRocksBinding, type RocksBinding } from "./binding.ts";
+import { MemtableFiller } from "./memtable-filler.ts";
 import { RocksDatabase } from "./rocks-database.ts";
 
 /** Throws if the optional dependency is missing or has no build for this platform. */
@@ -10,9 +11,9 @@ export function loadRocks(): Engine {
   const binding = loadRocksBinding();
   return {
     name: "rocksdb",
-    async open(directory) {
+    async open(directory, bufferBytes) {
       try {
-        return await RocksDatabase.open(binding, directory.database);
+        return await RocksDatabase.open(binding, directory.database, bufferBytes);
       } catch (error) {
         const { code, message } = error as NodeJS.ErrnoException;
         if (code === "LEVEL_LOCKED") throw inUse(directory);
@@ -32,17 +33,23 @@ function attach(binding: RocksBinding, handle: DatabaseHandle): BatchWriter {
     log: { column: columns["log"] as Column },
     state: { column: columns["state"] as Column },
   };
+  const filler = new MemtableFiller();
   return {
     lingerMs: 0,
-    isClearing: false,
+    get isClearing() {
+      return filler.isFilling;
+    },
+    reclaim: (bufferBytes) => filler.begin(bufferBytes),
     commit(fill, sync) {
       const batch = binding.batch_init();
       let isEmpty = true;
-      fill((column, key, value) => {
+      const add: AddOperation = (column, key, value) => {
         if (value === undefined) binding.batch_del(batch, key, options[column]);
         else binding.batch_put(batch, key, value, options[column]);
         isEmpty = false;
-      });
+      };
+      fill(add);
+      if (filler.isFilling) filler.addPiece(add);
       if (sync && isEmpty) binding.batch_put(batch, SYNC_KEY, new Uint8Array(0), options.log);
       if (sync || !isEmpty) binding.batch_write(database, batch, { sync });
       binding.batch_clear(batch);

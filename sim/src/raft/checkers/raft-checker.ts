@@ -23,6 +23,8 @@ export interface ObservedNode {
   readonly log: LogView;
   /** The node's status at the end of its last event. */
   readonly status: ObservedStatus;
+  /** Whether it was told to take no entries, because its disk is full. */
+  readonly isPaused?: boolean;
 }
 
 /** An entry that a node has learned to be committed. */

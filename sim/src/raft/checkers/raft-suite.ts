@@ -17,6 +17,7 @@ import { eventsAreDifferences } from "./events-are-differences.ts";
 import { executedOnce } from "./executed-once.ts";
 import { fenceHolds } from "./fence-holds.ts";
 import { fencing } from "./fencing.ts";
+import { fullDiskSpared } from "./full-disk-spared.ts";
 import { indexOrder } from "./index-order.ts";
 import { type InflightLimits, inflightLimit } from "./inflight-limit.ts";
 import { keysDieWithLeases } from "./keys-die-with-leases.ts";
@@ -78,6 +79,7 @@ export class RaftSuite {
       truncationOnConflict(as("Truncation On Conflict")),
       durablePromises(as("Durable Promises"), disks),
       inflightLimit(as("In-Flight Limit"), limits),
+      fullDiskSpared(as("Full Disk Spared")),
       revisionPerChange(as("Revision Per Change"), reference),
       executedOnce(as("Executed Once"), reference),
       pastReadable(as("Past Readable"), reference),

@@ -4,6 +4,7 @@ import type { PreVote, PreVoteReply, TimeoutNow, Vote, VoteReply } from "../mess
 import { quorumVote } from "../quorum/joint.ts";
 import type { RaftState } from "../raft-state.ts";
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from "./become.ts";
+import { FULL_DISK_TIMEOUTS } from "./full-disks.ts";
 import { beginTerm } from "./leader.ts";
 
 /**
@@ -16,9 +17,21 @@ export function electionTimeout(raft: RaftState): void {
     raft.resetElectionTimer();
     return;
   }
+  raft.electionTimeouts += 1;
+  if (letsOthersGoFirst(raft)) {
+    raft.resetElectionTimer();
+    return;
+  }
   becomePreCandidate(raft);
   askForVotes(raft, "pre-vote", false);
   countPreVotes(raft);
+}
+
+/** R40: a member whose disk is full campaigns only after the others have had their chance. */
+function letsOthersGoFirst(raft: RaftState): boolean {
+  const { electionTimeouts, fullDisks, self } = raft;
+  if (!fullDisks.members.has(self) || raft.configuration().members.length === 1) return false;
+  return electionTimeouts <= FULL_DISK_TIMEOUTS;
 }
 
 /**

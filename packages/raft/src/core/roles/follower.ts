@@ -27,6 +27,8 @@ export function handleAppend(raft: RaftState, message: Append): void {
  * them, the two logs match.
  */
 function acceptEntries(raft: RaftState, message: Append, entries: readonly Entry[]): void {
+  // R41: without a reply, the leader goes on probing with appends that have no entries.
+  if (raft.fullDisks.isPaused) return;
   // Raft §5.3: only a conflict truncates the log. A delayed append must not shorten a
   // log that has grown since.
   const fresh = entries.findIndex((entry) => !raft.log.matches(entry.index, entry.term));

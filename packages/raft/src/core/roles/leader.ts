@@ -24,6 +24,7 @@ import { endOverdueTransfer, leaveLeadership, maybeHandOver } from "./transfer.t
  */
 export function beginTerm(raft: RaftState): void {
   assert(raft.role.kind === "leader", "only a leader begins a term");
+  raft.electionTimeouts = 0;
   syncProgress(raft, raft.role);
   appendAsLeader(raft, raft.role, "empty", new Uint8Array(0));
 }

@@ -54,16 +54,17 @@ export function leaveLeadership(raft: RaftState, leader: LeaderRole): void {
   becomeFollower(raft, raft.term, undefined);
 }
 
-/** Among the other voters that could lead now, returns the one with the longest log. */
+/**
+ * Among the other voters that could lead now, returns the one with the longest log. R40: one whose
+ * disk is full comes last.
+ */
 export function bestTransferee(raft: RaftState, leader: LeaderRole): Progress | undefined {
-  let transferee: Progress | undefined;
-  for (const key of raft.configuration().voters) {
-    const progress = leader.progress.get(key);
-    if (progress === undefined || !couldDecide(raft, progress)) continue;
-    if (transferee === undefined || progress.matchIndex > transferee.matchIndex)
-      transferee = progress;
-  }
-  return transferee;
+  const able = raft
+    .configuration()
+    .voters.flatMap((key) => leader.progress.get(key) ?? [])
+    .filter((progress) => couldDecide(raft, progress))
+    .sort((one, other) => other.matchIndex - one.matchIndex);
+  return able.find(({ key }) => !raft.fullDisks.members.has(key)) ?? able[0];
 }
 
 /** Whether the other voters could elect a leader and commit without this node. */

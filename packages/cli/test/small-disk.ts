@@ -1,0 +1,73 @@
+/** A real file system in a file, mounted for one test. */
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { installed, startProgram } from "../testing/index.ts";
+
+const FORMATS = {
+  ext4: ["-q", "-m", "0", "-b", "4096", "-N", "2048", "-e", "remount-ro"],
+  btrfs: ["-q"],
+} as const;
+
+/** Why tests can't mount this kind of file system here; false if they can. */
+export function whyNoDisks(kind: keyof typeof FORMATS): string | false {
+  if (installed(`mkfs.${kind}`) === undefined) return `needs mkfs.${kind}`;
+  const hasLoops = process.getuid?.() === 0 && spawnSync("losetup", ["-f"]).status === 0;
+  return !hasLoops && "needs root and loop devices";
+}
+
+export class SmallDisk {
+  readonly #directory = mkdtempSync(join(tmpdir(), "caucus-disk-"));
+  readonly #image = join(this.#directory, "image");
+  readonly path: string = join(this.#directory, "mounted");
+  readonly #foreign = join(this.path, "foreign");
+
+  constructor(mebibytes: number, kind: keyof typeof FORMATS = "ext4") {
+    writeFileSync(this.#image, "");
+    truncateSync(this.#image, mebibytes * 2 ** 20);
+    execFileSync(`mkfs.${kind}`, [...FORMATS[kind], this.#image], { stdio: "pipe" });
+    mkdirSync(this.path);
+    this.mount();
+  }
+
+  mount(options = "rw"): void {
+    execFileSync("mount", ["-o", `loop,${options}`, this.#image, this.path]);
+  }
+
+  /** Fails while any file is open. */
+  unmount(): void {
+    execFileSync("umount", [this.path], { stdio: "pipe" });
+  }
+
+  /** Takes every free block, as another program might. */
+  async fill(): Promise<void> {
+    await startProgram("sh", ["-c", 'cat /dev/zero >> "$0"', this.#foreign]).ended;
+  }
+
+  takeInodes(): void {
+    mkdirSync(this.#foreign);
+    spawnSync("sh", ["-c", 'n=0; while true > "$0/$n"; do n=$((n+1)); done', this.#foreign]);
+  }
+
+  /** Undoes `fill` and `takeInodes`. */
+  giveBack(): void {
+    rmSync(this.#foreign, { recursive: true });
+  }
+
+  /** Makes ext4 do what it does after an error: refuse all writes until it is mounted anew. */
+  turnReadOnly(): void {
+    spawnSync("mount", ["-o", "remount,abort", this.path]);
+  }
+
+  /** Sets a quota of btrfs, which `statfs` does not show. */
+  limit(size: string): void {
+    execFileSync("btrfs", ["quota", "enable", this.path]);
+    execFileSync("btrfs", ["qgroup", "limit", size, this.path]);
+  }
+
+  remove(): void {
+    spawnSync("umount", [this.path]);
+    rmSync(this.#directory, { recursive: true });
+  }
+}

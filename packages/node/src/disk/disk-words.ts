@@ -1,0 +1,29 @@
+import type { DiskReading } from "@caucus/storage";
+
+const MAKE_ROOM =
+  'delete keys and then compact the history ("caucus kv compact"), or free or add disk space';
+
+export const PUTS_REFUSED: string = `writes that add data are refused, because the voters with room on their disks are no majority: ${MAKE_ROOM}`;
+
+export const PAUSED: string =
+  "this node has stopped following the leader, because its disk is full; it catches up once there is room";
+
+/** A sentence about this node's disk; undefined if there is enough room. */
+export function diskWarning({ free, lacks, state }: DiskReading): string | undefined {
+  if (state === "ok") return undefined;
+  const mebibytes = `${Math.floor(free.bytes / 2 ** 20)} MiB`;
+  const left = {
+    space: `${mebibytes} free`,
+    inodes: `${free.inodes} inodes free`,
+    quota: "a quota is reached",
+  }[lacks];
+  const how = state === "low" ? "is getting full" : "is full, and the node works from its reserve";
+  return `the disk of this node ${how} (${left}): ${MAKE_ROOM}`;
+}
+
+/** What a leader says about the disk of another member. */
+export const MEMBER_DISKS = {
+  low: "is getting full",
+  full: "is full: the node works from its reserve, and leads only if no other can",
+  exhausted: "is full, and its reserve is running out: the node follows only if it must",
+} as const;

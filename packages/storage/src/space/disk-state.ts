@@ -1,0 +1,50 @@
+/** When a disk counts as low, full or exhausted. All limits are multiples of the reserve. */
+
+export const DISK_STATES = ["ok", "low", "full", "exhausted"] as const;
+
+/**
+ * `low` is only a warning. A node whose disk is `full` works from its reserve. Once the disk is
+ * `exhausted`, the node needs the rest of it to make room.
+ */
+export type DiskState = (typeof DISK_STATES)[number];
+
+/** An amount of the two things that a file system can run out of. */
+export interface DiskRoom {
+  readonly bytes: number;
+  readonly inodes: number;
+}
+
+const MIB = 1024 * 1024;
+
+const LOW_RESERVES = 3;
+const FULL_RESERVES = 1.5;
+const EXHAUSTED_RESERVES = 0.75;
+/** A full disk stays full up to here, so that the state does not change with every write. */
+export const RECOVERED_RESERVES = 1.75;
+
+/** A large disk is low earlier: when less than a fifth of it is left, and less than this. */
+const LOW_BYTES_MAX = 5 * 1024 * MIB;
+
+/** An eighth of the file system, from 16 to 256 MiB, but never more than a quarter. */
+export function defaultReserveBytes(sizeBytes: number): number {
+  const bytes = Math.min(Math.max(sizeBytes / 8, 16 * MIB), 256 * MIB, sizeBytes / 4);
+  return Math.ceil(bytes / MIB) * MIB;
+}
+
+export function isShortOfRoom(state: DiskState): boolean {
+  return state === "full" || state === "exhausted";
+}
+
+/** `room` includes what the reserve holds, so giving the reserve up does not change the state. */
+export function nextDiskState(
+  before: DiskState,
+  room: DiskRoom,
+  reserve: DiskRoom,
+  sizeBytes: number,
+): DiskState {
+  const reserves = Math.min(room.bytes / reserve.bytes, room.inodes / reserve.inodes);
+  if (reserves < EXHAUSTED_RESERVES) return "exhausted";
+  if (reserves < (isShortOfRoom(before) ? RECOVERED_RESERVES : FULL_RESERVES)) return "full";
+  const isLow = reserves < LOW_RESERVES || room.bytes < Math.min(sizeBytes / 5, LOW_BYTES_MAX);
+  return isLow ? "low" : "ok";
+}
