@@ -55,6 +55,10 @@ export const COMMANDS: readonly CommandSource[] = [
     load: async () => (await import("./client/status-command.ts")).STATUS_COMMAND,
   },
   {
+    name: "doctor",
+    load: async () => (await import("./doctor/doctor-command.ts")).DOCTOR_COMMAND,
+  },
+  {
     name: "cluster",
     load: async () => (await import("./cluster/cluster-command.ts")).CLUSTER_COMMAND,
   },

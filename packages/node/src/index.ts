@@ -57,6 +57,7 @@ export {
   isPlainName,
   isUserName,
   KEY_BYTES_MAX,
+  KNOWN_STATE_LEVEL,
   keyAfter,
   LEASE_TTL_MAX_MS,
   LEASE_TTL_MIN_MS,
@@ -90,11 +91,15 @@ export type { DiskReading, TableFilesLimit } from "@caucus/storage";
 export {
   DISK_STATES,
   diskRefusal,
+  examineSpace,
+  examineStorage,
+  identityIn,
   isDataDirectory,
   makeDirectory,
   makeWritable,
   refuseStrayFiles,
   syncDirectory,
+  timeFsync,
 } from "@caucus/storage";
 export type { AccessControl } from "./auth/access-control.ts";
 export {

@@ -2,6 +2,7 @@ export { syncDirectory } from "./atomic-file.ts";
 export { divergedAdvice, forgetfulAdvice } from "./data-directory.ts";
 export { discardStorage } from "./database/discard-data.ts";
 export { engineOf } from "./database/engines.ts";
+export { examineStorage, identityIn } from "./database/examine-storage.ts";
 export type { StorageOptions, TableFilesLimit } from "./database/open-storage.ts";
 export { openStorage } from "./database/open-storage.ts";
 export type { Fence, FenceCheck, LogPosition, RecoveredLog } from "./fence/fence.ts";
@@ -32,6 +33,7 @@ export type {
 export { isDataDirectory } from "./recognize-data.ts";
 export type { DiskState } from "./space/disk-state.ts";
 export { DISK_STATES, isShortOfRoom } from "./space/disk-state.ts";
+export { examineSpace, timeFsync } from "./space/examine-disk.ts";
 export { makeWritable } from "./space/make-writable.ts";
 export { diskRefusal } from "./storage-failure.ts";
 export type {

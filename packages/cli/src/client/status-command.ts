@@ -1,8 +1,7 @@
 /** `caucus status`: shows the cluster as its nodes see it. */
-import { CaucusError } from "@caucus/base";
-import type { Client, ClusterView, MemberView } from "@caucus/client";
+import type { Client, ClusterView } from "@caucus/client";
 import { type CliCommand, type CommandContext, defineCommand } from "../command/command.ts";
-import { ExitError, type ExitName, exitNameOf } from "../command/exit-codes.ts";
+import type { ExitName } from "../command/exit-codes.ts";
 import type { OptionSchema } from "../command/option-schema.ts";
 import {
   CLIENT_SCHEMA,
@@ -11,6 +10,7 @@ import {
   endpointAt,
   jsonText,
 } from "./client-schema.ts";
+import { bestView, type NodeReport, noAnswer, reportOf } from "./node-reports.ts";
 import { tableText } from "./table-text.ts";
 
 /** Here the timeout applies to each node, so its default is lower than in other commands. */
@@ -36,15 +36,6 @@ export const STATUS_COMMAND: CliCommand = defineCommand<ClientFlags>({
     runStatus(flags, context, sources["endpoint"]?.kind === "default"),
 });
 
-/** One row of the table: a member of the cluster, or a non-member at one of the given endpoints. */
-interface NodeReport {
-  readonly endpoint: string;
-  readonly member: MemberView | undefined;
-  readonly view: ClusterView | undefined;
-  /** Why `view` is undefined. */
-  readonly error: CaucusError | undefined;
-}
-
 async function runStatus(
   flags: ClientFlags,
   context: CommandContext,
@@ -53,40 +44,12 @@ async function runStatus(
   const client = clientOf(flags);
   const given = await Promise.all(flags.endpoint.map((one) => reportOf(client, one, undefined)));
   const seen = bestView(given);
-  if (seen === undefined) {
-    const refused = given.find(
-      ({ error }) => error?.reason === "tls" || ["denied", "usage"].includes(exitNameOf(error)),
-    );
-    if (refused !== undefined) throw refused.error;
-    const reasons = given.map((report) => report.error?.message).join("; ");
-    throw new ExitError("unavailable", `no node answered: ${reasons}`);
-  }
+  if (seen === undefined) throw noAnswer(given);
   // The user did not choose the default endpoints, so leave out those that do not answer.
   const wanted = isDefault ? given.filter((report) => report.view !== undefined) : given;
   const reports = await withMembers(client, flags, seen, wanted);
   context.stdout.write(flags.json ? jsonText(jsonOf(seen, reports)) : readableText(seen, reports));
   return "ok";
-}
-
-async function reportOf(
-  client: Client,
-  endpoint: string,
-  member: MemberView | undefined,
-): Promise<NodeReport> {
-  try {
-    return { endpoint, member, view: await client.status(endpoint), error: undefined };
-  } catch (thrown) {
-    return { endpoint, member, view: undefined, error: CaucusError.from(thrown) };
-  }
-}
-
-/**
- * The most recent view: the one with the highest term and, within that term, the highest commit
- * index.
- */
-function bestView(reports: readonly NodeReport[]): ClusterView | undefined {
-  const views = reports.map((report) => report.view).filter((view) => view !== undefined);
-  return views.toSorted((a, b) => b.term - a.term || b.commitIndex - a.commitIndex)[0];
 }
 
 /** All members by id, then the non-members at the given endpoints. */

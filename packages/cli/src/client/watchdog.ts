@@ -55,7 +55,8 @@ function startWatchdog(): ChildProcess | undefined {
 
 /**
  * Some shells drop variables with names such as `a.b`. And if a shell can't start the file, that looks
- * as if the program had failed.
+ * as if the program had failed. In both cases the program is started directly, and is unguarded for
+ * the moment until its id is known.
  */
 function canShellStart(file: string, env: Environment): boolean {
   const directories = file.includes("/") ? [""] : (env["PATH"] ?? "/usr/bin:/bin").split(":");

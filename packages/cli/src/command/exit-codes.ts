@@ -27,6 +27,7 @@ export const EXIT_CODES = {
   lost: { code: 12, doc: "the lock or lease was lost" },
   compacted: { code: 13, doc: "the revision is no longer kept" },
   denied: { code: 14, doc: "the credential is missing or refused, or lacks the right" },
+  unhealthy: { code: 15, doc: "caucus doctor has found a problem" },
   cannotRun: { code: 127, doc: "the command that was to run under a lock can't be started" },
   interrupted: { code: 130, doc: "ended by a second signal, or by one while waiting for a lock" },
 } as const;

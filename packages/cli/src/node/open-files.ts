@@ -20,7 +20,7 @@ const FILES_MIN = 128;
 /**
  * Files that a member needs besides table files and clients: about 45 when idle, more under load.
  */
-const MEMBER_FILES = 80;
+export const MEMBER_FILES = 80;
 
 /** The maximum size of a share in {@link connectionShares}. More is never needed. */
 const SHARE_MAX = 1_024;

@@ -88,6 +88,10 @@ export class Exporter {
     const registry = this.#registry;
     const { service } = this.#config;
     const purpose = hasRaft(service) ? "raft" : "gossip";
+    gauge(
+      { registry, name: "caucus_time_seconds", help: "The wall clock of this node." },
+      () => Date.now() / 1_000,
+    );
     gaugeBy(
       { registry, name: "caucus_info", help: "Always 1; the label is the version of Caucus." },
       "version",

@@ -125,7 +125,7 @@ async function openStores(
   return startStores(database, directory, identity, meta, tail, options);
 }
 
-function newMeta(memberKey: MemberKey): MetaRecord {
+export function newMeta(memberKey: MemberKey): MetaRecord {
   return {
     memberKey,
     hardState: { term: 0, vote: undefined },
@@ -145,7 +145,7 @@ async function createFence(directory: DataDirectory, memberKey: MemberKey): Prom
  * S4: refuses a database that is behind its fence, and a fence that is missing,
  * damaged or from another member.
  */
-async function holdAgainstFence(
+export async function holdAgainstFence(
   directory: DataDirectory,
   memberKey: MemberKey,
   meta: MetaRecord,

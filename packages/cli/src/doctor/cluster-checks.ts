@@ -1,0 +1,118 @@
+/** Judges a running cluster. */
+import {
+  durationText,
+  type Finding,
+  findingsOf,
+  ok,
+  problem,
+  type Verdict,
+  warning,
+} from "./finding.ts";
+import {
+  checkCertificates,
+  checkClock,
+  checkFsync,
+  checkHealth,
+  checkOpenFiles,
+  checkRestart,
+  checkSpace,
+} from "./node-checks.ts";
+import type { Survey, SurveyedNode } from "./survey.ts";
+
+/** How often backups are expected of a cluster that has no schedule of its own. */
+const USUAL_BACKUP_SECONDS = 86_400;
+
+export function judgeCluster(survey: Survey): readonly Finding[] {
+  const each = (check: (node: SurveyedNode, survey: Survey) => Verdict[]): Verdict[] =>
+    survey.nodes.flatMap((node) =>
+      check(node, survey).map((verdict) => ({ ...verdict, node: node.member.id })),
+    );
+  return findingsOf({
+    identity: checkIdentity(survey),
+    health: [...each(checkHealth), ...checkAnswers(survey)],
+    quorum: checkQuorum(survey),
+    versions: checkVersions(survey),
+    certificates: each(checkCertificates),
+    clock: each(checkClock),
+    fsync: each(checkFsync),
+    "disk-space": each(checkSpace),
+    "open-files": each(checkOpenFiles),
+    backup: checkBackup(survey),
+    restart: each(checkRestart),
+  });
+}
+
+function checkIdentity({ cluster, others }: Survey): Verdict[] {
+  const strangers = others.flatMap(({ endpoint, member, view }) => {
+    if (view === undefined) return [];
+    const who = `node ${view.node.id} at ${endpoint}`;
+    if (view.clusterId !== undefined && view.clusterId !== cluster.clusterId) {
+      const text = `${who} belongs to cluster ${view.clusterId}, not to ${cluster.clusterId}`;
+      return problem(
+        text,
+        'keep clients away from it; if it is meant to be a member, see "caucus rejoin --help"',
+      );
+    }
+    const what =
+      member === undefined
+        ? "is no member of a cluster"
+        : `lacks the data directory of member ${member.id}`;
+    return problem(`${who} ${what}`, "check its --data-dir; its /readyz says what it waits for");
+  });
+  return strangers.length > 0 ? strangers : [ok(`cluster ${cluster.clusterId}`)];
+}
+
+function checkAnswers({ others }: Survey): Verdict[] {
+  return others.flatMap(({ error, member }) => {
+    if (error === undefined) return [];
+    if (member === undefined) return warning(error.message, "check --endpoint");
+    const advice =
+      'read its log and start it, or run "caucus doctor --data-dir DIR" there; if it has another address from here, add that to --endpoint';
+    return { ...problem(error.message, advice), node: member.id };
+  });
+}
+
+function checkQuorum({ cluster, nodes }: Survey): Verdict[] {
+  const voters = cluster.members.filter(({ role }) => role === "voter").length;
+  if (voters === 0) return [];
+  const ready = nodes.filter(
+    ({ member, readiness }) => member.role === "voter" && readiness.ready,
+  ).length;
+  const text = `${ready} of ${voters} voters are known to be ready`;
+  if (ready > voters / 2) return [ok(text)];
+  return [
+    problem(
+      `${text}, which is no majority`,
+      'bring voters back; only if most are gone for good, see "caucus recover --help"',
+    ),
+  ];
+}
+
+function checkVersions({ cluster, nodes }: Survey): Verdict[] {
+  const buildOf = ({ member, view }: SurveyedNode): string =>
+    `${view.node.version} with state level ${member.knownStateLevel ?? cluster.stateLevel}`;
+  const builds = [...new Set(nodes.map(buildOf))];
+  if (builds.length <= 1) return builds.map(ok);
+  const text = nodes.map((node) => `node ${node.member.id} runs ${buildOf(node)}`).join(", ");
+  return [warning(text, "finish the upgrade, one node at a time (docs/operating/upgrades.md)")];
+}
+
+/** The outcome of backups is replicated, so the member that has applied most knows best. */
+function checkBackup({ nodes }: Survey): Verdict[] {
+  const [node] = nodes
+    .filter(({ metrics }) => metrics.value("caucus_backup_failing") !== undefined)
+    .sort((a, b) => b.view.appliedIndex - a.view.appliedIndex);
+  if (node === undefined) return [];
+  const read = (name: string): number => node.metrics.value(`caucus_backup_${name}`) ?? 0;
+  const last = Math.max(
+    read("last_success_timestamp_seconds"),
+    read("last_download_timestamp_seconds"),
+  );
+  const age = Math.max(0, node.answeredMs / 1_000 - last);
+  const text =
+    last === 0 ? "no backup was ever made" : `the last backup is ${durationText(age)} old`;
+  if (read("failing") === 1)
+    return [problem(`scheduled backups fail, and ${text}`, '"caucus backup status" says why')];
+  if (age <= 2 * (read("interval_seconds") || USUAL_BACKUP_SECONDS)) return [ok(text)];
+  return [warning(text, 'run "caucus backup FILE", and give the nodes a --backup-dir')];
+}

@@ -1,0 +1,161 @@
+/** What can be said about one running node. A check says nothing if the node lacks its metrics. */
+import { durationText, ok, problem, type Verdict, warning } from "./finding.ts";
+import { FASTER_DISK, judgeFsync, judgeOpenFiles, judgeSpace } from "./machine-rules.ts";
+import type { Survey, SurveyedNode } from "./survey.ts";
+
+const DAY_SECONDS = 86_400;
+
+/** Certificates from the secret are renewed while they have more time left than this. */
+const CERTIFICATE_WARNING_SECONDS = 21 * DAY_SECONDS;
+const CERTIFICATE_PROBLEM_SECONDS = 3 * DAY_SECONDS;
+
+const CLOCK_WARNING_SECONDS = 1;
+/** From here on, members no longer trust each other's clocks. */
+const CLOCK_PROBLEM_SECONDS = 5;
+
+/** How a node's warning ends if its secret or certificate file has become unusable. */
+const KEEPS_OLD_FILE = "; the node keeps using what it had";
+
+/** The warnings of a node that the checks of its metrics report too, with advice. */
+const TOLD_BY_METRICS = /^the (disk of this node is|clock of this node is|\w+ certificate expire)/;
+
+export function checkHealth({ metrics, readiness, view, whyNoMetrics }: SurveyedNode): Verdict[] {
+  const advice = `see "caucus cluster explain", the node's log and docs/operating/troubleshooting.md`;
+  const { ready, reasons } = readiness;
+  const untold = reasons.filter(
+    (reason) => whyNoMetrics !== undefined || !TOLD_BY_METRICS.test(reason),
+  );
+  const verdicts = ready
+    ? [ok(`ready, as ${view.node.role}`), ...untold.map((reason) => warning(reason, advice))]
+    : [problem(`not ready: ${reasons.join("; ")}`, advice)];
+  if (metrics.value("caucus_kv_differs") === 1) {
+    verdicts.push(problem("its data is damaged, or differs from that of other members", advice));
+  }
+  if (whyNoMetrics !== undefined) {
+    const text = `clock, certificates, disk, open files and backups were not checked: ${whyNoMetrics}`;
+    verdicts.push(warning(text, "try again, with a credential that has the role monitor"));
+  }
+  return verdicts;
+}
+
+export function checkCertificates({ answeredMs, metrics }: SurveyedNode): Verdict[] {
+  const ends = metrics
+    .byLabel("caucus_tls_certificate_expiry_timestamp_seconds")
+    .toSorted((a, b) => a[1] - b[1]);
+  const verdicts = ends.map(([use, endSeconds]) => {
+    const left = endSeconds - answeredMs / 1_000;
+    const text = `the ${use} certificate ${left < 0 ? "has expired" : `expires in ${durationText(left)}`}`;
+    if (left >= CERTIFICATE_WARNING_SECONDS) return ok(text);
+    return (left < CERTIFICATE_PROBLEM_SECONDS ? problem : warning)(
+      text,
+      "replace its file; the node reloads it without a restart",
+    );
+  });
+  return verdicts.filter(({ severity }, place) => place === 0 || severity !== "ok");
+}
+
+/** Compares with the median of all members, because this machine's clock may be the wrong one. */
+export function checkClock(node: SurveyedNode, { nodes }: Survey): Verdict[] {
+  const all = nodes.flatMap((one) => clockOf(one) ?? []).sort((a, b) => a.offset - b.offset);
+  // Of two in the middle, trust the one that agrees better with this machine.
+  const [median] = all
+    .slice((all.length - 1) >> 1, (all.length >> 1) + 1)
+    .sort((a, b) => Math.abs(a.offset) - Math.abs(b.offset));
+  const own = clockOf(node);
+  const advice = "correct it, and check the machine's time synchronization";
+  const textOf = (seconds: number): string =>
+    `its clock is ${durationText(Math.abs(seconds))} ${seconds > 0 ? "ahead of" : "behind"} the others`;
+  const known = node.metrics.value("caucus_raft_clock_error_seconds") ?? 0;
+  if (known !== 0) return [problem(textOf(known), advice)];
+  if (own === undefined || median === undefined || all.length < 2) return [];
+  const difference = own.offset - median.offset;
+  const doubt = own.doubt + median.doubt;
+  const certain = Math.abs(difference) - doubt;
+  if (certain < CLOCK_WARNING_SECONDS)
+    return [ok(`its clock is within ${durationText(Math.abs(difference) + doubt)} of the median`)];
+  return [(certain < CLOCK_PROBLEM_SECONDS ? warning : problem)(textOf(difference), advice)];
+}
+
+/** In seconds: how far the node's clock is ahead of this machine's, and how wrong that may be. */
+function clockOf({
+  answeredMs,
+  askedMs,
+  metrics,
+}: SurveyedNode): { readonly offset: number; readonly doubt: number } | undefined {
+  const time = metrics.value("caucus_time_seconds");
+  if (time === undefined) return undefined;
+  return { offset: time - (askedMs + answeredMs) / 2_000, doubt: (answeredMs - askedMs) / 2_000 };
+}
+
+export function checkFsync({ metrics }: SurveyedNode): Verdict[] {
+  const waited = metrics.value("caucus_raft_disk_wait_seconds") ?? 0;
+  if (waited >= 1)
+    return [warning(`a write has been pending for ${durationText(waited)}`, FASTER_DISK)];
+  const syncs = (part: string, label?: string): number =>
+    metrics.value(`caucus_storage_fsync_duration_seconds_${part}`, label) ?? 0;
+  const count = syncs("count");
+  if (count === 0) return [];
+  const stalls = count - syncs("bucket", "0.25");
+  if (stalls <= 1 + count / 100) return [judgeFsync(syncs("sum") / count)];
+  return [warning(`${stalls} of ${count} fsyncs took more than 250 ms`, FASTER_DISK)];
+}
+
+export function checkSpace({ metrics }: SurveyedNode): Verdict[] {
+  const [state] = metrics.byLabel("caucus_disk_state").find(([, value]) => value === 1) ?? [];
+  const freeBytes = metrics.value("caucus_disk_free_bytes");
+  if (state === undefined || freeBytes === undefined) return [];
+  return [judgeSpace(state, freeBytes, metrics.value("caucus_disk_free_inodes"))];
+}
+
+export function checkOpenFiles({ metrics }: SurveyedNode): Verdict[] {
+  const [open, max] = [metrics.value("process_open_fds"), metrics.value("process_max_fds")];
+  return open === undefined || max === undefined ? [] : [judgeOpenFiles(open, max)];
+}
+
+/** What would happen if this node were restarted now. */
+export function checkRestart(node: SurveyedNode, { cluster, nodes }: Survey): Verdict[] {
+  const { member, readiness, view } = node;
+  const risks = readiness.reasons
+    .filter((reason) => reason.endsWith(KEEPS_OLD_FILE))
+    .map((reason) =>
+      problem(
+        `it may not start again: ${reason.replace(KEEPS_OLD_FILE, "")}`,
+        "repair that file first",
+      ),
+    );
+  if (view.node.storage === "memory") {
+    risks.push(
+      warning(
+        "it would lose its data, which is only in memory",
+        "start it with --data-dir, and without --storage memory",
+      ),
+    );
+  }
+  const voters = cluster.members.filter(({ role }) => role === "voter").length;
+  const left = nodes.filter(
+    (one) => one !== node && one.member.role === "voter" && one.readiness.ready,
+  );
+  const withRoom = left.filter((one) =>
+    checkSpace(one).every(({ severity }) => severity !== "problem"),
+  );
+  if (member.role === "voter" && withRoom.length <= voters / 2) {
+    const text =
+      left.length <= voters / 2
+        ? `the cluster would be down meanwhile: ${left.length} of ${voters} voters would be ready`
+        : `puts would be refused meanwhile: ${withRoom.length} of ${voters} voters would have disk space`;
+    risks.push(
+      warning(text, voters < 3 ? "run at least three voters" : "repair the other voters first"),
+    );
+  }
+  if (cluster.joint)
+    risks.push(
+      warning(
+        "a change of the membership is in progress, and may need it",
+        "wait until that is done",
+      ),
+    );
+  if (risks.length > 0) return risks;
+  return [
+    ok(view.node.role === "leader" ? "safe; it would hand over its leadership first" : "safe"),
+  ];
+}

@@ -1,0 +1,121 @@
+/** The faults that need nodes of their own, or other programs. */
+import assert from "node:assert/strict";
+import { statfsSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { test } from "node:test";
+import { eventually } from "@caucus/base/testing";
+import { createSecret } from "@caucus/security";
+import { certificateFor } from "@caucus/security/testing";
+import { CAUCUS_BIN, startProgram } from "../testing/caucus-process.ts";
+import { installed, withCluster } from "../testing/index.ts";
+import { finds, traced } from "./doctor.ts";
+
+test("doctor finds an expiring certificate, failing backups, a second cluster and data in memory", () => {
+  const secret = createSecret();
+  return withCluster({ size: 1, secret }, async (cluster) => {
+    const { cert, key } = await certificateFor(secret, "127.0.0.1", { lifetimeMs: 86_400_000 });
+    const pem = join(dirname(cluster.secretFile), "pem");
+    writeFileSync(pem, cert + key, { mode: 0o600 });
+    const other = await cluster.add({
+      label: 2,
+      flags: [
+        "--bootstrap",
+        "--storage",
+        "memory",
+        ...["--tls-cert-file", pem, "--tls-key-file", pem],
+        ...["--backup-dir", join(pem, "backups")],
+      ],
+    });
+    await other.start();
+    await finds(
+      [
+        "--endpoint",
+        `${other.apiAddress},${cluster.node(1).apiAddress}`,
+        "--secret-file",
+        cluster.secretFile,
+      ],
+      /problem certificates 2: the server certificate expires in 24 hours/,
+      /problem backup: scheduled backups fail/,
+      /problem identity: node 1 at \S+ belongs to cluster/,
+      /warning restart 2: it would lose its data/,
+    );
+  });
+});
+
+test("doctor finds a full disk, and a low limit on open files", () =>
+  withCluster({ size: 1 }, async (cluster) => {
+    const node = cluster.node(1);
+    await node.kill("SIGTERM");
+    const { bavail, bsize } = statfsSync(node.dataDirectory);
+    await using _ = startProgram("sh", [
+      ...["-c", 'ulimit -n 512 && exec "$0" "$@"', process.execPath, CAUCUS_BIN, "node"],
+      ...[
+        "--id",
+        "1",
+        "--data-dir",
+        node.dataDirectory,
+        "--disk-reserve-bytes",
+        `${bavail * bsize}`,
+      ],
+      ...["--api-addr", node.apiAddress, "--rpc-addr", node.rpcAddress, "--exit-with-parent"],
+    ]);
+    await finds(
+      ["--endpoint", node.apiAddress],
+      /problem disk-space 1: the disk is full/,
+      /warning open-files 1: .*may have 512/,
+    );
+  }));
+
+const skip = !installed("strace") && "strace is not installed";
+
+test("a slow disk shows in doctor, and in slow requests as disk or as quorum", { skip }, () =>
+  withCluster(
+    { size: 2, flags: ["--slow-request-ms", "200", "--election-timeout-ms", "3000"] },
+    async (cluster) => {
+      const leader = await cluster.leader();
+      const delay = [
+        "-f",
+        "-o",
+        "/dev/null",
+        "-e",
+        "trace=fdatasync",
+        "-e",
+        "inject=fdatasync:delay_exit=600000",
+      ];
+      for (const slow of cluster.nodes) {
+        await using strace = startProgram("strace", [...delay, "-p", `${slow.pid}`]);
+        await eventually("strace", () => strace.printed().includes("attached"));
+        // The second write runs out of time, and still says where it was stuck.
+        for (const [timeoutMs, status] of [
+          [5_000, 200],
+          [400, 504],
+        ]) {
+          const { headers, lineOf } = traced();
+          const answer = await fetch(
+            `http://${leader.apiAddress}/api/kv/a?timeout_ms=${timeoutMs}`,
+            { method: "PUT", headers },
+          );
+          assert.equal(answer.status, status);
+          const line = await lineOf(leader);
+          assert.ok(
+            line[slow === leader ? "diskMs" : "quorumMs"] > line.totalMs / 2,
+            JSON.stringify(line),
+          );
+        }
+        await finds(
+          ["--endpoint", leader.apiAddress],
+          new RegExp(`warning fsync ${slow.label}: 2 of`),
+        );
+      }
+      await using probe = startProgram("strace", [
+        ...delay,
+        process.execPath,
+        CAUCUS_BIN,
+        "doctor",
+        "--data-dir",
+        leader.dataDirectory,
+      ]);
+      await probe.saw(/warning +fsync +an fsync takes/);
+    },
+  ),
+);
