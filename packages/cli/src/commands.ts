@@ -87,6 +87,30 @@ export const COMMANDS: readonly CommandSource[] = [
     load: async () => (await import("./config/config-command.ts")).CONFIG_COMMAND,
   },
   {
+    name: "backup",
+    load: async () => (await import("./backup/backup-commands.ts")).BACKUP_COMMAND,
+  },
+  {
+    name: "backup verify",
+    load: async () => (await import("./backup/backup-commands.ts")).VERIFY_COMMAND,
+  },
+  {
+    name: "backup show",
+    load: async () => (await import("./backup/backup-commands.ts")).SHOW_COMMAND,
+  },
+  {
+    name: "backup status",
+    load: async () => (await import("./backup/backup-commands.ts")).BACKUP_STATUS_COMMAND,
+  },
+  {
+    name: "restore",
+    load: async () => (await import("./backup/restore-command.ts")).RESTORE_COMMAND,
+  },
+  {
+    name: "recover",
+    load: async () => (await import("./backup/recover-command.ts")).RECOVER_COMMAND,
+  },
+  {
     name: "rejoin",
     load: async () => (await import("./node/rejoin-command.ts")).REJOIN_COMMAND,
   },

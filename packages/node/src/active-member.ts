@@ -123,7 +123,7 @@ export function createActiveMember(context: NodeContext, parts: ActiveMemberPart
     }),
     watch: new ClusterWatch({
       ...context,
-      ...{ gossip, identify, join, yieldTo },
+      ...{ gossip, identify, join, state, yieldTo },
       cluster: raft.cluster,
       configuration: () => raft.configuration(),
       isFounder: readPromise(identity)?.asker === self.key,

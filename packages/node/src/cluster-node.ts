@@ -357,6 +357,7 @@ export class ClusterNode implements RunningNode {
       this.#active?.clocks.warning,
       this.#active?.comparison.warning,
       this.#active?.disk.warning,
+      this.#active?.watch.warning,
     ];
     return [...(this.gossip?.warnings() ?? []), ...own.filter((warning) => warning !== undefined)];
   }

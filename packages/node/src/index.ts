@@ -111,9 +111,12 @@ export {
 } from "./auth/caller.ts";
 export { CheckedCaller, GRAVE_RIGHTS } from "./auth/checked-caller.ts";
 export type { BackupManifest } from "./backup/backup-format.ts";
+export type { NewCluster } from "./backup/cluster-builder.ts";
 export type { Backups, OpenBackup } from "./backup/node-backups.ts";
 export { BACKUP_MS_MAX } from "./backup/pinned-snapshot.ts";
 export { type BackupSummary, readBackup, readManifest } from "./backup/read-backup.ts";
+export { recoverCluster, type Survivor } from "./backup/recover-cluster.ts";
+export { restoreBackup } from "./backup/restore-backup.ts";
 export type { Formation } from "./bootstrap/bootstrap.ts";
 export { discardData } from "./bootstrap/discard-data.ts";
 export type { Advertisement, RaftAdvertisement } from "./gossip/advertisement.ts";

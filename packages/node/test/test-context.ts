@@ -32,6 +32,7 @@ export function identityWith(member: Member, given: Partial<Identity> = {}): Ide
     members: [],
     yieldsTo: undefined,
     ended: [],
+    origins: [],
     receipts: {},
     ...given,
   };

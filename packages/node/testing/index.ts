@@ -14,4 +14,5 @@ export { resolveNodeConfig } from "../src/node-options.ts";
 export type { NodeRpc, NodeRpcOptions, NodeTransport } from "../src/node-rpc.ts";
 export { HANGING_DISK_MS } from "../src/node-status.ts";
 export type { GossipRuntime, Runtime } from "../src/runtime.ts";
+export { assertDamageIsFound } from "./backup-damage.ts";
 export { MemoryKeyValues } from "./memory-key-values.ts";

@@ -16,6 +16,7 @@ const [A, B, C, X] = ["a", "b", "c", "d"].map(
 function identityOf(member: Member, leader: Member | undefined, members: Member[]): Identity {
   const rest = {
     ended: [],
+    origins: [],
     startCounter: 1,
     lastIndex: 9,
     stateLevel: 2,

@@ -49,18 +49,19 @@ export function fromIdentityMessage(message: IdentityMessage): Identity {
     stateLevel: checkCounter(message.stateLevel, "stateLevel"),
     members: checkMembers(message.members, 0),
     yieldsTo: message.yieldsTo === "" ? undefined : checkIdentity(message.yieldsTo, "yieldsTo"),
-    ended: checkEnded(message.ended),
+    ended: checkClusters(message.ended, "ended"),
+    origins: checkClusters(message.origins, "origins"),
     receipts: fromReceiptTableMessage(message.receipts, "receipts"),
     wallMs: checkCounter(message.wallMs, "wallMs"),
   };
 }
 
-function checkEnded(ended: readonly string[]): readonly string[] {
-  if (ended.length > MEMBERS_MAX) {
-    const text = `ended must have at most ${MEMBERS_MAX} clusters, not ${ended.length}`;
+function checkClusters(clusters: readonly string[], field: string): readonly string[] {
+  if (clusters.length > MEMBERS_MAX) {
+    const text = `${field} must have at most ${MEMBERS_MAX} clusters, not ${clusters.length}`;
     throw new CaucusError("invalid_argument", text);
   }
-  return ended.map((cluster, at) => checkIdentity(cluster, `ended[${at}]`));
+  return clusters.map((cluster, at) => checkIdentity(cluster, `${field}[${at}]`));
 }
 
 export function fromPromiseMessage(message: BootstrapPromiseMessage): BootstrapPromise {

@@ -27,6 +27,8 @@ export interface Identity {
    * (docs/decisions/0006).
    */
   readonly ended: readonly ClusterId[];
+  /** Clusters from which its own cluster was restored. */
+  readonly origins: readonly ClusterId[];
   /** The receipts that each member's disk has held, as far as the node knows. */
   readonly receipts: ReceiptTable;
   /** Its wall clock, in ms since the epoch. */

@@ -133,6 +133,8 @@ export interface IdentityMessage {
   readonly yieldsTo: string;
   /** Clusters that have yielded to its own cluster. */
   readonly ended: readonly string[];
+  /** Clusters from which its own cluster was restored. */
+  readonly origins: readonly string[];
   /**
    * The receipts that each disk has held, as far as the node knows, by the key of the
    * holder (docs/decisions/0018).

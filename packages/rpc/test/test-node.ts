@@ -63,6 +63,7 @@ export async function startNode(options: TestNodeOptions): Promise<TestNode> {
       members: [],
       yieldsTo: undefined,
       ended: [],
+      origins: [],
       receipts: receipts.table,
     }),
     prepareBootstrap: () => Promise.resolve({ kind: "granted" }),

@@ -48,6 +48,7 @@ const NEWCOMER: Identity = {
   members: [],
   yieldsTo: undefined,
   ended: [],
+  origins: [],
   receipts: { [KEY]: { [CLUSTER]: 2 ** 50, [KEY]: 7 }, [CLUSTER]: {} },
   wallMs: 2 ** 41,
 };
@@ -61,6 +62,7 @@ const IDENTITIES: readonly Identity[] = [
     members: [MEMBER],
     yieldsTo: KEY,
     ended: [CLUSTER, KEY],
+    origins: [KEY],
   },
 ];
 

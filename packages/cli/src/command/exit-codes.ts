@@ -29,7 +29,10 @@ export const EXIT_CODES = {
   denied: { code: 14, doc: "the credential is missing or refused, or lacks the right" },
   unhealthy: { code: 15, doc: "caucus doctor has found a problem" },
   cannotRun: { code: 127, doc: "the command that was to run under a lock can't be started" },
-  interrupted: { code: 130, doc: "ended by a second signal, or by one while waiting for a lock" },
+  interrupted: {
+    code: 130,
+    doc: "ended by a second signal, or by one during a backup or the wait for a lock",
+  },
 } as const;
 
 export type ExitName = keyof typeof EXIT_CODES;

@@ -52,7 +52,7 @@ export class NodeBackups {
 
   /** Fails like a read, or with `overloaded`. */
   async open(options: Pick<ReadOptions, "consistency" | "timeoutMs"> = {}): Promise<OpenBackup> {
-    const { access, calls, self, service } = this.#parts;
+    const { access, self, service } = this.#parts;
     const createdAtMs = access.dateMs();
     await service.history(options);
     const { appliedIndex, cluster, configuration, leader, version } = service.status();
@@ -71,7 +71,11 @@ export class NodeBackups {
     const others = configuration.members
       .filter(({ key }) => key !== self.key)
       .sort((a, b) => Number(b.key === leader?.key) - Number(a.key === leader?.key));
-    const bytes = writeBackup(manifest, pinned.pages(), new Witnesses(calls, manifest, others));
+    const bytes = writeBackup(
+      manifest,
+      pinned.pages(),
+      new Witnesses(this.#parts, manifest, others),
+    );
     return { manifest, bytes, close: (why) => pinned.close(why) };
   }
 

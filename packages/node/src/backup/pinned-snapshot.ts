@@ -35,7 +35,7 @@ export class PinnedSnapshot {
 
   /** Reads one page per turn of the event loop. Throws CaucusError once the snapshot is closed. */
   async *pages(): AsyncGenerator<BackupPage> {
-    const { clock, signal, slices } = this.#parts;
+    const { clock, signal } = this.#parts;
     const pages = backupPages(this.#snapshot);
     const read = (): BackupPage | undefined => {
       const why = signal.aborted ? "it is stopping" : this.#whyClosed;
@@ -45,7 +45,7 @@ export class PinnedSnapshot {
     };
     try {
       for (;;) {
-        const page = await slices.call("long", read);
+        const page = await this.#inTurn(read);
         if (page === undefined) return;
         yield page;
       }
@@ -59,6 +59,19 @@ export class PinnedSnapshot {
     if (!this.isOpen) return;
     this.#whyClosed = why;
     this.#snapshot.close();
+  }
+
+  /** A busy node may refuse a turn, which must not cost the whole backup. */
+  async #inTurn<Result>(read: () => Result): Promise<Result> {
+    const { sleep, slices } = this.#parts;
+    for (;;) {
+      try {
+        return await slices.call("long", read);
+      } catch (thrown) {
+        if (!this.isOpen || CaucusError.from(thrown).code !== "overloaded") throw thrown;
+        await sleep(LOOK_EVERY_MS);
+      }
+    }
   }
 
   async #watch(beganMs: number): Promise<void> {

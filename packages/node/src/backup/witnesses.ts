@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import { CaucusError } from "@caucus/base";
 import type { Member } from "@caucus/raft";
-import type { NodeCalls } from "@caucus/rpc";
 import { askMember } from "../ask-member.ts";
+import type { NodeContext } from "../node-context.ts";
 import type { BackupManifest, BackupTrailer } from "./backup-format.ts";
 import { DIGEST_MS_MAX, type DigestRequest } from "./key-digest.ts";
 
@@ -11,25 +11,26 @@ const LIMITS = { beginWithinMs: DIGEST_MS_MAX, timeoutMs: DIGEST_MS_MAX + 1_000 
 const WITNESSES_MAX = 4;
 
 /**
- * Compares the keys of a backup with those of a second member, range by range. If that member fails
- * or differs, the next one takes its place.
+ * Compares the keys of a backup with those of a second member, range by range. One that fails or
+ * differs goes to the end of the line. The comparison ends at a range for which nobody answers.
  */
 export class Witnesses {
-  readonly #calls: Pick<NodeCalls, "admin">;
+  readonly #context: Pick<NodeContext, "calls" | "logger">;
   readonly #manifest: BackupManifest;
-  readonly #left: Member[];
   readonly #agreed = new Set<number>();
-  readonly #failures: string[] = [];
+  #line: readonly Member[];
+  #notCompared: string | undefined;
   #from = "";
 
   constructor(
-    calls: Pick<NodeCalls, "admin">,
+    context: Pick<NodeContext, "calls" | "logger">,
     manifest: BackupManifest,
     others: readonly Member[],
   ) {
-    this.#calls = calls;
+    this.#context = context;
     this.#manifest = manifest;
-    this.#left = manifest.isLocal ? [] : others.slice(0, WITNESSES_MAX);
+    this.#line = others.slice(0, WITNESSES_MAX);
+    if (manifest.isLocal) this.#notCompared = "the backup is local";
   }
 
   /**
@@ -37,20 +38,27 @@ export class Witnesses {
    * @throws CaucusError if a member has other keys, and none has the same
    */
   async confirm(end: Uint8Array | undefined, digested: Uint8Array): Promise<void> {
+    if (this.#notCompared !== undefined) return;
     const { cluster, label, revision } = this.#manifest;
     const to = end && Buffer.from(end).toString("base64");
     const request = { cluster, revision, from: this.#from, to };
     this.#from = to ?? "";
+    const own = createHash("sha256").update(digested).digest("hex");
     const differing: number[] = [];
-    for (const witness of [...this.#left]) {
-      const digest = await this.#ask(witness, request);
-      if (digest === createHash("sha256").update(digested).digest("hex")) {
+    const problems: string[] = [];
+    for (const witness of this.#line) {
+      const answer = await this.#ask(witness, request);
+      if (answer === own) {
         this.#agreed.add(witness.label);
         return;
       }
-      if (digest !== undefined) differing.push(witness.label);
-      this.#left.shift();
+      if (typeof answer === "string") differing.push(witness.label);
+      const problem = `node ${witness.label} ${describeAnswer(answer)}`;
+      problems.push(problem);
+      this.#context.logger.warn(`a backup is being compared, and ${problem}`, { revision });
+      this.#line = [...this.#line.slice(1), witness];
     }
+    this.#notCompared = problems.join("; ") || "there is no other member";
     if (differing.length === 0) return;
     throw new CaucusError(
       "internal",
@@ -59,19 +67,19 @@ export class Witnesses {
   }
 
   verdict(): Pick<BackupTrailer, "comparedWith" | "notCompared"> {
-    const comparedWith = [...this.#agreed];
-    if (this.#left.length > 0) return { comparedWith };
-    const unasked = this.#manifest.isLocal ? "the backup is local" : "there is no other member";
-    return { comparedWith, notCompared: this.#failures.join("; ") || unasked };
+    return { comparedWith: [...this.#agreed], notCompared: this.#notCompared };
   }
 
-  async #ask(witness: Member, request: DigestRequest): Promise<string | undefined> {
-    try {
-      return (await askMember(this.#calls, witness, "digest-keys", request, LIMITS)).result.digest;
-    } catch (thrown) {
-      const { message } = CaucusError.from(thrown);
-      this.#failures.push(`node ${witness.label} gave no digest (${message.slice(0, 200)})`);
-      return undefined;
-    }
+  #ask(witness: Member, request: DigestRequest): Promise<string | CaucusError> {
+    return askMember(this.#context.calls, witness, "digest-keys", request, LIMITS).then(
+      ({ result }) => result.digest,
+      (thrown) => CaucusError.from(thrown),
+    );
   }
+}
+
+function describeAnswer(answer: string | CaucusError): string {
+  if (typeof answer === "string") return "has other keys";
+  if (answer.code === "invalid_argument") return "runs a version that can't compare";
+  return `gave no digest (${answer.message.slice(0, 200)})`;
 }

@@ -2,23 +2,28 @@
  * Looks for members of other clusters at the listed addresses and in gossip, and finds out which
  * cluster was created by mistake.
  */
+
+import { readOrigins, type StateReader } from "@caucus/kv";
 import { type ClusterId, type Configuration, memberOf } from "@caucus/raft";
 import type { Identity, NodeCalls } from "@caucus/rpc";
 import type { GossipedNode } from "../gossip-service.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { YieldTo } from "./ended-clusters.ts";
-import { decideRival } from "./rival-rules.ts";
+import { decideRival, describeRestore } from "./rival-rules.ts";
 
 const LOOK_EVERY_MS = 200;
 /** How often to ask listed addresses, and to ask a member of another cluster again, in ms. */
 const ASK_AGAIN_MS = 5_000;
 const CALL_TIMEOUT_MS = 1_000;
+/** A warning ends when nobody has confirmed it for this long, in ms. */
+const WARNING_MS: number = 3 * ASK_AGAIN_MS;
 /** How many members of other clusters are asked at the same time. */
 const ASKED_MAX = 3;
 
 export interface ClusterWatchParts extends NodeContext {
   readonly cluster: ClusterId;
   readonly isFounder: boolean;
+  readonly state: StateReader;
   readonly configuration: () => Configuration;
   /** All nodes that gossip knows; empty if this node does not gossip. */
   readonly gossip: () => readonly GossipedNode[];
@@ -34,6 +39,7 @@ export class ClusterWatch {
   #listedMs = Number.NEGATIVE_INFINITY;
   /** When each member of another cluster last answered, by address. Only for members in gossip. */
   #answeredMs: ReadonlyMap<string, number> = new Map();
+  #warning: { readonly text: string; readonly untilMs: number } | undefined;
 
   constructor(parts: ClusterWatchParts) {
     this.#parts = parts;
@@ -44,6 +50,17 @@ export class ClusterWatch {
     if (this.#listed.size === 0) return undefined;
     const found = [...this.#listed].map(([address, cluster]) => `${address} is in ${cluster}`);
     return `there are two clusters: this node is in ${this.#parts.cluster}, but ${found.join(", ")}`;
+  }
+
+  /** The clusters from which this one was restored. */
+  get origins(): readonly ClusterId[] {
+    return readOrigins(this.#parts.state);
+  }
+
+  /** Says that a cluster is in sight that was restored from this one, or the other way round. */
+  get warning(): string | undefined {
+    const { text, untilMs = 0 } = this.#warning ?? {};
+    return this.#parts.clock.monotonicMs() < untilMs ? text : undefined;
   }
 
   async run(): Promise<void> {
@@ -119,13 +136,21 @@ export class ClusterWatch {
     for (const [place, answer] of answers.entries()) {
       const other = answer?.cluster;
       if (answer === undefined || other === undefined || other === cluster) continue;
-      found.set(join[place] as string, other);
+      // A survivor must not take the restored cluster out of service.
+      if (!this.origins.includes(other)) found.set(join[place] as string, other);
       await this.#decide(other, answer);
     }
     this.#listed = found;
   }
 
   async #decide(other: ClusterId, answer: Identity): Promise<void> {
+    const { clock, cluster, logger } = this.#parts;
+    const text = describeRestore({ cluster, origins: this.origins }, answer);
+    if (text !== undefined) {
+      if (this.warning === undefined) logger.warn(text);
+      this.#warning = { text, untilMs: clock.monotonicMs() + WARNING_MS };
+      return;
+    }
     const view = { ...this.#parts, configuration: this.#parts.configuration() };
     const decision = decideRival(view, answer);
     if (decision.kind === "stranger") return;

@@ -36,3 +36,19 @@ export function decideRival(view: RivalView, other: Identity): RivalDecision {
   if (holder === undefined || configuration.voters.length > 1) return { kind: "stranger" };
   return { kind: "ask-holder", holder };
 }
+
+/**
+ * N145: if one of two clusters was restored from the other, shared addresses and labels prove no lost
+ * disk, and neither yields. Returns what to tell the operator, or undefined if they are not so related.
+ */
+export function describeRestore(
+  own: Pick<Identity, "cluster" | "origins">,
+  { cluster, member, origins }: Identity,
+): string | undefined {
+  const node = `node ${member.label} at ${member.rpcAddress}`;
+  if (own.origins.some((origin) => origin === cluster)) {
+    return `${node} still belongs to cluster ${cluster}, from which this one was restored. The two stay apart: stop that node, or let it join with an empty data directory`;
+  }
+  if (origins.every((origin) => origin !== own.cluster)) return undefined;
+  return `${node} belongs to cluster ${cluster}, which was restored from this one. The two stay apart: if that one replaces this one, stop this node, or let it join with an empty data directory`;
+}

@@ -22,11 +22,19 @@ import type { PointReader } from "../state-meta.ts";
 
 const ORIGINS_MAX = 32;
 
+/**
+ * Nobody knows how far the old cluster has counted, or another one that was restored before. So the
+ * numbers go on where 100,000 a second since 2025 would be. The gap is for a clock that is behind.
+ */
+const COUNTED_FROM_MS = 1_735_689_600_000;
+const NUMBERS_PER_MS = 100;
+const GAP_MIN = 1_000_000_000;
+
 export interface Restoration {
   /** The cluster whose state this was. */
   readonly origin: string;
-  /** More than the number of revisions, sessions or leases that it can have made since. */
-  readonly gap: number;
+  /** The date, in ms since the epoch. */
+  readonly nowMs: number;
   readonly revokesTokens: boolean;
 }
 
@@ -39,12 +47,12 @@ export function readOrigins(reader: PointReader): readonly string[] {
 /** Changes no key. Returns the number of tokens that are kept. */
 export function restoreState(
   state: PendingState,
-  { gap, origin, revokesTokens }: Restoration,
+  { nowMs, origin, revokesTokens }: Restoration,
 ): number {
   state.put(ORIGINS_KEY, encodeOrigins([origin, ...readOrigins(state)].slice(0, ORIGINS_MAX)));
   forgetMembers(state);
   closeSessions(state);
-  skipNumbers(state, gap);
+  skipNumbers(state, nowMs);
   const tokens = listAuthRecords(state, "token", "", AUTH_RECORDS_MAX);
   // An invitation that was used after the backup would be good for the secret once more.
   const revoked = tokens.filter(({ isInvitation }) => revokesTokens || isInvitation);
@@ -73,14 +81,16 @@ function closeSessions(state: PendingState): void {
 }
 
 /** No number is given out twice. Whoever asks for an older revision is told to read everything anew. */
-function skipNumbers(state: PendingState, gap: number): void {
+function skipNumbers(state: PendingState, nowMs: number): void {
+  const skip = (last: number): number =>
+    Math.max(last + GAP_MIN, (nowMs - COUNTED_FROM_MS) * NUMBERS_PER_MS);
   const { lastSession, leases, level } = state.counters;
-  const revision = state.counters.revision + gap;
+  const revision = skip(state.counters.revision);
   state.counters = { ...state.counters, revision };
   if (level < 3) return;
   state.counters = {
     ...compact(state.counters, revision),
-    lastSession: lastSession + gap,
-    leases: { ...leases, lastGrant: leases.lastGrant + gap },
+    lastSession: skip(lastSession),
+    leases: { ...leases, lastGrant: skip(leases.lastGrant) },
   };
 }

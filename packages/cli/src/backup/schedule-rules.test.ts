@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type BackupStatus, NO_BACKUPS } from "@caucus/node";
+import { backupName, isBackupDue, isProofDue, surplusFiles } from "./schedule-rules.ts";
+
+const DAY_MS = 86_400_000;
+const THEN_MS = Date.UTC(2027, 0);
+const BEGUN: BackupStatus = { ...NO_BACKUPS, attemptedAtMs: THEN_MS, attemptedBy: 1 };
+const SAVED: BackupStatus = { ...BEGUN, succeededAtMs: THEN_MS, verifiedAtMs: THEN_MS, label: 1 };
+const FAILED: BackupStatus = { ...SAVED, failedAtMs: THEN_MS, error: "full" };
+
+const view = (label: number, afterMs: number) => ({
+  label,
+  everyMs: DAY_MS,
+  nowMs: THEN_MS + afterMs,
+});
+
+test("the same member goes on, others step in, and after a failure they come first", () => {
+  for (const [status, label, dueMs] of [
+    [SAVED, 1, DAY_MS],
+    [SAVED, 2, DAY_MS + 2_000],
+    [FAILED, 2, 60_000],
+    [FAILED, 1, 62_000],
+    [BEGUN, 1, 60_000],
+    [BEGUN, 2, 3_660_000],
+  ] as const) {
+    const due = [dueMs - 1, dueMs].map((afterMs) => isBackupDue(status, view(label, afterMs)));
+    assert.deepEqual(due, [false, true], `${dueMs}`);
+  }
+  assert.ok(isBackupDue(NO_BACKUPS, view(1, 0)));
+  assert.ok(isBackupDue(SAVED, view(1, -DAY_MS)), "a date in the future holds nothing up");
+});
+
+test("the member that has the newest backup reads it back each week", () => {
+  const weekMs = 7 * DAY_MS;
+  const due = [view(1, weekMs - 1), view(1, weekMs), view(2, weekMs)].map((at) =>
+    isProofDue(SAVED, at),
+  );
+  assert.deepEqual(due, [false, true, false]);
+});
+
+test("retention takes the oldest backups and stale parts, and nothing of anybody else", () => {
+  const newest = { cluster: "a".repeat(32), createdAtMs: THEN_MS, revision: 100 };
+  const at = (revision: number, days: number): string =>
+    backupName({ ...newest, revision, createdAtMs: THEN_MS + days * DAY_MS });
+  const foreign = backupName({ ...newest, cluster: "b".repeat(32), revision: 1 });
+  const kept = [at(100, 0), at(20, -1), foreign, `${at(1, -9)}.gpg`, "notes.txt"];
+  const surplus = [`${at(50, -1)}.0123abcd.part`, at(20, -2), at(9, 365)];
+  assert.deepEqual(surplusFiles([...kept, ...surplus].sort(), newest, 2), surplus);
+  assert.deepEqual(surplusFiles([at(100, 0), at(100, 1)], newest, 1), [at(100, 1)]);
+});

@@ -1,0 +1,192 @@
+/** The commands for backups, against one secured node that also has a schedule. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
+import { createServer, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { after, before, test } from "node:test";
+import { eventually } from "@caucus/base/testing";
+import { readBackup } from "@caucus/node";
+import { createSecret, rootCredentials } from "@caucus/security";
+import { clientOf } from "../src/client/client-schema.ts";
+import { startCaucus } from "../testing/caucus-process.ts";
+import { ProcessCluster } from "../testing/index.ts";
+import { type Ran, runCommand } from "./run-command.ts";
+
+const root = mkdtempSync(join(tmpdir(), "caucus-backup-"));
+const at = (...names: string[]): string => join(root, ...names);
+const secret = createSecret();
+let cluster: ProcessCluster;
+let token: string;
+let good: Buffer;
+
+function caucus(argv: readonly string[], token?: string): Promise<Ran> {
+  const access = ["--endpoint", cluster.node(1).apiAddress, "--secret-file", cluster.secretFile];
+  if (token === undefined) return runCommand([...argv, ...access]);
+  writeFileSync(at("token"), token);
+  return runCommand([...argv, ...access, "--token-file", at("token")]);
+}
+
+async function ends(code: number, said: RegExp, running: Promise<Ran>): Promise<void> {
+  const ran = await running;
+  assert.match(ran.out + ran.err, said);
+  assert.equal(ran.code, code, ran.err);
+}
+
+const newClient = () =>
+  clientOf({ endpoint: [`https://${cluster.node(1).apiAddress}`], secretFile: cluster.secretFile });
+
+before(async () => {
+  const schedule = ["--backup-dir", at("scheduled"), "--backup-every-ms=1000", "--backup-keep=1"];
+  cluster = await ProcessCluster.start({
+    size: 1,
+    secret,
+    flags: [...schedule, "--gossip-look-ms=0", "--audit-file", at("audit")],
+  });
+  await caucus(["kv", "put", "k", "the value"]);
+  token = (await newClient().auth.createToken({ name: "cron", roles: ["backup"] })).token;
+  await ends(0, /keys +1\n/, caucus(["backup", at("good")], token));
+  good = readFileSync(at("good"));
+});
+
+after(async () => {
+  await cluster.stop();
+  rmSync(root, { recursive: true });
+});
+
+test("a backup needs its right, is audited, and holds neither the secret nor a token", async () => {
+  const other = await newClient().auth.createToken({ name: "other", roles: [] });
+  await ends(14, /does not have the right backup/, caucus(["backup", at("denied")], other.token));
+  await eventually("the line", () =>
+    /token:cron.*"allowed"|"allowed".*token:cron/.test(readFileSync(at("audit"), "utf8")),
+  );
+  const parts: Uint8Array[] = [good];
+  await readBackup(Readable.from([good]), async (records) => {
+    parts.push(...records.flatMap(({ key, value }) => [key, value]));
+  });
+  const found = [
+    "the value",
+    "cron",
+    secret.reveal().slice(-30),
+    token.slice(-30),
+    "PRIVATE KEY",
+  ].filter((text) => Buffer.concat(parts).includes(text));
+  assert.deepEqual(found, ["the value", "cron"]);
+  assert.equal(statSync(at("good")).mode & 0o777, 0o600);
+});
+
+test("a backup goes through pipes, and says if it is local", async () => {
+  const { bytes: stdin } = await caucus(["backup", "-", "--local"]);
+  await ends(
+    0,
+    /local, so those of \d+ s may be missing/,
+    runCommand(["backup", "show", "-"], { stdin }),
+  );
+  await ends(0, /trial restore/, runCommand(["backup", "verify", "--deep", "-"], { stdin }));
+  await ends(2, /must be a regular file/, caucus(["backup", root]));
+  await ends(1, /can't be written: ENOENT/, caucus(["backup", at("no", "such")]));
+  await ends(2, /can't be read: ENOENT/, runCommand(["backup", "verify", at("none")]));
+});
+
+test("N142: a backup that is cut or interrupted fails, and leaves the older file", async (t) => {
+  let finish = (response: ServerResponse): unknown => response.end();
+  const server = createServer((_, response) =>
+    response.write(good.subarray(0, 300), () => finish(response)),
+  );
+  t.after(() => server.close().closeAllConnections());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const argv = [
+    "backup",
+    at("good"),
+    `--endpoint=127.0.0.1:${(server.address() as AddressInfo).port}`,
+  ];
+  await ends(1, /offset 300: it is cut off/, runCommand(argv));
+  finish = (response) => response.destroy();
+  await ends(6, /the connection broke/, runCommand(argv));
+  await using running = startCaucus(argv);
+  finish = () => running.child.kill("SIGINT");
+  assert.equal((await running.ended).code, 130);
+  assert.deepEqual(readFileSync(at("good")), good);
+  assert.deepEqual(
+    readdirSync(root).filter((name) => name.endsWith(".part")),
+    [],
+  );
+});
+
+test("N142: verify and restore refuse an altered, a cut and a newer backup, and leave nothing", async () => {
+  for (const [stdin, code, reason] of [
+    [good.map((byte, place) => (place === 400 ? ~byte : byte)), 1, /offset 2\d\d: the checksum/],
+    [good.subarray(0, -1), 1, RegExp(`offset ${good.length - 1}: it is cut off`)],
+    [Buffer.from("caucus-backup-2\n"), 5, /offset 0: it has format version 2/],
+  ] as const) {
+    await ends(code, reason, runCommand(["backup", "verify", "-"], { stdin }));
+    await ends(code, reason, runCommand(["restore", "-", "--data-dir", at("new")], { stdin }));
+    assert.equal(existsSync(at("new")), false);
+  }
+});
+
+test("scheduled backups replace old ones, are read back, and say when they fail", async () => {
+  const client = newClient();
+  const { revision } = await client.write("later", "lost");
+  await eventually("a backup of that write", async () => {
+    const status = await client.backupStatus();
+    assert.ok(status.revision === revision && status.verifiedAtMs > 0 && status.downloadedAtMs > 0);
+    assert.deepEqual(
+      readdirSync(at("scheduled")).map((name) => at("scheduled", name)),
+      [status.file],
+    );
+  });
+  renameSync(at("scheduled"), at("unmounted"));
+  writeFileSync(at("scheduled"), "");
+  await eventually("the failure", () =>
+    ends(1, /FAILING +node 1 could not save/, caucus(["backup", "status"])),
+  );
+});
+
+test("S3-74: a backup is restored and recovered, with a new secret too, and clients notice", async () => {
+  const node = cluster.node(1);
+  const directory = ["--data-dir", node.dataDirectory];
+  const restore = (): Promise<Ran> => runCommand(["restore", at("good"), ...directory]);
+  const recover = (answer: string, ...flags: string[]): Promise<Ran> =>
+    runCommand(["recover", ...directory, ...flags], { stdin: Buffer.from(`${answer}\n`) });
+  const client = newClient();
+  await client.get("k");
+  await ends(4, /in use by another process/, recover(""));
+  await node.kill();
+  await ends(4, /has the data of a node \(db, fence, identity\)/, restore());
+  rmSync(node.dataDirectory, { recursive: true });
+  mkdirSync(join(node.dataDirectory, "lost+found"), { recursive: true });
+  writeFileSync(join(node.dataDirectory, "stray"), "");
+  await ends(4, /contains "stray"/, restore());
+  await ends(4, /not the data directory of a node/, recover(""));
+  rmSync(join(node.dataDirectory, "stray"));
+  await ends(0, /Tokens taken over: 1\./, restore());
+
+  const consent = "acknowledged writes may be lost";
+  await ends(2, /are lost, even if.*add --unsafe/s, recover(consent));
+  await ends(2, /nothing was changed/, recover("yes", "--unsafe"));
+  await ends(0, /The old data is in .*before-recovery/, recover(consent, "--unsafe"));
+
+  const fresh = createSecret();
+  writeFileSync(cluster.secretFile, fresh.reveal());
+  node.tls = await rootCredentials([fresh]);
+  await node.start();
+  await eventually("the old client notices", () =>
+    assert.rejects(client.get("k"), { code: "wrong_cluster" }),
+  );
+  await ends(0, /keys +1\n/, caucus(["backup", at("again")], token));
+  await ends(0, /^the value/, caucus(["kv", "get", "k"]));
+});

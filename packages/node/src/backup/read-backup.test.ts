@@ -1,0 +1,95 @@
+import assert from "node:assert/strict";
+import { buffer } from "node:stream/consumers";
+import { test } from "node:test";
+import { deflateRawSync } from "node:zlib";
+import {
+  applyEnvelope,
+  type BackupPage,
+  compareBytes,
+  encodeEnvelope,
+  PendingState,
+  type StateRecord,
+  writeAppliedPosition,
+} from "@caucus/kv";
+import { openMemoryStorage } from "@caucus/storage";
+import { assertDamageIsFound, frameOffsets, inPieces } from "../../testing/backup-damage.ts";
+import { type BackupManifest, encodeFrame, MAGIC } from "./backup-format.ts";
+import { readBackup } from "./read-backup.ts";
+import { restoreInto } from "./restore-backup.ts";
+import { writeBackup } from "./write-backup.ts";
+
+const MANIFEST: BackupManifest = {
+  ...{ cluster: "c".repeat(32), label: 1, version: "1.2.3", createdAtMs: 1, isLocal: false },
+  ...{ completeUntilMs: 1, revision: 1, index: 1, term: 1, stateLevel: 1 },
+};
+
+/** One key, the position and the counters, each on a page of its own. The digest covers `digested`. */
+function pages(digested = "v"): BackupPage[] {
+  const state = new PendingState({ get: () => undefined, scan: () => [] });
+  const command = { kind: "put", key: Buffer.from("k"), value: Buffer.from("v") } as const;
+  applyEnvelope(state, encodeEnvelope({ command, session: undefined }));
+  writeAppliedPosition(state, MANIFEST);
+  const record = {
+    value: Buffer.from(digested),
+    createRevision: 1,
+    modRevision: 1,
+    version: 1,
+    lease: 0n,
+  };
+  return (state.changes() as StateRecord[])
+    .sort((a, b) => compareBytes(a.key, b.key))
+    .map((row, place) => ({
+      records: [row],
+      entries: place === 0 ? [{ key: command.key, record }] : [],
+    }));
+}
+
+function backupOf(manifest: Partial<BackupManifest> = {}, content = pages()): Promise<Buffer> {
+  const witnesses = { confirm: async () => {}, verdict: () => ({ comparedWith: [2] }) };
+  return buffer(writeBackup({ ...MANIFEST, ...manifest }, content, witnesses));
+}
+
+test("N142: a bit flipped at 200 places and a cut at 50 are each found, with the offset", async () => {
+  const backup = await backupOf();
+  assert.equal((await readBackup(inPieces(backup))).bytes, backup.length);
+  await assertDamageIsFound(backup);
+});
+
+test("N142: right checksums do not make a wrong backup pass", async () => {
+  const good = await backupOf();
+  const [, , first, second] = frameOffsets(good);
+  const [head, rest] = [good.subarray(0, first), good.subarray(first)];
+  const withRecord = (key: string): Promise<Buffer> =>
+    backupOf({}, [{ records: [{ key: Buffer.from(key), value: Buffer.of(0) }], entries: [] }]);
+  const cases: readonly (readonly [Buffer[], RegExp])[] = [
+    [[Buffer.from("caucus-backup-2\n")], /offset 0: it has format version 2, but/],
+    [[await backupOf({ stateLevel: 99 })], /has format version 99, but/],
+    [[good, good], RegExp(`offset ${good.length}: it continues after its trailer`)],
+    [[head, good.subarray(second)], RegExp(`offset ${first}: expected snapshot chunk 0, not 1`)],
+    [
+      [MAGIC, encodeFrame("manifest", JSON.stringify({ ...MANIFEST, label: 2 })), rest],
+      /sha256 must be/,
+    ],
+    [[MAGIC, encodeFrame("manifest", "[")], /must be a JSON object/],
+    [[MAGIC, rest], /must be manifest, not records/],
+    [[await backupOf({ cluster: "../x" })], /cluster of the manifest must be 32/],
+    [[await backupOf({ revision: 7 })], /revision must be 7, as it says, not 1/],
+    [[await backupOf({}, pages().reverse())], /not in key order/],
+    [[await withRecord("dk")], /format version 0/],
+    [[await withRecord("z")], /unknown kind 122/],
+    [[head, encodeFrame("records", deflateRawSync(Buffer.alloc(3e6)))], /can't be decompressed/],
+    [[head, encodeFrame("records", Buffer.alloc(3e6))], /must have at most 2097152 bytes/],
+  ];
+  for (const [parts, reason] of cases)
+    await assert.rejects(readBackup(inPieces(Buffer.concat(parts))), reason);
+});
+
+test("N144: a restore reads its keys back, and fails unless they have the digest of the backup", async () => {
+  const restore = async (digested: string): Promise<unknown> =>
+    restoreInto(
+      await openMemoryStorage({ label: 1 }),
+      inPieces(await backupOf({}, pages(digested))),
+    );
+  await restore("v");
+  await assert.rejects(restore("w"), /the restored keys must have the digest/);
+});

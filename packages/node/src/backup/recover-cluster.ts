@@ -1,0 +1,113 @@
+/** Makes a new cluster of what one member has, when the majority of the old one is gone for good. */
+import { join } from "node:path";
+import { CaucusError } from "@caucus/base";
+import {
+  applyEnvelope,
+  backupPages,
+  type PendingState,
+  readAppliedPosition,
+  readCounters,
+} from "@caucus/kv";
+import type { Entry, Member } from "@caucus/raft";
+import { type OpenedStorage, openExistingStorage, replaceStorage } from "@caucus/storage";
+import { readMeta } from "../state-snapshot.ts";
+import { ClusterBuilder, type NewCluster } from "./cluster-builder.ts";
+import type { RestoreOptions } from "./restore-backup.ts";
+
+/** How many bytes to read from the log at a time. */
+const LOG_BYTES: number = 4 * 1_024 * 1_024;
+
+/** What a stopped member has. */
+export interface Survivor {
+  readonly cluster: string;
+  readonly label: number;
+  readonly others: readonly Member[];
+  /** Of what it has applied. The date is 0 if it is not known. */
+  readonly revision: number;
+  readonly dateMs: number;
+  /** The end of its log. Of several survivors, the highest term has the most, then the highest index. */
+  readonly term: number;
+  readonly index: number;
+  /** Entries that it has not applied. It can't tell which of them were committed. */
+  readonly openEntries: number;
+}
+
+export interface Recovered extends NewCluster {
+  /** The old data directory. */
+  readonly keptIn: string;
+}
+
+export interface RecoverOptions extends RestoreOptions {
+  /** Nothing is changed unless this resolves. */
+  readonly confirm: (survivor: Survivor) => Promise<void>;
+}
+
+/** @throws CaucusError like `openStorage`, or `conflict` if the directory has nothing to recover */
+export async function recoverCluster(
+  directory: string,
+  options: RecoverOptions,
+): Promise<Recovered> {
+  const old = await openExistingStorage(directory);
+  try {
+    const survivor = survivorOf(old);
+    await options.confirm(survivor);
+    const keptIn = join(directory, `before-recovery-${survivor.cluster}`);
+    const cluster = await replaceStorage(old, { directory, keptIn }, (storage) =>
+      recoverInto(storage, old, options),
+    );
+    return { ...cluster, keptIn };
+  } finally {
+    await old.close();
+  }
+}
+
+/** Applies the whole log, because any entry of it may have been acknowledged. */
+export async function recoverInto(
+  storage: OpenedStorage,
+  old: OpenedStorage,
+  { revokesTokens = false, signal }: RestoreOptions = {},
+): Promise<NewCluster> {
+  const survivor = survivorOf(old);
+  const builder = new ClusterBuilder(storage);
+  const snapshot = old.stateStore.snapshot();
+  let next = readAppliedPosition(snapshot).index + 1;
+  for (const { records } of backupPages(snapshot)) {
+    signal?.throwIfAborted();
+    await builder.put(records);
+  }
+  snapshot.close();
+  await builder.install(survivor);
+  while (next <= survivor.index) {
+    const entries = old.logStore.entries(next, survivor.index + 1, LOG_BYTES);
+    await builder.change((state) => applyCommands(state, entries));
+    next += entries.length;
+  }
+  return builder.finish(survivor.cluster, revokesTokens);
+}
+
+function applyCommands(state: PendingState, entries: readonly Entry[]): void {
+  for (const { data, index } of entries.filter(({ kind }) => kind === "command")) {
+    const outcome = applyEnvelope(state, data);
+    if (outcome.kind === "stop")
+      throw new CaucusError("unsupported", `entry ${index}: ${outcome.message}`);
+  }
+}
+
+function survivorOf({ identity, logStore, stateStore }: OpenedStorage): Survivor {
+  const { cluster, label, memberKey } = identity.current;
+  const applied = readMeta(stateStore);
+  const index = Math.max(logStore.opened.lastIndex, applied.index);
+  if (cluster === undefined || index === 0) {
+    throw new CaucusError(
+      "conflict",
+      `node ${label} has no data of a cluster, so there is nothing to recover`,
+    );
+  }
+  const { dateMs, revision } = readCounters(stateStore);
+  return {
+    ...{ cluster, label, revision, dateMs, index },
+    term: index === applied.index ? applied.term : logStore.term(index),
+    others: applied.configuration.members.filter(({ key }) => key !== memberKey),
+    openEntries: index - applied.index,
+  };
+}
