@@ -4,9 +4,21 @@ import { after, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { ask, type NodeProcess, ProcessCluster } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
+import { ALERTS } from "../src/grafana/alerts.ts";
+import { ROWS } from "../src/grafana/panels.ts";
+import { scrape } from "./recording.ts";
 
 const cluster = await ProcessCluster.start({ secret: createSecret() });
 after(() => cluster.stop());
+
+test("S3-73: panels and alerts name only metrics that a running node exports", async () => {
+  const exported = new Set((await scrape(cluster.node(1))).match(/(?<=^# TYPE )\w+/gm));
+  for (const { expression } of [...ALERTS, ...Object.values(ROWS).flat()]) {
+    const names = expression.match(/\b(caucus|process|nodejs)_\w+/g) ?? [];
+    assert.ok(names.length > 0 || expression.includes("up{"), expression);
+    for (const name of names) assert.ok(exported.has(name.replace(/_bucket$/, "")), name);
+  }
+});
 
 /** Asks without a credential. */
 async function leads({ apiAddress }: NodeProcess): Promise<boolean> {

@@ -23,9 +23,19 @@ export const SOURCES: Programs = new Map([
   ["packages/rpc/src/proto-types.ts", ["tools/dist/src/proto-types.js"]],
 ]);
 
-/** Pages of the documentation. Generating them requires a complete build. */
-export const PAGES: Programs = new Map([
+const DEPLOYMENT = [
+  "deploy/grafana/alerts.yaml",
+  "deploy/grafana/dashboard.json",
+  "deploy/kubernetes/base/caucus.yaml",
+  "deploy/kubernetes/components/backups/patch.yaml",
+  "deploy/kubernetes/components/monitoring/monitoring.yaml",
+  "deploy/kubernetes/overlays/single/patch.yaml",
+];
+
+/** Documentation and files for deployment. Generating them requires a complete build. */
+export const PAGES: Programs = new Map<string, readonly string[]>([
   ["docs/operating/configuration.md", ["packages/cli/dist/src/main.js", "config", "reference"]],
+  ...DEPLOYMENT.map((path) => [path, ["deploy/dist/src/print-file.js", path]] as const),
 ]);
 
 /** Files that differ from what their program prints. Requires a complete build. */

@@ -10,8 +10,8 @@ import { describe, it } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { type Client, createClient } from "@caucus/client";
 import { ask, type NodeProcess, type ProcessCluster, withCluster } from "../testing/index.ts";
+import { SmallDisk, whyNoDisks } from "../testing/small-disk.ts";
 import { runCommand } from "./run-command.ts";
-import { SmallDisk, whyNoDisks } from "./small-disk.ts";
 
 const MIB = 2 ** 20;
 const SMALL = 192;

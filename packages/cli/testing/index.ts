@@ -21,4 +21,5 @@ export {
   type ProcessClusterOptions,
   withCluster,
 } from "./process-cluster.ts";
+export { SmallDisk, whyNoDisks } from "./small-disk.ts";
 export { haveVoters, votersOf } from "./voters.ts";

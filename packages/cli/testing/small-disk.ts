@@ -3,7 +3,8 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { installed, startProgram } from "../testing/index.ts";
+import { startProgram } from "./caucus-process.ts";
+import { installed } from "./installed.ts";
 
 const FORMATS = {
   ext4: ["-q", "-m", "0", "-b", "4096", "-N", "2048", "-e", "remount-ro"],

@@ -1,0 +1,38 @@
+# docker build --tag caucus:local .     See docs/operating/containers.md.
+
+# Add a digest (…@sha256:…) to make the build repeatable.
+ARG BASE=docker.io/library/node:24-bookworm-slim
+
+FROM $BASE AS build
+WORKDIR /app
+COPY . .
+# Without install scripts, nothing is compiled where RocksDB has no build. Nodes use LMDB there.
+RUN npm ci --ignore-scripts --no-audit --no-fund && npm run build
+RUN npm ci --ignore-scripts --no-audit --no-fund --omit=dev --workspace=@caucus/cli \
+  && rm -rf packages/*/test packages/*/testing packages/*/dist/test packages/*/dist/testing \
+    packages/*/dist/tsconfig.tsbuildinfo \
+    node_modules/@nxtedition/rocksdb/deps node_modules/@nxtedition/rocksdb/prebuilds.zip
+
+FROM $BASE
+LABEL org.opencontainers.image.title="Caucus" \
+  org.opencontainers.image.description="A distributed key-value store" \
+  org.opencontainers.image.licenses="MIT"
+COPY --from=build /app/LICENSE /app/NOTICE /app/
+COPY --from=build /app/node_modules /app/node_modules
+COPY --from=build /app/packages /app/packages
+RUN ln -s /app/packages/cli/bin/caucus.js /usr/local/bin/caucus \
+  && install -d -o 65532 -g 65532 -m 700 /data /backups
+# A number, so that Kubernetes can tell that it is not root.
+USER 65532:65532
+ENV CAUCUS_DATA_DIR=/data \
+  CAUCUS_LISTEN=0.0.0.0:10000 \
+  CAUCUS_HEALTH_ADDR=127.0.0.1:10100 \
+  CAUCUS_ENDPOINT=127.0.0.1:10000
+VOLUME /data
+EXPOSE 10000/tcp 10000/udp
+# Not /readyz: some engines kill an unhealthy container, which doesn't help a node that waits for others.
+HEALTHCHECK --interval=10s --timeout=5s --start-period=5m \
+  CMD ["node", "-e", "http.get('http://127.0.0.1:10100/livez', (answer) => process.exit(answer.statusCode === 200 ? 0 : 1))"]
+# The node is process 1. It handles SIGTERM itself, and starts no other process.
+ENTRYPOINT ["caucus"]
+CMD ["node"]

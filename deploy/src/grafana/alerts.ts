@@ -1,0 +1,180 @@
+/**
+ * The alert rules for Prometheus. They expect one job for each cluster, with `caucus` in its name.
+ * Each has an entry in docs/operating/runbook.md, and fires in a test with real nodes.
+ */
+
+export interface Alert {
+  readonly name: string;
+  /** `critical` should wake somebody; `warning` can wait for the morning. */
+  readonly severity: "critical" | "warning";
+  readonly expression: string;
+  /** How long the expression must hold. */
+  readonly minutes: number;
+  readonly summary: string;
+}
+
+const UP = 'up{job=~".*caucus.*"}';
+const NODE = "{{ $labels.instance }}";
+const CLUSTER = "{{ $labels.job }}";
+
+/** Leaves out probes and scrapes: followers answer `/leader` with 503 all day. */
+export const OF_CLIENTS = 'route!~"/(livez|healthz?|readyz|leader|metrics.*)"';
+
+/** Scheduled or downloaded. Both are 0, which is long ago, if there never was a backup. */
+const LAST_BACKUP =
+  '{__name__=~"caucus_backup_last_success_timestamp_seconds|caucus_backup_last_download_timestamp_seconds"}';
+/** That of the schedule, or else a day. */
+const BACKUP_INTERVAL =
+  "caucus_backup_interval_seconds > 0 or caucus_backup_interval_seconds + 86400";
+
+/** `increase` alone misses what was counted between the start of a node and its first scrape. */
+function countedLately(counter: string): string {
+  return `increase(${counter}[10m]) > 0 or (${counter} > 0 and on (job, instance) process_uptime_seconds < 600)`;
+}
+
+function requests(labels: string): string {
+  return `sum by (job, instance) (rate(caucus_http_requests_total{${labels}}[5m]))`;
+}
+
+export const ALERTS: readonly Alert[] = [
+  {
+    name: "CaucusNoLeader",
+    severity: "critical",
+    // Begins with the targets, because dead nodes have no metrics.
+    expression: `count by (job) (${UP}) unless on (job) caucus_raft_has_leader == 1`,
+    minutes: 1,
+    summary: `No node of ${CLUSTER} knows a leader. Nothing can be written.`,
+  },
+  {
+    name: "CaucusNoTargets",
+    severity: "critical",
+    expression: `absent(${UP})`,
+    minutes: 5,
+    summary: "Prometheus knows no node of Caucus, so no other alert can fire.",
+  },
+  {
+    name: "CaucusNodeDown",
+    severity: "warning",
+    expression: `${UP} == 0`,
+    minutes: 2,
+    summary: `${NODE} can't be scraped.`,
+  },
+  {
+    name: "CaucusMemberAway",
+    severity: "warning",
+    expression: "max by (job, peer) (caucus_raft_peer_silence_seconds) > 5",
+    minutes: 2,
+    summary: `The leader of ${CLUSTER} does not hear from node {{ $labels.peer }}.`,
+  },
+  {
+    name: "CaucusNotReady",
+    severity: "warning",
+    expression: "caucus_ready == 0",
+    minutes: 10,
+    summary: `${NODE} runs, but is not ready.`,
+  },
+  {
+    name: "CaucusLeaderUnstable",
+    severity: "warning",
+    // A rolling restart of five nodes can change the leader five times.
+    expression: "max by (job) (increase(caucus_raft_leader_changes_total[15m])) > 6",
+    minutes: 0,
+    summary: `The leader of ${CLUSTER} has changed more than 6 times in 15 minutes.`,
+  },
+  {
+    name: "CaucusRequestsFailing",
+    severity: "critical",
+    expression: `${requests(`${OF_CLIENTS},status="5xx"`)} / ${requests(OF_CLIENTS)} > 0.05`,
+    minutes: 10,
+    summary: `{{ $value | humanizePercentage }} of the requests to ${NODE} fail.`,
+  },
+  {
+    name: "CaucusConnectionsRefused",
+    severity: "warning",
+    expression: countedLately('caucus_connections_refused_total{kind="http"}'),
+    minutes: 0,
+    summary: `${NODE} has turned clients away, because all its connections were in use.`,
+  },
+  {
+    name: "CaucusDataDiffers",
+    severity: "critical",
+    expression: "caucus_kv_differs == 1",
+    minutes: 0,
+    summary: `The data of ${NODE} differs from that of other members.`,
+  },
+  {
+    name: "CaucusClockWrong",
+    severity: "warning",
+    expression: "caucus_raft_clock_error_seconds != 0",
+    minutes: 5,
+    summary: `The clock of ${NODE} is off by {{ $value | humanizeDuration }}.`,
+  },
+  {
+    name: "CaucusCertificateExpires",
+    severity: "warning",
+    expression: "caucus_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400",
+    minutes: 0,
+    summary: `The {{ $labels.use }} certificate of ${NODE} expires in {{ $value | humanizeDuration }}.`,
+  },
+  {
+    name: "CaucusDiskSlow",
+    severity: "warning",
+    // A write that hangs is not in the histogram yet.
+    expression:
+      "histogram_quantile(0.99, rate(caucus_storage_fsync_duration_seconds_bucket[5m])) > 0.25 or caucus_raft_disk_wait_seconds > 3",
+    minutes: 10,
+    summary: `The disk of ${NODE} takes {{ $value | humanizeDuration }} for a write.`,
+  },
+  {
+    name: "CaucusDiskLow",
+    severity: "warning",
+    expression: 'caucus_disk_state{state="low"} == 1',
+    minutes: 5,
+    summary: `The disk of ${NODE} is running out of room.`,
+  },
+  {
+    name: "CaucusDiskFull",
+    severity: "critical",
+    // Without the label `state`, or each change between these would begin the wait anew.
+    expression:
+      'max by (job, instance) (caucus_disk_state{state=~"full|exhausted|unwritable"}) == 1',
+    minutes: 1,
+    summary: `The disk of ${NODE} is full or read-only.`,
+  },
+  {
+    name: "CaucusWritesRefused",
+    severity: "critical",
+    expression: "max by (job) (caucus_disk_refusing_writes) == 1",
+    minutes: 0,
+    summary: `${CLUSTER} refuses puts, because its disks are full.`,
+  },
+  {
+    name: "CaucusBackupFailing",
+    severity: "warning",
+    expression: "max by (job) (caucus_backup_failing) == 1",
+    minutes: 15,
+    summary: `Scheduled backups of ${CLUSTER} fail.`,
+  },
+  {
+    name: "CaucusBackupOld",
+    severity: "warning",
+    expression: `time() - max by (job) (${LAST_BACKUP}) > 2 * max by (job) (${BACKUP_INTERVAL})`,
+    minutes: 60,
+    summary: `${CLUSTER} has no recent backup.`,
+  },
+];
+
+export const RULES: object = {
+  groups: [
+    {
+      name: "caucus",
+      rules: ALERTS.map(({ expression, minutes, name, severity, summary }) => ({
+        alert: name,
+        expr: expression,
+        for: `${minutes}m`,
+        labels: { severity },
+        annotations: { summary, runbook: `docs/operating/runbook.md#${name.toLowerCase()}` },
+      })),
+    },
+  ],
+};

@@ -1,0 +1,279 @@
+/** Brings real nodes into the state of each alert. Each check also says that no other alert fires. */
+import assert from "node:assert/strict";
+import { appendFile, rm, statfs, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import { eventually } from "@caucus/base/testing";
+import {
+  ask,
+  FAULTY_MACHINES,
+  type NodeProcess,
+  type ProcessCluster,
+  type ProcessClusterOptions,
+  readConsistent,
+  SmallDisk,
+  setFaults,
+  whyNoDisks,
+  withCluster,
+  write,
+} from "@caucus/cli/testing";
+import { createSecret } from "@caucus/security";
+import { certificateFor } from "@caucus/security/testing";
+import { openStorage } from "@caucus/storage";
+import { needs, needsRoot, start, temporaryFolder } from "./programs.ts";
+import { Recording, scrape } from "./recording.ts";
+
+const PROMTOOL = needs("promtool");
+const DAY_MS = 86_400_000;
+
+function withRecording(
+  options: ProcessClusterOptions,
+  body: (recording: Recording, cluster: ProcessCluster) => Promise<void>,
+): Promise<void> {
+  return withCluster(options, (cluster) => body(new Recording(cluster.nodes), cluster));
+}
+
+async function shows(node: NodeProcess, sample: RegExp): Promise<void> {
+  await eventually(`${sample} on node ${node.label}`, async () => sample.test(await scrape(node)));
+}
+
+async function restartWith(node: NodeProcess, flags: readonly string[]): Promise<void> {
+  await node.kill("SIGTERM");
+  node.flags = [...node.flags, ...flags];
+  await node.start();
+}
+
+test("nothing fires for writes, checks of a load balancer and a rolling restart", PROMTOOL, () =>
+  withRecording({ secret: createSecret() }, async (recording, cluster) => {
+    await recording.pass(15, async () => {
+      await write(cluster.node(1), "key", "value");
+      for (const node of cluster.nodes) await ask(node, "/leader");
+    });
+    await recording.fires();
+    for (const node of cluster.nodes) {
+      await node.kill("SIGTERM");
+      await recording.pass(2);
+      await recording.fires();
+      await node.start();
+      await cluster.ready();
+    }
+  }),
+);
+
+test("one node dies, then two, then all, and they return", PROMTOOL, () =>
+  withRecording({}, async (recording, cluster) => {
+    await (await cluster.leader()).kill();
+    const next = await cluster.leader();
+    await shows(next, /peer_silence_seconds\S+ ([6-9]|\d\d)/);
+    await recording.pass(3);
+    await recording.fires("CaucusNodeDown", "CaucusMemberAway");
+
+    await next.kill();
+    const last = cluster.running[0] as NodeProcess;
+    await shows(last, /^caucus_raft_has_leader 0/m);
+    await recording.pass(2);
+    await recording.fires("CaucusNodeDown", "CaucusNoLeader");
+    await recording.pass(12, () => ask(last, "/api/kv/key?timeout_ms=1"));
+    await recording.fires(
+      "CaucusNodeDown",
+      "CaucusNoLeader",
+      "CaucusNotReady",
+      "CaucusRequestsFailing",
+    );
+
+    await last.kill();
+    await recording.pass(6);
+    await recording.fires("CaucusNodeDown", "CaucusNoLeader");
+
+    await Promise.all(cluster.nodes.map((node) => node.start()));
+    await cluster.ready();
+    await recording.pass(1);
+    await recording.fires();
+  }),
+);
+
+test("Prometheus has no targets", PROMTOOL, async () => {
+  const recording = new Recording([]);
+  await recording.pass(6);
+  await recording.fires("CaucusNoTargets");
+});
+
+test("the leader stalls again and again", PROMTOOL, () =>
+  withRecording({}, async (recording, cluster) => {
+    await recording.pass(8, async () => {
+      const leader = await cluster.leader();
+      leader.signal("SIGSTOP");
+      await cluster.leader(cluster.nodes.filter((node) => node !== leader));
+      leader.signal("SIGCONT");
+      await cluster.leader();
+    });
+    await recording.fires("CaucusLeaderUnstable");
+    await recording.pass(15);
+    await recording.fires();
+  }),
+);
+
+test("a single client is turned away, before the first scrape", PROMTOOL, () =>
+  withRecording({ size: 1, flags: ["--connections-max=8"] }, async (recording, cluster) => {
+    const watches: Response[] = [];
+    await assert.rejects(async () => {
+      const url = `http://${cluster.node(1).apiAddress}/api/watch`;
+      while (watches.length <= 8) watches.push(await fetch(url));
+    });
+    for (const { body } of watches) await body?.cancel();
+    await recording.pass(1);
+    await recording.fires("CaucusConnectionsRefused");
+  }),
+);
+
+test("a clock is a minute behind or ahead, and is set right", PROMTOOL, () =>
+  withRecording(FAULTY_MACHINES, async (recording, cluster) => {
+    const node = cluster.node(3);
+    for (const clockOffsetMs of [-60_000, 0, 60_000, 0]) {
+      await setFaults(node, { clockOffsetMs });
+      await shows(
+        node,
+        clockOffsetMs === 0 ? /clock_error_seconds 0\n/ : /clock_error_seconds -?\d\d/,
+      );
+      await recording.pass(6);
+      await (clockOffsetMs === 0 ? recording.fires() : recording.fires("CaucusClockWrong"));
+    }
+  }),
+);
+
+test("a certificate has 13 days left", PROMTOOL, async () => {
+  await using folder = await temporaryFolder();
+  const secret = createSecret();
+  const pair = await certificateFor(secret, "127.0.0.1", { lifetimeMs: 13 * DAY_MS });
+  await withRecording({ size: 1, secret }, async (recording, cluster) => {
+    const parts = ["cert", "key"] as const;
+    for (const part of parts) await writeFile(join(folder.path, part), pair[part]);
+    await restartWith(
+      cluster.node(1),
+      parts.map((part) => `--tls-${part}-file=${join(folder.path, part)}`),
+    );
+    await recording.pass(1);
+    await recording.fires("CaucusCertificateExpires");
+  });
+});
+
+test("a value is changed on the disk of one node", PROMTOOL, () =>
+  withRecording({}, async (recording, cluster) => {
+    const node = cluster.node(3);
+    await write(node, "key", "original");
+    await Promise.all(cluster.nodes.map((one) => one.kill("SIGTERM")));
+    const storage = await openStorage({ directory: node.dataDirectory, label: node.label });
+    const rows = storage.stateStore.scan({ from: new Uint8Array(0), to: undefined, limit: 1_000 });
+    for (const { key, value } of rows) {
+      const text = Buffer.from(value).toString("latin1").replace("original", "0riginal");
+      storage.stateStore.write([{ key, value: Buffer.from(text, "latin1") }]);
+    }
+    await storage.close();
+    await Promise.all(cluster.nodes.map((one) => one.start()));
+    assert.equal((await readConsistent(node, "key")).value, "0riginal");
+    await shows(node, /^caucus_kv_differs 1\n/m);
+    await recording.pass(1);
+    await recording.fires("CaucusDataDiffers");
+  }),
+);
+
+test("a disk is slow, recovers, and hangs", needsRoot("promtool", "strace"), () =>
+  withRecording({ size: 1 }, async (recording, cluster) => {
+    const node = cluster.node(1);
+    const delaySyncs = async (delay: string): Promise<AsyncDisposable> => {
+      const strace = start(
+        "strace",
+        "-fp",
+        String(node.pid),
+        "--trace=fsync,fdatasync",
+        `--inject=fsync,fdatasync:delay_enter=${delay}`,
+      );
+      await eventually("strace", () => strace.printed().includes("attached"));
+      return strace;
+    };
+    {
+      await using _slow = await delaySyncs("300ms");
+      await recording.pass(12, () => write(node, "key", "value"));
+    }
+    await recording.fires("CaucusDiskSlow");
+    await recording.pass(7, () => write(node, "key", "value"));
+    await recording.fires();
+    await using _hanging = await delaySyncs("100s");
+    await ask(node, "/api/write?timeout_ms=4000", { json: { key: "key", value: "value" } });
+    await recording.pass(11);
+    await recording.fires("CaucusDiskSlow", "CaucusNotReady");
+  }),
+);
+
+test("a disk runs low, fills up, gets room, and turns read-only", {
+  skip: PROMTOOL.skip || whyNoDisks("ext4"),
+}, async (t) => {
+  const disk = new SmallDisk(128);
+  t.after(() => disk.remove());
+  const filler = join(disk.path, "filler");
+  const leaveFree = async (mebibytes: number): Promise<void> => {
+    const { bavail, bsize } = await statfs(disk.path);
+    await appendFile(filler, Buffer.alloc(bavail * bsize - mebibytes * 2 ** 20));
+  };
+  await withRecording({ size: 0 }, async (recording, cluster) => {
+    const node = await cluster.add({ label: 1, dataDirectory: disk.path, flags: ["--bootstrap"] });
+    const firesIn = async (state: string, ...alerts: string[]): Promise<void> => {
+      await shows(node, new RegExp(`disk_state{state="${state}"} 1`));
+      await recording.pass(6);
+      await recording.fires(...alerts);
+    };
+    await node.start();
+    await cluster.ready();
+    await shows(node, /^caucus_disk_reserve_bytes 16[78]\d{5}/m);
+    await leaveFree(24);
+    await firesIn("low", "CaucusDiskLow");
+    await leaveFree(4);
+    await shows(node, /^caucus_disk_refusing_writes 1/m);
+    await firesIn("full", "CaucusDiskFull", "CaucusWritesRefused");
+    await rm(filler);
+    await shows(node, /^caucus_disk_refusing_writes 0/m);
+    await firesIn("ok");
+    disk.turnReadOnly();
+    await assert.rejects(write(node, "key", "value"));
+    await firesIn("unwritable", "CaucusDiskFull", "CaucusNoLeader");
+  });
+});
+
+test("no backup was ever made, until somebody downloads one", PROMTOOL, () =>
+  withRecording({ size: 1 }, async (recording, cluster) => {
+    await recording.pass(61);
+    await recording.fires("CaucusBackupOld");
+    await ask(cluster.node(1), "/api/backup");
+    await shows(cluster.node(1), /last_download_timestamp_seconds [1-9]/);
+    await recording.pass(1);
+    await recording.fires();
+  }),
+);
+
+test("scheduled backups fail from the start, then work, then fail for long", PROMTOOL, async () => {
+  await using folder = await temporaryFolder();
+  const obstacle = join(folder.path, "backups");
+  await writeFile(obstacle, "");
+  const flags = [`--backup-dir=${obstacle}/daily`, "--backup-every-ms=1000"];
+  await withRecording({ size: 1 }, async (recording, cluster) => {
+    const node = cluster.node(1);
+    await restartWith(node, flags);
+    await shows(node, /^caucus_backup_failing 1\n/m);
+    await recording.pass(16);
+    await recording.fires("CaucusBackupFailing");
+
+    await rm(obstacle);
+    await shows(node, /^caucus_backup_failing 0\n/m);
+    await recording.pass(61);
+    await recording.fires();
+
+    await eventually("a file in place of the folder", async () => {
+      await rm(obstacle, { recursive: true });
+      await writeFile(obstacle, "");
+    });
+    await eventually("two missed backups", async () => {
+      await recording.pass(61);
+      await recording.fires("CaucusBackupFailing", "CaucusBackupOld");
+    });
+  });
+});

@@ -1,0 +1,167 @@
+/** The image, run with the settings of compose.yaml and of the Kubernetes manifests. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { after, test } from "node:test";
+import { eventually } from "@caucus/base/testing";
+import { createSecret } from "@caucus/security";
+import type { Container as ContainerSpec } from "kubernetes-types/core/v1.js";
+import { parse, parseAllDocuments } from "yaml";
+import { buildImage, type Image } from "./image.ts";
+import { needsRoot, outputOf, REPOSITORY, run, temporaryFolder, textOf } from "./programs.ts";
+import { type Container, Sandbox } from "./sandbox.ts";
+
+const ENGINE = ["buildah", "bwrap", "curl", "ip", "setpriv"];
+
+const imageFolder = await temporaryFolder();
+after(() => imageFolder[Symbol.asyncDispose]());
+let built: Promise<Image> | undefined;
+
+async function withSandbox(body: (sandbox: Sandbox, image: Image) => Promise<void>): Promise<void> {
+  built ??= buildImage(imageFolder.path);
+  await using folder = await temporaryFolder();
+  await using sandbox = new Sandbox(await built, folder.path);
+  await sandbox.open(createSecret().reveal());
+  await body(sandbox, await built).catch((cause) => {
+    throw new Error(`${cause}\n${sandbox.logs()}`, { cause });
+  });
+}
+
+async function caucus(container: Container | undefined, command: string): Promise<string> {
+  assert.ok(container !== undefined);
+  return (
+    await outputOf(container.exec("caucus", ...command.split(" "), "--timeout-ms=60000"))
+  ).trim();
+}
+
+async function allVote(containers: readonly Container[]): Promise<void> {
+  for (const one of containers) {
+    await eventually(`${one.address} is ready`, async () => {
+      assert.match(await one.get("/readyz"), /"ready":true/);
+      return (await one.get("/metrics/prometheus")).includes(
+        `members{role="voter"} ${containers.length}`,
+      );
+    });
+  }
+}
+
+async function stop(containers: readonly Container[]): Promise<void> {
+  for (const end of await Promise.all(containers.map((one) => one.stop())))
+    assert.equal(end.code, 0);
+}
+
+test(
+  "S1-54: the nodes of compose.yaml run without root or a writable root, and stop cleanly",
+  needsRoot(...ENGINE),
+  () =>
+    withSandbox(async (sandbox, { config }) => {
+      const { services } = parse(textOf("compose.yaml"), { merge: true });
+      const names = Object.keys(services);
+      const up = async (first: number): Promise<Container[]> => {
+        await sandbox.setNames(names.map((name, at) => `10.0.0.${first + at} ${name}`));
+        const nodes = await Promise.all(
+          names.map((name, at) =>
+            sandbox.run({
+              address: `10.0.0.${first + at}`,
+              volume: services[name].volumes[0].replace(":/data", ""),
+              secretPath: `/run/secrets/${services[name].secrets[0]}`,
+              variables: Object.entries(services[name].environment).map((pair) => pair.join("=")),
+              command: services[name].command.split(" "),
+            }),
+          ),
+        );
+        await allVote(nodes);
+        return nodes;
+      };
+      const nodes = await up(1);
+      const first = nodes[0] as Container;
+      const health = async (): Promise<number | null> =>
+        (await first.exec(...config.Healthcheck.Test.slice(1)).ended).code;
+      assert.equal(await outputOf(first.exec("node", "-p", "process.getuid()")), "65532\n");
+      await assert.rejects(outputOf(first.exec("sh", "-c", ": > /app/file")), /Read-only/);
+      assert.equal(await health(), 0);
+      await caucus(first, "kv put hello world");
+      await stop(nodes);
+      assert.equal(await health(), 1);
+      assert.equal(await caucus((await up(11))[2], "kv get hello"), "world");
+    }),
+);
+
+/** Returns a function that starts a pod of these manifests, each time with a new address. */
+async function podsOf(
+  sandbox: Sandbox,
+  folder: string,
+): Promise<(index: number, volume?: string) => Promise<Container>> {
+  const text = await run("kubectl", "kustomize", join(REPOSITORY, "deploy/kubernetes", folder));
+  const { spec } = parseAllDocuments(text)
+    .map((one) => one.toJS())
+    .find(({ kind }) => kind === "StatefulSet");
+  const { env = [], volumeMounts }: ContainerSpec = spec.template.spec.containers[0];
+  const names = new Map<number, string>();
+  let started = 0;
+  return async (index, volume = `data-${index}`) => {
+    const address = `10.0.0.${++started}`;
+    const fields: Readonly<Record<string, string>> = {
+      "metadata.namespace": "shop",
+      "metadata.labels['apps.kubernetes.io/pod-index']": String(index),
+      "status.podIP": address,
+    };
+    const variables = env.map(
+      ({ name, value = "", valueFrom }) =>
+        `${name}=${fields[valueFrom?.fieldRef?.fieldPath ?? ""] ?? value.replaceAll("$(NAMESPACE)", "shop")}`,
+    );
+    const secretPath = `${volumeMounts?.find(({ name }) => name === "secret")?.mountPath}/secret`;
+    const pod = await sandbox.run({ address, volume, secretPath, variables });
+    // As in Kubernetes, DNS learns of a pod only after it has started.
+    await eventually(`pod ${index} is alive`, () => pod.get("/livez"));
+    names.set(
+      index,
+      `${address} ${spec.serviceName} caucus-${index}.${spec.serviceName} caucus.shop.svc`,
+    );
+    await sandbox.setNames([...names.values()]);
+    return pod;
+  };
+}
+
+test(
+  "S1-55: pods form a cluster, move all at once, lose a volume, grow, shrink and grow again",
+  needsRoot(...ENGINE, "kubectl"),
+  (t) =>
+    withSandbox(async (sandbox) => {
+      const startPod = await podsOf(sandbox, "base");
+      const pods: Container[] = [];
+      const add = async (step: string, ...starting: Promise<Container>[]): Promise<void> => {
+        const beganMs = performance.now();
+        pods.push(...(await Promise.all(starting)));
+        await allVote(pods);
+        t.diagnostic(`${step}: ${Math.round(performance.now() - beganMs)} ms`);
+      };
+      await add("first start", startPod(1), startPod(2), startPod(3));
+      await caucus(pods[0], "kv put hello world --endpoint caucus.shop.svc:10000");
+      await stop(pods.splice(0));
+      await add("new addresses", startPod(2), startPod(3), startPod(1));
+      await stop(pods.splice(2));
+      await add("empty volume", startPod(1, "new-1"));
+      await add("five", startPod(4), startPod(5));
+      for (const index of [5, 4]) await caucus(pods[0], `cluster remove ${index}`);
+      await stop(pods.splice(3));
+      await allVote(pods);
+      await caucus(pods[0], "cluster policy --readmit 4,5");
+      await add("five again", startPod(4, "new-4"), startPod(5, "new-5"));
+      for (const pod of pods) assert.equal(await caucus(pod, "kv get hello"), "world");
+    }),
+);
+
+test(
+  "the pod of the overlay single is a cluster, also at a new address",
+  needsRoot(...ENGINE, "kubectl"),
+  () =>
+    withSandbox(async (sandbox) => {
+      const startPod = await podsOf(sandbox, "overlays/single");
+      for (const command of ["kv put hello world", "kv get hello"]) {
+        const pod = await startPod(1);
+        await allVote([pod]);
+        await caucus(pod, command);
+        await stop([pod]);
+      }
+    }),
+);

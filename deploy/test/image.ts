@@ -1,0 +1,73 @@
+/**
+ * Builds the Dockerfile with buildah, which needs no daemon. Nothing is downloaded: packages come
+ * from npm's cache, and the base image is replaced by this machine's Node.js and a few programs.
+ */
+import { chmod, cp, mkdir, realpath, symlink } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { installed } from "@caucus/cli/testing";
+import { REPOSITORY, run } from "./programs.ts";
+
+export interface Image {
+  /** The folder with its files. */
+  readonly root: string;
+  readonly config: {
+    readonly User: string;
+    readonly Env: readonly string[];
+    readonly Entrypoint: readonly string[];
+    readonly Cmd: readonly string[];
+    readonly Healthcheck: { readonly Test: readonly string[] };
+  };
+}
+
+const PROGRAMS = ["/bin/sh", "/bin/ln", "/bin/rm", "/usr/bin/env", "/usr/bin/install"];
+
+async function writeBase(root: string): Promise<void> {
+  const programs = [process.execPath, ...PROGRAMS];
+  const libraries = (await run("ldd", ...programs)).match(/\/\S+(?= \(0x)/g) ?? [];
+  const npm = await realpath(installed("npm") ?? "npm");
+  for (const path of new Set([...programs, ...libraries, resolve(npm, "../..")])) {
+    await cp(path, join(root, path), { dereference: true, recursive: true });
+  }
+  for (const folder of ["sbin", "etc", "run", "proc", "dev", "tmp", "usr/local/bin"]) {
+    await mkdir(join(root, folder), { recursive: true });
+  }
+  await symlink(process.execPath, join(root, "sbin/node"));
+  await symlink(npm, join(root, "sbin/npm"));
+}
+
+/** The image and its layers are kept in `folder`. */
+export async function buildImage(folder: string): Promise<Image> {
+  const storage = [
+    "--root",
+    join(folder, "store"),
+    "--runroot",
+    join(folder, "run"),
+    "--storage-driver=vfs",
+  ];
+  const buildah = async (...argv: string[]): Promise<string> =>
+    (await run("buildah", ...storage, ...argv)).trim();
+  const npm = async (setting: string): Promise<string> =>
+    (await run("npm", "config", "get", setting)).trim();
+  const base = await buildah("from", "scratch");
+  await writeBase(await buildah("mount", base));
+  await buildah(
+    "config",
+    "--env=PATH=/usr/local/bin:/usr/bin:/sbin:/bin",
+    "--env=npm_config_offline=true",
+    "--env=npm_config_cache=/cache",
+    `--env=npm_config_registry=${await npm("registry")}`,
+    base,
+  );
+  await buildah("commit", base, "localhost/base");
+  await buildah(
+    ...["build", "--isolation=chroot", "--format=docker", "--pull-never", "--tag=caucus"],
+    ...["--build-arg=BASE=localhost/base", `--volume=${await npm("cache")}:/cache`, REPOSITORY],
+  );
+  const root = join(folder, "root");
+  await run("cp", "-a", await buildah("mount", await buildah("from", "caucus")), root);
+  await chmod(folder, 0o755);
+  return {
+    root,
+    config: JSON.parse(await buildah("inspect", "--type=image", "caucus")).Docker.config,
+  };
+}
