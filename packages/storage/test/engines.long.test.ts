@@ -78,7 +78,7 @@ describe("S16: a reader of ten minutes beside overwrites", { concurrency: true }
       timeout: 900_000,
     }, async (t) => {
       await withStorage(engine, async (storage) => {
-        const { meter, stateStore } = storage;
+        const { logStore, meter, stateStore } = storage;
         const state = records(600, 2_000, 0);
         stateStore.write(state);
         await flush(storage);
@@ -86,7 +86,15 @@ describe("S16: a reader of ten minutes beside overwrites", { concurrency: true }
         let [read, peak] = [0, 0];
         for await (const _second of setInterval(1_000)) {
           stateStore.write(state.map(({ key }) => ({ key, value: randomBytes(2_000) })));
-          await flush(storage);
+          // As on a node, the log gets as much. RocksDB keeps its write-ahead log for an idle column.
+          const entry = {
+            index: read + 1,
+            term: 1,
+            kind: "command",
+            data: randomBytes(1_200_000),
+          } as const;
+          await settled((done) => logStore.write(batch({ entries: [entry] }), done));
+          logStore.compact(entry.index, entry.term);
           peak = Math.max(peak, Number(await meter?.diskBytes()));
           assert.deepEqual(reader.next(1), [state[read]]);
           if (++read === state.length) break;

@@ -1,5 +1,6 @@
 /** What LMDB does not do by itself: locking, noticing damage, and staying small beside readers. */
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -58,6 +59,8 @@ test("S4: a file of LMDB that is old, cut, changed or gone is refused, without a
       await assert.rejects(opening, { code: "poisoned", message });
     }
     await writeFile(path, sound);
+    const trial = join(import.meta.dirname, "../src/lmdb/trial-program.js");
+    assert.equal(spawnSync(process.execPath, [trial, join(directory, "db")]).status, 0);
     await writeFile(join(directory, "db", "owner", "data.mdb"), "this one does not matter");
     await whileOpen("lmdb", directory, ({ logStore }) =>
       assert.equal(logStore.opened.lastIndex, 1),
