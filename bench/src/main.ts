@@ -7,6 +7,7 @@ import { benchAttacks } from "./attacks/attack-bench.ts";
 import { type BenchRow, printRows } from "./bench-row.ts";
 import { benchFlaps, benchLocks } from "./client-bench.ts";
 import { benchCore } from "./core-bench.ts";
+import { benchEngines } from "./engines-bench.ts";
 import { benchFailover, printFailovers } from "./failover-bench.ts";
 import { benchGossipBurst } from "./gossip-burst.ts";
 import { benchGossipClusters } from "./gossip-clusters.ts";
@@ -52,6 +53,7 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchRow[]>>> = {
   "gossip-thousand": benchGossipThousand,
   "gossip-idle": benchGossipIdle,
   "gossip-fuzz": benchGossipFuzz,
+  engines: benchEngines,
   history: benchHistory,
   junk: () => benchJunk(),
   leases: benchLeases,
