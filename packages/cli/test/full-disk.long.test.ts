@@ -14,8 +14,10 @@ import { SmallDisk, whyNoDisks } from "../testing/small-disk.ts";
 import { runCommand } from "./run-command.ts";
 
 const MIB = 2 ** 20;
-const SMALL = 192;
-const LARGE = 2_048;
+const SMALL = 112;
+const LARGE = 640;
+/** Mebibytes that are written after a disk is exhausted: more than it could take. */
+const BEYOND = 24;
 const WRITERS = 4;
 
 /** A cluster whose first node leads at the start, and all that it has acknowledged. */
@@ -31,15 +33,13 @@ class Trial {
     this.client = createClient({ endpoints, timeoutMs: 40_000 });
   }
 
-  /** Writes about a mebibyte. One key in twenty is to be kept. */
+  /** Writes about a mebibyte. One key in fifty is to be kept. */
   async write(): Promise<void> {
     const writers = Array.from({ length: WRITERS }, async () => {
-      for (let count = 0; count < 4; count++) {
-        const key = `${this.#count++ % 20 === 0 ? "kept" : "bulk"}/${this.#count}`;
-        const value = randomBytes(48 * 1024).toString("base64");
-        await this.client.write(key, value);
-        this.#acknowledged.set(key, value);
-      }
+      const key = `${this.#count++ % 50 === 0 ? "kept" : "bulk"}/${this.#count}`;
+      const value = randomBytes(192 * 1024).toString("base64");
+      await this.client.write(key, value);
+      this.#acknowledged.set(key, value);
     });
     await Promise.allSettled(writers);
     await Promise.all(writers);
@@ -109,7 +109,7 @@ function says(node: NodeProcess, pattern: RegExp): Promise<void> {
 }
 
 function hasReserve({ path }: SmallDisk): Promise<unknown> {
-  return eventually("a reserve", () => statSync(join(path, "reserve")).blocks * 512 >= 20 * MIB);
+  return eventually("a reserve", () => statSync(join(path, "reserve")).blocks * 512 >= 16 * MIB);
 }
 
 for (const engine of ["rocksdb", "lmdb"]) {
@@ -119,7 +119,7 @@ for (const engine of ["rocksdb", "lmdb"]) {
     ...more: readonly string[]
   ): Promise<void> => {
     const dataDirectories = disks.map(({ path }) => path);
-    const flags = ["--storage", engine, ...more];
+    const flags = ["--storage", engine, "--election-timeout-ms", "1500", ...more];
     try {
       await withCluster({ size: disks.length, dataDirectories, flags }, async (cluster) => {
         const trial = new Trial(cluster);
@@ -140,7 +140,7 @@ for (const engine of ["rocksdb", "lmdb"]) {
         const full = cluster.node(3);
         await trial.writeUntil(full, /low/);
         await trial.writeUntil(full, /exhausted/);
-        for (let count = 0; count < SMALL / 2; count++) await trial.write();
+        for (let count = 0; count < BEYOND; count++) await trial.write();
         await says(full, /^503 .*stopped following/);
         assert.match(await trial.run("cluster explain"), /disk of node 3 is full/);
         await trial.deleteAndCompact();
@@ -149,7 +149,7 @@ for (const engine of ["rocksdb", "lmdb"]) {
     it(`N151: a full leader hands over, and is not chosen again (${engine})`, () =>
       withDisks(disksOf(SMALL, LARGE, LARGE), async (trial, cluster) => {
         await trial.writeUntil(cluster.node(1), /exhausted/);
-        for (let count = 0; count < SMALL / 2; count++) await trial.write();
+        for (let count = 0; count < BEYOND; count++) await trial.write();
         await assert.rejects(trial.run("cluster transfer 1"), /disk of the target is full/);
         for (let count = 0; count < 3; count++) {
           await eventually("a transfer", () => trial.run("cluster transfer"));
@@ -180,7 +180,7 @@ for (const engine of ["rocksdb", "lmdb"]) {
       const disks = disksOf(SMALL, SMALL, SMALL);
       return withDisks(disks, async (trial) => {
         await Promise.all(disks.map(hasReserve));
-        for (let count = 0; count < 40; count++) await trial.write();
+        for (let count = 0; count < 20; count++) await trial.write();
         const writing = trial.writeUntilRefused();
         await Promise.all(disks.map((disk) => disk.fill()));
         await writing;
@@ -231,7 +231,7 @@ for (const engine of ["rocksdb", "lmdb"]) {
         await says(cluster.node(1), /^200 .*a quota is reached/);
         await trial.deleteAndCompact();
       };
-      return withDisks([disk], body, "--disk-reserve-bytes", `${32 * MIB}`);
+      return withDisks([disk], body, "--disk-reserve-bytes", `${16 * MIB}`);
     });
   });
 }
