@@ -33,10 +33,10 @@ class Trial {
     this.client = createClient({ endpoints, timeoutMs: 40_000 });
   }
 
-  /** Writes about a mebibyte. One key in fifty is to be kept. */
+  /** Writes about a mebibyte. One key in a hundred is to be kept. */
   async write(): Promise<void> {
     const writers = Array.from({ length: WRITERS }, async () => {
-      const key = `${this.#count++ % 50 === 0 ? "kept" : "bulk"}/${this.#count}`;
+      const key = `${this.#count++ % 100 === 0 ? "kept" : "bulk"}/${this.#count}`;
       const value = randomBytes(192 * 1024).toString("base64");
       await this.client.write(key, value);
       this.#acknowledged.set(key, value);
@@ -143,6 +143,10 @@ for (const engine of ["rocksdb", "lmdb"]) {
         for (let count = 0; count < BEYOND; count++) await trial.write();
         await says(full, /^503 .*stopped following/);
         assert.match(await trial.run("cluster explain"), /disk of node 3 is full/);
+        // A compaction that frees nothing brings a snapshot that does not fit.
+        await trial.client.compact(2);
+        const leader = await cluster.leader();
+        await eventually("a failed snapshot", () => /delivered\W+false/.test(leader.output));
         await trial.deleteAndCompact();
       }));
 

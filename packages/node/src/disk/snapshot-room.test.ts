@@ -4,12 +4,12 @@ import type { PeerHandler, SnapshotHeader, SnapshotReceiver } from "@caucus/raft
 import type { DiskSpace } from "@caucus/storage";
 import { withinRoom } from "./snapshot-room.ts";
 
-test("N153: a snapshot may take half of an exhausted disk, and the next try has to wait", () => {
+test("N153: a snapshot may take a quarter of an exhausted disk, and the next try has to wait", () => {
   let nowMs = 0;
   const receiver: SnapshotReceiver = { write: (_, done) => done(), finish() {}, abort() {} };
   const handler = withinRoom(
     { receiveSnapshot: (_) => receiver } as PeerHandler,
-    { reading: { state: "exhausted", free: { bytes: 100 } } } as DiskSpace,
+    { reading: { state: "exhausted", free: { bytes: 200 } } } as DiskSpace,
     { monotonicMs: () => nowMs, wallMs: () => 0 },
   );
   const send = (bytes: number): string => {

@@ -12,10 +12,14 @@ const RETRY_MS = 10_000;
 export function withinRoom(handler: PeerHandler, space: DiskSpace, clock: Clock): PeerHandler {
   let retryMs = -Infinity;
   const limited = (receiver: SnapshotReceiver): SnapshotReceiver => {
-    let leftBytes = space.reading.free.bytes / 2;
+    // An engine may store everything twice for a while, and needs room to remove it again.
+    let leftBytes = space.reading.free.bytes / 4;
     return {
       finish: (done) => receiver.finish(done),
-      abort: () => receiver.abort(),
+      abort() {
+        receiver.abort();
+        if (isShortOfRoom(space.reading.state)) space.reclaim();
+      },
       write(chunk, done) {
         leftBytes -= chunk.length;
         if (leftBytes >= 0 || space.reading.state !== "exhausted") {

@@ -63,12 +63,18 @@ function writeWaiting(): void {
   waiting = [];
   clearTimeout(timer);
   timer = undefined;
-  if (failed) return;
-  try {
+  unlessFailed(() => {
     const outcome = write(group);
     const last = group.at(-1)?.last;
     if (last !== undefined) reply({ kind: "written", last, ...outcome });
     if (database.isClearing) writeSoon();
+  });
+}
+
+function unlessFailed(work: () => void): void {
+  if (failed) return;
+  try {
+    work();
   } catch (error) {
     // After a failed fsync, it is unknown what is on disk, and a retry could wrongly report data as
     // durable. The main thread poisons the storage instead.
@@ -93,8 +99,10 @@ port.on("message", (first: WriterRequest) => {
       port.close();
       return;
     }
-    if (request.kind === "reclaim") database.reclaim?.(request.bufferBytes);
-    else {
+    if (request.kind === "reclaim") {
+      const { bufferBytes } = request;
+      unlessFailed(() => database.reclaim?.(bufferBytes));
+    } else {
       waiting.push(request);
       canLinger &&= !request.synced;
     }

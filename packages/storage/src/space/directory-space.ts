@@ -89,7 +89,7 @@ export class DirectorySpace implements DiskSpace {
   reclaim(): void {
     const { bufferBytes, thread } = this.#parts;
     // The engine needs room before it gives any back.
-    if (!this.#isClosed && this.reading.free.bytes > 1.5 * bufferBytes) thread.reclaim(bufferBytes);
+    if (!this.#isClosed && this.reading.free.bytes > bufferBytes) thread.reclaim(bufferBytes);
   }
 
   /** Resolves once the directory is left alone, because another process may own it soon. */
