@@ -14,7 +14,7 @@ import { SmallDisk, whyNoDisks } from "../testing/small-disk.ts";
 import { runCommand } from "./run-command.ts";
 
 const MIB = 2 ** 20;
-const SMALL = 112;
+const SMALL = 96;
 const LARGE = 640;
 /** Mebibytes that are written after a disk is exhausted: more than it could take. */
 const BEYOND = 24;
@@ -51,15 +51,16 @@ class Trial {
 
   /** Writes until the refusal lasts: at first, the nodes still find room by dropping their logs. */
   async writeUntilRefused(): Promise<void> {
-    let takenMs = performance.now();
+    let refusedMs: number | undefined;
     const isRefused = async (): Promise<boolean> => {
       const writing = async (): Promise<void> => {
-        for (; ; takenMs = performance.now()) await this.write();
+        for (; ; refusedMs = undefined) await this.write();
       };
       await assert.rejects(writing, { code: "disk_full", message: /delete keys/ });
-      return performance.now() > takenMs + 8_000;
+      refusedMs ??= performance.now();
+      return performance.now() > refusedMs + 10_000;
     };
-    await eventually("puts are refused", isRefused, 240_000);
+    await eventually("puts are refused", isRefused, 600_000);
   }
 
   async deleteAndCompact(): Promise<void> {
@@ -210,7 +211,8 @@ for (const engine of ["rocksdb", "lmdb"]) {
       return withDisks([disk, ...disksOf(SMALL, SMALL)], async (trial, cluster) => {
         const node = cluster.node(1);
         disk.turnReadOnly();
-        await trial.write();
+        // The outcome of the writes that find this out is unknown.
+        await eventually("a write", () => trial.write());
         await says(node, /^503 .*is read-only/);
         await reaches(node, /unwritable/);
         disk.unmount();

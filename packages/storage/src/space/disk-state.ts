@@ -19,8 +19,10 @@ const MIB = 1024 * 1024;
 const LOW_RESERVES = 3;
 const FULL_RESERVES = 1.5;
 const EXHAUSTED_RESERVES = 0.75;
-/** A full disk stays full up to here, so that the state does not change with every write. */
-export const RECOVERED_RESERVES = 1.75;
+/** A full disk stays full up to here, because each flush and compaction moves the room. */
+export const RECOVERED_RESERVES = 2.25;
+/** For the same reason, a warning ends only with so many times the room at which it began. */
+const LOW_UNTIL = 1.2;
 
 /** A large disk is low earlier: when less than a fifth of it is left, and less than this. */
 const LOW_BYTES_MAX = 5 * 1024 * MIB;
@@ -45,6 +47,7 @@ export function nextDiskState(
   const reserves = Math.min(room.bytes / reserve.bytes, room.inodes / reserve.inodes);
   if (reserves < EXHAUSTED_RESERVES) return "exhausted";
   if (reserves < (isShortOfRoom(before) ? RECOVERED_RESERVES : FULL_RESERVES)) return "full";
-  const isLow = reserves < LOW_RESERVES || room.bytes < Math.min(sizeBytes / 5, LOW_BYTES_MAX);
-  return isLow ? "low" : "ok";
+  const lowBytes = Math.min(sizeBytes / 5, LOW_BYTES_MAX);
+  const plenty = Math.min(reserves / LOW_RESERVES, room.bytes / lowBytes);
+  return plenty < (before === "ok" ? 1 : LOW_UNTIL) ? "low" : "ok";
 }
