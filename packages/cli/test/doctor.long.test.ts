@@ -1,14 +1,46 @@
 /** The faults that need nodes of their own, or other programs. */
 import assert from "node:assert/strict";
-import { statfsSync, writeFileSync } from "node:fs";
+import { cpSync, statfsSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { createSecret } from "@caucus/security";
 import { certificateFor } from "@caucus/security/testing";
 import { CAUCUS_BIN, startProgram } from "../testing/caucus-process.ts";
-import { installed, withCluster } from "../testing/index.ts";
+import {
+  FAULTY_MACHINES,
+  installed,
+  type NodeProcess,
+  setFaults,
+  withCluster,
+} from "../testing/index.ts";
 import { finds, traced } from "./doctor.ts";
+
+test("doctor finds a wrong clock, a dead member, a lost majority and the file of another member", () =>
+  withCluster(FAULTY_MACHINES, async (cluster) => {
+    const [first, second, third] = cluster.nodes as [NodeProcess, NodeProcess, NodeProcess];
+    const at = ["--endpoint", first.apiAddress];
+    await setFaults(second, { clockOffsetMs: -3_000 });
+    await finds(at, /warning clock 2: its clock is 3 s behind/, /ok clock 1/, /ok restart 3: safe/);
+    await third.kill();
+    await finds(
+      at,
+      /problem health 3/,
+      /ok quorum: 2 of 3/,
+      /warning restart 1: the cluster would be down/,
+    );
+    await second.kill();
+    await finds(at, /problem quorum/);
+    const { headers, lineOf } = traced();
+    await fetch(`http://${first.apiAddress}/api/kv/a?timeout_ms=700`, { headers });
+    const read = await lineOf(first);
+    assert.ok(
+      read.msg === "slow request" && read.quorumMs > read.totalMs / 2,
+      JSON.stringify(read),
+    );
+    cpSync(join(second.dataDirectory, "fence"), join(third.dataDirectory, "fence"));
+    await finds(["--data-dir", third.dataDirectory], /problem restart: .*belongs to member/);
+  }));
 
 test("doctor finds an expiring certificate, failing backups, a second cluster and data in memory", () => {
   const secret = createSecret();

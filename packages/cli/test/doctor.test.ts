@@ -1,4 +1,4 @@
-/** Finding out what is wrong, with one secured cluster of real processes that gets worse and worse. */
+/** Finding out what is wrong, with one secured node in its own process that gets worse and worse. */
 import assert from "node:assert/strict";
 import {
   chmodSync,
@@ -15,22 +15,12 @@ import { after, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { createSecret } from "@caucus/security";
 import { requestHttps } from "@caucus/security/testing";
-import {
-  FAULTY_MACHINES,
-  type NodeProcess,
-  ProcessCluster,
-  setFaults,
-  write,
-} from "../testing/index.ts";
-import { doctor, finds, type RequestLine, traced } from "./doctor.ts";
+import { type NodeProcess, ProcessCluster } from "../testing/index.ts";
+import { doctor, finds, traced } from "./doctor.ts";
 import { runCommand } from "./run-command.ts";
 
 const secret = createSecret();
-const cluster = await ProcessCluster.start({
-  ...FAULTY_MACHINES,
-  secret,
-  flags: ["--slow-request-ms", "200"],
-});
+const cluster = await ProcessCluster.start({ size: 1, secret });
 after(() => cluster.stop());
 const file = (name: string): string => join(dirname(cluster.secretFile), name);
 cpSync(cluster.secretFile, file("own-secret"));
@@ -42,20 +32,16 @@ const at = ({ apiAddress }: NodeProcess): string[] => [
 ];
 const first = cluster.node(1);
 
-async function lineOf(node: NodeProcess, method: string, path: string): Promise<RequestLine> {
-  const trace = traced();
-  await requestHttps(`https://${node.apiAddress}${path}`, {
-    ...node.tls,
-    method,
-    headers: trace.headers,
-  });
-  return await trace.lineOf(node);
-}
-
 test("a command and SIGUSR2 change the log level, and debug shows traced requests", async () => {
   const run = (...words: string[]) => runCommand(["node", "log-level", ...words, ...at(first)]);
   assert.match((await run("debug")).out, /debug +info/);
-  assert.ok((await lineOf(first, "PUT", "/api/kv/a")).diskMs >= 0);
+  const { headers, lineOf } = traced();
+  await requestHttps(`https://${first.apiAddress}/api/kv/a`, {
+    ...first.tls,
+    method: "PUT",
+    headers,
+  });
+  assert.ok((await lineOf(first)).diskMs >= 0);
   first.signal("SIGUSR2");
   await eventually("the change", () => first.output.includes('"from":"debug","to":"info"'));
   assert.equal(JSON.parse((await run("--json")).out).nodes[0].level, "info");
@@ -68,11 +54,10 @@ test("doctor finds no problem in a healthy cluster, but misses a backup until th
     at(first),
     /^(?![\s\S]*^problem)ok identity/m,
     /warning backup: no backup was ever made/,
-    /ok restart 3: safe/,
-    /ok certificates 2/,
-    /ok clock 2/,
-    /disk-space 2/,
-    /fsync 2/,
+    /warning restart 1: the cluster would be down/,
+    /ok certificates 1/,
+    /disk-space 1/,
+    /fsync 1/,
     /ok versions/,
   );
   const strict = await runCommand(["doctor", "--strict", ...at(first)]);
@@ -86,40 +71,14 @@ test("doctor finds no problem in a healthy cluster, but misses a backup until th
   );
 });
 
-test("doctor finds a wrong clock, and a secret file with which a node would not start again", async () => {
-  await setFaults(cluster.node(2), { clockOffsetMs: -3_000 });
+test("doctor finds a secret file with which a node would not start again", async () => {
   writeFileSync(cluster.secretFile, "overwritten");
-  await finds(
-    at(first),
-    /warning clock 2: its clock is 3 s behind/,
-    /ok clock 1/,
-    /problem restart 3: it may not start again/,
-  );
+  await finds(at(first), /problem restart 1: it may not start again/);
   writeFileSync(cluster.secretFile, secret.reveal());
 });
 
-test("doctor finds a dead member and a lost majority, and slow requests blame the quorum", async () => {
-  await write(first, "b", "1");
-  const leader = await cluster.leader();
-  const [one, other] = cluster.nodes.filter((node) => node !== leader) as [
-    NodeProcess,
-    NodeProcess,
-  ];
-  await one.kill();
-  await finds(
-    at(leader),
-    new RegExp(`problem health ${one.label}`),
-    /ok quorum: 2 of 3/,
-    /warning restart \d: the cluster would be down/,
-  );
-  await other.kill();
-  const read = await lineOf(leader, "GET", "/api/kv/a?timeout_ms=300");
-  assert.ok(read.msg === "slow request" && read.quorumMs > read.totalMs / 2, JSON.stringify(read));
-  await finds(at(leader), /problem quorum/);
-});
-
 test("doctor finds what is wrong with a data directory, and leaves a good one as it is", async () => {
-  await Promise.all(cluster.running.map((node) => node.kill()));
+  await first.kill();
   const copy = file("copy");
   const within = (name: string): string => join(copy, name);
   const withSuffix = (suffix: string): string[] =>
@@ -130,10 +89,7 @@ test("doctor finds what is wrong with a data directory, and leaves a good one as
     [() => truncateSync(within("identity"), 50), /problem identity: .*checksum is wrong/],
     [() => rmSync(within("identity")), /problem restart: the identity file .* is missing/],
     [() => rmSync(within("fence")), /problem restart: the fence file .* is missing/],
-    [
-      () => cpSync(join(cluster.node(2).dataDirectory, "fence"), within("fence")),
-      /problem restart: .*belongs to member/,
-    ],
+
     [
       () => rmSync(within("db"), { recursive: true }),
       /problem restart: the database .* is missing/,

@@ -140,7 +140,7 @@ test("H20: a real node, alone in its cluster, answers as documented too", async 
 });
 
 test("H20: the requests made up for an operation include some that succeed", async () => {
-  const api = await createApi();
+  const api = await createApi({ logLevel: { configured: "info", current: "info", set() {} } });
   for (const operation of endingOperations(await documentOf(api))) {
     const tries = fc.sample(fc.tuple(conditions, requestsOf(operation)), { seed: 1, numRuns: 500 });
     const statuses = new Set<number>();
