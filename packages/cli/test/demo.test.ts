@@ -103,14 +103,12 @@ describe("caucus demo", { concurrency: false }, () => {
       const block = join(directory, "block-rocksdb.cjs");
       writeFileSync(block, BLOCK_ROCKSDB);
       const portBase = await freePortRow(3);
-      await using started = startCaucus(
-        ["demo", "--port-base", String(portBase), "--log-level", "info"],
-        {
-          NODE_OPTIONS: `--require ${block}`,
-        },
-      );
+      await using started = startCaucus(["demo", "--port-base", String(portBase)], {
+        NODE_OPTIONS: `--require ${block}`,
+      });
       await started.saw(/Ctrl\+C stops all nodes\.\n/);
-      assert.match(started.output().out, /listening on .*storage\W+lmdb/);
+      const cluster = await fetch(`http://127.0.0.1:${portBase}/api/cluster`);
+      assert.match(await cluster.text(), /"storage":"lmdb"/);
       for (const pid of nodePidsOf(started)) process.kill(pid, "SIGKILL");
       assert.equal((await started.ended).code, EXIT_CODES.failure.code);
       assert.match(started.output().err, /^caucus: all nodes have ended\n$/);

@@ -35,13 +35,13 @@ export type { DiskState } from "./space/disk-state.ts";
 export { DISK_STATES, isShortOfRoom } from "./space/disk-state.ts";
 export { examineSpace, timeFsync } from "./space/examine-disk.ts";
 export { makeWritable } from "./space/make-writable.ts";
-export { diskRefusal } from "./storage-failure.ts";
 export {
   createStorage,
   openExistingStorage,
   replaceStorage,
   type StagingOptions,
 } from "./staged-storage.ts";
+export { diskRefusal } from "./storage-failure.ts";
 export type {
   FenceStep,
   Journal,

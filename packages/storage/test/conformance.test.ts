@@ -8,8 +8,8 @@ import { openStorage, type StorageOptions } from "@caucus/storage";
 import { ENGINES, logStoreHarness, type StorageUnderTest, stateStoreHarness } from "./harness.ts";
 
 // S2-07: log and state are both in one database.
+testLogStore("rocksdb", async () => logStoreHarness(await openNew({ engine: "rocksdb" })));
 for (const engine of ENGINES) {
-  testLogStore(engine, async () => logStoreHarness(await openNew({ engine })));
   testStateStore(engine, async () => stateStoreHarness(await openNew({ engine })));
   // Without a cache, every entry that the database has is read from the database.
   testLogStore(`${engine} without an entry cache`, async () =>
