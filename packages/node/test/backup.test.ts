@@ -47,7 +47,7 @@ describe("a backup", CONCURRENTLY, () => {
         nodes.map((node) => node.start({ join }, node === bad ? storage : undefined)),
       );
       await Promise.all(nodes.map(isReady));
-      for (const key of ["a", "b", "c"]) await put(good, key, "x".repeat(300_000));
+      for (const key of ["a", "b", "c"]) await put(good, key, "x".repeat(750_000));
       const { digest, keys } = await summaryOf(bad);
       const open = [await good.node.backups.open(), await good.node.backups.open()];
       await assert.rejects(good.node.backups.open(), /at most 2 backups at once/);

@@ -48,7 +48,7 @@ export async function digestKeys(
   const hash = createHash("sha256");
   const to = request.to === undefined ? undefined : Buffer.from(request.to, "base64");
   let next: Uint8Array | undefined = Buffer.from(request.from, "base64");
-  // No page of a backup has more bytes, so the digest differs whatever follows.
+  // No range of a backup has more bytes, so the digest differs whatever follows.
   for (let bytes = 0; next !== undefined && bytes < LIST_BYTES_MAX; ) {
     const from: Uint8Array = next;
     const page = await inTurn(() =>

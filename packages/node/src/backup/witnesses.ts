@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { createHash, type Hash } from "node:crypto";
 import { CaucusError } from "@caucus/base";
 import type { Member } from "@caucus/raft";
 import { askMember } from "../ask-member.ts";
@@ -7,8 +7,11 @@ import type { BackupManifest, BackupTrailer } from "./backup-format.ts";
 import { DIGEST_MS_MAX, type DigestRequest } from "./key-digest.ts";
 
 const LIMITS = { beginWithinMs: DIGEST_MS_MAX, timeoutMs: DIGEST_MS_MAX + 1_000 } as const;
-/** Waiting for all of them must not take so long that the backup is given up as stalled. */
-const WITNESSES_MAX = 4;
+/** For one range. Together, they must not take so long that the backup is given up as stalled. */
+const CALLS_MAX = 4;
+/** Each call opens a connection, so a range ends only at this many pages or bytes. */
+const RANGE_PAGES = 10;
+const RANGE_BYTES: number = 2 * 1_024 * 1_024;
 
 /**
  * Compares the keys of a backup with those of a second member, range by range. One that fails or
@@ -20,7 +23,7 @@ export class Witnesses {
   readonly #agreed = new Set<number>();
   #line: readonly Member[];
   #notCompared: string | undefined;
-  #from = "";
+  #range = newRange("");
 
   constructor(
     context: Pick<NodeContext, "calls" | "logger">,
@@ -29,40 +32,48 @@ export class Witnesses {
   ) {
     this.#context = context;
     this.#manifest = manifest;
-    this.#line = others.slice(0, WITNESSES_MAX);
+    this.#line = others;
     if (manifest.isLocal) this.#notCompared = "the backup is local";
   }
 
   /**
-   * Compares the keys from the end of the last range up to `end`.
+   * Takes the keys of the next page, which end before `end`. The last call has no `end`.
    * @throws CaucusError if a member has other keys, and none has the same
    */
   async confirm(end: Uint8Array | undefined, digested: Uint8Array): Promise<void> {
     if (this.#notCompared !== undefined) return;
-    const { cluster, label, revision } = this.#manifest;
+    const range = this.#range;
+    range.hash.update(digested);
+    range.pages += 1;
+    range.bytes += digested.length;
+    if (end !== undefined && range.pages < RANGE_PAGES && range.bytes < RANGE_BYTES) return;
+    const { cluster, revision } = this.#manifest;
     const to = end && Buffer.from(end).toString("base64");
-    const request = { cluster, revision, from: this.#from, to };
-    this.#from = to ?? "";
-    const own = createHash("sha256").update(digested).digest("hex");
-    const differing: number[] = [];
-    const problems: string[] = [];
-    for (const witness of this.#line) {
+    this.#range = newRange(to ?? "");
+    await this.#compare({ cluster, revision, from: range.from, to }, range.hash.digest("hex"));
+  }
+
+  async #compare(request: DigestRequest, own: string): Promise<void> {
+    const { label, revision } = this.#manifest;
+    const differing = new Set<number>();
+    const problems = new Set<string>();
+    for (const witness of [...this.#line, ...this.#line].slice(0, CALLS_MAX)) {
       const answer = await this.#ask(witness, request);
       if (answer === own) {
         this.#agreed.add(witness.label);
         return;
       }
-      if (typeof answer === "string") differing.push(witness.label);
+      if (typeof answer === "string") differing.add(witness.label);
       const problem = `node ${witness.label} ${describeAnswer(answer)}`;
-      problems.push(problem);
+      problems.add(problem);
       this.#context.logger.warn(`a backup is being compared, and ${problem}`, { revision });
       this.#line = [...this.#line.slice(1), witness];
     }
-    this.#notCompared = problems.join("; ") || "there is no other member";
-    if (differing.length === 0) return;
+    this.#notCompared = [...problems].join("; ") || "there is no other member";
+    if (differing.size === 0) return;
     throw new CaucusError(
       "internal",
-      `the keys of node ${label} at revision ${revision} differ from those of node ${differing.join(" and ")}: one of them is damaged. Take the backup from another node`,
+      `the keys of node ${label} at revision ${revision} differ from those of node ${[...differing].join(" and ")}: one of them is damaged. Take the backup from another node`,
     );
   }
 
@@ -76,6 +87,10 @@ export class Witnesses {
       (thrown) => CaucusError.from(thrown),
     );
   }
+}
+
+function newRange(from: string): { from: string; hash: Hash; pages: number; bytes: number } {
+  return { from, hash: createHash("sha256"), pages: 0, bytes: 0 };
 }
 
 function describeAnswer(answer: string | CaucusError): string {
