@@ -51,7 +51,10 @@ async function measured(
   argv: readonly string[],
   node?: NodeProcess,
 ): Promise<Record<string, unknown>> {
-  await using command = startCaucus([...argv, "--json"]);
+  // This heap is far too small for all records.
+  await using command = startCaucus([...argv, "--json"], {
+    NODE_OPTIONS: "--max-old-space-size=96",
+  });
   const [beganMs, before] = [performance.now(), residentMiB(node?.pid ?? 0)];
   let [own, ofNode] = [0, 0];
   while (command.end === undefined) {

@@ -58,7 +58,7 @@ export class GenerationInstall implements StateInstall {
       return;
     }
     const write = { kind: "generation-put", generation: this.generation, records } as const;
-    this.#journal.append(write, () => undefined, done);
+    this.#journal.append(write, ignore, done);
   }
 
   seal(done: (error?: Error) => void): void {
@@ -83,3 +83,6 @@ export class GenerationInstall implements StateInstall {
     return this.generation;
   }
 }
+
+/** A closure in `put` would keep `done` until the next fsync, and with it perhaps all records. */
+function ignore(): void {}

@@ -48,8 +48,11 @@ export class DatabaseWriter implements Journal {
   #port: WriterPort | undefined;
   /** Writes that the database does not have yet, in order. */
   #queued: QueuedWrite[] = [];
-  /** Writes that the database has but that are not synced yet, in order. */
-  #unsynced: QueuedWrite[] = [];
+  /**
+   * For the writes that the database has but that are not synced yet, in order. Without `written`,
+   * which may hold on to the data of a whole snapshot.
+   */
+  #unsynced: JournalCallback[] = [];
   #queuedBytes = 0;
   #lastNumber = 0;
   #pending: { synced: boolean; fence: FenceStep | undefined } | undefined;
@@ -113,7 +116,7 @@ export class DatabaseWriter implements Journal {
     for (const write of taken) {
       this.#queuedBytes -= write.bytes;
       this.#bytesWritten += write.bytes;
-      this.#unsynced.push(write);
+      this.#unsynced.push(write.durable);
     }
     this.#groups += 1;
     for (const { written } of taken) written?.();
@@ -122,7 +125,7 @@ export class DatabaseWriter implements Journal {
     this.#onSynced(reply.durationMs);
     const durable = this.#unsynced;
     this.#unsynced = [];
-    for (const write of durable) write.durable();
+    for (const done of durable) done();
   }
 
   /**
@@ -137,7 +140,7 @@ export class DatabaseWriter implements Journal {
     this.#queued = [];
     this.#queuedBytes = 0;
     this.#onPoisoned(error);
-    for (const write of unsynced) write.durable(error);
+    for (const done of unsynced) done(error);
     for (const write of queued) {
       write.written?.(error);
       write.durable(error);
