@@ -131,7 +131,7 @@ function layersBelow(
 function hintFor(thrown: unknown, sources: Sources): string | undefined {
   const { reason } = CaucusError.from(thrown);
   if (reason === "no_credential")
-    return "; use --token-file, --cert-file, --secret-file or --profile";
+    return "; use --token-file, --cert-file, --secret-file or --profile; a node without --id passes on only tokens";
   if (reason === "tls") return "; the CA comes from --ca-file, --ca-pin or --secret-file";
   if (sources["endpoint"]?.kind !== "default" || exitNameOf(thrown) !== "unavailable")
     return undefined;

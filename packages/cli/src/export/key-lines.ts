@@ -76,11 +76,13 @@ function parseLine(number: number, text: string): KeyLine {
     if (bytes.length >= min && bytes.length <= max) return bytes;
     throw invalid(number, `${name} must have ${min} to ${max} bytes, not ${bytes.length}`);
   };
-  return {
-    number,
-    key: bytesOf("key", "key_encoding", 1, KEY_BYTES_MAX),
-    value: bytesOf("value", "encoding", 0, VALUE_BYTES_MAX),
-  };
+  const key = bytesOf("key", "key_encoding", 1, KEY_BYTES_MAX);
+  const counted = key.reduce((sum, byte) => sum + (byte === 0 ? 2 : 1), 0);
+  if (counted > KEY_BYTES_MAX) {
+    const problem = `key must have 1 to ${KEY_BYTES_MAX} bytes, not ${counted}`;
+    throw invalid(number, `${problem} (each zero byte counts twice)`);
+  }
+  return { number, key, value: bytesOf("value", "encoding", 0, VALUE_BYTES_MAX) };
 }
 
 function parseObject(text: string): Readonly<Record<string, unknown>> | undefined {

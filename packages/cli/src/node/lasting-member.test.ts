@@ -42,3 +42,13 @@ test("N154: a member that its disk has stopped says so, and starts again; other 
   writeFileSync(join(dataDirectory, "identity"), '{"format":1,"memberKey":"');
   assert.equal(await member.failed, damaged);
 });
+
+test("a lasting member names its storage engine, for the log", async () => {
+  const member = await outlastingDisk(async () => ({
+    failed: new Promise(() => {}),
+    progress: undefined,
+    storage: "lmdb",
+    stop: async () => {},
+  }))({ node: { dataDirectory: "unused" } } as MemberSettings, silentLogger);
+  assert.equal(member.storage, "lmdb");
+});

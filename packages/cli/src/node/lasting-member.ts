@@ -56,6 +56,10 @@ class LastingMember implements RunningMember {
     else this.#follow(first);
   }
 
+  get storage(): string | undefined {
+    return this.#member?.storage;
+  }
+
   async stop(): Promise<void> {
     this.#stopping.abort();
     await this.#restarting;

@@ -51,7 +51,7 @@ export interface RunningMember {
   /** Resolves when the member can't continue: its storage failed, or the cluster refuses it. */
   readonly failed: Promise<ExitError>;
   /** The storage engine in use. A node without Raft has none. */
-  readonly storage?: string;
+  readonly storage?: string | undefined;
   /** Undefined for a node without Raft. */
   readonly progress: (() => StartProgress) | undefined;
   /**
