@@ -1,4 +1,5 @@
 import { assert } from "./assert.ts";
+import { SlabPool } from "./slab-pool.ts";
 
 const encoder = new TextEncoder();
 /** Splits a bigint into two 32-bit halves, which is far faster than arithmetic on bigints. */
@@ -17,13 +18,10 @@ const ASCII_LOOP_LENGTH_MAX = 48;
 
 /**
  * Larger arrays need memory outside the heap, which takes longer to get and to free than to fill. So
- * up to this size, {@link ByteWriter.pooled} cuts them from a slab. No part of a slab is ever used
- * twice: the garbage collector frees it with its last array.
+ * up to this size, {@link ByteWriter.pooled} cuts them from a slab.
  */
 const POOLED_BYTES_MAX = 512;
-const SLAB_BYTES = 4_096;
-let slab = new Uint8Array(0);
-let slabUsed = 0;
+const SHORT_LIVED: SlabPool = new SlabPool();
 
 /** Builds the message only on failure, because building it costs more than the check. */
 function assertInteger(value: number, max: number): void {
@@ -43,18 +41,12 @@ export class ByteWriter {
 
   /**
    * For what is written for each request. The result may share its `buffer` with others, so never
-   * transfer that to a thread, and it keeps up to 4 KiB alive.
+   * transfer that to a thread, and it keeps up to 4 KiB alive. What is kept needs its own `pool`.
    */
-  static pooled(bytes: number): ByteWriter {
+  static pooled(bytes: number, pool: SlabPool = SHORT_LIVED): ByteWriter {
     if (bytes > POOLED_BYTES_MAX) return new ByteWriter(bytes);
     // Not on the heap either, because V8 would move it from there when a reader takes a view.
-    const room = Math.max(bytes, HEAP_BYTES_MAX + 1);
-    if (slabUsed + room > slab.length) {
-      slab = new Uint8Array(SLAB_BYTES);
-      slabUsed = 0;
-    }
-    slabUsed += room;
-    return new ByteWriter(slab.subarray(slabUsed - room, slabUsed));
+    return new ByteWriter(pool.take(Math.max(bytes, HEAP_BYTES_MAX + 1)));
   }
 
   get length(): number {

@@ -32,5 +32,6 @@ export type { Rng } from "./rng.ts";
 export { createSeededRng, nextInteger } from "./rng.ts";
 export { holdsSecret, withoutSecrets } from "./secret-text.ts";
 export { type SentEvent, SentEventReader } from "./sent-events.ts";
+export { SlabPool } from "./slab-pool.ts";
 export { compareTexts, latin1, lowerBound } from "./text-order.ts";
 export { type Allowance, TokenBucket } from "./token-bucket.ts";

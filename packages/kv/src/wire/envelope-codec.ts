@@ -2,7 +2,7 @@
  * Encodes and decodes log entries: the leader's timestamps and the principal, followed by an encoded
  * command (see docs/wire/kv.md).
  */
-import { ByteReader, ByteWriter, DecodeError } from "@caucus/base";
+import { ByteReader, ByteWriter, DecodeError, SlabPool } from "@caucus/base";
 import type { CommandEnvelope, LeaderStamps } from "../core/command.ts";
 import { estimateBytes, writeTaggedCommand } from "./command-codec.ts";
 import { readFormatVersion } from "./format-version.ts";
@@ -21,6 +21,9 @@ const ENVELOPE_FORMAT = 2;
  */
 const FIELDS = { leaderTimeMs: 1, principal: 2, elapsedMs: 4, dateMs: 5 } as const;
 
+/** The log caches tens of thousands of entries. Among heartbeats, each would keep a whole slab. */
+const ENTRIES = new SlabPool();
+
 /**
  * Makes the log entry for an encoded command without encoding it again. Timestamps must be safe
  * integers ≥ 0. `principal` is encoded too.
@@ -32,6 +35,7 @@ export function wrapCommand(
 ): Uint8Array {
   const writer = ByteWriter.pooled(
     ENVELOPE_HEADER_BYTES + (principal?.length ?? 0) + command.length,
+    ENTRIES,
   );
   writeEnvelopeHeader(writer, stamps, principal);
   writer.raw(command);

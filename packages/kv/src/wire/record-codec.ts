@@ -1,6 +1,9 @@
-import { ByteReader, ByteWriter, DecodeError } from "@caucus/base";
+import { ByteReader, ByteWriter, DecodeError, SlabPool } from "@caucus/base";
 import type { KeyRecord, StoredRecord } from "../core/keys/record.ts";
 import { readFormatVersion } from "./format-version.ts";
+
+/** Records stay in the cache of reads, or in a store in memory. */
+const RECORDS = new SlabPool();
 
 /**
  * Format 1 has no lease and contains the value. Records of format 2 exist only from state level 3
@@ -25,7 +28,7 @@ export function decodeRecord(bytes: Uint8Array): KeyRecord {
 export function encodeRecord(record: KeyRecord, isApart: boolean = false): Uint8Array {
   const { lease, value } = record;
   const isPlain = lease === 0n && !isApart;
-  const writer = ByteWriter.pooled(42 + (isApart ? 0 : value.length));
+  const writer = ByteWriter.pooled(42 + (isApart ? 0 : value.length), RECORDS);
   writer.u8(isPlain ? 1 : RECORD_FORMAT);
   writer.varint(record.createRevision);
   writer.varint(record.modRevision);
