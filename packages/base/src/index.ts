@@ -27,10 +27,9 @@ export {
   pickDeclared,
   rangeText,
 } from "./options.ts";
-export { printable } from "./printable.ts";
+export { holdsSecret, printable, withoutSecrets } from "./printable.ts";
 export type { Rng } from "./rng.ts";
 export { createSeededRng, nextInteger } from "./rng.ts";
-export { holdsSecret, withoutSecrets } from "./secret-text.ts";
 export { type SentEvent, SentEventReader } from "./sent-events.ts";
 export { SlabPool } from "./slab-pool.ts";
 export { compareTexts, latin1, lowerBound } from "./text-order.ts";

@@ -9,3 +9,17 @@ export function printable(text: string): string {
     return escaped === character ? `\\u${code}` : escaped;
   });
 }
+
+/** Secrets, invitations and tokens. The group is the part that may be shown. */
+const SECRET = /(caucus-(?:secret|agent|invite)-1-|caucus_[\da-f]{16}_)[\w-]{40,}/g;
+const JWT = /(?<![\w-])eyJ[\w-]+\.eyJ[\w.-]+/g;
+
+/** Hides any secret or credential that has ended up in a message, such as in place of a path. */
+export function withoutSecrets(text: string): string {
+  return text.replaceAll(SECRET, "$1…").replaceAll(JWT, "eyJ…");
+}
+
+/** A JWT does not count: it may be a value like any other. */
+export function holdsSecret(text: string): boolean {
+  return text.search(SECRET) >= 0;
+}

@@ -5,7 +5,7 @@ import {
   createSecretKey,
   randomBytes,
 } from "node:crypto";
-import type { SealCrypto } from "./core/seal/seal-crypto.ts";
+import type { SealCrypto } from "./core/seal/seal-options.ts";
 import { TAG_BYTES } from "./wire/seal-codec.ts";
 
 const ALGORITHM = "aes-256-gcm";

@@ -13,8 +13,7 @@ export type { NodeStateUpdate, NodeStateUpdateOutcome } from "./core/node-state-
 export type { OtherCluster } from "./core/other-clusters.ts";
 export type { KeyMismatch } from "./core/seal/key-mismatches.ts";
 export type { SealRefusal, SealStats } from "./core/seal/seal.ts";
-export type { SealCrypto, SessionCipher } from "./core/seal/seal-crypto.ts";
-export type { SealKey, SealOptions } from "./core/seal/seal-options.ts";
+export type { SealCrypto, SealKey, SealOptions, SessionCipher } from "./core/seal/seal-options.ts";
 export type { SocketAddress } from "./core/socket-address.ts";
 export { formatSocketAddress, parseSocketAddress } from "./core/socket-address.ts";
 export type { ClusterStateSnapshot, IdSnapshot, NodeStateSnapshot } from "./core/state-snapshot.ts";

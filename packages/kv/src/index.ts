@@ -108,8 +108,8 @@ export {
 export { overlongKey } from "./core/key-layout.ts";
 export type { Comparison } from "./core/keys/comparison.ts";
 export type { KeyRange, KeySelection } from "./core/keys/key-range.ts";
+export { simplify } from "./core/keys/key-range.ts";
 export { getRecord } from "./core/keys/key-records.ts";
-export { simplify } from "./core/keys/key-text.ts";
 export type { KeyEntry, KeyPage, ListQuery, NodeAddress } from "./core/keys/query.ts";
 export {
   currentRevision,
@@ -142,8 +142,7 @@ export {
 } from "./core/leases/lease-records.ts";
 export type { AcquireLock, ClaimResult, FencingToken } from "./core/locks/lock-command.ts";
 export { CLAIM_VALUE_BYTES_MAX, LOCK_NAME_BYTES_MAX } from "./core/locks/lock-command.ts";
-export { type LockReading, readLock } from "./core/locks/lock-holder.ts";
-export { claimKey, claimRange } from "./core/locks/lock-queue.ts";
+export { claimKey, claimRange, type LockReading, readLock } from "./core/locks/lock-queue.ts";
 export { PAUSED_LABELS_MAX, readMembershipPolicy } from "./core/membership-policy.ts";
 export { needsRoom } from "./core/needs-room.ts";
 export { PendingState } from "./core/pending-state.ts";

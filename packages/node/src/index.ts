@@ -162,6 +162,7 @@ export type {
   WriteOptions,
   WriteResult,
 } from "./kv-service.ts";
+export { type RequestTrace, UNFINISHED } from "./kv-service.ts";
 export type {
   LeaseKeys,
   LeaseListing,
@@ -174,7 +175,6 @@ export type {
 export type { NodeCounts, NodeMetrics, NodeObserver, PeerInflight } from "./node-metrics.ts";
 export type { NodeOptions } from "./node-options.ts";
 export { commandError } from "./refusals.ts";
-export { type RequestTrace, UNFINISHED } from "./request-trace.ts";
 export type { NodeEnd, RunningNode } from "./running-node.ts";
 export { startNode } from "./start-node.ts";
 export type { WorkClass } from "./time-slices.ts";

@@ -16,7 +16,6 @@ import type {
 } from "@caucus/kv";
 import type { Configuration, LogIndex, Member, MemberKey, Term } from "@caucus/raft";
 import type { Leases } from "./leases/lease-service.ts";
-import type { RequestTrace } from "./request-trace.ts";
 import type { KeyWatch, WatchRequest, WatchSink } from "./watch/key-watch.ts";
 
 /**
@@ -365,3 +364,17 @@ export interface KvService
     Leases,
     ClusterAdministration,
     NodeInspection<NodeStatus> {}
+
+/** The value of a field of {@link RequestTrace} while the request waits, and after it has failed. */
+export const UNFINISHED = -1;
+
+/**
+ * Where the node notes what a request has waited for, so that a slow one can be explained afterwards.
+ * Both fields are 0 at first.
+ */
+export interface RequestTrace {
+  /** The index of its write, for `NodeMetrics.stages`. */
+  logIndex: number;
+  /** How long its linearizable read waited until this node was known to be up to date. */
+  confirmMs: number;
+}

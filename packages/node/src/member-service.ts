@@ -47,6 +47,7 @@ import type {
   WriteOptions,
   WriteResult,
 } from "./kv-service.ts";
+import { UNFINISHED } from "./kv-service.ts";
 import { checkLease, leaseListing, leaseReading, unknownLease } from "./leases/lease-reads.ts";
 import type {
   LeaseKeys,
@@ -60,7 +61,6 @@ import type { ServiceRefusal } from "./node-context.ts";
 import { nodeReadiness, nodeStatus, type StatusView } from "./node-status.ts";
 import { ReadPath } from "./read-path.ts";
 import { arrivalDeadline, refuseLate, requestDeadline } from "./request-deadline.ts";
-import { UNFINISHED } from "./request-trace.ts";
 import type { StallWatch } from "./stall-watch.ts";
 import { checkKey, checkLimit, checkList, readHistory, readKey, readList } from "./state-reads.ts";
 import type { TimeSlices, WorkClass } from "./time-slices.ts";

@@ -1,7 +1,7 @@
 import type { Clock } from "@caucus/base";
 import type { ReadOutcome } from "@caucus/raft";
+import { type RequestTrace, UNFINISHED } from "./kv-service.ts";
 import { readError } from "./refusals.ts";
-import { type RequestTrace, UNFINISHED } from "./request-trace.ts";
 
 type Confirm = (deadlineMs: number, done: (outcome: ReadOutcome) => void) => void;
 

@@ -10,7 +10,7 @@ export {
   memberWithLabel,
   REMOVED_KEYS_MAX,
 } from "./core/configuration.ts";
-export type { Entry, EntryKind, HardState } from "./core/entry.ts";
+export type { Entry, EntryKind, HardState, LogReader } from "./core/entry.ts";
 export { entryBytes } from "./core/entry.ts";
 export type {
   ClusterId,
@@ -21,8 +21,7 @@ export type {
   Term,
 } from "./core/identity.ts";
 export { isIdentity } from "./core/identity.ts";
-export type { LogReader } from "./core/log-reader.ts";
-export type { MembershipChange } from "./core/membership/membership-change.ts";
+export type { MembershipChange } from "./core/membership/plan-change.ts";
 export { leaveJoint, planChange } from "./core/membership/plan-change.ts";
 export type { Message, MessageKind, ReadContext } from "./core/message.ts";
 export type { Output, PersistBatch } from "./core/output.ts";

@@ -11,17 +11,19 @@ import {
   parseAddress,
   silentLogger,
 } from "@caucus/base";
-import type { PeerHandler } from "@caucus/raft";
+import type { MemberKey, PeerHandler } from "@caucus/raft";
 import { beginsTls, HANDSHAKE_MS, identityOf, type NodeSecurity } from "@caucus/security";
+import type { handleBidiStreamingCall } from "@grpc/grpc-js";
 import { type Server, ServerCredentials } from "@grpc/grpc-js";
 import { CallGuard } from "./call-guard.ts";
 import { serverOptions } from "./channel-options.ts";
 import { ConnectionPacer } from "./connection-pacer.ts";
 import { GrpcNodeCalls } from "./grpc-node-calls.ts";
+import { IncomingStream } from "./incoming-stream.ts";
 import { type NodeCallServing, serveNodeCalls } from "./node-call-service.ts";
 import type { NodeCallHandler } from "./node-calls.ts";
 import type { PeerRegistry } from "./peer-registry.ts";
-import { PeerStreams } from "./peer-service.ts";
+import type { PeerAnswerMessage, PeerMessage } from "./proto-types.ts";
 import { RPC_DEFAULTS, type RpcConfig } from "./rpc-config.ts";
 import { RpcConnections } from "./rpc-connections.ts";
 import type { ServerContext } from "./server-context.ts";
@@ -257,4 +259,24 @@ function shutDown(server: Server, graceMs: number): Promise<void> {
       resolve();
     });
   });
+}
+
+/** Open streams, by the key that the handshake proved. A newer stream ends the older one. */
+class PeerStreams {
+  readonly #context: ServerContext;
+  readonly #streams: Map<MemberKey, IncomingStream> = new Map();
+
+  constructor(context: ServerContext) {
+    this.#context = context;
+  }
+
+  readonly handle: handleBidiStreamingCall<PeerMessage, PeerAnswerMessage> = (call) => {
+    new IncomingStream(call, this.#context, this.#streams).begin();
+  };
+
+  /** Ends all streams, so that the callers see that this node is leaving. */
+  close(): void {
+    for (const stream of this.#streams.values()) stream.end();
+    this.#streams.clear();
+  }
 }

@@ -12,10 +12,9 @@ export { FENCE_FILE_BYTES, FENCE_SLOT_BYTES, FenceSlots } from "./fence/fence-sl
 export type { IdentityStore, StoredIdentity } from "./identity.ts";
 export { newIdentity, PROMISE_BYTES_MAX } from "./identity.ts";
 export { makeDirectory } from "./make-directory.ts";
-export type { Defer } from "./memory/deferred-journal.ts";
-export { DeferredJournal } from "./memory/deferred-journal.ts";
-export type { MemoryStorageOptions } from "./memory/open-memory-storage.ts";
+export type { Defer, MemoryStorageOptions } from "./memory/open-memory-storage.ts";
 export {
+  DeferredJournal,
   MemoryIdentityStore,
   MemoryStorage,
   openMemoryStorage,
@@ -34,7 +33,7 @@ export { isDataDirectory } from "./recognize-data.ts";
 export type { DiskState } from "./space/disk-state.ts";
 export { DISK_STATES, isShortOfRoom } from "./space/disk-state.ts";
 export { examineSpace, timeFsync } from "./space/examine-disk.ts";
-export { makeWritable } from "./space/make-writable.ts";
+export { makeWritable } from "./space/reserve.ts";
 export {
   createStorage,
   openExistingStorage,

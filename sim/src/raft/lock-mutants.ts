@@ -15,14 +15,14 @@ export const LOCK_MUTANTS: readonly Mutant[] = [
   mutant(
     "lock: token of a released lock accepted",
     kv(
-      "core/locks/lock-holder",
+      "core/locks/lock-queue",
       HOLDS,
       `if (readQueue(reader, lock).length === 0) return true; ${HOLDS}`,
     ),
   ),
   mutant(
     "lock: token of a waiter accepted",
-    kv("core/locks/lock-holder", "?.token === token", "?.token <= token"),
+    kv("core/locks/lock-queue", "?.token === token", "?.token <= token"),
   ),
   mutant("lock: holder withdrawn", kv("core/locks/execute-locks", " && !place.isConfirmed", "")),
   mutant(

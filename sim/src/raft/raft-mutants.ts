@@ -260,7 +260,7 @@ const SNAPSHOTS: readonly Mutant[] = [
   mutant(
     "log compacted before the state is durable",
     raft(
-      "driver/compaction-policy",
+      "driver/log-compactor",
       "return isHeldBack ? Math.min(durableIndex, streamingIndex) : durableIndex;",
       "return isHeldBack ? streamingIndex : state.appliedIndex;",
     ),

@@ -11,7 +11,7 @@ import {
 } from "../core/chitchat-config.ts";
 import { NODE_ID_BYTES_MAX } from "../core/cluster-state.ts";
 import type { ReadonlyNodeState } from "../core/node-state.ts";
-import type { SealCrypto } from "../core/seal/seal-crypto.ts";
+import type { SealCrypto } from "../core/seal/seal-options.ts";
 import { resolveSealConfig, type SealConfig, type SealOptions } from "../core/seal/seal-options.ts";
 import { parseSocketAddress, type SocketAddress } from "../core/socket-address.ts";
 import { isWellFormed } from "../core/text-order.ts";

@@ -5,14 +5,17 @@ import { collectDefaultMetrics, Registry } from "prom-client";
 import type { AccessRefusals } from "../auth/access-refusals.ts";
 import { RequestLog } from "../logs/request-log.ts";
 import { type HttpServerConfig, hasRaft } from "../options.ts";
-import { declareAccessSeries } from "./access-series.ts";
-import { declareAuditSeries, declareJwtSeries } from "./audit-series.ts";
 import { declareBackupSeries } from "./backup-series.ts";
-import { declareConnectionSeries } from "./connection-series.ts";
 import { declareDiskSeries } from "./disk-series.ts";
 import { declareGossipSeries } from "./gossip-series.ts";
-import { declareHttpSeries, type OpenNow } from "./http-series.ts";
+import { declareConnectionSeries, declareHttpSeries, type OpenNow } from "./http-series.ts";
 import { declareRaftCounts, declareRaftSeries } from "./raft-series.ts";
+import {
+  declareAccessSeries,
+  declareAuditSeries,
+  declareJwtSeries,
+  declareTlsSeries,
+} from "./security-series.ts";
 import { gauge, gaugeBy } from "./series.ts";
 import {
   declareComparisonSeries,
@@ -20,7 +23,6 @@ import {
   declareStorageSeries,
   declareWatchSeries,
 } from "./storage-series.ts";
-import { declareTlsSeries } from "./tls-series.ts";
 
 /** The text exposition format of Prometheus, version 0.0.4. */
 export const PROMETHEUS_TYPE: string = Registry.PROMETHEUS_CONTENT_TYPE;

@@ -1,11 +1,21 @@
 /** The metrics of the HTTP server. */
+
+import type { RoomCounts } from "@caucus/base";
 import type { TimeSlices } from "@caucus/node";
 import type { FastifyInstance } from "fastify";
 import { Counter, Histogram, type Registry } from "prom-client";
 import type { HttpConnectionCounts } from "../http-connections.ts";
 import type { RequestLog } from "../logs/request-log.ts";
 import type { MemoryRoom } from "../memory-room.ts";
-import { counter, DURATION_BUCKETS_SECONDS, gauge, named } from "./series.ts";
+import {
+  counter,
+  counterBy,
+  DURATION_BUCKETS_SECONDS,
+  gauge,
+  gaugeBy,
+  type Labelled,
+  named,
+} from "./series.ts";
 
 /** Unmatched paths share one label, so clients cannot inflate cardinality. */
 const NO_ROUTE = "none";
@@ -100,5 +110,29 @@ function declareOpenSeries(about: ReturnType<typeof named>, open: () => OpenNow)
       "Connections closed because their client did not read a response.",
     ),
     () => open().answers.ended,
+  );
+}
+
+/** Incoming connections; `rooms` returns the counts of each kind. */
+export function declareConnectionSeries(
+  registry: Registry,
+  rooms: () => Readonly<Record<string, RoomCounts>>,
+): void {
+  const about = named(registry, "caucus_connections");
+  const byKind =
+    (field: keyof RoomCounts): (() => Labelled) =>
+    () =>
+      Object.entries(rooms()).map(([kind, counts]) => [kind, counts[field]]);
+  gaugeBy(about("open", "Open connections, by kind."), "kind", byKind("open"));
+  gaugeBy(about("max", "Maximum number of open connections, by kind."), "kind", byKind("max"));
+  counterBy(
+    about("evicted_total", "Idle connections that were closed to make room for others."),
+    "kind",
+    byKind("evicted"),
+  );
+  counterBy(
+    about("refused_total", "Connections that were refused because all others were in use."),
+    "kind",
+    byKind("refused"),
   );
 }

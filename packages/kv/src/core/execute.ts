@@ -17,7 +17,7 @@ import { executeLeaseCommand } from "./leases/execute-leases.ts";
 import type { LeasedPut } from "./leases/lease-command.ts";
 import { executeLockCommand, fencedOut } from "./locks/execute-locks.ts";
 import { isLockCommand } from "./locks/lock-command.ts";
-import { holdsLock } from "./locks/lock-holder.ts";
+import { holdsLock } from "./locks/lock-queue.ts";
 import { PAUSED_LABELS_MAX, setMembershipPolicy } from "./membership-policy.ts";
 import type { PendingState } from "./pending-state.ts";
 import { closeSession, openSession, SESSIONS_MAX } from "./sessions.ts";

@@ -1,8 +1,7 @@
 /** What the driver needs from its environment: a log store, a state machine and a transport. */
 import type { SnapshotMeta } from "../core/configuration.ts";
-import type { Entry, HardState } from "../core/entry.ts";
+import type { Entry, HardState, LogReader } from "../core/entry.ts";
 import type { LogIndex, MemberKey, Term } from "../core/identity.ts";
-import type { LogReader } from "../core/log-reader.ts";
 import type { Message } from "../core/message.ts";
 import type { SnapshotHeader } from "../wire/snapshot-codec.ts";
 

@@ -11,7 +11,7 @@ import { assert, BoundedQueue, type Logger, silentLogger } from "@caucus/base";
 import type { SnapshotMeta } from "../core/configuration.ts";
 import type { Entry } from "../core/entry.ts";
 import type { LogIndex, MemberKey, Term } from "../core/identity.ts";
-import type { MembershipChange } from "../core/membership/membership-change.ts";
+import type { MembershipChange } from "../core/membership/plan-change.ts";
 import type { Message, SnapshotReceived } from "../core/message.ts";
 import type { Output, PersistBatch } from "../core/output.ts";
 import { type Appended, Raft } from "../core/raft.ts";

@@ -1,7 +1,7 @@
 import { assert } from "@caucus/base";
+import type { LogReader } from "../core/entry.ts";
 import { type Entry, entryBytes, type HardState } from "../core/entry.ts";
 import type { LogIndex, Term } from "../core/identity.ts";
-import type { LogReader } from "../core/log-reader.ts";
 
 /** One write to a log. The fields are applied in this order, as in a LogBatch. */
 export interface MemoryLogWrite {

@@ -1,5 +1,5 @@
 /** The commands of scenarios, with their arguments. Members are identified by number. */
-import type { MembershipChange } from "../../src/core/membership/membership-change.ts";
+import type { MembershipChange } from "../../src/core/membership/plan-change.ts";
 import { configurationOf, keyOf, memberWith } from "../../testing/core-cluster.ts";
 import { describeConfiguration, describeEntry, describeMessage, labelOf } from "./describe.ts";
 import type { Stage } from "./stage.ts";

@@ -11,7 +11,7 @@ import {
 } from "../identity.ts";
 import type { OpenedStorage } from "../ports.ts";
 import type { Journal, JournalCallback, StorageWrite } from "../storage-write.ts";
-import { type Defer, DeferredJournal } from "./deferred-journal.ts";
+import { isSynced } from "../storage-write.ts";
 import { ImageLogStore } from "./image-log-store.ts";
 import { MemoryStateStore } from "./memory-state-store.ts";
 import { StorageImage } from "./storage-image.ts";
@@ -92,5 +92,37 @@ export class MemoryStorage {
     }
     this.logStore = new ImageLogStore(image, applying, generations);
     this.stateStore = new MemoryStateStore(image, applying, generations);
+  }
+}
+
+/** Runs `run` later, never within the call, and in the order of the calls. */
+export type Defer = (run: () => void) => void;
+
+/** A journal without a disk: a synced write is durable as soon as `defer` runs. */
+export class DeferredJournal implements Journal {
+  readonly #defer: Defer;
+  #waiting: JournalCallback[] = [];
+
+  constructor(defer: Defer) {
+    this.#defer = defer;
+  }
+
+  append(write: StorageWrite, durable: JournalCallback, written?: JournalCallback): void {
+    if (written !== undefined) this.#defer(written);
+    this.#waiting.push(durable);
+    if (isSynced(write)) this.#release();
+  }
+
+  flush(done: JournalCallback): void {
+    this.#waiting.push(done);
+    this.#release();
+  }
+
+  #release(): void {
+    const group = this.#waiting;
+    this.#waiting = [];
+    this.#defer(() => {
+      for (const durable of group) durable();
+    });
   }
 }

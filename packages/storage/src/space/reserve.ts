@@ -2,6 +2,8 @@ import { randomBytes } from "node:crypto";
 import { mkdir, open, readdir, rm, stat, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { DataDirectory } from "../data-directory.ts";
+import { dataDirectory } from "../data-directory.ts";
+import { isDataDirectory } from "../recognize-data.ts";
 import { diskRefusal } from "../storage-failure.ts";
 import type { DiskRoom } from "./disk-state.ts";
 
@@ -90,5 +92,26 @@ async function fits(writing: Promise<void>): Promise<boolean> {
   } catch (error) {
     if (diskRefusal(error) === "full") return false;
     throw error;
+  }
+}
+
+/** With less than this, it is not worth trying to open a database. */
+const LEAST_ROOM = { bytes: 1024 * 1024, inodes: 8 };
+
+/**
+ * For a member that its disk has stopped: gives up the reserve, and resolves to whether something
+ * can be written now. False while the data is not there, so that a volume can be unmounted and
+ * repaired without the node starting afresh in the empty mount point.
+ */
+export async function makeWritable(root: string): Promise<boolean> {
+  const reserve = new Reserve(dataDirectory(root));
+  try {
+    if (!isDataDirectory(root)) return false;
+    await reserve.release();
+    const hasRoom = await reserve.grow(LEAST_ROOM);
+    await reserve.release();
+    return hasRoom;
+  } catch {
+    return false;
   }
 }

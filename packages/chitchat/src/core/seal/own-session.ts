@@ -6,8 +6,7 @@ import {
   type SealHeader,
   type Stamp,
 } from "../../wire/seal-codec.ts";
-import type { SealCrypto, SessionCipher } from "./seal-crypto.ts";
-import type { SealConfig } from "./seal-options.ts";
+import type { SealConfig, SealCrypto, SessionCipher } from "./seal-options.ts";
 
 /** This run of the node: seals what it sends, and recognizes its own stamps. */
 export class OwnSession {

@@ -17,8 +17,7 @@ import {
 import { formatSocketAddress, type SocketAddress } from "../socket-address.ts";
 import { type KeyMismatch, KeyMismatches } from "./key-mismatches.ts";
 import { OwnSession } from "./own-session.ts";
-import type { SealCrypto } from "./seal-crypto.ts";
-import type { SealConfig } from "./seal-options.ts";
+import type { SealConfig, SealCrypto } from "./seal-options.ts";
 import { SealPeer } from "./seal-peer.ts";
 import { SenderSessions } from "./sender-sessions.ts";
 

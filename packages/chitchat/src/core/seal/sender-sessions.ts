@@ -1,8 +1,7 @@
 import { latin1 } from "@caucus/base";
 import { nonceOf, SEAL_HEADER_BYTES, type SealHeader } from "../../wire/seal-codec.ts";
 import { ReplayWindow } from "./replay-window.ts";
-import type { SealCrypto, SessionCipher } from "./seal-crypto.ts";
-import type { SealConfig } from "./seal-options.ts";
+import type { SealConfig, SealCrypto, SessionCipher } from "./seal-options.ts";
 
 interface SenderSession {
   /** The key of the ring from which `cipher` was derived. */

@@ -4,10 +4,9 @@
  * and the replicated state, and nothing of the node (docs/decisions/0033).
  */
 import { assertNever } from "@caucus/base";
-import { describeKeys } from "../keys/key-text.ts";
+import { describeKeys } from "../keys/key-range.ts";
 import { readLease } from "../leases/lease-records.ts";
-import { holdsLock } from "../locks/lock-holder.ts";
-import { readQueue } from "../locks/lock-queue.ts";
+import { holdsLock, readQueue } from "../locks/lock-queue.ts";
 import type { RefusedResult } from "../result.ts";
 import { readSession } from "../sessions.ts";
 import type { PointReader } from "../state-meta.ts";

@@ -7,7 +7,7 @@ import type { Command } from "../command.ts";
 import { execute } from "../execute.ts";
 import { isDataKey, userKey } from "../key-layout.ts";
 import { type Executed, refused } from "../keys/execute-keys.ts";
-import { quoteKey } from "../keys/key-text.ts";
+import { quoteKey } from "../keys/key-range.ts";
 import { PendingState } from "../pending-state.ts";
 import type { StateCounters } from "../state-records.ts";
 import type { StateChange } from "../state-store.ts";

@@ -17,8 +17,7 @@ import type {
   ReleaseLock,
   WithdrawClaim,
 } from "./lock-command.ts";
-import { holdsLock } from "./lock-holder.ts";
-import { changePlace, claimKey, readPlace, readQueue } from "./lock-queue.ts";
+import { changePlace, claimKey, holdsLock, readPlace, readQueue } from "./lock-queue.ts";
 
 type ClaimName = Pick<AcquireLock, "lock" | "lease">;
 

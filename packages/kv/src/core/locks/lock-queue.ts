@@ -8,9 +8,13 @@ import { decodePlace, decodeQueue, encodePlace, encodeQueue } from "../../wire/l
 import { prefixEnd } from "../byte-order.ts";
 import { placeKey, queueKey } from "../key-layout.ts";
 import type { KeyRange } from "../keys/key-range.ts";
+import { getRecord } from "../keys/key-records.ts";
+import type { KeyEntry } from "../keys/query.ts";
 import type { PendingState } from "../pending-state.ts";
 import type { PointReader } from "../state-meta.ts";
+import { readCounters } from "../state-meta.ts";
 import type { PlaceRecord, QueueRecord } from "../state-records.ts";
+import type { FencingToken } from "./lock-command.ts";
 
 const SLASH = 0x2f;
 const EMPTY: QueueRecord = { first: 0n, last: 0n, length: 0 };
@@ -112,4 +116,27 @@ function claimedLock(key: Uint8Array, lease: bigint): Uint8Array | undefined {
 
 function suffixOf(lease: bigint): string {
   return `/${BigInt.asIntN(64, lease).toString(16)}`;
+}
+
+export interface LockReading {
+  /** The claim that holds the lock; undefined while it is free. */
+  readonly holder: KeyEntry | undefined;
+  /** Number of claims behind it. */
+  readonly waiters: number;
+  /** The revision of the state in which this was read. */
+  readonly revision: number;
+}
+
+export function readLock(reader: PointReader, lock: Uint8Array): LockReading {
+  const { first, length } = readQueue(reader, lock);
+  const { revision } = readCounters(reader);
+  if (length === 0) return { holder: undefined, waiters: 0, revision };
+  const key = claimKey(lock, first);
+  const record = getRecord(reader, key);
+  return { holder: record && { key, record }, waiters: length - 1, revision };
+}
+
+/** K72: whether exactly this claim holds this lock. Takes two point reads. */
+export function holdsLock(reader: PointReader, { lock, token }: FencingToken): boolean {
+  return readPlace(reader, lock, readQueue(reader, lock).first)?.token === token;
 }

@@ -10,9 +10,9 @@
  * limits how far the batches in flight can raise it.
  */
 import { assert } from "@caucus/base";
+import type { LogReader } from "../entry.ts";
 import { type Entry, entryBytes } from "../entry.ts";
 import type { LogIndex, Term } from "../identity.ts";
-import type { LogReader } from "../log-reader.ts";
 
 export interface RaftLogStart {
   readonly compactedIndex: LogIndex;

@@ -12,8 +12,8 @@ import {
   memberOf,
   REMOVED_KEYS_MAX,
 } from "../configuration.ts";
+import type { LogIndex } from "../identity.ts";
 import { isIdentity, type MemberKey } from "../identity.ts";
-import type { MembershipChange } from "./membership-change.ts";
 
 export type PlannedChange =
   | { readonly kind: "planned"; readonly configuration: Configuration }
@@ -132,4 +132,22 @@ function sameKeys(left: readonly MemberKey[], right: readonly MemberKey[]): bool
 
 function byLabel(members: Member[]): Member[] {
   return members.sort((left, right) => left.label - right.label || (left.key < right.key ? -1 : 1));
+}
+
+/** A requested configuration. One change can replace any set of voters with any other. */
+export interface MembershipChange {
+  /** The voters after the change; not empty. */
+  readonly voters: readonly MemberKey[];
+  /** The learners after the change; disjoint from `voters`. */
+  readonly learners: readonly MemberKey[];
+  /**
+   * Describes exactly these voters and learners. Can change the label or
+   * addresses of a current member.
+   */
+  readonly members: readonly Member[];
+  /**
+   * If given, the change is refused unless the configuration in force comes from the entry at this
+   * index.
+   */
+  readonly expectedConfigurationIndex?: LogIndex;
 }
