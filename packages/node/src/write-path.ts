@@ -156,6 +156,10 @@ export class WritePath {
   }
 
   #propose(request: QueuedWrite, done: (reply: LeaderReply) => void): void {
+    if (request.data.length < LARGE_WRITE_BYTES) {
+      this.#proposeNow(request, done);
+      return;
+    }
     this.#inTurn(this.#large, request, {
       begin: (answer) => this.#proposeNow(request, answer),
       refuse: done,
@@ -165,6 +169,10 @@ export class WritePath {
 
   #forwardInTurn(request: WriteRequest, leader: Member, done: (attempt: Attempt) => void): void {
     const { key, label, rpcAddress } = leader;
+    if (request.data.length < LARGE_WRITE_BYTES) {
+      this.#forward(request, rpcAddress, label, done);
+      return;
+    }
     this.#inTurn<Attempt>(this.#largeForwarded, request, {
       begin: (answer) => {
         const { route } = this.#parts.routing;
@@ -177,17 +185,13 @@ export class WritePath {
     });
   }
 
-  /** N67: calls `begin` at once if the write is small, and otherwise when its turn comes. */
+  /** N67: calls `begin` when the turn of a large write comes. */
   #inTurn<Answer>(
     large: LargeWrites,
     { data, deadlineMs, isWanted = () => true }: QueuedWrite,
     { begin, done, refuse }: Turn<Answer>,
   ): void {
     const bytes = data.length;
-    if (bytes < LARGE_WRITE_BYTES) {
-      begin(done);
-      return;
-    }
     const isTaken = large.add(bytes, deadlineMs, () => {
       if (isWanted()) {
         begin((answer) => {

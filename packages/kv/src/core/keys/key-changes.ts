@@ -60,7 +60,7 @@ export class KeyChanges {
     this.#hasHistory = counters.level >= 3;
   }
 
-  /** Call this before changing many keys. Without a history, records can be too large to hold at once. */
+  /** Call this before changing many keys. Only with a history are all their old records held anyway. */
   prefetch(operations: readonly { readonly key: Uint8Array }[]): void {
     if (this.#hasHistory) this.#state.prefetch(operations.map(({ key }) => dataKey(key)));
   }
