@@ -1,10 +1,8 @@
-import { randomBytes } from "node:crypto";
-import { rmSync, writeFileSync } from "node:fs";
 import { constants } from "node:os";
-import { join } from "node:path";
 import type { AddOperation, BatchWriter, ColumnName } from "../database/engine.ts";
 import type { ClearedRange } from "../database/write-encoder.ts";
 import { type Environment, STORED_KEY_BYTES_MAX } from "./environment.ts";
+import { probeRoom } from "./probe-room.ts";
 import { storedKey, storedRange, storedValue } from "./stored-record.ts";
 
 /** Records of cleared ranges that a commit deletes, and one more for each of its own operations. */
@@ -45,7 +43,9 @@ export class LmdbBatchWriter implements BatchWriter {
         this.#deleteCleared(CLEARED_PER_COMMIT + operations);
       });
     } catch (error) {
-      if ((error as { code?: unknown }).code === constants.errno.EIO) this.#probe();
+      // LMDB calls a short write EIO. Another write throws the real reason, such as a full disk.
+      if ((error as { code?: unknown }).code === constants.errno.EIO)
+        probeRoom(this.#path, PROBE_BYTES);
       throw error;
     }
   }
@@ -67,16 +67,6 @@ export class LmdbBatchWriter implements BatchWriter {
       for (const key of keys) this.#environment.removeSync(key);
       left -= keys.length;
       if (left > 0) this.#cleared.shift();
-    }
-  }
-
-  /** LMDB calls a short write EIO. Another write throws the real reason, such as a full disk. */
-  #probe(): void {
-    const path = join(this.#path, "probe");
-    try {
-      writeFileSync(path, randomBytes(PROBE_BYTES));
-    } finally {
-      rmSync(path, { force: true });
     }
   }
 }

@@ -18,6 +18,7 @@ import {
 } from "./environment.ts";
 import { LmdbBatchWriter } from "./lmdb-batch-writer.ts";
 import { LmdbDatabase } from "./lmdb-database.ts";
+import { probeRoom } from "./probe-room.ts";
 
 /** Throws if the optional dependency is missing or has no build for this platform. */
 export function loadLmdb(): Engine {
@@ -30,6 +31,8 @@ export function loadLmdb(): Engine {
 }
 
 async function openChecked(open: Opener, directory: DataDirectory): Promise<Database> {
+  // On a full copy-on-write file system, even an allocated lock file raises SIGBUS.
+  probeRoom(directory.database, 1024 * 1024);
   const lock = await lockDirectory(open, directory);
   let environment: Environment | undefined;
   try {
