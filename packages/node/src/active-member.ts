@@ -89,7 +89,8 @@ export function createActiveMember(context: NodeContext, parts: ActiveMemberPart
     dateMs: () => clocks.dateMs(),
   });
   const { reachableMs } = limits;
-  const disk = new DiskKeeper({ ...context, raft, reachableMs, state, space: parts.space });
+  const { space } = parts;
+  const disk = new DiskKeeper({ ...context, applied, raft, reachableMs, space, state });
   const writes = new WritePath({
     ...{ applied, calls, clock, deadlines, routing, stalls, stateLevel, whyRefused },
     stamps: () => time.stamps(),

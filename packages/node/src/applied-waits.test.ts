@@ -32,3 +32,12 @@ test("N50: nobody waits for a node that takes nothing, as its disk hangs", () =>
   });
   assert.ok(isDone);
 });
+
+test("a node that stops applying entries lets the waiting replies go", () => {
+  const waits = new AppliedWaits(new Deadlines(0), () => false);
+  let replies = 0;
+  waits.wait(5, 1_000, () => replies++);
+  waits.giveUp();
+  waits.wait(5, 1_000, () => replies++);
+  assert.deepEqual([replies, waits.size], [1, 1]);
+});

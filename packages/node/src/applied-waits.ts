@@ -54,6 +54,15 @@ export class AppliedWaits {
   /** Call when the local state contains every entry up to `index`. */
   reached(index: LogIndex): void {
     this.#reached = index;
+    this.#release(index);
+  }
+
+  /** Call when this node stops applying entries: the replies that wait need not wait any longer. */
+  giveUp(): void {
+    this.#release(Infinity);
+  }
+
+  #release(index: LogIndex): void {
     for (const waiting of this.#waiting) {
       if (waiting.index > index) continue;
       this.#waiting.delete(waiting);

@@ -1,5 +1,6 @@
 import { isSwept, readCounters, type StateReader } from "@caucus/kv";
 import { type DiskSpace, type DiskState, isShortOfRoom } from "@caucus/storage";
+import type { AppliedWaits } from "../applied-waits.ts";
 import { askMember } from "../ask-member.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { RaftMember } from "../raft-member.ts";
@@ -19,6 +20,7 @@ const NO_ORDERS: DiskOrders = { mustFollow: false, neededAfter: 0 };
 export interface DiskKeeperParts extends NodeContext {
   readonly raft: Pick<RaftMember, "configuration" | "driver" | "route">;
   readonly state: StateReader;
+  readonly applied: Pick<AppliedWaits, "giveUp">;
   /** Undefined if this node stores nothing on a disk. It may still lead others that do. */
   readonly space: DiskSpace | undefined;
   readonly reachableMs: number;
@@ -102,6 +104,7 @@ export class DiskKeeper {
 
   #tellRaft(): void {
     this.#parts.raft.driver.setFullDisks({ members: this.leader.full, isPaused: this.isPaused });
+    if (this.isPaused) this.#parts.applied.giveUp();
   }
 
   #log(): void {

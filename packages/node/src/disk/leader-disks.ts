@@ -40,7 +40,8 @@ export class LeaderDisks {
   #refusingFrom: LogIndex = Infinity;
   #followedMs: number;
   #handOverFailedMs = -Infinity;
-  #sweptRevision = 0;
+  /** The last compaction of the history, and the log index by which it was swept. */
+  #swept = { revision: 0, index: 0 };
 
   constructor(parts: LeaderDisksParts) {
     this.#parts = parts;
@@ -86,9 +87,12 @@ export class LeaderDisks {
     // N153: a member that has no room for the puts it has missed may have room for what deletes and
     // compaction have left of them. Without the log, it is sent a snapshot.
     const { history } = readCounters(state);
-    if (!isSwept(history) || history.compactedRevision === this.#sweptRevision) return;
-    this.#sweptRevision = history.compactedRevision;
-    raft.driver.compact(neededAfter);
+    const revision = history.compactedRevision;
+    if (isSwept(history) && revision > this.#swept.revision) {
+      this.#swept = { revision, index: raft.driver.view().appliedIndex };
+    }
+    // At every look, because the others may still have needed the log at the last one.
+    raft.driver.compact(Math.min(this.#swept.index, neededAfter));
   }
 
   /** Sentences about the disks of all members but `asker`, which tells about its own. */
