@@ -19,7 +19,7 @@ export const backupSchema = {
   response: {
     200: {
       description: "The format is described in docs/wire/backup.md.",
-      content: { "application/octet-stream": { schema: { type: "string", format: "binary" } } },
+      content: { "application/octet-stream": { schema: { type: "string" } } },
     },
     ...problemResponses,
   },
