@@ -13,7 +13,7 @@ function mapWith(id: string, shown: string): string {
       return Array.from({ length: last - first + 1 }, (_, n) => `${ancestor}-${pad(first + n)}`);
     }),
   );
-  const rows = ids.map((other) => `| ${other} | what | ${other === id ? shown : "later: x"} |`);
+  const rows = ids.map((other) => `| ${other} | what | ${other === id ? shown : "no test: x"} |`);
   return `# Ancestors\n\n${rows.join("\n")}\n`;
 }
 
@@ -30,9 +30,9 @@ test("a line and the test that mentions it agree", () => {
   assert.deepEqual(messages(mapWith("S0-10", `\`${TEST}\``)), []);
 });
 
-test("a line that names no test must say later, or why there is none", () => {
+test("a line that names no test must say why there is none", () => {
   assert.match(messages(mapWith("S0-10", "")).join(), /S0-10: names no test/);
-  assert.deepEqual(messages(mapWith("S0-10", "later: with issue 9")), []);
+  assert.match(messages(mapWith("S0-10", "later: with issue 9")).join(), /names no test/);
   assert.deepEqual(messages(mapWith("S0-10", "no test: a licence")), []);
 });
 
@@ -47,7 +47,7 @@ test("a test that does not exist, is none, or does not mention the line is a pro
 });
 
 test("a line that is missing, listed twice or unknown is a problem", () => {
-  const map = mapWith("S0-10", "later: x");
+  const map = mapWith("S0-10", "no test: x");
   assert.match(
     messages(map.replace("| S0-10 |", "| S0-99 |")).join(),
     /S0-10 is missing.*S0-99 is no/,

@@ -48,7 +48,7 @@ export function ancestors(repository: Repository): Problem[] {
   return problems;
 }
 
-/** Reads rows like `| S0-10 | what | \`test\` |`. The last column may also be `later: …`. */
+/** Reads rows like `| S0-10 | what | \`test\` |`. The last column may also be `no test: …`. */
 function readAncestorLines(text: string): AncestorLine[] {
   return [...text.matchAll(/^\| (S\d-\d\d) \|[^|]*\|([^|]*)\|$/gm)].map((match) => ({
     id: match[1] as string,
@@ -59,10 +59,9 @@ function readAncestorLines(text: string): AncestorLine[] {
 
 function checkLine(repository: Repository, { id, line, shown }: AncestorLine): Problem[] {
   const problem = (message: string): Problem => ({ path: MAP, line, message: `${id}: ${message}` });
-  if (/^(later|no test): ./.test(shown)) return [];
+  if (/^no test: ./.test(shown)) return [];
   const names = [...shown.matchAll(/`([^`]+)`/g)].map((match) => match[1] as string);
-  if (names.length === 0)
-    return [problem("names no test, and says neither `later:` nor `no test:`")];
+  if (names.length === 0) return [problem("names no test, and does not say `no test:`")];
   return names.flatMap((name) => {
     const text = repository.text(name);
     if (text === undefined) return [problem(`no file ${name}`)];
