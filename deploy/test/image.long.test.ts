@@ -35,12 +35,16 @@ async function caucus(container: Container | undefined, command: string): Promis
 
 async function allVote(containers: readonly Container[]): Promise<void> {
   for (const one of containers) {
-    await eventually(`${one.address} is ready`, async () => {
-      assert.match(await one.get("/readyz"), /"ready":true/);
-      return (await one.get("/metrics/prometheus")).includes(
-        `members{role="voter"} ${containers.length}`,
-      );
-    });
+    await eventually(
+      `${one.address} is ready`,
+      async () => {
+        assert.match(await one.get("/readyz"), /"ready":true/);
+        return (await one.get("/metrics/prometheus")).includes(
+          `members{role="voter"} ${containers.length}`,
+        );
+      },
+      180_000,
+    );
   }
 }
 
@@ -80,6 +84,7 @@ test(
       await assert.rejects(outputOf(first.exec("sh", "-c", ": > /app/file")), /Read-only/);
       assert.equal(await health(), 0);
       await caucus(first, "kv put hello world");
+      await caucus(first, "backup -");
       await stop(nodes);
       assert.equal(await health(), 1);
       assert.equal(await caucus((await up(11))[2], "kv get hello"), "world");
@@ -123,7 +128,7 @@ async function podsOf(
 }
 
 test(
-  "S1-55: pods form a cluster, move all at once, lose a volume, grow, shrink and grow again",
+  "S1-55: pods form a cluster, move all at once, lose a volume, are resized and restored",
   needsRoot(...ENGINE, "kubectl"),
   (t) =>
     withSandbox(async (sandbox) => {
@@ -145,8 +150,19 @@ test(
       for (const index of [5, 4]) await caucus(pods[0], `cluster remove ${index}`);
       await stop(pods.splice(3));
       await allVote(pods);
-      await caucus(pods[0], "cluster policy --readmit 4,5");
+      for (const index of [4, 5]) await caucus(pods[0], `cluster policy --readmit ${index}`);
       await add("five again", startPod(4, "new-4"), startPod(5, "new-5"));
+      const first = pods[2] as Container;
+      await caucus(first, "backup /data/.backup");
+      await stop(pods.splice(0));
+      await outputOf(
+        first.exec(
+          "sh",
+          "-c",
+          "rm -r /data/* && caucus restore /data/.backup --data-dir /data --id 1",
+        ),
+      );
+      await add("restored", startPod(1, "new-1"), startPod(2, "new-2"), startPod(3, "new-3"));
       for (const pod of pods) assert.equal(await caucus(pod, "kv get hello"), "world");
     }),
 );
