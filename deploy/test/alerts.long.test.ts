@@ -65,7 +65,7 @@ test("one node dies, then two, then all, and they return", PROMTOOL, () =>
     await (await cluster.leader()).kill();
     const next = await cluster.leader();
     await shows(next, /peer_silence_seconds\S+ ([6-9]|\d\d)/);
-    await recording.pass(3);
+    await recording.pass(4);
     await recording.fires("CaucusNodeDown", "CaucusMemberAway");
 
     await next.kill();

@@ -61,7 +61,7 @@ test(
       const { services } = parse(textOf("compose.yaml"), { merge: true });
       const names = Object.keys(services);
       const up = async (first: number): Promise<Container[]> => {
-        await sandbox.setNames(names.map((name, at) => `10.0.0.${first + at} ${name}`));
+        sandbox.setNames(names.map((name, at) => `10.0.0.${first + at} ${name}`));
         const nodes = await Promise.all(
           names.map((name, at) =>
             sandbox.run({
@@ -122,7 +122,7 @@ async function podsOf(
       index,
       `${address} ${spec.serviceName} caucus-${index}.${spec.serviceName} caucus.shop.svc`,
     );
-    await sandbox.setNames([...names.values()]);
+    sandbox.setNames([...names.values()]);
     return pod;
   };
 }

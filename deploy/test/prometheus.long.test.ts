@@ -69,10 +69,10 @@ test(
       await eventually(
         "both alerts",
         async () => assert.deepEqual(await firing({ apiAddress }), expected),
-        180_000,
+        240_000,
       );
       await leader.start();
-      await eventually("their end", async () => (await firing({ apiAddress })).size === 0);
+      await eventually("their end", async () => (await firing({ apiAddress })).size === 0, 120_000);
     });
   },
 );

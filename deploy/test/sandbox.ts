@@ -1,5 +1,5 @@
 /** Stands in for a container engine: bubblewrap, and network namespaces joined by a bridge. */
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { chown, mkdir, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import type { CaucusProcess, ProcessEnd } from "@caucus/cli/testing";
@@ -45,13 +45,13 @@ export class Sandbox implements AsyncDisposable {
     await this.#makeOwn(this.#folder);
     await writeFile(join(this.#folder, "secret"), secret);
     await writeFile(join(this.#folder, "host.conf"), "multi on\n");
-    await this.setNames([]);
+    this.setNames([]);
     await ip(await this.#addNamespace(), "link add hub up type bridge");
   }
 
   /** Stands in for DNS. Each line is an address and its names. */
-  async setNames(lines: readonly string[]): Promise<void> {
-    await writeFile(join(this.#folder, "hosts"), ["127.0.0.1 localhost", ...lines, ""].join("\n"));
+  setNames(lines: readonly string[]): void {
+    writeFileSync(join(this.#folder, "hosts"), ["127.0.0.1 localhost", ...lines, ""].join("\n"));
   }
 
   async run(options: ContainerOptions): Promise<Container> {

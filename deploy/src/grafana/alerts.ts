@@ -62,8 +62,9 @@ export const ALERTS: readonly Alert[] = [
   {
     name: "CaucusMemberAway",
     severity: "warning",
-    expression: "max by (job, peer) (caucus_raft_peer_silence_seconds) > 5",
-    minutes: 2,
+    // Only a leader has this metric. Looking back keeps an election from beginning the wait anew.
+    expression: "max by (job, peer) (max_over_time(caucus_raft_peer_silence_seconds[1m])) > 5",
+    minutes: 3,
     summary: `The leader of ${CLUSTER} does not hear from node {{ $labels.peer }}.`,
   },
   {

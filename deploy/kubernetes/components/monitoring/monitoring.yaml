@@ -70,8 +70,8 @@ spec:
             summary: "{{ $labels.instance }} can't be scraped."
             runbook: docs/operating/runbook.md#caucusnodedown
         - alert: CaucusMemberAway
-          expr: max by (job, peer) (caucus_raft_peer_silence_seconds) > 5
-          for: 2m
+          expr: max by (job, peer) (max_over_time(caucus_raft_peer_silence_seconds[1m])) > 5
+          for: 3m
           labels:
             severity: warning
           annotations:
