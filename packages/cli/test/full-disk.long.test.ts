@@ -223,8 +223,11 @@ for (const engine of ["rocksdb", "lmdb"]) {
         await says(node, /^503 .*is read-only/);
         await reaches(node, /unwritable/);
         disk.unmount();
-        disk.mount("ro");
         assert.equal((await node.kill("SIGTERM")).code, 0);
+        // Only a mount that can write replays the journal.
+        disk.mount();
+        disk.unmount();
+        disk.mount("ro");
         await node.start();
         await says(node, /^503 .*is read-only/);
         disk.unmount();

@@ -53,7 +53,7 @@ export interface DiskSpace {
   readonly reading: DiskReading;
   /** Measures again, and adds to the reserve or gives it up. Never rejects. */
   look(): Promise<void>;
-  /** Makes the engine begin to free the room of deleted records. Costly: only for a full disk. */
+  /** Makes the engine begin to free the room of deleted records. Costly, so only if room is short. */
   reclaim(): void;
 }
 

@@ -14,6 +14,8 @@ const REPORT_LIMITS = { beginWithinMs: 1_000, timeoutMs: 1_000 };
 /** Pause after asking the engine for room, in ms. It doubles while nothing is being removed. */
 const RECLAIM_PAUSE_MS = 1_000;
 const RECLAIM_PAUSE_MS_MAX = 600_000;
+/** The least pause on a disk that is only low, where clients go on writing. */
+const LOW_RECLAIM_PAUSE_MS = 15_000;
 
 const NO_ORDERS: DiskOrders = { mustFollow: false, neededAfter: 0 };
 
@@ -28,7 +30,7 @@ export interface DiskKeeperParts extends NodeContext {
 
 /**
  * Watches the room on this member's disk, and tells Raft and the leader about it. While the disk is
- * full, frees what is no longer needed. See docs/decisions/0035.
+ * low or full, frees what is no longer needed. See docs/decisions/0035.
  */
 export class DiskKeeper {
   readonly leader: LeaderDisks;
@@ -121,7 +123,7 @@ export class DiskKeeper {
     const { clock, raft, signal, sleep, state } = this.#parts;
     let last = { removed: "", atMs: -Infinity, pauseMs: 0 };
     for (; !signal.aborted; await sleep(RECLAIM_PAUSE_MS)) {
-      if (!isShortOfRoom(this.#state)) {
+      if (this.#state === "ok") {
         last = { ...last, removed: "" };
         continue;
       }
@@ -130,8 +132,10 @@ export class DiskKeeper {
       if (isReceivingSnapshot) continue;
       const removed = `${history.sweptRevision} ${isSwept(history)} ${this.#state}`;
       const isNew = removed !== last.removed;
-      if (!isNew && clock.monotonicMs() < last.atMs + last.pauseMs) continue;
-      raft.driver.compact(this.#orders.neededAfter);
+      const isFull = isShortOfRoom(this.#state);
+      const waitMs = Math.max(isNew ? 0 : last.pauseMs, isFull ? 0 : LOW_RECLAIM_PAUSE_MS);
+      if (clock.monotonicMs() < last.atMs + waitMs) continue;
+      if (isFull) raft.driver.compact(this.#orders.neededAfter);
       space.reclaim();
       const pauseMs = isNew ? RECLAIM_PAUSE_MS : Math.min(2 * last.pauseMs, RECLAIM_PAUSE_MS_MAX);
       last = { removed, atMs: clock.monotonicMs(), pauseMs };

@@ -40,7 +40,7 @@ function attach(binding: RocksBinding, handle: DatabaseHandle): BatchWriter {
     state: { column: columns["state"] as Column },
   };
   const filler = new MemtableFiller();
-  /** Undefined until the disk has been full. */
+  /** Undefined until room has been short. */
   let deleted: DeletedKeys | undefined;
   return {
     lingerMs: 0,
