@@ -44,9 +44,12 @@ export const BACKUP_COMMAND: CliCommand = defineCommand<ClientFlags & { readonly
         : interruptible((signal) =>
             saveBackup(client.backup({ consistency, signal }), targetOf(file)),
           );
-    const summary = await saving.catch((thrown) =>
-      unwritable(file === "-" ? "the output" : file, thrown),
-    );
+    const summary = await saving.catch((thrown) => {
+      const { code, message } = CaucusError.from(thrown);
+      if (flags.local || (code !== "no_leader" && code !== "timeout"))
+        return unwritable(file === "-" ? "the output" : file, thrown);
+      throw new CaucusError(code, `${message}. Without a leader, --local saves what one node has`);
+    });
     const stdout =
       file === "-"
         ? { write: (text: unknown) => context.stderr.write(String(text)) }
