@@ -10,17 +10,20 @@ import { createClient } from "@caucus/client";
 import { CAUCUS_BIN, startProgram } from "../testing/caucus-process.ts";
 import { type Endpoint, notReadyReasons, withCluster, write } from "../testing/index.ts";
 
-const REOPEN_MS = 50;
+/** For each connection of a crowd. Faster, a large crowd would take all the time of the machine. */
+const REOPEN_MS = 3;
 
 /** Keep-alive connections that send one request each, and are reopened when they are cut. */
 class Crowd {
   readonly #endpoint: Endpoint;
   readonly #sockets: Set<Socket> = new Set();
+  readonly #reopenMs: number;
   #hasLeft = false;
   answers = 0;
 
   constructor(endpoint: Endpoint, size: number) {
     this.#endpoint = endpoint;
+    this.#reopenMs = REOPEN_MS * size;
     for (let count = 0; count < size; count++) this.#open();
   }
 
@@ -38,7 +41,7 @@ class Crowd {
     socket.once("data", () => void this.answers++);
     socket.once("close", () => {
       this.#sockets.delete(socket);
-      setTimeout(() => this.#open(), REOPEN_MS);
+      setTimeout(() => this.#open(), this.#reopenMs);
     });
     socket.write("GET /api/read/a HTTP/1.1\r\nHost: localhost\r\n\r\n");
   }

@@ -61,6 +61,7 @@ test("H100, S0-74, S1-51: every route refuses a stranger and a user without its 
   assert.deepEqual(open.sort(compareTexts), [
     "GET /api/ca",
     "GET /healthz",
+    "GET /leader",
     "GET /livez",
     "GET /readyz",
     "GET /spec",

@@ -11,7 +11,7 @@ test("H1: a failed write is 503 when it was not applied and 504 when nobody know
     assert.equal(statusOf(new CaucusError(code, "x")), status);
     const notApplied = statusOf(new CaucusError(code, "x", { outcome: "not_applied" }));
     const unknown = statusOf(new CaucusError(code, "x", { outcome: "unknown" }));
-    const isFinal = status < 500 || code === "quota_exceeded";
+    const isFinal = status < 500 || code === "quota_exceeded" || code === "disk_full";
     assert.deepEqual([notApplied, unknown], isFinal ? [status, status] : [503, 504], code);
   }
 });

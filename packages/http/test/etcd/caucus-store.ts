@@ -112,7 +112,7 @@ function resultOf({ key, op, returns }: Operation, reply: Reply): Result {
   return { op, count: count ?? (more ? undefined : entries.length), records };
 }
 
-/** A list does not say the leases, and leaves the values empty if only keys are asked for. */
+/** A list names a lease only if there is one, and leaves the values empty if only keys are asked for. */
 function recordOf(body: ListEntryBody | KeyBody, hasValue = true): TxnRecordBody {
   const { value, ...rest } = body;
   const key_encoding = ("key_encoding" in body && body.key_encoding) || "utf-8";

@@ -87,13 +87,13 @@ function isList({ key, op }: Operation): boolean {
   return op === "get" && key === undefined;
 }
 
-/** Leaves out what a list of Caucus does not say: the leases, and how much the limit has cut off. */
+/** Leaves out what a list of Caucus does not say: how much the limit has cut off. */
 function listed({ count, op, records }: Result): Result {
   const isCut = records.length > 0 && records.length !== count;
   return {
     op,
     count: isCut ? undefined : count,
-    records: records.map((record) => ({ ...record, lease: "0" })),
+    records,
   };
 }
 
