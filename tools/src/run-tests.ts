@@ -1,19 +1,27 @@
 /**
- * `npm test`: runs the compiled tests of all workspaces with Node's own runner, in one process per
- * file. Prints what the runner prints, then the slowest files and one `# name count` line per
+ * `npm test`: runs the compiled tests of all workspaces with Node's own runner, several files to a
+ * process. Prints what the runner prints, then the slowest files and one `# name count` line per
  * total.
  */
-import { availableParallelism } from "node:os";
-import { relative, resolve } from "node:path";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { availableParallelism, tmpdir } from "node:os";
+import { join, relative, resolve } from "node:path";
 import { run } from "node:test";
 import { spec } from "node:test/reporters";
+import { pathToFileURL } from "node:url";
 import { withSourcePositions } from "./source-positions.ts";
 import { listFiles } from "./source-tree.ts";
-import { longestFirst, parseTestArguments, selectTestFiles, sourceOf } from "./test-files.ts";
+import {
+  groupFiles,
+  longestFirst,
+  parseTestArguments,
+  selectTestFiles,
+  sourceOf,
+} from "./test-files.ts";
 import { workspacesOf } from "./workspaces.ts";
 
-/** Far more than any healthy file needs, so only files that hang exceed it. */
-const FILE_TIMEOUT_MS = 300_000;
+/** Far more than any healthy group needs, so only those that hang exceed it. */
+const FILE_TIMEOUT_MS = 480_000;
 const LONG_FILE_TIMEOUT_MS = 7_200_000;
 /**
  * One file more than there are cores, because tests of real clusters often wait. With more files at
@@ -38,7 +46,17 @@ async function main(): Promise<void> {
 
   if (!selection.long) preload("optimize-later.js");
   const timeoutMs = selection.long ? LONG_FILE_TIMEOUT_MS : FILE_TIMEOUT_MS;
-  const result = await runFiles(root, longestFirst(selected, workspacesOf(root)), timeoutMs);
+  const ordered = longestFirst(selected, workspacesOf(root));
+  const groups = selection.long
+    ? ordered.map((path) => [path])
+    : groupFiles(ordered, (path) => readFileSync(path, "utf8"));
+  const folder = mkdtempSync(join(tmpdir(), "caucus-tests-"));
+  const result = await runFiles(
+    root,
+    groups.map((group, place) => entryOf(group, join(folder, `${place}.mjs`))),
+    timeoutMs,
+  );
+  rmSync(folder, { recursive: true });
   const slowest = [...result.secondsByFile].sort((a, b) => b[1] - a[1]).slice(0, SLOWEST_SHOWN);
   console.log(`\nSlowest of ${selected.length} test files:`);
   for (const [path, seconds] of slowest) {
@@ -46,6 +64,13 @@ async function main(): Promise<void> {
   }
   console.log(`\n${result.totals.map((line) => `# ${line}`).join("\n")}`);
   process.exitCode = result.failed ? 1 : 0;
+}
+
+/** Returns the file that runs a group. If that takes a file of its own, it is written to `spare`. */
+function entryOf(group: readonly string[], spare: string): string {
+  if (group.length === 1) return group[0] as string;
+  writeFileSync(spare, group.map((path) => `import "${pathToFileURL(path)}";\n`).join(""));
+  return spare;
 }
 
 async function runFiles(
@@ -57,7 +82,7 @@ async function runFiles(
   // No test talks to another machine, and reading these would double what a process costs to start.
   delete process.env["NODE_EXTRA_CA_CERTS"];
   const files = paths.map((path) => resolve(root, path));
-  const known = new Set(files);
+  const unfinished = new Set(files);
   const secondsByFile = new Map<string, number>();
   const totals: string[] = [];
   let failed = false;
@@ -71,13 +96,9 @@ async function runFiles(
   });
   events.on("test:complete", (event) => {
     // The runner also reports each file as a test. The name of that test is the file's path.
-    const path = resolve(root, event.name);
-    if (known.has(path)) {
-      secondsByFile.set(
-        relative(root, path).replaceAll("\\", "/"),
-        event.details.duration_ms / 1_000,
-      );
-    }
+    if (unfinished.delete(resolve(root, event.name)) || event.nesting > 0) return;
+    const path = relative(root, event.file ?? root).replaceAll("\\", "/");
+    secondsByFile.set(path, (secondsByFile.get(path) ?? 0) + event.details.duration_ms / 1_000);
   });
   events.on("test:diagnostic", (event) => {
     if (
@@ -89,7 +110,7 @@ async function runFiles(
   });
   const report = events.compose<NodeJS.ReadWriteStream>(new spec());
   for await (const text of report) process.stdout.write(withSourcePositions(String(text)));
-  return { failed: failed || secondsByFile.size < files.length, secondsByFile, totals };
+  return { failed: failed || unfinished.size > 0, secondsByFile, totals };
 }
 
 function giveChildrenDeadline(timeoutMs: number): void {

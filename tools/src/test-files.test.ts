@@ -1,6 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { longestFirst, parseTestArguments, selectTestFiles, sourceOf } from "./test-files.ts";
+import {
+  groupFiles,
+  longestFirst,
+  parseTestArguments,
+  selectTestFiles,
+  sourceOf,
+} from "./test-files.ts";
 
 const PATHS = [
   "packages/kv/dist/src/core/apply.js",
@@ -48,4 +54,15 @@ test("files of the workspaces that depend on others come first, each in the give
     "packages/cli/b.js",
     "packages/kv/c.js",
   ]);
+});
+
+test("each file is in one group, and one with a hook or an await of its own is alone", () => {
+  const plain = Array.from({ length: 25 }, (_, number) => `a/dist/${number}`);
+  const alone = ["a/dist/after(end);", "a/dist/const x = await y;", "b/dist/1"];
+  const groups = groupFiles([...plain, ...alone], (path) => path.slice("a/dist/".length));
+  assert.deepEqual(
+    groups.map(({ length }) => length),
+    [9, 8, 8, 1, 1, 1],
+  );
+  assert.deepEqual(groups.flat().sort(), [...plain, ...alone].sort());
 });

@@ -67,3 +67,28 @@ export function longestFirst(
     workspaces.findIndex((folder) => path.startsWith(`${folder}/`));
   return [...files].sort((a, b) => rankOf(b) - rankOf(a));
 }
+
+const GROUP_FILES_MAX = 10;
+/** Hooks and awaits at the top level of a compiled file would affect the tests of other files. */
+const NEEDS_OWN_PROCESS = /^(before|after)(Each)?\(|^(\S.*[ (])?await /m;
+
+/**
+ * Divides files into groups that each run in one process, because loading and optimizing the code
+ * under test takes longer than most files. Neighbours are often equally slow, so they are parted.
+ */
+export function groupFiles(
+  files: readonly string[],
+  textOf: (path: string) => string,
+): readonly (readonly string[])[] {
+  const families = new Map<string, string[]>();
+  for (const path of files) {
+    const family = NEEDS_OWN_PROCESS.test(textOf(path)) ? path : path.replace(/\/dist\/.*/, "");
+    families.set(family, [...(families.get(family) ?? []), path]);
+  }
+  return [...families.values()].flatMap((paths) => {
+    const length = Math.ceil(paths.length / GROUP_FILES_MAX);
+    return Array.from({ length }, (_, group) =>
+      paths.filter((_, place) => place % length === group),
+    );
+  });
+}
