@@ -3,8 +3,11 @@ import type { LeaderRouting, Route } from "./leader-routing.ts";
 
 const MIB = 1024 * 1024;
 
-/** Writes smaller than this never wait here. */
-export const LARGE_WRITE_BYTES: number = 64 * 1024;
+/**
+ * Where each class of sizes begins. Classes do not wait for each other. Smaller writes never wait
+ * here: even thousands of them are made within their time.
+ */
+export const SIZE_CLASSES: readonly number[] = [64 * 1024, 4 * 1024];
 
 /**
  * Limit on the bytes of large writes that are proposed but not yet answered. It is high enough to
@@ -17,7 +20,7 @@ export const WAITING_BYTES_MAX: number = 64 * MIB;
 interface Waiting {
   readonly bytes: number;
   readonly deadline: Deadline;
-  readonly propose: () => void;
+  readonly propose: (isOverdue: boolean) => void;
 }
 
 /**
@@ -41,18 +44,18 @@ export class LargeWrites {
 
   /**
    * Calls `propose` exactly once: immediately if there is room, otherwise when its turn comes, when
-   * `deadlineMs` (monotonic) passes or when another node becomes the leader, whichever is first.
-   * Call `ended` afterwards. Returns false, and never calls `propose`, if too many bytes are
-   * already waiting.
+   * another node becomes the leader or, with `isOverdue`, when `deadlineMs` (monotonic) passes,
+   * whichever is first. Call `ended` afterwards. Returns false, and never calls `propose`, if too
+   * many bytes are already waiting.
    */
-  add(bytes: number, deadlineMs: number, propose: () => void): boolean {
+  add(bytes: number, deadlineMs: number, propose: Waiting["propose"]): boolean {
     if (this.#waiting.size === 0 && this.#hasRoomFor(bytes)) {
       this.#proposedBytes += bytes;
-      propose();
+      propose(false);
       return true;
     }
     if (this.#waitingBytes + bytes > WAITING_BYTES_MAX) return false;
-    const deadline = this.#deadlines.add(deadlineMs, () => this.#propose(waiting));
+    const deadline = this.#deadlines.add(deadlineMs, () => this.#propose(waiting, true));
     const waiting: Waiting = { bytes, deadline, propose };
     this.#waiting.add(waiting);
     this.#waitingBytes += bytes;
@@ -78,12 +81,12 @@ export class LargeWrites {
     return this.#proposedBytes === 0 || this.#proposedBytes + bytes <= PROPOSED_BYTES_MAX;
   }
 
-  #propose(waiting: Waiting): void {
+  #propose(waiting: Waiting, isOverdue = false): void {
     if (!this.#waiting.delete(waiting)) return;
     this.#deadlines.drop(waiting.deadline);
     this.#waitingBytes -= waiting.bytes;
     this.#proposedBytes += waiting.bytes;
-    waiting.propose();
+    waiting.propose(isOverdue);
   }
 
   /** As soon as another node leads, proposes all waiting writes: the new leader may have room. */

@@ -171,6 +171,50 @@ describe("a large write", () => {
   });
 });
 
+describe("more large writes than can be made", () => {
+  const data = encodeCommand({ kind: "put", key: bytes("a"), value: new Uint8Array(30_000) });
+
+  function flooded(route: Route, flood = data): Harness {
+    const harness = new Harness();
+    harness.goTo(route);
+    for (let sent = 0; sent < 20 * MIB; sent += flood.length) {
+      const request = { data: flood, deadlineMs: 2_000, forward: true };
+      harness.path.submit(request, (outcome) => harness.outcomes.push(outcome));
+    }
+    return harness;
+  }
+
+  for (const route of [{ kind: "self" }, TO_LEADER] as const) {
+    it(`N67: are refused as overloaded after half of their time (${route.kind})`, () => {
+      const harness = flooded(route);
+      harness.advanceTo(1_490);
+      assert.equal(harness.ending, "open");
+      harness.advanceTo(1_530);
+      const { forwards, outcomes, proposals } = harness;
+      assert.equal(proposals.length + forwards.length, Math.floor((4 * MIB) / data.length));
+      const ends = outcomes.map(
+        (end) => "error" in end && `${end.error.code} ${end.error.outcome}`,
+      );
+      assert.deepEqual(new Set(ends), new Set(["overloaded not_applied"]));
+    });
+  }
+
+  it("N67: do not keep out those that other nodes forward", () => {
+    const { path, proposals } = flooded({ kind: "self" });
+    const replies: string[] = [];
+    path.acceptForwarded({ data, timeoutMs: 1_000 }, ({ kind }) => replies.push(kind));
+    proposals[0]?.(APPLIED);
+    proposals.at(-1)?.(APPLIED);
+    assert.deepEqual(replies, ["applied"]);
+  });
+
+  it("N67: are overtaken by one of a smaller class", () => {
+    const { path, proposals } = flooded({ kind: "self" }, new Uint8Array(MIB));
+    path.submit({ data, deadlineMs: 2_000, forward: true }, () => {});
+    assert.equal(proposals.length, 5);
+  });
+});
+
 describe("the end of a write", () => {
   it("N50: a write that the leader has applied is answered when this node has, too", () => {
     const harness = new Harness();

@@ -13,7 +13,7 @@ import type { Member, ProposalOutcome } from "@caucus/raft";
 import type { ForwardedReply, ForwardedWrite, NodeCalls, WriteRefusal } from "@caucus/rpc";
 import type { AppliedWaits } from "./applied-waits.ts";
 import type { Deadlines } from "./deadlines.ts";
-import { LARGE_WRITE_BYTES, LargeWrites, WAITING_BYTES_MAX } from "./large-writes.ts";
+import { LargeWrites, SIZE_CLASSES, WAITING_BYTES_MAX } from "./large-writes.ts";
 import { type LeaderRouting, WAITING_MAX } from "./leader-routing.ts";
 import type { ServiceRefusal } from "./node-context.ts";
 import { waitForRetry } from "./request-deadline.ts";
@@ -47,6 +47,17 @@ interface Turn<Answer> {
   readonly begin: (done: (answer: Answer) => void) => void;
   readonly refuse: (reply: LeaderReply) => void;
   readonly done: (answer: Answer) => void;
+}
+
+/** The queues of the large writes of one class of sizes. */
+interface Queues {
+  readonly bytesMin: number;
+  /** On their way to another leader. */
+  readonly forwarded: LargeWrites;
+  /** Of a leader's own clients. They queue here first, so that those of others get an equal share. */
+  readonly own: LargeWrites;
+  /** Of all nodes, into the leader's log. */
+  readonly log: LargeWrites;
 }
 
 export interface WritePathParts {
@@ -86,17 +97,25 @@ const UNSEEN_MAX = 4_096;
  */
 const FURTHER_ATTEMPT_MS_MIN = 100;
 
+/**
+ * The share of its remaining time that a write may spend in a queue. If it could spend all of it,
+ * an overloaded node would work only on writes that are about to time out.
+ */
+const QUEUED_SHARE_MAX = 0.5;
+
 export class WritePath {
   readonly #parts: WritePathParts;
-  /** In this node's log, if it leads. */
-  readonly #large: LargeWrites;
-  /** On their way to another leader. */
-  readonly #largeForwarded: LargeWrites;
+  readonly #queues: readonly Queues[];
 
   constructor(parts: WritePathParts) {
     this.#parts = parts;
-    this.#large = new LargeWrites(parts.deadlines, parts.routing);
-    this.#largeForwarded = new LargeWrites(parts.deadlines, parts.routing);
+    const queue = (): LargeWrites => new LargeWrites(parts.deadlines, parts.routing);
+    this.#queues = SIZE_CLASSES.map((bytesMin) => ({
+      bytesMin,
+      forwarded: queue(),
+      own: queue(),
+      log: queue(),
+    }));
   }
 
   /** Calls `done` exactly once, with the final outcome. */
@@ -125,14 +144,14 @@ export class WritePath {
     }
     const { data, principal, timeoutMs } = write;
     const request = { data, principal, deadlineMs: stalls.arrivedMs() + timeoutMs };
-    this.#propose(request, (answer) => reply(encodeReply(answer)));
+    this.#propose("log", request, (answer) => reply(encodeReply(answer)));
   }
 
   #attempt(request: WriteRequest, done: (attempt: Attempt) => void): void {
     const { route } = this.#parts.routing;
     switch (route.kind) {
       case "self":
-        this.#propose(request, (reply) => done(attemptOf(reply, undefined)));
+        this.#propose("own", request, (reply) => done(attemptOf(reply, undefined)));
         return;
       case "none":
         // Waiting for a leader only helps a write that may be forwarded.
@@ -155,13 +174,23 @@ export class WritePath {
     }
   }
 
-  #propose(request: QueuedWrite, done: (reply: LeaderReply) => void): void {
-    if (request.data.length < LARGE_WRITE_BYTES) {
+  /** Undefined for a small write. */
+  #queuesOf({ data }: QueuedWrite): Queues | undefined {
+    return this.#queues.find(({ bytesMin }) => data.length >= bytesMin);
+  }
+
+  #propose(queue: "own" | "log", request: QueuedWrite, done: (reply: LeaderReply) => void): void {
+    const queues = this.#queuesOf(request);
+    if (queues === undefined) {
       this.#proposeNow(request, done);
       return;
     }
-    this.#inTurn(this.#large, request, {
-      begin: (answer) => this.#proposeNow(request, answer),
+    this.#inTurn(queues[queue], request, {
+      begin: (answer) => {
+        const isLast = queue === "log" || this.#parts.routing.route.kind !== "self";
+        if (isLast) this.#proposeNow(request, answer);
+        else this.#propose("log", request, answer);
+      },
       refuse: done,
       done,
     });
@@ -169,11 +198,12 @@ export class WritePath {
 
   #forwardInTurn(request: WriteRequest, leader: Member, done: (attempt: Attempt) => void): void {
     const { key, label, rpcAddress } = leader;
-    if (request.data.length < LARGE_WRITE_BYTES) {
+    const queues = this.#queuesOf(request);
+    if (queues === undefined) {
       this.#forward(request, rpcAddress, label, done);
       return;
     }
-    this.#inTurn<Attempt>(this.#largeForwarded, request, {
+    this.#inTurn<Attempt>(queues.forwarded, request, {
       begin: (answer) => {
         const { route } = this.#parts.routing;
         if (route.kind === "other" && route.leader.key === key)
@@ -192,15 +222,18 @@ export class WritePath {
     { begin, done, refuse }: Turn<Answer>,
   ): void {
     const bytes = data.length;
-    const isTaken = large.add(bytes, deadlineMs, () => {
-      if (isWanted()) {
+    const nowMs = this.#parts.clock.monotonicMs();
+    const overdueMs = nowMs + (deadlineMs - nowMs) * QUEUED_SHARE_MAX;
+    const isTaken = large.add(bytes, overdueMs, (isOverdue) => {
+      if (!isOverdue && isWanted()) {
         begin((answer) => {
           large.ended(bytes);
           done(answer);
         });
       } else {
         large.ended(bytes);
-        refuse({ kind: "refused", reason: "late" });
+        const limit = "the write has waited behind other large ones for half of its time";
+        refuse(isOverdue ? { kind: "overloaded", limit } : { kind: "refused", reason: "late" });
       }
     });
     if (isTaken) return;
