@@ -254,6 +254,17 @@ test("T32: a rotation loses no answer, and its end cuts off whoever kept the old
   await connect(leader, follower);
 });
 
+test("T33: calls in a row share a connection, which is not slowed down, until it breaks", async (t) => {
+  const [caller, callee] = [await start(1), await start(2)];
+  const { mock: handshakes } = t.mock.method(caller.security, "connect");
+  const identify = () => caller.calls.identify(callee.member.rpcAddress, WAIT_MS);
+  for (let call = 0; call < 150; call++) await identify();
+  assert.deepEqual([handshakes.callCount(), callee.server.connectionsSlowed], [1, 0]);
+  (await handshakes.calls[0]?.result)?.socket.destroy();
+  await eventually("the next call connects again", identify);
+  assert.equal(handshakes.callCount(), 2);
+});
+
 test("strangers can't crowd out the connection on which a member forwards writes", async () => {
   const waiting: ((reply: ForwardedReply) => void)[] = [];
   const leader = await start(
