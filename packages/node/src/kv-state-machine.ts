@@ -48,6 +48,11 @@ export class KvStateMachine implements StateMachine<CommandResult> {
   readonly #knownLevel: number;
   readonly #onUnknownLevel: (error: CaucusError) => void;
   readonly #onWritten: (changes: readonly StateChange[]) => void;
+  /**
+   * That of the last batch, if the store is as that batch has left it. Users' rights are remembered
+   * for each such object, so a new one would have to look them up again.
+   */
+  #reusable: PendingState | undefined;
   #appliedIndex: LogIndex;
   #durableIndex: LogIndex;
   #writes: number;
@@ -94,7 +99,8 @@ export class KvStateMachine implements StateMachine<CommandResult> {
   apply(entries: readonly AppliedEntry[]): readonly (CommandResult | undefined)[] {
     const last = entries.at(-1);
     if (last === undefined) return [];
-    const pending = new PendingState(this.#store);
+    const pending = this.#reusable ?? new PendingState(this.#store);
+    this.#reusable = undefined;
     const results: (CommandResult | undefined)[] = [];
     for (const { entry, meta } of entries) {
       const expected = this.#appliedIndex + results.length + 1;
@@ -111,6 +117,8 @@ export class KvStateMachine implements StateMachine<CommandResult> {
     writeAppliedPosition(pending, { index: last.entry.index, term: last.entry.term });
     const changes = pending.changes();
     this.#store.write(changes);
+    pending.clear();
+    this.#reusable = pending;
     this.#appliedIndex = last.entry.index;
     this.#pendingWrites.push({ number: ++this.#writes, index: last.entry.index });
     this.#onWritten(changes);
@@ -145,6 +153,7 @@ export class KvStateMachine implements StateMachine<CommandResult> {
     this.#durableIndex = meta.index;
     // Pending writes to the replaced state say nothing about the new one.
     this.#pendingWrites = [];
+    this.#reusable = undefined;
   }
 
   #applyEntry(pending: PendingState, entry: Entry): CommandResult | undefined {

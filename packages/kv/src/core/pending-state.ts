@@ -7,14 +7,14 @@ import type { StateChange, StateRange, StateReader, StateRecord } from "./state-
 
 /**
  * Collects changes on top of a reader. Reads see them at once, and the store receives them in a
- * single write. Create a new PendingState after each StateStore.write.
+ * single write. Call `clear` after each StateStore.write.
  */
 export class PendingState implements StateReader {
   readonly #base: StateReader;
   /**
    * The keys are the bytes of the state keys as Latin-1 text, which sorts in unsigned byte order.
    */
-  readonly #changes = new Map<string, StateChange>();
+  #changes = new Map<string, StateChange>();
   /** The keys in order, without those in `#unordered`. Only scans need the order. */
   #ordered: string[] = [];
   #unordered: string[] = [];
@@ -107,6 +107,16 @@ export class PendingState implements StateReader {
   changes(): readonly StateChange[] {
     this.#encodeCounters();
     return [...this.#changes.values()];
+  }
+
+  /** Forgets the changes, and all that was read. Call this once the reader has the changes. */
+  clear(): void {
+    this.#changes = new Map();
+    this.#ordered = [];
+    this.#unordered = [];
+    this.#prefetched = undefined;
+    this.#counters = undefined;
+    this.#hasNewCounters = false;
   }
 
   #encodeCounters(): void {
