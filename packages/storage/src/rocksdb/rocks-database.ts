@@ -25,7 +25,8 @@ import type {
  */
 function openOptions(bufferBytes: number): object {
   const buffered = { compaction: "level", memtableMemoryBudget: bufferBytes };
-  const column = { ...buffered, cacheSize: 32 * 1024 * 1024 };
+  // The lower levels are compressed with Zstandard anyway. This option would only add a dictionary.
+  const column = { ...buffered, cacheSize: 32 * 1024 * 1024, compression: false };
   return {
     createIfMissing: true,
     walCompression: false,
@@ -33,9 +34,9 @@ function openOptions(bufferBytes: number): object {
     columns: {
       // Unused, but the largest memtable decides how much is allocated for the write-ahead log.
       default: buffered,
-      // Entries are written once, rarely read and soon deleted, so compressing them is wasted work.
-      [LOG_COLUMN]: { ...column, compression: false },
-      [STATE_COLUMN]: column,
+      [LOG_COLUMN]: column,
+      // With a filter for the memtables, the put of a new key does not search them for an old record.
+      [STATE_COLUMN]: { ...column, optimize: "point-lookup", filterPolicy: "bloomfilter:10" },
     },
   };
 }
