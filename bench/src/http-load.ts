@@ -21,8 +21,10 @@ export interface HttpLoad {
   readonly durationMs: number;
   /** The most requests per second, of all connections together. Default: no limit. */
   readonly perSecondMax?: number;
-  /** Called when all connections are open, and the time begins. */
-  readonly connected?: (() => void) | undefined;
+  /** The same connections first run for this long unmeasured, so that opening them costs nothing. */
+  readonly warmUpMs?: number;
+  /** Called when the measured time begins. */
+  readonly began?: (() => void) | undefined;
   /** Takes each answer other than a 200, with its head. Default: such an answer ends the run. */
   readonly refused?: (answer: string) => void;
   /** The next request of a connection; undefined ends the connection early. */
@@ -61,14 +63,23 @@ export async function runHttpLoad(load: HttpLoad): Promise<LoadResult> {
   const sockets = await Promise.all(
     Array.from({ length: load.connections }, (_, connection) => open(targetAt(load, connection))),
   );
-  load.connected?.();
+  const run = (durationMs: number, latencies: number[]): Promise<unknown> => {
+    const [timed, endMs] = [{ ...load, durationMs }, performance.now() + durationMs];
+    return Promise.all(
+      sockets.map((socket, connection) =>
+        runConnection(timed, socket, connection, endMs, latencies),
+      ),
+    );
+  };
+  if (load.warmUpMs !== undefined) await run(load.warmUpMs, []);
+  load.began?.();
   const beganMs = performance.now();
-  const endMs = beganMs + load.durationMs;
-  await Promise.all(
-    sockets.map((socket, connection) =>
-      runConnection(load, socket, connection, endMs, latenciesMs),
-    ),
-  );
+  await run(load.durationMs, latenciesMs).finally(() => {
+    // The caller first looks at what the load has cost.
+    setImmediate(() => {
+      for (const socket of sockets) socket.destroy();
+    });
+  });
   const seconds = (performance.now() - beganMs) / 1_000;
   latenciesMs.sort((left, right) => left - right);
   const at = (share: number): number => latenciesMs[Math.floor(latenciesMs.length * share)] ?? 0;
@@ -115,14 +126,13 @@ function runConnection(
       }
       const request = sentMs < endMs ? load.request(connection, count++) : undefined;
       if (request === undefined) {
-        socket.end();
+        socket.removeAllListeners("data");
         resolve();
         return;
       }
       writeRequest(socket, target, request);
     };
     socket.once("error", reject);
-    send();
     socket.on("data", (chunk) => {
       received = received.length === 0 ? chunk : Buffer.concat([received, chunk]);
       const length = answerLength(received);
@@ -138,6 +148,7 @@ function runConnection(
       received = received.subarray(length);
       send();
     });
+    send();
   });
 }
 

@@ -41,7 +41,6 @@ export async function measureCase(
   for (let round = 0; round < rounds; round++) {
     const turns = [...systems.entries()];
     for (const [place, system] of round % 2 === 0 ? turns : turns.reverse()) {
-      await load(system, measured, durationMs * WARM_UP);
       results[place]?.rounds.push(await measure(system, measured, durationMs));
     }
   }
@@ -88,14 +87,15 @@ function load(
   { nodes, requests }: System,
   { at, connections, keys = KEYS, operation, valueBytes }: BenchCase,
   durationMs: number,
-  connected?: () => void,
+  began?: () => void,
 ): Promise<LoadResult> {
   const value = textOf(valueBytes);
   return runHttpLoad({
     targets: at === "leader" ? nodes.slice(0, 1) : nodes,
     connections,
     durationMs,
-    connected,
+    warmUpMs: durationMs * WARM_UP,
+    began,
     request: (_connection, count) => {
       const key = `key-${Math.floor(Math.random() * keys)}`;
       return requestOf(requests, operation, count, key, value);

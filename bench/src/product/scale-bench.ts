@@ -90,7 +90,7 @@ async function compare(system: System, measured: BenchCase, plain: System): Prom
   const rounds: (Measurement & { readonly ratio: number })[] = [];
   for (let round = 0; round < ROUNDS; round++) {
     const { perSecond } = await measure(plain, PLAIN, ROUND_MS);
-    // New connections cost more than a write, so many of them get longer.
+    // With thousands of connections, one write takes most of a second.
     const own = await measure(system, measured, ROUND_MS + measured.connections);
     rounds.push({ ...own, ratio: own.perSecond / perSecond });
   }
