@@ -1,4 +1,5 @@
 /** Reads the credential of a request: from a header if it has one, otherwise from its connection. */
+import type { Socket } from "node:net";
 import { type Credential, isPlainName, isUserName, ROLES_MAX, USER_PREFIXES } from "@caucus/node";
 import {
   identityOf,
@@ -25,6 +26,12 @@ const IN_URL: BadCredential = {
   hint: "a token in a URL is not accepted, because URLs end up in logs; revoke it, and send a new one as Authorization: Bearer TOKEN",
 };
 
+/**
+ * The last token of each connection. Hashing it again took a twentieth of a read. Whether it is valid
+ * is still judged for every request.
+ */
+const lastTokens = new WeakMap<Socket, { readonly text: string; readonly shown: Credential }>();
+
 /** Returns a promise only for a JWT that is new to this node. */
 export function shownCredential(
   request: FastifyRequest,
@@ -33,9 +40,8 @@ export function shownCredential(
   const text = bearerOf(request);
   if (text === undefined)
     return /[?&](access_)?token=(caucus_|eyJ)/.test(request.url) ? IN_URL : ofConnection(request);
-  const token = parseToken(text);
-  if (token !== undefined)
-    return { principal: { kind: "token", id: token.id }, tokenHash: token.hash };
+  const token = ofToken(text, request.raw.socket);
+  if (token !== undefined) return token;
   if (jwts === undefined || !text.includes(".")) return MALFORMED;
   const known = jwts.cached(text);
   if (known !== undefined) return ofJwt(known, jwts);
@@ -53,6 +59,25 @@ export function bearerOf({ headers }: FastifyRequest): string | undefined {
   const offered = protocols?.split(",").map((protocol) => protocol.trim());
   const encoded = offered?.find((protocol) => protocol.startsWith(BEARER_PROTOCOL));
   return encoded && Buffer.from(encoded.slice(BEARER_PROTOCOL.length), "base64url").toString();
+}
+
+function ofToken(text: string, socket: Socket): Credential | undefined {
+  const last = lastTokens.get(socket);
+  if (last !== undefined && isSameSecret(last.text, text)) return last.shown;
+  const token = parseToken(text);
+  if (token === undefined) return undefined;
+  const shown = { principal: { kind: "token", id: token.id }, tokenHash: token.hash } as const;
+  lastTokens.set(socket, { text, shown });
+  return shown;
+}
+
+/** Takes equally long wherever the texts differ, because users behind a proxy share connections. */
+function isSameSecret(known: string, shown: string): boolean {
+  if (known.length !== shown.length) return false;
+  let difference = 0;
+  for (let at = 0; at < known.length; at++)
+    difference |= known.charCodeAt(at) ^ shown.charCodeAt(at);
+  return difference === 0;
 }
 
 function ofJwt(jwt: VerifiedJwt, jwts: JwtVerifier): Shown {

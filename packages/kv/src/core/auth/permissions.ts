@@ -31,7 +31,9 @@ export interface AuthView {
 
 interface Remembered {
   readonly version: number;
-  readonly byPrincipal: Map<string, Permissions>;
+  /** Apart, so that the commonest key need not be put together and hashed for each question. */
+  readonly tokens: Map<string, Permissions>;
+  readonly others: Map<string, Permissions>;
 }
 
 /** Saves several reads for each request. Whatever could change an answer changes the version. */
@@ -44,15 +46,16 @@ export function permissionsOf(
   principal: Principal,
 ): Permissions | undefined {
   let known = remembered.get(state);
-  if (known?.version !== auth.version || known.byPrincipal.size >= REMEMBERED_MAX) {
-    known = { version: auth.version, byPrincipal: new Map() };
+  if (known?.version !== auth.version || known.tokens.size + known.others.size >= REMEMBERED_MAX) {
+    known = { version: auth.version, tokens: new Map(), others: new Map() };
     remembered.set(state, known);
   }
   const key = keyOf(principal);
-  const before = known.byPrincipal.get(key);
+  const table = principal.kind === "token" ? known.tokens : known.others;
+  const before = table.get(key);
   if (before !== undefined) return before;
   const found = lookUp(state, principal);
-  if (found !== undefined) known.byPrincipal.set(key, found);
+  if (found !== undefined) table.set(key, found);
   return found;
 }
 
@@ -74,7 +77,7 @@ function endsLater({ to }: KeyRange, than: KeyRange): boolean {
 }
 
 function keyOf(principal: Principal): string {
-  if (principal.kind === "token") return `#${principal.id}`;
+  if (principal.kind === "token") return principal.id;
   if (principal.kind === "jwt") return JSON.stringify([principal.name, principal.roles]);
   return principal.kind === "certificate" ? `@${principal.name}` : principal.kind;
 }
