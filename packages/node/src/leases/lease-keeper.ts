@@ -34,7 +34,7 @@ const LATE_TICK_MS = 50;
 /** Number of leases that a new leader reads at each tick. */
 const LOADED_MAX = 2_000;
 /** N84: maximum number of ends in the log at a time, so that they don't delay the writes of clients. */
-const ENDING_MAX = 128;
+const ENDING_MAX = 80;
 const PROPOSAL_TIMEOUT_MS = 5_000;
 
 type Outcome = ProposalOutcome<CommandResult>;
