@@ -1,6 +1,9 @@
 /**
  * Measures when leases end after their leader was killed, and what that costs the writes. Three
  * processes hold 10,000 leases with a key each. A client renews the first half.
+ *
+ * It runs twice. The first end of a lease makes V8 throw away the optimized code for applying entries,
+ * and compile it again. In the second cluster, that has happened before.
  */
 import assert from "node:assert/strict";
 import { eventually } from "@caucus/base/testing";
@@ -23,6 +26,14 @@ const WRITERS = 4;
 const WATCHED_EVERY = 100;
 
 export async function benchLeases(): Promise<readonly BenchRow[]> {
+  for (const isWarm of [false, true]) {
+    console.log(isWarm ? "\nAfter others have ended:\n" : "As the first that ever end:\n");
+    await measure(isWarm);
+  }
+  return [];
+}
+
+async function measure(isWarm: boolean): Promise<void> {
   await withCluster({ ports: "shared" }, async (cluster) => {
     const leader = await cluster.leader();
     const [node] = cluster.nodes.filter((each) => each !== leader) as [NodeProcess];
@@ -41,8 +52,9 @@ export async function benchLeases(): Promise<readonly BenchRow[]> {
       assert.ok(next !== null && next.id !== leader.label);
       return performance.now();
     });
+    if (isWarm) await letLeasesEnd(node);
     // The first writes only warm up the new leader.
-    await write(node, TTL_MS - MEASURED_MS);
+    await write(node, electedMs + TTL_MS - MEASURED_MS - performance.now());
     const before = await write(node, MEASURED_MS);
     const meanwhile = await write(node, MEASURED_MS);
     clearInterval(renewing);
@@ -54,7 +66,17 @@ export async function benchLeases(): Promise<readonly BenchRow[]> {
     console.log();
     printWrites({ "just before": before, "while leases end": meanwhile });
   });
-  return [];
+}
+
+async function letLeasesEnd(node: NodeProcess): Promise<void> {
+  let number = 0;
+  await runHttpLoad({
+    ...{ targets: [targetOf(node)], connections: 64, durationMs: Number.POSITIVE_INFINITY },
+    request: () =>
+      ++number > LEASES
+        ? undefined
+        : { method: "PUT", path: `/api/kv/earlier/${number}?ttl_ms=2000`, body: "" },
+  });
 }
 
 async function grantAll(node: NodeProcess): Promise<void> {

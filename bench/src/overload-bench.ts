@@ -10,11 +10,13 @@ import { CAUCUS_REQUESTS } from "./product/caucus-system.ts";
 
 const PHASES = [
   { name: "warm-up", connections: 64, durationMs: 15_000 },
+  // Long enough for RocksDB to merge tables. A database that need not do that yet is faster.
+  { name: "before", connections: 256, durationMs: 30_000 },
   { name: "before", connections: 64, durationMs: 5_000 },
-  { name: "before", connections: 256, durationMs: 5_000 },
   { name: "overload", connections: 2_000, durationMs: 60_000 },
   { name: "the 2 s after", connections: 64, durationMs: 2_000 },
   { name: "then", connections: 64, durationMs: 5_000 },
+  { name: "then", connections: 256, durationMs: 10_000 },
 ];
 
 export async function benchOverload(): Promise<readonly BenchRow[]> {

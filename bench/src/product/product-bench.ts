@@ -20,12 +20,17 @@ import { tableHead, tableLines } from "./table.ts";
 export async function benchProduct(args: readonly string[]): Promise<void> {
   const options = readProductOptions(args);
   if (options.builds.length > 0) throw new Error(`unexpected argument ${options.builds[0]}`);
-  const version = await etcdVersion();
-  if (version === undefined) console.log("etcd is not installed: nothing stands beside Caucus\n");
   await compareSystems(options, async () => [
     await startCaucus(`caucus ${ownVersion()}`),
-    ...(version === undefined ? [] : [await startEtcd(`etcd ${version}`)]),
+    ...(await startEtcdIfInstalled()),
   ]);
+}
+
+export async function startEtcdIfInstalled(): Promise<readonly System[]> {
+  const version = await etcdVersion();
+  if (version !== undefined) return [await startEtcd(`etcd ${version}`)];
+  console.log("- etcd: not installed, so it is left out");
+  return [];
 }
 
 /** `npm run bench -- floor`: how much of a request is HTTP, which no change to Caucus can save. */

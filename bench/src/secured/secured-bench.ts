@@ -10,7 +10,7 @@ import { type HttpTarget, runHttpLoad } from "../http-load.ts";
 import { medianOf } from "../median.ts";
 import { startBare } from "../product/bare-system.ts";
 import { CAUCUS_REQUESTS, startCaucus, startSecuredCaucus } from "../product/caucus-system.ts";
-import { compareSystems } from "../product/product-bench.ts";
+import { compareSystems, startEtcdIfInstalled } from "../product/product-bench.ts";
 import { readProductOptions } from "../product/product-options.ts";
 import { measureCase, type RoundsOptions, warmUp } from "../product/rounds.ts";
 import { tableHead, tableLines } from "../product/table.ts";
@@ -23,6 +23,7 @@ export async function benchSecured(args: readonly string[]): Promise<void> {
   await compareSystems(options, async () => [
     await startSecuredCaucus("secured"),
     await startCaucus("plain"),
+    ...(await startEtcdIfInstalled()),
   ]);
   await measureBare(options.rounds);
   await measureChecks();
