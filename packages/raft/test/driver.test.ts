@@ -195,6 +195,16 @@ test("the log is compacted by policy, keeping some entries for followers that la
   assert.equal(fixture.driver.compact(), appliedIndex);
 });
 
+test("a log that would take long to replay loses its first entry, so new members get a snapshot", () => {
+  const fixture = startLeader();
+  const compacted = Array.from({ length: 6 }, () => {
+    propose(fixture, "x".repeat(3_000_000));
+    fixture.settle();
+    return fixture.log.compactedIndex;
+  });
+  assert.deepEqual(compacted, [0, 0, 1, 1, 1, 1]);
+});
+
 test("a membership change is answered when the final configuration is committed", () => {
   const fixture = startLeader();
   const kinds: string[] = [];
