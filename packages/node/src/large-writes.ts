@@ -4,8 +4,8 @@ import type { LeaderRouting, Route } from "./leader-routing.ts";
 const MIB = 1024 * 1024;
 
 /**
- * Where each class of sizes begins. Classes do not wait for each other. Smaller writes never wait
- * here: even thousands of them are made within their time.
+ * Where each class of sizes begins, largest first. Classes do not wait for each other. Smaller writes
+ * never wait here: even thousands of them are made within their time.
  */
 export const SIZE_CLASSES: readonly number[] = [64 * 1024, 4 * 1024];
 

@@ -199,6 +199,18 @@ describe("more large writes than can be made", () => {
     });
   }
 
+  it("N67: outlast an election, and are told if the node stops", () => {
+    const [electing, stopping] = [flooded(TO_LEADER), flooded(TO_LEADER)];
+    electing.goTo({ kind: "none" });
+    electing.advanceTo(1_600);
+    electing.goTo({ kind: "self" });
+    assert.deepEqual([electing.ending, electing.proposals.length > 0], ["open", true]);
+    stopping.refusal = { code: "unavailable", message: "this node is stopping" };
+    stopping.deadlines.expireAll();
+    const codes = stopping.outcomes.map((end) => "error" in end && end.error.code);
+    assert.deepEqual(new Set(codes), new Set(["unavailable"]));
+  });
+
   it("N67: do not keep out those that other nodes forward", () => {
     const { path, proposals } = flooded({ kind: "self" });
     const replies: string[] = [];

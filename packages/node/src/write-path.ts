@@ -232,13 +232,21 @@ export class WritePath {
         });
       } else {
         large.ended(bytes);
-        const limit = "the write has waited behind other large ones for half of its time";
-        refuse(isOverdue ? { kind: "overloaded", limit } : { kind: "refused", reason: "late" });
+        refuse(isOverdue ? this.#whyOverdue() : { kind: "refused", reason: "late" });
       }
     });
     if (isTaken) return;
     const limit = `${WAITING_BYTES_MAX} bytes of large writes are already waiting`;
     refuse({ kind: "overloaded", limit });
+  }
+
+  /** A queue also stands still during an election. Then the write waits on, for the next leader. */
+  #whyOverdue(): LeaderReply {
+    const { routing, whyRefused } = this.#parts;
+    if (whyRefused() !== undefined) return { kind: "refused", reason: "stopping" };
+    if (routing.route.kind === "none") return { kind: "not-leader" };
+    const limit = "the write has waited behind other large ones for half of its time";
+    return { kind: "overloaded", limit };
   }
 
   /** N51: a write is never proposed after its deadline. */

@@ -18,6 +18,7 @@ export interface Permissions {
   readonly rights: ReadonlySet<Right>;
   /** The strictest that any of its roles sets. */
   readonly limits: UserLimits;
+  /** Its `usedAtMs` may be out of date, and differ between replicas. No command may depend on it. */
   readonly token: TokenRecord | undefined;
 }
 
