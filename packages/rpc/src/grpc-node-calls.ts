@@ -148,7 +148,10 @@ export class GrpcNodeCalls implements NodeCalls {
     const proved = (callee: TlsIdentity): void => {
       connection.callee = callee;
     };
-    const connection: CallConnection = { client: dial({ address, proved }, this.#context) };
+    const connection: CallConnection = {
+      client: dial({ address, proved }, this.#context),
+      dialedMs: performance.now(),
+    };
     return connection;
   }
 

@@ -3,10 +3,14 @@ import { type Client, connectivityState } from "@grpc/grpc-js";
 
 /** Twice the pause between the regular calls of members, which compare their clocks and histories. */
 const IDLE_MS_MAX = 10_000;
+/** Only a handshake notices that a certificate has expired. */
+const AGE_MS_MAX = 60_000;
 const CONNECTIONS_MAX = 16;
 
 export interface CallConnection {
   readonly client: Client;
+  /** By `performance.now`. */
+  readonly dialedMs: number;
   /** Who is at the other end, once TLS has proved it. */
   callee?: TlsIdentity;
 }
@@ -19,14 +23,15 @@ export class IdleConnections {
   readonly #idle = new Map<string, { connection: CallConnection; timer: NodeJS.Timeout }>();
   #isClosed: boolean = false;
 
-  /** The caller owns what it gets. A connection that has broken meanwhile is not returned. */
+  /** The caller owns what it gets. A connection that is old or has broken is not returned. */
   take(address: string): CallConnection | undefined {
     const idle = this.#idle.get(address);
     if (idle === undefined) return undefined;
     this.#idle.delete(address);
     clearTimeout(idle.timer);
-    if (isConnected(idle.connection.client)) return idle.connection;
-    idle.connection.client.close();
+    const { client, dialedMs } = idle.connection;
+    if (isConnected(client) && performance.now() - dialedMs < AGE_MS_MAX) return idle.connection;
+    client.close();
     return undefined;
   }
 
