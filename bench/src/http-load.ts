@@ -71,15 +71,18 @@ export async function runHttpLoad(load: HttpLoad): Promise<LoadResult> {
       ),
     );
   };
-  if (load.warmUpMs !== undefined) await run(load.warmUpMs, []);
-  load.began?.();
-  const beganMs = performance.now();
-  await run(load.durationMs, latenciesMs).finally(() => {
+  let beganMs: number;
+  try {
+    if (load.warmUpMs !== undefined) await run(load.warmUpMs, []);
+    load.began?.();
+    beganMs = performance.now();
+    await run(load.durationMs, latenciesMs);
+  } finally {
     // The caller first looks at what the load has cost.
     setImmediate(() => {
       for (const socket of sockets) socket.destroy();
     });
-  });
+  }
   const seconds = (performance.now() - beganMs) / 1_000;
   latenciesMs.sort((left, right) => left - right);
   const at = (share: number): number => latenciesMs[Math.floor(latenciesMs.length * share)] ?? 0;

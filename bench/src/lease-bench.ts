@@ -54,7 +54,9 @@ async function measure(isWarm: boolean): Promise<void> {
     });
     if (isWarm) await letLeasesEnd(node);
     // The first writes only warm up the new leader.
-    await write(node, electedMs + TTL_MS - MEASURED_MS - performance.now());
+    const leftMs = electedMs + TTL_MS - MEASURED_MS - performance.now();
+    assert.ok(leftMs > MEASURED_MS, "the machine is too busy: other leases are still ending");
+    await write(node, leftMs);
     const before = await write(node, MEASURED_MS);
     const meanwhile = await write(node, MEASURED_MS);
     clearInterval(renewing);
