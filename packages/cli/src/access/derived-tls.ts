@@ -26,6 +26,8 @@ export interface WantedTls {
 const BUNDLE_BYTES_MAX = 65_536;
 /** Leaves time to ask another node. */
 const SILENCE_MS_MAX = 2_500;
+/** As with the global agent of Node.js. An idle connection would hold up the rotation of its secret. */
+const IDLE_MS_MAX = 5_000;
 
 export async function derivedTls(
   { caPin, isRoot, own, secret, source }: WantedTls,
@@ -43,6 +45,7 @@ export async function derivedTls(
   // A member proves itself at any address. An agent has a certificate only for its own names.
   const agent = new Agent({
     keepAlive: true,
+    timeout: IDLE_MS_MAX,
     checkServerIdentity: (name, peer) =>
       checkServerIdentity(name, peer) &&
       checkServerIdentity(new URL(origin).hostname.replace(/[[\]]/g, ""), peer),
