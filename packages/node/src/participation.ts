@@ -6,7 +6,7 @@ import { type ActiveMember, createActiveMember, runningLoops } from "./active-me
 import { AppliedWaits } from "./applied-waits.ts";
 import { bootstrapLog, type InitialSettings } from "./bootstrap/bootstrap-log.ts";
 import type { Deadlines } from "./deadlines.ts";
-import { withinRoom } from "./disk/snapshot-room.ts";
+import { withinRoom } from "./disk/within-room.ts";
 import type { GossipedNode } from "./gossip-service.ts";
 import { introduce } from "./introduction.ts";
 import type { Joiner } from "./join/joiner.ts";
