@@ -3,6 +3,7 @@
  * file system, `lost+found` included. No process is ever restarted unless the test says so.
  */
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { statSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -17,8 +18,8 @@ const MIB = 2 ** 20;
 const TINY = 72;
 const SMALL = 96;
 const LARGE = 640;
-/** Mebibytes that are written after a disk is exhausted: more than it could take. */
-const BEYOND = 12;
+/** Mebibytes written after a disk is first exhausted: more than it can take, even without its log. */
+const BEYOND = 48;
 const WRITERS = 4;
 
 /** A cluster whose first node leads at the start, and all that it has acknowledged. */
@@ -240,6 +241,8 @@ for (const engine of ["rocksdb", "lmdb"]) {
       skip: whyNoDisks("btrfs"),
     }, () => {
       const disk = new SmallDisk(LARGE, "btrfs");
+      // As docs/operating/disks.md asks.
+      if (engine === "lmdb") execFileSync("chattr", ["+C", disk.path]);
       disk.limit(`${SMALL}M`);
       const body = async (trial: Trial, cluster: ProcessCluster): Promise<void> => {
         const node = cluster.node(1);

@@ -20,6 +20,8 @@ const SLOW_STEP_BYTES = 4 * MIB;
 const FAST_STEP_BYTES = 16 * MIB;
 /** How often a node that is over its quota tries whether that has been raised, in ms. */
 const PROBE_EVERY_MS = 10_000;
+/** So much of the room inside an engine's file does not count: a large value needs adjacent pages. */
+const SCATTERED_RESERVES = 0.5;
 
 export interface DirectorySpaceParts extends SpacePlan {
   readonly directory: DataDirectory;
@@ -75,6 +77,10 @@ export class DirectorySpace implements DiskSpace {
       await access(this.#parts.directory.root, constants.W_OK);
       const { free, held, takenByOthers } = await this.#measure();
       if (!isShortOfRoom(this.reading.state)) {
+        // If the room is inside the engine's file, the quota stands. A new reserve would take the
+        // rest of it, and btrfs needs some even to overwrite a page.
+        const isInFile = free.bytes + held.bytes < RECOVERED_RESERVES * this.#target.bytes;
+        if (isInFile && this.#quota !== UNLIMITED) return;
         this.#quota = UNLIMITED;
         await this.#grow(held, free);
       } else if (held.bytes + held.inodes > 0) {
@@ -120,7 +126,8 @@ export class DirectorySpace implements DiskSpace {
     const freeOf = (what: keyof DiskRoom): number =>
       Math.max(0, Math.min(shown[what], this.#quota[what] - (own?.[what] ?? 0)));
     const free = { bytes: freeOf("bytes"), inodes: freeOf("inodes") };
-    const usable = { ...free, bytes: free.bytes + this.#parts.database.reusableBytes() };
+    const reusable = this.#parts.database.reusableBytes() - SCATTERED_RESERVES * target.bytes;
+    const usable = { ...free, bytes: free.bytes + Math.max(0, reusable) };
     const room = { bytes: usable.bytes + held.bytes, inodes: free.inodes + held.inodes };
     const state = nextDiskState(this.reading.state, room, target, sizeBytes);
     const scarce = room.inodes / target.inodes < room.bytes / target.bytes ? "inodes" : "space";

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { mkdir, open, readdir, rm, stat, truncate, writeFile } from "node:fs/promises";
+import { mkdir, open, readdir, rm, stat, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { DataDirectory } from "../data-directory.ts";
 import { dataDirectory } from "../data-directory.ts";
@@ -51,9 +51,11 @@ export class Reserve {
     return (await fits(this.#growFile(wanted.bytes))) && hasInodes;
   }
 
+  /** Leaves an empty file. It is a new one: at its quota, btrfs removes files but truncates none. */
   async release(): Promise<void> {
-    await truncate(this.#file).catch(ifMissing);
+    const existed = await unlink(this.#file).then(() => true, ifMissing);
     await rm(this.#inodes, { recursive: true, force: true });
+    if (existed) await fits(writeFile(this.#file, "", { mode: 0o600 }));
   }
 
   /** Node.js has no fallocate. The bytes are random, because a file system may compress them. */
