@@ -32,9 +32,10 @@ export class BoundedQueue<T> {
 
   /** Removes the items that match, and returns them in order. */
   remove(matches: (item: T) => boolean): T[] {
+    const isWaiting = (item: T, at: number): boolean => at >= this.#headIndex && matches(item);
+    if (!this.#head.some(isWaiting) && !this.#tail.some(matches)) return [];
     const items = this.#head.slice(this.#headIndex).concat(this.#tail);
     const removed = items.filter(matches);
-    if (removed.length === 0) return removed;
     this.#head = [];
     this.#headIndex = 0;
     this.#tail = items.filter((item) => !matches(item));

@@ -1,4 +1,5 @@
 import { assertNever, ByteReader, ByteWriter } from "@caucus/base";
+import type { StateChange } from "@caucus/kv";
 import type { LogWrite, StorageWrite } from "../storage-write.ts";
 import {
   ENTRIES_FROM,
@@ -7,7 +8,6 @@ import {
   LOG_COLUMN,
   META_KEY,
   STATE_COLUMN,
-  stateKey,
 } from "./key-layout.ts";
 import { encodeLogRecord } from "./log-record.ts";
 import { encodeMetaRecord, type MetaRecord } from "./meta-record.ts";
@@ -35,6 +35,7 @@ const BUFFER_BYTES_MAX: number = 256 * 1024;
 
 /** The most that an operation takes in addition to its key and value: flags and two lengths. */
 const HEADER_BYTES_MAX = 17;
+const NO_PREFIX = new Uint8Array(0);
 
 /** What one turn has written. */
 export interface PackedWrites {
@@ -78,14 +79,10 @@ export class WriteEncoder {
         this.#clearCompacted();
         return;
       case "state":
-        for (const { key, value } of write.changes) {
-          this.#operation("state", stateKey(write.generation, key), value);
-        }
+        this.#addState(write.generation, write.changes);
         return;
       case "generation-put":
-        for (const { key, value } of write.records) {
-          this.#operation("state", stateKey(write.generation, key), value);
-        }
+        this.#addState(write.generation, write.records);
         return;
       case "generation-seal":
         return;
@@ -120,6 +117,11 @@ export class WriteEncoder {
     return taken;
   }
 
+  #addState(generation: number, changes: readonly StateChange[]): void {
+    const prefix = generationKey(generation);
+    for (const { key, value } of changes) this.#operation("state", key, value, prefix);
+  }
+
   #addLog(write: LogWrite): void {
     for (let index = write.dropFrom; index < write.dropTo; index++) {
       this.#operation("log", entryKey(index), undefined);
@@ -148,12 +150,21 @@ export class WriteEncoder {
     this.#cleared.push({ column: "log", from: ENTRIES_FROM, to });
   }
 
-  #operation(column: "log" | "state", key: Uint8Array, value: Uint8Array | undefined): void {
+  /** The stored key is `prefix` and `key`. Joining them first took an eighth of what a put allocates. */
+  #operation(
+    column: "log" | "state",
+    key: Uint8Array,
+    value: Uint8Array | undefined,
+    prefix: Uint8Array = NO_PREFIX,
+  ): void {
+    const keyBytes = prefix.length + key.length;
     const flags = (column === STATE_COLUMN ? 1 : 0) | (value === undefined ? 2 : 0);
-    const bytesMax = HEADER_BYTES_MAX + key.length + (value?.length ?? 0);
+    const bytesMax = HEADER_BYTES_MAX + keyBytes + (value?.length ?? 0);
     if (this.#buffer.length + bytesMax > this.#bufferBytes) this.#beginBuffer(bytesMax);
     this.#buffer.u8(flags);
-    this.#buffer.bytes(key);
+    this.#buffer.varint(keyBytes);
+    this.#buffer.raw(prefix);
+    this.#buffer.raw(key);
     if (value !== undefined) this.#buffer.bytes(value);
   }
 

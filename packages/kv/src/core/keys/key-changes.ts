@@ -122,15 +122,19 @@ export class KeyChanges {
     }
     const { history } = this.#counters;
     const events: KeyEvent[] = [];
-    const attachments = new AttachmentChanges(this.#state);
+    /** Most commands touch no lease. */
+    let attachments: AttachmentChanges | undefined;
     let { bytes } = history;
     for (const { before, key, last } of this.#keys.values()) {
       const { kind, lease } = last;
       // The command created the key and deleted it again.
       if (before === undefined && kind !== "put") continue;
       const leaseBefore = before?.record.lease ?? 0n;
-      attachments.move(key, leaseBefore, lease);
-      if (this.#counters.level >= 4) this.#requeue(key, leaseBefore, last);
+      if (leaseBefore !== 0n || lease !== 0n) {
+        attachments ??= new AttachmentChanges(this.#state);
+        attachments.move(key, leaseBefore, lease);
+        if (this.#counters.level >= 4) this.#requeue(key, leaseBefore, last);
+      }
       if (before === undefined) {
         events.push({ kind, key, previousRevision: 0, previousBytes: 0 });
         continue;
@@ -141,7 +145,7 @@ export class KeyChanges {
       bytes += previousBytes;
     }
     if (events.length === 0) return this.#counters;
-    attachments.finish(this.#counters.level);
+    attachments?.finish(this.#counters.level);
     bytes += this.#writeEvents(events);
     const { compactedRevision, revisions, sweptPart, sweptRevision } = history;
     return changeCounters(this.#counters, {
