@@ -146,17 +146,17 @@ test("N81 N83: a new leader records what it has counted, and a renewal takes it 
 });
 
 test("N84: leases end in bounded groups, and nobody revives one whose end may be in the log", async () => {
-  const leader = new Harness(200);
+  const leader = new Harness(160);
   await leader.pass(TTL_MS + 500);
-  assert.equal(leader.proposed.length, 80);
-  const late = leader.keeper.renew([FIRST, FIRST + 199n], 20_000);
+  assert.equal(leader.proposed.length, 64);
+  const late = leader.keeper.renew([FIRST, FIRST + 159n], 20_000);
   await leader.confirm();
   const groups = [await leader.commit(), await leader.commit(), await leader.commit()];
-  assert.deepEqual(groups, [80, 80, 39], "the last lease was renewed in time");
+  assert.deepEqual(groups, [64, 64, 31], "the last lease was renewed in time");
   assert.deepEqual(await late, [0, TTL_MS]);
   assert.deepEqual(
     listLeases(leader.state, 0n, 10).map(({ lease }) => lease),
-    [FIRST + 199n],
+    [FIRST + 159n],
   );
 });
 

@@ -34,7 +34,7 @@ const LATE_TICK_MS = 50;
 /** Number of leases that a new leader reads at each tick. */
 const LOADED_MAX = 2_000;
 /** N84: maximum number of ends in the log at a time, so that they don't delay the writes of clients. */
-const ENDING_MAX = 80;
+const ENDING_MAX = 64;
 const PROPOSAL_TIMEOUT_MS = 5_000;
 
 type Outcome = ProposalOutcome<CommandResult>;
@@ -97,7 +97,8 @@ export class LeaseKeeper {
     this.#tickedMs = tickMs;
     if (reign.loaded !== undefined) this.#load(reign, reign.loaded);
     if (nowMs < this.#lookAtMs) return;
-    this.#lookAtMs = nowMs + LOOK_EVERY_MS;
+    // In step with the reign, because inherited leases are due a round number of ms after it began.
+    this.#lookAtMs = nowMs + LOOK_EVERY_MS - ((nowMs - reign.sinceMs) % LOOK_EVERY_MS);
     const limit = reign.isCheckpointing ? 0 : CHECKPOINT_LEASES_MAX;
     const checkpoints = reign.clock.look(nowMs, limit, tickMs - this.#lateMs >= LAST_CALL_MS);
     if (checkpoints.length > 0) void this.#checkpoint(reign, checkpoints);
