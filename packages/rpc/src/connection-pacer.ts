@@ -3,12 +3,13 @@
  * their sender, and Node's HTTP/2 module processes everything that it reads. So each connection
  * gets a small allowance, which is enough for a member, and all connections share another one. A
  * connection that exceeds both is not refused, but read more slowly. Messages on a stream (Raft,
- * snapshots and forwarded writes) are free.
+ * snapshots and forwarded writes) are free, and so are the calls of a member that TLS has proved.
  */
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import type { Logger } from "@caucus/base";
 import { type Allowance, TokenBucket } from "@caucus/base";
+import { identityOf } from "@caucus/security";
 import { ArrivalBudget } from "./arrival-budget.ts";
 import type { ArrivingMessages } from "./arriving-messages.ts";
 import { FrameScanner } from "./frame-scanner.ts";
@@ -68,9 +69,10 @@ export class ConnectionPacer {
   /** Returns the stream to serve in place of `socket`. Both end together. */
   pace(socket: Connection): Duplex {
     const own = new TokenBucket(OWN_CALLS, now);
+    const isProved = identityOf(socket).kind === "member";
     let isSlowed = false;
     const spend = (cost: number): boolean => {
-      if (own.spend(cost) || this.#shared.spend(cost)) return true;
+      if (isProved || own.spend(cost) || this.#shared.spend(cost)) return true;
       if (!isSlowed) {
         this.#note(socket, "slowing down a gRPC connection that sends too many calls");
       }

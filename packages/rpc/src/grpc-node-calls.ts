@@ -1,16 +1,12 @@
 import { CaucusError } from "@caucus/base";
 import type { ClusterId, MemberKey } from "@caucus/raft";
 import { type NodeSecurity, type TlsIdentity, whyNotMember } from "@caucus/security";
-import {
-  type Client,
-  connectivityState,
-  type MethodDefinition,
-  type ServiceError,
-} from "@grpc/grpc-js";
-import { type Callee, type DialContext, dial } from "./dial.ts";
+import type { Client, MethodDefinition, ServiceError } from "@grpc/grpc-js";
+import { type DialContext, dial } from "./dial.ts";
 import { ForwardLink } from "./forward-link.ts";
 import type { ForwardedReply, ForwardedWrite } from "./forwarded-write.ts";
 import { fromServiceError } from "./grpc-status.ts";
+import { type CallConnection, IdleConnections, isConnected } from "./idle-connections.ts";
 import {
   fromAdminReplyMessage,
   fromIdentityMessage,
@@ -37,8 +33,8 @@ import { nodeCallService } from "./service-definitions.ts";
 const FORWARD_LINKS_MAX = 8;
 
 /**
- * {@link NodeCalls} over gRPC. Unary calls are rare, so each has its own connection, and a failed
- * call can't affect the next one.
+ * {@link NodeCalls} over gRPC. A connection carries one unary call at a time and ends with the first
+ * that fails, so a failed call can't affect another one.
  */
 export class GrpcNodeCalls implements NodeCalls {
   readonly #context: DialContext;
@@ -47,11 +43,12 @@ export class GrpcNodeCalls implements NodeCalls {
   readonly #retiring: Set<ForwardLink> = new Set();
   readonly #stopFollowing: (() => void) | undefined;
   readonly #clients: Set<Client> = new Set();
+  #idle: IdleConnections = new IdleConnections();
   #isClosed: boolean = false;
 
   constructor(config: RpcConfig = RPC_DEFAULTS, security?: NodeSecurity) {
     this.#context = { config, security };
-    this.#stopFollowing = security?.onChange(() => this.#retireForwards());
+    this.#stopFollowing = security?.onChange(() => this.#retireConnections());
   }
 
   async identify(address: string, timeoutMs: number): Promise<Identity> {
@@ -116,11 +113,14 @@ export class GrpcNodeCalls implements NodeCalls {
     this.#stopFollowing?.();
     for (const link of [...this.#forwards.values(), ...this.#retiring]) link.close();
     this.#forwards.clear();
+    this.#idle.close();
     for (const client of this.#clients) client.close();
   }
 
-  /** T32: further writes take new connections, and no write in flight loses its answer. */
-  #retireForwards(): void {
+  /** T32: further calls and writes take new connections, and none in flight loses its answer. */
+  #retireConnections(): void {
+    this.#idle.close();
+    this.#idle = new IdleConnections();
     for (const link of this.#forwards.values()) {
       this.#retiring.add(link);
       link.retire(() => this.#retiring.delete(link));
@@ -144,19 +144,32 @@ export class GrpcNodeCalls implements NodeCalls {
     link?.close();
   }
 
+  #dial(address: string): CallConnection {
+    const proved = (callee: TlsIdentity): void => {
+      connection.callee = callee;
+    };
+    const connection: CallConnection = {
+      client: dial({ address, proved }, this.#context),
+      dialedMs: performance.now(),
+    };
+    return connection;
+  }
+
   #call<Request, Reply>(
     method: MethodDefinition<Request, Reply>,
     address: string,
     request: Request,
     timeoutMs: number,
-    proved: Callee["proved"] = () => {},
+    answeredBy: (callee: TlsIdentity | undefined) => void = () => {},
   ): Promise<Reply> {
     const { path, requestSerialize, responseDeserialize } = method;
     if (this.#isClosed) {
       const message = `this node is stopping and no longer calls ${address}`;
       return Promise.reject(new CaucusError("unavailable", message));
     }
-    const client = dial({ address, proved }, this.#context);
+    const idle = this.#idle;
+    const connection = idle.take(address) ?? this.#dial(address);
+    const { client } = connection;
     this.#clients.add(client);
     const { handshakeTimeoutMs } = this.#context.config;
     return new Promise((resolve, reject) => {
@@ -164,9 +177,14 @@ export class GrpcNodeCalls implements NodeCalls {
       const answered = (error: ServiceError | null, reply?: Reply): void => {
         clearTimeout(connecting);
         this.#clients.delete(client);
+        if (reply !== undefined) {
+          idle.release(address, connection);
+          answeredBy(connection.callee);
+          resolve(reply);
+          return;
+        }
         client.close();
-        if (reply !== undefined) resolve(reply);
-        else if (error !== null) reject(fromServiceError(error, address));
+        if (error !== null) reject(fromServiceError(error, address));
         else reject(new CaucusError("unavailable", `${address} did not answer`));
       };
       const call = client.makeUnaryRequest(
@@ -180,7 +198,7 @@ export class GrpcNodeCalls implements NodeCalls {
       // A reply may take long, but connecting does not. So give up early on an address that can't
       // be reached: the caller may have others to try.
       const connecting = setTimeout(() => {
-        if (client.getChannel().getConnectivityState(false) === connectivityState.READY) return;
+        if (isConnected(client)) return;
         const why = `within ${handshakeTimeoutMs} ms`;
         reject(new CaucusError("unavailable", `${address} can't be reached ${why}`));
         call.cancel();

@@ -1,4 +1,4 @@
-/** Attacks on the calls between members, and their modes: T29 to T32 of docs/spec/rpc.md. */
+/** Attacks on the calls between members, and their modes: T29 to T33 of docs/spec/rpc.md. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect as connectTcp } from "node:net";
@@ -252,6 +252,21 @@ test("T32: a rotation loses no answer, and its end cuts off whoever kept the old
   }
   await eventually("the thief is cut off", () => !isOpen(thief, leader) && !isOpen(leader, thief));
   await connect(leader, follower);
+});
+
+test("T33: calls in a row share a connection, which is not slowed down, until it breaks or is old", async (t) => {
+  const [caller, callee] = [await start(1), await start(2)];
+  const { mock: handshakes } = t.mock.method(caller.security, "connect");
+  const identify = () => caller.calls.identify(callee.member.rpcAddress, WAIT_MS);
+  for (let call = 0; call < 150; call++) await identify();
+  assert.deepEqual([handshakes.callCount(), callee.server.connectionsSlowed], [1, 0]);
+  (await handshakes.calls[0]?.result)?.socket.destroy();
+  await eventually("the next call connects again", identify);
+  assert.equal(handshakes.callCount(), 2);
+  const nowMs = performance.now.bind(performance);
+  t.mock.method(performance, "now", () => nowMs() + 60_000);
+  for (let call = 0; call < 3; call++) await identify();
+  assert.equal(handshakes.callCount(), 3);
 });
 
 test("strangers can't crowd out the connection on which a member forwards writes", async () => {

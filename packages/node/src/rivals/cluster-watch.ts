@@ -125,7 +125,7 @@ export class ClusterWatch {
 
   async #lookAtListed(): Promise<void> {
     const { clock, cluster, gossip } = this.#parts;
-    // Each call is a new connection. If a member were replaced, gossip would show that or go silent.
+    // A call may cost a connection. If a member were replaced, gossip would show that or go silent.
     const mates = gossip().filter((node) => node.isLive && node.cluster === cluster);
     const join = this.#parts.join.filter(
       (listed) => !mates.some(({ rpcAddress }) => rpcAddress === listed),
