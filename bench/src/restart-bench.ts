@@ -4,6 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { type NodeProcess, type ProcessCluster, withCluster } from "@caucus/cli/testing";
 import { runHttpLoad, targetOf } from "./http-load.ts";
 import { printTable } from "./print-table.ts";
@@ -14,6 +15,8 @@ import { writeKeys } from "./write-keys.ts";
 
 const KEYS = 1_000_000;
 const RESTARTS = 3;
+/** V8 gives memory back only after a while without much to do. */
+const REST_MS = 45_000;
 
 export async function benchRestart([build = "."]: readonly string[]): Promise<void> {
   await withBuild(build, (checkout) =>
@@ -34,12 +37,14 @@ async function measure(cluster: ProcessCluster): Promise<void> {
     ["three nodes, fsync", "measured"],
     [
       ["empty: memory, MB", memory()],
+      [`… after ${REST_MS / 1_000} s of rest`, await sleep(REST_MS).then(memory)],
       ["empty: a follower restarts, s until it is ready", await restarts(cluster, follower)],
       [
         "1,000,000 keys, 500 in a request: keys/s",
         Math.round(await writeKeys(targetOf(leader), KEYS)),
       ],
       ["then: memory, MB", memory()],
+      [`… after ${REST_MS / 1_000} s of rest`, await sleep(REST_MS).then(memory)],
       ["then: a follower restarts, s", await restarts(cluster, follower)],
       ["then: a new node joins beside 100 writes/s, s", await joinBesideWrites(cluster, leader)],
     ],

@@ -3,19 +3,12 @@
 import type { RoomCounts } from "@caucus/base";
 import type { TimeSlices } from "@caucus/node";
 import type { FastifyInstance } from "fastify";
-import { Counter, Histogram, type Registry } from "prom-client";
+import type { Registry } from "prom-client";
 import type { HttpConnectionCounts } from "../http-connections.ts";
 import type { RequestLog } from "../logs/request-log.ts";
 import type { MemoryRoom } from "../memory-room.ts";
-import {
-  counter,
-  counterBy,
-  DURATION_BUCKETS_SECONDS,
-  gauge,
-  gaugeBy,
-  type Labelled,
-  named,
-} from "./series.ts";
+import { AnswerSeries } from "./answer-series.ts";
+import { counter, counterBy, gauge, gaugeBy, type Labelled, named } from "./series.ts";
 
 /** Unmatched paths share one label, so clients cannot inflate cardinality. */
 const NO_ROUTE = "none";
@@ -36,19 +29,7 @@ export function declareHttpSeries(
   open: () => OpenNow,
   log: RequestLog,
 ): void {
-  const requests = new Counter({
-    name: "caucus_http_requests_total",
-    help: "Answered requests, by route, method and status class.",
-    labelNames: ["route", "method", "status"],
-    registers: [registry],
-  });
-  const durations = new Histogram({
-    name: "caucus_http_request_duration_seconds",
-    help: "Time from receiving the head of a request to sending the response.",
-    labelNames: ["route", "method"],
-    buckets: DURATION_BUCKETS_SECONDS,
-    registers: [registry],
-  });
+  const answers = new AnswerSeries(registry);
   const about = named(registry, "caucus_http");
   let misdirected = 0;
   counter(about("host_refused_total", "Requests refused for their Host."), () => misdirected);
@@ -59,11 +40,9 @@ export function declareHttpSeries(
   declareOpenSeries(about, open);
   app.addHook("onResponse", (request, reply, done) => {
     const route = request.routeOptions.url ?? NO_ROUTE;
-    const { method } = request;
-    if (reply.statusCode === 421) misdirected++;
-    requests.inc({ route, method, status: `${Math.floor(reply.statusCode / 100)}xx` });
-    const totalMs = reply.elapsedTime;
-    durations.observe({ route, method }, totalMs / 1_000);
+    const { elapsedTime: totalMs, statusCode } = reply;
+    if (statusCode === 421) misdirected++;
+    answers.add(route, request.method, statusCode, totalMs / 1_000);
     log.answered(request, reply, totalMs);
     done();
   });

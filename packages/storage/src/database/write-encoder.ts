@@ -150,7 +150,7 @@ export class WriteEncoder {
     this.#cleared.push({ column: "log", from: ENTRIES_FROM, to });
   }
 
-  /** The stored key is `prefix` and `key`. Joining them first took an eighth of what a put allocates. */
+  /** The stored key is `prefix` and `key`. Joining them first was 5 % of what a write allocates. */
   #operation(
     column: "log" | "state",
     key: Uint8Array,
