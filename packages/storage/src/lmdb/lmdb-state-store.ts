@@ -46,13 +46,6 @@ export class LmdbStateStore implements StateStore {
     return this.#state.get(key, text);
   }
 
-  getMany(
-    keys: readonly Uint8Array[],
-    texts: readonly string[],
-  ): readonly (Uint8Array | undefined)[] {
-    return this.#state.getMany(keys, texts);
-  }
-
   scan(range: StateRange): readonly StateRecord[] {
     return this.#state.scan(range);
   }
