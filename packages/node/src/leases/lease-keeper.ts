@@ -28,7 +28,7 @@ import { replyOfProposal } from "../write-reply.ts";
 import { type GrantedLease, LAST_CALL_MS, LeaseClock } from "./lease-clock.ts";
 
 /** Looking at all leases takes 1 to 2 ms per 100,000 of them. */
-const LOOK_EVERY_MS = 100;
+const LOOK_EVERY_MS = 50;
 /** A longer gap between two ticks means that the process was paused or busy. */
 const LATE_TICK_MS = 50;
 /** Number of leases that a new leader reads at each tick. */
@@ -97,8 +97,7 @@ export class LeaseKeeper {
     this.#tickedMs = tickMs;
     if (reign.loaded !== undefined) this.#load(reign, reign.loaded);
     if (nowMs < this.#lookAtMs) return;
-    // In step with the reign, because inherited leases are due a round number of ms after it began.
-    this.#lookAtMs = nowMs + LOOK_EVERY_MS - ((nowMs - reign.sinceMs) % LOOK_EVERY_MS);
+    this.#lookAtMs = nowMs + LOOK_EVERY_MS;
     const limit = reign.isCheckpointing ? 0 : CHECKPOINT_LEASES_MAX;
     const checkpoints = reign.clock.look(nowMs, limit, tickMs - this.#lateMs >= LAST_CALL_MS);
     if (checkpoints.length > 0) void this.#checkpoint(reign, checkpoints);
