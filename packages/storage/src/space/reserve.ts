@@ -53,9 +53,10 @@ export class Reserve {
 
   /** Leaves an empty file. It is a new one: at its quota, btrfs removes files but truncates none. */
   async release(): Promise<void> {
-    const existed = await unlink(this.#file).then(() => true, ifMissing);
+    const { size = 0 } = (await stat(this.#file).catch(ifMissing)) ?? {};
+    if (size > 0) await unlink(this.#file);
     await rm(this.#inodes, { recursive: true, force: true });
-    if (existed) await fits(writeFile(this.#file, "", { mode: 0o600 }));
+    if (size > 0) await fits(writeFile(this.#file, "", { mode: 0o600 }));
   }
 
   /** Node.js has no fallocate. The bytes are random, because a file system may compress them. */
