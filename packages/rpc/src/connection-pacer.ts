@@ -15,7 +15,7 @@ import type { ArrivingMessages } from "./arriving-messages.ts";
 import { FrameScanner } from "./frame-scanner.ts";
 import { TurnBudget } from "./turn-budget.ts";
 
-/** Calls that each connection may always make. A member makes one, and pings now and then. */
+/** Calls that each connection may always make. A member makes few, and pings now and then. */
 export const OWN_CALLS: Allowance = { perSecond: 1, burst: 5 };
 
 /** Allowance for further calls, shared by all connections. */

@@ -240,6 +240,7 @@ class ForwardStream {
     this.#unanswered--;
     this.#replies.push(toForwardedReplyMessage(number, reply));
     if (this.#replies.length > 1) return;
+    // Raft answers a whole batch in one call, so a microtask is late enough to gather its replies.
     queueMicrotask(() => {
       const replies = this.#replies;
       this.#replies = [];

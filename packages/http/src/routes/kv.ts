@@ -39,6 +39,7 @@ function registerWrites(app: TypedApp, { config }: RouteContext): void {
     async (request) => {
       const { key, lease, value, encoding = "utf-8" } = request.body;
       const put = { key: keyBytes(key), value: encodedValueBytes({ value, encoding }) };
+      // The common case has no spread, which in Node.js 20 would make a slow object.
       const { result, index, term } = await request.caller.keyValues.write(
         lease === undefined
           ? { kind: "put", key: put.key, value: put.value }

@@ -111,6 +111,7 @@ export class PendingState implements StateReader {
 
   /** Forgets the changes, and all that was read. Call this once the reader has the changes. */
   clear(): void {
+    // The tables that an old Map outgrows would keep the changes alive until a full garbage collection.
     this.#changes = new Map();
     this.#ordered = [];
     this.#unordered = [];

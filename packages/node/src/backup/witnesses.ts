@@ -9,7 +9,7 @@ import { DIGEST_MS_MAX, type DigestRequest } from "./key-digest.ts";
 const LIMITS = { beginWithinMs: DIGEST_MS_MAX, timeoutMs: DIGEST_MS_MAX + 1_000 } as const;
 /** For one range. Together, they must not take so long that the backup is given up as stalled. */
 const CALLS_MAX = 4;
-/** Each call opens a connection, so a range ends only at this many pages or bytes. */
+/** Without TLS, each call opens a connection. So a range ends only at this many pages or bytes. */
 const RANGE_PAGES = 10;
 const RANGE_BYTES: number = 2 * 1_024 * 1_024;
 

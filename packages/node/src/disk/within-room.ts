@@ -10,7 +10,7 @@ const RETRY_MS = 10_000;
  * in the log and in the state, and an engine may store each of them twice for a while.
  */
 const ENTRIES_SHARE_MAX = 1 / 8;
-/** If looks at the disk fail, the last reading counts anew after this time, in ms. */
+/** Looks at the disk can fail, so without a new reading, the last one counts anew after this many ms. */
 const READING_LIFE_MS = 1_000;
 
 /**
