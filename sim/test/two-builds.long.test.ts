@@ -13,9 +13,9 @@ test("N54: an upgrade, with two nodes going back, fails no request, and all hold
 });
 
 test("a build that goes by itself instead of the state would hold another state", async (t) => {
-  const { states } = await upgradeUnderLoad({
-    meaning: "build",
-    log: (line) => t.diagnostic(line),
-  });
-  assert.ok(states.size > 1);
+  await upgradeUnderLoad({ meaning: "build", log: (line) => t.diagnostic(line) }).then(
+    ({ states }) => assert.ok(states.size > 1),
+    // The members may compare their data before the upgrade is over, and raise the alarm themselves.
+    (error) => assert.match(String(error), /the data of node \d differs/),
+  );
 });

@@ -58,8 +58,7 @@ export async function upgradeUnderLoad({ log, meaning }: TwoBuilds): Promise<Upg
     next.apply(nextBuild(meaning));
     await withCluster({}, async (cluster) => {
       const load = new TypedLoad(cluster);
-      await replaceAll(cluster, next.program, KNOWN_STATE_LEVEL + 1, log);
-      await load.end();
+      await replaceAll(cluster, next.program, KNOWN_STATE_LEVEL + 1, log).finally(() => load.end());
       const states = await statesOf(cluster);
       upgraded = { requests: load.requests, failures: load.failures, states };
     });
