@@ -35,7 +35,15 @@ export function dial(callee: Callee, { config, security }: DialContext): Client 
     security === undefined
       ? credentials.createInsecure()
       : credentialsOf((socket) => secure(socket, callee, security, config.handshakeTimeoutMs));
-  return new Client(callee.address, chosen, clientOptions(config));
+  const client = new Client(callee.address, chosen, clientOptions(config));
+  const closeOnce = client.close.bind(client);
+  // gRPC resolves an IP address at the end of the turn. If the client was closed meanwhile, that opens
+  // it again, and its pings keep the connection for ever.
+  const close = (): void => {
+    closeOnce();
+    setImmediate(closeOnce);
+  };
+  return Object.assign(client, { close });
 }
 
 /** T31: nothing is sent to a callee before it has proved who it is, except in mixed mode. */
