@@ -65,9 +65,16 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchRow[]>>> = {
 };
 
 const [first = "", ...others] = process.argv.slice(2);
-if (first === "" || first.startsWith("-")) await benchProduct(process.argv.slice(2));
-else if (COMMANDS[first] !== undefined) await COMMANDS[first](others);
-else await runBenches([first, ...others]);
+try {
+  if (first === "" || first.startsWith("-")) await benchProduct(process.argv.slice(2));
+  else if (COMMANDS[first] !== undefined) await COMMANDS[first](others);
+  else await runBenches([first, ...others]);
+} catch (error) {
+  const { code, message } = error as NodeJS.ErrnoException;
+  if (!String(code).startsWith("ERR_PARSE_ARGS")) throw error;
+  console.error(`${message}\nbench/README.md lists the benches and their options.`);
+  process.exit(2);
+}
 
 async function runBenches(names: readonly string[]): Promise<void> {
   const unknown = names.find((name) => BENCHES[name] === undefined);

@@ -44,5 +44,6 @@ export function readProductOptions(args: readonly string[]): ProductOptions {
 function readCount(flag: string, given: string | number, max: number): number {
   const count = Number(given);
   if (Number.isInteger(count) && count >= 1 && count <= max) return count;
-  throw new Error(`${flag} must be an integer from 1 to ${max}, not "${given}"`);
+  const error = new Error(`${flag} must be an integer from 1 to ${max}, not "${given}"`);
+  throw Object.assign(error, { code: "ERR_PARSE_ARGS_INVALID_OPTION_VALUE" });
 }
