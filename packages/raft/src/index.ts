@@ -11,7 +11,7 @@ export {
   REMOVED_KEYS_MAX,
 } from "./core/configuration.ts";
 export type { Entry, EntryKind, HardState, LogReader } from "./core/entry.ts";
-export { entryBytes } from "./core/entry.ts";
+export { entriesBytes, entryBytes } from "./core/entry.ts";
 export type {
   ClusterId,
   LogIndex,

@@ -1,13 +1,11 @@
 import { BoundedQueue } from "@caucus/base";
-import { entryBytes, type Message } from "@caucus/raft";
+import { entriesBytes, type Message } from "@caucus/raft";
 
 /** Assumed size of a message without entries. */
 const MESSAGE_BYTES = 64;
 
 function messageBytes(message: Message): number {
-  let bytes = MESSAGE_BYTES;
-  if (message.kind === "append") for (const entry of message.entries) bytes += entryBytes(entry);
-  return bytes;
+  return MESSAGE_BYTES + (message.kind === "append" ? entriesBytes(message.entries) : 0);
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { Clock } from "@caucus/base";
-import { entryBytes, type Message, type PeerHandler, type SnapshotReceiver } from "@caucus/raft";
+import { entriesBytes, type Message, type PeerHandler, type SnapshotReceiver } from "@caucus/raft";
 import { type DiskReading, type DiskSpace, isShortOfRoom } from "@caucus/storage";
 
 /** After a snapshot did not fit, the next one is refused for so long, in ms, unless room is made. */
@@ -72,7 +72,7 @@ function entryGate(space: DiskSpace, clock: Clock): (message: Message) => boolea
     }
     // The first append always passes, because it may hold the deletes that make room.
     if (leftBytes < 0) return false;
-    for (const entry of message.entries) leftBytes -= entryBytes(entry);
+    leftBytes -= entriesBytes(message.entries);
     return true;
   };
 }

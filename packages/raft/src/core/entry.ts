@@ -19,6 +19,13 @@ export function entryBytes(entry: Entry): number {
   return entry.data.length + ENTRY_OVERHEAD_BYTES;
 }
 
+/** The sum of {@link entryBytes} over `entries`. */
+export function entriesBytes(entries: readonly Entry[]): number {
+  let bytes = 0;
+  for (const entry of entries) bytes += entryBytes(entry);
+  return bytes;
+}
+
 const ENTRY_OVERHEAD_BYTES = 32;
 
 /** A node's current term and vote. Both are durable before any message of that term is sent. */

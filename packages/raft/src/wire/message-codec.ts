@@ -8,7 +8,7 @@
  * before any of its terms is read.
  */
 import { assert, assertNever, ByteReader, ByteWriter, DecodeError } from "@caucus/base";
-import { type Entry, entryBytes } from "../core/entry.ts";
+import { type Entry, entriesBytes } from "../core/entry.ts";
 import type { ClusterId, MemberKey } from "../core/identity.ts";
 import type { Append, AppendReply, Message, MessageKind, ReadContext } from "../core/message.ts";
 import { readVersion } from "./bounds.ts";
@@ -97,7 +97,7 @@ function sizeHint(messages: readonly Message[]): number {
   let bytes = MESSAGE_BYTES_HINT;
   for (const message of messages) {
     bytes += MESSAGE_BYTES_HINT;
-    if (message.kind === "append") for (const entry of message.entries) bytes += entryBytes(entry);
+    if (message.kind === "append") bytes += entriesBytes(message.entries);
   }
   return bytes;
 }

@@ -1,6 +1,7 @@
 import { assert } from "@caucus/base";
 import {
   type Entry,
+  entriesBytes,
   entryBytes,
   type LogBatch,
   type LogIndex,
@@ -68,7 +69,7 @@ export class DatabaseLogStore implements LogStore {
     );
     const cached = Math.min(to, this.#cache.first);
     const entries: Entry[] = from < cached ? this.#read(from, cached, bytesMax) : [];
-    let bytes = entries.reduce((sum, entry) => sum + entryBytes(entry), 0);
+    let bytes = entriesBytes(entries);
     for (let index = from + entries.length; index < to; index++) {
       if (bytes >= bytesMax && index > from) break;
       const entry = this.#cache.get(index);

@@ -11,7 +11,7 @@
  */
 import { assert } from "@caucus/base";
 import type { LogReader } from "../entry.ts";
-import { type Entry, entryBytes } from "../entry.ts";
+import { type Entry, entriesBytes, entryBytes } from "../entry.ts";
 import type { LogIndex, Term } from "../identity.ts";
 
 export interface RaftLogStart {
@@ -97,8 +97,7 @@ export class RaftLog {
     const reached = from + stored.length;
     if (reached < pendingFrom || reached >= to) return stored;
     const result = stored.slice();
-    let bytes = 0;
-    for (const entry of stored) bytes += entryBytes(entry);
+    let bytes = entriesBytes(stored);
     for (let index = reached; index < to && (bytes < bytesMax || result.length === 0); index++) {
       const entry = this.#pending[index - pendingFrom] as Entry;
       bytes += entryBytes(entry);

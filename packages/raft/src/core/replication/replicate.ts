@@ -1,5 +1,5 @@
 /** Brings followers up to date: sends appends and heartbeats, and requests snapshots. */
-import { entryBytes } from "../entry.ts";
+import { entriesBytes } from "../entry.ts";
 import type { LogIndex } from "../identity.ts";
 import type { RaftState } from "../raft-state.ts";
 import type { LeaderRole } from "../roles/role.ts";
@@ -41,8 +41,7 @@ function sendAppend(
   }
   const to = Math.min(raft.log.lastIndex + 1, from + entriesMax);
   const entries = raft.log.entries(from, to, raft.config.bytesPerMessageMax);
-  let bytes = 0;
-  for (const entry of entries) bytes += entryBytes(entry);
+  const bytes = entriesBytes(entries);
   progress.needsCheck = false;
   if (progress.matchIndex === from - 1) progress.confirmedMs = raft.nowMs;
   progress.sentCommit = raft.log.commitIndex;
