@@ -10,7 +10,7 @@ import {
   type SnapshotMeta,
 } from "@caucus/raft";
 import { DeferredJournal, MemoryStorage, StorageImage } from "@caucus/storage";
-import { KvStateMachine } from "./kv-state-machine.ts";
+import { BATCH_CHANGES_MAX, KvStateMachine } from "./kv-state-machine.ts";
 
 const KEY = "a".repeat(32);
 const MEMBER = { key: KEY, label: 1, rpcAddress: "h:1", apiAddress: "h:2" };
@@ -140,6 +140,22 @@ describe("KvStateMachine", () => {
     machine.apply([putEntry(4, "a", "3")]);
     assert.equal(machine.durableIndex(), 3);
   });
+});
+
+it("N156: a batch ends with the entry that makes it large, and the next one goes on from there", () => {
+  const { storage } = openStore();
+  const machine = new KvStateMachine(storage.stateStore);
+  machine.apply([configurationEntry()]);
+  const entries = Array.from({ length: 12 }, (_, place) => {
+    const operations = Array.from({ length: BATCH_CHANGES_MAX / 10 }, (_, number) => {
+      return { kind: "put", key: bytes(`${place}/${number}`), value: bytes("") } as const;
+    });
+    return commandEntry(2 + place, { kind: "batch", operations });
+  });
+  assert.equal(machine.apply(entries).length, 10);
+  assert.equal(new KvStateMachine(storage.stateStore).opened.index, 11);
+  assert.equal(getRecord(storage.stateStore, bytes("10/0")), undefined);
+  assert.deepEqual(machine.apply(entries.slice(10)).map(revisionOf), [11, 12]);
 });
 
 describe("the state level of KvStateMachine", () => {

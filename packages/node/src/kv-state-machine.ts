@@ -34,6 +34,12 @@ import type {
 } from "@caucus/raft";
 import { differenceOf, KvSnapshotReceiver, KvSnapshotSource, readMeta } from "./state-snapshot.ts";
 
+/**
+ * N156: a batch ends once it has changed this many records. A small entry can delete 100,000 keys, and
+ * the changes of dozens of those would not fit into memory, on any member or after any restart.
+ */
+export const BATCH_CHANGES_MAX = 10_000;
+
 /** One StateStore.write. Once it is durable, so is every entry up to `index`. */
 interface PendingWrite {
   /** The number of this write, as counted by `StateStore.durableWrites`. */
@@ -97,8 +103,7 @@ export class KvStateMachine implements StateMachine<CommandResult> {
    * stops
    */
   apply(entries: readonly AppliedEntry[]): readonly (CommandResult | undefined)[] {
-    const last = entries.at(-1);
-    if (last === undefined) return [];
+    if (entries.length === 0) return [];
     const pending = this.#reusable ?? new PendingState(this.#store);
     this.#reusable = undefined;
     const results: (CommandResult | undefined)[] = [];
@@ -113,7 +118,9 @@ export class KvStateMachine implements StateMachine<CommandResult> {
         () => `entry ${entry.index} has the metadata of entry ${meta.index}`,
       );
       results.push(this.#applyEntry(pending, entry));
+      if (pending.size >= BATCH_CHANGES_MAX) break;
     }
+    const last = entries[results.length - 1] as AppliedEntry;
     writeAppliedPosition(pending, { index: last.entry.index, term: last.entry.term });
     const changes = pending.changes();
     this.#store.write(changes);

@@ -76,9 +76,11 @@ class CountingStateMachine implements StateMachine {
   meta: SnapshotMeta = this.opened;
   readonly commands: string[] = [];
   installs: SnapshotMeta[] = [];
+  /** It stops after this many entries of a batch. */
+  entriesMax: number = Infinity;
 
   apply(entries: readonly AppliedEntry[]): readonly unknown[] {
-    return entries.map(({ entry, meta }) => {
+    return entries.slice(0, this.entriesMax).map(({ entry, meta }) => {
       this.meta = meta;
       if (entry.kind !== "command") return undefined;
       const text = new TextDecoder().decode(entry.data);

@@ -44,6 +44,27 @@ test("proposals of one turn are one batch", () => {
   assert.equal(fixture.state.commands.length, 100);
 });
 
+test("R42: what a state machine leaves of a batch is applied later, and answered only then", () => {
+  const fixture = startLeader();
+  fixture.state.entriesMax = 2;
+  const texts = ["a", "b", "c", "d", "e"];
+  const outcomes = texts.map((text) => propose(fixture, text));
+  fixture.settle();
+  assert.deepEqual(fixture.state.commands, texts);
+  assert.deepEqual(
+    outcomes.flat().map((outcome) => outcome.kind === "applied" && outcome.result),
+    texts.map((text) => `did ${text}`),
+  );
+});
+
+test("R42: a state machine that applies nothing stops the driver", () => {
+  const fixture = startLeader();
+  fixture.state.entriesMax = 0;
+  propose(fixture, "a");
+  fixture.settle();
+  assert.match(String(fixture.poisoned[0]), /R42: apply must return at least one result/);
+});
+
 test("R15: a failed write answers nothing as applied and stops the driver", () => {
   const fixture = startLeader();
   const outcomes = propose(fixture, "a");

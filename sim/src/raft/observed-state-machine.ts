@@ -3,6 +3,9 @@ import type { StateMachine } from "@caucus/raft";
 import type { ObservedNode } from "./checkers/raft-checker.ts";
 import type { RaftWorld } from "./raft-world.ts";
 
+/** A batch ends after each entry whose index is a multiple of this. */
+const STOP_EVERY = 10;
+
 /** Wraps a state machine, so the checkers see the entries it applies and the snapshots it opens. */
 export function observeStateMachine(
   inner: StateMachine,
@@ -13,8 +16,10 @@ export function observeStateMachine(
     opened: inner.opened,
     canRead: (data) => inner.canRead(data),
     apply(entries) {
-      const results = inner.apply(entries);
-      entries.forEach((applied, at) => {
+      // R42: no simulated batch is large enough to end early by itself.
+      const stop = entries.findIndex(({ entry }) => entry.index % STOP_EVERY === 0);
+      const results = inner.apply(stop === -1 ? entries : entries.slice(0, stop + 1));
+      entries.slice(0, results.length).forEach((applied, at) => {
         suite.applied(node, applied, resultText(results[at] as CommandResult | undefined));
       });
       inspector.applied(node, node.state);

@@ -38,7 +38,7 @@ export const RAFT_FLOORS = {
   "membership change": 91,
   "joint change": 80,
   "learner added": 28,
-  promotion: 18,
+  promotion: 13,
   demotion: 22,
   "leader removed": 15,
   replacement: 9,

@@ -281,6 +281,10 @@ const STATE: readonly Mutant[] = [
     ),
   ),
   mutant(
+    "rest of a batch that ended early is skipped",
+    raft("core/raft", "this.#state.log.appliedIndex -= count;", ""),
+  ),
+  mutant(
     "applied index not atomic with data",
     node(
       "kv-state-machine",

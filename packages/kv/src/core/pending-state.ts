@@ -45,6 +45,11 @@ export class PendingState implements StateReader {
     this.#hasNewCounters = true;
   }
 
+  /** Number of records that have been put or deleted. */
+  get size(): number {
+    return this.#changes.size;
+  }
+
   put(key: Uint8Array, value: Uint8Array, text?: string): void {
     this.#change(key, value, text);
   }

@@ -326,6 +326,11 @@ export class Raft {
     return isQuiet && raft.role.kind === "leader" && isAwaitingCommit(raft, raft.role);
   }
 
+  /** R42: takes back the last `count` committed entries of the latest output. The next has them again. */
+  postponeApply(count: number): void {
+    this.#state.log.appliedIndex -= count;
+  }
+
   /** Whether more committed entries are waiting for the next output. */
   hasMoreToApply(): boolean {
     const { log } = this.#state;

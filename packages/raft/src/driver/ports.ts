@@ -75,6 +75,8 @@ export interface StateMachine<Result = unknown> {
   /**
    * Applies committed entries in log order, exactly once each. These include configurations, which
    * are part of the state. Returns one result per entry: undefined for anything but a command.
+   * If the entries turn out to be much work, it may stop after any of them. Those without a result are
+   * passed again in a later turn.
    */
   apply(entries: readonly AppliedEntry[]): readonly (Result | undefined)[];
   /** Index up to which the effects are durable. The log may be compacted up to this index. */

@@ -439,20 +439,24 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   }
 
   #apply(committed: readonly Entry[]): void {
-    const last = committed[committed.length - 1];
-    if (last === undefined) return;
-    const applied: AppliedEntry[] = committed.map((entry) => {
-      this.#compactor.applied(entry);
+    if (committed.length === 0) return;
+    const offered: AppliedEntry[] = committed.map((entry) => {
       const { index, configuration } = this.#raft.configurationAt(entry.index);
       const { index: at, term } = entry;
       return { entry, meta: { index: at, term, configuration, configurationIndex: index } };
     });
-    const results = this.#parts.stateMachine.apply(applied);
-    assert(results.length === committed.length, "there must be one result per applied entry");
+    const results = this.#parts.stateMachine.apply(offered);
+    const last = committed[results.length - 1];
+    assert(
+      last !== undefined,
+      "R42: apply must return at least one result, and at most one per entry",
+    );
+    this.#raft.postponeApply(committed.length - results.length);
     this.#appliedIndex = last.index;
     this.#appliedTerm = last.term;
-    for (let position = 0; position < committed.length; position++) {
+    for (let position = 0; position < results.length; position++) {
       const entry = committed[position] as Entry;
+      this.#compactor.applied(entry);
       this.#proposals.applied(entry, results[position]);
       this.#admin.applied(entry);
     }
