@@ -7,6 +7,7 @@ import { benchAttacks } from "./attacks/attack-bench.ts";
 import { type BenchRow, printRows } from "./bench-row.ts";
 import { benchFlaps, benchLocks } from "./client-bench.ts";
 import { benchCore } from "./core-bench.ts";
+import { benchDeletes } from "./deletes-bench.ts";
 import { benchElections } from "./elections-bench.ts";
 import { benchEngines } from "./engines-bench.ts";
 import { benchFailover, printFailovers } from "./failover-bench.ts";
@@ -44,6 +45,7 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchRow[]>>> = {
     printFailovers(await benchFailover({ kills: 20, stops: 5, clients: 6 }));
     return [];
   },
+  deletes: benchDeletes,
   elections: benchElections,
   overload: benchOverload,
   apply: benchApply,

@@ -84,6 +84,7 @@ export {
   NODES_MAX,
   OLD_KEY_BYTES_MAX,
   OPERATIONS_MAX,
+  RANGE_KEY_BYTES_MAX,
   VALUE_BYTES_MAX,
 } from "./core/command.ts";
 export { isSwept } from "./core/history/compaction.ts";

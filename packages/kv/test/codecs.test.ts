@@ -168,8 +168,10 @@ test("K1: results, records and sessions come back as they were", () => {
       const lease = { ttlMs: 2 ** 40, remainingMs: 3, grant: 200, keys: 0, owner: "é" };
       for (const jwtRoles of [[], ["a", "b"]]) {
         for (const onlyKey of [undefined, Uint8Array.of(0, 7)]) {
-          const whole = { ...lease, jwtRoles, onlyKey };
-          assert.deepEqual(decodeLease(encodeLease(whole)), whole);
+          for (const keyBytes of [0, 300]) {
+            const whole = { ...lease, jwtRoles, onlyKey, keyBytes };
+            assert.deepEqual(decodeLease(encodeLease(whole)), whole);
+          }
         }
       }
       for (const level of [2, 3, 5]) {
@@ -237,7 +239,7 @@ test("K3: a newer format is refused with the number found and the newest known",
       () => decode(Uint8Array.of(9, 0, 0)),
       (error: unknown) => {
         const newest =
-          { command: 7, envelope: 2, counters: 6, record: 2, session: 3, lease: 2 }[name] ?? 1;
+          { command: 8, envelope: 2, counters: 7, record: 2, session: 3, lease: 3 }[name] ?? 1;
         assert.ok(error instanceof NewerFormatError && error instanceof DecodeError, name);
         assert.match(error.message, new RegExp(`format version 9, but .* up to ${newest}$`));
         assert.deepEqual([error.found, error.newest], [9, newest]);

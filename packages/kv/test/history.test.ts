@@ -29,7 +29,7 @@ import { MapStateStore } from "./map-state-store.ts";
 import { type ModelEvent, StateModel } from "./state-model.ts";
 import { anyTransact } from "./transact-arbitraries.ts";
 
-const LEVEL = { level: 5, members: ["a"] };
+const LEVEL = { level: 7, members: ["a"] };
 const NOTHING = new Uint8Array(0);
 
 function apply(state: PendingState, command: Command, elapsedMs = 1): CommandResult {
@@ -101,7 +101,9 @@ test("K37 K38 K40 K51 K61: every readable revision is what the state was then, e
 
 function compareLeases(reader: StateReader, model: StateModel): void {
   const expected = [...model.leases].map(([lease, rest]) => {
-    return { lease, ...rest, keys: model.keysOf(lease).length, owner: "", jwtRoles: [] };
+    const keys = model.keysOf(lease);
+    const keyBytes = keys.join("").length;
+    return { lease, ...rest, keys: keys.length, keyBytes, owner: "", jwtRoles: [] };
   });
   expected.sort((a, b) => (a.lease < b.lease ? -1 : 1));
   const found = listLeases(reader, 0n, 100).map(({ onlyKey, ...entry }) => {

@@ -53,6 +53,16 @@ export const OPERATIONS_MAX = 1024;
 /** Maximum number of keys that one delete-range deletes. Below state level 3: OPERATIONS_MAX. */
 export const DELETED_KEYS_MAX = 100_000;
 /**
+ * K111: since state level 7, the maximum total size of the keys of a lease, and of those that one
+ * command finds in ranges. A deletion holds many copies of each key in memory until it is on disk.
+ */
+export const RANGE_KEY_BYTES_MAX: number = 16 * 1024 * 1024;
+
+/** {@link RANGE_KEY_BYTES_MAX} as it applies to a state of this level. */
+export function rangeKeyBytesMax(level: number): number {
+  return level < 7 ? Infinity : RANGE_KEY_BYTES_MAX;
+}
+/**
  * Maximum size of the keys and values in one command, and of the previous values that it returns.
  */
 export const COMMAND_BYTES_MAX: number = 4 * 1024 * 1024;

@@ -135,6 +135,8 @@ export interface LeaseRecord {
   readonly grant: number;
   /** Number of attached keys. */
   readonly keys: number;
+  /** Their total size. It is counted from state level 7 on, so it is too low if keys are older. */
+  readonly keyBytes: number;
   /**
    * Since state level 5: the attached key, if it is short and has had no other beside it. Most leases
    * have one key, and a scan for it would cost as much as the rest of their end.

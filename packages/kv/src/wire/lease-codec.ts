@@ -15,8 +15,11 @@ import { readOptional, writeOptional } from "./optional-number.ts";
 import { readRoleNames, writeRoleNames } from "./principal-codec.ts";
 import { readKeyConditions, writeKeyConditions } from "./transact-codec.ts";
 
-/** Format 2 exists since state level 5, and only for leases with roles or `onlyKey`. */
-const LEASE_FORMAT = 2;
+/**
+ * Format 2 exists since state level 5, and adds roles and `onlyKey`. Format 3, since level 7, adds
+ * `keyBytes`. A lease has the lowest format that holds it.
+ */
+const LEASE_FORMAT = 3;
 
 /** The commands' numbers on the wire, since command format 4. Never reuse one. */
 const GRANT_LEASE = 16;
@@ -28,8 +31,8 @@ const LEASED_PUT_IF = 28;
 
 export function encodeLease(record: LeaseRecord): Uint8Array {
   const writer = new ByteWriter();
-  const { jwtRoles, onlyKey } = record;
-  const format = jwtRoles.length > 0 || onlyKey !== undefined ? LEASE_FORMAT : 1;
+  const { jwtRoles, keyBytes, onlyKey } = record;
+  const format = formatOf(record);
   writer.u8(format);
   writer.varint(record.ttlMs);
   writer.varint(record.remainingMs);
@@ -40,7 +43,13 @@ export function encodeLease(record: LeaseRecord): Uint8Array {
   writeRoleNames(writer, jwtRoles);
   writer.boolean(onlyKey !== undefined);
   if (onlyKey !== undefined) writer.bytes(onlyKey);
+  if (format > 2) writer.varint(keyBytes);
   return writer.finish();
+}
+
+function formatOf({ jwtRoles, keyBytes, onlyKey }: LeaseRecord): number {
+  if (keyBytes > 0) return 3;
+  return jwtRoles.length > 0 || onlyKey !== undefined ? 2 : 1;
 }
 
 /** @throws DecodeError, or its subclass NewerFormatError */
@@ -55,6 +64,7 @@ export function decodeLease(bytes: Uint8Array): LeaseRecord {
     owner: reader.string(NAME_BYTES_MAX),
     jwtRoles: format === 1 ? [] : readRoleNames(reader),
     onlyKey: format > 1 && reader.boolean() ? reader.bytes(ONLY_KEY_BYTES_MAX) : undefined,
+    keyBytes: format > 2 ? reader.varint() : 0,
   };
   reader.end();
   return record;

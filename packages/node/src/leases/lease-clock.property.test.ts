@@ -65,6 +65,7 @@ class World {
       remainingMs: ttlMs,
       grant: 1,
       keys: 0,
+      keyBytes: 0,
       onlyKey: undefined,
       owner: "",
       jwtRoles: [],

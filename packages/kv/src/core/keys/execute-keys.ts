@@ -10,6 +10,7 @@ import {
   type DeleteRange,
   OPERATIONS_MAX,
   type Operation,
+  rangeKeyBytesMax,
   type Transaction,
 } from "../command.ts";
 import { dataKey, userKey } from "../key-layout.ts";
@@ -95,11 +96,15 @@ function deleteRange(
   command: DeleteRange,
 ): Executed {
   const keysMax = counters.level < 3 ? OPERATIONS_MAX : DELETED_KEYS_MAX;
+  const keyBytesMax = rangeKeyBytesMax(counters.level);
   const records: StateRecord[] = [];
+  let keyBytes = 0;
   let bytes = 0;
   for (const record of findRows(state, command)) {
     records.push(record);
     if (records.length > keysMax) return refuseRange(counters, keysMax, "keys");
+    keyBytes += userKey(record.key).length;
+    if (keyBytes > keyBytesMax) return refuseRange(counters, keyBytesMax, "bytes of keys");
     bytes += record.key.length + record.value.length;
     if (counters.level >= 3 && bytes > RANGE_BYTES_MAX) {
       return refuseRange(counters, RANGE_BYTES_MAX, "bytes");
@@ -109,7 +114,7 @@ function deleteRange(
   return done(changes.finish(), records.length);
 }
 
-function refuseRange(counters: StateCounters, max: number, unit: "keys" | "bytes"): Executed {
+function refuseRange(counters: StateCounters, max: number, unit: string): Executed {
   const message = `the range holds more than ${max} ${unit}, allowed are ${max}; nothing was deleted`;
   return refused(counters, "too-many-keys", message);
 }

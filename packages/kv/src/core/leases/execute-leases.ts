@@ -5,6 +5,7 @@
 import { assertNever } from "@caucus/base";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { changeHoldings } from "../auth/holdings.ts";
+import { RANGE_KEY_BYTES_MAX } from "../command.ts";
 import { dataKey, leaseKey } from "../key-layout.ts";
 import { done, type Executed, refused } from "../keys/execute-keys.ts";
 import { KeyChanges } from "../keys/key-changes.ts";
@@ -22,10 +23,7 @@ import { listLeaseKeys, readLease, writeLease } from "./lease-records.ts";
 
 /** K50: maximum number of leases at a time. */
 export const LEASES_MAX = 100_000;
-/**
- * Maximum number of keys of one lease. All of them die in one revision, and with their small values
- * they have at most 250 MB.
- */
+/** Maximum number of keys of one lease. All of them die in one revision. */
 export const LEASE_KEYS_MAX = 50_000;
 /**
  * The state chooses ids above this number, 2^40. They keep out of the way of ids that people give,
@@ -91,6 +89,7 @@ function grantLease(
     remainingMs: ttlMs,
     grant,
     keys: 0,
+    keyBytes: 0,
     onlyKey: undefined,
     owner: "",
     jwtRoles: [],
@@ -168,22 +167,41 @@ export function objectionToPuts(
   state: PendingState,
   puts: readonly { readonly key: Uint8Array; readonly lease: bigint }[],
 ): Objection | undefined {
-  const added = new Map<bigint, number>();
+  const added = new Map<bigint, KeySum>();
   for (const { key, lease } of puts) {
     if (lease === 0n) continue;
+    const more = added.get(lease) ?? { keys: 0, keyBytes: 0 };
+    added.set(lease, more);
     const stored = state.get(dataKey(key));
-    const isAttached = stored !== undefined && decodeStoredRecord(stored).lease === lease;
-    added.set(lease, (added.get(lease) ?? 0) + Number(!isAttached));
+    if (stored !== undefined && decodeStoredRecord(stored).lease === lease) continue;
+    more.keys++;
+    more.keyBytes += key.length;
   }
   for (const [lease, more] of added) {
-    const record = readLease(state, lease);
-    if (record === undefined) {
-      return { reason: "lease-not-found", message: `lease ${lease} does not exist` };
-    }
-    if (record.keys + more > LEASE_KEYS_MAX) {
-      const message = `lease ${lease} would have ${record.keys + more} keys, allowed are ${LEASE_KEYS_MAX}`;
-      return { reason: "too-many-keys", message };
-    }
+    const objection = objectionToKeys(state, lease, more);
+    if (objection !== undefined) return objection;
   }
   return undefined;
+}
+
+interface KeySum {
+  keys: number;
+  keyBytes: number;
+}
+
+function objectionToKeys(state: PendingState, lease: bigint, more: KeySum): Objection | undefined {
+  const record = readLease(state, lease);
+  if (record === undefined) {
+    return { reason: "lease-not-found", message: `lease ${lease} does not exist` };
+  }
+  const keys = record.keys + more.keys;
+  if (keys > LEASE_KEYS_MAX) {
+    const message = `lease ${lease} would have ${keys} keys, allowed are ${LEASE_KEYS_MAX}`;
+    return { reason: "too-many-keys", message };
+  }
+  // Below state level 7, the record counts no bytes, and no single command has as many.
+  const keyBytes = record.keyBytes + more.keyBytes;
+  if (keyBytes <= RANGE_KEY_BYTES_MAX) return undefined;
+  const message = `the keys of lease ${lease} would have ${keyBytes} bytes together, allowed are ${RANGE_KEY_BYTES_MAX}`;
+  return { reason: "too-many-keys", message };
 }

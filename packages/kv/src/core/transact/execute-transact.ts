@@ -71,12 +71,13 @@ class TransactRun {
   readonly #now: PendingState;
   readonly #changes: KeyChanges;
   readonly #puts: { readonly key: Uint8Array; readonly lease: bigint }[] = [];
-  readonly limits: TransactLimits = new TransactLimits();
+  readonly limits: TransactLimits;
 
   constructor(state: StateReader, counters: StateCounters) {
     this.#before = state;
     this.#now = new PendingState(state);
     this.#changes = new KeyChanges(this.#now, counters);
+    this.limits = new TransactLimits(counters.level);
   }
 
   run({ conditions, failure, success }: Transact): BranchResult {
@@ -125,7 +126,7 @@ class TransactRun {
     let isEmpty = true;
     for (const { key, stored } of selectKeys(this.#before, condition.keys)) {
       if (stored === undefined) continue;
-      if (!this.#look(stored, needsValue)) return false;
+      if (!this.#look(key, stored, needsValue)) return false;
       const record = needsValue ? completeRecord(this.#before, key, stored) : withoutValue(stored);
       if (!meets(condition, record)) return false;
       isEmpty = false;
@@ -142,7 +143,7 @@ class TransactRun {
     // A revision that is given is at most the current one, so the changes are not part of it.
     const reader = revision === undefined ? this.#now : this.#before;
     for (const { key, stored } of selectKeys(reader, keys, revision)) {
-      if (!this.#look(stored, false)) break;
+      if (!this.#look(key, stored, false)) break;
       if (stored === undefined) continue;
       count++;
       if (returns === "count" || (limit !== 0 && count > limit)) continue;
@@ -188,12 +189,14 @@ class TransactRun {
     if ("key" in keys) {
       const key = dataKey(keys.key);
       const value = this.#now.get(key);
-      return value !== undefined && this.limits.look(1, value.length) ? [{ key, value }] : [];
+      return value !== undefined && this.limits.look(keys.key, value.length)
+        ? [{ key, value }]
+        : [];
     }
     const rows: StateRecord[] = [];
     if (!this.limits.passDeleted(keys)) return rows;
     for (const row of findRows(this.#now, keys)) {
-      if (!this.limits.look(1, row.value.length)) return [];
+      if (!this.limits.look(userKey(row.key), row.value.length)) return [];
       rows.push(row);
     }
     return rows;
@@ -210,9 +213,9 @@ class TransactRun {
     return this.limits.refuse("compacted", message);
   }
 
-  #look(stored: StoredRecord | undefined, needsValue: boolean): boolean {
+  #look(key: Uint8Array, stored: StoredRecord | undefined, needsValue: boolean): boolean {
     const isRead = needsValue || stored?.value !== undefined;
-    return this.limits.look(1, stored !== undefined && isRead ? stored.valueBytes : 0);
+    return this.limits.look(key, stored !== undefined && isRead ? stored.valueBytes : 0);
   }
 }
 

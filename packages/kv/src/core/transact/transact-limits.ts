@@ -1,6 +1,6 @@
 /** K62: limits what one transaction costs, and remembers why it is refused. */
 import { compareBytes } from "../byte-order.ts";
-import { COMMAND_BYTES_MAX } from "../command.ts";
+import { COMMAND_BYTES_MAX, rangeKeyBytesMax } from "../command.ts";
 import type { KeyRange, KeySelection } from "../keys/key-range.ts";
 import type { KeyRecord } from "../keys/record.ts";
 import type { RefusedResult } from "../result.ts";
@@ -13,12 +13,18 @@ const RECORD_BYTES = 64;
 
 /** Each method returns false if the transaction can't go on. */
 export class TransactLimits {
+  readonly #keyBytesMax: number;
   #keys = 0;
+  #keyBytes = 0;
   #readBytes = 0;
   #resultBytes = 0;
   readonly #deleted: { readonly range: KeyRange; readonly count: number }[] = [];
   /** Why the transaction can't be executed. Its results are meaningless then. */
   refusal: RefusedResult | undefined;
+
+  constructor(level: number) {
+    this.#keyBytesMax = rangeKeyBytesMax(level);
+  }
 
   /** Only the first reason counts. Sessions store it, so the texts must never change (K4). */
   refuse(reason: RefusedResult["reason"], message: string): false {
@@ -26,8 +32,15 @@ export class TransactLimits {
     return false;
   }
 
-  /** Counts keys that the transaction looks at, and the size of what it reads of them. */
-  look(keys: number, bytes: number): boolean {
+  /** Counts a key that the transaction looks at, and the size of what it reads of its record. */
+  look(key: Uint8Array, bytes: number): boolean {
+    this.#keyBytes += key.length;
+    if (this.#keyBytes <= this.#keyBytesMax) return this.#count(1, bytes);
+    const message = `the keys in the ranges must have at most ${this.#keyBytesMax} bytes together; nothing was executed`;
+    return this.refuse("too-many-keys", message);
+  }
+
+  #count(keys: number, bytes: number): boolean {
     this.#keys += keys;
     this.#readBytes += bytes;
     if (this.#keys > TRANSACT_KEYS_MAX) {
@@ -57,7 +70,7 @@ export class TransactLimits {
     if ("key" in keys) return true;
     let passed = 0;
     for (const { count, range } of this.#deleted) if (overlap(range, keys)) passed += count;
-    return this.look(passed, 0);
+    return this.#count(passed, 0);
   }
 }
 

@@ -1,0 +1,88 @@
+/** K111: one small command once deleted 195 MB of keys, which ended members for lack of memory. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { applyEnvelope } from "../src/core/apply.ts";
+import { type Command, RANGE_KEY_BYTES_MAX } from "../src/core/command.ts";
+import { readLease } from "../src/core/leases/lease-records.ts";
+import { PendingState } from "../src/core/pending-state.ts";
+import type { CommandResult } from "../src/core/result.ts";
+import type { KeyOperation } from "../src/core/transact/transact.ts";
+import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
+import { MapStateStore } from "./map-state-store.ts";
+
+const NOTHING = new Uint8Array(0);
+const KEY_BYTES = 2_048;
+/** So many keys have exactly the allowed size together. */
+const KEYS = RANGE_KEY_BYTES_MAX / KEY_BYTES;
+const LEASE = 7n;
+
+function apply(state: PendingState, command: Command): CommandResult {
+  const outcome = applyEnvelope(state, encodeEnvelope({ command, session: undefined }));
+  assert.ok(outcome.kind === "applied", outcome.kind);
+  return outcome.result;
+}
+
+function raise(state: PendingState, level: number): void {
+  apply(state, { kind: "report-state-level", level, members: ["a"] });
+  apply(state, { kind: "raise-state-level", level, members: ["a"] });
+}
+
+function keyOf(number: number): Uint8Array {
+  return Buffer.from(`${10_000 + number}`.padEnd(KEY_BYTES, "k"));
+}
+
+function transact(...success: readonly KeyOperation[]): Command {
+  return { kind: "transact", conditions: [], success, failure: [] };
+}
+
+function put(number: number, lease: bigint): KeyOperation {
+  return { kind: "put", key: keyOf(number), value: NOTHING, lease, returnPrevious: false };
+}
+
+/** Returns a state in which the lease has all the keys that it may have from level 7 on. */
+function fullState(level: number): PendingState {
+  const state = new PendingState(new MapStateStore());
+  raise(state, level);
+  apply(state, { kind: "grant-lease", lease: LEASE, ttlMs: 5_000 });
+  for (let first = 0; first < KEYS; first += 64) {
+    const puts = Array.from({ length: 64 }, (_, place) => put(first + place, LEASE));
+    assert.equal(apply(state, transact(...puts)).kind, "transact");
+  }
+  return state;
+}
+
+function assertRefused(result: CommandResult, message: RegExp): void {
+  assert.ok(result.kind === "refused" && result.reason === "too-many-keys", result.kind);
+  assert.match(result.message, message);
+}
+
+test("K111: the keys of a lease, and those in a command's ranges, have at most 16 MiB", () => {
+  const state = fullState(7);
+  const oneMore = transact(put(KEYS, LEASE));
+  assertRefused(apply(state, oneMore), /would have 16779264 bytes together, allowed are 16777216/);
+  assert.equal(apply(state, transact(put(0, LEASE))).kind, "transact", "it is attached already");
+  apply(state, transact(put(0, 0n)));
+  assert.equal(apply(state, oneMore).kind, "transact", "a key that has left makes room");
+
+  const keys = { from: NOTHING, to: undefined };
+  const count = { kind: "get", keys, revision: undefined, returns: "count", limit: 0 } as const;
+  for (const operation of [count, { kind: "delete", keys, returnPrevious: false } as const]) {
+    assertRefused(apply(state, transact(operation)), /at most 16777216 bytes together/);
+  }
+  assertRefused(apply(state, { kind: "delete-range", ...keys }), /16777216 bytes of keys/);
+  const most = apply(state, { kind: "delete-range", from: keyOf(1), to: undefined });
+  assert.ok(most.kind === "done" && most.count === KEYS);
+});
+
+test("K111: below level 7 there is no such limit, and older keys do not count against a lease", () => {
+  const state = fullState(6);
+  assert.equal(apply(state, transact(put(KEYS, LEASE))).kind, "transact");
+  const keys = { from: NOTHING, to: undefined };
+  const count = { kind: "get", keys, revision: undefined, returns: "count", limit: 0 } as const;
+  assert.equal(apply(state, transact(count)).kind, "transact");
+  assert.equal(readLease(state, LEASE)?.keyBytes, 0, "builds of level 6 could not read it");
+  raise(state, 7);
+  apply(state, transact(put(0, 0n)));
+  apply(state, transact(put(KEYS + 1, LEASE)));
+  assert.equal(readLease(state, LEASE)?.keyBytes, KEY_BYTES);
+});
