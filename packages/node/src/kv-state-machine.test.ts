@@ -10,7 +10,7 @@ import {
   type SnapshotMeta,
 } from "@caucus/raft";
 import { DeferredJournal, MemoryStorage, StorageImage } from "@caucus/storage";
-import { BATCH_CHANGES_MAX, KvStateMachine } from "./kv-state-machine.ts";
+import { KvStateMachine } from "./kv-state-machine.ts";
 
 const KEY = "a".repeat(32);
 const MEMBER = { key: KEY, label: 1, rpcAddress: "h:1", apiAddress: "h:2" };
@@ -142,20 +142,33 @@ describe("KvStateMachine", () => {
   });
 });
 
-it("N156: a batch ends with the entry that makes it large, and the next one goes on from there", () => {
-  const { storage } = openStore();
-  const machine = new KvStateMachine(storage.stateStore);
-  machine.apply([configurationEntry()]);
-  const entries = Array.from({ length: 12 }, (_, place) => {
-    const operations = Array.from({ length: BATCH_CHANGES_MAX / 10 }, (_, number) => {
-      return { kind: "put", key: bytes(`${place}/${number}`), value: bytes("") } as const;
-    });
-    return commandEntry(2 + place, { kind: "batch", operations });
+describe("large effects of small entries", () => {
+  it("N156: a batch ends with the entry that makes it much work, and the next goes on from there", () => {
+    const { storage } = openStore();
+    const machine = new KvStateMachine(storage.stateStore);
+    machine.apply([configurationEntry(), putEntry(2, "large", "v".repeat(1024 * 1024))]);
+    // Each of these fails, changes nothing, and returns the large value.
+    const entries = Array.from({ length: 20 }, (_, place) =>
+      commandEntry(3 + place, {
+        kind: "compare-and-set",
+        key: bytes("large"),
+        expectedVersion: 9,
+        value: bytes("y"),
+      }),
+    );
+    assert.equal(machine.apply(entries).length, 16);
+    assert.equal(new KvStateMachine(storage.stateStore).opened.index, 18);
+    assert.equal(machine.apply(entries.slice(16)).length, 4);
   });
-  assert.equal(machine.apply(entries).length, 10);
-  assert.equal(new KvStateMachine(storage.stateStore).opened.index, 11);
-  assert.equal(getRecord(storage.stateStore, bytes("10/0")), undefined);
-  assert.deepEqual(machine.apply(entries.slice(10)).map(revisionOf), [11, 12]);
+
+  it("N157: nothing is applied while the store is backed up", () => {
+    let isBackedUp = true;
+    const store = Object.assign(openStore().storage.stateStore, { isBackedUp: () => isBackedUp });
+    const machine = new KvStateMachine(store);
+    assert.deepEqual(machine.apply([configurationEntry()]), []);
+    isBackedUp = false;
+    assert.equal(machine.apply([configurationEntry()]).length, 1);
+  });
 });
 
 describe("the state level of KvStateMachine", () => {

@@ -35,10 +35,10 @@ import type {
 import { differenceOf, KvSnapshotReceiver, KvSnapshotSource, readMeta } from "./state-snapshot.ts";
 
 /**
- * N156: a batch ends once it has changed this many records. A small entry can delete 100,000 keys, and
- * the changes of dozens of those would not fit into memory, on any member or after any restart.
+ * N156: a batch ends once `PendingState.workBytes` has reached this. A small entry can delete 100,000
+ * keys or read 4 MiB. Dozens of those would not fit into memory, on any member or after any restart.
  */
-export const BATCH_CHANGES_MAX = 10_000;
+const BATCH_WORK_BYTES_MAX: number = 16 * 1024 * 1024;
 
 /** One StateStore.write. Once it is durable, so is every entry up to `index`. */
 interface PendingWrite {
@@ -103,7 +103,7 @@ export class KvStateMachine implements StateMachine<CommandResult> {
    * stops
    */
   apply(entries: readonly AppliedEntry[]): readonly (CommandResult | undefined)[] {
-    if (entries.length === 0) return [];
+    if (entries.length === 0 || this.#store.isBackedUp?.()) return [];
     const pending = this.#reusable ?? new PendingState(this.#store);
     this.#reusable = undefined;
     const results: (CommandResult | undefined)[] = [];
@@ -118,7 +118,7 @@ export class KvStateMachine implements StateMachine<CommandResult> {
         () => `entry ${entry.index} has the metadata of entry ${meta.index}`,
       );
       results.push(this.#applyEntry(pending, entry));
-      if (pending.size >= BATCH_CHANGES_MAX) break;
+      if (pending.workBytes >= BATCH_WORK_BYTES_MAX) break;
     }
     const last = entries[results.length - 1] as AppliedEntry;
     writeAppliedPosition(pending, { index: last.entry.index, term: last.entry.term });

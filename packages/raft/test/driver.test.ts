@@ -57,12 +57,16 @@ test("R42: what a state machine leaves of a batch is applied later, and answered
   );
 });
 
-test("R42: a state machine that applies nothing stops the driver", () => {
+test("R42: a state machine that takes nothing is asked again at the next tick, not at once", () => {
   const fixture = startLeader();
   fixture.state.entriesMax = 0;
-  propose(fixture, "a");
+  const outcomes = propose(fixture, "a");
   fixture.settle();
-  assert.match(String(fixture.poisoned[0]), /R42: apply must return at least one result/);
+  const { appliedIndex, commitIndex } = fixture.driver.status();
+  assert.deepEqual([commitIndex - appliedIndex, outcomes.length], [1, 0]);
+  fixture.state.entriesMax = 1;
+  fixture.wait(10);
+  assert.equal(outcomes[0]?.kind, "applied");
 });
 
 test("R15: a failed write answers nothing as applied and stops the driver", () => {

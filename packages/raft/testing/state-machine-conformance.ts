@@ -84,7 +84,7 @@ export function testStateMachine(
     });
 
     it("answers each entry, and every member in the same way, however they come", () => {
-      const together = one.machine.apply(entries(one, 1, 6));
+      const together = applyAll(one.machine, entries(one, 1, 6));
       const apart = entries(other, 1, 6).flatMap((entry) => other.machine.apply([entry]));
       assert.deepEqual(together, apart);
       assert.deepEqual(together.slice(0, 2), [undefined, undefined]);
@@ -93,7 +93,7 @@ export function testStateMachine(
     });
 
     it("says which entries are on disk, and never one that was not applied", async () => {
-      one.machine.apply(entries(one, 1, 6));
+      applyAll(one.machine, entries(one, 1, 6));
       await one.writeLog?.();
       await eventually("all are durable", () => {
         assert.ok(one.machine.durableIndex() <= 6);
@@ -102,7 +102,7 @@ export function testStateMachine(
     });
 
     it("R7: a snapshot brings another member to the same state, which goes on from there", async () => {
-      one.machine.apply(entries(one, 1, 6));
+      applyAll(one.machine, entries(one, 1, 6));
       const install = await transfer(one.machine, other.machine, () => {
         // This entry is not part of the snapshot, which shows the state at the time of opening.
         one.machine.apply(entries(one, 7, 7));
@@ -116,7 +116,7 @@ export function testStateMachine(
     });
 
     it("R7: a received state changes nothing before it is installed", async () => {
-      one.machine.apply(entries(one, 1, 6));
+      applyAll(one.machine, entries(one, 1, 6));
       const before = other.state();
       const install = await transfer(one.machine, other.machine);
       assert.deepEqual(other.state(), before);
@@ -152,4 +152,12 @@ async function transfer(
   const result = await new Promise<SnapshotInstall | Error>((done) => receiver.finish(done));
   if (result instanceof Error) throw result;
   return result;
+}
+
+/** R42: a machine may stop early. With so few entries, it has no reason to take none. */
+function applyAll(machine: StateMachine, all: readonly AppliedEntry[]): readonly unknown[] {
+  const results = machine.apply(all);
+  assert.ok(results.length > 0, "no entry was applied");
+  const rest = all.slice(results.length);
+  return rest.length === 0 ? results : [...results, ...applyAll(machine, rest)];
 }

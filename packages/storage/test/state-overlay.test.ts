@@ -6,6 +6,7 @@ import { loadRocksBinding } from "../src/rocksdb/binding.ts";
 import { RocksDatabase } from "../src/rocksdb/rocks-database.ts";
 import type { Journal, JournalCallback } from "../src/storage-write.ts";
 import { temporaryDirectory } from "./child-process.ts";
+import { flush, records, withStorage } from "./with-storage.ts";
 
 const KEY: Uint8Array = Uint8Array.of(1);
 
@@ -40,3 +41,16 @@ test("S1: an older write that is taken does not uncover what a newer one has rep
     await directory.remove();
   }
 });
+
+for (const engine of ["rocksdb", "lmdb"] as const) {
+  test(`N157: ${engine} is backed up while more than 16 MiB of changes wait for it`, () =>
+    withStorage(engine, async (storage) => {
+      const store = storage.stateStore;
+      store.write(records(15, 1024 * 1024, 1));
+      assert.equal(store.isBackedUp?.(), false);
+      store.write(records(2, 1024 * 1024, 2));
+      assert.equal(store.isBackedUp?.(), true);
+      await flush(storage);
+      assert.equal(store.isBackedUp?.(), false);
+    }));
+}

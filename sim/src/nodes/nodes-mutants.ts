@@ -61,7 +61,7 @@ const CHANGES: readonly Mutant[] = [
     "two changes at once",
     node(
       "autopilot/leader-observer",
-      "isSettled: status.hasCommittedInTerm && status.isConfigurationCommitted && !status.isTransferring",
+      "isSettled: status.appliedTerm === status.term &&\n                status.isConfigurationCommitted &&\n                !status.isTransferring",
       "isSettled: true",
     ),
   ),

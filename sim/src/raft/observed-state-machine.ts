@@ -5,6 +5,8 @@ import type { RaftWorld } from "./raft-world.ts";
 
 /** A batch ends after each entry whose index is a multiple of this. */
 const STOP_EVERY = 10;
+/** A batch that begins with a multiple of this is put off once. */
+const WAIT_EVERY = 29;
 
 /** Wraps a state machine, so the checkers see the entries it applies and the snapshots it opens. */
 export function observeStateMachine(
@@ -12,11 +14,17 @@ export function observeStateMachine(
   node: ObservedNode & { readonly state: StateReader },
   { inspector, suite }: Pick<RaftWorld, "inspector" | "suite">,
 ): StateMachine {
+  let waitedAt = 0;
   return {
     opened: inner.opened,
     canRead: (data) => inner.canRead(data),
     apply(entries) {
       // R42: no simulated batch is large enough to end early by itself.
+      const first = entries[0]?.entry.index ?? 0;
+      if (first % WAIT_EVERY === 0 && first !== waitedAt) {
+        waitedAt = first;
+        return [];
+      }
       const stop = entries.findIndex(({ entry }) => entry.index % STOP_EVERY === 0);
       const results = inner.apply(stop === -1 ? entries : entries.slice(0, stop + 1));
       entries.slice(0, results.length).forEach((applied, at) => {

@@ -26,6 +26,7 @@ export class PendingState implements StateReader {
    */
   #counters: StateCounters | undefined;
   #hasNewCounters: boolean = false;
+  #workBytes = 0;
 
   constructor(base: StateReader) {
     this.#base = base;
@@ -45,9 +46,12 @@ export class PendingState implements StateReader {
     this.#hasNewCounters = true;
   }
 
-  /** Number of records that have been put or deleted. */
-  get size(): number {
-    return this.#changes.size;
+  /**
+   * A measure of the time and memory that were spent since `clear`: the size of all records that were
+   * read or changed, and {@link RECORD_WORK_BYTES} for each.
+   */
+  get workBytes(): number {
+    return this.#workBytes;
   }
 
   put(key: Uint8Array, value: Uint8Array, text?: string): void {
@@ -59,6 +63,12 @@ export class PendingState implements StateReader {
   }
 
   get(key: Uint8Array, text: string = latin1(key)): Uint8Array | undefined {
+    const value = this.#get(key, text);
+    this.#count(key, value);
+    return value;
+  }
+
+  #get(key: Uint8Array, text: string): Uint8Array | undefined {
     if (this.#hasNewCounters && text === COUNTERS_TEXT) this.#encodeCounters();
     const change = this.#changes.get(text);
     if (change !== undefined) return change.value;
@@ -74,6 +84,12 @@ export class PendingState implements StateReader {
   }
 
   scan(range: StateRange): readonly StateRecord[] {
+    const records = this.#scan(range);
+    for (const { key, value } of records) this.#count(key, value);
+    return records;
+  }
+
+  #scan(range: StateRange): readonly StateRecord[] {
     this.#encodeCounters();
     const changed = this.#changedIn(range);
     if (changed.from === changed.to) return this.#base.scan(range);
@@ -123,6 +139,11 @@ export class PendingState implements StateReader {
     this.#prefetched = undefined;
     this.#counters = undefined;
     this.#hasNewCounters = false;
+    this.#workBytes = 0;
+  }
+
+  #count(key: Uint8Array, value: Uint8Array | undefined): void {
+    this.#workBytes += RECORD_WORK_BYTES + key.length + (value?.length ?? 0);
   }
 
   #encodeCounters(): void {
@@ -132,6 +153,7 @@ export class PendingState implements StateReader {
   }
 
   #change(key: Uint8Array, value: Uint8Array | undefined, text: string = latin1(key)): void {
+    this.#count(key, value);
     const { size } = this.#changes;
     if (this.#changes.set(text, { key, value, text }).size > size) this.#unordered.push(text);
   }
@@ -154,6 +176,9 @@ export class PendingState implements StateReader {
     for (const text of added) this.#ordered.splice(lowerBound(this.#ordered, text), 0, text);
   }
 }
+
+/** About what the objects around one record take on the heap. */
+const RECORD_WORK_BYTES = 256;
 
 /**
  * If fewer than one in this many keys are new, they are inserted one by one. If every command scans,

@@ -5,8 +5,8 @@
  * new level, a committed command raises the level. It never falls.
  *
  * Level 1 is the behaviour of Caucus 0.1.0. Level 2 has replicated time, level 3 a history, level 4
- * locks, level 5 rights and quotas, level 6 the status of backups, level 7 a limit to the
- * size of the keys that one revision deletes.
+ * locks, level 5 rights and quotas, level 6 the status of backups, level 7 limits to the
+ * keys and values that one small command can reach (K111, K112).
  *
  * To change the meaning of an entry or record, or to add a command:
  * raise KNOWN_STATE_LEVEL, branch on the level of the state, and let `raiseStateLevel` convert what

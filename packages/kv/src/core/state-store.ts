@@ -42,6 +42,11 @@ export interface StateReader {
 export interface StateStore extends StateReader {
   /** Queues one atomic write after all earlier ones. The next synced batch makes it durable. */
   write(changes: readonly StateChange[]): void;
+  /**
+   * Whether so much is waiting for the disk that `write` should not be called for now. Only a store
+   * that queues its writes has it.
+   */
+  isBackedUp?(): boolean;
   /** Returns how many of the `write` calls since opening are durable. */
   durableWrites(): number;
   /**

@@ -77,8 +77,11 @@ export class LeaderObserver {
       self,
       configuration,
       configurationIndex,
+      // The policy is read from the applied state, which must include that of earlier leaders.
       isSettled:
-        status.hasCommittedInTerm && status.isConfigurationCommitted && !status.isTransferring,
+        status.appliedTerm === status.term &&
+        status.isConfigurationCommitted &&
+        !status.isTransferring,
       votersSinceMs: nowMs - this.#votersSinceMs,
       peers: status.peers.map((peer) => ({
         key: peer.key,

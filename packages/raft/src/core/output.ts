@@ -31,6 +31,7 @@ export interface Output {
   /**
    * Committed entries. Apply them in order, after passing `persist` to the store. The entries may
    * not be on the local disk yet. Their effects must not become durable before the entries do.
+   * Those that you do not apply now must be given back with `Raft.postponeApply`.
    */
   readonly committed: readonly Entry[];
   readonly reads: readonly ConfirmedRead[];

@@ -74,9 +74,10 @@ export interface StateMachine<Result = unknown> {
   canRead(data: Uint8Array): boolean;
   /**
    * Applies committed entries in log order, exactly once each. These include configurations, which
-   * are part of the state. Returns one result per entry: undefined for anything but a command.
-   * If the entries turn out to be much work, it may stop after any of them. Those without a result are
-   * passed again in a later turn.
+   * are part of the state. Returns one result per applied entry: undefined for anything but a command.
+   *
+   * R42: it may stop early, if the entries turn out to be much work. The others are passed again in a
+   * later turn. If it applies none, for example to wait for its disk, they come by the next tick.
    */
   apply(entries: readonly AppliedEntry[]): readonly (Result | undefined)[];
   /** Index up to which the effects are durable. The log may be compacted up to this index. */

@@ -393,6 +393,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
 
   /** Takes one output from the core and carries it out. */
   #work(): void {
+    const appliedBefore = this.#appliedIndex;
     const output = this.#raft.takeOutput();
     for (const message of output.messages) this.#parts.transport.send(message);
     this.#counts.messagesSent += output.messages.length;
@@ -401,7 +402,9 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     this.#answer(output);
     for (const to of output.snapshotTargets) this.#sendSnapshot(to);
     this.#compactor.maybeCompact(this.#appliedIndex, this.#snapshots.streamingIndex());
-    if (this.#raft.hasMoreToApply() || this.#reads.isRoundDue()) this.#schedule();
+    // R42: asking a state machine again at once that has taken nothing would be a busy loop.
+    const isHeldUp = output.committed.length > 0 && this.#appliedIndex === appliedBefore;
+    if ((this.#raft.hasMoreToApply() && !isHeldUp) || this.#reads.isRoundDue()) this.#schedule();
   }
 
   #write(batch: PersistBatch): void {
@@ -446,12 +449,10 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
       return { entry, meta: { index: at, term, configuration, configurationIndex: index } };
     });
     const results = this.#parts.stateMachine.apply(offered);
-    const last = committed[results.length - 1];
-    assert(
-      last !== undefined,
-      "R42: apply must return at least one result, and at most one per entry",
-    );
+    assert(results.length <= committed.length, "there must be one result per applied entry");
     this.#raft.postponeApply(committed.length - results.length);
+    const last = committed[results.length - 1];
+    if (last === undefined) return;
     this.#appliedIndex = last.index;
     this.#appliedTerm = last.term;
     for (let position = 0; position < results.length; position++) {

@@ -21,6 +21,9 @@ const AFTER_ALL_KEYS = "\u0100";
 const SCAN_PAGE_RECORDS = 128;
 const SCAN_PAGE_BYTES: number = 1024 * 1024;
 
+/** N157: with the largest batch on top, this is still far below the limit of the writer's queue. */
+const UNWRITTEN_BYTES_MAX: number = 16 * 1024 * 1024;
+
 /**
  * The state in a database. Reads go through an overlay with the changes that
  * the database does not have yet.
@@ -35,6 +38,7 @@ export class DatabaseStateStore implements StateStore {
   #known: number | undefined;
   readonly #snapshots: Set<DatabaseSnapshot> = new Set();
   #durableWrites = 0;
+  #unwrittenBytes = 0;
 
   constructor(database: Database, journal: Journal, generations: Generations) {
     this.#database = database;
@@ -95,22 +99,30 @@ export class DatabaseStateStore implements StateStore {
 
   write(changes: readonly StateChange[]): void {
     const generation = this.#generation();
+    let bytes = 0;
     const texts = changes.map(({ key, text = bytesToText(key), value }) => {
+      bytes += key.length + (value?.length ?? 0);
       this.#cache.update(text, value);
       return text;
     });
     const overlay = this.#overlay;
     const write = overlay.add(texts, changes);
+    this.#unwrittenBytes += bytes;
     this.#journal.append(
       { kind: "state", generation, changes },
       (error) => {
         if (error === undefined) this.#durableWrites += 1;
       },
       (error) => {
+        this.#unwrittenBytes -= bytes;
         // A poisoned store keeps its overlay, so that reads still see what they have seen before.
         if (error === undefined) overlay.written(write);
       },
     );
+  }
+
+  isBackedUp(): boolean {
+    return this.#unwrittenBytes > UNWRITTEN_BYTES_MAX;
   }
 
   durableWrites(): number {

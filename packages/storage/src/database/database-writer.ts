@@ -22,7 +22,8 @@ import {
 
 /**
  * Maximum number of bytes waiting for the database. The driver's own limits (its bounded inbox and
- * its uncommitted bytes) are far lower, so reaching this one is a bug.
+ * its uncommitted bytes) are far lower, and applying waits for the disk (N157). So reaching this one is
+ * a bug.
  */
 export const QUEUE_BYTES_MAX: number = 512 * 1024 * 1024;
 

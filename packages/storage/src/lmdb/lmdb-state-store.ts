@@ -58,6 +58,10 @@ export class LmdbStateStore implements StateStore {
     this.#state.write(changes);
   }
 
+  isBackedUp(): boolean {
+    return this.#state.isBackedUp();
+  }
+
   durableWrites(): number {
     return this.#state.durableWrites();
   }

@@ -11,7 +11,7 @@ import { isTrue } from "../keys/comparison.ts";
 import { findRows, selectKeys } from "../keys/find-keys.ts";
 import { KeyChanges } from "../keys/key-changes.ts";
 import type { KeySelection } from "../keys/key-range.ts";
-import { completeRecord, getRecord } from "../keys/key-records.ts";
+import { completeRecord } from "../keys/key-records.ts";
 import type { KeyEntry } from "../keys/query.ts";
 import type { KeyRecord, StoredRecord } from "../keys/record.ts";
 import { objectionToPuts } from "../leases/execute-leases.ts";
@@ -156,18 +156,29 @@ class TransactRun {
 
   #put({ key, lease, returnPrevious, value }: PutKey): PutResult {
     const keeps = value === undefined || lease === undefined;
-    const record = keeps || returnPrevious ? getRecord(this.#now, key) : undefined;
+    const record =
+      keeps || returnPrevious
+        ? this.#current(key, value === undefined || returnPrevious)
+        : undefined;
     if (keeps && record === undefined) {
       const what = value === undefined ? "value" : "lease";
       this.limits.refuse("missing-key", `a put keeps the ${what} of a key that does not exist`);
       return { kind: "put", previous: [] };
     }
+    if (value === undefined) this.limits.keep((record as KeyRecord).value);
     const attachedTo = lease ?? (record as KeyRecord).lease;
     this.#puts.push({ key, lease: attachedTo });
     this.#changes.put(key, value ?? (record as KeyRecord).value, attachedTo);
     if (!returnPrevious || record === undefined) return { kind: "put", previous: [] };
     this.limits.answer(key, record);
     return { kind: "put", previous: [{ key, record }] };
+  }
+
+  #current(key: Uint8Array, needsValue: boolean): KeyRecord | undefined {
+    const bytes = this.#now.get(dataKey(key));
+    if (bytes === undefined) return undefined;
+    const stored = decodeStoredRecord(bytes);
+    return needsValue ? completeRecord(this.#now, key, stored) : withoutValue(stored);
   }
 
   #delete({ keys, returnPrevious }: DeleteKeys): DeleteResult {

@@ -14,9 +14,11 @@ const RECORD_BYTES = 64;
 /** Each method returns false if the transaction can't go on. */
 export class TransactLimits {
   readonly #keyBytesMax: number;
+  readonly #keptBytesMax: number;
   #keys = 0;
   #keyBytes = 0;
   #readBytes = 0;
+  #keptBytes = 0;
   #resultBytes = 0;
   readonly #deleted: { readonly range: KeyRange; readonly count: number }[] = [];
   /** Why the transaction can't be executed. Its results are meaningless then. */
@@ -24,6 +26,7 @@ export class TransactLimits {
 
   constructor(level: number) {
     this.#keyBytesMax = rangeKeyBytesMax(level);
+    this.#keptBytesMax = level < 7 ? Infinity : COMMAND_BYTES_MAX;
   }
 
   /** Only the first reason counts. Sessions store it, so the texts must never change (K4). */
@@ -49,6 +52,14 @@ export class TransactLimits {
     }
     if (this.#readBytes <= READ_BYTES_MAX) return true;
     const message = `the ranges must hold at most ${READ_BYTES_MAX} bytes together; nothing was executed`;
+    return this.refuse("too-many-keys", message);
+  }
+
+  /** K112: counts a value that a put keeps. It is written again, though the command does not hold it. */
+  keep(value: Uint8Array): boolean {
+    this.#keptBytes += value.length;
+    if (this.#keptBytes <= this.#keptBytesMax) return true;
+    const message = `the values that puts keep must have at most ${this.#keptBytesMax} bytes together; nothing was executed`;
     return this.refuse("too-many-keys", message);
   }
 

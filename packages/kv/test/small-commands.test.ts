@@ -1,12 +1,12 @@
-/** K111: one small command once deleted 195 MB of keys, which ended members for lack of memory. */
+/** K111, K112: one small command could delete or copy hundreds of megabytes, which ended members. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { applyEnvelope } from "../src/core/apply.ts";
-import { type Command, RANGE_KEY_BYTES_MAX } from "../src/core/command.ts";
+import { type Command, RANGE_KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../src/core/command.ts";
 import { readLease } from "../src/core/leases/lease-records.ts";
 import { PendingState } from "../src/core/pending-state.ts";
 import type { CommandResult } from "../src/core/result.ts";
-import type { KeyOperation } from "../src/core/transact/transact.ts";
+import type { KeyOperation, PutKey } from "../src/core/transact/transact.ts";
 import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
 import { MapStateStore } from "./map-state-store.ts";
 
@@ -35,7 +35,7 @@ function transact(...success: readonly KeyOperation[]): Command {
   return { kind: "transact", conditions: [], success, failure: [] };
 }
 
-function put(number: number, lease: bigint): KeyOperation {
+function put(number: number, lease: bigint): PutKey {
   return { kind: "put", key: keyOf(number), value: NOTHING, lease, returnPrevious: false };
 }
 
@@ -74,7 +74,7 @@ test("K111: the keys of a lease, and those in a command's ranges, have at most 1
   assert.ok(most.kind === "done" && most.count === KEYS);
 });
 
-test("K111: below level 7 there is no such limit, and older keys do not count against a lease", () => {
+test("K111: below level 7 there is no such limit, and a lease begins to count at the rise", () => {
   const state = fullState(6);
   assert.equal(apply(state, transact(put(KEYS, LEASE))).kind, "transact");
   const keys = { from: NOTHING, to: undefined };
@@ -85,4 +85,21 @@ test("K111: below level 7 there is no such limit, and older keys do not count ag
   apply(state, transact(put(0, 0n)));
   apply(state, transact(put(KEYS + 1, LEASE)));
   assert.equal(readLease(state, LEASE)?.keyBytes, KEY_BYTES);
+});
+
+test("K112: from level 7 on, the values that a transaction keeps have at most 4 MiB", () => {
+  const state = new PendingState(new MapStateStore());
+  raise(state, 6);
+  const puts = [0, 1, 2, 3, 4].map((number) => put(number, 0n));
+  const value = new Uint8Array(VALUE_BYTES_MAX);
+  for (const each of puts) apply(state, transact({ ...each, value }));
+  const keeping = puts.map((each) => ({ ...each, value: undefined }));
+  assert.equal(apply(state, transact(...keeping)).kind, "transact");
+  raise(state, 7);
+  assertRefused(apply(state, transact(...keeping)), /puts keep must have at most 4194304 bytes/);
+  assert.equal(apply(state, transact(...keeping.slice(1))).kind, "transact");
+
+  const before = state.workBytes;
+  apply(state, transact(...puts.map((each) => ({ ...each, lease: undefined }))));
+  assert.ok(state.workBytes - before < VALUE_BYTES_MAX, "keeping a lease reads no value");
 });
