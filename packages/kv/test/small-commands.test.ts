@@ -1,4 +1,4 @@
-/** K111, K112: one small command could delete or copy hundreds of megabytes, which ended members. */
+/** K111 to K113: one small command could delete or copy hundreds of megabytes, which ended members. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { applyEnvelope } from "../src/core/apply.ts";
@@ -102,4 +102,29 @@ test("K112: from level 7 on, the values that a transaction keeps have at most 4 
   const before = state.workBytes;
   apply(state, transact(...puts.map((each) => ({ ...each, lease: undefined }))));
   assert.ok(state.workBytes - before < VALUE_BYTES_MAX, "keeping a lease reads no value");
+});
+
+test("K113: from level 7 on, a command moves at most 64 MiB of old values into the history", () => {
+  const state = new PendingState(new MapStateStore());
+  const value = new Uint8Array(VALUE_BYTES_MAX);
+  const numbers = Array.from({ length: 64 }, (_, number) => number);
+  for (const number of numbers) apply(state, { kind: "put", key: keyOf(number), value });
+  raise(state, 7);
+  const operations = numbers.map((number) => ({ kind: "delete", key: keyOf(number) }) as const);
+  const commands: readonly Command[] = [
+    { kind: "batch", operations },
+    // biome-ignore lint/suspicious/noThenProperty: the name of the branch
+    { kind: "transaction", conditions: [], then: operations, otherwise: [], returnPrevious: false },
+    transact(...numbers.map((number) => put(number, 0n))),
+  ];
+  for (const command of commands) assertRefused(apply(state, command), /at most 67108864 bytes/);
+  assert.equal(apply(state, { kind: "batch", operations: operations.slice(1) }).kind, "done");
+});
+
+test("N156: a scan counts as work what it passes, even if it finds nothing", () => {
+  const state = new PendingState(new MapStateStore());
+  for (let number = 0; number < 100; number++) state.delete(keyOf(number));
+  const before = state.workBytes;
+  assert.deepEqual(state.scan({ from: NOTHING, to: undefined, limit: 1 }), []);
+  assert.ok(state.workBytes - before >= 100 * KEY_BYTES);
 });

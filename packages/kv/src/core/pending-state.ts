@@ -84,15 +84,9 @@ export class PendingState implements StateReader {
   }
 
   scan(range: StateRange): readonly StateRecord[] {
-    const records = this.#scan(range);
-    for (const { key, value } of records) this.#count(key, value);
-    return records;
-  }
-
-  #scan(range: StateRange): readonly StateRecord[] {
     this.#encodeCounters();
     const changed = this.#changedIn(range);
-    if (changed.from === changed.to) return this.#base.scan(range);
+    if (changed.from === changed.to) return this.#scanBase(range);
     const records: StateRecord[] = [];
     let next = changed.from;
     /** Adds the changes before `end`, or all if there is none. */
@@ -101,13 +95,14 @@ export class PendingState implements StateReader {
         const text = this.#ordered[next] as string;
         if (records.length === range.limit || (end !== undefined && text >= end)) return;
         const { key, value } = this.#changes.get(text) as StateChange;
+        this.#count(key, value);
         if (value !== undefined) records.push({ key, value });
       }
     };
     let { from } = range;
     let wanted = range.limit;
     while (records.length < range.limit) {
-      const page = this.#base.scan({ from, to: range.to, limit: wanted });
+      const page = this.#scanBase({ from, to: range.to, limit: wanted });
       for (const record of page) {
         const text = latin1(record.key);
         addChanges(text);
@@ -140,6 +135,12 @@ export class PendingState implements StateReader {
     this.#counters = undefined;
     this.#hasNewCounters = false;
     this.#workBytes = 0;
+  }
+
+  #scanBase(range: StateRange): readonly StateRecord[] {
+    const records = this.#base.scan(range);
+    for (const { key, value } of records) this.#count(key, value);
+    return records;
   }
 
   #count(key: Uint8Array, value: Uint8Array | undefined): void {

@@ -29,7 +29,7 @@ export interface AutopilotState {
   readonly configuration: Configuration;
   readonly configurationIndex: LogIndex;
   /**
-   * The configuration is committed, the leader has committed an entry of its own term, and no
+   * The configuration is committed, the leader has applied an entry of its own term, and no
    * leadership transfer is in progress.
    */
   readonly isSettled: boolean;

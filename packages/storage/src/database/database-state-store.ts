@@ -21,8 +21,10 @@ const AFTER_ALL_KEYS = "\u0100";
 const SCAN_PAGE_RECORDS = 128;
 const SCAN_PAGE_BYTES: number = 1024 * 1024;
 
-/** N157: with the largest batch on top, this is still far below the limit of the writer's queue. */
+/** N157: with the largest batch on top, this is still below the limit of the writer's queue. */
 const UNWRITTEN_BYTES_MAX: number = 16 * 1024 * 1024;
+/** About what an unwritten change takes on the heap, apart from its key and value. */
+const CHANGE_BYTES = 256;
 
 /**
  * The state in a database. Reads go through an overlay with the changes that
@@ -101,7 +103,7 @@ export class DatabaseStateStore implements StateStore {
     const generation = this.#generation();
     let bytes = 0;
     const texts = changes.map(({ key, text = bytesToText(key), value }) => {
-      bytes += key.length + (value?.length ?? 0);
+      bytes += CHANGE_BYTES + key.length + (value?.length ?? 0);
       this.#cache.update(text, value);
       return text;
     });

@@ -23,6 +23,7 @@ import { findRows } from "./find-keys.ts";
 import { KeyChanges } from "./key-changes.ts";
 import { getRecord } from "./key-records.ts";
 import type { KeyRecord } from "./record.ts";
+import { objectionToReplacing } from "./replaced-bytes.ts";
 
 /** Maximum size of the records that a delete-range moves into the history. */
 const RANGE_BYTES_MAX: number = 256 * 1024 * 1024;
@@ -62,8 +63,7 @@ export function executeKeyCommand(
       return done(changes.finish(), count);
     }
     case "batch":
-      runAll(changes, command.operations);
-      return done(changes.finish(), command.operations.length);
+      return runAll(state, counters, changes, command.operations);
     case "delete-range":
       return deleteRange(state, counters, changes, command);
     case "transaction":
@@ -80,12 +80,20 @@ export function executeKeyCommand(
   }
 }
 
-function runAll(changes: KeyChanges, operations: readonly Operation[]): void {
+function runAll(
+  state: PendingState,
+  counters: StateCounters,
+  changes: KeyChanges,
+  operations: readonly Operation[],
+): Executed {
   changes.prefetch(operations);
+  const objection = objectionToReplacing(state, counters.level, operations);
+  if (objection !== undefined) return refused(counters, "too-many-keys", objection);
   for (const operation of operations) {
     if (operation.kind === "put") changes.put(operation.key, operation.value);
     else changes.delete(operation.key);
   }
+  return done(changes.finish(), operations.length);
 }
 
 /** Looks at the whole range first, because a refused command must not change anything. */
@@ -140,8 +148,9 @@ function runTransaction(
       previous.push(record);
     }
   }
-  runAll(changes, operations);
-  const after = changes.finish();
+  const executed = runAll(state, counters, changes, operations);
+  if (executed.result.kind === "refused") return executed;
+  const after = executed.counters;
   return {
     result: { kind: "transaction", revision: after.revision, succeeded, previous },
     counters: after,

@@ -14,6 +14,7 @@ import type { KeySelection } from "../keys/key-range.ts";
 import { completeRecord } from "../keys/key-records.ts";
 import type { KeyEntry } from "../keys/query.ts";
 import type { KeyRecord, StoredRecord } from "../keys/record.ts";
+import { objectionToReplacing } from "../keys/replaced-bytes.ts";
 import { objectionToPuts } from "../leases/execute-leases.ts";
 import { PendingState } from "../pending-state.ts";
 import type { CommandResult } from "../result.ts";
@@ -45,7 +46,7 @@ export function executeTransact(
 ): Transacted {
   const run = new TransactRun(state, counters);
   const { results, succeeded } = run.run(command);
-  run.checkLeases(state);
+  run.checkPuts(state, counters.level);
   if (run.limits.refusal !== undefined) return { result: run.limits.refusal, counters };
   const after = run.finish(state);
   const { revision } = after;
@@ -105,9 +106,11 @@ class TransactRun {
     return { kind: "transact", succeeded, results };
   }
 
-  checkLeases(state: PendingState): void {
+  checkPuts(state: PendingState, level: number): void {
     const objection = objectionToPuts(state, this.#puts);
     if (objection !== undefined) this.limits.refuse(objection.reason, objection.message);
+    const tooLarge = objectionToReplacing(state, level, this.#puts);
+    if (tooLarge !== undefined) this.limits.refuse("too-many-keys", tooLarge);
   }
 
   /** Makes the changes in the state. */
