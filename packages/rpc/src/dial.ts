@@ -29,20 +29,39 @@ export interface Callee {
 /** What OpenSSL reports when a handshake is answered in plain HTTP/1.1 or HTTP/2. */
 const NOT_TLS = /^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)$/;
 
-/** Returns a client with a connection of its own. */
+/**
+ * Returns a client with a connection of its own. With TLS, none outlasts `close` for long, whatever
+ * gRPC does with it: one that stayed would hold up the rotation of a secret.
+ */
 export function dial(callee: Callee, { config, security }: DialContext): Client {
+  const sockets = new Set<Socket>();
+  let isClosed = false;
+  const own = (socket: Socket): Socket => {
+    if (isClosed) {
+      close();
+      throw new Error("the client is closed");
+    }
+    sockets.add(socket.once("close", () => sockets.delete(socket)));
+    return socket;
+  };
   const chosen =
     security === undefined
       ? credentials.createInsecure()
-      : credentialsOf((socket) => secure(socket, callee, security, config.handshakeTimeoutMs));
+      : credentialsOf(async (socket) =>
+          secure(own(socket), callee, security, config.handshakeTimeoutMs),
+        );
   const client = new Client(callee.address, chosen, clientOptions(config));
   const closeOnce = client.close.bind(client);
-  // gRPC resolves an IP address at the end of the turn. If the client was closed meanwhile, that opens
-  // it again, and its pings keep the connection for ever.
-  const close = (): void => {
+  function close(): void {
+    isClosed = true;
     closeOnce();
+    // gRPC resolves an IP address at the end of the turn. If the client was closed meanwhile, that
+    // opens it again, and its pings keep the connection for ever.
     setImmediate(closeOnce);
-  };
+    // gRPC forgets a socket whose handshake is under way. Others get time to send what they have.
+    for (const socket of sockets)
+      setTimeout(() => socket.destroy(), config.handshakeTimeoutMs).unref();
+  }
   return Object.assign(client, { close });
 }
 

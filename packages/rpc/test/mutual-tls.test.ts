@@ -16,8 +16,9 @@ import {
   type NodeSecurityOptions,
 } from "@caucus/security";
 import { certificateFor } from "@caucus/security/testing";
-import { Client, credentials, type ServiceError, status } from "@grpc/grpc-js";
+import { Client, connectivityState, credentials, type ServiceError, status } from "@grpc/grpc-js";
 import { CallGuard } from "../src/call-guard.ts";
+import { dial } from "../src/dial.ts";
 import type { ForwardedReply } from "../src/forwarded-write.ts";
 import { GrpcNodeCalls } from "../src/grpc-node-calls.ts";
 import { RPC_DEFAULTS } from "../src/rpc-config.ts";
@@ -267,6 +268,32 @@ test("T33: calls in a row share a connection, which is not slowed down, until it
   t.mock.method(performance, "now", () => nowMs() + 60_000);
   for (let call = 0; call < 3; call++) await identify();
   assert.equal(handshakes.callCount(), 3);
+});
+
+test("no connection of a closed client stays, even if gRPC goes on using it or connects again", async (t) => {
+  const [{ security }, callee] = [await start(1), await start(2)];
+  const open = (): number => callee.security.connectionsUnder(SECRET.keyId);
+  const client = dial({ address: callee.member.rpcAddress }, { config: RPC_DEFAULTS, security });
+  const { path, requestSerialize, responseDeserialize } = nodeCallService.Forward;
+  // Closing a client leaves its calls open.
+  const call = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
+  t.after(() => call.cancel());
+  await once(
+    call.on("error", () => {}),
+    "metadata",
+  );
+  assert.equal(open(), 1);
+  client.close();
+  await eventually("the connection is gone", () => open() === 0);
+
+  const { mock: handshakes } = t.mock.method(security, "connect");
+  const channel = client.getChannel();
+  channel.getConnectivityState(true);
+  await eventually(
+    "it is closed again",
+    () => channel.getConnectivityState(false) === connectivityState.SHUTDOWN,
+  );
+  assert.equal(handshakes.callCount(), 0);
 });
 
 test("strangers can't crowd out the connection on which a member forwards writes", async () => {
