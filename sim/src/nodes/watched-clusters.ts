@@ -38,6 +38,7 @@ export class WatchedClusters {
   readonly #dice: Dice;
   readonly #watchers = new Map<ClusterId, readonly Watcher[]>();
   readonly #connections = new Set<Connection>();
+  readonly #stayedWith = new WeakSet<NodeProcess>();
   #isOver = false;
 
   constructor(world: NodesCluster) {
@@ -74,6 +75,7 @@ export class WatchedClusters {
   /** Call this now and then. N79: watches are told when their node has lost its cluster. */
   look(): void {
     const { nowMs } = this.#world.scheduler;
+    for (const process of this.#running()) this.#stayWith(process);
     for (const connection of this.#connections) {
       const { openedMs, process, saidMs } = connection;
       const lonelySinceMs = Math.max(process.ledMs, openedMs, process.machine.stalledUntilMs);
@@ -85,6 +87,16 @@ export class WatchedClusters {
         );
       }
     }
+  }
+
+  /** The watchers move on too soon to see much of a lonely node, so each gets a watch that stays. */
+  #stayWith(process: NodeProcess): void {
+    const isReady =
+      process.identity.cluster !== undefined && readStateLevel(process.stateImage) >= 3;
+    if (!isReady || this.#stayedWith.has(process)) return;
+    this.#stayedWith.add(process);
+    const range = { from: Uint8Array.of(0), to: Uint8Array.of(1) };
+    process.enter(() => void this.#watch(process, { range }, { tell: () => "ready", end() {} }));
   }
 
   #begin(cluster: ClusterId): void {

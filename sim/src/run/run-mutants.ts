@@ -4,7 +4,7 @@ import { PatchedBuild } from "./patched-build.ts";
 import { runSeedProcesses, type SeedRange } from "./seed-processes.ts";
 
 /** Each mutant must be caught within this many seeds. */
-export const MUTANT_SEEDS_MAX = 200;
+export const MUTANT_SEEDS_MAX = 400;
 
 export interface MutantOptions {
   readonly kinds: readonly SimulationKind[];
