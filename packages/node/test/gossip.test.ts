@@ -235,11 +235,13 @@ test("gossip follows the secrets and the mode of its node, unless it is told to 
   const ring = [createSecret().agent] as const;
   const next = await start("next", { security: { mode: "required", ring }, seeds });
   await security.update({ ring });
+  const seedAsSeen = () => next.members().find(({ id }) => id.node_id === "seed");
+  // Heartbeats can make a node live before its keys have arrived.
   await until(
-    () => next.members().some(({ id, isLive }) => isLive && id.node_id === "seed"),
+    () => seedAsSeen()?.isLive === true && seedAsSeen()?.securityMode !== undefined,
     () => "the new secret is in use",
   );
-  const seen = next.members().find(({ id }) => id.node_id === "seed");
+  const seen = seedAsSeen();
   assert.deepEqual(
     [seen?.securityMode, seen?.secretIds],
     ["required", [formatKeyId(ring[0].keyId)]],
