@@ -38,7 +38,7 @@ export const RAFT_FLOORS = {
   "membership change": 91,
   "joint change": 80,
   "learner added": 28,
-  promotion: 13,
+  promotion: 18,
   demotion: 22,
   "leader removed": 15,
   replacement: 9,

@@ -89,8 +89,7 @@ for (const [name, lines] of Object.entries({
               options,
             );
             if (name === "documented") assert.equal(await client.evaluate(lockAndWatch), "new");
-            // On a busy machine, the last attempt may run out of time before it is refused.
-            else await assert.rejects(client.evaluate(lockAndWatch), /WebSocket|did not answer/);
+            else await assert.rejects(client.evaluate(lockAndWatch), /WebSocket/);
           },
         ),
       ),
