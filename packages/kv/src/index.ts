@@ -181,6 +181,7 @@ export type {
   StateSnapshot,
   StateStore,
 } from "./core/state-store.ts";
+export { heldBytes } from "./core/state-store.ts";
 export { isReadOnly, readTransaction } from "./core/transact/execute-transact.ts";
 export type {
   DeleteKeys,

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { applyEnvelope } from "../src/core/apply.ts";
 import { type Command, KEY_BYTES_MAX } from "../src/core/command.ts";
 import { readEvents } from "../src/core/history/history.ts";
 import { getRecord } from "../src/core/keys/key-records.ts";
@@ -12,17 +11,11 @@ import { PendingState } from "../src/core/pending-state.ts";
 import type { CommandResult } from "../src/core/result.ts";
 import { readCounters } from "../src/core/state-meta.ts";
 import { decodeCommand, encodeCommand } from "../src/wire/command-codec.ts";
-import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
+import { apply } from "./apply-command.ts";
 import { MapStateStore } from "./map-state-store.ts";
 
 const LEVEL = { level: 4, members: ["a"] };
 const NOTHING = new Uint8Array(0);
-
-function apply(state: PendingState, command: Command): CommandResult {
-  const outcome = applyEnvelope(state, encodeEnvelope({ command, session: undefined }));
-  assert.ok(outcome.kind === "applied", outcome.kind);
-  return outcome.result;
-}
 
 function newState(): PendingState {
   const state = new PendingState(new MapStateStore());

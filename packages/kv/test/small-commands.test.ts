@@ -1,13 +1,12 @@
 /** K111 to K113: one small command could delete or copy hundreds of megabytes, which ended members. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { applyEnvelope } from "../src/core/apply.ts";
 import { type Command, RANGE_KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../src/core/command.ts";
 import { readLease } from "../src/core/leases/lease-records.ts";
 import { PendingState } from "../src/core/pending-state.ts";
 import type { CommandResult } from "../src/core/result.ts";
 import type { KeyOperation, PutKey } from "../src/core/transact/transact.ts";
-import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
+import { apply } from "./apply-command.ts";
 import { MapStateStore } from "./map-state-store.ts";
 
 const NOTHING = new Uint8Array(0);
@@ -15,12 +14,6 @@ const KEY_BYTES = 2_048;
 /** So many keys have exactly the allowed size together. */
 const KEYS = RANGE_KEY_BYTES_MAX / KEY_BYTES;
 const LEASE = 7n;
-
-function apply(state: PendingState, command: Command): CommandResult {
-  const outcome = applyEnvelope(state, encodeEnvelope({ command, session: undefined }));
-  assert.ok(outcome.kind === "applied", outcome.kind);
-  return outcome.result;
-}
 
 function raise(state: PendingState, level: number): void {
   apply(state, { kind: "report-state-level", level, members: ["a"] });

@@ -1,10 +1,8 @@
 /** Transactions in cases that random ones rarely reach; history.test.ts compares those with a model. */
 import assert from "node:assert/strict";
 import { describe, it, test } from "node:test";
-import { applyEnvelope } from "../src/core/apply.ts";
-import { COMMAND_BYTES_MAX, type Command, OPERATIONS_MAX } from "../src/core/command.ts";
+import { COMMAND_BYTES_MAX, OPERATIONS_MAX } from "../src/core/command.ts";
 import { PendingState } from "../src/core/pending-state.ts";
-import type { CommandResult } from "../src/core/result.ts";
 import {
   type KeyOperation,
   type PutKey,
@@ -13,7 +11,7 @@ import {
   type Transact,
 } from "../src/core/transact/transact.ts";
 import { validateCommand } from "../src/core/validate-command.ts";
-import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
+import { apply } from "./apply-command.ts";
 import { MapStateStore } from "./map-state-store.ts";
 
 const NOTHING = new Uint8Array(0);
@@ -23,12 +21,6 @@ function newState(): PendingState {
   apply(state, { kind: "report-state-level", level: 3, members: ["a"] });
   apply(state, { kind: "raise-state-level", level: 3, members: ["a"] });
   return state;
-}
-
-function apply(state: PendingState, command: Command): CommandResult {
-  const outcome = applyEnvelope(state, encodeEnvelope({ command, session: undefined }));
-  assert.ok(outcome.kind === "applied", outcome.kind);
-  return outcome.result;
 }
 
 const text = (key: string): Uint8Array => new TextEncoder().encode(key);

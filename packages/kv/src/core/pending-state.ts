@@ -3,7 +3,13 @@ import { decodeCounters, encodeCounters } from "../wire/state-codec.ts";
 import { keyAfter } from "./byte-order.ts";
 import { COUNTERS_KEY } from "./key-layout.ts";
 import { NO_COUNTERS, type StateCounters } from "./state-records.ts";
-import type { StateChange, StateRange, StateReader, StateRecord } from "./state-store.ts";
+import {
+  heldBytes,
+  type StateChange,
+  type StateRange,
+  type StateReader,
+  type StateRecord,
+} from "./state-store.ts";
 
 /**
  * Collects changes on top of a reader. Reads see them at once, and the store receives them in a
@@ -47,8 +53,8 @@ export class PendingState implements StateReader {
   }
 
   /**
-   * A measure of the time and memory that were spent since `clear`: the size of all records that were
-   * read or changed, and {@link RECORD_WORK_BYTES} for each.
+   * A measure of the time and memory that were spent since `clear`: {@link heldBytes} of all records
+   * that were read or changed.
    */
   get workBytes(): number {
     return this.#workBytes;
@@ -144,7 +150,7 @@ export class PendingState implements StateReader {
   }
 
   #count(key: Uint8Array, value: Uint8Array | undefined): void {
-    this.#workBytes += RECORD_WORK_BYTES + key.length + (value?.length ?? 0);
+    this.#workBytes += heldBytes(key, value);
   }
 
   #encodeCounters(): void {
@@ -177,9 +183,6 @@ export class PendingState implements StateReader {
     for (const text of added) this.#ordered.splice(lowerBound(this.#ordered, text), 0, text);
   }
 }
-
-/** About what the objects around one record take on the heap. */
-const RECORD_WORK_BYTES = 256;
 
 /**
  * If fewer than one in this many keys are new, they are inserted one by one. If every command scans,

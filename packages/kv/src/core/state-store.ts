@@ -84,3 +84,11 @@ export interface StateInstall {
   seal(done: (error?: Error) => void): void;
   discard(): void;
 }
+
+/** About what the objects around one record take on the heap. */
+const RECORD_OVERHEAD_BYTES = 256;
+
+/** Estimates the memory that a record or a change takes while it is held. */
+export function heldBytes(key: Uint8Array, value: Uint8Array | undefined): number {
+  return RECORD_OVERHEAD_BYTES + key.length + (value?.length ?? 0);
+}

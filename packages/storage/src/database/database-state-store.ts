@@ -1,11 +1,12 @@
 import { assert } from "@caucus/base";
-import type {
-  StateChange,
-  StateInstall,
-  StateRange,
-  StateRecord,
-  StateSnapshot,
-  StateStore,
+import {
+  heldBytes,
+  type StateChange,
+  type StateInstall,
+  type StateRange,
+  type StateRecord,
+  type StateSnapshot,
+  type StateStore,
 } from "@caucus/kv";
 import { bytesToText } from "../bytes-text.ts";
 import { GenerationInstall, type Generations } from "../generation-install.ts";
@@ -23,8 +24,6 @@ const SCAN_PAGE_BYTES: number = 1024 * 1024;
 
 /** N157: with the largest batch on top, this is still below the limit of the writer's queue. */
 const UNWRITTEN_BYTES_MAX: number = 16 * 1024 * 1024;
-/** About what an unwritten change takes on the heap, apart from its key and value. */
-const CHANGE_BYTES = 256;
 
 /**
  * The state in a database. Reads go through an overlay with the changes that
@@ -103,7 +102,7 @@ export class DatabaseStateStore implements StateStore {
     const generation = this.#generation();
     let bytes = 0;
     const texts = changes.map(({ key, text = bytesToText(key), value }) => {
-      bytes += CHANGE_BYTES + key.length + (value?.length ?? 0);
+      bytes += heldBytes(key, value);
       this.#cache.update(text, value);
       return text;
     });

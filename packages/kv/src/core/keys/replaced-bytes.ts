@@ -6,7 +6,7 @@ import { VALUE_BYTES_MAX } from "../command.ts";
 import { dataKey } from "../key-layout.ts";
 import type { PendingState } from "../pending-state.ts";
 
-export const REPLACED_BYTES_MAX: number = 64 * 1024 * 1024;
+const REPLACED_BYTES_MAX: number = 64 * 1024 * 1024;
 
 /** Returns why one command can't change all these keys, or undefined if it can. */
 export function objectionToReplacing(

@@ -178,9 +178,9 @@ class TransactRun {
   }
 
   #current(key: Uint8Array, needsValue: boolean): KeyRecord | undefined {
-    const bytes = this.#now.get(dataKey(key));
-    if (bytes === undefined) return undefined;
-    const stored = decodeStoredRecord(bytes);
+    const [found] = selectKeys(this.#now, { key });
+    const stored = found?.stored;
+    if (stored === undefined) return undefined;
     return needsValue ? completeRecord(this.#now, key, stored) : withoutValue(stored);
   }
 

@@ -1,0 +1,13 @@
+import assert from "node:assert/strict";
+import { applyEnvelope } from "../src/core/apply.ts";
+import type { Command } from "../src/core/command.ts";
+import type { PendingState } from "../src/core/pending-state.ts";
+import type { CommandResult } from "../src/core/result.ts";
+import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
+
+/** Applies a command without a session, as its own entry. */
+export function apply(state: PendingState, command: Command): CommandResult {
+  const outcome = applyEnvelope(state, encodeEnvelope({ command, session: undefined }));
+  assert.ok(outcome.kind === "applied", outcome.kind);
+  return outcome.result;
+}
