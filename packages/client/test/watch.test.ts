@@ -127,6 +127,15 @@ test("a watch fails if it can't begin, but then outlasts any outage until it is 
   assert.deepEqual(seen, [["end"], ["aborted"], ["unavailable"]]);
 });
 
+test("a watch that can't begin says what has failed, even if its last attempts met silence", async (t) => {
+  const { client, pass } = scriptedCluster(t, { streams: [["cut"]] });
+  const refused = assert.rejects(client.watch("")[Symbol.asyncIterator]().next(), {
+    message: /broke \(cut\)/,
+  });
+  await pass(20_000);
+  await refused;
+});
+
 test("a mirror watches from the revision of its list, and lists again after a compaction", async (t) => {
   const page = (more: boolean, ...entries: readonly object[]) => ({ more, entries });
   const answers = [

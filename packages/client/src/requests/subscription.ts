@@ -90,6 +90,11 @@ export class Retries {
   #pauses = 0;
   /** How long a node has told this client to hold back. */
   #askedMs = 0;
+  /**
+   * The last failure other than silence, which says less. A browser delays WebSockets by seconds once
+   * many have failed, so the last attempts behind a proxy that refuses them only time out.
+   */
+  #told: CaucusError | undefined;
 
   constructor(loop: RequestLoop, options: RetryOptions) {
     this.#loop = loop;
@@ -109,7 +114,9 @@ export class Retries {
     const error = CaucusError.from(thrown);
     // A proxy may answer with any status for a while.
     const mayPass = isPassing(error) || error.code === "internal";
-    if (!mayPass || (!isPatient && performance.now() > this.#deadlineMs)) throw error;
+    if (!mayPass) throw error;
+    if (error.code !== "timeout") this.#told = error;
+    if (!isPatient && performance.now() > this.#deadlineMs) throw this.#told ?? error;
     if (error.code === "rate_limited") this.#askedMs = (error.retryAfterSeconds ?? 1) * 1_000;
     onInterrupted?.(error);
   }
