@@ -30,26 +30,29 @@ export interface Callee {
 const NOT_TLS = /^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)$/;
 
 /**
- * Returns a client with a connection of its own. With TLS, none outlasts `close` for long, whatever
+ * Returns a client with a connection of its own. None outlasts `close` for long, whatever
  * gRPC does with it: one that stayed would hold up the rotation of a secret.
  */
 export function dial(callee: Callee, { config, security }: DialContext): Client {
   const sockets = new Set<Socket>();
   let isClosed = false;
-  const own = (socket: Socket): Socket => {
+  const own = (socket: Socket): void => {
+    // After a refused connection, gRPC tries once more, even if the client was closed meanwhile.
     if (isClosed) {
+      socket.destroy();
       close();
       throw new Error("the client is closed");
     }
     sockets.add(socket.once("close", () => sockets.delete(socket)));
-    return socket;
   };
-  const chosen =
-    security === undefined
-      ? credentials.createInsecure()
-      : credentialsOf(async (socket) =>
-          secure(own(socket), callee, security, config.handshakeTimeoutMs),
-        );
+  const chosen = credentialsOf(async (socket) => {
+    own(socket);
+    if (security === undefined) return { socket, secure: false };
+    const secured = await secure(socket, callee, security, config.handshakeTimeoutMs);
+    // In mixed mode, a plain connection may have taken the place of the first.
+    if (!secured.secure) own(secured.socket);
+    return secured;
+  });
   const client = new Client(callee.address, chosen, clientOptions(config));
   const closeOnce = client.close.bind(client);
   function close(): void {
