@@ -53,8 +53,12 @@ export interface DiskSpace {
   readonly reading: DiskReading;
   /** Measures again, and adds to the reserve or gives it up. Never rejects. */
   look(): Promise<void>;
-  /** Makes the engine begin to free the room of deleted records. Costly, so only if room is short. */
-  reclaim(): void;
+  /**
+   * Makes the engine begin to free the room of deleted records. Costly, so only if room is short.
+   * `mayReopen`: if too little is left even for that, the storage fails as on a full disk, so that its
+   * owner opens it again.
+   */
+  reclaim(options: { readonly mayReopen: boolean }): void;
 }
 
 /** A member's storage, opened and owned by this process. */

@@ -5,8 +5,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { dataDirectory } from "../src/data-directory.ts";
+import { EMPTY_CONFIGURATION } from "@caucus/raft";
+import { type DataDirectory, dataDirectory } from "../src/data-directory.ts";
 import { loadEngine } from "../src/database/engines.ts";
+import { diskRefusal, openStorage } from "../src/index.ts";
+import { DirectorySpace } from "../src/space/directory-space.ts";
+import { batch, settled } from "./harness.ts";
 
 const BUFFER_BYTES = 256 * 1024;
 const LARGE = 80;
@@ -14,6 +18,11 @@ const LARGE_BYTES = 64 * 1024;
 const SMALL_PER_LARGE = 100;
 
 const keyOf = (kind: string, number: number): Buffer => Buffer.from(`${kind}/${10_000 + number}`);
+
+function tableBytes({ database }: DataDirectory): number {
+  const tables = readdirSync(database).filter((name) => name.endsWith(".sst"));
+  return tables.reduce((sum, name) => sum + statSync(join(database, name)).size, 0);
+}
 
 test("S32: RocksDB frees a few large values among many small ones, and nothing else", async (t) => {
   const directory = dataDirectory(mkdtempSync(join(tmpdir(), "caucus-reclaim-")));
@@ -43,11 +52,54 @@ test("S32: RocksDB frees a few large values among many small ones, and nothing e
 
   await eventually("room", () => {
     reclaim();
-    const tables = readdirSync(directory.database).filter((name) => name.endsWith(".sst"));
-    const sizes = tables.map((name) => statSync(join(directory.database, name)).size);
-    return sizes.reduce((sum, size) => sum + size, 0) < 0.7 * LARGE * LARGE_BYTES;
+    return tableBytes(directory) < 0.7 * LARGE * LARGE_BYTES;
   });
   const rows = database.iterate("state", Buffer.of(0), Buffer.alloc(9, 255), 2 ** 30);
   assert.equal(rows.next(100_000).length, LARGE * SMALL_PER_LARGE + LARGE / 2 + 1);
   rows.close();
+});
+
+test("S32: without the room to free any, RocksDB fails as on a full disk, if it may", () => {
+  const failures = (engine: "rocksdb" | "lmdb", mayReopen: boolean): readonly unknown[] => {
+    const seen: unknown[] = [];
+    new DirectorySpace({
+      ...{ reserveBytes: 0, bufferBytes: Infinity, isUrgent: false },
+      directory: dataDirectory(tmpdir()),
+      database: { engine, reusableBytes: () => 0 },
+      thread: { reclaim: () => assert.fail("there is no room") },
+      writer: { poison: (error) => void seen.push(diskRefusal(error)) },
+    }).reclaim({ mayReopen });
+    return seen;
+  };
+  assert.deepEqual(
+    [failures("rocksdb", true), failures("rocksdb", false), failures("lmdb", true)],
+    [["full"], [], []],
+  );
+});
+
+test("S32: opening RocksDB again frees the state that a snapshot has replaced", async (t) => {
+  const directory = dataDirectory(mkdtempSync(join(tmpdir(), "caucus-reclaim-")));
+  const options = { directory: directory.root, label: 1, reserveBytes: 4 * BUFFER_BYTES };
+  let storage = await openStorage(options);
+  const reopen = async (): Promise<void> => {
+    await storage.close();
+    storage = await openStorage(options);
+  };
+  t.after(async () => {
+    await storage.close();
+    rmSync(directory.root, { recursive: true });
+  });
+  for (let number = 0; number < LARGE; number++) {
+    storage.stateStore.write([{ key: keyOf("value", number), value: randomBytes(LARGE_BYTES) }]);
+  }
+  await reopen();
+  assert.ok(tableBytes(directory) > LARGE * LARGE_BYTES);
+  const generation = storage.stateStore.beginInstall();
+  await settled((done) => generation.seal(done));
+  const meta = { index: 9, term: 1, configuration: EMPTY_CONFIGURATION, configurationIndex: 0 };
+  const install = { meta, generation, discard: () => generation.discard() };
+  const hardState = { term: 1, vote: undefined };
+  await settled((done) => storage.logStore.write(batch({ hardState, install }), done));
+  await reopen();
+  await eventually("room", () => tableBytes(directory) < LARGE_BYTES);
 });

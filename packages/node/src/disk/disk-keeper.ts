@@ -16,6 +16,8 @@ const RECLAIM_PAUSE_MS = 1_000;
 const RECLAIM_PAUSE_MS_MAX = 600_000;
 /** The least pause on a disk that is only low, where clients go on writing. */
 const LOW_RECLAIM_PAUSE_MS = 15_000;
+/** Once the pause has grown to this, in ms, the engine has had three chances to give room back. */
+const OVERDUE_PAUSE_MS = 4_000;
 
 const NO_ORDERS: DiskOrders = { mustFollow: false, neededAfter: 0 };
 
@@ -122,6 +124,7 @@ export class DiskKeeper {
   async #makeRoom(space: DiskSpace): Promise<void> {
     const { clock, raft, signal, sleep, state } = this.#parts;
     let last = { removed: "", atMs: -Infinity, pauseMs: 0 };
+    const sweptAtStart = readCounters(state).history.sweptRevision;
     for (; !signal.aborted; await sleep(RECLAIM_PAUSE_MS)) {
       if (this.#state === "ok") {
         last = { ...last, removed: "" };
@@ -136,7 +139,9 @@ export class DiskKeeper {
       const waitMs = Math.max(isNew ? 0 : last.pauseMs, isFull ? 0 : LOW_RECLAIM_PAUSE_MS);
       if (clock.monotonicMs() < last.atMs + waitMs) continue;
       if (isFull) raft.driver.compact(this.#orders.neededAfter);
-      space.reclaim();
+      const isOverdue = isFull && !isNew && last.pauseMs >= OVERDUE_PAUSE_MS;
+      // Only after a removal since this start, or a node full of live data would start anew for ever.
+      space.reclaim({ mayReopen: isOverdue && history.sweptRevision > sweptAtStart });
       const pauseMs = isNew ? RECLAIM_PAUSE_MS : Math.min(2 * last.pauseMs, RECLAIM_PAUSE_MS_MAX);
       last = { removed, atMs: clock.monotonicMs(), pauseMs };
     }

@@ -29,7 +29,7 @@ export function withinRoom(handler: PeerHandler, space: DiskSpace, clock: Clock)
       finish: (done) => receiver.finish(done),
       abort() {
         receiver.abort();
-        if (isShortOfRoom(space.reading.state)) space.reclaim();
+        if (isShortOfRoom(space.reading.state)) space.reclaim({ mayReopen: false });
       },
       write(chunk, done) {
         leftBytes -= chunk.length;

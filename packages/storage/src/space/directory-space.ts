@@ -1,7 +1,7 @@
 import { access, constants, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { DataDirectory } from "../data-directory.ts";
-import type { DiskReading, DiskSpace } from "../ports.ts";
+import type { DiskReading, DiskSpace, EngineName } from "../ports.ts";
 import { diskRefusal, storageFailure } from "../storage-failure.ts";
 import { type DiskRoom, isShortOfRoom, nextDiskState, RECOVERED_RESERVES } from "./disk-state.ts";
 import { measureFileSystem, type SpacePlan, UNLIMITED } from "./file-system.ts";
@@ -25,7 +25,7 @@ const SCATTERED_RESERVES = 0.5;
 
 export interface DirectorySpaceParts extends SpacePlan {
   readonly directory: DataDirectory;
-  readonly database: { reusableBytes(): number };
+  readonly database: { readonly engine: EngineName; reusableBytes(): number };
   readonly thread: { reclaim(bufferBytes: number): void };
   readonly writer: { poison(error: Error): void };
 }
@@ -92,10 +92,15 @@ export class DirectorySpace implements DiskSpace {
     });
   }
 
-  reclaim(): void {
-    const { bufferBytes, thread } = this.#parts;
-    // The engine needs room before it gives any back.
-    if (!this.#isClosed && this.reading.free.bytes > bufferBytes) thread.reclaim(bufferBytes);
+  /** S32: RocksDB needs room before it gives any back, except when it is opened, which flushes it. */
+  reclaim({ mayReopen }: { readonly mayReopen: boolean }): void {
+    const { bufferBytes, database, thread, writer } = this.#parts;
+    if (this.#isClosed) return;
+    if (this.reading.free.bytes > bufferBytes) thread.reclaim(bufferBytes);
+    else if (mayReopen && database.engine === "rocksdb") {
+      const message = "the database must be opened again to free the room of deleted data";
+      writer.poison(storageFailure(message, Object.assign(new Error(message), { code: "ENOSPC" })));
+    }
   }
 
   /** Resolves once the directory is left alone, because another process may own it soon. */
