@@ -65,6 +65,18 @@ describe("DatabaseWriter", () => {
     );
   });
 
+  it("hands over a synced write ahead of many changes of the state", async () => {
+    const { posted, append } = newWriter();
+    const change = { key: Uint8Array.of(1), value: undefined };
+    append("a", SYNCED);
+    append("b", { ...STATE, changes: new Array(256).fill(change) });
+    await turn();
+    assert.deepEqual(
+      (posted as GroupWriteRequest[]).map(({ last, synced }) => `${last} ${synced}`),
+      ["1 true", "2 false"],
+    );
+  });
+
   it("S2: reports in order, unsynced writes as durable only with a synced one behind them", async () => {
     const { writer, calls, append } = newWriter();
     append("a", STATE);
