@@ -123,6 +123,8 @@ export { LEASE_KEYS_MAX, LEASES_MAX } from "./core/leases/execute-leases.ts";
 export type {
   CheckpointLeases,
   EndLease,
+  ExpireLeases,
+  GrantedLease,
   GrantLease,
   LeaseCheckpoint,
   LeasedPut,

@@ -37,7 +37,7 @@ import {
   anySessionTag,
 } from "./arbitraries.ts";
 import { anyAuthCommand, anyPrincipal } from "./auth-arbitraries.ts";
-import { anyLeaseCommand } from "./lease-arbitraries.ts";
+import { anyExpiry, anyLeaseCommand } from "./lease-arbitraries.ts";
 import { anyTransact, anyTransactResult } from "./transact-arbitraries.ts";
 
 const [lock, lease, value] = [fc.uint8Array(), fc.bigInt(1n, 2n ** 64n - 1n), fc.uint8Array()];
@@ -60,6 +60,7 @@ const anyOfAll = fc.oneof(
   anyRetention,
   anyBackupStatus,
   anyLeaseCommand,
+  anyExpiry,
   anyTransact,
 );
 
@@ -236,13 +237,13 @@ test("K3: a newer format is refused with the number found and the newest known",
   const { principal: _, ...versioned } = DECODERS;
   for (const [name, decode] of Object.entries(versioned)) {
     assert.throws(
-      () => decode(Uint8Array.of(9, 0, 0)),
+      () => decode(Uint8Array.of(99, 0, 0)),
       (error: unknown) => {
         const newest =
-          { command: 8, envelope: 2, counters: 7, record: 2, session: 3, lease: 3 }[name] ?? 1;
+          { command: 9, envelope: 2, counters: 8, record: 2, session: 3, lease: 3 }[name] ?? 1;
         assert.ok(error instanceof NewerFormatError && error instanceof DecodeError, name);
-        assert.match(error.message, new RegExp(`format version 9, but .* up to ${newest}$`));
-        assert.deepEqual([error.found, error.newest], [9, newest]);
+        assert.match(error.message, new RegExp(`format version 99, but .* up to ${newest}$`));
+        assert.deepEqual([error.found, error.newest], [99, newest]);
         return true;
       },
     );

@@ -1,6 +1,6 @@
 /** Generators of random commands on leases, which exist since state level 3. */
 import fc from "fast-check";
-import type { LeaseCommand } from "../src/core/leases/lease-command.ts";
+import type { ExpireLeases, LeaseCommand } from "../src/core/leases/lease-command.ts";
 import { anyKey, anyValue, record } from "./arbitraries.ts";
 import { anyKeyCondition } from "./transact-arbitraries.ts";
 
@@ -34,3 +34,13 @@ export const anyLeaseCommand: fc.Arbitrary<LeaseCommand> = fc.oneof(
     conditions: fc.array(anyKeyCondition, { maxLength: 2 }),
   }),
 );
+
+/** Since state level 8. Unlike all other commands, it may make several revisions. */
+export const anyExpiry: fc.Arbitrary<ExpireLeases> = record({
+  kind: fc.constant("expire-leases" as const),
+  leases: fc.array(record({ lease: fewLeases, grant: fc.integer({ min: 1, max: 5 }) }), {
+    minLength: 1,
+    maxLength: 30,
+    size: "max",
+  }),
+});

@@ -46,7 +46,7 @@ function nested(operation: KeyOperation): Transact {
 }
 
 test("K81: no part of a command gets around its rights, and nothing of a refused one is applied", () => {
-  const secured = new SecuredState();
+  const secured = new SecuredState(8);
   const w = secured.user("w", grant("a/", "write"));
   const onB = [{ keys: { key: b }, field: "version", comparison: "equal", operand: 0 }] as const;
   const old = {
@@ -81,6 +81,10 @@ test("K81: no part of a command gets around its rights, and nothing of a refused
     [{ kind: "fenced", lock, token: 2, command: put("a/x") }, 'read the keys that begin with "a/"'],
     [ACQUIRE, 'lock the keys that begin with "a/"'],
     [{ ...REVOKE, expiredGrant: 1 }, "do this: it takes the cluster's secret"],
+    [
+      { kind: "expire-leases", leases: [{ lease: 7n, grant: 1 }] },
+      "do this: it takes the cluster's secret",
+    ],
   ];
   const before = secured.state.changes();
   for (const [command, what] of attacks) {

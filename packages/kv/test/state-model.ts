@@ -141,7 +141,10 @@ export class StateModel {
     }
   }
 
-  #applyToLeases(command: LeaseCommand, at: number): CommandResult {
+  #applyToLeases(
+    command: Exclude<LeaseCommand, { kind: "expire-leases" }>,
+    at: number,
+  ): CommandResult {
     switch (command.kind) {
       case "grant-lease":
         return this.#grant(command);

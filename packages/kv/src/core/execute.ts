@@ -40,6 +40,7 @@ export function execute(state: PendingState, counters: StateCounters, command: C
       return executeKeyCommand(state, counters, command);
     case "grant-lease":
     case "end-lease":
+    case "expire-leases":
     case "checkpoint-leases":
       return executeLeaseCommand(state, counters, command);
     case "leased-put":

@@ -30,6 +30,7 @@ export function needsRoom(command: Command | KeyOperation): boolean {
     case "compact":
     case "sweep-history":
     case "end-lease":
+    case "expire-leases":
     case "withdraw-claim":
     case "release-lock":
     case "close-session":

@@ -24,8 +24,8 @@ export class PendingState implements StateReader {
   /** The keys in order, without those in `#unordered`. Only scans need the order. */
   #ordered: string[] = [];
   #unordered: string[] = [];
-  /** What the reader has for the keys of the last `prefetch`. */
-  #prefetched: ReadonlyMap<string, Uint8Array | undefined> | undefined;
+  /** What the reader has for the keys of every `prefetch`. */
+  #prefetched: Map<string, Uint8Array | undefined> | undefined;
   /**
    * Nearly every command reads and changes the counters, so they are encoded only when somebody
    * needs their bytes.
@@ -86,7 +86,8 @@ export class PendingState implements StateReader {
     if (this.#base.getMany === undefined) return;
     const texts = keys.map(latin1);
     const values = this.#base.getMany(keys, texts);
-    this.#prefetched = new Map(texts.map((text, place) => [text, values[place]]));
+    this.#prefetched ??= new Map();
+    for (const [place, text] of texts.entries()) this.#prefetched.set(text, values[place]);
   }
 
   scan(range: StateRange): readonly StateRecord[] {

@@ -77,6 +77,7 @@ export function validateCommand(
       return undefined;
     case "grant-lease":
     case "end-lease":
+    case "expire-leases":
     case "checkpoint-leases":
       return leaseProblem(command);
     case "leased-put":
@@ -112,6 +113,7 @@ const UNTAGGED: ReadonlySet<Command["kind"]> = new Set([
   "report-state-level",
   "raise-state-level",
   "sweep-history",
+  "expire-leases",
   "checkpoint-leases",
 ]);
 

@@ -146,6 +146,8 @@ function formatOf(command: Command): number {
       return Math.max(5, formatOf(command.command));
     case "set-backup-status":
       return 7;
+    case "expire-leases":
+      return 9;
     default:
       if (isAuthCommand(command)) return 6;
       return isLockCommand(command) ? 5 : 1;
@@ -196,6 +198,7 @@ function writeCommand(writer: ByteWriter, command: Command): void {
       return;
     case "grant-lease":
     case "end-lease":
+    case "expire-leases":
     case "checkpoint-leases":
     case "leased-put":
       writeLeaseCommand(writer, command);

@@ -4,6 +4,8 @@ import { NAME_BYTES_MAX } from "../core/auth/principal.ts";
 import { OLD_KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../core/command.ts";
 import {
   CHECKPOINT_LEASES_MAX,
+  EXPIRED_LEASES_MAX,
+  type GrantedLease,
   type LeaseCheckpoint,
   type LeaseCommand,
   type LeasedPut,
@@ -28,6 +30,8 @@ const CHECKPOINT_LEASES = 18;
 const LEASED_PUT = 19;
 /** Since command format 5. */
 const LEASED_PUT_IF = 28;
+/** Since command format 9. */
+const EXPIRE_LEASES = 35;
 
 export function encodeLease(record: LeaseRecord): Uint8Array {
   const writer = new ByteWriter();
@@ -82,6 +86,14 @@ export function writeLeaseCommand(writer: ByteWriter, command: LeaseCommand): vo
       writer.u64BigInt(command.lease);
       writeOptional(writer, command.expiredGrant);
       return;
+    case "expire-leases":
+      writer.u8(EXPIRE_LEASES);
+      writer.varint(command.leases.length);
+      for (const { grant, lease } of command.leases) {
+        writer.u64BigInt(lease);
+        writer.varint(grant);
+      }
+      return;
     case "checkpoint-leases":
       writer.u8(CHECKPOINT_LEASES);
       writer.varint(command.leases.length);
@@ -111,6 +123,8 @@ export function readLeaseCommand(reader: ByteReader, number: number): LeaseComma
       return { kind: "grant-lease", lease: reader.u64BigInt(), ttlMs: reader.varint() };
     case END_LEASE:
       return { kind: "end-lease", lease: reader.u64BigInt(), expiredGrant: readOptional(reader) };
+    case EXPIRE_LEASES:
+      return { kind: "expire-leases", leases: readExpired(reader) };
     case CHECKPOINT_LEASES:
       return { kind: "checkpoint-leases", leases: readCheckpoints(reader) };
     case LEASED_PUT:
@@ -135,18 +149,23 @@ function readSomeConditions(reader: ByteReader): LeasedPut["conditions"] {
   return conditions;
 }
 
+function readExpired(reader: ByteReader): readonly GrantedLease[] {
+  return Array.from({ length: readCount(reader, 9, EXPIRED_LEASES_MAX) }, () => ({
+    lease: reader.u64BigInt(),
+    grant: reader.varint(),
+  }));
+}
+
 function readCheckpoints(reader: ByteReader): readonly LeaseCheckpoint[] {
-  const count = reader.count(10);
-  if (count > CHECKPOINT_LEASES_MAX) {
-    throw new DecodeError(`there must be at most ${CHECKPOINT_LEASES_MAX} leases, not ${count}`);
-  }
-  const leases: LeaseCheckpoint[] = [];
-  for (let place = 0; place < count; place++) {
-    leases.push({
-      lease: reader.u64BigInt(),
-      grant: reader.varint(),
-      remainingMs: reader.varint(),
-    });
-  }
-  return leases;
+  return Array.from({ length: readCount(reader, 10, CHECKPOINT_LEASES_MAX) }, () => ({
+    lease: reader.u64BigInt(),
+    grant: reader.varint(),
+    remainingMs: reader.varint(),
+  }));
+}
+
+function readCount(reader: ByteReader, leaseBytesMin: number, max: number): number {
+  const count = reader.count(leaseBytesMin);
+  if (count > max) throw new DecodeError(`there must be at most ${max} leases, not ${count}`);
+  return count;
 }

@@ -97,7 +97,7 @@ class World {
       if (clockMs < lookAtMs) continue;
       lookAtMs = clockMs + LOOK_EVERY_MS;
       for (const { remainingMs } of clock.look(clockMs, 10)) this.#propose({ remainingMs });
-      if (clock.nextEnd() !== undefined) this.#proposeEnd();
+      if (clock.nextEnds(1).length > 0) this.#proposeEnd();
     }
     if (isLogKept) for (const { apply } of this.#log) apply();
     this.#log = [];

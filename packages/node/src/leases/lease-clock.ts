@@ -7,7 +7,7 @@
  * N80: a lease that was renewed within its time does not end, whoever leads.
  * N81: one that nobody renews ends, however often the leader changes.
  */
-import type { LeaseCheckpoint, LeaseRecord } from "@caucus/kv";
+import type { GrantedLease, LeaseCheckpoint, LeaseRecord } from "@caucus/kv";
 
 /**
  * An inherited lease gets its first checkpoint at this age of the reign. The next ones follow at
@@ -35,6 +35,8 @@ interface TimedLease {
   isShortened: boolean;
   /** Whether the log may hold the end of the lease. */
   isEnding: boolean;
+  /** Whether the outcome of a proposed end has remained unknown. No later refusal changes that. */
+  isInDoubt: boolean;
 }
 
 /**
@@ -42,9 +44,6 @@ interface TimedLease {
  * full time to the lease. `ending`: too late, unless the end turns out not to be in the log.
  */
 export type Renewal = "renewed" | "shortened" | "ending" | "unknown";
-
-/** Names one lease, even if its id is granted again. */
-export type GrantedLease = Pick<LeaseCheckpoint, "lease" | "grant">;
 
 export class LeaseClock {
   readonly #leases: Map<bigint, TimedLease> = new Map();
@@ -72,6 +71,7 @@ export class LeaseClock {
       inherited: isInherited ? { sinceMs: nowMs, checkpointMs } : undefined,
       isShortened: remainingMs < ttlMs,
       isEnding: false,
+      isInDoubt: false,
     });
   }
 
@@ -128,23 +128,26 @@ export class LeaseClock {
     return checkpoints;
   }
 
-  /** Returns the next lease to end. From now on, the log may hold its end. */
-  nextEnd(): GrantedLease | undefined {
+  /** Returns the next leases to end, at most `limit`. From now on, the log may hold their ends. */
+  nextEnds(limit: number): readonly GrantedLease[] {
+    const ending: GrantedLease[] = [];
     for (const lease of this.#due) {
+      if (ending.length === limit) break;
       this.#due.delete(lease);
       const timed = this.#leases.get(lease);
       if (timed === undefined) continue;
       timed.isEnding = true;
-      return { lease, grant: timed.grant };
+      ending.push({ lease, grant: timed.grant });
     }
-    return undefined;
+    return ending;
   }
 
   /** Call when the proposed end of a lease was not applied. `isInLog`: it may still be applied. */
   notEnded({ grant, lease }: GrantedLease, isInLog: boolean): void {
     const timed = this.#leases.get(lease);
     if (timed?.grant !== grant) return;
-    timed.isEnding = isInLog;
+    timed.isInDoubt ||= isInLog;
+    timed.isEnding = timed.isInDoubt;
     // Proposing it again does no harm: whichever entry comes first ends the lease.
     this.#due.add(lease);
   }

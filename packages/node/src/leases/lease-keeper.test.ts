@@ -12,7 +12,6 @@ import { openMemoryStorage } from "@caucus/storage";
 import { KvStateMachine } from "../kv-state-machine.ts";
 import { LeaseKeeper } from "./lease-keeper.ts";
 
-const LEVEL = { level: 3, members: ["a"] };
 const TTL_MS = 10_000;
 const FIRST = 2n ** 40n + 1n;
 
@@ -35,15 +34,15 @@ class Harness {
     propose: (data, _deadlineMs, done) => void this.proposed.push({ data, done }),
     read: (_deadlineMs, done) => void this.reads.push(done),
   });
-  readonly #machine = new KvStateMachine(this.state, 3, undefined, (changes) =>
+  readonly #machine = new KvStateMachine(this.state, undefined, undefined, (changes) =>
     this.keeper.written(changes),
   );
   proposed: Proposed[] = [];
   reads: ((outcome: ReadOutcome) => void)[] = [];
 
-  constructor(leases: number) {
-    this.apply({ kind: "report-state-level", ...LEVEL });
-    this.apply({ kind: "raise-state-level", ...LEVEL });
+  constructor(leases: number, level = 8) {
+    this.apply({ kind: "report-state-level", level, members: ["a"] });
+    this.apply({ kind: "raise-state-level", level, members: ["a"] });
     this.keeper.tick();
     for (let count = 0; count < leases; count++) {
       this.apply({ kind: "grant-lease", lease: 0n, ttlMs: TTL_MS });
@@ -146,18 +145,49 @@ test("N81 N83: a new leader records what it has counted, and a renewal takes it 
 });
 
 test("N84: leases end in bounded groups, and nobody revives one whose end may be in the log", async () => {
-  const leader = new Harness(160);
+  for (const level of [7, 8]) {
+    const leader = new Harness(200, level);
+    await leader.pass(TTL_MS + 500);
+    const late = leader.keeper.renew([FIRST, FIRST + 199n], 20_000);
+    await leader.confirm();
+    const [entries, left] = [[] as number[], [] as number[]];
+    while (leader.proposed.length > 0) {
+      entries.push(await leader.commit());
+      left.push(listLeases(leader.state, 0n, 200).length);
+    }
+    assert.deepEqual(entries, level === 7 ? [96, 96, 7] : [1, 1, 1]);
+    assert.deepEqual(left, [104, 8, 1]);
+    assert.deepEqual(await late, [0, TTL_MS], "the last lease was renewed in time");
+    assert.ok(readLease(leader.state, FIRST + 199n));
+  }
+});
+
+test("N84: the leases that a group has not reached are proposed again", async () => {
+  const leader = new Harness(2);
+  const put = { kind: "leased-put", lease: FIRST, ttlMs: undefined, conditions: [] } as const;
+  for (let count = 0; count < 1_000; count++) {
+    const key = Uint8Array.of(count >> 8, count & 255);
+    leader.apply({ ...put, key, value: key });
+  }
   await leader.pass(TTL_MS + 500);
-  assert.equal(leader.proposed.length, 64);
-  const late = leader.keeper.renew([FIRST, FIRST + 159n], 20_000);
+  await leader.commit();
+  assert.equal(listLeases(leader.state, 0n, 2).length, 1);
+  await leader.commit();
+  assert.equal(listLeases(leader.state, 0n, 2).length, 0);
+});
+
+test("N80: a lease whose end may be in the log is not renewed, even if the next attempt is refused", async () => {
+  const leader = new Harness(1);
+  await leader.pass(TTL_MS + 500);
+  leader.proposed.pop()?.done({ kind: "unknown", why: "not-committed" });
+  await settled();
+  await leader.pass(100);
+  assert.equal(leader.proposed.length, 1);
+  leader.proposed.pop()?.done({ kind: "overloaded", limit: "full" });
+  await settled();
+  const doubtful = assert.rejects(leader.keeper.renew([FIRST], 40_000), { code: "timeout" });
   await leader.confirm();
-  const groups = [await leader.commit(), await leader.commit(), await leader.commit()];
-  assert.deepEqual(groups, [64, 64, 31], "the last lease was renewed in time");
-  assert.deepEqual(await late, [0, TTL_MS]);
-  assert.deepEqual(
-    listLeases(leader.state, 0n, 10).map(({ lease }) => lease),
-    [FIRST + 159n],
-  );
+  await doubtful;
 });
 
 test("N84: an end that was not appended does not count, and is proposed again", async () => {

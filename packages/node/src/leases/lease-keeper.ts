@@ -11,6 +11,7 @@ import {
   type CommandResult,
   changeOfLease,
   encodeCommand,
+  type GrantedLease,
   type LeaderStamps,
   type LeaseCheckpoint,
   listLeases,
@@ -25,7 +26,7 @@ import type { ProposalOutcome, RaftView, ReadOutcome, Term } from "@caucus/raft"
 import { readConfirmed } from "../read-path.ts";
 import { replyError } from "../refusals.ts";
 import { replyOfProposal } from "../write-reply.ts";
-import { type GrantedLease, LAST_CALL_MS, LeaseClock } from "./lease-clock.ts";
+import { LAST_CALL_MS, LeaseClock } from "./lease-clock.ts";
 
 /** Looking at all leases takes 1 to 2 ms per 100,000 of them. */
 const LOOK_EVERY_MS = 50;
@@ -34,7 +35,7 @@ const LATE_TICK_MS = 50;
 /** Number of leases that a new leader reads at each tick. */
 const LOADED_MAX = 2_000;
 /** N84: maximum number of ends in the log at a time, so that they don't delay the writes of clients. */
-const ENDING_MAX = 64;
+const ENDING_MAX = 96;
 const PROPOSAL_TIMEOUT_MS = 5_000;
 
 type Outcome = ProposalOutcome<CommandResult>;
@@ -63,11 +64,16 @@ interface Reign {
   readonly clock: LeaseClock;
   /** The last lease that was read from the state; undefined once all have been. */
   loaded: bigint | undefined;
-  /** The proposed ends whose outcome is not known yet. */
-  readonly ends: Map<bigint, Promise<void>>;
+  /** The group of leases whose ends are proposed, until their outcome is known. */
+  ending: Ending | undefined;
   /** The next entry that returns their full time to leases. */
   restoring: Restoring | undefined;
   isCheckpointing: boolean;
+}
+
+interface Ending {
+  readonly leases: readonly GrantedLease[];
+  readonly settled: Promise<void>;
 }
 
 interface Restoring {
@@ -97,7 +103,8 @@ export class LeaseKeeper {
     this.#tickedMs = tickMs;
     if (reign.loaded !== undefined) this.#load(reign, reign.loaded);
     if (nowMs < this.#lookAtMs) return;
-    this.#lookAtMs = nowMs + LOOK_EVERY_MS;
+    // Counted from the start of the reign, like the lives of all inherited leases.
+    this.#lookAtMs = nowMs + LOOK_EVERY_MS - ((nowMs - reign.sinceMs) % LOOK_EVERY_MS);
     const limit = reign.isCheckpointing ? 0 : CHECKPOINT_LEASES_MAX;
     const checkpoints = reign.clock.look(nowMs, limit, tickMs - this.#lateMs >= LAST_CALL_MS);
     if (checkpoints.length > 0) void this.#checkpoint(reign, checkpoints);
@@ -186,9 +193,11 @@ export class LeaseKeeper {
           await this.#restore(reign, { ...record, lease });
           break;
         case "ending": {
-          const end = reign.ends.get(lease);
-          if (end === undefined) throw new CaucusError("timeout", `lease ${lease} may have ended`);
-          await end;
+          const { ending } = reign;
+          if (!ending?.leases.some((each) => each.lease === lease)) {
+            throw new CaucusError("timeout", `lease ${lease} may have ended`);
+          }
+          await ending.settled;
           break;
         }
         case "unknown":
@@ -228,21 +237,39 @@ export class LeaseKeeper {
     reign.isCheckpointing = false;
   }
 
-  /** Ends as many of the leases that are due as may be under way. */
+  /** Ends the next group of leases that are due, unless one is under way. */
   #end(reign: Reign): void {
-    while (reign.ends.size < ENDING_MAX) {
-      const lease = reign.clock.nextEnd();
-      if (lease === undefined) return;
-      reign.ends.set(lease.lease, this.#endOne(reign, lease));
-    }
+    if (reign.ending !== undefined) return;
+    const leases = reign.clock.nextEnds(ENDING_MAX);
+    if (leases.length > 0) reign.ending = { leases, settled: this.#endGroup(reign, leases) };
   }
 
-  async #endOne(reign: Reign, lease: GrantedLease): Promise<void> {
+  async #endGroup(reign: Reign, leases: readonly GrantedLease[]): Promise<void> {
+    const outcomes = await Promise.all(
+      readCounters(this.#parts.state).level >= 8
+        ? [this.#endTogether(reign, leases)]
+        : leases.map((lease) => this.#endOne(reign, lease)),
+    );
+    reign.ending = undefined;
+    // After a failure, the next look tries again.
+    const hasFailed = outcomes.some(({ kind }) => kind !== "applied");
+    if (!hasFailed && this.#current() === reign) this.#end(reign);
+  }
+
+  async #endTogether(reign: Reign, leases: readonly GrantedLease[]): Promise<Outcome> {
+    const outcome = await this.#propose({ kind: "expire-leases", leases });
+    // K114: the command stops early if the leases have many keys.
+    const result = outcome.kind === "applied" ? outcome.result : undefined;
+    const left = leases.slice(result?.kind === "done" ? result.count : 0);
+    for (const lease of left) reign.clock.notEnded(lease, outcome.kind === "unknown");
+    return outcome;
+  }
+
+  async #endOne(reign: Reign, lease: GrantedLease): Promise<Outcome> {
     const command = { kind: "end-lease", lease: lease.lease, expiredGrant: lease.grant } as const;
     const outcome = await this.#propose(command);
-    reign.ends.delete(lease.lease);
     if (outcome.kind !== "applied") reign.clock.notEnded(lease, outcome.kind === "unknown");
-    else if (this.#current() === reign) this.#end(reign);
+    return outcome;
   }
 
   /**
@@ -259,7 +286,7 @@ export class LeaseKeeper {
 
 function newReign(term: Term, sinceMs: number, lastGrant: number): Reign {
   return {
-    ...{ term, sinceMs, clock: new LeaseClock(lastGrant), loaded: 0n, ends: new Map() },
+    ...{ term, sinceMs, clock: new LeaseClock(lastGrant), loaded: 0n, ending: undefined },
     ...{ restoring: undefined, isCheckpointing: false },
   };
 }

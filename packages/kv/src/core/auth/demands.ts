@@ -88,6 +88,7 @@ function ofCommand(command: Command): Demand[] {
     case "set-retention":
     case "compact":
       return [toHave("cluster:operate")];
+    case "expire-leases":
     case "checkpoint-leases":
     case "set-backup-status":
     case "sweep-history":

@@ -12,12 +12,14 @@ import { KeyChanges } from "../keys/key-changes.ts";
 import type { PendingState } from "../pending-state.ts";
 import type { RefusedResult } from "../result.ts";
 import { changeCounters, type StateCounters } from "../state-records.ts";
-import type {
-  CheckpointLeases,
-  EndLease,
-  GrantLease,
-  LeaseCommand,
-  LeasedPut,
+import {
+  type CheckpointLeases,
+  type EndLease,
+  EXPIRED_KEYS_MAX,
+  type ExpireLeases,
+  type GrantLease,
+  type LeaseCommand,
+  type LeasedPut,
 } from "./lease-command.ts";
 import { listLeaseKeys, readLease, writeLease } from "./lease-records.ts";
 
@@ -45,6 +47,8 @@ export function executeLeaseCommand(
     }
     case "end-lease":
       return endLease(state, counters, command);
+    case "expire-leases":
+      return expireLeases(state, counters, command);
     case "checkpoint-leases":
       return done(counters, checkpoint(state, command));
     case "leased-put":
@@ -57,12 +61,12 @@ export function executeLeaseCommand(
 /** Why a command can't have its lease. */
 type Objection = Pick<RefusedResult, "reason" | "message">;
 
-interface GrantedLease {
+interface NewLease {
   readonly lease: bigint;
   readonly counters: StateCounters;
 }
 
-function answer({ counters, lease }: GrantedLease): Executed {
+function answer({ counters, lease }: NewLease): Executed {
   return { result: { kind: "lease", revision: counters.revision, lease }, counters };
 }
 
@@ -71,7 +75,7 @@ function grantLease(
   state: PendingState,
   counters: StateCounters,
   { lease: wanted, ttlMs }: Pick<GrantLease, "lease" | "ttlMs">,
-): GrantedLease | Objection {
+): NewLease | Objection {
   const { count, lastGrant } = counters.leases;
   if (count >= LEASES_MAX) {
     const message = `${count} leases exist, allowed are ${LEASES_MAX}`;
@@ -108,7 +112,7 @@ function chosenId(grant: number): bigint {
 function endLease(
   state: PendingState,
   counters: StateCounters,
-  { expiredGrant, lease }: EndLease,
+  { expiredGrant, lease }: Omit<EndLease, "kind">,
 ): Executed {
   const record = readLease(state, lease);
   // K53: the number of the grant tells two leases with the same id apart.
@@ -131,6 +135,29 @@ function endLease(
   const after = changes.finish();
   const leases = { count: after.leases.count - 1, lastGrant: after.leases.lastGrant };
   return done(changeCounters(after, { leases }), keys.length);
+}
+
+/** K114. The records of all leases are read together, and so are the keys that they name. */
+function expireLeases(
+  state: PendingState,
+  before: StateCounters,
+  { leases }: ExpireLeases,
+): Executed {
+  state.prefetch(leases.map(({ lease }) => leaseKey(lease)));
+  state.prefetch(
+    leases.flatMap(({ lease }) => readLease(state, lease)?.onlyKey ?? []).map(dataKey),
+  );
+  let counters = before;
+  let count = 0;
+  let keys = 0;
+  for (const { grant, lease } of leases) {
+    const ended = endLease(state, counters, { lease, expiredGrant: grant });
+    counters = ended.counters;
+    count++;
+    if (ended.result.kind === "done") keys += ended.result.count;
+    if (keys >= EXPIRED_KEYS_MAX) break;
+  }
+  return done(counters, count);
 }
 
 /** Returns the number of leases whose remaining time it has changed. */

@@ -17,6 +17,9 @@ export const LEASE_TTL_MAX_MS = 9_000_000_000_000;
 export const ONLY_KEY_BYTES_MAX = 256;
 /** Maximum number of leases in one checkpoint. */
 export const CHECKPOINT_LEASES_MAX = 1_000;
+/** Maximum number of leases in one {@link ExpireLeases}, and the number of keys at which it stops. */
+export const EXPIRED_LEASES_MAX = 1_000;
+export const EXPIRED_KEYS_MAX = 1_000;
 
 /** Grants a lease. Refused if there is one with the same id. */
 export interface GrantLease {
@@ -38,6 +41,24 @@ export interface EndLease {
 }
 
 /**
+ * Since state level 8: does what an {@link EndLease} for each of the expired leases would do, so it
+ * makes several revisions. It stops after the lease with which it has deleted EXPIRED_KEYS_MAX keys.
+ * The result counts the leases that it has dealt with, including those that had already ended.
+ */
+export interface ExpireLeases {
+  readonly kind: "expire-leases";
+  /** 1 to EXPIRED_LEASES_MAX. */
+  readonly leases: readonly GrantedLease[];
+}
+
+/** Names one lease, even if its id is granted again. */
+export interface GrantedLease {
+  readonly lease: bigint;
+  /** The `grant` of the lease. */
+  readonly grant: number;
+}
+
+/**
  * Records how much time leases have left, for the next leader. Leases that have ended or been
  * granted again are skipped.
  */
@@ -47,10 +68,7 @@ export interface CheckpointLeases {
   readonly leases: readonly LeaseCheckpoint[];
 }
 
-export interface LeaseCheckpoint {
-  readonly lease: bigint;
-  /** The `grant` of the lease. */
-  readonly grant: number;
+export interface LeaseCheckpoint extends GrantedLease {
   readonly remainingMs: number;
 }
 
@@ -70,4 +88,4 @@ export interface LeasedPut {
   readonly conditions: readonly KeyCondition[];
 }
 
-export type LeaseCommand = GrantLease | EndLease | CheckpointLeases | LeasedPut;
+export type LeaseCommand = GrantLease | EndLease | ExpireLeases | CheckpointLeases | LeasedPut;

@@ -1,5 +1,6 @@
 import {
   CHECKPOINT_LEASES_MAX,
+  EXPIRED_LEASES_MAX,
   LEASE_ID_MAX,
   LEASE_TTL_MAX_MS,
   LEASE_TTL_MIN_MS,
@@ -17,12 +18,17 @@ export function leaseProblem(command: LeaseCommand): string | undefined {
       return command.ttlMs === undefined
         ? idProblem(command.lease, 1n)
         : (idProblem(command.lease, 0n) ?? ttlProblem(command.ttlMs));
-    case "checkpoint-leases": {
-      const { length } = command.leases;
-      if (length >= 1 && length <= CHECKPOINT_LEASES_MAX) return undefined;
-      return `leases must have 1 to ${CHECKPOINT_LEASES_MAX} items, not ${length}`;
-    }
+    case "expire-leases":
+      return countProblem(command.leases.length, EXPIRED_LEASES_MAX);
+    case "checkpoint-leases":
+      return countProblem(command.leases.length, CHECKPOINT_LEASES_MAX);
   }
+}
+
+function countProblem(count: number, max: number): string | undefined {
+  return count >= 1 && count <= max
+    ? undefined
+    : `leases must have 1 to ${max} items, not ${count}`;
 }
 
 export function idProblem(lease: bigint, min: bigint): string | undefined {
