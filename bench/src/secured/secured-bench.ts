@@ -8,12 +8,10 @@ import { createToken, parseToken } from "@caucus/security";
 import { requestHttps } from "@caucus/security/testing";
 import { type HttpTarget, runHttpLoad } from "../http-load.ts";
 import { medianOf } from "../median.ts";
-import { startBare } from "../product/bare-system.ts";
 import { CAUCUS_REQUESTS, startCaucus, startSecuredCaucus } from "../product/caucus-system.ts";
 import { compareSystems, startEtcdIfInstalled } from "../product/product-bench.ts";
 import { readProductOptions } from "../product/product-options.ts";
-import { measureCase, type RoundsOptions, warmUp } from "../product/rounds.ts";
-import { tableHead, tableLines } from "../product/table.ts";
+import { measureReadCosts } from "./read-costs.ts";
 
 const FLOOD_ROUNDS = 7;
 const CALLS = 100_000;
@@ -25,26 +23,9 @@ export async function benchSecured(args: readonly string[]): Promise<void> {
     await startCaucus("plain"),
     ...(await startEtcdIfInstalled()),
   ]);
-  await measureBare(options.rounds);
+  await measureReadCosts(options.rounds);
   await measureChecks();
   await measureFlood();
-}
-
-/** What TLS alone costs. */
-async function measureBare(rounds: RoundsOptions): Promise<void> {
-  const systems = [
-    await startBare("bare Fastify, TLS", true),
-    await startBare("bare Fastify", false),
-  ];
-  const reads = {
-    operation: "local read",
-    connections: 64,
-    at: "all nodes",
-    valueBytes: 100,
-  } as const;
-  for (const system of systems) await warmUp(system, "local read");
-  console.log(`\n${tableHead()}\n${tableLines(await measureCase(systems, reads, rounds))}`);
-  for (const system of systems) await system.stop();
 }
 
 async function measureChecks(): Promise<void> {
