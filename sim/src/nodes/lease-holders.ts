@@ -15,6 +15,8 @@ const TIMEOUT_MS = 1_000;
 const RENEWAL_SHARES = [0.2, 0.5, 0.9];
 /** Chance after each renewal that the holder gives up its lease. */
 const GIVE_UP_RATE = 0.05;
+/** K114: so many leases are then granted at once and never renewed, so that they expire together. */
+const ABANDONED = 2;
 
 export class LeaseHolders {
   readonly #world: NodesCluster;
@@ -57,16 +59,29 @@ export class LeaseHolders {
   }
 
   async #grant(process: NodeProcess, cluster: ClusterId): Promise<void> {
-    const id = BigInt(this.#leases.length + 1);
-    const held = new HeldLease(this.#world, cluster, id, this.#dice.pick(TTLS_MS));
-    this.#leases.push(held);
+    const held = this.#newLease(cluster, this.#dice.pick(TTLS_MS));
     if (await held.grant(process, TIMEOUT_MS)) this.#hold(held);
     else this.#begin();
+  }
+
+  #newLease(cluster: ClusterId, ttlMs: number): HeldLease {
+    const held = new HeldLease(this.#world, cluster, BigInt(this.#leases.length + 1), ttlMs);
+    this.#leases.push(held);
+    return held;
+  }
+
+  #abandonMore({ cluster, ttlMs }: HeldLease): void {
+    const process = this.#anyProcess(cluster);
+    if (process === undefined || this.#isOver) return;
+    for (let count = 0; count < ABANDONED; count++) {
+      void this.#newLease(cluster, ttlMs).grant(process, TIMEOUT_MS);
+    }
   }
 
   #hold(held: HeldLease): void {
     if (this.#dice.chance(GIVE_UP_RATE)) {
       this.#world.counters.add("lease given up");
+      this.#abandonMore(held);
       this.#begin();
       return;
     }

@@ -7,6 +7,7 @@ import {
   applyEnvelope,
   type Command,
   decodeCommand,
+  type ExpireLeases,
   type KeyRecord,
   listLeaseKeys,
   listRecords,
@@ -51,16 +52,22 @@ export class ReferenceState {
     const pending = new PendingState(this.#image);
     applyEnvelope(pending, entry.data);
     this.#image.write(pending.changes());
+    const previous = this.#current;
     this.#current = this.#readRecords();
     const after = readCounters(this.#image);
     this.#counters.push(after);
     if (after.revision === before.revision) return;
-    this.#records.set(after.revision, this.#current);
-    this.#madeAtMs.set(after.revision, after.elapsedMs);
-    this.#commands.set(
-      after.revision,
-      decodeCommand(openEnvelope(entry.data).command).command.kind,
-    );
+    const { command } = decodeCommand(openEnvelope(entry.data).command);
+    const made =
+      command.kind === "expire-leases"
+        ? afterEachLease(command, previous, this.#current)
+        : [this.#current];
+    for (const [place, records] of made.entries()) {
+      const revision = after.revision - made.length + 1 + place;
+      this.#records.set(revision, records);
+      this.#madeAtMs.set(revision, after.elapsedMs);
+      this.#commands.set(revision, command.kind);
+    }
   }
 
   /** The counters of the state after the entry at `index`. */
@@ -102,6 +109,21 @@ export class ReferenceState {
     const { entries } = listRecords(this.#image, { from: NO_KEY, to: undefined, limit: KEYS_MAX });
     return new Map(entries.map(({ key, record }) => [keyText(key), record]));
   }
+}
+
+/** K114: each lease that has ended with keys makes a revision of its own. */
+function afterEachLease(
+  { leases }: ExpireLeases,
+  before: KeyRecords,
+  after: KeyRecords,
+): readonly KeyRecords[] {
+  const made: KeyRecords[] = [];
+  for (const { lease } of leases) {
+    const records = made.at(-1) ?? before;
+    const left = [...records].filter(([key, record]) => record.lease !== lease || after.has(key));
+    if (left.length < records.size) made.push(new Map(left));
+  }
+  return made;
 }
 
 /** The oldest revision that a state with these counters can be asked for. */
