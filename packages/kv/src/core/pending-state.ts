@@ -83,7 +83,7 @@ export class PendingState implements StateReader {
 
   /** Reads keys together that are about to be read one by one. It changes no result. */
   prefetch(keys: readonly Uint8Array[]): void {
-    if (this.#base.getMany === undefined) return;
+    if (this.#base.getMany === undefined || keys.length === 0) return;
     const texts = keys.map(latin1);
     const values = this.#base.getMany(keys, texts);
     this.#prefetched ??= new Map();

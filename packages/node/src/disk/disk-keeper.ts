@@ -139,7 +139,8 @@ export class DiskKeeper {
       const waitMs = Math.max(isNew ? 0 : last.pauseMs, isFull ? 0 : LOW_RECLAIM_PAUSE_MS);
       if (clock.monotonicMs() < last.atMs + waitMs) continue;
       if (isFull) raft.driver.compact(this.#orders.neededAfter);
-      const isOverdue = isFull && !isNew && last.pauseMs >= OVERDUE_PAUSE_MS;
+      // A paused member is not ready anyway, and no majority needs it.
+      const isOverdue = this.isPaused && !isNew && last.pauseMs >= OVERDUE_PAUSE_MS;
       // Only after a removal since this start, or a node full of live data would start anew for ever.
       space.reclaim({ mayReopen: isOverdue && history.sweptRevision > sweptAtStart });
       const pauseMs = isNew ? RECLAIM_PAUSE_MS : Math.min(2 * last.pauseMs, RECLAIM_PAUSE_MS_MAX);

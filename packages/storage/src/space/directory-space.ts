@@ -5,7 +5,7 @@ import type { DiskReading, DiskSpace, EngineName } from "../ports.ts";
 import { diskRefusal, storageFailure } from "../storage-failure.ts";
 import { type DiskRoom, isShortOfRoom, nextDiskState, RECOVERED_RESERVES } from "./disk-state.ts";
 import { measureFileSystem, type SpacePlan, UNLIMITED } from "./file-system.ts";
-import { RESERVE_INODES, Reserve } from "./reserve.ts";
+import { LEAST_ROOM, RESERVE_INODES, Reserve } from "./reserve.ts";
 
 const MIB = 1024 * 1024;
 
@@ -96,8 +96,10 @@ export class DirectorySpace implements DiskSpace {
   reclaim({ mayReopen }: { readonly mayReopen: boolean }): void {
     const { bufferBytes, database, thread, writer } = this.#parts;
     if (this.#isClosed) return;
-    if (this.reading.free.bytes > bufferBytes) thread.reclaim(bufferBytes);
-    else if (mayReopen && database.engine === "rocksdb") {
+    const { bytes, inodes } = this.reading.free;
+    const canOpen = bytes >= LEAST_ROOM.bytes && inodes >= LEAST_ROOM.inodes;
+    if (bytes > bufferBytes) thread.reclaim(bufferBytes);
+    else if (mayReopen && canOpen && database.engine === "rocksdb") {
       const message = "the database must be opened again to free the room of deleted data";
       writer.poison(storageFailure(message, Object.assign(new Error(message), { code: "ENOSPC" })));
     }

@@ -99,7 +99,7 @@ async function fits(writing: Promise<void>): Promise<boolean> {
 }
 
 /** With less than this, it is not worth trying to open a database. */
-const LEAST_ROOM = { bytes: 1024 * 1024, inodes: 8 };
+export const LEAST_ROOM: DiskRoom = { bytes: 1024 * 1024, inodes: 8 };
 
 /**
  * For a member that its disk has stopped: gives up the reserve, and resolves to whether something
