@@ -11,7 +11,14 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { type DiskState, makeWritable, openStorage, refuseStrayFiles } from "../src/index.ts";
+import {
+  type DiskState,
+  diskRefusal,
+  makeWritable,
+  openStorage,
+  refuseStrayFiles,
+} from "../src/index.ts";
+import { throwIfFull } from "../src/lmdb/probe-room.ts";
 import { defaultReserveBytes, nextDiskState } from "../src/space/disk-state.ts";
 
 const MIB = 2 ** 20;
@@ -40,6 +47,20 @@ test("S30, S31: the reserve is allocated even if it had holes, and given up on a
   assert.equal(readdirSync(join(directory, "reserve-inodes")).length, 64);
   assert.deepEqual(await look(directory, 2 ** 52), [true, 0]);
   assert.equal(await makeWritable(directory), true);
+});
+
+test("N154: a short write of LMDB means a full disk, even if the reserve has made room since", (t) => {
+  const directory = newDirectory(t);
+  const database = join(directory, "db");
+  mkdirSync(database);
+  throwIfFull(database, 1);
+  writeFileSync(join(directory, "reserve"), "held");
+  throwIfFull(database, 1);
+  truncateSync(join(directory, "reserve"));
+  assert.throws(
+    () => throwIfFull(database, 1),
+    (error) => diskRefusal(error) === "full",
+  );
 });
 
 test("an empty mount point does not count as writable, and stays empty", async (t) => {

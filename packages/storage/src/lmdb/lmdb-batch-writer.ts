@@ -2,7 +2,7 @@ import { constants } from "node:os";
 import type { AddOperation, BatchWriter, ColumnName } from "../database/engine.ts";
 import type { ClearedRange } from "../database/write-encoder.ts";
 import { type Environment, STORED_KEY_BYTES_MAX } from "./environment.ts";
-import { probeRoom } from "./probe-room.ts";
+import { throwIfFull } from "./probe-room.ts";
 import { storedKey, storedRange, storedValue } from "./stored-record.ts";
 
 /** Records of cleared ranges that a commit deletes, and one more for each of its own operations. */
@@ -45,7 +45,7 @@ export class LmdbBatchWriter implements BatchWriter {
     } catch (error) {
       // LMDB calls a short write EIO. Another write throws the real reason, such as a full disk.
       if ((error as { code?: unknown }).code === constants.errno.EIO)
-        probeRoom(this.#path, PROBE_BYTES);
+        throwIfFull(this.#path, PROBE_BYTES);
       throw error;
     }
   }

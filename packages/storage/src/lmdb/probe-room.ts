@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
-import { rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { rmSync, statSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { dataDirectory } from "../data-directory.ts";
 import { diskRefusal, storageFailure } from "../storage-failure.ts";
 
 /** Writes a file and removes it again, to throw in words what LMDB would not say. */
@@ -14,4 +15,15 @@ export function probeRoom(directory: string, bytes: number): void {
   } finally {
     rmSync(path, { force: true });
   }
+}
+
+/**
+ * Throws if a write to the database in `directory` has failed because the disk is full. The probe alone
+ * may miss that: the main thread gives up the reserve at about the same time, which leaves an empty file.
+ */
+export function throwIfFull(directory: string, probeBytes: number): void {
+  probeRoom(directory, probeBytes);
+  const { reserve } = dataDirectory(dirname(directory));
+  if (statSync(reserve, { throwIfNoEntry: false })?.size !== 0) return;
+  throw storageFailure(`no space left on device in ${directory}, until the reserve was given up`);
 }

@@ -55,8 +55,8 @@ export class Reserve {
   async release(): Promise<void> {
     const { size = 0 } = (await stat(this.#file).catch(ifMissing)) ?? {};
     if (size > 0) await unlink(this.#file);
-    await rm(this.#inodes, { recursive: true, force: true });
     if (size > 0) await fits(writeFile(this.#file, "", { mode: 0o600 }));
+    await rm(this.#inodes, { recursive: true, force: true });
   }
 
   /** Node.js has no fallocate. The bytes are random, because a file system may compress them. */
