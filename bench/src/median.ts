@@ -21,3 +21,10 @@ export function medianInterval(samples: readonly number[]): readonly [number, nu
   const [low, high] = [sorted[rank - 1], sorted[sorted.length - rank]];
   return low === undefined || high === undefined ? undefined : [low, high];
 }
+
+/** The median and, with enough samples, its 95 % confidence interval: `0.97 (0.94 to 1.01)`. */
+export function medianText(samples: readonly number[], digits: number): string {
+  const median = medianOf(samples).toFixed(digits);
+  const interval = medianInterval(samples)?.map((end) => end.toFixed(digits));
+  return interval === undefined ? median : `${median} (${interval.join(" to ")})`;
+}

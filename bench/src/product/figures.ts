@@ -1,4 +1,4 @@
-import { medianInterval, medianOf } from "../median.ts";
+import { medianOf, medianText } from "../median.ts";
 import type { CaseResult, Measurement } from "./rounds.ts";
 
 export function median(rounds: readonly Measurement[], field: keyof Measurement): number {
@@ -14,8 +14,6 @@ export function ratios({ systems: [first, ...others] }: CaseResult): readonly st
     const paired = rounds.map(
       ({ perSecond }, round) => (first?.rounds[round]?.perSecond ?? 0) / perSecond,
     );
-    const ratio = `× ${medianOf(paired).toFixed(2)}`;
-    const interval = medianInterval(paired)?.map((end) => end.toFixed(2));
-    return interval === undefined ? ratio : `${ratio} (${interval.join(" to ")})`;
+    return `× ${medianText(paired, 2)}`;
   });
 }

@@ -4,7 +4,7 @@
  */
 import { createSecret } from "@caucus/security";
 import type { HttpTarget } from "../http-load.ts";
-import { medianInterval, medianOf } from "../median.ts";
+import { medianText } from "../median.ts";
 import { printTable } from "../print-table.ts";
 import { startBare } from "../product/bare-system.ts";
 import { startCaucusWith } from "../product/caucus-system.ts";
@@ -48,11 +48,11 @@ export async function measureReadCosts(options: RoundsOptions): Promise<void> {
     }));
     return [
       `${before.name} → ${after.name}`,
-      summary(
+      medianText(
         pairs.map(({ now, old }) => now.perSecond / old.perSecond),
         2,
       ),
-      summary(
+      medianText(
         pairs.map(({ now, old }) => now.processorMicros - old.processorMicros),
         0,
       ),
@@ -67,9 +67,4 @@ export async function measureReadCosts(options: RoundsOptions): Promise<void> {
 
 function askedWith(system: System, name: string, access: Pick<HttpTarget, "ca" | "token">): System {
   return { ...system, name, nodes: system.nodes.map((node) => ({ ...node, ...access })) };
-}
-
-function summary(samples: readonly number[], digits: number): string {
-  const interval = medianInterval(samples)?.map((bound) => bound.toFixed(digits));
-  return `${medianOf(samples).toFixed(digits)} (${interval?.join(" to ") ?? "too few rounds"})`;
 }
