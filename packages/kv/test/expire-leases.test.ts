@@ -46,7 +46,7 @@ test("K114: leases that expire together leave the same bytes as one after the ot
       assert.ok(result.kind === "done" && result.count === expiry.leases.length);
       if (result.revision > revision + 1) several++;
     }),
-    { numRuns: 500 },
+    { numRuns: 1_200 },
   );
   assert.ok(several > 10, `only ${several} commands made several revisions`);
 });
