@@ -12,6 +12,9 @@ const LOOK_EVERY_MS = 200;
 /** Time for the second cluster to gain its voters, in ms. */
 const GROWING_MS_MAX = 20_000;
 
+/** Time for the whole scenario, in ms. Other faults can keep the founder from ever coming back. */
+const SCENARIO_MS_MAX = 60_000;
+
 const VOTERS = 3;
 
 export class Fork {
@@ -19,15 +22,25 @@ export class Fork {
   readonly #guard: FoundingGuard;
   #next: () => boolean = () => this.#begins();
   #isOver = false;
+  #underWayUntilMs = 0;
 
   constructor(world: NodesCluster, guard: FoundingGuard) {
     this.#world = world;
     this.#guard = guard;
   }
 
+  /**
+   * Whether the scenario has begun and needs more time. A founder whose majority is gone takes ten
+   * seconds to save its writes, which can be more events than a whole safety phase has.
+   */
+  get isUnderWay(): boolean {
+    return !this.#isOver && this.#world.scheduler.nowMs < this.#underWayUntilMs;
+  }
+
   run(): void {
     this.#world.scheduler.after(LOOK_EVERY_MS, () => {
-      if (!this.#isOver && !this.#next()) this.run();
+      this.#isOver ||= this.#next();
+      if (!this.#isOver) this.run();
     });
   }
 
@@ -53,6 +66,7 @@ export class Fork {
       machine.plan = { ...machine.plan, startMs: scheduler.nowMs };
       machine.start();
     }
+    this.#underWayUntilMs = scheduler.nowMs + SCENARIO_MS_MAX;
     const untilMs = scheduler.nowMs + GROWING_MS_MAX;
     this.#next = () => {
       const second = founder.process?.identity.cluster;

@@ -155,7 +155,8 @@ class NodesSimulation {
     this.#tokenHolders.run();
     this.#watchedClusters.run();
     if (this.#world.options.founding === "forked") this.#fork.run();
-    while (this.#scheduler.steps < steps && this.#suite.violation === undefined) await this.#step();
+    const goesOn = (): boolean => this.#scheduler.steps < steps || this.#fork.isUnderWay;
+    while (goesOn() && this.#suite.violation === undefined) await this.#step();
     const healedMs = this.#scheduler.nowMs;
     if (this.#suite.violation === undefined) await this.#heal();
     return {
