@@ -81,10 +81,23 @@ export class PendingState implements StateReader {
     return this.#prefetched?.has(text) ? this.#prefetched.get(text) : this.#base.get(key, text);
   }
 
-  /** Reads keys together that are about to be read one by one. It changes no result. */
-  prefetch(keys: readonly Uint8Array[]): void {
-    if (this.#base.getMany === undefined || keys.length === 0) return;
-    const texts = keys.map(latin1);
+  /**
+   * Reads keys together that are about to be read one by one. It changes no result.
+   *
+   * No array on the way to the database comes from `map`. Once V8 has optimized that, it makes arrays
+   * of another kind, and every function that receives them is compiled again.
+   */
+  prefetch<Item>(items: readonly Item[], keyOf: (item: Item) => Uint8Array | undefined): void {
+    if (this.#base.getMany === undefined) return;
+    const keys: Uint8Array[] = [];
+    const texts: string[] = [];
+    for (const item of items) {
+      const key = keyOf(item);
+      if (key === undefined) continue;
+      keys.push(key);
+      texts.push(latin1(key));
+    }
+    if (keys.length === 0) return;
     const values = this.#base.getMany(keys, texts);
     this.#prefetched ??= new Map();
     for (const [place, text] of texts.entries()) this.#prefetched.set(text, values[place]);

@@ -66,9 +66,9 @@ export class DatabaseStateStore implements StateStore {
     const generation = this.#generation();
     const stored = this.#database.getMany(
       "state",
-      keys.map((key) => stateKey(generation, key)),
+      Array.from(keys, (key) => stateKey(generation, key)),
     );
-    return texts.map((text, place) => {
+    return Array.from(texts, (text, place) => {
       const unwritten = this.#overlay.get(text);
       return unwritten === undefined ? stored[place] : unwritten.value;
     });

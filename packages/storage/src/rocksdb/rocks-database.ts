@@ -98,11 +98,14 @@ export class RocksDatabase implements Database {
     this.#assertOpen();
     const options = { column: this.#columns[column], valueEncoding: "buffer" } as const;
     // For native code, V8 would give each small key memory of its own. Buffers come from a pool.
-    const pooled = keys.map((key) => Buffer.from(key));
-    return this.#binding.db_get_many_sync(this.#context, pooled, options).map((value) => {
+    const pooled: Buffer[] = [];
+    for (const key of keys) pooled.push(Buffer.from(key));
+    const values: (Uint8Array | undefined)[] = [];
+    for (const value of this.#binding.db_get_many_sync(this.#context, pooled, options)) {
       assert(value !== null, "the values of one read must have less than 2 GiB");
-      return value && plain(value);
-    });
+      values.push(value && plain(value));
+    }
+    return values;
   }
 
   /** Returns an iterator over a frozen view of [from, to). The caller must close it. */

@@ -62,7 +62,7 @@ export class KeyChanges {
 
   /** Call this before changing many keys. Only with a history are all their old records held anyway. */
   prefetch(operations: readonly { readonly key: Uint8Array }[]): void {
-    if (this.#hasHistory) this.#state.prefetch(operations.map(({ key }) => dataKey(key)));
+    if (this.#hasHistory) this.#state.prefetch(operations, ({ key }) => dataKey(key));
   }
 
   /** The key dies with `lease`, which must exist; 0 for none. Check `objectionToPuts` first. */

@@ -143,10 +143,11 @@ function expireLeases(
   before: StateCounters,
   { leases }: ExpireLeases,
 ): Executed {
-  state.prefetch(leases.map(({ lease }) => leaseKey(lease)));
-  state.prefetch(
-    leases.flatMap(({ lease }) => readLease(state, lease)?.onlyKey ?? []).map(dataKey),
-  );
+  state.prefetch(leases, ({ lease }) => leaseKey(lease));
+  state.prefetch(leases, ({ lease }) => {
+    const key = readLease(state, lease)?.onlyKey;
+    return key && dataKey(key);
+  });
   let counters = before;
   let count = 0;
   let keys = 0;
