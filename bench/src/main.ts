@@ -18,7 +18,7 @@ import { benchGossipIdle } from "./gossip-idle.ts";
 import { benchGossipThousand } from "./gossip-thousand.ts";
 import { benchHistory } from "./history-bench.ts";
 import { benchJunk } from "./junk-bench.ts";
-import { benchLeases } from "./lease-bench.ts";
+import { benchLeases } from "./leases/lease-bench.ts";
 import { benchOverload } from "./overload-bench.ts";
 import { fillPage } from "./performance-page.ts";
 import { benchCommit, benchFloor, benchProduct } from "./product/product-bench.ts";

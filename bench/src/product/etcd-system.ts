@@ -9,7 +9,7 @@ import type { Requests, System } from "./system.ts";
 
 const HOST = "127.0.0.1";
 
-const base64 = (text: string): string => Buffer.from(text).toString("base64");
+export const base64 = (text: string): string => Buffer.from(text).toString("base64");
 
 const REQUESTS: Requests = {
   write: (key, value) => post("/v3/kv/put", { key: base64(key), value: base64(value) }),
@@ -17,7 +17,7 @@ const REQUESTS: Requests = {
   localRead: (key) => post("/v3/kv/range", { key: base64(key), serializable: true }),
 };
 
-function post(path: string, body: object): ReturnType<Requests["write"]> {
+export function post(path: string, body: object): ReturnType<Requests["write"]> {
   return { method: "POST", path, body: JSON.stringify(body) };
 }
 

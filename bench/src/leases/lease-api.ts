@@ -1,0 +1,31 @@
+import { once } from "node:events";
+import { WebSocket } from "ws";
+import type { HttpRequest, HttpTarget } from "../http-load.ts";
+
+/** How a system is asked about leases. Keys need no escaping in a path. */
+export interface LeaseApi {
+  /** The requests that grant a lease and give it a key, in their order. */
+  grant(lease: number, key: string, ttlMs: number): readonly HttpRequest[];
+  /** The leader that a node knows, under any name that tells it from the others. */
+  leader(node: HttpTarget): Promise<string | undefined>;
+  /** Calls `ended` for each key below `prefix` that is deleted from now on. */
+  connect(node: HttpTarget, prefix: string, ended: () => void): Promise<LeaseConnection>;
+  count(node: HttpTarget, prefix: string): Promise<number>;
+}
+
+export interface LeaseConnection {
+  renew(leases: readonly number[]): void;
+  close(): void;
+}
+
+export async function openSocket({ host, port }: HttpTarget, path: string): Promise<WebSocket> {
+  const socket = new WebSocket(`ws://${host}:${port}${path}`);
+  await once(socket, "open");
+  return socket;
+}
+
+/** A GET, or a POST if there is a body. */
+export async function askJson(node: HttpTarget, path: string, body?: object): Promise<unknown> {
+  const post = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
+  return (await fetch(`http://${node.host}:${node.port}${path}`, post)).json();
+}
