@@ -77,7 +77,7 @@ export class Watcher {
     const { connectionMs, dice, world } = this.#parts;
     const { network, scheduler } = world;
     scheduler.after(network.delayMs(), () => this.#connect());
-    // It waits this long even if its watch or its node has ended, which must not outlast healing.
+    // It waits this long even if its node has ended, which must not outlast healing.
     const lastsMs = Math.min(dice.exponential(connectionMs), 3 * connectionMs);
     scheduler.after(lastsMs, () => {
       this.#disconnect();
@@ -162,5 +162,7 @@ export class Watcher {
     world.counters.add("watch compacted");
     // The events of the oldest revision are complete.
     this.#next = reason.oldest;
+    this.#disconnect();
+    this.#connect();
   }
 }
