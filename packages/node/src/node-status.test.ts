@@ -23,7 +23,7 @@ const RAFT: RaftStatus = {
   isTransferring: false,
   diskWaitMs: 0,
   peers: [],
-  lag: { entries: 0, closingPerSecond: 0, isCaughtUp: true },
+  lag: { entries: 0, closingPerSecond: 0, isCaughtUp: true, isLeaderHeard: true },
   isReceivingSnapshot: false,
   poisoned: undefined,
 };
@@ -51,7 +51,13 @@ const { configuration } = RAFT;
 
 /** A node far behind the leader. `lag` sets the details. */
 function behind(lag: Partial<RaftStatus["lag"]>, isReceivingSnapshot = false): Partial<StatusView> {
-  const all = { entries: 12_000, closingPerSecond: 900, isCaughtUp: false, ...lag };
+  const all = {
+    entries: 12_000,
+    closingPerSecond: 900,
+    isCaughtUp: false,
+    isLeaderHeard: true,
+    ...lag,
+  };
   return { raft: { ...RAFT, lag: all, isReceivingSnapshot } };
 }
 
@@ -81,8 +87,8 @@ describe("readiness", () => {
     ],
     ["a snapshot under way", behind({}, true), /behind the leader, and is receiving a snapshot$/],
     [
-      "silence about commits",
-      behind({ entries: 0 }),
+      "silence about commits, which leaves the last figures outdated",
+      behind({ isLeaderHeard: false }),
       /^this node has not heard from the leader recently/,
     ],
     [

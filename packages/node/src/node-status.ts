@@ -142,8 +142,8 @@ function isReplacement(configuration: Configuration, self: Member): boolean {
 
 /** N39: how far the node is behind, and how fast it is catching up. */
 function describeLag({ isReceivingSnapshot, lag }: RaftStatus): string {
-  const { closingPerSecond, entries } = lag;
-  if (entries === 0) return "this node has not heard from the leader recently";
+  const { closingPerSecond, entries, isLeaderHeard } = lag;
+  if (!isLeaderHeard) return "this node has not heard from the leader recently";
   const gap = `this node is ${entries} ${entries === 1 ? "entry" : "entries"} behind the leader`;
   if (isReceivingSnapshot) return `${gap}, and is receiving a snapshot`;
   if (closingPerSecond === undefined) return gap;

@@ -58,8 +58,7 @@ async function lookAfter(
 /** N79: why this node may not learn now what the cluster commits; undefined if it does. */
 function whyWithoutNews(active: ActiveMember | undefined, state: StateReader): string | undefined {
   if (active === undefined) return "this node belongs to no cluster yet";
-  const { isCaughtUp, entries } = active.raft.status().lag;
-  if (active.raft.leader() === undefined || (!isCaughtUp && entries === 0)) {
+  if (active.raft.leader() === undefined || !active.raft.status().lag.isLeaderHeard) {
     return "this node has lost its cluster: it hears from no leader";
   }
   const level = readStateLevel(state);

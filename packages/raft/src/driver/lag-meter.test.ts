@@ -31,6 +31,7 @@ test("N39: a node is caught up once it has applied what was committed a moment a
     entries: 4800,
     closingPerSecond: 900,
     isCaughtUp: false,
+    isLeaderHeard: true,
   });
   // Everything committed before the catch-up started is applied, but not what was
   // committed in the 12 s since.
@@ -49,6 +50,7 @@ test("N39: few entries that take long are a lag, many that take a moment are non
     entries: 270,
     closingPerSecond: -90,
     isCaughtUp: false,
+    isLeaderHeard: true,
   });
   const quick = new LagMeter(ELECTION_TIMEOUT_MS);
   quick.observe({ index: 100_000, atMs: 0 }, 100_000);
@@ -75,4 +77,12 @@ test("N39: what an earlier leader had hoped to commit, and none has, is not wait
   meter.observe({ index: 50, atMs: 0 }, 40);
   meter.observe({ index: 41, atMs: 1000 }, 41);
   assert.ok(meter.lag(1000).isCaughtUp);
+});
+
+test("N79: the silence of the leader is noticed, however far behind the node is", () => {
+  const meter = new LagMeter(ELECTION_TIMEOUT_MS);
+  assert.ok(!meter.lag(0).isLeaderHeard);
+  meter.observe({ index: 50, atMs: 0 }, 40);
+  assert.ok(meter.lag(2 * ELECTION_TIMEOUT_MS).isLeaderHeard);
+  assert.ok(!meter.lag(2 * ELECTION_TIMEOUT_MS + 1).isLeaderHeard);
 });

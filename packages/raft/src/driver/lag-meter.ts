@@ -14,6 +14,11 @@ export interface Lag {
   readonly closingPerSecond: number | undefined;
   /** Whether everything that was committed two election timeouts ago is applied on this node. */
   readonly isCaughtUp: boolean;
+  /**
+   * Whether a leader has reported within two election timeouts. If not, the figures are outdated. A
+   * learner never campaigns, so it still names its leader however long that has been silent.
+   */
+  readonly isLeaderHeard: boolean;
 }
 
 /** Minimum time over which the pace is measured, in ms. */
@@ -23,6 +28,7 @@ export class LagMeter {
   readonly #ageMsMax: number;
   readonly #catchUp: CatchUp = new CatchUp();
   #entries = 0;
+  #heardMs: number = Number.NEGATIVE_INFINITY;
   #paceFrom: { readonly entries: number; readonly atMs: number } | undefined;
   #closingPerSecond: number | undefined;
 
@@ -35,6 +41,7 @@ export class LagMeter {
     if (watermark === undefined) return;
     this.#catchUp.observe(watermark, appliedIndex);
     this.#entries = Math.max(0, watermark.index - appliedIndex);
+    this.#heardMs = watermark.atMs;
     this.#measurePace(watermark.atMs);
   }
 
@@ -43,6 +50,7 @@ export class LagMeter {
       entries: this.#entries,
       closingPerSecond: this.#closingPerSecond,
       isCaughtUp: this.#catchUp.ageMs(nowMs) <= this.#ageMsMax,
+      isLeaderHeard: nowMs - this.#heardMs <= this.#ageMsMax,
     };
   }
 
