@@ -25,6 +25,7 @@ import { benchCommit, benchFloor, benchProduct } from "./product/product-bench.t
 import { benchScale } from "./product/scale-bench.ts";
 import { benchRestart } from "./restart-bench.ts";
 import { benchSecured } from "./secured/secured-bench.ts";
+import { benchStream } from "./stream-bench.ts";
 import { benchWatches } from "./watch-bench.ts";
 
 /** Benchmarks that take their own arguments. */
@@ -63,6 +64,7 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchRow[]>>> = {
   leases: benchLeases,
   locks: benchLocks,
   flaps: benchFlaps,
+  stream: benchStream,
   watches: benchWatches,
 };
 
