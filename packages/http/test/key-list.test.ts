@@ -1,6 +1,8 @@
 /** Lists of keys at one revision: pages, numbers and streams. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { eventually } from "@caucus/base/testing";
+import type { ListOptions } from "@caucus/node";
 import { type Api, createApi } from "./api.ts";
 
 const KEYS = 2_500;
@@ -116,22 +118,56 @@ test("H43: a stream has every key of its revision, one in each line", async () =
   assert.match(limited.text, /limit can't be used for a stream/);
 });
 
-test("H43: a stream that can't be completed ends with an error, never short", async () => {
+/** Returns the lines of a stream of all keys. `interfere` is called before its second page is read. */
+async function streamWhile(
+  api: Api,
+  interfere: (options: ListOptions) => Promise<unknown>,
+): Promise<readonly string[]> {
+  const { list: readPage } = api.service;
+  let pages = 0;
+  api.service.list = async (range, limit, options = {}) => {
+    if (++pages === 2) await interfere(options);
+    return readPage(range, limit, options);
+  };
+  return (await api.get("/api/kv", NDJSON)).text.trimEnd().split("\n");
+}
+
+test("H43: a compaction does not change what a running stream shows", async () => {
   const api = await createFullApi();
   const { service } = api;
-  const { list: readPage } = service;
-  let pages = 0;
-  service.list = async (...options) => {
-    // A compaction overtakes the client after the first page.
-    if (++pages === 2) {
-      await service.write({ kind: "put", key: Buffer.from("a"), value: Buffer.from("b") });
-      const { revision } = await service.history();
-      await service.write({ kind: "compact", revision });
-    }
-    return readPage(...options);
-  };
-  const lines = (await api.get("/api/kv", NDJSON)).text.trimEnd().split("\n");
-  const { error } = JSON.parse(lines.at(-1) ?? "") as { error: { code: string } };
-  assert.equal(error.code, "compacted");
+  const lines = await streamWhile(api, async () => {
+    await service.write({ kind: "delete-range", from: Buffer.from("k"), to: undefined });
+    await service.write({ kind: "compact", revision: (await service.history()).revision });
+    while ((await service.history()).revisions > 1) await service.write({ kind: "sweep-history" });
+  });
+  assert.deepEqual(
+    lines.map((line) => (JSON.parse(line) as { value: string }).value),
+    Array.from({ length: KEYS }, (_, place) => `${place}`),
+  );
+  assert.deepEqual((await list(api, "")).entries, []);
+});
+
+test("H43: a stream that can't be completed ends with an error, never short", async () => {
+  const api = await createFullApi();
+  const lines = await streamWhile(api, async ({ snapshot }) => snapshot?.close("too slow"));
+  const { error } = JSON.parse(lines.at(-1) ?? "") as { error: { code: string; detail: string } };
+  assert.deepEqual([error.code, error.detail], ["unavailable", "too slow"]);
   assert.equal(lines.length, 1_001);
+});
+
+test("H43: 16 snapshots are open at most, and a stream gives its own back, however it ends", async () => {
+  const api = await createApi();
+  const all = { from: new Uint8Array(0), to: undefined };
+  const others = await Promise.all(Array.from({ length: 15 }, () => api.service.pin(all)));
+  for (const [query, status] of [
+    ["", 200],
+    ["revision=9", 400],
+    ["", 200],
+  ] as const) {
+    assert.equal((await api.get(`/api/kv?${query}`, NDJSON)).status, status);
+    await eventually("a free snapshot", async () => (await api.service.pin(all)).close());
+  }
+  others.push(await api.service.pin(all));
+  assert.match((await api.get("/api/kv", NDJSON)).text, /at most 16 streams of keys at once/);
+  for (const snapshot of others) snapshot.close();
 });

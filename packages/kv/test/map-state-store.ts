@@ -42,11 +42,16 @@ export class MapStateStore implements StateStore {
   }
 
   snapshot(): StateSnapshot {
-    const frozen = new Map(this.#records);
-    const records = this.scan({ from: new Uint8Array(0), to: undefined, limit: frozen.size });
+    const frozen = new MapStateStore(new Map(this.#records));
+    const records = this.scan({
+      from: new Uint8Array(0),
+      to: undefined,
+      limit: this.#records.size,
+    });
     let next = 0;
     return {
-      get: (key) => frozen.get(latin1(key))?.value,
+      get: (key) => frozen.get(key),
+      scan: (range) => frozen.scan(range),
       next(bytesMax) {
         const start = next;
         let bytes = 0;

@@ -133,6 +133,31 @@ function testSnapshots(factory: StateStoreFactory): void {
     },
   });
 
+  withStore("K21: a snapshot scans as the store did, between its other reads", factory, {
+    async run({ store, flush }) {
+      const keys = Array.from({ length: 900 }, (_, place) => `k${100 + place}`);
+      store.write(keys.filter((_, place) => place % 300 < 150).map((key) => put(key, "old")));
+      await flush();
+      const ranges = ["", "k100", "k249", "k250", "k6", "z"].flatMap((from) =>
+        [undefined, text("k101"), text("k401"), text("k7")].flatMap((to) =>
+          [0, 1, 17, 1_000].map((limit) => ({ from: text(from), to, limit })),
+        ),
+      );
+      const [all, expected] = [shown(store), ranges.map((range) => store.scan(range).map(show))];
+      const snapshot = store.snapshot();
+      store.write(keys.map((key, place) => (place % 3 === 0 ? remove(key) : put(key, "new"))));
+      await flush();
+      const records = [...snapshot.next(1)];
+      const scanned = ranges.map((range) => {
+        records.push(...snapshot.next(100));
+        return snapshot.scan(range).map(show);
+      });
+      snapshot.close();
+      assert.deepEqual(scanned, expected);
+      assert.deepEqual(records.map(show), all);
+    },
+  });
+
   withStore("gives the next records of a snapshot in order, bounded in bytes", factory, {
     async run({ store, flush }) {
       const changes = Array.from({ length: 100 }, (_, i) => put(`k${100 + i}`, "x".repeat(96)));

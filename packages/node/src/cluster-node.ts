@@ -33,6 +33,7 @@ import { FormerMembers } from "./rivals/former-members.ts";
 import { Surrender } from "./rivals/surrender.ts";
 import type { NodeEnd, RunningNode } from "./running-node.ts";
 import type { Runtime } from "./runtime.ts";
+import { limitOfStreams, SnapshotPool } from "./snapshots/snapshot-pool.ts";
 import { StallWatch } from "./stall-watch.ts";
 import { Ticker } from "./ticker.ts";
 import { TimeSlices } from "./time-slices.ts";
@@ -131,6 +132,7 @@ export class ClusterNode implements RunningNode {
     this.#bootstrap = this.#createBootstrap(joiner);
     this.service = new MemberService({
       ...{ calls, clock, deadlines, stalls, active, state, slices, watches },
+      snapshots: new SnapshotPool(context, state, limitOfStreams(storage.kind)),
       cluster: () => (surrender.yielding === undefined ? promises.cluster : undefined),
       refusal: () => lifecycle.whyRefused(),
       isPoisoned: () => lifecycle.state === "poisoned",

@@ -113,7 +113,6 @@ export { CheckedCaller, GRAVE_RIGHTS } from "./auth/checked-caller.ts";
 export type { BackupManifest } from "./backup/backup-format.ts";
 export type { NewCluster } from "./backup/cluster-builder.ts";
 export type { Backups, OpenBackup } from "./backup/node-backups.ts";
-export { BACKUP_MS_MAX } from "./backup/pinned-snapshot.ts";
 export { type BackupSummary, readBackup, readManifest } from "./backup/read-backup.ts";
 export { recoverCluster, type Survivor } from "./backup/recover-cluster.ts";
 export { restoreBackup } from "./backup/restore-backup.ts";
@@ -176,6 +175,7 @@ export type { NodeCounts, NodeMetrics, NodeObserver, PeerInflight } from "./node
 export type { NodeOptions } from "./node-options.ts";
 export { commandError } from "./refusals.ts";
 export type { NodeEnd, RunningNode } from "./running-node.ts";
+export { PINNED_MS_MAX } from "./snapshots/pinned-snapshot.ts";
 export { startNode } from "./start-node.ts";
 export type { WorkClass } from "./time-slices.ts";
 export { TimeSlices } from "./time-slices.ts";

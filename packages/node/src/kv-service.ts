@@ -16,6 +16,7 @@ import type {
 } from "@caucus/kv";
 import type { Configuration, LogIndex, Member, MemberKey, Term } from "@caucus/raft";
 import type { Leases } from "./leases/lease-service.ts";
+import type { PinnedSnapshot } from "./snapshots/pinned-snapshot.ts";
 import type { KeyWatch, WatchRequest, WatchSink } from "./watch/key-watch.ts";
 
 /**
@@ -74,6 +75,8 @@ export interface ReadOptions {
 export interface ListOptions extends ReadOptions {
   /** Default false. If true, all values are empty, and large ones are not even read. */
   readonly keysOnly?: boolean;
+  /** Reads this state instead of the latest one; see {@link KeyValues.pin}. */
+  readonly snapshot?: PinnedSnapshot | undefined;
 }
 
 /** What a key has, and the revision of the state in which that was read. */
@@ -289,6 +292,12 @@ export interface KeyValues {
   get(key: Uint8Array, options?: ReadOptions): Promise<KeyReading>;
   /** The first records of the range: at most `limit` (1 to 1,000) and 4 MiB. */
   list(range: KeyRange, limit: number, options?: ListOptions): Promise<KeyListing>;
+  /**
+   * Keeps the state of this moment for lists of the range, so that no compaction affects them. Close
+   * it afterwards. It closes by itself after 30 s without a list, or after an hour; lists then fail
+   * with `unavailable`. Fails like a read, or with `overloaded` if 16 are open (4 on LMDB).
+   */
+  pin(range: KeyRange, options?: Omit<ReadOptions, "revision">): Promise<PinnedSnapshot>;
   /** Who holds a lock, and how many wait for it. */
   getLock(lock: Uint8Array, options?: Omit<ReadOptions, "revision">): Promise<LockReading>;
   /** Which revisions can be read, and what the retention policy is. */

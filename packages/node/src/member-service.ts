@@ -61,8 +61,18 @@ import type { ServiceRefusal } from "./node-context.ts";
 import { nodeReadiness, nodeStatus, type StatusView } from "./node-status.ts";
 import { ReadPath } from "./read-path.ts";
 import { arrivalDeadline, refuseLate, requestDeadline } from "./request-deadline.ts";
+import type { PinnedSnapshot } from "./snapshots/pinned-snapshot.ts";
+import type { SnapshotPool } from "./snapshots/snapshot-pool.ts";
 import type { StallWatch } from "./stall-watch.ts";
-import { checkKey, checkLimit, checkList, readHistory, readKey, readList } from "./state-reads.ts";
+import {
+  checkKey,
+  checkLimit,
+  checkList,
+  checkRange,
+  readHistory,
+  readKey,
+  readList,
+} from "./state-reads.ts";
 import type { TimeSlices, WorkClass } from "./time-slices.ts";
 import { answerBytes, isServedAsRead, readTogether, transactResult } from "./transactions.ts";
 import type { KeyWatch, WatchRequest, WatchSink } from "./watch/key-watch.ts";
@@ -84,6 +94,7 @@ export interface MemberServiceParts {
   readonly stalls: StallWatch;
   readonly slices: TimeSlices;
   readonly watches: WatchHub;
+  readonly snapshots: SnapshotPool;
   /** Undefined while the node belongs to no cluster. */
   readonly active: () => ActiveMember | undefined;
   /** Why requests are refused; nearly always undefined. Called on every request. */
@@ -177,6 +188,12 @@ export class MemberService implements KvService {
       slices.owe(listing.entries.reduce((bytes, { record }) => bytes + record.value.length, 0));
       return listing;
     });
+  }
+
+  async pin(range: KeyRange, options: ReadOptions = {}): Promise<PinnedSnapshot> {
+    checkRange(range);
+    await this.history(options);
+    return this.#parts.snapshots.open();
   }
 
   async getLock(lock: Uint8Array, options: ReadOptions = {}): Promise<LockReading> {

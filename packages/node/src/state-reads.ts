@@ -76,13 +76,16 @@ export function readList(
   state: StateReader,
   range: KeyRange,
   limit: number,
-  { keysOnly, revision }: ListOptions,
+  { keysOnly, revision, snapshot }: ListOptions,
 ): KeyListing {
-  checkRevision(state, revision);
-  return {
-    ...listRecords(state, { ...range, limit, revision, keysOnly }),
-    revision: currentRevision(state),
+  const list = (reader: StateReader): KeyListing => {
+    checkRevision(reader, revision);
+    return {
+      ...listRecords(reader, { ...range, limit, revision, keysOnly }),
+      revision: currentRevision(reader),
+    };
   };
+  return snapshot === undefined ? list(state) : snapshot.read(list);
 }
 
 export function historyStatus(state: PointReader): HistoryStatus {

@@ -43,6 +43,8 @@ import type {
   Leases,
 } from "../src/leases/lease-service.ts";
 import { commandError } from "../src/refusals.ts";
+import type { PinnedSnapshot } from "../src/snapshots/pinned-snapshot.ts";
+import { limitOfStreams, SnapshotPool } from "../src/snapshots/snapshot-pool.ts";
 import {
   checkKey,
   checkLimit,
@@ -66,6 +68,7 @@ const LEVEL = { level: KNOWN_STATE_LEVEL, members: ["self"] };
 export class MemoryKeyValues implements KeyValues, Leases {
   readonly #state: StateStore;
   readonly #machine: KvStateMachine;
+  readonly #snapshots: SnapshotPool;
   readonly watches: WatchHub;
   readonly access: AccessControl;
 
@@ -79,14 +82,13 @@ export class MemoryKeyValues implements KeyValues, Leases {
       turn: (work) => void setImmediate(work),
       watchesMax: 1_000,
     });
-    this.access = new AccessControl({
-      state,
-      service: this,
+    const context = {
       clock: { monotonicMs: () => performance.now(), wallMs: () => Date.now() },
       signal: new AbortController().signal,
-      sleep: (ms) => setTimeout(ms, undefined, { ref: false }),
-      agreedDateMs: () => 0,
-    });
+      sleep: (ms: number) => setTimeout(ms, undefined, { ref: false }),
+    };
+    this.#snapshots = new SnapshotPool(context, state, limitOfStreams("memory"));
+    this.access = new AccessControl({ ...context, state, service: this, agreedDateMs: () => 0 });
     this.apply({ kind: "report-state-level", ...LEVEL });
     this.apply({ kind: "raise-state-level", ...LEVEL });
   }
@@ -136,6 +138,10 @@ export class MemoryKeyValues implements KeyValues, Leases {
   async list(range: KeyRange, limit: number, options: ListOptions = {}): Promise<KeyListing> {
     checkList(range, limit);
     return readList(this.#state, range, limit, options);
+  }
+
+  pin(): Promise<PinnedSnapshot> {
+    return this.#snapshots.open();
   }
 
   async getLock(lock: Uint8Array): Promise<LockReading> {

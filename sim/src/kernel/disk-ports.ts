@@ -72,6 +72,7 @@ function openSnapshot(image: StateImage, session: DiskSession): StateSnapshot {
   let at = 0;
   return {
     get: (key) => image.get(key),
+    scan: (range) => image.scan(range),
     next(bytesMax) {
       const count = session.dice.between(1, SNAPSHOT_RECORDS_MAX);
       const found: StateRecord[] = [];

@@ -1,5 +1,5 @@
 /** Decides when a member makes a scheduled backup or reads one back, and which files go. Pure. */
-import { BACKUP_MS_MAX, type BackupManifest, type BackupStatus } from "@caucus/node";
+import { type BackupManifest, type BackupStatus, PINNED_MS_MAX } from "@caucus/node";
 
 const RETRY_MS = 60_000;
 const VERIFY_EVERY_MS: number = 7 * 86_400_000;
@@ -32,7 +32,7 @@ export function isBackupDue(
     return hasPassed(everyMs + (isOwn ? 0 : TURN_MS), attemptedAtMs, nowMs);
   // The attempt has no outcome. Only its own member knows that it is not running any more.
   return hasPassed(
-    isOwn ? retryMs : Math.min(everyMs, BACKUP_MS_MAX) + RETRY_MS,
+    isOwn ? retryMs : Math.min(everyMs, PINNED_MS_MAX) + RETRY_MS,
     attemptedAtMs,
     nowMs,
   );

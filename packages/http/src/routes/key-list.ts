@@ -32,6 +32,9 @@ import { chosenReadOptions } from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
 import { listLimit } from "./kv.ts";
 
+/** For a revision that this node has already, no other node needs to be asked. */
+const LOCAL = { consistency: "local", maxStaleMs: undefined } as const;
+
 export function registerKeyList(app: TypedApp): void {
   const streams = new ListStreams();
   app.get("/api/kv", { access: "credential", schema: listSchema }, async (request, reply) => {
@@ -46,18 +49,17 @@ export function registerKeyList(app: TypedApp): void {
       throw invalid("limit can't be used for a stream, which is always the whole list");
     }
     const range = rangeOfQuery(query);
-    const list = new KeyList(caller.keyValues, range, {
+    const options: ListOptions = {
       ...chosenReadOptions(query),
       trace: request,
       revision: revisionOf(query.revision),
       keysOnly: isCounted || query.keys_only === "true",
-    });
-    const first = await list.first(isCounted || isStream ? LIST_LIMIT_MAX : limit);
+    };
+    if (isStream) return streamList(reply, streams, range, options);
+    const list = new KeyList(caller.keyValues, range, options);
+    const first = await list.first(isCounted ? LIST_LIMIT_MAX : limit);
     const { latest, revision } = list;
     reply.header(REVISION_HEADER, latest).type("application/json");
-    if (isStream) {
-      return sendStream(reply, range, streams.start(list.pages(first), entryBody));
-    }
     if (isCounted) {
       let count = 0;
       for await (const entries of list.pages(first)) {
@@ -71,16 +73,31 @@ export function registerKeyList(app: TypedApp): void {
   });
 }
 
-/** Each page is judged when it is read. The hold is for a client that has stopped reading. */
-function sendStream(reply: FastifyReply, range: KeyRange, stream: Readable): FastifyReply {
+/** H43: all pages are read from one snapshot. */
+async function streamList(
+  reply: FastifyReply,
+  streams: ListStreams,
+  range: KeyRange,
+  options: ListOptions,
+): Promise<FastifyReply> {
+  const { caller } = reply.request;
+  const snapshot = await caller.keyValues.pin(range, options);
+  let stream: Readable | undefined;
   try {
-    const hold = reply.request.caller.hold([onKeys("read", range)], () => reply.raw.destroy());
-    stream.once("close", () => hold.release());
+    const list = new KeyList(caller.keyValues, range, { ...options, ...LOCAL, snapshot });
+    stream = streams.start(list.pages(await list.first(LIST_LIMIT_MAX)), entryBody);
+    // Each page is judged when it is read. The hold is for a client that has stopped reading.
+    const hold = caller.hold([onKeys("read", range)], () => reply.raw.destroy());
+    stream.once("close", () => {
+      hold.release();
+      snapshot.close();
+    });
+    return reply.header(REVISION_HEADER, list.latest).type(NDJSON_TYPE).send(stream);
   } catch (thrown) {
-    stream.destroy();
+    stream?.destroy();
+    snapshot.close();
     throw thrown;
   }
-  return reply.type(NDJSON_TYPE).send(stream);
 }
 
 /** The keys of a range at one revision: that of the first page, unless another one is asked for. */
@@ -135,11 +152,9 @@ class KeyList {
     return page;
   }
 
-  /** This node has the revision already, so no other node needs to be asked. */
   #page(from: Uint8Array, limit: number): Promise<KeyListing> {
     const { revision } = this;
-    const local = { consistency: "local", maxStaleMs: undefined } as const;
-    const options: ListOptions = { ...this.#options, ...local, revision };
+    const options: ListOptions = { ...this.#options, ...LOCAL, revision };
     return this.#keyValues.list({ from, to: this.#range.to }, limit, options);
   }
 }

@@ -59,11 +59,10 @@ export interface StateStore extends StateReader {
 }
 
 /**
- * A frozen view of the state, in key order. A store that can no longer keep it makes `get` and
- * `next` throw `unavailable`.
+ * A frozen view of the state, in key order. A store that can no longer keep it makes all reads throw
+ * `unavailable`. `get` and `scan` don't change where `next` continues.
  */
-export interface StateSnapshot {
-  get(key: Uint8Array): Uint8Array | undefined;
+export interface StateSnapshot extends StateReader {
   /**
    * Returns the next records in key order: at most `bytesMax` bytes of keys and values, but at
    * least one record. Returns an empty list at the end.

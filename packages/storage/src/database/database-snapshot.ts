@@ -1,5 +1,5 @@
 import { assert } from "@caucus/base";
-import type { StateRecord, StateSnapshot } from "@caucus/kv";
+import { compareBytes, type StateRange, type StateRecord, type StateSnapshot } from "@caucus/kv";
 import type { Database, RowIterator } from "./engine.ts";
 import { GENERATION_PREFIX_BYTES, generationKey, stateKey } from "./key-layout.ts";
 
@@ -7,8 +7,8 @@ const PAGE_RECORDS = 128;
 const PAGE_BYTES: number = 256 * 1024;
 
 /**
- * Reads a generation as it was when the snapshot was opened. `next` and `get` share one iterator,
- * so that both read the same point in time. After a `get`, `next` first moves the iterator back.
+ * Reads a generation as it was when the snapshot was opened. All reads share one iterator, so that
+ * they read the same point in time. After a `get` or a `scan`, `next` first moves the iterator back.
  * Only for engines whose iterators stay at their point in time, however long they are open.
  */
 export class DatabaseSnapshot implements StateSnapshot {
@@ -39,6 +39,21 @@ export class DatabaseSnapshot implements StateSnapshot {
     return same ? found.value : undefined;
   }
 
+  scan({ from, limit, to }: StateRange): readonly StateRecord[] {
+    this.#hasMoved = true;
+    this.#iterator.seek(stateKey(this.#generation, from));
+    const records: StateRecord[] = [];
+    while (records.length < limit) {
+      const page = this.#fetch(Math.min(limit - records.length, PAGE_RECORDS));
+      if (page.length === 0) break;
+      for (const record of page) {
+        if (to !== undefined && compareBytes(record.key, to) >= 0) return records;
+        records.push(record);
+      }
+    }
+    return records;
+  }
+
   next(bytesMax: number): readonly StateRecord[] {
     assert(!this.#isClosed, "the snapshot is closed");
     const records: StateRecord[] = [];
@@ -63,12 +78,16 @@ export class DatabaseSnapshot implements StateSnapshot {
   #peek(): StateRecord | undefined {
     if (this.#at < this.#page.length) return this.#page[this.#at];
     if (this.#hasMoved) this.#return();
-    this.#page = this.#iterator
-      .next(PAGE_RECORDS)
-      .map(({ key, value }) => ({ key: key.subarray(GENERATION_PREFIX_BYTES), value }));
+    this.#page = this.#fetch(PAGE_RECORDS);
     this.#at = 0;
     this.#position = this.#page.at(-1)?.key ?? this.#position;
     return this.#page[0];
+  }
+
+  #fetch(count: number): readonly StateRecord[] {
+    return this.#iterator
+      .next(count)
+      .map(({ key, value }) => ({ key: key.subarray(GENERATION_PREFIX_BYTES), value }));
   }
 
   /**

@@ -3,6 +3,7 @@ import {
   compareBytes,
   keyAfter,
   type StateChange,
+  type StateRange,
   type StateReader,
   type StateRecord,
   type StateSnapshot,
@@ -83,6 +84,19 @@ export class UndoSnapshot implements StateSnapshot {
     const saved = this.#sources.undo.get(key);
     if (saved === undefined) return this.#sources.state.get(key);
     return saved[0] === HAD_VALUE ? saved.subarray(1) : undefined;
+  }
+
+  scan({ from, limit, to }: StateRange): readonly StateRecord[] {
+    this.#check();
+    const isInRange = (key: Uint8Array): boolean => to === undefined || compareBytes(key, to) < 0;
+    const records: StateRecord[] = [];
+    let next: Uint8Array | undefined = from;
+    while (next !== undefined && isInRange(next) && records.length < limit) {
+      const page = this.#read(next, PAGE_RECORDS);
+      records.push(...page.records.filter(({ key }) => isInRange(key)));
+      next = page.next;
+    }
+    return records.slice(0, limit);
   }
 
   next(bytesMax: number): readonly StateRecord[] {

@@ -73,6 +73,11 @@ class MemorySnapshot implements StateSnapshot {
     return this.#state.get(key);
   }
 
+  scan(range: StateRange): readonly StateRecord[] {
+    assert(!this.#closed, "the snapshot is closed");
+    return this.#state.scan(range);
+  }
+
   next(bytesMax: number): readonly StateRecord[] {
     assert(!this.#closed, "the snapshot is closed");
     const records = this.#state.following(this.#position, bytesMax);

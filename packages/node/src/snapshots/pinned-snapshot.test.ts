@@ -1,0 +1,31 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { testContext } from "../../test/test-context.ts";
+import { PinnedSnapshot } from "./pinned-snapshot.ts";
+
+for (const [pauseMs, closedAtMs, reason] of [
+  [31_000, 31_000, /nothing was read for 30 s/],
+  [29_000, 3_625_000, /more than an hour/],
+] as const) {
+  test(`N143: a reader that pauses for ${pauseMs} ms loses its snapshot at ${closedAtMs} ms`, async () => {
+    let nowMs = 0;
+    let isClosed = false;
+    const clock = { monotonicMs: () => nowMs, wallMs: () => 0 };
+    const pinned = new PinnedSnapshot(testContext({ clock, sleep: () => nextTurn() }), {
+      ...{ get: () => undefined, scan: () => [], next: () => [] },
+      close() {
+        isClosed = true;
+      },
+    });
+    const read = (): unknown => pinned.read((snapshot) => snapshot.next(1));
+    while (!isClosed && nowMs <= closedAtMs) {
+      read();
+      nowMs += pauseMs;
+      await nextTurn();
+    }
+    pinned.close();
+    assert.equal(nowMs, closedAtMs);
+    assert.throws(read, reason);
+  });
+}
