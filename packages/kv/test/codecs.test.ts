@@ -35,10 +35,10 @@ import {
   anyResult,
   anyRetention,
   anySessionTag,
-} from "./arbitraries.ts";
+} from "../testing/arbitraries.ts";
+import { anyExpiry, anyLeaseCommand } from "../testing/lease-arbitraries.ts";
+import { anyTransact, anyTransactResult } from "../testing/transact-arbitraries.ts";
 import { anyAuthCommand, anyPrincipal } from "./auth-arbitraries.ts";
-import { anyExpiry, anyLeaseCommand } from "./lease-arbitraries.ts";
-import { anyTransact, anyTransactResult } from "./transact-arbitraries.ts";
 
 const [lock, lease, value] = [fc.uint8Array(), fc.bigInt(1n, 2n ** 64n - 1n), fc.uint8Array()];
 const token = fc.maxSafeNat();

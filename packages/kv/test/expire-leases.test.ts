@@ -7,8 +7,8 @@ import { EXPIRED_KEYS_MAX } from "../src/core/leases/lease-command.ts";
 import { listLeases } from "../src/core/leases/lease-records.ts";
 import { PendingState } from "../src/core/pending-state.ts";
 import type { StateReader } from "../src/core/state-store.ts";
+import { anyExpiry, anyLeaseCommand } from "../testing/lease-arbitraries.ts";
 import { apply } from "./apply-command.ts";
-import { anyExpiry, anyLeaseCommand } from "./lease-arbitraries.ts";
 import { MapStateStore } from "./map-state-store.ts";
 
 const EVERYTHING = { from: new Uint8Array(0), to: undefined, limit: 10_000 };

@@ -11,7 +11,7 @@ import { PendingState } from "../src/core/pending-state.ts";
 import { readCounters } from "../src/core/state-meta.ts";
 import type { StateReader } from "../src/core/state-store.ts";
 import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
-import { anyCommand } from "./arbitraries.ts";
+import { anyCommand } from "../testing/arbitraries.ts";
 import { MapStateStore } from "./map-state-store.ts";
 
 const LEVEL = { level: 3, members: ["a"] };

@@ -1,33 +1,19 @@
-/**
- * Applies random commands at state level 5, compactions included, and compares what can be read of
- * the past with a model that keeps all of it.
- */
+/** What can be read of the past, what a compaction leaves, and the limits that a history needs. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { applyEnvelope } from "../src/core/apply.ts";
 import { type Command, DELETED_KEYS_MAX, KEY_BYTES_MAX } from "../src/core/command.ts";
 import { isSwept } from "../src/core/history/compaction.ts";
-import {
-  getRecordAt,
-  readEvents,
-  recordBefore,
-  recordOf,
-  revisionProblem,
-} from "../src/core/history/history.ts";
+import { getRecordAt, readEvents, revisionProblem } from "../src/core/history/history.ts";
 import { currentRevision, listRecords } from "../src/core/keys/query.ts";
-import { listLeaseKeys, listLeases } from "../src/core/leases/lease-records.ts";
 import { PendingState } from "../src/core/pending-state.ts";
 import type { CommandResult } from "../src/core/result.ts";
 import { readCounters } from "../src/core/state-meta.ts";
-import type { StateReader } from "../src/core/state-store.ts";
 import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
-import { latin1 } from "../testing/transact-model.ts";
-import { anyCommand, anyHistoryCommand } from "./arbitraries.ts";
-import { anyLeaseCommand } from "./lease-arbitraries.ts";
-import { MapStateStore } from "./map-state-store.ts";
-import { type ModelEvent, StateModel } from "./state-model.ts";
-import { anyTransact } from "./transact-arbitraries.ts";
+import { KNOWN_STATE_LEVEL } from "../src/wire/format-version.ts";
+import { anyHistory, checkHistory } from "../testing/history-property.ts";
+import { harnessOf, MapStateStore } from "./map-state-store.ts";
 
 const LEVEL = { level: 7, members: ["a"] };
 const NOTHING = new Uint8Array(0);
@@ -38,7 +24,7 @@ function apply(state: PendingState, command: Command, elapsedMs = 1): CommandRes
   return outcome.result;
 }
 
-/** A new state at level 5. */
+/** A new state at level 7. */
 function newState(store: MapStateStore = new MapStateStore()): PendingState {
   const state = new PendingState(store);
   apply(state, { kind: "report-state-level", ...LEVEL });
@@ -50,113 +36,21 @@ function put(key: number, value: Uint8Array = NOTHING): Command {
   return { kind: "put", key: Uint8Array.of(key), value };
 }
 
-const steps = fc.array(
-  fc.record({
-    command: fc.oneof(
-      { arbitrary: anyCommand, weight: 8 },
-      { arbitrary: anyHistoryCommand, weight: 5 },
-      { arbitrary: anyLeaseCommand, weight: 4 },
-      { arbitrary: anyTransact, weight: 4 },
-    ),
-    write: fc.boolean(),
-  }),
-  { minLength: 20, maxLength: 80 },
-);
-
-test("K37 K38 K40 K51 K61: every readable revision is what the state was then, events included", () => {
-  let [compactions, revisions] = [0, 0];
-  fc.assert(
-    fc.property(steps, (list) => {
-      const store = new MapStateStore();
-      const model = new StateModel(3);
-      let pending = newState(store);
-      for (const { command, write } of list) {
-        const [found, expected] = [apply(pending, command), model.apply(command)];
-        if (expected.kind === "refused") {
-          assert.ok(found.kind === "refused" && found.reason === expected.reason);
-        } else assert.deepEqual(found, expected);
-        if (command.kind === "compact" && expected.kind === "done") compactions++;
-        if (!write) continue;
-        store.write(pending.changes());
-        pending = new PendingState(store);
-      }
-      assert.equal(currentRevision(pending), model.revision);
-      compareLeases(pending, model);
-      const oldest = Math.max(1, model.compacted);
-      for (let revision = oldest; revision <= model.revision; revision++) {
-        revisions++;
-        compare(pending, model, revision);
-      }
-      assert.deepEqual(revisionProblem(pending, model.revision + 1), {
-        kind: "future",
-        current: model.revision,
-      });
-      const tooOld = revisionProblem(pending, oldest - 1);
-      assert.deepEqual(tooOld, { kind: "compacted", oldest });
-    }),
-    { numRuns: 400 },
-  );
-  assert.ok(compactions > 30 && revisions > 1_000, `${compactions}, ${revisions}`);
-});
-
-function compareLeases(reader: StateReader, model: StateModel): void {
-  const expected = [...model.leases].map(([lease, rest]) => {
-    const keys = model.keysOf(lease);
-    const keyBytes = keys.join("").length;
-    return { lease, ...rest, keys: keys.length, keyBytes, owner: "", jwtRoles: [] };
+for (const { level, runs } of [
+  { level: LEVEL.level, runs: 400 },
+  { level: KNOWN_STATE_LEVEL, runs: 200 },
+]) {
+  test(`K37 K38 K40 K51 K61: at level ${level}, every readable revision is what the state was then, events included`, async () => {
+    const counts = await checkHistory(harnessOf(new MapStateStore()), { level, runs });
+    const { compactions, expiries, revisions } = counts;
+    assert.ok(compactions > runs / 15 && revisions > runs * 2.5, JSON.stringify(counts));
+    assert.ok(level < 8 || expiries > 3, JSON.stringify(counts));
   });
-  expected.sort((a, b) => (a.lease < b.lease ? -1 : 1));
-  const found = listLeases(reader, 0n, 100).map(({ onlyKey, ...entry }) => {
-    if (onlyKey !== undefined) assert.deepEqual([latin1(onlyKey)], model.keysOf(entry.lease));
-    return entry;
-  });
-  assert.deepEqual(found, expected);
-  assert.equal(readCounters(reader).leases.count, model.leases.size);
-  for (const { lease } of expected) {
-    const keys = listLeaseKeys(reader, lease, NOTHING, 100);
-    assert.deepEqual(keys.map(latin1), model.keysOf(lease));
-  }
-}
-
-/** Compares records, pages and events of one revision. */
-function compare(reader: StateReader, model: StateModel, revision: number): void {
-  assert.equal(revisionProblem(reader, revision), undefined);
-  const records = model.past.get(revision);
-  assert.ok(records !== undefined);
-  const expected = [...records].sort(([a], [b]) => (a < b ? -1 : 1));
-  assert.deepEqual(listAll(reader, revision), expected);
-  for (const [key, record] of expected) {
-    assert.deepEqual(getRecordAt(reader, Buffer.from(key, "latin1"), revision), record);
-  }
-  if (revision === 1) return;
-  const [events] = readEvents(reader, { revision, part: 0 }, 1);
-  assert.equal(events?.revision, revision, "every revision has events");
-  const found: ModelEvent[] = events.events.map((event) => ({
-    key: latin1(event.key),
-    before: recordBefore(reader, event, revision),
-    after: recordOf(reader, event, revision),
-  }));
-  found.sort((a, b) => (a.key < b.key ? -1 : 1));
-  // What the oldest revision replaced is gone, but its events are complete.
-  const isOldest = revision === model.compacted;
-  const wanted = model.eventsOf(revision);
-  assert.deepEqual(found, isOldest ? wanted.map((e) => ({ ...e, before: undefined })) : wanted);
-}
-
-function listAll(reader: StateReader, revision: number): readonly (readonly [string, unknown])[] {
-  const found: (readonly [string, unknown])[] = [];
-  let from: Uint8Array = NOTHING;
-  for (;;) {
-    const page = listRecords(reader, { from, to: undefined, limit: 3, revision });
-    found.push(...page.entries.map(({ key, record }) => [latin1(key), record] as const));
-    if (page.next === undefined) return found;
-    from = page.next;
-  }
 }
 
 test("K40: once swept, a compacted state holds what a state without the past would hold", () => {
   fc.assert(
-    fc.property(steps, (list) => {
+    fc.property(anyHistory(LEVEL.level), (list) => {
       const state = newState();
       for (const { command } of list) apply(state, command);
       const revision = currentRevision(state);

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { crc32 } from "@caucus/base";
 import { compareBytes } from "../src/core/byte-order.ts";
 import type {
@@ -8,6 +9,7 @@ import type {
   StateSnapshot,
   StateStore,
 } from "../src/core/state-store.ts";
+import type { StateStoreHarness } from "../testing/state-store-conformance.ts";
 
 /** A minimal StateStore: a map that is sorted on each scan. Writes are durable at once. */
 export class MapStateStore implements StateStore {
@@ -102,6 +104,19 @@ export class MapInstall implements StateInstall {
   discard(): void {
     this.records.length = 0;
   }
+}
+
+export function harnessOf(store: MapStateStore): StateStoreHarness {
+  return {
+    store,
+    flush: async () => {},
+    flip: async (install) => {
+      assert.ok(install instanceof MapInstall);
+      store.flip(install);
+    },
+    reopen: async () => harnessOf(store.reopen()),
+    close: async () => {},
+  };
 }
 
 function latin1(bytes: Uint8Array): string {

@@ -12,10 +12,10 @@ import { readMembershipPolicy } from "../src/core/membership-policy.ts";
 import { PendingState } from "../src/core/pending-state.ts";
 import type { StateReader } from "../src/core/state-store.ts";
 import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
+import { anyCommand, anyKey } from "../testing/arbitraries.ts";
+import { StateModel } from "../testing/state-model.ts";
 import { latin1 } from "../testing/transact-model.ts";
-import { anyCommand, anyKey } from "./arbitraries.ts";
 import { MapStateStore } from "./map-state-store.ts";
-import { StateModel } from "./state-model.ts";
 
 const steps = fc.array(fc.record({ command: anyCommand, write: fc.boolean() }), { maxLength: 60 });
 

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { compareBytes, prefixEnd } from "../src/core/byte-order.ts";
 import { PendingState } from "../src/core/pending-state.ts";
 import type { StateReader } from "../src/core/state-store.ts";
-import { anyKey, anyValue } from "./arbitraries.ts";
+import { anyKey, anyValue } from "../testing/arbitraries.ts";
 import { MapStateStore } from "./map-state-store.ts";
 
 const maybe = <T>(of: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> =>

@@ -5,10 +5,10 @@ import fc from "fast-check";
 import { COUNTED_KEYS_MAX } from "../src/core/auth/quota-records.ts";
 import { findKeys } from "../src/core/keys/find-keys.ts";
 import { type Command, prefixEnd, readQuotas } from "../src/index.ts";
-import { anyCommand } from "./arbitraries.ts";
-import { anyLeaseCommand } from "./lease-arbitraries.ts";
+import { anyCommand } from "../testing/arbitraries.ts";
+import { anyLeaseCommand } from "../testing/lease-arbitraries.ts";
+import { anyTransact } from "../testing/transact-arbitraries.ts";
 import { put, ROOT, SecuredState } from "./secured-state.ts";
-import { anyTransact } from "./transact-arbitraries.ts";
 
 function quota(prefix: string, bytesMax: number, keysMax: number): Command {
   return { kind: "set-quota", prefix: encodeUtf8(prefix), bytesMax, keysMax };

@@ -4,7 +4,7 @@ import { DecodeError } from "@caucus/base";
 import fc from "fast-check";
 import type { StateRecord } from "../src/core/state-store.ts";
 import { SnapshotChunkReader, SnapshotChunkWriter } from "../src/wire/snapshot-codec.ts";
-import { anyKey, anyValue } from "./arbitraries.ts";
+import { anyKey, anyValue } from "../testing/arbitraries.ts";
 import { MapStateStore } from "./map-state-store.ts";
 
 const anyStore = fc

@@ -31,6 +31,8 @@ export interface StateStoreHarness {
   close(): Promise<void>;
 }
 
+export type StateStoreAccess = Pick<StateStoreHarness, "store" | "flush" | "flip">;
+
 export type StateStoreFactory = () => StateStoreHarness | Promise<StateStoreHarness>;
 
 /** Registers the suite under `name`. Each test creates a new, empty store with `factory`. */

@@ -1,6 +1,6 @@
 /** Adapts any pair of stores to the conformance suites of raft and kv. */
 import type { StateInstall, StateStore } from "@caucus/kv";
-import type { StateStoreHarness } from "@caucus/kv/testing";
+import type { StateStoreAccess, StateStoreHarness } from "@caucus/kv/testing";
 import { EMPTY_CONFIGURATION, type LogBatch, type LogStore } from "@caucus/raft";
 import type { LogStoreHarness } from "@caucus/raft/testing";
 
@@ -39,8 +39,11 @@ export function logStoreHarness(storage: StorageUnderTest): LogStoreHarness {
   return breakDisk === undefined ? harness : { ...harness, breakDisk };
 }
 
-export function stateStoreHarness(storage: StorageUnderTest): StateStoreHarness {
-  const { logStore, stateStore } = storage;
+/** The part of a harness that leaves the storage open. */
+export function stateStoreAccess({
+  logStore,
+  stateStore,
+}: Pick<StorageUnderTest, "logStore" | "stateStore">): StateStoreAccess {
   let snapshotIndex = logStore.opened.lastIndex;
   return {
     store: stateStore,
@@ -56,6 +59,12 @@ export function stateStoreHarness(storage: StorageUnderTest): StateStoreHarness 
       const install = { meta, generation, discard: () => generation.discard() };
       await settled((done) => logStore.write(batch({ install }), done));
     },
+  };
+}
+
+export function stateStoreHarness(storage: StorageUnderTest): StateStoreHarness {
+  return {
+    ...stateStoreAccess(storage),
     async reopen() {
       await storage.close();
       return stateStoreHarness(await storage.open());

@@ -1,9 +1,9 @@
 import type { Command, Condition, Operation } from "../src/core/command.ts";
 import type { KeyRecord } from "../src/core/keys/record.ts";
-import type { LeaseCommand } from "../src/core/leases/lease-command.ts";
+import type { ExpireLeases, LeaseCommand } from "../src/core/leases/lease-command.ts";
 import type { CommandResult, RefusedResult } from "../src/core/result.ts";
 import type { MembershipPolicy } from "../src/core/state-records.ts";
-import { latin1, transactInModel } from "../testing/transact-model.ts";
+import { latin1, transactInModel } from "./transact-model.ts";
 
 /** One event as the model sees it: what a key had before a revision, and what it had after. */
 export interface ModelEvent {
@@ -42,6 +42,7 @@ export class StateModel {
   }
 
   apply(command: Command): CommandResult {
+    if (command.kind === "expire-leases") return this.#expire(command);
     const before = this.records;
     const { revision } = this;
     this.records = new Map(before);
@@ -59,6 +60,14 @@ export class StateModel {
   eventsOf(revision: number): readonly ModelEvent[] {
     const before = this.past.get(revision - 1) as ReadonlyMap<string, KeyRecord>;
     return eventsBetween(before, this.past.get(revision) as ReadonlyMap<string, KeyRecord>);
+  }
+
+  /** Random commands never have enough keys to make it stop early. */
+  #expire({ leases }: ExpireLeases): CommandResult {
+    for (const { grant, lease } of leases) {
+      this.apply({ kind: "end-lease", lease, expiredGrant: grant });
+    }
+    return this.#done(leases.length);
   }
 
   #apply(command: Command): CommandResult {
