@@ -8,7 +8,7 @@ import { grantLease, LeaseClient, leaseExists } from "./lease-client.ts";
 const TTL_MS = 6_000;
 const TEN_YEARS_MS = 10 * 365 * 86_400_000;
 
-test("N80: a leader that hangs for longer than a lease lives does not end it", async () => {
+test("N80 H74: a leader that hangs for longer than a lease lives does not end it", async () => {
   await withCluster({}, async (cluster) => {
     const hanging = await cluster.leader();
     const others = cluster.nodes.filter((node) => node !== hanging);

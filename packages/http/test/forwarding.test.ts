@@ -5,6 +5,7 @@ import type { IncomingMessage } from "node:http";
 import { connect } from "node:net";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { EventSource } from "../testing/event-source.ts";
 import { createFakeKvService } from "../testing/index.ts";
 import {
   agentBefore,
@@ -14,7 +15,6 @@ import {
   startMembers,
   startPretender,
 } from "./agent.ts";
-import { EventSource } from "./event-source.ts";
 
 /** What a client sees of an answer, except its date and a header that every node adds. */
 async function seen(url: string, init?: RequestInit): Promise<unknown> {

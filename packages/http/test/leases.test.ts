@@ -62,7 +62,7 @@ test("H60: keys that are not text are shown as base64, and can be continued from
   assert.deepEqual(next.json()["keys"], ["gQ=="]);
 });
 
-test("H60: a lease that does not exist is not found, and an id in use is a conflict", async () => {
+test("H60 H74: a lease that does not exist is not found, and an id in use is a conflict", async () => {
   const api = await createApi();
   for (const reply of [
     await api.post("/api/leases/7/keep-alive"),
@@ -78,7 +78,7 @@ test("H60: a lease that does not exist is not found, and an id in use is a confl
   assert.deepEqual([taken.status, taken.json()["reason"]], [409, "lease_exists"]);
 });
 
-test("H61: bad input is refused with what is allowed", async () => {
+test("H61 H74: bad input is refused with what is allowed", async () => {
   const api = await createApi();
   const detailOf = async (reply: ReturnType<typeof api.get>): Promise<string> => {
     const { json, status } = await reply;

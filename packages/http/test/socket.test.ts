@@ -2,57 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CaucusError } from "@caucus/base";
-import type { ClientOptions } from "ws";
-import { createHttpServer, type HttpServer, type HttpServerOptions } from "../src/index.ts";
-import { createFakeKvService, type FakeKvService } from "../testing/index.ts";
 import { createApi } from "./api.ts";
-import { documentOf, isAllowed } from "./openapi-document.ts";
-import { type Message, SocketClient } from "./socket-client.ts";
-
-interface Listening {
-  readonly server: HttpServer;
-  readonly service: FakeKvService;
-  connect(options?: ClientOptions): Promise<SocketClient>;
-  put(key: string, value?: string): void;
-}
-
-/** What the OpenAPI document says about the messages that a node sends. */
-const messageSchema = createApi().then(async (api) => {
-  const { responses } = (await documentOf(api)).paths["/api/socket"]?.["get"] ?? {};
-  const schema = responses?.["101"]?.content?.["application/json"]?.schema;
-  assert.ok(schema);
-  return schema;
-});
-
-async function withServer(
-  body: (listening: Listening) => Promise<void>,
-  options: Partial<HttpServerOptions> = {},
-): Promise<void> {
-  const service = createFakeKvService();
-  const server = await createHttpServer({ service, closeGraceMs: 2_000, ...options });
-  const { port } = await server.listen("127.0.0.1", 0);
-  const clients: SocketClient[] = [];
-  try {
-    await body({
-      server,
-      service,
-      async connect(clientOptions = {}) {
-        const client = new SocketClient(`http://127.0.0.1:${port}`, clientOptions);
-        clients.push(client);
-        await client.opened;
-        return client;
-      },
-      put: (key, value = "x") => service.putBytes(Buffer.from(key), Buffer.from(value)),
-    });
-    const schema = await messageSchema;
-    for (const message of clients.flatMap(({ messages }) => messages)) {
-      assert.ok(isAllowed(schema, message), `not documented: ${JSON.stringify(message)}`);
-    }
-  } finally {
-    for (const { socket } of clients) socket.terminate();
-    await server.close();
-  }
-}
+import { withServer } from "./listening-server.ts";
+import type { Message } from "./socket-client.ts";
 
 const revisionsOf = (messages: readonly Message[]): readonly unknown[] =>
   messages.map(({ revision }) => revision);
@@ -128,7 +80,7 @@ test("H54: leases are renewed, and each one's fate is told", async () => {
   });
 });
 
-test("H54: a wrong message is answered with what is allowed, and does no harm", async () => {
+test("H54 H74: a wrong message is answered with what is allowed, and does no harm", async () => {
   const cases: readonly (readonly [message: unknown, detail: RegExp, code?: string])[] = [
     [5, /^a message must be an object, not a number$/],
     [{}, /^kind must be one of watch, acquire, cancel, mark, renew, not missing$/],

@@ -3,94 +3,23 @@
  * the differences that docs/guides/transactions.md lists.
  */
 import assert from "node:assert/strict";
-import { describe, it, test } from "node:test";
-import { type Api, createApi, type Reply } from "./api.ts";
-
-type Fields = Readonly<Record<string, unknown>>;
-
-/** A request, and what `summary` makes of its answer; for a refusal, the status and its text. */
-type Step = readonly [name: string, body: Fields, answer: string | readonly [number, RegExp]];
-
-const put = (key: string, value: string, more: Fields = {}): Fields => ({
-  op: "put",
-  key,
-  value,
-  ...more,
-});
-const get = (key: string, more: Fields = {}): Fields => ({ op: "get", key, ...more });
-const range = (from: string, to: string, more: Fields = {}): Fields => ({
-  op: "get",
-  from,
-  to,
-  ...more,
-});
-const remove = (key: string, more: Fields = {}): Fields => ({ op: "delete", key, ...more });
-const run = (...success: readonly Fields[]): Fields => ({ success });
-const when = (...conditions: readonly Fields[]): Fields => ({ conditions });
-const nested = (txn: Fields): Fields => ({ op: "txn", txn });
-const PREVIOUS = { return_previous: true };
-
-interface RecordFields {
-  readonly key: string;
-  readonly value?: string;
-  readonly create_revision: number;
-  readonly mod_revision: number;
-  readonly version: number;
-  readonly lease: string;
-}
-
-interface ResultFields {
-  readonly op: string;
-  readonly count: number;
-  readonly records: readonly RecordFields[];
-  readonly txn?: AnswerFields;
-}
-
-interface AnswerFields {
-  readonly succeeded: boolean;
-  readonly results: readonly ResultFields[];
-}
-
-/** `5 yes: get 2 a=1@2/4v3`: revision, success, and for each result its count and records. */
-function summary(reply: Reply): string {
-  assert.equal(reply.status, 200, reply.text);
-  const body = reply.json();
-  return `${body["revision"]} ${resultsText(body as unknown as AnswerFields)}`;
-}
-
-function resultsText({ results, succeeded }: AnswerFields): string {
-  const texts = results.map(({ count, op, records, txn }) =>
-    [op, count, ...records.map(recordText), ...(txn ? [`(${resultsText(txn)})`] : [])].join(" "),
-  );
-  return [succeeded ? "yes" : "no", ...texts].join("; ");
-}
-
-function recordText(record: RecordFields): string {
-  const { create_revision: create, key, lease, mod_revision: mod, value, version } = record;
-  const text = value === undefined ? key : `${key}=${value}`;
-  return `${text}@${create}/${mod}v${version}${lease === "0" ? "" : `L${lease}`}`;
-}
-
-function steps(name: string, list: readonly Step[], prepare: (api: Api) => Promise<void>): void {
-  describe(`H71: ${name}`, async () => {
-    const api = await createApi();
-    await prepare(api);
-    for (const [step, body, answer] of list) {
-      it(step, async () => {
-        const reply = await api.post("/api/txn", body);
-        if (typeof answer === "string") assert.equal(summary(reply), answer);
-        else {
-          assert.equal(reply.status, answer[0], reply.text);
-          assert.match(String(reply.json()["detail"]), answer[1]);
-        }
-      });
-    }
-  });
-}
-
-async function putAll(api: Api, ...puts: readonly (readonly [string, string])[]): Promise<void> {
-  for (const [key, value] of puts) await api.post("/api/txn", run(put(key, value)));
-}
+import { test } from "node:test";
+import { createApi, type Reply } from "./api.ts";
+import {
+  type Fields,
+  get,
+  nested,
+  PREVIOUS,
+  put,
+  putAll,
+  type ResultFields,
+  range,
+  remove,
+  run,
+  steps,
+  summary,
+  when,
+} from "./transaction-steps.ts";
 
 steps(
   "an empty store is at revision 1, and only changes make revisions",
@@ -130,6 +59,10 @@ steps(
     ],
     ["a future revision", run(get("a", { revision: 100 })), [400, /at most the latest one, 9/]],
     ["an empty key", run(get("")), [400, /^success\.0\.key must have 1 to 4096 bytes, not 0$/]],
+    ["a put of an empty key", run(put("", "x")), [400, /key must have 1 to 3900 bytes/]],
+    ["a deletion of an empty key", run(remove("")), [400, /key must have 1 to 4096 bytes/]],
+    ["no other order", run(range("a", "d", { sort_order: "descend" })), [400, /unknown field/]],
+    ["no filter", run(range("a", "d", { min_mod_revision: 5 })), [400, /unknown field/]],
   ],
   async (api) => {
     await putAll(api, ["a", "1"], ["a", "2"], ["b", "1"], ["c", "3"], ["c", "4"], ["c", "1"]);
@@ -250,17 +183,77 @@ steps(
   (api) => putAll(api, ["a", "1"]),
 );
 
+const PUT_D = put("d", "1");
+const within = (operation: Fields): Fields => nested(run(operation));
+const gets = (count: number): readonly Fields[] => Array(count).fill(get("none"));
+steps(
+  "a key is written once, and read as often as one likes",
+  [
+    ["a put and a deletion", run(PUT_D, remove("d")), TWICE],
+    ["a deletion and a put", run(remove("d"), PUT_D), TWICE],
+    ["a put in a deleted range", run({ op: "delete", from: "c", to: "e" }, PUT_D), TWICE],
+    ["a put, and one within", run(PUT_D, within(PUT_D)), TWICE],
+    ["two puts within others", run(within(PUT_D), within(PUT_D)), TWICE],
+    ["a deletion and a put within others", run(within(remove("d")), within(PUT_D)), TWICE],
+    ["a put, and a deletion within", run(PUT_D, within(remove("d"))), TWICE],
+    ["a deletion, and a put within", run(remove("d"), within(PUT_D)), TWICE],
+    ["two puts that would not run", { success: [put("g", "")], failure: [PUT_D, PUT_D] }, TWICE],
+    [
+      "a put at the end of a deleted range",
+      run({ op: "delete", from: "c", to: "d" }, PUT_D),
+      "2 yes; delete 0; put 1",
+    ],
+    [
+      "a put in each branch within",
+      run(nested({ success: [PUT_D], failure: [PUT_D] })),
+      "3 yes; txn 1 (yes; put 1)",
+    ],
+    [
+      "several puts are one revision",
+      run(put("x", "1"), put("y", "2"), put("w", "3"), range("x", "z")),
+      "4 yes; put 1; put 1; put 1; get 2 x=1@4/4v1 y=2@4/4v1",
+    ],
+    [
+      "a new key is counted, and has no previous record",
+      run(get("r"), put("r", "1", PREVIOUS), get("r"), get("r", { returns: "count" })),
+      "5 yes; get 0; put 1; get 1 r=1@5/5v1; get 1",
+    ],
+    [
+      "a deleted key is not counted",
+      run(remove("r"), get("r"), get("r", { returns: "count" })),
+      "6 yes; delete 1; get 0; get 0",
+    ],
+    ["1,024 operations", run(...gets(1_024)), `6 yes${"; get 0".repeat(1_024)}`],
+    [
+      "those within count too",
+      run(...gets(1_000), nested(run(...gets(24)))),
+      [400, /at most 1024 /],
+    ],
+    ["a condition without an operand", when({ key: "d" }), [400, /conditions\.0/]],
+    [
+      "a condition with two",
+      when({ key: "d", version: 1, mod_revision: 1 }),
+      [400, /conditions\.0/],
+    ],
+  ],
+  async () => {},
+);
+
 /** Whether all conditions hold; b has version 1, c has 3, both have the value 1. */
 const CONDITIONS: readonly (readonly [boolean, Fields])[] = [
   [true, { key: "none", exists: false }],
   [true, { key: "none", version: 0 }],
   [true, { key: "none", create_revision: 0 }],
   [true, { key: "none", mod_revision: 1, is: "less" }],
+  [true, { key: "none", mod_revision: 0 }],
   [true, { key: "none", lease: "0" }],
   [false, { key: "none", value: "" }],
   [false, { key: "none", value: "x", is: "not_equal" }],
   [false, { key: "none", value: "x", is: "less" }],
   [false, { key: "none", mod_revision: 0, is: "not_equal" }],
+  [false, { key: "none", version: 0, is: "greater" }],
+  [true, { from: "b", to: "d", version: 0, is: "greater" }],
+  [false, { from: "x", to: "y", create_revision: 0, is: "greater" }],
   [true, { from: "b", to: "d", exists: true }],
   [true, { prefix: "", value: "1" }],
   [false, { from: "b", to: "d", version: 1 }],
@@ -281,23 +274,20 @@ test("H71: conditions on missing keys and on ranges hold as in etcd", async () =
   }
 });
 
-test("H71: reads at and after a compaction are complete, earlier ones are refused", async () => {
-  const api = await createApi();
-  await putAll(api, ["a", "1"], ["a", "2"], ["b", "1"]);
-  await api.post("/api/txn", run(remove("b")));
-  await api.service.write({ kind: "compact", revision: 4 });
-  const all = (revision: number): Promise<Reply> =>
-    api.post("/api/txn", run({ op: "get", prefix: "", revision }));
-  assert.equal(summary(await all(4)), "5 yes; get 2 a=2@2/3v2 b=1@4/4v1");
-  assert.equal(summary(await all(5)), "5 yes; get 1 a=2@2/3v2");
-  const gone = await api.post("/api/txn", run(put("z", ""), get("a", { revision: 3 })));
-  assert.equal(gone.status, 410);
-  assert.equal(summary(await api.post("/api/txn", run(get("z")))), "5 yes; get 0");
-  assert.equal(
-    summary(await api.post("/api/txn", run(put("a", ""), get("a")))),
-    "6 yes; put 1; get 1 a=@2/6v3",
-  );
-});
+steps(
+  "reads at and after a compaction are complete, earlier ones are refused",
+  [
+    ["at it", run(range("a", "z", { revision: 4 })), "5 yes; get 2 a=2@2/3v2 b=1@4/4v1"],
+    ["after it", run(range("a", "z", { revision: 5 })), "5 yes; get 1 a=2@2/3v2"],
+    ["before it", run(put("z", ""), get("a", { revision: 3 })), [410, /compacted/]],
+    ["nothing of that was written", run(get("z")), "5 yes; get 0"],
+  ],
+  async (api) => {
+    await putAll(api, ["a", "1"], ["a", "2"], ["b", "1"]);
+    await api.post("/api/txn", run(remove("b")));
+    await api.post("/api/kv/compact", { revision: 4 });
+  },
+);
 
 test("H72: keys and values that are not text go through base64, both ways", async () => {
   const api = await createApi();

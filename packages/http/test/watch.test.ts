@@ -3,45 +3,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CaucusError } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
-import { createHttpServer, type HttpServerOptions } from "../src/index.ts";
 import { waitForChange } from "../src/watch/wait-for-change.ts";
-import { createFakeKvService, type FakeKvService } from "../testing/index.ts";
+import { createFakeKvService, type EventSource } from "../testing/index.ts";
 import { createApi } from "./api.ts";
-import { EventSource } from "./event-source.ts";
+import { withServer } from "./listening-server.ts";
 import { isAllowed, type OpenApiDocument } from "./openapi-document.ts";
-
-interface Watched {
-  readonly service: FakeKvService;
-  readonly url: string;
-  open(query?: string, headers?: Record<string, string>): Promise<EventSource>;
-  put(key: string, value: string): void;
-}
-
-async function withServer(
-  body: (watched: Watched) => Promise<void>,
-  options: Partial<HttpServerOptions> = {},
-): Promise<void> {
-  const service = createFakeKvService();
-  const server = await createHttpServer({ service, closeGraceMs: 2_000, ...options });
-  const { port } = await server.listen("127.0.0.1", 0);
-  const url = `http://127.0.0.1:${port}`;
-  const sources: EventSource[] = [];
-  try {
-    await body({
-      service,
-      url,
-      async open(query = "", headers = {}) {
-        const source = await EventSource.open(`${url}/api/watch${query}`, headers);
-        sources.push(source);
-        return source;
-      },
-      put: (key, value) => service.putBytes(Buffer.from(key), Buffer.from(value)),
-    });
-  } finally {
-    for (const source of sources) source.close();
-    await server.close();
-  }
-}
 
 test("H50: a client that comes back with its last id misses nothing and gets nothing twice", async () => {
   await withServer(async ({ open, put }) => {

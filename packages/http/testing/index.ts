@@ -1,2 +1,3 @@
+export { EventSource } from "./event-source.ts";
 export type { FakeKvService } from "./fake-kv-service.ts";
 export { createFakeKvService } from "./fake-kv-service.ts";
