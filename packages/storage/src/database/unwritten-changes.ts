@@ -1,6 +1,7 @@
 /**
- * The changes that the database does not have yet, in the order of their keys. Each write sorts its
- * keys once, when the first scan needs them, so a scan costs little however much is waiting.
+ * The changes that the database does not have yet, in the order of their keys. Keys are sorted when
+ * the first scan needs them, into runs that are merged as in an LSM tree. So a scan costs little,
+ * however many writes are waiting.
  */
 import { compareTexts, lowerBound } from "@caucus/base";
 import type { StateChange } from "@caucus/kv";
@@ -11,14 +12,14 @@ export interface Unwritten extends StateChange {
   readonly write: number;
 }
 
-interface UnwrittenWrite {
-  /** Keys as text. */
-  readonly texts: string[];
-  isSorted: boolean;
+/** The keys of consecutive writes, sorted. Those that were written since are skipped by a scan. */
+interface Run {
+  readonly texts: readonly string[];
+  readonly lastWrite: number;
 }
 
-/** A part of the sorted keys of one write: [at, to). */
-interface Run {
+/** The keys of a run that a scan has not passed yet: [at, to). */
+interface Cursor {
   readonly texts: readonly string[];
   readonly to: number;
   at: number;
@@ -27,27 +28,31 @@ interface Run {
 export class UnwrittenChanges {
   /** The newest change of each key. */
   #newest: Map<string, Unwritten> = new Map();
-  readonly #writes: Map<number, UnwrittenWrite> = new Map();
+  /** The keys of each write, as text. */
+  readonly #writes: Map<number, readonly string[]> = new Map();
+  /** Oldest first. Each is more than twice as long as the next, so there are few. */
+  readonly #runs: Run[] = [];
+  /** The writes up to this one are in runs, or in the database. */
+  #lastSorted = 0;
   #lastWrite = 0;
 
-  /**
-   * Takes over `texts`, the keys of the changes. Returns the number of the write, for
-   * {@link written}.
-   */
-  add(texts: string[], changes: readonly StateChange[]): number {
+  /** `texts` are the keys of the changes. Returns the number of the write, for {@link written}. */
+  add(texts: readonly string[], changes: readonly StateChange[]): number {
     this.#lastWrite += 1;
     const write = this.#lastWrite;
     changes.forEach(({ key, value }, place) => {
       this.#newest.set(texts[place] as string, { key, value, write });
     });
-    this.#writes.set(write, { texts, isSorted: false });
+    this.#writes.set(write, texts);
     return write;
   }
 
-  /** Forgets a write, because the database has it now. */
+  /** Forgets a write, because the database has it now. Call this in the order of the writes. */
   written(write: number): void {
-    const texts = this.#writes.get(write)?.texts ?? [];
+    const texts = this.#writes.get(write) ?? [];
     this.#writes.delete(write);
+    this.#lastSorted = Math.max(this.#lastSorted, write);
+    if (this.#runs[0]?.lastWrite === write) this.#runs.shift();
     if (this.#writes.size === 0) {
       this.#newest = new Map();
       return;
@@ -63,32 +68,42 @@ export class UnwrittenChanges {
 
   /** Returns the changes of the keys in [from, to), in order, as the caller asks for them. */
   *between(from: string, to: string): Generator<readonly [string, Unwritten], undefined> {
-    const runs: Run[] = [];
-    for (const write of this.#writes.values()) {
-      if (!write.isSorted) write.texts.sort(compareTexts);
-      write.isSorted = true;
-      const { texts } = write;
-      const run = { texts, at: lowerBound(texts, from), to: lowerBound(texts, to) };
-      if (run.at < run.to) runs.push(run);
-    }
-    for (let text = takeLowest(runs); text !== undefined; text = takeLowest(runs)) {
+    this.#sort();
+    const cursors = this.#runs.map(({ texts }) => {
+      return { texts, at: lowerBound(texts, from), to: lowerBound(texts, to) };
+    });
+    for (let text = takeLowest(cursors); text !== undefined; text = takeLowest(cursors)) {
       const unwritten = this.#newest.get(text);
       if (unwritten !== undefined) yield [text, unwritten];
     }
     return undefined;
   }
+
+  #sort(): void {
+    if (this.#lastSorted === this.#lastWrite) return;
+    let texts: string[] = [];
+    while (this.#lastSorted < this.#lastWrite) {
+      for (const text of this.#writes.get(++this.#lastSorted) ?? []) texts.push(text);
+    }
+    for (let last = this.#runs.at(-1); last !== undefined; last = this.#runs.at(-1)) {
+      if (last.texts.length > 2 * texts.length) break;
+      texts = last.texts.concat(texts);
+      this.#runs.pop();
+    }
+    this.#runs.push({ texts: texts.sort(compareTexts), lastWrite: this.#lastWrite });
+  }
 }
 
-/** Returns the lowest key of all runs, and moves each run that has it past it. */
-function takeLowest(runs: readonly Run[]): string | undefined {
+/** Returns the lowest key of all cursors, and moves each one that has it past it. */
+function takeLowest(cursors: readonly Cursor[]): string | undefined {
   let lowest: string | undefined;
-  for (const { at, texts, to } of runs) {
+  for (const { at, texts, to } of cursors) {
     const text = at < to ? texts[at] : undefined;
     if (text !== undefined && (lowest === undefined || text < lowest)) lowest = text;
   }
   if (lowest === undefined) return undefined;
-  for (const run of runs) {
-    while (run.at < run.to && run.texts[run.at] === lowest) run.at += 1;
+  for (const cursor of cursors) {
+    while (cursor.at < cursor.to && cursor.texts[cursor.at] === lowest) cursor.at += 1;
   }
   return lowest;
 }
