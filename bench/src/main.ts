@@ -2,7 +2,6 @@
  * `npm run bench [name …]`: prints measurements, without judging them. Without a name, it measures
  * Caucus as a product, next to etcd if that is installed.
  */
-import { benchApply } from "./apply-bench.ts";
 import { benchAttacks } from "./attacks/attack-bench.ts";
 import { type BenchRow, printRows } from "./bench-row.ts";
 import { benchFlaps, benchLocks } from "./client-bench.ts";
@@ -25,6 +24,9 @@ import { benchCommit, benchFloor, benchProduct } from "./product/product-bench.t
 import { benchScale } from "./product/scale-bench.ts";
 import { benchRestart } from "./restart-bench.ts";
 import { benchSecured } from "./secured/secured-bench.ts";
+import { benchApply } from "./state/apply-bench.ts";
+import { benchLayouts } from "./state/layouts-bench.ts";
+import { benchScans } from "./state/scans-bench.ts";
 import { benchStream } from "./stream-bench.ts";
 import { benchWatches } from "./watch-bench.ts";
 
@@ -50,6 +52,8 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchRow[]>>> = {
   elections: benchElections,
   overload: benchOverload,
   apply: benchApply,
+  layouts: benchLayouts,
+  scans: benchScans,
   core: async () => [
     ...(await benchCore("no-op", [1, 64, 1024], 2_000)),
     ...(await benchCore("kv", [1, 64, 1024], 2_000)),

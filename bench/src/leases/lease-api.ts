@@ -1,4 +1,6 @@
 import { once } from "node:events";
+import { formatAddress } from "@caucus/base";
+import { ask } from "@caucus/cli/testing";
 import { WebSocket } from "ws";
 import type { HttpRequest, HttpTarget } from "../http-load.ts";
 
@@ -25,7 +27,6 @@ export async function openSocket({ host, port }: HttpTarget, path: string): Prom
 }
 
 /** A GET, or a POST if there is a body. */
-export async function askJson(node: HttpTarget, path: string, body?: object): Promise<unknown> {
-  const post = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
-  return (await fetch(`http://${node.host}:${node.port}${path}`, post)).json();
+export async function askJson(node: HttpTarget, path: string, json?: object): Promise<unknown> {
+  return (await ask({ apiAddress: formatAddress(node) }, path, { json })).body;
 }

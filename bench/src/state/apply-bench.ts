@@ -8,9 +8,9 @@ import {
   KNOWN_STATE_LEVEL,
   PendingState,
 } from "@caucus/kv";
-import type { BenchRow } from "./bench-row.ts";
-import { medianOf } from "./median.ts";
-import { printTable } from "./print-table.ts";
+import type { BenchRow } from "../bench-row.ts";
+import { medianOf } from "../median.ts";
+import { printTable } from "../print-table.ts";
 
 const BATCH = 64;
 const BATCHES = 1_000;
