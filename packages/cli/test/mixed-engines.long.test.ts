@@ -1,17 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { ask, type NodeProcess, readLocal, withCluster, write } from "../testing/index.ts";
+import { metric, readLocal, withCluster, write } from "../testing/index.ts";
 import { haveEqualHashes, MIXED_ENGINES } from "./mixed-engines.ts";
 
 const KILLS = 10;
 /** So short a log that a node needs a snapshot after each kill. */
 const flags = ["--compaction-entries", "20", "--compaction-keep-entries", "10"];
-
-async function metric(node: NodeProcess, name: string): Promise<number> {
-  const { body } = await ask(node, "/metrics/prometheus");
-  return Number(new RegExp(`^${name} (\\d+)`, "m").exec(String(body))?.[1]);
-}
 
 test("mixed engines lose no write when leaders are killed, and find their own hashes equal", async (t) => {
   await withCluster({ ...MIXED_ENGINES, flags }, async (cluster) => {

@@ -1,4 +1,10 @@
-export type { ClusterBody, RecordBody } from "@caucus/api";
+export type {
+  ClusterBody,
+  RecordBody,
+  TxnAnswerBody,
+  WatchEventBody,
+  WatchMessageBody,
+} from "@caucus/api";
 export { type CaucusProcess, type ProcessEnd, startProgram } from "./caucus-process.ts";
 export { installed } from "./installed.ts";
 export { KeptAliveClient } from "./kept-alive.ts";
@@ -9,6 +15,7 @@ export {
   ask,
   clusterView,
   type Endpoint,
+  metric,
   notReadyReasons,
   readConsistent,
   readLocal,

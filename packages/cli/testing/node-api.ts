@@ -106,3 +106,9 @@ export async function clusterView(node: Endpoint): Promise<ClusterBody> {
   assert.equal(status, 200, JSON.stringify(body));
   return body as ClusterBody;
 }
+
+/** The value of a series of `/metrics/prometheus`, named with its labels. NaN if there is none. */
+export async function metric(node: Endpoint, series: string): Promise<number> {
+  const lines = String((await ask(node, "/metrics/prometheus")).body).split("\n");
+  return Number(lines.find((line) => line.startsWith(`${series} `))?.slice(series.length));
+}

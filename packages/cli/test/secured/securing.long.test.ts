@@ -20,6 +20,7 @@ import {
   ask,
   clusterView,
   KeptAliveClient,
+  metric,
   type NodeProcess,
   type ProcessCluster,
   readConsistent,
@@ -174,11 +175,6 @@ for (const ports of ["shared", "separate"] as const) {
       await rotation.during(t, cluster, () => rotate(cluster, rotation));
     });
   });
-}
-
-async function metric(node: NodeProcess, series: string): Promise<number> {
-  const lines = String((await ask(node, "/metrics/prometheus")).body).split("\n");
-  return Number(lines.find((line) => line.startsWith(`${series} `))?.slice(series.length));
 }
 
 test("500 handshakes that never finish delay no client by a second, and are cut after five", async (t) => {
