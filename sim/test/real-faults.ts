@@ -21,7 +21,7 @@ async function restart(nodes: readonly NodeProcess[]): Promise<void> {
   await Promise.all(nodes.map((node) => node.start()));
 }
 
-async function someFollower(cluster: ProcessCluster): Promise<NodeProcess> {
+export async function someFollower(cluster: ProcessCluster): Promise<NodeProcess> {
   const leader = await cluster.leader();
   return cluster.nodes.find((node) => node !== leader) as NodeProcess;
 }
