@@ -45,6 +45,13 @@ interface TimedLease {
  */
 export type Renewal = "renewed" | "shortened" | "ending" | "unknown";
 
+/** The leases that wait for their end to be proposed. */
+export interface Backlog {
+  readonly due: number;
+  /** How long ago the time of the first one was over; 0 if there is none. */
+  readonly lateMs: number;
+}
+
 export class LeaseClock {
   readonly #leases: Map<bigint, TimedLease> = new Map();
   /** Leases whose last call is over. */
@@ -126,6 +133,12 @@ export class LeaseClock {
       checkpoints.push({ lease, grant: timed.grant, remainingMs });
     }
     return checkpoints;
+  }
+
+  backlog(nowMs: number): Backlog {
+    const [first] = this.#due;
+    const timed = first === undefined ? undefined : this.#leases.get(first);
+    return { due: this.#due.size, lateMs: nowMs - (timed?.deadlineMs ?? nowMs) };
   }
 
   /** Returns the next leases to end, at most `limit`. From now on, the log may hold their ends. */

@@ -5,6 +5,7 @@ import {
   type CommandResult,
   encodeEnvelope,
   listLeases,
+  readCounters,
   readLease,
 } from "@caucus/kv";
 import { EMPTY_CONFIGURATION, type ProposalOutcome, type ReadOutcome } from "@caucus/raft";
@@ -146,21 +147,40 @@ test("N81 N83: a new leader records what it has counted, and a renewal takes it 
 
 test("N84: leases end in bounded groups, and nobody revives one whose end may be in the log", async () => {
   for (const level of [7, 8]) {
-    const leader = new Harness(200, level);
+    const leader = new Harness(72, level);
     await leader.pass(TTL_MS + 500);
-    const late = leader.keeper.renew([FIRST, FIRST + 199n], 20_000);
+    const late = leader.keeper.renew([FIRST, FIRST + 71n], 20_000);
     await leader.confirm();
     const [entries, left] = [[] as number[], [] as number[]];
     while (leader.proposed.length > 0) {
       entries.push(await leader.commit());
       left.push(listLeases(leader.state, 0n, 200).length);
     }
-    assert.deepEqual(entries, level === 7 ? [96, 96, 7] : [1, 1, 1]);
-    assert.deepEqual(left, [104, 8, 1]);
+    assert.deepEqual(entries, level === 7 ? [32, 32, 7] : [1, 1, 1]);
+    assert.deepEqual(left, [40, 8, 1]);
     assert.deepEqual(await late, [0, TTL_MS], "the last lease was renewed in time");
-    assert.ok(readLease(leader.state, FIRST + 199n));
+    assert.ok(readLease(leader.state, FIRST + 71n));
   }
 });
+
+for (const [roundMs, lastMsMax, groupMax] of [
+  [3, 900, 32],
+  [10, 900, 100],
+  [100, 4_000, 160],
+] as const) {
+  test(`N84: with rounds of ${roundMs} ms, 5,000 leases end within ${lastMsMax} ms, at most ${groupMax} at once`, async () => {
+    const leader = new Harness(5_000);
+    while (leader.proposed.length === 0) await leader.pass(50);
+    for (let left = 5_000; left > 0; ) {
+      leader.view.nowMs += roundMs;
+      await leader.commit();
+      const { count } = readCounters(leader.state).leases;
+      assert.ok(count < left && left - count <= groupMax, `${left}, then ${count}`);
+      left = count;
+    }
+    assert.ok(leader.view.nowMs <= TTL_MS + lastMsMax, `${leader.view.nowMs}`);
+  });
+}
 
 test("N84: the leases that a group has not reached are proposed again", async () => {
   const leader = new Harness(2);

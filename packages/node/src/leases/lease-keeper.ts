@@ -26,6 +26,7 @@ import type { ProposalOutcome, RaftView, ReadOutcome, Term } from "@caucus/raft"
 import { readConfirmed } from "../read-path.ts";
 import { replyError } from "../refusals.ts";
 import { replyOfProposal } from "../write-reply.ts";
+import { EndingPace } from "./ending-pace.ts";
 import { LAST_CALL_MS, LeaseClock } from "./lease-clock.ts";
 
 /** Looking at all leases takes 1 to 2 ms per 100,000 of them. */
@@ -34,8 +35,6 @@ const LOOK_EVERY_MS = 50;
 const LATE_TICK_MS = 50;
 /** Number of leases that a new leader reads at each tick. */
 const LOADED_MAX = 2_000;
-/** N84: maximum number of ends in the log at a time, so that they don't delay the writes of clients. */
-const ENDING_MAX = 96;
 const PROPOSAL_TIMEOUT_MS = 5_000;
 
 type Outcome = ProposalOutcome<CommandResult>;
@@ -83,6 +82,7 @@ interface Restoring {
 
 export class LeaseKeeper {
   readonly #parts: LeaseKeeperParts;
+  readonly #pace = new EndingPace();
   #reign: Reign | undefined;
   #lookAtMs = 0;
   /** Monotonic times of the last tick, and of the last one that was late. */
@@ -240,17 +240,21 @@ export class LeaseKeeper {
   /** Ends the next group of leases that are due, unless one is under way. */
   #end(reign: Reign): void {
     if (reign.ending !== undefined) return;
-    const leases = reign.clock.nextEnds(ENDING_MAX);
+    const backlog = reign.clock.backlog(this.#parts.view().nowMs);
+    const leases = reign.clock.nextEnds(this.#pace.groupSize(backlog));
     if (leases.length > 0) reign.ending = { leases, settled: this.#endGroup(reign, leases) };
   }
 
   async #endGroup(reign: Reign, leases: readonly GrantedLease[]): Promise<void> {
+    const { clock, state } = this.#parts;
+    const proposedMs = clock.monotonicMs();
     const outcomes = await Promise.all(
-      readCounters(this.#parts.state).level >= 8
+      readCounters(state).level >= 8
         ? [this.#endTogether(reign, leases)]
         : leases.map((lease) => this.#endOne(reign, lease)),
     );
     reign.ending = undefined;
+    this.#pace.measured(clock.monotonicMs() - proposedMs);
     // After a failure, the next look tries again.
     const hasFailed = outcomes.some(({ kind }) => kind !== "applied");
     if (!hasFailed && this.#current() === reign) this.#end(reign);
