@@ -10,13 +10,13 @@ const AIM_MS = 800;
 const GROUP_MIN = 32;
 /** If even this is too slow, leases end late: writes come first. */
 const GROUP_MAX = 160;
-/** Weight of the latest round in the estimate. A single slow one must not set the size. */
-const LATEST_WEIGHT = 0.3;
+/** Weight of the latest round in the estimate. Low, because the first rounds are the slowest. */
+const LATEST_WEIGHT = 0.15;
 
 export class EndingPace {
   #roundMs = 0;
 
-  /** Call with the time from the proposal of each group to its outcome. */
+  /** Call with the time from the proposal of each group until it was applied. */
   measured(roundMs: number): void {
     this.#roundMs += LATEST_WEIGHT * (roundMs - this.#roundMs);
   }

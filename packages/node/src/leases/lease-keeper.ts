@@ -61,6 +61,7 @@ interface Reign {
    */
   readonly sinceMs: number;
   readonly clock: LeaseClock;
+  readonly pace: EndingPace;
   /** The last lease that was read from the state; undefined once all have been. */
   loaded: bigint | undefined;
   /** The group of leases whose ends are proposed, until their outcome is known. */
@@ -82,7 +83,6 @@ interface Restoring {
 
 export class LeaseKeeper {
   readonly #parts: LeaseKeeperParts;
-  readonly #pace = new EndingPace();
   #reign: Reign | undefined;
   #lookAtMs = 0;
   /** Monotonic times of the last tick, and of the last one that was late. */
@@ -237,11 +237,11 @@ export class LeaseKeeper {
     reign.isCheckpointing = false;
   }
 
-  /** Ends the next group of leases that are due, unless one is under way. */
+  /** N84: ends the next group of leases that are due, unless one is under way. */
   #end(reign: Reign): void {
     if (reign.ending !== undefined) return;
     const backlog = reign.clock.backlog(this.#parts.view().nowMs);
-    const leases = reign.clock.nextEnds(this.#pace.groupSize(backlog));
+    const leases = reign.clock.nextEnds(reign.pace.groupSize(backlog));
     if (leases.length > 0) reign.ending = { leases, settled: this.#endGroup(reign, leases) };
   }
 
@@ -254,10 +254,10 @@ export class LeaseKeeper {
         : leases.map((lease) => this.#endOne(reign, lease)),
     );
     reign.ending = undefined;
-    this.#pace.measured(clock.monotonicMs() - proposedMs);
     // After a failure, the next look tries again.
-    const hasFailed = outcomes.some(({ kind }) => kind !== "applied");
-    if (!hasFailed && this.#current() === reign) this.#end(reign);
+    if (outcomes.some(({ kind }) => kind !== "applied") || this.#current() !== reign) return;
+    reign.pace.measured(clock.monotonicMs() - proposedMs);
+    this.#end(reign);
   }
 
   async #endTogether(reign: Reign, leases: readonly GrantedLease[]): Promise<Outcome> {
@@ -291,6 +291,6 @@ export class LeaseKeeper {
 function newReign(term: Term, sinceMs: number, lastGrant: number): Reign {
   return {
     ...{ term, sinceMs, clock: new LeaseClock(lastGrant), loaded: 0n, ending: undefined },
-    ...{ restoring: undefined, isCheckpointing: false },
+    ...{ pace: new EndingPace(), restoring: undefined, isCheckpointing: false },
   };
 }
