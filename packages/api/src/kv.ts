@@ -237,7 +237,7 @@ export const listSchema = {
   tags: ["keys"],
   summary: "List records in byte order of their keys. Linearizable by default.",
   description:
-    "A page ends at `limit` records or 4 MiB. If `more` is true, request the next page with the last key of this one as `after`, and with its `revision`, so that all pages show the same moment. With `Accept: application/x-ndjson`, the answer is the whole list, one record per line, and no compaction affects it. It must be read within an hour, without a pause of 30 s. If it can't be completed, the last line has an `error`.",
+    "A page ends at `limit` records or 4 MiB. If `more` is true, request the next page with the last key of this one as `after`, and with its `revision`, so that all pages show the same moment. With `Accept: application/x-ndjson`, the answer is the whole list, one record per line, and no compaction affects it. Once its revision is compacted, the client must take a page every 30 s, and finish within an hour. If it can't be completed, the last line has an `error`.",
   querystring: {
     type: "object",
     additionalProperties: false,

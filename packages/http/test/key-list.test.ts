@@ -1,8 +1,8 @@
 /** Lists of keys at one revision: pages, numbers and streams. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { CaucusError } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
-import type { ListOptions } from "@caucus/node";
 import { type Api, createApi } from "./api.ts";
 
 const KEYS = 2_500;
@@ -121,13 +121,13 @@ test("H43: a stream has every key of its revision, one in each line", async () =
 /** Returns the lines of a stream of all keys. `interfere` is called before its second page is read. */
 async function streamWhile(
   api: Api,
-  interfere: (options: ListOptions) => Promise<unknown>,
+  interfere: () => Promise<unknown>,
 ): Promise<readonly string[]> {
   const { list: readPage } = api.service;
   let pages = 0;
-  api.service.list = async (range, limit, options = {}) => {
-    if (++pages === 2) await interfere(options);
-    return readPage(range, limit, options);
+  api.service.list = async (...options) => {
+    if (++pages === 2) await interfere();
+    return readPage(...options);
   };
   return (await api.get("/api/kv", NDJSON)).text.trimEnd().split("\n");
 }
@@ -149,25 +149,19 @@ test("H43: a compaction does not change what a running stream shows", async () =
 
 test("H43: a stream that can't be completed ends with an error, never short", async () => {
   const api = await createFullApi();
-  const lines = await streamWhile(api, async ({ snapshot }) => snapshot?.close("too slow"));
+  const lines = await streamWhile(api, () =>
+    Promise.reject(new CaucusError("unavailable", "too slow")),
+  );
   const { error } = JSON.parse(lines.at(-1) ?? "") as { error: { code: string; detail: string } };
   assert.deepEqual([error.code, error.detail], ["unavailable", "too slow"]);
   assert.equal(lines.length, 1_001);
 });
 
-test("H43: 16 snapshots are open at most, and a stream gives its own back, however it ends", async () => {
+test("H43: 16 streams are open at most, and each gives up its place, however it ends", async () => {
   const api = await createApi();
-  const all = { from: new Uint8Array(0), to: undefined };
-  const others = await Promise.all(Array.from({ length: 15 }, () => api.service.pin(all)));
-  for (const [query, status] of [
-    ["", 200],
-    ["revision=9", 400],
-    ["", 200],
-  ] as const) {
-    assert.equal((await api.get(`/api/kv?${query}`, NDJSON)).status, status);
-    await eventually("a free snapshot", async () => (await api.service.pin(all)).close());
-  }
-  others.push(await api.service.pin(all));
-  assert.match((await api.get("/api/kv", NDJSON)).text, /at most 16 streams of keys at once/);
-  for (const snapshot of others) snapshot.close();
+  for (let others = 0; others < 15; others++) api.service.openView();
+  assert.equal((await api.get("/api/kv?revision=9", NDJSON)).status, 400);
+  assert.equal((await api.get("/api/kv", NDJSON)).status, 200);
+  await eventually("a free place", () => api.service.openView());
+  assert.match((await api.get("/api/kv", NDJSON)).text, /at most 16 lists can be streamed/);
 });

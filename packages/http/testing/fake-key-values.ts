@@ -36,10 +36,7 @@ export function fakeKeyValues(
       if (seen.consistency === "linearizable") requireCluster();
       return state.data.list(range, limit, readOptions);
     },
-    async pin(_, readOptions) {
-      if (readOptions?.consistency !== "local") requireCluster();
-      return state.data.pin();
-    },
+    openView: () => state.data.openView(),
     watch: (request, sink) => state.data.watch(request, sink),
     async getLock(lock) {
       requireCluster();

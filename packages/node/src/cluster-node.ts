@@ -33,7 +33,7 @@ import { FormerMembers } from "./rivals/former-members.ts";
 import { Surrender } from "./rivals/surrender.ts";
 import type { NodeEnd, RunningNode } from "./running-node.ts";
 import type { Runtime } from "./runtime.ts";
-import { limitOfStreams, SnapshotPool } from "./snapshots/snapshot-pool.ts";
+import { ListViews } from "./snapshots/list-views.ts";
 import { StallWatch } from "./stall-watch.ts";
 import { Ticker } from "./ticker.ts";
 import { TimeSlices } from "./time-slices.ts";
@@ -106,6 +106,7 @@ export class ClusterNode implements RunningNode {
     this.slices = slices;
     const { watchesMax } = config;
     const watches = createNodeWatches({ clock, lifecycle, runtime, slices, state, watchesMax });
+    const views = new ListViews(context, state);
     this.metrics = new NodeMeter(storage, active, rpc, watches);
     this.#surrender = new Surrender({
       ...context,
@@ -119,7 +120,7 @@ export class ClusterNode implements RunningNode {
     this.#ticker = new Ticker(deadlines, stalls, runtime, config.raftDriver.tickMs);
     this.#participation = new Participation({
       ...{ context, config, storage, runtime, lifecycle, deadlines, stalls, rpc, receipts },
-      ...{ joiner, slices, surrender, ended, former },
+      ...{ joiner, slices, surrender, ended, former, views },
       ticker: this.#ticker,
       gossip: () => this.gossip?.members() ?? [],
       committed: (latencyMs) => this.metrics.committed(latencyMs),
@@ -131,8 +132,7 @@ export class ClusterNode implements RunningNode {
     });
     this.#bootstrap = this.#createBootstrap(joiner);
     this.service = new MemberService({
-      ...{ calls, clock, deadlines, stalls, active, state, slices, watches },
-      snapshots: new SnapshotPool(context, state, limitOfStreams(storage.kind)),
+      ...{ calls, clock, deadlines, stalls, active, state, slices, views, watches },
       cluster: () => (surrender.yielding === undefined ? promises.cluster : undefined),
       refusal: () => lifecycle.whyRefused(),
       isPoisoned: () => lifecycle.state === "poisoned",

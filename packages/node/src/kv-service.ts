@@ -16,7 +16,7 @@ import type {
 } from "@caucus/kv";
 import type { Configuration, LogIndex, Member, MemberKey, Term } from "@caucus/raft";
 import type { Leases } from "./leases/lease-service.ts";
-import type { PinnedSnapshot } from "./snapshots/pinned-snapshot.ts";
+import type { ListView } from "./snapshots/list-views.ts";
 import type { KeyWatch, WatchRequest, WatchSink } from "./watch/key-watch.ts";
 
 /**
@@ -75,8 +75,8 @@ export interface ReadOptions {
 export interface ListOptions extends ReadOptions {
   /** Default false. If true, all values are empty, and large ones are not even read. */
   readonly keysOnly?: boolean;
-  /** Reads this state instead of the latest one; see {@link KeyValues.pin}. */
-  readonly snapshot?: PinnedSnapshot | undefined;
+  /** See {@link KeyValues.openView}. */
+  readonly view?: ListView | undefined;
 }
 
 /** What a key has, and the revision of the state in which that was read. */
@@ -293,11 +293,11 @@ export interface KeyValues {
   /** The first records of the range: at most `limit` (1 to 1,000) and 4 MiB. */
   list(range: KeyRange, limit: number, options?: ListOptions): Promise<KeyListing>;
   /**
-   * Keeps the state of this moment for lists of the range, so that no compaction affects them. Close
-   * it afterwards. It closes by itself after 30 s without a list, or after an hour; lists then fail
-   * with `unavailable`. Fails like a read, or with `overloaded` if 16 are open (4 on LMDB).
+   * Lists that name the view can read the revision of the first one, even after it is compacted. From
+   * then on, they fail with `unavailable` after 30 s without a list, or after an hour. Close the view
+   * afterwards. Throws CaucusError `overloaded` if 16 are open.
    */
-  pin(range: KeyRange, options?: Omit<ReadOptions, "revision">): Promise<PinnedSnapshot>;
+  openView(): ListView;
   /** Who holds a lock, and how many wait for it. */
   getLock(lock: Uint8Array, options?: Omit<ReadOptions, "revision">): Promise<LockReading>;
   /** Which revisions can be read, and what the retention policy is. */

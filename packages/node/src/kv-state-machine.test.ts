@@ -174,17 +174,24 @@ describe("large effects of small entries", () => {
 describe("the state level of KvStateMachine", () => {
   it("N53: a build that does not know the level stops before the entry that raises it", () => {
     const { storage } = openStore();
-    const old = new KvStateMachine(storage.stateStore, 1);
+    const old = new KvStateMachine(storage.stateStore, { knownLevel: 1 });
     old.apply([configurationEntry(), putEntry(2, "a", "1")]);
     const rise = levelTwo(3);
     assert.throws(
       () => old.apply([...rise, putEntry(5, "a", "2")]),
       /entry 4: the replicated state has level 2 from here on, but this build .* up to 1/,
     );
-    assert.equal(new KvStateMachine(storage.stateStore, 1).opened.index, 2, "nothing was written");
-    const upgraded = new KvStateMachine(storage.stateStore, 2);
+    assert.equal(
+      new KvStateMachine(storage.stateStore, { knownLevel: 1 }).opened.index,
+      2,
+      "nothing was written",
+    );
+    const upgraded = new KvStateMachine(storage.stateStore, { knownLevel: 2 });
     assert.deepEqual(upgraded.apply([...rise, putEntry(5, "a", "2")]).map(revisionOf), [1, 1, 2]);
-    assert.throws(() => new KvStateMachine(storage.stateStore, 1), /has level 2 .* up to 1/);
+    assert.throws(
+      () => new KvStateMachine(storage.stateStore, { knownLevel: 1 }),
+      /has level 2 .* up to 1/,
+    );
   });
 
   it("R29: tells an entry that it can open from one that would stop every node", () => {
@@ -200,9 +207,10 @@ describe("the state level of KvStateMachine", () => {
     source.apply([configurationEntry(), ...levelTwo(2), putEntry(4, "a", "1")]);
     const snapshot = source.openSnapshot();
     const errors: Error[] = [];
-    const old = new KvStateMachine(openStore().storage.stateStore, 1, (error) =>
-      errors.push(error),
-    );
+    const old = new KvStateMachine(openStore().storage.stateStore, {
+      knownLevel: 1,
+      onUnknownLevel: (error) => errors.push(error),
+    });
     const receiver = old.receiveSnapshot(snapshot.meta);
     assert.throws(() => receiver.write(snapshot.next() ?? bytes(""), () => {}), /version 2/);
     assert.match(errors.join(), /has level 2 .* up to 1/, "the node is told to stop");

@@ -16,6 +16,7 @@ import {
   isEnvelope,
   KNOWN_STATE_LEVEL,
   PendingState,
+  type PointReader,
   readStateLevel,
   SnapshotChunkReader,
   type StateChange,
@@ -47,13 +48,29 @@ interface PendingWrite {
   readonly index: LogIndex;
 }
 
+export interface StateMachineOptions {
+  /** The newest state level that this node accepts. Default: the newest that this build knows. */
+  readonly knownLevel?: number;
+  /**
+   * Called when a snapshot with a higher level has been refused. The node must then stop, because
+   * the leader will not send it anything else.
+   */
+  readonly onUnknownLevel?: (error: CaucusError) => void;
+  /** Asked before a batch makes the store `next`. If false, the entries are applied again later. */
+  readonly mayWrite?: (next: PointReader) => boolean;
+  /**
+   * Called with the changes of each batch of entries, once the store has them; not called when a
+   * snapshot replaces the state.
+   */
+  readonly onWritten?: (changes: readonly StateChange[]) => void;
+}
+
 /** Applies command entries with `applyEnvelope`. Their results are {@link CommandResult}s. */
 export class KvStateMachine implements StateMachine<CommandResult> {
   readonly opened: SnapshotMeta;
   readonly #store: StateStore;
   readonly #knownLevel: number;
-  readonly #onUnknownLevel: (error: CaucusError) => void;
-  readonly #onWritten: (changes: readonly StateChange[]) => void;
+  readonly #options: StateMachineOptions;
   /**
    * That of the last batch, if the store is as that batch has left it. Users' rights are remembered
    * for each such object, so a new one would have to look them up again.
@@ -65,23 +82,14 @@ export class KvStateMachine implements StateMachine<CommandResult> {
   #pendingWrites: PendingWrite[] = [];
 
   /**
-   * `knownLevel`: newest state level this node accepts. `onUnknownLevel`: called when a snapshot
-   * with a higher level has been refused. The node must then stop, because the leader will not send
-   * it anything else. `onWritten`: called with the changes of each batch of entries, once the store
-   * has them; not called when a snapshot replaces the state.
    * @throws DecodeError if the stored position or configuration can't be read, CaucusError
    * `unsupported` if the state has a higher level
    */
-  constructor(
-    store: StateStore,
-    knownLevel: number = KNOWN_STATE_LEVEL,
-    onUnknownLevel: (error: CaucusError) => void = () => {},
-    onWritten: (changes: readonly StateChange[]) => void = () => {},
-  ) {
+  constructor(store: StateStore, options: StateMachineOptions = {}) {
+    const { knownLevel = KNOWN_STATE_LEVEL } = options;
     this.#store = store;
     this.#knownLevel = knownLevel;
-    this.#onUnknownLevel = onUnknownLevel;
-    this.#onWritten = onWritten;
+    this.#options = options;
     const level = readStateLevel(store);
     if (level > knownLevel) throw unknownLevel(level, knownLevel);
     this.opened = readMeta(store);
@@ -120,6 +128,7 @@ export class KvStateMachine implements StateMachine<CommandResult> {
       results.push(this.#applyEntry(pending, entry));
       if (pending.workBytes >= BATCH_WORK_BYTES_MAX) break;
     }
+    if (this.#options.mayWrite?.(pending) === false) return [];
     const last = entries[results.length - 1] as AppliedEntry;
     writeAppliedPosition(pending, { index: last.entry.index, term: last.entry.term });
     const changes = pending.changes();
@@ -128,7 +137,7 @@ export class KvStateMachine implements StateMachine<CommandResult> {
     this.#reusable = pending;
     this.#appliedIndex = last.entry.index;
     this.#pendingWrites.push({ number: ++this.#writes, index: last.entry.index });
-    this.#onWritten(changes);
+    this.#options.onWritten?.(changes);
     return results;
   }
 
@@ -149,7 +158,7 @@ export class KvStateMachine implements StateMachine<CommandResult> {
   receiveSnapshot(meta: SnapshotMeta): SnapshotReceiver {
     const reader = new SnapshotChunkReader(this.#knownLevel);
     return new KvSnapshotReceiver(meta, this.#store.beginInstall(), reader, (level) => {
-      this.#onUnknownLevel(unknownLevel(level, this.#knownLevel));
+      this.#options.onUnknownLevel?.(unknownLevel(level, this.#knownLevel));
     });
   }
 

@@ -61,18 +61,9 @@ import type { ServiceRefusal } from "./node-context.ts";
 import { nodeReadiness, nodeStatus, type StatusView } from "./node-status.ts";
 import { ReadPath } from "./read-path.ts";
 import { arrivalDeadline, refuseLate, requestDeadline } from "./request-deadline.ts";
-import type { PinnedSnapshot } from "./snapshots/pinned-snapshot.ts";
-import type { SnapshotPool } from "./snapshots/snapshot-pool.ts";
+import type { ListView, ListViews } from "./snapshots/list-views.ts";
 import type { StallWatch } from "./stall-watch.ts";
-import {
-  checkKey,
-  checkLimit,
-  checkList,
-  checkRange,
-  readHistory,
-  readKey,
-  readList,
-} from "./state-reads.ts";
+import { checkKey, checkLimit, checkList, readHistory, readKey, readList } from "./state-reads.ts";
 import type { TimeSlices, WorkClass } from "./time-slices.ts";
 import { answerBytes, isServedAsRead, readTogether, transactResult } from "./transactions.ts";
 import type { KeyWatch, WatchRequest, WatchSink } from "./watch/key-watch.ts";
@@ -93,8 +84,8 @@ export interface MemberServiceParts {
   readonly cluster: () => ClusterId | undefined;
   readonly stalls: StallWatch;
   readonly slices: TimeSlices;
+  readonly views: ListViews;
   readonly watches: WatchHub;
-  readonly snapshots: SnapshotPool;
   /** Undefined while the node belongs to no cluster. */
   readonly active: () => ActiveMember | undefined;
   /** Why requests are refused; nearly always undefined. Called on every request. */
@@ -190,10 +181,8 @@ export class MemberService implements KvService {
     });
   }
 
-  async pin(range: KeyRange, options: ReadOptions = {}): Promise<PinnedSnapshot> {
-    checkRange(range);
-    await this.history(options);
-    return this.#parts.snapshots.open();
+  openView(): ListView {
+    return this.#parts.views.open();
   }
 
   async getLock(lock: Uint8Array, options: ReadOptions = {}): Promise<LockReading> {

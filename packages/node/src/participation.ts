@@ -19,6 +19,7 @@ import type { EndedClusters } from "./rivals/ended-clusters.ts";
 import type { FormerMembers } from "./rivals/former-members.ts";
 import type { Surrender } from "./rivals/surrender.ts";
 import type { Runtime } from "./runtime.ts";
+import type { ListViews } from "./snapshots/list-views.ts";
 import type { StallWatch } from "./stall-watch.ts";
 import type { Ticker } from "./ticker.ts";
 import type { TimeSlices } from "./time-slices.ts";
@@ -32,6 +33,7 @@ export interface ParticipationParts {
   readonly deadlines: Deadlines;
   readonly stalls: StallWatch;
   readonly slices: TimeSlices;
+  readonly views: ListViews;
   readonly ticker: Ticker;
   readonly rpc: NodeRpc;
   readonly receipts: ReceiptBook;
@@ -126,6 +128,7 @@ export class Participation {
       raftConfig: config.raft,
       driverConfig: config.raftDriver,
       changed: () => this.#changed(),
+      mayWrite: (next) => this.#parts.views.preserve(next),
       written: (changes) => active.leases.written(changes),
       applied: (index) => {
         applied.reached(index);

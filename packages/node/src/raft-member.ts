@@ -1,5 +1,5 @@
 import type { Logger } from "@caucus/base";
-import type { CommandResult, StateChange, StateStore } from "@caucus/kv";
+import type { CommandResult, PointReader, StateChange, StateStore } from "@caucus/kv";
 import {
   type ClusterId,
   type Configuration,
@@ -35,6 +35,8 @@ export interface RaftMemberParts {
   readonly logger: Logger;
   readonly changed: () => void;
   readonly applied: (index: LogIndex) => void;
+  /** Asked before each batch of entries changes the state. */
+  readonly mayWrite: (next: PointReader) => boolean;
   /** Called with all changes of the state, except when a snapshot replaces it. */
   readonly written: (changes: readonly StateChange[]) => void;
   readonly committed: (latencyMs: number) => void;
@@ -63,15 +65,15 @@ export class RaftMember {
       driverConfig: parts.driverConfig,
       logStore,
       logState,
-      stateMachine: new KvStateMachine(
-        parts.stateStore,
-        parts.stateLevel,
-        (error) => {
+      stateMachine: new KvStateMachine(parts.stateStore, {
+        knownLevel: parts.stateLevel,
+        onUnknownLevel: (error) => {
           this.driver.stop();
           poisoned(error);
         },
-        parts.written,
-      ),
+        mayWrite: parts.mayWrite,
+        onWritten: parts.written,
+      }),
       transport: parts.transport,
       rng,
       schedule: defer,

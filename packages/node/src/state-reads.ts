@@ -76,7 +76,7 @@ export function readList(
   state: StateReader,
   range: KeyRange,
   limit: number,
-  { keysOnly, revision, snapshot }: ListOptions,
+  { keysOnly, revision, view }: ListOptions,
 ): KeyListing {
   const list = (reader: StateReader): KeyListing => {
     checkRevision(reader, revision);
@@ -85,7 +85,7 @@ export function readList(
       revision: currentRevision(reader),
     };
   };
-  return snapshot === undefined ? list(state) : snapshot.read(list);
+  return view === undefined ? list(state) : view.read(revision ?? currentRevision(state), list);
 }
 
 export function historyStatus(state: PointReader): HistoryStatus {

@@ -43,8 +43,7 @@ import type {
   Leases,
 } from "../src/leases/lease-service.ts";
 import { commandError } from "../src/refusals.ts";
-import type { PinnedSnapshot } from "../src/snapshots/pinned-snapshot.ts";
-import { limitOfStreams, SnapshotPool } from "../src/snapshots/snapshot-pool.ts";
+import { type ListView, ListViews } from "../src/snapshots/list-views.ts";
 import {
   checkKey,
   checkLimit,
@@ -68,14 +67,14 @@ const LEVEL = { level: KNOWN_STATE_LEVEL, members: ["self"] };
 export class MemoryKeyValues implements KeyValues, Leases {
   readonly #state: StateStore;
   readonly #machine: KvStateMachine;
-  readonly #snapshots: SnapshotPool;
+  readonly #views: ListViews;
   readonly watches: WatchHub;
   readonly access: AccessControl;
 
   /** `state`: an empty store. */
   constructor(state: StateStore = openMemoryStorage({ label: 1 }).stateStore) {
     this.#state = state;
-    this.#machine = new KvStateMachine(state);
+    this.#machine = new KvStateMachine(state, { mayWrite: (next) => this.#views.preserve(next) });
     this.watches = new WatchHub({
       state,
       nowMs: () => performance.now(),
@@ -87,7 +86,7 @@ export class MemoryKeyValues implements KeyValues, Leases {
       signal: new AbortController().signal,
       sleep: (ms: number) => setTimeout(ms, undefined, { ref: false }),
     };
-    this.#snapshots = new SnapshotPool(context, state, limitOfStreams("memory"));
+    this.#views = new ListViews(context, state);
     this.access = new AccessControl({ ...context, state, service: this, agreedDateMs: () => 0 });
     this.apply({ kind: "report-state-level", ...LEVEL });
     this.apply({ kind: "raise-state-level", ...LEVEL });
@@ -140,8 +139,8 @@ export class MemoryKeyValues implements KeyValues, Leases {
     return readList(this.#state, range, limit, options);
   }
 
-  pin(): Promise<PinnedSnapshot> {
-    return this.#snapshots.open();
+  openView(): ListView {
+    return this.#views.open();
   }
 
   async getLock(lock: Uint8Array): Promise<LockReading> {

@@ -1,39 +1,22 @@
 import { Readable } from "node:stream";
 import type { ListEntryBody } from "@caucus/api";
-import { CaucusError } from "@caucus/base";
 import type { KeyEntry } from "@caucus/node";
 import { problemOfThrown } from "../errors/problem.ts";
 
 export const NDJSON_TYPE = "application/x-ndjson";
 
-/** Lists that may be streamed at once. Each holds one page of at most 4 MiB. */
-export const STREAMS_MAX = 16;
-
 /** Lines are sent in pieces of about this size, in characters. */
 const PIECE_LENGTH = 64 * 1024;
 
-export class ListStreams {
-  #open = 0;
-
-  /**
-   * H43: streams a list, one record per line. The next page is read once the client has taken the last
-   * one. If the list can't be completed, the last line says why: `{"error": …}`.
-   * @throws CaucusError `overloaded`
-   */
-  start(
-    pages: AsyncIterable<readonly KeyEntry[]>,
-    bodyOf: (entry: KeyEntry) => ListEntryBody,
-  ): Readable {
-    if (this.#open >= STREAMS_MAX) {
-      throw CaucusError.overloaded(`at most ${STREAMS_MAX} lists can be streamed at once`);
-    }
-    this.#open += 1;
-    const stream = Readable.from(piecesOf(pages, bodyOf), { objectMode: false, highWaterMark: 1 });
-    stream.once("close", () => {
-      this.#open -= 1;
-    });
-    return stream;
-  }
+/**
+ * H43: streams a list, one record per line. The next page is read once the client has taken the last
+ * one. If the list can't be completed, the last line says why: `{"error": …}`.
+ */
+export function streamOfPages(
+  pages: AsyncIterable<readonly KeyEntry[]>,
+  bodyOf: (entry: KeyEntry) => ListEntryBody,
+): Readable {
+  return Readable.from(piecesOf(pages, bodyOf), { objectMode: false, highWaterMark: 1 });
 }
 
 async function* piecesOf(

@@ -1,5 +1,4 @@
 /** The route that lists keys: page by page, as a stream, or only their number. */
-import type { Readable } from "node:stream";
 import {
   LIST_LIMIT_MAX,
   type ListBody,
@@ -25,18 +24,14 @@ import {
   revisionOf,
   textOrBase64,
 } from "../key-value-input.ts";
-import { ListStreams, NDJSON_TYPE } from "../keys/list-stream.ts";
+import { NDJSON_TYPE, streamOfPages } from "../keys/list-stream.ts";
 import { prefers } from "../keys/preferred-type.ts";
 import { REVISION_HEADER, storedBody } from "../keys/record-body.ts";
 import { chosenReadOptions } from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
 import { listLimit } from "./kv.ts";
 
-/** For a revision that this node has already, no other node needs to be asked. */
-const LOCAL = { consistency: "local", maxStaleMs: undefined } as const;
-
 export function registerKeyList(app: TypedApp): void {
-  const streams = new ListStreams();
   app.get("/api/kv", { access: "credential", schema: listSchema }, async (request, reply) => {
     const { caller, headers, query } = request;
     const limit = listLimit(query.limit);
@@ -55,7 +50,7 @@ export function registerKeyList(app: TypedApp): void {
       revision: revisionOf(query.revision),
       keysOnly: isCounted || query.keys_only === "true",
     };
-    if (isStream) return streamList(reply, streams, range, options);
+    if (isStream) return streamList(reply, range, options);
     const list = new KeyList(caller.keyValues, range, options);
     const first = await list.first(isCounted ? LIST_LIMIT_MAX : limit);
     const { latest, revision } = list;
@@ -73,29 +68,25 @@ export function registerKeyList(app: TypedApp): void {
   });
 }
 
-/** H43: all pages are read from one snapshot. */
 async function streamList(
   reply: FastifyReply,
-  streams: ListStreams,
   range: KeyRange,
   options: ListOptions,
 ): Promise<FastifyReply> {
   const { caller } = reply.request;
-  const snapshot = await caller.keyValues.pin(range, options);
-  let stream: Readable | undefined;
+  const view = caller.keyValues.openView();
   try {
-    const list = new KeyList(caller.keyValues, range, { ...options, ...LOCAL, snapshot });
-    stream = streams.start(list.pages(await list.first(LIST_LIMIT_MAX)), entryBody);
+    const list = new KeyList(caller.keyValues, range, { ...options, view });
+    const first = await list.first(LIST_LIMIT_MAX);
     // Each page is judged when it is read. The hold is for a client that has stopped reading.
     const hold = caller.hold([onKeys("read", range)], () => reply.raw.destroy());
-    stream.once("close", () => {
+    const stream = streamOfPages(list.pages(first), entryBody).once("close", () => {
       hold.release();
-      snapshot.close();
+      view.close();
     });
     return reply.header(REVISION_HEADER, list.latest).type(NDJSON_TYPE).send(stream);
   } catch (thrown) {
-    stream?.destroy();
-    snapshot.close();
+    view.close();
     throw thrown;
   }
 }
@@ -152,9 +143,11 @@ class KeyList {
     return page;
   }
 
+  /** This node has the revision already, so no other node needs to be asked. */
   #page(from: Uint8Array, limit: number): Promise<KeyListing> {
     const { revision } = this;
-    const options: ListOptions = { ...this.#options, ...LOCAL, revision };
+    const local = { consistency: "local", maxStaleMs: undefined } as const;
+    const options: ListOptions = { ...this.#options, ...local, revision };
     return this.#keyValues.list({ from, to: this.#range.to }, limit, options);
   }
 }

@@ -37,7 +37,7 @@ import type {
   LeaseRenewal,
   Leases,
 } from "../leases/lease-service.ts";
-import type { PinnedSnapshot } from "../snapshots/pinned-snapshot.ts";
+import type { ListView } from "../snapshots/list-views.ts";
 import { isServedAsRead, transactResult } from "../transactions.ts";
 import type { KeyWatch, WatchRequest, WatchSink } from "../watch/key-watch.ts";
 import type { AccessControl } from "./access-control.ts";
@@ -112,11 +112,9 @@ export class CheckedService implements KeyValues, Leases {
     );
   }
 
-  /** Each list is judged again. This check keeps others from using up the snapshots. */
-  async pin(range: KeyRange, options: ReadOptions = {}): Promise<PinnedSnapshot> {
-    const demands = [onKeys("read", range)];
-    if (this.#judge.objection(demands) !== undefined) await this.#judge.checkAnew(demands);
-    return this.#service.pin(range, this.#recent(options));
+  /** Each list that names it is judged. */
+  openView(): ListView {
+    return this.#service.openView();
   }
 
   getLock(lock: Uint8Array, options: ReadOptions = {}): Promise<LockReading> {

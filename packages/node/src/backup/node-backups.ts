@@ -6,12 +6,13 @@ import {
   readAppliedPosition,
   readBackupStatus,
   readCounters,
+  type StateSnapshot,
   type StateStore,
 } from "@caucus/kv";
 import type { AccessControl } from "../auth/access-control.ts";
 import type { KvService, ReadOptions } from "../kv-service.ts";
 import type { NodeContext } from "../node-context.ts";
-import { SnapshotPool } from "../snapshots/snapshot-pool.ts";
+import { PinnedSnapshot } from "../snapshots/pinned-snapshot.ts";
 import type { BackupManifest } from "./backup-format.ts";
 import { readPages, type Turns } from "./read-pages.ts";
 import { Witnesses } from "./witnesses.ts";
@@ -19,6 +20,8 @@ import { writeBackup } from "./write-backup.ts";
 
 /** Enough for a scheduled backup and one of an operator. */
 const OPEN_MAX = 2;
+/** How long storage may take to show in a snapshot what has been applied, in ms. */
+const SNAPSHOT_WAIT_MS = 5_000;
 
 export interface OpenBackup {
   readonly manifest: BackupManifest;
@@ -42,11 +45,10 @@ export type Backups = Pick<NodeBackups, keyof NodeBackups>;
 
 export class NodeBackups {
   readonly #parts: NodeBackupsParts;
-  readonly #snapshots: SnapshotPool;
+  #pinned: readonly PinnedSnapshot[] = [];
 
   constructor(parts: NodeBackupsParts) {
     this.#parts = parts;
-    this.#snapshots = new SnapshotPool(parts, parts.state, { max: OPEN_MAX, of: "backups" });
   }
 
   /** Fails like a read, or with `overloaded`. */
@@ -57,13 +59,14 @@ export class NodeBackups {
     const { appliedIndex, cluster, configuration, leader, version } = service.status();
     assert(cluster !== undefined, "a node without a cluster serves no reads");
     if (appliedIndex === 0) throw new CaucusError("unavailable", "this node has no data yet");
-    const pinned = await this.#snapshots.open();
-    const { dateMs, level: stateLevel, revision } = pinned.read(readCounters);
+    const snapshot = await this.#snapshotWith(appliedIndex);
+    const pinned = this.#pin(snapshot);
+    const { dateMs, level: stateLevel, revision } = readCounters(snapshot);
     const isLocal = options.consistency === "local";
     const manifest: BackupManifest = {
       ...{ cluster, label: self.label, version, createdAtMs, isLocal },
       completeUntilMs: isLocal ? dateMs : createdAtMs,
-      ...{ revision, ...pinned.read(readAppliedPosition), stateLevel },
+      ...{ revision, ...readAppliedPosition(snapshot), stateLevel },
     };
     // The leader comes first, because it has just answered and is never behind.
     const others = configuration.members
@@ -98,5 +101,32 @@ export class NodeBackups {
       const { result } = await access.writeAsMember({ kind: "set-backup-status", status });
       if (result.kind === "done" && result.count === 1) return true;
     }
+  }
+
+  /** A snapshot lacks what is still on its way to storage, and that may be acknowledged already. */
+  async #snapshotWith(index: number): Promise<StateSnapshot> {
+    const { clock, signal, sleep, state } = this.#parts;
+    const endMs = clock.monotonicMs() + SNAPSHOT_WAIT_MS;
+    while (!signal.aborted && clock.monotonicMs() < endMs) {
+      const snapshot = state.snapshot();
+      if (readAppliedPosition(snapshot).index >= index) return snapshot;
+      snapshot.close();
+      await sleep(1);
+    }
+    throw new CaucusError(
+      "unavailable",
+      "the disk of this node has not taken the latest writes yet; use another node",
+    );
+  }
+
+  #pin(snapshot: StateSnapshot): PinnedSnapshot {
+    const open = this.#pinned.filter(({ isOpen }) => isOpen);
+    if (open.length >= OPEN_MAX) {
+      snapshot.close();
+      throw CaucusError.overloaded(`a node makes at most ${OPEN_MAX} backups at once`);
+    }
+    const pinned = new PinnedSnapshot(this.#parts, snapshot);
+    this.#pinned = [...open, pinned];
+    return pinned;
   }
 }

@@ -22,7 +22,7 @@ const REMOVAL: readonly Command[] = [
 async function reopensAtMs(removalMs: "before the start" | number): Promise<number | undefined> {
   const state = openMemoryStorage({ label: 1 }).stateStore;
   const remove = (): unknown =>
-    new KvStateMachine(state, 3).apply(
+    new KvStateMachine(state, { knownLevel: 3 }).apply(
       REMOVAL.map((command, place) => {
         const at = { index: place + 1, term: 1 };
         return {

@@ -35,9 +35,9 @@ class Harness {
     propose: (data, _deadlineMs, done) => void this.proposed.push({ data, done }),
     read: (_deadlineMs, done) => void this.reads.push(done),
   });
-  readonly #machine = new KvStateMachine(this.state, undefined, undefined, (changes) =>
-    this.keeper.written(changes),
-  );
+  readonly #machine = new KvStateMachine(this.state, {
+    onWritten: (changes) => this.keeper.written(changes),
+  });
   proposed: Proposed[] = [];
   reads: ((outcome: ReadOutcome) => void)[] = [];
 

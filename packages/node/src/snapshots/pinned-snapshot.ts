@@ -31,6 +31,10 @@ export class PinnedSnapshot {
     return this.#whyClosed === undefined;
   }
 
+  get whyClosed(): string | undefined {
+    return this.#whyClosed;
+  }
+
   /** @throws CaucusError `unavailable`, which says why, once the snapshot is closed */
   read<Result>(query: (snapshot: StateSnapshot) => Result): Result {
     const { clock, signal } = this.#context;
