@@ -61,11 +61,11 @@ async function historyOf(node: NodeProcess): Promise<History> {
   return (await ask(node, "/api/kv/retention")).body as History;
 }
 
-/** What the state counts, RocksDB's table files, and all files. */
+/** What the state counts, RocksDB's table files, and all files but the reserve for a full disk. */
 async function sizes(node: NodeProcess): Promise<readonly string[]> {
   const filesBytes = (ending: string): number =>
     readdirSync(node.dataDirectory, { recursive: true, encoding: "utf8" })
-      .filter((name) => name.endsWith(ending))
+      .filter((name) => name.endsWith(ending) && !name.startsWith("reserve"))
       .map((name) => statSync(join(node.dataDirectory, name), { throwIfNoEntry: false }))
       .reduce((sum, file) => sum + (file?.size ?? 0), 0);
   const all = [(await historyOf(node)).history_bytes, filesBytes(".sst"), filesBytes("")];
