@@ -6,6 +6,7 @@ import { eventually } from "@caucus/base/testing";
 import { type Api, createApi } from "./api.ts";
 
 const KEYS = 2_500;
+const ALL = { from: new Uint8Array(0), to: undefined };
 const NDJSON = { accept: "application/x-ndjson" };
 
 function key(place: number): string {
@@ -159,9 +160,9 @@ test("H43: a stream that can't be completed ends with an error, never short", as
 
 test("H43: 16 streams are open at most, and each gives up its place, however it ends", async () => {
   const api = await createApi();
-  for (let others = 0; others < 15; others++) api.service.openView();
+  for (let others = 0; others < 15; others++) await api.service.openView(ALL);
   assert.equal((await api.get("/api/kv?revision=9", NDJSON)).status, 400);
   assert.equal((await api.get("/api/kv", NDJSON)).status, 200);
-  await eventually("a free place", () => api.service.openView());
+  await eventually("a free place", () => api.service.openView(ALL));
   assert.match((await api.get("/api/kv", NDJSON)).text, /at most 16 lists can be streamed/);
 });

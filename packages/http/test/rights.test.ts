@@ -100,6 +100,23 @@ test("a right that has ended is of no use to a lease, or to a request whose body
   assert.equal((await api.ask(user, "POST /api/leases/7/keep-alive")).status, 403);
 });
 
+test("H43: a stream of keys that may not be read is refused before it asks for a place", async (t) => {
+  const api = await serveSecured(t);
+  const user = await api.user("user", ALL_OF_A);
+  for (let others = 0; others < 16; others++) await api.data.openView();
+  for (const [prefix, status] of [
+    ["a/", 503],
+    ["b/", 403],
+  ] as const) {
+    const response = await stream(
+      `${api.url}/api/kv?prefix=${prefix}`,
+      user,
+      "application/x-ndjson",
+    );
+    assert.equal(response.resume().statusCode, status);
+  }
+});
+
 test("N101: whatever lasts ends with its token, and tells nothing that came later", async (t) => {
   const api = await serveSecured(t);
   const user = await api.user("user", { ...ALL_OF_A, rights: ["cluster:view"] });

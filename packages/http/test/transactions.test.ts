@@ -289,6 +289,14 @@ steps(
   },
 );
 
+test("H71: after a compaction, a transaction reads its own put, which goes on counting", async () => {
+  const api = await createApi();
+  await putAll(api, ["a", "1"], ["a", "2"]);
+  await api.service.write({ kind: "compact", revision: 3 });
+  const reply = await api.post("/api/txn", run(put("a", ""), get("a")));
+  assert.equal(summary(reply), "4 yes; put 1; get 1 a=@2/4v3");
+});
+
 test("H72: keys and values that are not text go through base64, both ways", async () => {
   const api = await createApi();
   const binary = { key: "/w==", key_encoding: "base64", value: "gA==", encoding: "base64" };

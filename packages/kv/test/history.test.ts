@@ -43,7 +43,7 @@ for (const { level, runs } of [
   test(`K37 K38 K40 K51 K61: at level ${level}, every readable revision is what the state was then, events included`, async () => {
     const counts = await checkHistory(harnessOf(new MapStateStore()), { level, runs });
     const { compactions, expiries, revisions } = counts;
-    assert.ok(compactions > runs / 15 && revisions > runs * 2.5, JSON.stringify(counts));
+    assert.ok(compactions > runs / 10 && revisions > runs * 2.5, JSON.stringify(counts));
     assert.ok(level < 8 || expiries > 3, JSON.stringify(counts));
   });
 }

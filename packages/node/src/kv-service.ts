@@ -293,11 +293,11 @@ export interface KeyValues {
   /** The first records of the range: at most `limit` (1 to 1,000) and 4 MiB. */
   list(range: KeyRange, limit: number, options?: ListOptions): Promise<KeyListing>;
   /**
-   * Lists that name the view can read the revision of the first one, even after it is compacted. From
-   * then on, they fail with `unavailable` after 30 s without a list, or after an hour. Close the view
-   * afterwards. Throws CaucusError `overloaded` if 16 are open.
+   * With the view, lists of the range can read the revision of the first one, even once that is
+   * compacted. From then on, they fail with `unavailable` after 30 s without a list, or after an
+   * hour. Close the view afterwards. Fails with `overloaded` if 16 are open.
    */
-  openView(): ListView;
+  openView(range: KeyRange): Promise<ListView>;
   /** Who holds a lock, and how many wait for it. */
   getLock(lock: Uint8Array, options?: Omit<ReadOptions, "revision">): Promise<LockReading>;
   /** Which revisions can be read, and what the retention policy is. */

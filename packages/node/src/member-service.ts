@@ -181,7 +181,7 @@ export class MemberService implements KvService {
     });
   }
 
-  openView(): ListView {
+  async openView(): Promise<ListView> {
     return this.#parts.views.open();
   }
 

@@ -139,7 +139,7 @@ export class MemoryKeyValues implements KeyValues, Leases {
     return readList(this.#state, range, limit, options);
   }
 
-  openView(): ListView {
+  async openView(): Promise<ListView> {
     return this.#views.open();
   }
 

@@ -74,7 +74,7 @@ async function streamList(
   options: ListOptions,
 ): Promise<FastifyReply> {
   const { caller } = reply.request;
-  const view = caller.keyValues.openView();
+  const view = await caller.keyValues.openView(range);
   try {
     const list = new KeyList(caller.keyValues, range, { ...options, view });
     const first = await list.first(LIST_LIMIT_MAX);

@@ -112,9 +112,11 @@ export class CheckedService implements KeyValues, Leases {
     );
   }
 
-  /** Each list that names it is judged. */
-  openView(): ListView {
-    return this.#service.openView();
+  /** Each list is judged again. This check keeps those without the right from taking the places. */
+  async openView(range: KeyRange): Promise<ListView> {
+    const demands = [onKeys("read", range)];
+    if (this.#judge.objection(demands) !== undefined) await this.#judge.checkAnew(demands);
+    return this.#service.openView(range);
   }
 
   getLock(lock: Uint8Array, options: ReadOptions = {}): Promise<LockReading> {

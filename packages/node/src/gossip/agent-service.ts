@@ -45,7 +45,7 @@ export const REFUSED_WITHOUT_RAFT: KeyValues & Leases & ClusterAdministration = 
   transact: refuseChange,
   get: refuse,
   list: refuse,
-  openView: refuseNow,
+  openView: refuse,
   getLock: refuse,
   history: refuse,
   quotas: refuse,
