@@ -150,7 +150,9 @@ class TypedLoad {
         await client.write(key, String(count));
         assert.equal((await client.get(key))?.value, String(count));
       } catch (error) {
+        // A client that has seen a revision go back fails at once ever after, and would never yield.
         this.failures.push(String(error));
+        return;
       }
       this.requests += 2;
     }
