@@ -33,4 +33,5 @@ export { createSeededRng, nextInteger } from "./rng.ts";
 export { type SentEvent, SentEventReader } from "./sent-events.ts";
 export { SlabPool } from "./slab-pool.ts";
 export { compareTexts, latin1, lowerBound } from "./text-order.ts";
+export { decodeLines, decodeText } from "./text-reader.ts";
 export { type Allowance, TokenBucket } from "./token-bucket.ts";

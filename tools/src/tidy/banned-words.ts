@@ -10,6 +10,15 @@ interface Ban {
 const isSimulation = (path: string): boolean =>
   path.startsWith("sim/src/") && !/(^|\/)main\.ts$/.test(path);
 
+/** These read only what programs have written: logs, pid files, /proc, the package's manifest. */
+const READERS_OF_OWN_FILES =
+  /\/(cluster\/(follow-log|json-lines|node-pid)|run-caucus|audit\/read-audit)\.ts$/;
+
+const readsUsersFiles = (path: string): boolean =>
+  /^packages\/(cli|security)\/src\//.test(path) &&
+  !path.endsWith(".test.ts") &&
+  !READERS_OF_OWN_FILES.test(path);
+
 const BANS: readonly Ban[] = [
   {
     words: /\bMath\.random\b/g,
@@ -35,6 +44,12 @@ const BANS: readonly Ban[] = [
     words: /\bprocess\.env\b/g,
     isBannedIn: (path) => !/^(packages\/cli|tools)\//.test(path),
     reason: "only packages/cli reads the environment",
+  },
+  {
+    // A second argument is an encoding. Strings are masked, so its name can't be matched.
+    words: /\breadFile(Sync)?(?=\(([^(),]|\([^()]*\))+,\s*[^\s)])|\b(TextDecoder|setEncoding)\b/g,
+    isBannedIn: readsUsersFiles,
+    reason: "read bytes, and give them to decodeText or decodeLines of @caucus/base",
   },
 ];
 

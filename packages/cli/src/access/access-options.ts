@@ -1,5 +1,5 @@
 /** Turns the flags for access into options of the client. */
-import { readFileSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { CaucusError, type Partially } from "@caucus/base";
 import {
   type ClientOptions,
@@ -9,6 +9,7 @@ import {
   type Transport,
 } from "@caucus/client";
 import { ExitError } from "../command/exit-codes.ts";
+import { readTextFile } from "../text-file.ts";
 import type { AccessFlags } from "./access-schema.ts";
 
 /** Well within the life of root's certificate, so that a command can run for days. */
@@ -48,8 +49,7 @@ export function accessOptions(
 
 function read(flag: string, path: string): string {
   try {
-    if (statSync(path).isCharacterDevice()) throw new Error("it is a device");
-    return readFileSync(path, "utf8");
+    return readTextFile(path);
   } catch (thrown) {
     const { message } = CaucusError.from(thrown);
     throw new CaucusError("invalid_argument", `${flag} can't be read: ${message}`);

@@ -1,9 +1,10 @@
 /** A profile is a file of options under a name. It holds the paths of credentials, never their content. */
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { CaucusError } from "@caucus/base";
 import { ExitError, systemCode } from "../command/exit-codes.ts";
 import type { Layer } from "../config/layers.ts";
 import type { Environment } from "../config/read-environment.ts";
+import { readTextFile } from "../text-file.ts";
 
 export const PROFILE_FIELDS = [
   "endpoint",
@@ -41,10 +42,11 @@ export function readProfile(name: string, environment: Environment): Profile {
   const isOption = ([field, value]: [string, unknown]): boolean =>
     typeof value === "string" && PROFILE_FIELDS.some((known) => known === field);
   try {
-    const profile: Profile = JSON.parse(readFileSync(path, "utf8"));
+    const profile: Profile = JSON.parse(readTextFile(path));
     if (profile.endpoint !== undefined && Object.entries(profile).every(isOption)) return profile;
   } catch (thrown) {
     if (systemCode(thrown) === "ENOENT") throw missingProfile(name);
+    if (thrown instanceof CaucusError) throw new ExitError("usage", `${path}: ${thrown.message}`);
   }
   throw new ExitError("usage", `${path} is no readable profile; caucus profile set replaces it`);
 }

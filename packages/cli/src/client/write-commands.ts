@@ -1,5 +1,5 @@
 /** The commands of `caucus kv` that change keys. */
-import { printable } from "@caucus/base";
+import { CaucusError, decodeText, printable } from "@caucus/base";
 import type { BranchResult, WriteOptions } from "@caucus/client";
 import { type CliCommand, defineCommand } from "../command/command.ts";
 import { ExitError, type ExitName } from "../command/exit-codes.ts";
@@ -145,11 +145,12 @@ export const TXN: CliCommand = defineCommand<Omit<PutFlags, "lease">>({
 /** The node checks the fields. */
 function parseTransaction(given: string | Uint8Array): object {
   try {
-    return JSON.parse(
-      typeof given === "string" ? given : new TextDecoder("utf-8", { fatal: true }).decode(given),
-    );
+    return JSON.parse(typeof given === "string" ? given : decodeText(given));
   } catch (thrown) {
-    throw new ExitError("usage", `the transaction is not JSON: ${(thrown as Error).message}`);
+    throw new ExitError(
+      "usage",
+      `the transaction is not JSON: ${CaucusError.from(thrown).message}`,
+    );
   }
 }
 

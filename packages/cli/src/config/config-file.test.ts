@@ -188,10 +188,10 @@ const BROKEN: readonly (readonly [string, RegExp])[] = [
     'node_id = 1\nraft_addr = "127',
     /^Failed to parse config file 'n\.toml': line 2, column 17, key raft_addr: unterminated string/,
   ],
-  ["node_id = 1\nsingle = yes", /line 2, column 10, key single: unexpected character$/],
+  ["node_id = 1\nsingle = yes", /line 2, column 10, key single: unexpected character; /],
   [
     "node_id = 1\nraft_addr = 127.0.0.1:7001",
-    /line 2, column 18, key raft_addr: must be a newline$/,
+    /line 2, column 18, key raft_addr: must be a newline; .* needs quotes/,
   ],
   [
     "node_id = 1\nnode_id = 2",
@@ -284,7 +284,7 @@ describe("a bad configuration file", () => {
       writeFileSync(file, Buffer.alloc(CONFIG_FILE_BYTES_MAX + 1));
       assert.equal(reasonOf(file), "it must have at most 65536 bytes, not 65537");
       writeFileSync(file, Buffer.from([0x61, 0xff]));
-      assert.equal(reasonOf(file), "it is not valid UTF-8");
+      assert.match(reasonOf(file), /^line 1: it must be UTF-8/);
       assert.equal(reasonOf(join(file, "below")), "it does not exist");
       writeFileSync(file, "");
       assert.deepEqual(readConfigText(file), { kind: "text", text: "" });

@@ -2,9 +2,8 @@
  * Reads the configuration file as a layer of settings. Errors name the file, and the line if known.
  */
 
-import { readFileSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { printable } from "@caucus/base";
-import { systemCode } from "../command/exit-codes.ts";
 import { nearestName } from "../command/nearest-name.ts";
 import {
   type AnySchema,
@@ -13,6 +12,7 @@ import {
   isList,
   type OptionSpec,
 } from "../command/option-schema.ts";
+import { readFailureText, readTextFile } from "../text-file.ts";
 import { type InvalidValue, type LayerResult, parseFailure, type RawValue } from "./layers.ts";
 import {
   parseTomlDocument,
@@ -43,10 +43,9 @@ export function readConfigText(path: string): FileText {
         `it must have at most ${CONFIG_FILE_BYTES_MAX} bytes, not ${found.size}`,
       );
     }
-    const bytes = readFileSync(path);
-    return { kind: "text", text: new TextDecoder("utf-8", { fatal: true }).decode(bytes) };
+    return { kind: "text", text: readTextFile(path) };
   } catch (thrown) {
-    return unreadable(path, failureText(thrown));
+    return unreadable(path, readFailureText(thrown));
   }
 }
 
@@ -176,19 +175,4 @@ function impliedProblem(
 
 function unreadable(path: string, reason: string): InvalidValue {
   return { kind: "error", message: `Failed to read config file '${path}': ${reason}` };
-}
-
-function failureText(thrown: unknown): string {
-  if (thrown instanceof TypeError) return "it is not valid UTF-8";
-  const code = systemCode(thrown);
-  switch (code) {
-    case "ENOENT":
-    case "ENOTDIR":
-      return "it does not exist";
-    case "EACCES":
-    case "EPERM":
-      return "this user is not allowed to read it";
-    default:
-      return code ?? String(thrown);
-  }
 }

@@ -58,8 +58,23 @@ function failureAt(text: string, { column, index, lineNumber, message }: ParseEr
     line,
     column: isHere ? column + 1 : (before.at(-1)?.length ?? 0) + 1,
     key: keyAt(lines.slice(0, line)),
-    reason: message.charAt(0).toLowerCase() + message.slice(1),
+    reason:
+      message.charAt(0).toLowerCase() + message.slice(1) + hintFor(lines[line - 1] ?? "", message),
   };
+}
+
+/** The parser says what it has expected. This says what people usually have got wrong. */
+function hintFor(line: string, message: string): string {
+  if (message.startsWith("Defining")) return "";
+  if (/^\s*(\{|---|[\w-]+:(\s|$))/.test(line)) return "; the file must be TOML, not JSON or YAML";
+  const value = /^\s*[\w."'-]+\s*=\s*\[?\s*([^#]*)/.exec(line)?.[1]?.trim() ?? "";
+  if (/^[“”„‘’«]/.test(value)) return '; quotes must be straight ones, as in "text"';
+  if (/^"[^"]*\\/.test(value))
+    return "; text with backslashes needs single quotes, as in 'C:\\data'";
+  if (/^(true|false|yes|no|on|off)$/i.test(value))
+    return "; a switch is true or false, in lower case";
+  const isBare = /^[^"'[\]{]/.test(value) && !/^([+-]?[\d_]+|true|false)([\s,\]]|$)/.test(value);
+  return isBare ? '; an address or other text needs quotes, as in "127.0.0.1:10001"' : "";
 }
 
 /** The key on the last line or, if that line continues a list, the key of the list. */

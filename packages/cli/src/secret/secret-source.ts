@@ -2,17 +2,15 @@
 import { existsSync } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { CaucusError } from "@caucus/base";
+import { CaucusError, decodeText } from "@caucus/base";
 import type { SecretRing } from "@caucus/security";
 import { systemCode } from "../command/exit-codes.ts";
 import type { OptionSchema } from "../command/option-schema.ts";
 import { type Environment, SECRET_VARIABLE } from "../config/read-environment.ts";
+import { TEXT_FILE_BYTES_MAX } from "../text-file.ts";
 
 /** The name for `LoadCredential=` in a systemd unit. */
 const CREDENTIAL = "caucus-secret";
-
-/** Enough for a bundle of all public CAs. */
-const FILE_BYTES_MAX = 1024 * 1024;
 
 export interface SecretFlags {
   readonly secretFile: string | undefined;
@@ -59,8 +57,11 @@ export async function readSecretRing(
 export async function readSmallFile(path: string): Promise<string> {
   try {
     const found = await stat(path);
-    if (found.isFile() && found.size <= FILE_BYTES_MAX) return await readFile(path, "utf8");
+    if (found.isFile() && found.size <= TEXT_FILE_BYTES_MAX)
+      return decodeText(await readFile(path));
   } catch (cause) {
+    if (cause instanceof CaucusError)
+      throw new CaucusError(cause.code, `${path}: ${cause.message}`);
     throw new CaucusError("invalid_argument", `${path} can't be read (${systemCode(cause)})`);
   }
   throw new CaucusError("invalid_argument", `${path} must be a regular file of at most 1 MiB`);

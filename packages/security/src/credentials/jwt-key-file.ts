@@ -1,5 +1,5 @@
 import { readFile, stat } from "node:fs/promises";
-import { CaucusError, type Logger } from "@caucus/base";
+import { CaucusError, decodeText, type Logger } from "@caucus/base";
 import { type JwtKey, parseJwtKeys } from "./jwt-keys.ts";
 
 const FILE_BYTES_MAX = 1_024 * 1_024;
@@ -33,7 +33,7 @@ export class JwtKeyFile {
       if (!found.isFile() || found.size > FILE_BYTES_MAX) {
         throw new Error(`it must be a file of at most ${FILE_BYTES_MAX} bytes`);
       }
-      this.#keys = parseJwtKeys(await readFile(this.#path, "utf8"));
+      this.#keys = parseJwtKeys(decodeText(await readFile(this.#path)));
     } catch (thrown) {
       const problem = CaucusError.from(thrown).message;
       throw new CaucusError(

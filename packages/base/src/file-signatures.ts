@@ -1,0 +1,59 @@
+/** Recognizes, by their first bytes, the files that people give in place of text. */
+
+/** Enough for every signature below; that of tar comes last. */
+export const SIGNATURE_BYTES = 264;
+
+const RESAVE = "save it as UTF-8";
+
+const packed = (tool: string): string =>
+  `it is compressed with ${tool}; unpack it first, as with ${tool} -dc`;
+
+/** Patterns of the bytes in hexadecimal, each followed by a space. The first match counts. */
+const SIGNATURES: readonly (readonly [RegExp, string])[] = [
+  [/^(ff fe 00 00|00 00 fe ff) /, `it is UTF-32; ${RESAVE}`],
+  [/^((?!00).. 00 00 00 ){2}|^(00 00 00 (?!00).. ){2}/, `it is UTF-32; ${RESAVE}`],
+  [
+    /^((?!00).. 00 ){2}|^(00 (?!00).. ){2}/,
+    `it looks like UTF-16 without a byte order mark; ${RESAVE}`,
+  ],
+  [/^1f 8b /, packed("gzip")],
+  [/^28 b5 2f fd /, packed("zstd")],
+  [/^fd 37 7a 58 5a 00 /, packed("xz")],
+  [/^42 5a 68 3. 31 41 59 26 /, packed("bzip2")],
+  [/^50 4b (03 04|05 06) /, "it is a zip archive, or an Office document; text is needed"],
+  [/^37 7a bc af 27 1c /, "it is a 7z archive; unpack it first"],
+  [/^(.. ){257}75 73 74 61 72 (00|20 20 00) /, "it is a tar archive; unpack it first"],
+  [startingWith("caucus-backup-"), "it is a Caucus backup, which caucus restore reads"],
+  [
+    /^(.. ){16}ed da 0c ed /,
+    "it is a database or snapshot of etcd; caucus import reads what etcdctl get -w json prints",
+  ],
+  [
+    /^30 (80|82 .. ..|83 .. .. ..) 02 01 03 /,
+    "it is PKCS#12 (.pfx, .p12); convert it to PEM with openssl pkcs12 -nodes",
+  ],
+  [
+    /^30 (81 ..|82 .. ..|[0-7].) (30 (8[12]|.. 06)|02 01 0[01]|06 09) /,
+    "it is a certificate or key in DER; convert it to PEM with openssl x509 -inform der, or openssl pkey -inform der",
+  ],
+  [/^fe ed fe ed /, "it is a Java key store; export its content as PEM"],
+  [startingWith("SQLite format 3\0"), "it is an SQLite database; text is needed"],
+  [startingWith("%PDF-"), "it is a PDF document; plain text is needed"],
+  [startingWith("{\\rtf"), "it is rich text (RTF); save it as plain text"],
+  [/^d0 cf 11 e0 /, "it is an Office document; plain text is needed"],
+  [/^7f 45 4c 46 /, "it is a program; text is needed"],
+];
+
+/** Says what the input is and what to do about it, if it is well known and not text that we read. */
+export function otherThanText(head: Uint8Array): string | undefined {
+  const bytes = hexOf(head.subarray(0, SIGNATURE_BYTES));
+  return SIGNATURES.find(([pattern]) => pattern.test(bytes))?.[1];
+}
+
+function startingWith(text: string): RegExp {
+  return new RegExp(`^${hexOf([...text].map((character) => character.charCodeAt(0)))}`);
+}
+
+function hexOf(bytes: Iterable<number>): string {
+  return Array.from(bytes, (byte) => `${byte.toString(16).padStart(2, "0")} `).join("");
+}

@@ -1,0 +1,82 @@
+import assert from "node:assert/strict";
+import { generateKeyPairSync, X509Certificate } from "node:crypto";
+import { test } from "node:test";
+import { rootCertificates } from "node:tls";
+import { gzipSync } from "node:zlib";
+import fc from "fast-check";
+import { decodeLines, decodeText } from "./text-reader.ts";
+
+const utf16 = (text: string): Buffer => Buffer.from(text, "utf16le");
+const FORMS: readonly ((text: string) => Buffer)[] = [
+  (text) => Buffer.from(text),
+  (text) => Buffer.from(`\uFEFF${text}`),
+  (text) => utf16(`\uFEFF${text}`),
+  (text) => utf16(`\uFEFF${text}`).swap16(),
+];
+
+async function streamed(bytes: Uint8Array, size: number, lineBytesMax = 1e6): Promise<string> {
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
+  }
+  const lines: string[] = [];
+  for await (const line of decodeLines(chunks(), lineBytesMax)) lines.push(line);
+  return lines.join("\n");
+}
+
+test("text is the same with every mark, wherever its chunks are cut", () =>
+  fc.assert(
+    fc.asyncProperty(
+      // The last three have the byte of a line feed in UTF-16.
+      fc.string({
+        unit: fc.constantFrom(..."a\r\nü😀\u0a00\u010a\u0100"),
+        maxLength: 400,
+        size: "max",
+      }),
+      fc.constantFrom(...FORMS),
+      fc.integer({ min: 1, max: 300 }),
+      async (text, form, size) => {
+        assert.equal(decodeText(form(text)), text);
+        assert.equal(await streamed(form(text), size), text);
+      },
+    ),
+  ));
+
+test("bad bytes and long lines are refused with their line", async () => {
+  const before = "fine\n".repeat(100);
+  for (const [bytes, message] of [
+    [Buffer.from(`${before}B\xfcro\n`, "latin1"), /^line 101: it must be UTF-8, .*Windows-1252/],
+    [Buffer.from(`${before}\xc3\nmore`, "latin1"), /^line 101: it must be UTF-8/],
+    [utf16(`\uFEFF${before}\ud800\n`), /^line 101: it must be UTF-16/],
+    [utf16(`\uFEFF${before}ab`).subarray(0, -1), /^line 101: it must be UTF-16, .*cut off/],
+  ] as const) {
+    assert.throws(() => decodeText(bytes), { code: "invalid_argument", message });
+    await assert.rejects(streamed(bytes, 7), { message });
+  }
+  await assert.rejects(streamed(Buffer.from(`${before}too long`), 3, 5), /line 101: .* at most 5/);
+});
+
+test("well-known other things are named", async () => {
+  const ec = generateKeyPairSync("ec", { namedCurve: "P-256" });
+  const hex = (digits: string): Buffer => Buffer.from(digits, "hex");
+  for (const [bytes, message] of [
+    [gzipSync("a"), /compressed with gzip/],
+    [hex("504b03041400"), /zip archive/],
+    [Buffer.from(`${"a.txt".padEnd(257, "\0")}ustar\0`), /tar archive/],
+    [Buffer.from("caucus-backup-1\n"), /Caucus backup/],
+    [new X509Certificate(rootCertificates[0] ?? "").raw, /DER/],
+    [ec.privateKey.export({ type: "pkcs8", format: "der" }), /DER/],
+    [ec.privateKey.export({ type: "sec1", format: "der" }), /DER/],
+    [ec.publicKey.export({ type: "spki", format: "der" }), /DER/],
+    [hex("308209c1020103308209"), /PKCS#12/],
+    [hex("fffe000061000000"), /UTF-32/],
+    [hex("0000006100000062"), /UTF-32/],
+    [utf16("id = 1"), /UTF-16 without a byte order mark/],
+    [utf16("id = 1").swap16(), /UTF-16 without a byte order mark/],
+  ] as const) {
+    assert.throws(() => decodeText(bytes), message);
+    await assert.rejects(streamed(bytes, 1), message);
+  }
+  for (const text of ["000=1", "0.0.0.0", "PK=1", "BZh=1"]) {
+    assert.equal(decodeText(Buffer.from(text)), text);
+  }
+});
