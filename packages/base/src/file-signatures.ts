@@ -40,6 +40,7 @@ const SIGNATURES: readonly (readonly [RegExp, string])[] = [
   [startingWith("SQLite format 3\0"), "it is an SQLite database; text is needed"],
   [startingWith("%PDF-"), "it is a PDF document; plain text is needed"],
   [startingWith("{\\rtf"), "it is rich text (RTF); save it as plain text"],
+  [startingWith("```"), "it begins with the ``` of Markdown; remove that line and the last one"],
   [/^d0 cf 11 e0 /, "it is an Office document; plain text is needed"],
   [/^7f 45 4c 46 /, "it is a program; text is needed"],
 ];

@@ -35,8 +35,9 @@ test("text is the same with every mark, wherever its chunks are cut", () =>
       fc.constantFrom(...FORMS),
       fc.integer({ min: 1, max: 300 }),
       async (text, form, size) => {
-        assert.equal(decodeText(form(text)), text);
-        assert.equal(await streamed(form(text), size), text);
+        const expected = text.includes("\n") ? text : text.replaceAll("\r", "\n");
+        assert.equal(decodeText(form(text)), expected);
+        assert.equal(await streamed(form(text), size), expected);
       },
     ),
   ));
@@ -60,6 +61,7 @@ test("well-known other things are named", async () => {
   const hex = (digits: string): Buffer => Buffer.from(digits, "hex");
   for (const [bytes, message] of [
     [gzipSync("a"), /compressed with gzip/],
+    [Buffer.from("```json\n{}"), /Markdown/],
     [hex("504b03041400"), /zip archive/],
     [Buffer.from(`${"a.txt".padEnd(257, "\0")}ustar\0`), /tar archive/],
     [Buffer.from("caucus-backup-1\n"), /Caucus backup/],

@@ -13,7 +13,7 @@ interface Encoding {
   readonly lineEnd: readonly number[];
 }
 
-/** The text of a whole file, without its mark. Line ends stay as they are. */
+/** The text of a whole file, without its mark. Line ends stay as they are, unless all are a bare CR. */
 export function decodeText(bytes: Uint8Array): string {
   const lines = new LineReader(Number.POSITIVE_INFINITY);
   return [...lines.read(bytes, true)].join("\n");
@@ -53,8 +53,10 @@ class LineReader {
     }
     const whole = bytes.length - (bytes.length % lineEnd.length);
     this.#unread = bytes.subarray(whole);
-    if (isLast) yield this.#endLine(this.#encoding, bytes.subarray(start));
-    else this.#add(this.#encoding, bytes.subarray(start, whole), true);
+    if (!isLast) return this.#add(this.#encoding, bytes.subarray(start, whole), true);
+    const hasLineFeeds = this.#line.number > 1;
+    const last = this.#endLine(this.#encoding, bytes.subarray(start));
+    yield* hasLineFeeds ? [last] : last.split("\r");
   }
 
   #endLine(encoding: Encoding, bytes: Uint8Array): string {
