@@ -105,10 +105,13 @@ export const stored = {
   }),
 } as const;
 
+const lease = { type: "string", description: "The lease of the key, if it has one." } as const;
+
 const record = {
+  ...stored,
   description:
     "A key and its value. If the key does not exist, `value` is null and all numbers are 0.",
-  ...answerOf({ ...stored.properties, value: optionalString }),
+  properties: { ...stored.properties, value: optionalString, lease },
 } as const;
 
 export type StoredBody = FromSchema<typeof stored>;
@@ -206,7 +209,7 @@ const entry = {
       ...encoding,
       description: "Encoding of `key`: base64 only if the bytes are not valid UTF-8.",
     },
-    lease: { type: "string", description: "In a list: the lease of the key, if it has one." },
+    lease,
   },
 } as const;
 

@@ -46,7 +46,7 @@ export interface EntryAnswer {
   readonly version: number;
   /** Encoding of `key`: base64 only if the bytes are not valid UTF-8. */
   readonly keyEncoding: "utf-8" | "base64" | undefined;
-  /** In a list: the lease of the key, if it has one. */
+  /** The lease of the key, if it has one. */
   readonly lease: string | undefined;
 }
 export const readEntryAnswer: Read<EntryAnswer> = objectOf({

@@ -64,8 +64,8 @@ export function keysOf<In, Out>(
 ): Keys<In, Out> {
   async function stored(entry: EntryAnswer | undefined): Promise<StoredValue<Out> | undefined> {
     if (entry === undefined) return undefined;
-    const { key, keyEncoding: _, lease: __, ...record } = entry;
-    return decodeRecord(format, key, record);
+    const { key, keyEncoding: _, lease, ...record } = entry;
+    return decodeRecord(format, key, lease === undefined ? record : { ...record, lease });
   }
   return {
     async write(key, value, options) {

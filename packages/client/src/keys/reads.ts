@@ -7,7 +7,13 @@ import type { Decoded } from "./value-format.ts";
 
 /** A key with its value, its revisions and its version. */
 export type ListEntry<Value = string> = Decoded<EntryAnswer, Value>;
-export type StoredValue<Value = string> = Omit<ListEntry<Value>, "key" | "keyEncoding" | "lease">;
+export type StoredValue<Value = string> = Omit<
+  ListEntry<Value>,
+  "key" | "keyEncoding" | "lease"
+> & {
+  /** The lease of the key, if it has one. Nodes before 0.3.0 do not say. */
+  readonly lease?: string | undefined;
+};
 
 export interface ListPage<Value = string> extends Omit<PageAnswer, "entries"> {
   readonly entries: readonly ListEntry<Value>[];

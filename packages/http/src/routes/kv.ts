@@ -104,7 +104,8 @@ async function readKey(
     const none = { create_revision: 0, mod_revision: 0, version: 0 };
     return { key, value: null, encoding: "utf-8", ...none };
   }
-  return storedBody(key, record);
+  const body = storedBody(key, record);
+  return record.lease === 0n ? body : Object.assign(body, { lease: `${record.lease}` });
 }
 
 /** Parses `?limit=` of a list. */
