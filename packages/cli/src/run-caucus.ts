@@ -1,12 +1,15 @@
 import { readFileSync } from "node:fs";
-import { assertNever, CaucusError, holdsSecret, withoutSecrets } from "@caucus/base";
+import { assertNever, CaucusError, holdsSecret, printable, withoutSecrets } from "@caucus/base";
 import type { CliCommand, CommandContext } from "./command/command.ts";
 import { commandNamed } from "./command/command-group.ts";
+import { commandFirst, withSubcommands } from "./command/command-words.ts";
 import { EXIT_CODES, type Exit, ExitError, exitNameOf } from "./command/exit-codes.ts";
+import { hasLostBytes } from "./command/given-text.ts";
 import { overviewText } from "./command/help-text.ts";
 import type { AnySchema } from "./command/option-schema.ts";
+import { guardedErrors, guardedOutput, terminalText } from "./command/terminal-text.ts";
 import { type CommandSource, loadAll } from "./commands.ts";
-import { refuseUnknownVariables } from "./config/read-environment.ts";
+import { unknownVariables } from "./config/read-environment.ts";
 
 /** The whole program: runs one command and returns the exit code of the process. */
 export async function runCaucus(
@@ -14,15 +17,22 @@ export async function runCaucus(
   commands: readonly CommandSource[],
   streams: Omit<CommandContext, "version">,
 ): Promise<number> {
-  const context: CommandContext = { ...streams, version: packageVersion() };
+  const context: CommandContext = {
+    ...streams,
+    stdout: guardedOutput(streams.stdout),
+    stderr: guardedErrors(streams.stderr),
+    version: packageVersion(),
+  };
   try {
     const exit = await dispatch(argv, commands, context);
     return typeof exit === "number" ? exit : EXIT_CODES[exit].code;
   } catch (thrown) {
     const message = thrown instanceof Error ? thrown.message : String(thrown);
-    context.stderr.write(`caucus: ${withoutSecrets(message)}${outcomeText(thrown)}\n`);
+    context.stderr.write(
+      `caucus: ${terminalText(withoutSecrets(message))}${outcomeText(thrown)}\n`,
+    );
     if (context.environment["CAUCUS_LOG"] === "debug" && thrown instanceof Error) {
-      context.stderr.write(withoutSecrets(`${thrown.stack}\n`));
+      context.stderr.write(terminalText(withoutSecrets(`${thrown.stack}\n`)));
     }
     return EXIT_CODES[exitNameOf(thrown)].code;
   }
@@ -39,7 +49,14 @@ async function dispatch(
       "a secret must not be an argument, which every user of this machine can see: put it into a file for --secret-file, --token-file or --invitation-file",
     );
   }
-  const [name, ...rest] = nameFirst(argv, sources);
+  const damaged = argv.findIndex((text) => hasLostBytes(text, "cmdline", context.environment));
+  if (damaged >= 0) {
+    throw new ExitError(
+      "usage",
+      `argument ${damaged + 1} is not UTF-8, so its bytes would be lost; convert it, as with iconv -f latin1, or pass a value with --file or on standard input`,
+    );
+  }
+  const [name, ...rest] = nameFirst(await optionsLast(argv, sources), sources);
   switch (name) {
     case undefined:
     case "-h":
@@ -56,10 +73,35 @@ async function dispatch(
       return "ok";
     default: {
       const command = await load(name, sources);
-      if (!rest.some(asksForText)) await refuseUnknown(command, sources, context);
+      if (!rest.some(asksForText)) await checkVariables(command, rest, sources, context);
       return await command.run(rest, context);
     }
   }
+}
+
+/** Loads only the commands whose names are among the arguments. */
+async function optionsLast(
+  argv: readonly string[],
+  sources: readonly CommandSource[],
+): Promise<readonly string[]> {
+  const [first = ""] = argv;
+  if (asksForText(first)) return argv;
+  const isOptionFirst = first.startsWith("--");
+  const named = sources.filter(({ name }) => {
+    const words = name.split(" ");
+    return (isOptionFirst || words[0] === first) && words.every((word) => argv.includes(word));
+  });
+  // In `node log-level`, the first word is a command too, and the slowest to load.
+  const longer = named.filter(({ name }) => name.includes(" "));
+  for (const candidates of [longer, named]) {
+    const ordered = commandFirst(argv, await loadAll(candidates));
+    if (ordered !== argv) return ordered;
+  }
+  if (!isOptionFirst) return argv;
+  throw new ExitError(
+    "usage",
+    `no known command follows ${first.split("=")[0]}; caucus help lists them`,
+  );
 }
 
 /** Joins the first two words if together they are the name of a command. */
@@ -90,21 +132,24 @@ function asksForText(argument: string): boolean {
   return ["-h", "--help", "-V", "--version"].includes(argument);
 }
 
-/** Loads all commands before refusing a variable: it may belong to another command. */
-async function refuseUnknown(
+/** Loads all commands before it objects to a variable, which may belong to another command. */
+async function checkVariables(
   command: CliCommand,
+  rest: readonly string[],
   sources: readonly CommandSource[],
-  { environment }: CommandContext,
+  { environment, stderr }: CommandContext,
 ): Promise<void> {
-  if (refuseUnknownVariables(schemasOf([command]), environment) === undefined) return;
-  const unknown = refuseUnknownVariables(schemasOf(await loadAll(sources)), environment);
-  if (unknown !== undefined) throw new ExitError("usage", unknown.message);
+  if (unknownVariables(schemasOf([command]), environment).length === 0) return;
+  const line = `${[command.name, ...rest].join(" ")} `;
+  const running = withSubcommands([command]).findLast(({ name }) => line.startsWith(`${name} `));
+  const unknown = unknownVariables(schemasOf(await loadAll(sources)), environment, running?.schema);
+  const refused = unknown.find(({ kind }) => kind === "error");
+  if (refused !== undefined) throw new ExitError("usage", refused.message);
+  for (const { message } of unknown) stderr.write(`caucus: warning: ${printable(message)}\n`);
 }
 
 function schemasOf(commands: readonly CliCommand[]): readonly AnySchema[] {
-  return commands
-    .flatMap((command) => [command, ...command.subcommands])
-    .map(({ schema }) => schema);
+  return withSubcommands(commands).map(({ schema }) => schema);
 }
 
 /** Whether a failed write took effect: the user must know before trying again. */

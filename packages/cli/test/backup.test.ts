@@ -12,15 +12,18 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
+import { type FileHandle, open } from "node:fs/promises";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { after, before, test } from "node:test";
+import { silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
-import { readBackup } from "@caucus/node";
+import { NO_BACKUPS, type RunningNode, readBackup } from "@caucus/node";
 import { createSecret, rootCredentials } from "@caucus/security";
+import { BackupSchedule } from "../src/backup/backup-schedule.ts";
 import { clientOf } from "../src/client/client-schema.ts";
 import { startCaucus } from "../testing/caucus-process.ts";
 import { ProcessCluster } from "../testing/index.ts";
@@ -154,6 +157,63 @@ test("scheduled backups replace old ones, are read back, and say when they fail"
   await eventually("the failure", () =>
     ends(1, /FAILING +node 1 could not save/, caucus(["backup", "status"])),
   );
+});
+
+test("damaged new backups are failures, and push out no good one", async (t) => {
+  const directory = at("damaging");
+  const manifest = await readBackup(Readable.from([good]));
+  const damaged = (bytes: Uint8Array): Uint8Array =>
+    bytes.map((byte, index) => (index === 200 ? ~byte : byte));
+  let status = { ...NO_BACKUPS, verifiedAtMs: Date.now() };
+  let nowMs = Date.now();
+  const node = {
+    service: { status: () => ({ label: 1, stateLevel: 6 }) },
+    access: { dateMs: () => nowMs },
+    backups: {
+      status: () => status,
+      open: async (): Promise<unknown> => ({
+        manifest: { ...manifest, createdAtMs: nowMs },
+        bytes: Readable.from([good]),
+        close() {},
+      }),
+      async changeStatus(change) {
+        status = { ...status, ...change(status) };
+        return true;
+      },
+    },
+  } as RunningNode;
+  const schedule = new BackupSchedule({ directory, everyMs: 1_000, keep: 3 }, node, silentLogger);
+  t.after(() => schedule.stop());
+  const next = async (): Promise<string> => {
+    nowMs += 10_000;
+    await eventually(
+      "an outcome",
+      () => Math.max(status.succeededAtMs, status.failedAtMs) === nowMs,
+    );
+    return status.file;
+  };
+  const [, second, third] = [await next(), await next(), await next()];
+
+  const handle = await open(at("good"));
+  const writes = t.mock.method(
+    Object.getPrototypeOf(handle),
+    "appendFile",
+    function (this: FileHandle, bytes: Uint8Array) {
+      return this.write(damaged(bytes));
+    },
+  );
+  await handle.close();
+  const before = readdirSync(directory);
+  await next();
+  assert.match(status.error, /could not save .* does not read back/);
+  assert.deepEqual(readdirSync(directory), before);
+  writes.mock.restore();
+
+  for (let round = 0; round < 3; round++) writeFileSync(await next(), damaged(good));
+  assert.match(status.error, /could not read back .*offset/);
+  assert.equal(status.failures, 3);
+  assert.ok(existsSync(second) && existsSync(third));
+  assert.equal(readdirSync(directory).length, 4);
 });
 
 test("S3-74: a backup is restored and recovered, with a new secret too, and clients notice", async () => {

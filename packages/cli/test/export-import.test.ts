@@ -49,7 +49,9 @@ test("an export has what was imported, byte for byte, at one revision and withou
       line("a/2099"),
     );
     assert.equal((await run(endpoint, "export --revision 999999")).code, 2);
-    assert.equal(await exportTo(async () => new Error("the disk is full")), 1);
+    assert.equal(await exportTo(async () => new Error("the pipe is closed")), 1);
+    const full = Object.assign(new Error("the disk is full"), { code: "ENOSPC" });
+    assert.equal(await exportTo(async () => full), 10);
   }));
 
 test("an import overwrites nothing unless it is told to, and says how far it came", () =>
@@ -91,10 +93,8 @@ test("a bad line is refused by its number, and nothing of its file is written", 
       const { code, err } = await run(endpoint, `import ${file}`);
       assert.ok(code === 2 && err.includes(`line 301: ${problem}`), err);
     }
-    assert.match(
-      (await run(endpoint, "import -", Buffer.alloc(2 ** 23))).err,
-      /line 1: it must have at most/,
-    );
+    writeFileSync(file, many(300) + line("a/1000"));
+    assert.match((await run(endpoint, `import ${file}`)).err, /lines 1 and 301 have the same key/);
     assert.match((await run(endpoint, `import ${directory}`)).err, /can't be read \(EISDIR\)/);
     assert.match((await run(endpoint, `import ${file}-not`)).err, /can't be read \(ENOENT\)/);
     assert.deepEqual((await client.list("")).entries, []);

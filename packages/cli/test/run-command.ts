@@ -16,17 +16,20 @@ export interface RunOptions {
   /** Default: reading standard input fails the test. */
   readonly stdin?: Uint8Array | "terminal";
   readonly environment?: Environment;
+  /** Whether standard output is a terminal. */
+  readonly isTTY?: boolean;
 }
 
 /** Runs `caucus` in this process. */
 export async function runCommand(
   argv: readonly string[],
-  { environment = {}, stdin }: RunOptions = {},
+  { environment = {}, isTTY = false, stdin }: RunOptions = {},
 ): Promise<Ran> {
   const out: Uint8Array[] = [];
   let err = "";
   const code = await runCaucus(argv, COMMANDS, {
     stdout: {
+      isTTY,
       write(chunk, done) {
         out.push(Buffer.from(chunk as string));
         done?.();

@@ -33,6 +33,11 @@ test("a command that asks a cluster loads no node, no server and no parser of fi
     "cli",
     "client",
   ]);
+  assert.deepEqual([...(await packagesLoadedBy("import", "--help"))].sort(), [
+    "base",
+    "cli",
+    "client",
+  ]);
   assert.ok((await packagesLoadedBy("node", "--help")).has("http"), "this test sees nothing");
 });
 

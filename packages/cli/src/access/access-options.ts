@@ -23,6 +23,7 @@ export function accessOptions(
   if ([flags.token, tokenFile, certFile].filter(Boolean).length > 1) {
     throw new ExitError("usage", "use only one of CAUCUS_TOKEN, --token-file and --cert-file");
   }
+  if (keyFile && !certFile) throw new ExitError("usage", "--key-file needs --cert-file");
   if (caFile && caPin) throw new ExitError("usage", "use either --ca-file or --ca-pin, not both");
   const token: TokenSource | undefined = tokenFile
     ? reader("--token-file", tokenFile)

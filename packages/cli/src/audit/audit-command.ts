@@ -43,6 +43,12 @@ const VERIFY = defineCommand<VerifyFlags>({
     ...CLIENT_SCHEMA,
   },
   async run(flags, context, [file = ""]) {
+    if (flags.offline && flags.id !== undefined) {
+      throw new ExitError(
+        "usage",
+        "--id can't be checked with --offline: only the cluster knows whose log this is",
+      );
+    }
     // The head comes first: the file of a running node only grows.
     const head = flags.offline ? undefined : await headOf(file, flags);
     const report = await verifyAudit(file, { head, from: flags.from }).catch(unreadable);

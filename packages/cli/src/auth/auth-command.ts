@@ -7,6 +7,7 @@ import { print } from "../client/output.ts";
 import { tableText } from "../client/table-text.ts";
 import { type CliCommand, defineCommand } from "../command/command.ts";
 import { defineCommandGroup } from "../command/command-group.ts";
+import { ExitError } from "../command/exit-codes.ts";
 import { dateText, namesText } from "./auth-text.ts";
 import { QUOTA_COMMAND } from "./quota-commands.ts";
 import { ROLE_COMMAND } from "./role-commands.ts";
@@ -50,6 +51,7 @@ const CAN = defineCommand<ClientFlags & { readonly prefix: boolean }>({
     ...CLIENT_SCHEMA,
   },
   async run(flags, context, [action, key]) {
+    if (flags.prefix && key === undefined) throw new ExitError("usage", "--prefix needs a KEY");
     // The node checks the words, and says which it knows.
     const question =
       key === undefined

@@ -2,6 +2,7 @@
 
 import type { QuotaLimits, QuotaView } from "@caucus/client";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { defineChange } from "../client/fence.ts";
 import { print } from "../client/output.ts";
 import { tableText } from "../client/table-text.ts";
 import type { CommandContext } from "../command/command.ts";
@@ -29,7 +30,7 @@ function printQuotas(
   return "ok";
 }
 
-const SET = defineCommand<ClientFlags & Record<keyof QuotaLimits, number | undefined>>({
+const SET = defineChange<ClientFlags & Record<keyof QuotaLimits, number | undefined>>({
   name: "auth quota set",
   summary: "limits what the keys with a prefix may take",
   about: ["Writes beyond the quota are refused. Whatever does not raise a sum is always allowed."],
@@ -40,10 +41,15 @@ const SET = defineCommand<ClientFlags & Record<keyof QuotaLimits, number | undef
     ...CLIENT_SCHEMA,
   },
   async run(flags, context, [prefix = ""]) {
-    if ((flags.bytesMax ?? flags.keysMax) === undefined) {
+    const { bytesMax, keysMax } = flags;
+    if ((bytesMax ?? keysMax) === undefined) {
       throw new ExitError("usage", "a quota needs --bytes-max, --keys-max or both");
     }
-    return printQuotas(context, flags, await clientOf(flags).auth.setQuota(prefix, flags));
+    return printQuotas(
+      context,
+      flags,
+      await clientOf(flags).auth.setQuota(prefix, { bytesMax, keysMax }),
+    );
   },
 });
 
@@ -56,7 +62,7 @@ const LIST = defineCommand<ClientFlags>({
     printQuotas(context, flags, await clientOf(flags).auth.listQuotas()),
 });
 
-const DELETE = defineCommand<ClientFlags>({
+const DELETE = defineChange<ClientFlags>({
   name: "auth quota delete",
   summary: "removes a quota",
   about: ["Its keys are kept. Prints the remaining quotas."],

@@ -2,6 +2,7 @@
 
 import type { GrantView, RoleContent, RoleView } from "@caucus/client";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { defineChange } from "../client/fence.ts";
 import { print } from "../client/output.ts";
 import { tableText } from "../client/table-text.ts";
 import { type CliCommand, defineCommand } from "../command/command.ts";
@@ -12,7 +13,7 @@ import { limitOption, namesIn } from "./auth-text.ts";
 
 const NAME = { name: "NAME", doc: "The name of the role." } as const;
 
-const SET = defineCommand<ClientFlags & Record<keyof RoleView["limits"], number | undefined>>({
+const SET = defineChange<ClientFlags & Record<keyof RoleView["limits"], number | undefined>>({
   name: "auth role set",
   summary: "creates or replaces a role",
   about: [
@@ -84,7 +85,7 @@ const LIST = defineCommand<ClientFlags>({
   },
 });
 
-const DELETE = defineCommand<ClientFlags>({
+const DELETE = defineChange<ClientFlags>({
   name: "auth role delete",
   summary: "deletes a role",
   about: ["Tokens and users keep its name, which means nothing until the role is set again."],

@@ -1,5 +1,6 @@
 /** `caucus auth token create|list|revoke`. */
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { defineChange } from "../client/fence.ts";
 import { print } from "../client/output.ts";
 import { tableText } from "../client/table-text.ts";
 import { type CliCommand, defineCommand } from "../command/command.ts";
@@ -12,7 +13,7 @@ interface CreateFlags extends ClientFlags {
   readonly ttl: string | undefined;
 }
 
-const CREATE = defineCommand<CreateFlags>({
+const CREATE = defineChange<CreateFlags>({
   name: "auth token create",
   summary: "creates a token, and prints it",
   about: [
@@ -90,7 +91,7 @@ const LIST = defineCommand<ClientFlags>({
   },
 });
 
-const REVOKE = defineCommand<ClientFlags>({
+const REVOKE = defineChange<ClientFlags>({
   name: "auth token revoke",
   summary: "revokes a token",
   about: [

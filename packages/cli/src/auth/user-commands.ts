@@ -1,5 +1,6 @@
 /** `caucus auth user set|list|delete`. */
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { defineChange } from "../client/fence.ts";
 import { print } from "../client/output.ts";
 import { tableText } from "../client/table-text.ts";
 import { type CliCommand, defineCommand } from "../command/command.ts";
@@ -13,7 +14,7 @@ interface SetFlags extends ClientFlags {
   readonly disabled: boolean;
 }
 
-const SET = defineCommand<SetFlags>({
+const SET = defineChange<SetFlags>({
   name: "auth user set",
   summary: "gives a user further roles, or locks it out",
   about: [
@@ -54,7 +55,7 @@ const LIST = defineCommand<ClientFlags>({
   },
 });
 
-const DELETE = defineCommand<ClientFlags>({
+const DELETE = defineChange<ClientFlags>({
   name: "auth user delete",
   summary: "forgets what was set for a user",
   about: ["This does not lock the user out; caucus auth user set USER --disabled does."],

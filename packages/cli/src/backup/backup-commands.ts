@@ -9,11 +9,14 @@ import { dateText } from "../auth/auth-text.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { print } from "../client/output.ts";
 import { tableText } from "../client/table-text.ts";
+import { createProgressBar, withProgress } from "../cluster/progress-bar.ts";
 import { type ByteSink, type CliCommand, defineCommand } from "../command/command.ts";
 import { ExitError, isDiskFull } from "../command/exit-codes.ts";
+import { editDistance } from "../command/nearest-name.ts";
+import { controlProblem } from "../command/parse-value.ts";
 import { copyBackup, saveBackup } from "./backup-file.ts";
 import { manifestText, summaryText } from "./backup-text.ts";
-import { bytesOf, interruptible } from "./interruptible.ts";
+import { bytesOf, bytesWithProgress, interruptible } from "./interruptible.ts";
 
 export const BACKUP_FILE = { name: "FILE", doc: "A backup, or - for standard input." } as const;
 
@@ -38,12 +41,16 @@ export const BACKUP_COMMAND: CliCommand = defineCommand<ClientFlags & { readonly
   async run(flags, context, [file = ""]) {
     const client = clientOf(flags);
     const consistency = flags.local ? "local" : "linearizable";
+    const download = (signal?: AbortSignal): AsyncIterable<Uint8Array> =>
+      withProgress(
+        client.backup({ consistency, ...(signal && { signal }) }),
+        createProgressBar({ sink: context.stderr }),
+        "saved",
+      );
     const saving =
       file === "-"
-        ? toOutput(client.backup({ consistency }), context.stdout)
-        : interruptible((signal) =>
-            saveBackup(client.backup({ consistency, signal }), targetOf(file)),
-          );
+        ? toOutput(download(), context.stdout)
+        : interruptible((signal) => saveBackup(download(signal), targetOf(file), signal));
     const summary = await saving.catch((thrown) => {
       const { code, message } = CaucusError.from(thrown);
       if (flags.local || (code !== "no_leader" && code !== "timeout"))
@@ -59,8 +66,26 @@ export const BACKUP_COMMAND: CliCommand = defineCommand<ClientFlags & { readonly
   },
 });
 
+const SUBCOMMANDS = ["verify", "show", "status"];
+
+/** What people try as a subcommand, or know from other programs. */
+const VERBS =
+  /^(list|ls|create|save|make|take|new|run|now|start|restore|load|check|info|inspect|delete|remove|rm|prune|schedule|help)$/;
+
 /** Renaming would replace a link or a device, instead of writing to it. */
 function targetOf(file: string): string {
+  if (
+    VERBS.test(file) ||
+    (/^[a-z]+$/.test(file) && SUBCOMMANDS.some((word) => editDistance(file, word) <= 1))
+  ) {
+    const known = `caucus backup FILE saves a backup, and its subcommands are ${SUBCOMMANDS.join(", ")}`;
+    throw new ExitError(
+      "usage",
+      `unknown command "backup ${file}"; ${known}. For a file of that name, write ./${file}`,
+    );
+  }
+  const control = controlProblem("FILE", file);
+  if (control !== undefined) throw new ExitError("usage", control);
   if (file !== "" && !existsSync(file)) return file;
   if (file !== "" && statSync(file).isFile()) return realpathSync(file);
   throw new ExitError("usage", `FILE must be a regular file or -, not ${JSON.stringify(file)}`);
@@ -106,7 +131,7 @@ export const VERIFY_COMMAND: CliCommand = defineCommand<{
   },
   async run(flags, context, [file = ""]) {
     const summary = await interruptible((signal) => {
-      const source = bytesOf(file, context, signal);
+      const source = bytesWithProgress(file, context, signal);
       return flags.deep ? rehearse(source, signal) : readBackup(source);
     });
     print(

@@ -1,6 +1,8 @@
 import { randomBytes } from "node:crypto";
+import { createReadStream } from "node:fs";
 import { open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
+import { CaucusError } from "@caucus/base";
 import { type BackupSummary, readBackup, syncDirectory } from "@caucus/node";
 
 /** Passes a backup on to `write`, and verifies it on the way. */
@@ -17,10 +19,11 @@ export function copyBackup(
   return readBackup(written());
 }
 
-/** The file gets its name only when it is whole, verified and on the disk. Only its owner can read it. */
+/** The file gets its name only when it is on the disk, and has been read back intact. Only its owner can read it. */
 export async function saveBackup(
   source: AsyncIterable<Uint8Array>,
   path: string,
+  signal: AbortSignal,
 ): Promise<BackupSummary> {
   // Two runs may overlap, as those of cron do.
   const part = `${path}.${randomBytes(4).toString("hex")}.part`;
@@ -29,6 +32,10 @@ export async function saveBackup(
     const summary = await copyBackup(source, (bytes) => file.appendFile(bytes));
     await file.sync();
     await file.close();
+    await readBackup(createReadStream(part, { signal })).catch((cause: unknown) => {
+      const message = `the new file does not read back as it was written: ${CaucusError.from(cause).message}`;
+      throw new CaucusError("internal", message, { cause });
+    });
     await rename(part, path);
     await syncDirectory(dirname(path));
     return summary;

@@ -1,16 +1,24 @@
-/** Makes the scheduled backups of a member, deletes old ones, and reads the newest back once a week. */
+/** Makes the scheduled backups of a member, reads them back, and deletes old ones. */
 import { createReadStream } from "node:fs";
-import { readdir, rm } from "node:fs/promises";
+import { readdir, rename, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, type Logger } from "@caucus/base";
-import { type BackupStatus, makeDirectory, type RunningNode, readBackup } from "@caucus/node";
+import {
+  type BackupManifest,
+  type BackupStatus,
+  makeDirectory,
+  type RunningNode,
+  readBackup,
+} from "@caucus/node";
+import { systemCode } from "../command/exit-codes.ts";
 import { saveBackup } from "./backup-file.ts";
 import type { BackupSettings } from "./backup-schema.ts";
 import {
   backupName,
   isBackupDue,
   isProofDue,
+  previousFile,
   type ScheduleView,
   surplusFiles,
 } from "./schedule-rules.ts";
@@ -72,20 +80,12 @@ export class BackupSchedule {
   }
 
   async #record(task: string, work: Promise<Partial<BackupStatus>>): Promise<void> {
-    const { access, backups } = this.#node;
     const outcome = await work.catch((thrown) => CaucusError.from(thrown).message);
     if (this.#stopping.signal.aborted) return;
-    if (typeof outcome !== "string") {
-      await backups.changeStatus(() => outcome);
-      return;
-    }
-    const error = `node ${this.#label} could not ${task}: ${outcome}`;
-    this.#logger.error(error);
-    await backups.changeStatus(({ failures }) => ({
-      error,
-      failedAtMs: access.dateMs(),
-      failures: failures + 1,
-    }));
+    const change = typeof outcome === "string" ? this.#failure(`${task}: ${outcome}`) : outcome;
+    await this.#node.backups.changeStatus(({ failures }) =>
+      change.error ? { ...change, failures: failures + 1 } : change,
+    );
   }
 
   async #save({ label, nowMs }: ScheduleView): Promise<Partial<BackupStatus>> {
@@ -93,16 +93,52 @@ export class BackupSchedule {
     await makeDirectory(directory);
     const backup = await this.#node.backups.open();
     const file = join(directory, backupName(backup.manifest));
-    const { bytes, notCompared, revision } = await saveBackup(backup.bytes, file).finally(
-      backup.close,
-    );
+    const { bytes, notCompared, revision } = await saveBackup(
+      backup.bytes,
+      file,
+      this.#stopping.signal,
+    ).finally(backup.close);
     this.#logger.info("saved a backup", { file, bytes, notCompared });
+    const saved = { succeededAtMs: nowMs, label, file, revision, bytes };
+    const damage = await this.#setDamagedAside(backup.manifest);
     for (const name of surplusFiles(await readdir(directory), backup.manifest, keep)) {
       await rm(join(directory, name), { force: true }).catch(({ message }: Error) => {
         this.#logger.warn(`an old backup can't be deleted: ${message}`);
       });
     }
-    return { succeededAtMs: nowMs, label, file, revision, bytes, error: "" };
+    return { ...saved, ...(damage === undefined ? { error: "" } : this.#failure(damage)) };
+  }
+
+  /**
+   * A new file is read back from the system's cache, so damage on the disk shows only later. Each is
+   * therefore read again when the next one is there, and stops counting as one of those to keep if it
+   * is damaged. Returns the failure to report, unless the weekly reading has reported it.
+   */
+  async #setDamagedAside(newest: BackupManifest): Promise<string | undefined> {
+    const { directory } = this.#settings;
+    const name = previousFile(await readdir(directory), newest);
+    if (name === undefined) return undefined;
+    const path = join(directory, name);
+    try {
+      await readBackup(createReadStream(path, { signal: this.#stopping.signal }));
+      return undefined;
+    } catch (thrown) {
+      const { code, message } = CaucusError.from(thrown);
+      // Another member's file may be closed to this one, or in the format of a later version.
+      if (code !== "internal" || (systemCode(thrown) ?? "EIO") !== "EIO") {
+        this.#logger.warn(`the backup before this one can't be checked: ${message}`);
+        return undefined;
+      }
+      await rename(path, join(directory, `caucus-${newest.cluster}.damaged`));
+      const isKnown = this.#node.backups.status().error.includes(`read back ${path}:`);
+      return isKnown ? undefined : `read back ${path}: ${message}`;
+    }
+  }
+
+  #failure(what: string): Partial<BackupStatus> {
+    const error = `node ${this.#label} could not ${what}`;
+    this.#logger.error(error);
+    return { error, failedAtMs: this.#node.access.dateMs() };
   }
 
   async #prove({ file }: BackupStatus, { nowMs }: ScheduleView): Promise<Partial<BackupStatus>> {

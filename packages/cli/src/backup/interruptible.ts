@@ -1,7 +1,9 @@
 /** Lets a signal end the commands that make, read and restore backups. */
 import { createReadStream } from "node:fs";
+import { stat } from "node:fs/promises";
 import { addAbortSignal, type Readable } from "node:stream";
 import { CaucusError } from "@caucus/base";
+import { createProgressBar, withProgress } from "../cluster/progress-bar.ts";
 import type { CommandContext } from "../command/command.ts";
 import { EXIT_CODES, ExitError } from "../command/exit-codes.ts";
 import { watchStopSignals } from "../stop-signal.ts";
@@ -23,6 +25,22 @@ export async function interruptible<Result>(
   } finally {
     stop.dispose();
   }
+}
+
+/** Like {@link bytesOf}, and shows on a terminal how far it has come. */
+export async function* bytesWithProgress(
+  file: string,
+  context: CommandContext,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  const found = file === "-" ? undefined : await stat(file).catch(() => undefined);
+  const bar = createProgressBar({ sink: context.stderr });
+  yield* withProgress(
+    bytesOf(file, context, signal),
+    bar,
+    "read",
+    found?.isFile() ? found.size : undefined,
+  );
 }
 
 /** Reads a file, or standard input for `-`. */

@@ -7,7 +7,7 @@ import { type CliCommand, defineCommand } from "../command/command.ts";
 import { ExitError, isDiskFull, systemCode } from "../command/exit-codes.ts";
 import { BACKUP_FILE } from "./backup-commands.ts";
 import { newClusterText, summaryText } from "./backup-text.ts";
-import { bytesOf, interruptible } from "./interruptible.ts";
+import { bytesWithProgress, interruptible } from "./interruptible.ts";
 
 interface RestoreFlags {
   readonly dataDir: string;
@@ -52,7 +52,7 @@ export const RESTORE_COMMAND: CliCommand = defineCommand<RestoreFlags>({
     const directory = resolve(flags.dataDir);
     const target = { directory, label: flags.id, engine: flags.storage };
     const restored = await interruptible((signal) =>
-      restoreBackup(bytesOf(file, context, signal), target, {
+      restoreBackup(bytesWithProgress(file, context, signal), target, {
         revokesTokens: flags.revokeTokens,
         signal,
       }),

@@ -57,6 +57,11 @@ export function backupName({ cluster, createdAtMs, revision }: Named): string {
   return `caucus-${cluster}-${date}-r${revision}.backup`;
 }
 
+/** This cluster's backup before `newest`. */
+export function previousFile(names: readonly string[], newest: Named): string | undefined {
+  return surplusFiles(names, newest, 1).find((name) => name.endsWith(".backup"));
+}
+
 /**
  * The files to delete once `newest` is saved: this cluster's oldest backups, and the parts that
  * killed nodes have left. Age goes by revision first, because clocks can be wrong.

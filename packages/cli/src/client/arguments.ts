@@ -1,4 +1,5 @@
 /** Positional arguments that several commands have. */
+import { fstatSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { CaucusError, isInRange } from "@caucus/base";
 import { VALUE_BYTES_MAX } from "@caucus/client";
@@ -45,7 +46,18 @@ export async function givenValue(
     // The value is already too long, so there is no need to read the rest.
     if (length > VALUE_BYTES_MAX) throw tooLong("standard input");
   }
+  const doubt = value === undefined ? doubtAbout(source, length) : undefined;
+  if (doubt !== undefined) throw new ExitError("usage", `${name} is missing, and ${doubt}`);
   return Buffer.concat(chunks);
+}
+
+/** A variable that is not set leaves the argument out, and standard input is then whatever it happens to be. */
+function doubtAbout({ fd }: ByteSource, length: number): string | undefined {
+  if (length === 0) return 'standard input is empty; for an empty value, pass "" or -';
+  const file = fd === undefined ? undefined : fstatSync(fd);
+  // The files of /sys have no blocks, and a size that means nothing.
+  if (!file?.isFile() || file.blocks === 0 || length >= file.size) return undefined;
+  return "standard input is the rest of a file that something else was reading, such as a loop; put variables in quotes, or pass - to take that rest";
 }
 
 async function readValueFile(file: string): Promise<Uint8Array> {

@@ -1,5 +1,11 @@
 import type { Partially } from "@caucus/base";
-import { CLIENT_OPTIONS, type Client, createClient } from "@caucus/client";
+import {
+  CLIENT_OPTIONS,
+  type Client,
+  createClient,
+  nodeTransport,
+  type Transport,
+} from "@caucus/client";
 import { accessOptions } from "../access/access-options.ts";
 import { ACCESS_SCHEMA, type AccessFlags } from "../access/access-schema.ts";
 import { declared, type OptionSchema } from "../command/option-schema.ts";
@@ -39,9 +45,18 @@ export const CLIENT_SCHEMA: OptionSchema<ClientFlags> = {
   ...ACCESS_SCHEMA,
 };
 
-export function clientOf(flags: Pick<ClientFlags, "endpoint"> & Partially<ClientFlags>): Client {
+export function clientOf(
+  flags: Pick<ClientFlags, "endpoint"> & Partially<ClientFlags>,
+  adapt: (transport: Transport) => Transport = (transport) => transport,
+): Client {
   const { endpoint: endpoints, timeoutMs } = flags;
-  return createClient({ endpoints, ...(timeoutMs && { timeoutMs }), ...accessOptions(flags) });
+  const { token, transport = nodeTransport() } = accessOptions(flags);
+  return createClient({
+    endpoints,
+    ...(timeoutMs && { timeoutMs }),
+    token,
+    transport: adapt(transport),
+  });
 }
 
 /** The endpoint of another member, which is reached in the same way as the given ones. */

@@ -6,6 +6,7 @@ import { ExitError } from "../command/exit-codes.ts";
 import type { IntegerOption } from "../command/option-schema.ts";
 import { integerArgument, KEY } from "./arguments.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "./client-schema.ts";
+import { defineChange } from "./fence.ts";
 import { print, printLines, shownValue } from "./output.ts";
 import { tableText } from "./table-text.ts";
 import { reporter, untilStopped } from "./until-stopped.ts";
@@ -82,7 +83,7 @@ function changeText(change: Change): string {
   return printable(`${revision}  ${type}  ${key}${value}${before}`);
 }
 
-export const COMPACT: CliCommand = defineCommand<ClientFlags>({
+export const COMPACT: CliCommand = defineChange<ClientFlags>({
   name: "kv compact",
   summary: "removes the history before a revision",
   about: [
@@ -108,7 +109,11 @@ function limitOf(what: string): IntegerOption {
   return { type: "integer", min: 0, settableBy: "flag", defaultText: "unchanged", doc };
 }
 
-export const RETENTION: CliCommand = defineCommand<RetentionFlags>({
+function setsLimit({ ageMaxMs, bytesMax, revisionsMax }: RetentionFlags): boolean {
+  return (revisionsMax ?? ageMaxMs ?? bytesMax) !== undefined;
+}
+
+export const RETENTION: CliCommand = defineChange<RetentionFlags>({
   name: "kv retention",
   summary: "shows or changes how much history is kept",
   about: ["What exceeds any of the limits is compacted, but never the last five minutes."],
@@ -118,10 +123,13 @@ export const RETENTION: CliCommand = defineCommand<RetentionFlags>({
     bytesMax: limitOf("the size of the history"),
     ...CLIENT_SCHEMA,
   },
+  isChange: setsLimit,
   async run(flags, context) {
     const client = clientOf(flags);
-    const isChange = (flags.revisionsMax ?? flags.ageMaxMs ?? flags.bytesMax) !== undefined;
-    const kept = await (isChange ? client.setRetention(flags) : client.retention());
+    const { ageMaxMs, bytesMax, revisionsMax } = flags;
+    const kept = await (setsLimit(flags)
+      ? client.setRetention({ revisionsMax, ageMaxMs, bytesMax })
+      : client.retention());
     const table = tableText([
       ["", "LIMIT", "NOW"],
       ["revisions", `${kept.revisionsMax || "none"}`, `${kept.historyRevisions}`],

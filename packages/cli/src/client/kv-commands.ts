@@ -37,13 +37,14 @@ const GET: CliCommand = defineCommand<ReadFlags>({
   otherWords: ["read"],
   summary: "prints the value of a key",
   about: [
-    "Prints the value as it is, plus a newline on a terminal. Exits with 8 if the key does not exist.",
+    "Prints the value as it is. On a terminal, control characters are escaped, and a newline follows. Exits with 8 if the key does not exist.",
   ],
   positionals: [KEY],
   schema: READ_SCHEMA,
   async run(flags, context, [key = ""]): Promise<ExitName> {
     const client = clientOf(flags);
-    const found = await (flags.local ? client.readLocal(key, flags) : client.get(key, flags));
+    const at = { revision: flags.revision };
+    const found = await (flags.local ? client.readLocal(key, at) : client.get(key, at));
     if (flags.json) {
       context.stdout.write(
         jsonText(
@@ -55,6 +56,7 @@ const GET: CliCommand = defineCommand<ReadFlags>({
       return found === undefined ? "notFound" : "ok";
     }
     if (found === undefined) throw missingKey(key, flags.revision);
+    // For a terminal, standard output itself escapes what steers.
     context.stdout.write(bytesOf(found));
     if (context.stdout.isTTY === true) context.stdout.write("\n");
     return "ok";
@@ -93,6 +95,7 @@ const LIST: CliCommand = defineCommand<ListFlags>({
     },
     after: {
       type: "text",
+      isKey: true,
       settableBy: "flag",
       placeholder: "KEY",
       doc: "Lists only keys after this one.",

@@ -1,18 +1,21 @@
 /** `caucus lease`: keys that are deleted when nobody renews their lease. */
-import { printable } from "@caucus/base";
+import { CaucusError, printable } from "@caucus/base";
 import { type CliCommand, defineCommand } from "../command/command.ts";
 import { defineCommandGroup } from "../command/command-group.ts";
-import { ExitError } from "../command/exit-codes.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "./client-schema.ts";
+import { defineChange } from "./fence.ts";
+import { leaseArgument, mayBeHexadecimal, ttlArgument, withLease } from "./lease-arguments.ts";
 import { print } from "./output.ts";
 import { tableText } from "./table-text.ts";
 import { aborted, untilStopped } from "./until-stopped.ts";
 
-const ID = { name: "ID", doc: "What caucus lease grant has printed." } as const;
-const UNITS_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
+const ID = {
+  name: "ID",
+  doc: "What caucus lease grant has printed, or the key of a claim, such as job/1000000000c.",
+} as const;
 const PAGE = { limit: 1_000 } as const;
 
-const GRANT = defineCommand<ClientFlags>({
+const GRANT = defineChange<ClientFlags>({
   name: "lease grant",
   otherWords: ["create"],
   summary: "grants a lease, and prints its id",
@@ -22,19 +25,13 @@ const GRANT = defineCommand<ClientFlags>({
   ],
   schema: CLIENT_SCHEMA,
   async run(flags, context, [ttl = ""]) {
-    const [, digits, unit = ""] = /^(\d{1,13})(ms|s|m|h)$/.exec(ttl) ?? [];
-    const ttlMs = Number(digits) * (UNITS_MS[unit] ?? 0);
-    if (!(ttlMs >= 1_000)) {
-      const allowed = "a time of at least 1s with its unit, such as 1500ms, 30s, 5m or 1h";
-      throw new ExitError("usage", `TTL must be ${allowed}, not ${JSON.stringify(ttl)}`);
-    }
-    const lease = await clientOf(flags).leases.grant(ttlMs);
+    const lease = await clientOf(flags).leases.grant(ttlArgument("TTL", ttl));
     print(context, flags, lease, lease.id);
     return "ok";
   },
 });
 
-const KEEP_ALIVE = defineCommand<ClientFlags & { readonly once: boolean }>({
+const KEEP_ALIVE = defineChange<ClientFlags & { readonly once: boolean }>({
   name: "lease keep-alive",
   otherWords: ["renew", "keepalive"],
   summary: "renews a lease until it is stopped",
@@ -46,24 +43,26 @@ const KEEP_ALIVE = defineCommand<ClientFlags & { readonly once: boolean }>({
     once: { type: "flag", settableBy: "flag", doc: "Renews it once, and exits." },
     ...CLIENT_SCHEMA,
   },
-  run: (flags, context, [id = ""]) =>
-    untilStopped(context, async ({ signal }) => {
-      const client = clientOf(flags);
-      const kept = flags.once ? undefined : await client.lease({ id, signal });
-      const { ttlMs } = kept ?? (await client.leases.keepAlive(id));
-      print(context, flags, { id, ttlMs }, `lease ${id} is renewed for ${ttlMs} ms`);
-      if (kept !== undefined) await aborted(kept.signal);
-    }),
+  run: (flags, context, [text = ""]) =>
+    untilStopped(context, ({ signal }) =>
+      withLease("ID", text, async (id) => {
+        const client = clientOf(flags);
+        const kept = flags.once ? undefined : await client.lease({ id, signal });
+        const { ttlMs } = kept ?? (await client.leases.keepAlive(id));
+        print(context, flags, { id, ttlMs }, `lease ${id} is renewed for ${ttlMs} ms`);
+        if (kept !== undefined) await aborted(kept.signal);
+      }),
+    ),
 });
 
-const REVOKE = defineCommand<ClientFlags>({
+const REVOKE = defineChange<ClientFlags>({
   name: "lease revoke",
   summary: "ends a lease, and deletes its keys",
   about: ["Exits with 8 if the lease does not exist."],
   positionals: [ID],
   schema: CLIENT_SCHEMA,
-  async run(flags, context, [id = ""]) {
-    const receipt = await clientOf(flags).leases.revoke(id);
+  async run(flags, context, [text = ""]) {
+    const receipt = await withLease("ID", text, (id) => clientOf(flags).leases.revoke(id));
     print(
       context,
       flags,
@@ -100,8 +99,15 @@ const SHOW = defineCommand<ClientFlags>({
   about: ["Prints the first 1,000 keys. Exits with 8 if the lease does not exist."],
   positionals: [ID],
   schema: CLIENT_SCHEMA,
-  async run(flags, context, [id = ""]) {
-    const lease = await clientOf(flags).leases.show(id, PAGE);
+  async run(flags, context, [text = ""]) {
+    const { leases } = clientOf(flags);
+    const lease = await leases.show(leaseArgument("ID", text), PAGE).catch((thrown: unknown) => {
+      if (CaucusError.from(thrown).code !== "not_found" || !mayBeHexadecimal(text)) throw thrown;
+      return leases
+        .show(leaseArgument("ID", `0x${text}`), PAGE)
+        .catch(() => Promise.reject(thrown));
+    });
+    if (lease.id !== text) context.stderr.write(`caucus: the id of this lease is ${lease.id}\n`);
     const head = `${lease.remainingMs} of ${lease.ttlMs} ms left, keys: ${lease.keyCount}`;
     print(context, flags, lease, [head, ...lease.keys.map(printable)].join("\n"));
     return "ok";

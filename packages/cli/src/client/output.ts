@@ -2,6 +2,7 @@
 import { apiJson } from "@caucus/base";
 import type { StoredValue } from "@caucus/client";
 import type { ByteSink, CommandContext } from "../command/command.ts";
+import { terminalText } from "../command/terminal-text.ts";
 import { jsonText } from "./client-schema.ts";
 
 /** Prints `result` for programs, or `text` for people. */
@@ -11,7 +12,7 @@ export function print(
   result: object,
   text: string,
 ): void {
-  stdout.write(json ? jsonText(apiJson(result)) : `${text}\n`);
+  stdout.write(json ? jsonText(apiJson(result)) : `${terminalText(text)}\n`);
 }
 
 /** Prints a line for each item, no faster than it is read. Ends when the reader has gone. */
@@ -22,7 +23,7 @@ export async function printLines<Item>(
   textOf: (item: Item) => string,
 ): Promise<void> {
   for await (const item of items) {
-    const line = json ? JSON.stringify(apiJson(item) ?? null) : textOf(item);
+    const line = json ? JSON.stringify(apiJson(item) ?? null) : terminalText(textOf(item));
     if (await new Promise((resolve) => stdout.write(`${line}\n`, resolve))) return;
   }
 }

@@ -1,11 +1,12 @@
-import { type CliCommand, defineCommand } from "../command/command.ts";
+import type { CliCommand } from "../command/command.ts";
 import { defineCommandGroup } from "../command/command-group.ts";
 import { ExitError } from "../command/exit-codes.ts";
 import { integerArgument } from "./arguments.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "./client-schema.ts";
+import { defineChange } from "./fence.ts";
 import { print } from "./output.ts";
 
-const OPEN = defineCommand<ClientFlags>({
+const OPEN = defineChange<ClientFlags>({
   name: "session open",
   summary: "opens a session, and prints its id",
   about: ["The session ends after ten minutes without a write."],
@@ -17,7 +18,7 @@ const OPEN = defineCommand<ClientFlags>({
   },
 });
 
-const CLOSE = defineCommand<ClientFlags>({
+const CLOSE = defineChange<ClientFlags>({
   name: "session close",
   summary: "closes a session",
   about: ["Its writes are refused from then on. Exits with 8 if the session does not exist."],

@@ -1,27 +1,23 @@
 /** The commands of `caucus kv` that change keys. */
 import { CaucusError, decodeText, printable } from "@caucus/base";
-import type { BranchResult, WriteOptions } from "@caucus/client";
+import type { BranchResult, WriteOptions, WriteReceipt } from "@caucus/client";
 import { type CliCommand, defineCommand } from "../command/command.ts";
 import { ExitError, type ExitName } from "../command/exit-codes.ts";
 import type { OptionSchema } from "../command/option-schema.ts";
 import { givenValue, KEY, missingKey } from "./arguments.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf, jsonText } from "./client-schema.ts";
+import { withExpiringWrites } from "./expiring-writes.ts";
+import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "./fence.ts";
+import { ttlArgument, withLease } from "./lease-arguments.ts";
 import { print, shownValue } from "./output.ts";
 
-interface WriteFlags extends ClientFlags {
-  readonly lock: string | undefined;
-  readonly lockToken: number | undefined;
+interface WriteFlags extends ClientFlags, FenceFlags {
   readonly session: number | undefined;
   readonly sequence: number | undefined;
 }
 
 const WRITE_SCHEMA: OptionSchema<WriteFlags> = {
-  lock: {
-    type: "text",
-    placeholder: "NAME",
-    doc: "Writes only if --lock-token holds this lock, and exits with 12 otherwise. caucus lock sets both for its command, as CAUCUS_LOCK and CAUCUS_LOCK_TOKEN.",
-  },
-  lockToken: { type: "integer", doc: "With --lock: the fencing token." },
+  ...FENCE_SCHEMA,
   session: {
     type: "integer",
     settableBy: "flag",
@@ -35,21 +31,20 @@ const WRITE_SCHEMA: OptionSchema<WriteFlags> = {
   ...CLIENT_SCHEMA,
 };
 
-function writeOptions({ lock, lockToken, sequence, session }: WriteFlags): WriteOptions {
-  if ((lock === undefined) !== (lockToken === undefined)) {
-    throw new ExitError("usage", "--lock and --lock-token must be given together");
-  }
+function writeOptions(flags: WriteFlags): WriteOptions {
+  const { sequence, session } = flags;
   if ((session === undefined) !== (sequence === undefined)) {
     throw new ExitError("usage", "--session and --sequence must be given together");
   }
   return {
-    lock: lock && lockToken ? { name: lock, token: lockToken } : undefined,
+    lock: fenceOf(flags),
     session: session && sequence ? { id: session, sequence } : undefined,
   };
 }
 
 interface PutFlags extends WriteFlags {
   readonly lease: string | undefined;
+  readonly ttl: string | undefined;
   readonly file: string | undefined;
 }
 
@@ -64,7 +59,7 @@ export const PUT: CliCommand = defineCommand<PutFlags>({
     KEY,
     {
       name: "VALUE",
-      doc: "The new value. If missing or -, read from standard input.",
+      doc: "The new value. If missing or -, read from standard input, which may be empty only with -.",
       optional: true,
     },
   ],
@@ -81,27 +76,69 @@ export const PUT: CliCommand = defineCommand<PutFlags>({
       placeholder: "ID",
       doc: "The key is deleted when this lease ends.",
     },
+    ttl: {
+      type: "text",
+      settableBy: "flag",
+      placeholder: "TIME",
+      doc: "The key gets a lease of its own, and is deleted after this time, such as 30s, 5m or 1h, unless it is written again.",
+    },
     ...WRITE_SCHEMA,
   },
   async run(flags, context, [key = "", value]): Promise<ExitName> {
-    const bytes = await givenValue("VALUE", flags.file, value, context.stdin);
-    const receipt = await clientOf(flags).write(key, bytes, {
-      ...writeOptions(flags),
-      lease: flags.lease,
-    });
+    const write = writerOf(flags);
+    const receipt = await write(key, await givenValue("VALUE", flags.file, value, context.stdin));
     print(context, flags, { key, ...receipt }, `revision ${receipt.revision}`);
     return "ok";
   },
 });
 
-export const DELETE: CliCommand = defineCommand<WriteFlags>({
+function writerOf(
+  flags: PutFlags,
+): (key: string, value: string | Uint8Array) => Promise<WriteReceipt> {
+  const { lease, ttl } = flags;
+  const options = writeOptions(flags);
+  if (lease !== undefined) {
+    if (ttl !== undefined) throw new ExitError("usage", "use either --ttl or --lease, not both");
+    return (key, value) =>
+      withLease("--lease", lease, (id) =>
+        clientOf(flags).write(key, value, { ...options, lease: id }),
+      );
+  }
+  const ttlMs = ttl === undefined ? undefined : ttlArgument("--ttl", ttl);
+  const client = clientOf(flags, (plain) => (ttlMs ? withExpiringWrites(plain, ttlMs) : plain));
+  return (key, value) => client.write(key, value, options);
+}
+
+export const DELETE: CliCommand = defineCommand<WriteFlags & { readonly prefix: boolean }>({
   name: "kv delete",
   otherWords: ["del", "remove", "rm"],
-  summary: "deletes a key",
+  summary: "deletes a key, or all keys with a prefix",
   about: ["Deletes a key. Exits with 8 if the key does not exist."],
   positionals: [KEY],
-  schema: WRITE_SCHEMA,
+  schema: {
+    prefix: {
+      type: "flag",
+      settableBy: "flag",
+      doc: "Deletes all keys that start with KEY in one revision, and says how many. None is no error.",
+    },
+    ...WRITE_SCHEMA,
+  },
   async run(flags, context, [key = ""]): Promise<ExitName> {
+    if (flags.prefix) {
+      // An empty variable in a script must not delete everything.
+      if (key === "") throw new ExitError("usage", "--prefix needs a KEY that is not empty");
+      const { results, revision } = await clientOf(flags)
+        .transaction({ success: [{ op: "delete", prefix: key }] })
+        .commit(writeOptions(flags));
+      const deleted = results[0]?.count ?? 0;
+      print(
+        context,
+        flags,
+        { prefix: key, revision, deleted },
+        `revision ${revision}, keys deleted: ${deleted}`,
+      );
+      return "ok";
+    }
     const receipt = await clientOf(flags).delete(key, writeOptions(flags));
     if (flags.json) context.stdout.write(jsonText({ key, ...receipt }));
     else if (!receipt.deleted) throw missingKey(key);
@@ -110,7 +147,7 @@ export const DELETE: CliCommand = defineCommand<WriteFlags>({
   },
 });
 
-export const TXN: CliCommand = defineCommand<Omit<PutFlags, "lease">>({
+export const TXN: CliCommand = defineCommand<Omit<PutFlags, "lease" | "ttl">>({
   name: "kv txn",
   otherWords: ["transaction"],
   summary: "compares keys, and then reads, writes and deletes others, all at once",

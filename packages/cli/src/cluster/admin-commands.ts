@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, printable } from "@caucus/base";
 import type { Client, ClusterView, MembershipReceipt } from "@caucus/client";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf, jsonText } from "../client/client-schema.ts";
+import { defineChange } from "../client/fence.ts";
 import { type CliCommand, type CommandContext, defineCommand } from "../command/command.ts";
 import type { OptionSchema } from "../command/option-schema.ts";
 import { ADMIN_SCHEMA, idOf, leaderView } from "./admin-request.ts";
@@ -32,7 +33,7 @@ interface AddFlags extends ClientFlags {
   readonly noWait: boolean;
 }
 
-const ADD: CliCommand = defineCommand<AddFlags>({
+const ADD: CliCommand = defineChange<AddFlags>({
   name: "cluster add",
   summary: "adds a running node as a learner, and waits until it has caught up",
   about: [
@@ -107,7 +108,7 @@ const VOTER_SCHEMA: OptionSchema<VoterFlags> = {
   ...ADMIN_SCHEMA,
 };
 
-const PROMOTE: CliCommand = defineCommand<VoterFlags>({
+const PROMOTE: CliCommand = defineChange<VoterFlags>({
   name: "cluster promote",
   summary: "makes a learner a voter",
   about: [
@@ -123,7 +124,7 @@ const PROMOTE: CliCommand = defineCommand<VoterFlags>({
   },
 });
 
-const REMOVE: CliCommand = defineCommand<VoterFlags>({
+const REMOVE: CliCommand = defineChange<VoterFlags>({
   name: "cluster remove",
   summary: "removes a voter or learner from the cluster",
   about: [
@@ -139,7 +140,7 @@ const REMOVE: CliCommand = defineCommand<VoterFlags>({
   },
 });
 
-const TRANSFER: CliCommand = defineCommand<ClientFlags>({
+const TRANSFER: CliCommand = defineChange<ClientFlags>({
   name: "cluster transfer",
   summary: "hands over leadership to another voter",
   about: [

@@ -1,4 +1,5 @@
 import type { CommandContext } from "../command/command.ts";
+import { terminalText } from "../command/terminal-text.ts";
 import { wantsColour } from "../console-logger.ts";
 
 /** Prints the messages of the commands that run local nodes. */
@@ -27,7 +28,7 @@ export function createClusterReport(context: CommandContext, json: boolean): Clu
     const isProblem = level === "WARNING" || level === "ERROR";
     if (json && !isProblem) return;
     const sink = isProblem ? stderr : stdout;
-    sink.write(`${paint(sink, COLOURS[level], `[${level}]`)} ${text}\n`);
+    sink.write(`${paint(sink, COLOURS[level], `[${level}]`)} ${terminalText(text)}\n`);
   };
   return {
     info: (text) => say("INFO", text),

@@ -4,6 +4,7 @@
  */
 import { existsSync } from "node:fs";
 import { jsonText } from "../client/client-schema.ts";
+import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
 import { type CliCommand, type CommandContext, defineCommand } from "../command/command.ts";
 import { EXIT_CODES, type ExitName } from "../command/exit-codes.ts";
 import type { OptionSchema } from "../command/option-schema.ts";
@@ -169,19 +170,19 @@ function endAtOnce(): void {
   process.exit(EXIT_CODES.interrupted.code);
 }
 
-const TEST: CliCommand = defineCommand<DirectoryFlags>({
+const TEST: CliCommand = defineCommand<DirectoryFlags & FenceFlags>({
   name: "cluster test",
   summary: "checks every node, writes a key, and reads it from all nodes",
   about: [
     "Checks that every node is ready, writes the key test:timestamp, and reads it back from every node. Fails unless all nodes are ready and return it.",
   ],
-  schema: DIRECTORY_SCHEMA,
+  schema: { ...DIRECTORY_SCHEMA, ...FENCE_SCHEMA },
   run: (flags, context) =>
     onDirectory(flags, context, async (cluster) => {
       const { report } = cluster;
       report.info("Testing cluster...");
       const now = new Date().toISOString();
-      const result = await testNodes(readConfs(cluster), now, report);
+      const result = await testNodes(readConfs(cluster), now, report, fenceOf(flags));
       if (flags.json) context.stdout.write(jsonText(result));
       return result.passed ? "ok" : "failure";
     }),

@@ -1,7 +1,8 @@
 import { printable } from "@caucus/base";
 import type { ClusterView, MembershipPolicy } from "@caucus/client";
 import { type ClientFlags, clientOf, jsonText } from "../client/client-schema.ts";
-import { type CliCommand, defineCommand } from "../command/command.ts";
+import { defineChange } from "../client/fence.ts";
+import type { CliCommand } from "../command/command.ts";
 import { ADMIN_SCHEMA, idOf, leaderView } from "./admin-request.ts";
 
 interface PolicyFlags extends ClientFlags {
@@ -13,7 +14,7 @@ interface PolicyFlags extends ClientFlags {
  * `caucus cluster policy`: shows or changes what automatic membership may do, and shows what it
  * did.
  */
-export const POLICY_COMMAND: CliCommand = defineCommand<PolicyFlags>({
+export const POLICY_COMMAND: CliCommand = defineChange<PolicyFlags>({
   name: "cluster policy",
   summary: "shows or changes the policy of automatic membership, and shows what it did",
   about: [
@@ -35,6 +36,7 @@ export const POLICY_COMMAND: CliCommand = defineCommand<PolicyFlags>({
     },
     ...ADMIN_SCHEMA,
   },
+  isChange: ({ automatic, readmit }) => automatic !== "as-it-is" || readmit !== undefined,
   async run(flags, context) {
     const { automatic, readmit } = flags;
     const client = clientOf(flags);

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import type { WriteOptions } from "@caucus/client";
 import type { ClusterReport } from "./cluster-report.ts";
 import type { NodeConf } from "./node-conf.ts";
 
@@ -26,6 +27,7 @@ export async function testNodes(
   confs: readonly NodeConf[],
   value: string,
   report: ClusterReport,
+  lock: WriteOptions["lock"],
 ): Promise<TestResult> {
   const endpoints = confs.map(({ endpoint }) => endpoint);
   const healthy = new Set<NodeConf>();
@@ -35,7 +37,7 @@ export async function testNodes(
   }
   report.info("Setting a test key...");
   const isWritten = await attempt(report, async () => {
-    const receipt = await confs[0]?.client(undefined, endpoints).write(TEST_KEY, value);
+    const receipt = await confs[0]?.client(undefined, endpoints).write(TEST_KEY, value, { lock });
     report.success(`${TEST_KEY} is ${JSON.stringify(value)} (revision ${receipt?.revision})`);
   });
   const nodes: TestedNode[] = [];

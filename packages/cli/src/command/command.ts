@@ -35,6 +35,7 @@ export interface ByteSink extends TextSink {
 export interface ByteSource extends AsyncIterable<Uint8Array> {
   /** True for a terminal. */
   readonly isTTY?: boolean;
+  readonly fd?: number;
 }
 
 export interface CliCommand extends CommandHelp {

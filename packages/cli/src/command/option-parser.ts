@@ -50,7 +50,7 @@ export function parseOptions<Values>(
   argv: readonly string[],
   options: ParserOptions = {},
 ): ParseResult<Values> {
-  const collected = collect(schema as AnySchema, argv);
+  const collected = collect(schema as AnySchema, argv, options.positionals ?? []);
   if (collected.kind !== "collected") return collected;
   const { layer, positionals } = collected;
   const merged = mergeLayers(schema, options.layers?.(layer) ?? [layer]);
@@ -88,14 +88,42 @@ type Collected =
   | { readonly kind: "version" }
   | InvalidValue;
 
-function collect(schema: AnySchema, argv: readonly string[]): Collected {
+/**
+ * `-h` or `-V` where a value can stand may be that value, as in `kv put KEY "$text"`. Printing a
+ * text and exiting with 0 would then pass for a write.
+ */
+function asText(
+  argument: string,
+  before: number,
+  isLast: boolean,
+  allowed: readonly Positional[],
+): Collected {
+  const isHelp = argument === "-h" || argument === "--help";
+  const place = allowed[before] ?? allowed.find(({ isRest }) => isRest);
+  const isAlone = before === 0 && (isLast || isHelp);
+  if (place === undefined || isAlone || argument === "--help") {
+    return { kind: isHelp ? "help" : "version" };
+  }
+  const other = isHelp ? "for help, use --help" : "caucus --version prints the version";
+  return {
+    kind: "error",
+    message: `if ${argument} is meant as ${place.name}, put -- before it; ${other}`,
+  };
+}
+
+function collect(
+  schema: AnySchema,
+  argv: readonly string[],
+  allowed: readonly Positional[],
+): Collected {
   const names = namesOf(schema);
   const layer = new Map<string, RawValue>();
   const positionals: string[] = [];
   for (let at = 0; at < argv.length; at++) {
     const argument = argv[at] ?? "";
-    if (argument === "-h" || argument === "--help") return { kind: "help" };
-    if (argument === "-V" || argument === "--version") return { kind: "version" };
+    if (["-h", "--help", "-V", "--version"].includes(argument)) {
+      return asText(argument, positionals.length, at === argv.length - 1, allowed);
+    }
     if (argument === "--") {
       const all = [...positionals, ...argv.slice(at + 1)];
       return { kind: "collected", layer, positionals: all, dashesAt: positionals.length };

@@ -55,6 +55,8 @@ export interface ChoiceOption extends OptionBase {
 /** Free text, not empty. */
 export interface TextOption extends OptionBase {
   readonly type: "text";
+  /** A key or a part of one, which may have control characters, unlike a name. */
+  readonly isKey?: boolean;
   /** The maximum length in bytes of UTF-8. */
   readonly bytesMax?: number;
   readonly default?: string;

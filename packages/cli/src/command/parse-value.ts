@@ -1,4 +1,4 @@
-import { formatAddress, holdsSecret, isInRange, parseAddress } from "@caucus/base";
+import { formatAddress, holdsSecret, isInRange, parseAddress, printable } from "@caucus/base";
 import {
   allowedText,
   isList,
@@ -25,8 +25,29 @@ export function parseValue(name: string, spec: OptionSpec, texts: readonly strin
   if (more.length > 0) {
     return { kind: "error", message: `${name} must be set only once, not ${texts.length} times` };
   }
+  const isName = spec.type === "text" && !spec.isKey && spec.settableBy !== "environment";
+  const control = spec.type === "path" || isName ? controlProblem(name, text) : undefined;
+  if (control !== undefined) return { kind: "error", message: control };
   const value = parseOne(spec, text);
   return value === undefined ? badValue(name, spec, text) : { kind: "value", value };
+}
+
+const CONTROL_NAMES: Readonly<Record<string, string>> = {
+  "\t": "a tab",
+  "\n": "a line break",
+  "\r": "a carriage return",
+};
+
+/** In a path or a name, these come from backslashes within double quotes, or from CRLF in a script. */
+export function controlProblem(name: string, text: string): string | undefined {
+  const found = [...new Set(text.match(/\p{Cc}/gu))];
+  if (found.length === 0) return undefined;
+  const names = found.map((one) => CONTROL_NAMES[one] ?? printable(one)).join(" and ");
+  const hint = text.endsWith("\r")
+    ? "the script or file may have the line ends of Windows"
+    : "text with backslashes needs single quotes";
+  const shown = printable(JSON.stringify(text.slice(0, VALUE_SHOWN_MAX)));
+  return `${name} must have no control characters, but ${shown} has ${names}; ${hint}`;
 }
 
 function parseOne(spec: OptionSpec, text: string): OptionValue {
@@ -96,7 +117,7 @@ function parseEndpoint(text: string): string | undefined {
 const VALUE_SHOWN_MAX = 200;
 
 function badValue(name: string, spec: OptionSpec, text: string): ParsedValue {
-  const shown = JSON.stringify(text.slice(0, VALUE_SHOWN_MAX));
+  const shown = printable(JSON.stringify(text.slice(0, VALUE_SHOWN_MAX)));
   const rest = text.length > VALUE_SHOWN_MAX ? "…" : "";
   return {
     kind: "error",

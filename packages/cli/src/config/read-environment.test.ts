@@ -8,7 +8,7 @@ import {
   type Environment,
   levelOfRustLog,
   readEnvironment,
-  refuseUnknownVariables,
+  unknownVariables,
   withoutOwnVariables,
 } from "./read-environment.ts";
 
@@ -31,7 +31,7 @@ function messageOf(environment: Environment): string {
 
 function unknownIn(environment: Environment): string | undefined {
   const schemas = [NODE_SCHEMA as AnySchema, STATUS_SCHEMA as AnySchema];
-  return refuseUnknownVariables(schemas, environment)?.message;
+  return unknownVariables(schemas, environment, NODE_SCHEMA as AnySchema)[0]?.message;
 }
 
 describe("the environment", () => {
@@ -71,22 +71,35 @@ describe("the environment", () => {
     );
   });
 
-  it("refuses what no command knows, and suggests the nearest", () => {
+  it("refuses a near miss of a name, and suggests the nearest", () => {
     assert.equal(
       unknownIn({ CAUCUS_DATADIR: "x" }),
       "unknown environment variable CAUCUS_DATADIR; did you mean CAUCUS_DATA_DIR?",
     );
-    assert.match(unknownIn({ CAUCUS_ZZZZZZ: "x" }) ?? "", /CAUCUS_ZZZZZZ; see caucus help$/);
+    for (const name of ["CAUCUS_ENDPOINTS", "CAUCUS_SECERT_FILE", "CAUCUS_data_dir"]) {
+      assert.match(unknownIn({ [name]: "x" }) ?? "", /did you mean/, name);
+    }
     assert.match(
       unknownIn({ CAUCUS_NODE_ID: "1" }) ?? "",
       /refused: .*CAUCUS_ID for the label, and CAUCUS_NODE_NAME/,
     );
-    assert.match(unknownIn({ CAUCUS_EXIT_WITH_PARENT: "true" }) ?? "", /unknown environment/);
+    assert.match(unknownIn({ CAUCUS_EXIT_WITH_PARENT: "true" }) ?? "", /only as a flag/);
     // A variable of another command, one of the system, and an empty one.
     assert.equal(
       unknownIn({ CAUCUS_ENDPOINT: "a:1", PATH: "/bin", CAUCUS_NOTHING: "" }),
       undefined,
     );
+  });
+
+  it("only warns of a variable that resembles none of ours", () => {
+    for (const name of ["VERSION", "HOME", "UID", "IP", "IMAGE", "URL", "HOST", "NAME", "NODES"]) {
+      const found = unknownVariables([NODE_SCHEMA as AnySchema], { [`CAUCUS_${name}`]: "1" });
+      assert.deepEqual(
+        found.map(({ kind }) => kind),
+        ["warning"],
+        name,
+      );
+    }
   });
 
   it("is handed to a child without what is ours", () => {

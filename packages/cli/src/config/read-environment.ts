@@ -1,6 +1,7 @@
-import { nearestName } from "../command/nearest-name.ts";
+import { hasLostBytes } from "../command/given-text.ts";
+import { editDistance } from "../command/nearest-name.ts";
 import { type AnySchema, namesOf } from "../command/option-schema.ts";
-import type { InvalidValue, LayerResult, RawValue } from "./layers.ts";
+import type { LayerResult, RawValue } from "./layers.ts";
 
 export interface Environment {
   /** Any non-empty value turns colours off (https://no-color.org). */
@@ -27,7 +28,7 @@ const REFUSED: Readonly<Record<string, string>> = {
  * CAUCUS_SERVICE_HOST, CAUCUS_PORT_7001_TCP_ADDR and so on. They are ignored, not refused.
  */
 const SERVICE_LINK =
-  /^CAUCUS_(?:\w+_)?(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT|PORT_\d+_(?:TCP|UDP)(?:_(?:PROTO|PORT|ADDR))?)$/;
+  /^CAUCUS_(?:\w+_)?(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT|PORT_\d+_(?:TCP|UDP|SCTP)(?:_(?:PROTO|PORT|ADDR))?)$/;
 
 /**
  * Reads a variable for each option and alias, such as `CAUCUS_DATA_DIR` for `--data-dir`. An empty
@@ -36,8 +37,15 @@ const SERVICE_LINK =
 export function readEnvironment(schema: AnySchema, environment: Environment): LayerResult {
   const layer = new Map<string, RawValue>();
   for (const [name, field] of variablesOf(schema)) {
-    const text = environment[name] ?? "";
+    // `$(cat FILE)` keeps the byte order mark of the file.
+    const text = (environment[name] ?? "").replace(/^\uFEFF/, "");
     if (text === "") continue;
+    if (hasLostBytes(text, "environ", environment)) {
+      return {
+        kind: "error",
+        message: `${name} must be UTF-8; it may come from a file in UTF-16 or Latin-1`,
+      };
+    }
     const before = layer.get(field);
     if (before !== undefined && before.source.kind === "environment") {
       const message = `${before.source.name} and ${name} set the same option; remove one of them`;
@@ -49,26 +57,49 @@ export function readEnvironment(schema: AnySchema, environment: Environment): La
   return { kind: "layer", layer };
 }
 
+export interface UnknownVariable {
+  readonly kind: "error" | "warning";
+  readonly message: string;
+}
+
 /**
- * Returns an error for a `CAUCUS_` variable that none of the schemas knows, or undefined if there
- * is none.
+ * The `CAUCUS_` variables that none of the schemas knows. One that was surely meant for Caucus is an
+ * error. Others may belong to a script, as CAUCUS_VERSION does. `running` is the command's own schema.
  */
-export function refuseUnknownVariables(
+export function unknownVariables(
   schemas: readonly AnySchema[],
   environment: Environment,
-): InvalidValue | undefined {
+  running: AnySchema = {},
+): readonly UnknownVariable[] {
   const known = new Set(schemas.flatMap((schema) => [...variablesOf(schema).keys()]));
   known.add(SECRET_VARIABLE);
-  for (const [name, text] of Object.entries(environment)) {
-    if (!name.startsWith(PREFIX) || known.has(name) || (text ?? "") === "") continue;
-    const reason = REFUSED[name];
+  const objection = (name: string): UnknownVariable => {
+    const flag = [...namesOf(running).keys()].find((option) => variableName(option) === name);
+    const reason = REFUSED[name] ?? (flag && `--${flag} can be given only as a flag`);
     if (reason !== undefined) return { kind: "error", message: `${name} is refused: ${reason}` };
-    if (SERVICE_LINK.test(name)) continue;
-    const nearest = nearestName(name.slice(PREFIX.length), [...known].map(withoutPrefix));
-    const hint = nearest === undefined ? "see caucus help" : `did you mean ${PREFIX}${nearest}?`;
-    return { kind: "error", message: `unknown environment variable ${name}; ${hint}` };
-  }
-  return undefined;
+    const meant = [...known].find((real) => isNearMiss(name, real));
+    return meant === undefined
+      ? {
+          kind: "warning",
+          message: `the environment variable ${name} is unknown, and has no effect`,
+        }
+      : { kind: "error", message: `unknown environment variable ${name}; did you mean ${meant}?` };
+  };
+  return Object.keys(environment)
+    .filter((name) => name.startsWith(PREFIX) && environment[name])
+    .filter((name) => !known.has(name) && !SERVICE_LINK.test(name))
+    .map(objection);
+}
+
+/** Case and underscores don't count. A short name allows no mistake: CAUCUS_UID is not CAUCUS_ID. */
+function isNearMiss(name: string, real: string): boolean {
+  const [written = "", meant = ""] = [name, real].map((one) =>
+    one.slice(PREFIX.length).replaceAll("_", "").toUpperCase(),
+  );
+  const mistakesMax = meant.length < 4 ? 0 : meant.length < 10 ? 1 : 2;
+  return (
+    written.length <= meant.length + mistakesMax && editDistance(written, meant) <= mistakesMax
+  );
 }
 
 /** Drops all `CAUCUS_` variables, for a child process that gets every setting as a flag. */
@@ -95,10 +126,6 @@ function variablesOf(schema: AnySchema): ReadonlyMap<string, string> {
 /** `data-dir` → `CAUCUS_DATA_DIR`. */
 export function variableName(option: string): string {
   return PREFIX + option.replaceAll("-", "_").toUpperCase();
-}
-
-function withoutPrefix(name: string): string {
-  return name.slice(PREFIX.length);
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Parses TOML into a flat list of keys, each with its line, because messages name both. */
+import { printable } from "@caucus/base";
 import { type AST, ParseError, parseTOML } from "toml-eslint-parser";
 
 /** A value with the type that TOML gives it; the type is never guessed from the text. */
@@ -66,6 +67,8 @@ function failureAt(text: string, { column, index, lineNumber, message }: ParseEr
 /** The parser says what it has expected. This says what people usually have got wrong. */
 function hintFor(line: string, message: string): string {
   if (message.startsWith("Defining")) return "";
+  if (line.includes("\u00a0"))
+    return "; the line has a no-break space, as text from a web page may";
   if (/^\s*(\{|---|[\w-]+:(\s|$))/.test(line)) return "; the file must be TOML, not JSON or YAML";
   const value = /^\s*[\w."'-]+\s*=\s*\[?\s*([^#]*)/.exec(line)?.[1]?.trim() ?? "";
   if (/^[“”„‘’«]/.test(value)) return '; quotes must be straight ones, as in "text"';
@@ -145,7 +148,7 @@ function tomlValueOf(node: AST.TOMLContentNode): TomlValue {
 export function tomlText(value: TomlValue): string {
   switch (value.kind) {
     case "string":
-      return JSON.stringify(value.text.slice(0, 200));
+      return printable(JSON.stringify(value.text.slice(0, 200)));
     case "integer":
     case "float":
     case "boolean":

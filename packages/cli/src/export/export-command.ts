@@ -1,7 +1,8 @@
 import type { ListEntry } from "@caucus/client";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { createProgressBar } from "../cluster/progress-bar.ts";
 import { type ByteSink, type CliCommand, defineCommand } from "../command/command.ts";
-import { ExitError, systemCode } from "../command/exit-codes.ts";
+import { ExitError, isDiskFull, systemCode } from "../command/exit-codes.ts";
 import { keysText, lineOf } from "./key-lines.ts";
 
 const PAGE_KEYS = 1_000;
@@ -22,6 +23,7 @@ export const EXPORT_COMMAND: CliCommand = defineCommand<ExportFlags>({
   schema: {
     prefix: {
       type: "text",
+      isKey: true,
       settableBy: "flag",
       defaultText: "all keys",
       doc: "Only keys that start with this text.",
@@ -41,16 +43,24 @@ export const EXPORT_COMMAND: CliCommand = defineCommand<ExportFlags>({
     const counts = { exported: 0, leased: 0 };
     let { revision } = flags;
     let last: ListEntry | undefined;
-    do {
-      const from = { revision, after: last?.key, afterEncoding: last?.keyEncoding };
-      const page = await client.list(flags.prefix ?? "", { ...from, limit: PAGE_KEYS });
-      const lines = page.entries.filter(({ lease }) => lease === undefined).map(lineOf);
-      await writeWhole(stdout, lines.join(""));
-      counts.exported += lines.length;
-      counts.leased += page.entries.length - lines.length;
-      revision ??= page.revision;
-      last = page.more ? page.entries.at(-1) : undefined;
-    } while (last !== undefined);
+    const bar = createProgressBar({ sink: stderr });
+    try {
+      do {
+        const from = { revision, after: last?.key, afterEncoding: last?.keyEncoding };
+        const page = await client.list(flags.prefix ?? "", { ...from, limit: PAGE_KEYS });
+        const lines = page.entries.filter(({ lease }) => lease === undefined).map(lineOf);
+        await writeWhole(stdout, lines.join(""));
+        counts.exported += lines.length;
+        counts.leased += page.entries.length - lines.length;
+        revision ??= page.revision;
+        last = page.more ? page.entries.at(-1) : undefined;
+        // On a terminal, the keys themselves show that it goes on.
+        if (stdout.isTTY !== true)
+          bar.update(counts.exported, undefined, `exported ${keysText(counts.exported)}`);
+      } while (last !== undefined);
+    } finally {
+      bar.end();
+    }
     const leftOut = counts.leased === 0 ? "" : `; left out ${keysText(counts.leased)} with a lease`;
     stderr.write(`exported ${keysText(counts.exported)} at revision ${revision}${leftOut}\n`);
     return "ok";
@@ -62,6 +72,9 @@ async function writeWhole(stdout: ByteSink, text: string): Promise<void> {
   for (const part of [text.slice(0, -1), text.slice(-1)]) {
     const failure = await new Promise((resolve) => stdout.write(part, resolve));
     if (failure)
-      throw new ExitError("failure", `the export can't be written (${systemCode(failure)})`);
+      throw new ExitError(
+        isDiskFull(failure) ? "diskFull" : "failure",
+        `the export can't be written (${systemCode(failure)})`,
+      );
   }
 }

@@ -1,32 +1,58 @@
-/** `caucus import`: writes lines of keys through ordinary transactions, so rights and quotas hold. */
+/** `caucus import`: checks its input, and then writes it, or shows what it would write. */
+import { isUtf8 } from "node:buffer";
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
-import type { TxnBody, TxnConditionBody, TxnOperationBody } from "@caucus/api";
-import { CaucusError } from "@caucus/base";
-import { type Keys, VALUE_BYTES_MAX } from "@caucus/client";
+import { CaucusError, printable } from "@caucus/base";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
-import { print } from "../client/output.ts";
-import { type CliCommand, defineCommand } from "../command/command.ts";
+import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
+import { print, printLines, shownValue } from "../client/output.ts";
+import { createProgressBar, type ProgressBar } from "../cluster/progress-bar.ts";
+import { type CliCommand, type CommandContext, defineCommand } from "../command/command.ts";
 import { ExitError, exitNameOf, systemCode } from "../command/exit-codes.ts";
-import { type KeyLine, keysText, readKeyLines } from "./key-lines.ts";
+import { FORMATS, type Format, type Input, readInput } from "./import-formats.ts";
+import { checkedKeys, type ImportedKey } from "./imported-keys.ts";
+import {
+  BATCH_KEYS_MAX,
+  type BatchOptions,
+  batchesOf,
+  type Existing,
+  existsAlready,
+  probeBatch,
+  writeBatch,
+} from "./key-batches.ts";
+import { keysText } from "./key-lines.ts";
 
-/** A key takes up to three of the 1,024 conditions and operations of a transaction. */
-const BATCH_KEYS_MAX = 250;
-
-interface ImportFlags extends ClientFlags {
-  readonly existing: "refuse" | "keep" | "overwrite";
+interface ImportFlags extends ClientFlags, FenceFlags {
+  readonly format: Format | "auto";
+  readonly prefix: string | undefined;
+  readonly existing: Existing;
+  readonly dryRun: boolean;
 }
 
 export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
   name: "import",
   otherWords: ["load"],
-  summary: "writes the keys that caucus export has printed",
+  summary: "writes the keys of an export of Caucus, etcd or Consul, or of .env, JSON or YAML",
   about: [
-    'Writes keys from lines such as {"key":"a","value":"1"}. A file is checked to its end before anything is written; a pipe is checked as it is read.',
+    'Reads lines such as {"key":"a","value":"1"} (ndjson), the output of etcdctl get -w json or consul kv export, or a file of settings. Nested names are joined with /, and values are stored as they are written.',
+    "Everything is checked before anything is written; only ndjson from a pipe is checked as it is read.",
     `Up to ${BATCH_KEYS_MAX} keys are written at once, so others can see an import that is half done. If it fails, it says how far it came, and can be repeated with --existing keep.`,
   ],
   positionals: [{ name: "FILE", doc: "The file to read, or - for standard input." }],
   schema: {
+    format: {
+      type: "choice",
+      choices: ["auto", ...FORMATS],
+      default: "auto",
+      settableBy: "flag",
+      doc: "With auto, the first three are known by their content, and the others by the name of the file.",
+    },
+    prefix: {
+      type: "text",
+      isKey: true,
+      settableBy: "flag",
+      doc: "Puts this before every key, as it is: config/ needs its slash.",
+    },
     existing: {
       type: "choice",
       choices: ["refuse", "keep", "overwrite"],
@@ -34,117 +60,147 @@ export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
       settableBy: "flag",
       doc: "What to do about a key that exists already. With refuse, the import stops and exits with 11.",
     },
+    dryRun: {
+      type: "flag",
+      settableBy: "flag",
+      doc: "Writes nothing, but prints each key, its value and what would happen to it; with --json, one object per line.",
+    },
+    ...FENCE_SCHEMA,
     ...CLIENT_SCHEMA,
     timeoutMs: { ...CLIENT_SCHEMA.timeoutMs, doc: "How long to wait for each transaction." },
   },
   async run(flags, context, [file = ""]) {
-    if (file !== "-") await checkFile(file);
-    const lines = readKeyLines(file === "-" ? context.stdin() : chunksOf(file));
-    // Within a session, a transaction can be sent again when the leader changes.
-    const session = await clientOf(flags).session();
-    const counts = { imported: 0, kept: 0 };
-    let doneLine = 0;
+    const lock = fenceOf(flags);
+    const bar = createProgressBar({ sink: context.stderr });
     try {
-      for await (const batch of batchesOf(lines)) {
-        const kept = await writeBatch(session, batch, flags.existing);
-        counts.kept += kept;
-        counts.imported += batch.length - kept;
-        doneLine = batch.at(-1)?.number ?? doneLine;
-      }
-    } catch (thrown) {
-      throw stoppedAfter(doneLine, thrown);
+      const { input, keys, total } = await checkedInput(file, flags, context, bar);
+      bar.end();
+      for (const note of input.notes.lines)
+        context.stderr.write(`caucus: note: ${printable(note)}\n`);
+      const job = { keys, total, bar, lock, existing: flags.existing, unit: input.unit };
+      await (flags.dryRun ? rehearse : write)(job, flags, context);
+      return "ok";
     } finally {
-      await session.close();
+      bar.end();
     }
-    const kept = counts.kept === 0 ? "" : `; kept ${keysText(counts.kept)} that existed`;
-    print(context, flags, counts, `imported ${keysText(counts.imported)}${kept}`);
-    return "ok";
   },
 });
 
-function stoppedAfter(line: number, thrown: unknown): ExitError {
-  const { message, outcome } = CaucusError.from(thrown);
-  const done = line === 0 ? "nothing was imported" : `only lines 1 to ${line} were imported`;
-  const doubt =
-    outcome === "unknown" ? `, apart from up to ${BATCH_KEYS_MAX} keys that may have been` : "";
-  return new ExitError(exitNameOf(thrown), `${message} (${done}${doubt})`, thrown);
+interface Job extends BatchOptions {
+  readonly keys: AsyncIterable<ImportedKey>;
+  /** Undefined for a pipe. */
+  readonly total: number | undefined;
+  readonly bar: ProgressBar;
 }
 
-async function checkFile(file: string): Promise<void> {
-  const found = await stat(file).catch(() => undefined);
-  const isReadOnce = found !== undefined && !found.isFile() && !found.isDirectory();
-  if (!isReadOnce) for await (const _ of readKeyLines(chunksOf(file)));
+async function checkedInput(
+  file: string,
+  { existing, format, prefix = "" }: ImportFlags,
+  { stdin }: CommandContext,
+  bar: ProgressBar,
+): Promise<Pick<Job, "keys" | "total"> & { readonly input: Input }> {
+  const open = (): Promise<Input> =>
+    readInput(file === "-" ? stdin() : chunksOf(file), file, format);
+  // In lines of keys, --existing also says which of two with the same key counts.
+  const keysOf = ({ keys, kind, unit }: Input): Job["keys"] =>
+    checkedKeys(keys, { unit, prefix, mayRepeat: kind === "stream" && existing !== "refuse" });
+  try {
+    const input = await open();
+    const isReadOnce = input.kind === "stream" && (file === "-" || !(await stat(file)).isFile());
+    if (isReadOnce) return { input, keys: keysOf(input), total: undefined };
+    let total = 0;
+    for await (const _ of keysOf(input)) {
+      if (++total % BATCH_KEYS_MAX === 0)
+        bar.update(total, undefined, `checked ${keysText(total)}`);
+    }
+    return { input, keys: keysOf(input.kind === "whole" ? input : await open()), total };
+  } catch (thrown) {
+    const name = file === "-" ? "standard input" : JSON.stringify(file);
+    const code = systemCode(thrown);
+    const problem =
+      code === undefined ? `: ${CaucusError.from(thrown).message}` : ` can't be read (${code})`;
+    throw new ExitError("usage", name + problem, thrown);
+  }
 }
 
 async function* chunksOf(file: string): AsyncGenerator<Uint8Array> {
+  yield* createReadStream(file);
+}
+
+async function write(job: Job, flags: ImportFlags, context: CommandContext): Promise<void> {
+  // Within a session, a transaction can be sent again when the leader changes.
+  const session = await clientOf(flags).session();
+  const counts = { imported: 0, kept: 0 };
+  let last: ImportedKey | undefined;
   try {
-    yield* createReadStream(file);
-  } catch (thrown) {
-    throw new ExitError("usage", `${JSON.stringify(file)} can't be read (${systemCode(thrown)})`);
-  }
-}
-
-/** No batch has a key twice, which a transaction would refuse. */
-async function* batchesOf(lines: AsyncIterable<KeyLine>): AsyncGenerator<readonly KeyLine[]> {
-  const batch = new Map<string, KeyLine>();
-  let bytes = 0;
-  for await (const line of lines) {
-    const name = line.key.toString("latin1");
-    if (batch.size === BATCH_KEYS_MAX || bytes >= VALUE_BYTES_MAX / 2 || batch.has(name)) {
-      yield [...batch.values()];
-      batch.clear();
-      bytes = 0;
+    for await (const batch of batchesOf(job.keys)) {
+      const kept = await writeBatch(session, batch, job);
+      counts.kept += kept;
+      counts.imported += batch.length - kept;
+      last = batch.at(-1);
+      job.bar.update(
+        counts.imported + counts.kept,
+        job.total,
+        `imported ${keysText(counts.imported)}`,
+      );
     }
-    batch.set(name, line);
-    bytes += line.key.length + line.value.length;
+  } catch (thrown) {
+    const { message, outcome } = CaucusError.from(thrown);
+    const units = job.unit === "line" ? "lines" : "entries";
+    const done =
+      last === undefined
+        ? "nothing was imported"
+        : `only ${units} 1 to ${last.number} were imported`;
+    const doubt =
+      outcome === "unknown" ? `, apart from up to ${BATCH_KEYS_MAX} keys that may have been` : "";
+    throw new ExitError(exitNameOf(thrown), `${message} (${done}${doubt})`, thrown);
+  } finally {
+    job.bar.end();
+    await session.close();
   }
-  if (batch.size > 0) yield [...batch.values()];
+  const kept = counts.kept === 0 ? "" : `; kept ${keysText(counts.kept)} that existed`;
+  print(context, flags, counts, `imported ${keysText(counts.imported)}${kept}`);
 }
 
-/** Returns how many keys were kept as they are. */
-async function writeBatch(
-  keys: Keys,
-  batch: readonly KeyLine[],
-  existing: ImportFlags["existing"],
-): Promise<number> {
-  const { results, succeeded } = await keys.transaction(transactionOf(batch, existing)).commit();
-  if (succeeded) return results.filter(({ txn }) => txn?.succeeded === false).length;
-  const line = batch[results.findIndex(({ count }) => count > 0)];
-  const which =
-    line === undefined
-      ? "a key"
-      : `line ${line.number}: the key ${JSON.stringify(line.key.toString())}`;
-  throw new ExitError(
-    "conditionFailed",
-    `${which} exists already; use --existing keep or --existing overwrite`,
+interface Planned {
+  readonly action: "create" | Existing;
+  readonly key: string;
+  readonly keyEncoding: "utf-8" | "base64";
+  readonly value: string;
+  readonly encoding: "utf-8" | "base64";
+}
+
+/** Ends as the import would. */
+async function rehearse(
+  job: Job,
+  flags: ImportFlags,
+  { stderr, stdout }: CommandContext,
+): Promise<void> {
+  const client = clientOf(flags);
+  let count = 0;
+  let refused: ImportedKey | undefined;
+  async function* plan(): AsyncGenerator<Planned> {
+    for await (const batch of batchesOf(job.keys)) {
+      const exists = await probeBatch(client, batch, job);
+      for (const [at, one] of batch.entries()) {
+        const action = exists[at] ? job.existing : "create";
+        if (action === "refuse") refused ??= one;
+        if (action !== "keep") count += 1;
+        const keyEncoding = isUtf8(one.key) ? "utf-8" : "base64";
+        const encoding = isUtf8(one.value) ? "utf-8" : "base64";
+        yield {
+          action,
+          key: one.key.toString(keyEncoding),
+          keyEncoding,
+          value: one.value.toString(encoding),
+          encoding,
+        };
+      }
+    }
+  }
+  await printLines(stdout, flags, plan(), (one) =>
+    printable(`${one.action}  ${one.key}  ${shownValue(one)}`),
   );
-}
-
-function transactionOf(batch: readonly KeyLine[], existing: ImportFlags["existing"]): TxnBody {
-  const keyOf = ({ key }: KeyLine) =>
-    ({ key: key.toString("base64"), key_encoding: "base64" }) as const;
-  const isNew = (line: KeyLine): TxnConditionBody => ({ ...keyOf(line), exists: false });
-  const put = (line: KeyLine): TxnOperationBody => ({
-    op: "put",
-    ...keyOf(line),
-    value: line.value.toString("base64"),
-    encoding: "base64",
-  });
-  switch (existing) {
-    case "overwrite":
-      return { success: batch.map(put) };
-    case "keep":
-      return {
-        success: batch.map((line) => ({
-          op: "txn",
-          txn: { conditions: [isNew(line)], success: [put(line)] },
-        })),
-      };
-    case "refuse":
-      return {
-        conditions: batch.map(isNew),
-        success: batch.map(put),
-        failure: batch.map((line) => ({ op: "get", ...keyOf(line), returns: "count" })),
-      };
-  }
+  if (refused !== undefined) throw existsAlready(refused, job.unit);
+  stderr.write(`would import ${keysText(count)}; nothing was written\n`);
 }

@@ -2,15 +2,16 @@ import type { LogLevelBody } from "@caucus/api";
 import { CaucusError, LOG_LEVELS } from "@caucus/base";
 import { accessOptions } from "../access/access-options.ts";
 import { CLIENT_SCHEMA, type ClientFlags } from "../client/client-schema.ts";
+import { defineChange } from "../client/fence.ts";
 import { print } from "../client/output.ts";
 import { tableText } from "../client/table-text.ts";
-import { type CliCommand, defineCommand } from "../command/command.ts";
+import type { CliCommand } from "../command/command.ts";
 import { ExitError } from "../command/exit-codes.ts";
 import { askNodes, type NodeRequest } from "../secret/ask-nodes.ts";
 
 const ALLOWED = LOG_LEVELS.join(", ");
 
-export const LOG_LEVEL_COMMAND: CliCommand = defineCommand<ClientFlags>({
+export const LOG_LEVEL_COMMAND: CliCommand = defineChange<ClientFlags>({
   name: "node log-level",
   summary: "shows or changes the log level of running nodes",
   about: [
@@ -21,6 +22,7 @@ export const LOG_LEVEL_COMMAND: CliCommand = defineCommand<ClientFlags>({
     ...CLIENT_SCHEMA,
     endpoint: { ...CLIENT_SCHEMA.endpoint, doc: "HTTP addresses of the nodes. All are asked." },
   },
+  isChange: (_, [level]) => level !== undefined,
   async run(flags, context, [level], sources) {
     if (level !== undefined && !LOG_LEVELS.some((known) => known === level)) {
       throw new ExitError("usage", `LEVEL must be one of ${ALLOWED}, not ${JSON.stringify(level)}`);

@@ -1,10 +1,11 @@
 import type { InvitationBody } from "@caucus/api";
 import { accessOptions } from "../access/access-options.ts";
 import { CLIENT_SCHEMA, type ClientFlags, jsonText } from "../client/client-schema.ts";
-import { type CliCommand, defineCommand } from "../command/command.ts";
+import { defineChange } from "../client/fence.ts";
+import type { CliCommand } from "../command/command.ts";
 import { askNodes } from "./ask-nodes.ts";
 
-export const INVITE_COMMAND: CliCommand = defineCommand<
+export const INVITE_COMMAND: CliCommand = defineChange<
   ClientFlags & { readonly ttlMs: number | undefined }
 >({
   name: "invite",

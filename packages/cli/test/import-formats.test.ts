@@ -1,0 +1,183 @@
+/** `caucus import` of what other programs have written. */
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { test } from "node:test";
+import { gzipSync } from "node:zlib";
+import { type Format, readInput } from "../src/export/import-formats.ts";
+import { checkedKeys } from "../src/export/imported-keys.ts";
+import { withClient } from "./client/served-client.ts";
+import { runCommand } from "./run-command.ts";
+
+async function read(
+  file: string,
+  content: string | Buffer,
+  format: Format | "auto" = "auto",
+): Promise<{ keys: Record<string, string>; notes: string }> {
+  const input = await readInput(Readable.from([Buffer.from(content)]), file, format);
+  const keys: [string, string][] = [];
+  for await (const { key, value } of checkedKeys(input.keys, {
+    ...input,
+    prefix: "",
+    mayRepeat: false,
+  })) {
+    keys.push([`${key}`, `${value}`]);
+  }
+  return { keys: Object.fromEntries(keys), notes: input.notes.lines.join("\n") };
+}
+
+const ETCD = `{"header":{"cluster_id":14841639068965178418,"revision":4},"kvs":[
+{"key":"L2E=","create_revision":2,"mod_revision":2,"version":1,"value":"Ymx1ZQ=="},{"key":"L2I="},
+{"key":"L2M=","value":"MQ==","lease":7587883297143456773}],"more":true,"count":9}`;
+const CONSUL = `[
+\t{"key": "app/", "flags": 0, "value": ""},
+\t{"key": "app/ü", "flags": 18446744073709551615, "value": "Ymx1ZQ=="}
+]`;
+
+const SAMPLES: readonly (readonly [
+  file: string,
+  text: string,
+  keys: Record<string, string>,
+  notes: RegExp,
+])[] = [
+  ["named.yaml", '\n{"version":1,"key":"a","value":"1"}\n', { a: "1" }, /^$/],
+  ["-", ETCD, { "/a": "blue", "/b": "" }, /only 3 of its 9 keys.*\n.*lease are left out.*"\/c"$/],
+  ["-", '{"header":{"revision":1}}', {}, /^$/],
+  ["-", CONSUL, { "app/": "", "app/ü": "blue" }, /no flags.*"app\/ü"$/],
+  [
+    "a.json",
+    '{"db":{"id":12345678901234567890,"f":1.10,"on":true}, // why\n"h":["a\\n",{"b":null}],"e":{},"__proto__":1,}',
+    {
+      "db/id": "12345678901234567890",
+      "db/f": "1.10",
+      "db/on": "true",
+      "h/0": "a\n",
+      "h/1/b": "null",
+      e: "{}",
+      ["__proto__"]: "1",
+    },
+    /list.*"h"\n.*null.*"h\/1\/b"\n.*empty.*"e"$/,
+  ],
+  [
+    "a.yml",
+    "---\nno: no\nmode: 010\nday: 2026-01-02\nv: !!float 1.10\nnone:\nbase: &b {x: 1, y: 2}\ndev:\n  <<: *b\n  y: '3'\ntext: |\n  a\n  b\nraw: !!binary aGk=\nl: [~]\n---\n",
+    {
+      no: "no",
+      mode: "010",
+      day: "2026-01-02",
+      v: "1.10",
+      none: "",
+      "base/x": "1",
+      "base/y": "2",
+      "dev/x": "1",
+      "dev/y": "3",
+      text: "a\nb\n",
+      raw: "hi",
+      "l/0": "~",
+    },
+    /null.*"none" and 1 more/,
+  ],
+  [
+    ".env.local",
+    "# top\nexport A = 010 # note\nB=\nC='a#b\\n$x'\nD=\"one\ntwo\\n\"\n\nE=$HOME/x=y\nF= # none\nG=it's \"so\"\nH='a\\' # it's",
+    {
+      A: "010",
+      B: "",
+      C: "a#b\\n$x",
+      D: "one\ntwo\n",
+      E: "$HOME/x=y",
+      F: "",
+      G: 'it\'s "so"',
+      H: "a\\",
+    },
+    /not expanded.*"E"$/,
+  ],
+];
+
+test("each format is read as it is written, also as Windows saves it, and what differs is said", async () => {
+  for (const [file, text, keys, notes] of SAMPLES) {
+    const windows = `\uFEFF${text.replaceAll("\n", "\r\n")}`;
+    for (const content of [
+      text,
+      text.replaceAll("\n", "\r"),
+      windows,
+      Buffer.from(windows, "utf16le"),
+    ]) {
+      const found = await read(file, content);
+      assert.deepEqual(found.keys, keys);
+      assert.match(found.notes, notes);
+    }
+  }
+});
+
+test("what is uncertain or damaged is refused with its place, and without its value", async () => {
+  const laughs = Array.from(
+    { length: 9 },
+    (_, at) => `a${at + 1}: &a${at + 1} [${`*a${at},`.repeat(9)}]`,
+  );
+  for (const [file, content, message] of [
+    ["a.txt", "A=hidden", /not certain: it looks like env; give --format/],
+    ["-", '{"a":"hidden"}', /not certain: it looks like json/],
+    ["a.json", '[{"Key":"a","Value":"hidden"}]', /not certain: it looks like keys and values/],
+    ["a.json", '{\n"key":"a",\n"value":"hidden"}', /not certain: it looks like keys and values/],
+    ["a.json", ETCD.slice(0, -9), /may be cut off/],
+    ["a.json", CONSUL.slice(0, -9), /may be cut off/],
+    ["-", '{"key":"a","flags":0,"value":"hidden"}', /line 1: .* from Consul/],
+    ["-", CONSUL.replace("Ymx1ZQ==", "hidden"), /entry 2: value must be a string in base64/],
+    ["-", CONSUL.replace("app/ü", "app/"), /entries 1 and 2 have the same key "app\/"/],
+    ["a.json", `// saved\n${ETCD}`, /not certain: .* comments/],
+    ["a.json", `// saved\n${CONSUL}`, /not certain: .* comments/],
+    ["a.yaml", "a:\u00a01\nb: 2", /line 1: .* no-break space/],
+    ["a.gz", gzipSync("{}"), /compressed with gzip/],
+    ["a.json", '{"a":{"x":1},\n"a":{"y":1}}', /line 2: the name "a" is also on line 1/],
+    ["a.json", '{"a":{"b":1},\n"a/b":2}', /lines 1 and 2 have the same key "a\/b"/],
+    ["a.json", '{\n"a": hidden}', /line 2: it must be one JSON document/],
+    ["a.json", '{"a":"\\ud800"}', /line 1: .* surrogate/],
+    ["a.json", '{"a":'.repeat(20_000), /at most 100 levels/],
+    ["a.yaml", "a: 1\n---\nb: 2", /line 3: a second document/],
+    ["a.yaml", "a: 1\nb: !vault hidden", /line 2: the tag "!vault"/],
+    ["a.yaml", "a: {{ hidden }}", /line 1: a name must be text/],
+    ["a.yaml", "a:\n\tb: hidden", /line 2: it is not valid YAML/],
+    ["a.yaml", "a: &x [*x]", /line 1: an alias must/],
+    ["a.yaml", "A=hidden", /not a single value/],
+    ["a.yaml", [`a0: &a0 ${"x".repeat(100_000)}`, ...laughs].join("\n"), /there must be at most/],
+    [".env", "A=1\nhidden", /line 2: it must be NAME=VALUE/],
+    [".env", "A='1\n'\nA=2", /lines 1 and 3 have the same key "A"/],
+    [".env", "A=hidden#1", /line 1: A: .* # begins a comment/],
+    [".env", 'A="hidden\nB=1', /line 1: A: the quote is not closed/],
+    [".env", 'A="a"hidden', /only a comment may follow/],
+    [".env", 'A="C:\\hidden"', /use single quotes/],
+  ] as const) {
+    await assert.rejects(read(file, content), (thrown: Error) => {
+      assert.match(thrown.message, message);
+      return !thrown.message.includes("hidden");
+    });
+  }
+});
+
+test("--dry-run shows what --format and --prefix make, and ends as the import would", (t) =>
+  withClient(async (client, endpoint) => {
+    const directory = mkdtempSync(join(tmpdir(), "caucus-formats-"));
+    t.after(() => rmSync(directory, { recursive: true }));
+    const file = join(directory, "settings");
+    writeFileSync(file, "A=1\nB=$C\n");
+    const run = async (...more: string[]): Promise<string> => {
+      const argv = ["import", file, "--format", "env", "--prefix", "app/", "--endpoint", endpoint];
+      const { code, err, out } = await runCommand([...argv, ...more]);
+      return `${code} ${out}${err}`;
+    };
+    const { revision } = await client.write("app/A", "old");
+    assert.match(
+      await run("--dry-run"),
+      /^11 refuse {2}app\/A {2}1\ncreate {2}app\/B {2}\$C\n.*note.*exists already/s,
+    );
+    assert.match(await run("--dry-run", "--existing", "keep"), /^0 keep .*would import 1 key;/s);
+    assert.equal((await client.list("")).revision, revision);
+    assert.match(
+      await run("--existing", "overwrite"),
+      /^0 imported 2 keys\ncaucus: note: variables/,
+    );
+    assert.equal((await client.get("app/B"))?.value, "$C");
+  }));

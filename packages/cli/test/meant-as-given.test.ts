@@ -1,0 +1,201 @@
+/** A command does what was meant, or says why not; and what it shows can't steer a terminal. */
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { promisify } from "node:util";
+import { withSubcommands } from "../src/command/command-words.ts";
+import { parseValue } from "../src/command/parse-value.ts";
+import { COMMANDS, loadAll } from "../src/commands.ts";
+import { CAUCUS_BIN } from "../testing/caucus-process.ts";
+import { withClient } from "./client/served-client.ts";
+import { type RunOptions, runCommand } from "./run-command.ts";
+
+function shellAt(endpoint: string): (line: string, options?: RunOptions) => Promise<string> {
+  return async (line, options) => {
+    const environment = { CAUCUS_ENDPOINT: endpoint, ...options?.environment };
+    const { code, err, out } = await runCommand(line.split(" "), { ...options, environment });
+    return `${code} ${out}${err}`.trim();
+  };
+}
+
+function scratch(t: TestContext): string {
+  const directory = mkdtempSync(join(tmpdir(), "caucus-meant-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  return directory;
+}
+
+test("a value that is missing or looks like an option replaces nothing", () =>
+  withClient(async (client, endpoint) => {
+    const run = shellAt(endpoint);
+    const empty = { stdin: Buffer.alloc(0) };
+    assert.match(await run("kv put k", { stdin: Buffer.from("piped") }), /^0 /);
+    assert.match(await run("kv put k", empty), /^2 .*standard input is empty/);
+    for (const line of ["k -V", "k -h", "k --version", "-V 1"]) {
+      assert.match(await run(`kv put ${line}`), /^2 .*put -- before it/);
+    }
+    assert.equal((await client.get("k"))?.value, "piped");
+    for (const [line, value] of [
+      ["-- -V", "-V"],
+      ["-", ""],
+      ["1", "1"],
+      ["", ""],
+    ]) {
+      await run(`kv put k ${line}`, empty);
+      assert.equal((await client.get("k"))?.value, value);
+    }
+    assert.match(await run("kv put -h"), /^0 Usage/);
+    for (const word of ["list", "statu"]) {
+      assert.match(await run(`backup ${word}`), /^2 .*verify, show, status/);
+      assert.ok(!existsSync(word));
+    }
+    assert.match(await run("backup file\r"), /^2 .*line ends of Windows/);
+  }));
+
+test(
+  "a shell's loop and its bytes that are not UTF-8 are noticed",
+  { skip: process.platform !== "linux" },
+  (t) =>
+    withClient(async (client, endpoint) => {
+      const script = `caucus() { "${process.execPath}" "${CAUCUS_BIN}" "$@" 2>&1; echo "exit $?"; }
+      printf 'a\\nb\\n' > list; caucus kv put whole < list
+      while read name; do caucus kv put $name $UNSET; done < list
+      caucus kv put latin "$(printf 'B\\374ro')"
+      CAUCUS_LOCK="$(printf '\\374')" caucus kv put latin 1
+      caucus kv put real "\uFFFD"`;
+      const env = { CAUCUS_ENDPOINT: endpoint };
+      const { stdout } = await promisify(execFile)("/bin/sh", ["-c", script], {
+        cwd: scratch(t),
+        env,
+      });
+      assert.match(
+        stdout,
+        /exit 0.*rest of a file.*exit 2.*argument 4 is not UTF-8.*exit 2.*CAUCUS_LOCK must be UTF-8.*exit 2.*exit 0/s,
+      );
+      assert.deepEqual(
+        (await client.list("")).entries.map(({ key }) => key),
+        ["real", "whole"],
+      );
+    }),
+);
+
+test("no path or name of any command takes a control character", async () => {
+  const free = new Set<string>();
+  for (const { schema } of withSubcommands(await loadAll(COMMANDS))) {
+    for (const [field, spec] of Object.entries(schema)) {
+      if (parseValue(field, spec, ["D:\temp\node1"]).kind === "value") free.add(field);
+    }
+  }
+  assert.deepEqual([...free].sort(), ["after", "lock", "prefix", "secret", "token"]);
+});
+
+test("files that Windows has saved are read wherever a command takes one", (t) =>
+  withClient(async (_, endpoint) => {
+    const [run, file] = [shellAt(endpoint), join(scratch(t), "file")];
+    const secret = (await run("secret create")).slice(2);
+    const ca = await run("secret ca", { environment: { CAUCUS_SECRET: `\uFEFF${secret}` } });
+    for (const [text, line, result] of [
+      ["id = 7", "config show --conf", /^0 .*\bid +7 /s],
+      [secret, "secret ca --secret-file", /^0 -----BEGIN CERTIFICATE/],
+      ['{"success":[{"op":"put","key":"ü","value":"1"}]}', "kv txn --file", /^0 success/],
+      ["a-token", `kv get ü --endpoint ${endpoint} --token-file`, /^0 1$/],
+    ] as const) {
+      writeFileSync(file, `\uFEFF${text}\r\n`, "utf16le");
+      assert.match(await run(`${line} ${file}`), result);
+      writeFileSync(file, "caucus-backup-1\n");
+      assert.match(await run(`${line} ${file}`), /^2 .*it is a Caucus backup/);
+    }
+    assert.match(ca, /^0 /);
+    const bytes = Buffer.from("\uFEFFvalue", "utf16le");
+    await run("kv put raw", { stdin: bytes });
+    assert.deepEqual((await runCommand(["kv", "get", "raw", "--endpoint", endpoint])).bytes, bytes);
+  }));
+
+test("a variable that is not ours gives a warning, and one that was meant for this command stops it", () =>
+  withClient(async (_, endpoint) => {
+    const run = (line: string, name: string): Promise<string> =>
+      shellAt(endpoint)(line, { environment: { [name]: "1" } });
+    assert.match(
+      await run("kv put a 1", "CAUCUS_VERSION"),
+      /^0 revision 2\ncaucus: warning: .*CAUCUS_VERSION/,
+    );
+    assert.equal(await run("kv get a", "CAUCUS_SERVICE_PORT"), "0 1");
+    assert.match(await run("kv get a", "CAUCUS_DRY_RUN"), /^0 /);
+    assert.match(await run("import -", "CAUCUS_DRY_RUN"), /^2 .*only as a flag/);
+    assert.match(
+      await run("kv put a 1", "CAUCUS_LOCK_TOKN"),
+      /^2 .*did you mean CAUCUS_LOCK_TOKEN/,
+    );
+  }));
+
+test("nothing that steers a terminal is shown raw, and a pipe gets the bytes", () =>
+  withClient(async (client, endpoint) => {
+    const run = shellAt(endpoint);
+    const bad = "x\u009b2J\u202e\u001b[8m\u0007\r\u2066y";
+    await client.write(bad, bad);
+    for (const line of [
+      `kv get ${bad}`,
+      `kv get ${bad} --json`,
+      `kv get ${bad}?`,
+      "kv list",
+      "kv list --keys-only",
+      "export",
+      `kv history ${bad}`,
+      bad,
+      `kv get a --${bad}`,
+      `import ${bad}`,
+      `backup show ${bad}`,
+      `cluster logs ${bad}`,
+    ]) {
+      const shown = await run(line, { isTTY: true });
+      assert.doesNotMatch(shown, /(?!\n)[\p{Cc}\p{Cf}]/u, line);
+      if (!line.startsWith("cluster")) assert.match(shown, /\\u009b2J\\u202e/, line);
+    }
+    assert.equal(
+      JSON.parse((await run(`kv get ${bad} --json`, { isTTY: true })).slice(2)).value,
+      bad,
+    );
+    assert.equal(await run(`kv get ${bad}`), `0 ${bad}`);
+  }));
+
+test("keys expire with --ttl, go by prefix, and their leases are found under either spelling", () =>
+  withClient(async (client, endpoint) => {
+    const run = shellAt(endpoint);
+    const bytes = Buffer.from([0xff, 0, 1]);
+    assert.match(await run("kv put .. --ttl 5m", { stdin: bytes }), /^0 revision/);
+    assert.deepEqual(Buffer.from((await client.bytes().get(".."))?.value ?? []), bytes);
+    const { lease } = JSON.parse((await run("kv get .. --json")).slice(2));
+    const hex = BigInt(lease).toString(16);
+    for (const id of [lease, hex, `0x${hex}`, `job/${hex}`]) {
+      assert.match(await run(`lease show ${id}`), /^0 300000 of 300000 ms left, keys: 1\n\.\./, id);
+    }
+    assert.match(await run(`lease revoke ${hex}`), /^8 .*hexadecimal, which is written 0x/);
+    assert.match(await run(`kv put a 1 --ttl 1s --lease ${lease}`), /^2 .*not both/);
+    assert.match(await run(`kv put a/1 1 --lease job/${hex}`), /^0 /);
+    for (const key of ["a/2", "ab"]) await client.write(key, "1");
+    assert.match(await run("kv delete --prefix "), /^2 .*not empty/);
+    assert.match(await run("kv delete --prefix a/"), /^0 revision \d+, keys deleted: 2$/);
+    assert.match(await run("kv delete --prefix a/"), /^0 .*keys deleted: 0$/);
+    assert.equal(await run("kv list --keys-only"), "0 ..\nab");
+  }));
+
+test("under a lock that is held, commands that change something work", () =>
+  withClient(async (client, endpoint) => {
+    await client.lock("job", async ({ token }) => {
+      const options = {
+        environment: { CAUCUS_LOCK: "job", CAUCUS_LOCK_TOKEN: `${token}` },
+        stdin: Buffer.from('{"key":"a","value":"1"}'),
+      };
+      for (const line of [
+        "import - --dry-run",
+        "import -",
+        "lease grant 1h",
+        "kv put b 1 --ttl 1h",
+        "kv compact 2",
+      ]) {
+        assert.match(await shellAt(endpoint)(line, options), /^0 /, line);
+      }
+    });
+  }));
