@@ -99,9 +99,18 @@ function doubtText(reason: WriteDoubt, who: string): string {
  */
 export function commandError({ message, reason }: RefusedResult): CaucusError {
   switch (reason) {
-    case "session-expired":
+    // This request may be a repetition, and nothing tells any more what became of the first one.
+    case "session-expired": {
+      const doubt =
+        "this request was refused, but an earlier one with its sequence may have been executed";
+      return new CaucusError(
+        "session_expired",
+        message.replace("nothing was executed", doubt),
+        NOT_APPLIED,
+      );
+    }
     case "sequence-gone":
-      return new CaucusError("session_expired", message, NOT_APPLIED);
+      return new CaucusError("session_expired", message, { outcome: "unknown" });
     case "state-level":
       return new CaucusError("conflict", message, { ...NOT_APPLIED, reason: "state_level" });
     case "lease-not-found":

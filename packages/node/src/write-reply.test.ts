@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import type { CaucusError } from "@caucus/base";
 import type { ForwardedReply } from "@caucus/rpc";
 import { attemptOf, decodeReply } from "./write-reply.ts";
 
@@ -38,7 +39,6 @@ describe("the words of a failed write", () => {
       ["invalid", "invalid_argument"],
       ["too-many-keys", "invalid_argument"],
       ["session-expired", "session_expired"],
-      ["sequence-gone", "session_expired"],
       ["state-level", "conflict"],
       ["session-limit", "overloaded"],
     ] as const) {
@@ -49,5 +49,16 @@ describe("the words of a failed write", () => {
       assert.deepEqual([error.code, error.outcome], [code, "not_applied"]);
       assert.equal(error.message, `because ${reason}`);
     }
+  });
+
+  it("the refusal of a write that may be a repetition leaves open what the first one did", () => {
+    const errorOf = (reason: "session-expired" | "sequence-gone"): CaucusError => {
+      const result = { kind: "refused", reason, message: "gone; nothing was executed" } as const;
+      const attempt = attemptOf({ kind: "applied", index: 1, term: 1, result }, undefined);
+      assert.ok(attempt.kind === "failed");
+      return attempt.error;
+    };
+    assert.match(errorOf("session-expired").message, /^gone; this .* may have been executed$/);
+    assert.equal(errorOf("sequence-gone").outcome, "unknown");
   });
 });
