@@ -21,8 +21,9 @@ import {
   type TokenView,
   type UserView,
 } from "./answers/auth-answers.ts";
-import { boolean, fieldOf, listOf, type Read } from "./answers/json.ts";
+import { boolean, fieldOf, listOf, objectOf, type Read } from "./answers/json.ts";
 import { type CallOptions, checkNumber } from "./client-config.ts";
+import { requireLossless } from "./requests/lossless.ts";
 import { type RequestLoop, stateRequest } from "./requests/request-loop.ts";
 import { pathSegment } from "./transport/transport.ts";
 
@@ -95,6 +96,8 @@ export function authOf(loop: RequestLoop): AuthCalls {
   ): Promise<AuthReceipt> {
     const route =
       `${content ? "PUT" : "DELETE"} /api/auth/${what}/${pathSegment("name", name)}` as const;
+    // Renaming the fields would turn a Set or a Map into an empty object.
+    requireLossless(content);
     return await loop.run(
       stateRequest("write", route, readAuthReceipt, { body: apiJson(content) }),
       call,
@@ -147,13 +150,12 @@ async function listAll<Item extends { readonly id?: string; readonly name: strin
   call?: CallOptions,
 ): Promise<readonly Item[]> {
   const items: Item[] = [];
+  const readPage = objectOf({ items: [what, listOf(readItem)], more: ["more", boolean] });
   for (;;) {
     const query = { after: items.at(-1)?.id ?? items.at(-1)?.name };
-    const page = await loop.run(
-      stateRequest("read", `GET /api/auth/${what}`, (json) => json, { query }),
-      call,
-    );
-    items.push(...listOf(readItem)(fieldOf(page, what), what));
-    if (!boolean(fieldOf(page, "more"), "more")) return items;
+    const request = stateRequest("read", `GET /api/auth/${what}`, readPage, { query });
+    const page = await loop.run(request, call);
+    items.push(...page.items);
+    if (!page.more) return items;
   }
 }

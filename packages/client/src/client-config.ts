@@ -74,9 +74,11 @@ export function resolveClientConfig(options: ClientOptions): ClientConfig {
     ...timeouts
   } = options;
   const config = problems.numbers(CLIENT_OPTIONS, timeouts);
-  if (endpoints.length === 0)
+  const isList = Array.isArray(endpoints);
+  if (!isList) problems.add("endpoints", endpoints, 'a list such as ["http://host:port"]');
+  else if (endpoints.length === 0)
     problems.add("endpoints", endpoints, "a list of at least one address");
-  for (const endpoint of endpoints) {
+  for (const endpoint of isList ? endpoints : []) {
     if (/^https?:\/\//.test(endpoint) && URL.canParse(endpoint)) continue;
     problems.add("endpoint", endpoint, "http://host:port");
   }

@@ -1,5 +1,7 @@
 import { type AuthCalls, authOf } from "./auth-calls.ts";
 import { type BackupCalls, backupCallsOf } from "./backup-calls.ts";
+import { checked } from "./call-options.ts";
+import { CALL_RULES } from "./call-rules.ts";
 import { type CallOptions, type ClientOptions, resolveClientConfig } from "./client-config.ts";
 import { type ClusterCalls, clusterCallsOf } from "./cluster-calls.ts";
 import { type HistoryCalls, historyOf } from "./keys/history.ts";
@@ -29,16 +31,19 @@ export interface Client extends Keys, Locks, HistoryCalls, ClusterCalls, BackupC
 /** Throws CaucusError `invalid_argument` for bad options. Does not connect until the first call. */
 export function createClient(options: ClientOptions): Client {
   const loop = new RequestLoop(resolveClientConfig(options));
-  return {
-    ...keysOf(loop, plainWriter(loop), TEXT),
-    ...locksOf(loop),
-    ...historyOf(loop),
-    ...clusterCallsOf(loop),
-    ...backupCallsOf(loop),
+  const lasting: Pick<Client, "lease" | "session"> = {
     lease: (wanted) => openLease(loop, wanted),
     session: (call) => openSession(loop, call),
-    auth: authOf(loop),
-    leases: leasesOf(loop),
-    sessions: sessionsOf(loop),
+  };
+  return {
+    ...keysOf(loop, plainWriter(loop), TEXT),
+    ...checked(locksOf(loop), CALL_RULES.locks),
+    ...checked(historyOf(loop), CALL_RULES.history),
+    ...checked(clusterCallsOf(loop), CALL_RULES.cluster),
+    ...checked(backupCallsOf(loop), CALL_RULES.backup),
+    ...checked(lasting, CALL_RULES.lasting),
+    auth: checked(authOf(loop), CALL_RULES.auth, "auth."),
+    leases: checked(leasesOf(loop), CALL_RULES.leases, "leases."),
+    sessions: checked(sessionsOf(loop), CALL_RULES.sessions, "sessions."),
   };
 }

@@ -12,7 +12,7 @@ import {
   readMembershipReceipt,
   readNodeReadiness,
 } from "./answers/cluster-answers.ts";
-import type { Read } from "./answers/json.ts";
+import { boolean, fieldOf, type Read } from "./answers/json.ts";
 import { type CallOptions, timeoutOf } from "./client-config.ts";
 import { type ApiRequest, attempt } from "./requests/attempt.ts";
 import { CLUSTER, type RequestLoop } from "./requests/request-loop.ts";
@@ -106,7 +106,9 @@ export function clusterCallsOf(loop: RequestLoop): ClusterCalls {
     },
     async transferLeadership(id, call): Promise<void> {
       const body = id === undefined ? {} : { node_id: id };
-      await change("transfer-leadership", body, call, () => undefined);
+      await change("transfer-leadership", body, call, (json) =>
+        boolean(fieldOf(json, "success"), "success"),
+      );
     },
   };
 }

@@ -28,6 +28,8 @@ export interface ScriptedCluster {
   readonly subscriptions: readonly (Subscription & { readonly endpoint: string })[];
   /** Lets virtual time pass, in a thousand steps. */
   pass(durationMs: number): Promise<void>;
+  /** Lets time pass that only the wall clock sees. */
+  suspend(durationMs: number): void;
 }
 
 export function retentionAt(revision: number): ScriptedAnswer {
@@ -42,7 +44,10 @@ export function scriptedCluster(
 ): ScriptedCluster {
   let nowMs = 0;
   const timers = new Set<{ readonly atMs: number; readonly run: () => void }>();
+  let suspendedMs = 0;
+  mock.restoreAll();
   mock.method(performance, "now", () => nowMs);
+  mock.method(Date, "now", () => nowMs + suspendedMs);
   mock.method(globalThis, "clearTimeout", timers.delete.bind(timers));
   mock.method(globalThis, "setTimeout", (run: () => void, delayMs: number) => {
     if (delayMs >= 2 ** 31) throw new Error(`no platform has a timer of ${delayMs} ms`);
@@ -82,7 +87,10 @@ export function scriptedCluster(
   }
   const scheme = token === undefined ? "http" : "https";
   const client = createClient({ endpoints: [`${scheme}://a`, `${scheme}://b`], token, transport });
-  return { client, requests, subscriptions, pass };
+  const suspend = (durationMs: number): void => {
+    suspendedMs += durationMs;
+  };
+  return { client, requests, subscriptions, pass, suspend };
 }
 
 function hang(signal: AbortSignal): Promise<never> {

@@ -35,6 +35,16 @@ test("when a session is gone, unanswered writes are unknown, and nothing is sent
   assert.deepEqual(numbers(requests), ["3,1,1", "3,2,1", "3,2,1"]);
 });
 
+test("a write whose outcome is unknown does not say that nothing was executed", async (t) => {
+  const expired = { ...EXPIRED, detail: "gone; nothing was executed" };
+  const answers = ([OPENED, "cut", expired] as const).values();
+  const { client } = scriptedCluster(t, { answer: () => answers.next().value });
+  await assert.rejects((await client.session()).write("a", ""), {
+    outcome: "unknown",
+    message: "gone; an earlier attempt may have been executed",
+  });
+});
+
 test("later refusals do not make a write certain that may have happened", async (t) => {
   const answers = ([OPENED, "cut"] as const).values();
   const refusal = { status: 503, code: "no_leader", detail: "", outcome: "not_applied" };

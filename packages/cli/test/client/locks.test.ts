@@ -40,6 +40,18 @@ test("who tries, waits too long or is aborted leaves the queue at once", () =>
     }),
   ));
 
+test("a waiter whose lease is revoked is told so, and does not queue again", () =>
+  withClient((client) =>
+    client.lock("l", async (held) => {
+      const told = assert.rejects(client.lock("l", never), { ...LOST, message: /was revoked/ });
+      await waitersAre(client, "l", 1);
+      const { leases } = await client.leases.list();
+      await client.leases.revoke(`${leases.find(({ id }) => id !== held.lease)?.id}`);
+      await told;
+      assert.equal((await client.showLock("l")).waiters, 0);
+    }),
+  ));
+
 test("a lost lock rejects, whether its work notices, returns or throws", () =>
   withClient(async (client) => {
     await assert.rejects(

@@ -17,10 +17,12 @@ export const number: Read<number> = (json, path) =>
 export const boolean: Read<boolean> = (json, path) =>
   typeof json === "boolean" ? json : notUnderstood(path, "true or false");
 
+/** The choices give the type. A newer node may know more of them, which are passed on as they are. */
 export function oneOf<Choice extends string>(...choices: readonly Choice[]): Read<Choice> {
   return (json, path) =>
-    choices.find((choice) => choice === json) ??
-    notUnderstood(path, `one of ${choices.join(", ")}`);
+    typeof json === "string"
+      ? (json as Choice)
+      : notUnderstood(path, `one of ${choices.join(", ")}`);
 }
 
 /** Undefined if the value is null or missing. */

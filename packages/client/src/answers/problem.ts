@@ -7,6 +7,7 @@ import {
   type WriteFailure,
 } from "@caucus/base";
 import { fieldOf } from "./json.ts";
+import { StrangerError } from "./stranger.ts";
 
 /** Nodes send this before they process a request, so the request was not applied. */
 const TOO_MANY_REQUESTS = 429;
@@ -19,12 +20,15 @@ export function errorOfProblem(status: number, body: unknown, retryAfter?: strin
   const leader = field("leader");
   const seconds = Number(retryAfter);
   const oldest = field("oldest_revision");
+  const code = field("code");
+  const isOfNode = isErrorCode(code) || (typeof code === "string" && typeof detail === "string");
   return new CaucusError(
-    codeOf(status, field("code")),
+    codeOf(status, code),
     typeof detail === "string"
       ? detail
       : `the server answered with HTTP status ${status} and no reason; check that it is a Caucus node`,
     {
+      cause: isOfNode ? undefined : new StrangerError(status),
       reason: isErrorReason(reason) ? reason : undefined,
       outcome: outcomeOf(status, field("outcome")),
       leader: typeof leader === "number" ? leader : undefined,
@@ -36,16 +40,18 @@ export function errorOfProblem(status: number, body: unknown, retryAfter?: strin
 
 function outcomeOf(status: number, told: unknown): WriteFailure | undefined {
   if (status === TOO_MANY_REQUESTS) return "not_applied";
-  return told === "not_applied" || told === "unknown" ? told : undefined;
+  if (typeof told !== "string") return undefined;
+  // An outcome that this version does not know proves nothing.
+  return told === "not_applied" ? told : "unknown";
 }
 
-/** A status without a code comes from a proxy, or from a server that is not a Caucus node. */
+/** The status decides if the code is missing, or newer than this client. */
 function codeOf(status: number, code: unknown): ErrorCode {
   if (isErrorCode(code)) return code;
   if (status === TOO_MANY_REQUESTS) return "rate_limited";
   if (status === 401) return "unauthenticated";
   if (status === 403) return "permission_denied";
   if (status === 408 || status === 504) return "timeout";
-  if (status === 502 || status === 503) return "unavailable";
+  if (status < 400 || status === 502 || status === 503) return "unavailable";
   return status < 500 ? "invalid_argument" : "internal";
 }

@@ -2,6 +2,7 @@
 import type { TxnBody, WriteBody } from "@caucus/api";
 import { type DeleteReceipt, readDeleteReceipt } from "../answers/adapted-answers.ts";
 import { type EntryAnswer, readWriteReceipt, type WriteReceipt } from "../answers/state-answers.ts";
+import { _, type CallRules, checked, options } from "../call-options.ts";
 import { type RequestLoop, stateRequest } from "../requests/request-loop.ts";
 import { type Mirror, type MirrorOptions, openMirror } from "./mirror.ts";
 import {
@@ -57,6 +58,19 @@ export interface Keys<In = string | Uint8Array, Out = string> {
   ): Keys<Input, Output>;
 }
 
+const RULES: CallRules<Keys> = {
+  write: ["write", _, _, options("lease", "lock", "session")],
+  delete: ["write", _, options("lock", "session")],
+  get: ["read", _, options("revision")],
+  readLocal: ["read", _, options("revision")],
+  list: ["read", _, options("revision", "limit", "after", "afterEncoding", "consistency")],
+  transaction: ["immediate", _, { names: [] }],
+  watch: ["immediate", _, options("from", "until", "only", "previous", "onInterrupted")],
+  mirror: ["read", _, options("onChange", "onInterrupted")],
+  bytes: ["immediate", { names: [] }],
+  json: ["immediate", _, { names: [] }],
+};
+
 export function keysOf<In, Out>(
   loop: RequestLoop,
   writer: Writer,
@@ -64,10 +78,10 @@ export function keysOf<In, Out>(
 ): Keys<In, Out> {
   async function stored(entry: EntryAnswer | undefined): Promise<StoredValue<Out> | undefined> {
     if (entry === undefined) return undefined;
-    const { key, keyEncoding: _, lease, ...record } = entry;
+    const { key, keyEncoding: _encoding, lease, ...record } = entry;
     return decodeRecord(format, key, lease === undefined ? record : { ...record, lease });
   }
-  return {
+  const keys: Keys<In, Out> = {
     async write(key, value, options) {
       const encoded = await encodeFor(format, key, value);
       const body: WriteBody = { key, ...encoded, lease: idOfLease(options?.lease) };
@@ -95,4 +109,5 @@ export function keysOf<In, Out>(
     bytes: () => keysOf(loop, writer, BYTES),
     json: (schema) => keysOf(loop, writer, jsonFormat(schema)),
   };
+  return checked(keys, RULES);
 }

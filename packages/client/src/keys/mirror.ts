@@ -1,6 +1,7 @@
 /** A copy of a prefix: a list of one revision, and a watch from the next one. */
 import { CaucusError } from "@caucus/base";
 import type { EntryAnswer } from "../answers/state-answers.ts";
+import { type Moment, msSince, now } from "../requests/moment.ts";
 import type { RequestLoop } from "../requests/request-loop.ts";
 import { Scope } from "../requests/scope.ts";
 import { type LastingOptions, latestRevision, persist } from "../requests/subscription.ts";
@@ -56,7 +57,7 @@ class LiveMirror<Out> implements Mirror<Out> {
   readonly #options: MirrorOptions & { readonly signal: AbortSignal };
   #slots = new Map<string, Slot<Out>>();
   #revision = 0;
-  #currentAtMs = 0;
+  #currentAt: Moment = now();
 
   constructor(
     loop: RequestLoop,
@@ -76,7 +77,7 @@ class LiveMirror<Out> implements Mirror<Out> {
   }
 
   get ageMs(): number {
-    return performance.now() - this.#currentAtMs;
+    return msSince(this.#currentAt);
   }
 
   get signal(): AbortSignal {
@@ -122,7 +123,7 @@ class LiveMirror<Out> implements Mirror<Out> {
 
   /** Replaces everything. Returns the keys that have changed by that. */
   async #load(): Promise<readonly string[]> {
-    const beganMs = performance.now();
+    const began = now();
     const revision = await latestRevision(this.#loop, this.#options);
     const slots = new Map<string, Slot<Out>>();
     let last: EntryAnswer | undefined;
@@ -141,7 +142,7 @@ class LiveMirror<Out> implements Mirror<Out> {
       [last, hasMore] = [entries.at(-1), more];
     }
     const old = this.#slots;
-    [this.#slots, this.#revision, this.#currentAtMs] = [slots, revision, beganMs];
+    [this.#slots, this.#revision, this.#currentAt] = [slots, revision, began];
     const keys = [...new Set([...old.keys(), ...slots.keys()])];
     return keys.filter((key) => old.get(key)?.modRevision !== slots.get(key)?.modRevision);
   }
@@ -160,7 +161,7 @@ class LiveMirror<Out> implements Mirror<Out> {
         else this.#slots.set(key, slot);
       }
       this.#revision = revision;
-      if (isCurrent) this.#currentAtMs = performance.now();
+      if (isCurrent) this.#currentAt = now();
       this.#tell(events.map(({ key }) => key));
     }
   }

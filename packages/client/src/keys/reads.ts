@@ -55,7 +55,7 @@ export function readPage(
   const query = {
     ...{ prefix, after, consistency },
     // Nodes of 0.1.0 do not know this parameter, and have only keys that are text.
-    after_encoding: afterEncoding === "base64" ? afterEncoding : undefined,
+    after_encoding: afterEncoding === "utf-8" ? undefined : afterEncoding,
     limit: limit?.toString(),
     revision: revision?.toString(),
   } satisfies ListQuery;

@@ -72,6 +72,8 @@ export async function openSession(loop: RequestLoop, call: CallOptions = {}): Pr
   return { ...keys, id, signal: life.signal, close, [Symbol.asyncDispose]: close };
 }
 
+const NUMBERED = `a session numbers its writes itself, so it can't honour the option "session"`;
+
 function sessionWriter(loop: RequestLoop, opened: OpenedSession, life: Scope): Writer {
   const window = new SessionWindow(opened.window);
   return async (request, options = {}) => {
@@ -80,6 +82,7 @@ function sessionWriter(loop: RequestLoop, opened: OpenedSession, life: Scope): W
     const { signal } = scope;
     let sequence: number | undefined;
     try {
+      if (options.session !== undefined) throw new CaucusError("invalid_argument", NUMBERED);
       sequence = await window.take(deadlineMs, signal);
       const session = { id: opened.session, sequence, lowestUnanswered: window.lowest };
       const timeoutMs = Math.max(1, Math.round(deadlineMs - performance.now()));

@@ -1,5 +1,6 @@
 /** Builds the body of `POST /api/txn`. */
 import type { TxnBody, TxnConditionBody, TxnOperationBody } from "@caucus/api";
+import { options as callOptions, checkFields } from "../call-options.ts";
 import { stateRequest } from "../requests/request-loop.ts";
 import type { KeySelection } from "./reads.ts";
 import {
@@ -59,8 +60,10 @@ export class Transaction<In, Out> {
   put(
     key: string,
     value: In,
-    { lease, previous }: ChangeOptions & { readonly lease?: LeaseName } = {},
+    options: ChangeOptions & { readonly lease?: LeaseName } = {},
   ): Transaction<In, Out> {
+    checkFields("transaction.put", options, { names: ["lease", "previous"] }, "write");
+    const { lease, previous } = options;
     return this.#with(this.#draft.branch, async () => {
       const encoded = await encodeFor(this.#draft.format, key, value);
       return { op: "put", key, ...encoded, lease: idOfLease(lease), return_previous: previous };
@@ -68,8 +71,9 @@ export class Transaction<In, Out> {
   }
 
   /** A text is one key. */
-  delete(keys: string | KeySelection, { previous }: ChangeOptions = {}): Transaction<In, Out> {
-    return this.#onKeys(keys, { op: "delete", return_previous: previous });
+  delete(keys: string | KeySelection, options: ChangeOptions = {}): Transaction<In, Out> {
+    checkFields("transaction.delete", options, { names: ["previous"] }, "write");
+    return this.#onKeys(keys, { op: "delete", return_previous: options.previous });
   }
 
   /** A text is one key. `count` of the result includes the keys that `limit` has left out. */
@@ -90,6 +94,7 @@ export class Transaction<In, Out> {
 
   /** Conditions that do not hold are no error: see `succeeded`. */
   async commit(options?: WriteOptions): Promise<TransactionResult<Out>> {
+    checkFields("transaction.commit", options, callOptions("lock", "session"), "write");
     const { format, writer } = this.#draft;
     const body = await this.#draft.body();
     const request = stateRequest("write", "POST /api/txn", readTransactionResult, { body });

@@ -2,6 +2,7 @@
 import { CaucusError, encodeUtf8 } from "@caucus/base";
 import { parseJson } from "../answers/json.ts";
 import { withOutcome } from "../requests/failures.ts";
+import { losslessJson } from "../requests/lossless.ts";
 
 /** The largest value that a cluster accepts. */
 export const VALUE_BYTES_MAX: number = 1_024 * 1_024;
@@ -53,8 +54,8 @@ export const TEXT: ValueFormat<string | Uint8Array, string> = {
 
 export const BYTES: ValueFormat<Uint8Array, Uint8Array> = {
   encode: TEXT.encode,
-  async decode({ encoding, value }) {
-    if (encoding !== "base64") return encodeUtf8(value);
+  async decode({ encoding, value }, what) {
+    if (!isBase64(encoding, what)) return encodeUtf8(value);
     return Uint8Array.from(atob(value), (character) => character.charCodeAt(0));
   },
 };
@@ -64,7 +65,7 @@ export function jsonFormat<In, Out>(schema?: StandardSchema<In, Out>): ValueForm
     throw new CaucusError("invalid_argument", "schema must follow https://standardschema.dev");
   }
   async function decode({ encoding, value }: EncodedValue, what: string): Promise<Out> {
-    const json = encoding === "base64" ? undefined : parseJson(value);
+    const json = isBase64(encoding, what) ? undefined : parseJson(value);
     if (json === undefined) throw invalid(what, "is not JSON");
     if (schema === undefined) return json as Out;
     const result = await schema["~standard"].validate(json);
@@ -74,12 +75,21 @@ export function jsonFormat<In, Out>(schema?: StandardSchema<In, Out>): ValueForm
   return {
     decode,
     async encode(value, what) {
-      const encoded = { value: JSON.stringify(value) };
+      const encoded = {
+        value: losslessJson(value, (loss) => invalid(what, `is not JSON: ${loss}`)),
+      };
       // Nothing is written that could not be read again.
       await decode(encoded, what);
       return encoded;
     },
   };
+}
+
+/** An encoding of a newer node must not be taken for text. */
+function isBase64(encoding: string | undefined, what: string): boolean {
+  if (encoding === undefined || encoding === "utf-8") return false;
+  if (encoding === "base64") return true;
+  throw invalid(what, `has the encoding ${JSON.stringify(encoding)}, which needs a newer client`);
 }
 
 /** Encodes the value of a write. */

@@ -1,6 +1,7 @@
 /** The changes of keys as a program sees them: one by one, with values of its own type. */
 import { CaucusError } from "@caucus/base";
 import type { EventAnswer } from "../answers/state-answers.ts";
+import { checkFields } from "../call-options.ts";
 import { checkNumber } from "../client-config.ts";
 import type { RequestLoop } from "../requests/request-loop.ts";
 import { Scope } from "../requests/scope.ts";
@@ -57,6 +58,7 @@ export function openWatch<Out>(
   if (typeof keys !== "object" || Object.values(keys ?? {}).every((text) => text === undefined)) {
     throw new CaucusError("invalid_argument", "a watch needs a prefix, a key or a range");
   }
+  checkFields("the keys of watch", keys, { names: ["key", "prefix", "from", "to"] }, "immediate");
   const scope = new Scope(options.signal);
   const { signal } = scope;
   const start = latestRevision(loop, { ...options, signal });

@@ -3,8 +3,9 @@ import { CaucusError } from "@caucus/base";
 import { fieldOf } from "../answers/json.ts";
 import { type Claim, type LeaseGrant, readClaim } from "../answers/state-answers.ts";
 import { type CallOptions, checkNumber } from "../client-config.ts";
-import { keepLease, type Lease, RENEWED_AFTER } from "../leases/lease.ts";
+import { type KeptLease, keepLease, RENEWED_AFTER, TRUSTED_FOR } from "../leases/lease.ts";
 import { giveUpLease, grantLease, renewLease } from "../leases/lease-calls.ts";
+import { type Moment, msSince, now } from "../requests/moment.ts";
 import { type RequestLoop, stateRequest } from "../requests/request-loop.ts";
 import { Scope } from "../requests/scope.ts";
 import {
@@ -32,10 +33,9 @@ export interface Candidacy {
   readonly value: string;
 }
 
-export interface Acquired {
+/** The lease belongs to this claim alone, so revoking it releases the lock. */
+export interface Acquired extends KeptLease {
   readonly claim: Claim;
-  /** Belongs to this claim alone, so revoking it releases the lock. */
-  readonly lease: Lease;
 }
 
 export async function acquire(
@@ -51,7 +51,10 @@ export async function acquire(
   const scope = new Scope(options.signal);
   const call = { ...options, signal: scope.signal };
   const retries = new Retries(loop, call);
-  const queued = (): void => {
+  /** The lease was renewed no earlier than this. */
+  let renewed = granted.sent;
+  const queued = (asked: Moment): void => {
+    renewed = asked;
     retries.succeeded();
     const message = `the lock ${JSON.stringify(candidacy.name)} was held by others for ${waitMs} ms`;
     scope.endAt(deadlineMs, () => new CaucusError("lock_held", message));
@@ -67,15 +70,24 @@ export async function acquire(
       try {
         if (!isFirst) await latestRevision(loop, call);
         // The lease has ended before the lock was used, so nothing is lost but the place.
-        if (isLeaseGone) granted = await grantLease(loop, ttlMs, call);
+        if (isLeaseGone) {
+          granted = await grantLease(loop, ttlMs, call);
+          renewed = granted.sent;
+        }
         isLeaseGone = false;
         const claim = await ask(granted.answer);
-        const isFresh = performance.now() < granted.sentMs + ttlMs * RENEWED_AFTER;
+        const isFresh = msSince(granted.sent) < ttlMs * RENEWED_AFTER;
         if (!isFresh) granted = await renewLease(loop, claim.lease, call);
-        return { claim, lease: keepLease(loop, granted) };
+        return { claim, ...keepLease(loop, granted) };
       } catch (thrown) {
-        if (CaucusError.from(thrown).reason === "unknown_lease") isLeaseGone = true;
-        else retries.failed(thrown);
+        const error = CaucusError.from(thrown);
+        if (error.reason === "unknown_lease") {
+          // A lease that can't have expired yet was revoked: somebody wants this wait to end.
+          const isRevoked = msSince(renewed) < ttlMs * TRUSTED_FOR;
+          if (isRevoked) throw placeLost(candidacy, granted.answer, "was revoked", error);
+          options.onInterrupted?.(placeLost(candidacy, granted.answer, "has ended", error));
+          isLeaseGone = true;
+        } else retries.failed(thrown);
       }
       await retries.pause();
     }
@@ -87,19 +99,34 @@ export async function acquire(
   }
 }
 
+function placeLost(
+  { name }: Candidacy,
+  { id }: LeaseGrant,
+  how: string,
+  cause: CaucusError,
+): CaucusError {
+  const message = `the place in the queue of the lock ${JSON.stringify(name)} is lost: its lease ${id} ${how}`;
+  return new CaucusError("lock_lost", message, { cause });
+}
+
+/** Calls `queued` after each renewal, with a moment before that. */
 async function waitInQueue(
   loop: RequestLoop,
   candidacy: Candidacy,
   { id, ttlMs }: LeaseGrant,
   call: CallOptions,
-  queued: () => void,
+  queued: (asked: Moment) => void,
 ): Promise<Claim> {
   const wanted = { kind: "acquire", ...candidacy, lease: id } as const;
   // After two missing reports, half of the time to live is left for finding another node.
   const silenceMs = 2 * Math.min(ttlMs / 4, REPORT_MS_MAX);
+  let previous = now();
   for await (const message of subscribe(loop, wanted, silenceMs, call)) {
-    if (fieldOf(message, "kind") === "acquired") return readClaim(message, "");
-    queued();
+    const kind = fieldOf(message, "kind");
+    if (kind === "acquired") return readClaim(message, "");
+    if (kind !== "queued") continue;
+    queued(previous);
+    previous = now();
   }
   throw new CaucusError("unavailable", "the node has ended the wait for the lock");
 }

@@ -1,6 +1,8 @@
 /** Runs the work of a program while it holds a lock, or leads. */
 import { CaucusError } from "@caucus/base";
+import { number, objectOf } from "../answers/json.ts";
 import type { Claim, Holder, LockView } from "../answers/state-answers.ts";
+import { options as callOptions, checkFields } from "../call-options.ts";
 import type { CallOptions } from "../client-config.ts";
 import { isPassing } from "../requests/failures.ts";
 import { type RequestLoop, stateRequest } from "../requests/request-loop.ts";
@@ -19,6 +21,11 @@ export interface HeldLock {
   readonly lease: string;
   /** Aborted with `lock_lost` when the lock is lost, and with the signal of the call. */
   readonly signal: AbortSignal;
+  /**
+   * The time until `signal` is aborted unless a renewal succeeds. Work that takes time to stop can
+   * begin with that early. `lock` and `elect` always give this.
+   */
+  readonly remainingMs?: () => number;
 }
 
 export interface ElectedLeader extends HeldLock {
@@ -52,6 +59,8 @@ export interface Locks {
   showLock(name: string, options?: CallOptions): Promise<LockView>;
 }
 
+const readRevision = objectOf({ revision: ["revision", number] });
+
 export function locksOf(loop: RequestLoop): Locks {
   const elect: Locks["elect"] = async (name, value, lead, options = {}) => {
     if (typeof lead !== "function") {
@@ -60,11 +69,10 @@ export function locksOf(loop: RequestLoop): Locks {
     const acquired = await acquire(loop, { name, value }, options);
     const query = { token: acquired.claim.token };
     const route = `PUT ${lockPath(name, "elections")}` as const;
-    const proclaim: ElectedLeader["proclaim"] = (value, call) =>
-      loop.run(
-        stateRequest("write", route, () => {}, { query, body: { value } }),
-        call,
-      );
+    const proclaim: ElectedLeader["proclaim"] = async (value, call) => {
+      checkFields("proclaim", call, callOptions(), "write");
+      await loop.run(stateRequest("write", route, readRevision, { query, body: { value } }), call);
+    };
     try {
       return await hold(loop, name, acquired, options, (held) => lead({ ...held, proclaim }));
     } finally {
@@ -82,7 +90,7 @@ export function locksOf(loop: RequestLoop): Locks {
 async function hold<Result>(
   loop: RequestLoop,
   name: string,
-  { claim, lease }: Acquired,
+  { claim, lease, remainingMs }: Acquired,
   options: LockOptions,
   work: Work<HeldLock, Result>,
 ): Promise<Result> {
@@ -102,7 +110,8 @@ async function hold<Result>(
   signal.throwIfAborted();
   tenure.signal.addEventListener("abort", () => scope.end(lost(abortError(tenure.signal))));
   guard(loop, name, claim, tenure.signal).catch((thrown) => tenure.end(CaucusError.from(thrown)));
-  const working = (async () => work({ name, token: claim.token, lease: lease.id, signal }))();
+  const working = (async () =>
+    work({ name, token: claim.token, lease: lease.id, signal, remainingMs }))();
   await Promise.allSettled([working]);
   checkTenure();
   scope.end();

@@ -2,6 +2,7 @@
 import { CaucusError } from "@caucus/base";
 import { fieldOf, parseJson } from "../answers/json.ts";
 import { errorOfProblem } from "../answers/problem.ts";
+import { StrangerError } from "../answers/stranger.ts";
 import {
   apiUrl,
   CLUSTER_HEADER,
@@ -40,6 +41,8 @@ export type AttemptOutcome =
   /** Sent, but no complete answer arrived: the request may have taken effect. */
   | { readonly kind: "lost"; readonly error: CaucusError };
 
+export type Failure = Exclude<AttemptOutcome, { readonly kind: "answer" }>;
+
 export interface AttemptOptions {
   readonly transport: Transport;
   readonly timeoutMs: number;
@@ -73,6 +76,11 @@ export async function attempt(
     const answering = header(CLUSTER_HEADER);
     const body = bytes ?? parseJson(text);
     if (status < 300 || request.answers?.includes(status) === true) {
+      const isPage = answering === undefined && /html|json/.test(header("content-type") ?? "");
+      if (bytes !== undefined && isPage) {
+        scope.end();
+        return strangersAnswer(`the response of ${endpoint} is a page, and not what was asked for`);
+      }
       if (body !== undefined) return { kind: "answer", body, cluster: answering };
       return { kind: "lost", error: notUnderstood(endpoint) };
     }
@@ -112,6 +120,12 @@ export function otherCluster(endpoint: string, found: string, wanted: string): C
     `${endpoint} belongs to cluster ${found}, but this client uses cluster ${wanted}. Either its endpoints ` +
       "are in different clusters, or the cluster was replaced; create a new client to change clusters",
   );
+}
+
+/** A success that names no cluster, and is not what a node would answer. */
+export function strangersAnswer(message: string): Failure {
+  const cause = new StrangerError(200);
+  return { kind: "lost", error: new CaucusError("internal", message, { cause }) };
 }
 
 function notUnderstood(endpoint: string): CaucusError {

@@ -1,6 +1,7 @@
 /** What the failed attempts of one call prove: whether it may go on, and the outcome if it does not. */
 import { CaucusError, type ErrorCode, type WriteFailure } from "@caucus/base";
-import type { AttemptOutcome } from "./attempt.ts";
+import { strangerOf } from "../answers/stranger.ts";
+import type { Failure } from "./attempt.ts";
 
 /**
  * When a request may be sent again. `write`: only if it was certainly not applied. All others: always.
@@ -22,21 +23,31 @@ const PASSING: readonly ErrorCode[] = [
 /** Within a session, these refusals are the result of the write, whichever attempt has caused it. */
 const RESULTS: readonly ErrorCode[] = ["lock_lost", "not_found", "compacted", "future_revision"];
 
-export function isPassing({ code, reason }: CaucusError): boolean {
-  return PASSING.includes(code) || reason === "leadership_changed";
+/** What a stranger answers says nothing about the cluster. */
+export function isPassing(error: CaucusError): boolean {
+  const { code, reason } = error;
+  return (
+    PASSING.includes(code) || reason === "leadership_changed" || strangerOf(error) !== undefined
+  );
 }
+
+/** A node speaks only of the attempt that it has seen. An earlier one may have been executed. */
+const ALL_CLEAR = /; nothing was (executed|written)\b/;
 
 /** The same error with an outcome. */
 export function withOutcome(error: CaucusError, outcome: WriteFailure): CaucusError {
   if (error.outcome === outcome) return error;
-  return new CaucusError(error.code, error.message, { ...error, cause: error.cause, outcome });
+  const message =
+    outcome === "unknown"
+      ? error.message.replace(ALL_CLEAR, "; an earlier attempt may have been executed")
+      : error.message;
+  return new CaucusError(error.code, message, { ...error, cause: error.cause, outcome });
 }
 
-type Failure = Exclude<AttemptOutcome, { readonly kind: "answer" }>;
-
 /** Whether this node would fail in the same way however often it was asked. */
-export function isLasting({ error: { reason }, kind }: Failure): boolean {
-  return kind === "foreign" || reason === "no_member" || reason === "tls";
+export function isLasting({ error, kind }: Failure): boolean {
+  if (kind === "foreign" || strangerOf(error)?.isLasting) return true;
+  return error.reason === "no_member" || error.reason === "tls";
 }
 
 /** A response says more than its absence, and one of the own cluster says most. */
@@ -68,7 +79,8 @@ export class Failures {
       throw error;
     }
     if (this.#isInDoubt && this.#safety === "write") throw error;
-    const weight = error.reason === "tls" ? WEIGHTS.foreign : WEIGHTS[kind];
+    const isForeign = error.reason === "tls" || strangerOf(error) !== undefined;
+    const weight = WEIGHTS[isForeign ? "foreign" : kind];
     if (weight < this.#lastWeight) return;
     this.#last = error;
     this.#lastWeight = weight;
@@ -98,5 +110,6 @@ export class Failures {
 /** A write that is rejected as invalid was not applied, even if the node does not say so. */
 function mayHaveApplied(error: CaucusError): boolean {
   if (error.outcome !== undefined) return error.outcome === "unknown";
+  if (strangerOf(error)?.hasTurnedAway) return false;
   return isPassing(error) || error.code === "internal";
 }

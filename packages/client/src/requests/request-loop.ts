@@ -5,9 +5,17 @@
 import { CaucusError } from "@caucus/base";
 import { fieldOf, type Read } from "../answers/json.ts";
 import { type CallOptions, type ClientConfig, timeoutOf } from "../client-config.ts";
-import { type ApiRequest, attempt, otherCluster } from "./attempt.ts";
+import {
+  type ApiRequest,
+  type AttemptOutcome,
+  attempt,
+  otherCluster,
+  strangersAnswer,
+} from "./attempt.ts";
 import { Endpoints } from "./endpoints.ts";
 import { Failures, isLasting, isPassing, type Safety } from "./failures.ts";
+import { requireLossless } from "./lossless.ts";
+import { type Moment, now } from "./moment.ts";
 import { RevisionGuard } from "./revision-guard.ts";
 import { abortError, pause } from "./scope.ts";
 
@@ -18,10 +26,10 @@ export interface LoopRequest<Answer = unknown> extends ApiRequest {
   readonly isLatest?: boolean;
 }
 
-/** An answer, and the `performance.now()` at which the request that got it was sent. */
+/** An answer, and when the request that got it was sent. */
 export interface Timed<Answer> {
   readonly answer: Answer;
-  readonly sentMs: number;
+  readonly sent: Moment;
 }
 
 const PAUSE_GROWTH_MAX = 10;
@@ -75,6 +83,8 @@ export class RequestLoop {
   ): Promise<Timed<Answer>> {
     const failures = new Failures(request.safety);
     try {
+      requireLossless(request.query);
+      requireLossless(request.body);
       return await this.#tryInTurn(request, call, failures);
     } catch (thrown) {
       throw failures.final(CaucusError.from(thrown));
@@ -99,18 +109,19 @@ export class RequestLoop {
       let isHopeless = true;
       for (let left = endpoints.without(tried); left.length > 0; left = endpoints.without(tried)) {
         const endpoint = left[0] as string;
-        const sentMs = performance.now();
+        const sent = now();
+        const leftMs = endMs - sent.monotonicMs;
         if (revisions.error !== undefined) throw revisions.error;
         if (signal?.aborted) throw abortError(signal);
-        if (endMs - sentMs <= (failures.last ? furtherMs : 0)) throw failures.timeIsOver(timeoutMs);
-        const shareMs = shareOf(safety, endMs - sentMs, left.length);
+        if (leftMs <= (failures.last ? furtherMs : 0)) throw failures.timeIsOver(timeoutMs);
+        const shareMs = shareOf(safety, leftMs, left.length);
         const options = { ...config, cluster: this.#cluster, timeoutMs: shareMs, signal };
-        const outcome = await attempt(endpoint, request, options);
+        const outcome = unlessStranger(request, await attempt(endpoint, request, options));
         if (outcome.kind === "answer") {
           failures.answered();
           this.#recognize(endpoint, outcome.cluster);
           revisions.note(outcome.body, revisionMin);
-          return { answer: request.read(outcome.body, ""), sentMs };
+          return { answer: request.read(outcome.body, ""), sent };
         }
         tried.add(endpoint);
         isHopeless &&= isLasting(outcome);
@@ -147,6 +158,17 @@ export class RequestLoop {
     const address = fieldOf(fieldOf(body, "leader"), "api_addr");
     const leader = `${new URL(endpoint).protocol}//${String(address)}`;
     if (typeof address === "string" && URL.canParse(leader)) this.endpoints.prefer(leader);
+  }
+}
+
+/** An answer that names no cluster counts as a node's only if it can be read. */
+function unlessStranger({ read }: LoopRequest, outcome: AttemptOutcome): AttemptOutcome {
+  if (outcome.kind !== "answer" || outcome.cluster !== undefined) return outcome;
+  try {
+    read(outcome.body, "");
+    return outcome;
+  } catch (thrown) {
+    return strangersAnswer(CaucusError.from(thrown).message);
   }
 }
 

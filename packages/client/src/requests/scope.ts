@@ -1,8 +1,12 @@
 /** Deadlines and cancellation: everything that the client begins ends with a scope. */
 import { CaucusError } from "@caucus/base";
+import { type Moment, msSince } from "./moment.ts";
 
 /** Platforms run a longer timer at once. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
+
+/** How soon after a suspension of the machine a time that has passed meanwhile is noticed. */
+const LOOK_EVERY_MS = 250;
 
 /** Node.js warns of a signal with more than ten listeners, so all its scopes share one. */
 const scopesOf = new WeakMap<AbortSignal, Set<Scope>>();
@@ -35,6 +39,16 @@ export class Scope {
         () => this.endAt(deadlineMs, reason),
         Math.min(leftMs, TIMER_MS_MAX),
       );
+  }
+
+  /** Like `endAt`, for a time that also passes while this machine is suspended. */
+  endAfter(start: Moment, durationMs: number, reason: () => CaucusError): void {
+    clearTimeout(this.#timer);
+    if (this.signal.aborted) return;
+    const leftMs = durationMs - msSince(start);
+    const look = (): void => this.endAfter(start, durationMs, reason);
+    if (leftMs <= 0) this.end(reason());
+    else this.#timer = setTimeout(look, Math.min(leftMs, LOOK_EVERY_MS));
   }
 
   /** Only the first reason counts. */
@@ -75,6 +89,21 @@ export function abortError({ reason }: AbortSignal): CaucusError {
 export async function pause(durationMs: number, signal?: AbortSignal): Promise<void> {
   const scope = new Scope(signal);
   scope.endAt(performance.now() + durationMs, () => CLOSED);
+  await ended(scope);
+}
+
+/** Like `pause`, for a time that also passes while this machine is suspended. */
+export async function pauseFrom(
+  start: Moment,
+  durationMs: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const scope = new Scope(signal);
+  scope.endAfter(start, durationMs, () => CLOSED);
+  await ended(scope);
+}
+
+async function ended(scope: Scope): Promise<void> {
   if (scope.signal.aborted) return;
   await new Promise((resolve) => scope.signal.addEventListener("abort", resolve));
 }

@@ -7,6 +7,7 @@ import { type CallOptions, timeoutOf } from "../client-config.ts";
 import type { Subscription } from "../transport/transport.ts";
 import { silence, transportError } from "./attempt.ts";
 import { isPassing } from "./failures.ts";
+import { requireLossless } from "./lossless.ts";
 import { type RequestLoop, stateRequest } from "./request-loop.ts";
 import { abortError, pause, Scope } from "./scope.ts";
 
@@ -24,6 +25,7 @@ export async function* subscribe(
   const endpoint = endpoints.preferred;
   const revisionMin = subscription.kind === "acquire" ? revisions.seen : 0;
   if (revisions.error !== undefined) throw revisions.error;
+  requireLossless(subscription);
   const scope = new Scope(call.signal);
   const expectWithin = (limitMs: number): void => {
     scope.endAt(performance.now() + limitMs, () => silence(endpoint, limitMs));

@@ -1,0 +1,79 @@
+import type { Client } from "@caucus/client";
+
+/** Makes one call with these options, which need not be what its type allows. */
+export type Call = (client: Client, options: never) => Promise<unknown>;
+
+const ENDPOINT = "http://node";
+
+async function first(items: AsyncIterable<unknown>): Promise<unknown> {
+  for await (const item of items) return item;
+  return undefined;
+}
+
+/** By their paths from the client. A test checks that none is missing. */
+export const EVERY_CALL: Readonly<Record<string, Call>> = {
+  write: (client, options) => client.write("k", "v", options),
+  delete: (client, options) => client.delete("k", options),
+  get: (client, options) => client.get("k", options),
+  readLocal: (client, options) => client.readLocal("k", options),
+  list: (client, options) => client.list("", options),
+  transaction: async (client, options) => client.transaction().commit(options),
+  "transaction.put": async (client, options) => client.transaction().put("k", "v", options),
+  "transaction.delete": async (client, options) => client.transaction().delete("k", options),
+  watch: async (client, options) => first(client.watch("", options)),
+  mirror: async (client, options) => (await client.mirror("", options)).close(),
+  bytes: (client, options) => client.bytes().write("k", Uint8Array.of(1), options),
+  json: (client, options) => client.json().write("k", 1, options),
+  lock: (client, options) => client.lock("l", () => {}, options),
+  elect: (client, options) => client.elect("l", "v", () => {}, options),
+  proclaim: (client, options) => client.elect("l", "v", ({ proclaim }) => proclaim("w", options)),
+  observe: async (client, options) => first(client.observe("l", options)),
+  showLock: (client, options) => client.showLock("l", options),
+  retention: (client, options) => client.retention(options),
+  setRetention: (client, options) => client.setRetention({}, options),
+  "setRetention.change": (client, options) => client.setRetention(options),
+  compact: (client, options) => client.compact(1, options),
+  cluster: (client, options) => client.cluster(options),
+  status: (client, options) => client.status(ENDPOINT, options),
+  health: (client, options) => client.health(ENDPOINT, options),
+  members: (client, options) => client.members(options),
+  explain: (client, options) => client.explain(options),
+  addLearner: (client, options) => client.addLearner(2, options),
+  promote: (client, options) => client.promote(2, options),
+  removeMember: (client, options) => client.removeMember(2, options),
+  transferLeadership: (client, options) => client.transferLeadership(2, options),
+  setMembershipPolicy: (client, options) => client.setMembershipPolicy({}, options),
+  backup: async (client, options) => first(client.backup(options)),
+  backupStatus: (client, options) => client.backupStatus(options),
+  lease: async (client, options) =>
+    (await client.lease({ ttlMs: 60_000, ...(options as object) })).revoke(),
+  session: async (client, options) => (await client.session(options)).close(),
+  async "session.write"(client, options) {
+    await using session = await client.session();
+    return await session.write("k", "v", options);
+  },
+  "auth.whoami": ({ auth }, options) => auth.whoami(options),
+  "auth.can": ({ auth }, options) => auth.can({ verb: "read", key: "k" }, options),
+  "auth.createToken": ({ auth }, options) => auth.createToken({ name: "t", roles: [] }, options),
+  "auth.createToken.wanted": ({ auth }, options) =>
+    auth.createToken({ name: "t", roles: [], ...(options as object) }),
+  "auth.listTokens": ({ auth }, options) => auth.listTokens(options),
+  "auth.revokeToken": ({ auth }, options) => auth.revokeToken("t", options),
+  "auth.setRole": ({ auth }, options) => auth.setRole("r", {}, options),
+  "auth.listRoles": ({ auth }, options) => auth.listRoles(options),
+  "auth.deleteRole": ({ auth }, options) => auth.deleteRole("r", options),
+  "auth.setUser": ({ auth }, options) => auth.setUser("u", {}, options),
+  "auth.listUsers": ({ auth }, options) => auth.listUsers(options),
+  "auth.deleteUser": ({ auth }, options) => auth.deleteUser("u", options),
+  "auth.setQuota": ({ auth }, options) => auth.setQuota("p", {}, options),
+  "auth.setQuota.limits": ({ auth }, options) => auth.setQuota("p", options),
+  "auth.listQuotas": ({ auth }, options) => auth.listQuotas(options),
+  "auth.auditHeads": ({ auth }, options) => auth.auditHeads(options),
+  "leases.grant": ({ leases }, options) => leases.grant(60_000, options),
+  "leases.keepAlive": ({ leases }, options) => leases.keepAlive("7", options),
+  "leases.revoke": ({ leases }, options) => leases.revoke("7", options),
+  "leases.show": ({ leases }, options) => leases.show("7", options),
+  "leases.list": ({ leases }, options) => leases.list(options),
+  "sessions.open": ({ sessions }, options) => sessions.open(options),
+  "sessions.close": ({ sessions }, options) => sessions.close(1, options),
+};

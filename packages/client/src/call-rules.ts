@@ -1,0 +1,87 @@
+/** The options of each call, but for those on keys. The compiler demands a rule for every call. */
+import type { AuthCalls } from "./auth-calls.ts";
+import type { BackupCalls } from "./backup-calls.ts";
+import { _, type CallRules, options } from "./call-options.ts";
+import type { ClusterCalls } from "./cluster-calls.ts";
+import type { HistoryCalls } from "./keys/history.ts";
+import type { Sessions } from "./keys/session.ts";
+import type { LeaseCalls } from "./leases/lease-calls.ts";
+import type { Locks } from "./locks/locks.ts";
+
+interface AllRules {
+  readonly locks: CallRules<Locks>;
+  readonly history: CallRules<HistoryCalls>;
+  readonly cluster: CallRules<ClusterCalls>;
+  readonly backup: CallRules<BackupCalls>;
+  readonly lasting: CallRules<Record<"lease" | "session", unknown>>;
+  readonly auth: CallRules<AuthCalls>;
+  readonly leases: CallRules<LeaseCalls>;
+  readonly sessions: CallRules<Sessions>;
+}
+
+const CALL = options();
+const LOCK = options("ttlMs", "waitMs", "onInterrupted");
+const LEASE = {
+  ...options("ttlMs", "id", "onInterrupted"),
+  readOnly: ["remainingMs", "keyCount", "keys", "keyEncoding", "more", "revision"],
+};
+const RETENTION = {
+  names: ["ageMaxMs", "bytesMax", "revisionsMax"],
+  readOnly: ["revision", "oldestRevision", "historyRevisions", "historyBytes"],
+};
+const QUOTA = {
+  names: ["bytesMax", "keysMax"],
+  readOnly: ["prefix", "bytes", "keys", "isCounted"],
+};
+
+export const CALL_RULES: AllRules = {
+  locks: {
+    lock: ["write", _, _, LOCK],
+    elect: ["write", _, _, _, LOCK],
+    observe: ["immediate", _, options("onInterrupted")],
+    showLock: ["read", _, CALL],
+  },
+  history: {
+    retention: ["read", CALL],
+    setRetention: ["write", RETENTION, CALL],
+    compact: ["write", _, CALL],
+  },
+  cluster: {
+    cluster: ["read", CALL],
+    status: ["read", _, CALL],
+    health: ["read", _, CALL],
+    members: ["read", CALL],
+    explain: ["read", CALL],
+    addLearner: ["write", _, options("rpcAddress", "wait")],
+    promote: ["write", _, options("force")],
+    removeMember: ["write", _, options("force")],
+    transferLeadership: ["write", _, CALL],
+    setMembershipPolicy: ["write", _, CALL],
+  },
+  backup: { backup: ["immediate", options("consistency")], backupStatus: ["read", CALL] },
+  lasting: { lease: ["write", LEASE], session: ["write", CALL] },
+  auth: {
+    whoami: ["read", CALL],
+    can: ["read", _, CALL],
+    createToken: ["write", { names: ["name", "roles", "ttlMs"] }, CALL],
+    listTokens: ["read", CALL],
+    revokeToken: ["write", _, CALL],
+    setRole: ["write", _, _, CALL],
+    listRoles: ["read", CALL],
+    deleteRole: ["write", _, CALL],
+    setUser: ["write", _, _, CALL],
+    listUsers: ["read", CALL],
+    deleteUser: ["write", _, CALL],
+    setQuota: ["write", _, QUOTA, CALL],
+    listQuotas: ["read", CALL],
+    auditHeads: ["read", CALL],
+  },
+  leases: {
+    grant: ["write", _, CALL],
+    keepAlive: ["read", _, CALL],
+    revoke: ["write", _, CALL],
+    show: ["read", _, options("after", "afterEncoding", "limit")],
+    list: ["read", options("after", "limit")],
+  },
+  sessions: { open: ["write", CALL], close: ["write", _, CALL] },
+};
