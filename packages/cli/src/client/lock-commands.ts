@@ -1,12 +1,19 @@
 /** `caucus lock` and `caucus elect`: run a program while holding a lock, or show who holds it. */
-import { printable } from "@caucus/base";
-import { type HeldLock, type Holder, LOCK_TTL_MS, TTL_RANGE } from "@caucus/client";
+import { assert, printable } from "@caucus/base";
+import {
+  type HeldLock,
+  type Holder,
+  LOCK_TTL_MS,
+  type LockOptions,
+  TTL_RANGE,
+} from "@caucus/client";
 import { accessVariables } from "../access/access-layers.ts";
 import { type CliCommand, type CommandContext, defineCommand } from "../command/command.ts";
 import { type Exit, ExitError } from "../command/exit-codes.ts";
 import type { OptionSchema } from "../command/option-schema.ts";
 import { hasTerminal } from "../stop-signal.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "./client-schema.ts";
+import { isInside, lockVariables } from "./enclosing-locks.ts";
 import { GuardedProgram } from "./guarded-program.ts";
 import { print, printLines, shownValue } from "./output.ts";
 import { aborted, reporter, untilStopped } from "./until-stopped.ts";
@@ -21,7 +28,7 @@ const COMMAND = {
 
 const ABOUT_COMMAND = [
   "The command finds the name and the fencing token in CAUCUS_LOCK and CAUCUS_LOCK_TOKEN. caucus kv reads them, and writes only while they are valid.",
-  "Signals are passed on to the command (SIGHUP only on a terminal), and its exit code becomes that of caucus. If the lock is lost, the command and all that it has started get SIGTERM, then SIGKILL, and the exit code is 12. The command can use standard input and output, but not /dev/tty, and Ctrl+Z does nothing.",
+  "Signals are passed on to the command (SIGHUP only on a terminal), and its exit code becomes that of caucus. If the lock is lost, or can't be renewed, the command's process group gets SIGTERM, then SIGKILL before the lease can expire, and the exit code is 12. After a signal too, the group is ended before the lock passes on. What a command leaves running when it ends by itself is stopped only by fencing. The command can use standard input and output, but not /dev/tty, and Ctrl+Z does nothing.",
 ];
 
 const NOTICE_AFTER_MS = 1_000;
@@ -51,7 +58,11 @@ const LOCK_SCHEMA: OptionSchema<LockFlags> = {
     defaultText: "for ever",
     doc: "How long to wait for others before exiting with 11. With 0, it only tries.",
   },
-  graceMs: { ...TIME, default: 2_000, doc: "The time between SIGTERM and SIGKILL after a loss." },
+  graceMs: {
+    ...TIME,
+    default: 2_000,
+    doc: "The time between SIGTERM and SIGKILL. When renewals fail, it is at most a quarter of --ttl-ms.",
+  },
   observe: {
     type: "flag",
     settableBy: "flag",
@@ -119,14 +130,24 @@ interface Job {
   readonly argv: readonly string[];
 }
 
-function hold(flags: LockFlags, context: CommandContext, job: Job): Promise<Exit> {
+function lockOptions({ ttlMs, waitMs }: LockFlags): LockOptions {
+  return { ttlMs, waitMs };
+}
+
+async function hold(flags: LockFlags, context: CommandContext, job: Job): Promise<Exit> {
+  if (await isInside(clientOf(flags), context.environment, job.name)) {
+    const problem = `this command runs inside the lock ${JSON.stringify(job.name)}, so it would wait for itself`;
+    if (flags.waitMs === undefined)
+      throw new ExitError("usage", `${problem}; if it outlives that holder, give --wait-ms`);
+    context.stderr.write(`caucus: ${printable(problem)}, unless it outlives that holder\n`);
+  }
   if (job.argv.length > 0) return holdForProgram(flags, context, job);
   const announce = ({ lease, name, signal, token }: HeldLock): Promise<never> => {
     print(context, flags, { name, token, lease }, `token ${token}`);
     return aborted(signal);
   };
   return untilStopped(context, (lasting) =>
-    clientOf(flags).elect(job.name, job.value, announce, { ...flags, ...lasting }),
+    clientOf(flags).elect(job.name, job.value, announce, { ...lockOptions(flags), ...lasting }),
   );
 }
 
@@ -139,22 +160,23 @@ async function holdForProgram(
   let program: GuardedProgram | undefined;
   const passOn = (signal: NodeJS.Signals): void => {
     if (program === undefined) waiting.abort();
+    else if (ENDING.includes(signal)) program.askToEnd(signal);
     else program.signal(signal);
   };
   const notice = setTimeout(() => {
     if (context.stderr.isTTY) context.stderr.write(`caucus: waiting for ${JSON.stringify(name)}\n`);
   }, NOTICE_AFTER_MS);
-  const run = ({ signal, token }: HeldLock): Promise<number> => {
+  const run = ({ remainingMs, signal, token }: HeldLock): Promise<number> => {
+    assert(remainingMs !== undefined, "the client tells how long a lock lasts");
     clearTimeout(notice);
     program = new GuardedProgram(argv, {
       ...context.environment,
       ...accessVariables(flags),
       CAUCUS_ENDPOINT: flags.endpoint.join(),
-      CAUCUS_LOCK: name,
-      CAUCUS_LOCK_TOKEN: `${token}`,
+      ...lockVariables(context.environment, name, token),
     });
     for (const other of OTHERS) process.on(other, passOn);
-    return program.finished({ signal, graceMs: flags.graceMs });
+    return program.finished({ signal, remainingMs, ttlMs: flags.ttlMs, graceMs: flags.graceMs });
   };
   // Under nohup, SIGHUP must end nothing.
   const isAttached = hasTerminal();
@@ -163,7 +185,11 @@ async function holdForProgram(
   };
   for (const signal of ENDING) process.on(signal, onEnding);
   try {
-    const options = { ...flags, signal: waiting.signal, onInterrupted: reporter(context) };
+    const options = {
+      ...lockOptions(flags),
+      signal: waiting.signal,
+      onInterrupted: reporter(context),
+    };
     return await clientOf(flags).elect(name, value, run, options);
   } finally {
     clearTimeout(notice);

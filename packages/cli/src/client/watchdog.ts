@@ -1,4 +1,4 @@
-/** If `caucus lock` is killed, nobody renews the lock. A shell then ends the program that it guards. */
+/** If `caucus lock` is killed or hangs, nobody renews the lock. A shell then ends the program that it guards. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { accessSync, constants, statSync } from "node:fs";
 import { resolve } from "node:path";
@@ -8,8 +8,16 @@ export const HAS_GROUPS: boolean = process.platform !== "win32";
 
 const SHELL = "/bin/sh";
 
-/** The first line of its input names the process group. The input ends when this process does. */
-const WATCHDOG = 'read -r group || exit; read -r line; kill -s KILL -- "-$group"';
+/**
+ * Its input names the process group of the program and, after a minus, that of the current timer. The
+ * input ends when this process does.
+ */
+const WATCHDOG = `group= timer=
+  while read -r line; do case $line in -*) timer=$line;; *) group=-$line;; esac; done
+  for each in $group $timer; do kill -s KILL -- "$each"; done`;
+
+/** The trap makes it wait for its `sleep`, which would otherwise stay as a zombie in a container. */
+const TIMER = 'trap exit TERM; sleep "$1" || exit; kill -s KILL -- "-$2"';
 
 /** The variables that a shell sets when it starts. */
 const OF_SHELL = ["IFS", "OLDPWD", "PS1", "PS2", "PS4", "PWD", "SHLVL"];
@@ -39,6 +47,35 @@ export function spawnWatched([file = "", ...args]: readonly string[], env: Envir
   const program = spawn(file, args, { env, stdio: "inherit", detached: HAS_GROUPS });
   if (program.pid !== undefined) watchdog?.stdin?.write(`${program.pid}\n`);
   return { program, watchdog };
+}
+
+/**
+ * Kills the program's group after this time, even if this process is stopped or hangs until then.
+ * Returns the function that calls that off.
+ */
+export function killAfter({ program, watchdog }: Watched, durationMs: number): () => void {
+  if (watchdog === undefined || program.pid === undefined) return () => {};
+  const seconds = (durationMs / 1_000).toFixed(3);
+  const timer = spawn(SHELL, ["-c", TIMER, "caucus", seconds, `${program.pid}`], {
+    stdio: "ignore",
+    detached: true,
+  });
+  timer.on("error", () => {}).unref();
+  const { pid } = timer;
+  if (pid === undefined) return () => {};
+  watchdog.stdin?.write(`-${pid}\n`);
+  return () => {
+    if (timer.exitCode === null && timer.signalCode === null) signalGroup(pid, "SIGTERM");
+  };
+}
+
+/** Returns false if no process of the group is left. Signal 0 only asks that. */
+export function signalGroup(leader: number, signal: NodeJS.Signals | 0): boolean {
+  try {
+    return process.kill(HAS_GROUPS ? -leader : leader, signal);
+  } catch {
+    return false;
+  }
 }
 
 function startWatchdog(): ChildProcess | undefined {
