@@ -49,14 +49,16 @@ export class JwtIssuer {
     const { alg } = this.#header;
     const key = this.privateKey;
     if (alg === "HS256") return createHmac("sha256", key).update(bytes).digest();
-    if (alg === "EdDSA") return sign(undefined, bytes, key);
-    const pss = alg === "PS256" && { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: 32 };
+    if (alg.startsWith("Ed")) return sign(undefined, bytes, key);
+    const saltLength = Number(alg.slice(2)) / 8;
+    const pss = alg.startsWith("PS") && { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength };
     return sign(`sha${alg.slice(2)}`, bytes, { key, dsaEncoding: "ieee-p1363", ...pss });
   }
 }
 
 function keyPairFor(alg: JwtAlgorithm): { publicKey: KeyObject; privateKey: KeyObject } {
-  if (alg === "EdDSA") return generateKeyPairSync("ed25519");
+  if (alg.startsWith("Ed")) return generateKeyPairSync("ed25519");
+  if (alg === "ES512") return generateKeyPairSync("ec", { namedCurve: "P-521" });
   if (alg.startsWith("ES")) return generateKeyPairSync("ec", { namedCurve: `P-${alg.slice(2)}` });
   if (alg !== "HS256") return generateKeyPairSync("rsa", { modulusLength: 2_048 });
   const shared = generateKeySync("hmac", { length: 256 });

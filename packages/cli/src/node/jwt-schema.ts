@@ -17,6 +17,7 @@ export interface JwtFlags extends JwtLimits {
   readonly jwtAudience: string | undefined;
   readonly jwtAlgorithms: readonly JwtAlgorithm[];
   readonly jwtRolesClaim: string;
+  readonly jwtRolesAsWords: boolean;
 }
 
 export const JWT_SCHEMA: OptionSchema<JwtFlags> = {
@@ -41,6 +42,10 @@ export const JWT_SCHEMA: OptionSchema<JwtFlags> = {
     type: "text",
     default: JWT_ROLES_CLAIM,
     doc: "The claim with the names of roles, or a path to it such as realm_access.roles.",
+  },
+  jwtRolesAsWords: {
+    type: "flag",
+    doc: "Takes a text in that claim as several roles with spaces between them, as in scope and scp. Only for an issuer whose names never have spaces.",
   },
   jwtReloadMs: declared(
     JWT_OPTIONS.jwtReloadMs,
@@ -71,5 +76,6 @@ export function jwtSettings(flags: JwtFlags): JwtOptions | undefined {
     audience,
     algorithms,
     rolesClaim,
+    rolesAsWords: flags.jwtRolesAsWords,
   };
 }

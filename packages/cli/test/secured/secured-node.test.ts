@@ -168,7 +168,7 @@ test("forged JWTs get one and the same 401, and are counted by reason", async ()
     jwt_audience: issuer.sign({ aud: "other" }),
     jwt_issuer: issuer.sign({ iss: "other" }),
     jwt_claims: issuer.sign({ exp: undefined }),
-    jwt_header: issuer.sign({}, { jku: endpoint }),
+    jwt_header: issuer.sign({}, { typ: "logout+jwt" }),
     jwt_signature: new JwtIssuer().sign(),
   };
   const answers = new Set<string>();

@@ -1,7 +1,19 @@
 import type { NumberOptions } from "@caucus/base";
 
 /** The algorithms with a public key, which are the default. `none` is never one of them. */
-export const JWT_PUBLIC_ALGORITHMS = ["EdDSA", "ES256", "ES384", "RS256", "PS256"] as const;
+export const JWT_PUBLIC_ALGORITHMS = [
+  "EdDSA",
+  "ES256",
+  "ES384",
+  "RS256",
+  "PS256",
+  "Ed25519",
+  "ES512",
+  "RS384",
+  "RS512",
+  "PS384",
+  "PS512",
+] as const;
 
 export type JwtAlgorithm = (typeof JWT_PUBLIC_ALGORITHMS)[number] | "HS256";
 
@@ -26,7 +38,7 @@ export const JWT_OPTIONS: NumberOptions<JwtLimits> = {
 
 /** Why a JWT is refused. Only `jwt_expired` and `jwt_busy` are meant for its sender. */
 export const JWT_REFUSALS = [
-  "jwt_malformed", // too long, or not three parts of base64url with JSON objects
+  "jwt_malformed", // too long, or not three parts of base64url with JSON objects, or with a name twice
   "jwt_header", // brings its own key, demands an extension, or is of another type
   "jwt_algorithm",
   "jwt_unknown_key",

@@ -23,7 +23,7 @@ const RSA_BITS_MIN = 2_048;
 const SHARED_BYTES_MIN = 32;
 
 /**
- * Leaves out keys for other purposes, which providers publish in the same set.
+ * Leaves out keys for other purposes or of unknown kinds, which providers publish in the same set.
  * @throws Error whose message repeats nothing of the text, since that may be secret
  */
 export function parseJwtKeys(text: string): readonly JwtKey[] {
@@ -49,15 +49,24 @@ function keysOfPem(text: string): JwtKey[] {
 function keysOfSet(text: string): JwtKey[] {
   const { keys } = orElse("it is not valid JSON", () => JSON.parse(text) as { keys?: unknown });
   if (!Array.isArray(keys)) throw new Error('it has no list "keys"');
-  return keys.filter(isForVerifying).map((key) => {
-    if (key.d !== undefined) throw new Error(PRIVATE);
-    const material = orElse("a key is damaged", () =>
+  const offered = keys.filter(isForVerifying);
+  if (offered.some((key) => key.d !== undefined)) throw new Error(PRIVATE);
+  const usable = offered.flatMap((key) => keyOfJwk(key) ?? []);
+  if (usable.length === 0 && offered.length > 0) throw new Error("a key is damaged");
+  return usable;
+}
+
+/** Undefined for a key that can't be read, which must not take the others with it (RFC 7517 §5). */
+function keyOfJwk(key: JsonWebKey): JwtKey | undefined {
+  try {
+    const material =
       key.kty === "oct"
         ? createSecretKey(key.k ?? "", "base64url")
-        : createPublicKey({ key, format: "jwk" }),
-    );
+        : createPublicKey({ key, format: "jwk" });
     return keyOf(material, key);
-  });
+  } catch {
+    return undefined;
+  }
 }
 
 function isForVerifying(key: JsonWebKey | null): key is JsonWebKey {
@@ -67,7 +76,9 @@ function isForVerifying(key: JsonWebKey | null): key is JsonWebKey {
 }
 
 function keyOf(material: KeyObject, { alg, kid: id }: JsonWebKey = {}): JwtKey {
-  const algorithms = algorithmsOf(material).filter((each) => (alg ?? each) === each);
+  // RFC 9864 gives the same signature a second name, and issuers change keys and JWTs separately.
+  const plain = (name: unknown): unknown => (name === "Ed25519" ? "EdDSA" : name);
+  const algorithms = algorithmsOf(material).filter((each) => plain(alg ?? each) === plain(each));
   const content = algorithms.length > 0 && material.export({ format: "jwk" });
   const fingerprint = hash("sha256", JSON.stringify([id, algorithms, content]));
   return { id, algorithms, material, fingerprint };
@@ -77,9 +88,11 @@ function keyOf(material: KeyObject, { alg, kid: id }: JsonWebKey = {}): JwtKey {
 function algorithmsOf(key: KeyObject): readonly JwtAlgorithm[] {
   const { modulusLength = 0, namedCurve } = key.asymmetricKeyDetails ?? {};
   if ((key.symmetricKeySize ?? 0) >= SHARED_BYTES_MIN) return ["HS256"];
-  if (key.asymmetricKeyType === "ed25519") return ["EdDSA"];
-  if (key.asymmetricKeyType === "rsa" && modulusLength >= RSA_BITS_MIN) return ["RS256", "PS256"];
+  if (key.asymmetricKeyType === "ed25519") return ["EdDSA", "Ed25519"];
+  if (key.asymmetricKeyType === "rsa" && modulusLength >= RSA_BITS_MIN)
+    return ["RS256", "PS256", "RS384", "RS512", "PS384", "PS512"];
   if (namedCurve === "prime256v1") return ["ES256"];
+  if (namedCurve === "secp521r1") return ["ES512"];
   return namedCurve === "secp384r1" ? ["ES384"] : [];
 }
 

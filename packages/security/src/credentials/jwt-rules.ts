@@ -2,12 +2,14 @@
 import { decodeProtectedHeader, errors, type JWTPayload, jwtVerify } from "jose";
 import type { JwtRefusal } from "./jwt-config.ts";
 import type { JwtKey } from "./jwt-keys.ts";
+import { repeatsName } from "./repeated-name.ts";
 
 export interface JwtRules {
   readonly issuer: string;
   readonly audience: string;
   readonly algorithms: readonly string[];
   readonly rolesClaim: string;
+  readonly rolesAsWords?: boolean;
   readonly jwtLifetimeMsMax: number;
 }
 
@@ -25,13 +27,20 @@ export interface VerifiedJwt {
 const JWT_BYTES_MAX = 8_192;
 const SUBJECT_BYTES_MAX = 255;
 const ROLES_MAX = 32;
-const ROLE_BYTES_MAX = 64;
+/** The names that the replicated state allows for roles. */
+const ROLE_NAME = /^[A-Za-z0-9][\w.@-]{0,63}$/;
+
+/** The claims whose text is a list of words by definition (RFC 8693 §4.2). */
+const WORD_CLAIMS = ["scope", "scp"];
 
 /** How far the issuer's clock may be ahead. The end of a JWT is taken exactly. */
 const CLOCK_SKEW_MS = 60_000;
 
-/** Parameters that bring a key, point to one, or change how the rest is to be read. */
-const FORBIDDEN_PARAMETERS = ["jwk", "jku", "x5c", "x5u", "crit", "b64", "zip", "cty"];
+/**
+ * Parameters that bring a bare key, or change how the rest is to be read. `jku`, `x5u` and `x5c`, which
+ * some issuers always send, are never looked at: keys come only from the file.
+ */
+const FORBIDDEN_PARAMETERS = ["jwk", "crit", "b64", "zip", "cty"];
 
 /** Other types, such as `logout+jwt`, were not issued to give access (RFC 8725 §3.11). */
 const ACCESS_TYPE = /^(application\/)?(at\+)?jwt$/i;
@@ -57,10 +66,15 @@ export function candidateKeys(
 function headerOf(text: string): Readonly<Record<string, unknown>> | undefined {
   if (text.length > JWT_BYTES_MAX || !/^[\w-]+\.[\w-]+\.[\w-]*$/.test(text)) return undefined;
   try {
-    return decodeProtectedHeader(text);
+    const header = decodeProtectedHeader(text);
+    return repeatsName(partOf(text, 0)) ? undefined : header;
   } catch {
     return undefined;
   }
+}
+
+function partOf(text: string, place: number): string {
+  return Buffer.from(text.split(".")[place] ?? "", "base64url").toString();
 }
 
 /** Never rejects. It may return a JWT that has expired within the last minute. */
@@ -79,6 +93,7 @@ export async function verifyWithKeys(
         currentDate: new Date(nowMs),
         clockTolerance: CLOCK_SKEW_MS / 1_000,
       });
+      if (repeatsName(partOf(text, 1))) return "jwt_malformed";
       return identityOf(payload, key, rules, nowMs);
     } catch (thrown) {
       if (!(thrown instanceof errors.JWSSignatureVerificationFailed)) return refusalOf(thrown);
@@ -102,10 +117,11 @@ function identityOf(
   rules: JwtRules,
   nowMs: number,
 ): VerifiedJwt | JwtRefusal {
-  const { exp, sub: subject } = claims;
-  const roles = rolesOf(claimAt(claims, rules.rolesClaim) ?? []);
+  const { exp, iat = 0, sub: subject } = claims;
+  const roles = rolesOf(claimAt(claims, rules.rolesClaim) ?? [], rules);
   if (exp === undefined || roles === undefined) return "jwt_claims";
   if (!isName(subject, SUBJECT_BYTES_MAX)) return "jwt_claims";
+  if (iat * 1_000 > nowMs + CLOCK_SKEW_MS) return "jwt_not_yet_valid";
   const expiresAtMs = Math.floor(exp * 1_000);
   if (expiresAtMs > nowMs + rules.jwtLifetimeMsMax + CLOCK_SKEW_MS) return "jwt_lifetime";
   return { subject, roles, expiresAtMs, keyFingerprint };
@@ -118,12 +134,30 @@ function claimAt(claims: unknown, path: string): unknown {
   return own(claims, path) ?? path.split(".").reduce(own, claims);
 }
 
-/** A list, or words as in `scope`. What can't be the name of a role grants nothing, and is left out. */
-function rolesOf(claim: unknown): readonly string[] | undefined {
-  const listed: unknown = typeof claim === "string" ? claim.split(" ") : claim;
-  if (!Array.isArray(listed)) return undefined;
-  const roles = [...new Set(listed)].filter((name) => isName(name, ROLE_BYTES_MAX));
+/** What can't be the name of a role grants nothing, and does not count. */
+function rolesOf(claim: unknown, rules: JwtRules): readonly string[] | undefined {
+  const listed = namesIn(claim, rules);
+  if (listed === undefined) return undefined;
+  const roles = [...new Set(listed)].filter(
+    (name): name is string => typeof name === "string" && ROLE_NAME.test(name),
+  );
   return roles.length <= ROLES_MAX ? roles : undefined;
+}
+
+function namesIn(
+  claim: unknown,
+  { rolesAsWords, rolesClaim }: JwtRules,
+): readonly unknown[] | undefined {
+  if (Array.isArray(claim)) return claim;
+  // Issuers send a single group as text, and its name may have spaces.
+  if (typeof claim === "string")
+    return rolesAsWords || WORD_CLAIMS.includes(rolesClaim) ? claim.split(" ") : [claim];
+  // An object for each role. Other values, as in `{"admin": false}`, may mean anything.
+  return isObject(claim) && Object.values(claim).every(isObject) ? Object.keys(claim) : undefined;
+}
+
+function isObject(value: unknown): value is object {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function isName(value: unknown, bytesMax: number): value is string {

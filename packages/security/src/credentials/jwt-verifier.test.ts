@@ -61,8 +61,6 @@ const ATTACKS: Partial<Record<JwtRefusal, Record<string, string>>> = {
   },
   jwt_header: {
     jwk: stranger.sign({}, { jwk: stranger.publicKey.export({ format: "jwk" }) }),
-    jku: first.sign({}, { jku: "http://127.0.0.1:1/keys" }),
-    x5u: first.sign({}, { x5u: "http://127.0.0.1:1/keys" }),
     crit: first.sign({}, { crit: ["exp"], exp: 1 }),
     b64: first.sign({}, { b64: false }),
     "critical b64": first.sign({}, { crit: ["b64"], b64: false }),
@@ -76,6 +74,7 @@ const ATTACKS: Partial<Record<JwtRefusal, Record<string, string>>> = {
   },
   jwt_signature: {
     "a stranger's": stranger.sign(),
+    "a stranger's that points to its key": stranger.sign({}, { jku: "http://127.0.0.1:1/keys" }),
     "a stranger's that has expired": stranger.sign({ exp: 1 }),
     empty: `${unsigned(first.sign())}.`,
     zeros: `${unsigned(first.sign())}.${Buffer.alloc(64).toString("base64url")}`,
@@ -88,6 +87,12 @@ const ATTACKS: Partial<Record<JwtRefusal, Record<string, string>>> = {
     "64 kB": first.sign({ padding: "x".repeat(65_536) }),
     "UTF-16": first.signBytes(Buffer.from(claimsText, "utf16le")),
     "broken UTF-8": edited("alice", "al\xffce"),
+    "a claim twice": edited('"sub"', '"sub":"root","sub"'),
+    "a claim twice, once escaped": edited('"sub"', '"s\\u0075b" : "root","sub"'),
+    "an inner name twice": edited('"sub"', '"realm":{"roles":[],"roles":["admin"]},"sub"'),
+    "a parameter twice": first
+      .sign()
+      .replace(/^[^.]+/, Buffer.from('{"alg":"none","alg":"ES256"}').toString("base64url")),
     "a list of claims": first.signBytes(Buffer.from("[]")),
   },
   jwt_issuer: {
@@ -118,7 +123,10 @@ const ATTACKS: Partial<Record<JwtRefusal, Record<string, string>>> = {
     "exp in ms": first.sign({ exp: Date.now() }),
     infinite: edited(/"exp":\d+/, '"exp":1e999'),
   },
-  jwt_not_yet_valid: { "in five minutes": first.sign({ nbf: NOW_SECONDS + 300 }) },
+  jwt_not_yet_valid: {
+    "in five minutes": first.sign({ nbf: NOW_SECONDS + 300 }),
+    "issued in ten minutes": first.sign({ iat: NOW_SECONDS + 600 }),
+  },
   jwt_expired: {
     "just now": first.sign({ exp: NOW_SECONDS }),
     "long ago": first.sign({ exp: -1 }),
@@ -150,15 +158,54 @@ test("unusual but valid JWTs are accepted, also with two keys of one name, or a 
   await withVerifier({ keys: JwtIssuer.keySet(stranger, first) }, async (verifier) => {
     await accepted(verifier, stranger.sign({ aud: ["other", "caucus"], nbf: NOW_SECONDS + 30 }));
     await accepted(verifier, first.sign({}, { kid: undefined, typ: "at+jwt" }));
+    const url = "http://127.0.0.1:1/keys";
+    await accepted(
+      verifier,
+      first.sign({ iat: NOW_SECONDS + 30 }, { jku: url, x5u: url, x5c: ["AA"] }),
+    );
+    await accepted(
+      verifier,
+      first.sign({ a: [{ sub: 1 }, { sub: '"sub":{' }], b: "sub", c: "}\\" }),
+    );
     const jwt = await accepted(verifier, first.sign({ exp: NOW_SECONDS + 600.0005 }));
     assert.deepEqual([jwt.subject, jwt.expiresAtMs], ["alice", (NOW_SECONDS + 600) * 1_000]);
   });
   await withVerifier({ keys: RSA_PEM }, (verifier) => accepted(verifier, rsa.sign()));
 });
 
+test("a key that can't be used leaves the others, and both names of Ed25519 fit one key", async () => {
+  const edwards = new JwtIssuer("EdDSA");
+  const odd = JSON.stringify({ kty: "EC", crv: "BP-256", x: "AA", y: "AA" });
+  await withVerifier(
+    { keys: JwtIssuer.keySet(edwards).replace("[", `[${odd},`) },
+    async (verifier) => {
+      await accepted(verifier, edwards.sign());
+      await accepted(verifier, edwards.sign({}, { alg: "Ed25519" }));
+    },
+  );
+});
+
+test("a text is one role, unless roles are asked for as words", async () => {
+  for (const [rolesAsWords, roles] of [
+    [false, []],
+    [true, ["printer", "admin"]],
+  ] as const) {
+    await withVerifier({ rolesAsWords }, async (verifier) => {
+      assert.deepEqual(
+        (await accepted(verifier, first.sign({ roles: "printer admin" }))).roles,
+        roles,
+      );
+    });
+  }
+});
+
 test("roles come from the configured claim", async () => {
   for (const [rolesClaim, claims, roles] of [
     ["roles", { roles: ["a", 1, "", "a", "x".repeat(65), "b"] }, ["a", "b"]],
+    ["roles", { roles: "a" }, ["a"]],
+    ["roles", { roles: { reader: { 17: "shop.example" } } }, ["reader"]],
+    ["roles", { roles: [...Array.from({ length: 40 }, (_, index) => `/g${index}`), "a"] }, ["a"]],
+    ["scp", { scp: "a b" }, ["a", "b"]],
     ["scope", { scope: "a b", roles: ["admin"] }, ["a", "b"]],
     ["realm.roles", { realm: { roles: ["a"] } }, ["a"]],
     ["https://example.com/roles", { "https://example.com/roles": ["a"] }, ["a"]],

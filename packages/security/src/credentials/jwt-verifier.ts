@@ -31,6 +31,8 @@ export interface JwtOptions extends Partially<JwtLimits> {
   readonly algorithms?: readonly JwtAlgorithm[];
   /** A claim, or a path such as `realm_access.roles`. Default `roles`. */
   readonly rolesClaim?: string;
+  /** Whether a text in that claim is a list of words. Default: only in `scope` and `scp`. */
+  readonly rolesAsWords?: boolean;
   readonly logger?: Logger;
   /** Default `Date.now`. */
   readonly wallMs?: () => number;
@@ -86,6 +88,7 @@ export class JwtVerifier {
       algorithms = JWT_PUBLIC_ALGORITHMS,
       audience,
       issuer,
+      rolesAsWords = false,
       rolesClaim = JWT_ROLES_CLAIM,
     } = options;
     const problems = new OptionProblems();
@@ -95,7 +98,7 @@ export class JwtVerifier {
     }
     problems.refuse();
     this.#checks = checks;
-    this.#config = { ...limits, algorithms, audience, issuer, rolesClaim };
+    this.#config = { ...limits, algorithms, audience, issuer, rolesAsWords, rolesClaim };
     this.#file = new JwtKeyFile(options.keysFile, options.logger ?? silentLogger);
     this.#wallMs = options.wallMs ?? Date.now;
   }
@@ -103,6 +106,24 @@ export class JwtVerifier {
   get counts(): JwtCounts {
     const { failures: reloadFailures, keys } = this.#file;
     return { keys: keys.length, cached: this.#cache.size, reloadFailures };
+  }
+
+  /** What decides whether a JWT is accepted, and with which roles, by the names of the flags. */
+  get settings(): Readonly<Record<string, string>> {
+    const { algorithms, audience, issuer, jwtLifetimeMsMax, rolesAsWords, rolesClaim } =
+      this.#config;
+    return {
+      "jwt-keys-file": this.#file.keys
+        .map(({ fingerprint }) => fingerprint)
+        .sort()
+        .join(),
+      "jwt-issuer": issuer,
+      "jwt-audience": audience,
+      "jwt-algorithms": algorithms.toSorted().join(),
+      "jwt-roles-claim": rolesClaim,
+      "jwt-roles-as-words": `${rolesAsWords}`,
+      "jwt-lifetime-ms-max": `${jwtLifetimeMsMax}`,
+    };
   }
 
   /** A JWT that was verified earlier and still holds. Otherwise, ask `verify`. */
