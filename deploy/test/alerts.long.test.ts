@@ -144,7 +144,7 @@ test("a clock is a minute behind or ahead, and is set right", PROMTOOL, () =>
 test("a certificate has 13 days left", PROMTOOL, async () => {
   await using folder = await temporaryFolder();
   const secret = createSecret();
-  const pair = await certificateFor(secret, "127.0.0.1", { lifetimeMs: 13 * DAY_MS });
+  const pair = await certificateFor(secret, "127.0.0.1", { nowMs: Date.now() - 77 * DAY_MS });
   await withRecording({ size: 1, secret }, async (recording, cluster) => {
     const parts = ["cert", "key"] as const;
     for (const part of parts) await writeFile(join(folder.path, part), pair[part]);

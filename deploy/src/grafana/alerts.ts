@@ -113,7 +113,9 @@ export const ALERTS: readonly Alert[] = [
   {
     name: "CaucusCertificateExpires",
     severity: "warning",
-    expression: "caucus_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400",
+    // With `unless`, it also works for nodes that do not tell the lifetime.
+    expression:
+      "caucus_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400 unless caucus_tls_certificate_expiry_timestamp_seconds - time() > caucus_tls_certificate_lifetime_seconds / 6",
     minutes: 0,
     summary: `The {{ $labels.use }} certificate of ${NODE} expires in {{ $value | humanizeDuration }}.`,
   },

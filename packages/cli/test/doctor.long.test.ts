@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { createSecret } from "@caucus/security";
-import { certificateFor } from "@caucus/security/testing";
+import { certificateFor, JwtIssuer } from "@caucus/security/testing";
 import { CAUCUS_BIN, startProgram } from "../testing/caucus-process.ts";
 import {
   FAULTY_MACHINES,
@@ -45,7 +45,9 @@ test("doctor finds a wrong clock, a dead member, a lost majority and the file of
 test("doctor finds an expiring certificate, failing backups, a second cluster and data in memory", () => {
   const secret = createSecret();
   return withCluster({ size: 1, secret }, async (cluster) => {
-    const { cert, key } = await certificateFor(secret, "127.0.0.1", { lifetimeMs: 86_400_000 });
+    const { cert, key } = await certificateFor(secret, "127.0.0.1", {
+      nowMs: Date.now() - 89 * 86_400_000,
+    });
     const pem = join(dirname(cluster.secretFile), "pem");
     writeFileSync(pem, cert + key, { mode: 0o600 });
     const other = await cluster.add({
@@ -70,6 +72,37 @@ test("doctor finds an expiring certificate, failing backups, a second cluster an
       /problem backup: scheduled backups fail/,
       /problem identity: node 1 at \S+ belongs to cluster/,
       /warning restart 2: it would lose its data/,
+    );
+  });
+});
+
+test("doctor finds members whose settings for JWTs differ, and leaves a new one-day certificate alone", () => {
+  const secret = createSecret();
+  return withCluster({ size: 3, secret }, async (cluster) => {
+    const at = ["--endpoint", cluster.node(1).apiAddress, "--secret-file", cluster.secretFile];
+    await finds(at, /ok settings: 3 members have the same/);
+    const [keys = "", pem = ""] = ["keys", "pem"].map((name) =>
+      join(dirname(cluster.secretFile), name),
+    );
+    writeFileSync(keys, JwtIssuer.keySet(new JwtIssuer()));
+    const { cert, key } = await certificateFor(secret, "127.0.0.1", { lifetimeMs: 86_400_000 });
+    writeFileSync(pem, cert + key, { mode: 0o600 });
+    for (const [label, ...flags] of [
+      ["2", "--jwt-audience=a", "--jwt-roles-as-words"],
+      ["3", "--jwt-audience=b", `--tls-cert-file=${pem}`, `--tls-key-file=${pem}`],
+    ]) {
+      const node = cluster.node(Number(label));
+      await node.kill("SIGTERM");
+      node.flags = [...node.flags, `--jwt-keys-file=${keys}`, "--jwt-issuer=i", ...flags];
+      await node.start();
+    }
+    await finds(
+      at,
+      /warning settings: the content of --jwt-keys-file differs between node 1 and nodes 2, 3/,
+      /warning settings: --jwt-audience differs between node 2 and node 3/,
+      /warning settings: --jwt-roles-as-words differs/,
+      /^(?![\s\S]*(--jwt-issuer|--secret-file))/,
+      /ok certificates 3: the server certificate expires in 24 hours/,
     );
   });
 });

@@ -126,7 +126,7 @@ spec:
             summary: The clock of {{ $labels.instance }} is off by {{ $value | humanizeDuration }}.
             runbook: docs/operating/runbook.md#caucusclockwrong
         - alert: CaucusCertificateExpires
-          expr: caucus_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+          expr: caucus_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400 unless caucus_tls_certificate_expiry_timestamp_seconds - time() > caucus_tls_certificate_lifetime_seconds / 6
           for: 0m
           labels:
             severity: warning

@@ -32,6 +32,7 @@ export function judgeCluster(survey: Survey): readonly Finding[] {
     health: [...each(checkHealth), ...checkAnswers(survey)],
     quorum: checkQuorum(survey),
     versions: checkVersions(survey),
+    settings: checkSettings(survey),
     certificates: each(checkCertificates),
     clock: each(checkClock),
     fsync: each(checkFsync),
@@ -95,6 +96,34 @@ function checkVersions({ cluster, nodes }: Survey): Verdict[] {
   if (builds.length <= 1) return builds.map(ok);
   const text = nodes.map((node) => `node ${node.member.id} runs ${buildOf(node)}`).join(", ");
   return [warning(text, "finish the upgrade, one node at a time (docs/operating/upgrades.md)")];
+}
+
+/** A client gets different rights from members that differ in these. Older nodes do not tell theirs. */
+function checkSettings({ nodes }: Survey): Verdict[] {
+  const idsBySetting = new Map<string, Map<number, number[]>>();
+  for (const { member, metrics } of nodes) {
+    for (const [setting, checksum] of metrics.byLabel("caucus_security_setting_checksum")) {
+      const ids = idsBySetting.get(setting) ?? new Map<number, number[]>();
+      idsBySetting.set(setting, ids.set(checksum, [...(ids.get(checksum) ?? []), member.id]));
+    }
+  }
+  const differing = [...idsBySetting].filter(([, ids]) => ids.size > 1);
+  if (differing.length > 0) {
+    return differing.map(([setting, ids]) => {
+      const groups = [...ids.values()].map(
+        (same) => `node${same.length > 1 ? "s" : ""} ${same.join(", ")}`,
+      );
+      const what = `${setting.endsWith("-file") ? "the content of " : ""}--${setting}`;
+      return warning(
+        `${what} differs between ${groups.join(" and ")}`,
+        "give all members the same, unless you are just changing it",
+      );
+    });
+  }
+  const [compared = []] = idsBySetting.get("secret-file")?.values() ?? [];
+  return compared.length > 1
+    ? [ok(`${compared.length} members have the same security settings`)]
+    : [];
 }
 
 /** The outcome of backups is replicated, so the member that has applied most knows best. */

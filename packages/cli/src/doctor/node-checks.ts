@@ -8,6 +8,9 @@ const DAY_SECONDS = 86_400;
 /** Certificates from the secret are renewed while they have more time left than this. */
 const CERTIFICATE_WARNING_SECONDS = 21 * DAY_SECONDS;
 const CERTIFICATE_PROBLEM_SECONDS = 3 * DAY_SECONDS;
+/** For short-lived certificates, these shares of their lifetime are less. */
+const CERTIFICATE_WARNING_SHARE = 1 / 4;
+const CERTIFICATE_PROBLEM_SHARE = 1 / 12;
 
 const CLOCK_WARNING_SECONDS = 1;
 /** From here on, members no longer trust each other's clocks. */
@@ -45,8 +48,13 @@ export function checkCertificates({ answeredMs, metrics }: SurveyedNode): Verdic
   const verdicts = ends.map(([use, endSeconds]) => {
     const left = endSeconds - answeredMs / 1_000;
     const text = `the ${use} certificate ${left < 0 ? "has expired" : `expires in ${durationText(left)}`}`;
-    if (left >= CERTIFICATE_WARNING_SECONDS) return ok(text);
-    return (left < CERTIFICATE_PROBLEM_SECONDS ? problem : warning)(
+    const lifetime =
+      metrics.value("caucus_tls_certificate_lifetime_seconds", use) ?? Number.POSITIVE_INFINITY;
+    if (left >= Math.min(CERTIFICATE_WARNING_SECONDS, lifetime * CERTIFICATE_WARNING_SHARE))
+      return ok(text);
+    const isUrgent =
+      left < Math.min(CERTIFICATE_PROBLEM_SECONDS, lifetime * CERTIFICATE_PROBLEM_SHARE);
+    return (isUrgent ? problem : warning)(
       text,
       "replace its file; the node reloads it without a restart",
     );

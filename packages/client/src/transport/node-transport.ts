@@ -32,9 +32,12 @@ export interface NodeTransportOptions {
 /** @throws CaucusError `invalid_argument` for a CA, certificate or key that can't be used */
 export function nodeTransport(options: NodeTransportOptions = {}): Transport {
   checkPems(options);
+  // Whoever names an issuing CA must not need its root, which would vouch for its siblings too.
+  const settings =
+    options.ca === undefined ? options : { allowPartialTrustChain: true, ...options };
   return {
     async send(request) {
-      const response = await begin(request, options);
+      const response = await begin(request, settings);
       const header = (name: string): string | undefined => response.headers[name]?.toString();
       const { statusCode: status = 0 } = response;
       if (request.isDownload && status === 200)
@@ -42,7 +45,7 @@ export function nodeTransport(options: NodeTransportOptions = {}): Transport {
       return { status, header, text: await textOf(response) };
     },
     async *subscribe(endpoint, subscription, signal, token) {
-      const response = await begin(requestOf(endpoint, subscription, signal, token), options);
+      const response = await begin(requestOf(endpoint, subscription, signal, token), settings);
       const { headers, statusCode = 0 } = response;
       if (statusCode !== 200) {
         throw errorOfProblem(statusCode, parseJson(await textOf(response)), headers["retry-after"]);

@@ -1,5 +1,7 @@
 /** The metrics of TLS, of access and of the audit log. */
+import { hash } from "node:crypto";
 import type { AuditLog, JwtVerifier } from "@caucus/security";
+import { AUDIT_LEVELS } from "@caucus/security/defaults";
 import type { Registry } from "prom-client";
 import type { AccessRefusals } from "../auth/access-refusals.ts";
 import type { HttpServerConfig } from "../options.ts";
@@ -7,7 +9,7 @@ import { counter, counterBy, gauge, gaugeBy, named } from "./series.ts";
 
 export function declareTlsSeries(
   registry: Registry,
-  { gossip, isInsecure, security }: HttpServerConfig,
+  { audit, gossip, isInsecure, jwt, security }: HttpServerConfig,
 ): void {
   const about = named(registry, "caucus");
   gauge(
@@ -27,6 +29,22 @@ export function declareTlsSeries(
     about("tls_certificate_expiry_timestamp_seconds", "When the certificates in use expire."),
     "use",
     () => [...security.counts().certificateEnds].map(([use, endMs]) => [use, endMs / 1_000]),
+  );
+  gaugeBy(
+    about("tls_certificate_lifetime_seconds", "For how long those certificates were issued."),
+    "use",
+    () => [...(security.counts().certificateLifetimes ?? [])].map(([use, ms]) => [use, ms / 1_000]),
+  );
+  gaugeBy(
+    about("security_setting_checksum", "Equal on all members that have the same setting."),
+    "setting",
+    () =>
+      Object.entries({
+        ...security.settings,
+        "jwt-keys-file": "none",
+        ...jwt?.settings,
+        "audit-level": AUDIT_LEVELS.findLast((level) => audit?.log.wants(level)) ?? "none",
+      }).map(([name, text]) => [name, checksumOf(text)]),
   );
   gauge(
     about("tls_plaintext_connections", "Open connections without TLS, in mixed mode."),
@@ -53,6 +71,11 @@ export function declareTlsSeries(
     "reason",
     () => [...security.refusedPeers.counts],
   );
+}
+
+/** Only 16 bits, so that it does not help to guess a shared key of JWTs. */
+function checksumOf(text: string): number {
+  return hash("sha256", text, "buffer").readUInt16BE();
 }
 
 export function declareAccessSeries(registry: Registry, refusals: AccessRefusals): void {

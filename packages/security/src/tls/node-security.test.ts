@@ -5,6 +5,7 @@ import { Duplex } from "node:stream";
 import { type TestContext, test } from "node:test";
 import { type ConnectionOptions, connect } from "node:tls";
 import { eventually, portOf } from "@caucus/base/testing";
+import { type Issued, issueInChain as issue } from "../../testing/certificate-chains.ts";
 import { certificateFor } from "../../testing/test-certificates.ts";
 import { authorityBundle, DAY_MS, rootCredentials } from "../certificates/authority.ts";
 import { createSecret } from "../secrets/secret.ts";
@@ -62,6 +63,64 @@ test("T30: a CA for clients that copies the name of the secret's CA still makes 
   const twin = { ...COMPANY, keyId: SECRET.keyId };
   const { call } = await serve(t, { clientCa: await authorityBundle([twin]) });
   assert.equal((await call(await certificateFor(twin, "caucus://root"))).identity.kind, "none");
+});
+
+test("an issuing CA is trusted without its root, and its siblings are not", async (t) => {
+  const root = await issue("root");
+  const [a, b] = [await issue("a", { by: root }), await issue("b", { by: root })];
+  const old = await issue("old", { by: root, endMs: Date.now() - 1_000 });
+  const web = await issue("web", { by: root, usage: "serverAuth" });
+  const leaf = await issue("leaf", { by: root, isLeaf: true });
+  for (const [trusted, by, expected] of [
+    [[a], a, "client"],
+    [[a], await issue("below", { by: a }), "client"],
+    [[a], b, "none"],
+    [[a], root, "none"],
+    [[a, root], b, "client"],
+    [[old], old, "none"],
+    [[web], web, "none"],
+    [[leaf], leaf, "none"],
+  ] as const) {
+    const { call } = await serve(t, { clientCa: trusted.map(({ cert }) => cert).join("") });
+    const { chain, cert, key } = await issue("alice", { by, isLeaf: true });
+    assert.equal((await call({ cert: chain, key })).identity.kind, expected, `by ${by.name}`);
+    if (by === a) assert.equal((await call({ cert, key })).identity.kind, "client");
+  }
+});
+
+test("an issuing CA that ends while the node runs is no longer trusted", async (t) => {
+  let nowMs = Date.now();
+  const by = await issue("a", { by: await issue("root") });
+  const { call, security } = await serve(t, { clientCa: by.cert, nowMs: () => nowMs });
+  const { cert, key } = await issue("alice", { by, isLeaf: true });
+  for (const expected of ["client", "none"]) {
+    await security.renew();
+    assert.equal((await call({ cert, key, rejectUnauthorized: false })).identity.kind, expected);
+    nowMs += 2 * DAY_MS;
+  }
+});
+
+test("members trust an issuing CA at both ends, and not its siblings", async (t) => {
+  const root = await issue("root");
+  const [a, b] = [await issue("a", { by: root }), await issue("b", { by: root })];
+  const peerOf = async (by: Issued) => {
+    const { chain: cert, key } = await issue("db", { by, isLeaf: true });
+    return { cert, key, ca: a.cert, allowedNames: ["db"] };
+  };
+  for (const [serving, calling] of [
+    [a, a],
+    [a, b],
+    [b, a],
+  ] as const) {
+    const { port } = await serve(t, { peer: await peerOf(serving) });
+    const caller = await NodeSecurity.create({ ring: [SECRET], peer: await peerOf(calling) });
+    const { identity, socket } = await caller.connect(connectTcp(port, host), HANDSHAKE_MS);
+    socket.write("?");
+    const seen = JSON.parse(String(await once(socket, "data")));
+    const kindOf = (by: Issued): string => (by === a ? "member" : "none");
+    assert.deepEqual([identity.kind, seen.kind], [kindOf(serving), kindOf(calling)]);
+    if (calling === b) assert.match(seen.refusal.message, /--peer-ca-file/);
+  }
 });
 
 test("clients see the operator's certificate, and root can still verify the node by the secret", async (t) => {
@@ -183,9 +242,21 @@ test("a certificate is renewed after a week, and after the clock has jumped eith
 });
 
 test("an operator's certificate that ends soon is a warning", async () => {
-  const server = await certificateFor(COMPANY, host, { lifetimeMs: 5 * DAY_MS });
-  const security = await NodeSecurity.create({ ring: [SECRET], server });
-  assert.match(security.warnings().join(), /^the server certificate expires at 2/);
+  for (const [days, daysLeft, isWarned] of [
+    [365, 22, false],
+    [365, 20, true],
+    [2, 1, false],
+    [2, 0.4, true],
+  ] as const) {
+    // It is valid from a day before it is issued.
+    const server = await certificateFor(COMPANY, host, { lifetimeMs: (days - 1) * DAY_MS });
+    const nowMs = (): number => Date.now() + (days - 1 - daysLeft) * DAY_MS;
+    const security = await NodeSecurity.create({ ring: [SECRET], server, nowMs });
+    assert.match(
+      security.warnings().join(),
+      isWarned ? /^the server certificate expires at 2/ : /^$/,
+    );
+  }
 });
 
 test("an agent secret makes no member, and does not replace a cluster secret", async () => {

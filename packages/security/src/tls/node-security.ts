@@ -7,6 +7,7 @@ import type { Duplex } from "node:stream";
 import { connect, type TLSSocket } from "node:tls";
 import { CaucusError, isLoopback, type Logger, silentLogger } from "@caucus/base";
 import { DAY_MS } from "../certificates/authority.ts";
+import { pemBlocks } from "../certificates/own-certificates.ts";
 import type { SecretRing } from "../secrets/secret-ring.ts";
 import { RefusedPeers } from "./refused-peers.ts";
 import type { SecurityMaterial, SecurityMode } from "./security-material.ts";
@@ -24,6 +25,8 @@ const RENEW_AFTER_MS = 7 * DAY_MS;
 
 /** Less than the 30 days at which ACME clients usually renew, so that those raise no warning. */
 const WARN_BEFORE_MS = 21 * DAY_MS;
+/** Short-lived certificates are usually renewed while a third or half of their lifetime is left. */
+const WARN_BEFORE_SHARE = 1 / 4;
 
 export interface NodeSecurityOptions extends SecurityMaterial {
   /** Default `required`. */
@@ -42,6 +45,8 @@ export interface SecurityCounts {
   readonly reloadFailures: number;
   /** By use, in ms since the epoch. */
   readonly certificateEnds: ReadonlyMap<string, number>;
+  /** Of the same certificates, from their begin to their end, in ms. */
+  readonly certificateLifetimes?: ReadonlyMap<string, number>;
 }
 
 export class NodeSecurity {
@@ -106,6 +111,20 @@ export class NodeSecurity {
     return this.#contexts.authorities;
   }
 
+  /** What decides whom this node believes, by the names of the flags. Nothing in it is secret. */
+  get settings(): Readonly<Record<string, string>> {
+    const { clientCa, peer, ring } = this.#contexts.material;
+    const setOf = (items: readonly unknown[] = []): string => [...new Set(items)].sort().join();
+    const authoritiesOf = (pem = ""): string =>
+      setOf(pemBlocks(pem).map((block) => block.replace(/\s/g, "")));
+    return {
+      "secret-file": setOf(ring.map(({ keyId }) => keyId)),
+      "client-ca-file": authoritiesOf(clientCa),
+      "peer-ca-file": authoritiesOf(peer?.ca),
+      "peer-allowed-names": setOf(peer?.allowedNames.map((name) => name.toLowerCase())),
+    };
+  }
+
   /**
    * Calls `listener` after the mode, the ring or the operator's certificates for members have
    * changed. The returned function ends that.
@@ -155,10 +174,11 @@ export class NodeSecurity {
     return updated;
   }
 
-  /** Issues a new certificate if it is due, or if the clock was set back. Connections stay open. */
+  /** Issues a new certificate if it is due, a CA has ended or the clock was set back. Connections stay open. */
   async renew(): Promise<void> {
     const ageMs = this.#nowMs() - this.#contexts.issuedAtMs;
-    if (ageMs < 0 || ageMs >= RENEW_AFTER_MS) await this.update({});
+    const isStale = this.#nowMs() >= this.#contexts.staleAtMs;
+    if (ageMs < 0 || ageMs >= RENEW_AFTER_MS || isStale) await this.update({});
   }
 
   /** Records why the latest content of `source` can't be used; undefined if it can. */
@@ -222,23 +242,28 @@ export class NodeSecurity {
   }
 
   counts(): SecurityCounts {
+    const ends = [...this.#contexts.ends];
     return {
       plaintextOpen: this.#plain.size,
       plaintextRefused: this.#plaintextRefused,
       handshakeFailures: { ...this.#acceptor.failures },
       reloadFailures: this.#reloadFailures,
-      certificateEnds: this.#contexts.ends,
+      certificateEnds: new Map(ends.map(([use, { endMs }]) => [use, endMs])),
+      certificateLifetimes: new Map(ends.map(([use, { lifetimeMs }]) => [use, lifetimeMs])),
     };
   }
 
   /** What an operator should attend to, as sentences. */
   warnings(): readonly string[] {
     const nowMs = this.#nowMs();
-    const ending = [...this.#contexts.ends].filter(([, endMs]) => endMs - nowMs < WARN_BEFORE_MS);
+    const ending = [...this.#contexts.ends].filter(
+      ([, { endMs, lifetimeMs }]) =>
+        endMs - nowMs < Math.min(WARN_BEFORE_MS, lifetimeMs * WARN_BEFORE_SHARE),
+    );
     return [
       ...(this.#mode === "mixed" ? ["security is in mixed mode, which keeps nobody out"] : []),
       ...ending.map(
-        ([use, endMs]) =>
+        ([use, { endMs }]) =>
           `the ${use} certificate ${endMs < nowMs ? "expired" : "expires"} at ${new Date(endMs).toISOString()}`,
       ),
       ...this.#reloadProblems.values(),

@@ -10,6 +10,7 @@ import {
   MEMBER_URI,
 } from "../certificates/authority.ts";
 import { endOf, parseCertificates } from "../certificates/own-certificates.ts";
+import { nextAnchorChangeMs, withTrustAnchors } from "../certificates/trust-anchors.ts";
 import type { SecurityMaterial } from "./security-material.ts";
 
 /** The name that members ask each other for (SNI). */
@@ -20,6 +21,8 @@ const LIFETIME_MS = 30 * DAY_MS;
 export interface TlsContexts {
   readonly material: SecurityMaterial;
   readonly issuedAtMs: number;
+  /** When one of the operator's CAs begins or ends in a way that TLS does not notice by itself. */
+  readonly staleAtMs: number;
   /** The CA certificates of the secrets, as PEM. */
   readonly authorities: string;
   readonly serverOptions: TlsOptions;
@@ -27,8 +30,14 @@ export interface TlsContexts {
   readonly byName: ReadonlyMap<string, SecureContext>;
   /** For both ends of connections between members. */
   readonly peer: SecureContext;
-  /** When the first certificate of each use expires, in ms since the epoch. */
-  readonly ends: ReadonlyMap<string, number>;
+  /** For each use, the certificate that expires first. */
+  readonly ends: ReadonlyMap<string, Validity>;
+}
+
+interface Validity {
+  /** Since the epoch. */
+  readonly endMs: number;
+  readonly lifetimeMs: number;
 }
 
 export interface CertificateSubject {
@@ -53,9 +62,13 @@ export async function createTlsContexts(
   const authorities = await authorityBundle(material.ring);
   const derived = await deriveCertificate(material, subject, nowMs);
   const { clientCa, server = derived } = material;
-  const forClients = { ...PROTOCOL, ca: authorities + (clientCa ?? "") };
+  const forClients = { ...PROTOCOL, ca: authorities + withTrustAnchors(clientCa ?? "", nowMs) };
   const forPeers = material.peer ?? { ...derived, ca: authorities };
-  const peer = createSecureContext({ ...forPeers, minVersion: "TLSv1.3" });
+  const peer = createSecureContext({
+    ...forPeers,
+    ca: withTrustAnchors(forPeers.ca, nowMs),
+    minVersion: "TLSv1.3",
+  });
   const byName = new Map([[PEER_SERVER_NAME, peer]]);
   if (derived !== undefined)
     byName.set(CLUSTER_SERVER_NAME, createSecureContext({ ...forClients, ...derived }));
@@ -74,7 +87,10 @@ export async function createTlsContexts(
     peer_ca: material.peer?.ca,
     client_ca: clientCa,
   });
-  return { material, issuedAtMs: nowMs, authorities, serverOptions, byName, peer, ends };
+  const staleAtMs = Math.min(
+    ...[clientCa ?? "", forPeers.ca].map((pem) => nextAnchorChangeMs(pem, nowMs)),
+  );
+  return { material, issuedAtMs: nowMs, staleAtMs, authorities, serverOptions, byName, peer, ends };
 }
 
 /** Undefined with an agent secret, which can't issue certificates. */
@@ -95,10 +111,12 @@ async function deriveCertificate(
   });
 }
 
-function endsOf(byUse: Readonly<Record<string, string | undefined>>): Map<string, number> {
-  const ends = new Map<string, number>();
+function endsOf(byUse: Readonly<Record<string, string | undefined>>): Map<string, Validity> {
+  const ends = new Map<string, Validity>();
   for (const [use, pem] of Object.entries(byUse)) {
-    if (pem !== undefined) ends.set(use, Math.min(...parseCertificates(pem).map(endOf)));
+    if (pem === undefined) continue;
+    const first = parseCertificates(pem).reduce((a, b) => (endOf(b) < endOf(a) ? b : a));
+    ends.set(use, { endMs: endOf(first), lifetimeMs: endOf(first) - Date.parse(first.validFrom) });
   }
   return ends;
 }

@@ -54,7 +54,7 @@ export function identify(
   if (bytes === undefined) return NOBODY;
   const certificate = new X509Certificate(bytes);
   if (!socket.authorized)
-    return unverified(certificate, String(socket.authorizationError), material);
+    return unverified(certificate, String(socket.authorizationError), material, isBetweenPeers);
   const { peer, ring } = material;
   const expiresAtMs = endOf(certificate);
   const uris = namesIn(certificate, "URI");
@@ -96,7 +96,8 @@ export function whyNotMember(identity: TlsIdentity, key?: string): TlsRefusal | 
 function unverified(
   certificate: X509Certificate,
   code: string,
-  { ring }: SecurityMaterial,
+  { clientCa, peer, ring }: SecurityMaterial,
+  isBetweenPeers: boolean,
 ): TlsIdentity {
   const { validFrom, validTo } = certificate;
   const validity = `valid from ${validFrom} to ${validTo}, and this node's clock says ${new Date().toISOString()}`;
@@ -110,10 +111,16 @@ function unverified(
     default: {
       const issuer = quoted(commonName(certificate.issuer));
       const own = ring.map(({ keyId }) => formatKeyId(keyId)).join(" and ");
+      const further =
+        clientCa === undefined || isBetweenPeers ? "" : ", and the CAs of --client-ca-file";
+      const trusted =
+        isBetweenPeers && peer !== undefined
+          ? "the CAs of --peer-ca-file"
+          : `secret ${own}${further}`;
       return refused(
         "chain",
         certificate,
-        `is from ${issuer}, which can't be verified: this node has secret ${own}`,
+        `is from ${issuer}, which can't be verified: this node has ${trusted}`,
       );
     }
   }
