@@ -19,6 +19,9 @@ const readsUsersFiles = (path: string): boolean =>
   !path.endsWith(".test.ts") &&
   !READERS_OF_OWN_FILES.test(path);
 
+/** The client has no Logger, and a browser no other place for a warning. */
+const WARNS_IN_BROWSERS = "packages/client/src/call-options.ts";
+
 const BANS: readonly Ban[] = [
   {
     words: /\bMath\.random\b/g,
@@ -37,7 +40,8 @@ const BANS: readonly Ban[] = [
   },
   {
     words: /\bconsole\./g,
-    isBannedIn: (path) => !/^(packages\/cli|tools|sim|bench|examples)\//.test(path),
+    isBannedIn: (path) =>
+      !/^(packages\/cli|tools|sim|bench|examples)\//.test(path) && path !== WARNS_IN_BROWSERS,
     reason: "libraries write to the Logger they are given",
   },
   {
