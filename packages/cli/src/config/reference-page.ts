@@ -21,14 +21,17 @@ file. The first of these that has a value counts:
 3. the configuration file in TOML given by \`--conf FILE\`, \`--config FILE\` or \`CAUCUS_CONF\`: \`data_dir = "DIR"\`;
 4. the default.
 
-Unknown names are errors; the message says where the name stands and suggests the nearest known one. It is also an
+Unknown flags and keys are errors; the message says where the name stands and suggests the nearest known one. It is an
 error to set an option twice in one place under two of its names. \`caucus config show\`, with the same flags, prints
-every value and where it comes from. Paths are relative to the working directory.
+every value and where it comes from. Paths are relative to the working directory. Paths and names must not have control
+characters. Every file that Caucus parses may be UTF-8, with or without a byte order mark, or UTF-16 with one.
 
 - \`CAUCUS_LOG\` is short for \`CAUCUS_LOG_LEVEL\`. If neither is set, the default level in \`RUST_LOG\` counts: \`info\` in
   \`info,hyper=debug\`. \`trace\` means \`debug\`, and \`off\` means \`silent\`.
 - \`CAUCUS_NODE_ID\` is refused, because it could mean the label or the gossip name: use \`CAUCUS_ID\` or
   \`CAUCUS_NODE_NAME\`.
+- An unknown \`CAUCUS_\` variable stops a command only if it is a near miss of a real one, like \`CAUCUS_DATADIR\`, or
+  names an option of that command which must be a flag. Others, like \`CAUCUS_VERSION\`, cause a warning.
 - Variables like \`CAUCUS_SERVICE_HOST\` and \`CAUCUS_PORT_7001_TCP\` are ignored: Kubernetes sets them for a service
   named caucus.
 
