@@ -29,7 +29,8 @@ export const consistencyProperties = {
   consistency: {
     type: "string",
     enum: ["linearizable", "local"],
-    description: "Default linearizable; local never waits, but may return stale data.",
+    description:
+      "Default linearizable; local may return stale data, and waits only for a `revision` that this node lacks.",
   },
   max_stale_ms: {
     type: "string",
@@ -159,7 +160,8 @@ export const deleteSchema = {
 export type DeleteBody = FromSchema<typeof deleteSchema.body>;
 
 const READ_SUMMARY = {
-  local: "Read what this node has applied. Never waits, but may return stale data.",
+  local:
+    "Read what this node has applied. May return stale data, and waits only for a `revision` that this node lacks.",
   linearizable: "Read a value that reflects every write acknowledged before the request.",
 } as const;
 

@@ -66,7 +66,8 @@ export interface ReadOptions {
   readonly timeoutMs?: number;
   /**
    * Reads the state as it was at this revision. Default: the latest one. Fails with `compacted` if
-   * it is no longer kept, and with `future_revision` if this node does not have it yet.
+   * it is no longer kept, and with `future_revision` if the cluster has not made it yet. A node that
+   * lacks it catches up first, even for a local read; if it can't, that fails with `unavailable`.
    */
   readonly revision?: number | undefined;
   readonly trace?: RequestTrace;

@@ -6,6 +6,7 @@ import { CaucusError, type Clock } from "@caucus/base";
 import type { KeyRange } from "@caucus/kv";
 import {
   type Command,
+  currentRevision,
   encodeCommand,
   encodePrincipal,
   type LockReading,
@@ -339,10 +340,10 @@ export class MemberService implements KvService {
   }
 
   async #read<T>(options: ReadOptions, of: WorkClass, query: () => T): Promise<T> {
-    const { consistency = "linearizable", maxStaleMs, timeoutMs } = options;
+    const { consistency = "linearizable", maxStaleMs, revision, timeoutMs } = options;
     // The timeout starts now, not when the request arrived: a late read does no harm.
     const deadlineMs = requestDeadline(this.#parts.clock.monotonicMs(), timeoutMs);
-    const { slices } = this.#parts;
+    const { slices, state } = this.#parts;
     const { disk, raft, joinLoop } = this.#require(undefined);
     const read = (): Promise<T> =>
       slices.call(of, () => {
@@ -351,11 +352,22 @@ export class MemberService implements KvService {
         return query();
       });
     const isFreshEnough = maxStaleMs === undefined || this.#reads.isWithin(maxStaleMs);
-    if (consistency === "local" && isFreshEnough) return read();
+    const isLocal = consistency === "local" && isFreshEnough;
+    if (isLocal && (revision === undefined || revision <= currentRevision(state))) return read();
     if (joinLoop.isRemoved) throw new CaucusError("unavailable", REMOVED);
     if (disk.isPaused) throw new CaucusError("unavailable", PAUSED);
     const confirm = raft.driver.read.bind(raft.driver);
-    return this.#reads.confirmed(confirm, deadlineMs, read, options.trace);
+    const confirmed = this.#reads.confirmed(confirm, deadlineMs, read, options.trace);
+    if (!isLocal || revision === undefined) return confirmed;
+    // N93: only the leader can tell a revision that is on its way from one that was never made.
+    return confirmed.catch((thrown: unknown) => {
+      const { code } = CaucusError.from(thrown);
+      if (code !== "timeout" && code !== "no_leader") throw thrown;
+      const own = currentRevision(state);
+      if (revision <= own) return read();
+      const message = `this node is behind: it has revision ${own}, not ${revision}, and could not catch up (${code}); try another node`;
+      throw new CaucusError("unavailable", message, { retryAfterSeconds: 1 });
+    });
   }
 
   /**
