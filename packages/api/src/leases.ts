@@ -74,7 +74,11 @@ export const showLeaseSchema = {
           description: "How long the lease still lives unless it is renewed, in milliseconds.",
         },
         key_count: { type: "integer", description: "Number of all keys." },
-        keys: { type: "array", items: { type: "string" }, description: "In byte order." },
+        keys: {
+          type: "array",
+          items: { type: "string" },
+          description: "Those that the caller may read, or write and delete; in byte order.",
+        },
         key_encoding: {
           ...encoding,
           description: "Encoding of `keys`: base64 only if one of them is not valid UTF-8.",
@@ -114,6 +118,7 @@ export const listLeasesSchema = {
 export const revokeLeaseSchema = {
   tags: ["leases"],
   summary: "Revoke a lease: end it now, and delete its keys as one revision.",
+  description: "Takes the right to delete each of the keys, or `leases:manage`.",
   params,
   querystring: timeout,
   response: {

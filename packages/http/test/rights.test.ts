@@ -217,3 +217,25 @@ test("a prefix beyond its quota gets 507, and deleting makes room", async (t) =>
   await api.json(root, "PUT /api/kv/a/2", 1);
   assert.equal(await api.count('quota_refused_total{code="quota_exceeded"}'), 1);
 });
+
+test("K85: a lease neither names nor deletes a key on which its owner has no right", async (t) => {
+  const { ask, json, user } = await serveSecured(t);
+  const ann = await user("ann", { grants: [{ allow: ["write", "delete"], prefix: "m/" }] });
+  await json(ann, "POST /api/leases", { id: "7", ttl_ms: 60_000 });
+  const attach = (who: typeof ann | typeof root, key: string): Promise<unknown> =>
+    json(who, "POST /api/write", { key, value: "", lease: "7" });
+  for (const key of ["a/hidden", "b/hidden", "z/hidden"]) await attach(root, key);
+  for (const key of ["m/1", "m/2"]) await attach(ann, key);
+  const page = async (query: string): Promise<unknown> => {
+    const { keys, more } = await json(ann, `GET /api/leases/7?${query}`);
+    return [keys, more];
+  };
+  assert.deepEqual(await page("limit=1"), [["m/1"], true]);
+  // Otherwise `more` would tell, byte by byte, what the hidden key is called.
+  assert.deepEqual(await page("limit=1&after=m/1"), [["m/2"], false]);
+  assert.deepEqual(await page("after=z"), [[], false]);
+  const refused = await ask(ann, "DELETE /api/leases/7");
+  assert.equal(refused.status, 403);
+  assert.doesNotMatch(refused.text, /hidden/);
+  assert.equal(((await json(root, "GET /api/leases/7"))["keys"] as string[]).length, 5);
+});

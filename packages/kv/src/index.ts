@@ -24,6 +24,7 @@ export {
   toLock,
 } from "./core/auth/demands.ts";
 export { findLapsedClaims } from "./core/auth/lapsed-claims.ts";
+export { keysOfLease, mayKnowLeasedKey } from "./core/auth/leased-keys.ts";
 export {
   type AuthView,
   expiryOf,

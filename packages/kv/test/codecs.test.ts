@@ -237,13 +237,13 @@ test("K3: a newer format is refused with the number found and the newest known",
   const { principal: _, ...versioned } = DECODERS;
   for (const [name, decode] of Object.entries(versioned)) {
     assert.throws(
-      () => decode(Uint8Array.of(10, 0, 0)),
+      () => decode(Uint8Array.of(11, 0, 0)),
       (error: unknown) => {
         const newest =
-          { command: 9, envelope: 2, counters: 8, record: 2, session: 3, lease: 3 }[name] ?? 1;
+          { command: 10, envelope: 2, counters: 9, record: 2, session: 3, lease: 4 }[name] ?? 1;
         assert.ok(error instanceof NewerFormatError && error instanceof DecodeError, name);
-        assert.match(error.message, new RegExp(`format version 10, but .* up to ${newest}$`));
-        assert.deepEqual([error.found, error.newest], [10, newest]);
+        assert.match(error.message, new RegExp(`format version 11, but .* up to ${newest}$`));
+        assert.deepEqual([error.found, error.newest], [11, newest]);
         return true;
       },
     );

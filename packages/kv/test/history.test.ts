@@ -38,12 +38,14 @@ function put(key: number, value: Uint8Array = NOTHING): Command {
 
 for (const { level, runs } of [
   { level: LEVEL.level, runs: 400 },
+  { level: 8, runs: 200 },
   { level: KNOWN_STATE_LEVEL, runs: 200 },
 ]) {
-  test(`K37 K38 K40 K51 K61: at level ${level}, every readable revision is what the state was then, events included`, async () => {
+  test(`K37 K38 K40 K51 K55 K61: at level ${level}, every readable revision is what the state was then, events included`, async () => {
     const counts = await checkHistory(harnessOf(new MapStateStore()), { level, runs });
-    const { compactions, expiries, revisions } = counts;
+    const { compactions, disposals = 0, expiries, revisions } = counts;
     assert.ok(compactions > runs / 10 && revisions > runs * 2.5, JSON.stringify(counts));
+    assert.ok(level < 9 || disposals > 20, JSON.stringify(counts));
     assert.ok(level < 8 || expiries > 3, JSON.stringify(counts));
   });
 }

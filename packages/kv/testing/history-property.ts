@@ -21,7 +21,7 @@ import { readCounters } from "../src/core/state-meta.ts";
 import type { StateReader } from "../src/core/state-store.ts";
 import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
 import { anyCommand, anyHistoryCommand } from "./arbitraries.ts";
-import { anyExpiry, anyLeaseCommand } from "./lease-arbitraries.ts";
+import { anyExpiringPut, anyExpiry, anyLeaseCommand } from "./lease-arbitraries.ts";
 import { type ModelEvent, StateModel } from "./state-model.ts";
 import type { StateStoreAccess } from "./state-store-conformance.ts";
 import { anyTransact } from "./transact-arbitraries.ts";
@@ -41,6 +41,7 @@ export function anyHistory(level: number): fc.Arbitrary<readonly HistoryStep[]> 
     { arbitrary: anyCommand, weight: 8 },
     { arbitrary: anyHistoryCommand, weight: 5 },
     { arbitrary: anyLeaseCommand, weight: 4 },
+    { arbitrary: anyExpiringPut, weight: 2 },
     { arbitrary: anyTransact, weight: 4 },
     { arbitrary: anyExpiry, weight: level >= 8 ? 1 : 0 },
   );
@@ -59,6 +60,8 @@ export interface HistoryCounts {
   revisions: number;
   /** Revisions that `expire-leases` has made. */
   expiries: number;
+  /** Leases that have ended with their key. */
+  disposals?: number;
 }
 
 /** Rejects if the state differs from the model. Each run first replaces all that the store holds. */
@@ -66,7 +69,7 @@ export async function checkHistory(
   harness: StateStoreAccess,
   { level, runs }: { readonly level: number; readonly runs: number },
 ): Promise<HistoryCounts> {
-  const counts = { compactions: 0, revisions: 0, expiries: 0 };
+  const counts = { compactions: 0, revisions: 0, expiries: 0, disposals: 0 };
   await fc.assert(
     fc.asyncProperty(anyHistory(level), async (steps) => {
       await empty(harness);
@@ -88,9 +91,9 @@ async function play(
   { flush, store }: StateStoreAccess,
   level: number,
   steps: readonly HistoryStep[],
-  counts: HistoryCounts,
+  counts: Required<HistoryCounts>,
 ): Promise<void> {
-  const model = new StateModel(3);
+  const model = new StateModel(level < 9 ? 3 : 9);
   let pending = new PendingState(store);
   apply(pending, { kind: "report-state-level", level, members: ["a"] });
   apply(pending, { kind: "raise-state-level", level, members: ["a"] });
@@ -107,6 +110,7 @@ async function play(
     pending = new PendingState(store);
     if (reach === "durable") await flush();
   }
+  counts.disposals += model.disposed;
   counts.revisions += compareAll(pending, model);
   store.write(pending.changes());
   await flush();
@@ -138,7 +142,8 @@ function compareLeases(reader: StateReader, model: StateModel): void {
     return { lease, ...rest, keys: keys.length, keyBytes, owner: "", jwtRoles: [] };
   });
   expected.sort((a, b) => (a.lease < b.lease ? -1 : 1));
-  const found = listLeases(reader, 0n, 100).map(({ onlyKey, ...entry }) => {
+  const found = listLeases(reader, 0n, 100).map(({ isDisposable = false, onlyKey, ...entry }) => {
+    assert.equal(isDisposable, model.disposable.has(entry.lease));
     if (onlyKey !== undefined) assert.deepEqual([latin1(onlyKey)], model.keysOf(entry.lease));
     return entry;
   });

@@ -35,6 +35,16 @@ export const anyLeaseCommand: fc.Arbitrary<LeaseCommand> = fc.oneof(
   }),
 );
 
+/** A put whose lease the state names. */
+export const anyExpiringPut: fc.Arbitrary<LeaseCommand> = record({
+  kind: fc.constant("leased-put" as const),
+  key: anyKey,
+  value: anyValue,
+  lease: fc.constant(0n),
+  ttlMs: anyTtl,
+  conditions: fc.constant([]),
+});
+
 /** Since state level 8. Unlike all other commands, it may make several revisions. */
 export const anyExpiry: fc.Arbitrary<ExpireLeases> = record({
   kind: fc.constant("expire-leases" as const),

@@ -19,7 +19,7 @@ export interface ModelLease {
 }
 
 /**
- * A naive model of the state at level 1 or 3. Its keys are Latin-1 text, which sorts like the bytes.
+ * A naive model of the state at level 1, 3 or 9. Its keys are Latin-1 text, which sorts like the bytes.
  */
 export class StateModel {
   records: Map<string, KeyRecord> = new Map();
@@ -31,11 +31,15 @@ export class StateModel {
   sessions = 0;
   readonly leases: Map<bigint, ModelLease> = new Map();
   grants = 0;
-  readonly #level: 1 | 3;
+  /** The leases that a put has made for its key, and that nobody has used otherwise. */
+  readonly disposable: Set<bigint> = new Set();
+  /** Number of leases that have ended with their key. */
+  disposed = 0;
+  readonly #level: 1 | 3 | 9;
   automatic = false;
   readonly paused: Set<number> = new Set();
 
-  constructor(level: 1 | 3) {
+  constructor(level: 1 | 3 | 9) {
     this.#level = level;
     this.revision = level === 1 ? 0 : 1;
     this.past.set(this.revision, new Map());
@@ -48,6 +52,7 @@ export class StateModel {
     this.records = new Map(before);
     const result = this.#apply(command);
     if (this.#level === 1) return result;
+    if (this.#level === 9) this.#dispose(command, result, before);
     // A revision exists only if it leaves something changed behind.
     if (this.revision > revision && eventsBetween(before, this.records).length === 0) {
       this.revision = revision;
@@ -60,6 +65,19 @@ export class StateModel {
   eventsOf(revision: number): readonly ModelEvent[] {
     const before = this.past.get(revision - 1) as ReadonlyMap<string, KeyRecord>;
     return eventsBetween(before, this.past.get(revision) as ReadonlyMap<string, KeyRecord>);
+  }
+
+  #dispose(command: Command, result: CommandResult, before: ReadonlyMap<string, KeyRecord>): void {
+    for (const { after } of eventsBetween(before, this.records)) {
+      if (after !== undefined) this.disposable.delete(after.lease);
+    }
+    for (const lease of this.disposable) {
+      if (this.keysOf(lease).length > 0) continue;
+      this.disposable.delete(lease);
+      if (this.leases.delete(lease)) this.disposed++;
+    }
+    const isImplicit = command.kind === "leased-put" && command.lease === 0n;
+    if (isImplicit && result.kind === "lease") this.disposable.add(result.lease);
   }
 
   /** Random commands never have enough keys to make it stop early. */
@@ -174,7 +192,8 @@ export class StateModel {
           const found = this.leases.get(lease);
           if (found?.grant !== grant) continue;
           const next = { ...found, remainingMs: Math.min(remainingMs, found.ttlMs) };
-          if (next.remainingMs !== found.remainingMs) count++;
+          const isAdopted = next.remainingMs === found.ttlMs && this.disposable.delete(lease);
+          if (isAdopted || next.remainingMs !== found.remainingMs) count++;
           this.leases.set(lease, next);
         }
         return this.#done(count);
@@ -187,13 +206,15 @@ export class StateModel {
           failure: [{ ...look, revision: undefined }],
         });
         if (checked.kind === "refused" || !checked.succeeded) return checked;
+        let { lease } = command;
         if (ttlMs !== undefined) {
-          const granted = this.#grant({ lease: command.lease, ttlMs });
-          if (granted.kind === "refused") return granted;
+          const granted = this.#grant({ lease, ttlMs });
+          if (granted.kind !== "lease") return granted;
+          lease = granted.lease;
         }
-        if (!this.leases.has(command.lease)) return refused("lease-not-found");
-        this.#run([{ ...command, kind: "put" }], at, command.lease);
-        return { kind: "lease", revision: this.revision, lease: command.lease };
+        if (!this.leases.has(lease)) return refused("lease-not-found");
+        this.#run([{ ...command, kind: "put" }], at, lease);
+        return { kind: "lease", revision: this.revision, lease };
       }
     }
   }

@@ -9,6 +9,7 @@ import {
   listNodes,
   type Principal,
   type Quota,
+  readLease,
   readLock,
   readQuotas,
   type SessionTag,
@@ -34,7 +35,7 @@ import type {
   WriteResult,
 } from "../src/kv-service.ts";
 import { KvStateMachine } from "../src/kv-state-machine.ts";
-import { checkLease, leaseListing, leaseReading } from "../src/leases/lease-reads.ts";
+import { checkLease, leaseListing, leaseReading, unknownLease } from "../src/leases/lease-reads.ts";
 import type {
   LeaseKeys,
   LeaseListing,
@@ -157,7 +158,13 @@ export class MemoryKeyValues implements KeyValues, Leases {
 
   async renewLease(lease: bigint): Promise<LeaseRenewal> {
     checkLease(lease);
-    const { ttlMs } = leaseReading(this.#state, lease, { from: new Uint8Array(0), limit: 0 });
+    const record = readLease(this.#state, lease);
+    if (record === undefined) throw unknownLease(lease);
+    const { grant, isDisposable, ttlMs } = record;
+    if (isDisposable === true) {
+      const leases = [{ lease, grant, remainingMs: ttlMs }];
+      this.apply({ kind: "checkpoint-leases", leases }, undefined, { kind: "member" });
+    }
     return { ttlMs };
   }
 

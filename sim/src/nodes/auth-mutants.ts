@@ -39,6 +39,14 @@ export const AUTH_MUTANTS: readonly Mutant[] = [
     node("auth/checked-service", "hold.stands() ?", "true ?"),
   ),
   mutant(
+    "rights: foreign key deleted by a revocation",
+    kv("core/auth/owners", "!mayRevoke(state, revoker, inner.lease)", "false"),
+  ),
+  mutant(
+    "rights: foreign key named by a lease",
+    node("auth/checked-service", "mayKnowLeasedKey(permissions, key)", "true"),
+  ),
+  mutant(
     "rights remembered after they have changed",
     kv("core/auth/permissions", "known?.version !== auth.version", "known === undefined"),
   ),

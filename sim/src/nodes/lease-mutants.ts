@@ -1,6 +1,7 @@
 /** Bugs planted in how a leader decides when leases end. */
 import { type Mutant, mutant, patchesOf } from "../kernel/mutant.ts";
 
+const kv = patchesOf("kv");
 const node = patchesOf("node");
 
 export const LEASE_MUTANTS: readonly Mutant[] = [
@@ -46,5 +47,17 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
       "if (inherited === undefined || inherited.checkpointMs > nowMs)",
       "if (true)",
     ),
+  ),
+  mutant(
+    "lease immortal under short reigns",
+    node("leases/lease-clock", "FIRST_CHECKPOINT_MS = 150", "FIRST_CHECKPOINT_MS = 800"),
+  ),
+  mutant(
+    "lease of a rewritten key left behind",
+    kv("core/leases/attachment-changes", "record.isDisposable === true && !isUsed", "false"),
+  ),
+  mutant(
+    "lease of a rewritten key ended although it was renewed",
+    node("leases/lease-keeper", "if (record.isDisposable !== true)", "if (true)"),
   ),
 ];

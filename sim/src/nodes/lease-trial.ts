@@ -12,6 +12,8 @@ const NOTICE_MS = 100;
 const LONELY_MS = 100;
 /** The first leader has caught up after this time, in ms. */
 const CATCH_UP_MS = 300;
+const SHORT_TTL_MS = 1_500;
+const SHORT_REIGN_MS = 700;
 /** Above the ids of all other leases. */
 const LEASE = 1_000_000n;
 
@@ -49,8 +51,40 @@ export async function tryLease(world: NodesCluster): Promise<void> {
   await sleep(Math.max(0, held.livesUntilMs - scheduler.nowMs));
 }
 
+/**
+ * N80, N81: leadership is handed on again and again. A lease that is renewed lives, and one that is
+ * not ends. Call this at rest.
+ */
+export async function tryTransfers(world: NodesCluster): Promise<void> {
+  const { counters, scheduler, suite } = world;
+  const first = leaderOf(world)?.process;
+  const { cluster } = first?.identity ?? {};
+  if (first === undefined || cluster === undefined) return;
+  if (first.status.configuration.voters.length < 2) return;
+  const abandoned = new HeldLease(world, cluster, LEASE + 1n, SHORT_TTL_MS);
+  const renewed = new HeldLease(world, cluster, LEASE + 2n, SHORT_TTL_MS);
+  for (const held of [abandoned, renewed]) if (!(await held.grant(first, TIMEOUT_MS))) return;
+  // The reign in which it was granted records nothing.
+  const reignsMax = 1 + Math.ceil((3 * SHORT_TTL_MS) / SHORT_REIGN_MS);
+  for (let reigns = 0; reigns <= reignsMax; reigns++) {
+    const leader = leaderOf(world, cluster)?.process;
+    if (leader === undefined) return;
+    if (!abandoned.isOn(leader)) {
+      counters.add("lease ended between transfers");
+      return;
+    }
+    await leader
+      .call(TIMEOUT_MS, (service) => service.transferLeadership(undefined))
+      .catch(() => {});
+    void renewed.renew(first, TIMEOUT_MS);
+    await new Promise<void>((resolve) => void scheduler.after(SHORT_REIGN_MS, resolve));
+  }
+  const reigns = `${reignsMax} reigns of ${SHORT_REIGN_MS} ms`;
+  suite.report("N81: Abandoned Leases End", `a lease of ${SHORT_TTL_MS} ms has outlived ${reigns}`);
+}
+
 /** The leader of this cluster; of any if none is given. */
-function leaderOf({ machines }: NodesCluster, cluster?: ClusterId): NodeMachine | undefined {
+export function leaderOf({ machines }: NodesCluster, cluster?: ClusterId): NodeMachine | undefined {
   return machines.find(({ process }) => {
     const isMeant = cluster === undefined || process?.identity.cluster === cluster;
     return isMeant && process?.status.role === "leader";

@@ -20,7 +20,8 @@ import { facedCluster } from "./faced-cluster.ts";
 import { Fork } from "./fork.ts";
 import { FoundingGuard } from "./founding-guard.ts";
 import { LeaseHolders } from "./lease-holders.ts";
-import { tryLease } from "./lease-trial.ts";
+import { tryLease, tryTransfers } from "./lease-trial.ts";
+import { tryForeignKey, tryRewrites } from "./leased-key-trials.ts";
 import { NodeMachine, type NodesCluster } from "./node-machine.ts";
 import type { NodeProcess } from "./node-process.ts";
 import { NodesClients } from "./nodes-client.ts";
@@ -40,7 +41,7 @@ const NODES_LIVENESS_MS_MAX = 120_000;
 /** Time within which the replicated time and the dates must be right once all is at rest, in ms. */
 const TIME_RIGHT_MS_MAX = 30_000;
 
-/** Share of the runs that end with a trial of a lease, which takes five seconds. */
+/** Share of the runs that end with each of the trials of leases, which take up to five seconds. */
 const LEASE_TRIAL_RATE = 0.3;
 
 const REST_CHECK_MS = 200;
@@ -205,12 +206,14 @@ class NodesSimulation {
   }
 
   async #judgeLeases(): Promise<void> {
-    if (!this.#world.dice.chance(LEASE_TRIAL_RATE)) return;
-    let isOver = false;
-    void tryLease(this.#world).then(() => {
-      isOver = true;
-    });
-    while (!isOver && this.#suite.violation === undefined) await this.#step();
+    for (const trial of [tryLease, tryRewrites, tryForeignKey, tryTransfers]) {
+      if (!this.#world.dice.chance(LEASE_TRIAL_RATE)) continue;
+      let isOver = false;
+      void trial(this.#world).then(() => {
+        isOver = true;
+      });
+      while (!isOver && this.#suite.violation === undefined) await this.#step();
+    }
   }
 
   async #judgeTime(): Promise<void> {

@@ -248,7 +248,7 @@ export interface LeaseView {
   readonly remainingMs: number;
   /** Number of all keys. */
   readonly keyCount: number;
-  /** In byte order. */
+  /** Those that the caller may read, or write and delete; in byte order. */
   readonly keys: readonly string[];
   /** Encoding of `keys`: base64 only if one of them is not valid UTF-8. */
   readonly keyEncoding: "utf-8" | "base64";

@@ -7,7 +7,7 @@
  * Level 1 is the behaviour of Caucus 0.1.0. Level 2 has replicated time, level 3 a history, level 4
  * locks, level 5 rights and quotas, level 6 the status of backups, level 7 limits to the
  * keys and values that one small command can reach (K111 to K113), level 8 the expiry of many leases
- * in one entry.
+ * in one entry, level 9 leases that end with their key (K55) and rights for revoking (K85).
  *
  * To change the meaning of an entry or record, or to add a command:
  * raise KNOWN_STATE_LEVEL, branch on the level of the state, and let `raiseStateLevel` convert what

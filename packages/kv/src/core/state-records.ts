@@ -146,6 +146,11 @@ export interface LeaseRecord {
   readonly owner: string;
   /** The roles of the JWTs with which its owner has used it. Its locks last while these allow them. */
   readonly jwtRoles: readonly string[];
+  /**
+   * K55, since state level 9: a put has made the lease for its key, and nobody has used it otherwise.
+   * It ends when that key leaves it.
+   */
+  readonly isDisposable?: boolean;
 }
 
 /** The counters of an empty state. */

@@ -19,9 +19,10 @@ import { readKeyConditions, writeKeyConditions } from "./transact-codec.ts";
 
 /**
  * Format 2 exists since state level 5, and adds roles and `onlyKey`. Format 3, since level 7, adds
- * `keyBytes`. A lease has the lowest format that holds it.
+ * `keyBytes`. Format 4, since level 9, is format 3 for a disposable lease. A lease has the lowest
+ * format that holds it.
  */
-const LEASE_FORMAT = 3;
+const LEASE_FORMAT = 4;
 
 /** The commands' numbers on the wire, since command format 4. Never reuse one. */
 const GRANT_LEASE = 16;
@@ -51,7 +52,8 @@ export function encodeLease(record: LeaseRecord): Uint8Array {
   return writer.finish();
 }
 
-function formatOf({ jwtRoles, keyBytes, onlyKey }: LeaseRecord): number {
+function formatOf({ isDisposable, jwtRoles, keyBytes, onlyKey }: LeaseRecord): number {
+  if (isDisposable === true) return 4;
   if (keyBytes > 0) return 3;
   return jwtRoles.length > 0 || onlyKey !== undefined ? 2 : 1;
 }
@@ -71,7 +73,7 @@ export function decodeLease(bytes: Uint8Array): LeaseRecord {
     keyBytes: format > 2 ? reader.varint() : 0,
   };
   reader.end();
-  return record;
+  return format === 4 ? Object.assign(record, { isDisposable: true }) : record;
 }
 
 export function writeLeaseCommand(writer: ByteWriter, command: LeaseCommand): void {

@@ -8,8 +8,11 @@ import {
   encodeCommand,
   type KeyRange,
   type LockReading,
+  mayKnowLeasedKey,
   onKeys,
+  type Permissions,
   type Principal,
+  permissionsOf,
   type Quota,
   type RefusedResult,
   readLease,
@@ -179,9 +182,18 @@ export class CheckedService implements KeyValues, Leases {
     return this.#service.renewLease(lease, options);
   }
 
+  /** K85: names only the keys that the caller may know, by its rights at the moment of the read. */
   getLease(lease: bigint, keys: LeaseKeys, options?: LeaseOptions): Promise<LeaseReading> {
+    const { principal } = this.#judge;
+    let permissions: Permissions | undefined;
+    const isShown = (key: Uint8Array): boolean => {
+      if (keys.isShown?.(key) === false) return false;
+      if (principal === undefined) return true;
+      permissions ??= permissionsOf(this.#access.view(), principal);
+      return permissions !== undefined && mayKnowLeasedKey(permissions, key);
+    };
     return this.#read([{ kind: "lease", lease }], () =>
-      this.#service.getLease(lease, keys, options),
+      this.#service.getLease(lease, { ...keys, isShown }, options),
     );
   }
 

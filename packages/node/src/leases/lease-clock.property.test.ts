@@ -10,7 +10,7 @@ import { LeaseClock } from "./lease-clock.ts";
 
 const LEASE = 7n;
 const TICK_MS = 10;
-const LOOK_EVERY_MS = 100;
+const LOOK_EVERY_MS = 50;
 /** For the last call, one look and one commit. */
 const SLACK_MS = 500;
 
@@ -45,7 +45,7 @@ interface Pending {
 class World {
   readonly #schedule: Schedule;
   nowMs = 0;
-  /** Without a leader, or under one that stood still or reigned for less than a second. */
+  /** Without a leader, or under one that stood still or reigned for less than half a second. */
   leaderlessMs = 0;
   endedAtMs: number | undefined;
   /** When the client sent the last request that had a good answer. */
@@ -81,7 +81,7 @@ class World {
   }
 
   #reign({ gapMs, isLogKept, lengthMs, pauseMs }: Reign): void {
-    const clock = new LeaseClock(1);
+    const clock = new LeaseClock(1, 1);
     // Each leader has a clock with an origin of its own, which does not count its pauses.
     const beganMs = this.nowMs * 3 + 5;
     let clockMs = beganMs;
@@ -102,7 +102,7 @@ class World {
     if (isLogKept) for (const { apply } of this.#log) apply();
     this.#log = [];
     this.nowMs += gapMs;
-    this.leaderlessMs += gapMs + (lengthMs < 1_000 ? lengthMs : 0);
+    this.leaderlessMs += gapMs + (lengthMs < 500 ? lengthMs : 0);
   }
 
   #renew(clock: LeaseClock, clockMs: number): void {
@@ -149,7 +149,11 @@ class World {
 }
 
 const anyReign: fc.Arbitrary<Reign> = fc.record({
-  lengthMs: fc.oneof(fc.integer({ min: 10, max: 3_000 }), fc.integer({ min: 1_000, max: 40_000 })),
+  lengthMs: fc.oneof(
+    fc.integer({ min: 10, max: 900 }),
+    fc.integer({ min: 10, max: 3_000 }),
+    fc.integer({ min: 1_000, max: 40_000 }),
+  ),
   gapMs: fc.integer({ min: 0, max: 3_000 }),
   pauseMs: fc.oneof(fc.constant(0), fc.integer({ min: 0, max: 30_000 })),
   isLogKept: fc.boolean(),
@@ -170,8 +174,8 @@ const anySchedule: fc.Arbitrary<Schedule> = fc
 test("N80 N81: a lease ends neither early nor never, whoever leads for however long", () => {
   fc.assert(
     fc.property(anySchedule, (schedule) => {
-      // With reigns of less than a second only, there is no leader in this sense.
-      fc.pre(schedule.reigns.some(({ lengthMs }) => lengthMs >= 2_000));
+      // With reigns of less than half a second only, there is no leader in this sense.
+      fc.pre(schedule.reigns.some(({ lengthMs }) => lengthMs >= 500));
       const world = new World(schedule);
       world.run();
       const { endedAtMs, leaderlessMs, renewedMs, triedMs } = world;
@@ -182,4 +186,19 @@ test("N80 N81: a lease ends neither early nor never, whoever leads for however l
     }),
     { numRuns: 2_000 },
   );
+});
+
+test("N81: short reigns take turns in recording more leases than one of them can", () => {
+  const record = { ttlMs: 60_000, remainingMs: 60_000, keys: 0, keyBytes: 0, onlyKey: undefined };
+  const recorded = new Set<bigint>();
+  for (let term = 1; term <= 60; term++) {
+    const clock = new LeaseClock(1_000, term);
+    for (let grant = 1; grant <= 1_000; grant++) {
+      clock.add(BigInt(grant), { ...record, grant, owner: "", jwtRoles: [] }, 0);
+    }
+    for (let nowMs = 0; nowMs < 650; nowMs += LOOK_EVERY_MS) {
+      for (const { lease } of clock.look(nowMs, 10)) recorded.add(lease);
+    }
+  }
+  assert.equal(recorded.size, 1_000);
 });

@@ -11,11 +11,17 @@ import type { GrantedLease, LeaseCheckpoint, LeaseRecord } from "@caucus/kv";
 
 /**
  * An inherited lease gets its first checkpoint at this age of the reign. The next ones follow at
- * ages that grow by a factor, so that whenever a reign of a second or more ends, most of it has been
+ * ages that grow by a factor, so that whenever a reign of half a second or more ends, most of it has been
  * recorded, and a lease costs few checkpoints.
  */
-const FIRST_CHECKPOINT_MS = 800;
+const FIRST_CHECKPOINT_MS = 150;
 const CHECKPOINT_GROWTH = 1.6;
+
+/**
+ * A short reign can't record all of many leases, so each begins elsewhere. Steps of the golden ratio
+ * spread evenly, however many terms lie between two reigns.
+ */
+const REIGN_STEP: number = (Math.sqrt(5) - 1) / 2;
 
 /**
  * A lease ends this long after it was first found due. What has arrived by then is read first, for
@@ -57,10 +63,13 @@ export class LeaseClock {
   /** Leases whose last call is over. */
   readonly #due: Set<bigint> = new Set();
   readonly #lastGrant: number;
+  /** Where the next checkpoints begin, as a share of the leases that need one. */
+  #turn: number;
 
   /** `lastGrant`: the number of the last lease that was granted before this reign. */
-  constructor(lastGrant: number) {
+  constructor(lastGrant: number, term: number) {
     this.#lastGrant = lastGrant;
+    this.#turn = (term * REIGN_STEP) % 1;
   }
 
   /** Begins to measure a lease of the state. Does nothing if it is measured already. */
@@ -117,6 +126,7 @@ export class LeaseClock {
    */
   look(nowMs: number, limit: number, isCalm = false): readonly LeaseCheckpoint[] {
     const checkpoints: LeaseCheckpoint[] = [];
+    const waiting: bigint[] = [];
     for (const [lease, timed] of this.#leases) {
       if (timed.deadlineMs <= nowMs) {
         timed.dueSinceMs ??= nowMs;
@@ -126,13 +136,27 @@ export class LeaseClock {
       }
       const { inherited } = timed;
       if (inherited === undefined || inherited.checkpointMs > nowMs) continue;
-      if (checkpoints.length === limit) continue;
+      if (limit > 0) waiting.push(lease);
+    }
+    for (const lease of this.#inTurn(waiting, limit)) {
+      const timed = this.#leases.get(lease);
+      const inherited = timed?.inherited;
+      if (timed === undefined || inherited === undefined) continue;
       inherited.checkpointMs = inherited.sinceMs + (nowMs - inherited.sinceMs) * CHECKPOINT_GROWTH;
       timed.isShortened = true;
       const remainingMs = Math.max(0, Math.ceil(timed.deadlineMs - nowMs));
       checkpoints.push({ lease, grant: timed.grant, remainingMs });
     }
     return checkpoints;
+  }
+
+  /** The next `limit` of these leases, going round in a circle. */
+  #inTurn(waiting: readonly bigint[], limit: number): readonly bigint[] {
+    if (waiting.length <= limit) return waiting;
+    const first = Math.floor(this.#turn * waiting.length);
+    this.#turn = (this.#turn + limit / waiting.length) % 1;
+    const rest = waiting.slice(first, first + limit);
+    return [...rest, ...waiting.slice(0, limit - rest.length)];
   }
 
   backlog(nowMs: number): Backlog {

@@ -126,10 +126,10 @@ test("N82: a renewal is answered only after a round of heartbeats of the same te
 test("N81 N83: a new leader records what it has counted, and a renewal takes it back", async () => {
   const leader = new Harness(1);
   leader.reignAgain();
-  await leader.pass(1_000);
+  await leader.pass(300);
   assert.equal(await leader.commit(), 1);
   const { remainingMs = 0 } = readLease(leader.state, FIRST) ?? {};
-  assert.ok(remainingMs >= TTL_MS - 1_000 && remainingMs <= TTL_MS - 800, `${remainingMs}`);
+  assert.ok(remainingMs >= TTL_MS - 300 && remainingMs <= TTL_MS - 150, `${remainingMs}`);
 
   let answer: readonly number[] | undefined;
   const renewed = leader.keeper.renew([FIRST], 5_000).then((ttls) => {
@@ -238,5 +238,30 @@ test("an inherited lease ends when it is due, but after a pause only once waitin
     await leader.pass(100);
     await leader.commit();
     assert.equal(readLease(leader.state, FIRST) !== undefined, pauseMs > 0);
+  }
+});
+
+test("K55: the first renewal of a disposable lease is answered once the log knows of it", async () => {
+  const key = Uint8Array.of(1);
+  const put = {
+    kind: "leased-put",
+    key,
+    value: key,
+    lease: 0n,
+    ttlMs: TTL_MS,
+    conditions: [],
+  } as const;
+  for (const isRewriteFirst of [false, true]) {
+    const leader = new Harness(0, 9);
+    leader.apply(put);
+    const renewed = leader.keeper.renew([FIRST], 5_000);
+    await leader.confirm();
+    if (isRewriteFirst) leader.apply(put);
+    assert.equal(await leader.commit(), 1);
+    assert.deepEqual(await renewed, [isRewriteFirst ? 0 : TTL_MS]);
+    leader.apply(put);
+    const again = leader.keeper.renew([FIRST], 5_000);
+    await leader.confirm();
+    assert.deepEqual(await again, await renewed);
   }
 });

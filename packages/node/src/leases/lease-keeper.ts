@@ -188,7 +188,10 @@ export class LeaseKeeper {
       const renewal = reign.clock.renew(lease, nowMs);
       switch (renewal) {
         case "renewed":
-          return record.ttlMs;
+          if (record.isDisposable !== true) return record.ttlMs;
+          // K55: the log must know of the renewal, or the next write of its key would end the lease.
+          await this.#restore(reign, { ...record, lease });
+          break;
         case "shortened":
           await this.#restore(reign, { ...record, lease });
           break;
@@ -290,7 +293,7 @@ export class LeaseKeeper {
 
 function newReign(term: Term, sinceMs: number, lastGrant: number): Reign {
   return {
-    ...{ term, sinceMs, clock: new LeaseClock(lastGrant), loaded: 0n, ending: undefined },
+    ...{ term, sinceMs, clock: new LeaseClock(lastGrant, term), loaded: 0n, ending: undefined },
     ...{ pace: new EndingPace(), restoring: undefined, isCheckpointing: false },
   };
 }

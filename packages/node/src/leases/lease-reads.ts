@@ -2,8 +2,8 @@
 import { CaucusError } from "@caucus/base";
 import {
   currentRevision,
+  keysOfLease,
   LEASE_ID_MAX,
-  listLeaseKeys,
   listLeases,
   readLease,
   type StateReader,
@@ -25,15 +25,18 @@ export function unknownLease(lease: bigint): CaucusError {
 export function leaseReading(
   state: StateReader,
   lease: bigint,
-  { from, limit }: LeaseKeys,
+  { from, isShown = () => true, limit }: LeaseKeys,
 ): Omit<LeaseReading, "remainingMs"> {
   const record = readLease(state, lease);
   if (record === undefined) throw unknownLease(lease);
-  const keys = listLeaseKeys(state, lease, from, limit + 1);
+  const keys: Uint8Array[] = [];
+  for (const key of limit === 0 ? [] : keysOfLease(state, lease, from, limit + 1)) {
+    if (isShown(key) && keys.push(key) > limit) break;
+  }
   return {
     ...{ lease, ttlMs: record.ttlMs, keyCount: record.keys },
     keys: keys.slice(0, limit),
-    nextKey: limit === 0 ? undefined : keys[limit],
+    nextKey: keys[limit],
     revision: currentRevision(state),
   };
 }

@@ -26,6 +26,8 @@ export interface LeaseKeys {
   readonly from: Uint8Array;
   /** 0 to 1,000. */
   readonly limit: number;
+  /** Other keys are passed over, as if the lease did not have them. Default: all are shown. */
+  readonly isShown?: (key: Uint8Array) => boolean;
 }
 
 export interface LeaseReading {

@@ -2,12 +2,13 @@
 import { assert } from "@caucus/base";
 import type { Command } from "../command.ts";
 import { type Executed, refused } from "../keys/execute-keys.ts";
-import { readLease, writeLease } from "../leases/lease-records.ts";
+import { disposableLeaseOf, readLease, writeLease } from "../leases/lease-records.ts";
 import type { PendingState } from "../pending-state.ts";
 import { readSession, writeSession } from "../sessions.ts";
 import type { StateCounters } from "../state-records.ts";
 import type { Demand } from "./demands.ts";
 import { changeHoldings, readHoldings } from "./holdings.ts";
+import { mayRevoke } from "./leased-keys.ts";
 import { permissionsOf } from "./permissions.ts";
 import { type Principal, ROLES_MAX, USER_PREFIXES } from "./principal.ts";
 import { executeWithinQuotas } from "./quotas.ts";
@@ -26,6 +27,14 @@ export function executeAllowed(
   { command, demands, principal }: Allowed,
 ): Executed {
   if (principal?.kind === "jwt") noteRoles(state, principal, demands);
+  const inner = command.kind === "fenced" ? command.command : command;
+  if (inner.kind === "end-lease" && principal !== undefined && counters.level >= 9) {
+    const revoker = permissionsOf({ state, ...counters }, principal);
+    if (revoker !== undefined && !mayRevoke(state, revoker, inner.lease)) {
+      const message = `${revoker.user} may not revoke lease ${inner.lease}, because it may not delete all of its keys`;
+      return refused(counters, "permission-denied", message);
+    }
+  }
   const of = demands.find((demand) => demand.kind === "another")?.of;
   if (principal === undefined || of === undefined) {
     return executeWithinQuotas(state, counters, command);
@@ -34,7 +43,12 @@ export function executeAllowed(
   assert(permissions !== undefined, "a principal that is allowed something has permissions");
   const { limits, user: owner } = permissions;
   const held = readHoldings(state, owner)[of];
-  if (limits[of] > 0 && held >= limits[of]) {
+  const isFull = limits[of] > 0 && held >= limits[of];
+  // K55: a lease that replaces another one needs no room.
+  if (
+    isFull &&
+    (inner.kind !== "leased-put" || disposableLeaseOf(state, inner.key)?.owner !== owner)
+  ) {
     return refused(counters, "quota", `${owner} has ${held} ${of}, allowed are ${limits[of]}`);
   }
   const executed = executeWithinQuotas(state, counters, command);

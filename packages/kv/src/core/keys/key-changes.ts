@@ -131,7 +131,7 @@ export class KeyChanges {
       if (before === undefined && kind !== "put") continue;
       const leaseBefore = before?.record.lease ?? 0n;
       if (leaseBefore !== 0n || lease !== 0n) {
-        attachments ??= new AttachmentChanges(this.#state);
+        attachments ??= new AttachmentChanges(this.#state, this.#counters.level);
         attachments.move(key, leaseBefore, lease);
         if (this.#counters.level >= 4) this.#requeue(key, leaseBefore, last);
       }
@@ -145,12 +145,14 @@ export class KeyChanges {
       bytes += previousBytes;
     }
     if (events.length === 0) return this.#counters;
-    attachments?.finish(this.#counters.level);
+    const ended = attachments?.finish() ?? 0;
+    const { leases } = this.#counters;
     bytes += this.#writeEvents(events);
     const { compactedRevision, revisions, sweptPart, sweptRevision } = history;
     return changeCounters(this.#counters, {
       revision: this.#revision,
       history: { compactedRevision, sweptRevision, sweptPart, revisions: revisions + 1, bytes },
+      leases: ended === 0 ? leases : { count: leases.count - ended, lastGrant: leases.lastGrant },
     });
   }
 

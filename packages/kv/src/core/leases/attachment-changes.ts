@@ -1,7 +1,8 @@
-import { attachmentKey } from "../key-layout.ts";
+import { changeHoldings } from "../auth/holdings.ts";
+import { attachmentKey, leaseKey } from "../key-layout.ts";
 import type { PendingState } from "../pending-state.ts";
 import { ONLY_KEY_BYTES_MAX } from "./lease-command.ts";
-import { readLease, writeLease } from "./lease-records.ts";
+import { adopted, readLease, writeLease } from "./lease-records.ts";
 
 const ATTACHED = new Uint8Array(0);
 
@@ -11,20 +12,28 @@ interface LeaseChange {
   addedBytes: number;
   /** One of the keys that the command has attached, if its record could name it. */
   shortKey: Uint8Array | undefined;
+  /** Whether the command has attached any key. */
+  isUsed: boolean;
 }
 
 /** K51: attaches and detaches the keys that one command has changed. */
 export class AttachmentChanges {
   readonly #state: PendingState;
+  readonly #level: number;
   readonly #changes: Map<bigint, LeaseChange> = new Map();
 
-  constructor(state: PendingState) {
+  constructor(state: PendingState, level: number) {
     this.#state = state;
+    this.#level = level;
   }
 
   /** Moves a key from one lease to another. 0 stands for no lease. */
   move(key: Uint8Array, from: bigint, to: bigint): void {
-    if (from === to) return;
+    if (from === to) {
+      const record = this.#level >= 9 ? readLease(this.#state, to) : undefined;
+      if (record?.isDisposable === true) writeLease(this.#state, to, adopted(record));
+      return;
+    }
     if (from !== 0n) {
       this.#state.delete(attachmentKey(from, key));
       const change = this.#changeOf(from);
@@ -34,26 +43,44 @@ export class AttachmentChanges {
     if (to !== 0n) {
       this.#state.put(attachmentKey(to, key), ATTACHED);
       const change = this.#changeOf(to);
+      change.isUsed = true;
       change.added++;
       change.addedBytes += key.length;
       if (key.length <= ONLY_KEY_BYTES_MAX) change.shortKey = key;
     }
   }
 
-  /** Updates the records of the leases. One that the command has ended has no record any more. */
-  finish(level: number): void {
-    for (const [lease, { added, addedBytes, shortKey }] of this.#changes) {
+  /**
+   * Updates the records of the leases. One that the command has ended has no record any more.
+   * K55: returns the number of disposable leases that have lost their key, and thereby ended.
+   */
+  finish(): number {
+    const level = this.#level;
+    let ended = 0;
+    for (const [lease, { added, addedBytes, isUsed, shortKey }] of this.#changes) {
       const record = readLease(this.#state, lease);
       if (record === undefined) continue;
+      if (record.isDisposable === true && !isUsed) {
+        this.#state.delete(leaseKey(lease));
+        changeHoldings(this.#state, record.owner, "leases", -1);
+        ended++;
+        continue;
+      }
       const keys = record.keys + added;
       const keyBytes = level >= 7 ? Math.max(0, record.keyBytes + addedBytes) : 0;
       const onlyKey = level >= 5 && keys === 1 ? shortKey : undefined;
-      writeLease(this.#state, lease, { ...record, keys, keyBytes, onlyKey });
+      writeLease(this.#state, lease, { ...adopted(record), keys, keyBytes, onlyKey });
     }
+    return ended;
   }
 
   #changeOf(lease: bigint): LeaseChange {
-    const change = this.#changes.get(lease) ?? { added: 0, addedBytes: 0, shortKey: undefined };
+    const change = this.#changes.get(lease) ?? {
+      added: 0,
+      addedBytes: 0,
+      shortKey: undefined,
+      isUsed: false,
+    };
     this.#changes.set(lease, change);
     return change;
   }

@@ -21,7 +21,13 @@ import {
   type LeaseCommand,
   type LeasedPut,
 } from "./lease-command.ts";
-import { listLeaseKeys, readLease, writeLease } from "./lease-records.ts";
+import {
+  adopted,
+  disposableLeaseOf,
+  listLeaseKeys,
+  readLease,
+  writeLease,
+} from "./lease-records.ts";
 
 /** K50: maximum number of leases at a time. */
 export const LEASES_MAX = 100_000;
@@ -70,14 +76,15 @@ function answer({ counters, lease }: NewLease): Executed {
   return { result: { kind: "lease", revision: counters.revision, lease }, counters };
 }
 
-/** Grants a lease. Changes nothing if there is an objection. */
+/** Grants a lease, perhaps for a `key`. Changes nothing if there is an objection. */
 function grantLease(
   state: PendingState,
   counters: StateCounters,
   { lease: wanted, ttlMs }: Pick<GrantLease, "lease" | "ttlMs">,
+  key?: Uint8Array,
 ): NewLease | Objection {
   const { count, lastGrant } = counters.leases;
-  if (count >= LEASES_MAX) {
+  if (count >= LEASES_MAX && (key === undefined || disposableLeaseOf(state, key) === undefined)) {
     const message = `${count} leases exist, allowed are ${LEASES_MAX}`;
     return { reason: "lease-limit", message };
   }
@@ -161,15 +168,19 @@ function expireLeases(
   return done(counters, count);
 }
 
-/** Returns the number of leases whose remaining time it has changed. */
+/**
+ * Returns the number of leases that it has changed. K55: only a renewal returns the full time to a
+ * lease, so such a lease is not disposable.
+ */
 function checkpoint(state: PendingState, { leases }: CheckpointLeases): number {
   let changed = 0;
   for (const { grant, lease, remainingMs } of leases) {
     const record = readLease(state, lease);
     if (record?.grant !== grant) continue;
     const limited = Math.min(remainingMs, record.ttlMs);
-    if (record.remainingMs === limited) continue;
-    writeLease(state, lease, { ...record, remainingMs: limited });
+    const kept = limited === record.ttlMs ? adopted(record) : record;
+    if (kept === record && record.remainingMs === limited) continue;
+    writeLease(state, lease, { ...kept, remainingMs: limited });
     changed++;
   }
   return changed;
@@ -180,11 +191,15 @@ function putLeased(state: PendingState, counters: StateCounters, command: Leased
   const granted =
     ttlMs === undefined
       ? (objectionToPuts(state, [command]) ?? { lease, counters })
-      : grantLease(state, counters, { lease, ttlMs });
+      : grantLease(state, counters, { lease, ttlMs }, key);
   if ("reason" in granted) return refused(counters, granted.reason, granted.message);
   const changes = new KeyChanges(state, granted.counters);
   changes.put(key, value, granted.lease);
-  return answer({ lease: granted.lease, counters: changes.finish() });
+  const after = changes.finish();
+  // K55: whoever gives a lease its id has plans for it.
+  const made = counters.level >= 9 && lease === 0n ? readLease(state, granted.lease) : undefined;
+  if (made !== undefined) writeLease(state, granted.lease, { ...made, isDisposable: true });
+  return answer({ lease: granted.lease, counters: after });
 }
 
 /**

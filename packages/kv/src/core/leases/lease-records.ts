@@ -1,9 +1,11 @@
 /** Reads and writes leases. Their keys are an index beside the records, which name the lease. */
 import { decodeLease, encodeLease } from "../../wire/lease-codec.ts";
+import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import {
   attachedKey,
   attachmentKey,
   attachmentsEnd,
+  dataKey,
   LEASE_BOUNDS,
   leaseId,
   leaseKey,
@@ -27,6 +29,19 @@ export function readLease(reader: PointReader, lease: bigint): LeaseRecord | und
 
 export function writeLease(state: PendingState, lease: bigint, record: LeaseRecord): void {
   state.put(leaseKey(lease), encodeLease(record));
+}
+
+/** K55: the record of a lease that somebody has put to use, so that it outlives its keys. */
+export function adopted(record: LeaseRecord): LeaseRecord {
+  return record.isDisposable === true ? { ...record, isDisposable: false } : record;
+}
+
+/** The disposable lease that ends if this key gets another one; undefined if there is none. */
+export function disposableLeaseOf(reader: PointReader, key: Uint8Array): LeaseRecord | undefined {
+  const stored = reader.get(dataKey(key));
+  const lease = stored === undefined ? 0n : decodeStoredRecord(stored).lease;
+  const record = lease === 0n ? undefined : readLease(reader, lease);
+  return record?.isDisposable === true ? record : undefined;
 }
 
 /** What a change of the state does to a lease; undefined if it does not concern one. */

@@ -107,7 +107,7 @@ export function claimRange(lock: Uint8Array): KeyRange {
 }
 
 /** Returns the lock that a key of this lease would claim, as a view; undefined for other keys. */
-function claimedLock(key: Uint8Array, lease: bigint): Uint8Array | undefined {
+export function claimedLock(key: Uint8Array, lease: bigint): Uint8Array | undefined {
   if (lease === 0n) return undefined;
   const suffix = suffixOf(lease);
   const end = key.length - suffix.length;

@@ -1,0 +1,50 @@
+/**
+ * K85: owning a lease gives no right to its keys. Others may have attached them, or its owner with a
+ * stronger credential, or with rights that have ended since.
+ */
+import { keyAfter } from "../byte-order.ts";
+import { listLeaseKeys, readLease } from "../leases/lease-records.ts";
+import { claimedLock, claimRange } from "../locks/lock-queue.ts";
+import type { StateReader } from "../state-store.ts";
+import { covers, type Permissions } from "./permissions.ts";
+
+const PAGE_KEYS = 1_000;
+
+/** Whether the key may be named among those of a lease: its user could list it, or attach it. */
+export function mayKnowLeasedKey({ ranges }: Permissions, key: Uint8Array): boolean {
+  const may = (verb: keyof typeof ranges): boolean => covers(ranges[verb], { key });
+  return may("read") || (may("write") && may("delete"));
+}
+
+/** Whether the user may delete each key of the lease, or release it as a claim. */
+export function mayRevoke(state: StateReader, permissions: Permissions, lease: bigint): boolean {
+  const { ranges, rights } = permissions;
+  if (rights.has("leases:manage")) return true;
+  const mayDelete = (key: Uint8Array): boolean => {
+    if (covers(ranges.delete, { key })) return true;
+    const lock = claimedLock(key, lease);
+    return lock !== undefined && covers(ranges.lock, claimRange(lock));
+  };
+  for (const key of keysOfLease(state, lease)) if (!mayDelete(key)) return false;
+  return true;
+}
+
+/** The keys of a lease from `from` on, in byte order. They are read page by page. */
+export function* keysOfLease(
+  state: StateReader,
+  lease: bigint,
+  from: Uint8Array = new Uint8Array(0),
+  pageKeys: number = PAGE_KEYS,
+): Generator<Uint8Array> {
+  let next = from;
+  // The exact limit ends the scan before it meets what is left of leases that have ended.
+  let left = readLease(state, lease)?.keys ?? 0;
+  for (let size = pageKeys; left > 0; size = PAGE_KEYS) {
+    const page = listLeaseKeys(state, lease, next, Math.min(left, size));
+    yield* page;
+    const last = page[size - 1];
+    if (last === undefined) return;
+    left -= size;
+    next = keyAfter(last);
+  }
+}
