@@ -41,7 +41,7 @@ const NODES_LIVENESS_MS_MAX = 120_000;
 /** Time within which the replicated time and the dates must be right once all is at rest, in ms. */
 const TIME_RIGHT_MS_MAX = 30_000;
 
-/** Share of the runs that end with each of the trials of leases, which take up to five seconds. */
+/** Share of the runs that end with each of the two trials of leases that take seconds. */
 const LEASE_TRIAL_RATE = 0.3;
 
 const REST_CHECK_MS = 200;
@@ -206,8 +206,8 @@ class NodesSimulation {
   }
 
   async #judgeLeases(): Promise<void> {
-    for (const trial of [tryLease, tryRewrites, tryForeignKey, tryTransfers]) {
-      if (!this.#world.dice.chance(LEASE_TRIAL_RATE)) continue;
+    const slow = [tryLease, tryTransfers].filter(() => this.#world.dice.chance(LEASE_TRIAL_RATE));
+    for (const trial of [...slow, tryRewrites, tryForeignKey]) {
       let isOver = false;
       void trial(this.#world).then(() => {
         isOver = true;
