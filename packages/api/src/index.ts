@@ -84,7 +84,7 @@ export { membersSchema } from "./members.ts";
 export type { MetricsBody, RaftClusterMetrics, RaftKeyValueMetrics } from "./metrics.ts";
 export { chosenMetricsSchema, metricsSchema, prometheusSchema } from "./metrics.ts";
 export type { ProblemBody } from "./problem.ts";
-export { PROBLEM_TYPE } from "./problem.ts";
+export { PROBLEM_TYPE, problemResponses } from "./problem.ts";
 export {
   caSchema,
   INVITATION_TTL_MS,

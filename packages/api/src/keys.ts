@@ -21,6 +21,17 @@ const params = {
   properties: { "*": { type: "string", description: "The key.", examples: ["hello"] } },
 } as const;
 
+const conditions = {
+  type: "object",
+  properties: {
+    "if-match": { type: "string", description: "ETags, of which the key must have one, or `*`." },
+    "if-none-match": {
+      type: "string",
+      description: "In a read: ETags of values that the client has. In a write: `*`.",
+    },
+  },
+} as const;
+
 const record = {
   type: "object",
   required: [...stored.required, "lease", "revision"],
@@ -42,6 +53,7 @@ export const getKeySchema = {
   description:
     "With `Accept: application/json`, the answer also has the revisions and the version of the key. `ETag` is the revision of its last write, for `If-Match`; the header `Caucus-Revision` is the latest revision of the store. A missing key is answered with 404. Linearizable by default.",
   params,
+  headers: conditions,
   querystring: bodyOf([], {
     key,
     revision: revisionSchema,
@@ -68,13 +80,17 @@ export const getKeySchema = {
         "application/json": { schema: record },
       },
     },
-    304: { description: "`If-None-Match` has the revision of the last write.", type: "null" },
+    304: {
+      description:
+        "`If-None-Match` has the revision of the last write, and the value is asked for without JSON.",
+      type: "null",
+    },
     ...problemResponses,
   },
 } as const;
 
 const CONDITIONS =
-  "`If-Match` with an `ETag` writes only if that was the last write of the key, and `If-Match: *` only if the key exists. Otherwise, the answer is 412, and its `ETag` is the present one.";
+  "`If-Match` writes only if one of its ETags is that of the last write of the key, and `If-Match: *` only if the key exists. Otherwise, the answer is 412, and its `ETag` is the present one.";
 
 const written = answerOf({
   revision: { type: "integer", description: "Latest revision of the store after the write." },
@@ -87,6 +103,7 @@ export const putKeySchema = {
   summary: "Set a key to the bytes of the body, whatever its content type.",
   description: `${CONDITIONS} \`If-None-Match: *\` writes only if the key does not exist.`,
   params,
+  headers: conditions,
   querystring: bodyOf([], {
     key,
     lease: {
@@ -97,7 +114,7 @@ export const putKeySchema = {
     ttl_ms: {
       type: "string",
       description:
-        "Grant a new lease with this time to live, in milliseconds, in the same step. `lease` is its id, if it matters.",
+        "Grant a new lease with this time to live, in milliseconds, in the same step. `lease` is its id, if it matters. Otherwise it ends when the key is written again or deleted, unless it was renewed or shared.",
       examples: ["10000"],
     },
     ...writeQueryProperties,
@@ -125,6 +142,7 @@ export const deleteKeySchema = {
   summary: "Delete a key.",
   description: CONDITIONS,
   params,
+  headers: conditions,
   querystring: bodyOf([], { key, ...writeQueryProperties }),
   response: {
     200: {

@@ -15,7 +15,7 @@ const record = answerOf({
   lease: { type: "string", description: "Id of the lease that owns the key; 0 for none." },
 });
 
-const event = answerOf({
+const always = answerOf({
   type: {
     type: "string",
     enum: ["put", "delete", "expired", "revoked"],
@@ -34,6 +34,18 @@ const event = answerOf({
       "With prev_kv=true: what the key had before. Null if it did not exist or if that is no longer kept.",
   },
 });
+
+const event = {
+  ...always,
+  properties: {
+    ...always.properties,
+    previous_compacted: {
+      type: "boolean",
+      description:
+        "With prev_kv=true: present if the key existed, but what it had is no longer kept. That happens only at the oldest revision.",
+    },
+  },
+} as const;
 
 /** A message of `/api/watch` with the events of one revision. */
 export const watchMessageSchema = {

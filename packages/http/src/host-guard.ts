@@ -11,7 +11,7 @@ import { problemOf, sendProblem } from "./errors/problem.ts";
  * point an IP address at another machine. Ports are not compared, because they may be mapped too.
  */
 export function refuseForeignHosts(app: FastifyInstance, names: readonly string[]): void {
-  const own = new Set(["localhost", ...names.map((name) => name.toLowerCase())]);
+  const own = new Set(["localhost", ...names.map((name) => withoutRoot(name.toLowerCase()))]);
   /** The last accepted `Host`, because clients keep sending the same one. */
   let lastOwn: string | undefined;
   app.addHook("onRequest", (request, reply, done) => {
@@ -38,7 +38,13 @@ function isOwn(own: ReadonlySet<string>, host: string): boolean {
 
 /** The name or IP address in a `Host`, whose port is optional. */
 function nameIn(host: string): string | undefined {
-  return (parseAddress(host, 0) ?? parseAddress(`${host}:0`, 0))?.host;
+  const relative = withoutRoot(host);
+  return (parseAddress(relative, 0) ?? parseAddress(`${relative}:0`, 0))?.host;
+}
+
+/** A final dot only says that a name is complete. */
+function withoutRoot(host: string): string {
+  return host.replace(/\.(?=(:\d*)?$)/, "");
 }
 
 /** Counts the raw headers, because Node keeps only the first `Host` in `headers`. */

@@ -1,5 +1,6 @@
 /** Serves the OpenAPI document and Swagger UI. */
 
+import { problemResponses } from "@caucus/api";
 import { ERROR_REASONS } from "@caucus/base";
 import swagger from "@fastify/swagger";
 import type { FastifySwaggerUiOptions } from "@fastify/swagger-ui";
@@ -70,7 +71,7 @@ export async function registerOpenApi(
         ? describeClusterHeader(described.openapiObject)
         : described.swaggerObject,
     transform: ({ route, schema, url }) =>
-      describeWildcard({ schema: describeAccess(schema, route.access), url }),
+      describeWildcard({ schema: describeAccess(describeRefusals(schema), route.access), url }),
   });
   // Built once: all routes are registered before the first request.
   let text: string | undefined;
@@ -94,6 +95,11 @@ const SECURITY_SCHEMES = {
       "A token or a JWT. A client certificate does as well. A cluster without a secret needs none.",
   },
 } as const;
+
+/** H47: any route can refuse an option, and run out of time. */
+function describeRefusals(schema: FastifySchema = {}): FastifySchema {
+  return { ...schema, response: { ...problemResponses, ...(schema.response ?? {}) } };
+}
 
 function describeAccess(schema: FastifySchema, access: RouteAccess = "public"): FastifySchema {
   if (access === "public") return schema;

@@ -13,6 +13,7 @@ import { createBodyRoom, limitBodies, SMALL_BODY_BYTES } from "./bodies/body-lim
 import { acceptJsonBodies } from "./bodies/json-body.ts";
 import { guardAgainstBrowsers } from "./browser-guard.ts";
 import { nameCluster } from "./cluster-header.ts";
+import { holdToDeclarations } from "./declared/hold-to-declarations.ts";
 import { metricsOfDialects } from "./dialects/raft-metrics.ts";
 import { registerDialects, servedDialects } from "./dialects/register-dialects.ts";
 import { answerClientError } from "./errors/client-error.ts";
@@ -24,6 +25,7 @@ import { Farewell } from "./farewell.ts";
 import { followSecurityMode } from "./forwarding/follow-security-mode.ts";
 import { forwardRoutes } from "./forwarding/forward-routes.ts";
 import { Forwarder } from "./forwarding/forwarder.ts";
+import { allowHalfClose } from "./half-close.ts";
 import { HealthPort } from "./health-port.ts";
 import { refuseForeignHosts } from "./host-guard.ts";
 import { HttpConnections } from "./http-connections.ts";
@@ -124,6 +126,7 @@ export async function createHttpServer(options: HttpServerOptions): Promise<Http
   const bodies = createBodyRoom(config.bodyLimitBytes, config.logger);
   const answers = createAnswerRoom(config.logger);
   const refusals = new AccessRefusals();
+  if (config.security !== undefined) refusals.countFromZero(app);
   if (config.audit !== undefined) auditRequests(app, config.audit, refusals);
   const exporter = new Exporter(config, app, refusals, () => ({
     connections: connections.counts(),
@@ -151,6 +154,7 @@ export async function createHttpServer(options: HttpServerOptions): Promise<Http
   await app.ready();
   const { grpc, security, slices, sniffTimeoutMs: timeoutMs } = config;
   limitPipelining(app.server, slices, (socket) => connections.openRequests(socket));
+  allowHalfClose(app.server);
   const serve = installSniffer(app.server, {
     grpc,
     connections,
@@ -274,6 +278,7 @@ async function registerRoutes(
   await limitRequests(app, config.rateLimit);
   forwardRoutes(app, context.forwarder, (url) => url.startsWith("/api/"));
   guardRoutes(app, context.gate, SWAGGER_UI_PREFIX);
+  holdToDeclarations(app, SWAGGER_UI_PREFIX);
   await registerOpenApi(app, config.service.status().version, context.dialects);
   const typed = app.withTypeProvider<SchemaTypes>();
   registerKvRoutes(typed, context);

@@ -11,6 +11,7 @@ import { resolveHost } from "@caucus/base/resolve-host";
 import { beginsTls, type NodeSecurity } from "@caucus/security";
 import { Registry } from "prom-client";
 import { problemOf } from "./errors/problem.ts";
+import { allowHalfClose } from "./half-close.ts";
 import { declareDiskState } from "./metrics/disk-series.ts";
 import type { HttpAddress } from "./options.ts";
 import { sniff } from "./sniffer.ts";
@@ -33,6 +34,7 @@ export async function startStandbyServer({
   security,
 }: StandbyOptions): Promise<{ close(): Promise<void> }> {
   const http = createHttpServer(await answers(reason));
+  allowHalfClose(http);
   const sockets = new Set<Socket>();
   const receive = (socket: Socket, tls: NodeSecurity | undefined): void =>
     sniff(socket, CONNECTION_MS, (isHttp2, bytes, handOver) => {

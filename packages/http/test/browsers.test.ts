@@ -175,6 +175,19 @@ test("H26: only our names are answered, so that no page can take one that leads 
   assert.equal(api.service.status().lastLogIndex, 1);
 });
 
+test("H26: a name may end with a dot, in a request and among the known ones", async () => {
+  const api = await createApi({ hosts: ["kv.example", "other.example."] });
+  for (const [host, status] of [
+    ["kv.example.", 200],
+    ["KV.example.:8080", 200],
+    ["other.example", 200],
+    ["kv.example..", 421],
+    ["evil.example.", 421],
+  ] as const) {
+    assert.equal((await api.get("/livez", { host })).status, status, host);
+  }
+});
+
 test("H26: a request with two Host headers is refused, one of HTTP/1.0 without any is not", async () => {
   const server = await createHttpServer({ service: createFakeKvService() });
   const address = await server.listen("127.0.0.1", 0);

@@ -186,7 +186,9 @@ describe("conditions of a write", () => {
       ["if-match", '"99999999999999999999"', 412],
       ["if-match", "", 400],
       ["if-match", etag.replaceAll('"', ""), 400],
-      ["if-match", `${etag}, "1"`, 400],
+      ["if-match", `${etag} "1"`, 400],
+      ["if-match", `${etag}, *`, 400],
+      ["if-match", `W/${etag}, "1"`, 412],
       ["if-none-match", '"1"', 400],
       ["if-none-match", "", 400],
       ["if-unmodified-since", "Thu, 01 Jan 2032 00:00:00 GMT", 400],
@@ -203,6 +205,28 @@ describe("conditions of a write", () => {
     }
     assert.equal((await bytesOf("w")).toString(), "old");
     assert.equal((await api.get("/api/kv/missing")).status, 404);
+  });
+
+  it("H41: If-Match may have a list, and applies to reads too", async () => {
+    const etag = (await put("listed", "1")).headers["etag"] as string;
+    const list = { "if-match": `"1", "a,b",, ${etag} , "999999"` };
+    assert.equal((await api.get("/api/kv/listed", list)).text, "1");
+    assert.equal((await api.get("/api/kv/listed", { "if-match": "*" })).text, "1");
+    const once = await api.send("PUT", "/api/kv/listed?session=1&sequence=1", list, "2");
+    assert.match(once.text, /only one ETag in a session/);
+    assert.equal((await put("listed", "2", list)).status, 200);
+    assert.equal((await put("listed", "3", list)).status, 412);
+    assert.equal((await api.get("/api/kv/listed", list)).status, 412);
+    assert.equal((await api.get("/api/kv/missing", list)).status, 404);
+    assert.equal((await api.get("/api/kv/listed")).text, "2");
+  });
+
+  it("H48: no cache can take the JSON of a key for its value, or the reverse", async () => {
+    const etag = (await put("forms", "x")).headers["etag"] as string;
+    const accept = "application/json";
+    const json = await api.get("/api/kv/forms", { accept, "if-none-match": etag });
+    assert.deepEqual([json.status, json.json()["value"], json.headers["etag"]], [200, "x", etag]);
+    assert.match(String(json.headers["cache-control"]), /^no-store/);
   });
 
   it("a read that knows the value already gets 304", async () => {
@@ -256,4 +280,17 @@ test("H44: the policy can be read and changed, and a compaction is refused like 
   assert.deepEqual(codeOf(await api.post("/api/kv/compact", { revision })), [410, "compacted"]);
   const future = await api.post("/api/kv/compact", { revision: 1_000_000 });
   assert.deepEqual(codeOf(future), [400, "future_revision"]);
+});
+
+test("H46: a local wait never answers with less than its client has seen", async () => {
+  const { get, service } = await createApi();
+  const read = service.get.bind(service);
+  const asked: unknown[] = [];
+  service.get = (key, options) => {
+    asked.push(options?.consistency);
+    return read(key, options);
+  };
+  await get("/api/kv/k?consistency=local&wait=1ms&after_revision=1");
+  await get("/api/kv/k?consistency=local&wait=1ms&after_revision=2");
+  assert.deepEqual(asked, ["local", "local", "linearizable"]);
 });

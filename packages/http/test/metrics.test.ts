@@ -10,6 +10,7 @@ import { MemoryKeyValues } from "@caucus/node/testing";
 import { createSecret, NodeSecurity } from "@caucus/security";
 import { type Api, createApi } from "./api.ts";
 import { withGossip } from "./gossip-api.ts";
+import { root, serveSecured } from "./secured-api.ts";
 
 const DOCUMENT = new URL("../../../../docs/operating/metrics.md", import.meta.url);
 
@@ -234,4 +235,36 @@ test("requests are counted by route, method and class of status; unknown paths s
   const count = 'caucus_http_request_duration_seconds_count{route="/api/read/*",method="GET"}';
   assert.equal(samples.get(count), 2);
   assert.doesNotMatch([...samples.keys()].join("\n"), /\/one|\/two/);
+});
+
+test("caucus_http_connections adds up the kinds of connections by protocol", async () => {
+  const series = await scrape(await createApi({ metrics: fakeMetrics() }));
+  const open = ["undecided", "http", "grpc"].map((protocol) =>
+    series.get(`caucus_http_connections{protocol="${protocol}"}`),
+  );
+  assert.deepEqual(open, [0, 0, 23]);
+});
+
+test("every counter of refusals exists before its first event", async (t) => {
+  const api = await serveSecured(t, { metrics: fakeMetrics({ ...COUNTS, raft: undefined }) });
+  const counters = async (): Promise<readonly string[]> => {
+    const { text } = await api.ask(root, "GET /metrics/prometheus");
+    for (const [, name] of text.matchAll(
+      /^# TYPE (caucus_(?!http_requests_total)\S+) counter$/gm,
+    )) {
+      assert.match(text, new RegExp(`^${name}[{ ]`, "m"), `${name} has no series`);
+    }
+    return text.match(/^caucus_(?!http_requests_total)\w+_total(\{.*\})?/gm) ?? [];
+  };
+  const before = await counters();
+  const user = await api.user("user", { limits: { requests_per_second: 2 } });
+  for (const line of ["GET /api/backup", "GET /api/kv/a", "GET /api/kv/a", "GET /api/kv/a"]) {
+    await api.ask(user, line);
+  }
+  for (const authorization of ["Basic x", `Bearer ${user.token.slice(0, -1)}`]) {
+    await api.ask({ ca: root.ca, headers: { authorization } }, "GET /api/kv/a");
+  }
+  await api.ask({ ca: root.ca }, "GET /api/kv/a");
+  assert.equal(await api.count('denied_total{action="backup"}'), 1);
+  assert.deepEqual(await counters(), before);
 });

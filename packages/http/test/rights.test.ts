@@ -158,7 +158,7 @@ test("N101: whatever lasts ends with its token, and tells nothing that came late
   assert.doesNotMatch((await watch) + JSON.stringify(client.messages), /classified/);
   assert.equal((await eventsEnded)[0], 1008);
   for (const { status } of await Promise.all(waits)) assert.equal(status, 401);
-  assert.match(await text(unread).catch(String), /aborted|"error"/);
+  assert.match((await text(unread)).slice(-400), /\n\{"error":.*"permission_revoked".*\n$/);
 });
 
 test("N101: a smaller role ends only the watches beyond it", async (t) => {

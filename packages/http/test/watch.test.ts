@@ -197,3 +197,19 @@ test("waitForChange ends with the next change, also if that was long ago, or whe
   await waitForChange(service, range, { revision: 4, waitMs: 1, signal });
   await waitForChange(service, range, { revision: 4, waitMs, signal: AbortSignal.abort() });
 });
+
+test("an event whose previous record is compacted does not look like a creation", async () => {
+  await withServer(async ({ open, post, put }) => {
+    put("a", "1");
+    const success = ["a", "b"].map((key) => ({ op: "put", key, value: "2" }));
+    await post("/api/txn", { success });
+    await post("/api/kv/compact", { revision: 3 });
+    put("a", "3");
+    const marks = async (query: string): Promise<unknown> =>
+      (await (await open(query)).revisions(2)).flatMap(({ events }) =>
+        (events as readonly Record<string, unknown>[]).map((event) => event["previous_compacted"]),
+      );
+    assert.deepEqual(await marks("?revision=3&prev_kv=true"), [true, undefined, undefined]);
+    assert.deepEqual(await marks("?revision=3"), [undefined, undefined, undefined]);
+  });
+});

@@ -2,6 +2,7 @@
 import { answerOf } from "../body.ts";
 import { forceQuerySchema, labelSchema } from "../cluster.ts";
 import type { FromSchema } from "../from-schema.ts";
+import { timeoutMsSchema, writeQueryProperties } from "../kv.ts";
 import { raftKeyValueMetricsSchema } from "../metrics.ts";
 
 const logId = {
@@ -91,6 +92,7 @@ export const initSchema = answerSchema(
 
 export const writeSchema = {
   ...answerSchema("Set, AddNode or CompareAndSet. Works on any node.", written),
+  querystring: { type: "object", properties: writeQueryProperties },
   body: {
     oneOf: [
       writeRequest("Set", { key, value }),
@@ -101,15 +103,18 @@ export const writeSchema = {
 } as const;
 
 const keyRequest = { ...key, description: "The key." } as const;
+const readQuery = { type: "object", properties: { timeout_ms: timeoutMsSchema } } as const;
 const valueReply = { type: "string", description: "Empty if the key does not exist." } as const;
 
 export const readSchema = {
   ...answerSchema("Read a key from the local state of this node.", valueReply),
+  querystring: readQuery,
   body: keyRequest,
 } as const;
 
 export const linearizableReadSchema = {
   ...answerSchema("Read a key, linearizably.", valueReply),
+  querystring: readQuery,
   body: keyRequest,
 } as const;
 
@@ -151,7 +156,7 @@ export const changeMembershipSchema = {
       { type: "string", examples: ["[1]"] },
     ],
   },
-  querystring: forceQuerySchema,
+  querystring: { type: "object", properties: forceQuerySchema.properties },
 } as const;
 
 export const listNodesSchema = answerSchema("Nodes recorded by AddNode.", {

@@ -141,6 +141,8 @@ export interface EventAnswer {
         readonly lease: string;
       }
     | undefined;
+  /** With prev_kv=true: present if the key existed, but what it had is no longer kept. That happens only at the oldest revision. */
+  readonly previousCompacted: boolean | undefined;
 }
 export const readEventAnswer: Read<EventAnswer> = objectOf({
   type: ["type", oneOf("put", "delete", "expired", "revoked")],
@@ -172,6 +174,7 @@ export const readEventAnswer: Read<EventAnswer> = objectOf({
       }),
     ),
   ],
+  previousCompacted: ["previous_compacted", optional(boolean)],
 });
 
 export interface EventsAnswer {

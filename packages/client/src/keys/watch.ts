@@ -30,6 +30,8 @@ export type Change<Value = string> = Pick<EventAnswer, "key" | "keyEncoding"> & 
   readonly isLast: boolean;
   /** Undefined if nobody asked, the key did not exist, or that is no longer kept. */
   readonly previous: WatchedRecord<Value> | undefined;
+  /** Present if `previous` was asked for and the key existed, but that record is no longer kept. */
+  readonly previousCompacted?: true;
 } & (
     | ({ readonly type: "put" } & WatchedRecord<Value>)
     | { readonly type: "delete" | "expired" | "revoked"; readonly value?: undefined }
@@ -106,5 +108,6 @@ async function changeOf<Out>(
   const { key, keyEncoding, type } = event;
   const record = event.record && (await decodeRecord(format, key, event.record));
   const previous = event.previous && (await decodeRecord(format, key, event.previous));
-  return { type, key, keyEncoding, revision, isLast, ...record, previous } as Change<Out>;
+  const lost = event.previousCompacted === true ? { previousCompacted: true } : {};
+  return { type, key, keyEncoding, revision, isLast, ...record, previous, ...lost } as Change<Out>;
 }

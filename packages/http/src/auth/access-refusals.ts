@@ -1,5 +1,12 @@
 import type { CaucusError } from "@caucus/base";
-import type { FastifyRequest } from "fastify";
+import { JWT_REFUSALS } from "@caucus/security";
+import type { FastifyInstance, FastifyRequest } from "fastify";
+
+const FAILURES: readonly string[] = [
+  ...["no_credential", "malformed", "in_url", "invalid_token", "credential_expired"],
+  ...["permission_revoked", "certificate", "throttled", ...JWT_REFUSALS],
+];
+const LIMITS: readonly string[] = ["rate_limited", "quota_exceeded"];
 
 /** `failure` says what was wrong with the credential, if anything; it may be more than the error tells. */
 export type RefusalListener = (
@@ -21,6 +28,18 @@ export class AccessRefusals {
   readonly limits: Map<string, number> = new Map();
   readonly #listeners: RefusalListener[] = [];
 
+  /**
+   * Lets every count exist before its first event: monitoring sees no rise in a series that begins at 1.
+   * Call this before the routes are registered.
+   */
+  countFromZero(app: FastifyInstance): void {
+    for (const failure of FAILURES) this.failures.set(failure, 0);
+    for (const code of LIMITS) this.limits.set(code, 0);
+    app.addHook("onRoute", ({ access = "public" }) => {
+      if (access !== "public") this.denials.set(actionOf(access), 0);
+    });
+  }
+
   listen(listener: RefusalListener): void {
     this.#listeners.push(listener);
   }
@@ -34,10 +53,14 @@ export class AccessRefusals {
     const { access = "credential" } = request.routeOptions.config;
     if (failure !== undefined) raise(this.failures, failure);
     else if (error.code !== "permission_denied") raise(this.limits, error.code);
-    else raise(this.denials, access === "credential" ? "keys" : access);
+    else raise(this.denials, actionOf(access));
     for (const listener of this.#listeners) listener(request, error, failure);
     return error;
   }
+}
+
+function actionOf(access: string): string {
+  return access === "credential" ? "keys" : access;
 }
 
 function raise(counts: Map<string, number>, key: string): void {

@@ -17,7 +17,7 @@ import type { ClusterAdministration } from "@caucus/node";
 import { ABOUT_NODE } from "../forwarding/forward-routes.ts";
 import { checkAddress, checkLabel } from "../key-value-input.ts";
 import { type RouteContext, raftStatus } from "../route-context.ts";
-import { requireNoBody, voterLabels } from "../routes/admin.ts";
+import { voterLabels } from "../routes/admin.ts";
 import { sendHealth } from "../routes/health.ts";
 import type { TypedApp } from "../schema-types.ts";
 import { raftClusterMetrics } from "./raft-metrics.ts";
@@ -108,8 +108,7 @@ function registerSnapshots(
   app.post(
     `${prefix}/trigger_snapshot`,
     { access: "cluster:operate", schema: triggerSnapshotSchema, config: ABOUT_NODE },
-    async (request) => {
-      requireNoBody(request.body);
+    async () => {
       await administration.purgeLog();
       const { snapshot } = raftStatus(node);
       if (snapshot === undefined) {

@@ -23,7 +23,13 @@ import { fastifyErrorCode } from "../errors/error-to-status.ts";
 import { problemOfThrown } from "../errors/problem.ts";
 import { ABOUT_NODE } from "../forwarding/forward-routes.ts";
 import { oldKeyBytes, textOrBase64 } from "../key-value-input.ts";
-import { type Dialect, type RouteContext, raftStatus } from "../route-context.ts";
+import {
+  type Dialect,
+  type RouteContext,
+  raftStatus,
+  readOptions,
+  writeOptions,
+} from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
 import { errorAnswer } from "./raft-key-value-error.ts";
 import {
@@ -48,9 +54,12 @@ export const raftKeyValue: Dialect = {
 function register(app: TypedApp, context: RouteContext, prefix: string): void {
   acceptAnyBodyAsJson(app, context.config.slices);
   app.setErrorHandler((thrown, request, reply) => sendError(context, thrown, request, reply));
-  // The schemas are only documentation. The parsers of this dialect validate the input, because
+  // The schemas of bodies are only documentation. The parsers of this dialect validate those, because
   // they accept several spellings.
-  app.setValidatorCompiler(() => () => true);
+  const compile = app.validatorCompiler;
+  app.setValidatorCompiler(
+    (part) => (part.httpPart === "body" ? undefined : compile?.(part)) ?? (() => true),
+  );
   registerKeyRoutes(app, context, prefix);
   registerMemberRoutes(app, context, prefix);
   if (prefix !== "") {
@@ -72,11 +81,7 @@ function registerKeyRoutes(app: TypedApp, { config }: RouteContext, prefix: stri
   } as const;
   app.post(`${prefix}/write`, writing, async (request) => {
     const { command, echo } = parseWrite(request.body);
-    const options = {
-      forward: config.forwardWrites,
-      trace: request,
-      isWanted: () => !request.raw.socket.destroyed,
-    };
+    const options = writeOptions(request, config);
     const { index, result, term } = await request.caller.keyValues.write(command, options);
     let data: WrittenBody["data"] = { value: echo };
     if (result.kind === "compare-and-set") {
@@ -87,11 +92,12 @@ function registerKeyRoutes(app: TypedApp, { config }: RouteContext, prefix: stri
   });
 
   const read = async (
-    request: FastifyRequest,
+    request: FastifyRequest<{ Querystring: { readonly timeout_ms?: string | undefined } }>,
     consistency: Consistency,
   ): Promise<{ Ok: string }> => {
     const key = oldKeyBytes(request.body, "the body");
-    const { record } = await request.caller.keyValues.get(key, { consistency, trace: request });
+    const options = { ...readOptions(consistency, request.query.timeout_ms), trace: request };
+    const { record } = await request.caller.keyValues.get(key, options);
     return { Ok: record === undefined ? "" : requireText(record.value) };
   };
   app.post(`${prefix}/read`, { access: "credential", schema: readSchema }, (request) =>
@@ -132,7 +138,11 @@ function registerMemberRoutes(
 ): void {
   app.post(
     `${prefix}/init`,
-    { access: "cluster:operate", schema: initSchema, config: ABOUT_NODE },
+    {
+      access: "cluster:operate",
+      schema: initSchema,
+      config: { ...ABOUT_NODE, hasOptionalBody: true },
+    },
     async (request) => {
       checkInitBody(request.body, raftStatus(node).label);
       await administration.initialize();

@@ -41,6 +41,12 @@ function register(app: TypedApp, { config }: RouteContext, prefix: string): void
     },
   );
   if (prefix === "") return;
+  // The state of gossip has the errors of this dialect here.
+  const { "4xx": refused, "5xx": failed } = membersSchema.response;
+  app.addHook("onRoute", (route) => {
+    const response = { ...(route.schema?.response ?? {}), "4xx": refused, "5xx": failed };
+    route.schema = { ...route.schema, response };
+  });
   registerGossipState(app, gossip, slices, prefix);
   app.get(`${prefix}/members`, { access: "gossip:read", schema: membersSchema }, async () => ({
     members: gossip.members().map(({ id, service }) => ({

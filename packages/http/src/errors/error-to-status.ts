@@ -73,7 +73,15 @@ export function retryAfterOf(error: CaucusError): number | undefined {
   return error.code === "overloaded" ? 1 : undefined;
 }
 
+export const UNSUPPORTED_ENCODING = "CAUCUS_ERR_ENCODING";
+
+/** Takes the way of Fastify's own errors, so that each dialect gives it its format. */
+export function unsupportedEncoding(message: string): Error {
+  return Object.assign(new Error(message), { code: UNSUPPORTED_ENCODING, statusCode: 415 });
+}
+
 const FASTIFY_CODES: Readonly<Record<string, HttpErrorCode>> = {
+  [UNSUPPORTED_ENCODING]: "unsupported_media_type",
   FST_ERR_CTP_BODY_TOO_LARGE: "payload_too_large",
   FST_ERR_CTP_INVALID_MEDIA_TYPE: "unsupported_media_type",
   FST_ERR_CTP_EMPTY_TYPE: "unsupported_media_type",

@@ -8,6 +8,7 @@ import {
   type HttpErrorCode,
   retryAfterOf,
   statusOf,
+  UNSUPPORTED_ENCODING,
 } from "./error-to-status.ts";
 
 export interface Problem extends ProblemBody {
@@ -42,6 +43,7 @@ function problemOfError(error: CaucusError): Problem {
 export function problemOfThrown(thrown: unknown, bodyLimitBytes: number): Problem {
   const code = fastifyErrorCode(thrown);
   if (code === undefined) return problemOfError(CaucusError.from(thrown));
+  if (isOfEncoding(thrown)) return problemOf(code, (thrown as Error).message);
   switch (code) {
     case "payload_too_large":
       return problemOf(code, `the body must have at most ${bodyLimitBytes} bytes`);
@@ -56,6 +58,10 @@ export function problemOfThrown(thrown: unknown, bodyLimitBytes: number): Proble
       return problemOf(code, detail);
     }
   }
+}
+
+function isOfEncoding(thrown: unknown): boolean {
+  return (thrown as { code?: unknown }).code === UNSUPPORTED_ENCODING;
 }
 
 export function sendProblem(reply: FastifyReply, problem: Problem): FastifyReply {
@@ -88,6 +94,7 @@ export function addErrorHook(app: FastifyInstance, logger: Logger): void {
       const cause = error.reason === "no_credential" ? "" : ', error="invalid_token"';
       reply.header("www-authenticate", `Bearer realm="caucus"${cause}`);
     }
+    if (isOfEncoding(thrown)) reply.header("accept-encoding", "identity");
     const retryAfter = retryAfterOf(error);
     if (retryAfter !== undefined) reply.header("retry-after", String(retryAfter));
     done();

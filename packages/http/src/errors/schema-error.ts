@@ -25,8 +25,7 @@ function describe(error: DetailedError, where: string): string {
     case "additionalProperties": {
       const known = Object.keys(error.parentSchema?.properties ?? {}).join(", ");
       const unknown = String(params["additionalProperty"]).slice(0, 60);
-      const kind = where === "querystring" ? "query parameter" : "field";
-      return `unknown ${kind} "${unknown}"; known: ${known === "" ? "none" : known}`;
+      return `unknown field "${unknown}"; known: ${known === "" ? "none" : known}`;
     }
     case "required":
       return `${field === "" ? "" : `${field}.`}${String(params["missingProperty"])} is missing`;

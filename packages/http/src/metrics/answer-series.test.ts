@@ -26,8 +26,12 @@ test("the durations of answers read exactly like a histogram of prom-client", as
   const counts = await own.getSingleMetricAsString("caucus_http_requests_total");
   assert.deepEqual(counts.match(/{.*/g), [
     '{route="/a",method="GET",status="2xx"} 2',
+    '{route="/a",method="GET",status="4xx"} 0',
     '{route="/a",method="GET",status="5xx"} 1',
     '{route="/a",method="PUT",status="2xx"} 1',
+    '{route="/a",method="PUT",status="4xx"} 0',
+    '{route="/a",method="PUT",status="5xx"} 0',
     '{route="/b",method="GET",status="4xx"} 1',
+    '{route="/b",method="GET",status="5xx"} 0',
   ]);
 });

@@ -31,8 +31,10 @@ export class AnswerSeries {
       collect() {
         this.reset();
         for (const { labels, statuses } of all()) {
-          for (const [digit, count] of statuses.entries()) {
-            if (count > 0) this.inc({ ...labels, status: `${digit}xx` }, count);
+          for (let digit = 1; digit <= 5; digit++) {
+            const count = statuses[digit] ?? 0;
+            // Monitoring would miss the first failure of a route if its series began at 1.
+            if (count > 0 || digit >= 4) this.inc({ ...labels, status: `${digit}xx` }, count);
           }
         }
       },

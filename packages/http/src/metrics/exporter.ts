@@ -1,7 +1,7 @@
 import { assert } from "@caucus/base";
 import type { AgentStatus, NodeStatus } from "@caucus/node";
 import type { FastifyInstance } from "fastify";
-import { collectDefaultMetrics, Registry } from "prom-client";
+import { Registry } from "prom-client";
 import type { AccessRefusals } from "../auth/access-refusals.ts";
 import { RequestLog } from "../logs/request-log.ts";
 import { type HttpServerConfig, hasRaft } from "../options.ts";
@@ -9,6 +9,7 @@ import { declareBackupSeries } from "./backup-series.ts";
 import { declareDiskSeries } from "./disk-series.ts";
 import { declareGossipSeries } from "./gossip-series.ts";
 import { declareConnectionSeries, declareHttpSeries, type OpenNow } from "./http-series.ts";
+import { processRegistry } from "./process-series.ts";
 import { declareRaftCounts, declareRaftSeries } from "./raft-series.ts";
 import {
   declareAccessSeries,
@@ -109,21 +110,4 @@ export class Exporter {
       () => [[purpose, service.readiness().isReady ? 1 : 0]],
     );
   }
-}
-
-let registry: Registry | undefined;
-
-/**
- * Metrics of the process from Node and the operating system, under the names that Node dashboards
- * expect. All servers of the process share one registry, because its observers of garbage
- * collection and the event loop never stop.
- */
-function processRegistry(): Registry {
-  if (registry !== undefined) return registry;
-  registry = new Registry();
-  collectDefaultMetrics({ register: registry });
-  gauge({ registry, name: "process_uptime_seconds", help: "Time since the process started." }, () =>
-    process.uptime(),
-  );
-  return registry;
 }

@@ -103,6 +103,17 @@ export function declareConnectionSeries(
     () =>
       Object.entries(rooms()).map(([kind, counts]) => [kind, counts[field]]);
   gaugeBy(about("open", "Open connections, by kind."), "kind", byKind("open"));
+  const open = (...kinds: readonly string[]): number =>
+    kinds.reduce((sum, kind) => sum + (rooms()[kind]?.open ?? 0), 0);
+  gaugeBy(
+    { registry, name: "caucus_http_connections", help: "Open connections of the HTTP port." },
+    "protocol",
+    () => [
+      ["undecided", open("undecided")],
+      ["http", open("http", "watching")],
+      ["grpc", open("grpc", "peers")],
+    ],
+  );
   gaugeBy(about("max", "Maximum number of open connections, by kind."), "kind", byKind("max"));
   counterBy(
     about("evicted_total", "Idle connections that were closed to make room for others."),

@@ -116,6 +116,21 @@ function declarePeerSeries(
   );
 }
 
+type RaftCounts = NonNullable<NodeCounts["raft"]>;
+
+/** The counts of a node that has no cluster yet. */
+const NO_PROPOSALS: RaftCounts["proposals"] = {
+  ...{ applied: 0, superseded: 0, unknown: 0, "not-leader": 0 },
+  ...{ overloaded: 0, transferring: 0, stopped: 0 },
+};
+const NO_READS: RaftCounts["reads"] = {
+  ready: 0,
+  "no-leader": 0,
+  timeout: 0,
+  overloaded: 0,
+  stopped: 0,
+};
+
 /** Declares the node's own counters. Returns the observer that feeds the histogram of commits. */
 export function declareRaftCounts(
   registry: Registry,
@@ -124,10 +139,10 @@ export function declareRaftCounts(
   const about = named(registry, "caucus_raft");
   const raft = (): NodeCounts["raft"] => counts().raft;
   counterBy(about("proposals_total", "Proposals made on this node, by outcome."), "outcome", () =>
-    Object.entries(raft()?.proposals ?? {}),
+    Object.entries(raft()?.proposals ?? NO_PROPOSALS),
   );
   counterBy(about("reads_total", "Linearizable reads on this node, by outcome."), "outcome", () =>
-    Object.entries(raft()?.reads ?? {}),
+    Object.entries(raft()?.reads ?? NO_READS),
   );
   const numbers = [
     [

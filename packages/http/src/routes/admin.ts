@@ -14,7 +14,7 @@ import { CaucusError } from "@caucus/base";
 import type { MembershipResult } from "@caucus/node";
 import { memberOf } from "@caucus/node";
 import { ABOUT_NODE } from "../forwarding/forward-routes.ts";
-import { checkAddress, checkLabel, invalid, nameType } from "../key-value-input.ts";
+import { checkAddress, checkLabel, invalid } from "../key-value-input.ts";
 import { type RouteContext, raftStatus } from "../route-context.ts";
 import type { TypedApp } from "../schema-types.ts";
 
@@ -32,8 +32,7 @@ function registerChangeRoutes(app: TypedApp, context: RouteContext): void {
   app.post(
     "/api/init",
     { access: "cluster:operate", schema: initSchema, config: ABOUT_NODE },
-    async ({ body, query }) => {
-      requireNoBody(body);
+    async ({ query }) => {
       await administration.initialize({ force: query.force === "true" });
       return { success: true };
     },
@@ -111,10 +110,7 @@ function registerPolicyRoutes(app: TypedApp, { administration }: RouteContext): 
   app.post(
     "/api/compact",
     { access: "cluster:operate", schema: compactSchema, config: ABOUT_NODE },
-    async (request) => {
-      requireNoBody(request.body);
-      return { success: true, index: await administration.purgeLog() };
-    },
+    async () => ({ success: true, index: await administration.purgeLog() }),
   );
 }
 
@@ -155,13 +151,6 @@ export function checkVoters(members: readonly unknown[]): number[] {
     seen.add(label);
   }
   return voters;
-}
-
-export function requireNoBody(body: unknown): void {
-  const empty =
-    body === undefined ||
-    (typeof body === "object" && body !== null && Object.keys(body).length === 0);
-  if (!empty) throw invalid(`the body must be empty or {}, not ${nameType(body)} with content`);
 }
 
 function changedBody({ index, term, configuration }: MembershipResult): ChangedBody {

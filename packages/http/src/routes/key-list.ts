@@ -79,12 +79,12 @@ async function streamList(
     const list = new KeyList(caller.keyValues, range, { ...options, view });
     const first = await list.first(LIST_LIMIT_MAX);
     // Each page is judged when it is read. The hold is for a client that has stopped reading.
-    const hold = caller.hold([onKeys("read", range)], () => reply.raw.destroy());
-    const stream = streamOfPages(list.pages(first), entryBody).once("close", () => {
+    const hold = caller.hold([onKeys("read", range)], (error) => stream.fail(error));
+    const stream = streamOfPages(list.pages(first), entryBody, () => {
       hold.release();
       view.close();
     });
-    return reply.header(REVISION_HEADER, list.latest).type(NDJSON_TYPE).send(stream);
+    return reply.header(REVISION_HEADER, list.latest).type(NDJSON_TYPE).send(stream.body);
   } catch (thrown) {
     view.close();
     throw thrown;

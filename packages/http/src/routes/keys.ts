@@ -26,7 +26,7 @@ import { invalid, keyBytes, leaseId, oldKeyBytes, revisionOf } from "../key-valu
 import { longPoll, waitOf } from "../keys/long-poll.ts";
 import { prefers } from "../keys/preferred-type.ts";
 import { REVISION_HEADER, storedBody } from "../keys/record-body.ts";
-import { etagOf, isKnown, writeConditions } from "../keys/write-condition.ts";
+import { etagOf, isKnown, type Match, matchOf, writeConditions } from "../keys/write-condition.ts";
 import { chosenReadOptions, type RouteContext, writeOptions } from "../route-context.ts";
 import type { SchemaTypes, TypedApp } from "../schema-types.ts";
 import { keyOf } from "./kv.ts";
@@ -36,6 +36,7 @@ const PATH = "/api/kv/*";
 const RESERVED: readonly string[] = ["compact", "retention"];
 const BYTES = "application/octet-stream";
 const JSON_TYPE = "application/json";
+const NOT_KEPT = "no-store, no-transform";
 
 /** In a scope of their own, because their bodies are values and not JSON. */
 export async function registerKeyRoutes(
@@ -60,6 +61,7 @@ function registerRead(app: TypedApp, stopping: AbortSignal): void {
     const options = { ...chosenReadOptions(query), revision, trace: request };
     const bytes = oldKeyBytes(key);
     const wait = waitOf(query);
+    const match = matchOf(request.headers);
     if (wait !== undefined) {
       const after = wait.revision ?? (await keyValues.get(bytes, options)).revision;
       const until = { answer: reply.raw, stopping };
@@ -70,15 +72,19 @@ function registerRead(app: TypedApp, stopping: AbortSignal): void {
         until,
       );
     }
-    const reading = await keyValues.get(bytes, options);
-    return sendReading(request, reply, key, reading);
+    let reading = await keyValues.get(bytes, options);
+    // To a client that has seen more than this node, an old value would look like a change.
+    if (options.consistency === "local" && reading.revision < (wait?.revision ?? 0)) {
+      reading = await keyValues.get(bytes, { ...options, consistency: "linearizable" });
+    }
+    return sendReading(request, reply, { key, match }, reading);
   });
 }
 
 function sendReading(
   { headers }: FastifyRequest,
   reply: FastifyReply,
-  key: string,
+  { key, match }: { readonly key: string; readonly match: Match },
   { record, revision }: KeyReading,
 ): FastifyReply {
   reply.header(REVISION_HEADER, revision);
@@ -88,8 +94,15 @@ function sendReading(
   setEtag(reply, record.modRevision);
   // Whether the answer is JSON depends on `Accept`.
   reply.header("vary", [reply.getHeader("vary") ?? [], "Accept"].flat().join(", "));
-  if (isKnown(headers["if-none-match"], etag)) return reply.code(304).send();
+  if (typeof match === "object" && !match.includes(record.modRevision)) {
+    const detail = "the key is not as If-Match demands";
+    return sendProblem(
+      reply.header("cache-control", NOT_KEPT),
+      problemOf("precondition_failed", detail),
+    );
+  }
   if (!prefers(headers.accept, JSON_TYPE, BYTES)) {
+    if (isKnown(headers["if-none-match"], etag)) return reply.code(304).send();
     const { buffer, byteLength, byteOffset } = record.value;
     return reply.type(BYTES).send(Buffer.from(buffer, byteOffset, byteLength));
   }
@@ -98,7 +111,8 @@ function sendReading(
     lease: record.lease === 0n ? null : String(record.lease),
     revision,
   };
-  return reply.type(JSON_TYPE).send(body);
+  // H48: both forms have the same ETag, so a cache would take one for the other.
+  return reply.header("cache-control", NOT_KEPT).type(JSON_TYPE).send(body);
 }
 
 /**
@@ -166,13 +180,23 @@ async function write(
   commandOf: (conditions: readonly KeyCondition[]) => Command,
 ): Promise<WriteResult | Refused> {
   const options = writeOptions(request, config);
-  const conditions = writeConditions(key, request.headers);
-  if (conditions === "never") return { current: undefined };
-  const written = await request.caller.keyValues.write(commandOf(conditions), options);
-  const { result } = written;
-  if (result.kind !== "transact" || result.succeeded) return written;
-  const [found] = result.results;
-  return { current: found?.kind === "get" ? found.entries[0]?.record.modRevision : undefined };
+  const match = matchOf(request.headers);
+  const untried = new Set(typeof match === "object" ? match : []);
+  if (untried.size > 1 && options.session !== undefined) {
+    throw invalid("If-Match must have only one ETag in a session, where a write is one command");
+  }
+  // A command can name only one revision. If the key has another one of the list, that is tried next.
+  for (let wanted = typeof match === "object" ? match.at(-1) : match; ; ) {
+    const conditions = writeConditions(key, request.headers, wanted);
+    if (match !== undefined && wanted === undefined) return { current: undefined };
+    const written = await request.caller.keyValues.write(commandOf(conditions), options);
+    const { result } = written;
+    if (result.kind !== "transact" || result.succeeded) return written;
+    const [found] = result.results;
+    const current = found?.kind === "get" ? found.entries[0]?.record.modRevision : undefined;
+    if (current === undefined || current === wanted || !untried.delete(current)) return { current };
+    wanted = current;
+  }
 }
 
 function refuse(reply: FastifyReply, current: number | undefined): FastifyReply {

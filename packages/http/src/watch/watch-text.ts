@@ -81,15 +81,22 @@ function idText(id: number | string | undefined): string {
   return id === undefined ? "" : `id: ${id}\n`;
 }
 
-function eventBody({ key, kind, previous, record }: WatchEvent): WatchEventBody {
+function eventBody({
+  isPreviousCompacted,
+  key,
+  kind,
+  previous,
+  record,
+}: WatchEvent): WatchEventBody {
   const { encoding, value } = textOrBase64(key);
-  return {
+  const body = {
     type: kind,
     key: value,
     key_encoding: encoding,
     record: recordBody(record),
     previous: recordBody(previous),
   };
+  return isPreviousCompacted === true ? { ...body, previous_compacted: true } : body;
 }
 
 function recordBody(record: KeyRecord | undefined): WatchEventBody["record"] {

@@ -27,6 +27,8 @@ export interface WatchEvent {
    * than the oldest revision that can be read.
    */
   readonly previous: KeyRecord | undefined;
+  /** Set if `previous` was asked for and the key existed, but a compaction has removed that record. */
+  readonly isPreviousCompacted?: true;
 }
 
 /**

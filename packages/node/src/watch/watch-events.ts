@@ -53,12 +53,12 @@ export function completeEvent(
   revision: number,
   hasPrevious: boolean,
 ): WatchEvent {
-  return {
-    kind: event.kind,
-    key: event.key,
-    record: recordOf(state, event, revision),
-    previous: hasPrevious ? recordBefore(state, event, revision) : undefined,
-  };
+  const { key, kind, previousRevision } = event;
+  const record = recordOf(state, event, revision);
+  const previous = hasPrevious ? recordBefore(state, event, revision) : undefined;
+  return hasPrevious && previous === undefined && previousRevision !== 0
+    ? { kind, key, record, previous, isPreviousCompacted: true }
+    : { kind, key, record, previous };
 }
 
 export function eventBytes({ key, previous, record }: WatchEvent): number {

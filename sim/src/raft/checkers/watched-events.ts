@@ -4,6 +4,8 @@ import type { Report } from "../../kernel/violation.ts";
 import { type ReferenceState, recordText } from "../reference-state.ts";
 import type { WatchChecker, WatchedRange } from "./client-checker.ts";
 
+const COMPACTED = "something compacted";
+
 /** What one watcher has been told. */
 interface Watched {
   readonly range: WatchedRange;
@@ -30,12 +32,13 @@ export function watchedEvents(report: Report, reference: ReferenceState): WatchC
 
   function checkRevision(watcher: string, watched: Watched, revision: number): void {
     const found = inOrder(
-      watched.told.map(({ key, previous, record }) => {
-        return `${keyText(key)}: ${recordText(previous)} → ${recordText(record)}`;
+      watched.told.map(({ isPreviousCompacted, key, previous, record }) => {
+        const before = isPreviousCompacted === true ? COMPACTED : recordText(previous);
+        return `${keyText(key)}: ${before} → ${recordText(record)}`;
       }),
     );
     const wanted = inOrder(changesOf(reference, watched.range, revision));
-    // The previous records of the oldest readable revision are gone.
+    // The previous records of the oldest readable revision are gone, and its events say so.
     const { history } = reference.countersAt(reference.index);
     const isOldest = revision <= history.compactedRevision;
     const bare = isOldest ? inOrder(changesOf(reference, watched.range, revision, false)) : wanted;
@@ -114,7 +117,8 @@ function changesOf(
   for (const key of new Set([...before.keys(), ...after.keys()])) {
     if (key < range.from || key >= range.to) continue;
     const [old, now] = [recordText(before.get(key)), recordText(after.get(key))];
-    if (old !== now) texts.push(`${key}: ${hasPrevious ? old : "nothing"} → ${now}`);
+    const told = hasPrevious || !before.has(key) ? old : COMPACTED;
+    if (old !== now) texts.push(`${key}: ${told} → ${now}`);
   }
   return texts;
 }
