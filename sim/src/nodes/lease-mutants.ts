@@ -15,11 +15,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "lease renewed without its full time in the log",
-    node(
-      "leases/lease-keeper",
-      "await this.#restore(reign, { ...record, lease });\n                    break;",
-      "return record.ttlMs;",
-    ),
+    node("leases/lease-keeper", 'case "shortened":', 'case "shortened": return record.ttlMs;'),
   ),
   mutant(
     "lease ended by a stalled leader",
