@@ -1,3 +1,4 @@
+/** Which status, title and `Retry-After` each error has. */
 import { CaucusError, type ErrorCode } from "@caucus/base";
 
 /** The codes of all errors, including those that only the HTTP layer raises. */

@@ -1,3 +1,4 @@
+/** Turns errors into problems (RFC 9457), and sends them. */
 import { PROBLEM_TYPE, type ProblemBody } from "@caucus/api";
 import { CaucusError, isErrorReason, type Logger, withoutSecrets } from "@caucus/base";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
