@@ -173,3 +173,19 @@ test("a mirror watches from the revision of its list, and lists again after a co
   mirror.close();
   assert.throws(() => mirror.get("x"), { code: "aborted" });
 });
+
+test("a change says if what its key had before is compacted", async (t) => {
+  const event = { type: "put", key: "a", key_encoding: "utf-8", record: stored(11) };
+  const events = [{ ...event, previous_compacted: true }, event];
+  const cluster = scriptedCluster(t, {
+    answer: () => retentionAt(10),
+    streams: [[{ kind: "events", revision: 11, events, more: false }]],
+  });
+  const seen: unknown[] = [];
+  const loop = async (): Promise<void> => {
+    const watch = cluster.client.watch("", { previous: true, until: 11 });
+    for await (const { previousCompacted } of watch) seen.push(previousCompacted);
+  };
+  await Promise.all([loop(), cluster.pass(1_000)]);
+  assert.deepEqual(seen, [true, undefined]);
+});

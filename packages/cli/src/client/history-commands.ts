@@ -79,7 +79,8 @@ export const HISTORY: CliCommand = defineCommand<ClientFlags>({
 function changeText(change: Change): string {
   const { key, previous, revision, type } = change;
   const value = change.type === "put" ? `  ${shownValue(change)}` : "";
-  const before = previous === undefined ? "" : `  (was ${shownValue(previous)})`;
+  const compacted = change.previousCompacted === true ? "  (what it was is compacted)" : "";
+  const before = previous === undefined ? compacted : `  (was ${shownValue(previous)})`;
   return printable(`${revision}  ${type}  ${key}${value}${before}`);
 }
 
