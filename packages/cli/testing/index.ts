@@ -6,6 +6,7 @@ export type {
   WatchMessageBody,
 } from "@caucus/api";
 export { type CaucusProcess, type ProcessEnd, startProgram } from "./caucus-process.ts";
+export { type ClusterView, type FoundRecord, freePorts } from "./deprecated.ts";
 export { installed } from "./installed.ts";
 export { KeptAliveClient } from "./kept-alive.ts";
 export { FAULTY_MACHINES, setFaults } from "./machine-faults.ts";

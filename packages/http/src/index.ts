@@ -1,3 +1,4 @@
+export { DIALECTS, type DialectName, HTTP_DEFAULTS } from "./deprecated.ts";
 export type { HttpErrorCode } from "./errors/error-to-status.ts";
 export { ERROR_TO_STATUS, statusOf } from "./errors/error-to-status.ts";
 export type { Problem } from "./errors/problem.ts";

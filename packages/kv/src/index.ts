@@ -117,7 +117,6 @@ export {
   currentRevision,
   LIST_BYTES_MAX,
   listNodes,
-  listRecords,
 } from "./core/keys/query.ts";
 export type { KeyRecord } from "./core/keys/record.ts";
 export { LEASE_KEYS_MAX, LEASES_MAX } from "./core/leases/execute-leases.ts";
@@ -204,9 +203,18 @@ export type {
   TransactResult,
 } from "./core/transact/transact-result.ts";
 export { validateCommand, validateSessionTag } from "./core/validate-command.ts";
+export {
+  ADDRESS_BYTES_MAX,
+  type Counters,
+  decodeEnvelope,
+  listRecords,
+  readConfiguration,
+  wrapCommand,
+  writeConfiguration,
+} from "./deprecated.ts";
 export type { TaggedCommand } from "./wire/command-codec.ts";
 export { decodeCommand, encodeCommand } from "./wire/command-codec.ts";
-export { encodeEnvelope, isEnvelope, openEnvelope, wrapCommand } from "./wire/envelope-codec.ts";
+export { encodeEnvelope, isEnvelope, openEnvelope } from "./wire/envelope-codec.ts";
 export { KNOWN_STATE_LEVEL, NewerFormatError } from "./wire/format-version.ts";
 export { AS_MEMBER, encodePrincipal } from "./wire/principal-codec.ts";
 export { decodeRecord, encodeRecord } from "./wire/record-codec.ts";

@@ -118,6 +118,14 @@ export { recoverCluster, type Survivor } from "./backup/recover-cluster.ts";
 export { restoreBackup } from "./backup/restore-backup.ts";
 export type { Formation } from "./bootstrap/bootstrap.ts";
 export { discardData } from "./bootstrap/discard-data.ts";
+export type { CommandResult, GossipMember, KeyPage, Nominee, StateSnapshot } from "./deprecated.ts";
+export {
+  GOSSIP_DEFAULTS,
+  NODE_DEFAULTS,
+  RAFT_DEFAULTS,
+  SERVICE_TYPES,
+  serviceKind,
+} from "./deprecated.ts";
 export type { Advertisement, RaftAdvertisement } from "./gossip/advertisement.ts";
 export type { AgentOptions } from "./gossip/agent-service.ts";
 export { AGENT_NOTICE, createAgentService, REFUSED_WITHOUT_RAFT } from "./gossip/agent-service.ts";

@@ -208,6 +208,8 @@ export interface PeerStatus {
   readonly member: Member;
   readonly role: "voter" | "learner";
   readonly isSelf: boolean;
+  /** @deprecated Use `isSelf`. */
+  readonly self?: boolean;
   /** Only the leader knows this field, `matchIndex`, `lastContactMs` and `unconfirmedMs`. */
   readonly progress: "probe" | "replicate" | "snapshot" | undefined;
   readonly matchIndex: LogIndex | undefined;
@@ -266,6 +268,8 @@ export interface AgentStatus {
 
 export interface Readiness {
   readonly isReady: boolean;
+  /** @deprecated Use `isReady`. */
+  readonly ready?: boolean;
   /**
    * Why the node is not ready, in sentences. Also includes warnings that do not affect readiness,
    * such as that the node only gossips.

@@ -25,14 +25,15 @@ import {
   type AutopilotConfig,
   type AutopilotLimits,
 } from "./autopilot/autopilot-options.ts";
-import { NODE_OPTIONS, type NodeLimits } from "./defaults.ts";
+import { NODE_OPTIONS, type NodeLimits, RAFT_DRIVER_OPTIONS } from "./defaults.ts";
+import type { DeprecatedNodeOptions } from "./deprecated.ts";
 import type { GossipOptions } from "./gossip/start-gossip.ts";
 
 /** A smaller reserve would not even hold one large write. */
 const RESERVE_BYTES_MIN = 8 * 1024 * 1024;
 
 /** Options of one node. Addresses are `host:port`, already resolved and checked. */
-export interface NodeOptions {
+export interface NodeOptions extends DeprecatedNodeOptions {
   /** The number given as `--id`: a positive safe integer, unique in the cluster. */
   readonly label: number;
   /**
@@ -70,7 +71,7 @@ export interface NodeOptions {
   /** Default: {@link AUTOPILOT_OPTIONS}. */
   readonly autopilot?: Partially<AutopilotConfig> | undefined;
   /** Default: {@link RAFT_OPTIONS}. */
-  readonly raft?: RaftOptions | undefined;
+  readonly raft?: (RaftOptions & RaftDriverOptions) | undefined;
   /** Default: {@link RAFT_DRIVER_OPTIONS}. */
   readonly raftDriver?: RaftDriverOptions | undefined;
   /** Default: the node does not gossip. Its gossip name defaults to `node-<label>`. */
@@ -139,9 +140,16 @@ export function resolveNodeConfig(options: NodeOptions): NodeConfig {
   if (diskReserveBytes > 0 && diskReserveBytes < RESERVE_BYTES_MIN) {
     problems.add("diskReserveBytes", diskReserveBytes, `0, or at least ${RESERVE_BYTES_MIN}`);
   }
-  const autopilot = problems.numbers(AUTOPILOT_OPTIONS, options.autopilot);
+  const autopilot = problems.numbers(AUTOPILOT_OPTIONS, {
+    ...pickDeclared(AUTOPILOT_OPTIONS, options),
+    ...options.autopilot,
+  });
   const raft = resolveRaftConfig(options.raft ?? {}, problems);
-  const raftDriver = resolveRaftDriverConfig(options.raftDriver ?? {}, problems);
+  const raftDriver = resolveRaftDriverConfig(
+    { ...pickDeclared(RAFT_DRIVER_OPTIONS, raft), ...options.raftDriver },
+    problems,
+  );
+  const { openFilesMax: max, tableFiles = max ? { max, by: "openFilesMax" } : undefined } = options;
   problems.refuse();
   return {
     label,
@@ -150,7 +158,7 @@ export function resolveNodeConfig(options: NodeOptions): NodeConfig {
     apiAddress: options.apiAddress,
     dataDirectory,
     storage: options.storage,
-    tableFiles: options.tableFiles,
+    tableFiles,
     join: options.join ?? [],
     bootstrap,
     bootstrapExpect,

@@ -1,4 +1,5 @@
 /** Computes the status of a node, and whether it is ready, from one view of its state. */
+import { withDeprecated } from "@caucus/base";
 import { currentRevision, readLevelReports, readStateLevel, type StateReader } from "@caucus/kv";
 import {
   type ClusterId,
@@ -90,7 +91,9 @@ export function nodeStatus(view: StatusView): NodeStatus {
  */
 export function nodeReadiness(view: StatusView): Readiness {
   const reasons = reasonsOf(view);
-  return { isReady: reasons.length === 0, reasons: [...reasons, ...view.warnings] };
+  const isReady = reasons.length === 0;
+  const readiness: Readiness = { isReady, reasons: [...reasons, ...view.warnings] };
+  return withDeprecated(readiness, { ready: isReady });
 }
 
 function reasonsOf(view: StatusView): string[] {
@@ -162,7 +165,7 @@ function peersOf(raft: RaftStatus, { reader, self }: StatusView): readonly PeerS
   const levels = readLevelReports(reader);
   return raft.configuration.members.map((member) => {
     const progress = raft.peers.find((peer) => peer.key === member.key);
-    return {
+    const peer: PeerStatus = {
       member,
       role: isVoter(raft.configuration, member.key) ? "voter" : "learner",
       isSelf: member.key === self.key,
@@ -172,5 +175,6 @@ function peersOf(raft: RaftStatus, { reader, self }: StatusView): readonly PeerS
       knownStateLevel: levels.get(member.key),
       unconfirmedMs: progress?.unconfirmedMs,
     };
+    return withDeprecated(peer, { self: peer.isSelf });
   });
 }

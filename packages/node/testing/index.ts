@@ -15,4 +15,5 @@ export type { NodeRpc, NodeRpcOptions, NodeTransport } from "../src/node-rpc.ts"
 export { HANGING_DISK_MS } from "../src/node-status.ts";
 export type { GossipRuntime, Runtime } from "../src/runtime.ts";
 export { assertDamageIsFound } from "./backup-damage.ts";
+export type { GossipSurroundings, Surroundings } from "./deprecated.ts";
 export { MemoryKeyValues } from "./memory-key-values.ts";

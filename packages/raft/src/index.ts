@@ -28,8 +28,8 @@ export type { Output, PersistBatch } from "./core/output.ts";
 export { quorumValue } from "./core/quorum/joint.ts";
 export { Raft } from "./core/raft.ts";
 export type { RaftConfig, RaftOptions } from "./core/raft-config.ts";
-export { RAFT_DEFAULTS, resolveRaftConfig } from "./core/raft-config.ts";
 export type { PeerProgress, RaftView } from "./core/raft-view.ts";
+export { RAFT_DEFAULTS, resolveRaftConfig } from "./deprecated.ts";
 export type { EntryStages } from "./driver/batch-timer.ts";
 export type { RaftDriverConfig, RaftDriverOptions } from "./driver/driver-config.ts";
 export {

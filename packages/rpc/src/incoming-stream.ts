@@ -144,7 +144,7 @@ export class IncomingStream {
 
   #refuseStranger(from: MemberKey, message: string): void {
     if (this.#isOver) return;
-    this.#context.peerHandler()?.refused(from, message);
+    this.#context.peerHandler()?.refused?.(from, message);
     this.#refuse({ reason: "OTHER", message });
   }
 
@@ -269,7 +269,7 @@ export class IncomingStream {
       this.#refuse({ reason, message: `the frame is for member ${to} of cluster ${cluster}` });
     } catch (thrown) {
       if (!(thrown instanceof DecodeError)) throw thrown;
-      handler.refused(header.from, `a frame can't be decoded: ${thrown.message}`);
+      handler.refused?.(header.from, `a frame can't be decoded: ${thrown.message}`);
       this.#refuse({ reason: "OTHER", message: thrown.message });
     }
   }

@@ -1,3 +1,5 @@
+export type { AdminMethod, ClusterCalls, ClusterHandler } from "./deprecated.ts";
+export { createRpcServer, GrpcClusterCalls } from "./deprecated.ts";
 export { DiskInquiry } from "./disk-inquiry.ts";
 export type {
   ForwardedReply,
@@ -33,4 +35,3 @@ export type { RpcConfig, RpcOptions } from "./rpc-config.ts";
 export { RPC_DEFAULTS, resolveRpcConfig } from "./rpc-config.ts";
 export type { RpcConnectionCounts, RpcConnections } from "./rpc-connections.ts";
 export type { RpcServer, RpcServerOptions } from "./rpc-server.ts";
-export { createRpcServer } from "./rpc-server.ts";

@@ -11,7 +11,7 @@ import {
   parseAddress,
   silentLogger,
 } from "@caucus/base";
-import type { MemberKey, PeerHandler } from "@caucus/raft";
+import type { MemberKey } from "@caucus/raft";
 import { beginsTls, HANDSHAKE_MS, identityOf, type NodeSecurity } from "@caucus/security";
 import type { handleBidiStreamingCall } from "@grpc/grpc-js";
 import { type Server, ServerCredentials } from "@grpc/grpc-js";
@@ -26,7 +26,7 @@ import type { PeerRegistry } from "./peer-registry.ts";
 import type { PeerAnswerMessage, PeerMessage } from "./proto-types.ts";
 import { RPC_DEFAULTS, type RpcConfig } from "./rpc-config.ts";
 import { RpcConnections } from "./rpc-connections.ts";
-import type { ServerContext } from "./server-context.ts";
+import type { ServedPeer, ServerContext } from "./server-context.ts";
 import { nodeCallService, peerService } from "./service-definitions.ts";
 import { snapshotService } from "./snapshot-service.ts";
 
@@ -57,7 +57,7 @@ export interface RpcServerOptions {
 /** The gRPC server of a node. It serves its own port, sockets that are passed to it, or both. */
 export interface RpcServer {
   /** Without a handler, peers are refused. */
-  setPeerHandler(handler: PeerHandler | undefined): void;
+  setPeerHandler(handler: ServedPeer | undefined): void;
   /**
    * Listens on `host:port`, and resolves to the address with the actual port. Rejects with
    * CaucusError `unavailable`, which names the address and the `option` that changes it.
@@ -93,7 +93,7 @@ class GrpcServer implements RpcServer {
   readonly #serving: NodeCallServing;
   readonly #listeners: Set<NetServer> = new Set();
   readonly connections: RpcConnections = new RpcConnections();
-  #peerHandler: PeerHandler | undefined;
+  #peerHandler: ServedPeer | undefined;
   #closing: Promise<void> | undefined;
 
   constructor(options: RpcServerOptions) {
@@ -115,7 +115,7 @@ class GrpcServer implements RpcServer {
     this.#pacer = new ConnectionPacer(logger, (socket) => this.connections.isPeer(socket));
     this.#streams = new PeerStreams(context);
     this.#serving = serveNodeCalls(handler, guard, (why) =>
-      this.#peerHandler?.refused(undefined, why),
+      this.#peerHandler?.refused?.(undefined, why),
     );
     this.#server = guard.createServer(serverOptions(config), [
       [peerService, { Messages: this.#streams.handle, Snapshot: snapshotService(context) }],
@@ -128,7 +128,7 @@ class GrpcServer implements RpcServer {
     return this.#pacer.slowed;
   }
 
-  setPeerHandler(handler: PeerHandler | undefined): void {
+  setPeerHandler(handler: ServedPeer | undefined): void {
     this.#peerHandler = handler;
     if (handler === undefined) this.#streams.close();
   }

@@ -17,5 +17,8 @@ export interface ServerContext {
   /** The current identity of this node. */
   identify(): Identity;
   /** Undefined unless the node runs Raft. */
-  peerHandler(): PeerHandler | undefined;
+  peerHandler(): ServedPeer | undefined;
 }
+
+/** A handler need not care about what was refused. */
+export type ServedPeer = Omit<PeerHandler, "refused"> & Partial<Pick<PeerHandler, "refused">>;

@@ -3,22 +3,17 @@
  * taken the previous one.
  */
 import { DecodeError } from "@caucus/base";
-import {
-  decodeSnapshotHeader,
-  type PeerHandler,
-  type SnapshotHeader,
-  type SnapshotReceiver,
-} from "@caucus/raft";
+import { decodeSnapshotHeader, type SnapshotHeader, type SnapshotReceiver } from "@caucus/raft";
 import type { handleClientStreamingCall, ServerReadableStream, sendUnaryData } from "@grpc/grpc-js";
 import { toStatus } from "./grpc-status.ts";
 import type { SnapshotAnswerMessage, SnapshotPartMessage } from "./proto-types.ts";
-import type { ServerContext } from "./server-context.ts";
+import type { ServedPeer, ServerContext } from "./server-context.ts";
 
 type SnapshotStream = ServerReadableStream<SnapshotPartMessage, SnapshotAnswerMessage>;
 
 interface Incoming {
   readonly header: SnapshotHeader;
-  readonly handler: PeerHandler;
+  readonly handler: ServedPeer;
   readonly receiver: SnapshotReceiver;
 }
 
@@ -80,7 +75,7 @@ class SnapshotReception {
   #count(thrown: unknown): void {
     if (!(thrown instanceof DecodeError)) return;
     const why = `an invalid snapshot: ${thrown.message}`;
-    this.#context.peerHandler()?.refused(this.#incoming?.header.from, why);
+    this.#context.peerHandler()?.refused?.(this.#incoming?.header.from, why);
   }
 
   #begin(bytes: Uint8Array | undefined): void {

@@ -1,10 +1,11 @@
-import { CaucusError } from "@caucus/base";
+import { CaucusError, withDeprecated } from "@caucus/base";
 import type { GossipService } from "../gossip-service.ts";
 import type {
   AgentStatus,
   ClusterAdministration,
   KeyValues,
   NodeInspection,
+  Readiness,
 } from "../kv-service.ts";
 import type { Leases } from "../leases/lease-service.ts";
 
@@ -25,13 +26,20 @@ export interface AgentOptions {
 }
 
 /** Status and readiness of a node that only takes part in gossip. */
-export function createAgentService(options: AgentOptions): NodeInspection<AgentStatus> {
+export function createAgentService(
+  options: Omit<AgentOptions, "gossip"> & Partial<AgentOptions>,
+): NodeInspection<AgentStatus> & typeof REFUSED_WITHOUT_RAFT {
   const { apiAddress, gossip, version } = options;
   return {
+    ...REFUSED_WITHOUT_RAFT,
     cluster: undefined,
     isPoisoned: false,
     status: () => ({ state: "gossip-only", apiAddress, version }),
-    readiness: () => ({ isReady: true, reasons: [AGENT_NOTICE, ...gossip.warnings()] }),
+    readiness: () =>
+      withDeprecated<Readiness>(
+        { isReady: true, reasons: [AGENT_NOTICE, ...(gossip?.warnings() ?? [])] },
+        { ready: true },
+      ),
     confirmLeadership: async () => false,
   };
 }

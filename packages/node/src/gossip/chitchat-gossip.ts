@@ -1,4 +1,4 @@
-import { CaucusError } from "@caucus/base";
+import { CaucusError, withDeprecated } from "@caucus/base";
 import type {
   Chitchat,
   ChitchatId,
@@ -75,13 +75,15 @@ export class ChitchatGossip implements GossipService {
     const states = this.#chitchat
       .nodeStates()
       .filter(({ id }) => isSelf(id) || !isEarlierLife(id, own));
-    return presentLives(states, isLive).map((state) => ({
-      id: idOf(state),
-      isSelf: isSelf(state.id),
-      isLive: isLive(state.id),
-      state: this.#stateOf(state, isLive(state.id)),
-      ...readAdvertisement((key) => state.get(key)),
-    }));
+    return presentLives(states, isLive).map((state) =>
+      withDeprecatedFlags({
+        id: idOf(state),
+        isSelf: isSelf(state.id),
+        isLive: isLive(state.id),
+        state: this.#stateOf(state, isLive(state.id)),
+        ...readAdvertisement((key) => state.get(key)),
+      }),
+    );
   }
 
   warnings(): readonly string[] {
@@ -202,4 +204,12 @@ function refuseReserved(key: string): void {
     `key ${JSON.stringify(key.slice(0, 60))} is reserved for the node itself: keys must not ` +
       `begin with ${RESERVED_PREFIX}, and ${SERVICE_KEY} is changed by /update_service`,
   );
+}
+
+function withDeprecatedFlags(node: GossipedNode): GossipedNode {
+  return withDeprecated(node, {
+    self: node.isSelf,
+    live: node.isLive,
+    left: node.state === "left",
+  });
 }

@@ -3,7 +3,7 @@
  * format of the `service-registry` program, `{"Searcher":{"host":"10.0.0.1:8080","shard":1}}`, so
  * that its nodes and ours can read each other's values.
  */
-import { CaucusError, parseAddress } from "@caucus/base";
+import { CaucusError, parseAddress, withDeprecated } from "@caucus/base";
 
 export interface ServiceKind {
   /** The name in flags and queries. */
@@ -11,6 +11,8 @@ export interface ServiceKind {
   /** The name in gossip and in the responses of `service-registry`. */
   readonly name: string;
   readonly isSharded: boolean;
+  /** @deprecated Use `isSharded`. */
+  readonly sharded?: boolean;
   readonly description: string;
 }
 
@@ -110,7 +112,10 @@ function kind(
   isSharded: boolean,
   description: string,
 ): ServiceKind {
-  return { type, name, isSharded, description };
+  return withDeprecated<ServiceKind>(
+    { type, name, isSharded, description },
+    { sharded: isSharded },
+  );
 }
 
 function invalid(message: string): CaucusError {

@@ -38,6 +38,8 @@ export interface GossipOptions extends ChitchatRuleOptions {
   readonly sealMode?: GossipSealMode | undefined;
   /** Default: none. */
   readonly logger?: Logger | undefined;
+  /** @deprecated Use `gossipIntervalMs`. */
+  readonly intervalMs?: number | undefined;
 }
 
 export interface RunningGossip {
@@ -67,11 +69,13 @@ export async function startGossip(
     logger = silentLogger,
     security,
     sealMode = "auto",
+    intervalMs,
     ...more
   } = options;
   const seal = sealOf(security, sealMode);
   const chitchat = await createChitchat({
     clusterId: GOSSIP_CLUSTER,
+    gossipIntervalMs: intervalMs,
     ...more,
     nodeId: nodeName,
     listenAddress: await withIpAddress(listenAddress),

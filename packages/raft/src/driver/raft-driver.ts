@@ -7,7 +7,7 @@
  * R15: after a failed write or a broken invariant, the driver is poisoned and acknowledges nothing
  * further.
  */
-import { assert, BoundedQueue, type Logger, silentLogger } from "@caucus/base";
+import { assert, BoundedQueue, type Logger, silentLogger, withDeprecated } from "@caucus/base";
 import type { SnapshotMeta } from "../core/configuration.ts";
 import type { Entry } from "../core/entry.ts";
 import type { LogIndex, MemberKey, Term } from "../core/identity.ts";
@@ -17,6 +17,7 @@ import type { Output, PersistBatch } from "../core/output.ts";
 import { type Appended, Raft } from "../core/raft.ts";
 import type { RaftView } from "../core/raft-view.ts";
 import type { FullDisks } from "../core/roles/full-disks.ts";
+import { currentParts, type OldDriverParts } from "../deprecated.ts";
 import { BatchTimer, type EntryStages } from "./batch-timer.ts";
 import { DiskWatch } from "./disk-watch.ts";
 import { copyOf, type DriverCounts, type MutableCounts, newCounts } from "./driver-counts.ts";
@@ -77,7 +78,8 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   /** The view that the observer was last notified of. */
   #seen: RaftView | undefined;
 
-  constructor(parts: RaftDriverParts<Result>) {
+  constructor(given: RaftDriverParts<Result> | OldDriverParts<Result>) {
+    const parts = currentParts(given);
     const { driverConfig, logStore, raftConfig, stateMachine } = parts;
     const logState = parts.logState ?? logStore.opened;
     this.#parts = parts;
@@ -128,6 +130,11 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
    */
   campaignNow(): void {
     if (!this.#isStopped) this.#raft.campaignNow();
+  }
+
+  /** @deprecated Use `campaignNow`. */
+  campaignSoon(): void {
+    this.campaignNow();
   }
 
   /** Says which disks are full. It holds until the next call. */
@@ -269,7 +276,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
 
   status(): RaftStatus {
     const view = this.#raft.view();
-    return {
+    const status: RaftStatus = {
       role: view.role,
       term: view.term,
       vote: view.vote,
@@ -291,6 +298,9 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
       isReceivingSnapshot: this.#snapshots.isReceiving,
       poisoned: this.#poisoned,
     };
+    const { isConfigurationCommitted: configurationCommitted, isTransferring: transferring } =
+      status;
+    return withDeprecated(status, { configurationCommitted, transferring });
   }
 
   counts(): DriverCounts {

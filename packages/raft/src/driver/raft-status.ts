@@ -18,8 +18,12 @@ export interface RaftStatus {
   readonly configuration: Configuration;
   readonly configurationIndex: LogIndex;
   readonly isConfigurationCommitted: boolean;
+  /** @deprecated Use `isConfigurationCommitted`. */
+  readonly configurationCommitted?: boolean;
   readonly hasCommittedInTerm: boolean;
   readonly isTransferring: boolean;
+  /** @deprecated Use `isTransferring`. */
+  readonly transferring?: boolean;
   /** How long the local disk has been busy with its oldest write; 0 if it is idle. */
   readonly diskWaitMs: number;
   /** Empty unless this node leads. */

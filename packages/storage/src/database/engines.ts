@@ -24,6 +24,10 @@ const ENGINES = {
   },
 } as const;
 
+export function platformsOf(name: EngineName): string {
+  return ENGINES[name].platforms;
+}
+
 /** Returns the engine of a data directory, without loading it. Undefined if it has no database. */
 export function engineOf(root: string): EngineName | undefined {
   return enginesIn(dataDirectory(root))[0];

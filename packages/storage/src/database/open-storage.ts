@@ -55,6 +55,8 @@ export interface StorageOptions {
   readonly reserveBytes?: number;
   /** Limit for the table files of the database. Default: no limit. */
   readonly tableFiles?: TableFilesLimit | undefined;
+  /** @deprecated Use `tableFiles`. */
+  readonly openFilesMax?: number | undefined;
 }
 
 type PlannedOptions = StorageOptions & { readonly plan: SpacePlan };
@@ -69,7 +71,8 @@ export async function openStorage(options: StorageOptions): Promise<OpenedStorag
   const directory = dataDirectory(resolve(options.directory));
   const engine = await chooseEngine(directory.root, options.engine ?? "auto");
   await makeDirectory(directory.root);
-  await refuseTooManyFiles(directory, options.tableFiles);
+  const { openFilesMax: max, tableFiles = max ? { max, by: "openFilesMax" } : undefined } = options;
+  await refuseTooManyFiles(directory, tableFiles);
   const plan = await planSpace(directory.root, options.reserveBytes);
   const database = await openDatabase(engine, directory, plan.bufferBytes);
   try {

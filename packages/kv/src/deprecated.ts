@@ -1,0 +1,57 @@
+/** Keeps programs of Caucus 0.1.0 working. */
+import { compareBytes, keyAfter, prefixEnd } from "./core/byte-order.ts";
+import { type KeyPage, type ListQuery, listRecords as list } from "./core/keys/query.ts";
+import type { StateCounters } from "./core/state-records.ts";
+import type { StateReader } from "./core/state-store.ts";
+import { decodeCommand, type TaggedCommand } from "./wire/command-codec.ts";
+import { type OpenedEnvelope, openEnvelope, wrapCommand as wrap } from "./wire/envelope-codec.ts";
+
+export {
+  /** @deprecated Use `NODE_ADDRESS_BYTES_MAX`. */
+  NODE_ADDRESS_BYTES_MAX as ADDRESS_BYTES_MAX,
+} from "./core/command.ts";
+export {
+  /** @deprecated Use `readStoredConfiguration`. */
+  readStoredConfiguration as readConfiguration,
+  /** @deprecated Use `writeStoredConfiguration`. */
+  writeStoredConfiguration as writeConfiguration,
+} from "./core/state-meta.ts";
+
+type Stamps = OpenedEnvelope["stamps"];
+
+/** @deprecated Use `StateCounters`. */
+export type Counters = StateCounters;
+
+/** @deprecated Use `openEnvelope`, then `decodeCommand`. */
+export function decodeEnvelope(bytes: Uint8Array): Stamps & TaggedCommand {
+  const { command, stamps } = openEnvelope(bytes);
+  return { ...stamps, ...decodeCommand(command) };
+}
+
+/** Makes the log entry for an encoded command. A number in place of the stamps is deprecated. */
+export function wrapCommand(
+  command: Uint8Array,
+  stamps: Partial<Stamps> | number,
+  principal?: Uint8Array,
+): Uint8Array {
+  return wrap(command, typeof stamps === "number" ? { leaderTimeMs: stamps } : stamps, principal);
+}
+
+/** @deprecated Use `ListQuery`, with `from` and `to`. */
+interface PrefixQuery {
+  readonly prefix: Uint8Array;
+  readonly after?: Uint8Array | undefined;
+  readonly limit: number;
+}
+
+/** Returns a page of keys. `more` is deprecated: use `next`. */
+export function listRecords(
+  reader: StateReader,
+  query: ListQuery | PrefixQuery,
+): KeyPage & { readonly more?: boolean } {
+  if ("from" in query) return list(reader, query);
+  const { after, limit, prefix } = query;
+  const from = after !== undefined && compareBytes(after, prefix) >= 0 ? keyAfter(after) : prefix;
+  const page = list(reader, { from, to: prefixEnd(prefix), limit });
+  return { ...page, more: page.next !== undefined };
+}
