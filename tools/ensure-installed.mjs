@@ -8,8 +8,6 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-const NODE_MIN = [20, 19];
-
 const root = process.argv[2] ?? dirname(dirname(fileURLToPath(import.meta.url)));
 const stampFile = join(root, "node_modules", ".caucus-installed");
 
@@ -25,9 +23,8 @@ if (readOrEmpty(stampFile) !== stamp) {
 
 function refuseOldNode() {
   const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
-  const [majorMin, minorMin] = NODE_MIN;
-  if (major > majorMin || (major === majorMin && minor >= minorMin)) return;
-  fail(`Node.js ${NODE_MIN.join(".")} or newer is needed, this is ${process.versions.node}.`);
+  if (major > 22 || (major === 22 && minor >= 12) || (major === 20 && minor >= 19)) return;
+  fail(`Node.js 20.19, or 22.12 or newer, is needed; this is ${process.versions.node}.`);
 }
 
 /**
@@ -71,7 +68,9 @@ function install(reason) {
   console.error(`Installing dependencies with npm ci: ${reason}.`);
   const npm = process.env.npm_execpath; // set when npm itself runs this script
   const [command, ...first] = npm?.endsWith("js") ? [process.execPath, npm] : ["npm"];
-  const result = spawnSync(command, [...first, "ci", "--no-audit", "--no-fund"], {
+  // No dependency needs its script. Where a native package has no build, that would try to compile it.
+  const options = ["--no-audit", "--no-fund", "--ignore-scripts", "--include=dev"];
+  const result = spawnSync(command, [...first, "ci", ...options], {
     cwd: root,
     shell: process.platform === "win32" && first.length === 0,
     stdio: ["ignore", 2, 2],

@@ -11,7 +11,7 @@ import { build, type OnResolveArgs, type Plugin } from "esbuild";
 const SOURCES = resolve(import.meta.dirname, "../../../packages/cli/dist/src");
 /** At the same depth as the sources, so that paths from `import.meta.url` lead to the same files. */
 const BUNDLE = join(SOURCES, "../bundle/caucus.js");
-/** With all dependencies. It is not published. */
+/** With all dependencies. It needs the other packages beside packages/cli. */
 const NODE_BUNDLE = join(SOURCES, "../bundle/node.js");
 const BUNDLED_PACKAGES = ["@caucus/base", "@caucus/client"];
 
@@ -57,7 +57,12 @@ const ORIGINS: Plugin = {
   name: "origins",
   setup({ onLoad }) {
     onLoad({ filter: /\.[cm]?js$/, namespace: "file" }, ({ path }) => {
-      const url = `new URL(${JSON.stringify(fromBundle(path))}, bundleUrl).href`;
+      // A checkout and an install have their libraries in different places.
+      const [, inLibrary] = /.*\/node_modules\/(.*)/.exec(fromBundle(path)) ?? [];
+      const url =
+        inLibrary === undefined
+          ? `new URL(${JSON.stringify(fromBundle(path))}, bundleUrl).href`
+          : `urlInLibrary(${JSON.stringify(inLibrary)})`;
       const contents = readFileSync(path, "utf8")
         .replaceAll("import.meta.url", url)
         .replaceAll(/\b__dirname\b/g, `folderOfUrl(${url})`);
@@ -70,7 +75,11 @@ const ORIGINS: Plugin = {
 const NODE_BANNER = `(async (bundleUrl) => {
 "use strict";
 const require = process.getBuiltinModule("node:module").createRequire(bundleUrl);
-const folderOfUrl = (url) => require("node:path").dirname(require("node:url").fileURLToPath(url));`;
+const folderOfUrl = (url) => require("node:path").dirname(require("node:url").fileURLToPath(url));
+const urlInLibrary = (file) => {
+  const paths = require.resolve.paths("library").map((folder) => require("node:path").join(folder, file));
+  return require("node:url").pathToFileURL(paths.find(require("node:fs").existsSync) ?? paths[0]).href;
+};`;
 
 // V8 compares only the length of a script with that of its compiled code, so none may be left over.
 rmSync(dirname(BUNDLE), { recursive: true, force: true });

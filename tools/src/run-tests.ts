@@ -44,7 +44,11 @@ async function main(): Promise<void> {
   for (const path of stale) console.log(`not run, its source is gone (npm run fix): ${path}`);
   if (selected.length === 0) throw new Error("no test file matches");
 
-  if (!selection.long) preload("optimize-later.js");
+  if (!selection.long) {
+    preload("optimize-later.js");
+    // Only long tests ask a registry, and reading these would double what a process costs to start.
+    delete process.env["NODE_EXTRA_CA_CERTS"];
+  }
   const timeoutMs = selection.long ? LONG_FILE_TIMEOUT_MS : FILE_TIMEOUT_MS;
   const ordered = longestFirst(selected, workspacesOf(root));
   const groups = selection.long
@@ -79,8 +83,6 @@ async function runFiles(
   timeoutMs: number,
 ): Promise<RunResult> {
   giveChildrenDeadline(timeoutMs);
-  // No test talks to another machine, and reading these would double what a process costs to start.
-  delete process.env["NODE_EXTRA_CA_CERTS"];
   const files = paths.map((path) => resolve(root, path));
   const unfinished = new Set(files);
   const secondsByFile = new Map<string, number>();

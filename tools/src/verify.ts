@@ -13,11 +13,7 @@ interface Step {
 
 const node = process.execPath;
 const STEPS: readonly Step[] = [
-  { name: "lint and format", command: [node, "node_modules/@biomejs/biome/bin/biome", "ci"] },
-  {
-    name: "purity of core/ and wire/",
-    command: [node, "node_modules/typescript/bin/tsc", "-p", "tsconfig.pure.json"],
-  },
+  { name: "lint, format and purity", command: [node, "tools/dist/src/lint.js"] },
   { name: "rules of the repository", command: [node, "tools/dist/src/tidy.js"] },
   {
     name: "tests",

@@ -1,13 +1,20 @@
 #!/usr/bin/env node
 /** Committed, unlike dist/, so that npm can link the command before the first build. */
 
+// A node's libraries require ES modules, and all commands get their built-in modules as below.
+if (!(process.argv[2] === "node" ? process.features.require_module : process.getBuiltinModule)) {
+  const needed = "Node.js 20.19, or 22.12 or newer, is needed, with require() of ES modules";
+  process.stderr.write(`caucus: ${needed}; this is ${process.versions.node}\n`);
+  process.exit(5);
+}
+
 // An import would load all that node:fs can do, streams included.
 const { readdirSync, readFileSync, statSync } = process.getBuiltinModule("node:fs");
 
 const MAIN = "../dist/src/main.js";
 /** The same program, which starts faster (tools/src/bundle-cli.ts). */
 const BUNDLE = "../dist/bundle/caucus.js";
-/** The same for `caucus node`, and what V8 has compiled of it. Only a checkout has them. */
+/** The same for `caucus node`, and what V8 has compiled of it. The package on its own lacks them. */
 const NODE_BUNDLE = "../dist/bundle/node.js";
 const NODE_CODE = "../dist/bundle/node.cache";
 

@@ -46,3 +46,9 @@ test("a node starts from its own bundle, even if V8 can't use the compiled code,
   assert.equal(runBeside(...built), `0 ${NODE_BUNDLE}`);
   assert.equal(runBeside(...built, "raft/dist/tsconfig.tsbuildinfo"), `0 ${BUNDLE}`);
 });
+
+test("a node says so if Node.js can't require ES modules", () => {
+  const ran = spawnSync(process.execPath, ["--no-experimental-require-module", CAUCUS_BIN, "node"]);
+  assert.equal(ran.status, 5);
+  assert.match(String(ran.stderr), /22\.12 or newer, is needed/);
+});

@@ -17,13 +17,13 @@ const LEFT_OUT: ReadonlySet<string> = new Set(["private", "scripts", "devDepende
  * Writes to `target` what npm publishes for the package in `folder`, a path relative to `root`: its
  * built files, the sources that their source maps refer to, the licence, and a manifest and a
  * README whose links work outside the repository. `repository` is an https URL without a trailing
- * slash.
+ * slash. Without it, the package is part of a larger one, and gets neither links nor a README.
  */
 export function stagePackage(
   root: string,
   folder: string,
   target: string,
-  repository: string,
+  repository?: string,
 ): void {
   const source = join(root, folder);
   const manifest = JSON.parse(readFileSync(join(source, "package.json"), "utf8")) as Manifest;
@@ -31,9 +31,10 @@ export function stagePackage(
   for (const name of manifest.files) {
     cpSync(join(source, name), join(target, name), { recursive: true, filter: isPublished });
   }
-  for (const name of ["LICENSE", "NOTICE"]) cpSync(join(root, name), join(target, name));
   const text = JSON.stringify(publishedManifest(manifest, folder, repository), undefined, 2);
   writeFileSync(join(target, "package.json"), `${text}\n`);
+  if (repository === undefined) return;
+  for (const name of ["LICENSE", "NOTICE"]) cpSync(join(root, name), join(target, name));
   const readme = readFileSync(join(source, "README.md"), "utf8");
   const files = `${repository}/blob/v${manifest.version}`;
   writeFileSync(join(target, "README.md"), withAbsoluteLinks(readme, folder, files));
@@ -43,19 +44,20 @@ function isPublished(path: string): boolean {
   return !/\.test\.|\.tsbuildinfo$/.test(basename(path));
 }
 
-function publishedManifest(manifest: Manifest, folder: string, repository: string): object {
+function publishedManifest(manifest: Manifest, folder: string, repository?: string): object {
   const kept = Object.entries(manifest).filter(([field]) => !LEFT_OUT.has(field));
   const exported = Object.entries(manifest.exports ?? {}).filter(([, { default: path }]) =>
     manifest.files.some((name) => path.startsWith(`./${name}/`)),
   );
+  const own = { ...Object.fromEntries(kept), exports: Object.fromEntries(exported) };
+  if (repository === undefined) return own;
   return {
-    ...Object.fromEntries(kept),
+    ...own,
     author: "The Caucus authors",
     homepage: `${repository}/tree/v${manifest.version}/${folder}`,
     bugs: `${repository}/issues`,
     repository: { type: "git", url: `git+${repository}.git`, directory: folder },
     publishConfig: { access: "public" },
-    exports: Object.fromEntries(exported),
   };
 }
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { manifests } from "./manifests.ts";
 import { Repository } from "./repository.ts";
 
-const GOOD = { version: "0.1.0", license: "MIT", engines: { node: ">=20.19" } };
+const GOOD = { version: "0.1.0", license: "MIT", engines: { node: "^20.19 || >=22.12" } };
 const LOCK = { packages: { "node_modules/fastify": { license: "MIT" } } };
 
 interface Changes {
@@ -38,6 +38,11 @@ const wrong: readonly { name: string; changes: Changes; says: RegExp }[] = [
   { name: "another licence", changes: { raft: { license: "ISC" } }, says: /license is ISC/ },
   { name: "other engines", changes: { raft: { engines: {} } }, says: /engines\.node is undefined/ },
   { name: "another version", changes: { raft: { version: "0.2.0" } }, says: /version is 0\.2\.0/ },
+  {
+    name: "an optional dependency that the root lacks",
+    changes: { raft: { optionalDependencies: { fastify: "5.1.0" } } },
+    says: /must have "fastify": "5\.1\.0"/,
+  },
   { name: "a dependency that NOTICE lacks", changes: { notice: "" }, says: /must have the line/ },
   {
     name: "a licence that NOTICE has wrong",

@@ -1,6 +1,6 @@
 import type { Manifest, Problem, Repository } from "./repository.ts";
 
-const NODE_RANGE = ">=20.19";
+const NODE_RANGE = "^20.19 || >=22.12";
 /** Licences of dependencies that need no further approval. */
 const ALLOWED_LICENCES: ReadonlySet<string> = new Set([
   "0BSD",
@@ -41,7 +41,19 @@ export function manifests(repository: Repository): Problem[] {
       problems.push({ path, message: "not listed in workspaces of the root" });
     }
   }
-  return [...problems, ...checkNotice(repository, all)];
+  return [...problems, ...checkOptional(all), ...checkNotice(repository, all)];
+}
+
+/** An install of the whole repository gets its native packages from the root's manifest. */
+function checkOptional(all: ReadonlyMap<string, Manifest>): Problem[] {
+  const listed = all.get("")?.optionalDependencies ?? {};
+  return [...all.values()]
+    .flatMap((manifest) => Object.entries(manifest.optionalDependencies ?? {}))
+    .filter(([name, version]) => listed[name] !== version)
+    .map(([name, version]) => ({
+      path: "package.json",
+      message: `optionalDependencies must have "${name}": "${version}"`,
+    }));
 }
 
 function checkNotice(repository: Repository, all: ReadonlyMap<string, Manifest>): Problem[] {

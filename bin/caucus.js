@@ -1,0 +1,18 @@
+#!/usr/bin/env node
+/** The command of an installed Caucus (tools/src/release/stage-install.ts), or of this checkout. */
+
+// An import would load all that node:fs can do. Before Node.js 20.16, there is no other way.
+const { existsSync } = process.getBuiltinModule?.("node:fs") ?? (await import("node:fs"));
+
+const checkout = new URL("../packages/cli/bin/caucus.js", import.meta.url);
+const installed = new URL("../dist/node_modules/@caucus/cli/bin/caucus.js", import.meta.url);
+const program = [checkout, installed].find(existsSync);
+
+if (program === undefined) {
+  process.stderr.write(
+    "caucus: this copy was not built; install it again without --ignore-scripts\n",
+  );
+  process.exitCode = 1;
+} else {
+  await import(program.href);
+}

@@ -1,0 +1,12 @@
+/** The first step of `npm test`: the checks that need no test. Stops at the first that fails. */
+import { spawnSync } from "node:child_process";
+
+const CHECKS: readonly (readonly string[])[] = [
+  ["node_modules/@biomejs/biome/bin/biome", "ci", "--error-on-warnings"],
+  ["node_modules/typescript/bin/tsc", "-p", "tsconfig.pure.json"],
+];
+
+for (const args of CHECKS) {
+  const { status } = spawnSync(process.execPath, args, { stdio: "inherit" });
+  if (status !== 0) process.exit(1);
+}
