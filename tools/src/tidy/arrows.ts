@@ -25,6 +25,7 @@ const ARROWS: ReadonlyMap<string, readonly string[] | "any"> = new Map<
   ["packages/cli", ["api", "client", "node", "http", "security"]],
   ["packages/dashboard", ["client"]],
   ["deploy", "any"],
+  ["compat", "any"],
   ["sim", "any"],
   ["bench", "any"],
   ["tools", ["api"]],
@@ -40,7 +41,7 @@ const SIM_ARROWS: ReadonlyMap<string, readonly string[]> = new Map([
   ["nodes", ["kernel", "raft"]],
 ]);
 
-const NEVER_IMPORTED: ReadonlySet<string> = new Set(["deploy", "sim", "bench", "tools"]);
+const NEVER_IMPORTED: ReadonlySet<string> = new Set(["compat", "deploy", "sim", "bench", "tools"]);
 
 /** Imports and manifests follow the arrows; core and wire import only themselves and base. */
 export function dependencyArrows(repository: Repository): Problem[] {

@@ -51,7 +51,7 @@ export class Repository {
     const paths = listFiles(root);
     const texts = new Map<string, string>();
     for (const path of paths) {
-      if (isBuilt(path) || !READ.test(path)) continue;
+      if (isBuilt(path) || isFrozen(path) || !READ.test(path)) continue;
       texts.set(path, readFileSync(join(root, path), "utf8"));
     }
     return new Repository(new Set(paths), texts);
@@ -95,7 +95,7 @@ export class Repository {
 
 /** The workspace a path belongs to (`packages/raft`, `sim`), or "" for files of the root. */
 export function workspaceOf(path: string): string {
-  return /^(packages\/[^/]+|deploy|sim|bench|tools)\//.exec(path)?.[1] ?? "";
+  return /^(packages\/[^/]+|compat|deploy|sim|bench|tools)\//.exec(path)?.[1] ?? "";
 }
 
 /** `core/` and `wire/` of a protocol package decide and encode; they do no input or output. */
@@ -105,4 +105,9 @@ export function isPure(path: string): boolean {
 
 export function isBuilt(path: string): boolean {
   return /(^|\/)dist\//.test(path) || path.endsWith(".tsbuildinfo");
+}
+
+/** What a release has left behind keeps the rules of its time. */
+function isFrozen(path: string): boolean {
+  return path.startsWith("compat/fixtures/");
 }

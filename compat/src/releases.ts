@@ -1,0 +1,37 @@
+import { execFile } from "node:child_process";
+import { join, resolve } from "node:path";
+import { promisify } from "node:util";
+
+export interface Release {
+  readonly version: string;
+  readonly commit: string;
+}
+
+/** Oldest first. */
+export const RELEASES: readonly Release[] = [
+  { version: "0.1.0", commit: "6956978" },
+  { version: "0.2.0", commit: "33349d48" },
+];
+
+/** This checkout. */
+export const ROOT: string = resolve(import.meta.dirname, "../../..");
+
+/** The folder with the record of a release. */
+export function fixturesOf(version: string): string {
+  return join(ROOT, "compat/fixtures", version);
+}
+
+/** The `caucus` command of a built checkout. */
+export function programOf(root: string): string {
+  return join(root, "packages/cli/bin/caucus.js");
+}
+
+/** Runs a program to its end, and returns its standard output. Rejects unless it exits with 0. */
+export async function run(
+  file: string,
+  args: readonly string[],
+  options: { readonly cwd?: string; readonly timeout?: number } = {},
+): Promise<string> {
+  return (await promisify(execFile)(file, args, { ...options, maxBuffer: 64 * 1_024 * 1_024 }))
+    .stdout;
+}

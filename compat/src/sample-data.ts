@@ -1,0 +1,120 @@
+/** A small cluster with something of everything that is stored, as a release leaves it on disk. */
+import assert from "node:assert/strict";
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { ask, type NodeProcess, type ProcessCluster, withCluster } from "@caucus/cli/testing";
+import { createSecret } from "@caucus/security";
+import { run } from "./releases.ts";
+
+/** What `sample.json` says about the files beside it. */
+export interface Sample {
+  /** Both were made for this sample, and open nothing else. */
+  readonly secret: string;
+  readonly token: string;
+  readonly lease: string;
+  readonly lockToken: number;
+  /** A write of a session, which is answered the same when it is repeated. */
+  readonly sessionWrite: { readonly path: string; readonly json: object; readonly answer: unknown };
+  /** What the release answered, by path. */
+  readonly answers: Readonly<Record<string, unknown>>;
+}
+
+export const SAMPLE_FLAGS: readonly string[] = [
+  "--gossip-look-ms",
+  "0",
+  "--disk-reserve-bytes",
+  "0",
+];
+
+/** Runs a command as root against the first node. */
+export function caucus(cluster: ProcessCluster, ...args: readonly string[]): Promise<string> {
+  const { apiAddress, program } = cluster.node(1);
+  const access = ["--endpoint", apiAddress, "--secret-file", cluster.secretFile];
+  return run(process.execPath, [program, ...args, ...access]);
+}
+
+/** Writes `data/`, `backup`, `export.ndjson` and `sample.json` into `folder`. */
+export async function writeSample(program: string, engine: string, folder: string): Promise<void> {
+  const secret = createSecret();
+  const flags = [...SAMPLE_FLAGS, "--storage", engine];
+  mkdirSync(folder, { recursive: true });
+  await withCluster({ size: 1, ports: "shared", program, secret, flags }, async (cluster) => {
+    const node = cluster.node(1);
+    await writeKeys(node);
+    // So that RocksDB has tables as well as a log.
+    await node.kill("SIGTERM");
+    await node.start();
+    await cluster.ready();
+    await caucus(cluster, "auth", "role", "set", "worker", "read,write=jobs/*");
+    await caucus(cluster, "auth", "user", "set", "cert:alice", "--roles", "worker");
+    await caucus(cluster, "auth", "quota", "set", "jobs/", "--keys-max", "2");
+    const create = ["auth", "token", "create", "worker", "--roles", "worker", "--ttl", "never"];
+    const token = (await caucus(cluster, ...create)).trim();
+    const lease = (await caucus(cluster, "lease", "grant", "1h")).trim();
+    await answerOf(node, "/api/txn", {
+      success: [{ op: "put", key: "leased", value: "1", lease }],
+    });
+    const claim = (await answerOf(node, "/api/locks/nightly", { lease })) as { token: number };
+    const { session } = (await answerOf(node, "/api/sessions", {})) as { session: number };
+    const path = `/api/txn?session=${session}&sequence=1`;
+    const json = { success: [{ op: "put", key: "jobs/2", value: "once" }] };
+    const sessionWrite = { path, json, answer: await answerOf(node, path, json) };
+    await caucus(cluster, "backup", join(folder, "backup"));
+    writeFileSync(join(folder, "export.ndjson"), await caucus(cluster, "export"));
+    const answers = await answersOf(node, lease);
+    // The harder case: the state may lag behind the log.
+    await node.kill("SIGKILL");
+    cpSync(node.dataDirectory, join(folder, "data"), { recursive: true });
+    const sample: Sample = {
+      secret: secret.reveal(),
+      token,
+      lease,
+      lockToken: claim.token,
+      sessionWrite,
+      answers,
+    };
+    writeFileSync(join(folder, "sample.json"), JSON.stringify(sample, undefined, 1));
+  });
+}
+
+export function readSample(folder: string): Sample {
+  return JSON.parse(readFileSync(join(folder, "sample.json"), "utf8")) as Sample;
+}
+
+async function writeKeys(node: NodeProcess): Promise<void> {
+  const puts = [
+    { key: "colour", value: "red" },
+    { key: "colour", value: "green" },
+    { key: "colour", value: "blue" },
+    { key: "empty", value: "" },
+    { key: "größe/😀", value: "zwölf" },
+    { key: "bytes", value: "AP+A", encoding: "base64" },
+    { key: "large", value: "0123456789".repeat(500) },
+    { key: "jobs/1", value: "resize" },
+    { key: "deleted", value: "soon" },
+  ];
+  for (const put of puts) await answerOf(node, "/api/write", put);
+  await answerOf(node, "/api/delete", { key: "deleted" });
+}
+
+async function answersOf(node: NodeProcess, lease: string): Promise<Sample["answers"]> {
+  const { revision } = (await answerOf(node, "/api/kv")) as { revision: number };
+  const paths = [
+    "/api/kv",
+    ...Array.from({ length: revision - 1 }, (_, place) => `/api/kv?revision=${place + 2}`),
+    `/api/leases/${lease}`,
+    "/api/locks/nightly",
+    ...["roles", "users", "tokens"].map((name) => `/api/auth/${name}`),
+    "/api/quotas",
+  ];
+  const answers: Record<string, unknown> = {};
+  for (const path of paths) answers[path] = await answerOf(node, path);
+  return answers;
+}
+
+/** The body of a request that must succeed: a POST with `json`, otherwise a GET. */
+export async function answerOf(node: NodeProcess, path: string, json?: object): Promise<unknown> {
+  const { body, status } = await ask(node, path, { json });
+  assert.ok(status < 300, `${path}: ${status} ${JSON.stringify(body)}`);
+  return body;
+}

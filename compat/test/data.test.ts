@@ -1,0 +1,146 @@
+/** Directories, backups and exports that releases wrote open whole (src/sample-data.ts). */
+import assert from "node:assert/strict";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { eventually } from "@caucus/base/testing";
+import {
+  ask,
+  clusterView,
+  type NodeProcess,
+  type ProcessCluster,
+  withCluster,
+} from "@caucus/cli/testing";
+import { KNOWN_STATE_LEVEL } from "@caucus/kv";
+import { type ClusterSecret, parseSecretRing } from "@caucus/security";
+import { requestHttps } from "@caucus/security/testing";
+import { fixturesOf, programOf, RELEASES, ROOT, run } from "../src/releases.ts";
+import { answerOf, caucus, readSample, SAMPLE_FLAGS, type Sample } from "../src/sample-data.ts";
+
+for (const { version } of RELEASES) {
+  for (const engine of ["rocksdb", "lmdb"]) {
+    const archive = join(fixturesOf(version), `${engine}.tar.gz`);
+    // packages/node/test/old-directory.test.ts has the directory of 0.1.0.
+    if (version === "0.1.0") continue;
+
+    test(`a directory that ${version} wrote with ${engine} opens whole, and goes on`, async (t) => {
+      const { folder, sample } = await unpack(t, archive);
+      await withSample(sample, join(folder, "data"), async (cluster) => {
+        const node = cluster.node(1);
+        await eventually("the state level has risen", async () => {
+          assert.equal((await clusterView(node)).state_level, KNOWN_STATE_LEVEL);
+        });
+        await assertAnswers(node, sample, Object.keys(sample.answers));
+        assert.equal(
+          await caucus(cluster, "export"),
+          readFileSync(join(folder, "export.ndjson"), "utf8"),
+        );
+        const { answer, json, path } = sample.sessionWrite;
+        assertWithin(answer, await answerOf(node, path, json), "the repeated write");
+        await assertRulesHold(node, sample);
+      });
+    });
+
+    test(`a backup that ${version} made from ${engine} is restored whole`, async (t) => {
+      const { folder, sample } = await unpack(t, archive);
+      const restored = join(folder, "restored");
+      const restore = ["restore", join(folder, "backup"), "--data-dir", restored, "--id", "1"];
+      await run(process.execPath, [programOf(ROOT), ...restore]);
+      await withSample(sample, restored, async (cluster) => {
+        // A restore begins a new history, at a higher revision.
+        const present = Object.keys(sample.answers).filter((path) => !path.includes("?revision="));
+        await assertAnswers(cluster.node(1), sample, present, ["revision"]);
+        await assertRulesHold(cluster.node(1), sample);
+      });
+    });
+  }
+
+  if (version === "0.1.0") continue;
+  test(`an export of ${version} is imported whole`, async (t) => {
+    const { folder, sample } = await unpack(t, join(fixturesOf(version), "lmdb.tar.gz"));
+    await withSample(sample, join(folder, "empty"), async (cluster) => {
+      await caucus(cluster, "import", join(folder, "export.ndjson"));
+      const imported = await answerOf(cluster.node(1), "/api/kv");
+      // An export has neither the history, nor the keys of leases.
+      const { entries } = sample.answers["/api/kv"] as { entries: object[] };
+      const lasting = { entries: entries.filter((entry) => !("lease" in entry)) };
+      assertWithin(lasting, imported, "the keys", ["create_revision", "mod_revision", "version"]);
+    });
+  });
+}
+
+async function unpack(t: TestContext, archive: string) {
+  assert.ok(existsSync(archive), archive);
+  const folder = mkdtempSync(join(tmpdir(), "caucus-sample-"));
+  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  await run("tar", ["-xzf", archive, "--no-same-owner", "-C", folder]);
+  return { folder, sample: readSample(folder) };
+}
+
+function withSample(
+  sample: Sample,
+  directory: string,
+  body: (cluster: ProcessCluster) => Promise<void>,
+) {
+  const [secret] = parseSecretRing(sample.secret, "the sample") as readonly ClusterSecret[];
+  assert.ok(secret !== undefined);
+  return withCluster(
+    { size: 1, ports: "shared", secret, flags: SAMPLE_FLAGS, dataDirectories: [directory] },
+    body,
+  );
+}
+
+async function assertAnswers(
+  node: NodeProcess,
+  sample: Sample,
+  paths: string[],
+  changed: string[] = [],
+) {
+  for (const path of paths) {
+    assertWithin(sample.answers[path], await answerOf(node, path), path, [
+      "remaining_ms",
+      ...changed,
+    ]);
+  }
+}
+
+/** The token, its role, the quota, the lock and the lease are in force, not only listed. */
+async function assertRulesHold(node: NodeProcess, { lease, lockToken, token }: Sample) {
+  const statusOf = async (key: string) => {
+    const options = {
+      ca: node.tls?.ca,
+      headers: { authorization: `Bearer ${token}` },
+      json: { key, value: "1" },
+    };
+    const { status, text } = await requestHttps(`https://${node.apiAddress}/api/write`, options);
+    return status === 200 ? "written" : JSON.parse(text).code;
+  };
+  assert.equal(await statusOf("jobs/1"), "written");
+  assert.equal(await statusOf("jobs/3"), "quota_exceeded");
+  assert.equal(await statusOf("colour"), "permission_denied");
+  const fenced = (number: number) =>
+    ask(node, `/api/write?lock=nightly&token=${number}`, { json: { key: "fenced", value: "1" } });
+  assert.equal((await fenced(lockToken)).status, 200);
+  assert.notEqual((await fenced(lockToken + 1)).status, 200);
+  const revoked = await requestHttps(`https://${node.apiAddress}/api/leases/${lease}`, {
+    ...node.tls,
+    method: "DELETE",
+  });
+  assert.ok(revoked.status < 300, revoked.text);
+  assert.equal((await ask(node, "/api/kv/leased")).status, 404);
+}
+
+/** Answers may have gained fields, and built-in roles rights. */
+function assertWithin(before: unknown, now: unknown, where: string, changed: string[] = []): void {
+  if (typeof before !== "object" || before === null || typeof now !== "object" || now === null) {
+    assert.equal(now, before, where);
+    return;
+  }
+  if ("is_built_in" in before && before.is_built_in) return;
+  if (Array.isArray(before)) assert.equal((now as unknown[]).length, before.length, where);
+  for (const [name, value] of Object.entries(before)) {
+    if (!changed.includes(name))
+      assertWithin(value, Reflect.get(now, name), `${where} ${name}`, changed);
+  }
+}

@@ -1,0 +1,124 @@
+/** An upgrade from a real build of the last release, which is made from this repository's history. */
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { pathToFileURL } from "node:url";
+import { eventually } from "@caucus/base/testing";
+import { ask, clusterView, type ProcessCluster, withCluster } from "@caucus/cli/testing";
+import { type Client, createClient } from "@caucus/client";
+import { KNOWN_STATE_LEVEL } from "@caucus/kv";
+import { programOf, RELEASES, type Release, ROOT, run } from "../src/releases.ts";
+
+const { commit, version } = RELEASES.at(-1) as Release;
+const isKnown = await run("git", ["cat-file", "-e", commit], { cwd: ROOT }).then(
+  () => true,
+  () => false,
+);
+const skip = !isKnown && `git does not have the commit ${commit} here`;
+
+test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
+  skip,
+}, async (t) => {
+  const old = mkdtempSync(join(tmpdir(), "caucus-release-"));
+  t.after(() => rmSync(old, { recursive: true, force: true }));
+  await run("git", ["clone", "--no-checkout", ROOT, old]);
+  await run("git", ["checkout", commit], { cwd: old });
+  await run("npm", ["run", "build"], { cwd: old });
+  const oldClient = await import(
+    pathToFileURL(join(old, "packages/client/dist/src/index.js")).href
+  );
+  const [before, now] = [programOf(old), programOf(ROOT)];
+
+  await withCluster({ program: before }, async (cluster) => {
+    const endpoints = cluster.nodes.map(({ apiAddress }) => `http://${apiAddress}`);
+    const loads = [oldClient.createClient as typeof createClient, createClient].map(
+      (create, number) => new Load(create({ endpoints, timeoutMs: 20_000 }), `load-${number}/`),
+    );
+    try {
+      for (const [label, program] of [
+        [1, now],
+        [2, now],
+        [2, before],
+        [1, before],
+        [1, now],
+        [2, now],
+        [3, now],
+      ] as const) {
+        await replace(cluster, label, program);
+        await Promise.all(loads.map((load) => load.goesOn()));
+        // So that each build leads the other one, too.
+        await ask(cluster.node(label), "/api/transfer-leadership", { json: { node_id: label } });
+        assert.equal((await cluster.leader()).label, label);
+        await Promise.all(loads.map((load) => load.goesOn()));
+      }
+      await eventually("the state level has risen", async () => {
+        for (const node of cluster.nodes)
+          assert.equal((await clusterView(node)).state_level, KNOWN_STATE_LEVEL);
+      });
+      await Promise.all(loads.map((load) => load.goesOn()));
+    } finally {
+      await Promise.all(loads.map((load) => load.end()));
+    }
+    t.diagnostic(
+      `${loads.map(({ rounds }) => rounds).join(" and ")} rounds of the old and the new client`,
+    );
+    await eventually("all hold the same", async () => {
+      const lists = await Promise.all(
+        cluster.nodes.map((node) => ask(node, "/api/kv?consistency=local")),
+      );
+      for (const list of lists) assert.deepEqual(list, { status: 200, body: lists[0]?.body });
+    });
+  });
+});
+
+async function replace(cluster: ProcessCluster, label: number, program: string): Promise<void> {
+  const node = cluster.node(label);
+  assert.equal((await node.kill("SIGTERM")).code, 0);
+  node.program = program;
+  await node.start();
+  await cluster.ready();
+}
+
+/** Counts up in a session while it holds a lock, and follows the count with a watch. */
+class Load {
+  rounds = 0;
+  #isOver = false;
+  #failure: unknown;
+  readonly #running: Promise<void>;
+
+  constructor(client: Client, prefix: string) {
+    this.#running = this.#run(client, prefix).catch((error) => {
+      this.#failure = error;
+    });
+  }
+
+  /** Resolves after a hundred more rounds. */
+  async goesOn(): Promise<void> {
+    const goal = this.rounds + 100;
+    await eventually("the load goes on", () => this.rounds >= goal || this.#failure !== undefined);
+    assert.ifError(this.#failure);
+  }
+
+  async end(): Promise<void> {
+    this.#isOver = true;
+    await this.#running;
+    assert.ifError(this.#failure);
+  }
+
+  async #run(client: Client, prefix: string): Promise<void> {
+    const key = `${prefix}count`;
+    const session = await client.session();
+    const { revision } = await session.write(key, "0");
+    await client.lock(`${prefix}lock`, async (lock) => {
+      for await (const change of client.watch(key, { from: revision })) {
+        assert.equal(change.type === "put" && change.value, String(this.rounds));
+        assert.equal((await client.get(key))?.version, this.rounds + 1);
+        if (this.#isOver) break;
+        await session.write(key, String(++this.rounds), { lock });
+      }
+    });
+    await session.close();
+  }
+}
