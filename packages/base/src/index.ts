@@ -14,6 +14,7 @@ export { ConnectionRoom } from "./connection-room.ts";
 export { withDeprecated } from "./deprecated-fields.ts";
 export type { ErrorReason } from "./error-reason.ts";
 export { ERROR_REASONS, isErrorReason } from "./error-reason.ts";
+export { HostCache } from "./host-cache.ts";
 export { formatIp, isLoopback, parseIp } from "./ip-address.ts";
 export { listenError, listenFailureText } from "./listen-error.ts";
 export type { LogFields, Logger, LogLevel, LogLevelSwitch } from "./logger.ts";

@@ -1,6 +1,7 @@
 import type { TransferOutcome } from "@caucus/raft";
 import type { NodeContext } from "./node-context.ts";
 import type { RaftMember } from "./raft-member.ts";
+import { stretchedMs } from "./stretched-limit.ts";
 
 /** How long a stopping leader waits for another member to take over, in ms. */
 const HAND_OVER_MS = 2_000;
@@ -20,10 +21,12 @@ export async function handOverLeadership(
 ): Promise<void> {
   const { role, configuration, lastIndex } = raft.status();
   if (role !== "leader" || configuration.voters.length < 2) return;
-  const outcome = await Promise.race([transfer(raft), sleep(HAND_OVER_MS)]);
+  const limitMs = stretchedMs(HAND_OVER_MS, raft.electionTimeoutMs);
+  const outcome = await Promise.race([transfer(raft), sleep(limitMs)]);
   if (outcome?.kind === "transferred") logger.info("handed over leadership");
   else logger.warn("no other node took over leadership", { outcome: outcome?.kind });
-  for (let waitedMs = 0; waitedMs < APPLY_MS; waitedMs += APPLY_POLL_MS) {
+  const applyMs = stretchedMs(APPLY_MS, raft.electionTimeoutMs / 2);
+  for (let waitedMs = 0; waitedMs < applyMs; waitedMs += APPLY_POLL_MS) {
     if (raft.status().appliedIndex >= lastIndex) return;
     await sleep(APPLY_POLL_MS);
   }

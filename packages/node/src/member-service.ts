@@ -65,6 +65,7 @@ import { arrivalDeadline, refuseLate, requestDeadline } from "./request-deadline
 import type { ListView, ListViews } from "./snapshots/list-views.ts";
 import type { StallWatch } from "./stall-watch.ts";
 import { checkKey, checkLimit, checkList, readHistory, readKey, readList } from "./state-reads.ts";
+import { stretchedMs } from "./stretched-limit.ts";
 import type { TimeSlices, WorkClass } from "./time-slices.ts";
 import { answerBytes, isServedAsRead, readTogether, transactResult } from "./transactions.ts";
 import type { KeyWatch, WatchRequest, WatchSink } from "./watch/key-watch.ts";
@@ -285,8 +286,10 @@ export class MemberService implements KvService {
   async confirmLeadership(): Promise<boolean> {
     const leads = (): boolean => this.#parts.active()?.raft.status().role === "leader";
     if (!leads()) return false;
+    const electionTimeoutMs = this.#parts.active()?.raft.electionTimeoutMs ?? 0;
+    const timeoutMs = stretchedMs(LEADERSHIP_TIMEOUT_MS, electionTimeoutMs);
     // H170: ask again afterwards, because a successor would confirm the read too.
-    return this.#read({ timeoutMs: LEADERSHIP_TIMEOUT_MS }, "watching", leads).catch(() => false);
+    return this.#read({ timeoutMs }, "watching", leads).catch(() => false);
   }
 
   membership(): MembershipView {

@@ -10,12 +10,17 @@ import {
   type NodeCalls,
   PeerRegistry,
   type ReceiptBook,
+  RPC_DEFAULTS,
+  type RpcConfig,
   type RpcConnections,
   type RpcServer,
 } from "@caucus/rpc";
 import type { NodeSecurity } from "@caucus/security";
+import { stretchedMs } from "./stretched-limit.ts";
 
 export interface NodeRpcOptions {
+  /** Default: the limits suit a fast network. */
+  readonly electionTimeoutMs?: number | undefined;
   /** Handles calls from other nodes. */
   readonly handler: NodeCallHandler;
   readonly receipts: ReceiptBook;
@@ -69,16 +74,24 @@ export interface NodeRpc {
 export class GrpcNodeRpc implements NodeRpc {
   readonly calls: GrpcNodeCalls;
   readonly #options: NodeRpcOptions;
+  readonly #config: RpcConfig;
   readonly #registry: PeerRegistry;
   readonly #server: RpcServer;
   #transport: GrpcPeerTransport | undefined;
 
   constructor(options: NodeRpcOptions) {
-    const { handler, logger, receipts, security } = options;
-    this.calls = new GrpcNodeCalls(undefined, security);
+    const { handler, logger, receipts, security, electionTimeoutMs = 0 } = options;
+    const config = {
+      ...RPC_DEFAULTS,
+      handshakeTimeoutMs: stretchedMs(RPC_DEFAULTS.handshakeTimeoutMs, electionTimeoutMs),
+      keepAliveTimeoutMs: stretchedMs(RPC_DEFAULTS.keepAliveTimeoutMs, electionTimeoutMs),
+    };
+    const registry = new PeerRegistry(receipts);
+    this.calls = new GrpcNodeCalls(config, security, registry.reach);
     this.#options = options;
-    this.#registry = new PeerRegistry(receipts);
-    this.#server = createRpcServer({ handler, registry: this.#registry, logger, security });
+    this.#config = config;
+    this.#registry = registry;
+    this.#server = createRpcServer({ handler, registry, config, logger, security });
   }
 
   get connectionsSlowed(): number {
@@ -94,6 +107,7 @@ export class GrpcNodeRpc implements NodeRpc {
     this.#transport = new GrpcPeerTransport({
       self,
       down,
+      config: this.#config,
       registry: this.#registry,
       rng,
       logger,

@@ -47,6 +47,7 @@ export interface RaftMemberParts {
 export class RaftMember {
   readonly cluster: ClusterId;
   readonly driver: RaftDriver<CommandResult>;
+  readonly electionTimeoutMs: number;
   readonly #self: Member;
   readonly #transport: NodeTransport;
 
@@ -55,6 +56,7 @@ export class RaftMember {
     const { applied, changed, cluster, committed, logState, logStore, poisoned, self } = parts;
     const { clock, defer, rng } = parts.runtime;
     this.cluster = cluster;
+    this.electionTimeoutMs = parts.raftConfig.electionTimeoutMs;
     this.#self = self;
     this.#transport = parts.transport;
     this.driver = new RaftDriver({

@@ -6,10 +6,11 @@ import { setImmediate as endOfTurn } from "node:timers/promises";
 import { freePorts } from "@caucus/base/testing";
 import { connectivityState } from "@grpc/grpc-js";
 import { dial } from "./dial.ts";
+import { Reach } from "./reach.ts";
 import { RPC_DEFAULTS } from "./rpc-config.ts";
 
 test("a client that is closed in the turn in which it began to connect stays closed", async (t) => {
-  const client = dial({ address: "127.0.0.1:9" }, { config: RPC_DEFAULTS });
+  const client = dial({ address: "127.0.0.1:9" }, { config: RPC_DEFAULTS, reach: new Reach() });
   t.after(() => client.close());
   client.getChannel().getConnectivityState(true);
   client.close();
@@ -20,7 +21,7 @@ test("a client that is closed in the turn in which it began to connect stays clo
 test("a client that is closed after a refusal keeps no connection once the port opens", async (t) => {
   const [port] = await freePorts(1);
   const config = { ...RPC_DEFAULTS, reconnectMinMs: 500, reconnectMaxMs: 500 };
-  const client = dial({ address: `127.0.0.1:${port}` }, { config });
+  const client = dial({ address: `127.0.0.1:${port}` }, { config, reach: new Reach() });
   const same = (buffer: Buffer): Buffer => buffer;
   await once(client.makeBidiStreamRequest("/a/b", same, same), "error");
   client.close();

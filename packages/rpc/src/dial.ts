@@ -1,19 +1,29 @@
 /** Opens connections to other nodes: plain ones, or TLS in which the callee proves to be a member. */
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
+import { parseAddress, parseIp } from "@caucus/base";
 import {
   type NodeSecurity,
   type TlsIdentity,
   type TlsRefusal,
   whyNotMember,
 } from "@caucus/security";
-import { type ChannelCredentials, Client, credentials, type experimental } from "@grpc/grpc-js";
+import {
+  type ChannelCredentials,
+  Client,
+  connectivityState,
+  credentials,
+  type experimental,
+} from "@grpc/grpc-js";
 import { clientOptions } from "./channel-options.ts";
 import { refusedCallee } from "./grpc-status.ts";
+import { resolvedBy } from "./name-resolver.ts";
+import { CONNECT_MS_MAX, type Reach } from "./reach.ts";
 import type { RpcConfig } from "./rpc-config.ts";
 
 export interface DialContext {
   readonly config: RpcConfig;
+  readonly reach: Reach;
   /** Undefined on a node without a secret. */
   readonly security?: NodeSecurity | undefined;
 }
@@ -24,6 +34,8 @@ export interface Callee {
   readonly key?: string;
   /** Called with the callee's identity once TLS has proved it. */
   readonly proved?: (identity: TlsIdentity) => void;
+  /** Called when connecting has succeeded or failed. */
+  readonly ended?: (isConnected: boolean) => void;
 }
 
 /** What OpenSSL reports when a handshake is answered in plain HTTP/1.1 or HTTP/2. */
@@ -33,7 +45,8 @@ const NOT_TLS = /^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)$/;
  * Returns a client with a connection of its own. None outlasts `close` for long, whatever
  * gRPC does with it: one that stayed would hold up the rotation of a secret.
  */
-export function dial(callee: Callee, { config, security }: DialContext): Client {
+export function dial(callee: Callee, context: DialContext): Client {
+  const { config, security } = context;
   const sockets = new Set<Socket>();
   let isClosed = false;
   const own = (socket: Socket): void => {
@@ -48,12 +61,12 @@ export function dial(callee: Callee, { config, security }: DialContext): Client 
   const chosen = credentialsOf(async (socket) => {
     own(socket);
     if (security === undefined) return { socket, secure: false };
-    const secured = await secure(socket, callee, security, config.handshakeTimeoutMs);
+    const secured = await secure(socket, callee, security);
     // In mixed mode, a plain connection may have taken the place of the first.
     if (!secured.secure) own(secured.socket);
     return secured;
   });
-  const client = new Client(callee.address, chosen, clientOptions(config));
+  const client = timedClient(callee, chosen, context);
   const closeOnce = client.close.bind(client);
   function close(): void {
     isClosed = true;
@@ -68,21 +81,55 @@ export function dial(callee: Callee, { config, security }: DialContext): Client 
   return Object.assign(client, { close });
 }
 
+/** A client that takes names from `reach`, and tells it how long connecting took. */
+function timedClient(
+  { address, ended }: Callee,
+  chosen: ChannelCredentials,
+  { config, reach }: DialContext,
+): Client {
+  let begunMs = performance.now();
+  const parsed = parseAddress(address);
+  const { target, options } =
+    parsed === undefined || parseIp(parsed.host) !== undefined
+      ? { target: address, options: {} }
+      : resolvedBy(parsed, async () => {
+          const found = await reach.hosts.addressesOf(parsed.host);
+          begunMs = performance.now();
+          return found.map(({ address: host }) => ({ host, port: parsed.port }));
+        });
+  const client = new Client(target, chosen, { ...clientOptions(config), ...options });
+  const channel = client.getChannel();
+  const look = (): void => {
+    const state = channel.getConnectivityState(false);
+    if (state === connectivityState.IDLE || state === connectivityState.CONNECTING) {
+      channel.watchConnectivityState(state, Number.POSITIVE_INFINITY, look);
+      return;
+    }
+    const isConnected = state === connectivityState.READY;
+    if (isConnected) reach.connected(address, performance.now() - begunMs);
+    // Not within gRPC's own change of state, because `ended` may close the client.
+    if (ended !== undefined) setImmediate(ended, isConnected);
+  };
+  look();
+  return client;
+}
+
 /** T31: nothing is sent to a callee before it has proved who it is, except in mixed mode. */
 async function secure(
   plain: Socket,
   { address, key, proved }: Callee,
   security: NodeSecurity,
-  timeoutMs: number,
 ): Promise<experimental.SecureConnectResult> {
   const { remoteAddress: host = "", remotePort: port = 0 } = plain;
   const refuse = (refusal: TlsRefusal): never => {
     security.refusedPeers.note("callee", address, refusal);
     throw refusedCallee(refusal.message);
   };
-  const secured = await security.connect(plain, timeoutMs).catch((error: NodeJS.ErrnoException) => {
-    if (!NOT_TLS.test(error.code ?? "")) throw error;
-  });
+  const secured = await security
+    .connect(plain, CONNECT_MS_MAX)
+    .catch((error: NodeJS.ErrnoException) => {
+      if (!NOT_TLS.test(error.code ?? "")) throw error;
+    });
   if (secured === undefined) {
     if (security.mode === "required")
       refuse({

@@ -4,6 +4,7 @@
  * was sent but not answered is `unknown`.
  */
 import type { Client, ClientDuplexStream } from "@grpc/grpc-js";
+import { limitConnecting, probe } from "./connect-limit.ts";
 import { type DialContext, dial } from "./dial.ts";
 import {
   type ForwardedReply,
@@ -31,7 +32,7 @@ interface Pending extends Pick<ForwardedWrite, "data" | "principal"> {
 interface ForwardAttempt {
   readonly client: Client;
   readonly call: ClientDuplexStream<ForwardedWritesMessage, ForwardedRepliesMessage>;
-  readonly timer: NodeJS.Timeout;
+  readonly liftLimit: () => void;
   standing: boolean;
   /** Bytes handed to gRPC that the socket has not taken yet. */
   leavingBytes: number;
@@ -126,11 +127,14 @@ export class ForwardLink {
     const lost = (): void => {
       if (this.#attempt === attempt) this.#fail();
     };
-    const timer = setTimeout(lost, this.#config.handshakeTimeoutMs);
-    const attempt: ForwardAttempt = { client, call, timer, standing: false, leavingBytes: 0 };
+    const liftLimit = limitConnecting(this.#address, this.#context, () => {
+      probe(this.#address, this.#context);
+      lost();
+    });
+    const attempt: ForwardAttempt = { client, call, liftLimit, standing: false, leavingBytes: 0 };
     this.#attempt = attempt;
     call.on("metadata", () => {
-      clearTimeout(timer);
+      liftLimit();
       attempt.standing = true;
       if (this.#attempt === attempt) this.#flush();
     });
@@ -212,7 +216,7 @@ export class ForwardLink {
     const attempt = this.#attempt;
     this.#attempt = undefined;
     if (attempt !== undefined) {
-      clearTimeout(attempt.timer);
+      attempt.liftLimit();
       attempt.call.cancel();
       attempt.client.close();
     }

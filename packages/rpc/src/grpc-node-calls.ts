@@ -2,11 +2,17 @@ import { CaucusError } from "@caucus/base";
 import type { ClusterId, MemberKey } from "@caucus/raft";
 import { type NodeSecurity, type TlsIdentity, whyNotMember } from "@caucus/security";
 import type { Client, MethodDefinition, ServiceError } from "@grpc/grpc-js";
+import { limitConnecting, probe } from "./connect-limit.ts";
 import { type DialContext, dial } from "./dial.ts";
 import { ForwardLink } from "./forward-link.ts";
 import type { ForwardedReply, ForwardedWrite } from "./forwarded-write.ts";
 import { fromServiceError } from "./grpc-status.ts";
-import { type CallConnection, IdleConnections, isConnected } from "./idle-connections.ts";
+import {
+  type CallConnection,
+  IdleConnections,
+  isConnected,
+  isConnecting,
+} from "./idle-connections.ts";
 import {
   fromAdminReplyMessage,
   fromIdentityMessage,
@@ -23,6 +29,7 @@ import type {
   NodeCalls,
   PromiseReply,
 } from "./node-calls.ts";
+import { Reach } from "./reach.ts";
 import { RPC_DEFAULTS, type RpcConfig } from "./rpc-config.ts";
 import { nodeCallService } from "./service-definitions.ts";
 
@@ -34,7 +41,8 @@ const FORWARD_LINKS_MAX = 8;
 
 /**
  * {@link NodeCalls} over gRPC. A connection carries one unary call at a time and ends with the first
- * that fails, so a failed call can't affect another one.
+ * that fails, so a failed call can't affect another one. The timeout of a call is meant for a near
+ * address: a far one gets its allowance on top.
  */
 export class GrpcNodeCalls implements NodeCalls {
   readonly #context: DialContext;
@@ -46,8 +54,12 @@ export class GrpcNodeCalls implements NodeCalls {
   #idle: IdleConnections = new IdleConnections();
   #isClosed: boolean = false;
 
-  constructor(config: RpcConfig = RPC_DEFAULTS, security?: NodeSecurity) {
-    this.#context = { config, security };
+  constructor(
+    config: RpcConfig = RPC_DEFAULTS,
+    security?: NodeSecurity,
+    reach: Reach = new Reach(),
+  ) {
+    this.#context = { config, reach, security };
     this.#stopFollowing = security?.onChange(() => this.#retireConnections());
   }
 
@@ -113,6 +125,7 @@ export class GrpcNodeCalls implements NodeCalls {
     this.#stopFollowing?.();
     for (const link of [...this.#forwards.values(), ...this.#retiring]) link.close();
     this.#forwards.clear();
+    this.#context.reach.stopProbes();
     this.#idle.close();
     for (const client of this.#clients) client.close();
   }
@@ -171,18 +184,19 @@ export class GrpcNodeCalls implements NodeCalls {
     const connection = idle.take(address) ?? this.#dial(address);
     const { client } = connection;
     this.#clients.add(client);
-    const { handshakeTimeoutMs } = this.#context.config;
+    const { reach } = this.#context;
     return new Promise((resolve, reject) => {
-      const deadline = Date.now() + timeoutMs;
+      const deadline = Date.now() + timeoutMs + reach.allowanceMs(address);
       const answered = (error: ServiceError | null, reply?: Reply): void => {
-        clearTimeout(connecting);
+        liftLimit();
         this.#clients.delete(client);
         if (reply !== undefined) {
-          idle.release(address, connection);
+          idle.release(address, connection, reach.allowanceMs(address));
           answeredBy(connection.callee);
           resolve(reply);
           return;
         }
+        if (isConnecting(client) && !this.#isClosed) probe(address, this.#context);
         client.close();
         if (error !== null) reject(fromServiceError(error, address));
         else reject(new CaucusError("unavailable", `${address} did not answer`));
@@ -197,12 +211,11 @@ export class GrpcNodeCalls implements NodeCalls {
       );
       // A reply may take long, but connecting does not. So give up early on an address that can't
       // be reached: the caller may have others to try.
-      const connecting = setTimeout(() => {
+      const liftLimit = limitConnecting(address, this.#context, (why) => {
         if (isConnected(client)) return;
-        const why = `within ${handshakeTimeoutMs} ms`;
-        reject(new CaucusError("unavailable", `${address} can't be reached ${why}`));
+        reject(new CaucusError("unavailable", why));
         call.cancel();
-      }, handshakeTimeoutMs);
+      });
     });
   }
 }

@@ -57,7 +57,8 @@ export class GrpcPeerTransport implements PeerTransport {
 
   constructor(options: GrpcPeerTransportOptions) {
     const { self, registry, rng, security, config = RPC_DEFAULTS, logger = silentLogger } = options;
-    this.#context = { self, registry, rng, config, logger, security, down: options.down };
+    const [{ reach }, { down }] = [registry, options];
+    this.#context = { self, registry, reach, rng, config, logger, security, down };
     this.#stopFollowing = security?.onChange(() => {
       for (const link of this.#links.values()) link.authenticateAgain();
     });
@@ -158,6 +159,7 @@ export class GrpcPeerTransport implements PeerTransport {
     this.#context.registry.observe(undefined);
     for (const link of this.#links.values()) link.close();
     this.#links.clear();
+    this.#context.reach.stopProbes();
     for (const timer of this.#leaving.values()) clearTimeout(timer);
     for (const sending of this.#snapshots.values()) sending.cancel();
   }

@@ -66,6 +66,11 @@ export function refusedCallee(why: string): Error {
   return new Error(`<refused>${why}</refused>`);
 }
 
+/** The same for a name whose lookup has failed with `code`. */
+export function unresolvedName(code: string): string {
+  return `<unresolved>${code}</unresolved>`;
+}
+
 /**
  * Describes a failure in a sentence. Includes the error message of another node, but
  * not that of the gRPC library.
@@ -75,6 +80,8 @@ export function describeFailure(error: Error, address: string): string {
   if (metadata?.get(CODE_TRAILER).length && details !== "") return `${address}: ${details}`;
   const why = /<refused>(.{1,500})<\/refused>/.exec(details)?.[1];
   if (why !== undefined) return `${address} is refused: ${why}`;
+  const lookup = /<unresolved>(.{1,50})<\/unresolved>/.exec(details)?.[1];
+  if (lookup !== undefined) return `${address} can't be reached (${lookup}): DNS gives no address`;
   const reason = SYSTEM_ERROR.exec(details || error.message)?.[0];
   switch (code) {
     case status.DEADLINE_EXCEEDED:

@@ -6,6 +6,8 @@ const IDLE_MS_MAX = 10_000;
 /** Only a handshake notices that a certificate has expired. */
 const AGE_MS_MAX = 60_000;
 const CONNECTIONS_MAX = 16;
+/** From this allowance on, in ms, a new connection for each call would cost too much time. */
+const FAR_MS = 400;
 
 export interface CallConnection {
   readonly client: Client;
@@ -17,7 +19,8 @@ export interface CallConnection {
 
 /**
  * T33: keeps one TLS connection to each address for the next call. A handshake costs both nodes
- * milliseconds, and a follower calls its leader whenever it is asked to renew leases.
+ * milliseconds, and a follower calls its leader whenever it is asked to renew leases. A plain
+ * connection is kept only to an address that is far away.
  */
 export class IdleConnections {
   readonly #idle = new Map<string, { connection: CallConnection; timer: NodeJS.Timeout }>();
@@ -36,10 +39,11 @@ export class IdleConnections {
   }
 
   /** Keeps or closes a connection whose call has succeeded. */
-  release(address: string, connection: CallConnection): void {
+  release(address: string, connection: CallConnection, allowanceMs: number): void {
     const hasRoom = this.#idle.size < CONNECTIONS_MAX && !this.#idle.has(address);
     // On a plain connection, frequent calls would be slowed down like those of a stranger (T23).
-    if (this.#isClosed || !hasRoom || connection.callee === undefined) {
+    const isWorthIt = connection.callee !== undefined || allowanceMs >= FAR_MS;
+    if (this.#isClosed || !hasRoom || !isWorthIt) {
       connection.client.close();
       return;
     }
@@ -56,4 +60,8 @@ export class IdleConnections {
 
 export function isConnected(client: Client): boolean {
   return client.getChannel().getConnectivityState(false) === connectivityState.READY;
+}
+
+export function isConnecting(client: Client): boolean {
+  return client.getChannel().getConnectivityState(false) === connectivityState.CONNECTING;
 }

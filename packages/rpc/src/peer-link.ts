@@ -11,6 +11,7 @@
 import { CaucusError, type Logger, type Rng } from "@caucus/base";
 import { encodeMessages, type FrameHeader, type MemberKey, type Message } from "@caucus/raft";
 import type { Client, ClientDuplexStream } from "@grpc/grpc-js";
+import { limitConnecting, probe } from "./connect-limit.ts";
 import { type DialContext, dial } from "./dial.ts";
 import { FrameQueue } from "./frame-queue.ts";
 import { describeFailure } from "./grpc-status.ts";
@@ -25,6 +26,10 @@ import type {
 import { type LocalPeer, PEER_PROTOCOL } from "./protocol.ts";
 import { fromReceiptTableMessage } from "./receipt-wire.ts";
 import { peerService } from "./service-definitions.ts";
+
+/** A peer that is away for less, in ms, is probably restarting, and is not worth a warning. */
+const AWAY_QUIETLY_MS = 3_000;
+const WARN_EVERY_MS = 300_000;
 
 export type LinkState = "waiting" | "connecting" | "open";
 
@@ -44,7 +49,8 @@ interface LinkAttempt {
   readonly client: Client;
   readonly call: MessageStream;
   readonly address: string;
-  timer: NodeJS.Timeout;
+  readonly liftLimit: () => void;
+  timer?: NodeJS.Timeout;
 }
 
 export class PeerLink {
@@ -64,6 +70,8 @@ export class PeerLink {
   #dropped = 0;
   /** When a stream was last open; initially, when the link was created. */
   #stoodMs = performance.now();
+  /** When the log last said that the peer is away; undefined once it is back. */
+  #warnedMs: number | undefined;
   #isClosed: boolean = false;
 
   constructor(key: MemberKey, context: LinkContext) {
@@ -151,7 +159,7 @@ export class PeerLink {
   }
 
   #connect(address: string): void {
-    const { config, self } = this.#context;
+    const { self } = this.#context;
     const client = dial({ address, key: this.key }, this.#context);
     const { path, requestSerialize, responseDeserialize } = peerService.Messages;
     const call: MessageStream = client.makeBidiStreamRequest(
@@ -160,10 +168,15 @@ export class PeerLink {
       responseDeserialize,
     );
     const fail = (why: string): void => {
-      if (this.#attempt === attempt) this.#fail(why, address);
+      if (this.#attempt !== attempt) return;
+      this.#fail(why, address);
+      this.#warnIfAway(why);
     };
-    const timer = setTimeout(() => fail("no answer"), config.handshakeTimeoutMs);
-    const attempt: LinkAttempt = { client, call, address, timer };
+    const liftLimit = limitConnecting(address, this.#context, (why) => {
+      probe(address, this.#context);
+      fail(why);
+    });
+    const attempt: LinkAttempt = { client, call, address, liftLimit };
     this.#attempt = attempt;
     this.#state = "connecting";
     call.on("error", (error) => {
@@ -202,8 +215,12 @@ export class PeerLink {
       return fail("wrong key");
     }
     if (isFirst) {
+      attempt.liftLimit();
       clearTimeout(attempt.timer);
-      attempt.timer = setTimeout(() => fail("no welcome"), config.receiptTimeoutMs);
+      attempt.timer = setTimeout(() => {
+        fail("no welcome");
+        this.#warnIfAway(`${address} did not finish the handshake in time; a disk may hang`);
+      }, config.receiptTimeoutMs);
     }
     try {
       const table = fromReceiptTableMessage(known, "known");
@@ -224,6 +241,7 @@ export class PeerLink {
     const { registry, logger, config } = this.#context;
     const { address } = attempt;
     registry.recordHandshake(this.key, welcome.startCounter, address);
+    attempt.liftLimit();
     clearTimeout(attempt.timer);
     attempt.timer = setTimeout(() => {
       this.#failures = 0;
@@ -231,7 +249,9 @@ export class PeerLink {
     attempt.timer.unref();
     this.#refusal = undefined;
     this.#state = "open";
-    logger.debug("connected to a peer", { peer: this.key, address });
+    const level = this.#warnedMs === undefined ? "debug" : "info";
+    this.#warnedMs = undefined;
+    logger[level]("connected to a peer", { peer: this.key, address });
     this.#flush();
   }
 
@@ -257,6 +277,15 @@ export class PeerLink {
     this.#context.logger[level](reason, { peer: this.key });
   }
 
+  /** T36: says why the peer is away, but not at each attempt. */
+  #warnIfAway(why: string): void {
+    const nowMs = performance.now();
+    if (this.awayMs < AWAY_QUIETLY_MS) return;
+    if (this.#warnedMs !== undefined && nowMs - this.#warnedMs < WARN_EVERY_MS) return;
+    this.#warnedMs = nowMs;
+    this.#context.logger.warn(`no connection to a peer: ${why}`, { peer: this.key });
+  }
+
   #fail(why: string, address: string): void {
     const { config, rng, logger } = this.#context;
     this.#drop();
@@ -279,6 +308,7 @@ export class PeerLink {
     this.#dropped += this.#queue.length;
     this.#queue.clear();
     if (attempt === undefined) return;
+    attempt.liftLimit();
     clearTimeout(attempt.timer);
     attempt.call.cancel();
     attempt.client.close();

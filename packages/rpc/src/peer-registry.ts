@@ -1,5 +1,6 @@
 import { assert, putNewest } from "@caucus/base";
 import type { Member, MemberKey } from "@caucus/raft";
+import { Reach } from "./reach.ts";
 import { ReceiptBook } from "./receipt-book.ts";
 
 /** Limit on remembered keys. The oldest is dropped first. */
@@ -22,6 +23,8 @@ interface PeerRecord {
  * address that the peer reported.
  */
 export class PeerRegistry {
+  /** Give it to the node's {@link NodeCalls} too, so that they know how far the peers are. */
+  readonly reach: Reach = new Reach();
   #receipts: ReceiptBook | undefined;
   #owner: (() => Owner) | undefined;
   readonly #peers: Map<MemberKey, PeerRecord> = new Map();

@@ -2,7 +2,7 @@ import { OptionProblems, type Partially } from "@caucus/base";
 
 /** All limits and timeouts of the transport. All are positive integers. */
 export interface RpcConfig {
-  /** Time limit for connecting and for the handshake, in ms. */
+  /** Time limit for connecting and for the handshake, in ms. A far address gets more (T34). */
   readonly handshakeTimeoutMs: number;
   /** Time limit for writing a receipt to the disks of both members, in ms. */
   readonly receiptTimeoutMs: number;

@@ -99,7 +99,7 @@ class GrpcServer implements RpcServer {
   constructor(options: RpcServerOptions) {
     const { handler, registry, security, config = RPC_DEFAULTS, logger = silentLogger } = options;
     this.#logger = logger;
-    this.#calls = new GrpcNodeCalls(config, security);
+    this.#calls = new GrpcNodeCalls(config, security, registry.reach);
     this.#security = security;
     const guard = new CallGuard(security, this.connections);
     const context: ServerContext = {

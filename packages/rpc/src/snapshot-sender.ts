@@ -29,7 +29,7 @@ export function startSnapshotSending(
   address: string,
   header: SnapshotHeader,
   source: SnapshotSource,
-  context: Pick<LinkContext, "config" | "logger" | "security">,
+  context: Pick<LinkContext, "config" | "logger" | "reach" | "security">,
   done: (outcome: SnapshotOutcome) => void,
 ): SnapshotSending {
   const { config, logger } = context;

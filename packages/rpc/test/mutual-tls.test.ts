@@ -273,7 +273,10 @@ test("T33: calls in a row share a connection, which is not slowed down, until it
 test("no connection of a closed client stays, even if gRPC goes on using it or connects again", async (t) => {
   const [{ security }, callee] = [await start(1), await start(2)];
   const open = (): number => callee.security.connectionsUnder(SECRET.keyId);
-  const client = dial({ address: callee.member.rpcAddress }, { config: RPC_DEFAULTS, security });
+  const client = dial(
+    { address: callee.member.rpcAddress },
+    { config: RPC_DEFAULTS, reach: callee.registry.reach, security },
+  );
   const { path, requestSerialize, responseDeserialize } = nodeCallService.Forward;
   // Closing a client leaves its calls open.
   const call = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);

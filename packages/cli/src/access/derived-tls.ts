@@ -2,8 +2,9 @@
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { Agent, get } from "node:https";
+import type { Socket } from "node:net";
 import { checkServerIdentity } from "node:tls";
-import { CaucusError } from "@caucus/base";
+import { CaucusError, parseIp } from "@caucus/base";
 import type { NodeTransportOptions } from "@caucus/client";
 import {
   authorityBundle,
@@ -87,9 +88,16 @@ async function offeredAuthorities(origin: string, signal: AbortSignal): Promise<
     signal,
     agent: false,
     rejectUnauthorized: false,
-    timeout: SILENCE_MS_MAX,
   });
-  request.on("error", () => {}).on("timeout", () => request.destroy(new Error("ETIMEDOUT")));
+  // Counts from the lookup of a name, which only `signal` limits.
+  const limit = (socket: Socket): void =>
+    void socket.setTimeout(SILENCE_MS_MAX, () => request.destroy(new Error("ETIMEDOUT")));
+  const isName = parseIp(new URL(origin).hostname.replace(/[[\]]/g, "")) === undefined;
+  request.once("socket", (socket) => {
+    if (isName) socket.once("lookup", () => limit(socket));
+    else limit(socket);
+  });
+  request.on("error", () => {});
   const [response] = await once(request, "response");
   let text = "";
   for await (const chunk of response) {

@@ -29,7 +29,8 @@ export async function leaderView(client: Client, flags: ClientFlags): Promise<Cl
   const leader = view.members.find((member) => member.isLeader);
   if (leader === undefined || leader.id === view.node.id) return view;
   try {
-    return await client.status(endpointAt(flags, leader.apiAddress), { timeoutMs: 1_000 });
+    const timeoutMs = Math.max(1_000, Math.floor(flags.timeoutMs / 5));
+    return await client.status(endpointAt(flags, leader.apiAddress), { timeoutMs });
   } catch {
     return view;
   }

@@ -44,7 +44,7 @@ const FURTHER_READ_MS_MIN = 50;
 
 /**
  * Timeout for asking a node for the leader. The node has just responded, so it answers quickly
- * unless it hangs.
+ * unless it hangs. A client with a long timeout allows a fifth of that.
  */
 const LEADER_MS_MAX = 1_000;
 
@@ -151,7 +151,8 @@ export class RequestLoop {
 
   /** Asks a node for the leader, which becomes the next endpoint to try. */
   async #learnLeader(endpoint: string, deadlineMs: number, signal?: AbortSignal): Promise<void> {
-    const timeoutMs = Math.min(deadlineMs - performance.now(), LEADER_MS_MAX);
+    const leftMs = deadlineMs - performance.now();
+    const timeoutMs = Math.min(leftMs, Math.max(LEADER_MS_MAX, leftMs / 5));
     const options = { ...this.config, cluster: this.#cluster, timeoutMs, signal };
     const outcome = await attempt(endpoint, CLUSTER, options);
     const body = outcome.kind === "answer" ? outcome.body : undefined;

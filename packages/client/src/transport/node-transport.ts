@@ -1,6 +1,6 @@
 /** The transport of Node.js: `node:http` or `node:https`, with Server-Sent Events for subscriptions. */
 import type { IncomingMessage, RequestOptions } from "node:http";
-import { CaucusError, SentEventReader } from "@caucus/base";
+import { CaucusError, HostCache, SentEventReader } from "@caucus/base";
 import { parseJson } from "../answers/json.ts";
 import { errorOfProblem } from "../answers/problem.ts";
 import {
@@ -14,8 +14,13 @@ import {
   type TransportRequest,
 } from "./transport.ts";
 
-/** A machine that is switched off refuses nothing. This leaves time to ask another one. */
-const CONNECT_MS_MAX = 2_500;
+/**
+ * For each step of connecting: the lookup, TCP and TLS. A machine that is switched off refuses
+ * nothing, and this leaves time to ask another one. A slow lookup goes on, for the next attempt.
+ */
+const STEP_MS_MAX = 2_500;
+/** For each of the addresses of a name. Node's 250 ms give up on a healthy one that is far away. */
+const ADDRESS_MS_MAX = 1_000;
 
 export interface NodeTransportOptions {
   /** The CAs that vouch for nodes, as PEM. Default: those that Node.js trusts. */
@@ -33,8 +38,9 @@ export interface NodeTransportOptions {
 export function nodeTransport(options: NodeTransportOptions = {}): Transport {
   checkPems(options);
   // Whoever names an issuing CA must not need its root, which would vouch for its siblings too.
-  const settings =
-    options.ca === undefined ? options : { allowPartialTrustChain: true, ...options };
+  const trust = options.ca === undefined ? {} : { allowPartialTrustChain: true };
+  const { lookup } = new HostCache();
+  const settings = { lookup, autoSelectFamilyAttemptTimeout: ADDRESS_MS_MAX, ...trust, ...options };
   return {
     async send(request) {
       const response = await begin(request, settings);
@@ -141,14 +147,17 @@ function begin(wanted: TransportRequest, options: NodeTransportOptions): Promise
     const sending = request(url, { ...(options as RequestOptions), method, headers, signal });
     let isSent = false;
     sending.once("socket", (socket) => {
-      const timer = setTimeout(() => sending.destroy(new Error("ETIMEDOUT")), CONNECT_MS_MAX);
+      const timer = setTimeout(() => sending.destroy(new Error("ETIMEDOUT")), STEP_MS_MAX);
       sending.once("close", () => clearTimeout(timer));
       const send = (): void => {
         clearTimeout(timer);
         isSent = !socket.destroyed;
         if (isSent) sending.end(body);
       };
-      if (socket.connecting) socket.once(isSecure ? "secureConnect" : "connect", send);
+      if (socket.connecting) {
+        for (const step of ["lookup", "connect"]) socket.once(step, () => timer.refresh());
+        socket.once(isSecure ? "secureConnect" : "connect", send);
+      }
       // A whole turn of the event loop shows whether the node has closed this connection meanwhile.
       else setImmediate(() => setImmediate(send));
     });

@@ -4,9 +4,10 @@ import { json } from "node:stream/consumers";
 import { CaucusError, isErrorReason } from "@caucus/base";
 import type { Right } from "@caucus/node";
 import type { PooledMember } from "./member-pool.ts";
+import { whenConnected } from "./when-connected.ts";
 
-/** Time limit for one member's answer, in ms. */
-const ANSWER_MS_MAX = 1_000;
+/** Time limit for a connected member's answer, in ms. Before it says no, it asks its leader. */
+const ANSWER_MS_MAX = 2_000;
 const ANSWER_BYTES_MAX = 16 * 1024;
 
 /**
@@ -23,14 +24,13 @@ export async function askMember(
     path: "/api/auth/can",
     headers: { ...headers, "content-type": "application/json" },
   });
-  const timer = setTimeout(
-    () => sending.destroy(new Error(`no answer within ${ANSWER_MS_MAX} ms`)),
-    ANSWER_MS_MAX,
-  );
-  sending
-    .on("error", () => {})
-    .once("close", () => clearTimeout(timer))
-    .end(JSON.stringify({ right }));
+  whenConnected(sending, () => {
+    const late = (): void =>
+      void sending.destroy(new Error(`no answer within ${ANSWER_MS_MAX} ms`));
+    const timer = setTimeout(late, ANSWER_MS_MAX);
+    sending.once("close", () => clearTimeout(timer));
+  });
+  sending.on("error", () => {}).end(JSON.stringify({ right }));
   const [answer] = (await once(sending, "response")) as [IncomingMessage];
   const isShort = Number(answer.headers["content-length"]) <= ANSWER_BYTES_MAX;
   if (!isShort) answer.destroy(new Error("its answer is too long"));

@@ -1,7 +1,7 @@
 import { Agent, type ClientRequest, type RequestOptions, request } from "node:http";
 import { request as requestByTls, Agent as TlsAgent } from "node:https";
 import type { Socket } from "node:net";
-import { type Address, formatAddress } from "@caucus/base";
+import { type Address, formatAddress, HostCache } from "@caucus/base";
 import type { GossipService } from "@caucus/node";
 import { CLUSTER_SERVER_NAME, type NodeSecurity } from "@caucus/security";
 import { type ClusterInSight, clusterInSight } from "./cluster-in-sight.ts";
@@ -14,6 +14,9 @@ const AVOIDED_MS = 10_000;
 
 /** A connection that is idle for this long is closed, in ms. The member would keep it for longer. */
 const IDLE_MS = 30_000;
+
+/** For each of the addresses of a name, in ms. Node's 250 give up on one that is far away. */
+const ADDRESS_MS_MAX = 1_000;
 
 /** The most idle connections that are kept to one member. */
 const IDLE_MAX = 64;
@@ -42,6 +45,7 @@ export class MemberPool {
   readonly #gossip: Pick<GossipService, "members">;
   readonly #security: NodeSecurity | undefined;
   readonly #links = new Map<string, Link>();
+  readonly #hosts = new HostCache();
   readonly #timer: NodeJS.Timeout;
   #sight: ClusterInSight = clusterInSight([], undefined);
 
@@ -123,7 +127,13 @@ export class MemberPool {
     const text = formatAddress(address);
     const known = this.#links.get(text);
     if (known !== undefined) return known;
-    const pooling = { keepAlive: true, maxFreeSockets: IDLE_MAX, timeout: IDLE_MS };
+    const pooling = {
+      keepAlive: true,
+      maxFreeSockets: IDLE_MAX,
+      timeout: IDLE_MS,
+      lookup: this.#hosts.lookup,
+      autoSelectFamilyAttemptTimeout: ADDRESS_MS_MAX,
+    };
     const connections = this.#security === undefined ? new Agent(pooling) : new TlsAgent(pooling);
     const webSockets = new Set<Socket>();
     const link = { connections, webSockets, rank: Math.random(), avoidedUntilMs: 0 };

@@ -1,15 +1,8 @@
-import type {
-  ClientRequest,
-  IncomingMessage,
-  OutgoingHttpHeaders,
-  ServerResponse,
-} from "node:http";
+import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { hasBody } from "../bodies/body-limits.ts";
 import type { PooledMember } from "./member-pool.ts";
-
-/** After this time without a connection, in ms, the member counts as unreachable. */
-const CONNECT_MS_MAX = 2_000;
+import { whenConnected } from "./when-connected.ts";
 
 export type SendOutcome =
   /** The answer has begun. */
@@ -34,11 +27,7 @@ export function sendToMember(
     const { method, url: path } = raw;
     const sending = request({ method, path, headers });
     let isConnected = false;
-    const timer = setTimeout(() => {
-      sending.destroy(new Error(`no connection within ${CONNECT_MS_MAX} ms`));
-    }, CONNECT_MS_MAX);
     whenConnected(sending, () => {
-      clearTimeout(timer);
       isConnected = true;
       if (hasBody(raw)) raw.pipe(sending);
       else sending.end();
@@ -56,18 +45,9 @@ export function sendToMember(
       resolve({ kind: isConnected ? "lost" : "unreachable", reason });
     });
     sending.once("close", () => {
-      clearTimeout(timer);
       response.off("close", abandon);
       // The client can only read its answer, and send its next request, once it has sent all of this.
       if (isConnected) raw.unpipe(sending).resume();
     });
-  });
-}
-
-function whenConnected(sending: ClientRequest, begin: () => void): void {
-  sending.once("socket", (socket) => {
-    const connected = sending.protocol === "https:" ? "secureConnect" : "connect";
-    if (socket.connecting) socket.once(connected, begin);
-    else begin();
   });
 }

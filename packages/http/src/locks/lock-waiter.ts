@@ -11,6 +11,9 @@ import type { Sleeper } from "./queue-watch.ts";
 
 /** A lease is renewed four times within its time to live, and at least this often. */
 const RENEW_EVERY_MS_MAX = 5_000;
+/** The first time limit of a renewal. It doubles when it is missed: the leader may be far away. */
+const RENEW_MS_MIN = 1_000;
+const RENEW_MS_MAX = 4_000;
 const RENEW_RETRY_MS = 200;
 /** A client whose connection has broken keeps its place if it asks again within this time. */
 const GRACE_MS = 500;
@@ -36,6 +39,7 @@ export class LockWaiter implements Sleeper {
   #error: CaucusError | undefined;
   #interrupt: () => void = () => {};
   #renewAtMs = 0;
+  #renewWithinMs = RENEW_MS_MIN;
   /** From then on, the client has reason to think that this node no longer serves it. */
   #overdueAtMs = 0;
   /** Until then, this may be an old request that has lain in the socket of a node that hung. */
@@ -101,7 +105,7 @@ export class LockWaiter implements Sleeper {
     const { command, queued } = this.#request;
     try {
       const { ttlMs } = await this.#request.caller.leases.renewLease(command.lease, {
-        timeoutMs: 1_000,
+        timeoutMs: this.#renewWithinMs,
       });
       const everyMs = Math.min(ttlMs / 4, RENEW_EVERY_MS_MAX);
       this.#renewAtMs = performance.now() + everyMs;
@@ -109,6 +113,7 @@ export class LockWaiter implements Sleeper {
       queued(claim);
     } catch (thrown) {
       if (CaucusError.from(thrown).reason === "unknown_lease") throw thrown;
+      this.#renewWithinMs = Math.min(2 * this.#renewWithinMs, RENEW_MS_MAX);
       this.#renewAtMs = performance.now() + RENEW_RETRY_MS;
     }
   }

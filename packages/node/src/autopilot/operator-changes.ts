@@ -42,6 +42,10 @@ import type { PolicyStore } from "./policy-store.ts";
 export const CATCH_UP_TIMEOUT_MS = 30_000;
 
 const CALL_TIMEOUT_MS = 2_000;
+/** For how long a silent address is asked again, in ms. It may be far away, or its DNS slow. */
+const FIRST_CONTACT_MS = 8_000;
+/** A call that fails sooner than this, in ms, was refused, and has not run out of time. */
+const REFUSED_MS = 900;
 const CATCH_UP_POLL_MS = 20;
 
 export interface OperatorChangesParts extends NodeContext {
@@ -240,11 +244,18 @@ export class OperatorChanges {
    * another node, can succeed until that node is running.
    */
   async #identify(label: number, address: string): Promise<Identity> {
-    try {
-      return await this.#parts.calls.identify(address, CALL_TIMEOUT_MS);
-    } catch (thrown) {
-      const { message } = CaucusError.from(thrown);
-      throw conflict("unreachable", `node ${label} was not added: ${message}`);
+    const { calls, clock } = this.#parts;
+    const endMs = clock.monotonicMs() + FIRST_CONTACT_MS;
+    for (;;) {
+      const askedMs = clock.monotonicMs();
+      try {
+        return await calls.identify(address, CALL_TIMEOUT_MS);
+      } catch (thrown) {
+        const nowMs = clock.monotonicMs();
+        if (nowMs - askedMs >= REFUSED_MS && nowMs < endMs) continue;
+        const { message } = CaucusError.from(thrown);
+        throw conflict("unreachable", `node ${label} was not added: ${message}`);
+      }
     }
   }
 

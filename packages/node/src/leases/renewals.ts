@@ -4,6 +4,7 @@ import { RENEWED_LEASES_MAX } from "../admin-calls.ts";
 import type { Administration } from "../administration.ts";
 import type { Deadline, Deadlines } from "../deadlines.ts";
 import { waitForRetry } from "../request-deadline.ts";
+import { stretchedMs } from "../stretched-limit.ts";
 
 /** Maximum number of renewals that wait on this node. */
 const WAITING_MAX = 20_000;
@@ -114,12 +115,13 @@ export class Renewals {
     const { administration, clock } = this.#parts;
     const { route } = active.routing;
     if (route.kind === "none") throw new CaucusError("no_leader", "no leader is known");
+    const attemptMs = stretchedMs(ATTEMPT_MS, active.raft.electionTimeoutMs);
     if (route.kind === "self") {
       const leases = batch.map(({ lease }) => lease);
-      return active.leases.renew(leases, clock.monotonicMs() + ATTEMPT_MS);
+      return active.leases.renew(leases, clock.monotonicMs() + attemptMs);
     }
     const leases = batch.map(({ lease }) => lease.toString());
-    const answer = await administration.askLeader("renew-leases", { leases }, ATTEMPT_MS);
+    const answer = await administration.askLeader("renew-leases", { leases }, attemptMs);
     return answer.ttlsMs;
   }
 }
