@@ -130,6 +130,16 @@ async function goThroughFaults(t: TestContext, regions: readonly Region[]): Prom
   assert.ok(lease.isAlive, String(lease.signal.reason));
   await lease.revoke();
 
+  // The second waits in the queue for longer than its lease, which the follower must renew.
+  const turns: string[] = [];
+  const hold = async (): Promise<void> => {
+    const untilMs = performance.now() + (turns.push("in") === 1 ? 12_000 : 0);
+    while (performance.now() < untilMs) await assertAllServe(all, "locked");
+    turns.push("out");
+  };
+  await Promise.all([client.lock("job", hold), client.lock("job", hold)]);
+  assert.deepEqual(turns, ["in", "out", "in", "out"]);
+
   const leader = await settled(all);
   assert.equal((await ask(leader, "/leader")).status, 200);
   await leader.kill();
