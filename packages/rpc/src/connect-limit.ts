@@ -2,6 +2,7 @@
 import { parseAddress } from "@caucus/base";
 import { type DialContext, dial } from "./dial.ts";
 import { CONNECT_MS_MAX } from "./reach.ts";
+import { nodeCallService } from "./service-definitions.ts";
 
 const PROBES_MAX = 16;
 
@@ -32,25 +33,35 @@ export function limitConnecting(
 }
 
 /**
- * T34: call when connecting took too long. Connects in the background, with all patience, which
+ * T34: call when a time limit was missed. Calls in the background, with all patience, which
  * gives the next attempt its allowance. It does so twice, because a callee that was only paused is
  * quick the second time.
  */
 export function probe(address: string, context: DialContext, times: number = 2): void {
   const { probes } = context.reach;
   if (times === 0 || probes.has(address) || probes.size >= PROBES_MAX) return;
-  const ended = (isConnected: boolean): void => {
-    if (probes.get(address) !== stop) return;
-    stop();
-    if (isConnected) probe(address, context, times - 1);
-  };
-  const client = dial({ address, ended }, context);
-  const timer = setTimeout(() => stop(), CONNECT_MS_MAX);
+  const client = dial({ address }, context);
   const stop = (): void => {
-    clearTimeout(timer);
     probes.delete(address);
+    call.cancel();
     client.close();
   };
   probes.set(address, stop);
-  client.getChannel().getConnectivityState(true);
+  const { path, requestSerialize, responseDeserialize } = nodeCallService.Identify;
+  const ended = (error: Error | null): void => {
+    if (probes.get(address) !== stop) return;
+    stop();
+    if (error !== null) return;
+    client.answered();
+    probe(address, context, times - 1);
+  };
+  const limit = { deadline: Date.now() + CONNECT_MS_MAX };
+  const call = client.makeUnaryRequest(
+    path,
+    requestSerialize,
+    responseDeserialize,
+    {},
+    limit,
+    ended,
+  );
 }

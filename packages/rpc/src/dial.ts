@@ -34,9 +34,12 @@ export interface Callee {
   readonly key?: string;
   /** Called with the callee's identity once TLS has proved it. */
   readonly proved?: (identity: TlsIdentity) => void;
-  /** Called when connecting has succeeded or failed. */
-  readonly ended?: (isConnected: boolean) => void;
 }
+
+export type DialedClient = Client & {
+  /** Call on an answer that the callee gives at once. The first one measures the address (T34). */
+  readonly answered: () => void;
+};
 
 /** What OpenSSL reports when a handshake is answered in plain HTTP/1.1 or HTTP/2. */
 const NOT_TLS = /^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)$/;
@@ -45,7 +48,7 @@ const NOT_TLS = /^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)$/;
  * Returns a client with a connection of its own. None outlasts `close` for long, whatever
  * gRPC does with it: one that stayed would hold up the rotation of a secret.
  */
-export function dial(callee: Callee, context: DialContext): Client {
+export function dial(callee: Callee, context: DialContext): DialedClient {
   const { config, security } = context;
   const sockets = new Set<Socket>();
   let isClosed = false;
@@ -83,10 +86,10 @@ export function dial(callee: Callee, context: DialContext): Client {
 
 /** A client that takes names from `reach`, and tells it how long connecting took. */
 function timedClient(
-  { address, ended }: Callee,
+  { address }: Callee,
   chosen: ChannelCredentials,
   { config, reach }: DialContext,
-): Client {
+): DialedClient {
   let begunMs = performance.now();
   const parsed = parseAddress(address);
   const { target, options } =
@@ -105,13 +108,15 @@ function timedClient(
       channel.watchConnectivityState(state, Number.POSITIVE_INFINITY, look);
       return;
     }
-    const isConnected = state === connectivityState.READY;
-    if (isConnected) reach.connected(address, performance.now() - begunMs);
-    // Not within gRPC's own change of state, because `ended` may close the client.
-    if (ended !== undefined) setImmediate(ended, isConnected);
+    if (state === connectivityState.READY) reach.connected(address, performance.now() - begunMs);
   };
   look();
-  return client;
+  let isMeasured = false;
+  const answered = (): void => {
+    if (!isMeasured) reach.answered(address, performance.now() - begunMs);
+    isMeasured = true;
+  };
+  return Object.assign(client, { answered });
 }
 
 /** T31: nothing is sent to a callee before it has proved who it is, except in mixed mode. */

@@ -135,6 +135,7 @@ export class ForwardLink {
     this.#attempt = attempt;
     call.on("metadata", () => {
       liftLimit();
+      client.answered();
       attempt.standing = true;
       if (this.#attempt === attempt) this.#flush();
     });

@@ -1,18 +1,13 @@
 import { CaucusError } from "@caucus/base";
 import type { ClusterId, MemberKey } from "@caucus/raft";
 import { type NodeSecurity, type TlsIdentity, whyNotMember } from "@caucus/security";
-import type { Client, MethodDefinition, ServiceError } from "@grpc/grpc-js";
+import { type Client, type MethodDefinition, type ServiceError, status } from "@grpc/grpc-js";
 import { limitConnecting, probe } from "./connect-limit.ts";
 import { type DialContext, dial } from "./dial.ts";
 import { ForwardLink } from "./forward-link.ts";
 import type { ForwardedReply, ForwardedWrite } from "./forwarded-write.ts";
 import { fromServiceError } from "./grpc-status.ts";
-import {
-  type CallConnection,
-  IdleConnections,
-  isConnected,
-  isConnecting,
-} from "./idle-connections.ts";
+import { type CallConnection, IdleConnections, isConnected } from "./idle-connections.ts";
 import {
   fromAdminReplyMessage,
   fromIdentityMessage,
@@ -181,22 +176,28 @@ export class GrpcNodeCalls implements NodeCalls {
       return Promise.reject(new CaucusError("unavailable", message));
     }
     const idle = this.#idle;
-    const connection = idle.take(address) ?? this.#dial(address);
+    const kept = idle.take(address);
+    const connection = kept ?? this.#dial(address);
     const { client } = connection;
     this.#clients.add(client);
     const { reach } = this.#context;
+    const missed = (): void => {
+      if (!this.#isClosed) probe(address, this.#context);
+    };
     return new Promise((resolve, reject) => {
       const deadline = Date.now() + timeoutMs + reach.allowanceMs(address);
       const answered = (error: ServiceError | null, reply?: Reply): void => {
         liftLimit();
         this.#clients.delete(client);
         if (reply !== undefined) {
+          // Other methods may take their time.
+          if (kept === undefined && path === nodeCallService.Identify.path) client.answered();
           idle.release(address, connection, reach.allowanceMs(address));
           answeredBy(connection.callee);
           resolve(reply);
           return;
         }
-        if (isConnecting(client) && !this.#isClosed) probe(address, this.#context);
+        if (error?.code === status.DEADLINE_EXCEEDED) missed();
         client.close();
         if (error !== null) reject(fromServiceError(error, address));
         else reject(new CaucusError("unavailable", `${address} did not answer`));
@@ -213,6 +214,7 @@ export class GrpcNodeCalls implements NodeCalls {
       // be reached: the caller may have others to try.
       const liftLimit = limitConnecting(address, this.#context, (why) => {
         if (isConnected(client)) return;
+        missed();
         reject(new CaucusError("unavailable", why));
         call.cancel();
       });

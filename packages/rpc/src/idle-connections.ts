@@ -1,5 +1,6 @@
 import type { TlsIdentity } from "@caucus/security";
 import { type Client, connectivityState } from "@grpc/grpc-js";
+import type { DialedClient } from "./dial.ts";
 
 /** Twice the pause between the regular calls of members, which compare their clocks and histories. */
 const IDLE_MS_MAX = 10_000;
@@ -10,7 +11,7 @@ const CONNECTIONS_MAX = 16;
 const FAR_MS = 400;
 
 export interface CallConnection {
-  readonly client: Client;
+  readonly client: DialedClient;
   /** By `performance.now`. */
   readonly dialedMs: number;
   /** Who is at the other end, once TLS has proved it. */
@@ -60,8 +61,4 @@ export class IdleConnections {
 
 export function isConnected(client: Client): boolean {
   return client.getChannel().getConnectivityState(false) === connectivityState.READY;
-}
-
-export function isConnecting(client: Client): boolean {
-  return client.getChannel().getConnectivityState(false) === connectivityState.CONNECTING;
 }

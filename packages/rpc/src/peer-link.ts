@@ -187,6 +187,7 @@ export class PeerLink {
     call.on("drain", () => this.#flush());
     call.on("data", (answer: PeerAnswerMessage) => {
       if (this.#attempt !== attempt) return;
+      client.answered();
       if (answer.receipt) void this.#given(attempt, answer.receipt);
       else if (answer.welcome) this.#welcomed(attempt, answer.welcome);
       else if (answer.refusal) this.#refused(attempt, answer.refusal);

@@ -2,8 +2,8 @@ import { HostCache, putNewest } from "@caucus/base";
 
 const ADDRESSES_MAX = 256;
 
-/** Connecting takes two or three round trips, and so may a call that needs the callee's quorum. */
-const ALLOWANCE_FACTOR = 2;
+/** Beyond the first answer of a new connection, a call may need the callee's quorum. */
+const ALLOWANCE_FACTOR = 1.5;
 
 /** No connection may take longer than this, in ms, however far away its address is. */
 export const CONNECT_MS_MAX = 10_000;
@@ -13,11 +13,16 @@ export class Reach {
   readonly hosts: HostCache = new HostCache();
   /** Ends the probe that is under way, by address. */
   readonly probes: Map<string, () => void> = new Map();
-  readonly #connectMs: Map<string, number> = new Map();
+  readonly #answerMs: Map<string, number> = new Map();
 
-  /** Notes how long a connection took, without the lookup of its name. */
+  /** Notes how long a new connection took until its first answer, without the lookup of its name. */
+  answered(address: string, tookMs: number): void {
+    putNewest(this.#answerMs, address, tookMs, ADDRESSES_MAX);
+  }
+
+  /** An answer takes at least as long. It may take much longer, if a proxy has accepted. */
   connected(address: string, tookMs: number): void {
-    putNewest(this.#connectMs, address, tookMs, ADDRESSES_MAX);
+    this.answered(address, Math.max(tookMs, this.#answerMs.get(address) ?? 0));
   }
 
   /**
@@ -25,7 +30,7 @@ export class Reach {
    * changes it, so silence earns an address no patience.
    */
   allowanceMs(address: string): number {
-    return Math.floor(ALLOWANCE_FACTOR * (this.#connectMs.get(address) ?? 0));
+    return Math.floor(ALLOWANCE_FACTOR * (this.#answerMs.get(address) ?? 0));
   }
 
   stopProbes(): void {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import dns from "node:dns";
 import { describe, it } from "node:test";
-import { eventually } from "@caucus/base/testing";
+import { eventually, startSlowLink } from "@caucus/base/testing";
 import { RecordingHandler } from "@caucus/raft/testing";
 import { GrpcNodeCalls } from "../src/grpc-node-calls.ts";
 import { Reach } from "../src/reach.ts";
@@ -10,7 +10,25 @@ import { MemoryLogger } from "./memory-logger.ts";
 import { startMuteServer } from "./mute-server.ts";
 import { isOpen, startNode } from "./test-node.ts";
 
-describe("an address that can't be reached", { concurrency: 2 }, () => {
+describe("an address that misses a time limit", { concurrency: 3 }, () => {
+  it("T34: is given more time if it answers, also where it greets long before it can answer", async (t) => {
+    const config = { ...RPC_DEFAULTS, handshakeTimeoutMs: 50 };
+    const a = await startNode({ label: 1, handler: new RecordingHandler(), config });
+    const b = await startNode({ label: 2, handler: new RecordingHandler() });
+    const link = await startSlowLink(Number(b.member.rpcAddress.split(":")[1]), 150);
+    const calls = new GrpcNodeCalls(config);
+    t.after(async () => {
+      calls.close();
+      await Promise.all([a.stop(), b.stop()]);
+      link.close();
+    });
+    const rpcAddress = `127.0.0.1:${link.port}`;
+    a.transport.setPeers([{ ...b.member, rpcAddress }]);
+    await assert.rejects(calls.identify(rpcAddress, 50));
+    await eventually("an answer", () => calls.identify(rpcAddress, 50));
+    await eventually("a stream", () => isOpen(a, b));
+  });
+
   it("T34: earns no patience by its silence", async (t) => {
     const mute = await startMuteServer();
     const reach = new Reach();
