@@ -13,7 +13,7 @@ const SOURCES = resolve(import.meta.dirname, "../../../packages/cli/dist/src");
 const BUNDLE = join(SOURCES, "../bundle/caucus.js");
 /** With all dependencies. It needs the other packages beside packages/cli. */
 const NODE_BUNDLE = join(SOURCES, "../bundle/node.js");
-const BUNDLED_PACKAGES = ["@caucus/base", "@caucus/client"];
+const BUNDLED_PACKAGES = ["@caucus/base", "@caucus/base/denied-access", "@caucus/client"];
 
 /** Returns how the bundle imports a module, or undefined if the module is part of the bundle. */
 function importOf({ importer, kind, path, resolveDir }: OnResolveArgs): string | undefined {

@@ -5,6 +5,7 @@ import { CaucusError } from "@caucus/base";
 import { type DataDirectory, dataDirectory, inUse } from "../data-directory.ts";
 import { makeDirectory } from "../make-directory.ts";
 import type { EngineChoice, EngineName } from "../ports.ts";
+import { missingFlags, requireProcessor } from "../rocksdb/processor.ts";
 import { storageFailure } from "../storage-failure.ts";
 import type { Database, Engine } from "./engine.ts";
 
@@ -19,7 +20,7 @@ const ENGINES = {
   rocksdb: {
     title: "RocksDB",
     file: "CURRENT",
-    platforms: "Linux x64 with glibc 2.34 or newer, macOS arm64",
+    platforms: "Linux x64 with AVX2, BMI2 and glibc 2.34 or newer, macOS arm64",
     load: async () => (await import("../rocksdb/rocks-engine.ts")).loadRocks(),
   },
 } as const;
@@ -51,7 +52,7 @@ export async function chooseEngine(root: string, choice: EngineChoice): Promise<
   const found = engineOf(root);
   if (found === undefined) {
     return choice === "auto"
-      ? await loadFirst(["rocksdb", "lmdb"], `To run without them, use ${IN_MEMORY}`)
+      ? await loadFirst(preferredEngines(), `To run without them, use ${IN_MEMORY}`)
       : await loadFirst([choice], `Use --storage auto for an engine that works, or ${IN_MEMORY}`);
   }
   const holds = `data directory ${root} holds a database of ${ENGINES[found].title}`;
@@ -65,12 +66,19 @@ export async function chooseEngine(root: string, choice: EngineChoice): Promise<
   throw new CaucusError("conflict", `the ${holds}, so ${allowed}. ${change}`);
 }
 
+/** On macOS, only LMDB asks the drive to empty its cache (`F_FULLFSYNC`). */
+function preferredEngines(): readonly EngineName[] {
+  const isFitForRocks = process.platform !== "darwin" && missingFlags().length === 0;
+  return isFitForRocks ? ["rocksdb", "lmdb"] : ["lmdb", "rocksdb"];
+}
+
 const IN_MEMORY = "--storage memory, which loses all data when the node stops";
 
 async function loadFirst(names: readonly EngineName[], advice: string): Promise<Engine> {
   let problems = "";
   for (const name of names) {
     try {
+      if (name === "rocksdb") requireProcessor();
       return await loadEngine(name);
     } catch (thrown) {
       const { platforms, title } = ENGINES[name];

@@ -7,6 +7,7 @@ import { randomBytes } from "node:crypto";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { CaucusError } from "@caucus/base";
+import { denialIn } from "@caucus/base/denied-access";
 import type { MemberKey } from "@caucus/raft";
 import { keepFile, replaceFile, syncDirectory } from "../atomic-file.ts";
 import { type DataDirectory, dataDirectory, unusable } from "../data-directory.ts";
@@ -154,7 +155,11 @@ export async function holdAgainstFence(
   meta: MetaRecord,
   tail: LogTail,
 ): Promise<void> {
-  const file = await readFile(directory.fence).catch(() => new Uint8Array(0));
+  const file = await readFile(directory.fence).catch((thrown: unknown) => {
+    // The advice below is to discard the data, which is wrong for a file that is only closed to us.
+    if (denialIn(thrown) !== undefined) throw thrown;
+    return new Uint8Array(0);
+  });
   const fence = FenceSlots.read(file)?.current;
   if (fence === undefined) {
     throw unusable(directory, `the fence file ${directory.fence} is missing or damaged`);

@@ -1,5 +1,6 @@
 import { statfs } from "node:fs/promises";
 import { BUFFER_BYTES_MAX } from "../database/engine.ts";
+import { blockBytes } from "./block-size.ts";
 import { type DiskRoom, defaultReserveBytes } from "./disk-state.ts";
 
 export const UNLIMITED: DiskRoom = { bytes: Infinity, inodes: Infinity };
@@ -24,8 +25,10 @@ export async function planSpace(path: string, chosenBytes = 0): Promise<SpacePla
 export async function measureFileSystem(
   path: string,
 ): Promise<{ readonly sizeBytes: number; readonly free: DiskRoom }> {
-  const { bavail, blocks, bsize, ffree, files } = await statfs(path);
+  const found = await statfs(path);
+  const { bavail, blocks, ffree, files } = found;
   if (blocks === 0) return { sizeBytes: Infinity, free: UNLIMITED };
-  const free = { bytes: bavail * bsize, inodes: files === 0 ? Infinity : ffree };
-  return { sizeBytes: blocks * bsize, free };
+  const unit = await blockBytes(path, found);
+  const free = { bytes: bavail * unit, inodes: files === 0 ? Infinity : ffree };
+  return { sizeBytes: blocks * unit, free };
 }
