@@ -9,6 +9,7 @@ import {
   silentLogger,
   TokenBucket,
 } from "@caucus/base";
+import { withDenial } from "@caucus/base/denied-access";
 import { AUDIT_LEVELS, AUDIT_OPTIONS, type AuditLevel, type AuditLimits } from "./audit-config.ts";
 import { appendLines, rotateIfDue } from "./audit-file.ts";
 import {
@@ -87,7 +88,7 @@ export class AuditLog {
       log.#newest = last.seq > head.seq ? last : head;
       await (await open(file, "a+", 0o600)).close();
     } catch (thrown) {
-      const problem = CaucusError.from(thrown).message;
+      const problem = withDenial(CaucusError.from(thrown).message, thrown);
       throw new CaucusError("invalid_argument", `can't use the audit log ${file}: ${problem}`);
     }
     log.note({ action: "audit.start" });
@@ -198,7 +199,7 @@ export class AuditLog {
     if (this.#durable === this.#newest) return undefined;
     this.#writing ??= this.#writeBatch().then(
       () => this.#conclude(undefined),
-      (thrown: unknown) => this.#conclude(CaucusError.from(thrown).message),
+      (thrown: unknown) => this.#conclude(withDenial(CaucusError.from(thrown).message, thrown)),
     );
     return this.#writing;
   }

@@ -1,5 +1,6 @@
 import { readFile, stat } from "node:fs/promises";
 import { CaucusError, decodeText, type Logger } from "@caucus/base";
+import { withDenial } from "@caucus/base/denied-access";
 import { type JwtKey, parseJwtKeys } from "./jwt-keys.ts";
 
 const FILE_BYTES_MAX = 1_024 * 1_024;
@@ -7,12 +8,14 @@ const FILE_BYTES_MAX = 1_024 * 1_024;
 /** The keys that a file had when it was last read. No request ever causes a read. */
 export class JwtKeyFile {
   readonly #path: string;
+  readonly #algorithms: readonly string[];
   readonly #logger: Logger;
   #keys: readonly JwtKey[] = [];
   #failuresInARow = 0;
   #failures = 0;
 
-  constructor(path: string, logger: Logger) {
+  constructor(path: string, algorithms: readonly string[], logger: Logger) {
+    this.#algorithms = algorithms;
     this.#path = path;
     this.#logger = logger;
   }
@@ -21,7 +24,15 @@ export class JwtKeyFile {
     return this.#keys;
   }
 
-  /** How many reloads have failed. */
+  /** Says so if none of the keys can verify a JWT. */
+  get shortage(): string | undefined {
+    const usable = this.#keys.flatMap((key) => key.algorithms);
+    if (this.#algorithms.some((each) => usable.includes(each))) return undefined;
+    const sizes = "RSA needs at least 2048 bits, and HS256 32 bytes";
+    return `${this.#path} has no key for ${this.#algorithms.join(", ")}; ${sizes}`;
+  }
+
+  /** How many reloads have failed, or found no usable key. */
   get failures(): number {
     return this.#failures;
   }
@@ -35,7 +46,7 @@ export class JwtKeyFile {
       }
       this.#keys = parseJwtKeys(decodeText(await readFile(this.#path)));
     } catch (thrown) {
-      const problem = CaucusError.from(thrown).message;
+      const problem = withDenial(CaucusError.from(thrown).message, thrown);
       throw new CaucusError(
         "invalid_argument",
         `can't use the JWT keys in ${this.#path}: ${problem}`,
@@ -52,8 +63,11 @@ export class JwtKeyFile {
     try {
       await this.load();
       this.#failuresInARow = 0;
+      const { shortage } = this;
+      if (shortage !== undefined) this.#failures++;
       if (before === this.#fingerprints()) return;
-      this.#logger.info("the JWT keys have changed", { keys: this.#keys.length });
+      if (shortage !== undefined) this.#logger.error(`${shortage}; every JWT is refused`);
+      else this.#logger.info("the JWT keys have changed", { keys: this.#keys.length });
     } catch (thrown) {
       this.#failures++;
       if (++this.#failuresInARow !== 2) return;

@@ -4,6 +4,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { JwtIssuer } from "../../testing/jwt-issuer.ts";
 import { JWT_ALGORITHMS, type JwtRefusal } from "./jwt-config.ts";
@@ -259,6 +260,20 @@ test("an unknown key id causes no read, and a file that stays missing has no key
     await verifier.reload();
     await accepted(verifier, first.sign());
   }));
+
+test("a set that has lost its last usable key says so once, and counts as a failure", () => {
+  const errors: string[] = [];
+  const logger = { ...silentLogger, error: (message: string) => void errors.push(message) };
+  return withVerifier({ logger }, async (verifier, keysFile) => {
+    const key = { ...first.publicKey.export({ format: "jwk" }), use: "enc" };
+    await writeFile(keysFile, JSON.stringify({ keys: [key] }));
+    await verifier.reload();
+    await verifier.reload();
+    assert.deepEqual(verifier.counts, { keys: 0, cached: 0, reloadFailures: 2 });
+    assert.equal(errors.length, 1);
+    assert.match(errors[0] ?? "", /keys has no key for .*; every JWT is refused$/);
+  });
+});
 
 test("only so many JWTs wait for verification, and copies of one take one place", () =>
   withVerifier({}, async (verifier) => {

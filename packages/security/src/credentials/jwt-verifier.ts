@@ -70,14 +70,10 @@ export class JwtVerifier {
   static async open(options: JwtOptions): Promise<JwtVerifier> {
     // Only a node that accepts JWTs loads the library.
     const verifier = new JwtVerifier(await import("./jwt-rules.ts"), options);
-    const { algorithms, jwtReloadMs } = verifier.#config;
+    const { jwtReloadMs } = verifier.#config;
     await verifier.#file.load();
-    const usable = verifier.#file.keys.flatMap((key) => key.algorithms);
-    if (!algorithms.some((each) => usable.includes(each))) {
-      const sizes = "RSA needs at least 2048 bits, and HS256 32 bytes";
-      const message = `${options.keysFile} has no key for ${algorithms.join(", ")}; ${sizes}`;
-      throw new CaucusError("invalid_argument", message);
-    }
+    const { shortage } = verifier.#file;
+    if (shortage !== undefined) throw new CaucusError("invalid_argument", shortage);
     const reload = (): unknown => verifier.reload().then(() => verifier.#timer?.refresh());
     verifier.#timer = setTimeout(reload, jwtReloadMs).unref();
     return verifier;
@@ -99,7 +95,7 @@ export class JwtVerifier {
     problems.refuse();
     this.#checks = checks;
     this.#config = { ...limits, algorithms, audience, issuer, rolesAsWords, rolesClaim };
-    this.#file = new JwtKeyFile(options.keysFile, options.logger ?? silentLogger);
+    this.#file = new JwtKeyFile(options.keysFile, algorithms, options.logger ?? silentLogger);
     this.#wallMs = options.wallMs ?? Date.now;
   }
 
