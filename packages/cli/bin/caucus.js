@@ -9,7 +9,22 @@ if (!(process.argv[2] === "node" ? process.features.require_module : process.get
 }
 
 // An import would load all that node:fs can do, streams included.
-const { readdirSync, readFileSync, statSync } = process.getBuiltinModule("node:fs");
+const { existsSync, readdirSync, readFileSync, statSync } = process.getBuiltinModule("node:fs");
+
+// The system ends process 1, as in a container, by no signal that it does not handle.
+if (process.pid === 1) {
+  const signals = Object.entries({ SIGINT: 2, SIGTERM: 15 });
+  // Node.js catches each of the two once, so one that it has stopped catching has already come.
+  const status = existsSync("/proc/self/status") ? readFileSync("/proc/self/status", "latin1") : "";
+  const caught = Number.parseInt(/^SigCgt:.*(\w{4})$/m.exec(status)?.[1] ?? "0", 16);
+  const come = signals.filter(([, number]) => (caught & (1 << (number - 1))) === 0);
+  if (come.length === 1) process.exit(128 + come[0][1]);
+  for (const [name, number] of signals) {
+    process.on(name, () => {
+      if (process.listenerCount(name) === 1) process.exit(128 + number);
+    });
+  }
+}
 
 const MAIN = "../dist/src/main.js";
 /** The same program, which starts faster (tools/src/bundle-cli.ts). */

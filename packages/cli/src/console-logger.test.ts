@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
@@ -62,6 +62,29 @@ describe("openLogFile", () => {
       entries.map((line) => (JSON.parse(line) as { msg: string }).msg),
       ["one", "two"],
     );
+  });
+
+  it("opens its path again on SIGHUP, and keeps the old file if it can't", () => {
+    const file = join(directory, "rotated.log");
+    const ended = new AbortController();
+    const before = process.listenerCount("SIGHUP");
+    let said = "";
+    const sink = openLogFile(file, { write: (text) => (said += text) }, ended.signal);
+    sink.write("a");
+    renameSync(file, `${file}.1`);
+    process.emit("SIGHUP");
+    sink.write("b");
+    renameSync(file, `${file}.2`);
+    mkdirSync(file);
+    process.emit("SIGHUP");
+    sink.write("c");
+    ended.abort();
+    assert.deepEqual(
+      [1, 2].map((at) => readFileSync(`${file}.${at}`, "utf8")),
+      ["a", "bc"],
+    );
+    assert.match(said, /EISDIR.*stays in the old file/);
+    assert.equal(process.listenerCount("SIGHUP"), before);
   });
 
   it("names a file that can't be written", () => {

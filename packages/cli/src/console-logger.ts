@@ -1,7 +1,14 @@
 /** The log of a node: its format, its level and its file. */
 import { createRequire } from "node:module";
 import { dirname } from "node:path";
-import type { LogFields, Logger, LogLevel, LogLevelSwitch } from "@caucus/base";
+import {
+  CaucusError,
+  type LogFields,
+  type Logger,
+  type LogLevel,
+  type LogLevelSwitch,
+} from "@caucus/base";
+import { withDenial } from "@caucus/base/denied-access";
 import { pino } from "pino";
 import type PinoPretty from "pino-pretty";
 import { ExitError, systemCode } from "./command/exit-codes.ts";
@@ -68,26 +75,44 @@ export function switchOnSignal(level: LogLevelSwitch, ended: AbortSignal): void 
 
 /**
  * Opens a log file that writes each line immediately. Creates the file and its directory if
- * missing. If a later write fails, reports it once to `fallback`, and the program continues.
+ * missing. If a later write fails, reports it once to `fallback`, and the program continues. Until
+ * `ended`, SIGHUP opens the path again; if that fails, the log stays in the file that it has.
  * @throws ExitError that names the file
  */
-export function openLogFile(path: string, fallback: TextSink): TextSink {
+export function openLogFile(path: string, fallback: TextSink, ended?: AbortSignal): TextSink {
   const say = (error: unknown): string => {
     const reason = systemCode(error) ?? String(error);
-    return `--log-file ${JSON.stringify(path)} can't be written (${reason})`;
+    return withDenial(`--log-file ${JSON.stringify(path)} can't be written (${reason})`, error);
   };
-  try {
-    makeDirectory(dirname(path));
-    const file = pino.destination({ dest: path, sync: true });
-    let isSaid = false;
-    file.on("error", (error: unknown) => {
-      if (!isSaid) fallback.write(`caucus: ${say(error)}\n`);
-      isSaid = true;
-    });
-    return file;
-  } catch (thrown) {
-    throw new ExitError("usage", say(thrown), thrown);
+  const open = (): ReturnType<typeof pino.destination> => {
+    try {
+      makeDirectory(dirname(path));
+      let isSaid = false;
+      return pino.destination({ dest: path, sync: true }).on("error", (error: unknown) => {
+        if (!isSaid) fallback.write(`caucus: ${say(error)}\n`);
+        isSaid = true;
+      });
+    } catch (thrown) {
+      throw new ExitError("usage", say(thrown), thrown);
+    }
+  };
+  let file = open();
+  const reopen = (): void => {
+    try {
+      const old = file;
+      file = open();
+      old.destroy();
+    } catch (thrown) {
+      fallback.write(
+        `caucus: ${CaucusError.from(thrown).message}; the log stays in the old file\n`,
+      );
+    }
+  };
+  if (ended !== undefined) {
+    process.on("SIGHUP", reopen);
+    ended.addEventListener("abort", () => process.off("SIGHUP", reopen));
   }
+  return { write: (text) => file.write(text) };
 }
 
 /** Makes one JSON log line readable; returns any other text unchanged. */

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { assertNever, CaucusError, holdsSecret, printable, withoutSecrets } from "@caucus/base";
+import { withDenial } from "@caucus/base/denied-access";
 import type { CliCommand, CommandContext } from "./command/command.ts";
 import { commandNamed } from "./command/command-group.ts";
 import { commandFirst, withSubcommands } from "./command/command-words.ts";
@@ -27,7 +28,7 @@ export async function runCaucus(
     const exit = await dispatch(argv, commands, context);
     return typeof exit === "number" ? exit : EXIT_CODES[exit].code;
   } catch (thrown) {
-    const message = thrown instanceof Error ? thrown.message : String(thrown);
+    const message = withDenial(thrown instanceof Error ? thrown.message : String(thrown), thrown);
     context.stderr.write(
       `caucus: ${terminalText(withoutSecrets(message))}${outcomeText(thrown)}\n`,
     );

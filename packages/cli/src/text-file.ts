@@ -1,6 +1,7 @@
 /** Reads the small files that commands and nodes parse. Errors continue the file's name and a colon. */
 import { closeSync, openSync, readSync, statSync } from "node:fs";
 import { CaucusError, decodeText } from "@caucus/base";
+import { withDenial } from "@caucus/base/denied-access";
 import { systemCode } from "./command/exit-codes.ts";
 
 /** Enough for a bundle of all public CAs. */
@@ -33,7 +34,7 @@ export function readFailureText(thrown: unknown): string {
       return "it does not exist";
     case "EACCES":
     case "EPERM":
-      return "this user is not allowed to read it";
+      return withDenial("this user is not allowed to read it", thrown);
     default:
       return code ?? CaucusError.from(thrown).message;
   }

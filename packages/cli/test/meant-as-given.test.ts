@@ -199,3 +199,13 @@ test("under a lock that is held, commands that change something work", () =>
       }
     });
   }));
+
+test("an observer refuses the options of a holder", async () => {
+  for (const command of ["lock", "elect"]) {
+    for (const flag of ["--ttl-ms", "--wait-ms", "--grace-ms"]) {
+      // The extra word ends the command too, should the flag be let through.
+      const { code, err } = await runCommand([command, "--observe", flag, "5000", "job", "extra"]);
+      assert.equal(`${code} ${err.split(" has no effect with --observe")[0]}`, `2 caucus: ${flag}`);
+    }
+  }
+});

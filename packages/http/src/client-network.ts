@@ -11,3 +11,8 @@ export function clientNetwork(address: string = ""): string {
   const zeros = Array<string>(8 - head.length - tail.length).fill("0");
   return [...head, ...zeros, ...tail].slice(0, 4).join(":");
 }
+
+/** The address of a client for logs. One of IPv4 looks the same, whatever socket it has reached. */
+export function clientAddress(address: string | undefined): string | undefined {
+  return address?.replace(/^::ffff:(?=\d+\.)/, "");
+}

@@ -1,6 +1,7 @@
 /** Opens the audit log of a member, and keeps its head in the cluster. */
 import { dirname } from "node:path";
-import type { Logger } from "@caucus/base";
+import { CaucusError, type Logger } from "@caucus/base";
+import { withDenial } from "@caucus/base/denied-access";
 import type { RunningNode } from "@caucus/node";
 import {
   AuditLog,
@@ -38,8 +39,9 @@ export async function startAudit(
   };
   try {
     makeDirectory(dirname(options.file));
-  } catch {
-    // Opening the log says what is wrong.
+  } catch (cause) {
+    const message = `can't use the audit log ${options.file}: ${CaucusError.from(cause).message}`;
+    throw new CaucusError("invalid_argument", withDenial(message, cause));
   }
   const writer = { node: label, member: name };
   const log = await AuditLog.open({ ...options, writer, head: known(), logger });

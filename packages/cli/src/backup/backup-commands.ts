@@ -108,6 +108,7 @@ function unwritable(what: string, thrown: unknown): never {
   throw new ExitError(
     isDiskFull(thrown) ? "diskFull" : "failure",
     `${what} can't be written: ${CaucusError.from(thrown).message}`,
+    thrown,
   );
 }
 

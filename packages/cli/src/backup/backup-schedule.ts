@@ -4,6 +4,7 @@ import { readdir, rename, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, type Logger } from "@caucus/base";
+import { withDenial } from "@caucus/base/denied-access";
 import {
   type BackupManifest,
   type BackupStatus,
@@ -80,7 +81,9 @@ export class BackupSchedule {
   }
 
   async #record(task: string, work: Promise<Partial<BackupStatus>>): Promise<void> {
-    const outcome = await work.catch((thrown) => CaucusError.from(thrown).message);
+    const outcome = await work.catch((thrown) =>
+      withDenial(CaucusError.from(thrown).message, thrown),
+    );
     if (this.#stopping.signal.aborted) return;
     const change = typeof outcome === "string" ? this.#failure(`${task}: ${outcome}`) : outcome;
     await this.#node.backups.changeStatus(({ failures }) =>
@@ -102,8 +105,8 @@ export class BackupSchedule {
     const saved = { succeededAtMs: nowMs, label, file, revision, bytes };
     const damage = await this.#setDamagedAside(backup.manifest);
     for (const name of surplusFiles(await readdir(directory), backup.manifest, keep)) {
-      await rm(join(directory, name), { force: true }).catch(({ message }: Error) => {
-        this.#logger.warn(`an old backup can't be deleted: ${message}`);
+      await rm(join(directory, name), { force: true }).catch((error: Error) => {
+        this.#logger.warn(withDenial(`an old backup can't be deleted: ${error.message}`, error));
       });
     }
     return { ...saved, ...(damage === undefined ? { error: "" } : this.#failure(damage)) };

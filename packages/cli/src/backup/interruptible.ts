@@ -52,6 +52,10 @@ export async function* bytesOf(
   try {
     yield* addAbortSignal(signal, file === "-" ? (stdin() as Readable) : createReadStream(file));
   } catch (thrown) {
-    throw new ExitError("usage", `${file} can't be read: ${CaucusError.from(thrown).message}`);
+    throw new ExitError(
+      "usage",
+      `${file} can't be read: ${CaucusError.from(thrown).message}`,
+      thrown,
+    );
   }
 }

@@ -56,7 +56,7 @@ export const RECOVER_COMMAND: CliCommand = defineCommand<RecoverFlags>({
           );
         },
       }),
-    ).catch(directoryFailed);
+    ).catch((thrown) => directoryFailed(directory, thrown));
     stdout.write(
       `\n${newClusterText(recovered, directory)}\nThe old data is in ${recovered.keptIn}; delete it once all is well.\n`,
     );

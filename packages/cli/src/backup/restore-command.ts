@@ -5,6 +5,7 @@ import { CLIENT_SCHEMA } from "../client/client-schema.ts";
 import { print } from "../client/output.ts";
 import { type CliCommand, defineCommand } from "../command/command.ts";
 import { ExitError, isDiskFull, systemCode } from "../command/exit-codes.ts";
+import { deniedDirectory } from "../node/denied-directory.ts";
 import { BACKUP_FILE } from "./backup-commands.ts";
 import { newClusterText, summaryText } from "./backup-text.ts";
 import { bytesWithProgress, interruptible } from "./interruptible.ts";
@@ -56,7 +57,7 @@ export const RESTORE_COMMAND: CliCommand = defineCommand<RestoreFlags>({
         revokesTokens: flags.revokeTokens,
         signal,
       }),
-    ).catch(directoryFailed);
+    ).catch((thrown) => directoryFailed(directory, thrown));
     print(
       context,
       flags,
@@ -68,8 +69,11 @@ export const RESTORE_COMMAND: CliCommand = defineCommand<RestoreFlags>({
 });
 
 /** Gives errors about the data directory their exit code. */
-export function directoryFailed(thrown: unknown): never {
+export function directoryFailed(directory: string, thrown: unknown): never {
+  if (thrown instanceof ExitError) throw thrown;
   const { code, message } = CaucusError.from(thrown);
+  const denied = deniedDirectory(directory, thrown);
+  if (denied !== undefined) throw denied;
   if (code === "conflict") throw new ExitError("storage", message, thrown);
   if (systemCode(thrown) === undefined || isDiskFull(thrown)) throw thrown;
   throw new ExitError("storage", `the data directory can't be used: ${message}`, thrown);

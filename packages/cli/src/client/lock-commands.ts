@@ -10,7 +10,8 @@ import {
 import { accessVariables } from "../access/access-layers.ts";
 import { type CliCommand, type CommandContext, defineCommand } from "../command/command.ts";
 import { type Exit, ExitError } from "../command/exit-codes.ts";
-import type { OptionSchema } from "../command/option-schema.ts";
+import { type OptionSchema, optionName } from "../command/option-schema.ts";
+import type { Sources } from "../config/layers.ts";
 import { hasTerminal } from "../stop-signal.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "./client-schema.ts";
 import { isInside, lockVariables } from "./enclosing-locks.ts";
@@ -77,9 +78,9 @@ export const LOCK_COMMAND: CliCommand = defineCommand<LockFlags>({
   about: ["Waits for the lock, runs the command, and releases the lock.", ...ABOUT_COMMAND],
   positionals: [NAME, COMMAND],
   schema: LOCK_SCHEMA,
-  run: (flags, context, [name = "", ...argv]) =>
+  run: (flags, context, [name = "", ...argv], sources) =>
     flags.observe
-      ? observe(flags, context, name, argv)
+      ? observe(flags, context, [name, ...argv], sources)
       : hold(flags, context, { name, value: "", argv }),
 });
 
@@ -98,8 +99,8 @@ export const ELECT_COMMAND: CliCommand = defineCommand<LockFlags>({
     COMMAND,
   ],
   schema: LOCK_SCHEMA,
-  async run(flags, context, [name = "", ...rest]) {
-    if (flags.observe) return observe(flags, context, name, rest);
+  async run(flags, context, [name = "", ...rest], sources) {
+    if (flags.observe) return observe(flags, context, [name, ...rest], sources);
     const [value, ...argv] = rest;
     if (value !== undefined) return hold(flags, context, { name, value, argv });
     throw new ExitError("usage", "VALUE is missing; to see who leads, use --observe");
@@ -109,9 +110,16 @@ export const ELECT_COMMAND: CliCommand = defineCommand<LockFlags>({
 async function observe(
   flags: LockFlags,
   context: CommandContext,
-  name: string,
-  [extra]: readonly string[],
+  [name = "", extra]: readonly string[],
+  sources: Sources,
 ): Promise<Exit> {
+  for (const field of ["ttlMs", "waitMs", "graceMs"] as const) {
+    if (sources[field]?.kind !== "flag") continue;
+    throw new ExitError(
+      "usage",
+      `--${optionName(field)} has no effect with --observe, which takes no lock`,
+    );
+  }
   if (extra !== undefined) {
     throw new ExitError("usage", `--observe takes only NAME, not ${JSON.stringify(extra)}`);
   }

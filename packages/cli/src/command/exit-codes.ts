@@ -1,5 +1,6 @@
 /** The exit codes of `caucus`, and which error leads to which. */
 import { CaucusError } from "@caucus/base";
+import { denialIn } from "@caucus/base/denied-access";
 
 /** All exit codes of `caucus`; `caucus help` prints this table. */
 export const EXIT_CODES = {
@@ -59,6 +60,7 @@ export class ExitError extends Error {
 /** The exit name for a thrown value. */
 export function exitNameOf(thrown: unknown): ExitName {
   if (thrown instanceof ExitError) return thrown.exit;
+  if (denialIn(thrown) !== undefined) return "usage";
   const code = systemCode(thrown);
   if (code === "EADDRINUSE" || code === "EADDRNOTAVAIL" || code === "EACCES") return "addressInUse";
   if (isDiskFull(thrown)) return "diskFull";

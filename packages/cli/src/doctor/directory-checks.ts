@@ -2,6 +2,7 @@
 import { readdir, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { CaucusError } from "@caucus/base";
+import { withDenial } from "@caucus/base/denied-access";
 import {
   examineSpace,
   examineStorage,
@@ -11,6 +12,8 @@ import {
   timeFsync,
 } from "@caucus/node";
 import { ExitError, systemCode } from "../command/exit-codes.ts";
+import { deniedDirectory } from "../node/denied-directory.ts";
+import { engineWarnings } from "../node/engine-warnings.ts";
 import { MEMBER_FILES, openFilesMax } from "../node/open-files.ts";
 import { type Finding, findingsOf, ok, problem, type Verdict, warning } from "./finding.ts";
 import { judgeFsync, judgeOpenFiles, judgeSpace } from "./machine-rules.ts";
@@ -28,6 +31,7 @@ export async function judgeDirectory(root: string): Promise<readonly Finding[]> 
     throw new ExitError(
       "usage",
       `--data-dir ${JSON.stringify(root)} can't be read (${systemCode(thrown)})`,
+      thrown,
     );
   });
   const { mode } = await stat(root);
@@ -57,7 +61,7 @@ async function checkIdentity(root: string): Promise<Verdict> {
       `node ${label} with the key ${memberKey}, of ${cluster === undefined ? "no cluster yet" : `cluster ${cluster}`}`,
     );
   } catch (thrown) {
-    return refusal(thrown);
+    return refusal(deniedDirectory(root, thrown) ?? thrown);
   }
 }
 
@@ -82,11 +86,16 @@ async function checkDatabase(root: string): Promise<Record<string, Verdict[]>> {
     if (stateLevel > KNOWN_STATE_LEVEL)
       return { versions: [problem(text, "use a newer version of Caucus")] };
     const whole = `the log is whole up to index ${lastIndex} in term ${term}, and all ${records} records of the state can be read`;
-    return { versions: [ok(text)], restart: [ok(whole)] };
+    const warnings = engineWarnings(engine).map(({ advice, text }) => warning(text, advice));
+    return { versions: [ok(text), ...warnings], restart: [ok(whole)] };
   } catch (thrown) {
     const { code, reason } = CaucusError.from(thrown);
     if (reason !== "directory_in_use")
-      return { [code === "unsupported" ? "versions" : "restart"]: [refusal(thrown)] };
+      return {
+        [code === "unsupported" ? "versions" : "restart"]: [
+          refusal(deniedDirectory(root, thrown) ?? thrown),
+        ],
+      };
     return {
       restart: [
         warning(
@@ -124,7 +133,7 @@ function checkFsync(root: string): Promise<Verdict> {
     (meanMs) => judgeFsync(meanMs / 1_000),
     (thrown) =>
       problem(
-        `the directory can't be written (${systemCode(thrown)})`,
+        withDenial(`the directory can't be written (${systemCode(thrown)})`, thrown),
         "check its owner and its room, and that it is not mounted read-only",
       ),
   );

@@ -14,6 +14,7 @@ import {
 } from "../console-logger.ts";
 import { runGossipDemo } from "../demo/gossip-demo.ts";
 import { type StopSignal, watchStopSignals } from "../stop-signal.ts";
+import { withAnyAddress } from "./any-address.ts";
 import type { RunningMember, StartAgent, StartMember } from "./member.ts";
 import { resolveAgentSettings, resolveMemberSettings } from "./member-settings.ts";
 import { NODE_GROUPS, NODE_SCHEMA, type NodeFlags } from "./node-schema.ts";
@@ -39,7 +40,15 @@ export function createNodeCommand(startMember: StartMember, startAgent: StartAge
     ],
     schema: NODE_SCHEMA,
     groups: NODE_GROUPS,
-    run: (flags, context) => runNode(flags, context, { startMember, startAgent }),
+    async run(flags, context) {
+      const ended = new AbortController();
+      try {
+        const starters = { startMember, startAgent };
+        return await runNode(await withAnyAddress(flags), context, starters, ended.signal);
+      } finally {
+        ended.abort();
+      }
+    },
   });
 }
 
@@ -63,8 +72,9 @@ async function runNode(
   flags: NodeFlags,
   context: CommandContext,
   starters: Starters,
+  ended: AbortSignal,
 ): Promise<ExitName> {
-  const logger = loggerOf(flags, context);
+  const logger = loggerOf(flags, context, ended);
   if (flags.demo) {
     const stop = watchStop(flags);
     return await runGossipDemo({ flags, context, logger, start: starters.startAgent, stop });
@@ -74,8 +84,7 @@ async function runNode(
   }
   let plan = planOf(flags, context, starters, logger);
   const stop = watchStop(flags);
-  const ended = new AbortController();
-  switchOnSignal(logger.level, ended.signal);
+  switchOnSignal(logger.level, ended);
   try {
     await checkPorts(
       wantedPorts(plan.addresses, flags),
@@ -92,7 +101,7 @@ async function runNode(
       addresses,
       hosts,
       logger,
-      signal: ended.signal,
+      signal: ended,
     });
     const url = `${protection.security?.hasCertificate === true ? "https" : "http"}://${addresses.api}`;
     plan.messages?.begin(url);
@@ -101,7 +110,6 @@ async function runNode(
     if (flags.id === undefined) logger.info(AGENT_NOTICE);
     return await runUntilStopped(member, stop.requested, plan.messages, logger);
   } finally {
-    ended.abort();
     stop.dispose();
   }
 }
@@ -122,9 +130,10 @@ async function invited(flags: NodeFlags, invitationFile: string): Promise<NodeFl
 function loggerOf(
   flags: NodeFlags,
   { environment, stderr, stdout }: CommandContext,
+  ended: AbortSignal,
 ): ConsoleLogger {
   const { logFile, logFormat: format, logLevel: level } = flags;
-  const sink = logFile === undefined ? stdout : openLogFile(resolve(logFile), stderr);
+  const sink = logFile === undefined ? stdout : openLogFile(resolve(logFile), stderr, ended);
   return createConsoleLogger({
     level,
     format,

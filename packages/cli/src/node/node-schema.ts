@@ -133,7 +133,7 @@ const IDENTITY_SCHEMA: OptionSchema<IdentityFlags> = {
     type: "address",
     aliases: ["listen-addr"],
     defaultText: "127.0.0.1:10000, unless --api-addr or --rpc-addr is given",
-    doc: "The address for HTTP, gRPC (both TCP) and gossip (UDP), all on one port number.",
+    doc: "The address for HTTP, gRPC (both TCP) and gossip (UDP), all on one port number. [::] means all addresses of IPv4 and IPv6, even if the system has only one of them.",
   },
   apiAddr: {
     type: "address",
@@ -151,7 +151,7 @@ const IDENTITY_SCHEMA: OptionSchema<IdentityFlags> = {
     type: "text",
     placeholder: "HOST[:PORT]",
     defaultText: "the addresses on which the node listens",
-    doc: "The address at which others reach this node, if it differs from the one on which it listens. Required with 0.0.0.0. Use a DNS name if addresses change. You can add a port if HTTP and gRPC share one; gossip keeps its own port if that is different.",
+    doc: "The address at which others reach this node, if it differs from the one on which it listens. Required with 0.0.0.0 and [::]. Use a DNS name if addresses change. You can add a port if HTTP and gRPC share one; gossip keeps its own port if that is different.",
   },
 };
 
@@ -167,7 +167,7 @@ const CLUSTER_SCHEMA: OptionSchema<ClusterFlags> = {
     type: "choice",
     choices: ["auto", "rocksdb", "lmdb", "memory"],
     default: "auto",
-    doc: "Where to keep the log and the data. auto is the engine of the data directory; for a new one, rocksdb where it can be loaded, otherwise lmdb. memory loses everything when the process ends.",
+    doc: "Where to keep the log and the data. auto is the engine of the data directory; for a new one, rocksdb where it can run, except on macOS, and otherwise lmdb. memory loses everything when the process ends.",
   },
   diskReserveBytes: declared(
     NODE_OPTIONS.diskReserveBytes,
@@ -259,7 +259,7 @@ const PROCESS_SCHEMA: OptionSchema<ProcessFlags> = {
     type: "path",
     placeholder: "FILE",
     defaultText: "standard output",
-    doc: "Appends log lines to this file instead of writing them to standard output. Creates its directory if missing.",
+    doc: "Appends log lines to this file instead of writing them to standard output. Creates its directory if missing. SIGHUP opens it again, as logrotate needs.",
   },
   exitWithParent: {
     type: "flag",

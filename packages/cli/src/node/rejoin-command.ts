@@ -6,6 +6,7 @@ import { discardData, isDataDirectory } from "@caucus/node";
 import { type CliCommand, type CommandContext, defineCommand } from "../command/command.ts";
 import { ExitError, type ExitName } from "../command/exit-codes.ts";
 import type { OptionSchema } from "../command/option-schema.ts";
+import { deniedDirectory } from "./denied-directory.ts";
 
 export interface RejoinFlags {
   readonly dataDir: string;
@@ -45,6 +46,8 @@ async function runRejoin(flags: RejoinFlags, context: CommandContext): Promise<E
       `this removes the data of the node in ${root}; add --discard-data to confirm`,
     );
   }
+  const denied = deniedDirectory(root);
+  if (denied !== undefined) throw denied;
   if (!existsSync(root)) throw new ExitError("storage", `${root} does not exist`);
   if (!isDataDirectory(root)) {
     throw new ExitError(

@@ -1,6 +1,7 @@
 import { CaucusError, type Logger, parseAddress } from "@caucus/base";
 import { createHttpServer, type HttpServerOptions } from "@caucus/http";
 import type { RunningNode } from "@caucus/node";
+import { engineWarnings } from "./engine-warnings.ts";
 import { OpenFilesWatch } from "./open-files-watch.ts";
 
 export interface HttpStart extends HttpServerOptions {
@@ -22,7 +23,12 @@ export async function startHttp(start: HttpStart): Promise<{ close(): Promise<vo
   if (address === undefined)
     throw new CaucusError("invalid_argument", `the HTTP address must be host:port, not ${api}`);
   let files: OpenFilesWatch | undefined;
+  const ofEngine = engineWarnings(node?.service.status().storage).map(
+    ({ advice, text }) => `${text}; ${advice}`,
+  );
+  for (const warning of ofEngine) logger.warn(warning);
   const warnings = (): readonly string[] => [
+    ...ofEngine,
     ...(files?.warnings() ?? []),
     ...(options.audit?.log.warnings() ?? []),
   ];

@@ -6,6 +6,7 @@ import { JwtVerifier } from "@caucus/security";
 import { type RunningAudit, startAudit } from "../audit/start-audit.ts";
 import { BackupSchedule } from "../backup/backup-schedule.ts";
 import { ExitError, exitNameOf, isDiskFull, systemCode } from "../command/exit-codes.ts";
+import { deniedDirectory } from "./denied-directory.ts";
 import type { MemberSettings, RunningMember, StartProgress } from "./member.ts";
 import { openFilesMax, RAISE_LIMIT, tableFilesLimit } from "./open-files.ts";
 import { startHttp } from "./start-http.ts";
@@ -108,6 +109,8 @@ function startFailure(error: CaucusError, settings: MemberSettings): Error {
     case "unavailable":
       return new ExitError("addressInUse", error.message, error);
     default: {
+      const denied = dataDir === undefined ? undefined : deniedDirectory(dataDir, error);
+      if (denied !== undefined && error.code !== "conflict") return denied;
       // Add the directory to system errors. Errors of our own storage already name it.
       const isSystem = error.code === "internal" && systemCode(error) !== undefined;
       const where =

@@ -52,7 +52,8 @@ async function redeem({ api, authority, code }: Invitation): Promise<string> {
 async function writeDurably(path: string, content: () => Promise<string>): Promise<void> {
   const unfinished = `${path}.${crypto.randomUUID()}`;
   const file = await open(unfinished, "wx", 0o600).catch((cause: unknown) => {
-    throw new CaucusError("invalid_argument", `${path} can't be written (${systemCode(cause)})`);
+    const message = `${path} can't be written (${systemCode(cause)})`;
+    throw new CaucusError("invalid_argument", message, { cause });
   });
   try {
     await file.writeFile(await content());

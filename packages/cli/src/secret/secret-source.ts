@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { CaucusError, decodeText } from "@caucus/base";
+import { withDenial } from "@caucus/base/denied-access";
 import type { SecretRing } from "@caucus/security";
 import { systemCode } from "../command/exit-codes.ts";
 import type { OptionSchema } from "../command/option-schema.ts";
@@ -21,7 +22,7 @@ export const SECRET_SCHEMA: OptionSchema<SecretFlags> = {
     type: "path",
     placeholder: "FILE",
     defaultText: `the variable ${SECRET_VARIABLE}, else the systemd credential ${CREDENTIAL}, else none`,
-    doc: "A file with the line that caucus secret create prints. During a rotation it has two lines, of which the first is used and both are accepted.",
+    doc: "A file with the line that caucus secret create prints, or a folder that has it under the name secret. During a rotation it has two lines, of which the first is used and both are accepted.",
   },
 };
 
@@ -33,7 +34,10 @@ export function secretSourceOf(
   { secretFile }: SecretFlags,
   environment: Environment,
 ): SecretSource | undefined {
-  if (secretFile !== undefined) return { kind: "file", path: secretFile };
+  if (secretFile !== undefined) {
+    const inside = join(secretFile, "secret");
+    return { kind: "file", path: existsSync(inside) ? inside : secretFile };
+  }
   const { [SECRET_VARIABLE]: text, CREDENTIALS_DIRECTORY: directory } = environment;
   if (text) return { kind: "variable", text };
   const path = directory && join(directory, CREDENTIAL);
@@ -62,7 +66,8 @@ export async function readSmallFile(path: string): Promise<string> {
   } catch (cause) {
     if (cause instanceof CaucusError)
       throw new CaucusError(cause.code, `${path}: ${cause.message}`);
-    throw new CaucusError("invalid_argument", `${path} can't be read (${systemCode(cause)})`);
+    const message = `${path} can't be read (${systemCode(cause)})`;
+    throw new CaucusError("invalid_argument", withDenial(message, cause));
   }
   throw new CaucusError("invalid_argument", `${path} must be a regular file of at most 1 MiB`);
 }

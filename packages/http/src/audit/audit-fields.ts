@@ -5,6 +5,7 @@ import { withoutSecrets } from "@caucus/base";
 import { CheckedCaller, type Demand, simplify } from "@caucus/node";
 import type { AuditEvent } from "@caucus/security";
 import type { FastifyRequest } from "fastify";
+import { clientAddress } from "../client-network.ts";
 import { traceFields } from "../logs/trace-context.ts";
 
 const RESOURCES_MAX = 128;
@@ -22,7 +23,7 @@ export function peerOf(socket: Socket): Peer {
   const known = peers.get(socket);
   if (known !== undefined) return known;
   const tls = (socket instanceof TLSSocket && socket.getProtocol()) || undefined;
-  const peer = { source: socket.remoteAddress, tls };
+  const peer = { source: clientAddress(socket.remoteAddress), tls };
   peers.set(socket, peer);
   return peer;
 }

@@ -1,6 +1,7 @@
 import { type LogFields, TokenBucket } from "@caucus/base";
 import { type RequestTrace, UNFINISHED } from "@caucus/node";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { clientAddress } from "../client-network.ts";
 import type { HttpServerConfig } from "../options.ts";
 import { traceFields } from "./trace-context.ts";
 
@@ -58,7 +59,7 @@ export class RequestLog {
     return {
       route: `${request.method} ${request.routeOptions.url ?? "?"}`,
       status: reply.statusCode,
-      client: request.raw.socket.remoteAddress,
+      client: clientAddress(request.raw.socket.remoteAddress),
       ...Object.fromEntries(times.map(([name, timeMs]) => [name, Math.max(0, Math.round(timeMs))])),
       ...traceFields(request),
     };
