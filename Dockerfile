@@ -24,8 +24,9 @@ RUN ln -s /app/packages/cli/bin/caucus.js /usr/local/bin/caucus \
   && install -d -o 65532 -g 65532 -m 700 /data /backups
 # A number, so that Kubernetes can tell that it is not root.
 USER 65532:65532
+# [::] is every address of IPv4 and IPv6, also on a machine that has only one of them.
 ENV CAUCUS_DATA_DIR=/data \
-  CAUCUS_LISTEN=0.0.0.0:10000 \
+  CAUCUS_LISTEN=[::]:10000 \
   CAUCUS_HEALTH_ADDR=127.0.0.1:10100 \
   CAUCUS_ENDPOINT=127.0.0.1:10000
 VOLUME /data
@@ -33,6 +34,6 @@ EXPOSE 10000/tcp 10000/udp
 # Not /readyz: some engines kill an unhealthy container, which doesn't help a node that waits for others.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=5m \
   CMD ["node", "-e", "http.get('http://127.0.0.1:10100/livez', (answer) => process.exit(answer.statusCode === 200 ? 0 : 1))"]
-# The node is process 1. It handles SIGTERM itself, and starts no other process.
+# The node is process 1. It handles SIGTERM itself, and leaves no orphans to reap.
 ENTRYPOINT ["caucus"]
 CMD ["node"]

@@ -9,32 +9,35 @@ x-node: &node
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  secrets: [caucus]
   environment:
     CAUCUS_SECRET_FILE: /run/secrets/caucus
+
+# A folder, because a mounted file keeps its old content when an editor replaces it.
+x-secret: &secret
+  type: bind
+  source: ./secrets/caucus
+  target: /run/secrets/caucus
+  read_only: true
+  bind: { create_host_path: false }
 
 services:
   caucus-1:
     <<: *node
     command: node --id 1 --public-addr caucus-1 --join caucus-2:10000,caucus-3:10000
     ports: ["127.0.0.1:10001:10000"]
-    volumes: ["data-1:/data"]
+    volumes: ["data-1:/data", *secret]
   caucus-2:
     <<: *node
     command: node --id 2 --public-addr caucus-2 --join caucus-1:10000,caucus-3:10000
     ports: ["127.0.0.1:10002:10000"]
-    volumes: ["data-2:/data"]
+    volumes: ["data-2:/data", *secret]
   caucus-3:
     <<: *node
     command: node --id 3 --public-addr caucus-3 --join caucus-1:10000,caucus-2:10000
     ports: ["127.0.0.1:10003:10000"]
-    volumes: ["data-3:/data"]
+    volumes: ["data-3:/data", *secret]
 
 volumes:
   data-1:
   data-2:
   data-3:
-
-secrets:
-  caucus:
-    file: secrets/caucus

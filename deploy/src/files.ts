@@ -3,6 +3,7 @@ import { RULES } from "./grafana/alerts.ts";
 import { DASHBOARD } from "./grafana/dashboard.ts";
 import { BACKUPS, MONITORING, SINGLE } from "./kubernetes/additions.ts";
 import { BASE } from "./kubernetes/base.ts";
+import { ROLLOUT_GUARD } from "./kubernetes/rollout-guard.ts";
 
 function yaml(...documents: readonly object[]): string {
   const texts = documents.map((one) =>
@@ -19,4 +20,5 @@ export const FILES: ReadonlyMap<string, string> = new Map([
   ["deploy/kubernetes/components/backups/patch.yaml", yaml(BACKUPS)],
   ["deploy/kubernetes/components/monitoring/monitoring.yaml", yaml(...MONITORING)],
   ["deploy/kubernetes/overlays/single/patch.yaml", yaml(SINGLE)],
+  ["deploy/kubernetes/rollout-guard.yaml", yaml(...ROLLOUT_GUARD)],
 ]);

@@ -2,10 +2,17 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FILES } from "../src/files.ts";
 import { ALERTS } from "../src/grafana/alerts.ts";
-import { textOf } from "./programs.ts";
+import { REPOSITORY, start, textOf } from "./programs.ts";
 
 test("the generated files are current", () => {
   for (const [path, text] of FILES) assert.ok(textOf(path) === text, `npm run fix writes ${path}`);
+});
+
+test("systemd does not restart a node whose configuration is wrong", async () => {
+  const unit = textOf("deploy/systemd/caucus.service");
+  const codes = /^RestartPreventExitStatus=(.*)$/m.exec(unit)?.[1]?.split(" ");
+  await using node = start("node", `${REPOSITORY}/packages/cli/bin/caucus.js`, "node", "--id=none");
+  assert.ok(codes?.includes(String((await node.ended).code)));
 });
 
 test("each alert has an entry in the runbook, and a test in which it fires", () => {

@@ -67,7 +67,7 @@ test(
             sandbox.run({
               address: `10.0.0.${first + at}`,
               volume: services[name].volumes[0].replace(":/data", ""),
-              secretPath: `/run/secrets/${services[name].secrets[0]}`,
+              secretPath: services[name].volumes[1].target,
               variables: Object.entries(services[name].environment).map((pair) => pair.join("=")),
               command: services[name].command.split(" "),
             }),
@@ -85,6 +85,14 @@ test(
       assert.equal(await health(), 0);
       await caucus(first, "kv put hello world");
       await caucus(first, "backup -");
+      const secret = await outputOf(
+        first.exec("node", "-p", "fs.readFileSync('/run/secrets/caucus/secret', 'utf8')"),
+      );
+      await sandbox.setSecret(`${secret}${createSecret().reveal()}`);
+      await eventually(
+        "all nodes have the replaced file",
+        () => sandbox.logs().match(/reloaded \/run\/secrets/g)?.length === 3,
+      );
       await stop(nodes);
       assert.equal(await health(), 1);
       assert.equal(await caucus((await up(11))[2], "kv get hello"), "world");
@@ -95,6 +103,7 @@ test(
 async function podsOf(
   sandbox: Sandbox,
   folder: string,
+  network = "10.0.0.",
 ): Promise<(index: number, volume?: string) => Promise<Container>> {
   const text = await run("kubectl", "kustomize", join(REPOSITORY, "deploy/kubernetes", folder));
   const { spec } = parseAllDocuments(text)
@@ -104,7 +113,7 @@ async function podsOf(
   const names = new Map<number, string>();
   let started = 0;
   return async (index, volume = `data-${index}`) => {
-    const address = `10.0.0.${++started}`;
+    const address = `${network}${++started}`;
     const fields: Readonly<Record<string, string>> = {
       "metadata.namespace": "shop",
       "metadata.labels['apps.kubernetes.io/pod-index']": String(index),
@@ -114,10 +123,10 @@ async function podsOf(
       ({ name, value = "", valueFrom }) =>
         `${name}=${fields[valueFrom?.fieldRef?.fieldPath ?? ""] ?? value.replaceAll("$(NAMESPACE)", "shop")}`,
     );
-    const secretPath = `${volumeMounts?.find(({ name }) => name === "secret")?.mountPath}/secret`;
+    const secretPath = volumeMounts?.find(({ name }) => name === "secret")?.mountPath ?? "";
     const pod = await sandbox.run({ address, volume, secretPath, variables });
     // As in Kubernetes, DNS learns of a pod only after it has started.
-    await eventually(`pod ${index} is alive`, () => pod.get("/livez"));
+    await eventually(`pod ${index} is alive`, () => pod.get("/livez", address));
     names.set(
       index,
       `${address} ${spec.serviceName} caucus-${index}.${spec.serviceName} caucus.shop.svc`,
@@ -179,5 +188,19 @@ test(
         await caucus(pod, command);
         await stop([pod]);
       }
+    }),
+);
+
+test(
+  "pods that have only IPv6 answer probes and form a cluster",
+  needsRoot(...ENGINE, "kubectl"),
+  () =>
+    withSandbox(async (sandbox) => {
+      const startPod = await podsOf(sandbox, "base", "fd00::");
+      const pods = await Promise.all([startPod(1), startPod(2), startPod(3)]);
+      await allVote(pods);
+      await caucus(pods[0], "kv put hello world --endpoint caucus.shop.svc:10000");
+      assert.equal(await caucus(pods[1], "kv get hello"), "world");
+      await stop(pods);
     }),
 );

@@ -1,52 +1,11 @@
 /** Each file is judged by the program that it is meant for. */
 import assert from "node:assert/strict";
-import { generateKeyPairSync, randomUUID } from "node:crypto";
+import { randomUUID } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { eventually, freePorts } from "@caucus/base/testing";
-import { needs, REPOSITORY, run, start, temporaryFolder, textOf } from "./programs.ts";
-
-type Kubectl = (...argv: readonly string[]) => Promise<string>;
-
-/** An API server without nodes: it validates and stores, and runs nothing. */
-async function withApiServer(
-  folder: string,
-  body: (kubectl: Kubectl) => Promise<void>,
-): Promise<void> {
-  const [port, ...others] = await freePorts(3);
-  const [clients, peers] = others.map((other) => `http://127.0.0.1:${other}`);
-  const token = randomUUID();
-  const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-  await writeFile(join(folder, "key"), privateKey.export({ type: "sec1", format: "pem" }));
-  await writeFile(join(folder, "tokens"), `${token},test,1,system:masters`);
-  await using _etcd = start(
-    "etcd",
-    `--data-dir=${folder}/etcd`,
-    `--listen-peer-urls=${peers}`,
-    `--listen-client-urls=${clients}`,
-    `--advertise-client-urls=${clients}`,
-  );
-  await using _server = start(
-    "kube-apiserver",
-    ...[`--etcd-servers=${clients}`, "--bind-address=127.0.0.1", `--secure-port=${port}`],
-    ...["--advertise-address=192.0.2.1", `--cert-dir=${folder}`],
-    ...[`--token-auth-file=${folder}/tokens`, "--service-account-issuer=test"],
-    ...["key", "signing-key"].map((use) => `--service-account-${use}-file=${folder}/key`),
-  );
-  const kubectl: Kubectl = (...argv) =>
-    run(
-      "kubectl",
-      `--server=https://127.0.0.1:${port}`,
-      `--token=${token}`,
-      "--insecure-skip-tls-verify",
-      "--kubeconfig=/dev/null",
-      `--cache-dir=${folder}`,
-      ...argv,
-    );
-  await eventually("the API server", () => kubectl("get", "namespace", "default"));
-  await body(kubectl);
-}
+import { withApiServer } from "./api-server.ts";
+import { needs, REPOSITORY, run, temporaryFolder, textOf } from "./programs.ts";
 
 test(
   "S1-55: an API server takes all manifests, under the policy restricted",

@@ -1,17 +1,18 @@
 /** Stands in for a container engine: bubblewrap, and network namespaces joined by a bridge. */
 import { readFileSync, writeFileSync } from "node:fs";
-import { chown, mkdir, writeFile } from "node:fs/promises";
+import { chown, mkdir, rename, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { formatAddress } from "@caucus/base";
 import type { CaucusProcess, ProcessEnd } from "@caucus/cli/testing";
 import type { Image } from "./image.ts";
 import { run, start } from "./programs.ts";
 
 export interface ContainerOptions {
-  /** In 10.0.0.0/24, and never used before. */
+  /** In 10.0.0.0/24 or fd00::/64, and never used before. */
   readonly address: string;
   /** The name of the volume at /data. */
   readonly volume: string;
-  /** Where the secret appears. */
+  /** Where the folder with the file `secret` appears. */
   readonly secretPath: string;
   /** Each as `NAME=value`, in addition to those of the image. */
   readonly variables: readonly string[];
@@ -24,7 +25,7 @@ export interface Container {
   /** Starts another program with the same files, user, variables and network. */
   exec(...command: readonly string[]): CaucusProcess;
   /** The body of an answer on the health port. */
-  get(path: string): Promise<string>;
+  get(path: string, host?: string): Promise<string>;
   /** Sends SIGTERM to process 1. */
   stop(): Promise<ProcessEnd>;
 }
@@ -43,10 +44,17 @@ export class Sandbox implements AsyncDisposable {
 
   async open(secret: string): Promise<void> {
     await this.#makeOwn(this.#folder);
-    await writeFile(join(this.#folder, "secret"), secret);
+    await mkdir(join(this.#folder, "secret"));
+    await this.setSecret(secret);
     await writeFile(join(this.#folder, "host.conf"), "multi on\n");
     this.setNames([]);
     await ip(await this.#addNamespace(), "link add hub up type bridge");
+  }
+
+  /** Replaces the file, as editors and `sed -i` do. */
+  async setSecret(text: string): Promise<void> {
+    await writeFile(join(this.#folder, "edited"), text);
+    await rename(join(this.#folder, "edited"), join(this.#folder, "secret/secret"));
   }
 
   /** Stands in for DNS. Each line is an address and its names. */
@@ -81,7 +89,7 @@ export class Sandbox implements AsyncDisposable {
       process.kill(Number.parseInt(child, 10), "SIGTERM");
       return main.ended;
     };
-    const get = (path: string): Promise<string> =>
+    const get = (path: string, host = "127.0.0.1"): Promise<string> =>
       run(
         "ip",
         "netns",
@@ -91,7 +99,7 @@ export class Sandbox implements AsyncDisposable {
         "-sS",
         "--noproxy",
         "*",
-        `127.0.0.1:10100${path}`,
+        `${formatAddress({ host, port: 10_100 })}${path}`,
       );
     return { address, exec, get, stop };
   }
@@ -121,8 +129,9 @@ export class Sandbox implements AsyncDisposable {
   async #connect(address: string): Promise<string> {
     const [hub = ""] = this.#namespaces;
     const own = await this.#addNamespace();
-    await ip(hub, `link add to${address} master hub up type veth peer eth0 netns ${own}`);
-    await ip(own, `address add ${address}/24 dev eth0`);
+    const link = `to${address.replaceAll(":", "-")}`;
+    await ip(hub, `link add ${link} master hub up type veth peer eth0 netns ${own}`);
+    await ip(own, `address add ${address}${address.includes(":") ? "/64 nodad" : "/24"} dev eth0`);
     for (const device of ["eth0", "lo"]) await ip(own, `link set ${device} up`);
     return own;
   }

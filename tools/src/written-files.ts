@@ -30,6 +30,7 @@ const DEPLOYMENT = [
   "deploy/kubernetes/components/backups/patch.yaml",
   "deploy/kubernetes/components/monitoring/monitoring.yaml",
   "deploy/kubernetes/overlays/single/patch.yaml",
+  "deploy/kubernetes/rollout-guard.yaml",
 ];
 
 /** Documentation and files for deployment. Generating them requires a complete build. */

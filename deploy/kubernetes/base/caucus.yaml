@@ -69,7 +69,7 @@ spec:
             - name: CAUCUS_HTTP_HOSTS
               value: caucus,caucus.$(NAMESPACE),caucus.$(NAMESPACE).svc,caucus.$(NAMESPACE).svc.cluster.local
             - name: CAUCUS_HEALTH_ADDR
-              value: 0.0.0.0:10100
+              value: "[::]:10100"
             - name: CAUCUS_SECRET_FILE
               value: /run/secrets/caucus/secret
           ports:
@@ -98,6 +98,10 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 3
+          lifecycle:
+            preStop:
+              sleep:
+                seconds: 5
           resources:
             requests:
               cpu: 500m

@@ -62,7 +62,7 @@ const CONTAINER: Container = {
     // Seeds are looked up once a minute, which is too slow when all pods have new addresses.
     { name: "CAUCUS_JOIN", value: FIRST_PODS.join() },
     { name: "CAUCUS_HTTP_HOSTS", value: SERVICE_NAMES.join() },
-    { name: "CAUCUS_HEALTH_ADDR", value: `0.0.0.0:${HEALTH_PORT}` },
+    { name: "CAUCUS_HEALTH_ADDR", value: `[::]:${HEALTH_PORT}` },
     { name: "CAUCUS_SECRET_FILE", value: "/run/secrets/caucus/secret" },
   ],
   ports: [
@@ -73,6 +73,8 @@ const CONTAINER: Container = {
   startupProbe: probe("/livez", 2, 300),
   livenessProbe: probe("/livez", 10, 6),
   readinessProbe: probe("/readyz", 2, 3),
+  // Services go on sending new connections to a pod for a moment after its deletion has begun.
+  lifecycle: { preStop: { sleep: { seconds: 5 } } },
   // No limit on the processor: a throttled leader misses its heartbeats.
   resources: { requests: { cpu: "500m", memory: "2Gi" }, limits: { memory: "2Gi" } },
   securityContext: {
@@ -126,7 +128,7 @@ const NODES: StatefulSet = {
     replicas: REPLICAS,
     // The number of a pod is its --id, which can't be 0.
     ordinals: { start: 1 },
-    // No pod becomes ready alone.
+    // No pod becomes ready alone. rollout-guard.ts makes up for what this costs in updates.
     podManagementPolicy: "Parallel",
     serviceName: PEERS,
     selector: OWN_PODS,
