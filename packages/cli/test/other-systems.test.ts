@@ -25,6 +25,14 @@ const NO_IPV6 = `
     process.nextTick(() => this.emit("error", Object.assign(new Error("bind"), { code: "EAFNOSUPPORT" })));
   };`;
 
+const NO_DNS = `
+  const dns = require("node:dns/promises");
+  const { lookup } = dns;
+  dns.lookup = async (host, options) => {
+    if (host.endsWith(".invalid")) throw Object.assign(new Error("lookup"), { code: "EAI_AGAIN" });
+    return lookup(host, options);
+  };`;
+
 function startOn(system: string, folder: string, ...argv: readonly string[]): CaucusProcess {
   writeFileSync(join(folder, "system.cjs"), system);
   return startProgram(process.execPath, ["-r", join(folder, "system.cjs"), CAUCUS_BIN, ...argv]);
@@ -61,4 +69,12 @@ test("[::] serves clients of IPv4 under their usual address, also on a system wi
     await (await fetch(`http://${address}/api/ca`, { headers: { traceparent } })).arrayBuffer();
     await node.saw(/"client":"127\.0\.0\.1"/);
   }
+});
+
+test("a node whose own name can't be resolved yet ends with a code after which systemd restarts it", async (t) => {
+  const folder = scratchFolder(t);
+  const { argv } = await singleNode(join(folder, "data"));
+  await using node = startOn(NO_DNS, folder, ...argv, "--public-addr=db1.invalid", "--insecure");
+  assert.equal((await node.ended).code, 3, node.printed());
+  assert.match(node.printed(), /db1.invalid can't be resolved/);
 });

@@ -68,6 +68,8 @@ export function exitNameOf(thrown: unknown): ExitName {
   if (thrown.outcome === "unknown") return "unknownOutcome";
   switch (thrown.code) {
     case "invalid_argument":
+      // A node's own name may resolve later, and systemd does not restart after a usage error.
+      return code === "ENOTFOUND" || code === "EAI_AGAIN" ? "addressInUse" : "usage";
     case "future_revision":
       return "usage";
     case "unauthenticated":

@@ -167,7 +167,7 @@ const CLUSTER_SCHEMA: OptionSchema<ClusterFlags> = {
     type: "choice",
     choices: ["auto", "rocksdb", "lmdb", "memory"],
     default: "auto",
-    doc: "Where to keep the log and the data. auto is the engine of the data directory; for a new one, rocksdb where it can run, except on macOS, and otherwise lmdb. memory loses everything when the process ends.",
+    doc: "Where to keep the log and the data. auto is the engine of the data directory; for a new one, rocksdb where it can run and sync fully, otherwise lmdb. memory loses everything when the process ends.",
   },
   diskReserveBytes: declared(
     NODE_OPTIONS.diskReserveBytes,
