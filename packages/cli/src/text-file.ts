@@ -1,5 +1,6 @@
 /** Reads the small files that commands and nodes parse. Errors continue the file's name and a colon. */
-import { closeSync, openSync, readSync, statSync } from "node:fs";
+import { closeSync, existsSync, openSync, readSync, statSync } from "node:fs";
+import { join } from "node:path";
 import { CaucusError, decodeText } from "@caucus/base";
 import { withDenial } from "@caucus/base/denied-access";
 import { systemCode } from "./command/exit-codes.ts";
@@ -23,6 +24,12 @@ export function readTextFile(path: string): string {
     closeSync(file);
   }
   throw new CaucusError("invalid_argument", `it must have at most ${TEXT_FILE_BYTES_MAX} bytes`);
+}
+
+/** The file that `--secret-file` means. A container sees a replaced file only if its folder is mounted. */
+export function secretFileAt(path: string): string {
+  const inside = join(path, "secret");
+  return existsSync(inside) ? inside : path;
 }
 
 /** Why a file could not be read, in words. */

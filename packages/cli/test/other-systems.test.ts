@@ -4,6 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { createSecret } from "@caucus/security";
 import { CAUCUS_BIN, type CaucusProcess, startProgram } from "../testing/caucus-process.ts";
 import { ask } from "../testing/node-api.ts";
 import { runCommand } from "./run-command.ts";
@@ -77,4 +78,15 @@ test("a node whose own name can't be resolved yet ends with a code after which s
   await using node = startOn(NO_DNS, folder, ...argv, "--public-addr=db1.invalid", "--insecure");
   assert.equal((await node.ended).code, 3, node.printed());
   assert.match(node.printed(), /db1.invalid can't be resolved/);
+});
+
+test("nodes and commands find the secret in a folder, as a container mounts it", async (t) => {
+  const folder = scratchFolder(t);
+  writeFileSync(join(folder, "secret"), createSecret().reveal());
+  const { address, argv } = await singleNode(join(folder, "data"));
+  await using node = startOn("", folder, ...argv, `--secret-file=${folder}`);
+  await node.saw(/listening on https/);
+  const access = [`--endpoint=${address}`, `--secret-file=${folder}`, "--timeout-ms=30000"];
+  const { code, err } = await runCommand(["kv", "put", "a", "b", ...access]);
+  assert.equal(code, 0, err);
 });

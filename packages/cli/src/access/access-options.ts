@@ -1,6 +1,7 @@
 /** Turns the flags for access into options of the client. */
 import { statSync } from "node:fs";
 import { CaucusError, type Partially } from "@caucus/base";
+import { withDenial } from "@caucus/base/denied-access";
 import {
   type ClientOptions,
   type NodeTransportOptions,
@@ -9,7 +10,7 @@ import {
   type Transport,
 } from "@caucus/client";
 import { ExitError } from "../command/exit-codes.ts";
-import { readTextFile } from "../text-file.ts";
+import { readTextFile, secretFileAt } from "../text-file.ts";
 import type { AccessFlags } from "./access-schema.ts";
 
 /** Well within the life of root's certificate, so that a command can run for days. */
@@ -34,7 +35,9 @@ export function accessOptions(
     ...(keyFile && { key: read("--key-file", keyFile) }),
   };
   if (!(caPin ?? secretFile ?? flags.secret)) return { token, transport: nodeTransport(own) };
-  const secret = secretFile ? reader("--secret-file", secretFile) : () => flags.secret;
+  const secret = secretFile
+    ? reader("--secret-file", secretFileAt(secretFile))
+    : () => flags.secret;
   const wanted = {
     own,
     caPin,
@@ -53,7 +56,10 @@ function read(flag: string, path: string): string {
     return readTextFile(path);
   } catch (thrown) {
     const { message } = CaucusError.from(thrown);
-    throw new CaucusError("invalid_argument", `${flag} can't be read: ${message}`);
+    throw new CaucusError(
+      "invalid_argument",
+      withDenial(`${flag} can't be read: ${message}`, thrown),
+    );
   }
 }
 

@@ -8,7 +8,7 @@ import type { SecretRing } from "@caucus/security";
 import { systemCode } from "../command/exit-codes.ts";
 import type { OptionSchema } from "../command/option-schema.ts";
 import { type Environment, SECRET_VARIABLE } from "../config/read-environment.ts";
-import { TEXT_FILE_BYTES_MAX } from "../text-file.ts";
+import { secretFileAt, TEXT_FILE_BYTES_MAX } from "../text-file.ts";
 
 /** The name for `LoadCredential=` in a systemd unit. */
 const CREDENTIAL = "caucus-secret";
@@ -34,10 +34,7 @@ export function secretSourceOf(
   { secretFile }: SecretFlags,
   environment: Environment,
 ): SecretSource | undefined {
-  if (secretFile !== undefined) {
-    const inside = join(secretFile, "secret");
-    return { kind: "file", path: existsSync(inside) ? inside : secretFile };
-  }
+  if (secretFile !== undefined) return { kind: "file", path: secretFileAt(secretFile) };
   const { [SECRET_VARIABLE]: text, CREDENTIALS_DIRECTORY: directory } = environment;
   if (text) return { kind: "variable", text };
   const path = directory && join(directory, CREDENTIAL);
