@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
+import { Socket } from "node:dgram";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { createSeededRng } from "@caucus/base";
+import { createSeededRng, silentLogger } from "@caucus/base";
+import { eventually } from "@caucus/base/testing";
 import type { SocketAddress } from "../src/core/socket-address.ts";
 import { UdpTransport } from "../src/driver/udp-transport.ts";
 import { testDatagramTransport } from "../testing/datagram-conformance.ts";
@@ -49,6 +51,38 @@ test("UDP on [::] reaches IPv4 hosts and answers to the address they came from",
     await wide.close();
     await narrow.close();
   }
+});
+
+test("UDP asks for a send buffer that holds the largest datagram, which macOS does not give unasked", async (t) => {
+  const binding = t.mock.method(Socket.prototype, "bind");
+  const port = await new UdpTransport().open({ host: "127.0.0.1", port: 0 }, () => {});
+  t.after(() => port.close());
+  const socket = binding.mock.calls[0]?.this as Socket;
+  // Linux gives 212,992 bytes unasked.
+  assert.ok(socket.getSendBufferSize() >= 256 * 1024, String(socket.getSendBufferSize()));
+});
+
+test("datagrams that keep failing cause one warning, also if others get through", async (t) => {
+  const warnings: string[] = [];
+  const warn = (message: string, fields: unknown): void =>
+    void warnings.push(`${message} ${JSON.stringify(fields)}`);
+  const transport = new UdpTransport({ ...silentLogger, warn });
+  const port = await transport.open({ host: "127.0.0.1", port: 0 }, () => {});
+  t.after(() => port.close());
+  const fail = async (count: number): Promise<void> => {
+    const unsent = port.unsent + count;
+    for (let sent = 0; sent < count; sent++) {
+      // The system refuses to send to an IPv6 address from this socket.
+      port.send(new Uint8Array(20_000), { host: "::1", port: port.localAddress.port });
+      port.send(new Uint8Array(1), port.localAddress);
+    }
+    await eventually("the failures", () => port.unsent === unsent);
+  };
+  await fail(9);
+  assert.equal(warnings.length, 0);
+  await fail(30);
+  assert.equal(warnings.length, 1);
+  assert.match(warnings.join(), /keeps failing.*"to":"\[::1\]:\d+","bytes":20000,"error":"\w/);
 });
 
 interface Pair {

@@ -12,6 +12,11 @@ import type { DatagramHandler, DatagramPort, DatagramTransport } from "./ports.t
 const UNSENT_BYTES_MAX = 4 * 1024 * 1024;
 /** Must hold a burst of replies until the event loop reads them. */
 const RECEIVE_BUFFER_BYTES = 1024 * 1024;
+/** macOS refuses a datagram that is larger than this buffer, whose default there is 9,216 bytes. */
+const SEND_BUFFER_BYTES = 256 * 1024;
+/** A warning says when this many datagrams were not sent within WARNING_MS, once in that time. */
+const WARNED_UNSENT = 10;
+const WARNING_MS = 600_000;
 
 /** UDP over IPv4 or IPv6, depending on the listen address. `::` also reaches IPv4 hosts. */
 export class UdpTransport implements DatagramTransport {
@@ -25,6 +30,7 @@ export class UdpTransport implements DatagramTransport {
     const socket = createSocket({
       type: listen.host.includes(":") ? "udp6" : "udp4",
       recvBufferSize: RECEIVE_BUFFER_BYTES,
+      sendBufferSize: SEND_BUFFER_BYTES,
     });
     try {
       socket.bind({ address: listen.host, port: listen.port, exclusive: true });
@@ -44,6 +50,7 @@ class UdpPort implements DatagramPort {
   readonly #isIpv6: boolean;
   #closed: Promise<void> | undefined;
   #unsent = 0;
+  #recent = { sinceMs: Number.NEGATIVE_INFINITY, unsent: 0 };
 
   constructor(socket: Socket, onDatagram: DatagramHandler, logger: Logger) {
     this.#socket = socket;
@@ -74,24 +81,28 @@ class UdpPort implements DatagramPort {
   send(datagram: Uint8Array, to: SocketAddress): void {
     if (this.#closed !== undefined) return;
     if (this.#socket.getSendQueueSize() > UNSENT_BYTES_MAX) {
-      this.#unsent += 1;
+      this.#notSent(datagram, to, "the system does not take datagrams as fast as they come");
       return;
     }
     // IPv6 could carry slightly more, but no receiver has room for it.
     if (datagram.length > DATAGRAM_BYTES_MAX) {
-      this.#notSent(to, `it must have at most ${DATAGRAM_BYTES_MAX} bytes, not ${datagram.length}`);
+      this.#notSent(
+        datagram,
+        to,
+        `it must have at most ${DATAGRAM_BYTES_MAX} bytes, not ${datagram.length}`,
+      );
       return;
     }
     const isMapped = this.#isIpv6 && !to.host.includes(":");
     const host = isMapped ? `::ffff:${to.host}` : to.host;
     try {
       this.#socket.send(datagram, to.port, host, (error) => {
-        if (error !== null) this.#notSent(to, error.message);
+        if (error !== null) this.#notSent(datagram, to, error.message);
       });
     } catch (error) {
       // This happens, for example, with port 0: addresses come from other nodes and can be
       // anything.
-      this.#notSent(to, String(error));
+      this.#notSent(datagram, to, String(error));
     }
   }
 
@@ -100,8 +111,17 @@ class UdpPort implements DatagramPort {
     return this.#closed;
   }
 
-  #notSent(to: SocketAddress, error: string): void {
+  /** Counts across successes: short datagrams may get through while every long one fails. */
+  #notSent({ length: bytes }: Uint8Array, to: SocketAddress, error: string): void {
     this.#unsent += 1;
-    this.#logger.debug("a gossip datagram was not sent", { to: formatSocketAddress(to), error });
+    const fields = { to: formatSocketAddress(to), bytes, error };
+    this.#logger.debug("a gossip datagram was not sent", fields);
+    const nowMs = performance.now();
+    if (nowMs - this.#recent.sinceMs > WARNING_MS) this.#recent = { sinceMs: nowMs, unsent: 0 };
+    if (++this.#recent.unsent !== WARNED_UNSENT) return;
+    this.#logger.warn("sending gossip keeps failing, so other nodes may miss news of this one", {
+      ...fields,
+      unsent: this.#unsent,
+    });
   }
 }
