@@ -18,6 +18,14 @@ test("H81, H83: caucus kv works through an agent, also after the death of the me
       return out;
     };
     await eventually("a write through the agent", () => kv("put", "a", "before"));
+    const status = await runCommand(["status", "--json", "--endpoint", endpoint]);
+    assert.deepEqual(
+      (JSON.parse(status.out) as { nodes: { endpoint: string }[] }).nodes.map(
+        (one) => one.endpoint,
+      ),
+      cluster.nodes.map(({ apiAddress }) => `http://${apiAddress}`),
+      "the agent's address is not shown as that of a voter",
+    );
     const response = await fetch(`${endpoint}/api/cluster`);
     const used = cluster.node(((await response.json()) as ClusterBody).node.id);
     const watch = await fetch(`${endpoint}/api/watch?key=a`);

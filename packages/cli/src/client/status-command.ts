@@ -62,13 +62,16 @@ async function withMembers(
   const members = seen.members.toSorted((a, b) => a.id - b.id);
   const known = await Promise.all(
     members.map(async (member) => {
-      const asked = given.find((report) => report.view?.node.id === member.id);
-      if (asked !== undefined) return { ...asked, member };
-      return await reportOf(client, endpointAt(flags, member.apiAddress), member);
+      // A given endpoint may be an agent or a load balancer in front of the member.
+      const endpoint = endpointAt(flags, member.apiAddress);
+      const asked = given.find((report) => report.view?.node.key === member.key);
+      if (asked !== undefined) return { ...asked, endpoint, member };
+      return await reportOf(client, endpoint, member);
     }),
   );
-  const endpoints = new Set(known.map((report) => report.endpoint));
-  return [...known, ...given.filter((report) => !endpoints.has(report.endpoint))];
+  const isListed = ({ endpoint, view }: NodeReport): boolean =>
+    known.some((one) => one.endpoint === endpoint || one.member?.key === (view?.node.key ?? ""));
+  return [...known, ...given.filter((report) => !isListed(report))];
 }
 
 function readableText(seen: ClusterView, reports: readonly NodeReport[]): string {
