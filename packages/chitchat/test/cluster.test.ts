@@ -236,6 +236,25 @@ test("G18: a node that leaves in its first moments is known to have left, not ca
   await cluster.close();
 });
 
+test("G32: a farewell that is lost or dropped is repeated, and ends when the peer knows", async () => {
+  for (const [lostMs, endsByMs] of [
+    [0, 20],
+    [250, 320],
+    [2_000, 520],
+  ] as const) {
+    const cluster = await converged(2, 21);
+    const [staying, leaving] = cluster.nodes as [Chitchat, Chitchat];
+    if (lostMs > 0) cluster.network.partition([staying.listenAddress]);
+    cluster.time.startTimer(lostMs, () => cluster.network.heal());
+    const startMs = cluster.time.monotonicMs();
+    await cluster.during(leaving.leave());
+    assert.ok(cluster.time.monotonicMs() - startMs <= endsByMs, `lost for ${lostMs} ms`);
+    const hasLeft = staying.nodeStates().some((state) => state.hasLeft);
+    assert.equal(hasLeft, lostMs < 500, `lost for ${lostMs} ms`);
+    await cluster.close();
+  }
+});
+
 test("G22: nodes of another cluster are not taken in, and both sides learn what the other's is called", async () => {
   const cluster = await converged(2, 8);
   const stranger = await cluster.start(2, { clusterId: "another" });

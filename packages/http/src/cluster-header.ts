@@ -15,6 +15,12 @@ export function nameCluster(app: FastifyInstance, node: Pick<NodeInspection, "cl
     const { cluster } = node;
     if (cluster !== undefined) reply.header(HEADER_KEY, cluster);
     const meant = request.headers[HEADER_KEY];
+    // An agent sees none of the messages, and this node may join another cluster while they last.
+    const isTunnel = request.ws && request.headers.via !== undefined && meant !== undefined;
+    if (isTunnel && cluster === undefined) {
+      done(new CaucusError("unavailable", "this node belongs to no cluster"));
+      return;
+    }
     const isMisdirected = cluster !== undefined && meant !== undefined && meant !== cluster;
     done(isMisdirected ? misdirected(cluster, String(meant)) : undefined);
   });

@@ -23,18 +23,25 @@ export function gossiped(
   };
 }
 
+type SeedCluster = ReturnType<NonNullable<GossipService["seedCluster"]>>;
+
 export interface TestAgent {
   readonly url: string;
   /** Changes what gossip shows. The agent notices within a second. */
-  show(nodes: readonly GossipedNode[]): void;
+  show(nodes: readonly GossipedNode[], seeds?: SeedCluster): void;
   close(): Promise<void>;
 }
 
 /** A node without Raft, to which gossip shows these nodes. */
 export async function startAgent(nodes: readonly GossipedNode[]): Promise<TestAgent> {
   let shown = nodes;
+  let told: SeedCluster = { kind: "open", cluster: undefined };
   // The routes under test need nothing else.
-  const gossip = { members: () => shown, warnings: () => [] } as Partial<GossipService>;
+  const gossip = {
+    members: () => shown,
+    seedCluster: () => told,
+    warnings: () => [],
+  } as Partial<GossipService>;
   const about = { apiAddress: "127.0.0.1:1", version: "1.2.3" };
   const server = await createHttpServer({
     service: createAgentService({ ...about, gossip: gossip as GossipService }),
@@ -44,7 +51,8 @@ export async function startAgent(nodes: readonly GossipedNode[]): Promise<TestAg
   const { port } = await server.listen("127.0.0.1", 0);
   return {
     url: `http://127.0.0.1:${port}`,
-    show(next) {
+    show(next, seeds = told) {
+      told = seeds;
       shown = next;
     },
     close: () => server.close(),

@@ -65,6 +65,8 @@ export interface ActiveMemberParts {
    */
   readonly identify: NodeCalls["identify"];
   readonly gossip: () => readonly GossipedNode[];
+  /** See `GossipService.isLinkedTo`. */
+  readonly isLinkedTo: (cluster: string) => boolean;
   readonly deadlines: Deadlines;
   readonly stalls: StallWatch;
   readonly slices: TimeSlices;
@@ -125,6 +127,7 @@ export function createActiveMember(context: NodeContext, parts: ActiveMemberPart
     watch: new ClusterWatch({
       ...context,
       ...{ gossip, identify, join, state, yieldTo },
+      isLinkedTo: parts.isLinkedTo,
       cluster: raft.cluster,
       configuration: () => raft.configuration(),
       isFounder: readPromise(identity)?.asker === self.key,

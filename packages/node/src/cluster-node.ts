@@ -113,16 +113,16 @@ export class ClusterNode implements RunningNode {
       ...{ identity, storage, state, dataDirectory },
       isEnding: () => lifecycle.whyEnding() !== undefined,
     });
-    const surrender = this.#surrender;
     const lastIndex = (): number => active()?.raft.driver.view().lastIndex ?? 0;
     const joiner = new Joiner({ self, stateLevel, calls, lastIndex });
     // Start the ticker last: if anything above throws, no timer must keep running.
     this.#ticker = new Ticker(deadlines, stalls, runtime, config.raftDriver.tickMs);
     this.#participation = new Participation({
       ...{ context, config, storage, runtime, lifecycle, deadlines, stalls, rpc, receipts },
-      ...{ joiner, slices, surrender, ended, former, views },
+      ...{ joiner, slices, surrender: this.#surrender, ended, former, views },
       ticker: this.#ticker,
       gossip: () => this.gossip?.members() ?? [],
+      isLinkedTo: (cluster) => this.gossip?.isLinkedTo?.(cluster) === true,
       committed: (latencyMs) => this.metrics.committed(latencyMs),
       applied: () => {
         this.access.changed();
@@ -133,7 +133,7 @@ export class ClusterNode implements RunningNode {
     this.#bootstrap = this.#createBootstrap(joiner);
     this.service = new MemberService({
       ...{ calls, clock, deadlines, stalls, active, state, slices, views, watches },
-      cluster: () => (surrender.yielding === undefined ? promises.cluster : undefined),
+      cluster: () => (this.#surrender.yielding === undefined ? promises.cluster : undefined),
       refusal: () => lifecycle.whyRefused(),
       isPoisoned: () => lifecycle.state === "poisoned",
       view: () => this.#view(),

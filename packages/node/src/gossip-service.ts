@@ -41,6 +41,16 @@ export interface GossipedNode {
   readonly yieldsTo: string | undefined;
 }
 
+/** The Raft cluster that the seeds of a node stand for. */
+export type SeedCluster =
+  | { readonly kind: "shown"; readonly cluster: string }
+  /**
+   * The node has no seeds that could show one, so any will do. `cluster` is the first that was alone in
+   * sight, until gossip forgets it.
+   */
+  | { readonly kind: "open"; readonly cluster: string | undefined }
+  | { readonly kind: "unknown"; readonly reason: string };
+
 /**
  * What gossip offers to the edges (HTTP, command line). A node can write only its own keys, but can
  * read those of all nodes. Methods that can fail throw CaucusError `invalid_argument` or
@@ -70,6 +80,13 @@ export interface GossipService {
   members(): readonly GossipedNode[];
   /** Gossip addresses of the configured seeds, as their names currently resolve. */
   seeds(): readonly string[];
+  /** The cluster that this node may serve or join. Without this method, any will do. */
+  seedCluster?(): SeedCluster;
+  /**
+   * Whether more than merged gossip connects this member with another cluster: the seeds of some node,
+   * or a former member of that cluster at this node's gossip address.
+   */
+  isLinkedTo?(cluster: string): boolean;
 
   /** The value of one of this node's own keys; undefined if there is none or it was deleted. */
   get(key: string): string | undefined;

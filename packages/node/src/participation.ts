@@ -42,6 +42,8 @@ export interface ParticipationParts {
   readonly ended: EndedClusters;
   readonly former: FormerMembers;
   readonly gossip: () => readonly GossipedNode[];
+  /** See `GossipService.isLinkedTo`. */
+  readonly isLinkedTo: (cluster: string) => boolean;
   readonly committed: (latencyMs: number) => void;
   /** Called when the state has changed. */
   readonly applied: () => void;
@@ -138,6 +140,7 @@ export class Participation {
     });
     const active = createActiveMember(context, {
       ...{ raft, transport, applied, deadlines, identity, stateLevel, gossip, join, joiner },
+      isLinkedTo: this.#parts.isLinkedTo,
       ...{ limits, slices, stalls },
       state: stateStore,
       space: storage.space,

@@ -1,7 +1,11 @@
 /** Autopilot through gossip with whole nodes: real gossip and gRPC on 127.0.0.1. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { silentLogger } from "@caucus/base";
+import { freePorts } from "@caucus/base/testing";
+import { type GossipOptions, startGossip } from "../src/gossip/start-gossip.ts";
 import { writeIntention } from "../src/join/intention.ts";
+import { DurableMemory } from "./durable-memory.ts";
 import { DEAD_AFTER_MS, growFrom, haveVoters, isLearner, startWith } from "./gossip-cluster.ts";
 import {
   CONCURRENTLY,
@@ -102,6 +106,70 @@ describe("a cluster that grows by gossip", CONCURRENTLY, () => {
       assert.equal(third.service.status().cluster, undefined);
     });
   });
+});
+
+describe("a cluster whose gossip arrives by chance", CONCURRENTLY, () => {
+  const gossipAt = (port: number, ...seeds: readonly number[]): GossipOptions => ({
+    listenAddress: `127.0.0.1:${port}`,
+    gossipIntervalMs: 50,
+    seeds: seeds.map((seed) => `127.0.0.1:${seed}`),
+  });
+
+  it("N159: is not joined by a node at the address of its former member", async () => {
+    await withNodes(3, async ([first, former, fresh]) => {
+      const [a = 0, reused = 0, silent = 0] = await freePorts(3);
+      await startWith(first, [], { bootstrap: true, gossip: gossipAt(a) });
+      await startWith(former, [], { gossip: gossipAt(reused, a) });
+      await isLearner(former, first);
+      await former.stop();
+      await startWith(fresh, [], { gossip: gossipAt(reused, silent) });
+      await saysWhy(
+        fresh,
+        /gossip shows cluster \w+, but no seed has shown which cluster is meant/,
+      );
+      assert.deepEqual(labelsOf(first, "learner"), [2]);
+    });
+  });
+
+  for (const isNamed of [false, true]) {
+    it(`N44: ${isNamed ? "ends a founder with its dead member's label if seeds name both" : "does not end a founder that shares a label with its dead member"}`, async () => {
+      await withNodes(3, async ([first, second, third]) => {
+        const [a = 0, b = 0, reused = 0] = await freePorts(3);
+        await startWith(first, [], { bootstrap: true, gossip: gossipAt(a) });
+        await startWith(second, [first]);
+        await isLearner(second, first);
+        await second.stop();
+        const about = { apiAddress: "127.0.0.1:1", version: "1.2.3", raft: undefined };
+        const old = await startGossip(gossipAt(reused, a), about);
+        await until(
+          () => old.service.liveNodes().length > 1,
+          () => "the agent is known",
+        );
+        await old.leave();
+        let found = 0;
+        const warn = (message: string): void => {
+          if (message === "found another cluster") found++;
+        };
+        const founder = { label: 2, bootstrap: true, logger: { ...silentLogger, warn } };
+        third.disk = DurableMemory.create(2);
+        await startWith(third, [], { ...founder, gossip: gossipAt(b) });
+        await isReady(third);
+        const moved = await startGossip(gossipAt(reused, b, ...(isNamed ? [a] : [])), about);
+        try {
+          if (isNamed) return await saysWhy(third, /no longer serves reads or writes/);
+          await until(
+            () => found > 0,
+            () => "the founder has asked the other cluster",
+          );
+          // Asking the dead member would take one closed connection, and these take longer.
+          for (let write = 0; write < 200; write++) await put(third, "a", String(write));
+          assert.equal(third.service.readiness().isReady, true);
+        } finally {
+          await moved.leave();
+        }
+      });
+    });
+  }
 });
 
 describe("the policy", CONCURRENTLY, () => {

@@ -23,6 +23,7 @@ import type { NodeStateUpdate, NodeStateUpdateOutcome } from "./node-state-updat
 import { type OtherCluster, OtherClusters } from "./other-clusters.ts";
 import { OutgoingMessages } from "./outgoing-messages.ts";
 import { OwnKeys } from "./own-keys.ts";
+import { SeedProbes } from "./seed-probes.ts";
 import { isSameAddress, type SocketAddress } from "./socket-address.ts";
 import { type Farewells, selectFarewells, selectTargets } from "./target-selection.ts";
 
@@ -65,6 +66,7 @@ export class GossipNode {
   readonly keys: OwnKeys;
   readonly addresses: AddressProofs;
   readonly otherClusters: OtherClusters = new OtherClusters();
+  readonly seeds: SeedProbes;
   readonly #options: GossipNodeOptions;
   readonly #messages: OutgoingMessages;
   readonly #handshakes: Handshakes;
@@ -92,6 +94,10 @@ export class GossipNode {
       detector: this.detector,
     });
     this.#handshakes = new Handshakes(this.cluster, this.addresses, this.#messages);
+    this.seeds = new SeedProbes(this.cluster, (state, nowMs) => {
+      const key = chitchatIdKey(state.id);
+      return !state.hasLeft && (this.detector.isLive(key) || this.isUndecided(key, nowMs));
+    });
     this.#namesakes = new Namesakes(config.gossipIntervalMs);
     this.keys = new OwnKeys(this.cluster, config, messageBytesMax, (event) => this.#emit(event));
     this.cluster.self.heartbeat = 1n;
@@ -157,11 +163,13 @@ export class GossipNode {
           return this.#refuse(message, from, datagram.length, nowMs);
         }
         this.#report(message.digest, nowMs);
+        this.seeds.noticeOwnProbe(message.digest);
         return this.#handshakes.answerSyn(message, from, datagram.length, nowMs);
       }
       case "syn-ack": {
         this.#report(message.digest, nowMs);
         const { delta, digest } = message;
+        if (this.seeds.answered(digest)) return this.#handshakes.greet(from, nowMs);
         const apply = (): void => this.#apply(delta, nowMs);
         return this.#handshakes.answerSynAck(digest, from, datagram.length, nowMs, apply);
       }
@@ -199,6 +207,11 @@ export class GossipNode {
   /** The message that opens a handshake with the node at that address. */
   syn(to: SocketAddress, nowMs: number): Uint8Array {
     return this.#handshakes.syn(to, nowMs);
+  }
+
+  /** The message that asks which node is at a seed that `seeds.beginRound` has returned. */
+  seedProbe(seed: SocketAddress, nowMs: number): Uint8Array {
+    return this.#handshakes.probe(nowMs, (heartbeat) => this.seeds.ask(seed, heartbeat));
   }
 
   /**

@@ -23,6 +23,8 @@ export type HandshakeAnswer =
       readonly datagram: Uint8Array;
       /** Send this probe after `datagram`, because the address has not proved itself yet. */
       readonly probe?: Uint8Array;
+      /** Whether a SynAck showed that its sender has all keys of this node. */
+      readonly isUpToDate?: boolean;
     }
   | { readonly kind: "no-reply" };
 
@@ -96,17 +98,39 @@ export class Handshakes {
     const room = this.#addresses.room(from, cameBytes, nowMs);
     const datagram = this.#messages.ack(digest, room, nowMs);
     this.#addresses.spend(from, datagram.length, nowMs);
-    return { kind: "reply", to: "syn-ack", datagram };
+    const isUpToDate = shown?.maxVersion === this.#cluster.self.maxVersion;
+    return { kind: "reply", to: "syn-ack", datagram, isUpToDate };
+  }
+
+  /** Creates a probe that leaves the handshakes with its receiver alone. `sent` gets its heartbeat. */
+  probe(nowMs: number, sent: (heartbeat: bigint) => void): Uint8Array {
+    return this.#withOwnHeartbeat(true, nowMs, sent);
+  }
+
+  /** Starts a handshake with a seed that has replied to {@link probe}, unless one is under way. */
+  greet(from: SocketAddress, nowMs: number): HandshakeAnswer {
+    if (this.#addresses.isAsked(from)) return { kind: "no-reply" };
+    return { kind: "reply", to: "answered probe", datagram: this.syn(from, nowMs) };
+  }
+
+  #ask(to: SocketAddress, isProbe: boolean, nowMs: number): Uint8Array {
+    return this.#withOwnHeartbeat(isProbe, nowMs, (heartbeat) =>
+      this.#addresses.ask(to, heartbeat, isProbe),
+    );
   }
 
   /**
    * Creates a Syn. Its heartbeat is sent to no other address, and can't be guessed from other
    * heartbeats.
    */
-  #ask(to: SocketAddress, isProbe: boolean, nowMs: number): Uint8Array {
+  #withOwnHeartbeat(
+    isProbe: boolean,
+    nowMs: number,
+    sent: (heartbeat: bigint) => void,
+  ): Uint8Array {
     const { self } = this.#cluster;
     self.heartbeat = this.#addresses.leap(self.heartbeat);
-    this.#addresses.ask(to, self.heartbeat, isProbe);
+    sent(self.heartbeat);
     const syn = isProbe ? this.#messages.probe(nowMs) : this.#messages.syn(nowMs);
     self.heartbeat = this.#addresses.leap(self.heartbeat);
     return syn;

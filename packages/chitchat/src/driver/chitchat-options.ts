@@ -28,7 +28,7 @@ export interface ChitchatOptions extends ChitchatRuleOptions {
   readonly listenAddress?: string | undefined;
   /** Where other nodes reach this one. Default: the listen address. */
   readonly advertiseAddress?: string | undefined;
-  /** `ip:port` or `name:port`. Names are resolved again every 60 s. */
+  /** `ip:port` or `name:port`. Names are resolved again every 60 s; every 2 s until all are found. */
   readonly seeds?: readonly string[] | undefined;
   /** Must increase with each start. Default: the wall clock in ms. */
   readonly generationId?: bigint | undefined;

@@ -26,6 +26,7 @@ import {
   resolveChitchatOptions,
 } from "./chitchat-options.ts";
 import type { ChitchatStats } from "./chitchat-stats.ts";
+import { Farewell } from "./farewell.ts";
 import { Inbox } from "./inbox.ts";
 import { type KeyListener, KeyListeners } from "./key-listeners.ts";
 import { LatestValue } from "./latest-value.ts";
@@ -35,9 +36,8 @@ import type { DatagramPort } from "./ports.ts";
 /** Events about members, as opposed to keys. */
 export type MembershipEvent = Exclude<GossipEvent, { kind: "keys-changed" | "live-nodes-changed" }>;
 
-const SEED_REFRESH_MS = 60_000;
-/** How long the last round waits for replies, in ms. */
-const FAREWELL_TIMEOUT_MS = 500;
+type SeedListener = (nodes: readonly (ReadonlyNodeState | undefined)[]) => void;
+
 /**
  * If this many rounds were missed, this process must have been asleep, so the silence of other
  * nodes proves nothing.
@@ -84,8 +84,8 @@ export class Chitchat {
   #cancelRound: () => void = () => {};
   #cancelRefresh: () => void = () => {};
   #isStopping = false;
-  #farewellsDue = 0;
-  #onFarewells: () => void = () => {};
+  #farewell: Farewell | undefined;
+  #seedListener: SeedListener | undefined;
 
   /** @internal */
   constructor(setup: ChitchatSetup, port: DatagramPort) {
@@ -242,6 +242,14 @@ export class Chitchat {
     return this.#setup.seeds.addresses().map(formatSocketAddress);
   }
 
+  /**
+   * Asks the seeds who they are, and calls `listener` after each round, in place of an earlier one. It
+   * gets the node that last replied at each seed other than this node, or undefined if none has.
+   */
+  watchSeeds(listener: SeedListener): void {
+    this.#seedListener = listener;
+  }
+
   snapshot(): ClusterStateSnapshot {
     return {
       cluster_id: this.#setup.clusterId,
@@ -287,12 +295,12 @@ export class Chitchat {
     const nowMs = this.#nowMs();
     const farewell = this.#node.leave(nowMs);
     this.#dispatchEvents();
-    const { answersDue, targets } = this.#node.farewells(this.#reachableSeeds(), nowMs);
-    for (const target of targets) {
-      this.#messages.send(farewell, target, nowMs);
-      this.#sendSyn(target, nowMs);
-    }
-    await this.#farewells(answersDue);
+    const farewells = this.#node.farewells(this.#reachableSeeds(), nowMs);
+    this.#farewell = new Farewell(farewells, this.#setup.timers, (target) => {
+      this.#messages.send(farewell, target, this.#nowMs());
+      this.#sendSyn(target, this.#nowMs());
+    });
+    await this.#farewell.done;
     await this.close();
   }
 
@@ -317,7 +325,7 @@ export class Chitchat {
       case "reply":
         reply(outcome.datagram);
         if (outcome.probe !== undefined) reply(outcome.probe);
-        if (outcome.to === "syn-ack" && --this.#farewellsDue === 0) this.#onFarewells();
+        if (outcome.isUpToDate === true) this.#farewell?.confirm(from);
         break;
       case "wrong-cluster":
         this.#counts.wrongCluster++;
@@ -358,6 +366,7 @@ export class Chitchat {
         },
       );
     }
+    if (this.#seedListener !== undefined) this.#probeSeeds(nowMs);
     const targets = this.#node.beginRound(this.#reachableSeeds(), nowMs);
     for (const target of targets) this.#sendSyn(target, nowMs);
     // If this process was asleep, datagrams are still waiting to be read. In that case, decide in
@@ -367,13 +376,25 @@ export class Chitchat {
     // Do not catch up on missed rounds.
     this.#nextRoundMs = Math.max(this.#nextRoundMs, nowMs - config.gossipIntervalMs);
     this.#nextRoundMs += config.gossipIntervalMs;
-    if (!this.#isStopping) this.#startRoundTimer();
+    if (this.#isStopping) return;
+    this.#startRoundTimer();
+    this.#seedListener?.(this.#seedNodes());
   }
 
-  /** A name may have IPv4 and IPv6 addresses, but an IPv4 socket can reach only the IPv4 ones. */
   #reachableSeeds(): readonly SocketAddress[] {
-    const isIpv6 = this.#port.localAddress.host.includes(":");
-    return this.#setup.seeds.addresses().filter(({ host }) => isIpv6 || !host.includes(":"));
+    return this.#setup.seeds.reachableFrom(this.#port.localAddress).flat();
+  }
+
+  #probeSeeds(nowMs: number): void {
+    for (const seed of this.#node.seeds.beginRound(this.#reachableSeeds(), nowMs)) {
+      this.#messages.send(this.#node.seedProbe(seed, nowMs), seed, nowMs);
+    }
+  }
+
+  #seedNodes(): readonly (ReadonlyNodeState | undefined)[] {
+    const seeds = this.#setup.seeds.reachableFrom(this.#port.localAddress);
+    const withoutAddress = seeds.filter(({ length }) => length === 0);
+    return [...this.#node.seeds.nodes(), ...withoutAddress.map(() => undefined)];
   }
 
   #startRoundTimer(): void {
@@ -382,7 +403,7 @@ export class Chitchat {
   }
 
   #startRefreshTimer(): void {
-    this.#cancelRefresh = this.#setup.timers.startTimer(SEED_REFRESH_MS, () => {
+    this.#cancelRefresh = this.#setup.timers.startTimer(this.#setup.seeds.refreshMs, () => {
       void this.#setup.seeds.refresh();
       this.#startRefreshTimer();
     });
@@ -392,19 +413,6 @@ export class Chitchat {
     this.#isStopping = true;
     this.#cancelRound();
     this.#cancelRefresh();
-  }
-
-  /** Resolves when `count` peers have replied, or after FAREWELL_TIMEOUT_MS. */
-  #farewells(count: number): Promise<void> {
-    if (count === 0) return Promise.resolve();
-    return new Promise((resolve) => {
-      const cancel = this.#setup.timers.startTimer(FAREWELL_TIMEOUT_MS, resolve);
-      this.#farewellsDue = count;
-      this.#onFarewells = () => {
-        cancel();
-        resolve();
-      };
-    });
   }
 
   #dispatchEvents(): void {

@@ -4,11 +4,16 @@ import type { ResolveHost } from "./ports.ts";
 
 /** Maximum number of addresses used per name. */
 const ADDRESSES_MAX = 64;
+const REFRESH_MS = 60_000;
+/** Replaces REFRESH_MS while a name has no address: its node may be just starting. */
+const RETRY_MS = 2_000;
 
 interface NamedSeed {
   readonly host: string;
   readonly port: number;
   addresses: readonly SocketAddress[];
+  isAsking?: boolean;
+  hasFailed?: boolean;
 }
 
 /** Where to look for a cluster: fixed addresses, and names that are resolved repeatedly. */
@@ -46,21 +51,45 @@ export class Seeds {
     return [...this.#fixed, ...this.#named.flatMap(({ addresses }) => addresses)];
   }
 
+  /**
+   * The addresses of each seed. A name may have IPv4 and IPv6 addresses, but an IPv4 socket can reach
+   * only the IPv4 ones.
+   */
+  reachableFrom(local: SocketAddress): readonly (readonly SocketAddress[])[] {
+    const isIpv6 = local.host.includes(":");
+    return [
+      ...this.#fixed.map((one) => [one]),
+      ...this.#named.map(({ addresses }) => addresses),
+    ].map((addresses) => addresses.filter(({ host }) => isIpv6 || !host.includes(":")));
+  }
+
+  /** The time until the names should be resolved again, in ms. */
+  get refreshMs(): number {
+    return this.#named.some(({ addresses }) => addresses.length === 0) ? RETRY_MS : REFRESH_MS;
+  }
+
   /** Resolves all names. A name that can't be resolved keeps its last addresses. */
   async refresh(): Promise<void> {
     await Promise.all(this.#named.map((seed) => this.#refreshOne(seed)));
   }
 
   async #refreshOne(seed: NamedSeed): Promise<void> {
+    if (seed.isAsking === true) return;
+    seed.isAsking = true;
     try {
       const found = await this.#resolve(seed.host);
       const hosts = found.map(canonicalHost).filter((host) => host !== undefined);
       seed.addresses = hosts.slice(0, ADDRESSES_MAX).map((host) => ({ host, port: seed.port }));
+      seed.hasFailed = false;
     } catch (error) {
-      this.#logger.warn("the name of a seed could not be resolved", {
+      const level = seed.hasFailed === true ? "debug" : "warn";
+      seed.hasFailed = true;
+      this.#logger[level]("the name of a seed could not be resolved", {
         seed: seed.host,
         error: String(error),
       });
+    } finally {
+      seed.isAsking = false;
     }
   }
 }

@@ -1,6 +1,6 @@
 /** Which cluster a node without Raft works with, and which of its members may answer. */
 import { type Address, parseAddress } from "@caucus/base";
-import type { GossipedNode } from "@caucus/node";
+import type { GossipedNode, GossipService } from "@caucus/node";
 
 export interface MemberInSight {
   readonly label: number;
@@ -11,7 +11,7 @@ export interface MemberInSight {
 }
 
 export interface ClusterInSight {
-  /** Undefined if gossip shows no cluster, or several. */
+  /** Undefined if it is not known which one is meant. */
   readonly cluster: string | undefined;
   /** Those that are not silent; may be empty. */
   readonly members: readonly MemberInSight[];
@@ -22,23 +22,33 @@ export interface ClusterInSight {
 /** How many nodes a summary names. */
 const NAMED_MAX = 5;
 
+type SeedCluster = ReturnType<NonNullable<GossipService["seedCluster"]>>;
+
 /**
- * Stays with the cluster that was `used` before for as long as gossip knows one of its nodes, even
- * if all of them are silent: another cluster has other data. Otherwise, takes the only one in sight.
+ * Takes the cluster of the seeds. Where these leave it open, stays with the cluster that was `used`
+ * before for as long as gossip knows one of its nodes, even if all of them are silent: another cluster
+ * has other data. Otherwise, takes the only one in sight.
  */
 export function clusterInSight(
   nodes: readonly GossipedNode[],
   used: string | undefined,
+  seeds: SeedCluster = { kind: "open", cluster: undefined },
 ): ClusterInSight {
+  if (seeds.kind === "unknown") return { cluster: undefined, members: [], summary: seeds.reason };
+  if (seeds.cluster !== undefined) return membersOf(seeds.cluster, nodes);
   const clusters = new Set(nodes.flatMap(({ cluster }) => cluster ?? []));
   const [only] = clusters;
   const cluster = used !== undefined && clusters.has(used) ? used : only;
   if (cluster === undefined) return { cluster, members: [], summary: describeOthers(nodes) };
   if (cluster !== used && clusters.size > 1) {
     const names = [...clusters].slice(0, NAMED_MAX).join(", ");
-    const summary = `gossip shows ${clusters.size} clusters (${names}), and it is not clear which one is meant`;
+    const summary = `gossip shows ${clusters.size} clusters (${names}), and it is not clear which one is meant; --seed with the address of a member says so`;
     return { cluster: undefined, members: [], summary };
   }
+  return membersOf(cluster, nodes);
+}
+
+function membersOf(cluster: string, nodes: readonly GossipedNode[]): ClusterInSight {
   const known = nodes.filter((node) => node.cluster === cluster);
   const members = known.flatMap(({ apiAddress = "", isLive, label, state }): MemberInSight[] => {
     const address = parseAddress(apiAddress);
@@ -61,6 +71,7 @@ function describeMembers(
   known: readonly GossipedNode[],
   members: readonly MemberInSight[],
 ): string {
+  if (known.length === 0) return `gossip shows no member of cluster ${cluster}`;
   if (members.length > 0) return `gossip shows ${listed(members)} of cluster ${cluster}`;
   return `gossip shows ${listed(known)} of cluster ${cluster}, but no sign of life`;
 }

@@ -61,6 +61,15 @@ export function forwardedHeaders(
   };
 }
 
+/** The cluster of the node that answers, if that is not the cluster `meant`. */
+export function foreignCluster(
+  headers: IncomingHttpHeaders,
+  meant: string | undefined,
+): string | undefined {
+  const found = headers[CLUSTER_HEADER.toLowerCase()];
+  return found === undefined || found === meant ? undefined : String(found).slice(0, 40);
+}
+
 /** The headers for the client. `vary` is what this node's own answer depends on. */
 export function answeredHeaders(
   headers: IncomingHttpHeaders,

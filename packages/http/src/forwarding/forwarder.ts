@@ -11,6 +11,7 @@ import { CLOSE_CODES } from "../websockets/accept-websockets.ts";
 import { askMember } from "./ask-member.ts";
 import {
   answeredHeaders,
+  foreignCluster,
   forwardedHeaders,
   isForwarded,
   UPGRADE_HEADERS,
@@ -23,7 +24,7 @@ import { SocketTunnel } from "./socket-tunnel.ts";
 const TRIES_MAX = 3;
 
 /**
- * H80, H81: a request goes to one member of the cluster that gossip shows, and to another one only if
+ * H80, H81: a request goes to one member of the cluster of the seeds, and to another one only if
  * the first has certainly not executed it, or if it only reads.
  */
 export class Forwarder {
@@ -33,7 +34,7 @@ export class Forwarder {
   readonly #streams = new Set<() => void>();
   #isStopping = false;
 
-  constructor(gossip: Pick<GossipService, "members">, config: HttpServerConfig) {
+  constructor(gossip: Pick<GossipService, "members" | "seedCluster">, config: HttpServerConfig) {
     this.#config = config;
     this.#pool = new MemberPool(gossip, config.security);
   }
@@ -52,8 +53,9 @@ export class Forwarder {
    */
   async forward(request: FastifyRequest, reply: FastifyReply): Promise<void> {
     if (isForwarded(request.headers)) throw notTwice(request);
+    const { cluster } = this.#pool;
     const headers = {
-      ...forwardedHeaders(request.headers, this.#pool.cluster),
+      ...forwardedHeaders(request.headers, cluster),
       ...(request.ws ? UPGRADE_HEADERS : {}),
     };
     const client = { raw: request.raw, response: reply.raw };
@@ -61,8 +63,17 @@ export class Forwarder {
     for (const member of this.#pool.members().slice(0, TRIES_MAX)) {
       const outcome = await sendToMember(member, client, headers);
       if (outcome.kind === "answered") {
-        this.#answer(request, reply, member, outcome.answer);
-        return;
+        const { answer } = outcome;
+        const foreign =
+          answer.statusCode === 409 ? foreignCluster(answer.headers, cluster) : undefined;
+        if (foreign === undefined) {
+          this.#answer(request, reply, member, answer);
+          return;
+        }
+        answer.destroy();
+        failures.push(this.#failed(member, `a node of cluster ${foreign} has its address`));
+        if (hasBody(request)) break;
+        continue;
       }
       if (outcome.kind === "upgraded") {
         this.#join(request, reply, outcome);
@@ -125,7 +136,7 @@ export class Forwarder {
     const unseen =
       this.#config.security === undefined
         ? this.#pool.summary
-        : "gossip shows none; check its seeds and its secret";
+        : "gossip shows none of the cluster of its seeds; check its seeds and its secret";
     const why = failures.length === 0 ? unseen : this.#shown(failures.join("; "));
     const message = `no member of the cluster can be reached from this node, which only takes part in gossip: ${why}`;
     return new CaucusError("unavailable", message, {

@@ -42,14 +42,17 @@ interface Link extends Pick<PooledMember, "webSockets"> {
 
 /** The members to which a node without Raft passes requests on, as gossip shows them. */
 export class MemberPool {
-  readonly #gossip: Pick<GossipService, "members">;
+  readonly #gossip: Pick<GossipService, "members" | "seedCluster">;
   readonly #security: NodeSecurity | undefined;
   readonly #links = new Map<string, Link>();
   readonly #hosts = new HostCache();
   readonly #timer: NodeJS.Timeout;
   #sight: ClusterInSight = clusterInSight([], undefined);
 
-  constructor(gossip: Pick<GossipService, "members">, security: NodeSecurity | undefined) {
+  constructor(
+    gossip: Pick<GossipService, "members" | "seedCluster">,
+    security: NodeSecurity | undefined,
+  ) {
     this.#security = security;
     this.#gossip = gossip;
     this.#timer = setInterval(() => this.#look(), LOOK_MS).unref();
@@ -110,12 +113,13 @@ export class MemberPool {
 
   #look(): void {
     const nodes = this.#gossip.members();
-    this.#sight = clusterInSight(nodes, this.#sight.cluster);
+    const used = this.#sight.cluster;
+    this.#sight = clusterInSight(nodes, used, this.#gossip.seedCluster?.());
     // A member that has left still completes its answers. One that is dead may have lost its network
-    // or its power, and nothing would ever end its connections.
-    const present = new Set(
-      nodes.flatMap((node) => (node.state === "dead" ? [] : node.apiAddress)),
-    );
+    // or its power, and nothing would ever end its connections. Watches and WebSockets must not outlast
+    // the change to another cluster.
+    const kept = this.#sight.cluster === used ? nodes : [];
+    const present = new Set(kept.flatMap((node) => (node.state === "dead" ? [] : node.apiAddress)));
     for (const [address, link] of this.#links) {
       if (present.has(address)) continue;
       cut(link);

@@ -4,7 +4,7 @@
  * `bootstrap-rules.ts` decides what follows from that, and `Bootstrap` carries it out.
  */
 import { type ClusterId, MEMBERS_MAX } from "@caucus/raft";
-import type { GossipedNode, GossipService } from "../gossip-service.ts";
+import type { GossipedNode, GossipService, SeedCluster } from "../gossip-service.ts";
 import type { NodeContext } from "../node-context.ts";
 import {
   type AskedPeer,
@@ -20,7 +20,7 @@ const CALL_TIMEOUT_MS = 1_000;
 export interface BootstrapObserverParts extends Pick<NodeContext, "calls" | "clock" | "self"> {
   readonly options: BootstrapOptions;
   /** Undefined when this node does not gossip. */
-  readonly gossip: () => Pick<GossipService, "members" | "seeds"> | undefined;
+  readonly gossip: () => Pick<GossipService, "members" | "seedCluster" | "seeds"> | undefined;
   readonly promises: Pick<BootstrapPromises, "memory">;
 }
 
@@ -67,8 +67,19 @@ export class BootstrapObserver {
       gossiped,
       absent: absent.filter(isOther),
       returnsTo: promises.memory.returnsTo,
+      seedCluster: this.#seedCluster([...gossiped, ...absent]),
       ...shown,
     };
+  }
+
+  /** A seed that gossip does not reach may have named its cluster over gRPC. */
+  #seedCluster(asked: readonly AskedPeer[]): SeedCluster | undefined {
+    const gossip = this.#parts.gossip();
+    const shown = gossip?.seedCluster?.();
+    if (shown?.kind !== "unknown") return shown;
+    const seeds = asked.filter(({ address }) => gossip?.seeds().includes(address));
+    const [cluster] = seeds.flatMap(({ identity }) => identity?.cluster ?? []);
+    return cluster === undefined ? shown : { kind: "shown", cluster };
   }
 
   /** Asks whoever is at these addresses for its identity. Never rejects. */

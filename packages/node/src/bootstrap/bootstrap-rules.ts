@@ -12,11 +12,13 @@
  * no cluster. Known peers are those that are configured, shown by gossip or
  * remembered from earlier starts.
  * N18: with two clusters in sight, a node joins neither.
+ * N159: a node with seeds joins a cluster that gossip shows only if that is the cluster of its seeds.
  * N45: a node that was emptied so that it can return to one cluster ignores all others.
  */
 import type { ClusterId, Member, MemberKey } from "@caucus/raft";
 import type { Identity } from "@caucus/rpc";
 import { lowestAddress } from "../address-order.ts";
+import type { SeedCluster } from "../gossip-service.ts";
 import { describeReturn } from "./promises.ts";
 
 /** An address, and the identity of the node that answered there; undefined if none did. */
@@ -55,6 +57,8 @@ export interface BootstrapView {
   readonly returnsTo: ClusterId | undefined;
   /** Every cluster that gossip knows of, including those whose members are all dead. */
   readonly shownClusters: readonly ClusterId[];
+  /** Undefined if the node does not gossip. */
+  readonly seedCluster?: SeedCluster | undefined;
   /**
    * How long this node has watched gossip, in ms. The time starts again whenever the node sees two
    * living clusters. Infinite if it does not gossip.
@@ -145,8 +149,18 @@ export function peersOf({
  */
 function decideDiscovered(
   cluster: ClusterId,
-  { absent, gossiped, returnsTo }: BootstrapView,
+  { absent, gossiped, returnsTo, seedCluster }: BootstrapView,
 ): BootstrapStep {
+  if (returnsTo === undefined) {
+    if (seedCluster?.kind === "unknown") {
+      return wait(`gossip shows cluster ${cluster}, but ${seedCluster.reason}`);
+    }
+    if (seedCluster?.kind === "shown" && seedCluster.cluster !== cluster) {
+      return wait(
+        `gossip shows cluster ${cluster}, but that of the seeds is ${seedCluster.cluster}`,
+      );
+    }
+  }
   const isMember = ({ identity }: AskedPeer): boolean => identity?.cluster === cluster;
   const shown = gossiped.filter(({ identity, key }) => identity?.member.key === key);
   const members = [...shown, ...absent].filter(isMember);

@@ -12,7 +12,11 @@ export const RESERVED_PREFIX = "__caucus_";
 /** The `service-registry` program uses the same name. */
 export const SERVICE_KEY = "service";
 
+/** The Raft cluster to which a node without Raft passes requests on. */
+export const SERVES_KEY: string = `${RESERVED_PREFIX}serves`;
+
 const KEYS = {
+  seeds: `${RESERVED_PREFIX}seeds`,
   apiAddress: `${RESERVED_PREFIX}api_addr`,
   version: `${RESERVED_PREFIX}version`,
   label: `${RESERVED_PREFIX}id`,
@@ -92,6 +96,20 @@ export function advertisedSecurity({
   };
 }
 
+/** Stands for seeds at which no node has answered, and for those beyond SEEDS_TOLD_MAX. */
+const UNKNOWN_SEED = "?";
+const SEEDS_TOLD_MAX = 5;
+
+/** The key with the gossip addresses of the nodes that have answered at this node's seeds. */
+export function advertisedSeeds(
+  addresses: readonly (string | undefined)[],
+): Readonly<Record<string, string>> {
+  const known = [...new Set(addresses.filter((address) => address !== undefined))].sort();
+  const hasMore = addresses.includes(undefined) || known.length > SEEDS_TOLD_MAX;
+  const told = [...known.slice(0, SEEDS_TOLD_MAX), ...(hasMore ? [UNKNOWN_SEED] : [])];
+  return { [KEYS.seeds]: told.join() };
+}
+
 export function serviceText(service: ServiceInfo): string {
   return JSON.stringify(serviceObject(service));
 }
@@ -112,6 +130,33 @@ export interface ReadAdvertisement {
 /** Longer values from other nodes are ignored. */
 const TEXT_LENGTH_MAX = 300;
 
+const CLUSTER_ID = /^[0-9a-f]{32}$/;
+
+/** What a node means to those that have it as a seed. */
+export interface SeedAdvertisement {
+  /** Whether it takes part in Raft, or waits to. */
+  readonly isMember: boolean;
+  /** The cluster of a member, or the one to which that has yielded. */
+  readonly cluster: string | undefined;
+  readonly serves: string | undefined;
+  /** See {@link advertisedSeeds}. Undefined for a node of 0.2.0, or of another program. */
+  readonly seeds: readonly (string | undefined)[] | undefined;
+}
+
+export function readSeedAdvertisement(get: (key: string) => string | undefined): SeedAdvertisement {
+  const cluster = (key: string): string | undefined => CLUSTER_ID.exec(get(key) ?? "")?.[0];
+  return {
+    isMember: get(KEYS.label) !== undefined,
+    cluster: cluster(KEYS.cluster) ?? cluster(KEYS.yieldsTo),
+    serves: cluster(SERVES_KEY),
+    seeds: get(KEYS.seeds)
+      ?.slice(0, TEXT_LENGTH_MAX)
+      .split(",")
+      .filter((seed) => seed !== "")
+      .map((seed) => (seed === UNKNOWN_SEED ? undefined : seed)),
+  };
+}
+
 /** Any node can gossip anything, so malformed values are ignored. */
 export function readAdvertisement(get: (key: string) => string | undefined): ReadAdvertisement {
   const text = (key: string, pattern: RegExp): string | undefined => {
@@ -131,9 +176,9 @@ export function readAdvertisement(get: (key: string) => string | undefined): Rea
     label: Number.isSafeInteger(label) ? label : undefined,
     key: text(KEYS.key, /^[0-9a-f]{32}$/),
     rpcAddress: address(KEYS.rpcAddress),
-    cluster: text(KEYS.cluster, /^[0-9a-f]{32}$/),
+    cluster: text(KEYS.cluster, CLUSTER_ID),
     securityMode: (["mixed", "required"] as const).find((mode) => mode === get(KEYS.securityMode)),
     secretIds: text(KEYS.secretIds, /^[0-9a-f]{8}(,[0-9a-f]{8})*$/)?.split(","),
-    yieldsTo: text(KEYS.yieldsTo, /^[0-9a-f]{32}$/),
+    yieldsTo: text(KEYS.yieldsTo, CLUSTER_ID),
   };
 }

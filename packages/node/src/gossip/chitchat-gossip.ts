@@ -1,4 +1,4 @@
-import { CaucusError, withDeprecated } from "@caucus/base";
+import { CaucusError, type Logger, silentLogger, withDeprecated } from "@caucus/base";
 import type {
   Chitchat,
   ChitchatId,
@@ -9,7 +9,7 @@ import type {
   SealOptions,
 } from "@caucus/chitchat";
 import { chitchatIdKey, formatSocketAddress } from "@caucus/chitchat";
-import type { GossipedNode, GossipService, GossipState } from "../gossip-service.ts";
+import type { GossipedNode, GossipService, GossipState, SeedCluster } from "../gossip-service.ts";
 import {
   advertisedCluster,
   advertisedSecurity,
@@ -23,6 +23,7 @@ import {
 import type { GossipSecurity } from "./gossip-security.ts";
 import { presentLives } from "./present-lives.ts";
 import { sealWarnings } from "./seal-warnings.ts";
+import { SeedWatch } from "./seed-watch.ts";
 import type { ServiceInfo } from "./service-info.ts";
 
 /**
@@ -35,9 +36,16 @@ const STRANGERS_SHOWN_MAX = 3;
 export class ChitchatGossip implements GossipService {
   readonly #chitchat: Chitchat;
   readonly #seal: SealOptions | undefined;
+  readonly #seeds: SeedWatch;
   #service: ServiceInfo;
 
-  constructor(chitchat: Chitchat, service: ServiceInfo, seal?: SealOptions) {
+  constructor(
+    chitchat: Chitchat,
+    service: ServiceInfo,
+    seal?: SealOptions,
+    logger: Logger = silentLogger,
+  ) {
+    this.#seeds = new SeedWatch(chitchat, logger);
     this.#seal = seal;
     this.#chitchat = chitchat;
     this.#service = service;
@@ -121,6 +129,14 @@ export class ChitchatGossip implements GossipService {
 
   seeds(): readonly string[] {
     return this.#chitchat.seedAddresses();
+  }
+
+  seedCluster(): SeedCluster {
+    return this.#seeds.current;
+  }
+
+  isLinkedTo(cluster: string): boolean {
+    return this.#seeds.isLinkedTo(cluster);
   }
 
   get(key: string): string | undefined {

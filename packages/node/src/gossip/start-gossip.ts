@@ -1,4 +1,4 @@
-import { randomBytes, randomInt } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import { CaucusError, formatAddress, type Logger, parseAddress, silentLogger } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
 import {
@@ -10,7 +10,7 @@ import {
 import { GOSSIP_CLUSTER } from "../defaults.ts";
 import type { GossipService } from "../gossip-service.ts";
 import type { GossipRuntime } from "../runtime.ts";
-import { type Advertisement, advertisedKeys } from "./advertisement.ts";
+import { type Advertisement, advertisedKeys, advertisedSeeds } from "./advertisement.ts";
 import { ChitchatGossip } from "./chitchat-gossip.ts";
 import { type GossipSealMode, type GossipSecurity, sealOf } from "./gossip-security.ts";
 import type { ServiceInfo } from "./service-info.ts";
@@ -25,7 +25,7 @@ export interface GossipOptions extends ChitchatRuleOptions {
   readonly clusterId?: string;
   /**
    * Must be unique, and should stay the same after a restart. Default: `server:`, the API address
-   * and a random suffix.
+   * and a suffix that follows from the gossip address; a random one if the system chooses the port.
    */
   readonly nodeName?: string | undefined;
   /** Gossip addresses of other nodes. Default none. */
@@ -64,7 +64,7 @@ export async function startGossip(
   const {
     listenAddress,
     advertiseAddress,
-    nodeName = makeNodeName(about.apiAddress),
+    nodeName,
     service = { type: "api_gateway", host: about.apiAddress, shard: 0 },
     logger = silentLogger,
     security,
@@ -73,21 +73,29 @@ export async function startGossip(
     ...more
   } = options;
   const seal = sealOf(security, sealMode);
+  const listen = await withIpAddress(listenAddress);
+  const advertised =
+    advertiseAddress === undefined ? undefined : await withIpAddress(advertiseAddress);
+  const ownAddress = advertised ?? listen;
+  const lastingAddress = parseAddress(ownAddress) === undefined ? undefined : ownAddress;
+  const hasSeeds = (more.seeds ?? []).length > 0;
   const chitchat = await createChitchat({
     clusterId: GOSSIP_CLUSTER,
     gossipIntervalMs: intervalMs,
     ...more,
-    nodeId: nodeName,
-    listenAddress: await withIpAddress(listenAddress),
-    ...(advertiseAddress === undefined
-      ? {}
-      : { advertiseAddress: await withIpAddress(advertiseAddress) }),
-    keyValues: advertisedKeys({ ...about, service }),
+    nodeId: nodeName ?? makeNodeName(about.apiAddress, lastingAddress),
+    listenAddress: listen,
+    advertiseAddress: advertised,
+    // Keys spread in this order, so a node never looks like one that can't tell its seeds.
+    keyValues: {
+      ...advertisedSeeds(hasSeeds ? [undefined] : []),
+      ...advertisedKeys({ ...about, service }),
+    },
     logger,
     seal,
     ...runtime,
   });
-  const gossip = new ChitchatGossip(chitchat, service, seal);
+  const gossip = new ChitchatGossip(chitchat, service, seal, logger);
   logger.info("starting gossip", {
     node: gossip.self.node_id,
     cluster: gossip.clusterId,
@@ -156,14 +164,18 @@ const ANIMALS =
 
 /**
  * Makes a name for a node that was given none, for example
- * `server:127.0.0.1:10001-quick-otter-3f9c`.
+ * `server:127.0.0.1:10001-quick-otter-3f9c`. It is random, unless `gossipAddress` is given: no two
+ * running nodes advertise the same one, and a node keeps it when it restarts.
  */
-export function makeNodeName(address: string): string {
-  const suffix = randomBytes(2).toString("hex");
-  return `server:${address}-${pick(QUALITIES)}-${pick(ANIMALS)}-${suffix}`;
-}
-
-function pick(words: string): string {
-  const list = words.split(" ");
-  return list[randomInt(list.length)] ?? "node";
+export function makeNodeName(address: string, gossipAddress?: string): string {
+  // A chance collision of names that stay would never end, so these get a longer suffix.
+  const bytes =
+    gossipAddress === undefined
+      ? randomBytes(4)
+      : createHash("sha256").update(gossipAddress).digest().subarray(0, 5);
+  const words = [QUALITIES, ANIMALS].map((text, place) => {
+    const list = text.split(" ");
+    return list[bytes.readUInt8(place) % list.length];
+  });
+  return `server:${address}-${words.join("-")}-${bytes.toString("hex", 2)}`;
 }

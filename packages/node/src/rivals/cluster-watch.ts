@@ -27,6 +27,8 @@ export interface ClusterWatchParts extends NodeContext {
   readonly configuration: () => Configuration;
   /** All nodes that gossip knows; empty if this node does not gossip. */
   readonly gossip: () => readonly GossipedNode[];
+  /** See `GossipService.isLinkedTo`. */
+  readonly isLinkedTo: (cluster: string) => boolean;
   readonly join: readonly string[];
   readonly identify: NodeCalls["identify"];
   readonly yieldTo: YieldTo;
@@ -118,7 +120,7 @@ export class ClusterWatch {
         logger.warn("found another cluster", { cluster, other, at: address });
       }
       answeredMs.set(address, nowMs);
-      await this.#decide(other, answer);
+      await this.#decide(other, answer, this.#parts.isLinkedTo(other));
     }
     this.#answeredMs = answeredMs;
   }
@@ -138,12 +140,12 @@ export class ClusterWatch {
       if (answer === undefined || other === undefined || other === cluster) continue;
       // A survivor must not take the restored cluster out of service.
       if (!this.origins.includes(other)) found.set(join[place] as string, other);
-      await this.#decide(other, answer);
+      await this.#decide(other, answer, true);
     }
     this.#listed = found;
   }
 
-  async #decide(other: ClusterId, answer: Identity): Promise<void> {
+  async #decide(other: ClusterId, answer: Identity, isLinked: boolean): Promise<void> {
     const { clock, cluster, logger } = this.#parts;
     const text = describeRestore({ cluster, origins: this.origins }, answer);
     if (text !== undefined) {
@@ -151,7 +153,7 @@ export class ClusterWatch {
       this.#warning = { text, untilMs: clock.monotonicMs() + WARNING_MS };
       return;
     }
-    const view = { ...this.#parts, configuration: this.#parts.configuration() };
+    const view = { ...this.#parts, configuration: this.#parts.configuration(), isLinked };
     const decision = decideRival(view, answer);
     if (decision.kind === "stranger") return;
     if (decision.kind === "ask-holder") {

@@ -16,7 +16,7 @@ const TWO = memberOf("2", 2);
 function view(voters: readonly Member[] = [SELF], isFounder = true): RivalView {
   const keys = voters.map(({ key }) => key);
   const configuration = { ...EMPTY_CONFIGURATION, voters: keys, members: voters };
-  return { self: SELF, configuration, isFounder };
+  return { self: SELF, configuration, isFounder, isLinked: true };
 }
 
 function answerOf(members: readonly Member[], yieldsTo?: string): Identity {
@@ -37,6 +37,8 @@ test("N44: by its label alone only when its holder is gone, and nobody votes bes
   assert.deepEqual(decision, { kind: "ask-holder", holder: elsewhere });
   const grown = view([SELF, memberOf("4", 4), memberOf("5", 5)]);
   assert.equal(decideRival(grown, answerOf([elsewhere, TWO])).kind, "stranger");
+  const byChance = { ...view(), isLinked: false };
+  assert.equal(decideRival(byChance, answerOf([elsewhere, TWO])).kind, "stranger");
 });
 
 test("N44: nobody yields to strangers, to a cluster that yields itself, or without being the founder", () => {

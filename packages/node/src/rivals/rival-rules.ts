@@ -15,6 +15,8 @@ export interface RivalView {
   readonly configuration: Configuration;
   /** Whether this node founded its cluster. */
   readonly isFounder: boolean;
+  /** Whether the other cluster is in sight because somebody named it, and not by chance. */
+  readonly isLinked: boolean;
 }
 
 export type RivalDecision =
@@ -26,14 +28,15 @@ export type RivalDecision =
 
 /** `other` is the answer of a member of another cluster. */
 export function decideRival(view: RivalView, other: Identity): RivalDecision {
-  const { configuration, isFounder, self } = view;
+  const { configuration, isFounder, isLinked, self } = view;
   if (!isFounder || other.yieldsTo !== undefined) return { kind: "stranger" };
   const holders = other.members.filter(({ key }) => key !== self.key);
   if (holders.some(({ rpcAddress }) => rpcAddress === self.rpcAddress)) return { kind: "yields" };
   const holder = holders.find(({ label }) => label === self.label);
   // Clusters that were founded independently may use the same labels. Once this cluster has more
-  // than one voter, only a shared address is proof enough to stop it.
-  if (holder === undefined || configuration.voters.length > 1) return { kind: "stranger" };
+  // than one voter, or if their gossip has merely met, only a shared address is proof enough to stop it.
+  if (holder === undefined || configuration.voters.length > 1 || !isLinked)
+    return { kind: "stranger" };
   return { kind: "ask-holder", holder };
 }
 
