@@ -41,8 +41,10 @@ class World {
     const transport: DatagramTransport = {
       open: async (listen, onDatagram) => {
         const main = await network.open(listen, onDatagram);
-        const second = alias && (await network.open({ ...listen, port: alias }, onDatagram));
-        this.#kills.set(port, () => Promise.all([main.close(), second && second.close()]));
+        const second = alias
+          ? await network.open({ ...listen, port: alias }, onDatagram)
+          : undefined;
+        this.#kills.set(port, () => Promise.all([main.close(), second?.close()]));
         return main;
       },
     };
