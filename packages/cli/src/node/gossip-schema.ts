@@ -34,7 +34,8 @@ export const GOSSIP_SCHEMA: OptionSchema<GossipFlags> = {
     type: "text",
     aliases: ["node-id"],
     placeholder: "NAME",
-    defaultText: "node-ID with --id, else server:ADDRESS-NAME with a random name",
+    defaultText:
+      "node-ID with --id, else server:ADDRESS-NAME with a name that follows from the gossip address",
     doc: "The name of this node in gossip. Must be unique, and stay the same after a restart.",
     bytesMax: 1_024,
   },
