@@ -1,6 +1,6 @@
 /**
- * The command behind `/api/txn`, which can do whatever a transaction of etcd can. The older command
- * `transaction` has rules of its own (docs/guides/transactions.md).
+ * The command behind `/api/txn`, modelled on a transaction of etcd. How it differs from that, and from
+ * the older command `transaction`, is in docs/guides/transactions.md.
  *
  * A put or delete with one condition:
  *
