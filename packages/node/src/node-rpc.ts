@@ -19,8 +19,6 @@ import type { NodeSecurity } from "@caucus/security";
 import { stretchedMs } from "./stretched-limit.ts";
 
 export interface NodeRpcOptions {
-  /** Default: the limits suit a fast network. */
-  readonly electionTimeoutMs?: number | undefined;
   /** Handles calls from other nodes. */
   readonly handler: NodeCallHandler;
   readonly receipts: ReceiptBook;
@@ -79,8 +77,9 @@ export class GrpcNodeRpc implements NodeRpc {
   readonly #server: RpcServer;
   #transport: GrpcPeerTransport | undefined;
 
-  constructor(options: NodeRpcOptions) {
-    const { handler, logger, receipts, security, electionTimeoutMs = 0 } = options;
+  /** Without `electionTimeoutMs`, the limits suit a fast network. */
+  constructor(options: NodeRpcOptions, electionTimeoutMs: number = 0) {
+    const { handler, logger, receipts, security } = options;
     const config = {
       ...RPC_DEFAULTS,
       handshakeTimeoutMs: stretchedMs(RPC_DEFAULTS.handshakeTimeoutMs, electionTimeoutMs),

@@ -18,7 +18,9 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   let node: ClusterNode | undefined;
   const storage = await openConfigured(config, (error) => node?.poison(error));
   try {
-    node = new ClusterNode(config, storage, SYSTEM_RUNTIME);
+    const openRpc: Runtime["openRpc"] = (rpc) =>
+      new GrpcNodeRpc(rpc, config.raft.electionTimeoutMs);
+    node = new ClusterNode(config, storage, { ...SYSTEM_RUNTIME, openRpc });
     await node.secure();
     await node.start();
     return node;

@@ -53,14 +53,17 @@ export async function acquire(
   const retries = new Retries(loop, call);
   /** The lease was renewed no earlier than this. */
   let renewed = granted.sent;
+  /** Whoever has a place in the queue can't wait long for a silent node: its lease would end. */
+  let hasPlace = false;
   const queued = (asked: Moment): void => {
+    hasPlace = true;
     renewed = asked;
     retries.succeeded();
     const message = `the lock ${JSON.stringify(candidacy.name)} was held by others for ${waitMs} ms`;
     scope.endAt(deadlineMs, () => new CaucusError("lock_held", message));
   };
-  const ask = (lease: LeaseGrant): Promise<Claim> => {
-    if (waitMs > 0) return waitInQueue(loop, candidacy, lease, call, queued);
+  const ask = (lease: LeaseGrant, isPatient: boolean): Promise<Claim> => {
+    if (waitMs > 0) return waitInQueue(loop, candidacy, lease, call, queued, isPatient);
     const body = { lease: lease.id, value: candidacy.value };
     return loop.run(stateRequest("repeatable", route, readClaim, { body, isLatest: true }), call);
   };
@@ -75,7 +78,7 @@ export async function acquire(
           renewed = granted.sent;
         }
         isLeaseGone = false;
-        const claim = await ask(granted.answer);
+        const claim = await ask(granted.answer, !isFirst && !hasPlace);
         const isFresh = msSince(granted.sent) < ttlMs * RENEWED_AFTER;
         if (!isFresh) granted = await renewLease(loop, claim.lease, call);
         return { claim, ...keepLease(loop, granted) };
@@ -116,12 +119,13 @@ async function waitInQueue(
   { id, ttlMs }: LeaseGrant,
   call: CallOptions,
   queued: (asked: Moment) => void,
+  isPatient: boolean,
 ): Promise<Claim> {
   const wanted = { kind: "acquire", ...candidacy, lease: id } as const;
   // After two missing reports, half of the time to live is left for finding another node.
   const silenceMs = 2 * Math.min(ttlMs / 4, REPORT_MS_MAX);
   let previous = now();
-  for await (const message of subscribe(loop, wanted, silenceMs, call)) {
+  for await (const message of subscribe(loop, wanted, silenceMs, call, isPatient)) {
     const kind = fieldOf(message, "kind");
     if (kind === "acquired") return readClaim(message, "");
     if (kind !== "queued") continue;

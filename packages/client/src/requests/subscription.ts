@@ -12,7 +12,8 @@ import { type RequestLoop, stateRequest } from "./request-loop.ts";
 import { abortError, pause, Scope } from "./scope.ts";
 
 /**
- * Yields the messages of the preferred node, for as long as it has news.
+ * Yields the messages of the preferred node, for as long as it has news. The first one gets half of
+ * the timeout, or all of it if `isPatient`: for a node that has just answered, and may only be slow.
  * @throws CaucusError; after a passing one, another node is preferred
  */
 export async function* subscribe(
@@ -20,6 +21,7 @@ export async function* subscribe(
   subscription: Subscription,
   silenceMs: number,
   call: CallOptions,
+  isPatient: boolean = false,
 ): AsyncGenerator<unknown> {
   const { cluster, config, endpoints, revisions } = loop;
   const endpoint = endpoints.preferred;
@@ -32,7 +34,7 @@ export async function* subscribe(
     scope.signal.throwIfAborted();
   };
   try {
-    expectWithin(Math.min(silenceMs, timeoutOf(config, call) / 2));
+    expectWithin(Math.min(silenceMs, timeoutOf(config, call) / (isPatient ? 1 : 2)));
     const wanted = { ...subscription, cluster };
     for await (const message of config.transport.subscribe(endpoint, wanted, scope.signal)) {
       // The time that the caller takes is no silence of the node.

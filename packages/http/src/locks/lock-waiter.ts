@@ -11,7 +11,10 @@ import type { Sleeper } from "./queue-watch.ts";
 
 /** A lease is renewed four times within its time to live, and at least this often. */
 const RENEW_EVERY_MS_MAX = 5_000;
-/** The first time limit of a renewal. It doubles when it is missed: the leader may be far away. */
+/**
+ * The leader may be far away, so a renewal gets three times as long as the claim took, and twice that
+ * after a miss, within these limits.
+ */
 const RENEW_MS_MIN = 1_000;
 const RENEW_MS_MAX = 4_000;
 const RENEW_RETRY_MS = 200;
@@ -69,7 +72,9 @@ export class LockWaiter implements Sleeper {
     const { command, gone, waitMs = Number.POSITIVE_INFINITY } = this.#request;
     const endMs = performance.now() + waitMs;
     this.#overdueAtMs = performance.now() + GRACE_MS;
+    const askedMs = performance.now();
     const claim = await this.#write(command);
+    this.#allowRenewals(3 * (performance.now() - askedMs));
     if (claim.attempt > 1) this.#suspectUntilMs = performance.now() + GRACE_MS;
     const named = { lock: command.lock, lease: command.lease, token: claim.token };
     const withdrawal = { kind: "withdraw-claim", ...named, attempt: claim.attempt } as const;
@@ -101,19 +106,24 @@ export class LockWaiter implements Sleeper {
     return result;
   }
 
+  #allowRenewals(limitMs: number): void {
+    this.#renewWithinMs = Math.min(Math.max(Math.ceil(limitMs), RENEW_MS_MIN), RENEW_MS_MAX);
+  }
+
   async #renew(claim: ClaimResult): Promise<void> {
+    const askedMs = performance.now();
     const { command, queued } = this.#request;
     try {
       const { ttlMs } = await this.#request.caller.leases.renewLease(command.lease, {
         timeoutMs: this.#renewWithinMs,
       });
       const everyMs = Math.min(ttlMs / 4, RENEW_EVERY_MS_MAX);
-      this.#renewAtMs = performance.now() + everyMs;
-      this.#overdueAtMs = this.#renewAtMs + everyMs / 2;
+      this.#renewAtMs = askedMs + everyMs;
+      this.#overdueAtMs = performance.now() + 1.5 * everyMs;
       queued(claim);
     } catch (thrown) {
       if (CaucusError.from(thrown).reason === "unknown_lease") throw thrown;
-      this.#renewWithinMs = Math.min(2 * this.#renewWithinMs, RENEW_MS_MAX);
+      this.#allowRenewals(2 * this.#renewWithinMs);
       this.#renewAtMs = performance.now() + RENEW_RETRY_MS;
     }
   }
