@@ -118,6 +118,7 @@ async function goThroughFaults(t: TestContext, regions: readonly Region[]): Prom
   const client = createClient({
     endpoints: [`${tls === undefined ? "http" : "https"}://${apiAddress}`],
     transport: nodeTransport(tls),
+    timeoutMs: 10_000,
   });
   const lease = await client.lease({ ttlMs: 10_000 });
   const fourth = (regions[3] as Region).node;
