@@ -1,6 +1,6 @@
 /**
  * The last step of the build. Node.js needs about a millisecond to load a module, `caucus kv get` has
- * eighty, and `caucus node` more than a thousand. So each becomes one file (docs/decisions/0001).
+ * eighty, and `caucus node` more than a thousand. So each becomes one file (docs/design/toolchain.md).
  */
 import { execFileSync } from "node:child_process";
 import { readFileSync, rmSync } from "node:fs";

@@ -1,5 +1,5 @@
 /**
- * Two ways to store a history (docs/decisions/0025), both reduced to their reads and writes of the
+ * Two ways to store a history (docs/design/state.md), both reduced to their reads and writes of the
  * store. All keys have one length, so none needs escaping. A record is the revision of its put, and
  * the value.
  */

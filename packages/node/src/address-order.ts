@@ -1,7 +1,7 @@
 import { type Address, compareAddresses, parseAddress } from "@caucus/base";
 
 /**
- * N4: picks the node that creates a cluster (docs/decisions/0006). All members must pick the same
+ * N4: picks the node that creates a cluster (docs/design/membership.md). All members must pick the same
  * node from the same list, so the choice depends only on how the addresses are written: host names
  * are not resolved. If the lowest address is written in two ways, the first one is returned.
  */

@@ -255,7 +255,7 @@ export interface NodeStatus {
   readonly diskWaitMs: number;
   readonly revision: number;
   readonly history: HistoryStatus;
-  /** The state level in force. It determines what commands mean (docs/decisions/0019). */
+  /** The state level in force. It determines what commands mean (docs/design/state.md). */
   readonly stateLevel: number;
 }
 

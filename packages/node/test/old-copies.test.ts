@@ -1,4 +1,4 @@
-/** N23: a data directory that was restored from a copy, or started twice (docs/decisions/0018). */
+/** N23: a data directory that was restored from a copy, or started twice (docs/design/membership.md). */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import type { DurableMemory } from "./durable-memory.ts";

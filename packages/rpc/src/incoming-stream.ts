@@ -4,7 +4,7 @@
  *   hello → (receipt) → noted → (welcome) → frames
  *
  * If the cluster and keys of a frame do not match this node and the handshake, the rest of the
- * frame is not read. No frame counts before the receipt is on both disks (docs/decisions/0018).
+ * frame is not read. No frame counts before the receipt is on both disks (docs/design/membership.md).
  */
 import { CaucusError, DecodeError } from "@caucus/base";
 import { decodeMessages, type FrameHeader, isIdentity, type MemberKey } from "@caucus/raft";

@@ -24,7 +24,7 @@ export interface Identity {
   readonly yieldsTo: ClusterId | undefined;
   /**
    * Clusters that have yielded to its own cluster. Their members must yield too
-   * (docs/decisions/0006).
+   * (docs/design/membership.md).
    */
   readonly ended: readonly ClusterId[];
   /** Clusters from which its own cluster was restored. */
@@ -36,7 +36,7 @@ export interface Identity {
 }
 
 /**
- * A node's promise to join `cluster` and no other (docs/decisions/0006). A node gives only one
+ * A node's promise to join `cluster` and no other (docs/design/membership.md). A node gives only one
  * promise at a time, and writes it to disk before replying. Only the asker can withdraw it.
  */
 export interface BootstrapPromise {

@@ -7,7 +7,7 @@ import type { MethodDefinition, ServiceDefinition } from "@grpc/grpc-js";
 export interface PeerService extends ServiceDefinition {
   /**
    * One stream per peer and direction, for all messages from the caller to the callee. It begins
-   * with hello, receipt, noted and welcome (docs/decisions/0018). Frames follow. After the welcome,
+   * with hello, receipt, noted and welcome (docs/design/membership.md). Frames follow. After the welcome,
    * the callee may send a new receipt at any time.
    */
   readonly Messages: MethodDefinition<PeerMessage, PeerAnswerMessage>;
@@ -125,7 +125,7 @@ export interface IdentityMessage {
   readonly startCounter: number;
   readonly lastIndex: number;
   readonly leader: MemberMessage | null;
-  /** Newest state level that its build knows; 0 for Caucus 0.1.0 (docs/decisions/0019). */
+  /** Newest state level that its build knows; 0 for Caucus 0.1.0 (docs/design/state.md). */
   readonly stateLevel: number;
   /** All current and former members of its cluster that it knows. */
   readonly members: readonly MemberMessage[];
@@ -137,7 +137,7 @@ export interface IdentityMessage {
   readonly origins: readonly string[];
   /**
    * The receipts that each disk has held, as far as the node knows, by the key of the
-   * holder (docs/decisions/0018).
+   * holder (docs/design/membership.md).
    */
   readonly receipts: Readonly<Record<string, ReceiptsMessage>>;
   /** Its wall clock, in ms since the epoch. */

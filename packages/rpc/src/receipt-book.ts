@@ -1,5 +1,5 @@
 /**
- * How members find out that one of them runs on an old copy of its disk (docs/decisions/0018).
+ * How members find out that one of them runs on an old copy of its disk (docs/design/membership.md).
  *
  * When one member (the holder) connects to another (the giver), the giver issues a receipt with a
  * new number. The holder's messages count only once the receipt is on both disks: first on the

@@ -11,9 +11,9 @@ export interface StoredIdentity {
   readonly startCounter: number;
   /** Undefined until the member belongs to a cluster. Never changes after that. */
   readonly cluster: ClusterId | undefined;
-  /** The bootstrap promise (docs/decisions/0006): opaque text, at most 64 KiB. */
+  /** The bootstrap promise (docs/design/membership.md): opaque text, at most 64 KiB. */
   readonly promise: string | undefined;
-  /** The receipts that this member and its peers hold from each other (docs/decisions/0018). */
+  /** The receipts that this member and its peers hold from each other (docs/design/membership.md). */
   readonly receipts: ReceiptTable;
 }
 

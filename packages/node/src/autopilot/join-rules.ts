@@ -1,5 +1,5 @@
 /**
- * Decides how a leader answers a node that asks to join (docs/decisions/0005). Pure: it looks at
+ * Decides how a leader answers a node that asks to join (docs/design/membership.md). Pure: it looks at
  * one `AutopilotState`, and `JoinHandler` carries out the decision. Every change names the
  * configuration that it is based on, so the Raft core refuses a decision that is out of date.
  */

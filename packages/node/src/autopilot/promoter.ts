@@ -1,5 +1,5 @@
 /**
- * Decides which learners become voters, and which voters they replace (docs/decisions/0015). Pure:
+ * Decides which learners become voters, and which voters they replace (docs/design/membership.md). Pure:
  * it looks at one `AutopilotState`, and `Reconciler` carries out the decision. Every change names
  * the configuration that it is based on, so the Raft core refuses a decision that is out of date.
  *

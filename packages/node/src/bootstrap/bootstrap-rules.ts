@@ -1,6 +1,6 @@
 /**
  * Decides the next step of a node that belongs to no cluster and has promised itself to none
- * (docs/decisions/0006 and 0015). Pure: it looks at one view, and `Bootstrap` carries out the step.
+ * (docs/design/membership.md). Pure: it looks at one view, and `Bootstrap` carries out the step.
  *
  * N17: of nodes that list each other, only the one with the lowest address asks for promises, and
  * only once every listed node answers.

@@ -1,5 +1,5 @@
 /**
- * How a node without a cluster gets into one (docs/decisions/0006 and 0015). A loop checks which
+ * How a node without a cluster gets into one (docs/design/membership.md). A loop checks which
  * promise the node has given and takes the next step. After a crash at any point, it continues from
  * there. For a node without a promise, `bootstrap-rules.ts` chooses the step from what
  * `bootstrap-observer.ts` has seen.

@@ -1,5 +1,5 @@
 /**
- * Bootstrap promises (docs/decisions/0006) bring several empty nodes into one cluster, never into
+ * Bootstrap promises (docs/design/membership.md) bring several empty nodes into one cluster, never into
  * two. This class gives and keeps promises; `Bootstrap` asks for them.
  *
  * N14: a promise is on disk before it is given.

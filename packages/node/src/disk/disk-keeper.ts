@@ -32,7 +32,7 @@ export interface DiskKeeperParts extends NodeContext {
 
 /**
  * Watches the room on this member's disk, and tells Raft and the leader about it. While the disk is
- * low or full, frees what is no longer needed. See docs/decisions/0035.
+ * low or full, frees what is no longer needed. See docs/design/storage.md.
  */
 export class DiskKeeper {
   readonly leader: LeaderDisks;

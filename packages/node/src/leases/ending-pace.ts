@@ -1,7 +1,7 @@
 /**
  * N84: decides how many leases end in one round of the log. Writes wait for the group before them, so
  * groups should be small; but all leases should end within a second of their time. No fixed size does
- * both on fast and on slow machines, so the size follows what a round takes (docs/decisions/0027).
+ * both on fast and on slow machines, so the size follows what a round takes (docs/design/state.md).
  */
 import type { Backlog } from "./lease-clock.ts";
 

@@ -1,5 +1,5 @@
 /**
- * Decides which of two clusters in sight should not exist (docs/decisions/0006). Pure.
+ * Decides which of two clusters in sight should not exist (docs/design/membership.md). Pure.
  *
  * N44: a founder that finds its own address or label under another key in another cluster was a
  * member there before it lost its disk. A key dies with its data, so the other cluster is older.

@@ -1,7 +1,7 @@
 /**
  * N158: keeps the revision of a long list readable until its last page. Pages are read from the
  * history, which costs nothing between them. Only when a compaction is about to pass a list does it
- * get a snapshot, from which it reads on (docs/decisions/0038).
+ * get a snapshot, from which it reads on (docs/design/state.md).
  */
 import { CaucusError } from "@caucus/base";
 import { type PointReader, revisionProblem, type StateReader, type StateStore } from "@caucus/kv";

@@ -1,5 +1,5 @@
 /**
- * Decides what a member does about the state level (docs/decisions/0019), and explains why the
+ * Decides what a member does about the state level (docs/design/state.md), and explains why the
  * level does not rise. Pure.
  */
 import type { LevelReports, RaiseStateLevel, ReportStateLevel } from "@caucus/kv";

@@ -1,7 +1,7 @@
 /**
  * All watches of one node. Every watch is fed from the history of the node's own state, so a change
  * of leader, a snapshot that was installed or a slow client need no rules of their own
- * (docs/decisions/0026).
+ * (docs/design/state.md).
  *
  * N75: a watch gets each event that it asked for once, in order, and all events of a revision
  * together.

@@ -3,7 +3,7 @@ import type { LogIndex, MemberKey, Term } from "./identity.ts";
 /**
  * A member, as described in the configuration. Raft never reads the two addresses: each is any text
  * of up to {@link ADDRESS_BYTES_MAX} bytes, or empty. Whatever else an application records about a
- * member belongs in its state machine, under the member's key (docs/decisions/0024).
+ * member belongs in its state machine, under the member's key (docs/design/consensus.md).
  */
 export interface Member {
   readonly key: MemberKey;

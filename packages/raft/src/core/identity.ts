@@ -18,7 +18,7 @@ export type LogIndex = number;
 export type Receipts = Readonly<Record<MemberKey, number>>;
 
 /**
- * The receipts known to be on each member's disk, by member key (docs/decisions/0018).
+ * The receipts known to be on each member's disk, by member key (docs/design/membership.md).
  * The Raft algorithm does not use them. They keep a disk that was restored from an old
  * copy out of the cluster.
  */

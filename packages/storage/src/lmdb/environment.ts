@@ -1,4 +1,4 @@
-/** The part of the package `lmdb` that we use, and its options (docs/decisions/0036). */
+/** The part of the package `lmdb` that we use, and its options (docs/design/storage.md). */
 
 import { appendFile, stat } from "node:fs/promises";
 import { createRequire } from "node:module";

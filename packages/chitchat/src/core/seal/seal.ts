@@ -1,7 +1,7 @@
 /**
  * Sealed gossip of one node, without I/O: turns messages into datagrams and back. A datagram is
  * believed if it is authentic, arrives for the first time, and repeats a recent stamp of this run of
- * this node. A sender that has no such stamp gets one in a greeting (docs/decisions/0032).
+ * this node. A sender that has no such stamp gets one in a greeting (docs/design/security.md).
  */
 import { putNewest } from "@caucus/base";
 import { isPlainMessage } from "../../wire/message-codec.ts";

@@ -1,7 +1,7 @@
 /**
  * K80: the one function that decides about access. Nodes call it when a request arrives and while a
  * stream is open, and every replica calls it again when it applies the entry. It sees the principal
- * and the replicated state, and nothing of the node (docs/decisions/0033).
+ * and the replicated state, and nothing of the node (docs/design/security.md).
  */
 import { assertNever } from "@caucus/base";
 import { describeKeys } from "../keys/key-range.ts";

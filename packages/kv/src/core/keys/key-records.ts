@@ -1,7 +1,7 @@
 /**
  * Reads current records. A small value is part of its record, so one point read is enough. A large
  * one is stored apart, under the revision that wrote it: overwriting or deleting the key then moves
- * only the small part into the history (docs/decisions/0025).
+ * only the small part into the history (docs/design/state.md).
  */
 import { DecodeError } from "@caucus/base";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
