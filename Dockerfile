@@ -1,4 +1,4 @@
-# docker build --tag caucus:local .     See docs/operating/containers.md.
+# docker build --tag caucus:local .     See docs/operating/deployment.md.
 
 # Add a digest (…@sha256:…) to make the build repeatable.
 ARG BASE=docker.io/library/node:24-bookworm-slim

@@ -1,4 +1,4 @@
-# Three secured nodes on one machine. docs/operating/containers.md has the commands.
+# Three secured nodes on one machine. docs/operating/deployment.md has the commands.
 name: caucus
 
 x-node: &node

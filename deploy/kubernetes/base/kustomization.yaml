@@ -1,4 +1,4 @@
-# Three secured nodes. See docs/operating/kubernetes.md.
+# Three secured nodes. See docs/operating/deployment.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [caucus.yaml]

@@ -1,4 +1,4 @@
-/** Three secured nodes. docs/operating/kubernetes.md gives the reasons for these choices. */
+/** Three secured nodes. docs/operating/deployment.md gives the reasons for these choices. */
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type {
   Container,

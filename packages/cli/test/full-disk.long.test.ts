@@ -241,7 +241,7 @@ for (const engine of ["rocksdb", "lmdb"]) {
       skip: whyNoDisks("btrfs"),
     }, () => {
       const disk = new SmallDisk(LARGE, "btrfs");
-      // As docs/operating/disks.md asks.
+      // As docs/operating/storage.md asks.
       if (engine === "lmdb") execFileSync("chattr", ["+C", disk.path]);
       disk.limit(`${SMALL}M`);
       const body = async (trial: Trial, cluster: ProcessCluster): Promise<void> => {

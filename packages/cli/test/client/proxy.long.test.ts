@@ -14,7 +14,7 @@ import { withPage } from "./browser-page.ts";
 const skip = !(installed("nginx") && installed("chromium")) && "needs nginx and chromium";
 
 const page = await readFile(
-  new URL("../../../../../docs/operating/proxies.md", import.meta.url),
+  new URL("../../../../../docs/operating/deployment.md", import.meta.url),
   "utf8",
 );
 const DOCUMENTED = /```nginx\n(.*?)```/s.exec(page)?.[1] ?? "";

@@ -127,7 +127,7 @@ function refusalOfKeys(changes: readonly StateChange[]): CaucusError | undefined
       `the key of ${key.length} bytes that begins with ${beginning} is too long for LMDB: keys ` +
         `should have at most ${KEY_BYTES_MAX} bytes, where a zero byte counts twice. Use an empty ` +
         "data directory with --storage rocksdb, or first remove the key and its history from " +
-        "the cluster (docs/operating/storage-engines.md)",
+        "the cluster (docs/operating/storage.md)",
     );
   }
   return undefined;
