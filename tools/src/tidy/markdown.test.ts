@@ -20,6 +20,10 @@ const wrong: readonly { name: string; text: string; says: RegExp }[] = [
     says: /one machine/,
   },
   { name: "an open code block", text: "# One\n\n```sh\nls\n", says: /never closed/ },
+  { name: "a short hash", text: "# One\n\nFaster than 12ab34c.\n", says: /commit hash/ },
+  { name: "a full hash", text: `# One\n\nSince ${"1a".repeat(20)}.\n`, says: /commit hash/ },
+  { name: "a date line", text: "# One\n\nDate: 2020-01-01\n", says: /date line/ },
+  { name: "a bold date line", text: "# One\n\n- **Date:** 2020-01-01\n", says: /date line/ },
 ];
 
 for (const { name, text, says } of wrong) {
@@ -47,4 +51,9 @@ test("links to files, folders, headings and the web are fine, and code is not se
     "",
   ].join("\n");
   assert.deepEqual(messages(text, { "docs/other.md": "# Other\n\n## A part: b\n" }), []);
+});
+
+test("numbers, words, bytes and headers are no diary", () => {
+  const prose = "1000000 keys, defaced, the id `0a0b0c0d`, https://example.org/12ab34c";
+  assert.deepEqual(messages(`# One\n\n${prose}\n\n~~~\nDate: now\ncrc32 1a2b3c4d\n~~~\n`), []);
 });

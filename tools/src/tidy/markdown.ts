@@ -5,7 +5,11 @@ const COLUMNS_MAX = 120;
 /** Folders on an author's machine, which readers do not have. */
 const MACHINE_PATH = /(?<![\w.:/-])\/(?:work|root|home|Users|tmp)\/[\w.-]+/;
 
-/** Markdown has one title, readable line lengths, working links, and no private paths. */
+/** A short or full hash with letters and digits. Bytes in code spans and blocks are examples of formats. */
+const COMMIT_HASH = /\b(?=\d*[a-f])(?=[a-f]*\d)(?:[0-9a-f]{7,12}|[0-9a-f]{40})\b/;
+const DATE_LINE = /^[\s>*_-]*Date[*_]*:/;
+
+/** Markdown has one title, readable line lengths, working links, no private paths, and no diary. */
 export function markdown(repository: Repository): Problem[] {
   return repository.withEnding(".md").flatMap((path) => checkDocument(repository, path));
 }
@@ -30,6 +34,12 @@ function checkDocument(repository: Repository, path: string): Problem[] {
         line,
         message: `the line must have at most ${COLUMNS_MAX} columns, not ${content.length}`,
       });
+    }
+    if (COMMIT_HASH.test(content.replace(/`[^`]*`|https?:\/\/\S+/g, ""))) {
+      problems.push({ path, line, message: "a commit hash: name a release, or state the present" });
+    }
+    if (DATE_LINE.test(content)) {
+      problems.push({ path, line, message: "a date line: git keeps the history of a page" });
     }
     for (const target of linksOf(content)) {
       const message = brokenLink(repository, path, target);
