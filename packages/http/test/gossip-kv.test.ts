@@ -1,5 +1,5 @@
 /**
- * `gossip-kv` (S0-01), line by line as in docs/internal/ancestors.md, with real gossip over UDP on
+ * `gossip-kv` (S0-01), line by line as in tools/src/tidy/ancestors.txt, with real gossip over UDP on
  * loopback.
  */
 import assert from "node:assert/strict";

@@ -4,7 +4,7 @@ import { invariants, readInvariants } from "./invariants.ts";
 import { Repository } from "./repository.ts";
 
 const HOLDER = "packages/raft/test/votes.test.ts";
-const LISTED = `# Raft\n\n- **R3** One vote per term.\n  Held by: \`${HOLDER}\`\n`;
+const LISTED = "# Raft\n\n- **R3** One vote per term.\n";
 
 function messages(spec: string, holder: string): string[] {
   const repository = Repository.of({ "docs/spec/raft.md": spec, [HOLDER]: holder });
@@ -15,21 +15,13 @@ test("a listed invariant and the test that names it agree", () => {
   assert.deepEqual(messages(LISTED, 'test("R3: one vote per term", () => {});'), []);
 });
 
-test("an item may be wrapped anywhere", () => {
-  const wrapped = LISTED.replace("Held by:", "Held\n  by:");
-  assert.deepEqual(messages(wrapped, "// R3: one vote per term"), []);
-});
-
-test("an invariant whose file does not name it is a problem", () => {
-  assert.match(messages(LISTED, 'test("R31 is another one")').join(), /does not mention it/);
-});
-
-test("an invariant whose file is gone is a problem", () => {
-  assert.match(messages(LISTED.replace("votes", "moved"), "// R3: x").join(), /R3: no file/);
-});
-
-test("an invariant that nothing holds is a problem", () => {
-  assert.match(messages("# Raft\n\n- **R3** One vote.\n", "// R3: x").join(), /names nothing/);
+test("an invariant that no test mentions is a problem, whatever the source says", () => {
+  assert.deepEqual(messages(LISTED, 'test("R31 is another one")'), ["no test mentions R3"]);
+  const source = Repository.of({
+    "docs/spec/raft.md": LISTED,
+    "packages/raft/src/a.ts": "// R3: x",
+  });
+  assert.equal(invariants(source).length, 1);
 });
 
 test("an invariant listed twice is a problem", () => {

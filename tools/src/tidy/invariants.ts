@@ -1,6 +1,6 @@
 /**
- * docs/spec numbers every invariant and names the files that uphold it. This rule checks that those
- * files mention the invariant, and that every number in the code is listed.
+ * docs/spec numbers every invariant. This rule checks that a test or a checker of the simulator
+ * mentions each, and that every number in the code is listed.
  */
 import { lineAt } from "./masked-source.ts";
 import type { Problem, Repository } from "./repository.ts";
@@ -15,24 +15,26 @@ interface Invariant {
 
 /** The prefix letters of docs/spec: one per package that holds invariants. */
 const ID = "[RGKSTNH]\\d+";
+/** Tests, conformance suites, the simulator, and the assertions that it runs. */
+const CHECKS = /^(?!tools\/)(sim\/|.*\/test(ing)?\/|.*(\.test|-invariants)\.ts$)/;
 
 export function invariants(repository: Repository): Problem[] {
   const listed = repository
     .withEnding(".md")
     .filter((path) => path.startsWith("docs/spec/"))
     .flatMap((path) => readInvariants(path, repository.text(path) ?? ""));
+  const tested = testedIds(repository);
   const ids = new Set<string>();
   const problems: Problem[] = [];
-  for (const invariant of listed) {
-    const { id, path, line } = invariant;
+  for (const { id, path, line } of listed) {
     if (ids.has(id)) problems.push({ path, line, message: `${id} is listed twice` });
     ids.add(id);
-    problems.push(...checkHolders(repository, invariant));
+    if (!tested.has(id)) problems.push({ path, line, message: `no test mentions ${id}` });
   }
   return [...problems, ...unknownIds(repository, ids)];
 }
 
-/** Items of the form `- **R3** What must hold. Held by: \`path\`, \`path\``. */
+/** Items of the form `- **R3** What must hold.`. */
 export function readInvariants(path: string, text: string): Invariant[] {
   const found: Invariant[] = [];
   const items = new RegExp(`^- \\*\\*(${ID})\\*\\*((?:(?!\\n\\s*\\n|\\n- |\\n#)[^])*)`, "gm");
@@ -48,20 +50,10 @@ export function readInvariants(path: string, text: string): Invariant[] {
   return found;
 }
 
-function checkHolders(repository: Repository, invariant: Invariant): Problem[] {
-  const { id, path, line } = invariant;
-  const holders = invariant.text.split("Held by:")[1]?.matchAll(/`([^`]+)`/g);
-  const names = [...(holders ?? [])].map((match) => match[1] as string);
-  if (names.length === 0) return [{ path, line, message: `${id} names nothing that holds it` }];
-  const problems: Problem[] = [];
-  for (const name of names) {
-    const text = repository.text(name);
-    if (text === undefined) problems.push({ path, line, message: `${id}: no file ${name}` });
-    else if (!new RegExp(`\\b${id}\\b`).test(text)) {
-      problems.push({ path, line, message: `${id}: ${name} does not mention it` });
-    }
-  }
-  return problems;
+function testedIds(repository: Repository): ReadonlySet<string> {
+  const tests = repository.withEnding(".ts").filter((path) => CHECKS.test(path));
+  const id = new RegExp(`\\b${ID}\\b`, "g");
+  return new Set(tests.flatMap((path) => repository.text(path)?.match(id) ?? []));
 }
 
 /** Finds ids in comments and strings, like `R3:`, that no document lists. */
