@@ -1,4 +1,5 @@
 /** The commands of a built checkout: arguments, flags, variables, configuration keys and exit codes. */
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { ABSENT, boundsOf, type Offer, type Place, placeOf, shapeOf } from "./offer.ts";
@@ -35,16 +36,13 @@ interface Modules {
   ): { readonly layer?: ReadonlyMap<string, unknown> };
 }
 
-const MODULES: readonly string[] = [
-  "commands",
-  "command/exit-codes",
-  "command/option-schema",
-  "config/read-environment",
-  "config/toml-keys",
-];
+/** By their names alone, because releases keep them in different folders. */
+const MODULES = /(^|[\/])(commands|exit-codes|option-schema|read-environment|toml-keys)\.ts$/;
 
 export async function commandsOf(root: string): Promise<Offer> {
-  const urls = MODULES.map((name) => pathToFileURL(join(root, `packages/cli/dist/src/${name}.js`)));
+  const urls = readdirSync(join(root, "packages/cli/src"), { recursive: true, encoding: "utf8" })
+    .filter((path) => MODULES.test(path))
+    .map((path) => pathToFileURL(join(root, "packages/cli/dist/src", path.replace(/ts$/, "js"))));
   const cli: Modules = Object.assign(
     {},
     ...(await Promise.all(urls.map(({ href }) => import(href)))),

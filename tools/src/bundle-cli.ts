@@ -13,6 +13,8 @@ const SOURCES = resolve(import.meta.dirname, "../../../packages/cli/dist/src");
 const BUNDLE = join(SOURCES, "../bundle/caucus.js");
 /** With all dependencies. It needs the other packages beside packages/cli. */
 const NODE_BUNDLE = join(SOURCES, "../bundle/node.js");
+/** Those that only ask a cluster. */
+const CLIENT_COMMANDS = /^\.\/commands\/(keys\/|locks\/|cluster\/(members|status)-)/;
 const BUNDLED_PACKAGES = ["@caucus/base", "@caucus/base/denied-access", "@caucus/client"];
 
 /** Returns how the bundle imports a module, or undefined if the module is part of the bundle. */
@@ -20,7 +22,7 @@ function importOf({ importer, kind, path, resolveDir }: OnResolveArgs): string |
   if (kind === "entry-point" || BUNDLED_PACKAGES.includes(path)) return undefined;
   if (!path.startsWith(".")) return path;
   const isOnDemand = kind === "dynamic-import" && importer.startsWith(SOURCES);
-  const isClientCommand = importer === join(SOURCES, "commands.js") && path.startsWith("./client/");
+  const isClientCommand = importer === join(SOURCES, "commands.js") && CLIENT_COMMANDS.test(path);
   return isOnDemand && !isClientCommand ? fromBundle(join(resolveDir, path)) : undefined;
 }
 

@@ -20,7 +20,7 @@ export const SOURCES: Programs = new Map([
   ],
   ["packages/client/src/answers/state-answers.ts", ["tools/dist/src/client-answers.js", "state"]],
   ["packages/client/src/answers/auth-answers.ts", ["tools/dist/src/client-answers.js", "auth"]],
-  ["packages/rpc/src/proto-types.ts", ["tools/dist/src/proto-types.js"]],
+  ["packages/rpc/src/grpc/proto-types.ts", ["tools/dist/src/proto-types.js"]],
 ]);
 
 const DEPLOYMENT = [

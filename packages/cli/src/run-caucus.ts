@@ -1,16 +1,16 @@
 import { readFileSync } from "node:fs";
 import { assertNever, CaucusError, holdsSecret, printable, withoutSecrets } from "@caucus/base";
 import { withDenial } from "@caucus/base/denied-access";
-import type { CliCommand, CommandContext } from "./command/command.ts";
-import { commandNamed } from "./command/command-group.ts";
-import { commandFirst, withSubcommands } from "./command/command-words.ts";
-import { EXIT_CODES, type Exit, ExitError, exitNameOf } from "./command/exit-codes.ts";
-import { hasLostBytes } from "./command/given-text.ts";
-import { overviewText } from "./command/help-text.ts";
-import type { AnySchema } from "./command/option-schema.ts";
-import { guardedErrors, guardedOutput, terminalText } from "./command/terminal-text.ts";
 import { type CommandSource, loadAll } from "./commands.ts";
-import { unknownVariables } from "./config/read-environment.ts";
+import type { CliCommand, CommandContext } from "./framework/command/command.ts";
+import { commandNamed } from "./framework/command/command-group.ts";
+import { commandFirst, withSubcommands } from "./framework/command/command-words.ts";
+import { EXIT_CODES, type Exit, ExitError, exitNameOf } from "./framework/command/exit-codes.ts";
+import { hasLostBytes } from "./framework/command/given-text.ts";
+import { overviewText } from "./framework/command/help-text.ts";
+import type { AnySchema } from "./framework/command/option-schema.ts";
+import { guardedErrors, guardedOutput, terminalText } from "./framework/command/terminal-text.ts";
+import { unknownVariables } from "./framework/config/read-environment.ts";
 
 /** The whole program: runs one command and returns the exit code of the process. */
 export async function runCaucus(

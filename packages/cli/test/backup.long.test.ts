@@ -11,7 +11,7 @@ import { type Client, createClient } from "@caucus/client";
 import { readBackup } from "@caucus/node";
 import { assertDamageIsFound } from "@caucus/node/testing";
 import { createSecret, rootCredentials } from "@caucus/security";
-import { clientOf } from "../src/client/client-schema.ts";
+import { clientOf } from "../src/commands/client/client-schema.ts";
 import { startCaucus } from "../testing/caucus-process.ts";
 import { type NodeProcess, withCluster } from "../testing/index.ts";
 import { ask, notReadyReasons } from "../testing/node-api.ts";

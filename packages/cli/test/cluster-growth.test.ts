@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { EXIT_CODES } from "../src/command/exit-codes.ts";
+import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
 import { notReadyReasons, readLocal, withCluster, write } from "../testing/index.ts";
 import { type Ran, runCommand } from "./run-command.ts";
 

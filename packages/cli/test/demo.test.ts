@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 import { holdsSecret } from "@caucus/base";
 import { close, eventually, freePortRow, listen } from "@caucus/base/testing";
 import { createClient } from "@caucus/client";
-import { EXIT_CODES } from "../src/command/exit-codes.ts";
+import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
 import {
   CAUCUS_BIN,
   type CaucusProcess,

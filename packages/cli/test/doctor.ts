@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { eventually } from "@caucus/base/testing";
-import type { Finding } from "../src/doctor/finding.ts";
+import type { Finding } from "../src/commands/doctor/finding.ts";
 import type { NodeProcess } from "../testing/index.ts";
 import { runCommand } from "./run-command.ts";
 

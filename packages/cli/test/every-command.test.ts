@@ -5,11 +5,11 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { CLIENT_SCHEMA } from "../src/client/client-schema.ts";
-import { withSubcommands } from "../src/command/command-words.ts";
-import type { CommandHelp } from "../src/command/help-text.ts";
-import { type OptionSpec, optionName } from "../src/command/option-schema.ts";
+import { CLIENT_SCHEMA } from "../src/commands/client/client-schema.ts";
 import { COMMANDS, loadAll } from "../src/commands.ts";
+import { withSubcommands } from "../src/framework/command/command-words.ts";
+import type { CommandHelp } from "../src/framework/command/help-text.ts";
+import { type OptionSpec, optionName } from "../src/framework/command/option-schema.ts";
 import { withClient } from "./client/served-client.ts";
 import { type Ran, runCommand } from "./run-command.ts";
 

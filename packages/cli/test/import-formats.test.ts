@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
-import { type Format, readInput } from "../src/export/import-formats.ts";
-import { checkedKeys } from "../src/export/imported-keys.ts";
+import { type Format, readInput } from "../src/commands/export/import-formats.ts";
+import { checkedKeys } from "../src/commands/export/imported-keys.ts";
 import { withClient } from "./client/served-client.ts";
 import { runCommand } from "./run-command.ts";
 

@@ -9,7 +9,7 @@ import { VALUE_BYTES_MAX } from "@caucus/client";
 import { createHttpServer, type HttpServer } from "@caucus/http";
 import { createFakeKvService, type FakeKvService } from "@caucus/http/testing";
 import * as node from "@caucus/node";
-import { EXIT_CODES } from "../src/command/exit-codes.ts";
+import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
 import { type Ran, type RunOptions, runCommand } from "./run-command.ts";
 
 let service: FakeKvService;

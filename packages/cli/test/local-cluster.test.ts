@@ -13,7 +13,7 @@ import {
 import { dirname, join } from "node:path";
 import { describe, it } from "node:test";
 import { close, eventually, listen } from "@caucus/base/testing";
-import { EXIT_CODES } from "../src/command/exit-codes.ts";
+import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
 import { gone, isAlive, startCaucus } from "../testing/caucus-process.ts";
 import { notReadyReasons } from "../testing/node-api.ts";
 import { prepareLocalCluster, type TemporaryCluster } from "./local-cluster.ts";

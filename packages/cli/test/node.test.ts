@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { close, freePorts, listen } from "@caucus/base/testing";
-import { EXIT_CODES } from "../src/command/exit-codes.ts";
+import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
 import { CAUCUS_BIN, gone, startCaucus, startProgram } from "../testing/caucus-process.ts";
 
 async function memoryNode(...more: readonly string[]): Promise<readonly string[]> {

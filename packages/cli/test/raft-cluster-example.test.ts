@@ -11,7 +11,7 @@ import {
 import { describe, it } from "node:test";
 import { pathToFileURL } from "node:url";
 import { eventually } from "@caucus/base/testing";
-import { EXIT_CODES } from "../src/command/exit-codes.ts";
+import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
 import { gone, isAlive, startProgram } from "../testing/caucus-process.ts";
 import { ask } from "../testing/node-api.ts";
 import { prepareLocalCluster, START_SH, type TemporaryCluster } from "./local-cluster.ts";

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { freePorts } from "@caucus/base/testing";
-import { EXIT_CODES } from "../src/command/exit-codes.ts";
+import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
 import { startCaucus } from "../testing/caucus-process.ts";
 
 interface Ran {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { cp, rename, rm } from "node:fs/promises";
 import { test } from "node:test";
-import { EXIT_CODES } from "../src/command/exit-codes.ts";
+import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
 import { ask, type NodeProcess, readConsistent, withCluster, write } from "../testing/index.ts";
 
 test("N23: a backup of a data directory that is put back is refused, also after a change of leader", async () => {

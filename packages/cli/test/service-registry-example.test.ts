@@ -6,7 +6,7 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { describe, it } from "node:test";
 import { close, eventually, freePortRow, freePorts, listen } from "@caucus/base/testing";
-import { EXIT_CODES } from "../src/command/exit-codes.ts";
+import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
 import { type CaucusProcess, startCaucus } from "../testing/caucus-process.ts";
 import { getJson, viewOf } from "./gossip-cluster.ts";
 
@@ -56,9 +56,9 @@ describe("caucus node without --id", { concurrency: false }, () => {
   });
 
   it("S0-21, S1-20: listens on 127.0.0.1:10000 unless told otherwise", async () => {
-    const { NODE_SCHEMA } = await import("../src/node/node-schema.ts");
-    const { parseOptions } = await import("../src/command/option-parser.ts");
-    const { resolveAgentSettings } = await import("../src/node/member-settings.ts");
+    const { NODE_SCHEMA } = await import("../src/options/node-schema.ts");
+    const { parseOptions } = await import("../src/framework/command/option-parser.ts");
+    const { resolveAgentSettings } = await import("../src/options/member-settings.ts");
     const parsed = parseOptions(NODE_SCHEMA, []);
     assert.ok(parsed.kind === "values");
     const { addresses, gossip } = resolveAgentSettings(parsed.values, "1.2.3");

@@ -4,7 +4,7 @@
  */
 import type { NumberDeclaration, NumberOptions } from "@caucus/base";
 
-export { DIALECTS, type DialectName } from "./dialects/names.ts";
+export { DIALECTS, type DialectName } from "./schemas/dialect-names.ts";
 
 const MIB = 1_024 * 1_024;
 

@@ -22,10 +22,10 @@ import {
   TimeSlices,
 } from "@caucus/node";
 import type { JwtVerifier, NodeSecurity } from "@caucus/security";
-import type { Audit } from "./audit/audit-requests.ts";
+import type { Audit } from "./auth/audit-requests.ts";
 import { HTTP_OPTIONS, type HttpLimits } from "./defaults.ts";
-import { DIALECTS, type DialectName } from "./dialects/names.ts";
-import type { RateLimit } from "./rate-limit.ts";
+import type { RateLimit } from "./hooks/rate-limit.ts";
+import { DIALECTS, type DialectName } from "./schemas/dialect-names.ts";
 
 /** Takes over connections that turn out to be gRPC (HTTP/2). The rpc server implements this. */
 export interface GrpcConnections {

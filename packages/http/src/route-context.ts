@@ -13,14 +13,14 @@ import {
 } from "@caucus/node";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Gate } from "./auth/gate.ts";
-import type { DialectName } from "./dialects/names.ts";
+import type { HttpConnections } from "./connections/http-connections.ts";
 import type { Problem } from "./errors/problem.ts";
 import type { Forwarder } from "./forwarding/forwarder.ts";
-import type { HttpConnections } from "./http-connections.ts";
-import { invalid, lockBytes, positiveInteger, quote } from "./key-value-input.ts";
 import type { Exporter } from "./metrics/exporter.ts";
 import type { HttpServerConfig } from "./options.ts";
-import type { TypedApp } from "./schema-types.ts";
+import type { DialectName } from "./schemas/dialect-names.ts";
+import { invalid, lockBytes, positiveInteger, quote } from "./schemas/key-value-input.ts";
+import type { TypedApp } from "./schemas/schema-types.ts";
 
 /** The services and settings that the routes use. */
 export interface RouteContext {

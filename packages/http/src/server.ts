@@ -4,34 +4,36 @@ import { setMaxListeners } from "node:events";
 import { formatAddress, listenError } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
 import { type FastifyInstance, fastify } from "fastify";
-import { createAnswerRoom, limitAnswers } from "./answers.ts";
-import { auditRequests } from "./audit/audit-requests.ts";
-import { AccessRefusals } from "./auth/access-refusals.ts";
+import { auditRequests } from "./auth/audit-requests.ts";
 import { createGate } from "./auth/create-gate.ts";
 import { guardRoutes } from "./auth/gate.ts";
-import { createBodyRoom, limitBodies, SMALL_BODY_BYTES } from "./bodies/body-limits.ts";
-import { acceptJsonBodies } from "./bodies/json-body.ts";
-import { guardAgainstBrowsers } from "./browser-guard.ts";
-import { nameCluster } from "./cluster-header.ts";
-import { holdToDeclarations } from "./declared/hold-to-declarations.ts";
+import { ConnectionDrain } from "./connections/connection-drain.ts";
+import { allowHalfClose } from "./connections/half-close.ts";
+import { HealthPort } from "./connections/health-port.ts";
+import { HttpConnections } from "./connections/http-connections.ts";
+import { limitPipelining } from "./connections/pipelining.ts";
+import { installSniffer } from "./connections/sniffer.ts";
 import { metricsOfDialects } from "./dialects/raft-metrics.ts";
 import { registerDialects, servedDialects } from "./dialects/register-dialects.ts";
 import { answerClientError } from "./errors/client-error.ts";
 import { addErrorHook, sendThrown } from "./errors/problem.ts";
 import { formatSchemaErrors } from "./errors/schema-error.ts";
-import { EventFeed } from "./events/event-feed.ts";
-import { eventState } from "./events/event-state.ts";
-import { Farewell } from "./farewell.ts";
 import { followSecurityMode } from "./forwarding/follow-security-mode.ts";
 import { forwardRoutes } from "./forwarding/forward-routes.ts";
 import { Forwarder } from "./forwarding/forwarder.ts";
-import { allowHalfClose } from "./half-close.ts";
-import { HealthPort } from "./health-port.ts";
-import { refuseForeignHosts } from "./host-guard.ts";
-import { HttpConnections } from "./http-connections.ts";
-import { LockWaits } from "./locks/lock-waits.ts";
+import { AccessRefusals } from "./hooks/access-refusals.ts";
+import { createAnswerRoom, limitAnswers } from "./hooks/answers.ts";
+import { createBodyRoom, limitBodies, SMALL_BODY_BYTES } from "./hooks/bodies/body-limits.ts";
+import { acceptJsonBodies } from "./hooks/bodies/json-body.ts";
+import { guardAgainstBrowsers, SWAGGER_UI_PREFIX } from "./hooks/browser-guard.ts";
+import { nameCluster } from "./hooks/cluster-header.ts";
+import { holdToDeclarations } from "./hooks/declared/hold-to-declarations.ts";
+import { refuseForeignHosts } from "./hooks/host-guard.ts";
+import { ProbeLane } from "./hooks/probe-lane.ts";
+import { limitMessages, limitRequests } from "./hooks/rate-limit.ts";
+import { refuseUnknownRoutes } from "./hooks/route-table.ts";
+import { refuseLateRequests, takeTurns } from "./hooks/turns.ts";
 import { Exporter } from "./metrics/exporter.ts";
-import { registerOpenApi } from "./openapi.ts";
 import {
   type HttpAddress,
   type HttpServerConfig,
@@ -40,37 +42,35 @@ import {
   raftServiceOf,
   resolveHttpServerConfig,
 } from "./options.ts";
-import { limitPipelining } from "./pipelining.ts";
-import { ProbeLane } from "./probe-lane.ts";
-import { limitMessages, limitRequests } from "./rate-limit.ts";
 import type { RouteContext } from "./route-context.ts";
-import { refuseUnknownRoutes } from "./route-table.ts";
-import { registerAdminRoutes } from "./routes/admin.ts";
-import { registerAuditRoutes } from "./routes/audit.ts";
-import { registerAuthRoutes } from "./routes/auth.ts";
-import { registerBackupRoutes } from "./routes/backup.ts";
-import { registerClusterRoutes, SWAGGER_UI_PREFIX } from "./routes/cluster.ts";
-import { registerEventRoutes } from "./routes/events.ts";
-import { registerHealthRoutes } from "./routes/health.ts";
-import { registerHistoryRoutes } from "./routes/history.ts";
-import { registerKeyList } from "./routes/key-list.ts";
-import { registerKeyRoutes } from "./routes/keys.ts";
-import { registerKvRoutes } from "./routes/kv.ts";
-import { registerLeaseRoutes } from "./routes/leases.ts";
-import { registerLockRoutes } from "./routes/locks.ts";
-import { registerLogLevelRoutes } from "./routes/log-level.ts";
-import { registerMemberRoutes } from "./routes/members.ts";
-import { registerMetricsRoutes } from "./routes/metrics.ts";
-import { registerQuotaRoutes } from "./routes/quotas.ts";
-import { registerSecretRoutes } from "./routes/secrets.ts";
-import { registerSocketRoute } from "./routes/socket.ts";
-import { registerTransactionRoutes } from "./routes/transactions.ts";
-import { type OpenStreams, registerWatchRoutes } from "./routes/watch.ts";
-import { compileSchemasOnDemand } from "./schema-compilers.ts";
-import type { SchemaTypes } from "./schema-types.ts";
-import { installSniffer } from "./sniffer.ts";
-import { refuseLateRequests, takeTurns } from "./turns.ts";
-import { createEventRoom } from "./watch/event-room.ts";
+import { registerAuditRoutes } from "./routes/auth/audit.ts";
+import { registerAuthRoutes } from "./routes/auth/auth.ts";
+import { registerSecretRoutes } from "./routes/auth/secrets.ts";
+import { registerAdminRoutes } from "./routes/cluster/admin.ts";
+import { registerClusterRoutes } from "./routes/cluster/cluster.ts";
+import { EventFeed } from "./routes/cluster/event-feed.ts";
+import { eventState } from "./routes/cluster/event-state.ts";
+import { registerEventRoutes } from "./routes/cluster/events.ts";
+import { registerMemberRoutes } from "./routes/cluster/members.ts";
+import { registerHistoryRoutes } from "./routes/keys/history.ts";
+import { registerKvRoutes } from "./routes/keys/json-keys.ts";
+import { registerKeyList } from "./routes/keys/key-list.ts";
+import { registerQuotaRoutes } from "./routes/keys/quotas.ts";
+import { registerKeyRoutes } from "./routes/keys/raw-keys.ts";
+import { registerLeaseRoutes } from "./routes/locks/leases.ts";
+import { LockWaits } from "./routes/locks/lock-waits.ts";
+import { registerLockRoutes } from "./routes/locks/locks.ts";
+import { registerOpenApi } from "./routes/openapi.ts";
+import { registerBackupRoutes } from "./routes/operations/backup.ts";
+import { registerHealthRoutes } from "./routes/operations/health.ts";
+import { registerLogLevelRoutes } from "./routes/operations/log-level.ts";
+import { registerMetricsRoutes } from "./routes/operations/metrics.ts";
+import { registerSocketRoute } from "./routes/socket/socket.ts";
+import { registerTransactionRoutes } from "./routes/txn/transactions.ts";
+import { createEventRoom } from "./routes/watch/event-room.ts";
+import { type OpenStreams, registerWatchRoutes } from "./routes/watch/watch.ts";
+import { compileSchemasOnDemand } from "./schemas/schema-compilers.ts";
+import type { SchemaTypes } from "./schemas/schema-types.ts";
 import { acceptWebSockets, CLOSE_CODES } from "./websockets/accept-websockets.ts";
 import { UpgradableRequest } from "./websockets/upgradable-request.ts";
 
@@ -120,7 +120,7 @@ export async function createHttpServer(options: HttpServerOptions): Promise<Http
   const config = resolveHttpServerConfig(options);
   const app = createFastify(config);
   const connections = new HttpConnections(app, config.connectionsMax);
-  const farewell = new Farewell(app, connections);
+  const farewell = new ConnectionDrain(app, connections);
   let closed: Promise<void> | undefined;
   const feed = createFeed(config);
   const bodies = createBodyRoom(config.bodyLimitBytes, config.logger);
@@ -345,7 +345,7 @@ function addressOf(app: FastifyInstance): HttpAddress | undefined {
 async function close(
   app: FastifyInstance,
   config: HttpServerConfig,
-  farewell: Farewell,
+  farewell: ConnectionDrain,
   endStreams: () => void,
 ): Promise<void> {
   endStreams();

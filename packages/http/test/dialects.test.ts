@@ -1,7 +1,7 @@
 /** H14: each dialect can be switched off, which removes its own routes and no others. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DIALECTS, type DialectName } from "../src/dialects/names.ts";
+import { DIALECTS, type DialectName } from "../src/schemas/dialect-names.ts";
 import type { Api } from "./api.ts";
 import { withGossip } from "./gossip-api.ts";
 import { documentOf, type OpenApiOperation, operationsOf } from "./openapi-document.ts";

@@ -6,10 +6,10 @@ import { silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { TimeSlices } from "@caucus/node";
 import { fastify } from "fastify";
-import { limitAnswers } from "../src/answers.ts";
 import { addErrorHook, sendThrown } from "../src/errors/problem.ts";
+import { limitAnswers } from "../src/hooks/answers.ts";
+import { MemoryRoom } from "../src/hooks/memory-room.ts";
 import { createHttpServer } from "../src/index.ts";
-import { MemoryRoom } from "../src/memory-room.ts";
 import { createFakeKvService, type FakeKvService } from "../testing/index.ts";
 import { converse, say } from "./raw-client.ts";
 

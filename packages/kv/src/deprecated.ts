@@ -1,21 +1,22 @@
 /** Keeps programs of Caucus 0.1.0 working. */
-import { compareBytes, keyAfter, prefixEnd } from "./core/byte-order.ts";
+
 import { type KeyPage, type ListQuery, listRecords as list } from "./core/keys/query.ts";
-import type { StateCounters } from "./core/state-records.ts";
-import type { StateReader } from "./core/state-store.ts";
+import { compareBytes, keyAfter, prefixEnd } from "./model/byte-order.ts";
+import type { StateCounters } from "./model/state-records.ts";
+import type { StateReader } from "./model/state-store.ts";
 import { decodeCommand, type TaggedCommand } from "./wire/command-codec.ts";
 import { type OpenedEnvelope, openEnvelope, wrapCommand as wrap } from "./wire/envelope-codec.ts";
 
-export {
-  /** @deprecated Use `NODE_ADDRESS_BYTES_MAX`. */
-  NODE_ADDRESS_BYTES_MAX as ADDRESS_BYTES_MAX,
-} from "./core/command.ts";
 export {
   /** @deprecated Use `readStoredConfiguration`. */
   readStoredConfiguration as readConfiguration,
   /** @deprecated Use `writeStoredConfiguration`. */
   writeStoredConfiguration as writeConfiguration,
 } from "./core/state-meta.ts";
+export {
+  /** @deprecated Use `NODE_ADDRESS_BYTES_MAX`. */
+  NODE_ADDRESS_BYTES_MAX as ADDRESS_BYTES_MAX,
+} from "./model/command.ts";
 
 type Stamps = OpenedEnvelope["stamps"];
 

@@ -1,13 +1,6 @@
 /** The replicated state without I/O: its commands, their effects, and what can be read of it. */
 export type { ApplyOutcome } from "./core/apply.ts";
 export { applyEnvelope } from "./core/apply.ts";
-export type {
-  AuthRecord,
-  AuthTable,
-  Quota,
-  RecordIn,
-  TokenRecord,
-} from "./core/auth/auth-command.ts";
 export { listAuthRecords, readAuthRecord } from "./core/auth/auth-records.ts";
 export {
   authorize,
@@ -31,27 +24,93 @@ export {
   type Permissions,
   permissionsOf,
 } from "./core/auth/permissions.ts";
-export { type Principal, ROLES_MAX, USER_PREFIXES } from "./core/auth/principal.ts";
 export { readQuotas } from "./core/auth/quota-records.ts";
-export type { KeyGrant, Right, RoleRecord, UserLimits, Verb } from "./core/auth/role.ts";
-export { BUILT_IN_ROLES, limitsBy, RIGHTS, VERBS } from "./core/auth/role.ts";
-export { isPlainName, isUserName } from "./core/auth/validate-auth.ts";
+export { isPlainName } from "./core/auth/validate-auth.ts";
 export {
   BACKUP_PAGE_RECORDS,
   type BackupPage,
   backupPages,
   digestedBytes,
 } from "./core/backup/backup-pages.ts";
+export { readBackupStatus } from "./core/backup/backup-status.ts";
+export { checkRecord } from "./core/backup/check-record.ts";
+export { readOrigins, restoreState } from "./core/backup/restored-state.ts";
+export { objectionToCommand } from "./core/check-command.ts";
+export { isSwept } from "./core/history/compaction.ts";
+export {
+  getRecordAt,
+  oldestRevision,
+  type RevisionEvents,
+  type RevisionProblem,
+  readEvents,
+  recordBefore,
+  recordOf,
+  revisionProblem,
+} from "./core/history/history.ts";
+export { type HashProgress, HistoryHash, type RevisionSpan } from "./core/history/history-hash.ts";
+export {
+  DEFAULT_RETENTION,
+  planCompaction,
+  RETENTION_AGE_MIN_MS,
+  readRetention,
+} from "./core/history/retention.ts";
+export { getRecord } from "./core/keys/key-records.ts";
+export type { KeyPage, ListQuery, NodeAddress } from "./core/keys/query.ts";
+export {
+  currentRevision,
+  LIST_BYTES_MAX,
+  listNodes,
+} from "./core/keys/query.ts";
+export { LEASE_KEYS_MAX, LEASES_MAX } from "./core/leases/execute-leases.ts";
+export type { LeaseEntry } from "./core/leases/lease-records.ts";
+export {
+  changeOfLease,
+  listLeaseKeys,
+  listLeases,
+  readLease,
+} from "./core/leases/lease-records.ts";
+export { claimKey, claimRange, type LockReading, readLock } from "./core/locks/lock-queue.ts";
+export { PAUSED_LABELS_MAX, readMembershipPolicy } from "./core/membership-policy.ts";
+export { needsRoom } from "./core/needs-room.ts";
+export { PendingState } from "./core/pending-state.ts";
+export {
+  SESSION_ANSWER_BYTES_MAX,
+  SESSION_TTL_MS,
+  SESSION_WINDOW,
+  SESSIONS_MAX,
+} from "./core/sessions.ts";
+export { describeUnknownLevel, readLevelReports, readStateLevel } from "./core/state-level.ts";
+export {
+  readAppliedPosition,
+  readCounters,
+  readStoredConfiguration,
+  writeAppliedPosition,
+  writeStoredConfiguration,
+} from "./core/state-meta.ts";
+export { isReadOnly, readTransaction } from "./core/transact/execute-transact.ts";
+export { validateCommand, validateSessionTag } from "./core/validate-command.ts";
+export {
+  ADDRESS_BYTES_MAX,
+  type Counters,
+  decodeEnvelope,
+  listRecords,
+  readConfiguration,
+  wrapCommand,
+  writeConfiguration,
+} from "./deprecated.ts";
+export type {
+  AuthRecord,
+  AuthTable,
+  Quota,
+  RecordIn,
+  TokenRecord,
+} from "./model/auth-command.ts";
 export {
   BACKUP_TEXT_LENGTH_MAX,
   type BackupStatus,
   NO_BACKUPS,
-} from "./core/backup/backup-record.ts";
-export { readBackupStatus } from "./core/backup/backup-status.ts";
-export { checkRecord } from "./core/backup/check-record.ts";
-export { readOrigins, restoreState } from "./core/backup/restored-state.ts";
-export { compareBytes, keyAfter, prefixEnd } from "./core/byte-order.ts";
-export { objectionToCommand } from "./core/check-command.ts";
+} from "./model/backup-record.ts";
+export { compareBytes, keyAfter, prefixEnd } from "./model/byte-order.ts";
 export type {
   Batch,
   CloseSession,
@@ -76,7 +135,7 @@ export type {
   SetRetention,
   SweepHistory,
   Transaction,
-} from "./core/command.ts";
+} from "./model/command.ts";
 export {
   COMMAND_BYTES_MAX,
   DELETED_KEYS_MAX,
@@ -87,39 +146,12 @@ export {
   OPERATIONS_MAX,
   RANGE_KEY_BYTES_MAX,
   VALUE_BYTES_MAX,
-} from "./core/command.ts";
-export { isSwept } from "./core/history/compaction.ts";
-export type { KeyEvent } from "./core/history/event.ts";
-export {
-  getRecordAt,
-  oldestRevision,
-  type RevisionEvents,
-  type RevisionProblem,
-  readEvents,
-  recordBefore,
-  recordOf,
-  revisionProblem,
-} from "./core/history/history.ts";
-export { type HashProgress, HistoryHash, type RevisionSpan } from "./core/history/history-hash.ts";
-export {
-  DEFAULT_RETENTION,
-  planCompaction,
-  RETENTION_AGE_MIN_MS,
-  readRetention,
-} from "./core/history/retention.ts";
-export { overlongKey } from "./core/key-layout.ts";
-export type { Comparison } from "./core/keys/comparison.ts";
-export type { KeyRange, KeySelection } from "./core/keys/key-range.ts";
-export { simplify } from "./core/keys/key-range.ts";
-export { getRecord } from "./core/keys/key-records.ts";
-export type { KeyEntry, KeyPage, ListQuery, NodeAddress } from "./core/keys/query.ts";
-export {
-  currentRevision,
-  LIST_BYTES_MAX,
-  listNodes,
-} from "./core/keys/query.ts";
-export type { KeyRecord } from "./core/keys/record.ts";
-export { LEASE_KEYS_MAX, LEASES_MAX } from "./core/leases/execute-leases.ts";
+} from "./model/command.ts";
+export type { Comparison } from "./model/comparison.ts";
+export type { KeyEvent } from "./model/event.ts";
+export { overlongKey } from "./model/key-layout.ts";
+export type { KeyRange, KeySelection } from "./model/key-range.ts";
+export { simplify } from "./model/key-range.ts";
 export type {
   CheckpointLeases,
   EndLease,
@@ -128,43 +160,21 @@ export type {
   GrantLease,
   LeaseCheckpoint,
   LeasedPut,
-} from "./core/leases/lease-command.ts";
+} from "./model/lease-command.ts";
 export {
   CHECKPOINT_LEASES_MAX,
   LEASE_ID_MAX,
   LEASE_TTL_MAX_MS,
   LEASE_TTL_MIN_MS,
   parseLeaseId,
-} from "./core/leases/lease-command.ts";
-export type { LeaseEntry } from "./core/leases/lease-records.ts";
-export {
-  changeOfLease,
-  listLeaseKeys,
-  listLeases,
-  readLease,
-} from "./core/leases/lease-records.ts";
-export type { AcquireLock, ClaimResult, FencingToken } from "./core/locks/lock-command.ts";
-export { CLAIM_VALUE_BYTES_MAX, LOCK_NAME_BYTES_MAX } from "./core/locks/lock-command.ts";
-export { claimKey, claimRange, type LockReading, readLock } from "./core/locks/lock-queue.ts";
-export { PAUSED_LABELS_MAX, readMembershipPolicy } from "./core/membership-policy.ts";
-export { needsRoom } from "./core/needs-room.ts";
-export { PendingState } from "./core/pending-state.ts";
-export type { CommandResult, ExecutedResult, RefusedResult } from "./core/result.ts";
-export {
-  SESSION_ANSWER_BYTES_MAX,
-  SESSION_TTL_MS,
-  SESSION_WINDOW,
-  SESSIONS_MAX,
-} from "./core/sessions.ts";
-export { describeUnknownLevel, readLevelReports, readStateLevel } from "./core/state-level.ts";
-export type { PointReader } from "./core/state-meta.ts";
-export {
-  readAppliedPosition,
-  readCounters,
-  readStoredConfiguration,
-  writeAppliedPosition,
-  writeStoredConfiguration,
-} from "./core/state-meta.ts";
+} from "./model/lease-command.ts";
+export type { AcquireLock, ClaimResult, FencingToken } from "./model/lock-command.ts";
+export { CLAIM_VALUE_BYTES_MAX, LOCK_NAME_BYTES_MAX } from "./model/lock-command.ts";
+export { isUserName, type Principal, ROLES_MAX, USER_PREFIXES } from "./model/principal.ts";
+export type { KeyEntry, KeyRecord } from "./model/record.ts";
+export type { CommandResult, ExecutedResult, RefusedResult } from "./model/result.ts";
+export type { KeyGrant, Right, RoleRecord, UserLimits, Verb } from "./model/role.ts";
+export { BUILT_IN_ROLES, limitsBy, RIGHTS, VERBS } from "./model/role.ts";
 export type {
   AppliedPosition,
   AuthCounters,
@@ -173,8 +183,9 @@ export type {
   MembershipPolicy,
   StateCounters,
   StoredConfiguration,
-} from "./core/state-records.ts";
+} from "./model/state-records.ts";
 export type {
+  PointReader,
   StateChange,
   StateInstall,
   StateRange,
@@ -182,9 +193,8 @@ export type {
   StateRecord,
   StateSnapshot,
   StateStore,
-} from "./core/state-store.ts";
-export { heldBytes } from "./core/state-store.ts";
-export { isReadOnly, readTransaction } from "./core/transact/execute-transact.ts";
+} from "./model/state-store.ts";
+export { heldBytes } from "./model/state-store.ts";
 export type {
   DeleteKeys,
   GetKeys,
@@ -192,8 +202,8 @@ export type {
   KeyOperation,
   PutKey,
   Transact,
-} from "./core/transact/transact.ts";
-export { guardedBy, TRANSACT_DEPTH_MAX, TRANSACT_KEYS_MAX } from "./core/transact/transact.ts";
+} from "./model/transact.ts";
+export { guardedBy, TRANSACT_DEPTH_MAX, TRANSACT_KEYS_MAX } from "./model/transact.ts";
 export type {
   BranchResult,
   DeleteResult,
@@ -201,17 +211,7 @@ export type {
   OperationResult,
   PutResult,
   TransactResult,
-} from "./core/transact/transact-result.ts";
-export { validateCommand, validateSessionTag } from "./core/validate-command.ts";
-export {
-  ADDRESS_BYTES_MAX,
-  type Counters,
-  decodeEnvelope,
-  listRecords,
-  readConfiguration,
-  wrapCommand,
-  writeConfiguration,
-} from "./deprecated.ts";
+} from "./model/transact-result.ts";
 export type { TaggedCommand } from "./wire/command-codec.ts";
 export { decodeCommand, encodeCommand } from "./wire/command-codec.ts";
 export { encodeEnvelope, isEnvelope, openEnvelope } from "./wire/envelope-codec.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { applyEnvelope } from "../src/core/apply.ts";
-import type { Command } from "../src/core/command.ts";
 import type { PendingState } from "../src/core/pending-state.ts";
-import type { CommandResult } from "../src/core/result.ts";
+import type { Command } from "../src/model/command.ts";
+import type { CommandResult } from "../src/model/result.ts";
 import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
 
 /** Applies a command without a session, as its own entry. */

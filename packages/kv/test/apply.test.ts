@@ -2,19 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { applyEnvelope } from "../src/core/apply.ts";
-import {
-  type Command,
-  NODES_MAX,
-  OPERATIONS_MAX,
-  type SetMembershipPolicy,
-  VALUE_BYTES_MAX,
-} from "../src/core/command.ts";
-import { dataKey } from "../src/core/key-layout.ts";
 import { getRecord } from "../src/core/keys/key-records.ts";
 import { currentRevision, listNodes } from "../src/core/keys/query.ts";
 import { PAUSED_LABELS_MAX, readMembershipPolicy } from "../src/core/membership-policy.ts";
 import { PendingState } from "../src/core/pending-state.ts";
-import type { CommandResult } from "../src/core/result.ts";
 import {
   readAppliedPosition,
   readStoredConfiguration,
@@ -22,6 +13,15 @@ import {
   writeStoredConfiguration,
 } from "../src/core/state-meta.ts";
 import { validateCommand } from "../src/core/validate-command.ts";
+import {
+  type Command,
+  NODES_MAX,
+  OPERATIONS_MAX,
+  type SetMembershipPolicy,
+  VALUE_BYTES_MAX,
+} from "../src/model/command.ts";
+import { dataKey } from "../src/model/key-layout.ts";
+import type { CommandResult } from "../src/model/result.ts";
 import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
 import { MapStateStore } from "./map-state-store.ts";
 

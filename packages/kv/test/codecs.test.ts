@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DecodeError } from "@caucus/base";
 import fc from "fast-check";
-import { OPERATIONS_MAX } from "../src/core/command.ts";
+import { OPERATIONS_MAX } from "../src/model/command.ts";
 import { decodeAuthRecord } from "../src/wire/auth-codec.ts";
 import { decodeCommand, encodeCommand } from "../src/wire/command-codec.ts";
 import { encodeEnvelope, openEnvelope, wrapCommand } from "../src/wire/envelope-codec.ts";

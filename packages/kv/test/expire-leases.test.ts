@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import type { Command } from "../src/core/command.ts";
 import { currentRevision } from "../src/core/keys/query.ts";
-import { EXPIRED_KEYS_MAX } from "../src/core/leases/lease-command.ts";
 import { listLeases } from "../src/core/leases/lease-records.ts";
 import { PendingState } from "../src/core/pending-state.ts";
-import type { StateReader } from "../src/core/state-store.ts";
+import type { Command } from "../src/model/command.ts";
+import { EXPIRED_KEYS_MAX } from "../src/model/lease-command.ts";
+import type { StateReader } from "../src/model/state-store.ts";
 import { anyExpiry, anyLeaseCommand } from "../testing/lease-arbitraries.ts";
 import { apply } from "./apply-command.ts";
 import { MapStateStore } from "./map-state-store.ts";

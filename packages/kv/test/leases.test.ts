@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Command, KEY_BYTES_MAX } from "../src/core/command.ts";
 import { readEvents } from "../src/core/history/history.ts";
 import { getRecord } from "../src/core/keys/key-records.ts";
 import { currentRevision } from "../src/core/keys/query.ts";
 import { LEASE_KEYS_MAX, LEASES_MAX } from "../src/core/leases/execute-leases.ts";
-import { type LeasedPut, ONLY_KEY_BYTES_MAX } from "../src/core/leases/lease-command.ts";
 import { readLease } from "../src/core/leases/lease-records.ts";
 import { PendingState } from "../src/core/pending-state.ts";
-import type { CommandResult } from "../src/core/result.ts";
 import { readCounters } from "../src/core/state-meta.ts";
+import { type Command, KEY_BYTES_MAX } from "../src/model/command.ts";
+import { type LeasedPut, ONLY_KEY_BYTES_MAX } from "../src/model/lease-command.ts";
+import type { CommandResult } from "../src/model/result.ts";
 import { decodeCommand, encodeCommand } from "../src/wire/command-codec.ts";
 import { apply } from "./apply-command.ts";
 import { MapStateStore } from "./map-state-store.ts";

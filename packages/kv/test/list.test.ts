@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { applyEnvelope } from "../src/core/apply.ts";
-import { prefixEnd } from "../src/core/byte-order.ts";
 import { listRecords } from "../src/core/keys/query.ts";
 import { PendingState } from "../src/core/pending-state.ts";
+import { prefixEnd } from "../src/model/byte-order.ts";
 import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
 import { MapStateStore } from "./map-state-store.ts";
 

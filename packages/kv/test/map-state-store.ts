@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { crc32 } from "@caucus/base";
-import { compareBytes } from "../src/core/byte-order.ts";
+import { compareBytes } from "../src/model/byte-order.ts";
 import type {
   StateChange,
   StateInstall,
@@ -8,7 +8,7 @@ import type {
   StateRecord,
   StateSnapshot,
   StateStore,
-} from "../src/core/state-store.ts";
+} from "../src/model/state-store.ts";
 import type { StateStoreHarness } from "../testing/state-store-conformance.ts";
 
 /** A minimal StateStore: a map that is sorted on each scan. Writes are durable at once. */

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { compareBytes, prefixEnd } from "../src/core/byte-order.ts";
 import { PendingState } from "../src/core/pending-state.ts";
-import type { StateReader } from "../src/core/state-store.ts";
+import { compareBytes, prefixEnd } from "../src/model/byte-order.ts";
+import type { StateReader } from "../src/model/state-store.ts";
 import { anyKey, anyValue } from "../testing/arbitraries.ts";
 import { MapStateStore } from "./map-state-store.ts";
 

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { applyEnvelope } from "../src/core/apply.ts";
-import type { Command, RetentionPolicy } from "../src/core/command.ts";
 import { isSwept } from "../src/core/history/compaction.ts";
 import {
   DEFAULT_RETENTION,
@@ -11,6 +10,7 @@ import {
 } from "../src/core/history/retention.ts";
 import { PendingState } from "../src/core/pending-state.ts";
 import { readCounters } from "../src/core/state-meta.ts";
+import type { Command, RetentionPolicy } from "../src/model/command.ts";
 import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
 import { MapStateStore } from "./map-state-store.ts";
 

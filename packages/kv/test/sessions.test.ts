@@ -2,19 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { applyEnvelope } from "../src/core/apply.ts";
-import {
-  type Command,
-  NODES_MAX,
-  OPERATIONS_MAX,
-  type SessionTag,
-  VALUE_BYTES_MAX,
-} from "../src/core/command.ts";
-import { sessionKey } from "../src/core/key-layout.ts";
 import { getRecord } from "../src/core/keys/key-records.ts";
 import { currentRevision } from "../src/core/keys/query.ts";
 import { PAUSED_LABELS_MAX } from "../src/core/membership-policy.ts";
 import { PendingState } from "../src/core/pending-state.ts";
-import type { CommandResult } from "../src/core/result.ts";
 import {
   SESSION_ANSWER_BYTES_MAX,
   SESSION_TTL_MS,
@@ -22,6 +13,15 @@ import {
   SESSIONS_MAX,
 } from "../src/core/sessions.ts";
 import { readCounters } from "../src/core/state-meta.ts";
+import {
+  type Command,
+  NODES_MAX,
+  OPERATIONS_MAX,
+  type SessionTag,
+  VALUE_BYTES_MAX,
+} from "../src/model/command.ts";
+import { sessionKey } from "../src/model/key-layout.ts";
+import type { CommandResult } from "../src/model/result.ts";
 import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
 import { SnapshotChunkReader, SnapshotChunkWriter } from "../src/wire/snapshot-codec.ts";
 import { MapStateStore } from "./map-state-store.ts";

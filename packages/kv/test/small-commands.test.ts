@@ -1,11 +1,11 @@
 /** K111 to K113: one small command could delete or copy hundreds of megabytes, which ended members. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Command, RANGE_KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../src/core/command.ts";
 import { readLease } from "../src/core/leases/lease-records.ts";
 import { PendingState } from "../src/core/pending-state.ts";
-import type { CommandResult } from "../src/core/result.ts";
-import type { KeyOperation, PutKey } from "../src/core/transact/transact.ts";
+import { type Command, RANGE_KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../src/model/command.ts";
+import type { CommandResult } from "../src/model/result.ts";
+import type { KeyOperation, PutKey } from "../src/model/transact.ts";
 import { apply } from "./apply-command.ts";
 import { MapStateStore } from "./map-state-store.ts";
 

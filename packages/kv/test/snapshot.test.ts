@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DecodeError } from "@caucus/base";
 import fc from "fast-check";
-import type { StateRecord } from "../src/core/state-store.ts";
+import type { StateRecord } from "../src/model/state-store.ts";
 import { SnapshotChunkReader, SnapshotChunkWriter } from "../src/wire/snapshot-codec.ts";
 import { anyKey, anyValue } from "../testing/arbitraries.ts";
 import { MapStateStore } from "./map-state-store.ts";

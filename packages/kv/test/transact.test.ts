@@ -1,16 +1,16 @@
 /** Transactions in cases that random ones rarely reach; history.test.ts compares those with a model. */
 import assert from "node:assert/strict";
 import { describe, it, test } from "node:test";
-import { COMMAND_BYTES_MAX, OPERATIONS_MAX } from "../src/core/command.ts";
 import { PendingState } from "../src/core/pending-state.ts";
+import { validateCommand } from "../src/core/validate-command.ts";
+import { COMMAND_BYTES_MAX, OPERATIONS_MAX } from "../src/model/command.ts";
 import {
   type KeyOperation,
   type PutKey,
   TRANSACT_DEPTH_MAX,
   TRANSACT_KEYS_MAX,
   type Transact,
-} from "../src/core/transact/transact.ts";
-import { validateCommand } from "../src/core/validate-command.ts";
+} from "../src/model/transact.ts";
 import { apply } from "./apply-command.ts";
 import { MapStateStore } from "./map-state-store.ts";
 

@@ -5,7 +5,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { applyEnvelope } from "../src/core/apply.ts";
-import type { Command } from "../src/core/command.ts";
 import {
   getRecordAt,
   readEvents,
@@ -16,9 +15,10 @@ import {
 import { currentRevision, listRecords } from "../src/core/keys/query.ts";
 import { listLeaseKeys, listLeases } from "../src/core/leases/lease-records.ts";
 import { PendingState } from "../src/core/pending-state.ts";
-import type { CommandResult } from "../src/core/result.ts";
 import { readCounters } from "../src/core/state-meta.ts";
-import type { StateReader } from "../src/core/state-store.ts";
+import type { Command } from "../src/model/command.ts";
+import type { CommandResult } from "../src/model/result.ts";
+import type { StateReader } from "../src/model/state-store.ts";
 import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
 import { anyCommand, anyHistoryCommand } from "./arbitraries.ts";
 import { anyExpiringPut, anyExpiry, anyLeaseCommand } from "./lease-arbitraries.ts";

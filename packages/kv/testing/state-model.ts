@@ -1,8 +1,8 @@
-import type { Command, Condition, Operation } from "../src/core/command.ts";
-import type { KeyRecord } from "../src/core/keys/record.ts";
-import type { ExpireLeases, LeaseCommand } from "../src/core/leases/lease-command.ts";
-import type { CommandResult, RefusedResult } from "../src/core/result.ts";
-import type { MembershipPolicy } from "../src/core/state-records.ts";
+import type { Command, Condition, Operation } from "../src/model/command.ts";
+import type { ExpireLeases, LeaseCommand } from "../src/model/lease-command.ts";
+import type { KeyRecord } from "../src/model/record.ts";
+import type { CommandResult, RefusedResult } from "../src/model/result.ts";
+import type { MembershipPolicy } from "../src/model/state-records.ts";
 import { latin1, transactInModel } from "./transact-model.ts";
 
 /** One event as the model sees it: what a key had before a revision, and what it had after. */

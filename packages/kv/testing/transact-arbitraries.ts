@@ -1,9 +1,9 @@
 /** Generators of random transactions and their results. */
 import fc from "fast-check";
-import type { KeySelection } from "../src/core/keys/key-range.ts";
-import type { CommandResult } from "../src/core/result.ts";
-import type { KeyCondition, KeyOperation, Transact } from "../src/core/transact/transact.ts";
-import type { OperationResult } from "../src/core/transact/transact-result.ts";
+import type { KeySelection } from "../src/model/key-range.ts";
+import type { CommandResult } from "../src/model/result.ts";
+import type { KeyCondition, KeyOperation, Transact } from "../src/model/transact.ts";
+import type { OperationResult } from "../src/model/transact-result.ts";
 import { anyComparison, anyKey, anyRecord, anyValue, record } from "./arbitraries.ts";
 
 const anyKeys: fc.Arbitrary<KeySelection> = fc.oneof(

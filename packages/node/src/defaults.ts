@@ -6,13 +6,16 @@ import type { NumberOptions } from "@caucus/base";
 
 export { CHITCHAT_OPTIONS as GOSSIP_OPTIONS } from "@caucus/chitchat/defaults";
 export { RAFT_DRIVER_OPTIONS, RAFT_OPTIONS } from "@caucus/raft/defaults";
-export { AUTOPILOT_OPTIONS, type AutopilotConfig } from "./autopilot/autopilot-options.ts";
 export {
   checkServiceInfo,
   SERVICE_TYPES,
   type ServiceType,
   serviceKind,
-} from "./gossip/service-info.ts";
+} from "./api/service-info.ts";
+export {
+  AUTOPILOT_OPTIONS,
+  type AutopilotConfig,
+} from "./membership/autopilot/autopilot-options.ts";
 
 /** Limits of the node itself. */
 export interface NodeLimits {

@@ -1,6 +1,8 @@
 /** Keeps programs of Caucus 0.1.0 working. */
 import { defaultsOf, type Logger, type Partially, silentLogger } from "@caucus/base";
 import type { ClusterStateSnapshot } from "@caucus/chitchat";
+import type { GossipedNode } from "./api/gossip-service.ts";
+import type { DiscoveredNode } from "./api/kv-service.ts";
 import {
   AUTOPILOT_OPTIONS,
   type AutopilotConfig,
@@ -8,8 +10,6 @@ import {
   GOSSIP_OPTIONS,
   NODE_OPTIONS,
 } from "./defaults.ts";
-import type { GossipedNode } from "./gossip-service.ts";
-import type { DiscoveredNode } from "./kv-service.ts";
 
 export type { CommandResult, KeyPage } from "@caucus/kv";
 export { RAFT_DEFAULTS } from "@caucus/raft";

@@ -101,44 +101,24 @@ export {
   syncDirectory,
   timeFsync,
 } from "@caucus/storage";
-export type { AccessControl } from "./auth/access-control.ts";
 export {
   type Caller,
   type Credential,
   type Hold,
   type KeyUse,
   uncheckedCaller,
-} from "./auth/caller.ts";
-export { CheckedCaller, GRAVE_RIGHTS } from "./auth/checked-caller.ts";
-export type { BackupManifest } from "./backup/backup-format.ts";
-export type { NewCluster } from "./backup/cluster-builder.ts";
-export type { Backups, OpenBackup } from "./backup/node-backups.ts";
-export { type BackupSummary, readBackup, readManifest } from "./backup/read-backup.ts";
-export { recoverCluster, type Survivor } from "./backup/recover-cluster.ts";
-export { restoreBackup } from "./backup/restore-backup.ts";
-export type { Formation } from "./bootstrap/bootstrap.ts";
-export { discardData } from "./bootstrap/discard-data.ts";
-export type { CommandResult, GossipMember, KeyPage, Nominee, StateSnapshot } from "./deprecated.ts";
-export {
-  GOSSIP_DEFAULTS,
-  NODE_DEFAULTS,
-  RAFT_DEFAULTS,
-  SERVICE_TYPES,
-  serviceKind,
-} from "./deprecated.ts";
-export type { Advertisement, RaftAdvertisement } from "./gossip/advertisement.ts";
-export type { AgentOptions } from "./gossip/agent-service.ts";
-export { AGENT_NOTICE, createAgentService, REFUSED_WITHOUT_RAFT } from "./gossip/agent-service.ts";
-export type { GossipSealMode } from "./gossip/gossip-security.ts";
-export type { ServiceInfo, ServiceKind, ServiceType } from "./gossip/service-info.ts";
-export {
-  checkServiceInfo,
-  SERVICE_KINDS,
-  serviceObject,
-} from "./gossip/service-info.ts";
-export type { GossipOptions, RunningGossip } from "./gossip/start-gossip.ts";
-export { startGossip } from "./gossip/start-gossip.ts";
-export type { GossipedNode, GossipService } from "./gossip-service.ts";
+} from "./api/caller.ts";
+export type { GossipedNode, GossipService } from "./api/gossip-service.ts";
+export type {
+  KeyWatch,
+  RevisionMessage,
+  SinkState,
+  WatchEnd,
+  WatchEvent,
+  WatchMessage,
+  WatchRequest,
+  WatchSink,
+} from "./api/key-watch.ts";
 export type {
   AgentStatus,
   ClusterAdministration,
@@ -168,8 +148,8 @@ export type {
   RemovalRequest,
   WriteOptions,
   WriteResult,
-} from "./kv-service.ts";
-export { type RequestTrace, UNFINISHED } from "./kv-service.ts";
+} from "./api/kv-service.ts";
+export { type RequestTrace, UNFINISHED } from "./api/kv-service.ts";
 export type {
   LeaseKeys,
   LeaseListing,
@@ -178,23 +158,48 @@ export type {
   LeaseRenewal,
   Leases,
   ListedLease,
-} from "./leases/lease-service.ts";
-export type { NodeCounts, NodeMetrics, NodeObserver, PeerInflight } from "./node-metrics.ts";
-export type { NodeOptions } from "./node-options.ts";
-export { commandError } from "./refusals.ts";
-export type { NodeEnd, RunningNode } from "./running-node.ts";
-export { PINNED_MS_MAX } from "./snapshots/pinned-snapshot.ts";
-export { startNode } from "./start-node.ts";
-export type { WorkClass } from "./time-slices.ts";
-export { TimeSlices } from "./time-slices.ts";
+} from "./api/lease-service.ts";
 export type {
-  KeyWatch,
-  RevisionMessage,
-  SinkState,
-  WatchEnd,
-  WatchEvent,
-  WatchMessage,
-  WatchRequest,
-  WatchSink,
-} from "./watch/key-watch.ts";
-export type { WatchCounts } from "./watch/watch-hub.ts";
+  NodeCounts,
+  NodeMetrics,
+  NodeObserver,
+  PeerInflight,
+  WatchCounts,
+} from "./api/node-metrics.ts";
+export { commandError } from "./api/refusals.ts";
+export type { ServiceInfo, ServiceKind, ServiceType } from "./api/service-info.ts";
+export {
+  checkServiceInfo,
+  SERVICE_KINDS,
+  serviceObject,
+} from "./api/service-info.ts";
+export type { NodeOptions } from "./assembly/node-options.ts";
+export type { NodeEnd, RunningNode } from "./assembly/running-node.ts";
+export { startNode } from "./assembly/start-node.ts";
+export type { AccessControl } from "./auth/access-control.ts";
+export { CheckedCaller, GRAVE_RIGHTS } from "./auth/checked-caller.ts";
+export type { BackupManifest } from "./backup/backup-format.ts";
+export type { NewCluster } from "./backup/cluster-builder.ts";
+export type { Backups, OpenBackup } from "./backup/node-backups.ts";
+export { type BackupSummary, readBackup, readManifest } from "./backup/read-backup.ts";
+export { recoverCluster, type Survivor } from "./backup/recover-cluster.ts";
+export { restoreBackup } from "./backup/restore-backup.ts";
+export type { CommandResult, GossipMember, KeyPage, Nominee, StateSnapshot } from "./deprecated.ts";
+export {
+  GOSSIP_DEFAULTS,
+  NODE_DEFAULTS,
+  RAFT_DEFAULTS,
+  SERVICE_TYPES,
+  serviceKind,
+} from "./deprecated.ts";
+export type { Advertisement, RaftAdvertisement } from "./gossip/advertisement.ts";
+export type { AgentOptions } from "./gossip/agent-service.ts";
+export { AGENT_NOTICE, createAgentService, REFUSED_WITHOUT_RAFT } from "./gossip/agent-service.ts";
+export type { GossipSealMode } from "./gossip/gossip-security.ts";
+export type { GossipOptions, RunningGossip } from "./gossip/start-gossip.ts";
+export { startGossip } from "./gossip/start-gossip.ts";
+export type { Formation } from "./membership/bootstrap/bootstrap.ts";
+export { discardData } from "./membership/bootstrap/discard-data.ts";
+export { PINNED_MS_MAX } from "./replica/pinned-snapshot.ts";
+export type { WorkClass } from "./runtime/time-slices.ts";
+export { TimeSlices } from "./runtime/time-slices.ts";

@@ -1,6 +1,6 @@
 /** States of a leader, for tests of the functions that make decisions based on them. */
 import { EMPTY_CONFIGURATION, type Member, type MemberKey } from "@caucus/raft";
-import type { AutopilotState, PeerState } from "../src/autopilot/autopilot-state.ts";
+import type { AutopilotState, PeerState } from "../src/membership/autopilot/autopilot-state.ts";
 
 export const CLUSTER: string = "c".repeat(32);
 

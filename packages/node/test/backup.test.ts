@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { buffer } from "node:stream/consumers";
 import { describe, it } from "node:test";
 import type { OpenedStorage } from "@caucus/storage";
+import type { ReadOptions } from "../src/api/kv-service.ts";
 import { type BackupSummary, readBackup } from "../src/backup/read-backup.ts";
 import { recoverInto } from "../src/backup/recover-cluster.ts";
 import { restoreInto } from "../src/backup/restore-backup.ts";
-import type { ReadOptions } from "../src/kv-service.ts";
 import { inPieces } from "../testing/backup-damage.ts";
 import {
   CONCURRENTLY,

@@ -8,7 +8,7 @@ import {
   StorageImage,
   type StoredIdentity,
 } from "@caucus/storage";
-import { memoryOfDiscarded } from "../src/join/intention.ts";
+import { memoryOfDiscarded } from "../src/membership/join/intention.ts";
 
 /** A data directory in memory. Its contents survive when the node stops. */
 export class DurableMemory {

@@ -1,5 +1,5 @@
 /** Whole nodes that find each other through gossip, each on its own port. */
-import type { NodeOptions } from "../src/node-options.ts";
+import type { NodeOptions } from "../src/assembly/node-options.ts";
 import { labelsOf, type TestNode, until } from "./test-cluster.ts";
 
 export const DEAD_AFTER_MS = 1_200;

@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { silentLogger } from "@caucus/base";
 import { freePorts } from "@caucus/base/testing";
 import { type GossipOptions, startGossip } from "../src/gossip/start-gossip.ts";
-import { writeIntention } from "../src/join/intention.ts";
+import { writeIntention } from "../src/membership/join/intention.ts";
 import { DurableMemory } from "./durable-memory.ts";
 import { DEAD_AFTER_MS, growFrom, haveVoters, isLearner, startWith } from "./gossip-cluster.ts";
 import {

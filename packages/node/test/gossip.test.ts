@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { describe, it, test } from "node:test";
 import { CaucusError, silentLogger } from "@caucus/base";
 import { createSecret, formatKeyId, NodeSecurity } from "@caucus/security";
+import { startNode } from "../src/assembly/start-node.ts";
 import {
   AGENT_NOTICE,
   createAgentService,
   REFUSED_WITHOUT_RAFT,
 } from "../src/gossip/agent-service.ts";
 import { type GossipOptions, type RunningGossip, startGossip } from "../src/gossip/start-gossip.ts";
-import { startNode } from "../src/start-node.ts";
 import { saysWhy, until, withNodes } from "./test-cluster.ts";
 
 const INTERVAL_MS = 20;

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { openStorage } from "@caucus/storage";
-import { startNode } from "../src/start-node.ts";
+import { startNode } from "../src/assembly/start-node.ts";
 import { get, isReady, put, type TestNode, until, withNodes } from "./test-cluster.ts";
 
 /**

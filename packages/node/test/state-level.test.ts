@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { KNOWN_STATE_LEVEL } from "@caucus/kv";
-import type { NodeEnd } from "../src/running-node.ts";
+import type { NodeEnd } from "../src/assembly/running-node.ts";
 import {
   CONCURRENTLY,
   failureOf,

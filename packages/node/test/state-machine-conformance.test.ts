@@ -2,7 +2,7 @@ import { encodeEnvelope, listRecords } from "@caucus/kv";
 import type { SnapshotInstall } from "@caucus/raft";
 import { testStateMachine } from "@caucus/raft/testing";
 import { openMemoryStorage } from "@caucus/storage";
-import { KvStateMachine } from "../src/kv-state-machine.ts";
+import { KvStateMachine } from "../src/replica/kv-state-machine.ts";
 
 testStateMachine("KvStateMachine", () => {
   const { stateStore, logStore, close } = openMemoryStorage({ label: 1 });

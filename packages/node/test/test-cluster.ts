@@ -11,9 +11,9 @@ import type { RaftOptions } from "@caucus/raft";
 import type { GrpcNodeCalls, Identity } from "@caucus/rpc";
 import { NodeSecurity, type NodeSecurityOptions } from "@caucus/security";
 import type { OpenedStorage } from "@caucus/storage";
-import { ClusterNode } from "../src/cluster-node.ts";
-import { type NodeOptions, resolveNodeConfig } from "../src/node-options.ts";
-import { SYSTEM_RUNTIME } from "../src/start-node.ts";
+import { ClusterNode } from "../src/assembly/cluster-node.ts";
+import { type NodeOptions, resolveNodeConfig } from "../src/assembly/node-options.ts";
+import { SYSTEM_RUNTIME } from "../src/assembly/start-node.ts";
 import { DurableMemory } from "./durable-memory.ts";
 
 /** These tests spend most of their time waiting for elections, so a few run at once. */

@@ -1,7 +1,7 @@
 import { silentLogger } from "@caucus/base";
 import type { Member } from "@caucus/raft";
 import type { Identity, NodeCalls } from "@caucus/rpc";
-import type { NodeContext } from "../src/node-context.ts";
+import type { NodeContext } from "../src/runtime/node-context.ts";
 import { FIVE_MEMBERS } from "./autopilot-states.ts";
 
 /**

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Command, readCounters, type StateReader } from "@caucus/kv";
 import fc from "fast-check";
-import type { SinkState, WatchMessage, WatchRequest } from "../src/watch/key-watch.ts";
+import type { SinkState, WatchMessage, WatchRequest } from "../src/api/key-watch.ts";
 import { WatchHub } from "../src/watch/watch-hub.ts";
 import { MemoryKeyValues } from "../testing/index.ts";
 

@@ -1,7 +1,7 @@
 /** Watches on real nodes, while leaders die, clients move and snapshots are installed. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { KeyWatch, WatchMessage } from "../src/watch/key-watch.ts";
+import type { KeyWatch, WatchMessage } from "../src/api/key-watch.ts";
 import type { TestNode } from "./test-cluster.ts";
 import {
   followersOf,

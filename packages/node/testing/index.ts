@@ -1,7 +1,8 @@
 /** A whole member, to run in a world that a test or the simulator provides. */
 
 export { openStorage } from "@caucus/storage";
-export { ClusterNode } from "../src/cluster-node.ts";
+export { ClusterNode } from "../src/assembly/cluster-node.ts";
+export { resolveNodeConfig } from "../src/assembly/node-options.ts";
 export {
   type Intention,
   memoryOfDiscarded,
@@ -9,11 +10,10 @@ export {
   readIntention,
   readMemory,
   readPromise,
-} from "../src/join/intention.ts";
-export { resolveNodeConfig } from "../src/node-options.ts";
-export type { NodeRpc, NodeRpcOptions, NodeTransport } from "../src/node-rpc.ts";
-export { HANGING_DISK_MS } from "../src/node-status.ts";
-export type { GossipRuntime, Runtime } from "../src/runtime.ts";
+} from "../src/membership/join/intention.ts";
+export { HANGING_DISK_MS } from "../src/replica/node-status.ts";
+export type { NodeRpc, NodeRpcOptions, NodeTransport } from "../src/runtime/node-rpc.ts";
+export type { GossipRuntime, Runtime } from "../src/runtime/runtime.ts";
 export { assertDamageIsFound } from "./backup-damage.ts";
 export type { GossipSurroundings, Surroundings } from "./deprecated.ts";
 export { MemoryKeyValues } from "./memory-key-values.ts";

@@ -20,8 +20,7 @@ import {
 } from "@caucus/kv";
 import { EMPTY_CONFIGURATION } from "@caucus/raft";
 import { openMemoryStorage } from "@caucus/storage";
-import { AccessControl } from "../src/auth/access-control.ts";
-import { checkedCommand } from "../src/checked-command.ts";
+import type { KeyWatch, WatchRequest, WatchSink } from "../src/api/key-watch.ts";
 import type {
   HistoryReading,
   HistoryStatus,
@@ -30,21 +29,23 @@ import type {
   KeyValues,
   KnownNode,
   ListOptions,
+  ListView,
   ReadOptions,
   WriteOptions,
   WriteResult,
-} from "../src/kv-service.ts";
-import { KvStateMachine } from "../src/kv-state-machine.ts";
-import { checkLease, leaseListing, leaseReading, unknownLease } from "../src/leases/lease-reads.ts";
+} from "../src/api/kv-service.ts";
 import type {
   LeaseKeys,
   LeaseListing,
   LeaseReading,
   LeaseRenewal,
   Leases,
-} from "../src/leases/lease-service.ts";
-import { commandError } from "../src/refusals.ts";
-import { type ListView, ListViews } from "../src/snapshots/list-views.ts";
+} from "../src/api/lease-service.ts";
+import { commandError } from "../src/api/refusals.ts";
+import { AccessControl } from "../src/auth/access-control.ts";
+import { checkLease, leaseListing, leaseReading, unknownLease } from "../src/leases/lease-reads.ts";
+import { KvStateMachine } from "../src/replica/kv-state-machine.ts";
+import { ListViews } from "../src/replica/list-views.ts";
 import {
   checkKey,
   checkLimit,
@@ -53,9 +54,9 @@ import {
   readHistory,
   readKey,
   readList,
-} from "../src/state-reads.ts";
-import { isServedAsRead, readTogether, transactResult } from "../src/transactions.ts";
-import type { KeyWatch, WatchRequest, WatchSink } from "../src/watch/key-watch.ts";
+} from "../src/replica/state-reads.ts";
+import { checkedCommand } from "../src/requests/checked-command.ts";
+import { isServedAsRead, readTogether, transactResult } from "../src/requests/transactions.ts";
 import { checkWatch } from "../src/watch/watch-events.ts";
 import { WatchHub } from "../src/watch/watch-hub.ts";
 

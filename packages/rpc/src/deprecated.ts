@@ -1,7 +1,7 @@
 /** Keeps programs of Caucus 0.1.0 working: their calls between nodes travel as those of today. */
 import type { ClusterId, Member, MemberKey } from "@caucus/raft";
-import type { ForwardedReply, ForwardedWrite } from "./forwarded-write.ts";
-import { GrpcNodeCalls } from "./grpc-node-calls.ts";
+import type { ForwardedReply, ForwardedWrite } from "./calls/forwarded-write.ts";
+import { GrpcNodeCalls } from "./calls/grpc-node-calls.ts";
 import type {
   BootstrapPromise,
   Failure,
@@ -9,9 +9,13 @@ import type {
   JoinReply,
   NodeCallHandler,
   PromiseReply,
-} from "./node-calls.ts";
+} from "./calls/node-calls.ts";
 import type { RpcConfig } from "./rpc-config.ts";
-import { type RpcServer, type RpcServerOptions, createRpcServer as serve } from "./rpc-server.ts";
+import {
+  type RpcServer,
+  type RpcServerOptions,
+  createRpcServer as serve,
+} from "./server/rpc-server.ts";
 
 /** @deprecated The method of an `AdminRequest` is any string. */
 export type AdminMethod =

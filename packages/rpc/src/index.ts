@@ -1,18 +1,11 @@
-export type { AdminMethod, ClusterCalls, ClusterHandler } from "./deprecated.ts";
-export { createRpcServer, GrpcClusterCalls } from "./deprecated.ts";
-export { DiskInquiry } from "./disk-inquiry.ts";
 export type {
   ForwardedReply,
   ForwardedWrite,
   WriteDoubt,
   WriteRefusal,
   WriteReply,
-} from "./forwarded-write.ts";
-export { GrpcNodeCalls } from "./grpc-node-calls.ts";
-export type { GrpcPeerTransportOptions, PeerLinkStatus } from "./grpc-peer-transport.ts";
-export { GrpcPeerTransport } from "./grpc-peer-transport.ts";
-export { grpcStatusOf } from "./grpc-status.ts";
-export { COMPANY_MS, mayBelong, mayHoldReceipt } from "./holder-witness.ts";
+} from "./calls/forwarded-write.ts";
+export { GrpcNodeCalls } from "./calls/grpc-node-calls.ts";
 export type {
   AdminReply,
   AdminRequest,
@@ -25,13 +18,20 @@ export type {
   NodeCallHandler,
   NodeCalls,
   PromiseReply,
-} from "./node-calls.ts";
-export { PeerRegistry } from "./peer-registry.ts";
-export type { LocalPeer } from "./protocol.ts";
-export { PEER_PROTOCOL } from "./protocol.ts";
-export type { ReceiptBookOptions } from "./receipt-book.ts";
-export { ReceiptBook } from "./receipt-book.ts";
+} from "./calls/node-calls.ts";
+export type { AdminMethod, ClusterCalls, ClusterHandler } from "./deprecated.ts";
+export { createRpcServer, GrpcClusterCalls } from "./deprecated.ts";
+export { grpcStatusOf } from "./grpc/grpc-status.ts";
+export type { LocalPeer } from "./grpc/protocol.ts";
+export { PEER_PROTOCOL } from "./grpc/protocol.ts";
+export type { RpcConnectionCounts, RpcConnections } from "./limits/rpc-connections.ts";
+export type { GrpcPeerTransportOptions, PeerLinkStatus } from "./peers/grpc-peer-transport.ts";
+export { GrpcPeerTransport } from "./peers/grpc-peer-transport.ts";
+export { COMPANY_MS, mayBelong, mayHoldReceipt } from "./peers/holder-witness.ts";
+export { DiskInquiry } from "./receipts/disk-inquiry.ts";
+export { PeerRegistry } from "./receipts/peer-registry.ts";
+export type { ReceiptBookOptions } from "./receipts/receipt-book.ts";
+export { ReceiptBook } from "./receipts/receipt-book.ts";
 export type { RpcConfig, RpcOptions } from "./rpc-config.ts";
 export { RPC_DEFAULTS, resolveRpcConfig } from "./rpc-config.ts";
-export type { RpcConnectionCounts, RpcConnections } from "./rpc-connections.ts";
-export type { RpcServer, RpcServerOptions } from "./rpc-server.ts";
+export type { RpcServer, RpcServerOptions } from "./server/rpc-server.ts";

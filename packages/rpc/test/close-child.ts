@@ -4,7 +4,7 @@
  */
 
 import { RecordingHandler } from "@caucus/raft/testing";
-import { GrpcNodeCalls } from "../src/grpc-node-calls.ts";
+import { GrpcNodeCalls } from "../src/calls/grpc-node-calls.ts";
 import { connect, startNode } from "./test-node.ts";
 
 const a = await startNode({ label: 1, handler: new RecordingHandler() });

@@ -1,7 +1,7 @@
 import { eventually } from "@caucus/base/testing";
 import { testPeerTransport } from "@caucus/raft/testing";
 import { createSecret, NodeSecurity, type SecurityMode } from "@caucus/security";
-import { GrpcNodeCalls } from "../src/grpc-node-calls.ts";
+import { GrpcNodeCalls } from "../src/calls/grpc-node-calls.ts";
 import { KEY, testNodeCalls } from "../testing/node-calls-conformance.ts";
 import { CLUSTER, connect, startNode } from "./test-node.ts";
 

@@ -6,7 +6,7 @@ import { setImmediate as endOfTurn } from "node:timers/promises";
 import type { Allowance } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { numbered, RecordingHandler } from "@caucus/raft/testing";
-import { OWN_CALLS, SHARED_CALLS } from "../src/connection-pacer.ts";
+import { OWN_CALLS, SHARED_CALLS } from "../src/limits/connection-pacer.ts";
 import { MemoryLogger } from "./memory-logger.ts";
 import { connect, startNode, type TestNode, type TestNodeOptions } from "./test-node.ts";
 

@@ -17,12 +17,12 @@ import {
 } from "@caucus/security";
 import { certificateFor } from "@caucus/security/testing";
 import { Client, connectivityState, credentials, type ServiceError, status } from "@grpc/grpc-js";
-import { CallGuard } from "../src/call-guard.ts";
-import { dial } from "../src/dial.ts";
-import type { ForwardedReply } from "../src/forwarded-write.ts";
-import { GrpcNodeCalls } from "../src/grpc-node-calls.ts";
+import { CallGuard } from "../src/calls/call-guard.ts";
+import type { ForwardedReply } from "../src/calls/forwarded-write.ts";
+import { GrpcNodeCalls } from "../src/calls/grpc-node-calls.ts";
+import { dial } from "../src/grpc/dial.ts";
+import { nodeCallService, peerService } from "../src/grpc/service-definitions.ts";
 import { RPC_DEFAULTS } from "../src/rpc-config.ts";
-import { nodeCallService, peerService } from "../src/service-definitions.ts";
 import { MemoryLogger } from "./memory-logger.ts";
 import {
   CLUSTER,

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import type { ForwardedReply } from "../src/forwarded-write.ts";
-import { GrpcNodeCalls } from "../src/grpc-node-calls.ts";
-import type { NodeCallHandler } from "../src/node-calls.ts";
+import type { ForwardedReply } from "../src/calls/forwarded-write.ts";
+import { GrpcNodeCalls } from "../src/calls/grpc-node-calls.ts";
+import type { NodeCallHandler } from "../src/calls/node-calls.ts";
 import { type RpcOptions, resolveRpcConfig } from "../src/rpc-config.ts";
 import { startMuteServer } from "./mute-server.ts";
 import { CLUSTER, keyOf, startNode, type TestNode } from "./test-node.ts";

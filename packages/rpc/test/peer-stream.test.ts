@@ -6,10 +6,10 @@ import { eventually } from "@caucus/base/testing";
 import { encodeMessages, type Receipts, type ReceiptTable } from "@caucus/raft";
 import { numbered, numbersOf, RecordingHandler } from "@caucus/raft/testing";
 import { Client, type ClientDuplexStream, credentials } from "@grpc/grpc-js";
-import type { PeerLinkStatus } from "../src/grpc-peer-transport.ts";
-import type { HelloMessage, PeerAnswerMessage, PeerMessage } from "../src/proto-types.ts";
-import { PEER_PROTOCOL } from "../src/protocol.ts";
-import { peerService } from "../src/service-definitions.ts";
+import type { HelloMessage, PeerAnswerMessage, PeerMessage } from "../src/grpc/proto-types.ts";
+import { PEER_PROTOCOL } from "../src/grpc/protocol.ts";
+import { peerService } from "../src/grpc/service-definitions.ts";
+import type { PeerLinkStatus } from "../src/peers/grpc-peer-transport.ts";
 import { MemoryLogger } from "./memory-logger.ts";
 import { startMuteServer } from "./mute-server.ts";
 import {

@@ -8,8 +8,8 @@ import { fileURLToPath } from "node:url";
 import type { ErrorCode } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { numbered, RecordingHandler } from "@caucus/raft/testing";
-import { GrpcNodeCalls } from "../src/grpc-node-calls.ts";
-import { grpcStatusOf } from "../src/grpc-status.ts";
+import { GrpcNodeCalls } from "../src/calls/grpc-node-calls.ts";
+import { grpcStatusOf } from "../src/grpc/grpc-status.ts";
 import { RPC_DEFAULTS, resolveRpcConfig } from "../src/rpc-config.ts";
 import { connect, isOpen, startNode, type TestNode, type TestNodeOptions } from "./test-node.ts";
 

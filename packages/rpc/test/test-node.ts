@@ -2,12 +2,12 @@ import { createSeededRng, type Logger, silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import type { ClusterId, Member, MemberKey, PeerHandler, ReceiptTable } from "@caucus/raft";
 import type { NodeSecurity } from "@caucus/security";
-import { GrpcPeerTransport } from "../src/grpc-peer-transport.ts";
-import type { NodeCallHandler } from "../src/node-calls.ts";
-import { PeerRegistry } from "../src/peer-registry.ts";
-import { ReceiptBook } from "../src/receipt-book.ts";
+import type { NodeCallHandler } from "../src/calls/node-calls.ts";
+import { GrpcPeerTransport } from "../src/peers/grpc-peer-transport.ts";
+import { PeerRegistry } from "../src/receipts/peer-registry.ts";
+import { ReceiptBook } from "../src/receipts/receipt-book.ts";
 import { RPC_DEFAULTS, type RpcConfig } from "../src/rpc-config.ts";
-import { createRpcServer, type RpcServer } from "../src/rpc-server.ts";
+import { createRpcServer, type RpcServer } from "../src/server/rpc-server.ts";
 
 export const CLUSTER: ClusterId = "c0000000000000000000000000000001";
 

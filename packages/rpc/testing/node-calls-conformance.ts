@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { afterEach, describe, it } from "node:test";
 import { CaucusError } from "@caucus/base";
-import type { ForwardedReply, ForwardedWrite } from "../src/forwarded-write.ts";
+import type { ForwardedReply, ForwardedWrite } from "../src/calls/forwarded-write.ts";
 import type {
   AdminReply,
   CallerProof,
@@ -14,7 +14,7 @@ import type {
   NodeCallHandler,
   NodeCalls,
   PromiseReply,
-} from "../src/node-calls.ts";
+} from "../src/calls/node-calls.ts";
 
 /** A node that makes calls, and another one that answers them with the test's handler. */
 export interface CallPair {

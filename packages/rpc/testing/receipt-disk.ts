@@ -1,5 +1,5 @@
 import type { MemberKey, ReceiptTable } from "@caucus/raft";
-import { ReceiptBook } from "../src/receipt-book.ts";
+import { ReceiptBook } from "../src/receipts/receipt-book.ts";
 
 /** A disk on which writes complete only while `during` runs. */
 export class ReceiptDisk {

@@ -20,7 +20,7 @@ export const AUTH_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "rights: principal believed without a member's certificate",
-    node("node-call-handler", 'caller === "proved" ? write', "true ? write"),
+    node("assembly/node-call-handler", 'caller === "proved" ? write', "true ? write"),
   ),
   mutant(
     "rights: entry without a principal accepted after the switch",

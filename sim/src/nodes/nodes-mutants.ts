@@ -12,7 +12,7 @@ const PROMISES: readonly Mutant[] = [
   mutant(
     "bootstrap promise not exclusive",
     node(
-      "bootstrap/promises",
+      "membership/bootstrap/promises",
       "if (current === undefined || current.asker === request.asker)",
       "if (true)",
     ),
@@ -20,7 +20,7 @@ const PROMISES: readonly Mutant[] = [
   mutant(
     "promise given before it is on disk",
     node(
-      "bootstrap/promises",
+      "membership/bootstrap/promises",
       'await writeIntention(identity, { kind: "promise", promise: request });',
       'void writeIntention(identity, { kind: "promise", promise: request });',
     ),
@@ -28,24 +28,24 @@ const PROMISES: readonly Mutant[] = [
   mutant(
     "promise withdrawn by anybody",
     node(
-      "bootstrap/promises",
+      "membership/bootstrap/promises",
       "if (promise.asker !== asker || promise.cluster !== cluster)\n                return;",
       "",
     ),
     node(
-      "bootstrap/bootstrap",
+      "membership/bootstrap/bootstrap",
       "if (found?.cluster !== undefined) {",
       "if (found === undefined) {",
     ),
   ),
   mutant(
     "cluster created without the promise of the silent",
-    node("bootstrap/bootstrap", "else if (silent.length > 0) {", "else if (false) {"),
+    node("membership/bootstrap/bootstrap", "else if (silent.length > 0) {", "else if (false) {"),
   ),
   mutant(
     "joined once more after the invitation",
     node(
-      "bootstrap/promises",
+      "membership/bootstrap/promises",
       "if (this.cluster !== undefined || this.current !== undefined)",
       "if (this.current !== undefined)",
     ),
@@ -55,12 +55,16 @@ const PROMISES: readonly Mutant[] = [
 const CHANGES: readonly Mutant[] = [
   mutant(
     "judged configuration not named",
-    node("autopilot/membership-changes", "        expectedConfigurationIndex,\n    };", "    };"),
+    node(
+      "membership/autopilot/membership-changes",
+      "        expectedConfigurationIndex,\n    };",
+      "    };",
+    ),
   ),
   mutant(
     "two changes at once",
     node(
-      "autopilot/leader-observer",
+      "membership/autopilot/leader-observer",
       "isSettled: status.appliedTerm === status.term &&\n                status.isConfigurationCommitted &&\n                !status.isTransferring",
       "isSettled: true",
     ),
@@ -68,25 +72,28 @@ const CHANGES: readonly Mutant[] = [
   mutant(
     "voters changed before they have settled",
     node(
-      "autopilot/promoter",
+      "membership/autopilot/promoter",
       "if (state.votersSinceMs < limits.settleMs)\n        return undefined;",
       "",
     ),
   ),
-  mutant("even number of voters", node("autopilot/promoter", "voters % 2 === 0 ? 1 : 2", "1")),
+  mutant(
+    "even number of voters",
+    node("membership/autopilot/promoter", "voters % 2 === 0 ? 1 : 2", "1"),
+  ),
   mutant(
     "more than five voters",
-    node("autopilot/promoter", "if (voters + missing > VOTERS_MAX)", "if (false)"),
+    node("membership/autopilot/promoter", "if (voters + missing > VOTERS_MAX)", "if (false)"),
   ),
   mutant(
     "quorum that does not answer",
     node(
-      "autopilot/answering-majority",
+      "membership/autopilot/answering-majority",
       "if (voters.length - silent.length >= needed)",
       "if (true)",
     ),
     node(
-      "autopilot/promoter",
+      "membership/autopilot/promoter",
       "peer?.isReplicating === true &&\n        answersNow(state, key, limits.reachableMs) &&",
       "",
     ),
@@ -97,18 +104,22 @@ const SILENCE: readonly Mutant[] = [
   mutant(
     "gossip believed alone",
     node(
-      "autopilot/promoter",
+      "membership/autopilot/promoter",
       "Math.min(peer.silentMs, peer.gossipSilentMs)",
       "peer.gossipSilentMs",
     ),
   ),
   mutant(
     "raft believed alone",
-    node("autopilot/promoter", "Math.min(peer.silentMs, peer.gossipSilentMs)", "peer.silentMs"),
+    node(
+      "membership/autopilot/promoter",
+      "Math.min(peer.silentMs, peer.gossipSilentMs)",
+      "peer.silentMs",
+    ),
   ),
   mutant(
     "the dead are not replaced",
-    node("autopilot/promoter", "decideDeadVoter(state, limits) ??", ""),
+    node("membership/autopilot/promoter", "decideDeadVoter(state, limits) ??", ""),
   ),
 ];
 
@@ -116,7 +127,7 @@ const PATIENCE: readonly Mutant[] = [
   mutant(
     "each leader waits anew until a voter is dead",
     node(
-      "autopilot/leader-observer",
+      "membership/autopilot/leader-observer",
       "return Math.max(lastContactMs, transport.silentMs(key));",
       "return lastContactMs;",
     ),
@@ -124,7 +135,7 @@ const PATIENCE: readonly Mutant[] = [
   mutant(
     "each leader waits anew until the voters have settled",
     node(
-      "autopilot/leader-observer",
+      "membership/autopilot/leader-observer",
       'if (status.role !== "leader")',
       'if (status.role !== "leader" && (this.#votersSinceMs = nowMs))',
     ),
@@ -134,43 +145,47 @@ const PATIENCE: readonly Mutant[] = [
 const WORDS: readonly Mutant[] = [
   mutant(
     "a wait is told with the time that it has lasted",
-    node("autopilot/join-rules", "limits.replaceAfterMs} ms", "silentMs} ms"),
+    node("membership/autopilot/join-rules", "limits.replaceAfterMs} ms", "silentMs} ms"),
   ),
 ];
 
 const OPERATORS: readonly Mutant[] = [
   mutant(
     "removed label taken back",
-    node("autopilot/join-rules", "if (isHeld || !policy.paused.includes(label))", "if (true)"),
+    node(
+      "membership/autopilot/join-rules",
+      "if (isHeld || !policy.paused.includes(label))",
+      "if (true)",
+    ),
   ),
   mutant(
     "learner that does not answer made a voter",
-    node("autopilot/operator-changes", "await this.#inTouch(member);", ";"),
+    node("membership/autopilot/operator-changes", "await this.#inTouch(member);", ";"),
   ),
   mutant(
     "an operator's change needs no majority",
-    node("autopilot/operator-changes", "if (isSafe)", "if (true)"),
+    node("membership/autopilot/operator-changes", "if (isSafe)", "if (true)"),
   ),
   mutant(
     "an operator's wait outlives the node",
-    node("autopilot/operator-changes", "if (signal.aborted)", "if (false)"),
+    node("membership/autopilot/operator-changes", "if (signal.aborted)", "if (false)"),
   ),
 ];
 
 const WRITES: readonly Mutant[] = [
   mutant(
     "forwarded write answered before it is applied here",
-    node("applied-waits", "index <= this.#reached || this.#isStuck()", "true"),
+    node("requests/applied-waits", "index <= this.#reached || this.#isStuck()", "true"),
   ),
   mutant(
     "a stall is not noticed",
-    node("stall-watch", "if (nowMs - this.#tickedMs > STALL_MS_MIN)", "if (false)"),
-    node("stall-watch", "if (stalledMs > STALL_MS_MIN) {", "if (false) {"),
+    node("runtime/stall-monitor", "if (nowMs - this.#tickedMs > STALL_MS_MIN)", "if (false)"),
+    node("runtime/stall-monitor", "if (stalledMs > STALL_MS_MIN) {", "if (false) {"),
   ),
   mutant(
     "a forwarded write gets its whole time anew",
     node(
-      "write-path",
+      "requests/write-path",
       "const timeoutMs = deadlineMs - clock.monotonicMs();",
       "const timeoutMs = 60_000;",
     ),
@@ -180,11 +195,11 @@ const WRITES: readonly Mutant[] = [
 const ADDRESSES: readonly Mutant[] = [
   mutant(
     "members that moved are not looked for",
-    node("join/address-scout", "if (missed.size === 0)", "if (true)"),
+    node("membership/join/address-scout", "if (missed.size === 0)", "if (true)"),
   ),
   mutant(
     "members that moved are looked for in gossip alone",
-    node("join/address-scout", "(address) => this.#ask(address)", "async () => {}"),
+    node("membership/join/address-scout", "(address) => this.#ask(address)", "async () => {}"),
   ),
 ];
 
@@ -200,7 +215,7 @@ const LEVELS: readonly Mutant[] = [
   mutant(
     "state level raised by the leader's build alone",
     node(
-      "state-level/level-rules",
+      "upkeep/state-level/level-rules",
       "Math.min(...members.map((key) => reports.get(key) ?? 0))",
       "known",
     ),
@@ -208,7 +223,7 @@ const LEVELS: readonly Mutant[] = [
   ),
   mutant(
     "a rolled back build keeps its old report",
-    node("state-level/level-rules", "reports.get(self) !== known", "!reports.has(self)"),
+    node("upkeep/state-level/level-rules", "reports.get(self) !== known", "!reports.has(self)"),
   ),
 ];
 
@@ -217,13 +232,13 @@ const rpc = patchesOf("rpc");
 const COPIES: readonly Mutant[] = [
   mutant(
     "old copy of a disk believed",
-    rpc("disk-inquiry", "if (!contains(held, question.known))", "if (false)"),
-    rpc("receipt-book", "if (contains(this.held, table[self] ?? {}))", "if (true)"),
+    rpc("receipts/disk-inquiry", "if (!contains(held, question.known))", "if (false)"),
+    rpc("receipts/receipt-book", "if (contains(this.held, table[self] ?? {}))", "if (true)"),
   ),
   mutant(
     "one receipt for all starts of a member",
     rpc(
-      "receipt-book",
+      "receipts/receipt-book",
       "if (last?.startCounter === startCounter && !anew)",
       "if (last !== undefined)",
     ),
@@ -231,7 +246,7 @@ const COPIES: readonly Mutant[] = [
   mutant(
     "receipt told before it is on disk",
     rpc(
-      "receipt-book",
+      "receipts/receipt-book",
       "return this.#saved[this.#options.self] ?? {};",
       "return this.#table[this.#options.self] ?? {};",
     ),
@@ -239,7 +254,7 @@ const COPIES: readonly Mutant[] = [
   mutant(
     "answer held against what became known since",
     rpc(
-      "disk-inquiry",
+      "receipts/disk-inquiry",
       "contains(held, question.known)",
       "contains(held, this.#book.known(this.#holder))",
     ),
@@ -250,7 +265,7 @@ const RIVALS: readonly Mutant[] = [
   mutant(
     "second cluster founded while others are silent",
     node(
-      "bootstrap/bootstrap-rules",
+      "membership/bootstrap/bootstrap-rules",
       "if (count === 0 || answered.size * 2 > count)",
       "if (count >= 0)",
     ),
@@ -258,7 +273,7 @@ const RIVALS: readonly Mutant[] = [
   mutant(
     "second cluster serves on",
     node(
-      "rivals/rival-rules",
+      "membership/split-brain/rival-rules",
       "if (!isFounder || other.yieldsTo !== undefined)",
       "if (other.members.length >= 0)",
     ),
@@ -266,7 +281,7 @@ const RIVALS: readonly Mutant[] = [
   mutant(
     "ended cluster comes back to life",
     node(
-      "rivals/ended-clusters",
+      "membership/split-brain/ended-clusters",
       "else if (yieldsTo === undefined && ended.includes(own))",
       "else if (false)",
     ),

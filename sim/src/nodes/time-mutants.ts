@@ -8,14 +8,14 @@ export const TIME_MUTANTS: readonly Mutant[] = [
   mutant(
     "durations by the leader's wall clock",
     node(
-      "active-member",
+      "assembly/active-member",
       "new LeaderTime({\n        clock,",
       "new LeaderTime({\n        clock: { monotonicMs: () => clock.wallMs(), wallMs: () => 0 },",
     ),
   ),
   mutant(
     "dates by the leader's wall clock",
-    node("active-member", "dateMs: () => clocks.dateMs()", "dateMs: () => clock.wallMs()"),
+    node("assembly/active-member", "dateMs: () => clocks.dateMs()", "dateMs: () => clock.wallMs()"),
   ),
   mutant(
     "a date that is wrong stays",
@@ -24,7 +24,7 @@ export const TIME_MUTANTS: readonly Mutant[] = [
   mutant(
     "time does not go on",
     node(
-      "time/leader-time",
+      "upkeep/time/leader-time",
       "return this.#elapsedMs + nowMs - this.#sinceMs;",
       "return this.#elapsedMs;",
     ),

@@ -6,7 +6,7 @@ const node = patchesOf("node");
 export const WATCH_MUTANTS: readonly Mutant[] = [
   mutant(
     "node that has lost its cluster goes on giving marks",
-    node("watch/node-watches", "? undefined : obstacle);", "? undefined : undefined);"),
+    node("assembly/node-watches", "? undefined : obstacle);", "? undefined : undefined);"),
   ),
   mutant(
     "watches do not learn that their node has lost its cluster",

@@ -94,7 +94,7 @@ const SNAPSHOTS: readonly Mutant[] = [
   mutant(
     "replaced records missing in a snapshot",
     node(
-      "state-snapshot",
+      "replica/state-snapshot",
       "return this.#reader.read(chunk);",
       "return this.#reader.read(chunk).filter(({ key }) => key[0] !== 0x76);",
     ),
@@ -102,7 +102,7 @@ const SNAPSHOTS: readonly Mutant[] = [
   mutant(
     "events missing in a snapshot",
     node(
-      "state-snapshot",
+      "replica/state-snapshot",
       "return this.#reader.read(chunk);",
       "return this.#reader.read(chunk).filter(({ key }) => key[0] !== 0x65);",
     ),
@@ -181,14 +181,14 @@ const WATCHES: readonly Mutant[] = [
   mutant(
     "event lost at a change of leader",
     node(
-      "watch/tip-reader",
+      "watch/tail-reader",
       "if (this.#members.size === 0)",
       "const { term } = readAppliedPosition(this.#parts.state);\n" +
         "const isNew = term !== this.term;\nthis.term = term;\n" +
         "if (this.#members.size === 0 || isNew)",
     ),
     node(
-      "watch/tip-reader",
+      "watch/tail-reader",
       "import { readCounters, readEvents, }",
       "import { readAppliedPosition, readCounters, readEvents, }",
     ),
@@ -220,7 +220,7 @@ const WATCHES: readonly Mutant[] = [
   mutant(
     "only live events after a snapshot",
     node(
-      "watch/tip-reader",
+      "watch/tail-reader",
       "this.#dismiss(watch, revision);\n                this",
       "watch.next = beginOf(latest + 1);\n                this",
     ),
@@ -232,7 +232,7 @@ const WATCHES: readonly Mutant[] = [
   mutant(
     "declined event lost",
     node(
-      "watch/tip-reader",
+      "watch/tail-reader",
       'watch.tell(message, nowMs()) !== "declined"',
       "watch.tell(message, nowMs())",
     ),

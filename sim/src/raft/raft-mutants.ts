@@ -240,7 +240,7 @@ const SNAPSHOTS: readonly Mutant[] = [
   mutant(
     "snapshot without configuration",
     node(
-      "state-snapshot",
+      "replica/state-snapshot",
       "this.meta = readMeta(snapshot);",
       "this.meta = { ...readMeta(snapshot), configuration: EMPTY_CONFIGURATION };",
     ),
@@ -287,7 +287,7 @@ const STATE: readonly Mutant[] = [
   mutant(
     "applied index not atomic with data",
     node(
-      "kv-state-machine",
+      "replica/kv-state-machine",
       "writeAppliedPosition(pending, { index: last.entry.index, term: last.entry.term });",
       "this.#store.write(pending.changes().slice()); this.#writes++;" +
         " writeAppliedPosition(pending, { index: last.entry.index, term: last.entry.term });",

@@ -89,7 +89,7 @@ function refusal(path: string, folder: string, specifier: string): string | unde
   if (specifier.startsWith(".")) {
     const target = resolveRelative(path, specifier);
     if (workspaceOf(target) !== folder) return "another package is imported by its name";
-    if (isPure(path) && !/\/src\/(core|wire)\//.test(target)) {
+    if (isPure(path) && !/\/src\/(core|wire|model)\//.test(target)) {
       return "core and wire import only themselves and @caucus/base";
     }
     const [from, to] = [simFolderOf(path), simFolderOf(target)];

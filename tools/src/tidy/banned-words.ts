@@ -12,7 +12,7 @@ const isSimulation = (path: string): boolean =>
 
 /** These read only what programs have written: logs, pid files, /proc, the package's manifest. */
 const READERS_OF_OWN_FILES =
-  /\/(cluster\/(follow-log|json-lines|node-pid)|run-caucus|audit\/read-audit)\.ts$/;
+  /\/(local\/(follow-log|json-lines|node-pid)|run-caucus|audit\/read-audit)\.ts$/;
 
 const readsUsersFiles = (path: string): boolean =>
   /^packages\/(cli|security)\/src\//.test(path) &&

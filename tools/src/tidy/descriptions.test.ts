@@ -10,7 +10,7 @@ function problemsOf(path: string, text: string): number {
 }
 
 test("a long file needs a doc comment at its start or at its namesake", () => {
-  const path = "packages/node/src/read-path.ts";
+  const path = "packages/node/src/requests/read-path.ts";
   assert.equal(problemsOf(path, `const a = 1;${LONG}`), 1);
   assert.equal(problemsOf(path, `/** Reads. */\nconst a = 1;${LONG}`), 0);
   assert.equal(problemsOf(path, `const a = 1;\n/** Reads. */\nexport class ReadPath {}${LONG}`), 0);

@@ -100,7 +100,7 @@ export function workspaceOf(path: string): string {
 
 /** `core/` and `wire/` of a protocol package decide and encode; they do no input or output. */
 export function isPure(path: string): boolean {
-  return /^packages\/[^/]+\/src\/(core|wire)\//.test(path) && !path.endsWith(".test.ts");
+  return /^packages\/[^/]+\/src\/(core|wire|model)\//.test(path) && !path.endsWith(".test.ts");
 }
 
 export function isBuilt(path: string): boolean {

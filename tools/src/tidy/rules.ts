@@ -6,6 +6,7 @@ import { descriptions } from "./descriptions.ts";
 import { fileNames } from "./file-names.ts";
 import { importCycles } from "./import-cycles.ts";
 import { invariants } from "./invariants.ts";
+import { layers } from "./layers.ts";
 import { manifests } from "./manifests.ts";
 import { markdown } from "./markdown.ts";
 import type { Rule } from "./repository.ts";
@@ -14,6 +15,7 @@ import { staleOutput } from "./stale-output.ts";
 /** Every rule, with the name shown next to its problems. */
 export const RULES: readonly (readonly [name: string, rule: Rule])[] = [
   ["arrows", dependencyArrows],
+  ["layers", layers],
   ["banned-words", bannedWords],
   ["dead-files", deadFiles],
   ["descriptions", descriptions],

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { GuardedProgram } from "../../src/client/guarded-program.ts";
+import { GuardedProgram } from "../../src/commands/locks/guarded-program.ts";
 import { CAUCUS_BIN, startCaucus } from "../../testing/caucus-process.ts";
 import { runCommand } from "../run-command.ts";
 import { waitersAre, withClient } from "./served-client.ts";

@@ -14,7 +14,7 @@ import {
   parseInvitation,
 } from "@caucus/security";
 import { certificateFor } from "@caucus/security/testing";
-import { acceptInvitation } from "../../src/secret/accept-invitation.ts";
+import { acceptInvitation } from "../../src/commands/secret/accept-invitation.ts";
 import { ask, type Endpoint, ProcessCluster } from "../../testing/index.ts";
 import { runCommand } from "../run-command.ts";
 

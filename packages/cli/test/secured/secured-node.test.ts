@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from "node:util";
 import { eventually } from "@caucus/base/testing";
 import { authorityPin, createSecret, parseInvitation } from "@caucus/security";
 import { certificateFor, JwtIssuer, requestHttps } from "@caucus/security/testing";
-import { commandLine } from "../../src/cluster/node-pid.ts";
+import { commandLine } from "../../src/commands/local/node-pid.ts";
 import { CAUCUS_BIN } from "../../testing/caucus-process.ts";
 import { waitersAre } from "../client/served-client.ts";
 import { startSecuredNode } from "./secured-node.ts";

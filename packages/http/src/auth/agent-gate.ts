@@ -19,7 +19,7 @@ import {
 import { identityOf, type NodeSecurity } from "@caucus/security";
 import type { FastifyRequest } from "fastify";
 import type { Forwarder } from "../forwarding/forwarder.ts";
-import type { AccessRefusals } from "./access-refusals.ts";
+import type { AccessRefusals } from "../hooks/access-refusals.ts";
 import type { Gate } from "./gate.ts";
 import { bearerOf } from "./shown-credential.ts";
 

@@ -1,9 +1,9 @@
 import { assert } from "@caucus/base";
 import { uncheckedCaller } from "@caucus/node";
+import type { HealthPort } from "../connections/health-port.ts";
 import type { Forwarder } from "../forwarding/forwarder.ts";
-import type { HealthPort } from "../health-port.ts";
+import type { AccessRefusals } from "../hooks/access-refusals.ts";
 import { type HttpServerConfig, raftServiceOf } from "../options.ts";
-import type { AccessRefusals } from "./access-refusals.ts";
 import { AgentGate } from "./agent-gate.ts";
 import { type Gate, openGate } from "./gate.ts";
 import { MemberGate } from "./member-gate.ts";

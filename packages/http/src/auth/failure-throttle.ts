@@ -1,6 +1,6 @@
 import { CaucusError, putNewest, TokenBucket } from "@caucus/base";
 import type { FastifyRequest } from "fastify";
-import { clientNetwork } from "../client-network.ts";
+import { clientNetwork } from "../hooks/client-network.ts";
 
 const FAILURES_PER_MINUTE = 20;
 /** Beyond this, the address that failed first is forgotten. */

@@ -6,7 +6,7 @@ import type {
   onRequestHookHandler,
   preHandlerHookHandler,
 } from "fastify";
-import { hasBody } from "../bodies/body-limits.ts";
+import { hasBody } from "../hooks/bodies/body-limits.ts";
 
 /**
  * Who may use a route: anybody, whoever has this right, or whoever has a valid `credential`. Keys and

@@ -13,8 +13,8 @@ import {
 } from "@caucus/node";
 import type { JwtVerifier, NodeSecurity } from "@caucus/security";
 import type { FastifyRequest } from "fastify";
-import { isWatching } from "../rate-limit.ts";
-import type { AccessRefusals } from "./access-refusals.ts";
+import type { AccessRefusals } from "../hooks/access-refusals.ts";
+import { isWatching } from "../hooks/rate-limit.ts";
 import { FailureThrottle } from "./failure-throttle.ts";
 import type { Gate } from "./gate.ts";
 import { type BadCredential, type Shown, shownCredential } from "./shown-credential.ts";

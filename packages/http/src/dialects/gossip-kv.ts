@@ -4,13 +4,13 @@
  * the writing routes do not accept it.
  */
 import { deleteKeySchema, setKeySchema } from "@caucus/api/dialects/gossip-kv";
-import { refuseUnprovenPages } from "../browser-guard.ts";
 import { sendProblem } from "../errors/problem.ts";
-import { registerGossipState } from "../gossip-state.ts";
-import { invalid, refuseBadEncoding } from "../key-value-input.ts";
+import { refuseUnprovenPages } from "../hooks/browser-guard.ts";
 import type { Dialect, RouteContext } from "../route-context.ts";
-import type { TypedApp } from "../schema-types.ts";
-import { dialectPrefix } from "./names.ts";
+import { registerGossipState } from "../routes/cluster/gossip-state.ts";
+import { dialectPrefix } from "../schemas/dialect-names.ts";
+import { invalid, refuseBadEncoding } from "../schemas/key-value-input.ts";
+import type { TypedApp } from "../schemas/schema-types.ts";
 
 const PREFIX: string = dialectPrefix("gossip-kv");
 

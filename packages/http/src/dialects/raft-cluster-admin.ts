@@ -15,11 +15,11 @@ import {
 import { CaucusError } from "@caucus/base";
 import type { ClusterAdministration } from "@caucus/node";
 import { ABOUT_NODE } from "../forwarding/forward-routes.ts";
-import { checkAddress, checkLabel } from "../key-value-input.ts";
 import { type RouteContext, raftStatus } from "../route-context.ts";
-import { voterLabels } from "../routes/admin.ts";
-import { sendHealth } from "../routes/health.ts";
-import type { TypedApp } from "../schema-types.ts";
+import { voterLabels } from "../routes/cluster/admin.ts";
+import { sendHealth } from "../routes/operations/health.ts";
+import { checkAddress, checkLabel } from "../schemas/key-value-input.ts";
+import type { TypedApp } from "../schemas/schema-types.ts";
 import { raftClusterMetrics } from "./raft-metrics.ts";
 
 export function registerRaftClusterAdmin(

@@ -15,7 +15,7 @@ import { fastifyErrorCode, statusOf } from "../errors/error-to-status.ts";
 import { type Problem, problemOfThrown } from "../errors/problem.ts";
 import { formatSchemaErrors } from "../errors/schema-error.ts";
 import { leaderLabel } from "../route-context.ts";
-import { dialectPrefix } from "./names.ts";
+import { dialectPrefix } from "../schemas/dialect-names.ts";
 
 /** The error texts of `raft-cluster`, by the last segment of the route. */
 const FAILURES: ReadonlyMap<string, string> = new Map([

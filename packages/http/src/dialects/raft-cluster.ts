@@ -15,6 +15,8 @@ import {
 } from "@caucus/api/dialects/raft-cluster";
 import { assert } from "@caucus/base";
 import { LIST_BYTES_MAX } from "@caucus/node";
+import { type Dialect, type RouteContext, writeOptions } from "../route-context.ts";
+import { listLimit } from "../routes/keys/json-keys.ts";
 import {
   invalid,
   keyBytes,
@@ -24,10 +26,8 @@ import {
   type TextOrBase64,
   textOrBase64,
   valueBytes,
-} from "../key-value-input.ts";
-import { type Dialect, type RouteContext, writeOptions } from "../route-context.ts";
-import { listLimit } from "../routes/kv.ts";
-import type { TypedApp } from "../schema-types.ts";
+} from "../schemas/key-value-input.ts";
+import type { TypedApp } from "../schemas/schema-types.ts";
 import { registerRaftClusterAdmin } from "./raft-cluster-admin.ts";
 import { formatErrors, refuseRaftClusterPath } from "./raft-cluster-error.ts";
 import { toOperations, toTransaction } from "./raft-cluster-input.ts";

@@ -1,5 +1,6 @@
 /** Parses the request bodies of `raft-key-value`, several of which can take more than one form. */
 import type { Command, LearnerRequest } from "@caucus/node";
+import { checkVoters } from "../routes/cluster/admin.ts";
 import {
   checkAddress,
   checkLabel,
@@ -8,8 +9,7 @@ import {
   nameType,
   quote,
   valueBytes,
-} from "../key-value-input.ts";
-import { checkVoters } from "../routes/admin.ts";
+} from "../schemas/key-value-input.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 

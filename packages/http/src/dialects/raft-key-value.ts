@@ -18,11 +18,10 @@ import {
 import { CaucusError } from "@caucus/base";
 import type { MembershipResult } from "@caucus/node";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { acceptAnyBodyAsJson } from "../bodies/json-body.ts";
 import { fastifyErrorCode } from "../errors/error-to-status.ts";
 import { problemOfThrown } from "../errors/problem.ts";
 import { ABOUT_NODE } from "../forwarding/forward-routes.ts";
-import { oldKeyBytes, textOrBase64 } from "../key-value-input.ts";
+import { acceptAnyBodyAsJson } from "../hooks/bodies/json-body.ts";
 import {
   type Dialect,
   type RouteContext,
@@ -30,7 +29,8 @@ import {
   readOptions,
   writeOptions,
 } from "../route-context.ts";
-import type { TypedApp } from "../schema-types.ts";
+import { oldKeyBytes, textOrBase64 } from "../schemas/key-value-input.ts";
+import type { TypedApp } from "../schemas/schema-types.ts";
 import { errorAnswer } from "./raft-key-value-error.ts";
 import {
   checkInitBody,

@@ -1,7 +1,7 @@
 import type { MetricsBody, RaftClusterMetrics, RaftKeyValueMetrics } from "@caucus/api";
 import type { NodeStatus } from "@caucus/node";
 import { type Configuration, memberOf } from "@caucus/node";
-import { stateName } from "../routes/health.ts";
+import { stateName } from "../routes/operations/health.ts";
 
 export function membershipSets(configuration: Configuration): RaftClusterMetrics["membership"] {
   const labelsOf = (keys: readonly string[]): number[] =>

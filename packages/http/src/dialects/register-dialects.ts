@@ -1,11 +1,11 @@
 import type { FastifyInstance } from "fastify";
 import { forwardRoutes } from "../forwarding/forward-routes.ts";
-import { dialectTag } from "../openapi.ts";
 import type { HttpServerConfig } from "../options.ts";
 import type { Dialect, RouteContext } from "../route-context.ts";
-import type { SchemaTypes } from "../schema-types.ts";
+import { dialectTag } from "../routes/openapi.ts";
+import { dialectPrefix } from "../schemas/dialect-names.ts";
+import type { SchemaTypes } from "../schemas/schema-types.ts";
 import { gossipKv } from "./gossip-kv.ts";
-import { dialectPrefix } from "./names.ts";
 import { raftCluster } from "./raft-cluster.ts";
 import { raftKeyValue } from "./raft-key-value.ts";
 import { serviceRegistry } from "./service-registry.ts";

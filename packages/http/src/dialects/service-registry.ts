@@ -6,12 +6,12 @@
 import { membersSchema, updateServiceSchema } from "@caucus/api/dialects/service-registry";
 import { checkServiceInfo, SERVICE_KINDS, serviceObject } from "@caucus/node";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { refuseUnprovenPages } from "../browser-guard.ts";
 import { problemOfThrown } from "../errors/problem.ts";
-import { registerGossipState } from "../gossip-state.ts";
-import { invalid, quote, refuseBadEncoding } from "../key-value-input.ts";
+import { refuseUnprovenPages } from "../hooks/browser-guard.ts";
 import type { Dialect, RouteContext } from "../route-context.ts";
-import type { TypedApp } from "../schema-types.ts";
+import { registerGossipState } from "../routes/cluster/gossip-state.ts";
+import { invalid, quote, refuseBadEncoding } from "../schemas/key-value-input.ts";
+import type { TypedApp } from "../schemas/schema-types.ts";
 
 export const serviceRegistry: Dialect = {
   name: "service-registry",

@@ -2,7 +2,6 @@
 import { PROBLEM_TYPE, type ProblemBody } from "@caucus/api";
 import { CaucusError, isErrorReason, type Logger, withoutSecrets } from "@caucus/base";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { traceFields } from "../logs/trace-context.ts";
 import {
   ERROR_TO_STATUS,
   fastifyErrorCode,
@@ -11,6 +10,7 @@ import {
   statusOf,
   UNSUPPORTED_ENCODING,
 } from "./error-to-status.ts";
+import { traceFields } from "./trace-context.ts";
 
 export interface Problem extends ProblemBody {
   readonly code: HttpErrorCode;

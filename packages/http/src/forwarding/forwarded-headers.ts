@@ -1,6 +1,6 @@
 /** The headers of requests and answers that are passed on. */
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
-import { CLUSTER_HEADER } from "../cluster-header.ts";
+import { CLUSTER_HEADER } from "../hooks/cluster-header.ts";
 
 /** Headers of one connection, not of the request (RFC 9110, section 7.6.1). */
 const OF_CONNECTION: readonly string[] = [

@@ -4,9 +4,8 @@ import type { RoomCounts } from "@caucus/base";
 import type { TimeSlices } from "@caucus/node";
 import type { FastifyInstance } from "fastify";
 import type { Registry } from "prom-client";
-import type { HttpConnectionCounts } from "../http-connections.ts";
-import type { RequestLog } from "../logs/request-log.ts";
-import type { MemoryRoom } from "../memory-room.ts";
+import type { MemoryRoom } from "../hooks/memory-room.ts";
+import type { RequestLog } from "../hooks/request-log.ts";
 import { AnswerSeries } from "./answer-series.ts";
 import { counter, counterBy, gauge, gaugeBy, type Labelled, named } from "./series.ts";
 
@@ -125,4 +124,14 @@ export function declareConnectionSeries(
     "kind",
     byKind("refused"),
   );
+}
+
+export interface HttpConnectionCounts {
+  /** Newcomers, whose protocol is not known yet. */
+  readonly undecided: RoomCounts;
+  readonly http: RoomCounts;
+  /** Connections for health checks and metrics that found no place among the clients. */
+  readonly watching: RoomCounts;
+  /** Connections to the port for health checks. */
+  readonly health: RoomCounts;
 }

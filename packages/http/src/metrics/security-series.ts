@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import type { AuditLog, JwtVerifier } from "@caucus/security";
 import { AUDIT_LEVELS } from "@caucus/security/defaults";
 import type { Registry } from "prom-client";
-import type { AccessRefusals } from "../auth/access-refusals.ts";
+import type { AccessRefusals } from "../hooks/access-refusals.ts";
 import type { HttpServerConfig } from "../options.ts";
 import { counter, counterBy, gauge, gaugeBy, named } from "./series.ts";
 

@@ -1,7 +1,7 @@
 import websocket from "@fastify/websocket";
 import type { FastifyReply } from "fastify";
 import { problemOf, sendProblem } from "../errors/problem.ts";
-import type { TypedApp } from "../schema-types.ts";
+import type { TypedApp } from "../schemas/schema-types.ts";
 
 export type WebSocket = Parameters<websocket.WebsocketHandler>[0];
 

@@ -1,5 +1,5 @@
 import { IncomingMessage } from "node:http";
-import { hasBody } from "../bodies/body-limits.ts";
+import { hasBody } from "../hooks/bodies/body-limits.ts";
 
 export const EVENTS_PATH = "/api/cluster/events";
 export const SOCKET_PATH = "/api/socket";

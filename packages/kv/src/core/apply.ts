@@ -3,6 +3,10 @@
  * replicas stay identical. Every check that can refuse a command runs before its first change.
  */
 import { assertNever, DecodeError } from "@caucus/base";
+import type { LeaderStamps } from "../model/command.ts";
+import type { Principal } from "../model/principal.ts";
+import type { CommandResult } from "../model/result.ts";
+import type { StateCounters } from "../model/state-records.ts";
 import {
   commandBody,
   decodeCommand,
@@ -16,14 +20,10 @@ import { fingerprint } from "../wire/session-codec.ts";
 import { authorize } from "./auth/authorize.ts";
 import { demandsOf } from "./auth/demands.ts";
 import { executeAllowed } from "./auth/owners.ts";
-import type { Principal } from "./auth/principal.ts";
-import type { LeaderStamps } from "./command.ts";
 import type { PendingState } from "./pending-state.ts";
 import { advanceTime } from "./replicated-time.ts";
-import type { CommandResult } from "./result.ts";
 import { admit, remember, sweepSessions } from "./sessions.ts";
 import { describeUnknownLevel, whatHoldsLevel } from "./state-level.ts";
-import type { StateCounters } from "./state-records.ts";
 import { validateCommand, validateSessionTag } from "./validate-command.ts";
 
 /**

@@ -3,28 +3,28 @@
  * command.
  */
 import { assertNever } from "@caucus/base";
+import { isAuthCommand } from "../model/auth-command.ts";
+import { compareBytes } from "../model/byte-order.ts";
+import { type Command, NODES_MAX, type SetNode } from "../model/command.ts";
+import { nodeKey } from "../model/key-layout.ts";
+import type { LeasedPut } from "../model/lease-command.ts";
+import { isLockCommand } from "../model/lock-command.ts";
+import type { StateCounters } from "../model/state-records.ts";
+import { guardedBy } from "../model/transact.ts";
 import { encodeNodeAddress } from "../wire/state-codec.ts";
-import { isAuthCommand } from "./auth/auth-command.ts";
 import { executeAuthCommand } from "./auth/execute-auth.ts";
 import { setBackupStatus } from "./backup/backup-status.ts";
-import { compareBytes } from "./byte-order.ts";
-import { type Command, NODES_MAX, type SetNode } from "./command.ts";
 import { compact, sweepHistory } from "./history/compaction.ts";
 import { setRetention } from "./history/retention.ts";
-import { nodeKey } from "./key-layout.ts";
 import { done, type Executed, executeKeyCommand, refused } from "./keys/execute-keys.ts";
 import { executeLeaseCommand } from "./leases/execute-leases.ts";
-import type { LeasedPut } from "./leases/lease-command.ts";
 import { executeLockCommand, fencedOut } from "./locks/execute-locks.ts";
-import { isLockCommand } from "./locks/lock-command.ts";
 import { holdsLock } from "./locks/lock-queue.ts";
 import { PAUSED_LABELS_MAX, setMembershipPolicy } from "./membership-policy.ts";
 import type { PendingState } from "./pending-state.ts";
 import { closeSession, openSession, SESSIONS_MAX } from "./sessions.ts";
 import { raiseStateLevel, reportStateLevel, whatHoldsLevel } from "./state-level.ts";
-import type { StateCounters } from "./state-records.ts";
 import { executeTransact } from "./transact/execute-transact.ts";
-import { guardedBy } from "./transact/transact.ts";
 
 export function execute(state: PendingState, counters: StateCounters, command: Command): Executed {
   if (isLockCommand(command)) return executeLockCommand(state, counters, command);

@@ -1,9 +1,9 @@
+import type { SetMembershipPolicy } from "../model/command.ts";
+import { MEMBERSHIP_KEY } from "../model/key-layout.ts";
+import type { MembershipPolicy } from "../model/state-records.ts";
+import type { PointReader } from "../model/state-store.ts";
 import { decodeMembershipPolicy, encodeMembershipPolicy } from "../wire/state-codec.ts";
-import type { SetMembershipPolicy } from "./command.ts";
-import { MEMBERSHIP_KEY } from "./key-layout.ts";
 import type { PendingState } from "./pending-state.ts";
-import type { PointReader } from "./state-meta.ts";
-import type { MembershipPolicy } from "./state-records.ts";
 
 /** Maximum number of labels that can be paused at the same time. */
 export const PAUSED_LABELS_MAX = 4096;

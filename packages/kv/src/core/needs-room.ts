@@ -1,6 +1,6 @@
 import { assertNever } from "@caucus/base";
-import type { Command } from "./command.ts";
-import type { KeyOperation } from "./transact/transact.ts";
+import type { Command } from "../model/command.ts";
+import type { KeyOperation } from "../model/transact.ts";
 
 /**
  * Whether a command may add to the data, so that a leader must not propose it while the disks are

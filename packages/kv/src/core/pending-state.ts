@@ -1,15 +1,15 @@
 import { compareTexts, latin1, lowerBound } from "@caucus/base";
-import { decodeCounters, encodeCounters } from "../wire/state-codec.ts";
-import { keyAfter } from "./byte-order.ts";
-import { COUNTERS_KEY } from "./key-layout.ts";
-import { NO_COUNTERS, type StateCounters } from "./state-records.ts";
+import { keyAfter } from "../model/byte-order.ts";
+import { COUNTERS_KEY } from "../model/key-layout.ts";
+import { NO_COUNTERS, type StateCounters } from "../model/state-records.ts";
 import {
   heldBytes,
   type StateChange,
   type StateRange,
   type StateReader,
   type StateRecord,
-} from "./state-store.ts";
+} from "../model/state-store.ts";
+import { decodeCounters, encodeCounters } from "../wire/state-codec.ts";
 
 /**
  * Collects changes on top of a reader. Reads see them at once, and the store receives them in a

@@ -4,8 +4,8 @@
  * does not matter. Dates, such as deadlines that people set, need a clock that is correct, and that
  * is corrected if it was wrong.
  */
-import type { LeaderStamps } from "./command.ts";
-import { changeCounters, type StateCounters } from "./state-records.ts";
+import type { LeaderStamps } from "../model/command.ts";
+import { changeCounters, type StateCounters } from "../model/state-records.ts";
 
 /**
  * If the replicated date is ahead of the voters' clocks by no more than this, it stands still until

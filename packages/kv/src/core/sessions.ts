@@ -3,16 +3,17 @@
  * The session table is part of the state and uses replicated time (replicated-time.ts), so all
  * replicas make the same decision about each request.
  */
+
+import type { SessionTag } from "../model/command.ts";
+import { EXPIRY_BOUNDS, expiryKey, parseExpiryKey, sessionKey } from "../model/key-layout.ts";
+import type { CommandResult } from "../model/result.ts";
+import type { SessionAnswer, SessionRecord, StateCounters } from "../model/state-records.ts";
+import type { PointReader } from "../model/state-store.ts";
+import { withoutRecords } from "../model/transact-result.ts";
 import { decodeResult, encodeResult } from "../wire/result-codec.ts";
 import { decodeSession, encodeSession } from "../wire/session-codec.ts";
 import { changeHoldings } from "./auth/holdings.ts";
-import type { SessionTag } from "./command.ts";
-import { EXPIRY_BOUNDS, expiryKey, parseExpiryKey, sessionKey } from "./key-layout.ts";
 import type { PendingState } from "./pending-state.ts";
-import type { CommandResult } from "./result.ts";
-import type { PointReader } from "./state-meta.ts";
-import type { SessionAnswer, SessionRecord, StateCounters } from "./state-records.ts";
-import { withoutRecords } from "./transact/transact-result.ts";
 
 export const SESSIONS_MAX = 10_000;
 /**

@@ -13,13 +13,14 @@
  * raise KNOWN_STATE_LEVEL, branch on the level of the state, and let `raiseStateLevel` convert what
  * the old meaning has left.
  */
+
+import type { RaiseStateLevel, ReportStateLevel } from "../model/command.ts";
+import { COUNTERS_KEY, LEVELS_KEY } from "../model/key-layout.ts";
+import type { LevelReports, StateCounters } from "../model/state-records.ts";
+import type { PointReader } from "../model/state-store.ts";
 import { decodeLevelReports, encodeLevelReports } from "../wire/state-codec.ts";
-import type { RaiseStateLevel, ReportStateLevel } from "./command.ts";
 import { newHistory } from "./history/compaction.ts";
-import { COUNTERS_KEY, LEVELS_KEY } from "./key-layout.ts";
 import type { PendingState } from "./pending-state.ts";
-import type { PointReader } from "./state-meta.ts";
-import type { LevelReports, StateCounters } from "./state-records.ts";
 
 /**
  * Maximum number of reports kept, which is more than any cluster has members. The oldest ones are

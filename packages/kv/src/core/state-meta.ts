@@ -1,3 +1,11 @@
+import { APPLIED_KEY, CONFIGURATION_KEY, COUNTERS_KEY } from "../model/key-layout.ts";
+import {
+  type AppliedPosition,
+  NO_COUNTERS,
+  type StateCounters,
+  type StoredConfiguration,
+} from "../model/state-records.ts";
+import type { PointReader } from "../model/state-store.ts";
 import {
   decodeCounters,
   decodePosition,
@@ -5,18 +13,7 @@ import {
   encodePosition,
   encodeStoredConfiguration,
 } from "../wire/state-codec.ts";
-import { APPLIED_KEY, CONFIGURATION_KEY, COUNTERS_KEY } from "./key-layout.ts";
 import { PendingState } from "./pending-state.ts";
-import {
-  type AppliedPosition,
-  NO_COUNTERS,
-  type StateCounters,
-  type StoredConfiguration,
-} from "./state-records.ts";
-import type { StateReader } from "./state-store.ts";
-
-/** Reads single records by key, like a StateReader, a StateSnapshot or a PendingState. */
-export type PointReader = Pick<StateReader, "get">;
 
 const NO_POSITION: AppliedPosition = { index: 0, term: 0 };
 const NO_CONFIGURATION: StoredConfiguration = { index: 0, data: new Uint8Array(0) };

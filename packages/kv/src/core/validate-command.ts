@@ -1,8 +1,5 @@
 import { assertNever } from "@caucus/base";
-import { KNOWN_STATE_LEVEL } from "../wire/format-version.ts";
-import { isAuthCommand } from "./auth/auth-command.ts";
-import { authProblem } from "./auth/validate-auth.ts";
-import { backupStatusProblem } from "./backup/backup-status.ts";
+import { isAuthCommand } from "../model/auth-command.ts";
 import {
   COMMAND_BYTES_MAX,
   type Command,
@@ -17,11 +14,14 @@ import {
   type SetMembershipPolicy,
   type SetRetention,
   STATE_LEVEL_MAX,
-} from "./command.ts";
+} from "../model/command.ts";
+import { isLockCommand } from "../model/lock-command.ts";
+import { guardedBy } from "../model/transact.ts";
+import { KNOWN_STATE_LEVEL } from "../wire/format-version.ts";
+import { authProblem } from "./auth/validate-auth.ts";
+import { backupStatusProblem } from "./backup/backup-status.ts";
 import { leaseProblem } from "./leases/validate-lease.ts";
-import { isLockCommand } from "./locks/lock-command.ts";
 import { lockProblem } from "./locks/validate-lock.ts";
-import { guardedBy } from "./transact/transact.ts";
 import { transactProblem } from "./transact/validate-transact.ts";
 import {
   boundProblem,

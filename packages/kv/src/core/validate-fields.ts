@@ -1,5 +1,5 @@
 /** Checks single fields of commands. Each function returns the problem, or undefined if there is none. */
-import { KEY_BYTES_MAX, OLD_KEY_BYTES_MAX, VALUE_BYTES_MAX } from "./command.ts";
+import { KEY_BYTES_MAX, OLD_KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../model/command.ts";
 
 export function keyProblem(field: string, key: Uint8Array): string | undefined {
   if (key.length > 0 && key.length <= OLD_KEY_BYTES_MAX) return undefined;

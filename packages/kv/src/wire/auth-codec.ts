@@ -1,8 +1,8 @@
 /** Encodes and decodes tokens, roles and users, and the commands on them (see docs/wire/kv.md). */
 import { assertNever, ByteReader, ByteWriter, DecodeError } from "@caucus/base";
-import { AUTH_TABLES, type AuthCommand, type AuthRecord } from "../core/auth/auth-command.ts";
-import { NAME_BYTES_MAX } from "../core/auth/principal.ts";
-import { type KeyGrant, LIMITS, limitsBy, RIGHTS, VERBS } from "../core/auth/role.ts";
+import { AUTH_TABLES, type AuthCommand, type AuthRecord } from "../model/auth-command.ts";
+import { NAME_BYTES_MAX } from "../model/principal.ts";
+import { type KeyGrant, LIMITS, limitsBy, RIGHTS, VERBS } from "../model/role.ts";
 import { readFormatVersion } from "./format-version.ts";
 import { readRoleNames, writeRoleNames } from "./principal-codec.ts";
 import { readList, readName } from "./transact-codec.ts";

@@ -1,5 +1,5 @@
 import { ByteReader, ByteWriter } from "@caucus/base";
-import { type BackupStatus, NO_BACKUPS } from "../core/backup/backup-record.ts";
+import { type BackupStatus, NO_BACKUPS } from "../model/backup-record.ts";
 import { readFormatVersion } from "./format-version.ts";
 
 const FORMAT = 1;

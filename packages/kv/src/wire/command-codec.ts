@@ -3,7 +3,8 @@
  * `encodeCommand` to the leader, which makes a log entry of them (see envelope-codec.ts).
  */
 import { assertNever, ByteReader, ByteWriter, DecodeError } from "@caucus/base";
-import { type AuthCommand, isAuthCommand } from "../core/auth/auth-command.ts";
+import { type AuthCommand, isAuthCommand } from "../model/auth-command.ts";
+import type { KeyCommand } from "../model/command.ts";
 import {
   type CloseSession,
   type Command,
@@ -16,11 +17,10 @@ import {
   type SetRetention,
   type SweepHistory,
   VALUE_BYTES_MAX,
-} from "../core/command.ts";
-import type { KeyCommand } from "../core/keys/execute-keys.ts";
-import type { LeaseCommand } from "../core/leases/lease-command.ts";
-import { isLockCommand, type LockCommand } from "../core/locks/lock-command.ts";
-import type { Transact } from "../core/transact/transact.ts";
+} from "../model/command.ts";
+import type { LeaseCommand } from "../model/lease-command.ts";
+import { isLockCommand, type LockCommand } from "../model/lock-command.ts";
+import type { Transact } from "../model/transact.ts";
 import { readAuthCommand, writeAuthCommand } from "./auth-codec.ts";
 import { readBackupFields, writeBackupFields } from "./backup-codec.ts";
 import { KNOWN_STATE_LEVEL, readFormatVersion } from "./format-version.ts";

@@ -3,7 +3,7 @@
  * command (see docs/wire/kv.md).
  */
 import { ByteReader, ByteWriter, DecodeError, SlabPool } from "@caucus/base";
-import type { CommandEnvelope, LeaderStamps } from "../core/command.ts";
+import type { CommandEnvelope, LeaderStamps } from "../model/command.ts";
 import { estimateBytes, writeTaggedCommand } from "./command-codec.ts";
 import { readFormatVersion } from "./format-version.ts";
 import { encodePrincipal } from "./principal-codec.ts";

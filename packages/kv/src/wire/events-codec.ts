@@ -1,5 +1,5 @@
 import { ByteReader, ByteWriter, DecodeError } from "@caucus/base";
-import type { EventsPart, KeyEvent } from "../core/history/event.ts";
+import type { EventsPart, KeyEvent } from "../model/event.ts";
 import { readFormatVersion } from "./format-version.ts";
 
 const EVENTS_FORMAT = 1;

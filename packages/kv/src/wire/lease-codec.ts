@@ -1,7 +1,6 @@
 /** Encodes and decodes leases, and the commands on them (see docs/wire/kv.md). */
 import { assertNever, ByteReader, ByteWriter, DecodeError } from "@caucus/base";
-import { NAME_BYTES_MAX } from "../core/auth/principal.ts";
-import { OLD_KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../core/command.ts";
+import { OLD_KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../model/command.ts";
 import {
   CHECKPOINT_LEASES_MAX,
   EXPIRED_LEASES_MAX,
@@ -10,8 +9,9 @@ import {
   type LeaseCommand,
   type LeasedPut,
   ONLY_KEY_BYTES_MAX,
-} from "../core/leases/lease-command.ts";
-import type { LeaseRecord } from "../core/state-records.ts";
+} from "../model/lease-command.ts";
+import { NAME_BYTES_MAX } from "../model/principal.ts";
+import type { LeaseRecord } from "../model/state-records.ts";
 import { readFormatVersion } from "./format-version.ts";
 import { readOptional, writeOptional } from "./optional-number.ts";
 import { readRoleNames, writeRoleNames } from "./principal-codec.ts";

@@ -5,8 +5,8 @@ import {
   type FencingToken,
   LOCK_NAME_BYTES_MAX,
   type LockCommand,
-} from "../core/locks/lock-command.ts";
-import type { PlaceRecord, QueueRecord } from "../core/state-records.ts";
+} from "../model/lock-command.ts";
+import type { PlaceRecord, QueueRecord } from "../model/state-records.ts";
 import { readFormatVersion } from "./format-version.ts";
 
 const QUEUE_FORMAT = 1;

@@ -6,8 +6,8 @@ import {
   OPERATIONS_MAX,
   type Operation,
   VALUE_BYTES_MAX,
-} from "../core/command.ts";
-import type { Comparison } from "../core/keys/comparison.ts";
+} from "../model/command.ts";
+import type { Comparison } from "../model/comparison.ts";
 
 /** The numbers on the wire. Never reuse one. */
 const PUT = 1;

@@ -1,12 +1,12 @@
 /** Encodes and decodes principals (see docs/wire/kv.md). A new kind needs a new state level. */
 import { ByteReader, ByteWriter, DecodeError } from "@caucus/base";
 import {
+  isUserName,
   NAME_BYTES_MAX,
   type Principal,
   ROLES_MAX,
   USER_PREFIXES,
-} from "../core/auth/principal.ts";
-import { isUserName } from "../core/auth/validate-auth.ts";
+} from "../model/principal.ts";
 import { readName } from "./transact-codec.ts";
 
 /** The number of each kind is its position in the list. */

@@ -1,6 +1,6 @@
 /** Encodes and decodes what prefixes and users have taken (see docs/wire/kv.md). */
 import { ByteReader, ByteWriter } from "@caucus/base";
-import type { Holdings, Quota } from "../core/auth/auth-command.ts";
+import type { Holdings, Quota } from "../model/auth-command.ts";
 import { readFormatVersion } from "./format-version.ts";
 import { readList } from "./transact-codec.ts";
 

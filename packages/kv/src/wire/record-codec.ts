@@ -1,5 +1,5 @@
 import { ByteReader, ByteWriter, DecodeError, SlabPool } from "@caucus/base";
-import type { KeyRecord, StoredRecord } from "../core/keys/record.ts";
+import type { KeyRecord, StoredRecord } from "../model/record.ts";
 import { readFormatVersion } from "./format-version.ts";
 
 /** Records stay in the cache of reads, or in a store in memory. */

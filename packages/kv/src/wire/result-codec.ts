@@ -3,9 +3,9 @@
  * node that forwarded the command.
  */
 import { assertNever, ByteReader, ByteWriter, DecodeError } from "@caucus/base";
-import { OPERATIONS_MAX } from "../core/command.ts";
-import type { KeyRecord } from "../core/keys/record.ts";
-import type { CommandResult, RefusedResult } from "../core/result.ts";
+import { OPERATIONS_MAX } from "../model/command.ts";
+import type { KeyRecord } from "../model/record.ts";
+import type { CommandResult, RefusedResult } from "../model/result.ts";
 import { readFormatVersion } from "./format-version.ts";
 import {
   readMaybeRecord,

@@ -1,5 +1,5 @@
 import { ByteReader, ByteWriter, crc32, DecodeError } from "@caucus/base";
-import type { SessionAnswer, SessionRecord } from "../core/state-records.ts";
+import type { SessionAnswer, SessionRecord } from "../model/state-records.ts";
 import { readFormatVersion } from "./format-version.ts";
 
 /** Format 2 exists since state level 3; format 3 since level 5, and only for sessions with an owner. */

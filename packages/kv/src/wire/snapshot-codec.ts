@@ -5,10 +5,9 @@
  * the state's level, so a build that does not know the level refuses the first chunk.
  */
 import { assert, ByteReader, ByteWriter, crc32, DecodeError } from "@caucus/base";
-import { compareBytes } from "../core/byte-order.ts";
-import { descriptionName } from "../core/key-layout.ts";
-import type { PointReader } from "../core/state-meta.ts";
-import type { StateRecord } from "../core/state-store.ts";
+import { compareBytes } from "../model/byte-order.ts";
+import { descriptionName } from "../model/key-layout.ts";
+import type { PointReader, StateRecord } from "../model/state-store.ts";
 import { KNOWN_STATE_LEVEL, readFormatVersion } from "./format-version.ts";
 
 /**

@@ -7,7 +7,7 @@ import {
   MEMBER_KEY_BYTES_MAX,
   NODE_ADDRESS_BYTES_MAX,
   type RetentionPolicy,
-} from "../core/command.ts";
+} from "../model/command.ts";
 import {
   type AppliedPosition,
   type AuthCounters,
@@ -19,7 +19,7 @@ import {
   NO_LEASES,
   type StateCounters,
   type StoredConfiguration,
-} from "../core/state-records.ts";
+} from "../model/state-records.ts";
 import { KNOWN_STATE_LEVEL, readFormatVersion } from "./format-version.ts";
 
 export const STATE_FORMAT = 1;

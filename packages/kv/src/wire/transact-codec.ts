@@ -1,8 +1,8 @@
 /** Encodes and decodes the command `transact` (see docs/wire/kv.md). */
 import { assertNever, type ByteReader, type ByteWriter, DecodeError } from "@caucus/base";
-import { OLD_KEY_BYTES_MAX, OPERATIONS_MAX, VALUE_BYTES_MAX } from "../core/command.ts";
-import type { Comparison } from "../core/keys/comparison.ts";
-import type { KeySelection } from "../core/keys/key-range.ts";
+import { OLD_KEY_BYTES_MAX, OPERATIONS_MAX, VALUE_BYTES_MAX } from "../model/command.ts";
+import type { Comparison } from "../model/comparison.ts";
+import type { KeySelection } from "../model/key-range.ts";
 import {
   type GetKeys,
   type KeyCondition,
@@ -10,7 +10,7 @@ import {
   type PutKey,
   TRANSACT_DEPTH_MAX,
   type Transact,
-} from "../core/transact/transact.ts";
+} from "../model/transact.ts";
 
 /** The number of each name is its position in the list, so only append to the lists. */
 const COMPARISONS: readonly Comparison[] = [

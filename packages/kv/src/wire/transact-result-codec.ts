@@ -1,10 +1,9 @@
 /** Encodes and decodes the results of the command `transact` (see docs/wire/kv.md). */
 import { assertNever, type ByteReader, type ByteWriter, DecodeError } from "@caucus/base";
-import { OLD_KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../core/command.ts";
-import type { KeyEntry } from "../core/keys/query.ts";
-import type { KeyRecord } from "../core/keys/record.ts";
-import { TRANSACT_DEPTH_MAX } from "../core/transact/transact.ts";
-import type { OperationResult } from "../core/transact/transact-result.ts";
+import { OLD_KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../model/command.ts";
+import type { KeyEntry, KeyRecord } from "../model/record.ts";
+import { TRANSACT_DEPTH_MAX } from "../model/transact.ts";
+import type { OperationResult } from "../model/transact-result.ts";
 import { decodeRecord, encodeRecord } from "./record-codec.ts";
 
 /** The results' numbers on the wire. Never reuse one. */

@@ -11,9 +11,9 @@ import {
   type StateReader,
   type TokenRecord,
 } from "@caucus/kv";
-import type { KeyValues, WriteResult } from "../kv-service.ts";
-import type { Leases } from "../leases/lease-service.ts";
-import type { NodeContext } from "../node-context.ts";
+import type { KeyValues, WriteResult } from "../api/kv-service.ts";
+import type { Leases } from "../api/lease-service.ts";
+import type { NodeContext } from "../runtime/node-context.ts";
 import { Holds } from "./holds.ts";
 import { UserMeters } from "./user-meters.ts";
 

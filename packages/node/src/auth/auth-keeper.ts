@@ -1,6 +1,6 @@
 import { CaucusError } from "@caucus/base";
 import { type Command, findLapsedClaims, readStateLevel, type TokenRecord } from "@caucus/kv";
-import type { NodeContext } from "../node-context.ts";
+import type { NodeContext } from "../runtime/node-context.ts";
 import type { AccessControl } from "./access-control.ts";
 
 const LOOK_EVERY_MS = 250;

@@ -16,9 +16,9 @@ import {
   type RefusedResult,
   type Right,
 } from "@caucus/kv";
-import { commandError } from "../refusals.ts";
+import type { Caller, Credential, Hold, KeyUse } from "../api/caller.ts";
+import { commandError } from "../api/refusals.ts";
 import type { AccessControl } from "./access-control.ts";
-import type { Caller, Credential, Hold, KeyUse } from "./caller.ts";
 import { CheckedService, RIGHTS_STALE_MS_MAX } from "./checked-service.ts";
 
 /** Nothing judges these a second time, and they can't be taken back. */

@@ -21,17 +21,19 @@ import {
   type TransactResult,
   toHave,
 } from "@caucus/kv";
-import { checkedCommand } from "../checked-command.ts";
+import type { Caller, KeyUse } from "../api/caller.ts";
+import type { KeyWatch, WatchRequest, WatchSink } from "../api/key-watch.ts";
 import type {
   HistoryReading,
   KeyListing,
   KeyReading,
   KeyValues,
   ListOptions,
+  ListView,
   ReadOptions,
   WriteOptions,
   WriteResult,
-} from "../kv-service.ts";
+} from "../api/kv-service.ts";
 import type {
   LeaseKeys,
   LeaseListing,
@@ -39,12 +41,10 @@ import type {
   LeaseReading,
   LeaseRenewal,
   Leases,
-} from "../leases/lease-service.ts";
-import type { ListView } from "../snapshots/list-views.ts";
-import { isServedAsRead, transactResult } from "../transactions.ts";
-import type { KeyWatch, WatchRequest, WatchSink } from "../watch/key-watch.ts";
+} from "../api/lease-service.ts";
+import { checkedCommand } from "../requests/checked-command.ts";
+import { isServedAsRead, transactResult } from "../requests/transactions.ts";
 import type { AccessControl } from "./access-control.ts";
-import type { Caller, KeyUse } from "./caller.ts";
 
 /** N102: for how long a node that has lost its cluster still hands out keys by the rights it knows. */
 export const RIGHTS_STALE_MS_MAX = 10_000;

@@ -1,6 +1,6 @@
 import { CaucusError } from "@caucus/base";
-import type { NodeContext } from "../node-context.ts";
-import type { Hold } from "./caller.ts";
+import type { Hold } from "../api/caller.ts";
+import type { NodeContext } from "../runtime/node-context.ts";
 
 /** Rights also end without any event, when a credential expires. So streams are looked at in turn. */
 const LOOK_EVERY_MS = 250;

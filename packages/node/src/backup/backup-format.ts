@@ -12,7 +12,7 @@ import {
   optional,
   sha256,
   text,
-} from "../json-fields.ts";
+} from "../admin/json-fields.ts";
 
 export const MAGIC: Buffer = Buffer.from("caucus-backup-1\n");
 

@@ -1,4 +1,5 @@
 /** What a member answers to another one that compares its backup. It keeps nothing between calls. */
+
 import { createHash } from "node:crypto";
 import { CaucusError } from "@caucus/base";
 import {
@@ -8,17 +9,10 @@ import {
   LIST_BYTES_MAX,
   type StateReader,
 } from "@caucus/kv";
-import type { NodeContext } from "../node-context.ts";
-import { readList } from "../state-reads.ts";
-import type { TimeSlices } from "../time-slices.ts";
-
-/** Asks for the digest of the keys in [from, to), both in base64, as they were at a revision. */
-export interface DigestRequest {
-  readonly cluster: string;
-  readonly revision: number;
-  readonly from: string;
-  readonly to?: string | undefined;
-}
+import type { DigestRequest } from "../admin/admin-reports.ts";
+import { readList } from "../replica/state-reads.ts";
+import type { NodeContext } from "../runtime/node-context.ts";
+import type { TimeSlices } from "../runtime/time-slices.ts";
 
 export interface KeyDigestParts extends Pick<NodeContext, "clock" | "signal" | "sleep"> {
   readonly cluster: string;

@@ -9,10 +9,10 @@ import {
   type StateSnapshot,
   type StateStore,
 } from "@caucus/kv";
+import type { KvService, ReadOptions } from "../api/kv-service.ts";
 import type { AccessControl } from "../auth/access-control.ts";
-import type { KvService, ReadOptions } from "../kv-service.ts";
-import type { NodeContext } from "../node-context.ts";
-import { PinnedSnapshot } from "../snapshots/pinned-snapshot.ts";
+import { PinnedSnapshot } from "../replica/pinned-snapshot.ts";
+import type { NodeContext } from "../runtime/node-context.ts";
 import type { BackupManifest } from "./backup-format.ts";
 import { readPages, type Turns } from "./read-pages.ts";
 import { Witnesses } from "./witnesses.ts";

@@ -10,7 +10,7 @@ import {
   SnapshotChunkReader,
   type StateRecord,
 } from "@caucus/kv";
-import { type Fields, parseJson, problemWith } from "../json-fields.ts";
+import { type Fields, parseJson, problemWith } from "../admin/json-fields.ts";
 import {
   type BackupManifest,
   type BackupTrailer,

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
 import { testContext } from "../../test/test-context.ts";
-import { PinnedSnapshot } from "../snapshots/pinned-snapshot.ts";
+import { PinnedSnapshot } from "../replica/pinned-snapshot.ts";
 import { readPages } from "./read-pages.ts";
 
 test("a turn that a busy node refuses is asked for again", async () => {

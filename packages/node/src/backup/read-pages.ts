@@ -1,8 +1,8 @@
 import { CaucusError } from "@caucus/base";
 import { type BackupPage, backupPages } from "@caucus/kv";
-import type { NodeContext } from "../node-context.ts";
-import type { PinnedSnapshot } from "../snapshots/pinned-snapshot.ts";
-import type { TimeSlices } from "../time-slices.ts";
+import type { PinnedSnapshot } from "../replica/pinned-snapshot.ts";
+import type { NodeContext } from "../runtime/node-context.ts";
+import type { TimeSlices } from "../runtime/time-slices.ts";
 
 const RETRY_MS = 1_000;
 

@@ -10,7 +10,7 @@ import {
 } from "@caucus/kv";
 import type { Entry, Member } from "@caucus/raft";
 import { type OpenedStorage, openExistingStorage, replaceStorage } from "@caucus/storage";
-import { readMeta } from "../state-snapshot.ts";
+import { readMeta } from "../replica/state-snapshot.ts";
 import { ClusterBuilder, type NewCluster } from "./cluster-builder.ts";
 import type { RestoreOptions } from "./restore-backup.ts";
 

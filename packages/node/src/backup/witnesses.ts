@@ -1,10 +1,11 @@
 import { createHash, type Hash } from "node:crypto";
 import { CaucusError } from "@caucus/base";
 import type { Member } from "@caucus/raft";
-import { askMember } from "../ask-member.ts";
-import type { NodeContext } from "../node-context.ts";
+import type { DigestRequest } from "../admin/admin-reports.ts";
+import { askMember } from "../admin/ask-member.ts";
+import type { NodeContext } from "../runtime/node-context.ts";
 import type { BackupManifest, BackupTrailer } from "./backup-format.ts";
-import { DIGEST_MS_MAX, type DigestRequest } from "./key-digest.ts";
+import { DIGEST_MS_MAX } from "./key-digest.ts";
 
 const LIMITS = { beginWithinMs: DIGEST_MS_MAX, timeoutMs: DIGEST_MS_MAX + 1_000 } as const;
 /** For one range. Together, they must not take so long that the backup is given up as stalled. */

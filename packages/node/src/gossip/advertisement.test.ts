@@ -1,13 +1,18 @@
 import assert from "node:assert/strict";
 import { describe, it, test } from "node:test";
 import {
+  checkServiceInfo,
+  readService,
+  SERVICE_KINDS,
+  serviceObject,
+} from "../api/service-info.ts";
+import {
   type Advertisement,
   advertisedKeys,
   isReservedKey,
   readAdvertisement,
   SERVICE_KEY,
 } from "./advertisement.ts";
-import { checkServiceInfo, readService, SERVICE_KINDS, serviceObject } from "./service-info.ts";
 import { makeNodeName } from "./start-gossip.ts";
 
 const ADVERTISED: Advertisement = {

@@ -1,8 +1,8 @@
 /** The keys by which a node describes itself in gossip, and the checks on what other nodes send. */
 import { parseAddress } from "@caucus/base";
 import { formatKeyId, type SecurityMode } from "@caucus/security";
+import { readService, type ServiceInfo, serviceObject } from "../api/service-info.ts";
 import type { GossipSecurity } from "./gossip-security.ts";
-import { readService, type ServiceInfo, serviceObject } from "./service-info.ts";
 
 /**
  * Prefix of the keys that are reserved for the program, such as the one that announces a departure.

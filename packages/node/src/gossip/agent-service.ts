@@ -1,13 +1,13 @@
 import { CaucusError, withDeprecated } from "@caucus/base";
-import type { GossipService } from "../gossip-service.ts";
+import type { GossipService } from "../api/gossip-service.ts";
 import type {
   AgentStatus,
   ClusterAdministration,
   KeyValues,
   NodeInspection,
   Readiness,
-} from "../kv-service.ts";
-import type { Leases } from "../leases/lease-service.ts";
+} from "../api/kv-service.ts";
+import type { Leases } from "../api/lease-service.ts";
 
 /**
  * How to start the node with Raft. Requests that only a node with Raft can answer for itself are

@@ -9,7 +9,13 @@ import type {
   SealOptions,
 } from "@caucus/chitchat";
 import { chitchatIdKey, formatSocketAddress } from "@caucus/chitchat";
-import type { GossipedNode, GossipService, GossipState, SeedCluster } from "../gossip-service.ts";
+import type {
+  GossipedNode,
+  GossipService,
+  GossipState,
+  SeedCluster,
+} from "../api/gossip-service.ts";
+import type { ServiceInfo } from "../api/service-info.ts";
 import {
   advertisedCluster,
   advertisedSecurity,
@@ -24,7 +30,6 @@ import type { GossipSecurity } from "./gossip-security.ts";
 import { presentLives } from "./present-lives.ts";
 import { sealWarnings } from "./seal-warnings.ts";
 import { SeedWatch } from "./seed-watch.ts";
-import type { ServiceInfo } from "./service-info.ts";
 
 /**
  * Limit on nodes of other gossip clusters that are named in warnings. A few examples are

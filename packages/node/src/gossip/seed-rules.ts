@@ -2,7 +2,7 @@
  * N159: decides which cluster the seeds of a node stand for. Pure. What else gossip shows proves
  * nothing, because a cluster keeps gossiping to the addresses of its former nodes.
  */
-import type { SeedCluster } from "../gossip-service.ts";
+import type { SeedCluster } from "../api/gossip-service.ts";
 import type { SeedAdvertisement } from "./advertisement.ts";
 
 export interface SeedPeer extends SeedAdvertisement {

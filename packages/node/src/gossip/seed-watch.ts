@@ -5,7 +5,7 @@ import {
   formatSocketAddress,
   type ReadonlyNodeState,
 } from "@caucus/chitchat";
-import type { SeedCluster } from "../gossip-service.ts";
+import type { SeedCluster } from "../api/gossip-service.ts";
 import { advertisedSeeds, readSeedAdvertisement, SERVES_KEY } from "./advertisement.ts";
 import { presentLives } from "./present-lives.ts";
 import { areLinked, clustersOf, decideSeedCluster, isMute, type SeedPeer } from "./seed-rules.ts";

@@ -7,13 +7,13 @@ import {
   formatSocketAddress,
   type MembershipEvent,
 } from "@caucus/chitchat";
+import type { GossipService } from "../api/gossip-service.ts";
+import type { ServiceInfo } from "../api/service-info.ts";
 import { GOSSIP_CLUSTER } from "../defaults.ts";
-import type { GossipService } from "../gossip-service.ts";
-import type { GossipRuntime } from "../runtime.ts";
+import type { GossipRuntime } from "../runtime/runtime.ts";
 import { type Advertisement, advertisedKeys, advertisedSeeds } from "./advertisement.ts";
 import { ChitchatGossip } from "./chitchat-gossip.ts";
 import { type GossipSealMode, type GossipSecurity, sealOf } from "./gossip-security.ts";
-import type { ServiceInfo } from "./service-info.ts";
 
 /** How a node takes part in gossip. Addresses are `host:port`; names are resolved at the start. */
 export interface GossipOptions extends ChitchatRuleOptions {

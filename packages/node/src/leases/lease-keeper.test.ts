@@ -10,7 +10,7 @@ import {
 } from "@caucus/kv";
 import { EMPTY_CONFIGURATION, type ProposalOutcome, type ReadOutcome } from "@caucus/raft";
 import { openMemoryStorage } from "@caucus/storage";
-import { KvStateMachine } from "../kv-state-machine.ts";
+import { KvStateMachine } from "../replica/kv-state-machine.ts";
 import { LeaseKeeper } from "./lease-keeper.ts";
 
 const TTL_MS = 10_000;

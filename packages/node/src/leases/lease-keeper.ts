@@ -23,9 +23,9 @@ import {
   wrapCommand,
 } from "@caucus/kv";
 import type { ProposalOutcome, RaftView, ReadOutcome, Term } from "@caucus/raft";
-import { readConfirmed } from "../read-path.ts";
-import { replyError } from "../refusals.ts";
-import { replyOfProposal } from "../write-reply.ts";
+import { replyError } from "../api/refusals.ts";
+import { readConfirmed } from "../requests/read-path.ts";
+import { replyOfProposal } from "../requests/write-reply.ts";
 import { EndingPace } from "./ending-pace.ts";
 import { LAST_CALL_MS, LeaseClock } from "./lease-clock.ts";
 

@@ -8,7 +8,7 @@ import {
   readLease,
   type StateReader,
 } from "@caucus/kv";
-import type { LeaseKeys, LeaseListing, LeaseReading } from "./lease-service.ts";
+import type { LeaseKeys, LeaseListing, LeaseReading } from "../api/lease-service.ts";
 
 /** @throws CaucusError `invalid_argument` */
 export function checkLease(lease: bigint, min = 1n): void {

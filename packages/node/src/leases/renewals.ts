@@ -1,10 +1,11 @@
 import { CaucusError, type Clock } from "@caucus/base";
-import type { ActiveMember } from "../active-member.ts";
-import { RENEWED_LEASES_MAX } from "../admin-calls.ts";
-import type { Administration } from "../administration.ts";
-import type { Deadline, Deadlines } from "../deadlines.ts";
-import { waitForRetry } from "../request-deadline.ts";
-import { stretchedMs } from "../stretched-limit.ts";
+import { type AskLeader, RENEWED_LEASES_MAX } from "../admin/admin-calls.ts";
+import type { LeaderRouting } from "../replica/leader-routing.ts";
+import type { RaftMember } from "../replica/raft-member.ts";
+import { waitForRetry } from "../requests/request-deadline.ts";
+import type { Deadline, Deadlines } from "../runtime/deadlines.ts";
+import { stretchedMs } from "../runtime/stretched-limit.ts";
+import type { LeaseKeeper } from "./lease-keeper.ts";
 
 /** Maximum number of renewals that wait on this node. */
 const WAITING_MAX = 20_000;
@@ -17,9 +18,15 @@ const ATTEMPT_MS = 1_000;
 export interface RenewalsParts {
   readonly clock: Clock;
   readonly deadlines: Deadlines;
-  readonly administration: Pick<Administration, "askLeader">;
+  readonly administration: { readonly askLeader: AskLeader };
   /** @throws CaucusError while the node serves nothing */
   readonly require: () => ActiveMember;
+}
+
+interface ActiveMember {
+  readonly raft: RaftMember;
+  readonly routing: LeaderRouting;
+  readonly leases: Pick<LeaseKeeper, "renew">;
 }
 
 interface Waiting {

@@ -1,6 +1,6 @@
 /** Reads the history for one watch that is behind, from its own position on. */
 import { type RevisionEvents, readCounters, readEvents, type StateReader } from "@caucus/kv";
-import type { WatchEvent } from "./key-watch.ts";
+import type { WatchEvent } from "../api/key-watch.ts";
 import { beginOf, type EventPosition, type OpenWatch } from "./open-watch.ts";
 import { completeEvent, eventBytes, isWanted, MESSAGE_BYTES_MAX } from "./watch-events.ts";
 

@@ -1,4 +1,4 @@
-import type { SinkState, WatchEnd, WatchMessage, WatchSink } from "./key-watch.ts";
+import type { SinkState, WatchEnd, WatchMessage, WatchSink } from "../api/key-watch.ts";
 import type { WatchQuery } from "./watch-events.ts";
 
 /** An event of the history: its revision, the part of the revision, and its place in the part. */

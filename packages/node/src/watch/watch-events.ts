@@ -10,8 +10,8 @@ import {
   recordOf,
   type StateReader,
 } from "@caucus/kv";
-import { checkRange } from "../state-reads.ts";
-import type { RevisionMessage, WatchEvent, WatchRequest } from "./key-watch.ts";
+import type { RevisionMessage, WatchEvent, WatchRequest } from "../api/key-watch.ts";
+import { checkRange } from "../replica/state-reads.ts";
 import { isInside } from "./range-index.ts";
 
 /** What a watch asks for, apart from where it starts. */

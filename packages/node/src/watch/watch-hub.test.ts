@@ -3,7 +3,13 @@ import { test } from "node:test";
 import { CaucusError } from "@caucus/base";
 import type { Command, StateReader } from "@caucus/kv";
 import { MemoryKeyValues } from "../../testing/index.ts";
-import type { KeyWatch, SinkState, WatchEnd, WatchMessage, WatchRequest } from "./key-watch.ts";
+import type {
+  KeyWatch,
+  SinkState,
+  WatchEnd,
+  WatchMessage,
+  WatchRequest,
+} from "../api/key-watch.ts";
 import { WatchHub } from "./watch-hub.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

@@ -9,13 +9,15 @@
  * N77: a watch whose next events are no longer kept ends, and learns the oldest revision.
  * N78: watches share a small part of the node's time. One whose client does not read costs nothing.
  */
+
 import { CaucusError } from "@caucus/base";
 import type { KeyRange } from "@caucus/kv";
 import { currentRevision, readAppliedPosition, type StateReader } from "@caucus/kv";
+import type { KeyWatch, WatchEnd, WatchRequest, WatchSink } from "../api/key-watch.ts";
+import type { WatchCounts } from "../api/node-metrics.ts";
 import { HistoryReader, type ReadOutcome } from "./history-reader.ts";
-import type { KeyWatch, WatchEnd, WatchRequest, WatchSink } from "./key-watch.ts";
 import { beginOf, OpenWatch } from "./open-watch.ts";
-import { TipReader } from "./tip-reader.ts";
+import { TailReader } from "./tail-reader.ts";
 
 /** A watch that was told nothing for this long gets a mark, in ms. */
 const QUIET_MS = 10_000;
@@ -32,15 +34,9 @@ export interface WatchHubParts {
   readonly watchesMax: number;
 }
 
-export interface WatchCounts {
-  readonly open: number;
-  /** Watches that are reading older events, or whose client does not read. */
-  readonly behind: number;
-}
-
 export class WatchHub {
   readonly #parts: WatchHubParts;
-  readonly #tip: TipReader;
+  readonly #tip: TailReader;
   readonly #open = new Set<OpenWatch>();
   /** Watches that began "now" when the node had no state yet. */
   readonly #unplaced = new Set<OpenWatch>();
@@ -57,7 +53,7 @@ export class WatchHub {
   constructor(parts: WatchHubParts) {
     const { nowMs, state } = parts;
     this.#parts = parts;
-    this.#tip = new TipReader({ state, nowMs, left: (watch) => this.#goOn(watch) });
+    this.#tip = new TailReader({ state, nowMs, left: (watch) => this.#goOn(watch) });
   }
 
   counts(): WatchCounts {
@@ -263,3 +259,5 @@ function whyTooEarly(first: number, latest: number): string | undefined {
   if (first <= latest + 1) return undefined;
   return `the watch begins at revision ${first}, and the latest one is ${latest}`;
 }
+
+export type { WatchCounts };

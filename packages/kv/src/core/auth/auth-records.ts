@@ -1,12 +1,11 @@
 /** Reads tokens, roles and users. Throws DecodeError if the state is damaged. */
 import { DecodeError } from "@caucus/base";
+import type { AuthTable, RecordIn } from "../../model/auth-command.ts";
+import { keyAfter, prefixEnd } from "../../model/byte-order.ts";
+import { authKey } from "../../model/key-layout.ts";
+import { builtInRole, type RoleRecord } from "../../model/role.ts";
+import type { PointReader, StateReader } from "../../model/state-store.ts";
 import { decodeAuthRecord } from "../../wire/auth-codec.ts";
-import { keyAfter, prefixEnd } from "../byte-order.ts";
-import { authKey } from "../key-layout.ts";
-import type { PointReader } from "../state-meta.ts";
-import type { StateReader } from "../state-store.ts";
-import type { AuthTable, RecordIn } from "./auth-command.ts";
-import { builtInRole, type RoleRecord } from "./role.ts";
 
 export function readAuthRecord<Table extends AuthTable>(
   reader: PointReader,

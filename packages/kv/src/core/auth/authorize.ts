@@ -4,15 +4,15 @@
  * and the replicated state, and nothing of the node (docs/design/security.md).
  */
 import { assertNever } from "@caucus/base";
-import { describeKeys } from "../keys/key-range.ts";
+import { describeKeys } from "../../model/key-range.ts";
+import type { Principal } from "../../model/principal.ts";
+import type { RefusedResult } from "../../model/result.ts";
+import type { PointReader } from "../../model/state-store.ts";
 import { readLease } from "../leases/lease-records.ts";
 import { holdsLock, readQueue } from "../locks/lock-queue.ts";
-import type { RefusedResult } from "../result.ts";
 import { readSession } from "../sessions.ts";
-import type { PointReader } from "../state-meta.ts";
 import type { Demand } from "./demands.ts";
 import { type AuthView, covers, expiryOf, type Permissions, permissionsOf } from "./permissions.ts";
-import type { Principal } from "./principal.ts";
 
 /** One text for all that is wrong with a credential, so that it helps nobody who guesses. */
 export const INVALID_CREDENTIAL: RefusedResult = refusal(

@@ -3,13 +3,13 @@
  * depth, so a refusal never depends on the keys and tells nothing about them.
  */
 import { assertNever } from "@caucus/base";
-import type { Command, Operation, SessionTag } from "../command.ts";
-import type { KeySelection } from "../keys/key-range.ts";
-import { type FencingToken, isLockCommand, type LockCommand } from "../locks/lock-command.ts";
+import { type AuthCommand, type Holdings, isAuthCommand } from "../../model/auth-command.ts";
+import type { Command, Operation, SessionTag } from "../../model/command.ts";
+import type { KeySelection } from "../../model/key-range.ts";
+import { type FencingToken, isLockCommand, type LockCommand } from "../../model/lock-command.ts";
+import type { Right, Verb } from "../../model/role.ts";
+import type { KeyCondition, KeyOperation } from "../../model/transact.ts";
 import { claimRange } from "../locks/lock-queue.ts";
-import type { KeyCondition, KeyOperation } from "../transact/transact.ts";
-import { type AuthCommand, type Holdings, isAuthCommand } from "./auth-command.ts";
-import type { Right, Verb } from "./role.ts";
 
 export type Demand =
   | { readonly kind: "keys"; readonly verb: Verb; readonly keys: KeySelection }

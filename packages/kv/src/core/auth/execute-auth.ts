@@ -1,15 +1,15 @@
 import { assertNever } from "@caucus/base";
-import { encodeAuthRecord } from "../../wire/auth-codec.ts";
-import { authKey } from "../key-layout.ts";
-import { done, type Executed, refused } from "../keys/execute-keys.ts";
-import type { PendingState } from "../pending-state.ts";
-import type { StateCounters } from "../state-records.ts";
 import {
   AUTH_RECORDS_MAX,
   type AuthCommand,
   type AuthRecord,
   type AuthTable,
-} from "./auth-command.ts";
+} from "../../model/auth-command.ts";
+import { authKey } from "../../model/key-layout.ts";
+import type { StateCounters } from "../../model/state-records.ts";
+import { encodeAuthRecord } from "../../wire/auth-codec.ts";
+import { done, type Executed, refused } from "../keys/execute-keys.ts";
+import type { PendingState } from "../pending-state.ts";
 import { readAuthRecord, readRole } from "./auth-records.ts";
 import { setQuota } from "./quota-records.ts";
 

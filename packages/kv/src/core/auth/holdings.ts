@@ -1,9 +1,10 @@
 /** Counts the leases and sessions of each user. A user that has neither has no record. */
+
+import type { Holdings } from "../../model/auth-command.ts";
+import { holdingsKey } from "../../model/key-layout.ts";
+import type { PointReader } from "../../model/state-store.ts";
 import { decodeHoldings, encodeHoldings } from "../../wire/quota-codec.ts";
-import { holdingsKey } from "../key-layout.ts";
 import type { PendingState } from "../pending-state.ts";
-import type { PointReader } from "../state-meta.ts";
-import type { Holdings } from "./auth-command.ts";
 
 export function readHoldings(reader: PointReader, user: string): Holdings {
   const bytes = reader.get(holdingsKey(user));

@@ -1,16 +1,16 @@
 /** K83: a lease or a session belongs to the user that has asked for it. */
 import { assert } from "@caucus/base";
-import type { Command } from "../command.ts";
+import type { Command } from "../../model/command.ts";
+import { type Principal, ROLES_MAX, USER_PREFIXES } from "../../model/principal.ts";
+import type { StateCounters } from "../../model/state-records.ts";
 import { type Executed, refused } from "../keys/execute-keys.ts";
 import { disposableLeaseOf, readLease, writeLease } from "../leases/lease-records.ts";
 import type { PendingState } from "../pending-state.ts";
 import { readSession, writeSession } from "../sessions.ts";
-import type { StateCounters } from "../state-records.ts";
 import type { Demand } from "./demands.ts";
 import { changeHoldings, readHoldings } from "./holdings.ts";
 import { mayRevoke } from "./leased-keys.ts";
 import { permissionsOf } from "./permissions.ts";
-import { type Principal, ROLES_MAX, USER_PREFIXES } from "./principal.ts";
 import { executeWithinQuotas } from "./quotas.ts";
 
 /** A command that `authorize` has allowed. */

@@ -1,13 +1,13 @@
 /** Finds out what a principal may do, by adding up its roles. */
 import { assertNever } from "@caucus/base";
-import { compareBytes } from "../byte-order.ts";
-import type { KeyRange, KeySelection } from "../keys/key-range.ts";
-import type { PointReader } from "../state-meta.ts";
-import type { AuthCounters } from "../state-records.ts";
-import type { TokenRecord } from "./auth-command.ts";
+import type { TokenRecord } from "../../model/auth-command.ts";
+import { compareBytes } from "../../model/byte-order.ts";
+import type { KeyRange, KeySelection } from "../../model/key-range.ts";
+import { type Principal, USER_PREFIXES } from "../../model/principal.ts";
+import { limitsBy, type Right, type UserLimits, VERBS, type Verb } from "../../model/role.ts";
+import type { AuthCounters } from "../../model/state-records.ts";
+import type { PointReader } from "../../model/state-store.ts";
 import { readAuthRecord, readRole } from "./auth-records.ts";
-import { type Principal, USER_PREFIXES } from "./principal.ts";
-import { limitsBy, type Right, type UserLimits, VERBS, type Verb } from "./role.ts";
 
 export interface Permissions {
   readonly user: string;

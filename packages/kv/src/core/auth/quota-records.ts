@@ -1,13 +1,13 @@
+import type { Quota, SetQuota } from "../../model/auth-command.ts";
+import { compareBytes, prefixEnd } from "../../model/byte-order.ts";
+import { QUOTAS_KEY, userKey } from "../../model/key-layout.ts";
+import type { StateCounters } from "../../model/state-records.ts";
+import type { PointReader } from "../../model/state-store.ts";
 import { decodeQuotas, encodeQuotas } from "../../wire/quota-codec.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
-import { compareBytes, prefixEnd } from "../byte-order.ts";
-import { QUOTAS_KEY, userKey } from "../key-layout.ts";
 import { done, type Executed, refused } from "../keys/execute-keys.ts";
 import { findRows } from "../keys/find-keys.ts";
 import type { PendingState } from "../pending-state.ts";
-import type { PointReader } from "../state-meta.ts";
-import type { StateCounters } from "../state-records.ts";
-import type { Quota, SetQuota } from "./auth-command.ts";
 
 /** All quotas are one record, which each write under a quota changes. */
 export const QUOTAS_MAX = 100;

@@ -2,16 +2,17 @@
  * K84: quotas are judged by what a command does, not by what it says. It runs on a copy, and its
  * changes are taken over only if they fit. So no kind of command, present or future, escapes them.
  */
-import { compareBytes } from "../byte-order.ts";
-import type { Command } from "../command.ts";
+
+import type { Quota } from "../../model/auth-command.ts";
+import { compareBytes } from "../../model/byte-order.ts";
+import type { Command } from "../../model/command.ts";
+import { isDataKey, userKey } from "../../model/key-layout.ts";
+import { quoteKey } from "../../model/key-range.ts";
+import type { StateCounters } from "../../model/state-records.ts";
+import type { StateChange } from "../../model/state-store.ts";
 import { execute } from "../execute.ts";
-import { isDataKey, userKey } from "../key-layout.ts";
 import { type Executed, refused } from "../keys/execute-keys.ts";
-import { quoteKey } from "../keys/key-range.ts";
 import { PendingState } from "../pending-state.ts";
-import type { StateCounters } from "../state-records.ts";
-import type { StateChange } from "../state-store.ts";
-import type { Quota } from "./auth-command.ts";
 import { quotaBytes, readQuotas, writeQuotas } from "./quota-records.ts";
 
 export function executeWithinQuotas(

@@ -1,10 +1,11 @@
 /** Each function returns what is wrong with its argument, or undefined if nothing is. */
-import { assertNever, encodeUtf8 } from "@caucus/base";
-import { compareBytes } from "../byte-order.ts";
+
+import { assertNever } from "@caucus/base";
+import type { AuthCommand, AuthRecord, AuthTable } from "../../model/auth-command.ts";
+import { compareBytes } from "../../model/byte-order.ts";
+import { isUserName, NAME_BYTES_MAX, ROLES_MAX } from "../../model/principal.ts";
+import { builtInRole, GRANTS_MAX, type KeyGrant, LIMITS } from "../../model/role.ts";
 import { numberProblem } from "../validate-fields.ts";
-import type { AuthCommand, AuthRecord, AuthTable } from "./auth-command.ts";
-import { NAME_BYTES_MAX, ROLES_MAX, USER_PREFIXES } from "./principal.ts";
-import { builtInRole, GRANTS_MAX, type KeyGrant, LIMITS } from "./role.ts";
 
 type Problem = string | undefined;
 
@@ -35,13 +36,6 @@ export function authProblem(command: AuthCommand): Problem {
 /** Whether the text can be the name of a role, or the label of a token. */
 export function isPlainName(text: string): boolean {
   return /^[A-Za-z0-9][\w.@-]{0,63}$/.test(text);
-}
-
-/** Whether the text can be the name of a user. */
-export function isUserName(text: string): boolean {
-  const prefix = Object.values(USER_PREFIXES).find((each) => text.startsWith(each));
-  if (prefix === undefined || text === prefix || /[\p{Cc}\p{Cs}]/u.test(text)) return false;
-  return encodeUtf8(text).length <= NAME_BYTES_MAX;
 }
 
 function nameProblem(table: AuthTable, name: string): Problem {

@@ -1,9 +1,9 @@
 import { ByteWriter } from "@caucus/base";
+import { isDataKey, userKey } from "../../model/key-layout.ts";
+import type { KeyEntry } from "../../model/record.ts";
+import type { StateRecord, StateSnapshot } from "../../model/state-store.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
-import { isDataKey, userKey } from "../key-layout.ts";
 import { completeRecord } from "../keys/key-records.ts";
-import type { KeyEntry } from "../keys/query.ts";
-import type { StateRecord, StateSnapshot } from "../state-store.ts";
 
 /** A page ends at this many records, or once it has this many bytes. That takes a few ms to read. */
 export const BACKUP_PAGE_RECORDS = 1_000;

@@ -1,9 +1,13 @@
+import {
+  BACKUP_TEXT_LENGTH_MAX,
+  type BackupStatus,
+  NO_BACKUPS,
+} from "../../model/backup-record.ts";
+import { BACKUPS_KEY } from "../../model/key-layout.ts";
+import type { PointReader } from "../../model/state-store.ts";
 import { decodeBackupStatus, encodeBackupStatus } from "../../wire/backup-codec.ts";
-import { BACKUPS_KEY } from "../key-layout.ts";
 import type { PendingState } from "../pending-state.ts";
-import type { PointReader } from "../state-meta.ts";
 import { numberProblem } from "../validate-fields.ts";
-import { BACKUP_TEXT_LENGTH_MAX, type BackupStatus, NO_BACKUPS } from "./backup-record.ts";
 
 /** @throws DecodeError if the record is damaged */
 export function readBackupStatus(reader: PointReader): BackupStatus {

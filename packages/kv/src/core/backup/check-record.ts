@@ -1,4 +1,7 @@
 import { DecodeError } from "@caucus/base";
+import { compareBytes } from "../../model/byte-order.ts";
+import { leaseId, parseExpiryKey, type RecordKind, recordKind } from "../../model/key-layout.ts";
+import type { PointReader, StateRecord } from "../../model/state-store.ts";
 import { decodeAuthRecord } from "../../wire/auth-codec.ts";
 import { decodeEvents } from "../../wire/events-codec.ts";
 import { decodeLease } from "../../wire/lease-codec.ts";
@@ -8,12 +11,9 @@ import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { decodeSession } from "../../wire/session-codec.ts";
 import { decodeNodeAddress } from "../../wire/state-codec.ts";
 import { readQuotas } from "../auth/quota-records.ts";
-import { compareBytes } from "../byte-order.ts";
 import { readRetention } from "../history/retention.ts";
-import { leaseId, parseExpiryKey, type RecordKind, recordKind } from "../key-layout.ts";
 import { readMembershipPolicy } from "../membership-policy.ts";
-import { type PointReader, readAppliedPosition, readCounters } from "../state-meta.ts";
-import type { StateRecord } from "../state-store.ts";
+import { readAppliedPosition, readCounters } from "../state-meta.ts";
 import { readOrigins } from "./restored-state.ts";
 
 const DECODERS: Readonly<Record<RecordKind, (value: Uint8Array, key: Uint8Array) => unknown>> = {

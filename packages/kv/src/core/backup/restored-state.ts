@@ -1,10 +1,6 @@
 /** Turns the state of one cluster into the first state of another. */
-import { decodeOrigins, encodeOrigins } from "../../wire/backup-codec.ts";
-import { encodeMembershipPolicy } from "../../wire/state-codec.ts";
-import { AUTH_RECORDS_MAX } from "../auth/auth-command.ts";
-import { listAuthRecords } from "../auth/auth-records.ts";
-import { executeAuthCommand } from "../auth/execute-auth.ts";
-import { compact } from "../history/compaction.ts";
+
+import { AUTH_RECORDS_MAX } from "../../model/auth-command.ts";
 import {
   BACKUPS_KEY,
   EXPIRY_BOUNDS,
@@ -13,12 +9,17 @@ import {
   nodeKey,
   ORIGINS_KEY,
   parseExpiryKey,
-} from "../key-layout.ts";
+} from "../../model/key-layout.ts";
+import type { PointReader } from "../../model/state-store.ts";
+import { decodeOrigins, encodeOrigins } from "../../wire/backup-codec.ts";
+import { encodeMembershipPolicy } from "../../wire/state-codec.ts";
+import { listAuthRecords } from "../auth/auth-records.ts";
+import { executeAuthCommand } from "../auth/execute-auth.ts";
+import { compact } from "../history/compaction.ts";
 import { listNodes } from "../keys/query.ts";
 import { readMembershipPolicy } from "../membership-policy.ts";
 import type { PendingState } from "../pending-state.ts";
 import { closeSession, SESSIONS_MAX } from "../sessions.ts";
-import type { PointReader } from "../state-meta.ts";
 
 const ORIGINS_MAX = 32;
 

@@ -7,12 +7,13 @@
  * ended at or before C is not needed any more, and neither are the events before C. The events of C
  * itself stay, so that a watch can begin there, deletions included.
  */
+
+import type { KeyEvent } from "../../model/event.ts";
+import { eventsKey, largeValueKey, parseEventsKey, versionKey } from "../../model/key-layout.ts";
+import type { HistoryCounters, StateCounters } from "../../model/state-records.ts";
 import { decodeEvents } from "../../wire/events-codec.ts";
-import { eventsKey, largeValueKey, parseEventsKey, versionKey } from "../key-layout.ts";
 import { SMALL_VALUE_BYTES } from "../keys/key-records.ts";
 import type { PendingState } from "../pending-state.ts";
-import type { HistoryCounters, StateCounters } from "../state-records.ts";
-import type { KeyEvent } from "./event.ts";
 
 /**
  * Maximum number of parts of events that one command sweeps. Each has at most 1,000 events, but most

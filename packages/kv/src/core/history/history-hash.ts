@@ -9,8 +9,7 @@
  * it. So the work can be done in steps, between which the state changes.
  */
 import { ByteWriter, crc32 } from "@caucus/base";
-import { decodeStoredRecord } from "../../wire/record-codec.ts";
-import { compareBytes, keyAfter } from "../byte-order.ts";
+import { compareBytes, keyAfter } from "../../model/byte-order.ts";
 import {
   dataBounds,
   dataKey,
@@ -20,10 +19,11 @@ import {
   userKey,
   versionBounds,
   versionKey,
-} from "../key-layout.ts";
+} from "../../model/key-layout.ts";
+import type { StateReader } from "../../model/state-store.ts";
+import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { completeRecord } from "../keys/key-records.ts";
 import { RowCursor } from "../keys/row-cursor.ts";
-import type { StateReader } from "../state-store.ts";
 import { type RevisionProblem, revisionProblem } from "./history.ts";
 
 /** The revisions from `oldest` to `latest`, both included. */

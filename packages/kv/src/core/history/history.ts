@@ -3,15 +3,22 @@
  * ended it. So the record of a key at revision R is the current one if it was written by then, and
  * otherwise the first one that ended after R, unless that one was written after R too.
  */
+
+import type { EventsPart, KeyEvent } from "../../model/event.ts";
+import {
+  dataKey,
+  eventsKey,
+  parseEventsKey,
+  versionKey,
+  versionsEnd,
+} from "../../model/key-layout.ts";
+import type { KeyRecord, StoredRecord } from "../../model/record.ts";
+import type { StateCounters } from "../../model/state-records.ts";
+import type { PointReader, StateReader } from "../../model/state-store.ts";
 import { decodeEvents } from "../../wire/events-codec.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
-import { dataKey, eventsKey, parseEventsKey, versionKey, versionsEnd } from "../key-layout.ts";
 import { completeRecord } from "../keys/key-records.ts";
-import type { KeyRecord, StoredRecord } from "../keys/record.ts";
-import { type PointReader, readCounters } from "../state-meta.ts";
-import type { StateCounters } from "../state-records.ts";
-import type { StateReader } from "../state-store.ts";
-import type { EventsPart, KeyEvent } from "./event.ts";
+import { readCounters } from "../state-meta.ts";
 
 /** Why a revision can't be read. */
 export type RevisionProblem =

@@ -2,12 +2,13 @@
  * Decides how much history to keep. The leader asks this file for the revision to compact to, and
  * the committed command names it, so followers decide nothing.
  */
+
+import type { RetentionPolicy, SetRetention } from "../../model/command.ts";
+import { RETENTION_KEY } from "../../model/key-layout.ts";
+import type { PointReader, StateReader } from "../../model/state-store.ts";
 import { decodeRetention, encodeRetention } from "../../wire/state-codec.ts";
-import type { RetentionPolicy, SetRetention } from "../command.ts";
-import { RETENTION_KEY } from "../key-layout.ts";
 import type { PendingState } from "../pending-state.ts";
-import { type PointReader, readCounters } from "../state-meta.ts";
-import type { StateReader } from "../state-store.ts";
+import { readCounters } from "../state-meta.ts";
 import { isSwept } from "./compaction.ts";
 import { type RevisionEvents, readEvents } from "./history.ts";
 

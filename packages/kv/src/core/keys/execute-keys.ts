@@ -1,9 +1,10 @@
 /** Executes the commands that change users' keys, each as one revision at most. */
+
 import { assertNever } from "@caucus/base";
-import { compareBytes } from "../byte-order.ts";
+import { compareBytes } from "../../model/byte-order.ts";
+import type { KeyCommand } from "../../model/command.ts";
 import {
   COMMAND_BYTES_MAX,
-  type Command,
   type CompareAndSet,
   type Condition,
   DELETED_KEYS_MAX,
@@ -12,35 +13,21 @@ import {
   type Operation,
   rangeKeyBytesMax,
   type Transaction,
-} from "../command.ts";
-import { dataKey, userKey } from "../key-layout.ts";
+} from "../../model/command.ts";
+import { isTrue } from "../../model/comparison.ts";
+import { dataKey, userKey } from "../../model/key-layout.ts";
+import type { KeyRecord } from "../../model/record.ts";
+import type { CommandResult, RefusedResult } from "../../model/result.ts";
+import type { StateCounters } from "../../model/state-records.ts";
+import type { StateRecord } from "../../model/state-store.ts";
 import type { PendingState } from "../pending-state.ts";
-import type { CommandResult, RefusedResult } from "../result.ts";
-import type { StateCounters } from "../state-records.ts";
-import type { StateRecord } from "../state-store.ts";
-import { isTrue } from "./comparison.ts";
 import { findRows } from "./find-keys.ts";
 import { KeyChanges } from "./key-changes.ts";
 import { getRecord } from "./key-records.ts";
-import type { KeyRecord } from "./record.ts";
 import { objectionToReplacing } from "./replaced-bytes.ts";
 
 /** Maximum size of the records that a delete-range moves into the history. */
 const RANGE_BYTES_MAX: number = 256 * 1024 * 1024;
-
-export type KeyCommand = Extract<
-  Command,
-  {
-    readonly kind:
-      | "put"
-      | "delete"
-      | "batch"
-      | "delete-range"
-      | "transaction"
-      | "get-and-set"
-      | "compare-and-set";
-  }
->;
 
 /** The result of a command, and the counters after it. */
 export interface Executed {

@@ -1,7 +1,6 @@
 /** Finds keys in their order, now or at an earlier revision. */
-import { decodeStoredRecord } from "../../wire/record-codec.ts";
-import { compareBytes, keyAfter } from "../byte-order.ts";
-import { writtenBy } from "../history/history.ts";
+
+import { compareBytes, keyAfter } from "../../model/byte-order.ts";
 import {
   dataBounds,
   dataKey,
@@ -9,10 +8,12 @@ import {
   userKey,
   versionBounds,
   versionKey,
-} from "../key-layout.ts";
-import type { StateReader, StateRecord } from "../state-store.ts";
-import { type KeyRange, type KeySelection, rangeOf } from "./key-range.ts";
-import type { StoredRecord } from "./record.ts";
+} from "../../model/key-layout.ts";
+import { type KeyRange, type KeySelection, rangeOf } from "../../model/key-range.ts";
+import type { StoredRecord } from "../../model/record.ts";
+import type { StateReader, StateRecord } from "../../model/state-store.ts";
+import { decodeStoredRecord } from "../../wire/record-codec.ts";
+import { writtenBy } from "../history/history.ts";
 import { RowCursor } from "./row-cursor.ts";
 
 /** A key, and the record that it has or had; undefined if it did not exist. */

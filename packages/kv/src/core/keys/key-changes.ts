@@ -4,16 +4,16 @@
  * command goes into the history, and what the command leaves behind is the event (K37).
  */
 import { latin1 } from "@caucus/base";
+import type { KeyEvent } from "../../model/event.ts";
+import { dataKey, eventsKey, largeValueKey, versionKey } from "../../model/key-layout.ts";
+import type { KeyRecord, StoredRecord } from "../../model/record.ts";
+import { changeCounters, type StateCounters } from "../../model/state-records.ts";
 import { encodeEvents } from "../../wire/events-codec.ts";
 import { decodeStoredRecord, encodeRecord } from "../../wire/record-codec.ts";
-import type { KeyEvent } from "../history/event.ts";
-import { dataKey, eventsKey, largeValueKey, versionKey } from "../key-layout.ts";
 import { AttachmentChanges } from "../leases/attachment-changes.ts";
 import { dequeue, enqueue } from "../locks/lock-queue.ts";
 import type { PendingState } from "../pending-state.ts";
-import { changeCounters, type StateCounters } from "../state-records.ts";
 import { SMALL_VALUE_BYTES } from "./key-records.ts";
-import type { KeyRecord, StoredRecord } from "./record.ts";
 
 /** Size limits of one part of the events of a revision. */
 const PART_EVENTS_MAX = 1_000;

@@ -4,10 +4,10 @@
  * only the small part into the history (docs/design/state.md).
  */
 import { DecodeError } from "@caucus/base";
+import { dataKey, largeValueKey } from "../../model/key-layout.ts";
+import type { KeyRecord, StoredRecord } from "../../model/record.ts";
+import type { PointReader } from "../../model/state-store.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
-import { dataKey, largeValueKey } from "../key-layout.ts";
-import type { PointReader } from "../state-meta.ts";
-import type { KeyRecord, StoredRecord } from "./record.ts";
 
 /**
  * From state level 3 on, values larger than this are stored apart. The number is part of the

@@ -1,18 +1,13 @@
 /** Lists records in the order of their keys, now or at an earlier revision. */
+
+import { NODES_MAX } from "../../model/command.ts";
+import { NODE_BOUNDS, nodeLabel } from "../../model/key-layout.ts";
+import type { KeyEntry } from "../../model/record.ts";
+import type { PointReader, StateReader } from "../../model/state-store.ts";
 import { decodeNodeAddress } from "../../wire/state-codec.ts";
-import { NODES_MAX } from "../command.ts";
-import { NODE_BOUNDS, nodeLabel } from "../key-layout.ts";
-import { type PointReader, readCounters } from "../state-meta.ts";
-import type { StateReader } from "../state-store.ts";
+import { readCounters } from "../state-meta.ts";
 import { findKeys } from "./find-keys.ts";
 import { completeRecord } from "./key-records.ts";
-import type { KeyRecord } from "./record.ts";
-
-/** A key and its record. */
-export interface KeyEntry {
-  readonly key: Uint8Array;
-  readonly record: KeyRecord;
-}
 
 /** A node that a set-node command recorded. */
 export interface NodeAddress {

@@ -2,8 +2,8 @@
  * K113: a record that was written below state level 3 holds its value, however large. Changing its key
  * copies it into the history, so a small command could write a gigabyte.
  */
-import { VALUE_BYTES_MAX } from "../command.ts";
-import { dataKey } from "../key-layout.ts";
+import { VALUE_BYTES_MAX } from "../../model/command.ts";
+import { dataKey } from "../../model/key-layout.ts";
 import type { PendingState } from "../pending-state.ts";
 
 const REPLACED_BYTES_MAX: number = 64 * 1024 * 1024;

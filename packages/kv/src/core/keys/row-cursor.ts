@@ -1,5 +1,5 @@
-import { compareBytes } from "../byte-order.ts";
-import type { StateReader, StateRecord } from "../state-store.ts";
+import { compareBytes } from "../../model/byte-order.ts";
+import type { StateReader, StateRecord } from "../../model/state-store.ts";
 
 /** Number of records on the first page, and on each page after a jump. */
 const FIRST_PAGE = 16;

@@ -1,7 +1,7 @@
+import { attachmentKey, leaseKey } from "../../model/key-layout.ts";
+import { ONLY_KEY_BYTES_MAX } from "../../model/lease-command.ts";
 import { changeHoldings } from "../auth/holdings.ts";
-import { attachmentKey, leaseKey } from "../key-layout.ts";
 import type { PendingState } from "../pending-state.ts";
-import { ONLY_KEY_BYTES_MAX } from "./lease-command.ts";
 import { adopted, readLease, writeLease } from "./lease-records.ts";
 
 const ATTACHED = new Uint8Array(0);

@@ -3,15 +3,8 @@
  * the end of a lease. So only a committed entry ends one, and no replica looks at a clock.
  */
 import { assertNever } from "@caucus/base";
-import { decodeStoredRecord } from "../../wire/record-codec.ts";
-import { changeHoldings } from "../auth/holdings.ts";
-import { RANGE_KEY_BYTES_MAX } from "../command.ts";
-import { dataKey, leaseKey } from "../key-layout.ts";
-import { done, type Executed, refused } from "../keys/execute-keys.ts";
-import { KeyChanges } from "../keys/key-changes.ts";
-import type { PendingState } from "../pending-state.ts";
-import type { RefusedResult } from "../result.ts";
-import { changeCounters, type StateCounters } from "../state-records.ts";
+import { RANGE_KEY_BYTES_MAX } from "../../model/command.ts";
+import { dataKey, leaseKey } from "../../model/key-layout.ts";
 import {
   type CheckpointLeases,
   type EndLease,
@@ -20,7 +13,14 @@ import {
   type GrantLease,
   type LeaseCommand,
   type LeasedPut,
-} from "./lease-command.ts";
+} from "../../model/lease-command.ts";
+import type { RefusedResult } from "../../model/result.ts";
+import { changeCounters, type StateCounters } from "../../model/state-records.ts";
+import { decodeStoredRecord } from "../../wire/record-codec.ts";
+import { changeHoldings } from "../auth/holdings.ts";
+import { done, type Executed, refused } from "../keys/execute-keys.ts";
+import { KeyChanges } from "../keys/key-changes.ts";
+import type { PendingState } from "../pending-state.ts";
 import {
   adopted,
   disposableLeaseOf,

@@ -1,6 +1,5 @@
 /** Reads and writes leases. Their keys are an index beside the records, which name the lease. */
-import { decodeLease, encodeLease } from "../../wire/lease-codec.ts";
-import { decodeStoredRecord } from "../../wire/record-codec.ts";
+
 import {
   attachedKey,
   attachmentKey,
@@ -9,12 +8,13 @@ import {
   LEASE_BOUNDS,
   leaseId,
   leaseKey,
-} from "../key-layout.ts";
+} from "../../model/key-layout.ts";
+import { LEASE_ID_MAX } from "../../model/lease-command.ts";
+import type { LeaseRecord } from "../../model/state-records.ts";
+import type { PointReader, StateChange, StateReader } from "../../model/state-store.ts";
+import { decodeLease, encodeLease } from "../../wire/lease-codec.ts";
+import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import type { PendingState } from "../pending-state.ts";
-import type { PointReader } from "../state-meta.ts";
-import type { LeaseRecord } from "../state-records.ts";
-import type { StateChange, StateReader } from "../state-store.ts";
-import { LEASE_ID_MAX } from "./lease-command.ts";
 
 /** A lease and its id. */
 export interface LeaseEntry extends LeaseRecord {

@@ -5,7 +5,7 @@ import {
   LEASE_TTL_MAX_MS,
   LEASE_TTL_MIN_MS,
   type LeaseCommand,
-} from "./lease-command.ts";
+} from "../../model/lease-command.ts";
 
 /** Returns what is wrong with a command on leases, apart from its key and value. */
 export function leaseProblem(command: LeaseCommand): string | undefined {

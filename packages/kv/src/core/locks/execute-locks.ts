@@ -3,12 +3,6 @@
  * Sessions store refusals, so their texts must never change (K4).
  */
 import { assertNever } from "@caucus/base";
-import { done, type Executed, refused } from "../keys/execute-keys.ts";
-import { KeyChanges } from "../keys/key-changes.ts";
-import { objectionToPuts } from "../leases/execute-leases.ts";
-import { readLease } from "../leases/lease-records.ts";
-import type { PendingState } from "../pending-state.ts";
-import type { PlaceRecord, StateCounters } from "../state-records.ts";
 import type {
   AcquireLock,
   FencingToken,
@@ -16,7 +10,13 @@ import type {
   Proclaim,
   ReleaseLock,
   WithdrawClaim,
-} from "./lock-command.ts";
+} from "../../model/lock-command.ts";
+import type { PlaceRecord, StateCounters } from "../../model/state-records.ts";
+import { done, type Executed, refused } from "../keys/execute-keys.ts";
+import { KeyChanges } from "../keys/key-changes.ts";
+import { objectionToPuts } from "../leases/execute-leases.ts";
+import { readLease } from "../leases/lease-records.ts";
+import type { PendingState } from "../pending-state.ts";
 import { changePlace, claimKey, holdsLock, readPlace, readQueue } from "./lock-queue.ts";
 
 type ClaimName = Pick<AcquireLock, "lock" | "lease">;

@@ -4,17 +4,17 @@
  * reads: a scan from the front would have to pass what all earlier holders have left in storage.
  */
 import { DecodeError, encodeUtf8, latin1 } from "@caucus/base";
+import { prefixEnd } from "../../model/byte-order.ts";
+import { placeKey, queueKey } from "../../model/key-layout.ts";
+import type { KeyRange } from "../../model/key-range.ts";
+import type { FencingToken } from "../../model/lock-command.ts";
+import type { KeyEntry } from "../../model/record.ts";
+import type { PlaceRecord, QueueRecord } from "../../model/state-records.ts";
+import type { PointReader } from "../../model/state-store.ts";
 import { decodePlace, decodeQueue, encodePlace, encodeQueue } from "../../wire/lock-codec.ts";
-import { prefixEnd } from "../byte-order.ts";
-import { placeKey, queueKey } from "../key-layout.ts";
-import type { KeyRange } from "../keys/key-range.ts";
 import { getRecord } from "../keys/key-records.ts";
-import type { KeyEntry } from "../keys/query.ts";
 import type { PendingState } from "../pending-state.ts";
-import type { PointReader } from "../state-meta.ts";
 import { readCounters } from "../state-meta.ts";
-import type { PlaceRecord, QueueRecord } from "../state-records.ts";
-import type { FencingToken } from "./lock-command.ts";
 
 const SLASH = 0x2f;
 const EMPTY: QueueRecord = { first: 0n, last: 0n, length: 0 };

@@ -1,11 +1,11 @@
-import { idProblem } from "../leases/validate-lease.ts";
-import { numberProblem } from "../validate-fields.ts";
 import {
   CLAIM_VALUE_BYTES_MAX,
   type FencingToken,
   LOCK_NAME_BYTES_MAX,
   type LockCommand,
-} from "./lock-command.ts";
+} from "../../model/lock-command.ts";
+import { idProblem } from "../leases/validate-lease.ts";
+import { numberProblem } from "../validate-fields.ts";
 
 /** Returns what is wrong with the fields that concern a lock, or undefined if nothing is. */
 export function lockProblem(fields: LockCommand | FencingToken): string | undefined {

@@ -4,8 +4,8 @@
  * and `failure` of the same transaction never both run. All others count as if both did.
  */
 import { latin1, lowerBound } from "@caucus/base";
-import { rangeOf } from "../keys/key-range.ts";
-import type { DeleteKeys, KeyOperation, PutKey, Transact } from "./transact.ts";
+import { rangeOf } from "../../model/key-range.ts";
+import type { DeleteKeys, KeyOperation, PutKey, Transact } from "../../model/transact.ts";
 
 /** Keys that are put, and those of them that are deleted, by their places in the sorted list. */
 interface Written {

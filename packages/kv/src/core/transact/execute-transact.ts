@@ -3,33 +3,32 @@
  * has succeeded, so it does not matter at which operation a transaction is refused.
  */
 import { assertNever } from "@caucus/base";
-import { decodeStoredRecord } from "../../wire/record-codec.ts";
-import { compareBytes } from "../byte-order.ts";
-import { revisionProblem } from "../history/history.ts";
-import { dataKey, userKey } from "../key-layout.ts";
-import { isTrue } from "../keys/comparison.ts";
-import { findRows, selectKeys } from "../keys/find-keys.ts";
-import { KeyChanges } from "../keys/key-changes.ts";
-import type { KeySelection } from "../keys/key-range.ts";
-import { completeRecord } from "../keys/key-records.ts";
-import type { KeyEntry } from "../keys/query.ts";
-import type { KeyRecord, StoredRecord } from "../keys/record.ts";
-import { objectionToReplacing } from "../keys/replaced-bytes.ts";
-import { objectionToPuts } from "../leases/execute-leases.ts";
-import { PendingState } from "../pending-state.ts";
-import type { CommandResult } from "../result.ts";
-import { readCounters } from "../state-meta.ts";
-import type { StateCounters } from "../state-records.ts";
-import type { StateReader, StateRecord } from "../state-store.ts";
-import type { DeleteKeys, GetKeys, KeyCondition, PutKey, Transact } from "./transact.ts";
-import { TransactLimits } from "./transact-limits.ts";
+import { compareBytes } from "../../model/byte-order.ts";
+import { isTrue } from "../../model/comparison.ts";
+import { dataKey, userKey } from "../../model/key-layout.ts";
+import type { KeySelection } from "../../model/key-range.ts";
+import type { KeyEntry, KeyRecord, StoredRecord } from "../../model/record.ts";
+import type { CommandResult } from "../../model/result.ts";
+import type { StateCounters } from "../../model/state-records.ts";
+import type { StateReader, StateRecord } from "../../model/state-store.ts";
+import type { DeleteKeys, GetKeys, KeyCondition, PutKey, Transact } from "../../model/transact.ts";
 import type {
   BranchResult,
   DeleteResult,
   GetResult,
   OperationResult,
   PutResult,
-} from "./transact-result.ts";
+} from "../../model/transact-result.ts";
+import { decodeStoredRecord } from "../../wire/record-codec.ts";
+import { revisionProblem } from "../history/history.ts";
+import { findRows, selectKeys } from "../keys/find-keys.ts";
+import { KeyChanges } from "../keys/key-changes.ts";
+import { completeRecord } from "../keys/key-records.ts";
+import { objectionToReplacing } from "../keys/replaced-bytes.ts";
+import { objectionToPuts } from "../leases/execute-leases.ts";
+import { PendingState } from "../pending-state.ts";
+import { readCounters } from "../state-meta.ts";
+import { TransactLimits } from "./transact-limits.ts";
 
 const NOTHING: Uint8Array = new Uint8Array(0);
 

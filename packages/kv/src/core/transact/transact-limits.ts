@@ -1,10 +1,10 @@
 /** K62: limits what one transaction costs, and remembers why it is refused. */
-import { compareBytes } from "../byte-order.ts";
-import { COMMAND_BYTES_MAX, rangeKeyBytesMax } from "../command.ts";
-import type { KeyRange, KeySelection } from "../keys/key-range.ts";
-import type { KeyRecord } from "../keys/record.ts";
-import type { RefusedResult } from "../result.ts";
-import { TRANSACT_KEYS_MAX } from "./transact.ts";
+import { compareBytes } from "../../model/byte-order.ts";
+import { COMMAND_BYTES_MAX, rangeKeyBytesMax } from "../../model/command.ts";
+import type { KeyRange, KeySelection } from "../../model/key-range.ts";
+import type { KeyRecord } from "../../model/record.ts";
+import type { RefusedResult } from "../../model/result.ts";
+import { TRANSACT_KEYS_MAX } from "../../model/transact.ts";
 
 /** Maximum size of the records that one transaction may look at. */
 const READ_BYTES_MAX: number = 256 * 1024 * 1024;

@@ -1,6 +1,12 @@
 /** Checks a transaction before it is proposed, and again when it is applied. */
-import { COMMAND_BYTES_MAX, OPERATIONS_MAX } from "../command.ts";
-import type { KeySelection } from "../keys/key-range.ts";
+import { COMMAND_BYTES_MAX, OPERATIONS_MAX } from "../../model/command.ts";
+import type { KeySelection } from "../../model/key-range.ts";
+import {
+  type KeyCondition,
+  type KeyOperation,
+  TRANSACT_DEPTH_MAX,
+  type Transact,
+} from "../../model/transact.ts";
 import {
   boundProblem,
   keyProblem,
@@ -9,12 +15,6 @@ import {
   valueProblem,
 } from "../validate-fields.ts";
 import { hasDuplicateKey } from "./duplicate-keys.ts";
-import {
-  type KeyCondition,
-  type KeyOperation,
-  TRANSACT_DEPTH_MAX,
-  type Transact,
-} from "./transact.ts";
 
 /** What a transaction and those within it contain. */
 interface Size {

@@ -1,0 +1,94 @@
+/** `caucus audit verify`. */
+import { CaucusError, printable } from "@caucus/base";
+import type { StoredAuditHead } from "@caucus/client";
+import { lastAuditLine, verifyAudit } from "@caucus/security";
+import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import { defineCommandGroup } from "../../framework/command/command-group.ts";
+import { ExitError } from "../../framework/command/exit-codes.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { print } from "../client/output.ts";
+
+interface VerifyFlags extends ClientFlags {
+  readonly id: number | undefined;
+  readonly from: number | undefined;
+  readonly offline: boolean;
+}
+
+const VERIFY = defineCommand<VerifyFlags>({
+  name: "audit verify",
+  summary: "finds lines of an audit log that were removed, altered or added",
+  about: [
+    "Follows the chain of hashes through FILE and its rotated forms, and compares it with the hash that the member has stored in the cluster. Needs the right cluster:view. Exits with 1 if anything is wrong.",
+  ],
+  positionals: [{ name: "FILE", doc: "The --audit-file of a member, or a copy of it." }],
+  schema: {
+    id: {
+      type: "integer",
+      settableBy: "flag",
+      defaultText: "the member that the last line names",
+      doc: "The node whose log this must be.",
+    },
+    from: {
+      type: "integer",
+      settableBy: "flag",
+      placeholder: "SEQ",
+      defaultText: "the first line that the node has not deleted itself",
+      doc: "Says that you have deleted the lines before this one on purpose.",
+    },
+    offline: {
+      type: "flag",
+      settableBy: "flag",
+      doc: "Asks no cluster. Then a cut end, or a chain that was made anew, is not found.",
+    },
+    ...CLIENT_SCHEMA,
+  },
+  async run(flags, context, [file = ""]) {
+    if (flags.offline && flags.id !== undefined) {
+      throw new ExitError(
+        "usage",
+        "--id can't be checked with --offline: only the cluster knows whose log this is",
+      );
+    }
+    // The head comes first: the file of a running node only grows.
+    const head = flags.offline ? undefined : await headOf(file, flags);
+    const report = await verifyAudit(file, { head, from: flags.from }).catch(unreadable);
+    const { firstSeq, last, lines, problems, remarks } = report;
+    const vouched =
+      head === undefined
+        ? "not compared with the cluster"
+        : `the cluster vouches for node ${head.nodeId ?? head.member} up to seq ${head.seq}`;
+    const verdict = `${problems.length === 0 ? "intact" : "NOT INTACT"}: ${lines} lines from seq ${firstSeq} up to seq ${last.seq}; ${vouched}`;
+    const text = [...remarks.map((remark) => `note: ${remark}`), ...problems, verdict];
+    print(context, flags, { ...report, head }, text.map(printable).join("\n"));
+    return problems.length === 0 ? "ok" : "failure";
+  },
+});
+
+async function headOf(file: string, flags: VerifyFlags): Promise<StoredAuditHead> {
+  const { id } = flags;
+  const member = (await lastAuditLine(file).catch(unreadable))?.member;
+  if ((id ?? member) === undefined) {
+    throw new ExitError("failure", `${file} has no audit lines; --id N says how many are missing`);
+  }
+  const heads = await clientOf(flags).auth.auditHeads();
+  const head = heads.find((each) =>
+    id === undefined ? each.member === member : each.nodeId === id,
+  );
+  if (head !== undefined) return head;
+  const whose = id === undefined ? `the member that ${file} names` : `node ${id}`;
+  throw new ExitError(
+    "failure",
+    `this cluster knows no audit log of ${whose}, so it can't vouch for the file`,
+  );
+}
+
+function unreadable(thrown: unknown): never {
+  throw new ExitError("failure", `can't read the audit log: ${CaucusError.from(thrown).message}`);
+}
+
+export const AUDIT_COMMAND: CliCommand = defineCommandGroup({
+  name: "audit",
+  summary: "checks the audit log of a member: verify",
+  about: ["A member keeps an audit log if it has --audit-file. See docs/operating/audit.md."],
+  commands: [VERIFY],
+});

@@ -1,0 +1,73 @@
+/** `caucus auth`: who may do what in a secured cluster. */
+
+import { printable } from "@caucus/base";
+import type { AccessQuestion } from "@caucus/client";
+import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import { defineCommandGroup } from "../../framework/command/command-group.ts";
+import { ExitError } from "../../framework/command/exit-codes.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { print } from "../client/output.ts";
+import { tableText } from "../client/table-text.ts";
+import { dateText, namesText } from "./auth-text.ts";
+import { QUOTA_COMMAND } from "./quota-commands.ts";
+import { ROLE_COMMAND } from "./role-commands.ts";
+import { TOKEN_COMMAND } from "./token-commands.ts";
+import { USER_COMMAND } from "./user-commands.ts";
+
+const WHOAMI = defineCommand<ClientFlags>({
+  name: "auth whoami",
+  summary: "shows whom the cluster takes you for",
+  about: ["Shows the user of your credential, its roles, and when the credential expires."],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context) {
+    const identity = await clientOf(flags).auth.whoami();
+    const { expiresAtMs, roles, tokenId, user = "anonymous" } = identity;
+    const rows = [
+      ["user", user],
+      ["roles", namesText(roles)],
+      ...(tokenId === undefined ? [] : [["token", tokenId]]),
+      ["expires", dateText(expiresAtMs)],
+    ];
+    print(context, flags, identity, tableText(rows));
+    return "ok";
+  },
+});
+
+const CAN = defineCommand<ClientFlags & { readonly prefix: boolean }>({
+  name: "auth can",
+  summary: "says whether you may do something, without doing it",
+  about: [
+    "Prints yes, or prints why not and exits with 14. For example: caucus auth can write jobs/7",
+  ],
+  positionals: [
+    {
+      name: "ACTION",
+      doc: "With KEY: read, write, delete or lock. Without: a right, such as metrics.",
+    },
+    { name: "KEY", doc: "The key; it need not exist.", optional: true },
+  ],
+  schema: {
+    prefix: { type: "flag", settableBy: "flag", doc: "Asks about all keys that begin with KEY." },
+    ...CLIENT_SCHEMA,
+  },
+  async run(flags, context, [action, key]) {
+    if (flags.prefix && key === undefined) throw new ExitError("usage", "--prefix needs a KEY");
+    // The node checks the words, and says which it knows.
+    const question =
+      key === undefined
+        ? { right: action }
+        : { verb: action, [flags.prefix ? "prefix" : "key"]: key };
+    const decision = await clientOf(flags).auth.can(question as AccessQuestion);
+    print(context, flags, decision, decision.allowed ? "yes" : printable(`no: ${decision.reason}`));
+    return decision.allowed ? "ok" : "denied";
+  },
+});
+
+export const AUTH_COMMAND: CliCommand = defineCommandGroup({
+  name: "auth",
+  summary: "says who may do what: token, role, user, quota, whoami, can",
+  about: [
+    "Whoever has the secret of the cluster is root: give --secret-file to create the first token. See docs/operating/access.md.",
+  ],
+  commands: [TOKEN_COMMAND, ROLE_COMMAND, USER_COMMAND, QUOTA_COMMAND, WHOAMI, CAN],
+});

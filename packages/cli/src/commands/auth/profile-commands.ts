@@ -1,0 +1,104 @@
+/** `caucus profile set|list|delete`. */
+import { existsSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { CaucusError } from "@caucus/base";
+import {
+  missingProfile,
+  PROFILE_FIELDS,
+  profileDirectory,
+  profilePath,
+  readProfile,
+} from "../../framework/access/profiles.ts";
+import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import { defineCommandGroup } from "../../framework/command/command-group.ts";
+import { ExitError } from "../../framework/command/exit-codes.ts";
+import { makeDirectory } from "../../framework/make-directory.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf, jsonText } from "../client/client-schema.ts";
+import { print } from "../client/output.ts";
+import { tableText } from "../client/table-text.ts";
+
+const NAME = { name: "NAME", doc: "The name of the profile." } as const;
+
+const SET = defineCommand<ClientFlags>({
+  name: "profile set",
+  summary: "tries an address, a CA and a credential, and saves them under a name",
+  about: [
+    "Saves --endpoint, --ca-pin and the paths of the given files, if the cluster accepts them. Credentials in the environment are not saved. To change one option of a profile, also give --profile NAME.",
+  ],
+  positionals: [NAME],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context, [name = ""], sources) {
+    const path = profilePath(name, context.environment);
+    const given = PROFILE_FIELDS.filter((field) => sources[field]?.kind === "flag");
+    const options = Object.fromEntries(
+      given.map((field) => [
+        field,
+        field.endsWith("File") ? resolve(`${flags[field]}`) : flags[field],
+      ]),
+    );
+    const { endpoint, timeoutMs, token } = flags;
+    await clientOf({ ...options, endpoint, timeoutMs, token }).retention();
+    const profile = { ...options, endpoint: endpoint.join() };
+    save(path, jsonText(profile));
+    print(
+      context,
+      flags,
+      profile,
+      `saved; use it with --profile ${name} or CAUCUS_PROFILE=${name}`,
+    );
+    return "ok";
+  },
+});
+
+function save(path: string, text: string): void {
+  try {
+    makeDirectory(dirname(path));
+    writeFileSync(`${path}.${process.pid}`, text, { mode: 0o600, flag: "wx" });
+    renameSync(`${path}.${process.pid}`, path);
+  } catch (thrown) {
+    throw new ExitError("failure", `can't save the profile: ${CaucusError.from(thrown).message}`);
+  }
+}
+
+const LIST = defineCommand<Pick<ClientFlags, "json">>({
+  name: "profile list",
+  summary: "lists the profiles",
+  about: ["Shows the addresses of each profile, and the file with its credential."],
+  schema: { json: CLIENT_SCHEMA.json },
+  async run(flags, context) {
+    const directory = profileDirectory(context.environment);
+    const profiles = (existsSync(directory) ? readdirSync(directory) : [])
+      .flatMap((file) => /^(.+)\.json$/.exec(file)?.[1] ?? [])
+      .map((name) => ({ name, ...readProfile(name, context.environment) }));
+    const rows = profiles.map(({ certFile, endpoint = "", name, secretFile, tokenFile }) => [
+      name,
+      endpoint,
+      tokenFile ?? certFile ?? secretFile ?? "none",
+    ]);
+    print(context, flags, { profiles }, tableText([["NAME", "ENDPOINT", "CREDENTIAL"], ...rows]));
+    return "ok";
+  },
+});
+
+const DELETE = defineCommand<object>({
+  name: "profile delete",
+  summary: "deletes a profile",
+  about: ["The files that it names are kept, and its token stays valid."],
+  positionals: [NAME],
+  schema: {},
+  async run(_flags, { environment }, [name = ""]) {
+    const path = profilePath(name, environment);
+    if (!existsSync(path)) throw missingProfile(name);
+    rmSync(path);
+    return "ok";
+  },
+});
+
+export const PROFILE_COMMAND: CliCommand = defineCommandGroup({
+  name: "profile",
+  summary: "remembers how to reach a cluster: set, list, delete",
+  about: [
+    "Profiles are files in ~/.config/caucus/profiles (or below XDG_CONFIG_HOME) that only you can read. A command uses one only if --profile or CAUCUS_PROFILE names it.",
+  ],
+  commands: [SET, LIST, DELETE],
+});

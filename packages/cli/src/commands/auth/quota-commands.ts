@@ -1,0 +1,82 @@
+/** `caucus auth quota set|list|delete`. */
+
+import type { QuotaLimits, QuotaView } from "@caucus/client";
+import type { CommandContext } from "../../framework/command/command.ts";
+import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import { defineCommandGroup } from "../../framework/command/command-group.ts";
+import { ExitError } from "../../framework/command/exit-codes.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { defineChange } from "../client/fence.ts";
+import { print } from "../client/output.ts";
+import { tableText } from "../client/table-text.ts";
+import { limitOption } from "./auth-text.ts";
+
+const PREFIX = { name: "PREFIX", doc: "The quota counts the keys that begin with this." } as const;
+
+function printQuotas(
+  context: CommandContext,
+  flags: ClientFlags,
+  quotas: readonly QuotaView[],
+): "ok" {
+  const share = (taken: number, max: number): string =>
+    max > 0 ? `${taken} of ${max}` : `${taken}`;
+  const rows = quotas.map(({ bytes, bytesMax, isCounted, keys, keysMax, prefix }) => [
+    JSON.stringify(prefix),
+    share(keys, keysMax),
+    share(bytes, bytesMax),
+    isCounted ? "" : "not fully counted: set it again",
+  ]);
+  print(context, flags, { quotas }, tableText([["PREFIX", "KEYS", "BYTES"], ...rows]));
+  return "ok";
+}
+
+const SET = defineChange<ClientFlags & Record<keyof QuotaLimits, number | undefined>>({
+  name: "auth quota set",
+  summary: "limits what the keys with a prefix may take",
+  about: ["Writes beyond the quota are refused. Whatever does not raise a sum is always allowed."],
+  positionals: [PREFIX],
+  schema: {
+    bytesMax: limitOption("The size of the keys and their current values."),
+    keysMax: limitOption("The number of keys."),
+    ...CLIENT_SCHEMA,
+  },
+  async run(flags, context, [prefix = ""]) {
+    const { bytesMax, keysMax } = flags;
+    if ((bytesMax ?? keysMax) === undefined) {
+      throw new ExitError("usage", "a quota needs --bytes-max, --keys-max or both");
+    }
+    return printQuotas(
+      context,
+      flags,
+      await clientOf(flags).auth.setQuota(prefix, { bytesMax, keysMax }),
+    );
+  },
+});
+
+const LIST = defineCommand<ClientFlags>({
+  name: "auth quota list",
+  summary: "lists the quotas",
+  about: ["Shows how much of each quota is taken."],
+  schema: CLIENT_SCHEMA,
+  run: async (flags, context) =>
+    printQuotas(context, flags, await clientOf(flags).auth.listQuotas()),
+});
+
+const DELETE = defineChange<ClientFlags>({
+  name: "auth quota delete",
+  summary: "removes a quota",
+  about: ["Its keys are kept. Prints the remaining quotas."],
+  positionals: [PREFIX],
+  schema: CLIENT_SCHEMA,
+  run: async (flags, context, [prefix = ""]) =>
+    printQuotas(context, flags, await clientOf(flags).auth.setQuota(prefix, {})),
+});
+
+export const QUOTA_COMMAND: CliCommand = defineCommandGroup({
+  name: "auth quota",
+  summary: "manages the quotas of prefixes: set, list, delete",
+  about: [
+    "A quota holds for the whole cluster, whoever writes. Limits of users belong to their roles.",
+  ],
+  commands: [SET, LIST, DELETE],
+});

@@ -1,0 +1,107 @@
+/** `caucus auth role set|list|delete`. */
+
+import type { GrantView, RoleContent, RoleView } from "@caucus/client";
+import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import { defineCommandGroup } from "../../framework/command/command-group.ts";
+import { ExitError } from "../../framework/command/exit-codes.ts";
+import { optionName } from "../../framework/command/option-schema.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { defineChange } from "../client/fence.ts";
+import { print } from "../client/output.ts";
+import { tableText } from "../client/table-text.ts";
+import { limitOption, namesIn } from "./auth-text.ts";
+
+const NAME = { name: "NAME", doc: "The name of the role." } as const;
+
+const SET = defineChange<ClientFlags & Record<keyof RoleView["limits"], number | undefined>>({
+  name: "auth role set",
+  summary: "creates or replaces a role",
+  about: [
+    "For example: caucus auth role set worker 'read,write,delete=jobs/*' read=config cluster:view",
+    "A user may do what any of its roles allows, within the strictest of their limits.",
+  ],
+  positionals: [
+    NAME,
+    {
+      name: "PERMISSION",
+      doc: "VERBS=KEY or VERBS=PREFIX*, with some of the verbs read, write, delete and lock. Or a right, such as cluster:view; caucus auth role list shows all of them, at the role admin.",
+      optional: true,
+      isRest: true,
+    },
+  ],
+  schema: {
+    requestsPerSecond: limitOption("For each user, on each node."),
+    writeBytesPerSecond: limitOption("For each user, on each node."),
+    streams: limitOption("Watches and waits for locks of each user, on each node."),
+    leases: limitOption("For each user, in the whole cluster."),
+    sessions: limitOption("For each user, in the whole cluster."),
+    ...CLIENT_SCHEMA,
+  },
+  async run(flags, context, [name = "", ...permissions]) {
+    const { leases, requestsPerSecond, sessions, streams, writeBytesPerSecond } = flags;
+    // The node checks the words, and says which it knows.
+    const receipt = await clientOf(flags).auth.setRole(name, {
+      grants: permissions.filter((text) => text.includes("=")).map(grantOf),
+      rights: permissions.filter((text) => !text.includes("=")),
+      limits: { requestsPerSecond, writeBytesPerSecond, streams, leases, sessions },
+    } as RoleContent);
+    print(context, flags, receipt, `role ${name} is set`);
+    return "ok";
+  },
+});
+
+function grantOf(text: string): object {
+  const [, verbs, keys, star] = /^([^=]+)=([^*]*)(\*?)$/.exec(text) ?? [];
+  if (keys || star) return { allow: namesIn(verbs), [star ? "prefix" : "key"]: keys };
+  throw new ExitError(
+    "usage",
+    `PERMISSION must be VERBS=KEY or VERBS=PREFIX*, not ${JSON.stringify(text)}`,
+  );
+}
+
+function grantText({ allow, from, key, prefix, to = "" }: GrantView): string {
+  return `${allow.join()}=${key ?? (prefix === undefined ? `[${from},${to})` : `${prefix}*`)}`;
+}
+
+const LIST = defineCommand<ClientFlags>({
+  name: "auth role list",
+  summary: "lists the roles, and what they allow",
+  about: ["Built-in roles can't be changed."],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context) {
+    const roles = await clientOf(flags).auth.listRoles();
+    const rows = roles.map(({ grants, isBuiltIn, limits, name, rights }) => {
+      const set = Object.entries(limits).flatMap(([field, max]) =>
+        max > 0 ? `--${optionName(field)} ${max}` : [],
+      );
+      return [
+        name,
+        isBuiltIn ? "yes" : "no",
+        [...grants.map(grantText), ...rights, ...set].join(" "),
+      ];
+    });
+    print(context, flags, { roles }, tableText([["NAME", "BUILT-IN", "ALLOWS"], ...rows]));
+    return "ok";
+  },
+});
+
+const DELETE = defineChange<ClientFlags>({
+  name: "auth role delete",
+  summary: "deletes a role",
+  about: ["Tokens and users keep its name, which means nothing until the role is set again."],
+  positionals: [NAME],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context, [name = ""]) {
+    print(context, flags, await clientOf(flags).auth.deleteRole(name), `role ${name} is deleted`);
+    return "ok";
+  },
+});
+
+export const ROLE_COMMAND: CliCommand = defineCommandGroup({
+  name: "auth role",
+  summary: "manages roles: set, list, delete",
+  about: [
+    "A role allows verbs on keys, and gives rights apart from keys. Everything else is refused.",
+  ],
+  commands: [SET, LIST, DELETE],
+});

@@ -1,0 +1,117 @@
+/** `caucus auth token create|list|revoke`. */
+
+import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import { defineCommandGroup } from "../../framework/command/command-group.ts";
+import { ExitError } from "../../framework/command/exit-codes.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { defineChange } from "../client/fence.ts";
+import { print } from "../client/output.ts";
+import { tableText } from "../client/table-text.ts";
+import { dateText, namesIn, namesText } from "./auth-text.ts";
+
+interface CreateFlags extends ClientFlags {
+  readonly roles: string;
+  readonly ttl: string | undefined;
+}
+
+const CREATE = defineChange<CreateFlags>({
+  name: "auth token create",
+  summary: "creates a token, and prints it",
+  about: [
+    "Prints only the token, so that you can send it to a file: (umask 077; caucus auth token create app --roles writer > app.token). The cluster keeps only its hash.",
+  ],
+  positionals: [
+    {
+      name: "NAME",
+      doc: "Tokens with the same name are one user, so that one can replace another.",
+    },
+  ],
+  schema: {
+    roles: {
+      type: "text",
+      required: true,
+      settableBy: "flag",
+      aliases: ["role"],
+      doc: "Its roles, separated by commas; caucus auth role list shows all.",
+    },
+    ttl: {
+      type: "text",
+      settableBy: "flag",
+      placeholder: "TIME",
+      defaultText: "90d",
+      doc: "The time until it expires, such as 45s, 30m, 12h or 7d; or never.",
+    },
+    ...CLIENT_SCHEMA,
+  },
+  async run(flags, context, [name = ""]) {
+    const wanted = { name, roles: namesIn(flags.roles), ttlMs: ttlOf(flags.ttl) };
+    const created = await clientOf(flags).auth.createToken(wanted);
+    print(context, flags, created, created.token);
+    if (context.stderr.isTTY) {
+      context.stderr.write(
+        `caucus: token ${created.id}; expires: ${dateText(created.expiresAtMs)}\n`,
+      );
+    }
+    return "ok";
+  },
+});
+
+const UNITS_MS: Readonly<Record<string, number>> = {
+  s: 1_000,
+  m: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+};
+
+function ttlOf(text: string | undefined): number | "never" | undefined {
+  if (text === undefined || text === "never") return text;
+  const [, count, unit = ""] = /^([1-9]\d{0,7})(.)$/.exec(text) ?? [];
+  if (UNITS_MS[unit] !== undefined) return Number(count) * UNITS_MS[unit];
+  throw new ExitError(
+    "usage",
+    `--ttl must be like 45s, 30m, 12h or 7d, or never, not ${JSON.stringify(text)}`,
+  );
+}
+
+const LIST = defineCommand<ClientFlags>({
+  name: "auth token list",
+  summary: "lists the tokens, and when each was last used",
+  about: ["The last use is right to within an hour. Expired tokens are listed for a week."],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context) {
+    const tokens = await clientOf(flags).auth.listTokens();
+    const rows = tokens.map((token) => [
+      token.id,
+      token.name,
+      token.isInvitation ? "(invitation)" : namesText(token.roles),
+      ...[token.createdAtMs, token.expiresAtMs, token.usedAtMs].map(dateText),
+    ]);
+    const header = ["ID", "NAME", "ROLES", "CREATED", "EXPIRES", "USED"];
+    print(context, flags, { tokens }, tableText([header, ...rows]));
+    return "ok";
+  },
+});
+
+const REVOKE = defineChange<ClientFlags>({
+  name: "auth token revoke",
+  summary: "revokes a token",
+  about: [
+    "It can write nothing after the revision that is printed, and its streams end within a second.",
+  ],
+  positionals: [{ name: "ID", doc: "As caucus auth token list shows it; not the token itself." }],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context, [id = ""]) {
+    const receipt = await clientOf(flags).auth.revokeToken(id);
+    print(context, flags, receipt, `revoked at revision ${receipt.revision}`);
+    return "ok";
+  },
+});
+
+export const TOKEN_COMMAND: CliCommand = defineCommandGroup({
+  name: "auth token",
+  summary: "manages tokens: create, list, revoke",
+  about: [
+    "Programs send a token as Authorization: Bearer TOKEN. Commands take it from --token-file or CAUCUS_TOKEN.",
+  ],
+  commands: [CREATE, LIST, REVOKE],
+});

@@ -1,0 +1,77 @@
+/** `caucus auth user set|list|delete`. */
+
+import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import { defineCommandGroup } from "../../framework/command/command-group.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { defineChange } from "../client/fence.ts";
+import { print } from "../client/output.ts";
+import { tableText } from "../client/table-text.ts";
+import { namesIn, namesText } from "./auth-text.ts";
+
+const USER = { name: "USER", doc: "token:NAME, jwt:SUBJECT or cert:NAME." } as const;
+
+interface SetFlags extends ClientFlags {
+  readonly roles: string | undefined;
+  readonly disabled: boolean;
+}
+
+const SET = defineChange<SetFlags>({
+  name: "auth user set",
+  summary: "gives a user further roles, or locks it out",
+  about: [
+    "Replaces what was set for this user before. A client certificate gets its roles only in this way.",
+  ],
+  positionals: [USER],
+  schema: {
+    roles: {
+      type: "text",
+      settableBy: "flag",
+      aliases: ["role"],
+      doc: "Roles besides those of its credential, separated by commas.",
+    },
+    disabled: { type: "flag", settableBy: "flag", doc: "Refuses all credentials of this user." },
+    ...CLIENT_SCHEMA,
+  },
+  async run(flags, context, [name = ""]) {
+    const user = { roles: namesIn(flags.roles), isDisabled: flags.disabled };
+    print(context, flags, await clientOf(flags).auth.setUser(name, user), `user ${name} is set`);
+    return "ok";
+  },
+});
+
+const LIST = defineCommand<ClientFlags>({
+  name: "auth user list",
+  summary: "lists the users that were given roles or locked out",
+  about: ["Users that have only the roles of their token or JWT are not listed."],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context) {
+    const users = await clientOf(flags).auth.listUsers();
+    const rows = users.map(({ isDisabled, name, roles }) => [
+      name,
+      namesText(roles),
+      isDisabled ? "yes" : "no",
+    ]);
+    print(context, flags, { users }, tableText([["USER", "ROLES", "DISABLED"], ...rows]));
+    return "ok";
+  },
+});
+
+const DELETE = defineChange<ClientFlags>({
+  name: "auth user delete",
+  summary: "forgets what was set for a user",
+  about: ["This does not lock the user out; caucus auth user set USER --disabled does."],
+  positionals: [USER],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context, [name = ""]) {
+    const receipt = await clientOf(flags).auth.deleteUser(name);
+    print(context, flags, receipt, `user ${name} has only the roles of its credentials now`);
+    return "ok";
+  },
+});
+
+export const USER_COMMAND: CliCommand = defineCommandGroup({
+  name: "auth user",
+  summary: "manages users: set, list, delete",
+  about: ["A user is what stays when a credential is renewed. It need not be created."],
+  commands: [SET, LIST, DELETE],
+});

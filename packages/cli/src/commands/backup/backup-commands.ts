@@ -1,0 +1,199 @@
+/** `caucus backup`, and its `verify`, `show` and `status`. */
+import { existsSync, realpathSync, statSync } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { CaucusError } from "@caucus/base";
+import { type BackupSummary, readBackup, readManifest, restoreBackup } from "@caucus/node";
+import { copyBackup, saveBackup } from "../../daemon/backup-file.ts";
+import { type ByteSink, type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import { ExitError, isDiskFull } from "../../framework/command/exit-codes.ts";
+import { editDistance } from "../../framework/command/nearest-name.ts";
+import { controlProblem } from "../../framework/command/parse-value.ts";
+import { dateText } from "../auth/auth-text.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { print } from "../client/output.ts";
+import { tableText } from "../client/table-text.ts";
+import { createProgressBar, withProgress } from "../local/progress-bar.ts";
+import { manifestText, summaryText } from "./backup-text.ts";
+import { bytesOf, bytesWithProgress, interruptible } from "./interruptible.ts";
+
+export const BACKUP_FILE = { name: "FILE", doc: "A backup, or - for standard input." } as const;
+
+export const BACKUP_COMMAND: CliCommand = defineCommand<ClientFlags & { readonly local: boolean }>({
+  name: "backup",
+  otherWords: ["snapshot"],
+  summary: "saves a backup of a running cluster",
+  about: [
+    "Saves keys, leases, locks, rights and policies as they were at one revision, with every write that was acknowledged before. The node compares the keys with a second member. Needs the right backup.",
+    "FILE is replaced only by a whole and verified backup. Anything less ends with an error. The timeout is for the backup to begin.",
+    "See also caucus backup verify, show and status, and caucus restore.",
+  ],
+  positionals: [{ name: "FILE", doc: "Where to save it, or - for standard output." }],
+  schema: {
+    local: {
+      type: "flag",
+      settableBy: "flag",
+      doc: "Takes what one node has, even without a leader. The backup says how old that is.",
+    },
+    ...CLIENT_SCHEMA,
+  },
+  async run(flags, context, [file = ""]) {
+    const client = clientOf(flags);
+    const consistency = flags.local ? "local" : "linearizable";
+    const download = (signal?: AbortSignal): AsyncIterable<Uint8Array> =>
+      withProgress(
+        client.backup({ consistency, ...(signal && { signal }) }),
+        createProgressBar({ sink: context.stderr }),
+        "saved",
+      );
+    const saving =
+      file === "-"
+        ? toOutput(download(), context.stdout)
+        : interruptible((signal) => saveBackup(download(signal), targetOf(file), signal));
+    const summary = await saving.catch((thrown) => {
+      const { code, message } = CaucusError.from(thrown);
+      if (flags.local || (code !== "no_leader" && code !== "timeout"))
+        return unwritable(file === "-" ? "the output" : file, thrown);
+      throw new CaucusError(code, `${message}. Without a leader, --local saves what one node has`);
+    });
+    const stdout =
+      file === "-"
+        ? { write: (text: unknown) => context.stderr.write(String(text)) }
+        : context.stdout;
+    print({ ...context, stdout }, flags, summary, summaryText(summary));
+    return "ok";
+  },
+});
+
+const SUBCOMMANDS = ["verify", "show", "status"];
+
+/** What people try as a subcommand, or know from other programs. */
+const VERBS =
+  /^(list|ls|create|save|make|take|new|run|now|start|restore|load|check|info|inspect|delete|remove|rm|prune|schedule|help)$/;
+
+/** Renaming would replace a link or a device, instead of writing to it. */
+function targetOf(file: string): string {
+  if (
+    VERBS.test(file) ||
+    (/^[a-z]+$/.test(file) && SUBCOMMANDS.some((word) => editDistance(file, word) <= 1))
+  ) {
+    const known = `caucus backup FILE saves a backup, and its subcommands are ${SUBCOMMANDS.join(", ")}`;
+    throw new ExitError(
+      "usage",
+      `unknown command "backup ${file}"; ${known}. For a file of that name, write ./${file}`,
+    );
+  }
+  const control = controlProblem("FILE", file);
+  if (control !== undefined) throw new ExitError("usage", control);
+  if (file !== "" && !existsSync(file)) return file;
+  if (file !== "" && statSync(file).isFile()) return realpathSync(file);
+  throw new ExitError("usage", `FILE must be a regular file or -, not ${JSON.stringify(file)}`);
+}
+
+function toOutput(source: AsyncIterable<Uint8Array>, stdout: ByteSink): Promise<BackupSummary> {
+  if (stdout.isTTY === true)
+    throw new ExitError("usage", "a backup is not text: name a FILE, or redirect the output");
+  return copyBackup(
+    source,
+    (bytes) =>
+      new Promise((resolve, reject) =>
+        stdout.write(bytes, (error) => (error ? reject(error) : resolve())),
+      ),
+  );
+}
+
+function unwritable(what: string, thrown: unknown): never {
+  if (thrown instanceof CaucusError || thrown instanceof ExitError) throw thrown;
+  throw new ExitError(
+    isDiskFull(thrown) ? "diskFull" : "failure",
+    `${what} can't be written: ${CaucusError.from(thrown).message}`,
+    thrown,
+  );
+}
+
+export const VERIFY_COMMAND: CliCommand = defineCommand<{
+  readonly deep: boolean;
+  readonly json: boolean;
+}>({
+  name: "backup verify",
+  summary: "checks that a backup is whole and undamaged",
+  about: [
+    "Checks all checksums and counts, and decodes every record. If anything is wrong, says at which offset and why. Needs no cluster and no secret.",
+  ],
+  positionals: [BACKUP_FILE],
+  schema: {
+    deep: {
+      type: "flag",
+      settableBy: "flag",
+      doc: "Also restores it to a temporary directory in TMPDIR, reads every key from there, and compares their digest.",
+    },
+    json: CLIENT_SCHEMA.json,
+  },
+  async run(flags, context, [file = ""]) {
+    const summary = await interruptible((signal) => {
+      const source = bytesWithProgress(file, context, signal);
+      return flags.deep ? rehearse(source, signal) : readBackup(source);
+    });
+    print(
+      context,
+      flags,
+      summary,
+      `${summaryText(summary)}\nThe backup is intact${flags.deep ? ", and a trial restore has the same keys" : ""}.`,
+    );
+    return "ok";
+  },
+});
+
+async function rehearse(
+  source: AsyncIterable<Uint8Array>,
+  signal: AbortSignal,
+): Promise<BackupSummary> {
+  const directory = await mkdtemp(join(tmpdir(), "caucus-verify-")).catch((thrown) =>
+    unwritable("TMPDIR", thrown),
+  );
+  try {
+    return (await restoreBackup(source, { directory, label: 1 }, { signal })).backup;
+  } finally {
+    await rm(directory, { recursive: true, force: true });
+  }
+}
+
+export const SHOW_COMMAND: CliCommand = defineCommand<{ readonly json: boolean }>({
+  name: "backup show",
+  summary: "prints where and when a backup was made",
+  about: ["Reads only the manifest. Whether the rest is there, caucus backup verify says."],
+  positionals: [BACKUP_FILE],
+  schema: { json: CLIENT_SCHEMA.json },
+  async run(flags, context, [file = ""]) {
+    const manifest = await interruptible((signal) => readManifest(bytesOf(file, context, signal)));
+    print(context, flags, manifest, manifestText(manifest));
+    return "ok";
+  },
+});
+
+export const BACKUP_STATUS_COMMAND: CliCommand = defineCommand<ClientFlags>({
+  name: "backup status",
+  summary: "says when the last backups were made, and where the newest is",
+  about: ["Needs the right cluster:view. Exits with 1 while scheduled backups are failing."],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context) {
+    const status = await clientOf(flags).backupStatus();
+    const { error, everyMs, failures, file, nodeId } = status;
+    const when = (atMs: number): string => dateText(atMs || undefined);
+    const rows = [
+      [
+        "schedule",
+        everyMs === 0 ? "none; see --backup-dir of caucus node" : `every ${everyMs / 1_000} s`,
+      ],
+      ["last saved", when(status.succeededAtMs)],
+      ...(file === "" ? [] : [["file", `${file} on node ${nodeId}`]]),
+      ["last read back", when(status.verifiedAtMs)],
+      ["last downloaded", when(status.downloadedAtMs)],
+      ["failures", String(failures)],
+      ...(error === "" ? [] : [["FAILING", error]]),
+    ];
+    print(context, flags, status, tableText(rows));
+    return error === "" ? "ok" : "failure";
+  },
+});

@@ -1,0 +1,61 @@
+/** Lets a signal end the commands that make, read and restore backups. */
+import { createReadStream } from "node:fs";
+import { stat } from "node:fs/promises";
+import { addAbortSignal, type Readable } from "node:stream";
+import { CaucusError } from "@caucus/base";
+import type { CommandContext } from "../../framework/command/command.ts";
+import { EXIT_CODES, ExitError } from "../../framework/command/exit-codes.ts";
+import { watchStopSignals } from "../../framework/stop-signal.ts";
+import { createProgressBar, withProgress } from "../local/progress-bar.ts";
+
+/** A signal fails `work`, which can clean up first. */
+export async function interruptible<Result>(
+  work: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  const stopping = new AbortController();
+  const stop = watchStopSignals({ again: () => process.exit(EXIT_CODES.interrupted.code) });
+  void stop.requested.then((name) =>
+    stopping.abort(new ExitError("interrupted", `interrupted by ${name}; nothing was saved`)),
+  );
+  try {
+    return await work(stopping.signal);
+  } catch (thrown) {
+    stopping.signal.throwIfAborted();
+    throw thrown;
+  } finally {
+    stop.dispose();
+  }
+}
+
+/** Like {@link bytesOf}, and shows on a terminal how far it has come. */
+export async function* bytesWithProgress(
+  file: string,
+  context: CommandContext,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  const found = file === "-" ? undefined : await stat(file).catch(() => undefined);
+  const bar = createProgressBar({ sink: context.stderr });
+  yield* withProgress(
+    bytesOf(file, context, signal),
+    bar,
+    "read",
+    found?.isFile() ? found.size : undefined,
+  );
+}
+
+/** Reads a file, or standard input for `-`. */
+export async function* bytesOf(
+  file: string,
+  { stdin }: CommandContext,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  try {
+    yield* addAbortSignal(signal, file === "-" ? (stdin() as Readable) : createReadStream(file));
+  } catch (thrown) {
+    throw new ExitError(
+      "usage",
+      `${file} can't be read: ${CaucusError.from(thrown).message}`,
+      thrown,
+    );
+  }
+}

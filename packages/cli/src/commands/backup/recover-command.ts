@@ -1,0 +1,114 @@
+/** `caucus recover --unsafe`: says what may be lost, and goes on only if that is typed. */
+import { connect } from "node:net";
+import { resolve } from "node:path";
+import { parseAddress, printable } from "@caucus/base";
+import { type Member, recoverCluster, type Survivor } from "@caucus/node";
+import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import { ExitError } from "../../framework/command/exit-codes.ts";
+import { dateText } from "../auth/auth-text.ts";
+import { newClusterText } from "./backup-text.ts";
+import { bytesOf, interruptible } from "./interruptible.ts";
+import { directoryFailed, REVOKE_TOKENS } from "./restore-command.ts";
+
+const CONSENT = "acknowledged writes may be lost";
+const LINE_LENGTH_MAX = 1_000;
+const PROBE_MS = 1_000;
+
+interface RecoverFlags {
+  readonly dataDir: string;
+  readonly unsafe: boolean;
+  readonly revokeTokens: boolean;
+}
+
+export const RECOVER_COMMAND: CliCommand = defineCommand<RecoverFlags>({
+  name: "recover",
+  summary: "makes a new cluster of one stopped node, when the majority is gone for good",
+  about: [
+    "The last resort: if a majority can still be started, do that instead. Says what this node has and what may be lost. With --unsafe, it then asks for a sentence on standard input, and makes the node the only member of a cluster with a new id.",
+    "The old data is kept in a folder of the directory, so its disk needs room for a second copy.",
+  ],
+  schema: {
+    dataDir: {
+      type: "path",
+      placeholder: "DIR",
+      required: true,
+      doc: "The data directory of the survivor.",
+    },
+    unsafe: { type: "flag", settableBy: "flag", doc: "Without this, nothing is changed." },
+    revokeTokens: REVOKE_TOKENS,
+  },
+  async run(flags, context) {
+    const { stdout } = context;
+    const directory = resolve(flags.dataDir);
+    const recovered = await interruptible((signal) =>
+      recoverCluster(directory, {
+        signal,
+        revokesTokens: flags.revokeTokens,
+        async confirm(survivor) {
+          stdout.write(await riskText(survivor));
+          if (!flags.unsafe)
+            throw new ExitError("usage", "nothing was changed; add --unsafe to go on");
+          stdout.write(`To go on, type "${CONSENT}": `);
+          if ((await firstLine(bytesOf("-", context, signal))) === CONSENT) return;
+          throw new ExitError(
+            "usage",
+            `nothing was changed, because the answer was not "${CONSENT}"`,
+          );
+        },
+      }),
+    ).catch((thrown) => directoryFailed(directory, thrown));
+    stdout.write(
+      `\n${newClusterText(recovered, directory)}\nThe old data is in ${recovered.keptIn}; delete it once all is well.\n`,
+    );
+    return "ok";
+  },
+});
+
+async function riskText({
+  cluster,
+  dateMs,
+  index,
+  label,
+  openEntries,
+  others,
+  revision,
+  term,
+}: Survivor): Promise<string> {
+  const date = dateMs === 0 ? "an unknown date" : dateText(dateMs);
+  return [
+    `Node ${label} of cluster ${cluster} has revision ${revision}, as of ${date}.`,
+    `Its log ends at term ${term}, index ${index}. Of several survivors, take the highest term, then the highest index.`,
+    "",
+    "If you make a new cluster of it:",
+    "- Writes that reached only other nodes are lost, even if they were acknowledged. Deleted keys, released",
+    "  locks and revoked tokens may come back.",
+    `- Writes that were never acknowledged may take effect (log entries in doubt: ${openEntries}).`,
+    "- The history and all sessions end, and clients must be restarted.",
+    "- The other nodes can never return with their data. If a majority of them still runs, there are two clusters.",
+    ...(await Promise.all(others.map(memberLine))),
+    "\n",
+  ].join("\n");
+}
+
+async function memberLine({ label, rpcAddress }: Member): Promise<string> {
+  const state = (await isListening(rpcAddress)) ? "STILL ACCEPTS CONNECTIONS" : "does not answer";
+  return `    node ${label} at ${printable(rpcAddress)} ${state}`;
+}
+
+async function isListening(text: string): Promise<boolean> {
+  const address = parseAddress(text);
+  if (address === undefined) return false;
+  const socket = connect({ ...address, signal: AbortSignal.timeout(PROBE_MS) });
+  return new Promise<boolean>((resolve) => {
+    socket.on("connect", () => resolve(true)).on("error", () => resolve(false));
+  }).finally(() => socket.destroy());
+}
+
+async function firstLine(source: AsyncIterable<Uint8Array>): Promise<string | undefined> {
+  let text = "";
+  for await (const bytes of source) {
+    text += Buffer.from(bytes).toString();
+    if (text.includes("\n") || text.length > LINE_LENGTH_MAX) break;
+  }
+  return text.split("\n")[0]?.trim();
+}

@@ -1,0 +1,80 @@
+import { resolve } from "node:path";
+import { CaucusError } from "@caucus/base";
+import { restoreBackup } from "@caucus/node";
+import { deniedDirectory } from "../../daemon/denied-directory.ts";
+import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import { ExitError, isDiskFull, systemCode } from "../../framework/command/exit-codes.ts";
+import { CLIENT_SCHEMA } from "../client/client-schema.ts";
+import { print } from "../client/output.ts";
+import { BACKUP_FILE } from "./backup-commands.ts";
+import { newClusterText, summaryText } from "./backup-text.ts";
+import { bytesWithProgress, interruptible } from "./interruptible.ts";
+
+interface RestoreFlags {
+  readonly dataDir: string;
+  readonly id: number;
+  readonly storage: "auto" | "rocksdb" | "lmdb";
+  readonly revokeTokens: boolean;
+  readonly json: boolean;
+}
+
+export const REVOKE_TOKENS = {
+  type: "flag",
+  settableBy: "flag",
+  doc: "Revokes all tokens. Otherwise, a token whose revocation is lost becomes valid again.",
+} as const;
+
+export const RESTORE_COMMAND: CliCommand = defineCommand<RestoreFlags>({
+  name: "restore",
+  summary: "makes the first node of a new cluster from a backup",
+  about: [
+    "Restore one node only; the others join it with empty directories. The cluster gets a new id, so that nodes and clients of the old one can't mix with it. Its revisions continue far above the old ones, without the history. Sessions and invitations end.",
+    "Needs no secret. If anything is wrong, the directory stays as it was.",
+  ],
+  positionals: [BACKUP_FILE],
+  schema: {
+    dataDir: {
+      type: "path",
+      placeholder: "DIR",
+      required: true,
+      doc: "The node's data directory, which must be empty or not exist.",
+    },
+    id: { type: "integer", default: 1, doc: "The --id with which the node will be started." },
+    storage: {
+      type: "choice",
+      choices: ["auto", "rocksdb", "lmdb"],
+      default: "auto",
+      doc: "The storage engine. It need not be that of the old cluster.",
+    },
+    revokeTokens: REVOKE_TOKENS,
+    json: CLIENT_SCHEMA.json,
+  },
+  async run(flags, context, [file = ""]) {
+    const directory = resolve(flags.dataDir);
+    const target = { directory, label: flags.id, engine: flags.storage };
+    const restored = await interruptible((signal) =>
+      restoreBackup(bytesWithProgress(file, context, signal), target, {
+        revokesTokens: flags.revokeTokens,
+        signal,
+      }),
+    ).catch((thrown) => directoryFailed(directory, thrown));
+    print(
+      context,
+      flags,
+      restored,
+      `${summaryText(restored.backup)}\n\n${newClusterText(restored, directory)}`,
+    );
+    return "ok";
+  },
+});
+
+/** Gives errors about the data directory their exit code. */
+export function directoryFailed(directory: string, thrown: unknown): never {
+  if (thrown instanceof ExitError) throw thrown;
+  const { code, message } = CaucusError.from(thrown);
+  const denied = deniedDirectory(directory, thrown);
+  if (denied !== undefined) throw denied;
+  if (code === "conflict") throw new ExitError("storage", message, thrown);
+  if (systemCode(thrown) === undefined || isDiskFull(thrown)) throw thrown;
+  throw new ExitError("storage", `the data directory can't be used: ${message}`, thrown);
+}

@@ -1,0 +1,213 @@
+/**
+ * `caucus cluster explain|add|promote|remove|transfer`: manages the members of a running cluster.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import { CaucusError, printable } from "@caucus/base";
+import type { Client, ClusterView, MembershipReceipt } from "@caucus/client";
+import {
+  type CliCommand,
+  type CommandContext,
+  defineCommand,
+} from "../../framework/command/command.ts";
+import type { OptionSchema } from "../../framework/command/option-schema.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf, jsonText } from "../client/client-schema.ts";
+import { defineChange } from "../client/fence.ts";
+import { createProgressBar } from "../local/progress-bar.ts";
+import { ADMIN_SCHEMA, idOf, leaderView } from "./admin-request.ts";
+import { POLICY_COMMAND } from "./policy-command.ts";
+import { UPGRADE_COMMAND } from "./upgrade-command.ts";
+
+const ID = { name: "ID", doc: "The --id of the node." } as const;
+
+function printChange(
+  flags: ClientFlags,
+  context: CommandContext,
+  said: string,
+  { index, learners, term, voters }: MembershipReceipt,
+): void {
+  if (flags.json) {
+    context.stdout.write(jsonText({ index, term, voters, learners }));
+    return;
+  }
+  const list = (ids: readonly number[]): string => (ids.length === 0 ? "none" : ids.join(", "));
+  context.stdout.write(`${said}; voters: ${list(voters)}; learners: ${list(learners)}\n`);
+}
+
+interface AddFlags extends ClientFlags {
+  readonly noWait: boolean;
+}
+
+const ADD: CliCommand = defineChange<AddFlags>({
+  name: "cluster add",
+  summary: "adds a running node as a learner, and waits until it has caught up",
+  about: [
+    "A learner receives all data but does not vote; caucus cluster promote makes it a voter. The node must be running, and belong to no other cluster.",
+  ],
+  positionals: [
+    ID,
+    {
+      name: "ADDRESS",
+      doc: "The gRPC address of the node. Default: the address that the cluster knows, for example from gossip.",
+      optional: true,
+    },
+  ],
+  schema: {
+    noWait: { type: "flag", settableBy: "flag", doc: "Returns as soon as the node is a learner." },
+    ...ADMIN_SCHEMA,
+  },
+  async run(flags, context, [text, rpcAddress]) {
+    const id = idOf(text);
+    const deadlineMs = performance.now() + flags.timeoutMs;
+    const client = clientOf(flags);
+    const receipt = await client.addLearner(id, rpcAddress === undefined ? {} : { rpcAddress });
+    if (!flags.noWait)
+      await untilCaughtUp(() => leaderView(client, flags), id, deadlineMs, context);
+    // A node that already votes stays a voter.
+    const role = receipt.voters.includes(id) ? "voter" : "learner";
+    const said = `node ${id} is a ${role}${flags.noWait ? "" : " and up to date"}`;
+    printChange(flags, context, said, receipt);
+    return "ok";
+  },
+});
+
+const CATCH_UP_POLL_MS = 100;
+
+/** Waits until the node has every entry that was committed when the wait began. */
+async function untilCaughtUp(
+  look: () => Promise<ClusterView>,
+  id: number,
+  deadlineMs: number,
+  { stderr }: CommandContext,
+): Promise<void> {
+  const bar = createProgressBar({ sink: stderr });
+  let target: number | undefined;
+  try {
+    while (performance.now() < deadlineMs) {
+      const view = await look();
+      const match = view.members.find((member) => member.id === id)?.matchIndex ?? 0;
+      target ??= view.commitIndex;
+      if (match >= target) return;
+      bar.update(match, target, `node ${id} has ${match} of ${target} log entries`);
+      await sleep(CATCH_UP_POLL_MS);
+    }
+  } finally {
+    bar.end();
+  }
+  throw new CaucusError(
+    "timeout",
+    `node ${id} is a learner, but did not catch up in time. Check that it is running and that its address is right; caucus status shows how far it has come`,
+  );
+}
+
+interface VoterFlags extends ClientFlags {
+  readonly force: boolean;
+}
+
+const VOTER_SCHEMA: OptionSchema<VoterFlags> = {
+  force: {
+    type: "flag",
+    settableBy: "flag",
+    doc: "Makes the change even if too few voters would be left to commit anything. Then no writes are possible until some of them return.",
+  },
+  ...ADMIN_SCHEMA,
+};
+
+const PROMOTE: CliCommand = defineChange<VoterFlags>({
+  name: "cluster promote",
+  summary: "makes a learner a voter",
+  about: [
+    "Turns a learner that has caught up into a voter, even if the number of voters becomes even.",
+  ],
+  positionals: [ID],
+  schema: VOTER_SCHEMA,
+  async run(flags, context, [text]) {
+    const id = idOf(text);
+    const receipt = await clientOf(flags).promote(id, { force: flags.force });
+    printChange(flags, context, `node ${id} is a voter`, receipt);
+    return "ok";
+  },
+});
+
+const REMOVE: CliCommand = defineChange<VoterFlags>({
+  name: "cluster remove",
+  summary: "removes a voter or learner from the cluster",
+  about: [
+    "Removes a member, which can be the leader. Automatic membership does not add it again; caucus cluster add does. Its process keeps running until you stop it, and reports in /readyz and in its log that it was removed. Its data is kept.",
+  ],
+  positionals: [ID],
+  schema: VOTER_SCHEMA,
+  async run(flags, context, [text]) {
+    const id = idOf(text);
+    const receipt = await clientOf(flags).removeMember(id, { force: flags.force });
+    printChange(flags, context, `node ${id} is removed`, receipt);
+    return "ok";
+  },
+});
+
+const TRANSFER: CliCommand = defineChange<ClientFlags>({
+  name: "cluster transfer",
+  summary: "hands over leadership to another voter",
+  about: [
+    "Hands over leadership to the given voter or, without ID, to one that the leader chooses.",
+  ],
+  positionals: [{ ...ID, optional: true }],
+  schema: ADMIN_SCHEMA,
+  async run(flags, context, [text]) {
+    const client = clientOf(flags);
+    await client.transferLeadership(text === undefined ? undefined : idOf(text));
+    const { leader, term } = await viewWithLeader(client);
+    if (flags.json) context.stdout.write(jsonText({ leader: leader ?? null, term }));
+    else
+      context.stdout.write(`leader: ${leader === undefined ? "none known" : `node ${leader}`}\n`);
+    return "ok";
+  },
+});
+
+const LEADER_LIMIT_MS = 2_000;
+const LEADER_POLL_MS = 50;
+
+/** Polls, because the node that answers may not know the new leader yet. */
+async function viewWithLeader(client: Client): Promise<ClusterView> {
+  const deadlineMs = performance.now() + LEADER_LIMIT_MS;
+  for (;;) {
+    const view = await client.cluster();
+    if (view.leader !== undefined || performance.now() > deadlineMs) return view;
+    await sleep(LEADER_POLL_MS);
+  }
+}
+
+const EXPLAIN: CliCommand = defineCommand<ClientFlags>({
+  name: "cluster explain",
+  summary: "explains who leads, who votes, and what happens if a node fails",
+  about: [
+    "Explains why there is or isn't a leader, why each non-voter does not vote, what would happen if the answering node failed now, and what an upgrade is waiting for.",
+  ],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context) {
+    const explanation = await clientOf(flags).explain();
+    if (flags.json) {
+      context.stdout.write(jsonText(explanation));
+      return "ok";
+    }
+    for (const [title, sentences] of [
+      ["Leader", explanation.leader],
+      ["Non-voters", explanation.voters],
+      ["If the answering node failed now", explanation.departure],
+      ["Upgrade", explanation.upgrade],
+    ] as const) {
+      const lines = sentences.length === 0 ? ["none"] : sentences;
+      context.stdout.write(`${title}:\n${lines.map((line) => `  ${printable(line)}\n`).join("")}`);
+    }
+    return "ok";
+  },
+});
+
+export const ADMIN_COMMANDS: readonly CliCommand[] = [
+  EXPLAIN,
+  ADD,
+  PROMOTE,
+  REMOVE,
+  TRANSFER,
+  POLICY_COMMAND,
+  UPGRADE_COMMAND,
+];

@@ -1,0 +1,37 @@
+/** Shared by the commands that manage the members of a cluster. */
+import type { Client, ClusterView } from "@caucus/client";
+import { ExitError } from "../../framework/command/exit-codes.ts";
+import type { OptionSchema } from "../../framework/command/option-schema.ts";
+import { CLIENT_SCHEMA, type ClientFlags, endpointAt } from "../client/client-schema.ts";
+
+/**
+ * The client flags with a longer timeout, because a membership change may have to commit a joint
+ * configuration before the new one.
+ */
+export const ADMIN_SCHEMA: OptionSchema<ClientFlags> = {
+  ...CLIENT_SCHEMA,
+  timeoutMs: { ...CLIENT_SCHEMA.timeoutMs, default: 30_000 },
+};
+
+/** Parses the id of a node. Throws ExitError `usage` unless it is a positive integer. */
+export function idOf(text: string | undefined): number {
+  const id = text !== undefined && /^\d{1,16}$/.test(text) ? Number(text) : 0;
+  if (Number.isSafeInteger(id) && id > 0) return id;
+  throw new ExitError("usage", `ID must be a positive integer, not ${JSON.stringify(text)}`);
+}
+
+/**
+ * Returns the leader's view, because it has the most details. If the leader does not respond,
+ * returns the view of another node.
+ */
+export async function leaderView(client: Client, flags: ClientFlags): Promise<ClusterView> {
+  const view = await client.cluster();
+  const leader = view.members.find((member) => member.isLeader);
+  if (leader === undefined || leader.id === view.node.id) return view;
+  try {
+    const timeoutMs = Math.max(1_000, Math.floor(flags.timeoutMs / 5));
+    return await client.status(endpointAt(flags, leader.apiAddress), { timeoutMs });
+  } catch {
+    return view;
+  }
+}

@@ -1,0 +1,49 @@
+import type { KnownMember } from "@caucus/client";
+import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf, jsonText } from "../client/client-schema.ts";
+import { tableText } from "../client/table-text.ts";
+
+/** `caucus members`: lists all nodes that the responding node knows of. */
+export const MEMBERS_COMMAND: CliCommand = defineCommand<ClientFlags>({
+  name: "members",
+  summary: "lists all known nodes with their role, service and state",
+  about: [
+    "Lists the members of the Raft cluster and all nodes known by gossip, as one node sees them. STATE comes from gossip. caucus status shows how far each member's log has come.",
+  ],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context) {
+    const members = await clientOf(flags).members();
+    context.stdout.write(flags.json ? jsonText({ members: members.map(jsonOf) }) : textOf(members));
+    return "ok";
+  },
+});
+
+function textOf(members: readonly KnownMember[]): string {
+  const header = ["ID", "API", "ROLE", "STATE", "SERVICE", "SHARD", "GOSSIP", "VERSION"];
+  const rows = members.map((member) => [
+    member.id,
+    member.apiAddress ?? "-",
+    member.isLeader ? `${member.role} (leader)` : (member.role ?? "-"),
+    member.state,
+    member.service ?? "-",
+    member.shard === undefined ? "-" : String(member.shard),
+    member.gossipAddress ?? "-",
+    member.version ?? "-",
+  ]);
+  return `${tableText([header, ...rows])}\n`;
+}
+
+function jsonOf(member: KnownMember): object {
+  return {
+    id: member.id,
+    api_addr: member.apiAddress ?? null,
+    rpc_addr: member.rpcAddress ?? null,
+    role: member.role ?? null,
+    is_leader: member.isLeader,
+    state: member.state,
+    service: member.service ?? null,
+    shard: member.shard ?? null,
+    gossip_addr: member.gossipAddress ?? null,
+    version: member.version ?? null,
+  };
+}

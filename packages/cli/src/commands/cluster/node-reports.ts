@@ -1,0 +1,43 @@
+import { CaucusError } from "@caucus/base";
+import type { Client, ClusterView, MemberView } from "@caucus/client";
+import { ExitError, exitNameOf } from "../../framework/command/exit-codes.ts";
+
+/** The answer of a member of the cluster, or of a non-member at one of the given endpoints. */
+export interface NodeReport {
+  readonly endpoint: string;
+  readonly member: MemberView | undefined;
+  readonly view: ClusterView | undefined;
+  /** Why `view` is undefined. */
+  readonly error: CaucusError | undefined;
+}
+
+export async function reportOf(
+  client: Client,
+  endpoint: string,
+  member: MemberView | undefined,
+): Promise<NodeReport> {
+  try {
+    return { endpoint, member, view: await client.status(endpoint), error: undefined };
+  } catch (thrown) {
+    return { endpoint, member, view: undefined, error: CaucusError.from(thrown) };
+  }
+}
+
+/**
+ * The most recent view: the one with the highest term and, within that term, the highest commit
+ * index.
+ */
+export function bestView(reports: readonly NodeReport[]): ClusterView | undefined {
+  const views = reports.map((report) => report.view).filter((view) => view !== undefined);
+  return views.toSorted((a, b) => b.term - a.term || b.commitIndex - a.commitIndex)[0];
+}
+
+/** The error for reports of which none has a view. */
+export function noAnswer(given: readonly NodeReport[]): Error {
+  const refused = given.find(
+    ({ error }) => error?.reason === "tls" || ["denied", "usage"].includes(exitNameOf(error)),
+  );
+  if (refused?.error !== undefined) return refused.error;
+  const reasons = given.map((report) => report.error?.message).join("; ");
+  return new ExitError("unavailable", `no node answered: ${reasons}`);
+}

@@ -1,0 +1,73 @@
+import { printable } from "@caucus/base";
+import type { ClusterView, MembershipPolicy } from "@caucus/client";
+import type { CliCommand } from "../../framework/command/command.ts";
+import { type ClientFlags, clientOf, jsonText } from "../client/client-schema.ts";
+import { defineChange } from "../client/fence.ts";
+import { ADMIN_SCHEMA, idOf, leaderView } from "./admin-request.ts";
+
+interface PolicyFlags extends ClientFlags {
+  readonly automatic: "as-it-is" | "on" | "off";
+  readonly readmit: string | undefined;
+}
+
+/**
+ * `caucus cluster policy`: shows or changes what automatic membership may do, and shows what it
+ * did.
+ */
+export const POLICY_COMMAND: CliCommand = defineChange<PolicyFlags>({
+  name: "cluster policy",
+  summary: "shows or changes the policy of automatic membership, and shows what it did",
+  about: [
+    "With automatic membership, nodes that find the cluster by gossip become members by themselves. The policy is part of the replicated state. Nodes that an operator has removed stay out until they are readmitted.",
+  ],
+  schema: {
+    automatic: {
+      type: "choice",
+      choices: ["as-it-is", "on", "off"],
+      settableBy: "flag",
+      default: "as-it-is",
+      doc: "Turns automatic membership on or off.",
+    },
+    readmit: {
+      type: "text",
+      settableBy: "flag",
+      placeholder: "ID",
+      doc: "Lets automatic membership add this node again.",
+    },
+    ...ADMIN_SCHEMA,
+  },
+  isChange: ({ automatic, readmit }) => automatic !== "as-it-is" || readmit !== undefined,
+  async run(flags, context) {
+    const { automatic, readmit } = flags;
+    const client = clientOf(flags);
+    const change = {
+      ...(automatic === "as-it-is" ? {} : { automatic: automatic === "on" }),
+      ...(readmit === undefined ? {} : { readmit: [idOf(readmit)] }),
+    };
+    const isChange = Object.keys(change).length > 0;
+    const changed = isChange ? await client.setMembershipPolicy(change) : undefined;
+    const view = await leaderView(client, flags);
+    const policy = changed ?? view.policy;
+    const { decisions } = view;
+    context.stdout.write(
+      flags.json ? jsonText({ policy, decisions }) : policyText(policy, decisions),
+    );
+    return "ok";
+  },
+});
+
+function policyText(
+  { automatic, paused }: MembershipPolicy,
+  decisions: ClusterView["decisions"],
+): string {
+  const lines = decisions.map(
+    ({ decision, reason, time }) => `  ${time}  ${printable(`${decision}: ${reason}`)}`,
+  );
+  return [
+    `automatic membership: ${automatic ? "on" : "off"}`,
+    `left alone: ${paused.length === 0 ? "no nodes" : paused.join(", ")}`,
+    "last decisions of the leader:",
+    ...(lines.length === 0 ? ["  none"] : lines),
+    "",
+  ].join("\n");
+}

@@ -1,0 +1,44 @@
+import { printable } from "@caucus/base";
+import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import { defineCommandGroup } from "../../framework/command/command-group.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf, jsonText } from "../client/client-schema.ts";
+import { tableText } from "../client/table-text.ts";
+
+const STATUS: CliCommand = defineCommand<ClientFlags>({
+  name: "cluster upgrade status",
+  summary: "shows the state level of the cluster, and which members hold it back",
+  about: [
+    "New kinds of commands are used only from the next state level on. The level rises by itself once every member runs a version that knows it. Until then you can return each node to its old version.",
+  ],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context) {
+    const client = clientOf(flags);
+    const { members, stateLevel } = await client.cluster();
+    const { upgrade } = await client.explain();
+    if (flags.json) {
+      const known = members.map(({ id, knownStateLevel }) => ({
+        id,
+        known_state_level: knownStateLevel ?? null,
+      }));
+      context.stdout.write(jsonText({ state_level: stateLevel, members: known, upgrade }));
+      return "ok";
+    }
+    const rows = members.map(({ id, knownStateLevel }) => [
+      `node ${id}`,
+      knownStateLevel === undefined ? "not reported yet" : `knows ${knownStateLevel}`,
+    ]);
+    context.stdout.write(
+      `${tableText(rows)}\n${upgrade.map((line) => `${printable(line)}\n`).join("")}`,
+    );
+    return "ok";
+  },
+});
+
+export const UPGRADE_COMMAND: CliCommand = defineCommandGroup({
+  name: "cluster upgrade",
+  summary: "shows what the upgrade of a cluster is waiting for",
+  about: [
+    "See docs/operating/upgrades.md for how to upgrade, and for versions that can run together.",
+  ],
+  commands: [STATUS],
+});

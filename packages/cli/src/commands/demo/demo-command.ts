@@ -1,0 +1,202 @@
+/** `caucus demo`: a cluster of three processes in one terminal. None of them outlives the demo. */
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Client } from "@caucus/client";
+import { checkPorts } from "../../daemon/port-check.ts";
+import {
+  type CliCommand,
+  type CommandContext,
+  defineCommand,
+} from "../../framework/command/command.ts";
+import { EXIT_CODES, ExitError, type ExitName } from "../../framework/command/exit-codes.ts";
+import { watchStopSignals } from "../../framework/stop-signal.ts";
+import { clientOf } from "../client/client-schema.ts";
+import { type ChildEnd, type DemoChild, describeEnd, startDemoChild } from "./demo-child.ts";
+import { createDemoOutput, type DemoOutput, welcomeText } from "./demo-output.ts";
+import { DEMO_NODES, DEMO_SCHEMA, type DemoFlags } from "./demo-schema.ts";
+import { type DemoFiles, prepareSecret, prepareToken } from "./demo-security.ts";
+import { reviveOnSignal } from "./revive-nodes.ts";
+
+const HOST = "127.0.0.1";
+const READY_LIMIT_MS = 60_000;
+const POLL_MS = 100;
+/** A node that takes longer to stop is killed. */
+const STOP_LIMIT_MS = 10_000;
+
+export const DEMO_COMMAND: CliCommand = defineCommand<DemoFlags>({
+  name: "demo",
+  summary: `runs a cluster of ${DEMO_NODES} nodes on this machine to try out`,
+  about: [
+    `Runs ${DEMO_NODES} nodes in separate processes on 127.0.0.1. Once the cluster is ready, prints curl commands to try. All nodes stop on Ctrl+C, or when the program that started the demo ends.`,
+  ],
+  schema: DEMO_SCHEMA,
+  run: runDemo,
+});
+
+/** By the time this settles, every process that it started has ended. */
+async function runDemo(flags: DemoFlags, context: CommandContext): Promise<ExitName> {
+  const ports = Array.from({ length: DEMO_NODES }, (_, index) => flags.portBase + index);
+  await checkPorts(
+    ports.map((port) => ({ address: `${HOST}:${port}`, protocol: "tcp" })),
+    (why) => `${why}; choose ${DEMO_NODES} others with --port-base (now ${ports[0]})`,
+  );
+  const output = createDemoOutput(context.stdout, context.environment.NO_COLOR);
+  const temporary = flags.dataDir === undefined;
+  const dataDir = temporary
+    ? await mkdtemp(join(tmpdir(), "caucus-demo-"))
+    : resolve(flags.dataDir);
+  const children: DemoChild[] = [];
+  let impatient = false;
+  // Watch the parent: npm forwards signals to a shell, which dies and leaves its children running.
+  const stop = watchStopSignals({
+    parent: "ppid",
+    again: () => {
+      impatient = true;
+      for (const child of children) child.kill("SIGKILL");
+    },
+  });
+  try {
+    const files = flags.secure ? await prepareSecret(dataDir) : undefined;
+    const secret = files === undefined ? [] : ["--secret-file", files.secretFile];
+    const start = (label: number): DemoChild => {
+      const args = [...nodeArguments(flags, ports, label, dataDir), ...secret];
+      const onLine = (line: string): void => output.nodeLine(label, line);
+      const child = startDemoChild({ label, args, environment: context.environment, onLine });
+      children.push(child);
+      return child;
+    };
+    for (const index of ports.keys()) start(index + 1);
+    await watchOver(children, ports, dataDir, {
+      output,
+      context,
+      files,
+      start,
+      stop: stop.requested,
+    });
+  } finally {
+    await stopAll(children);
+    if (temporary) await rm(dataDir, { recursive: true, force: true });
+    stop.dispose();
+  }
+  return impatient ? "interrupted" : "ok";
+}
+
+interface DemoRun {
+  /** Undefined without `--secure`. */
+  readonly files: DemoFiles | undefined;
+  readonly output: DemoOutput;
+  readonly context: CommandContext;
+  /** Starts the node with this label and adds it to the children. */
+  readonly start: (label: number) => DemoChild;
+  readonly stop: Promise<string>;
+}
+
+async function watchOver(
+  children: readonly DemoChild[],
+  ports: readonly number[],
+  dataDir: string,
+  { output, context, files, start, stop }: DemoRun,
+): Promise<void> {
+  const endpoints = ports.map((port) => `${files ? "https" : "http"}://${HOST}:${port}`);
+  const client = clientOf({ endpoint: endpoints, secretFile: files?.secretFile });
+  const readiness = new AbortController();
+  const first = await Promise.race([
+    stop,
+    ...children.map((child) => child.ended),
+    whenReady(client, endpoints, readiness.signal),
+  ]);
+  readiness.abort();
+  if (typeof first === "object" && "label" in first) throw startFailure(first);
+  if (first === "ready") {
+    const nodes = children.map(({ label, pid }, index) => ({
+      label,
+      pid,
+      endpoint: `${endpoints[index]}`,
+    }));
+    if (files !== undefined) await prepareToken(client, files);
+    context.stdout.write(welcomeText(nodes, dataDir, files));
+  } else if (typeof first === "object") {
+    throw new ExitError(
+      "unavailable",
+      `the cluster was not ready within ${READY_LIMIT_MS} ms: ${first.reasons.join("; ")}`,
+    );
+  }
+  const revival = reviveOnSignal(children, start, output);
+  const end = await Promise.race([stop, allEnded(children)]);
+  revival.dispose();
+  if (end === undefined) throw new ExitError("failure", "all nodes have ended");
+  output.say(`stopping (${end})`);
+}
+
+/** Also waits for nodes that are started meanwhile: they are added to `children`. */
+async function allEnded(children: readonly DemoChild[]): Promise<undefined> {
+  for (const child of children) await child.ended;
+}
+
+function startFailure(end: ChildEnd): ExitError {
+  const exits = Object.keys(EXIT_CODES) as ExitName[];
+  const exit = exits.find((name) => name !== "ok" && EXIT_CODES[name].code === end.code);
+  return new ExitError(
+    exit ?? "failure",
+    `node ${end.label} ended before the cluster was ready (${describeEnd(end)})`,
+  );
+}
+
+/**
+ * Resolves with "ready" once all nodes are ready. After the time limit or an abort, resolves with
+ * the reasons why they are not.
+ */
+async function whenReady(
+  client: Client,
+  endpoints: readonly string[],
+  signal: AbortSignal,
+): Promise<"ready" | { readonly reasons: readonly string[] }> {
+  const deadline = performance.now() + READY_LIMIT_MS;
+  let reasons: readonly string[] = [];
+  while (performance.now() < deadline && !signal.aborted) {
+    const answers = await Promise.all(endpoints.map((endpoint) => whyNotReady(client, endpoint)));
+    reasons = answers.flat();
+    if (reasons.length === 0) return "ready";
+    await sleep(POLL_MS);
+  }
+  return { reasons };
+}
+
+async function whyNotReady(client: Client, endpoint: string): Promise<readonly string[]> {
+  try {
+    const { ready, reasons } = await client.health(endpoint, { timeoutMs: 1_000 });
+    if (ready) return [];
+    return reasons.length === 0 ? [`${endpoint} is not ready`] : reasons;
+  } catch (thrown) {
+    return [thrown instanceof Error ? thrown.message : String(thrown)];
+  }
+}
+
+function nodeArguments(
+  flags: DemoFlags,
+  ports: readonly number[],
+  label: number,
+  dataDir: string,
+): readonly string[] {
+  const own = `${HOST}:${ports[label - 1]}`;
+  const others = ports.map((port) => `${HOST}:${port}`).filter((address) => address !== own);
+  return [
+    ...["--id", String(label)],
+    ...["--listen", own],
+    ...["--join", others.join(",")],
+    ...["--storage", flags.storage],
+    ...["--data-dir", join(dataDir, `node-${label}`)],
+    ...["--log-level", flags.logLevel],
+  ];
+}
+
+async function stopAll(children: readonly DemoChild[]): Promise<void> {
+  for (const child of children) child.kill("SIGTERM");
+  const limit = setTimeout(() => {
+    for (const child of children) child.kill("SIGKILL");
+  }, STOP_LIMIT_MS);
+  await allEnded(children);
+  clearTimeout(limit);
+}

@@ -1,0 +1,88 @@
+/** The output of the demo: its own lines, and the log lines of its nodes. */
+import { createLinePrinter, type TextSink, wantsColour } from "../../framework/console-logger.ts";
+import type { DemoFiles } from "./demo-security.ts";
+
+/** ANSI colours of the prefixes, one per node, then the demo's own. */
+const PREFIX_COLOURS = [36, 35, 33] as const;
+const OWN_COLOUR = 32;
+
+export interface DemoOutput {
+  /** A line of one node, prefixed with its name. */
+  nodeLine(label: number, line: string): void;
+  /** A line of the demo itself. */
+  say(text: string): void;
+}
+
+export function createDemoOutput(sink: TextSink, noColour: string | undefined): DemoOutput {
+  const colour = wantsColour(sink, noColour);
+  const paint = (text: string, code: number): string =>
+    colour ? `\u001b[${code}m${text}\u001b[0m` : text;
+  const print = createLinePrinter(colour);
+  return {
+    nodeLine(label, line): void {
+      const code = PREFIX_COLOURS[(label - 1) % PREFIX_COLOURS.length] ?? OWN_COLOUR;
+      sink.write(`${paint(`n${label} |`, code)} ${print(line).trimEnd()}\n`);
+    },
+    say(text): void {
+      for (const line of text.split("\n")) sink.write(`${paint("demo |", OWN_COLOUR)} ${line}\n`);
+    },
+  };
+}
+
+export interface DemoNodeView {
+  readonly label: number;
+  readonly endpoint: string;
+  readonly pid: number | undefined;
+}
+
+/** Commands to try. The lines have no prefix, so that they can be copied. */
+export function welcomeText(
+  nodes: readonly DemoNodeView[],
+  dataDir: string,
+  files?: DemoFiles,
+): string {
+  const at = (index: number): string => `${nodes[index % nodes.length]?.endpoint}`;
+  const curl =
+    files === undefined
+      ? "curl"
+      : `curl --cacert ${quoted(files.caFile)} -H @${quoted(files.headerFile)}`;
+  const json = "-H 'Content-Type: application/json'";
+  return [
+    "",
+    "The cluster is ready:",
+    "",
+    ...nodes.map((node) => `  node ${node.label}   ${node.endpoint}   pid ${node.pid}`),
+    "",
+    "Write on one node, read on the others (the API in a browser: open a node's address):",
+    "",
+    `  ${curl} -X POST ${at(0)}/api/write ${json} -d '{"key":"hello","value":"world"}'`,
+    `  ${curl} ${at(1)}/api/consistent_read/hello`,
+    `  ${curl} ${at(2)}/api/read/hello`,
+    `  ${curl} ${at(0)}/api/cluster`,
+    "",
+    ...(files === undefined ? [] : securityLines(at(0), files)),
+    "See what happens when a node dies: kill -9 its pid, then write and read again.",
+    "The demo then says how to start it again.",
+    `Data: ${dataDir}`,
+    "Ctrl+C stops all nodes.",
+    "",
+    "",
+  ].join("\n");
+}
+
+function securityLines(endpoint: string, { caFile, secretFile, tokenFile }: DemoFiles): string[] {
+  const ca = quoted(caFile);
+  return [
+    "Without the token you get 401. With the secret you are root:",
+    "",
+    `  curl --cacert ${ca} ${endpoint}/api/read/hello`,
+    `  npx caucus kv get hello --endpoint ${endpoint} --ca-file ${ca} --token-file ${quoted(tokenFile)}`,
+    `  npx caucus auth token list --endpoint ${endpoint} --secret-file ${quoted(secretFile)}`,
+    "",
+  ];
+}
+
+/** As one word of a shell. */
+function quoted(path: string): string {
+  return /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
+}

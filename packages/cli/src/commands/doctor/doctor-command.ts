@@ -1,0 +1,55 @@
+import { resolve } from "node:path";
+import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import { ExitError } from "../../framework/command/exit-codes.ts";
+import type { Sources } from "../../framework/config/layers.ts";
+import type { ClientFlags } from "../client/client-schema.ts";
+import { print } from "../client/output.ts";
+import { STATUS_SCHEMA } from "../cluster/status-command.ts";
+import { judgeCluster } from "./cluster-checks.ts";
+import { type Finding, findingLines } from "./finding.ts";
+import { surveyCluster } from "./survey.ts";
+
+interface DoctorFlags extends ClientFlags {
+  readonly dataDir: string | undefined;
+  readonly strict: boolean;
+}
+
+export const DOCTOR_COMMAND: CliCommand = defineCommand<DoctorFlags>({
+  name: "doctor",
+  otherWords: ["diagnose"],
+  summary: "looks for faults in a running cluster or a data directory, and gives advice",
+  about: [
+    "Checks every member of a running cluster: identity, health, versions, security settings, certificates, clocks, fsync latency, disk space, open files, the age of the last backup, and what a restart of each node would risk. It needs no leader, and changes nothing.",
+    "With --data-dir, it checks that directory instead: whether a node would start from it, whether all data can be read, and its disk. The node can't start meanwhile.",
+    "Exits with 15 if it finds a problem.",
+  ],
+  schema: {
+    dataDir: {
+      type: "path",
+      placeholder: "DIR",
+      settableBy: "flag",
+      doc: "Checks this data directory, and no cluster.",
+    },
+    strict: { type: "flag", settableBy: "flag", doc: "Exits with 15 for warnings too." },
+    ...STATUS_SCHEMA,
+    timeoutMs: { ...STATUS_SCHEMA.timeoutMs, default: 5_000 },
+  },
+  async run(flags, context, _, sources) {
+    const findings = await examine(flags, sources);
+    const problems = findings.filter(({ severity }) => severity === "problem").length;
+    const warnings = findings.filter(({ severity }) => severity === "warning").length;
+    const lines = [...findingLines(findings), "", `problems: ${problems}, warnings: ${warnings}`];
+    print(context, flags, { problems, warnings, findings }, lines.join("\n"));
+    return problems > 0 || (flags.strict && warnings > 0) ? "unhealthy" : "ok";
+  },
+});
+
+async function examine(flags: DoctorFlags, sources: Sources): Promise<readonly Finding[]> {
+  const endpointSource = sources["endpoint"]?.kind;
+  if (flags.dataDir === undefined)
+    return judgeCluster(await surveyCluster(flags, endpointSource === "default"));
+  if (endpointSource === "flag")
+    throw new ExitError("usage", "use either --data-dir or --endpoint, not both");
+  const { judgeDirectory } = await import("./directory-checks.ts");
+  return await judgeDirectory(resolve(flags.dataDir));
+}

@@ -1,0 +1,102 @@
+/** Asks every member how it is. Nothing here needs a leader, and nothing is changed. */
+import { CaucusError } from "@caucus/base";
+import {
+  type Client,
+  type ClusterView,
+  createClient,
+  type MemberView,
+  type NodeReadiness,
+} from "@caucus/client";
+import { accessOptions } from "../../framework/access/access-options.ts";
+import { type ClientFlags, endpointAt } from "../client/client-schema.ts";
+import { bestView, type NodeReport, noAnswer, reportOf } from "../cluster/node-reports.ts";
+import { askNode, type NodeRequest } from "../secret/ask-nodes.ts";
+
+export interface SurveyedNode {
+  readonly member: MemberView;
+  readonly view: ClusterView;
+  readonly readiness: NodeReadiness;
+  /** Empty if they could not be read. */
+  readonly metrics: Scrape;
+  readonly whyNoMetrics: string | undefined;
+  /** The metrics were taken between these two times of this machine's clock. */
+  readonly askedMs: number;
+  readonly answeredMs: number;
+}
+
+export interface Survey {
+  /** The most recent view of the cluster at the first endpoint that has one. */
+  readonly cluster: ClusterView;
+  /** The members that have answered, by id. */
+  readonly nodes: readonly SurveyedNode[];
+  /** Addresses of members, and endpoints, where nobody has answered, or somebody else. */
+  readonly others: readonly NodeReport[];
+}
+
+/** Rejects if no endpoint answers. */
+export async function surveyCluster(flags: ClientFlags, isDefault: boolean): Promise<Survey> {
+  const access = { ...accessOptions(flags), timeoutMs: flags.timeoutMs };
+  const client = createClient({ ...access, endpoints: flags.endpoint });
+  const given = await Promise.all(flags.endpoint.map((one) => reportOf(client, one, undefined)));
+  const id = given.find(({ view }) => view?.clusterId !== undefined)?.view?.clusterId;
+  const cluster = bestView(given.filter(({ view }) => view?.clusterId === id));
+  if (cluster === undefined) throw noAnswer(given);
+  const members = cluster.members.toSorted((a, b) => a.id - b.id);
+  const visits = await Promise.all(
+    members.map(async (member) => {
+      // A given endpoint may be a load balancer, so it counts only if the member's own address fails.
+      const own = await reportOf(client, endpointAt(flags, member.apiAddress), member);
+      const found = [own, ...given].find(({ view }) => view?.node.key === member.key);
+      if (found?.view === undefined) return own;
+      return { member, view: found.view, ...(await visit(client, found.endpoint, access)) };
+    }),
+  );
+  const missed = visits.filter((one) => "endpoint" in one);
+  const strangers = given
+    .filter(({ endpoint }) => !missed.some((one) => one.endpoint === endpoint))
+    .filter(({ view }) => (view ? !members.some(({ key }) => key === view.node.key) : !isDefault));
+  return {
+    cluster,
+    nodes: visits.filter((one) => "metrics" in one),
+    others: [...missed, ...strangers],
+  };
+}
+
+async function visit(
+  client: Client,
+  endpoint: string,
+  access: Omit<NodeRequest, "path">,
+): Promise<Omit<SurveyedNode, "member" | "view">> {
+  const why = (thrown: unknown): string => CaucusError.from(thrown).message;
+  const readiness = await client
+    .health(endpoint)
+    .catch((thrown) => ({ ready: false, reasons: [why(thrown)] }));
+  const askedMs = Date.now();
+  const scraped = await askNode(endpoint, { ...access, path: "/metrics/prometheus" }).then(
+    ({ text }) => ({ metrics: new Scrape(text), whyNoMetrics: undefined }),
+    (thrown) => ({ metrics: new Scrape(""), whyNoMetrics: why(thrown) }),
+  );
+  return { readiness, ...scraped, askedMs, answeredMs: Date.now() };
+}
+
+/** The metrics of one node. A node of another version may lack any of them. */
+export class Scrape {
+  readonly #samples: readonly (readonly [name: string, label: string, value: number])[];
+
+  /** `text` is in the format of Prometheus. Only series with at most one label are kept. */
+  constructor(text: string) {
+    this.#samples = [...text.matchAll(/^(\w+)(?:\{\w+="([^"\n]*)"\})? (\S+)$/gm)].map(
+      ([, name = "", label = "", value]) => [name, label, Number(value)],
+    );
+  }
+
+  value(name: string, label = ""): number | undefined {
+    return this.byLabel(name).find(([found]) => found === label)?.[1];
+  }
+
+  byLabel(name: string): readonly (readonly [label: string, value: number])[] {
+    return this.#samples
+      .filter(([found]) => found === name)
+      .map(([, label, value]) => [label, value]);
+  }
+}

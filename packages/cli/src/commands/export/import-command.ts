@@ -1,0 +1,210 @@
+/** `caucus import`: checks its input, and then writes it, or shows what it would write. */
+import { isUtf8 } from "node:buffer";
+import { createReadStream } from "node:fs";
+import { stat } from "node:fs/promises";
+import { CaucusError, printable } from "@caucus/base";
+import {
+  type CliCommand,
+  type CommandContext,
+  defineCommand,
+} from "../../framework/command/command.ts";
+import { ExitError, exitNameOf, systemCode } from "../../framework/command/exit-codes.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
+import { print, printLines, shownValue } from "../client/output.ts";
+import { createProgressBar, type ProgressBar } from "../local/progress-bar.ts";
+import { FORMATS, type Format, type Input, readInput } from "./import-formats.ts";
+import { checkedKeys, type ImportedKey } from "./imported-keys.ts";
+import {
+  BATCH_KEYS_MAX,
+  type BatchOptions,
+  batchesOf,
+  type Existing,
+  existsAlready,
+  probeBatch,
+  writeBatch,
+} from "./key-batches.ts";
+import { keysText } from "./key-lines.ts";
+
+interface ImportFlags extends ClientFlags, FenceFlags {
+  readonly format: Format | "auto";
+  readonly prefix: string | undefined;
+  readonly existing: Existing;
+  readonly dryRun: boolean;
+}
+
+export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
+  name: "import",
+  otherWords: ["load"],
+  summary: "writes the keys of an export of Caucus, etcd or Consul, or of .env, JSON or YAML",
+  about: [
+    'Reads lines such as {"key":"a","value":"1"} (ndjson), the output of etcdctl get -w json or consul kv export, or a file of settings. Nested names are joined with /, and values are stored as they are written.',
+    "Everything is checked before anything is written; only ndjson from a pipe is checked as it is read.",
+    `Up to ${BATCH_KEYS_MAX} keys are written at once, so others can see an import that is half done. If it fails, it says how far it came, and can be repeated with --existing keep.`,
+  ],
+  positionals: [{ name: "FILE", doc: "The file to read, or - for standard input." }],
+  schema: {
+    format: {
+      type: "choice",
+      choices: ["auto", ...FORMATS],
+      default: "auto",
+      settableBy: "flag",
+      doc: "With auto, the first three are known by their content, and the others by the name of the file.",
+    },
+    prefix: {
+      type: "text",
+      isKey: true,
+      settableBy: "flag",
+      doc: "Puts this before every key, as it is: config/ needs its slash.",
+    },
+    existing: {
+      type: "choice",
+      choices: ["refuse", "keep", "overwrite"],
+      default: "refuse",
+      settableBy: "flag",
+      doc: "What to do about a key that exists already. With refuse, the import stops and exits with 11.",
+    },
+    dryRun: {
+      type: "flag",
+      settableBy: "flag",
+      doc: "Writes nothing, but prints each key, its value and what would happen to it; with --json, one object per line.",
+    },
+    ...FENCE_SCHEMA,
+    ...CLIENT_SCHEMA,
+    timeoutMs: { ...CLIENT_SCHEMA.timeoutMs, doc: "How long to wait for each transaction." },
+  },
+  async run(flags, context, [file = ""]) {
+    const lock = fenceOf(flags);
+    const bar = createProgressBar({ sink: context.stderr });
+    try {
+      const { input, keys, total } = await checkedInput(file, flags, context, bar);
+      bar.end();
+      for (const note of input.notes.lines)
+        context.stderr.write(`caucus: note: ${printable(note)}\n`);
+      const job = { keys, total, bar, lock, existing: flags.existing, unit: input.unit };
+      await (flags.dryRun ? rehearse : write)(job, flags, context);
+      return "ok";
+    } finally {
+      bar.end();
+    }
+  },
+});
+
+interface Job extends BatchOptions {
+  readonly keys: AsyncIterable<ImportedKey>;
+  /** Undefined for a pipe. */
+  readonly total: number | undefined;
+  readonly bar: ProgressBar;
+}
+
+async function checkedInput(
+  file: string,
+  { existing, format, prefix = "" }: ImportFlags,
+  { stdin }: CommandContext,
+  bar: ProgressBar,
+): Promise<Pick<Job, "keys" | "total"> & { readonly input: Input }> {
+  const open = (): Promise<Input> =>
+    readInput(file === "-" ? stdin() : chunksOf(file), file, format);
+  // In lines of keys, --existing also says which of two with the same key counts.
+  const keysOf = ({ keys, kind, unit }: Input): Job["keys"] =>
+    checkedKeys(keys, { unit, prefix, mayRepeat: kind === "stream" && existing !== "refuse" });
+  try {
+    const input = await open();
+    const isReadOnce = input.kind === "stream" && (file === "-" || !(await stat(file)).isFile());
+    if (isReadOnce) return { input, keys: keysOf(input), total: undefined };
+    let total = 0;
+    for await (const _ of keysOf(input)) {
+      if (++total % BATCH_KEYS_MAX === 0)
+        bar.update(total, undefined, `checked ${keysText(total)}`);
+    }
+    return { input, keys: keysOf(input.kind === "whole" ? input : await open()), total };
+  } catch (thrown) {
+    const name = file === "-" ? "standard input" : JSON.stringify(file);
+    const code = systemCode(thrown);
+    const problem =
+      code === undefined ? `: ${CaucusError.from(thrown).message}` : ` can't be read (${code})`;
+    throw new ExitError("usage", name + problem, thrown);
+  }
+}
+
+async function* chunksOf(file: string): AsyncGenerator<Uint8Array> {
+  yield* createReadStream(file);
+}
+
+async function write(job: Job, flags: ImportFlags, context: CommandContext): Promise<void> {
+  // Within a session, a transaction can be sent again when the leader changes.
+  const session = await clientOf(flags).session();
+  const counts = { imported: 0, kept: 0 };
+  let last: ImportedKey | undefined;
+  try {
+    for await (const batch of batchesOf(job.keys)) {
+      const kept = await writeBatch(session, batch, job);
+      counts.kept += kept;
+      counts.imported += batch.length - kept;
+      last = batch.at(-1);
+      job.bar.update(
+        counts.imported + counts.kept,
+        job.total,
+        `imported ${keysText(counts.imported)}`,
+      );
+    }
+  } catch (thrown) {
+    const { message, outcome } = CaucusError.from(thrown);
+    const units = job.unit === "line" ? "lines" : "entries";
+    const done =
+      last === undefined
+        ? "nothing was imported"
+        : `only ${units} 1 to ${last.number} were imported`;
+    const doubt =
+      outcome === "unknown" ? `, apart from up to ${BATCH_KEYS_MAX} keys that may have been` : "";
+    throw new ExitError(exitNameOf(thrown), `${message} (${done}${doubt})`, thrown);
+  } finally {
+    job.bar.end();
+    await session.close();
+  }
+  const kept = counts.kept === 0 ? "" : `; kept ${keysText(counts.kept)} that existed`;
+  print(context, flags, counts, `imported ${keysText(counts.imported)}${kept}`);
+}
+
+interface Planned {
+  readonly action: "create" | Existing;
+  readonly key: string;
+  readonly keyEncoding: "utf-8" | "base64";
+  readonly value: string;
+  readonly encoding: "utf-8" | "base64";
+}
+
+/** Ends as the import would. */
+async function rehearse(
+  job: Job,
+  flags: ImportFlags,
+  { stderr, stdout }: CommandContext,
+): Promise<void> {
+  const client = clientOf(flags);
+  let count = 0;
+  let refused: ImportedKey | undefined;
+  async function* plan(): AsyncGenerator<Planned> {
+    for await (const batch of batchesOf(job.keys)) {
+      const exists = await probeBatch(client, batch, job);
+      for (const [at, one] of batch.entries()) {
+        const action = exists[at] ? job.existing : "create";
+        if (action === "refuse") refused ??= one;
+        if (action !== "keep") count += 1;
+        const keyEncoding = isUtf8(one.key) ? "utf-8" : "base64";
+        const encoding = isUtf8(one.value) ? "utf-8" : "base64";
+        yield {
+          action,
+          key: one.key.toString(keyEncoding),
+          keyEncoding,
+          value: one.value.toString(encoding),
+          encoding,
+        };
+      }
+    }
+  }
+  await printLines(stdout, flags, plan(), (one) =>
+    printable(`${one.action}  ${one.key}  ${shownValue(one)}`),
+  );
+  if (refused !== undefined) throw existsAlready(refused, job.unit);
+  stderr.write(`would import ${keysText(count)}; nothing was written\n`);
+}

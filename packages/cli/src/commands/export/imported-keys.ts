@@ -1,0 +1,111 @@
+/** What the readers of all formats yield, and the rules that hold for every key. */
+import { hash } from "node:crypto";
+import { VALUE_BYTES_MAX } from "@caucus/client";
+import { ExitError } from "../../framework/command/exit-codes.ts";
+
+const KEY_BYTES_MAX = 3_900;
+
+/** About 150 MB. Later keys are still compared with these, and the cluster refuses what exists. */
+const REMEMBERED_KEYS_MAX = 2_000_000;
+const DIGEST_LENGTH = 32;
+
+export interface ImportedKey {
+  /** The line or, in the formats of etcd and Consul, the entry. Counted from 1. */
+  readonly number: number;
+  readonly key: Buffer;
+  readonly value: Buffer;
+}
+
+/** What `number` counts. */
+export type Unit = "line" | "entry";
+
+/** Counts what a format has, but Caucus does not store in the same way. The user is told. */
+export class Notes {
+  readonly #found = new Map<string, { count: number; readonly first: string }>();
+
+  add(what: string, first = ""): void {
+    const found = this.#found.get(what) ?? { count: 0, first };
+    found.count += 1;
+    this.#found.set(what, found);
+  }
+
+  get lines(): readonly string[] {
+    return [...this.#found].map(([what, { count, first }]) =>
+      first === ""
+        ? what
+        : `${what}: ${shownKey(first)}${count > 1 ? ` and ${count - 1} more` : ""}`,
+    );
+  }
+}
+
+export interface KeyRules {
+  readonly unit: Unit;
+  readonly prefix: string;
+  readonly mayRepeat: boolean;
+}
+
+/** Puts the prefix before each key, and refuses what the cluster would refuse. */
+export async function* checkedKeys(
+  keys: AsyncIterable<ImportedKey> | Iterable<ImportedKey>,
+  { mayRepeat, prefix, unit }: KeyRules,
+): AsyncGenerator<ImportedKey> {
+  const start = Buffer.from(prefix);
+  const seen = new Map<string, number>();
+  for await (const { key: own, number, value } of keys) {
+    const key = start.length === 0 ? own : Buffer.concat([start, own]);
+    const problem = sizeProblem(key, value);
+    if (problem !== undefined) throw invalid(number, problem, unit);
+    if (!mayRepeat) {
+      const name =
+        own.length < DIGEST_LENGTH ? own.toString("latin1") : hash("sha256", own, "binary");
+      const before = seen.get(name);
+      if (before !== undefined) {
+        const both = `${unit === "line" ? "lines" : "entries"} ${before} and ${number}`;
+        throw new ExitError(
+          "usage",
+          `${both} have the same key ${shownKey(own.toString())}; remove one of them`,
+        );
+      }
+      if (seen.size < REMEMBERED_KEYS_MAX) seen.set(name, number);
+    }
+    yield { number, key, value };
+  }
+}
+
+function sizeProblem(key: Buffer, value: Buffer): string | undefined {
+  const counted = key.reduce((sum, byte) => sum + (byte === 0 ? 2 : 1), 0);
+  if (counted === 0 || counted > KEY_BYTES_MAX) {
+    const zeros = counted === key.length ? "" : " (each zero byte counts twice)";
+    return `key must have 1 to ${KEY_BYTES_MAX} bytes, not ${counted}${zeros}`;
+  }
+  if (value.length <= VALUE_BYTES_MAX) return undefined;
+  return `value must have 0 to ${VALUE_BYTES_MAX} bytes, not ${value.length}`;
+}
+
+/** Undefined for text that the bytes would not give back: bad base64, or half a surrogate pair. */
+export function exactBytes(text: string, encoding: "utf-8" | "base64"): Buffer | undefined {
+  const bytes = Buffer.from(text, encoding);
+  return bytes.toString(encoding) === text ? bytes : undefined;
+}
+
+export function shownKey(key: string): string {
+  return JSON.stringify(key.length > 100 ? `${key.slice(0, 100)}…` : key);
+}
+
+/** Messages never show a value, which may be a password. */
+export function invalid(number: number, problem: string, unit: Unit = "line"): ExitError {
+  return new ExitError("usage", `${unit} ${number}: ${problem}`);
+}
+
+/** Undefined if the text is not JSON. */
+export function jsonOf(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}

@@ -1,0 +1,148 @@
+/** The commands of `caucus kv` that concern changes: those to come, and those that are still kept. */
+import { printable } from "@caucus/base";
+import type { Change } from "@caucus/client";
+import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import { ExitError } from "../../framework/command/exit-codes.ts";
+import type { IntegerOption } from "../../framework/command/option-schema.ts";
+import { integerArgument, KEY } from "../client/arguments.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { defineChange } from "../client/fence.ts";
+import { print, printLines, shownValue } from "../client/output.ts";
+import { tableText } from "../client/table-text.ts";
+import { reporter, untilStopped } from "../client/until-stopped.ts";
+
+const LINES =
+  "Each line has the revision, what happened, the key and the value. Long values are cut; --json prints them in full, one object per line.";
+
+interface WatchFlags extends ClientFlags {
+  readonly exact: boolean;
+  readonly revision: number | undefined;
+  readonly previous: boolean;
+}
+
+export const WATCH: CliCommand = defineCommand<WatchFlags>({
+  name: "kv watch",
+  otherWords: ["follow", "tail"],
+  summary: "prints changes of keys as they happen",
+  about: ["Runs until it is stopped, and misses nothing when nodes fail.", LINES],
+  positionals: [
+    {
+      name: "PREFIX",
+      doc: "Watches only keys that start with this. Default: all keys.",
+      optional: true,
+    },
+  ],
+  schema: {
+    exact: { type: "flag", settableBy: "flag", doc: "Watches only the key PREFIX itself." },
+    revision: {
+      type: "integer",
+      settableBy: "flag",
+      aliases: ["from"],
+      defaultText: "the next one",
+      doc: "The first revision whose changes are printed.",
+    },
+    previous: { type: "flag", settableBy: "flag", doc: "Also prints what each key had before." },
+    ...CLIENT_SCHEMA,
+  },
+  run: (flags, context, [prefix = ""]) =>
+    untilStopped(context, (lasting) => {
+      if (flags.exact && prefix === "") throw new ExitError("usage", "--exact needs a key");
+      const options = { ...lasting, from: flags.revision, previous: flags.previous };
+      const watch = clientOf(flags).watch(flags.exact ? { key: prefix } : prefix, options);
+      return printLines(context.stdout, flags, watch, changeText);
+    }),
+});
+
+export const HISTORY: CliCommand = defineCommand<ClientFlags>({
+  name: "kv history",
+  otherWords: ["versions"],
+  summary: "prints the changes of a key that are still kept",
+  about: ["Prints the oldest change first. Exits with 8 if none is kept.", LINES],
+  positionals: [KEY],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context, [key = ""]) {
+    const client = clientOf(flags);
+    const { oldestRevision: from, revision: until } = await client.retention();
+    async function* changes(): AsyncGenerator<Change> {
+      let last: Change | undefined;
+      for await (last of client.watch({ key }, { from, until, onInterrupted: reporter(context) }))
+        yield last;
+      if (last !== undefined) return;
+      const message = `no key ${JSON.stringify(key)} was written or deleted since revision ${from}, the oldest one that is kept`;
+      throw new ExitError("notFound", message);
+    }
+    await printLines(context.stdout, flags, changes(), changeText);
+    return "ok";
+  },
+});
+
+function changeText(change: Change): string {
+  const { key, previous, revision, type } = change;
+  const value = change.type === "put" ? `  ${shownValue(change)}` : "";
+  const compacted = change.previousCompacted === true ? "  (what it was is compacted)" : "";
+  const before = previous === undefined ? compacted : `  (was ${shownValue(previous)})`;
+  return printable(`${revision}  ${type}  ${key}${value}${before}`);
+}
+
+export const COMPACT: CliCommand = defineChange<ClientFlags>({
+  name: "kv compact",
+  summary: "removes the history before a revision",
+  about: [
+    "Makes all earlier revisions unreadable, and frees their space. The cluster also does this by itself: see caucus kv retention.",
+  ],
+  positionals: [{ name: "REVISION", doc: "The oldest revision to keep." }],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context, [revision = ""]) {
+    const receipt = await clientOf(flags).compact(integerArgument("REVISION", revision));
+    print(context, flags, receipt, `the oldest revision is now ${receipt.oldestRevision}`);
+    return "ok";
+  },
+});
+
+interface RetentionFlags extends ClientFlags {
+  readonly revisionsMax: number | undefined;
+  readonly ageMaxMs: number | undefined;
+  readonly bytesMax: number | undefined;
+}
+
+function limitOf(what: string): IntegerOption {
+  const doc = `Sets ${what}; 0 for no limit.`;
+  return { type: "integer", min: 0, settableBy: "flag", defaultText: "unchanged", doc };
+}
+
+function setsLimit({ ageMaxMs, bytesMax, revisionsMax }: RetentionFlags): boolean {
+  return (revisionsMax ?? ageMaxMs ?? bytesMax) !== undefined;
+}
+
+export const RETENTION: CliCommand = defineChange<RetentionFlags>({
+  name: "kv retention",
+  summary: "shows or changes how much history is kept",
+  about: ["What exceeds any of the limits is compacted, but never the last five minutes."],
+  schema: {
+    revisionsMax: limitOf("the number of revisions to keep"),
+    ageMaxMs: limitOf("how long revisions are kept"),
+    bytesMax: limitOf("the size of the history"),
+    ...CLIENT_SCHEMA,
+  },
+  isChange: setsLimit,
+  async run(flags, context) {
+    const client = clientOf(flags);
+    const { ageMaxMs, bytesMax, revisionsMax } = flags;
+    const kept = await (setsLimit(flags)
+      ? client.setRetention({ revisionsMax, ageMaxMs, bytesMax })
+      : client.retention());
+    const table = tableText([
+      ["", "LIMIT", "NOW"],
+      ["revisions", `${kept.revisionsMax || "none"}`, `${kept.historyRevisions}`],
+      ["bytes", `${kept.bytesMax || "none"}`, `${kept.historyBytes}`],
+      ["age in ms", `${kept.ageMaxMs || "none"}`],
+    ]);
+    print(
+      context,
+      flags,
+      kept,
+      `${table}\nrevisions ${kept.oldestRevision} to ${kept.revision} can be read`,
+    );
+    return "ok";
+  },
+});

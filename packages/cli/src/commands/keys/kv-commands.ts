@@ -1,0 +1,173 @@
+/** `caucus kv`: reads and writes keys from a shell. Values can be arbitrary bytes. */
+import { apiJson, printable } from "@caucus/base";
+import type { Client, ListEntry } from "@caucus/client";
+import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import { defineCommandGroup } from "../../framework/command/command-group.ts";
+import type { ExitName } from "../../framework/command/exit-codes.ts";
+import type { OptionSchema } from "../../framework/command/option-schema.ts";
+import { KEY, missingKey } from "../client/arguments.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf, jsonText } from "../client/client-schema.ts";
+import { bytesOf, shownValue } from "../client/output.ts";
+import { tableText } from "../client/table-text.ts";
+import { COMPACT, HISTORY, RETENTION, WATCH } from "./history-commands.ts";
+import { DELETE, PUT, TXN } from "./write-commands.ts";
+
+interface ReadFlags extends ClientFlags {
+  readonly local: boolean;
+  readonly revision: number | undefined;
+}
+
+const READ_SCHEMA: OptionSchema<ReadFlags> = {
+  local: {
+    type: "flag",
+    settableBy: "flag",
+    doc: "Reads only what this node has applied, which is faster but can be stale. The default is a linearizable read.",
+  },
+  revision: {
+    type: "integer",
+    settableBy: "flag",
+    defaultText: "the latest one",
+    doc: "Reads the past: what was there at this revision.",
+  },
+  ...CLIENT_SCHEMA,
+};
+
+const GET: CliCommand = defineCommand<ReadFlags>({
+  name: "kv get",
+  otherWords: ["read"],
+  summary: "prints the value of a key",
+  about: [
+    "Prints the value as it is. On a terminal, control characters are escaped, and a newline follows. Exits with 8 if the key does not exist.",
+  ],
+  positionals: [KEY],
+  schema: READ_SCHEMA,
+  async run(flags, context, [key = ""]): Promise<ExitName> {
+    const client = clientOf(flags);
+    const at = { revision: flags.revision };
+    const found = await (flags.local ? client.readLocal(key, at) : client.get(key, at));
+    if (flags.json) {
+      context.stdout.write(
+        jsonText(
+          found === undefined
+            ? { key, value: null }
+            : apiJson({ key, keyEncoding: "utf-8", ...found }),
+        ),
+      );
+      return found === undefined ? "notFound" : "ok";
+    }
+    if (found === undefined) throw missingKey(key, flags.revision);
+    // For a terminal, standard output itself escapes what steers.
+    context.stdout.write(bytesOf(found));
+    if (context.stdout.isTTY === true) context.stdout.write("\n");
+    return "ok";
+  },
+});
+
+interface ListFlags extends ReadFlags {
+  readonly limit: number;
+  readonly after: string | undefined;
+  readonly keysOnly: boolean;
+}
+
+const LIST: CliCommand = defineCommand<ListFlags>({
+  name: "kv list",
+  otherWords: ["keys", "ls", "scan"],
+  summary: "lists keys in byte order, with their values",
+  about: [
+    "Lists the keys that start with PREFIX. The table cuts long values and escapes control characters; --json prints values in full.",
+  ],
+  positionals: [
+    {
+      name: "PREFIX",
+      doc: "Lists only keys that start with this. Default: all keys.",
+      optional: true,
+    },
+  ],
+  schema: {
+    limit: {
+      type: "integer",
+      min: 1,
+      max: 1_000_000,
+      unit: "keys",
+      settableBy: "flag",
+      default: 1_000,
+      doc: "The maximum number of keys to list.",
+    },
+    after: {
+      type: "text",
+      isKey: true,
+      settableBy: "flag",
+      placeholder: "KEY",
+      doc: "Lists only keys after this one.",
+    },
+    keysOnly: { type: "flag", settableBy: "flag", doc: "Prints only the keys, one per line." },
+    ...READ_SCHEMA,
+  },
+  async run(flags, context, [prefix = ""]): Promise<ExitName> {
+    const { entries, more, revision } = await listAll(clientOf(flags), prefix, flags);
+    if (flags.json) {
+      const all = flags.keysOnly ? entries.map(({ key }) => key) : entries.map(apiJson);
+      context.stdout.write(jsonText({ entries: all, more, revision }));
+      return "ok";
+    }
+    if (flags.keysOnly) {
+      const show = context.stdout.isTTY === true ? printable : String;
+      for (const { key } of entries) context.stdout.write(`${show(key)}\n`);
+    } else context.stdout.write(`${entriesText(entries)}\n`);
+    if (more) context.stderr.write(`there are more keys; continue with ${goOn(entries)}\n`);
+    return "ok";
+  },
+});
+
+interface Listed {
+  readonly entries: readonly ListEntry[];
+  readonly more: boolean;
+  readonly revision: number | undefined;
+}
+
+/** The maximum number of records per request. */
+const PAGE_RECORDS = 500;
+
+async function listAll(client: Client, prefix: string, flags: ListFlags): Promise<Listed> {
+  const entries: ListEntry[] = [];
+  let { after, revision } = flags;
+  let afterEncoding: ListEntry["keyEncoding"];
+  for (;;) {
+    const limit = Math.min(PAGE_RECORDS, flags.limit - entries.length);
+    const page = await client.list(prefix, {
+      limit,
+      revision,
+      ...(after === undefined ? {} : { after, afterEncoding }),
+      ...(flags.local ? { consistency: "local" } : {}),
+    });
+    entries.push(...page.entries);
+    if (!page.more || entries.length >= flags.limit) return { ...page, entries };
+    // All pages show the same moment.
+    revision = page.revision;
+    const last = page.entries.at(-1);
+    [after, afterEncoding] = [last?.key, last?.keyEncoding];
+  }
+}
+
+function goOn(entries: readonly ListEntry[]): string {
+  const last = entries.at(-1);
+  if (last?.keyEncoding === "base64") return "a higher --limit";
+  return `--after ${JSON.stringify(last?.key)}, or raise --limit`;
+}
+
+function entriesText(entries: readonly ListEntry[]): string {
+  const rows = entries.map(({ key, modRevision, version, ...stored }) => [
+    key,
+    shownValue(stored),
+    String(version),
+    String(modRevision),
+  ]);
+  return tableText([["KEY", "VALUE", "VERSION", "REVISION"], ...rows]);
+}
+
+export const KV_COMMAND: CliCommand = defineCommandGroup({
+  name: "kv",
+  summary: "reads, writes and watches keys: get, put, delete, list, watch, txn, …",
+  about: ["Reads and writes keys on a running cluster, through any of its nodes."],
+  commands: [GET, PUT, DELETE, LIST, WATCH, HISTORY, TXN, COMPACT, RETENTION],
+});

@@ -1,0 +1,203 @@
+/** The commands of `caucus kv` that change keys. */
+import { CaucusError, decodeText, printable } from "@caucus/base";
+import type { BranchResult, WriteOptions, WriteReceipt } from "@caucus/client";
+import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import { ExitError, type ExitName } from "../../framework/command/exit-codes.ts";
+import type { OptionSchema } from "../../framework/command/option-schema.ts";
+import { givenValue, KEY, missingKey } from "../client/arguments.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf, jsonText } from "../client/client-schema.ts";
+import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
+import { print, shownValue } from "../client/output.ts";
+import { ttlArgument, withLease } from "../locks/lease-arguments.ts";
+import { withExpiringWrites } from "./expiring-writes.ts";
+
+interface WriteFlags extends ClientFlags, FenceFlags {
+  readonly session: number | undefined;
+  readonly sequence: number | undefined;
+}
+
+const WRITE_SCHEMA: OptionSchema<WriteFlags> = {
+  ...FENCE_SCHEMA,
+  session: {
+    type: "integer",
+    settableBy: "flag",
+    doc: "An id from caucus session open. The write then counts once, however often it is repeated.",
+  },
+  sequence: {
+    type: "integer",
+    settableBy: "flag",
+    doc: "With --session: the number of the write, counted from 1. A repetition has the same one.",
+  },
+  ...CLIENT_SCHEMA,
+};
+
+function writeOptions(flags: WriteFlags): WriteOptions {
+  const { sequence, session } = flags;
+  if ((session === undefined) !== (sequence === undefined)) {
+    throw new ExitError("usage", "--session and --sequence must be given together");
+  }
+  return {
+    lock: fenceOf(flags),
+    session: session && sequence ? { id: session, sequence } : undefined,
+  };
+}
+
+interface PutFlags extends WriteFlags {
+  readonly lease: string | undefined;
+  readonly ttl: string | undefined;
+  readonly file: string | undefined;
+}
+
+export const PUT: CliCommand = defineCommand<PutFlags>({
+  name: "kv put",
+  otherWords: ["set", "write"],
+  summary: "sets a key",
+  about: [
+    "Sets a key. Returns once a majority of the voters has it on disk. The value comes from the argument, a file or standard input, and can be any bytes up to 1 MiB.",
+  ],
+  positionals: [
+    KEY,
+    {
+      name: "VALUE",
+      doc: "The new value. If missing or -, read from standard input, which may be empty only with -.",
+      optional: true,
+    },
+  ],
+  schema: {
+    file: {
+      type: "path",
+      settableBy: "flag",
+      placeholder: "PATH",
+      doc: "Reads the value from a file.",
+    },
+    lease: {
+      type: "text",
+      settableBy: "flag",
+      placeholder: "ID",
+      doc: "The key is deleted when this lease ends.",
+    },
+    ttl: {
+      type: "text",
+      settableBy: "flag",
+      placeholder: "TIME",
+      doc: "The key gets a lease of its own, and is deleted after this time, such as 30s, 5m or 1h, unless it is written again.",
+    },
+    ...WRITE_SCHEMA,
+  },
+  async run(flags, context, [key = "", value]): Promise<ExitName> {
+    const write = writerOf(flags);
+    const receipt = await write(key, await givenValue("VALUE", flags.file, value, context.stdin));
+    print(context, flags, { key, ...receipt }, `revision ${receipt.revision}`);
+    return "ok";
+  },
+});
+
+function writerOf(
+  flags: PutFlags,
+): (key: string, value: string | Uint8Array) => Promise<WriteReceipt> {
+  const { lease, ttl } = flags;
+  const options = writeOptions(flags);
+  if (lease !== undefined) {
+    if (ttl !== undefined) throw new ExitError("usage", "use either --ttl or --lease, not both");
+    return (key, value) =>
+      withLease("--lease", lease, (id) =>
+        clientOf(flags).write(key, value, { ...options, lease: id }),
+      );
+  }
+  const ttlMs = ttl === undefined ? undefined : ttlArgument("--ttl", ttl);
+  const client = clientOf(flags, (plain) => (ttlMs ? withExpiringWrites(plain, ttlMs) : plain));
+  return (key, value) => client.write(key, value, options);
+}
+
+export const DELETE: CliCommand = defineCommand<WriteFlags & { readonly prefix: boolean }>({
+  name: "kv delete",
+  otherWords: ["del", "remove", "rm"],
+  summary: "deletes a key, or all keys with a prefix",
+  about: ["Deletes a key. Exits with 8 if the key does not exist."],
+  positionals: [KEY],
+  schema: {
+    prefix: {
+      type: "flag",
+      settableBy: "flag",
+      doc: "Deletes all keys that start with KEY in one revision, and says how many. None is no error.",
+    },
+    ...WRITE_SCHEMA,
+  },
+  async run(flags, context, [key = ""]): Promise<ExitName> {
+    if (flags.prefix) {
+      // An empty variable in a script must not delete everything.
+      if (key === "") throw new ExitError("usage", "--prefix needs a KEY that is not empty");
+      const { results, revision } = await clientOf(flags)
+        .transaction({ success: [{ op: "delete", prefix: key }] })
+        .commit(writeOptions(flags));
+      const deleted = results[0]?.count ?? 0;
+      print(
+        context,
+        flags,
+        { prefix: key, revision, deleted },
+        `revision ${revision}, keys deleted: ${deleted}`,
+      );
+      return "ok";
+    }
+    const receipt = await clientOf(flags).delete(key, writeOptions(flags));
+    if (flags.json) context.stdout.write(jsonText({ key, ...receipt }));
+    else if (!receipt.deleted) throw missingKey(key);
+    else context.stdout.write(`revision ${receipt.revision}\n`);
+    return receipt.deleted ? "ok" : "notFound";
+  },
+});
+
+export const TXN: CliCommand = defineCommand<Omit<PutFlags, "lease" | "ttl">>({
+  name: "kv txn",
+  otherWords: ["transaction"],
+  summary: "compares keys, and then reads, writes and deletes others, all at once",
+  about: [
+    "Runs a transaction in the form of POST /api/txn, of up to 1 MiB. Exits with 11 if its conditions do not hold. For example:",
+    `caucus kv txn '{"conditions": [{"key": "a", "exists": false}], "success": [{"op": "put", "key": "a", "value": "1"}], "failure": [{"op": "get", "key": "a"}]}'`,
+  ],
+  positionals: [
+    {
+      name: "JSON",
+      doc: "The transaction. If missing or -, read from standard input.",
+      optional: true,
+    },
+  ],
+  schema: {
+    file: { type: "path", settableBy: "flag", doc: "Reads the transaction from a file." },
+    ...WRITE_SCHEMA,
+  },
+  async run(flags, context, [json]): Promise<ExitName> {
+    const body = parseTransaction(await givenValue("JSON", flags.file, json, context.stdin));
+    const result = await clientOf(flags).transaction(body).commit(writeOptions(flags));
+    print(
+      context,
+      flags,
+      result,
+      [...branchLines(result), `revision ${result.revision}`].join("\n"),
+    );
+    return result.succeeded ? "ok" : "conditionFailed";
+  },
+});
+
+/** The node checks the fields. */
+function parseTransaction(given: string | Uint8Array): object {
+  try {
+    return JSON.parse(typeof given === "string" ? given : decodeText(given));
+  } catch (thrown) {
+    throw new ExitError(
+      "usage",
+      `the transaction is not JSON: ${CaucusError.from(thrown).message}`,
+    );
+  }
+}
+
+function branchLines({ results, succeeded }: BranchResult<string>): readonly string[] {
+  const lines = results.flatMap(({ count, op, records, txn }) => {
+    if (txn !== undefined) return branchLines(txn);
+    const shown = records.map(({ encoding = "utf-8", key, value }) =>
+      printable(`  ${key}  ${shownValue({ encoding, value })}`),
+    );
+    return [`${op}: ${count} ${count === 1 ? "key" : "keys"}`, ...shown];
+  });
+  return [succeeded ? "success" : "failure", ...lines.map((line) => `  ${line}`)];
+}

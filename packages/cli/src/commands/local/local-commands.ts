@@ -1,0 +1,258 @@
+/**
+ * `caucus cluster stop|status|logs|test|clean…`: manages the local nodes of a configuration
+ * directory.
+ */
+import { existsSync } from "node:fs";
+import {
+  type CliCommand,
+  type CommandContext,
+  defineCommand,
+} from "../../framework/command/command.ts";
+import { EXIT_CODES, type ExitName } from "../../framework/command/exit-codes.ts";
+import type { OptionSchema } from "../../framework/command/option-schema.ts";
+import { watchStopSignals } from "../../framework/stop-signal.ts";
+import { jsonText } from "../client/client-schema.ts";
+import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
+import { cleanData, cleanLogs } from "./clean-files.ts";
+import {
+  DIRECTORY_SCHEMA,
+  type DirectoryFlags,
+  type LocalNode,
+  nodeNamed,
+} from "./cluster-directory.ts";
+import { followLog } from "./follow-log.ts";
+import { asJsonLines } from "./json-lines.ts";
+import { readNodeConf } from "./node-conf.ts";
+import { processStateOf } from "./node-pid.ts";
+import {
+  type ChosenNodeFlags,
+  chosenNodes,
+  type LocalCluster,
+  NODE_OPTION,
+  onDirectory,
+  readConfs,
+  STOP_OPTION,
+  type StopFlags,
+} from "./on-directory.ts";
+import { createProgressBar } from "./progress-bar.ts";
+import { RESTART_COMMAND, START_COMMAND } from "./start-commands.ts";
+import { stopNodes } from "./stop-nodes.ts";
+import { testNodes } from "./test-nodes.ts";
+
+type StopCommandFlags = ChosenNodeFlags & StopFlags;
+
+const STOP_SCHEMA: OptionSchema<StopCommandFlags> = {
+  ...NODE_OPTION,
+  ...STOP_OPTION,
+  ...DIRECTORY_SCHEMA,
+};
+
+const STOP: CliCommand = defineCommand<StopCommandFlags>({
+  name: "cluster stop",
+  summary: "stops the nodes of a directory",
+  about: [
+    "Stops the nodes, one after the other, and kills those that do not stop in time. Ignores nodes that are not running. Checks that the process in a PID file really is the node, and never stops another program.",
+  ],
+  schema: STOP_SCHEMA,
+  run: (flags, context) => onDirectory(flags, context, (cluster) => stop(flags, cluster)),
+});
+
+async function stop(flags: StopCommandFlags, cluster: LocalCluster): Promise<ExitName> {
+  const { context, directory, report } = cluster;
+  report.info(flags.node === undefined ? "Stopping all nodes..." : "Stopping one node...");
+  const nodes = await stopNodes(chosenNodes(flags, directory), {
+    report,
+    killAfterMs: flags.killAfterMs,
+    bar: createProgressBar({ sink: context.stderr }),
+  });
+  if (flags.json) context.stdout.write(jsonText({ nodes }));
+  if (flags.node === undefined) report.success("All nodes stopped");
+  return "ok";
+}
+
+const STATUS: CliCommand = defineCommand<DirectoryFlags>({
+  name: "cluster status",
+  summary: "shows which nodes of a directory are running, and where",
+  about: ["Shows which nodes are running. caucus status shows what they know about each other."],
+  schema: DIRECTORY_SCHEMA,
+  run: (flags, context) =>
+    onDirectory(flags, context, async ({ directory, report }) => {
+      const nodes = directory.nodes.map((node) => ({ node, state: processStateOf(node) }));
+      if (flags.json) {
+        const shown = nodes.map(({ node, state }) => ({
+          name: node.name,
+          state: state.kind,
+          pid: state.kind === "running" ? state.pid : null,
+          api_addr: apiAddressOf(node, context) ?? null,
+        }));
+        context.stdout.write(jsonText({ nodes: shown }));
+        return "ok";
+      }
+      report.info("Cluster status:");
+      report.line("");
+      for (const { node, state } of nodes) {
+        const port = apiAddressOf(node, context)?.split(":").at(-1) ?? "unknown";
+        const text = {
+          running: `Running (PID: ${state.kind === "running" ? state.pid : ""}, HTTP: ${port})`,
+          stale: "Stopped (stale PID file)",
+          stopped: "Stopped",
+        }[state.kind];
+        report.line(`  ${report.dot(state.kind === "running")} ${node.name} - ${text}`);
+      }
+      report.line("");
+      return "ok";
+    }),
+});
+
+/** Undefined if the configuration file is invalid: it may have changed since the node started. */
+function apiAddressOf(node: LocalNode, { environment }: CommandContext): string | undefined {
+  try {
+    return readNodeConf(node, environment).addresses.api;
+  } catch {
+    return undefined;
+  }
+}
+
+interface ShowLogFlags extends DirectoryFlags {
+  readonly lines: number;
+  readonly once: boolean;
+}
+
+const LOGS: CliCommand = defineCommand<ShowLogFlags>({
+  name: "cluster logs",
+  summary: "shows the log of a node and follows it",
+  about: ["Shows the end of a node's log, and then new lines until Ctrl+C."],
+  positionals: [
+    {
+      name: "NODE",
+      doc: "The name of the node's configuration file without .toml.",
+      optional: true,
+    },
+  ],
+  schema: {
+    lines: {
+      type: "integer",
+      min: 1,
+      max: 1_000_000,
+      unit: "lines",
+      settableBy: "flag",
+      default: 100,
+      doc: "How much of the existing log to show first.",
+    },
+    once: {
+      type: "flag",
+      settableBy: "flag",
+      doc: "Prints the existing log and exits, instead of following it.",
+    },
+    ...DIRECTORY_SCHEMA,
+    json: {
+      ...DIRECTORY_SCHEMA.json,
+      doc: 'Prints one JSON object per line. Plain text in the log becomes {"msg": …}.',
+    },
+  },
+  run: (flags, context, [name]) =>
+    onDirectory(flags, context, async ({ directory, report }) => {
+      const node = nodeNamed(name, directory);
+      if (!existsSync(node.logPath)) {
+        report.error(`Log file for ${node.name} not found: ${node.shownLog}`);
+        return "failure";
+      }
+      if (!flags.once) report.info(`Showing logs for ${node.name} (Ctrl+C to exit)...`);
+      const signal = flags.once ? undefined : watchStopSignals({ again: endAtOnce });
+      const sink = flags.json ? asJsonLines(context.stdout) : context.stdout;
+      try {
+        const { lines } = flags;
+        await followLog({ path: node.logPath, sink, lines, stop: signal?.requested });
+      } finally {
+        signal?.dispose();
+      }
+      return "ok";
+    }),
+});
+
+function endAtOnce(): void {
+  process.exit(EXIT_CODES.interrupted.code);
+}
+
+const TEST: CliCommand = defineCommand<DirectoryFlags & FenceFlags>({
+  name: "cluster test",
+  summary: "checks every node, writes a key, and reads it from all nodes",
+  about: [
+    "Checks that every node is ready, writes the key test:timestamp, and reads it back from every node. Fails unless all nodes are ready and return it.",
+  ],
+  schema: { ...DIRECTORY_SCHEMA, ...FENCE_SCHEMA },
+  run: (flags, context) =>
+    onDirectory(flags, context, async (cluster) => {
+      const { report } = cluster;
+      report.info("Testing cluster...");
+      const now = new Date().toISOString();
+      const result = await testNodes(readConfs(cluster), now, report, fenceOf(flags));
+      if (flags.json) context.stdout.write(jsonText(result));
+      return result.passed ? "ok" : "failure";
+    }),
+});
+
+const CLEAN: CliCommand = defineCommand<DirectoryFlags>({
+  name: "cluster clean",
+  summary: "removes only the logs of the nodes of a directory",
+  about: ["Removes the log files. Empties those of running nodes."],
+  schema: DIRECTORY_SCHEMA,
+  run: (flags, context) =>
+    onDirectory(flags, context, async ({ directory, report }) => {
+      report.info("Cleaning up log files...");
+      const logs = cleanLogs(directory.nodes);
+      if (flags.json) context.stdout.write(jsonText({ logs }));
+      report.success(`Log files cleaned: ${logs.length}`);
+      return "ok";
+    }),
+});
+
+function cleanDataCommand(
+  name: string,
+  summary: string,
+  about: string,
+  alsoLogs: boolean,
+): CliCommand {
+  return defineCommand<DirectoryFlags>({
+    name,
+    summary,
+    about: [
+      about,
+      "Removes nothing while one of the nodes is running, or if a directory is not the data directory of a node.",
+    ],
+    schema: DIRECTORY_SCHEMA,
+    run: (flags, context) =>
+      onDirectory(flags, context, async (cluster) => {
+        const { directory, report } = cluster;
+        const data = await cleanData(readConfs(cluster));
+        const logs = alsoLogs ? cleanLogs(directory.nodes) : [];
+        if (flags.json) context.stdout.write(jsonText({ data, logs }));
+        for (const path of [...data, ...logs]) report.line(`  ${path}`);
+        report.success(`Removed: ${data.length} data directories, ${logs.length} log files`);
+        return "ok";
+      }),
+  });
+}
+
+/** In the order of `caucus cluster --help`. */
+export const LOCAL_COMMANDS: readonly CliCommand[] = [
+  START_COMMAND,
+  STOP,
+  RESTART_COMMAND,
+  STATUS,
+  LOGS,
+  TEST,
+  CLEAN,
+  cleanDataCommand(
+    "cluster clean-data",
+    "removes all data of the nodes of a directory",
+    "Removes the data directories of the nodes, with everything in them.",
+    false,
+  ),
+  cleanDataCommand(
+    "cluster clean-all",
+    "removes the data and the logs of the nodes of a directory",
+    "Removes the data directories of the nodes, with everything in them, and the logs.",
+    true,
+  ),
+];

@@ -1,0 +1,122 @@
+/** `caucus lease`: keys that are deleted when nobody renews their lease. */
+import { CaucusError, printable } from "@caucus/base";
+import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import { defineCommandGroup } from "../../framework/command/command-group.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { defineChange } from "../client/fence.ts";
+import { print } from "../client/output.ts";
+import { tableText } from "../client/table-text.ts";
+import { aborted, untilStopped } from "../client/until-stopped.ts";
+import { leaseArgument, mayBeHexadecimal, ttlArgument, withLease } from "./lease-arguments.ts";
+
+const ID = {
+  name: "ID",
+  doc: "What caucus lease grant has printed, or the key of a claim, such as job/1000000000c.",
+} as const;
+const PAGE = { limit: 1_000 } as const;
+
+const GRANT = defineChange<ClientFlags>({
+  name: "lease grant",
+  otherWords: ["create"],
+  summary: "grants a lease, and prints its id",
+  about: ["Give it keys with caucus kv put --lease ID, and renew it with caucus lease keep-alive."],
+  positionals: [
+    { name: "TTL", doc: "How long it lives unless it is renewed, such as 1500ms, 30s, 5m or 1h." },
+  ],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context, [ttl = ""]) {
+    const lease = await clientOf(flags).leases.grant(ttlArgument("TTL", ttl));
+    print(context, flags, lease, lease.id);
+    return "ok";
+  },
+});
+
+const KEEP_ALIVE = defineChange<ClientFlags & { readonly once: boolean }>({
+  name: "lease keep-alive",
+  otherWords: ["renew", "keepalive"],
+  summary: "renews a lease until it is stopped",
+  about: [
+    "When this is stopped, the lease ends after its time to live. Exits with 12 if the lease is lost before.",
+  ],
+  positionals: [ID],
+  schema: {
+    once: { type: "flag", settableBy: "flag", doc: "Renews it once, and exits." },
+    ...CLIENT_SCHEMA,
+  },
+  run: (flags, context, [text = ""]) =>
+    untilStopped(context, ({ signal }) =>
+      withLease("ID", text, async (id) => {
+        const client = clientOf(flags);
+        const kept = flags.once ? undefined : await client.lease({ id, signal });
+        const { ttlMs } = kept ?? (await client.leases.keepAlive(id));
+        print(context, flags, { id, ttlMs }, `lease ${id} is renewed for ${ttlMs} ms`);
+        if (kept !== undefined) await aborted(kept.signal);
+      }),
+    ),
+});
+
+const REVOKE = defineChange<ClientFlags>({
+  name: "lease revoke",
+  summary: "ends a lease, and deletes its keys",
+  about: ["Exits with 8 if the lease does not exist."],
+  positionals: [ID],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context, [text = ""]) {
+    const receipt = await withLease("ID", text, (id) => clientOf(flags).leases.revoke(id));
+    print(
+      context,
+      flags,
+      receipt,
+      `revision ${receipt.revision}, keys deleted: ${receipt.deleted}`,
+    );
+    return "ok";
+  },
+});
+
+const LIST = defineCommand<ClientFlags>({
+  name: "lease list",
+  summary: "lists all leases",
+  about: ["Lists the leases in order of their ids."],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context) {
+    const client = clientOf(flags);
+    let page = await client.leases.list(PAGE);
+    const leases = [...page.leases];
+    while (page.more) {
+      page = await client.leases.list({ ...PAGE, after: leases.at(-1)?.id });
+      leases.push(...page.leases);
+    }
+    const rows = leases.map(({ id, keyCount, ttlMs }) => [id, `${ttlMs}`, `${keyCount}`]);
+    print(context, flags, { leases }, tableText([["ID", "TTL MS", "KEYS"], ...rows]));
+    return "ok";
+  },
+});
+
+const SHOW = defineCommand<ClientFlags>({
+  name: "lease show",
+  otherWords: ["timetolive"],
+  summary: "shows how long a lease still lives, and its keys",
+  about: ["Prints the first 1,000 keys. Exits with 8 if the lease does not exist."],
+  positionals: [ID],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context, [text = ""]) {
+    const { leases } = clientOf(flags);
+    const lease = await leases.show(leaseArgument("ID", text), PAGE).catch((thrown: unknown) => {
+      if (CaucusError.from(thrown).code !== "not_found" || !mayBeHexadecimal(text)) throw thrown;
+      return leases
+        .show(leaseArgument("ID", `0x${text}`), PAGE)
+        .catch(() => Promise.reject(thrown));
+    });
+    if (lease.id !== text) context.stderr.write(`caucus: the id of this lease is ${lease.id}\n`);
+    const head = `${lease.remainingMs} of ${lease.ttlMs} ms left, keys: ${lease.keyCount}`;
+    print(context, flags, lease, [head, ...lease.keys.map(printable)].join("\n"));
+    return "ok";
+  },
+});
+
+export const LEASE_COMMAND: CliCommand = defineCommandGroup({
+  name: "lease",
+  summary: "lets keys die with their owner: grant, keep-alive, revoke, list, show",
+  about: ["A lease lives for as long as somebody renews it. Then its keys are deleted."],
+  commands: [GRANT, KEEP_ALIVE, REVOKE, LIST, SHOW],
+});

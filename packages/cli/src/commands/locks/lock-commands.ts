@@ -1,0 +1,210 @@
+/** `caucus lock` and `caucus elect`: run a program while holding a lock, or show who holds it. */
+import { assert, printable } from "@caucus/base";
+import {
+  type HeldLock,
+  type Holder,
+  LOCK_TTL_MS,
+  type LockOptions,
+  TTL_RANGE,
+} from "@caucus/client";
+import { accessVariables } from "../../framework/access/access-layers.ts";
+import {
+  type CliCommand,
+  type CommandContext,
+  defineCommand,
+} from "../../framework/command/command.ts";
+import { type Exit, ExitError } from "../../framework/command/exit-codes.ts";
+import { type OptionSchema, optionName } from "../../framework/command/option-schema.ts";
+import type { Sources } from "../../framework/config/layers.ts";
+import { hasTerminal } from "../../framework/stop-signal.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { print, printLines, shownValue } from "../client/output.ts";
+import { aborted, reporter, untilStopped } from "../client/until-stopped.ts";
+import { isInside, lockVariables } from "./enclosing-locks.ts";
+import { GuardedProgram } from "./guarded-program.ts";
+
+const NAME = { name: "NAME", doc: "1 to 1,024 bytes of UTF-8." } as const;
+const COMMAND = {
+  name: "COMMAND",
+  doc: "A program and its arguments. Default: print the token, and hold on until a signal comes.",
+  optional: true,
+  isRest: true,
+} as const;
+
+const ABOUT_COMMAND = [
+  "The command finds the name and the fencing token in CAUCUS_LOCK and CAUCUS_LOCK_TOKEN. caucus kv reads them, and writes only while they are valid.",
+  "Signals are passed on to the command (SIGHUP only on a terminal), and its exit code becomes that of caucus. If the lock is lost, or can't be renewed, the command's process group gets SIGTERM, then SIGKILL before the lease can expire, and the exit code is 12. After a signal too, the group is ended before the lock passes on. What a command leaves running when it ends by itself is stopped only by fencing. The command can use standard input and output, but not /dev/tty, and Ctrl+Z does nothing.",
+];
+
+const NOTICE_AFTER_MS = 1_000;
+
+const ENDING: readonly NodeJS.Signals[] = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"];
+/** Ctrl+Z must not stop the renewals while the command runs on. */
+const OTHERS: readonly NodeJS.Signals[] = ["SIGUSR1", "SIGUSR2", "SIGWINCH", "SIGTSTP"];
+
+interface LockFlags extends ClientFlags {
+  readonly ttlMs: number;
+  readonly waitMs: number | undefined;
+  readonly graceMs: number;
+  readonly observe: boolean;
+}
+
+const TIME = { type: "integer", min: 0, unit: "ms", settableBy: "flag" } as const;
+
+const LOCK_SCHEMA: OptionSchema<LockFlags> = {
+  ttlMs: {
+    ...TIME,
+    ...TTL_RANGE,
+    default: LOCK_TTL_MS,
+    doc: "How long others wait if this process dies or hangs.",
+  },
+  waitMs: {
+    ...TIME,
+    defaultText: "for ever",
+    doc: "How long to wait for others before exiting with 11. With 0, it only tries.",
+  },
+  graceMs: {
+    ...TIME,
+    default: 2_000,
+    doc: "The time between SIGTERM and SIGKILL. When renewals fail, it is at most a quarter of --ttl-ms.",
+  },
+  observe: {
+    type: "flag",
+    settableBy: "flag",
+    doc: "Takes no part, but prints the holder now and after each change.",
+  },
+  ...CLIENT_SCHEMA,
+};
+
+export const LOCK_COMMAND: CliCommand = defineCommand<LockFlags>({
+  name: "lock",
+  summary: "runs a command while holding a lock",
+  about: ["Waits for the lock, runs the command, and releases the lock.", ...ABOUT_COMMAND],
+  positionals: [NAME, COMMAND],
+  schema: LOCK_SCHEMA,
+  run: (flags, context, [name = "", ...argv], sources) =>
+    flags.observe
+      ? observe(flags, context, [name, ...argv], sources)
+      : hold(flags, context, { name, value: "", argv }),
+});
+
+export const ELECT_COMMAND: CliCommand = defineCommand<LockFlags>({
+  name: "elect",
+  otherWords: ["campaign", "election"],
+  summary: "runs a command while leading an election, or observes who leads",
+  about: ["An election is a lock whose holder tells others a value.", ...ABOUT_COMMAND],
+  positionals: [
+    NAME,
+    {
+      name: "VALUE",
+      doc: "What observers see, such as an address. Required without --observe.",
+      optional: true,
+    },
+    COMMAND,
+  ],
+  schema: LOCK_SCHEMA,
+  async run(flags, context, [name = "", ...rest], sources) {
+    if (flags.observe) return observe(flags, context, [name, ...rest], sources);
+    const [value, ...argv] = rest;
+    if (value !== undefined) return hold(flags, context, { name, value, argv });
+    throw new ExitError("usage", "VALUE is missing; to see who leads, use --observe");
+  },
+});
+
+async function observe(
+  flags: LockFlags,
+  context: CommandContext,
+  [name = "", extra]: readonly string[],
+  sources: Sources,
+): Promise<Exit> {
+  for (const field of ["ttlMs", "waitMs", "graceMs"] as const) {
+    if (sources[field]?.kind !== "flag") continue;
+    throw new ExitError(
+      "usage",
+      `--${optionName(field)} has no effect with --observe, which takes no lock`,
+    );
+  }
+  if (extra !== undefined) {
+    throw new ExitError("usage", `--observe takes only NAME, not ${JSON.stringify(extra)}`);
+  }
+  const textOf = (holder: Holder | undefined): string =>
+    holder
+      ? printable(`token ${holder.token}  lease ${holder.lease}  ${shownValue(holder)}`).trimEnd()
+      : "nobody";
+  return untilStopped(context, (lasting) =>
+    printLines(context.stdout, flags, clientOf(flags).observe(name, lasting), textOf),
+  );
+}
+
+interface Job {
+  readonly name: string;
+  readonly value: string;
+  readonly argv: readonly string[];
+}
+
+function lockOptions({ ttlMs, waitMs }: LockFlags): LockOptions {
+  return { ttlMs, waitMs };
+}
+
+async function hold(flags: LockFlags, context: CommandContext, job: Job): Promise<Exit> {
+  if (await isInside(clientOf(flags), context.environment, job.name)) {
+    const problem = `this command runs inside the lock ${JSON.stringify(job.name)}, so it would wait for itself`;
+    if (flags.waitMs === undefined)
+      throw new ExitError("usage", `${problem}; if it outlives that holder, give --wait-ms`);
+    context.stderr.write(`caucus: ${printable(problem)}, unless it outlives that holder\n`);
+  }
+  if (job.argv.length > 0) return holdForProgram(flags, context, job);
+  const announce = ({ lease, name, signal, token }: HeldLock): Promise<never> => {
+    print(context, flags, { name, token, lease }, `token ${token}`);
+    return aborted(signal);
+  };
+  return untilStopped(context, (lasting) =>
+    clientOf(flags).elect(job.name, job.value, announce, { ...lockOptions(flags), ...lasting }),
+  );
+}
+
+async function holdForProgram(
+  flags: LockFlags,
+  context: CommandContext,
+  { argv, name, value }: Job,
+): Promise<Exit> {
+  const waiting = new AbortController();
+  let program: GuardedProgram | undefined;
+  const passOn = (signal: NodeJS.Signals): void => {
+    if (program === undefined) waiting.abort();
+    else if (ENDING.includes(signal)) program.askToEnd(signal);
+    else program.signal(signal);
+  };
+  const notice = setTimeout(() => {
+    if (context.stderr.isTTY) context.stderr.write(`caucus: waiting for ${JSON.stringify(name)}\n`);
+  }, NOTICE_AFTER_MS);
+  const run = ({ remainingMs, signal, token }: HeldLock): Promise<number> => {
+    assert(remainingMs !== undefined, "the client tells how long a lock lasts");
+    clearTimeout(notice);
+    program = new GuardedProgram(argv, {
+      ...context.environment,
+      ...accessVariables(flags),
+      CAUCUS_ENDPOINT: flags.endpoint.join(),
+      ...lockVariables(context.environment, name, token),
+    });
+    for (const other of OTHERS) process.on(other, passOn);
+    return program.finished({ signal, remainingMs, ttlMs: flags.ttlMs, graceMs: flags.graceMs });
+  };
+  // Under nohup, SIGHUP must end nothing.
+  const isAttached = hasTerminal();
+  const onEnding = (signal: NodeJS.Signals): void => {
+    if (signal !== "SIGHUP" || isAttached) passOn(signal);
+  };
+  for (const signal of ENDING) process.on(signal, onEnding);
+  try {
+    const options = {
+      ...lockOptions(flags),
+      signal: waiting.signal,
+      onInterrupted: reporter(context),
+    };
+    return await clientOf(flags).elect(name, value, run, options);
+  } finally {
+    clearTimeout(notice);
+    for (const signal of [...ENDING, ...OTHERS]) process.off(signal, passOn).off(signal, onEnding);
+  }
+}

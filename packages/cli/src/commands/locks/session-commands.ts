@@ -1,0 +1,42 @@
+import type { CliCommand } from "../../framework/command/command.ts";
+import { defineCommandGroup } from "../../framework/command/command-group.ts";
+import { ExitError } from "../../framework/command/exit-codes.ts";
+import { integerArgument } from "../client/arguments.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { defineChange } from "../client/fence.ts";
+import { print } from "../client/output.ts";
+
+const OPEN = defineChange<ClientFlags>({
+  name: "session open",
+  summary: "opens a session, and prints its id",
+  about: ["The session ends after ten minutes without a write."],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context) {
+    const opened = await clientOf(flags).sessions.open();
+    print(context, flags, opened, `${opened.session}`);
+    return "ok";
+  },
+});
+
+const CLOSE = defineChange<ClientFlags>({
+  name: "session close",
+  summary: "closes a session",
+  about: ["Its writes are refused from then on. Exits with 8 if the session does not exist."],
+  positionals: [{ name: "ID", doc: "What caucus session open has printed." }],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context, [id = ""]) {
+    const closed = await clientOf(flags).sessions.close(integerArgument("ID", id));
+    if (!closed) throw new ExitError("notFound", `session ${id} does not exist`);
+    print(context, flags, { closed }, `session ${id} is closed`);
+    return "ok";
+  },
+});
+
+export const SESSION_COMMAND: CliCommand = defineCommandGroup({
+  name: "session",
+  summary: "makes repeated writes count once: open, close",
+  about: [
+    "Give caucus kv put, delete and txn the options --session ID --sequence N, with N counted from 1. If one exits with 6 or 9, run it again with the same N: it takes effect once, and prints its first result.",
+  ],
+  commands: [OPEN, CLOSE],
+});

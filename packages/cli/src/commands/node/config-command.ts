@@ -1,0 +1,138 @@
+/**
+ * `caucus config`: shows the settings of a node from all sources, or a reference of all its
+ * options.
+ */
+
+import {
+  type CliCommand,
+  type CommandContext,
+  defineCommand,
+} from "../../framework/command/command.ts";
+import { defineCommandGroup } from "../../framework/command/command-group.ts";
+import type { ExitName } from "../../framework/command/exit-codes.ts";
+import {
+  type OptionSchema,
+  type OptionValue,
+  optionName,
+} from "../../framework/command/option-schema.ts";
+import type { Sources } from "../../framework/config/layers.ts";
+import { describeSource } from "../../framework/config/layers.ts";
+import { resolveAgentSettings, resolveMemberSettings } from "../../options/member-settings.ts";
+import { NODE_GROUPS, NODE_SCHEMA, type NodeFlags } from "../../options/node-schema.ts";
+import { jsonText } from "../client/client-schema.ts";
+import { tableText } from "../client/table-text.ts";
+import { referencePage } from "./reference-page.ts";
+
+interface ShowFlags extends NodeFlags {
+  readonly json: boolean;
+}
+
+const SHOW_ONLY: OptionSchema<Pick<ShowFlags, "json">> = {
+  json: { type: "flag", settableBy: "flag", doc: "Prints JSON for programs." },
+};
+
+const SHOW_SCHEMA: OptionSchema<ShowFlags> = { ...NODE_SCHEMA, ...SHOW_ONLY };
+
+const SHOW_COMMAND: CliCommand = defineCommand<ShowFlags>({
+  name: "config show",
+  summary: "prints every option of a node, its value, and where the value comes from",
+  about: [
+    "Takes the options of caucus node and reads the same environment and configuration file, but starts nothing. It reports the same errors as caucus node.",
+    "Marks addresses and the data directory as derived if they follow from other options.",
+  ],
+  schema: SHOW_SCHEMA,
+  groups: [...NODE_GROUPS, { title: "Output", schema: SHOW_ONLY }],
+  run: runShow,
+});
+
+const REFERENCE_COMMAND: CliCommand = defineCommand<Record<never, never>>({
+  name: "config reference",
+  summary: "prints docs/operating/configuration.md: every option of a node",
+  about: ["Prints every option of a node as Markdown, as in docs/operating/configuration.md."],
+  schema: {},
+  run: async (_values, { stdout }) => {
+    stdout.write(referencePage(NODE_GROUPS));
+    return "ok";
+  },
+});
+
+export const CONFIG_COMMAND: CliCommand = defineCommandGroup({
+  name: "config",
+  summary: "shows the configuration of a node and where it comes from",
+  about: [
+    "Flags take precedence over the environment, the environment over the configuration file, and the file over defaults.",
+  ],
+  commands: [SHOW_COMMAND, REFERENCE_COMMAND],
+});
+
+interface Shown {
+  readonly key: string;
+  /** Null if it is not set and can't be derived from other options. */
+  readonly value: OptionValue | null;
+  readonly source: string;
+  /**
+   * The flag, the environment variable, or the file and line that sets the option; null if none
+   * does.
+   */
+  readonly from: string | null;
+}
+
+async function runShow(
+  flags: ShowFlags,
+  { stdout, version }: CommandContext,
+  _positionals: readonly string[],
+  sources: Sources,
+): Promise<ExitName> {
+  const shown = settingsOf(flags, version, sources);
+  stdout.write(flags.json ? jsonText({ settings: shown }) : readableText(shown));
+  return "ok";
+}
+
+/** Throws CaucusError `invalid_argument` if the node would refuse to start with these settings. */
+function settingsOf(flags: ShowFlags, version: string, sources: Sources): readonly Shown[] {
+  const derived = derivedValues(flags, version);
+  return Object.keys(NODE_SCHEMA).map((field) => {
+    const source = sources[field] ?? { kind: "default" };
+    const said = flags[field as keyof NodeFlags];
+    const value = said ?? derived[field] ?? null;
+    const isDerived = said === undefined && value !== null;
+    return {
+      key: optionName(field).replaceAll("-", "_"),
+      value,
+      source: isDerived ? "derived" : source.kind,
+      from: describeSource(source) ?? null,
+    };
+  });
+}
+
+/** Values derived from other options, for options that are not set. */
+function derivedValues(flags: NodeFlags, version: string): Readonly<Record<string, OptionValue>> {
+  const isMember = flags.id !== undefined;
+  const member = isMember ? resolveMemberSettings(flags, flags.id, version) : undefined;
+  const { addresses } = member ?? resolveAgentSettings(flags, version);
+  return {
+    apiAddr: addresses.api,
+    gossipAddr: addresses.gossip,
+    ...(member === undefined
+      ? {}
+      : {
+          rpcAddr: addresses.rpc,
+          nodeName: `node-${member.node.label}`,
+          dataDir: member.node.dataDirectory,
+        }),
+  };
+}
+
+function readableText(shown: readonly Shown[]): string {
+  const rows = shown.map(({ from, key, source, value }) => [
+    key,
+    value === null ? "-" : valueText(value),
+    from ?? source,
+  ]);
+  return `${tableText([["KEY", "VALUE", "FROM"], ...rows])}\n`;
+}
+
+function valueText(value: OptionValue): string {
+  if (!Array.isArray(value)) return String(value);
+  return value.length === 0 ? "(none)" : value.join(",");
+}

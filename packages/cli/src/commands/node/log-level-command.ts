@@ -1,0 +1,56 @@
+import type { LogLevelBody } from "@caucus/api";
+import { CaucusError, LOG_LEVELS } from "@caucus/base";
+import { accessOptions } from "../../framework/access/access-options.ts";
+import type { CliCommand } from "../../framework/command/command.ts";
+import { ExitError } from "../../framework/command/exit-codes.ts";
+import { CLIENT_SCHEMA, type ClientFlags } from "../client/client-schema.ts";
+import { defineChange } from "../client/fence.ts";
+import { print } from "../client/output.ts";
+import { tableText } from "../client/table-text.ts";
+import { askNodes, type NodeRequest } from "../secret/ask-nodes.ts";
+
+const ALLOWED = LOG_LEVELS.join(", ");
+
+export const LOG_LEVEL_COMMAND: CliCommand = defineChange<ClientFlags>({
+  name: "node log-level",
+  summary: "shows or changes the log level of running nodes",
+  about: [
+    "Shows the log level of each node at --endpoint, or changes it until the node restarts. On the node's own machine, SIGUSR2 switches to debug and back.",
+  ],
+  positionals: [{ name: "LEVEL", doc: `One of ${ALLOWED}.`, optional: true }],
+  schema: {
+    ...CLIENT_SCHEMA,
+    endpoint: { ...CLIENT_SCHEMA.endpoint, doc: "HTTP addresses of the nodes. All are asked." },
+  },
+  isChange: (_, [level]) => level !== undefined,
+  async run(flags, context, [level], sources) {
+    if (level !== undefined && !LOG_LEVELS.some((known) => known === level)) {
+      throw new ExitError("usage", `LEVEL must be one of ${ALLOWED}, not ${JSON.stringify(level)}`);
+    }
+    const request: NodeRequest = {
+      ...accessOptions(flags),
+      ...(level !== undefined && { method: "PUT", body: { level } }),
+      path: "/api/log-level",
+      timeoutMs: flags.timeoutMs,
+    };
+    const answers = await Promise.allSettled(
+      flags.endpoint.map(async (endpoint) => ({
+        endpoint,
+        ...(await askNodes<LogLevelBody>([endpoint], request)),
+      })),
+    );
+    const nodes = answers.flatMap((answer) => ("value" in answer ? [answer.value] : []));
+    const rows = nodes.map((node) => [node.endpoint, node.level, node.configured]);
+    if (nodes.length > 0)
+      print(context, flags, { nodes }, tableText([["NODE", "LEVEL", "CONFIGURED"], ...rows]));
+    const errors = answers.flatMap((answer) =>
+      "reason" in answer ? [CaucusError.from(answer.reason)] : [],
+    );
+    const refusal = errors.find(({ code }) => code !== "unavailable");
+    if (refusal !== undefined) throw refusal;
+    // The user did not choose the default endpoints, so not all of them need to exist.
+    if (errors.length === 0 || (nodes.length > 0 && sources["endpoint"]?.kind === "default"))
+      return "ok";
+    throw new ExitError("unavailable", errors.map(({ message }) => message).join("; "));
+  },
+});

@@ -1,0 +1,69 @@
+/** `caucus secret`: makes the secret of a cluster, and follows its rotation. */
+
+import { authorityBundle, authorityPin, createSecret, type SecretRing } from "@caucus/security";
+import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import { defineCommandGroup } from "../../framework/command/command-group.ts";
+import { ExitError } from "../../framework/command/exit-codes.ts";
+import type { Environment } from "../../framework/config/read-environment.ts";
+import { readSecretRing, SECRET_SCHEMA, type SecretFlags } from "../../framework/secret-source.ts";
+import { SECRET_STATUS_COMMAND } from "./secret-status-command.ts";
+
+const CREATE_COMMAND: CliCommand = defineCommand<Record<never, never>>({
+  name: "secret create",
+  summary: "prints a new secret for a cluster",
+  about: [
+    "Prints one line. Put it into a file that only the nodes' user can read, and give that to every member with --secret-file. Whoever has the secret can do everything in the cluster.",
+  ],
+  schema: {},
+  async run(_flags, { stdout }) {
+    stdout.write(`${createSecret().reveal()}\n`);
+    return "ok";
+  },
+});
+
+const AGENT_COMMAND: CliCommand = defineCommand<SecretFlags>({
+  name: "secret agent",
+  summary: "prints the weaker secret for nodes that only gossip",
+  about: [
+    "Prints one line for each secret of the cluster. With it, a node can gossip and recognize the members, but it can't become a member or root.",
+  ],
+  schema: SECRET_SCHEMA,
+  async run(flags, { environment, stdout }) {
+    const ring = await requireRing(flags, environment);
+    for (const secret of ring)
+      stdout.write(`${(secret.kind === "agent" ? secret : secret.agent).reveal()}\n`);
+    return "ok";
+  },
+});
+
+const CA_COMMAND: CliCommand = defineCommand<SecretFlags & { readonly pin: boolean }>({
+  name: "secret ca",
+  summary: "prints the CA certificate with which clients verify the nodes",
+  about: ["Prints one certificate for each secret, as PEM. They are public. No node is asked."],
+  schema: {
+    ...SECRET_SCHEMA,
+    pin: { type: "flag", settableBy: "flag", doc: "Prints the value for --ca-pin instead." },
+  },
+  async run(flags, { environment, stdout }) {
+    const ring = await requireRing(flags, environment);
+    const pins = ring.map(({ authorityPublicKey }) => authorityPin(authorityPublicKey));
+    stdout.write(flags.pin ? `${pins.join()}\n` : await authorityBundle(ring));
+    return "ok";
+  },
+});
+
+export const SECRET_COMMAND: CliCommand = defineCommandGroup({
+  name: "secret",
+  summary: "makes and rotates the secret that secures a cluster",
+  about: [
+    "One secret turns on TLS, sealed gossip and authentication. See docs/operating/security.md.",
+  ],
+  commands: [CREATE_COMMAND, AGENT_COMMAND, CA_COMMAND, SECRET_STATUS_COMMAND],
+});
+
+async function requireRing(flags: SecretFlags, environment: Environment): Promise<SecretRing> {
+  const ring = await readSecretRing(flags, environment);
+  if (ring === undefined)
+    throw new ExitError("usage", "the cluster's secret is missing: add --secret-file FILE");
+  return ring;
+}

@@ -1,0 +1,154 @@
+/** Makes the scheduled backups of a member, reads them back, and deletes old ones. */
+import { createReadStream } from "node:fs";
+import { readdir, rename, rm } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { CaucusError, type Logger } from "@caucus/base";
+import { withDenial } from "@caucus/base/denied-access";
+import {
+  type BackupManifest,
+  type BackupStatus,
+  makeDirectory,
+  type RunningNode,
+  readBackup,
+} from "@caucus/node";
+import { systemCode } from "../framework/command/exit-codes.ts";
+import type { BackupSettings } from "../options/backup-schema.ts";
+import { saveBackup } from "./backup-file.ts";
+import {
+  backupName,
+  isBackupDue,
+  isProofDue,
+  previousFile,
+  type ScheduleView,
+  surplusFiles,
+} from "./schedule-rules.ts";
+
+const LOOK_EVERY_MS = 250;
+
+export class BackupSchedule {
+  readonly #settings: BackupSettings;
+  readonly #node: Pick<RunningNode, "access" | "backups" | "service">;
+  readonly #logger: Logger;
+  readonly #label: number;
+  readonly #stopping = new AbortController();
+
+  constructor(
+    settings: BackupSettings,
+    node: Pick<RunningNode, "access" | "backups" | "service">,
+    logger: Logger,
+  ) {
+    this.#settings = settings;
+    this.#node = node;
+    this.#logger = logger;
+    this.#label = node.service.status().label;
+    void this.#run();
+  }
+
+  /** Waits for nothing, because the directory may hang. A backup in progress ends with the node. */
+  stop(): void {
+    this.#stopping.abort();
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#stopping;
+    while (!signal.aborted) {
+      await this.#look().catch((thrown) => {
+        this.#logger.debug(
+          `the status of backups can't be changed now: ${CaucusError.from(thrown).message}`,
+        );
+      });
+      await sleep(LOOK_EVERY_MS, undefined, { ref: false });
+    }
+  }
+
+  async #look(): Promise<void> {
+    const { access, backups, service } = this.#node;
+    const view: ScheduleView = { ...this.#settings, label: this.#label, nowMs: access.dateMs() };
+    if (isProofDue(backups.status(), view)) {
+      await access.catchUp();
+      const status = backups.status();
+      if (isProofDue(status, view))
+        await this.#record(`read back ${status.file}`, this.#prove(status, view));
+    } else if (isBackupDue(backups.status(), view) && service.status().stateLevel >= 6) {
+      const claim = { everyMs: view.everyMs, attemptedAtMs: view.nowMs, attemptedBy: view.label };
+      const isOwn = await backups.changeStatus((status) =>
+        isBackupDue(status, view) ? claim : undefined,
+      );
+      if (isOwn)
+        await this.#record(`save a backup in ${this.#settings.directory}`, this.#save(view));
+    }
+  }
+
+  async #record(task: string, work: Promise<Partial<BackupStatus>>): Promise<void> {
+    const outcome = await work.catch((thrown) =>
+      withDenial(CaucusError.from(thrown).message, thrown),
+    );
+    if (this.#stopping.signal.aborted) return;
+    const change = typeof outcome === "string" ? this.#failure(`${task}: ${outcome}`) : outcome;
+    await this.#node.backups.changeStatus(({ failures }) =>
+      change.error ? { ...change, failures: failures + 1 } : change,
+    );
+  }
+
+  async #save({ label, nowMs }: ScheduleView): Promise<Partial<BackupStatus>> {
+    const { directory, keep } = this.#settings;
+    await makeDirectory(directory);
+    const backup = await this.#node.backups.open();
+    const file = join(directory, backupName(backup.manifest));
+    const { bytes, notCompared, revision } = await saveBackup(
+      backup.bytes,
+      file,
+      this.#stopping.signal,
+    ).finally(backup.close);
+    this.#logger.info("saved a backup", { file, bytes, notCompared });
+    const saved = { succeededAtMs: nowMs, label, file, revision, bytes };
+    const damage = await this.#setDamagedAside(backup.manifest);
+    for (const name of surplusFiles(await readdir(directory), backup.manifest, keep)) {
+      await rm(join(directory, name), { force: true }).catch((error: Error) => {
+        this.#logger.warn(withDenial(`an old backup can't be deleted: ${error.message}`, error));
+      });
+    }
+    return { ...saved, ...(damage === undefined ? { error: "" } : this.#failure(damage)) };
+  }
+
+  /**
+   * A new file is read back from the system's cache, so damage on the disk shows only later. Each is
+   * therefore read again when the next one is there, and stops counting as one of those to keep if it
+   * is damaged. Returns the failure to report, unless the weekly reading has reported it.
+   */
+  async #setDamagedAside(newest: BackupManifest): Promise<string | undefined> {
+    const { directory } = this.#settings;
+    const name = previousFile(await readdir(directory), newest);
+    if (name === undefined) return undefined;
+    const path = join(directory, name);
+    try {
+      await readBackup(createReadStream(path, { signal: this.#stopping.signal }));
+      return undefined;
+    } catch (thrown) {
+      const { code, message } = CaucusError.from(thrown);
+      // Another member's file may be closed to this one, or in the format of a later version.
+      if (code !== "internal" || (systemCode(thrown) ?? "EIO") !== "EIO") {
+        this.#logger.warn(`the backup before this one can't be checked: ${message}`);
+        return undefined;
+      }
+      await rename(path, join(directory, `caucus-${newest.cluster}.damaged`));
+      const isKnown = this.#node.backups.status().error.includes(`read back ${path}:`);
+      return isKnown ? undefined : `read back ${path}: ${message}`;
+    }
+  }
+
+  #failure(what: string): Partial<BackupStatus> {
+    const error = `node ${this.#label} could not ${what}`;
+    this.#logger.error(error);
+    return { error, failedAtMs: this.#node.access.dateMs() };
+  }
+
+  async #prove({ file }: BackupStatus, { nowMs }: ScheduleView): Promise<Partial<BackupStatus>> {
+    // The status comes from other members too, so it never leads out of the directory.
+    const path = join(this.#settings.directory, basename(file));
+    await readBackup(createReadStream(path, { signal: this.#stopping.signal }));
+    this.#logger.info("read a backup back, and it is intact", { file });
+    return { verifiedAtMs: nowMs };
+  }
+}

@@ -1,0 +1,48 @@
+/** Assembles a node without Raft: its gossip, and the HTTP server on top. */
+import { CaucusError, type Logger } from "@caucus/base";
+import { createAgentService, startGossip } from "@caucus/node";
+import { ExitError } from "../framework/command/exit-codes.ts";
+import type { AgentSettings, RunningMember } from "../options/settings.ts";
+import { openFilesMax } from "./open-files.ts";
+import { startHttp } from "./start-http.ts";
+
+/** Starts the agent; rejects with CaucusError or ExitError. */
+export async function startAgent(settings: AgentSettings, logger: Logger): Promise<RunningMember> {
+  const { addresses, version } = settings;
+  const about = { apiAddress: addresses.publicApi, version };
+  const options = { ...settings.gossip, security: settings.http.security, logger };
+  const gossip = await startGossip(options, { ...about, raft: undefined }).catch(
+    (thrown: unknown) => {
+      throw gossipFailure(CaucusError.from(thrown));
+    },
+  );
+  try {
+    // The server of `gossip-kv` prints this line.
+    logger.info(`Chitchat API server starting on ${addresses.api}`);
+    const http = await startHttp({
+      ...settings.http,
+      api: addresses.api,
+      node: undefined,
+      filesMax: openFilesMax(),
+      service: createAgentService({ ...about, gossip: gossip.service }),
+      gossip: gossip.service,
+      logger,
+    });
+    return {
+      // Nothing in an agent can fail permanently.
+      failed: new Promise<never>(() => {}),
+      progress: undefined,
+      async stop(): Promise<void> {
+        await gossip.leave();
+        await http.close();
+      },
+    };
+  } catch (thrown) {
+    await gossip.leave();
+    throw thrown;
+  }
+}
+
+function gossipFailure(error: CaucusError): Error {
+  return error.code === "unavailable" ? new ExitError("addressInUse", error.message, error) : error;
+}

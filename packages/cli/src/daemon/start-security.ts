@@ -1,0 +1,126 @@
+/** Secures a node if it has a secret, and keeps one without a secret from facing a network. */
+import { stat } from "node:fs/promises";
+import { setTimeout as sleep } from "node:timers/promises";
+import { CaucusError, isLoopback, type Logger, parseAddress } from "@caucus/base";
+import { resolveHost } from "@caucus/base/resolve-host";
+import { formatKeyId, NodeSecurity } from "@caucus/security";
+import type { Environment } from "../framework/config/read-environment.ts";
+import { readSecretRing, secretSourceOf } from "../framework/secret-source.ts";
+import type { Addresses } from "../options/resolve-addresses.ts";
+import type { SecurityFlags } from "../options/security-schema.ts";
+import { SecurityFiles } from "./security-files.ts";
+
+/** How often the files are read and the certificate's age is checked, in ms. */
+const RELOAD_MS = 1_000;
+
+/** How often warnings are repeated in the log, in ms. */
+const REMIND_MS = 3_600_000;
+
+export interface SecurityStart {
+  readonly flags: SecurityFlags;
+  readonly environment: Environment;
+  readonly addresses: Addresses;
+  /** The names under which clients reach the node. */
+  readonly hosts: readonly string[];
+  readonly logger: Logger;
+  /** Ends the reloading and the reminders. */
+  readonly signal: AbortSignal;
+}
+
+/** Options for the node's HTTP server. */
+export interface Protection {
+  readonly security: NodeSecurity | undefined;
+  readonly isInsecure: boolean;
+}
+
+/** Rejects with CaucusError `invalid_argument`. */
+export async function startSecurity(start: SecurityStart): Promise<Protection> {
+  const { environment, flags, hosts, logger, signal } = start;
+  const source = secretSourceOf(flags, environment);
+  const files = new SecurityFiles(flags, source?.kind === "variable" ? undefined : source?.path);
+  const ring = await readSecretRing(flags, environment);
+  if (ring === undefined) {
+    if (files.isEmpty && flags.securityMode !== "mixed") return await startWithoutSecret(start);
+    throw invalid("certificate files and --security-mode need a secret: add --secret-file FILE");
+  }
+  if (flags.insecure)
+    throw invalid("--insecure is for nodes without a secret, and this one has one");
+  if (source?.kind === "file") await warnIfReadable(source.path, logger);
+  const mode = flags.securityMode;
+  const security = await NodeSecurity.create({
+    ring,
+    ...(await files.load()),
+    mode,
+    hosts,
+    logger,
+  });
+  if (!security.hasCertificate) await refuseOpenAgent(start.addresses);
+  logger.info("security is on", {
+    mode,
+    keyIds: security.ring.map(({ keyId }) => formatKeyId(keyId)).join(),
+  });
+  void repeat(RELOAD_MS, signal, async () => {
+    await files.reload(security, logger);
+    await security.renew();
+  });
+  void repeat(REMIND_MS, signal, () => {
+    for (const warning of security.warnings()) logger.warn(warning);
+  });
+  return { security, isInsecure: false };
+}
+
+async function startWithoutSecret({
+  addresses,
+  flags,
+  logger,
+  signal,
+}: SecurityStart): Promise<Protection> {
+  const open = await firstBeyondLoopback(Object.values(addresses));
+  if (open === undefined) return { security: undefined, isInsecure: false };
+  const danger = `without a secret, whoever reaches ${open} can read and change everything`;
+  if (!flags.insecure) {
+    throw invalid(
+      `${danger}: run "caucus secret create > secret" and add --secret-file secret, or use only loopback addresses such as 127.0.0.1, or add --insecure`,
+    );
+  }
+  void repeat(REMIND_MS, signal, () => logger.warn(`--insecure: ${danger}`));
+  return { security: undefined, isInsecure: true };
+}
+
+/** H133: its clients would send their tokens over the network in clear. */
+async function refuseOpenAgent({ api }: Addresses): Promise<void> {
+  if ((await firstBeyondLoopback([api])) === undefined) return;
+  throw invalid(
+    `an agent secret can't issue a certificate for ${api}: serve clients on loopback (--listen 127.0.0.1:PORT --gossip-addr ${api}), add --tls-cert-file and --tls-key-file, or use the cluster secret`,
+  );
+}
+
+/** A name that can't be resolved here may well mean something to other machines. */
+export async function firstBeyondLoopback(
+  addresses: readonly string[],
+): Promise<string | undefined> {
+  for (const address of new Set(addresses)) {
+    const ips = await resolveHost(parseAddress(address)?.host ?? address).catch(() => [""]);
+    if (!ips.every(isLoopback)) return address;
+  }
+  return undefined;
+}
+
+/** A group may read it: that is how Kubernetes passes a Secret to a user other than root. */
+async function warnIfReadable(path: string, logger: Logger): Promise<void> {
+  const { mode } = await stat(path);
+  if (process.platform === "win32" || (mode & 0o006) === 0) return;
+  logger.warn(`the secret is open to every user of this machine; run: chmod 600 ${path}`);
+}
+
+/** Runs `work` now, and again `pauseMs` after each run. */
+async function repeat(pauseMs: number, signal: AbortSignal, work: () => unknown): Promise<void> {
+  while (!signal.aborted) {
+    await work();
+    await sleep(pauseMs, undefined, { ref: false });
+  }
+}
+
+function invalid(message: string): CaucusError {
+  return new CaucusError("invalid_argument", message);
+}

@@ -1,0 +1,77 @@
+import type { SecurityMode } from "@caucus/security";
+import type { OptionSchema } from "../framework/command/option-schema.ts";
+import { SECRET_SCHEMA, type SecretFlags } from "../framework/secret-source.ts";
+
+/** The flags of `caucus node` for its secret and its certificates. */
+export interface SecurityFlags extends SecretFlags {
+  readonly invitationFile: string | undefined;
+  readonly securityMode: SecurityMode;
+  readonly insecure: boolean;
+  readonly tlsCertFile: string | undefined;
+  readonly tlsKeyFile: string | undefined;
+  readonly clientCaFile: string | undefined;
+  readonly peerCertFile: string | undefined;
+  readonly peerKeyFile: string | undefined;
+  readonly peerCaFile: string | undefined;
+  readonly peerAllowedNames: readonly string[];
+}
+
+export const SECURITY_SCHEMA: OptionSchema<SecurityFlags> = {
+  ...SECRET_SCHEMA,
+  invitationFile: {
+    type: "path",
+    placeholder: "FILE",
+    defaultText: "none",
+    doc: "A file with the line that caucus invite prints. If --secret-file does not exist yet, the node fetches the secret and writes it there. Without --join, it joins the members that the invitation names.",
+  },
+  securityMode: {
+    type: "choice",
+    choices: ["required", "mixed"],
+    default: "required",
+    doc: "With a secret: required demands TLS, sealed gossip and credentials. mixed also accepts plain and anonymous traffic, so that a running cluster can be secured node by node.",
+  },
+  insecure: {
+    type: "flag",
+    doc: "Allows addresses beyond loopback without a secret. Whoever reaches the node can then read and change everything.",
+  },
+  tlsCertFile: {
+    type: "path",
+    placeholder: "FILE",
+    defaultText: "a certificate from the secret, for the node's addresses and --http-hosts",
+    doc: "The certificate or chain that clients see, as PEM. Like all these files, it is read again when it changes.",
+  },
+  tlsKeyFile: {
+    type: "path",
+    placeholder: "FILE",
+    defaultText: "none",
+    doc: "The private key for --tls-cert-file.",
+  },
+  clientCaFile: {
+    type: "path",
+    placeholder: "FILE",
+    defaultText: "none",
+    doc: "CAs whose certificates identify clients. Such a certificate never counts as root or as a member.",
+  },
+  peerCertFile: {
+    type: "path",
+    placeholder: "FILE",
+    defaultText: "a certificate from the secret",
+    doc: "The certificate or chain with which this member proves itself to the others, both as server and as client. Either all members have one, or none.",
+  },
+  peerKeyFile: {
+    type: "path",
+    placeholder: "FILE",
+    defaultText: "none",
+    doc: "The private key for --peer-cert-file.",
+  },
+  peerCaFile: {
+    type: "path",
+    placeholder: "FILE",
+    defaultText: "none",
+    doc: "The CAs that issue the certificates of --peer-cert-file.",
+  },
+  peerAllowedNames: {
+    type: "host-list",
+    doc: "With --peer-cert-file: a member's certificate must have one of these DNS names.",
+  },
+};

@@ -1,0 +1,88 @@
+import { once } from "node:events";
+import { createServer, type Server, type Socket } from "node:net";
+import { formatAddress, listenError } from "@caucus/base";
+import { resolveHost } from "@caucus/base/resolve-host";
+import type { FastifyInstance, FastifyRequest } from "fastify";
+import { problemOf, sendProblem } from "../errors/problem.ts";
+import type { ProbeLane } from "../hooks/probe-lane.ts";
+import { isWatching } from "../hooks/rate-limit.ts";
+import type { HttpAddress } from "../options.ts";
+import type { HttpConnections } from "./http-connections.ts";
+
+const NOT_SERVED = "this port serves only health checks and metrics";
+
+/**
+ * H38: a second port, which serves only health checks and metrics. The operating system queues new
+ * connections by port, and Node.js accepts one per turn of the event loop. So on the main port a
+ * health check waits for all who connected before it, and on this port for other health checks
+ * only.
+ */
+export class HealthPort {
+  readonly #connections: Pick<HttpConnections, "arrivedForHealth">;
+  readonly #lane: Pick<ProbeLane, "exempt">;
+  readonly #sockets = new WeakSet<Socket>();
+  readonly #lost: (error: Error) => void;
+  #server: Server | undefined;
+
+  /**
+   * Create this before the routes are registered. `lost` is called when a connection could not be
+   * accepted.
+   */
+  constructor(
+    app: FastifyInstance,
+    connections: Pick<HttpConnections, "arrivedForHealth">,
+    lane: Pick<ProbeLane, "exempt">,
+    lost: (error: Error) => void,
+  ) {
+    this.#connections = connections;
+    this.#lane = lane;
+    this.#lost = lost;
+    app.addHook("onRequest", (request, reply, done) => {
+      const { socket } = request.raw;
+      if (!this.#sockets.has(socket) || isWatching(request)) {
+        done();
+        return;
+      }
+      // Node.js leaves a connection open after a WebSocket handshake, even a refused one.
+      reply.raw.once("finish", () => socket.destroySoon());
+      sendProblem(reply.header("connection", "close"), problemOf("not_found", NOT_SERVED));
+    });
+  }
+
+  /** Whether the request came over this port. */
+  has({ raw }: FastifyRequest): boolean {
+    return this.#sockets.has(raw.socket);
+  }
+
+  get address(): HttpAddress | undefined {
+    const address = this.#server?.address() ?? undefined;
+    if (address === undefined || typeof address === "string") return undefined;
+    return { host: address.address, port: address.port };
+  }
+
+  /** `serve` treats a socket like a new connection of the HTTP server. */
+  async listen({ host, port }: HttpAddress, serve: (socket: Socket) => void): Promise<void> {
+    // With the options that the HTTP server gives its own sockets.
+    this.#server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
+      if (!this.#connections.arrivedForHealth(socket)) {
+        socket.destroy();
+        return;
+      }
+      this.#sockets.add(socket);
+      this.#lane.exempt(socket);
+      serve(socket);
+    });
+    try {
+      this.#server.listen({ host: (await resolveHost(host))[0], port });
+      await once(this.#server, "listening");
+    } catch (thrown) {
+      throw listenError(thrown, formatAddress({ host, port }), "--health-addr");
+    }
+    this.#server.on("error", this.#lost);
+  }
+
+  /** Accepts no further connections. */
+  close(): void {
+    this.#server?.close();
+  }
+}

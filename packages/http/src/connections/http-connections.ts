@@ -1,0 +1,192 @@
+/**
+ * Limits the connections of the HTTP port. A connection is a newcomer until its first bytes show
+ * its protocol; with HTTP, it then becomes a client. The rpc server limits gRPC connections itself.
+ * No kind of connection can crowd out another.
+ */
+
+import type { Socket } from "node:net";
+import { ConnectionRoom } from "@caucus/base";
+import type { FastifyInstance } from "fastify";
+import { clientNetwork } from "../hooks/client-network.ts";
+import type { HttpConnectionCounts } from "../metrics/http-series.ts";
+
+/**
+ * Maximum number of newcomers. A client that sends data immediately is a newcomer only until its
+ * turn comes (H28), so these places are mostly for slow networks and silent connections.
+ */
+const NEWCOMERS_MAX = 1_024;
+
+/**
+ * A client connection may be cut after it has been idle for this long, in ms. A busy client sends
+ * its next request sooner, and a less busy one is unlikely to be sending at that very moment.
+ */
+export const QUIET_MS = 500;
+
+/** Extra places for health checks and metrics when clients have taken all others. */
+const WATCHING_MAX = 16;
+
+/** Places for connections to the port for health checks. */
+const HEALTH_MAX = 32;
+
+/** Warns when clients use at least this share of their places. */
+const NEARLY_FULL = 0.9;
+
+export interface ConnectionLimits {
+  readonly clients: number;
+  /** Places for newcomers, in addition to those that clients leave free; at most 1,024. */
+  readonly newcomers: number;
+  /** The limit to raise for more clients, as named in messages. */
+  readonly limit: string;
+}
+
+export class HttpConnections {
+  readonly #newcomers: ConnectionRoom<Socket>;
+  readonly #clients: ConnectionRoom<Socket>;
+  readonly #watching: ConnectionRoom<Socket>;
+  readonly #health: ConnectionRoom<Socket>;
+  readonly #networks: Map<Socket, string> = new Map();
+  readonly #sizes: Map<string, number> = new Map();
+  #limits: ConnectionLimits;
+
+  /**
+   * Create this before adding other hooks to `app`, because those may answer the request and end
+   * it.
+   */
+  constructor(
+    app: Pick<FastifyInstance, "addHook">,
+    clientsMax: number,
+    nowMs: () => number = () => performance.now(),
+  ) {
+    this.#limits = { clients: clientsMax, newcomers: NEWCOMERS_MAX, limit: "connections_max" };
+    this.#newcomers = new ConnectionRoom({ max: NEWCOMERS_MAX, quietMs: 0, nowMs });
+    this.#clients = new ConnectionRoom({ max: clientsMax, quietMs: QUIET_MS, nowMs });
+    this.#watching = new ConnectionRoom({ max: WATCHING_MAX, quietMs: 0, nowMs });
+    this.#health = new ConnectionRoom({ max: HEALTH_MAX, quietMs: 0, nowMs });
+    const served = [this.#clients, this.#watching, this.#health];
+    app.addHook("onRequest", (request, _reply, done) => {
+      for (const room of served) room.begin(request.raw.socket);
+      done();
+    });
+    app.addHook("onResponse", (request, _reply, done) => {
+      const { socket } = request.raw;
+      for (const room of served) room.end(socket);
+      // H27: the next pipelined requests may have waited for this one to end.
+      if (this.openRequests(socket) === 1) socket.resume();
+      done();
+    });
+  }
+
+  counts(): HttpConnectionCounts {
+    return {
+      undecided: this.#newcomers.counts(),
+      http: this.#clients.counts(),
+      watching: this.#watching.counts(),
+      health: this.#health.counts(),
+    };
+  }
+
+  setMax(limits: ConnectionLimits): void {
+    this.#limits = { ...limits, newcomers: Math.min(limits.newcomers, NEWCOMERS_MAX) };
+    this.#clients.setMax(limits.clients);
+    this.#makeRoomForNewcomers();
+  }
+
+  /** Cuts `count` clients, idle ones first. */
+  cut(count: number): void {
+    this.#clients.cut(count);
+  }
+
+  /** Returns a warning when the places for clients are nearly all taken. */
+  warnings(): readonly string[] {
+    const { max, open } = this.#clients.counts();
+    if (open < NEARLY_FULL * max) return [];
+    const what = `${open} of ${max} client connections are open`;
+    return [
+      `${what}: new ones replace idle ones, or are refused. The maximum is set by ${this.#limits.limit}`,
+    ];
+  }
+
+  arrived(socket: Socket): void {
+    this.#makeRoomForNewcomers();
+    this.#newcomers.enter(socket);
+    socket.once("close", () => {
+      this.#newcomers.leave(socket);
+      this.#forget(socket);
+    });
+  }
+
+  /** Returns false if all places for health checks are in use. */
+  arrivedForHealth(socket: Socket): boolean {
+    socket.once("close", () => this.#health.leave(socket));
+    return this.#health.enter(socket);
+  }
+
+  /** The rpc server owns the connection from now on, or the TLS connection on top of it does. */
+  handedOver(socket: Socket): void {
+    this.#newcomers.leave(socket);
+  }
+
+  /**
+   * H35: turns a newcomer into a client. If there is no room, returns the reason. The connection then
+   * stays a newcomer, and the caller must close it.
+   */
+  admit(socket: Socket, isWatching: boolean): string | undefined {
+    const { max } = this.#clients.counts();
+    const network = clientNetwork(socket.remoteAddress);
+    const size = this.#sizes.get(network) ?? 0;
+    // H36: keeps an eighth of the places for other clients. With fewer than eight places, it keeps
+    // none.
+    const forOthers = Math.floor(max / 8);
+    const isGreedy = forOthers > 0 && size >= max - forOthers;
+    const rivals = (other: Socket): boolean => this.#networks.get(other) === network;
+    if (!this.#clients.enter(socket, isGreedy ? rivals : undefined)) {
+      if (isWatching && this.#watching.enter(socket)) {
+        this.#newcomers.leave(socket);
+        return undefined;
+      }
+      return isGreedy
+        ? `this client already has ${size} connections, all in use; the rest of the ${max} that ${this.#limits.limit} allows is reserved for others`
+        : `all ${max} client connections are in use; the maximum is set by ${this.#limits.limit}`;
+    }
+    this.#newcomers.leave(socket);
+    this.#networks.set(socket, network);
+    this.#sizes.set(network, (this.#sizes.get(network) ?? 0) + 1);
+    return undefined;
+  }
+
+  /** Requests without a complete answer; more than one when the client pipelines. */
+  openRequests(socket: Socket): number {
+    return (
+      this.#clients.openOn(socket) + this.#watching.openOn(socket) + this.#health.openOn(socket)
+    );
+  }
+
+  /** Whether no request is open and most likely none is on its way. */
+  isQuiet(socket: Socket): boolean {
+    const rooms = [this.#newcomers, this.#clients, this.#watching, this.#health];
+    return rooms.every((room) => room.silentMs(socket) >= QUIET_MS);
+  }
+
+  all(): readonly Socket[] {
+    return [...this.#newcomers, ...this.#clients, ...this.#watching, ...this.#health];
+  }
+
+  /**
+   * Newcomers may also use the places that clients leave free, so that many can connect at once.
+   */
+  #makeRoomForNewcomers(): void {
+    const { clients, newcomers } = this.#limits;
+    this.#newcomers.setMax(newcomers + Math.max(0, clients - this.#clients.size));
+  }
+
+  #forget(socket: Socket): void {
+    this.#clients.leave(socket);
+    this.#watching.leave(socket);
+    const network = this.#networks.get(socket);
+    if (network === undefined) return;
+    this.#networks.delete(socket);
+    const size = (this.#sizes.get(network) ?? 0) - 1;
+    if (size > 0) this.#sizes.set(network, size);
+    else this.#sizes.delete(network);
+  }
+}

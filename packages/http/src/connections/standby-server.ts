@@ -1,0 +1,100 @@
+/**
+ * Answers on the ports of a member that its disk has stopped. The data directory is closed then, so
+ * there are no rights to check: nothing is told but the state of the disk.
+ */
+import { once } from "node:events";
+import { createServer as createHttpServer, type RequestListener } from "node:http";
+import { createServer, type Socket } from "node:net";
+import { PROBLEM_TYPE } from "@caucus/api";
+import { formatAddress, listenError } from "@caucus/base";
+import { resolveHost } from "@caucus/base/resolve-host";
+import { beginsTls, type NodeSecurity } from "@caucus/security";
+import { Registry } from "prom-client";
+import { problemOf } from "../errors/problem.ts";
+import { declareDiskState } from "../metrics/disk-series.ts";
+import type { HttpAddress } from "../options.ts";
+import { allowHalfClose } from "./half-close.ts";
+import { sniff } from "./sniffer.ts";
+
+const CONNECTIONS_MAX = 256;
+/** Each connection serves one request, and is cut after this time, in ms. */
+const CONNECTION_MS = 5_000;
+
+export interface StandbyOptions {
+  readonly address: HttpAddress;
+  readonly security: NodeSecurity | undefined;
+  /** Why the node serves nothing. Anybody can read it. */
+  readonly reason: string;
+}
+
+/** @throws CaucusError `unavailable` if the address is taken */
+export async function startStandbyServer({
+  address,
+  reason,
+  security,
+}: StandbyOptions): Promise<{ close(): Promise<void> }> {
+  const http = createHttpServer(await answers(reason));
+  allowHalfClose(http);
+  const sockets = new Set<Socket>();
+  const receive = (socket: Socket, tls: NodeSecurity | undefined): void =>
+    sniff(socket, CONNECTION_MS, (isHttp2, bytes, handOver) => {
+      if (isHttp2 || !handOver()) socket.destroy();
+      else if (tls && beginsTls(bytes)) tls.accept(socket, (inner) => receive(inner, undefined));
+      else {
+        http.emit("connection", socket);
+        socket.resume();
+      }
+    });
+  const server = createServer({ allowHalfOpen: true }, (socket) => {
+    const timer = setTimeout(() => socket.destroy(), CONNECTION_MS);
+    sockets.add(socket);
+    socket.once("close", () => {
+      clearTimeout(timer);
+      sockets.delete(socket);
+    });
+    receive(socket, security);
+  });
+  server.maxConnections = CONNECTIONS_MAX;
+  try {
+    server.listen({ host: (await resolveHost(address.host))[0], port: address.port });
+    await once(server, "listening");
+  } catch (thrown) {
+    throw listenError(thrown, formatAddress(address), "--listen");
+  }
+  // Whoever could not be accepted tries again.
+  server.on("error", () => {});
+  return {
+    async close() {
+      for (const socket of sockets) socket.destroy();
+      await new Promise((closed) => server.close(closed));
+    },
+  };
+}
+
+async function answers(reason: string): Promise<RequestListener> {
+  const registry = new Registry();
+  declareDiskState(registry, () => "unwritable");
+  const json = (status: number, body: object, type = "application/json") => ({
+    ...{ status, type },
+    text: JSON.stringify(body),
+  });
+  const metrics = { status: 200, type: registry.contentType, text: await registry.metrics() };
+  // Restarting the process would not help, so it counts as alive.
+  const alive = json(200, { status: "ok" });
+  const problem = { ...problemOf("unavailable", reason), outcome: "not_applied" };
+  const refusal = json(problem.status, problem, PROBLEM_TYPE);
+  const byPath = new Map([
+    ["/livez", alive],
+    ["/healthz", alive],
+    ["/readyz", json(503, { ready: false, reasons: [reason] })],
+    ["/metrics", metrics],
+    ["/metrics/prometheus", metrics],
+  ]);
+  return (request, response) => {
+    const { status, text, type } = byPath.get(request.url?.split("?")[0] ?? "") ?? refusal;
+    // Closing a connection with an unread body would reset it, and the client would lose the answer.
+    request.resume().once("end", () => {
+      response.writeHead(status, { "content-type": type, connection: "close" }).end(text);
+    });
+  };
+}

@@ -1,0 +1,192 @@
+/** The routes for tokens, roles and users. */
+import {
+  canSchema,
+  createTokenSchema,
+  deleteRoleSchema,
+  deleteUserSchema,
+  type FromSchema,
+  listRolesSchema,
+  listTokensSchema,
+  listUsersSchema,
+  putRoleSchema,
+  putUserSchema,
+  revokeTokenSchema,
+  whoamiSchema,
+} from "@caucus/api";
+import { CaucusError, compareTexts } from "@caucus/base";
+import {
+  type AccessControl,
+  type AuthRecord,
+  type AuthTable,
+  BUILT_IN_ROLES,
+  CheckedCaller,
+  type Demand,
+  expiryOf,
+  onKeys,
+  type RecordIn,
+  type TokenRecord,
+  toHave,
+} from "@caucus/node";
+import { createToken } from "@caucus/security";
+import type { FastifyRequest } from "fastify";
+import type { HttpServerConfig } from "../../options.ts";
+import { timeoutOptions } from "../../route-context.ts";
+import { invalid, quote } from "../../schemas/key-value-input.ts";
+import type { TypedApp } from "../../schemas/schema-types.ts";
+import { listLimit } from "../keys/json-keys.ts";
+import { namedRange, roleBody, roleRecord, tokenBody } from "./auth-bodies.ts";
+
+const TOKEN_TTL_MS: number = 90 * 86_400_000;
+
+type AuthRequest = Pick<FastifyRequest, "caller"> & {
+  readonly query: FromSchema<typeof listTokensSchema.querystring>;
+};
+
+export function registerAuthRoutes(app: TypedApp, config: HttpServerConfig): void {
+  const tables = new AuthTables(config);
+  registerQuestions(app);
+  registerTokens(app, tables);
+  registerRolesAndUsers(app, tables);
+}
+
+function registerQuestions(app: TypedApp): void {
+  const access = "credential";
+  app.get("/api/auth/whoami", { access, schema: whoamiSchema }, async ({ caller }) => {
+    const nobody = { user: null, roles: [], token_id: null, expires_at_ms: null };
+    if (!(caller instanceof CheckedCaller)) return nobody;
+    await caller.checkAnew([]);
+    const { permissions, principal } = caller;
+    if (permissions === undefined || principal === undefined) return nobody;
+    const { roles, token, user } = permissions;
+    return {
+      user,
+      roles,
+      token_id: token?.name ?? null,
+      expires_at_ms: expiryOf(principal, permissions) || null,
+    };
+  });
+  app.post("/api/auth/can", { access, schema: canSchema }, async ({ body, caller }) => {
+    const demands = [demandOf(body)];
+    if (!(caller instanceof CheckedCaller) || caller.hasAtOnce(demands))
+      return { allowed: true, reason: null };
+    await caller.checkAnew([]);
+    const reason = caller.objection(demands)?.message ?? null;
+    return { allowed: reason === null, reason };
+  });
+}
+
+function demandOf({ right, verb, ...keys }: FromSchema<typeof canSchema.body>): Demand {
+  if (verb !== undefined && right === undefined) return onKeys(verb, namedRange(keys, "the body"));
+  if (right !== undefined && verb === undefined && Object.keys(keys).length === 0)
+    return toHave(right);
+  throw invalid("the body must have either right, or verb with key, prefix or from");
+}
+
+function registerTokens(app: TypedApp, tables: AuthTables): void {
+  const access = "auth:manage";
+  app.post("/api/auth/tokens", { access, schema: createTokenSchema }, async (request, reply) => {
+    const { name: label, roles, ttl_ms: ttlMs = TOKEN_TTL_MS } = request.body;
+    const { hash, id, text } = createToken();
+    const createdAtMs = tables.control().dateMs();
+    const record: TokenRecord = {
+      ...{ kind: "token", name: id, label, hash, roles, isInvitation: false },
+      ...{ createdAtMs, expiresAtMs: ttlMs === null ? 0 : createdAtMs + ttlMs, usedAtMs: 0 },
+    };
+    await tables.put(request, record);
+    reply.header("cache-control", "no-store");
+    return { token: text, ...tokenBody(record) };
+  });
+  app.get("/api/auth/tokens", { access, schema: listTokensSchema }, async (request) => {
+    const { more, records } = await tables.page(request, "token");
+    return { tokens: records.map(tokenBody), more };
+  });
+  app.delete("/api/auth/tokens/:id", { access, schema: revokeTokenSchema }, (request) =>
+    tables.delete(request, "token", request.params.id),
+  );
+}
+
+function registerRolesAndUsers(app: TypedApp, tables: AuthTables): void {
+  const access = "auth:manage";
+  app.put("/api/auth/roles/:name", { access, schema: putRoleSchema }, (request) =>
+    tables.put(request, roleRecord(request.params.name, request.body)),
+  );
+  app.get("/api/auth/roles", { access, schema: listRolesSchema }, async (request) => {
+    const { more, records } = await tables.page(request, "role", BUILT_IN_ROLES);
+    return { roles: records.map(roleBody), more };
+  });
+  app.delete("/api/auth/roles/:name", { access, schema: deleteRoleSchema }, (request) =>
+    tables.delete(request, "role", request.params.name),
+  );
+  app.put("/api/auth/users/:name", { access, schema: putUserSchema }, (request) => {
+    const { is_disabled: isDisabled = false, roles = [] } = request.body;
+    return tables.put(request, { kind: "user", name: request.params.name, roles, isDisabled });
+  });
+  app.get("/api/auth/users", { access, schema: listUsersSchema }, async (request) => {
+    const { more, records } = await tables.page(request, "user");
+    const users = records.map(({ isDisabled, name, roles }) => ({
+      name,
+      roles,
+      is_disabled: isDisabled,
+    }));
+    return { users, more };
+  });
+  app.delete("/api/auth/users/:name", { access, schema: deleteUserSchema }, (request) =>
+    tables.delete(request, "user", request.params.name),
+  );
+}
+
+/** What tokens, roles and users have in common. */
+class AuthTables {
+  readonly #config: HttpServerConfig;
+
+  constructor(config: HttpServerConfig) {
+    this.#config = config;
+  }
+
+  /** @throws CaucusError `conflict` on a node without a secret */
+  control(): AccessControl {
+    const { access, security } = this.#config;
+    if (access !== undefined && security !== undefined) return access;
+    const message =
+      "tokens, roles and users need a cluster with a secret: run caucus secret create, and start the nodes with --secret-file";
+    throw new CaucusError("conflict", message, { outcome: "not_applied" });
+  }
+
+  async put({ caller, query }: AuthRequest, record: AuthRecord): Promise<{ revision: number }> {
+    this.control();
+    const command = { kind: "put-auth-record", record } as const;
+    const { result } = await caller.keyValues.write(command, timeoutOptions(query.timeout_ms));
+    return { revision: result.revision };
+  }
+
+  async delete(
+    { caller, query }: AuthRequest,
+    table: AuthTable,
+    name: string,
+  ): Promise<{ revision: number }> {
+    this.control();
+    const command = { kind: "delete-auth-record", table, name } as const;
+    const { result } = await caller.keyValues.write(command, timeoutOptions(query.timeout_ms));
+    if (result.kind === "done" && result.count === 1) return { revision: result.revision };
+    throw new CaucusError("not_found", `there is no ${table} ${quote(name)}`, {
+      outcome: "not_applied",
+    });
+  }
+
+  /** `builtIn` are listed among the stored records. */
+  async page<Table extends AuthTable>(
+    { caller, query }: AuthRequest,
+    table: Table,
+    builtIn: readonly RecordIn<Table>[] = [],
+  ): Promise<{ readonly records: readonly RecordIn<Table>[]; readonly more: boolean }> {
+    const [control, limit, after] = [this.control(), listLimit(query.limit), query.after ?? ""];
+    // A linearizable read, after which this node is up to date.
+    await caller.keyValues.history(timeoutOptions(query.timeout_ms));
+    const found = [
+      ...control.list(table, after, limit + 1),
+      ...builtIn.filter(({ name }) => name > after),
+    ];
+    if (builtIn.length > 0) found.sort((a, b) => compareTexts(a.name, b.name));
+    return { records: found.slice(0, limit), more: found.length > limit };
+  }
+}

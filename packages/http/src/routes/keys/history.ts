@@ -1,0 +1,61 @@
+/** The routes that compact the history of the keys and say how much of it is kept. */
+import {
+  compactHistorySchema,
+  type HistoryBody,
+  retentionSchema,
+  setRetentionSchema,
+} from "@caucus/api";
+import type { HistoryReading } from "@caucus/node";
+import { type RouteContext, readOptions, writeOptions } from "../../route-context.ts";
+import type { TypedApp } from "../../schemas/schema-types.ts";
+
+export function registerHistoryRoutes(app: TypedApp, { config }: RouteContext): void {
+  app.get(
+    "/api/kv/retention",
+    { access: "credential", schema: retentionSchema },
+    async ({ caller, query }) =>
+      historyBody(await caller.keyValues.history(readOptions("linearizable", query.timeout_ms))),
+  );
+  app.put(
+    "/api/kv/retention",
+    { access: "cluster:operate", schema: setRetentionSchema },
+    async (request) => {
+      const { body } = request;
+      const limits = {
+        revisionsMax: body.revisions_max,
+        ageMaxMs: body.age_max_ms,
+        bytesMax: body.bytes_max,
+      };
+      await request.caller.keyValues.write(
+        { kind: "set-retention", ...limits },
+        writeOptions(request, config),
+      );
+      // Whoever applied the write, this node has applied it too.
+      return historyBody(await request.caller.keyValues.history({ consistency: "local" }));
+    },
+  );
+  app.post(
+    "/api/kv/compact",
+    { access: "cluster:operate", schema: compactHistorySchema },
+    async (request) => {
+      const { revision } = request.body;
+      const { result } = await request.caller.keyValues.write(
+        { kind: "compact", revision },
+        writeOptions(request, config),
+      );
+      return { revision: result.revision, oldest_revision: revision };
+    },
+  );
+}
+
+function historyBody({ policy, ...history }: HistoryReading): HistoryBody {
+  return {
+    revisions_max: policy.revisionsMax,
+    age_max_ms: policy.ageMaxMs,
+    bytes_max: policy.bytesMax,
+    revision: history.revision,
+    oldest_revision: history.oldestRevision,
+    history_revisions: history.revisions,
+    history_bytes: history.bytes,
+  };
+}

@@ -1,0 +1,117 @@
+/** The routes that read and write keys. */
+import {
+  type Consistency,
+  deleteSchema,
+  LIST_LIMIT_DEFAULT,
+  LIST_LIMIT_MAX,
+  type RecordBody,
+  readBodySchema,
+  readPathSchema,
+  readQuerySchema,
+  writeSchema,
+} from "@caucus/api";
+import type { Caller, ReadOptions } from "@caucus/node";
+import type { FastifyRequest } from "fastify";
+import { type RouteContext, timeoutOptions, writeOptions } from "../../route-context.ts";
+import {
+  encodedValueBytes,
+  invalid,
+  keyBytes,
+  leaseId,
+  oldKeyBytes,
+  quote,
+  revisionOf,
+} from "../../schemas/key-value-input.ts";
+import type { TypedApp } from "../../schemas/schema-types.ts";
+import { storedBody } from "./record-body.ts";
+
+/** The key routes of `gossip-and-raft`, and variants of its reads for keys that do not fit in a path. */
+export function registerKvRoutes(app: TypedApp, context: RouteContext): void {
+  registerWrites(app, context);
+  registerReads(app, "/api/read", "local");
+  registerReads(app, "/api/consistent_read", "linearizable");
+}
+
+function registerWrites(app: TypedApp, { config }: RouteContext): void {
+  app.post(
+    "/api/write",
+    { access: "credential", schema: writeSchema, bodyLimit: config.bodyLimitBytes },
+    async (request) => {
+      const { key, lease, value, encoding = "utf-8" } = request.body;
+      const put = { key: keyBytes(key), value: encodedValueBytes({ value, encoding }) };
+      // The common case has no spread, which in Node.js 20 would make a slow object.
+      const { result, index, term } = await request.caller.keyValues.write(
+        lease === undefined
+          ? { kind: "put", key: put.key, value: put.value }
+          : {
+              kind: "leased-put",
+              ...put,
+              lease: leaseId(lease, "lease"),
+              ttlMs: undefined,
+              conditions: [],
+            },
+        writeOptions(request, config),
+      );
+      return { success: true, revision: result.revision, index, term };
+    },
+  );
+  app.post("/api/delete", { access: "credential", schema: deleteSchema }, async (request) => {
+    const { result, index, term } = await request.caller.keyValues.write(
+      { kind: "delete", key: oldKeyBytes(request.body.key) },
+      writeOptions(request, config),
+    );
+    const deleted = result.kind === "done" ? result.count : 0;
+    return { success: true, revision: result.revision, index, term, deleted };
+  });
+}
+
+type ReadRequest = FastifyRequest<{ Querystring: { readonly timeout_ms?: string | undefined } }>;
+
+function registerReads(app: TypedApp, path: string, consistency: Consistency): void {
+  const read = (request: ReadRequest, key: string, revision?: number): Promise<RecordBody> =>
+    readKey(request.caller, key, {
+      consistency,
+      revision,
+      trace: request,
+      ...timeoutOptions(request.query.timeout_ms),
+    });
+
+  app.get(`${path}/*`, { access: "credential", schema: readPathSchema(consistency) }, (request) =>
+    read(request, keyOf(request.params["*"], request.query.key)),
+  );
+  app.get(path, { access: "credential", schema: readQuerySchema(consistency) }, (request) =>
+    read(request, request.query.key, revisionOf(request.query.revision)),
+  );
+  app.post(path, { access: "credential", schema: readBodySchema(consistency) }, (request) =>
+    read(request, request.body.key),
+  );
+}
+
+/** The key of a request: the rest of its path, or `?key=` for keys that can't be in a path. */
+export function keyOf(path: string, query: string | undefined): string {
+  if (query === undefined) return path;
+  if (path !== "") throw invalid("the key must be either in the path or in ?key=, not in both");
+  return query;
+}
+
+async function readKey(
+  { keyValues }: Caller,
+  key: string,
+  options: ReadOptions,
+): Promise<RecordBody> {
+  const { record } = await keyValues.get(oldKeyBytes(key), options);
+  if (record === undefined) {
+    const none = { create_revision: 0, mod_revision: 0, version: 0 };
+    return { key, value: null, encoding: "utf-8", ...none };
+  }
+  const body = storedBody(key, record);
+  return record.lease === 0n ? body : Object.assign(body, { lease: `${record.lease}` });
+}
+
+/** Parses `?limit=` of a list. */
+export function listLimit(text: string | undefined): number {
+  if (text === undefined) return LIST_LIMIT_DEFAULT;
+  const limit = /^\d{1,6}$/.test(text) ? Number(text) : Number.NaN;
+  if (limit >= 1 && limit <= LIST_LIMIT_MAX) return limit;
+  throw invalid(`limit must be an integer from 1 to ${LIST_LIMIT_MAX}, not ${quote(text)}`);
+}

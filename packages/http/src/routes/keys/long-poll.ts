@@ -1,0 +1,55 @@
+import type { ServerResponse } from "node:http";
+import { type Caller, type KeyRange, onKeys } from "@caucus/node";
+import { invalid, quote, revisionOf } from "../../schemas/key-value-input.ts";
+import { waitForChange } from "../watch/wait-for-change.ts";
+
+/** Shorter than the idle timeout of a connection. */
+const WAIT_MS_MAX = 60_000;
+
+export interface Wait {
+  readonly waitMs: number;
+  /** Wait for a change after this one; undefined: after the latest one. */
+  readonly revision: number | undefined;
+}
+
+interface WaitQuery {
+  readonly wait?: string | undefined;
+  readonly after_revision?: string | undefined;
+  readonly revision?: string | undefined;
+}
+
+/** Parses `?wait=` and `?after_revision=`. Undefined: the read must not wait. */
+export function waitOf({ after_revision, revision, wait }: WaitQuery): Wait | undefined {
+  if (wait === undefined) {
+    if (after_revision === undefined) return undefined;
+    throw invalid("after_revision needs wait, such as wait=30s");
+  }
+  if (revision !== undefined) throw invalid("wait can't be combined with revision: the past stays");
+  const [, digits, unit] = /^(\d{1,5})(ms|s)$/.exec(wait) ?? [];
+  const waitMs = digits === undefined ? Number.NaN : Number(digits) * (unit === "s" ? 1_000 : 1);
+  if (waitMs >= 1 && waitMs <= WAIT_MS_MAX) {
+    return { waitMs, revision: revisionOf(after_revision, "after_revision") };
+  }
+  throw invalid(`wait must be a time from 1ms to 60s, such as 30s, not ${quote(wait)}`);
+}
+
+/** H46: waits as {@link waitForChange} does, but not longer than the client or the server. */
+export async function longPoll(
+  caller: Caller,
+  range: KeyRange,
+  { waitMs, revision = 0 }: Wait,
+  { answer, stopping }: { readonly answer: ServerResponse; readonly stopping: AbortSignal },
+): Promise<void> {
+  await caller.require([onKeys("read", range)]);
+  const ended = new AbortController();
+  const end = (): void => ended.abort();
+  answer.once("close", end);
+  stopping.addEventListener("abort", end);
+  if (stopping.aborted || answer.destroyed) end();
+  try {
+    await waitForChange(caller.keyValues, range, { revision, waitMs, signal: ended.signal });
+  } finally {
+    answer.off("close", end);
+    stopping.removeEventListener("abort", end);
+  }
+}

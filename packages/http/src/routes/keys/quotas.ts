@@ -1,0 +1,40 @@
+/** The routes for the quotas of prefixes. They need no secret. */
+import { type FromSchema, listQuotasSchema, setQuotaSchema } from "@caucus/api";
+import type { Quota } from "@caucus/node";
+import { timeoutOptions } from "../../route-context.ts";
+import { rangeOf } from "../../schemas/key-value-input.ts";
+import type { TypedApp } from "../../schemas/schema-types.ts";
+
+export function registerQuotaRoutes(app: TypedApp): void {
+  app.get(
+    "/api/quotas",
+    { access: "cluster:view", schema: listQuotasSchema },
+    async ({ caller, query }) =>
+      quotasBody(await caller.keyValues.quotas(timeoutOptions(query.timeout_ms))),
+  );
+  app.put("/api/quotas", { access: "cluster:operate", schema: setQuotaSchema }, async (request) => {
+    const { body, caller, query } = request;
+    const { bytes_max: bytesMax = 0, keys_max: keysMax = 0 } = body;
+    const prefix = rangeOf(body.prefix, undefined).from;
+    const options = timeoutOptions(query.timeout_ms);
+    // Each entry counts some of the keys that exist already.
+    for (let isCounted = false; !isCounted; ) {
+      const { result } = await caller.keyValues.write(
+        { kind: "set-quota", prefix, bytesMax, keysMax },
+        options,
+      );
+      isCounted = result.kind === "done" && result.count === 0;
+    }
+    return quotasBody(await caller.keyValues.quotas({ consistency: "local" }));
+  });
+}
+
+function quotasBody(quotas: readonly Quota[]): FromSchema<(typeof listQuotasSchema.response)[200]> {
+  return {
+    quotas: quotas.map(({ bytes, bytesMax, keys, keysMax, prefix, uncountedFrom }) => ({
+      prefix: Buffer.from(prefix).toString(),
+      ...{ bytes_max: bytesMax, keys_max: keysMax, bytes, keys },
+      is_counted: uncountedFrom === undefined,
+    })),
+  };
+}

@@ -1,0 +1,98 @@
+import {
+  type HealthBody,
+  healthSchema,
+  leaderSchema,
+  livezSchema,
+  readyzSchema,
+} from "@caucus/api";
+import type { NodeInspection, NodeStatus } from "@caucus/node";
+import type { FastifyReply } from "fastify";
+import type { RouteContext } from "../../route-context.ts";
+import type { TypedApp } from "../../schemas/schema-types.ts";
+
+const OPEN_GOSSIP =
+  "because of --gossip-seal, whoever reaches this node over UDP can read and forge gossip";
+
+export function registerHealthRoutes(
+  app: TypedApp,
+  { config, connections, forwarder, gate, node }: RouteContext,
+): void {
+  app.get("/health", { access: "cluster:view", schema: healthSchema }, async (_request, reply) =>
+    sendHealth(node, reply),
+  );
+  // `/healthz` is the name that older probes use.
+  for (const path of ["/livez", "/healthz"]) {
+    app.get(path, { access: "public", schema: livezSchema }, async (_request, reply) => {
+      const { isPoisoned } = node;
+      return reply.code(isPoisoned ? 503 : 200).send({ status: isPoisoned ? "poisoned" : "ok" });
+    });
+  }
+  app.get("/leader", { access: "public", schema: leaderSchema }, async (_request, reply) => {
+    const isLeader = await node.confirmLeadership();
+    return reply.code(isLeader ? 200 : 503).send({ is_leader: isLeader });
+  });
+  app.get("/readyz", { access: "public", schema: readyzSchema }, async (request, reply) => {
+    const { isReady, reasons } = node.readiness();
+    reply.code(isReady ? 200 : 503);
+    if (!(await gate.reveals(request, "cluster:view"))) return { ready: isReady, reasons: [] };
+    return reply.send({
+      ready: isReady,
+      reasons: [
+        ...reasons,
+        ...(forwarder === undefined ? [] : [forwarder.describe()]),
+        ...connections.warnings(),
+        ...(config.security?.warnings() ?? []),
+        ...(config.security?.mode === "required" && config.gossip?.isSealRequired === false
+          ? [OPEN_GOSSIP]
+          : []),
+        ...(config.isInsecure ? ["this node runs with --insecure, which keeps nobody out"] : []),
+        ...config.warnings(),
+      ],
+    });
+  });
+}
+
+/** The answer of a node that takes part only in gossip. */
+const AGENT_HEALTH: HealthBody = {
+  status: "gossip-only",
+  node_id: null,
+  is_leader: false,
+  current_leader: null,
+  current_term: 0,
+  state: "GossipOnly",
+};
+
+/** Answers with 503 if the node cannot serve again without a restart. */
+export function sendHealth(node: NodeInspection, reply: FastifyReply): FastifyReply {
+  const status = node.status();
+  if (status.state === "gossip-only") return reply.send(AGENT_HEALTH);
+  const isBroken = status.state === "poisoned" || status.state === "stopping";
+  const body: HealthBody = {
+    status: status.state === "running" ? "ok" : status.state,
+    node_id: status.label,
+    is_leader: status.role === "leader",
+    current_leader: status.leader?.label ?? null,
+    current_term: status.term,
+    state: stateName(status),
+  };
+  return reply.code(isBroken ? 503 : 200).send(body);
+}
+
+/**
+ * The name of the node's state in openraft. Openraft has no pre-candidates, so they are reported as
+ * candidates.
+ */
+export function stateName(status: NodeStatus): HealthBody["state"] {
+  if (status.state === "poisoned" || status.state === "stopping") return "Shutdown";
+  switch (status.role) {
+    case "leader":
+      return "Leader";
+    case "follower":
+      return "Follower";
+    case "learner":
+      return "Learner";
+    case "pre-candidate":
+    case "candidate":
+      return "Candidate";
+  }
+}

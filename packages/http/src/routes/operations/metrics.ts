@@ -1,0 +1,62 @@
+import {
+  chosenMetricsSchema,
+  type MetricsBody,
+  metricsSchema,
+  prometheusSchema,
+} from "@caucus/api";
+import type { NodeStatus } from "@caucus/node";
+import type { FastifyReply } from "fastify";
+import { ABOUT_NODE } from "../../forwarding/forward-routes.ts";
+import { PROMETHEUS_TYPE } from "../../metrics/exporter.ts";
+import { OPEN_METRICS, OPEN_METRICS_TYPE, openMetricsOf } from "../../metrics/open-metrics.ts";
+import { type RouteContext, raftStatus } from "../../route-context.ts";
+import type { TypedApp } from "../../schemas/schema-types.ts";
+import { SharedAnswer } from "../cluster/shared-answer.ts";
+import { prefers } from "../keys/preferred-type.ts";
+
+export function registerMetricsRoutes(
+  app: TypedApp,
+  { config, exporter, node }: RouteContext,
+  json: (status: NodeStatus) => MetricsBody,
+): void {
+  const prometheus = new SharedAnswer(config.slices, () => exporter.text());
+  app.get(
+    "/metrics",
+    { access: "metrics", schema: chosenMetricsSchema },
+    async ({ headers, query }, reply) => {
+      reply.header("vary", "Accept");
+      const format = query.format ?? formatOf(headers.accept ?? "");
+      if (format === "prometheus") return sendPrometheus(prometheus, reply);
+      return reply.type("application/json; charset=utf-8").send(json(raftStatus(node)));
+    },
+  );
+  // The program `gossip-and-raft` serves its metrics at this path.
+  app.post(
+    "/api/metrics",
+    { access: "metrics", schema: metricsSchema, config: ABOUT_NODE },
+    async (_request, reply) =>
+      reply.type("application/json; charset=utf-8").send(json(raftStatus(node))),
+  );
+  app.get(
+    "/metrics/prometheus",
+    { access: "metrics", schema: prometheusSchema },
+    async (_request, reply) => sendPrometheus(prometheus, reply),
+  );
+}
+
+/** JSON wins if a client accepts both: some HTTP libraries add `text/plain` to JSON by default. */
+function formatOf(accept: string): "json" | "prometheus" {
+  if (accept.includes("application/json")) return "json";
+  const isText = accept.includes("text/plain") || accept.includes(OPEN_METRICS);
+  return isText ? "prometheus" : "json";
+}
+
+async function sendPrometheus(
+  text: SharedAnswer<string>,
+  reply: FastifyReply,
+): Promise<FastifyReply> {
+  reply.header("vary", "Accept");
+  if (prefers(reply.request.headers.accept, OPEN_METRICS, "text/plain"))
+    return reply.type(OPEN_METRICS_TYPE).send(openMetricsOf(await text.get()));
+  return reply.type(PROMETHEUS_TYPE).send(await text.get());
+}

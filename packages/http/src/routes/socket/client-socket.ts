@@ -1,0 +1,256 @@
+import type { SocketAcquireBody, SocketRequest, SocketWatchBody } from "@caucus/api";
+import { assertNever, BoundedQueue, CaucusError, type Logger } from "@caucus/base";
+import type { ClaimResult, KeyWatch, NodeInspection, TimeSlices } from "@caucus/node";
+import { onKeys, TO_HAVE_LEASES } from "@caucus/node";
+import type { FastifyRequest } from "fastify";
+import { holdSocket } from "../../auth/hold-socket.ts";
+import { problemOfThrown } from "../../errors/problem.ts";
+import { requireCluster } from "../../hooks/cluster-header.ts";
+import type { MemoryRoom } from "../../hooks/memory-room.ts";
+import type { MessageLimit } from "../../hooks/rate-limit.ts";
+import { quote } from "../../schemas/key-value-input.ts";
+import type { WebSocket } from "../../websockets/accept-websockets.ts";
+import { CLOSE_CODES } from "../../websockets/accept-websockets.ts";
+import { Heartbeat } from "../../websockets/heartbeat.ts";
+import { acquireOf, claimBody } from "../locks/claim-body.ts";
+import type { LockWaits } from "../locks/lock-waits.ts";
+import { watchOf } from "../watch/watch-input.ts";
+import { LargeMessages } from "./large-messages.ts";
+import { LeaseRenewals } from "./lease-renewals.ts";
+import { Outbox } from "./outbox.ts";
+import { idIn, readMessage } from "./read-message.ts";
+import { SocketWatch } from "./socket-watch.ts";
+
+/** The most watches on one connection. Each wait for a lock counts as one. */
+const WATCHES_MAX = 1_000;
+
+/**
+ * The most messages that have been read and wait for their turn. The socket is not read meanwhile,
+ * so they all come from one chunk of 64 KiB, and only meaningless ones are short enough to be more.
+ */
+const ARRIVED_MAX = 2_000;
+
+/** A client is cut off when this many of its messages in a row have been refused. */
+const REFUSED_IN_A_ROW_MAX = 100;
+
+export interface ClientSocketServices {
+  readonly locks: LockWaits;
+  readonly node: Pick<NodeInspection, "cluster">;
+  readonly slices: TimeSlices;
+  readonly limit: MessageLimit;
+  readonly room: MemoryRoom;
+  readonly logger: Logger;
+  /** Interval between pings. */
+  readonly pingMs: number;
+}
+
+/**
+ * H54: one client of `/api/socket`, with its watches, its leases and its waits for locks. Its messages
+ * are handled one after the other, each when it is its turn, like a request.
+ */
+export class ClientSocket {
+  readonly #services: ClientSocketServices;
+  readonly #socket: WebSocket;
+  readonly #upgrade: FastifyRequest;
+  readonly #outbox: Outbox;
+  readonly #large: LargeMessages;
+  readonly #renewals: LeaseRenewals;
+  readonly #watches = new Map<string, SocketWatch>();
+  readonly #waits = new Map<string, AbortController>();
+  readonly #arrived = new BoundedQueue<Buffer>(ARRIVED_MAX);
+  #isHandling = false;
+  #refusedInARow = 0;
+
+  constructor(socket: WebSocket, upgrade: FastifyRequest, services: ClientSocketServices) {
+    this.#services = services;
+    this.#socket = socket;
+    this.#upgrade = upgrade;
+    this.#outbox = new Outbox(socket);
+    const heartbeat = new Heartbeat(socket);
+    const timer = setInterval(() => heartbeat.beat(), services.pingMs);
+    this.#large = new LargeMessages(upgrade.raw.socket, services.room, heartbeat);
+    this.#renewals = new LeaseRenewals(upgrade.caller.leases);
+    socket.on("message", (data, isBinary) => {
+      if (isBinary) this.close(CLOSE_CODES.refused, "messages must be text, not binary");
+      else if (this.#arrived.push(data as Buffer)) void this.#handleAll();
+      else this.close(CLOSE_CODES.refused, `more than ${ARRIVED_MAX} messages came at once`);
+    });
+    socket.on("pong", () => heartbeat.heard());
+    socket.on("close", () => {
+      clearInterval(timer);
+      this.#endAll();
+    });
+    holdSocket(socket, upgrade.caller, [], (error) => {
+      this.#tellError(null, error);
+      this.#endAll();
+    });
+  }
+
+  get #isOpen(): boolean {
+    return this.#socket.readyState === this.#socket.OPEN;
+  }
+
+  close(code: number, reason: string): void {
+    this.#endAll();
+    this.#socket.close(code, reason);
+  }
+
+  /** Tells the client why it can't be served now, and closes. */
+  turnAway(reason: Error): void {
+    this.#refuse(null, reason);
+    this.close(CLOSE_CODES.tryLater, "this node can't serve you now, try again later");
+  }
+
+  #endAll(): void {
+    for (const watch of this.#watches.values()) watch.close();
+    this.#watches.clear();
+    for (const wait of this.#waits.values()) wait.abort();
+  }
+
+  async #handleAll(): Promise<void> {
+    if (this.#isHandling) return;
+    this.#isHandling = true;
+    this.#socket.pause();
+    for (let next = this.#arrived.shift(); next !== undefined; next = this.#arrived.shift()) {
+      await this.#handle(next);
+      await this.#outbox.relieved();
+    }
+    this.#isHandling = false;
+    this.#socket.resume();
+  }
+
+  async #handle(data: Buffer): Promise<void> {
+    if (!this.#isOpen) return;
+    let message: unknown;
+    try {
+      await this.#services.limit(this.#upgrade);
+      await this.#services.slices.call("ordinary", () => {
+        // A watch that is opened now would never be closed.
+        if (!this.#isOpen) return;
+        message = parse(data);
+        if (message === undefined) return this.close(CLOSE_CODES.refused, "messages must be JSON");
+        this.#upgrade.caller.countRequest();
+        return this.#serve(readMessage(message, this.#upgrade));
+      });
+      this.#refusedInARow = 0;
+    } catch (thrown) {
+      this.#refuse(idIn(message), thrown);
+    }
+  }
+
+  #tellError(id: string | null, thrown: unknown): void {
+    const { code, detail, reason } = problemOfThrown(thrown, 0);
+    if (code === "internal") this.#services.logger.error("a message failed", { reason: detail });
+    this.#outbox.answer({ kind: "error", id, code, reason, detail });
+  }
+
+  #refuse(id: string | null, thrown: unknown): void {
+    this.#tellError(id, thrown);
+    this.#refusedInARow += 1;
+    if (this.#refusedInARow < REFUSED_IN_A_ROW_MAX) return;
+    const reason = `${REFUSED_IN_A_ROW_MAX} messages in a row were refused`;
+    this.close(CLOSE_CODES.refused, reason);
+  }
+
+  async #serve(request: SocketRequest): Promise<void> {
+    switch (request.kind) {
+      case "watch":
+        await this.#open(request);
+        break;
+      case "acquire":
+        this.#acquire(request);
+        break;
+      case "cancel":
+        this.#cancel(request.id);
+        break;
+      case "mark":
+        this.#watchOf(request.id).mark();
+        break;
+      case "renew":
+        // Otherwise whoever may have no lease would get a thousand refusals for one message.
+        await this.#upgrade.caller.require([TO_HAVE_LEASES]);
+        void this.#renewals.renew(request.leases).then((leases) => {
+          this.#outbox.answer({ kind: "renewed", leases });
+        });
+        break;
+      default:
+        assertNever(request);
+    }
+  }
+
+  #cancel(id: string): void {
+    // A wait answers when it has ended, because it may have got the lock just now.
+    this.#waits.get(id)?.abort();
+    if (this.#waits.has(id)) return;
+    this.#watchOf(id).close();
+    this.#watches.delete(id);
+    this.#outbox.answer({ kind: "canceled", id });
+  }
+
+  #watchOf(id: string): SocketWatch {
+    const watch = this.#watches.get(id);
+    if (watch !== undefined) return watch;
+    throw new CaucusError("not_found", `there is no watch with the id ${quote(id)}`);
+  }
+
+  #admit(id: string, cluster: string | undefined): void {
+    requireCluster(this.#services.node, cluster);
+    if (this.#watches.has(id) || this.#waits.has(id)) {
+      throw new CaucusError("conflict", `the id ${quote(id)} is in use on this connection`);
+    }
+    if (this.#watches.size + this.#waits.size >= WATCHES_MAX) {
+      throw CaucusError.overloaded(`one connection can have at most ${WATCHES_MAX} watches`);
+    }
+  }
+
+  #acquire({ cluster, id, ...fields }: SocketAcquireBody): void {
+    this.#admit(id, cluster);
+    const command = acquireOf(fields, true);
+    const gone = new AbortController();
+    this.#waits.set(id, gone);
+    const tell = (kind: "queued" | "acquired", claim: ClaimResult): void =>
+      this.#outbox.answer({ kind, id, ...claimBody(command, claim) });
+    const queued = (claim: ClaimResult): void => {
+      if (!gone.signal.aborted && !this.#outbox.isBusy) tell("queued", claim);
+    };
+    const failed = (thrown: unknown): void => {
+      if (CaucusError.from(thrown).code !== "aborted") this.#tellError(id, thrown);
+      else this.#outbox.answer({ kind: "canceled", id });
+    };
+    this.#services.locks
+      .acquire({ caller: this.#upgrade.caller, command, gone: gone.signal, queued })
+      .finally(() => this.#waits.delete(id))
+      .then((claim) => tell("acquired", claim), failed);
+  }
+
+  async #open({ cluster, id, ...fields }: SocketWatchBody): Promise<void> {
+    this.#admit(id, cluster);
+    const ended = (): void => void this.#watches.delete(id);
+    const sink = new SocketWatch({ id, outbox: this.#outbox, large: this.#large, ended });
+    let watch: KeyWatch;
+    try {
+      const [{ caller }, wanted] = [this.#upgrade, watchOf(fields)];
+      await caller.require([onKeys("read", wanted.range)]);
+      if (!this.#isOpen) return;
+      watch = caller.keyValues.watch(wanted, sink);
+    } catch (thrown) {
+      const { detail, status } = problemOfThrown(thrown, 0);
+      if (status < 500) throw thrown;
+      // H52: the same as if the watch had ended later.
+      this.#outbox.answer({ kind: "unavailable", id, reason: detail });
+      return;
+    }
+    this.#watches.set(id, sink);
+    this.#outbox.answer({ kind: "opened", id, revision: watch.position ?? null });
+    sink.begin(watch);
+  }
+}
+
+/** Returns undefined if it is no JSON. */
+function parse(data: Buffer): unknown {
+  try {
+    return JSON.parse(data.toString("utf8"));
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,49 @@
+/** Transactions, and the sessions that make a retried write count once. */
+import { closeSessionSchema, openSessionSchema, type TxnBody, txnSchema } from "@caucus/api";
+import { assert } from "@caucus/base";
+import { SESSION_TTL_MS, SESSION_WINDOW } from "@caucus/node";
+import { type RouteContext, writeOptions } from "../../route-context.ts";
+import { positiveInteger } from "../../schemas/key-value-input.ts";
+import type { TypedApp } from "../../schemas/schema-types.ts";
+import { toTransact } from "./transaction-input.ts";
+import { answerOfTransact } from "./transaction-output.ts";
+
+export function registerTransactionRoutes(app: TypedApp, context: RouteContext): void {
+  const { config } = context;
+  app.post(
+    "/api/txn",
+    { access: "credential", schema: txnSchema, bodyLimit: config.bodyLimitBytes },
+    async (request) => {
+      // Transactions within others have the schema of the body.
+      const validate = request.getValidationFunction("body");
+      assert(validate !== undefined, "the route has a schema for its body");
+      const check = (body: object): body is TxnBody => validate(body);
+      const command = toTransact(request.body, { check, errors: () => validate.errors ?? [] });
+      return answerOfTransact(
+        await request.caller.keyValues.transact(command, writeOptions(request, config)),
+      );
+    },
+  );
+  app.post(
+    "/api/sessions",
+    { access: "credential", schema: openSessionSchema },
+    async (request) => {
+      const options = writeOptions(request, config);
+      const { result } = await request.caller.keyValues.write({ kind: "open-session" }, options);
+      assert(result.kind === "session", "opening a session must return one");
+      return { session: result.session, ttl_ms: SESSION_TTL_MS, window: SESSION_WINDOW };
+    },
+  );
+  app.delete(
+    "/api/sessions/:session",
+    { access: "credential", schema: closeSessionSchema },
+    async (request) => {
+      const session = positiveInteger("session", request.params.session);
+      const { result } = await request.caller.keyValues.write(
+        { kind: "close-session", session },
+        writeOptions(request, config),
+      );
+      return { closed: result.kind === "done" && result.count === 1 };
+    },
+  );
+}

@@ -1,0 +1,88 @@
+import type { ClaimResult } from "./lock-command.ts";
+import type { KeyRecord } from "./record.ts";
+import type { TransactResult } from "./transact-result.ts";
+
+/** The result of a command that was executed. */
+export type ExecutedResult =
+  | {
+      readonly kind: "done";
+      /** The revision of this command or, if it wrote nothing, the previous revision. */
+      readonly revision: number;
+      /**
+       * Number of keys that a delete or delete-range removed, or of operations that a batch ran.
+       */
+      readonly count: number;
+      /** The previous record of the key; only for get-and-set. */
+      readonly previous: KeyRecord | undefined;
+    }
+  | {
+      readonly kind: "transaction";
+      readonly revision: number;
+      readonly succeeded: boolean;
+      /**
+       * The previous record for each operation of the branch that ran, in
+       * order; empty unless requested.
+       */
+      readonly previous: readonly (KeyRecord | undefined)[];
+    }
+  | TransactResult
+  | ClaimResult
+  | {
+      readonly kind: "compare-and-set";
+      readonly revision: number;
+      readonly succeeded: boolean;
+      /** The record of the key after the command. */
+      readonly current: KeyRecord | undefined;
+    }
+  | { readonly kind: "session"; readonly revision: number; readonly session: number }
+  | {
+      /** A lease was granted. */
+      readonly kind: "lease";
+      readonly revision: number;
+      readonly lease: bigint;
+    };
+
+/** The command was refused, and nothing was executed. */
+export interface RefusedResult {
+  readonly kind: "refused";
+  readonly reason:
+    | "session-expired"
+    | "session-limit"
+    | "sequence-gone"
+    /** The sequence belongs to a request with other content. */
+    | "sequence-reused"
+    | "too-many-keys"
+    /** The command needs a higher state level, or a member does not know the requested level. */
+    | "state-level"
+    /** A compaction names a revision that is compacted already. */
+    | "compacted"
+    /** A compaction names a revision that has not been made yet. */
+    | "future-revision"
+    | "lease-not-found"
+    /** The id of a new lease is taken. */
+    | "lease-exists"
+    /** There are too many leases. */
+    | "lease-limit"
+    /** The command keeps the value or lease of a key that does not exist. */
+    | "missing-key"
+    /** Another lease holds the lock, and the command must not wait. */
+    | "lock-held"
+    /** The token does not hold the lock, or its claim is gone. */
+    | "lock-lost"
+    /** A release names a lease that has no claim. */
+    | "no-claim"
+    /** A release names a token that belongs to another claim. */
+    | "wrong-token"
+    | "no-credential"
+    /** The token does not exist, or the user is disabled. */
+    | "invalid-credential"
+    | "expired-credential"
+    | "permission-denied"
+    /** A prefix or a user has as much as it may. */
+    | "quota"
+    | "invalid";
+  readonly message: string;
+}
+
+/** The result of an applied command, whether it was executed or refused. */
+export type CommandResult = ExecutedResult | RefusedResult;

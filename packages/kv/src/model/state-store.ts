@@ -1,0 +1,96 @@
+/** One change of the state: a value, or undefined for a deletion. */
+export interface StateChange {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array | undefined;
+  /** `latin1(key)`, if it is at hand. Maps need the key as text, and it is hashed only once. */
+  readonly text?: string;
+}
+
+/** One key of the state and its value. */
+export interface StateRecord {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+}
+
+/** Bounds of a scan, in unsigned byte order of the keys. */
+export interface StateRange {
+  /** Inclusive. */
+  readonly from: Uint8Array;
+  /** Exclusive; undefined scans to the end. */
+  readonly to: Uint8Array | undefined;
+  /** Maximum number of records. */
+  readonly limit: number;
+}
+
+/** Reads the latest applied state, whether or not it is on disk yet. */
+export interface StateReader {
+  /** `text` is as in {@link StateChange}. */
+  get(key: Uint8Array, text?: string): Uint8Array | undefined;
+  /** Like `get` for each key. Only a store that is faster this way has it. */
+  getMany?(
+    keys: readonly Uint8Array[],
+    texts: readonly string[],
+  ): readonly (Uint8Array | undefined)[];
+  scan(range: StateRange): readonly StateRecord[];
+}
+
+/**
+ * The ordered byte map that holds the replicated state: data, sessions, applied index and
+ * configuration. They share one map so that writes are atomic and snapshots are consistent. There
+ * is only one writer. Reads see every `write` that has returned.
+ */
+export interface StateStore extends StateReader {
+  /** Queues one atomic write after all earlier ones. The next synced batch makes it durable. */
+  write(changes: readonly StateChange[]): void;
+  /**
+   * Whether so much is waiting for the disk that `write` should not be called for now. Only a store
+   * that queues its writes has it.
+   */
+  isBackedUp?(): boolean;
+  /** Returns how many of the `write` calls since opening are durable. */
+  durableWrites(): number;
+  /**
+   * Returns a consistent view of the state. It may lag behind `get`, but has
+   * everything that is durable.
+   */
+  snapshot(): StateSnapshot;
+  /** Starts a new generation of the state, separate from the current one. */
+  beginInstall(): StateInstall;
+}
+
+/**
+ * A frozen view of the state, in key order. A store that can no longer keep it makes all reads throw
+ * `unavailable`. `get` and `scan` don't change where `next` continues.
+ */
+export interface StateSnapshot extends StateReader {
+  /**
+   * Returns the next records in key order: at most `bytesMax` bytes of keys and values, but at
+   * least one record. Returns an empty list at the end.
+   */
+  next(bytesMax: number): readonly StateRecord[];
+  close(): void;
+}
+
+/**
+ * A new generation of the state under construction. It is invisible until storage switches to it.
+ */
+export interface StateInstall {
+  /** Adds records in key order. Calls `done` when it can accept the next batch. */
+  put(records: readonly StateRecord[], done: (error?: Error) => void): void;
+  /**
+   * Calls `done` when all records are on disk. A batch of the log store can then switch to them.
+   */
+  seal(done: (error?: Error) => void): void;
+  discard(): void;
+}
+
+/** About what the objects around one record take on the heap. */
+const RECORD_OVERHEAD_BYTES = 256;
+
+/** Estimates the memory that a record or a change takes while it is held. */
+export function heldBytes(key: Uint8Array, value: Uint8Array | undefined): number {
+  return RECORD_OVERHEAD_BYTES + key.length + (value?.length ?? 0);
+}
+
+/** Reads single records by key, like a StateReader, a StateSnapshot or a PendingState. */
+export type PointReader = Pick<StateReader, "get">;

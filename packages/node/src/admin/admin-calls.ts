@@ -1,0 +1,214 @@
+/**
+ * Calls that members make to the leader, because only the leader can carry them out. Requests and
+ * results are sent as JSON. The leader checks every field of a request, and the caller checks every
+ * field of the result.
+ */
+import { CaucusError, isInRange } from "@caucus/base";
+import { type MembershipPolicy, PAUSED_LABELS_MAX, parseLeaseId } from "@caucus/kv";
+import {
+  ADDRESS_BYTES_MAX,
+  type Configuration,
+  MEMBERS_MAX,
+  type Member,
+  REMOVED_KEYS_MAX,
+} from "@caucus/raft";
+import { DISK_STATES } from "@caucus/storage";
+import type {
+  Explanation,
+  LearnerRequest,
+  MembershipRequest,
+  MembershipResult,
+  PolicyRequest,
+  RemovalRequest,
+} from "../api/kv-service.ts";
+import type {
+  ComparedHashes,
+  ComparedSpan,
+  DigestRequest,
+  DiskOrders,
+  DiskReport,
+  HashReport,
+  MemberHash,
+} from "./admin-reports.ts";
+import {
+  type Field,
+  type Fields,
+  flag,
+  index,
+  key,
+  label,
+  labels,
+  listOf,
+  objectOf,
+  optional,
+  problemWith,
+  sha256,
+  shown,
+  text,
+} from "./json-fields.ts";
+
+export interface AdminCalls {
+  readonly "add-learner": Call<LearnerRequest, MembershipResult>;
+  readonly "change-membership": Call<MembershipRequest, MembershipResult>;
+  readonly "remove-member": Call<RemovalRequest, MembershipResult>;
+  readonly "set-membership-policy": Call<PolicyRequest, MembershipPolicy>;
+  readonly "transfer-leadership": Call<{ readonly label?: number | undefined }, Nothing>;
+  readonly explain: Call<{ readonly key: string }, Explanation>;
+  /** Leases are sent as text, because JSON numbers lose digits. */
+  readonly "renew-leases": Call<{ readonly leases: readonly string[] }, LeaseTimes>;
+  readonly "lease-time": Call<{ readonly lease: string }, { readonly remainingMs: number }>;
+  readonly "compare-history": Call<HashReport, ComparedHashes>;
+  /** The only call that any member answers. */
+  readonly "digest-keys": Call<DigestRequest, { readonly digest: string }>;
+  readonly "report-disk": Call<DiskReport, DiskOrders>;
+}
+
+/** The time to live of each lease in ms; 0 if it does not exist. */
+interface LeaseTimes {
+  readonly ttlsMs: readonly number[];
+}
+
+interface Call<Request, Result> {
+  readonly request: Request;
+  readonly result: Result;
+}
+
+export type Nothing = Readonly<Record<string, never>>;
+export type AdminMethod = keyof AdminCalls;
+export type AdminInput<Method extends AdminMethod> = AdminCalls[Method]["request"];
+export type AdminResult<Method extends AdminMethod> = AdminCalls[Method]["result"];
+
+/** Maximum number of leases in one call. */
+export const RENEWED_LEASES_MAX = 1_000;
+
+const address: Field = {
+  allowed: `a string of at most ${ADDRESS_BYTES_MAX} characters`,
+  accepts: (value) => typeof value === "string" && value.length <= ADDRESS_BYTES_MAX,
+};
+const lease: Field = {
+  allowed: "the id of a lease as text",
+  accepts: (value) => typeof value === "string" && parseLeaseId(value) !== undefined,
+};
+const diskState: Field = {
+  allowed: `one of ${DISK_STATES.join(", ")}`,
+  accepts: (value) => DISK_STATES.some((state) => state === value),
+};
+const keys = (countMax: number): Field => listOf("keys", key, countMax);
+const texts: Field = listOf("strings", text, 1_000);
+
+const member: Fields<Member> = { key, label, rpcAddress: address, apiAddress: address };
+const configuration: Fields<Configuration> = {
+  voters: keys(MEMBERS_MAX),
+  outgoing: keys(MEMBERS_MAX),
+  learners: keys(MEMBERS_MAX),
+  learnersNext: keys(MEMBERS_MAX),
+  members: listOf("members", objectOf("a member", member), MEMBERS_MAX),
+  removed: keys(REMOVED_KEYS_MAX),
+};
+const hash: Field = {
+  allowed: "an unsigned number of 32 bits",
+  accepts: (value) => isInRange({ min: 0, max: 0xffff_ffff }, value),
+};
+const span: Fields<ComparedSpan> = { round: index, oldest: index, latest: index };
+const memberHash: Fields<MemberHash> = { key, hash };
+const membershipResult: Fields<MembershipResult> = {
+  index,
+  term: index,
+  configuration: objectOf("a configuration", configuration),
+};
+
+const FIELDS: {
+  readonly [Method in AdminMethod]: {
+    readonly request: Fields<AdminInput<Method>>;
+    readonly result: Fields<AdminResult<Method>>;
+  };
+} = {
+  "add-learner": {
+    request: { label, address: optional(address), wait: optional(flag) },
+    result: membershipResult,
+  },
+  "change-membership": {
+    request: {
+      voters: labels(MEMBERS_MAX),
+      retainDropped: optional(flag),
+      expectedConfigurationIndex: optional(index),
+      force: optional(flag),
+    },
+    result: membershipResult,
+  },
+  "remove-member": {
+    request: { label, expectedConfigurationIndex: optional(index), force: optional(flag) },
+    result: membershipResult,
+  },
+  "set-membership-policy": {
+    request: { automatic: optional(flag), readmit: optional(labels(PAUSED_LABELS_MAX)) },
+    result: { automatic: flag, paused: labels(PAUSED_LABELS_MAX) },
+  },
+  "transfer-leadership": { request: { label: optional(label) }, result: {} },
+  explain: {
+    request: { key },
+    result: { leader: texts, voters: texts, departure: texts, upgrade: texts },
+  },
+  "renew-leases": {
+    request: { leases: listOf("leases", lease, RENEWED_LEASES_MAX) },
+    result: { ttlsMs: listOf("times", index, RENEWED_LEASES_MAX) },
+  },
+  "lease-time": { request: { lease }, result: { remainingMs: index } },
+  "digest-keys": {
+    request: { cluster: key, revision: index, from: text, to: optional(text) },
+    result: { digest: sha256 },
+  },
+  "report-disk": {
+    request: { key, state: diskState },
+    result: { mustFollow: flag, neededAfter: index },
+  },
+  "compare-history": {
+    request: { key, span: optional(objectOf("a span of revisions", span)), hash: optional(hash) },
+    result: {
+      span: optional(objectOf("a span of revisions", span)),
+      hashes: listOf("hashes", objectOf("a hash", memberHash), MEMBERS_MAX),
+    },
+  },
+};
+
+/** @throws CaucusError `invalid_argument`, which names the allowed methods */
+export function checkAdminMethod(method: string): AdminMethod {
+  if (Object.hasOwn(FIELDS, method)) return method as AdminMethod;
+  const allowed = Object.keys(FIELDS).join(", ");
+  throw invalid(`method must be one of ${allowed}, not ${shown(method)}`);
+}
+
+/** @throws CaucusError `invalid_argument`, which names the field and its allowed values */
+export function checkAdminInput<Method extends AdminMethod>(
+  method: Method,
+  input: unknown,
+): AdminInput<Method> {
+  const problem = problemWith(FIELDS[method].request, input, method);
+  if (problem !== undefined) throw invalid(problem);
+  return input as AdminInput<Method>;
+}
+
+/**
+ * @throws CaucusError `unsupported` with outcome `unknown` if the leader has carried out the
+ * request, but its result has an unexpected format
+ */
+export function checkAdminResult<Method extends AdminMethod>(
+  method: Method,
+  result: unknown,
+): AdminResult<Method> {
+  const problem = problemWith(FIELDS[method].result, result, method);
+  if (problem === undefined) return result as AdminResult<Method>;
+  const message = `the leader sent an unexpected response: ${problem}`;
+  throw new CaucusError("unsupported", message, { outcome: "unknown" });
+}
+
+function invalid(message: string): CaucusError {
+  return new CaucusError("invalid_argument", message, { outcome: "not_applied" });
+}
+
+/** Sends a call to the leader, if that is another node. */
+export type AskLeader = <Method extends AdminMethod>(
+  method: Method,
+  input: AdminInput<Method>,
+  timeoutMs: number,
+) => Promise<AdminResult<Method>>;

@@ -1,0 +1,51 @@
+/** What members tell each other about their disks and their data. */
+import type { RevisionSpan } from "@caucus/kv";
+import type { LogIndex, MemberKey } from "@caucus/raft";
+import type { DiskState } from "@caucus/storage";
+
+/** Asks for the digest of the keys in [from, to), both in base64, as they were at a revision. */
+export interface DigestRequest {
+  readonly cluster: string;
+  readonly revision: number;
+  readonly from: string;
+  readonly to?: string | undefined;
+}
+
+/** Members send this only while their disk is not `ok`, so a healthy cluster sends nothing. */
+export interface DiskReport {
+  readonly key: MemberKey;
+  readonly state: DiskState;
+}
+
+/** The leader's answer to a report. */
+export interface DiskOrders {
+  /** Whether the member must take entries even though its disk is exhausted. */
+  readonly mustFollow: boolean;
+  /** No member that follows needs the log up to here. */
+  readonly neededAfter: LogIndex;
+}
+
+/** The revisions of one comparison. */
+export interface ComparedSpan extends RevisionSpan {
+  /** Rises with each comparison, because a quiet cluster compares the same revisions again. */
+  readonly round: number;
+}
+
+/** The hash of a span of revisions, as a member has computed it from its own state. */
+export interface MemberHash {
+  readonly key: MemberKey;
+  readonly hash: number;
+}
+
+/** What a member tells the leader: its key and, once it has one, the hash of the latest span. */
+export interface HashReport {
+  readonly key: MemberKey;
+  readonly span?: ComparedSpan | undefined;
+  readonly hash?: number | undefined;
+}
+
+/** The span that the leader wants to be hashed, if any, and the hashes that it knows. */
+export interface ComparedHashes {
+  readonly span?: ComparedSpan | undefined;
+  readonly hashes: readonly MemberHash[];
+}

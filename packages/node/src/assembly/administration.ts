@@ -1,0 +1,187 @@
+/**
+ * Operations that only the leader can perform. They run here when this node leads; otherwise they
+ * are sent to the leader.
+ */
+import { CaucusError, type Clock } from "@caucus/base";
+import type { LogIndex } from "@caucus/raft";
+import type { AdminReply, AdminRequest, NodeCalls } from "@caucus/rpc";
+import {
+  type AdminInput,
+  type AdminMethod,
+  type AdminResult,
+  checkAdminInput,
+  checkAdminMethod,
+} from "../admin/admin-calls.ts";
+import { askMember } from "../admin/ask-member.ts";
+import { parseJson } from "../admin/json-fields.ts";
+import { replyError } from "../api/refusals.ts";
+import { CHANGE_TIMEOUT_MS } from "../membership/autopilot/membership-changes.ts";
+import { CATCH_UP_TIMEOUT_MS } from "../membership/autopilot/operator-changes.ts";
+import { WAITING_MAX } from "../replica/leader-routing.ts";
+import { arrivalDeadline, refuseLate, waitForRetry } from "../requests/request-deadline.ts";
+import type { Deadlines } from "../runtime/deadlines.ts";
+import type { StallMonitor } from "../runtime/stall-monitor.ts";
+import type { TimeSlices } from "../runtime/time-slices.ts";
+import type { ActiveMember } from "./active-member.ts";
+
+/** Longer than the leader's own timeouts, so that the leader's reply arrives first. */
+const CALL_TIMEOUT_MS: number = CATCH_UP_TIMEOUT_MS + 2 * CHANGE_TIMEOUT_MS;
+
+/** Short, because a node that was just removed may never apply its own removal. */
+const SEEN_TIMEOUT_MS = 1_000;
+
+export interface AdministrationParts {
+  readonly calls: Pick<NodeCalls, "admin">;
+  readonly deadlines: Deadlines;
+  readonly clock: Clock;
+  readonly stalls: StallMonitor;
+  readonly slices: TimeSlices;
+  /** @throws CaucusError while the node belongs to no cluster */
+  readonly require: () => ActiveMember;
+}
+
+export class Administration {
+  readonly #parts: AdministrationParts;
+
+  constructor(parts: AdministrationParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * Handles a request that another member sent because it believes this node leads.
+   * @throws CaucusError `invalid_argument` for an invalid request, which no real member sends (N64)
+   */
+  async answer({ beginWithinMs, body, method: name }: AdminRequest): Promise<AdminReply> {
+    const method = checkAdminMethod(name);
+    const input = checkAdminInput(method, parseJson(body));
+    const { clock, require, stalls } = this.#parts;
+    const deadlineMs = stalls.arrivedMs() + beginWithinMs;
+    try {
+      // An explanation changes nothing, so it does no harm if it comes late.
+      if (method !== "explain") refuseLate(clock, deadlineMs);
+      const active = require();
+      const canAnswer = method === "digest-keys" || active.routing.route.kind === "self";
+      if (!canAnswer) throw replyError({ kind: "not-leader" });
+      const result = JSON.stringify(await run(active, method, input, deadlineMs));
+      return { kind: "done", result, appliedIndex: active.raft.status().appliedIndex };
+    } catch (thrown) {
+      const error = CaucusError.from(thrown);
+      return { kind: "failed", error: { ...error, message: error.message } };
+    }
+  }
+
+  /**
+   * Sends one request to the node that is believed to lead, without retries.
+   * @throws CaucusError
+   */
+  async askLeader<Method extends AdminMethod>(
+    method: Method,
+    input: AdminInput<Method>,
+    timeoutMs: number,
+  ): Promise<AdminResult<Method>> {
+    const { route } = this.#parts.require().routing;
+    if (route.kind !== "other") throw new CaucusError("no_leader", "no other node is the leader");
+    const limits = { beginWithinMs: timeoutMs, timeoutMs };
+    const { result } = await askMember(this.#parts.calls, route.leader, method, input, limits);
+    return result;
+  }
+
+  /**
+   * Runs the method on the leader: here if this node leads, otherwise remotely. Waits for a leader
+   * if none is known.
+   * @throws CaucusError with `outcome`
+   */
+  async onLeader<Method extends AdminMethod>(
+    method: Method,
+    input: AdminInput<Method>,
+  ): Promise<AdminResult<Method>> {
+    checkAdminInput(method, input);
+    const { calls, clock, require } = this.#parts;
+    const deadlineMs = arrivalDeadline(this.#parts);
+    for (;;) {
+      refuseLate(clock, deadlineMs);
+      const leftMs = deadlineMs - clock.monotonicMs();
+      const active = require();
+      const { route } = active.routing;
+      try {
+        if (route.kind === "self") return await run(active, method, input, deadlineMs);
+        if (route.kind === "other") {
+          const limits = { beginWithinMs: leftMs, timeoutMs: CALL_TIMEOUT_MS };
+          const answer = await askMember(calls, route.leader, method, input, limits);
+          await this.#seen(active, answer.appliedIndex);
+          return answer.result;
+        }
+      } catch (thrown) {
+        const error = CaucusError.from(thrown);
+        if (error.code !== "no_leader" || error.outcome === "unknown") throw error;
+      }
+      await this.#waitForLeader(active, deadlineMs);
+    }
+  }
+
+  /**
+   * N50: waits until this node has applied the leader's change, so that the caller can see it here.
+   */
+  #seen({ applied }: ActiveMember, index: LogIndex): Promise<void> {
+    const deadlineMs = this.#parts.clock.monotonicMs() + SEEN_TIMEOUT_MS;
+    return new Promise((resolve) => applied.wait(index, deadlineMs, resolve));
+  }
+
+  #waitForLeader(active: ActiveMember, deadlineMs: number): Promise<void> {
+    const { clock, deadlines } = this.#parts;
+    const options = { outcome: "not_applied" } as const;
+    return new Promise((resolve, reject) => {
+      waitForRetry(active.routing, deadlines, clock, deadlineMs, (end) => {
+        if (end === "retry") resolve();
+        else if (end === "deadline")
+          reject(new CaucusError("no_leader", "no leader is known", options));
+        else
+          reject(
+            CaucusError.overloaded(
+              `${WAITING_MAX} requests are already waiting for a leader`,
+              options,
+            ),
+          );
+      });
+    });
+  }
+}
+
+type Runners = {
+  readonly [Method in AdminMethod]: (
+    active: ActiveMember,
+    input: AdminInput<Method>,
+    deadlineMs: number,
+  ) => Promise<AdminResult<Method>>;
+};
+
+const RUNNERS: Runners = {
+  "add-learner": ({ autopilot }, input) => autopilot.operator.addLearner(input),
+  "change-membership": ({ autopilot }, input) => autopilot.operator.changeMembership(input),
+  "remove-member": ({ autopilot }, input) => autopilot.operator.removeMember(input),
+  "set-membership-policy": ({ autopilot }, input) => autopilot.policy.change(input),
+  "transfer-leadership": async ({ autopilot }, { label }) => {
+    await autopilot.operator.transferLeadership(label);
+    return {};
+  },
+  explain: async ({ autopilot }, { key }) => autopilot.explain(key, false),
+  "renew-leases": async (active, { leases }, deadlineMs) => {
+    return { ttlsMs: await active.leases.renew(leases.map(BigInt), deadlineMs) };
+  },
+  "lease-time": async (active, { lease }) => {
+    return { remainingMs: active.leases.remainingMs(BigInt(lease)) };
+  },
+  "report-disk": async ({ disk }, report) => disk.answer(report),
+  "compare-history": async ({ comparison }, report) => comparison.answer(report),
+  "digest-keys": async ({ digestKeys }, request) => ({ digest: await digestKeys(request) }),
+};
+
+function run<Method extends AdminMethod>(
+  active: ActiveMember,
+  method: Method,
+  input: AdminInput<Method>,
+  deadlineMs: number,
+): Promise<AdminResult<Method>> {
+  const runner: Runners[Method] = RUNNERS[method];
+  return runner(active, input, deadlineMs);
+}

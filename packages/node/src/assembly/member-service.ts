@@ -1,0 +1,415 @@
+/**
+ * The KvService of one node. Writes go through `WritePath`, linearizable reads through `ReadPath`,
+ * and membership changes to the leader.
+ */
+import { CaucusError, type Clock } from "@caucus/base";
+import type { KeyRange } from "@caucus/kv";
+import {
+  type Command,
+  currentRevision,
+  encodeCommand,
+  encodePrincipal,
+  type LockReading,
+  listNodes,
+  type MembershipPolicy,
+  type Quota,
+  readLock,
+  readMembershipPolicy,
+  readQuotas,
+  type StateStore,
+  type Transact,
+  type TransactResult,
+} from "@caucus/kv";
+import type { ClusterId, LogIndex } from "@caucus/raft";
+import type { AdminReply, AdminRequest, NodeCalls } from "@caucus/rpc";
+import { PAUSED } from "../api/disk-words.ts";
+import type { KeyWatch, WatchRequest, WatchSink } from "../api/key-watch.ts";
+import type {
+  Explanation,
+  HistoryReading,
+  KeyListing,
+  KeyReading,
+  KnownNode,
+  KvService,
+  LearnerRequest,
+  ListOptions,
+  ListView,
+  MembershipRequest,
+  MembershipResult,
+  MembershipView,
+  NodeStatus,
+  PolicyRequest,
+  Readiness,
+  ReadOptions,
+  RemovalRequest,
+  WriteOptions,
+  WriteResult,
+} from "../api/kv-service.ts";
+import { UNFINISHED } from "../api/kv-service.ts";
+import type {
+  LeaseKeys,
+  LeaseListing,
+  LeaseOptions,
+  LeaseReading,
+  LeaseRenewal,
+} from "../api/lease-service.ts";
+import { checkLease, leaseListing, leaseReading, unknownLease } from "../leases/lease-reads.ts";
+import { Renewals } from "../leases/renewals.ts";
+import { ownDiskLines } from "../membership/autopilot/explanation.ts";
+import type { ListViews } from "../replica/list-views.ts";
+import { nodeReadiness, nodeStatus, type StatusView } from "../replica/node-status.ts";
+import {
+  checkKey,
+  checkLimit,
+  checkList,
+  readHistory,
+  readKey,
+  readList,
+} from "../replica/state-reads.ts";
+import { checkedCommand } from "../requests/checked-command.ts";
+import { ReadPath } from "../requests/read-path.ts";
+import { arrivalDeadline, refuseLate, requestDeadline } from "../requests/request-deadline.ts";
+import {
+  answerBytes,
+  isServedAsRead,
+  readTogether,
+  transactResult,
+} from "../requests/transactions.ts";
+import type { Deadlines } from "../runtime/deadlines.ts";
+import type { ServiceRefusal } from "../runtime/node-context.ts";
+import type { StallMonitor } from "../runtime/stall-monitor.ts";
+import { stretchedMs } from "../runtime/stretched-limit.ts";
+import type { TimeSlices, WorkClass } from "../runtime/time-slices.ts";
+import { checkWatch } from "../watch/watch-events.ts";
+import type { WatchHub } from "../watch/watch-hub.ts";
+import type { ActiveMember } from "./active-member.ts";
+import { Administration } from "./administration.ts";
+
+/** Short, because a person is waiting. If the leader does not respond, the explanation says so. */
+const EXPLAIN_TIMEOUT_MS = 1_500;
+
+/** Shorter than the time that load balancers usually give a health check. */
+const LEADERSHIP_TIMEOUT_MS = 1_000;
+
+export interface MemberServiceParts {
+  readonly state: StateStore;
+  readonly calls: Pick<NodeCalls, "admin">;
+  readonly deadlines: Deadlines;
+  readonly clock: Clock;
+  readonly cluster: () => ClusterId | undefined;
+  readonly stalls: StallMonitor;
+  readonly slices: TimeSlices;
+  readonly views: ListViews;
+  readonly watches: WatchHub;
+  /** Undefined while the node belongs to no cluster. */
+  readonly active: () => ActiveMember | undefined;
+  /** Why requests are refused; nearly always undefined. Called on every request. */
+  readonly refusal: () => ServiceRefusal | undefined;
+  readonly isPoisoned: () => boolean;
+  readonly view: () => StatusView;
+  readonly initialize: (force: boolean) => Promise<void>;
+}
+
+export class MemberService implements KvService {
+  readonly #parts: MemberServiceParts;
+  readonly #administration: Administration;
+  readonly #renewals: Renewals;
+  readonly #reads: ReadPath;
+
+  constructor(parts: MemberServiceParts) {
+    this.#parts = parts;
+    this.#reads = new ReadPath(parts.clock);
+    this.#administration = new Administration({
+      ...parts,
+      require: () => this.#require("not_applied"),
+    });
+    this.#renewals = new Renewals({
+      ...parts,
+      administration: this.#administration,
+      require: () => this.#require(undefined),
+    });
+  }
+
+  get cluster(): string | undefined {
+    return this.#parts.cluster();
+  }
+
+  get isPoisoned(): boolean {
+    return this.#parts.isPoisoned();
+  }
+
+  async write(command: Command, options: WriteOptions = {}): Promise<WriteResult> {
+    const { forward = true, isWanted, session, timeoutMs, trace } = options;
+    const checked = checkedCommand(command, options);
+    const deadlineMs = arrivalDeadline(this.#parts, timeoutMs);
+    const { autopilot, writes } = this.#require("not_applied");
+    const data = encodeCommand(checked, session);
+    const principal = options.principal && encodePrincipal(options.principal);
+    if (trace !== undefined) trace.logIndex = UNFINISHED;
+    return new Promise((resolve, reject) => {
+      writes.submit({ data, principal, deadlineMs, forward, isWanted }, (outcome) => {
+        if (outcome.kind === "applied") {
+          const { index, result, term } = outcome;
+          if (trace !== undefined) trace.logIndex = index;
+          resolve({ index, result, term });
+          return;
+        }
+        const { error } = outcome;
+        if (error.reason !== "state_level") reject(error);
+        else {
+          // Say which nodes keep the state level from rising.
+          const message = [error.message, ...autopilot.upgrade()].join("; ");
+          reject(new CaucusError(error.code, message, { ...error }));
+        }
+      });
+    });
+  }
+
+  async transact(command: Transact, options: WriteOptions = {}): Promise<TransactResult> {
+    if (!isServedAsRead(command, options))
+      return transactResult(await this.write(command, options));
+    const { slices, state } = this.#parts;
+    return this.#read(options, "long", () => {
+      const result = readTogether(state, command);
+      slices.owe(answerBytes(result));
+      return result;
+    });
+  }
+
+  async get(key: Uint8Array, options: ReadOptions = {}): Promise<KeyReading> {
+    checkKey(key);
+    const { slices, state } = this.#parts;
+    return this.#read(options, "ordinary", () => {
+      const reading = readKey(state, key, options.revision);
+      slices.owe(reading.record?.value.length ?? 0);
+      return reading;
+    });
+  }
+
+  async list(range: KeyRange, limit: number, options: ListOptions = {}): Promise<KeyListing> {
+    checkList(range, limit);
+    const { slices, state } = this.#parts;
+    return this.#read(options, "long", () => {
+      const listing = readList(state, range, limit, options);
+      slices.owe(listing.entries.reduce((bytes, { record }) => bytes + record.value.length, 0));
+      return listing;
+    });
+  }
+
+  async openView(): Promise<ListView> {
+    return this.#parts.views.open();
+  }
+
+  async getLock(lock: Uint8Array, options: ReadOptions = {}): Promise<LockReading> {
+    checkKey(lock);
+    return this.#read(options, "ordinary", () => readLock(this.#parts.state, lock));
+  }
+
+  async history(options: ReadOptions = {}): Promise<HistoryReading> {
+    return this.#read(options, "ordinary", () => readHistory(this.#parts.state));
+  }
+
+  async quotas(options: ReadOptions = {}): Promise<readonly Quota[]> {
+    return this.#read(options, "ordinary", () => readQuotas(this.#parts.state));
+  }
+
+  async renewLease(lease: bigint, { timeoutMs }: LeaseOptions = {}): Promise<LeaseRenewal> {
+    checkLease(lease);
+    const deadlineMs = requestDeadline(this.#parts.clock.monotonicMs(), timeoutMs);
+    const ttlMs = await this.#renewals.renew(lease, deadlineMs);
+    if (ttlMs === 0) throw unknownLease(lease);
+    return { ttlMs };
+  }
+
+  async getLease(
+    lease: bigint,
+    keys: LeaseKeys,
+    options: LeaseOptions = {},
+  ): Promise<LeaseReading> {
+    checkLease(lease);
+    checkLimit(keys.limit, 0);
+    const { state } = this.#parts;
+    const reading = await this.#read(options, "long", () => leaseReading(state, lease, keys));
+    const asked = { lease: lease.toString() };
+    const { remainingMs } = await this.#administration.onLeader("lease-time", asked);
+    return { ...reading, remainingMs };
+  }
+
+  async listLeases(
+    after: bigint,
+    limit: number,
+    options: LeaseOptions = {},
+  ): Promise<LeaseListing> {
+    checkLease(after, 0n);
+    checkLimit(limit, 1);
+    const { state } = this.#parts;
+    return this.#read(options, "long", () => leaseListing(state, after, limit));
+  }
+
+  watch(request: WatchRequest, sink: WatchSink): KeyWatch {
+    checkWatch(request);
+    return this.#parts.watches.open(request, sink);
+  }
+
+  knownNodes(): readonly KnownNode[] {
+    return listNodes(this.#parts.state);
+  }
+
+  async initialize(options: { readonly force?: boolean } = {}): Promise<void> {
+    refuseLate(this.#parts.clock, arrivalDeadline(this.#parts));
+    return this.#parts.initialize(options.force ?? false);
+  }
+
+  addLearner(request: LearnerRequest): Promise<MembershipResult> {
+    return this.#administration.onLeader("add-learner", request);
+  }
+
+  changeMembership(request: MembershipRequest): Promise<MembershipResult> {
+    return this.#administration.onLeader("change-membership", request);
+  }
+
+  removeMember(request: RemovalRequest): Promise<MembershipResult> {
+    return this.#administration.onLeader("remove-member", request);
+  }
+
+  async transferLeadership(label: number | undefined): Promise<void> {
+    await this.#administration.onLeader("transfer-leadership", { label });
+  }
+
+  setMembershipPolicy(request: PolicyRequest): Promise<MembershipPolicy> {
+    return this.#administration.onLeader("set-membership-policy", request);
+  }
+
+  async purgeLog(upTo?: LogIndex): Promise<LogIndex> {
+    if (upTo !== undefined && (!Number.isSafeInteger(upTo) || upTo < 1)) {
+      const message = `upTo must be a positive integer, not ${upTo}`;
+      throw new CaucusError("invalid_argument", message);
+    }
+    return this.#require(undefined).raft.driver.compact(upTo);
+  }
+
+  status(): NodeStatus {
+    return nodeStatus(this.#parts.view());
+  }
+
+  readiness(): Readiness {
+    return nodeReadiness(this.#parts.view());
+  }
+
+  async confirmLeadership(): Promise<boolean> {
+    const leads = (): boolean => this.#parts.active()?.raft.status().role === "leader";
+    if (!leads()) return false;
+    const electionTimeoutMs = this.#parts.active()?.raft.electionTimeoutMs ?? 0;
+    const timeoutMs = stretchedMs(LEADERSHIP_TIMEOUT_MS, electionTimeoutMs);
+    // H170: ask again afterwards, because a successor would confirm the read too.
+    return this.#read({ timeoutMs }, "watching", leads).catch(() => false);
+  }
+
+  membership(): MembershipView {
+    const { active, state } = this.#parts;
+    const none = { policy: readMembershipPolicy(state), decisions: [], discovered: [] };
+    return active()?.autopilot.view() ?? none;
+  }
+
+  async explain(): Promise<Explanation> {
+    const told = await this.#explain();
+    // Add this node's own warnings: an explanation from the leader does not include them.
+    return { ...told, leader: [...told.leader, ...this.#parts.view().warnings] };
+  }
+
+  async #explain(): Promise<Explanation> {
+    const { active, view } = this.#parts;
+    const { self, waitsFor, yields } = view();
+    if (yields !== undefined) {
+      return {
+        leader: [yields],
+        voters: [],
+        departure: ["no cluster would be affected"],
+        upgrade: [],
+      };
+    }
+    const member = active();
+    if (member === undefined) {
+      const none = `node ${self.label} belongs to no cluster: ${waitsFor}`;
+      return {
+        leader: [none],
+        voters: [none],
+        departure: ["no cluster would be affected"],
+        upgrade: [],
+      };
+    }
+    const { route } = member.routing;
+    if (route.kind !== "other") return member.autopilot.explain(self.key, false);
+    const question = { key: self.key };
+    return this.#administration
+      .askLeader("explain", question, EXPLAIN_TIMEOUT_MS)
+      .then((told) => ({
+        ...told,
+        leader: [...told.leader, ...ownDiskLines(member.raft.status())],
+      }))
+      .catch(() => member.autopilot.explain(self.key, true));
+  }
+
+  /** Handles a request that another member sent because it believes this node leads. */
+  answerAdmin(request: AdminRequest): Promise<AdminReply> {
+    return this.#administration.answer(request);
+  }
+
+  async #read<T>(options: ReadOptions, of: WorkClass, query: () => T): Promise<T> {
+    const { consistency = "linearizable", maxStaleMs, revision, timeoutMs } = options;
+    // The timeout starts now, not when the request arrived: a late read does no harm.
+    const deadlineMs = requestDeadline(this.#parts.clock.monotonicMs(), timeoutMs);
+    const { slices, state } = this.#parts;
+    const { disk, raft, joinLoop } = this.#require(undefined);
+    const read = (): Promise<T> =>
+      slices.call(of, () => {
+        // Check again when the turn comes: the node may have stopped in the meantime.
+        this.#require(undefined);
+        return query();
+      });
+    const isFreshEnough = maxStaleMs === undefined || this.#reads.isWithin(maxStaleMs);
+    const isLocal = consistency === "local" && isFreshEnough;
+    if (isLocal && (revision === undefined || revision <= currentRevision(state))) return read();
+    if (joinLoop.isRemoved) throw new CaucusError("unavailable", REMOVED);
+    if (disk.isPaused) throw new CaucusError("unavailable", PAUSED);
+    const confirm = raft.driver.read.bind(raft.driver);
+    const confirmed = this.#reads.confirmed(confirm, deadlineMs, read, options.trace);
+    if (!isLocal || revision === undefined) return confirmed;
+    // N93: only the leader can tell a revision that is on its way from one that was never made.
+    return confirmed.catch((thrown: unknown) => {
+      const { code } = CaucusError.from(thrown);
+      if (code !== "timeout" && code !== "no_leader") throw thrown;
+      const own = currentRevision(state);
+      if (revision <= own) return read();
+      const message = `this node is behind: it has revision ${own}, not ${revision}, and could not catch up (${code}); try another node`;
+      throw new CaucusError("unavailable", message, { retryAfterSeconds: 1 });
+    });
+  }
+
+  /**
+   * Throws if the node can't serve requests now. Pass `outcome` for writes.
+   * @throws CaucusError `poisoned` or `unavailable`
+   */
+  #require(outcome: "not_applied" | undefined): ActiveMember {
+    const { active, refusal, view } = this.#parts;
+    const options = outcome === undefined ? {} : { outcome };
+    const refused = refusal();
+    if (refused !== undefined) throw new CaucusError(refused.code, refused.message, options);
+    const member = active();
+    if (outcome !== undefined && member?.joinLoop.isRemoved === true) {
+      throw new CaucusError("unavailable", REMOVED, options);
+    }
+    if (member !== undefined) return member;
+    throw new CaucusError(
+      "unavailable",
+      `this node belongs to no cluster yet: ${view().waitsFor}`,
+      options,
+    );
+  }
+}
+
+/**
+ * This error is returned immediately. If the client had to wait here for a leader, it might have no
+ * time left to try another node.
+ */
+const REMOVED = "this node was removed from the cluster; use another one";

@@ -1,0 +1,74 @@
+import { type EntryStages, type LogIndex, memberOf } from "@caucus/raft";
+import type { OpenedStorage } from "@caucus/storage";
+import type { NodeCounts, NodeMetrics, NodeObserver, PeerInflight } from "../api/node-metrics.ts";
+import type { RaftMember } from "../replica/raft-member.ts";
+import type { NodeRpc } from "../runtime/node-rpc.ts";
+import type { WatchHub } from "../watch/watch-hub.ts";
+import type { ActiveMember } from "./active-member.ts";
+
+/** Gathers the counters of Raft, rpc and storage. */
+export class NodeMeter implements NodeMetrics {
+  readonly #storage: Pick<OpenedStorage, "meter" | "space">;
+  readonly #active: () => ActiveMember | undefined;
+  readonly #rpc: Pick<NodeRpc, "connections" | "connectionsSlowed">;
+  readonly #watches: Pick<WatchHub, "counts">;
+  #observer: NodeObserver | undefined;
+
+  /** `active` returns undefined while the node belongs to no cluster. */
+  constructor(
+    storage: Pick<OpenedStorage, "meter" | "space">,
+    active: () => ActiveMember | undefined,
+    rpc: Pick<NodeRpc, "connections" | "connectionsSlowed">,
+    watches: Pick<WatchHub, "counts">,
+  ) {
+    this.#storage = storage;
+    this.#active = active;
+    this.#rpc = rpc;
+    this.#watches = watches;
+  }
+
+  counts(): NodeCounts {
+    const active = this.#active();
+    const raft = active?.raft;
+    return {
+      watches: this.#watches.counts(),
+      raft: raft && { ...raft.driver.counts(), inflight: inflightOf(raft) },
+      connections: this.#rpc.connections.counts(),
+      clockErrorMs: active?.clocks.errorMs ?? 0,
+      isDataSuspect: active?.comparison.isSuspect === true,
+      comparedRevision: active?.comparison.comparedRevision ?? 0,
+      disk: this.#storage.space?.reading,
+      isRefusingPuts: active?.disk.leader.isRefusing === true,
+      putsRefused: active?.disk.leader.refusedCount ?? 0,
+      connectionsSlowed: this.#rpc.connectionsSlowed,
+      storage: this.#storage.meter?.counts(),
+    };
+  }
+
+  async diskBytes(): Promise<number> {
+    return (await this.#storage.meter?.diskBytes()) ?? 0;
+  }
+
+  stages(index: LogIndex | undefined, ageMsMax: number): EntryStages | undefined {
+    return this.#active()?.raft.driver.stages(index, ageMsMax);
+  }
+
+  observe(observer: NodeObserver): void {
+    this.#observer = observer;
+    this.#storage.meter?.observe((durationMs) => observer.synced(durationMs));
+  }
+
+  /** Called by the Raft driver. */
+  committed(latencyMs: number): void {
+    this.#observer?.committed(latencyMs);
+  }
+}
+
+function inflightOf(raft: RaftMember): PeerInflight[] {
+  const { configuration, leader, peers } = raft.status();
+  return peers.flatMap(({ inflight, key }) => {
+    if (key === leader) return [];
+    const label = memberOf(configuration, key)?.label;
+    return label === undefined ? [] : [{ label, appends: inflight }];
+  });
+}

@@ -1,0 +1,65 @@
+import { randomBytes } from "node:crypto";
+import { CaucusError } from "@caucus/base";
+import { type OpenedStorage, openMemoryStorage, openStorage } from "@caucus/storage";
+import { GrpcNodeRpc } from "../runtime/node-rpc.ts";
+import type { Runtime } from "../runtime/runtime.ts";
+import { ClusterNode } from "./cluster-node.ts";
+import { type NodeConfig, type NodeOptions, resolveNodeConfig } from "./node-options.ts";
+import type { RunningNode } from "./running-node.ts";
+
+/**
+ * Starts one member: opens its storage, listens for gRPC if that has an address of its own, and
+ * continues in the background to find, create or rejoin its cluster.
+ * @throws CaucusError `invalid_argument`, `unsupported`, `conflict`, or `unavailable` if an address
+ * is taken
+ */
+export async function startNode(options: NodeOptions): Promise<RunningNode> {
+  const config = resolveNodeConfig(options);
+  let node: ClusterNode | undefined;
+  const storage = await openConfigured(config, (error) => node?.poison(error));
+  try {
+    const openRpc: Runtime["openRpc"] = (rpc) =>
+      new GrpcNodeRpc(rpc, config.raft.electionTimeoutMs);
+    node = new ClusterNode(config, storage, { ...SYSTEM_RUNTIME, openRpc });
+    await node.secure();
+    await node.start();
+    return node;
+  } catch (thrown) {
+    // `node` is undefined if its constructor could not read the data directory, which may be from a
+    // newer version.
+    await (node === undefined ? storage.close() : node.stop());
+    throw CaucusError.from(thrown);
+  }
+}
+
+async function openConfigured(
+  config: NodeConfig,
+  onPoisoned: (error: Error) => void,
+): Promise<OpenedStorage> {
+  const { dataDirectory, label, storage, tableFiles } = config;
+  if (storage === "memory") return openMemoryStorage({ label });
+  const directory = dataDirectory ?? ".";
+  const reserveBytes = config.diskReserveBytes;
+  return await openStorage({
+    directory,
+    engine: storage,
+    label,
+    onPoisoned,
+    reserveBytes,
+    tableFiles,
+  });
+}
+
+/** The real world: this process and the machine it runs on. */
+export const SYSTEM_RUNTIME: Runtime = {
+  clock: { monotonicMs: () => performance.now(), wallMs: () => Date.now() },
+  rng: { next: () => Math.random() },
+  newIdentity: () => randomBytes(16).toString("hex"),
+  defer: (turn) => void setImmediate(turn),
+  repeat(everyMs, run) {
+    const timer = setInterval(run, everyMs);
+    return () => clearInterval(timer);
+  },
+  openRpc: (options) => new GrpcNodeRpc(options),
+  gossip: {},
+};

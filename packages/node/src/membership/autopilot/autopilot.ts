@@ -1,0 +1,180 @@
+import { listNodes, readLevelReports, readStateLevel, type StateStore } from "@caucus/kv";
+import { type ClusterId, type MemberKey, memberOf } from "@caucus/raft";
+import type { GossipedNode } from "../../api/gossip-service.ts";
+import type { DiscoveredNode, Explanation, MembershipView } from "../../api/kv-service.ts";
+import type { RaftMember } from "../../replica/raft-member.ts";
+import type { WritePath } from "../../requests/write-path.ts";
+import type { NodeContext } from "../../runtime/node-context.ts";
+import type { NodeTransport } from "../../runtime/node-rpc.ts";
+import { explainLevel } from "../../upkeep/state-level/level-rules.ts";
+import type { AutopilotLimits } from "./autopilot-options.ts";
+import { DecisionLog } from "./decision-log.ts";
+import { explain } from "./explanation.ts";
+import { JoinHandler } from "./join-handler.ts";
+import { JoinHistory } from "./join-history.ts";
+import { LeaderObserver } from "./leader-observer.ts";
+import { OperatorChanges } from "./operator-changes.ts";
+import { PolicyStore } from "./policy-store.ts";
+import { Reconciler } from "./reconciler.ts";
+
+/** Maximum number of discovered nodes in a view. */
+const DISCOVERED_MAX = 64;
+
+export interface AutopilotParts extends NodeContext {
+  readonly raft: RaftMember;
+  readonly transport: NodeTransport;
+  readonly state: StateStore;
+  readonly writes: WritePath;
+  /** The state level that a new member must know. */
+  readonly neededLevel: () => number;
+  /** All nodes that gossip knows; empty if this node does not gossip. */
+  readonly gossip: () => readonly GossipedNode[];
+  readonly limits: AutopilotLimits;
+  /** Sentences about full disks, for the member that asks. */
+  readonly diskLines: (asker: MemberKey) => readonly string[];
+}
+
+/** N44: tells the operator of the winning cluster about a node whose own cluster has yielded. */
+const HAS_YIELDED =
+  "it was in a second cluster, which was dissolved; its /readyz explains how to bring it back";
+
+/** Groups the parts that decide which nodes belong to this node's cluster. */
+export class Autopilot {
+  readonly joinHandler: JoinHandler;
+  readonly operator: OperatorChanges;
+  readonly policy: PolicyStore;
+  readonly reconciler: Reconciler;
+  readonly #parts: AutopilotParts;
+  readonly #history: JoinHistory;
+  readonly #decisions: DecisionLog;
+  readonly #observer: LeaderObserver;
+
+  constructor(parts: AutopilotParts) {
+    const { clock, gossip, limits, logger, neededLevel, raft, self, state, transport, writes } =
+      parts;
+    this.#parts = parts;
+    const history = new JoinHistory(clock);
+    const decisions = new DecisionLog(clock, logger);
+    const policy = new PolicyStore({ clock, state, writes });
+    const observer = new LeaderObserver({
+      ...{ clock, gossip, history, raft, transport },
+      self: self.key,
+      reachableMs: limits.reachableMs,
+      policy: () => policy.current,
+      stateLevel: neededLevel,
+    });
+    this.#history = history;
+    this.#decisions = decisions;
+    this.#observer = observer;
+    this.policy = policy;
+    this.joinHandler = new JoinHandler({ ...parts, decisions, history, observer });
+    this.reconciler = new Reconciler({ ...parts, decisions, observer });
+    this.operator = new OperatorChanges({
+      ...parts,
+      observer,
+      policy,
+      stateLevel: neededLevel,
+      addressOf: (label) =>
+        listNodes(state).find((node) => node.label === label)?.address ??
+        raft.configuration().members.find((member) => member.label === label)?.rpcAddress ??
+        this.#discovered().find((node) => node.label === label)?.rpcAddress,
+    });
+  }
+
+  /** Call this when the role, the leader or the configuration may have changed. */
+  changed(): void {
+    this.#observer.observe();
+  }
+
+  view(): MembershipView {
+    return {
+      policy: this.policy.current,
+      decisions: this.#decisions.decisions,
+      discovered: this.#waiting(),
+    };
+  }
+
+  /**
+   * Explains the state of the cluster in sentences, as this node sees it. `about`: the member that
+   * asked for the explanation; `departure` says what would happen if that member stopped.
+   * `isLeaderSilent`: the leader was asked and did not respond.
+   */
+  explain(about: MemberKey, isLeaderSilent: boolean): Explanation {
+    const { limits, raft } = this.#parts;
+    const waiting = this.#waiting().map(
+      ({ label, rpcAddress, waitsFor }) =>
+        `node ${label} at ${rpcAddress} is not a member: ${waitsFor}`,
+    );
+    const seen = this.#observer.observe();
+    const explained = explain({
+      raft: raft.status(),
+      leader: raft.leader(),
+      isLeaderSilent,
+      about,
+      answers: (key) => this.#answers(key),
+      silentMs: (key) => seen?.peers.find((peer) => peer.key === key)?.silentMs,
+      nonVoters: [...this.reconciler.explainLearners(), ...waiting],
+      policy: this.policy.current,
+      deadVoterAfterMs: limits.deadVoterAfterMs,
+      otherClusters: this.#otherClusters(),
+    });
+    const leader = [...explained.leader, ...this.#parts.diskLines(about)];
+    return { ...explained, leader, upgrade: this.upgrade() };
+  }
+
+  /** Explains which state level the cluster has, and which members keep it from rising. */
+  upgrade(): readonly string[] {
+    const { raft, state } = this.#parts;
+    const level = readStateLevel(state);
+    const configuration = raft.configuration();
+    return explainLevel({ configuration, level, reports: readLevelReports(state) });
+  }
+
+  /** Other clusters that live nodes in the same gossip claim to belong to. */
+  #otherClusters(): readonly ClusterId[] {
+    const { gossip, raft } = this.#parts;
+    const told = gossip().flatMap(({ cluster, isLive }) => (isLive && cluster ? [cluster] : []));
+    return [...new Set(told)].filter((cluster) => cluster !== raft.cluster);
+  }
+
+  /**
+   * Whether a member is responding. The leader knows this from Raft, other nodes from gossip.
+   * Undefined if gossip does not know the member.
+   */
+  #answers(key: MemberKey): boolean | undefined {
+    const { gossip, limits, raft, self } = this.#parts;
+    if (key === self.key) return true;
+    const peer = raft.status().peers.find((other) => other.key === key);
+    if (peer !== undefined) return peer.lastContactMs < limits.reachableMs;
+    return gossip().find((node) => node.key === key)?.isLive;
+  }
+
+  #waiting(): readonly DiscoveredNode[] {
+    if (this.#parts.raft.status().role !== "leader") return [];
+    return this.#discovered().slice(0, DISCOVERED_MAX);
+  }
+
+  /**
+   * Live nodes that have a label but are not members. Nodes that claim to belong to
+   * another cluster are left out.
+   */
+  #discovered(): readonly DiscoveredNode[] {
+    const { gossip, raft } = this.#parts;
+    const configuration = raft.configuration();
+    return gossip().flatMap(({ cluster, key, label, isLive, rpcAddress, yieldsTo }) => {
+      if (!isLive || key === undefined || label === undefined || rpcAddress === undefined)
+        return [];
+      if (memberOf(configuration, key) !== undefined) return [];
+      if (cluster !== undefined && cluster !== raft.cluster) return [];
+      const waitsFor = yieldsTo === undefined ? this.#whyNoMember(key) : HAS_YIELDED;
+      return [{ label, key, rpcAddress, waitsFor }];
+    });
+  }
+
+  #whyNoMember(key: MemberKey): string {
+    if (this.#parts.raft.configuration().removed.includes(key)) {
+      return "its key was removed from the cluster and can't return";
+    }
+    return this.#history.lastAnswer(key) ?? "it has not asked this leader to join yet";
+  }
+}

@@ -1,0 +1,158 @@
+import type { Clock } from "@caucus/base";
+import type { MembershipPolicy } from "@caucus/kv";
+import type { Configuration, LogIndex, MemberKey, PeerProgress, RaftStatus } from "@caucus/raft";
+import type { GossipedNode } from "../../api/gossip-service.ts";
+import type { RaftMember } from "../../replica/raft-member.ts";
+import type { NodeTransport } from "../../runtime/node-rpc.ts";
+import type { AutopilotState } from "./autopilot-state.ts";
+import type { JoinHistory } from "./join-history.ts";
+
+/**
+ * The log index of the first configuration. While it is in force, the members have never changed.
+ */
+const FIRST_INDEX: LogIndex = 1;
+
+/**
+ * Interval for reading gossip, in ms. Gossip is not read on every call, because it may know a
+ * thousand nodes, of which only a few are members.
+ */
+const READ_GOSSIP_EVERY_MS = 500;
+
+/**
+ * The time between two calls adds at most this much to a member's silence, in ms. If more time has
+ * passed, this process may have been paused.
+ */
+const UNWATCHED_MS_MAX = 1_000;
+
+export interface LeaderObserverParts {
+  readonly self: MemberKey;
+  readonly raft: RaftMember;
+  readonly transport: Pick<NodeTransport, "silentMs">;
+  /** A member heard from within this time counts as reachable, in ms. */
+  readonly reachableMs: number;
+  readonly gossip: () => readonly GossipedNode[];
+  readonly policy: () => MembershipPolicy;
+  readonly stateLevel: () => number;
+  readonly history: Pick<JoinHistory, "recentRequests">;
+  readonly clock: Clock;
+}
+
+/**
+ * Records what this member sees of the others, as the basis for its decisions when it leads. Every
+ * member does this, even if it does not lead, so no waiting period starts again when the leader
+ * changes (N47). Silence does not count while this member could not have noticed an answer: before
+ * it started, while its process was paused, and just after it became the leader.
+ */
+export class LeaderObserver {
+  readonly #parts: LeaderObserverParts;
+  #voters = "";
+  #votersSinceMs: number;
+  #gossipReadMs = Number.NEGATIVE_INFINITY;
+  #lookedMs: number;
+  /** How long this node has watched gossip, in ms. */
+  #watchedMs = 0;
+  /** The value of `#watchedMs` when gossip last showed each member alive. */
+  readonly #gossipSeenMs = new Map<MemberKey, number>();
+
+  constructor(parts: LeaderObserverParts) {
+    this.#parts = parts;
+    this.#lookedMs = parts.clock.monotonicMs();
+    this.#votersSinceMs = this.#lookedMs;
+  }
+
+  /**
+   * Updates what this node has seen. Returns what it knows as the leader; undefined if it does not
+   * lead. Call this often, and whenever the state of Raft has changed.
+   */
+  observe(): AutopilotState | undefined {
+    const { history, clock, raft, self } = this.#parts;
+    const status = raft.status();
+    const nowMs = clock.monotonicMs();
+    this.#note(status, nowMs);
+    if (status.role !== "leader") return undefined;
+    const policy = this.#parts.policy();
+    const { configuration, configurationIndex } = status;
+    return {
+      cluster: raft.cluster,
+      self,
+      configuration,
+      configurationIndex,
+      // The policy is read from the applied state, which must include that of earlier leaders.
+      isSettled:
+        status.appliedTerm === status.term &&
+        status.isConfigurationCommitted &&
+        !status.isTransferring,
+      votersSinceMs: nowMs - this.#votersSinceMs,
+      peers: status.peers.map((peer) => ({
+        key: peer.key,
+        matchIndex: peer.matchIndex,
+        lagMs: peer.lagMs,
+        silentMs: this.#silentMs(peer),
+        gossipSilentMs: this.#watchedMs - (this.#gossipSeenMs.get(peer.key) ?? 0),
+        isReplicating: peer.progress === "replicate",
+        hasAnswered: peer.hasAnswered,
+      })),
+      candidates: candidatesOf(configuration, policy, history.recentRequests()),
+      policy,
+      stateLevel: this.#parts.stateLevel(),
+    };
+  }
+
+  /**
+   * A peer that has not yet answered this leader may have been silent since before the leader was
+   * elected. The transport knows for how long, because every member keeps a stream to every other
+   * one. But the peer first gets `reachableMs` to answer, because it may be back by now.
+   */
+  #silentMs({ hasAnswered, key, lastContactMs }: PeerProgress): number {
+    const { reachableMs, transport } = this.#parts;
+    if (hasAnswered || lastContactMs < reachableMs) return lastContactMs;
+    return Math.max(lastContactMs, transport.silentMs(key));
+  }
+
+  #note({ configuration, configurationIndex }: RaftStatus, nowMs: number): void {
+    const voters = votersText(configuration);
+    if (voters !== this.#voters) {
+      this.#voters = voters;
+      this.#votersSinceMs = nowMs;
+    }
+    this.#watchedMs += Math.min(nowMs - this.#lookedMs, UNWATCHED_MS_MAX);
+    this.#lookedMs = nowMs;
+    if (configurationIndex === FIRST_INDEX) this.#votersSinceMs = Number.NEGATIVE_INFINITY;
+    if (nowMs - this.#gossipReadMs < READ_GOSSIP_EVERY_MS) return;
+    this.#gossipReadMs = nowMs;
+    const members = new Set(configuration.members.map(({ key }) => key));
+    for (const key of this.#gossipSeenMs.keys()) {
+      if (!members.has(key)) this.#gossipSeenMs.delete(key);
+    }
+    for (const { key, isLive } of this.#parts.gossip()) {
+      if (isLive && key !== undefined && members.has(key))
+        this.#gossipSeenMs.set(key, this.#watchedMs);
+    }
+  }
+}
+
+/**
+ * Learners that may become voters: all of them if membership is automatic, otherwise only those
+ * that were told to join and are still asking. Paused labels are excluded, unless a voter holds the
+ * label: the learner may then replace that voter.
+ */
+function candidatesOf(
+  { learners, members, voters }: Configuration,
+  policy: MembershipPolicy,
+  asking: ReadonlyMap<MemberKey, boolean>,
+): ReadonlySet<MemberKey> {
+  const granted = new Set(
+    members.filter(({ key }) => voters.includes(key)).map(({ label }) => label),
+  );
+  const candidates = members.filter(({ key, label }) => {
+    if (!learners.includes(key)) return false;
+    const isToldToJoin = asking.get(key) === false;
+    if (!isToldToJoin && !policy.automatic) return false;
+    return !policy.paused.includes(label) || granted.has(label);
+  });
+  return new Set(candidates.map(({ key }) => key));
+}
+
+function votersText({ outgoing, voters }: Configuration): string {
+  return [[...voters].sort().join(), [...outgoing].sort().join()].join("|");
+}

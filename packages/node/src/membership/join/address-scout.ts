@@ -1,0 +1,92 @@
+import { memberOf } from "@caucus/raft";
+import type { NodeCalls } from "@caucus/rpc";
+import type { GossipedNode } from "../../api/gossip-service.ts";
+import type { RaftMember } from "../../replica/raft-member.ts";
+import type { NodeContext } from "../../runtime/node-context.ts";
+import type { NodeTransport } from "../../runtime/node-rpc.ts";
+
+const LOOK_EVERY_MS = 250;
+const CALL_TIMEOUT_MS = 1_000;
+
+/**
+ * Interval at which the addresses of `--join` are asked, in ms. It stays at the minimum while there
+ * is no leader, and grows while there is one.
+ */
+const ASK_EVERY_MS_MIN = 250;
+const ASK_EVERY_MS_MAX = 10_000;
+
+/** Members that were reachable within this time are not searched for, in ms. */
+const MISSED_MS = 200;
+
+export interface AddressScoutParts extends NodeContext {
+  readonly raft: RaftMember;
+  readonly transport: NodeTransport;
+  readonly gossip: () => readonly GossipedNode[];
+  /** Addresses that the operator listed. */
+  readonly join: readonly string[];
+  readonly identify: NodeCalls["identify"];
+}
+
+/**
+ * N46: finds members that have moved away from the addresses in the configuration. If all have
+ * moved, there is no leader to record their new addresses. So every member searches for the others
+ * in gossip and at the addresses of `--join`.
+ */
+export class AddressScout {
+  readonly #parts: AddressScoutParts;
+  #askEveryMs = ASK_EVERY_MS_MIN;
+  #waitedMs = 0;
+
+  constructor(parts: AddressScoutParts) {
+    this.#parts = parts;
+  }
+
+  async run(): Promise<void> {
+    const { signal, sleep } = this.#parts;
+    while (!signal.aborted) {
+      await sleep(LOOK_EVERY_MS);
+      this.#waitedMs += LOOK_EVERY_MS;
+      await this.#look();
+    }
+  }
+
+  async #look(): Promise<void> {
+    const { gossip, raft, transport } = this.#parts;
+    const { members } = raft.configuration();
+    const missed = new Set(
+      members.filter(({ key }) => transport.silentMs(key) >= MISSED_MS).map(({ key }) => key),
+    );
+    if (missed.size === 0) {
+      this.#askEveryMs = ASK_EVERY_MS_MIN;
+      return;
+    }
+    for (const { key, isLive, rpcAddress } of gossip()) {
+      if (!isLive || key === undefined || rpcAddress === undefined) continue;
+      if (missed.has(key)) transport.suggest(key, rpcAddress);
+    }
+    if (this.#waitedMs < this.#askEveryMs) return;
+    this.#waitedMs = 0;
+    this.#askEveryMs =
+      raft.leader() === undefined
+        ? ASK_EVERY_MS_MIN
+        : Math.min(2 * this.#askEveryMs, ASK_EVERY_MS_MAX);
+    await Promise.all(this.#unexplained(missed).map((address) => this.#ask(address)));
+  }
+
+  /** Listed addresses, except those of members that are already reachable. */
+  #unexplained(missed: ReadonlySet<string>): readonly string[] {
+    const { join, raft } = this.#parts;
+    const reached = raft.configuration().members.filter(({ key }) => !missed.has(key));
+    const known = new Set(reached.map((member) => raft.addressOf(member)));
+    return join.filter((address) => !known.has(address));
+  }
+
+  async #ask(address: string): Promise<void> {
+    const { identify, raft, transport } = this.#parts;
+    const identity = await identify(address, CALL_TIMEOUT_MS).catch(() => undefined);
+    const key = identity?.member.key;
+    if (key !== undefined && memberOf(raft.configuration(), key) !== undefined) {
+      transport.suggest(key, address);
+    }
+  }
+}

@@ -1,0 +1,134 @@
+import type { Logger } from "@caucus/base";
+import type { CommandResult, PointReader, StateChange, StateStore } from "@caucus/kv";
+import {
+  type ClusterId,
+  type Configuration,
+  type LogIndex,
+  type LogState,
+  type LogStore,
+  type Member,
+  memberOf,
+  type RaftConfig,
+  RaftDriver,
+  type RaftDriverConfig,
+  type RaftStatus,
+} from "@caucus/raft";
+import type { NodeTransport } from "../runtime/node-rpc.ts";
+import type { Runtime } from "../runtime/runtime.ts";
+import { KvStateMachine } from "./kv-state-machine.ts";
+import type { Route } from "./leader-routing.ts";
+import { HANGING_DISK_MS } from "./node-status.ts";
+
+export interface RaftMemberParts {
+  readonly self: Member;
+  readonly cluster: ClusterId;
+  readonly startCounter: number;
+  readonly logStore: LogStore;
+  readonly logState: LogState;
+  readonly stateStore: StateStore;
+  /** The newest state level that this node accepts. */
+  readonly stateLevel: number;
+  readonly raftConfig: RaftConfig;
+  readonly driverConfig: RaftDriverConfig;
+  readonly transport: NodeTransport;
+  readonly runtime: Pick<Runtime, "clock" | "defer" | "rng">;
+  readonly logger: Logger;
+  readonly changed: () => void;
+  readonly applied: (index: LogIndex) => void;
+  /** Asked before each batch of entries changes the state. */
+  readonly mayWrite: (next: PointReader) => boolean;
+  /** Called with all changes of the state, except when a snapshot replaces it. */
+  readonly written: (changes: readonly StateChange[]) => void;
+  readonly committed: (latencyMs: number) => void;
+  readonly poisoned: (error: Error) => void;
+}
+
+/** The Raft side of a node that belongs to a cluster. */
+export class RaftMember {
+  readonly cluster: ClusterId;
+  readonly driver: RaftDriver<CommandResult>;
+  readonly electionTimeoutMs: number;
+  readonly #self: Member;
+  readonly #transport: NodeTransport;
+
+  /** @throws DecodeError when the stored state can't be read */
+  constructor(parts: RaftMemberParts) {
+    const { applied, changed, cluster, committed, logState, logStore, poisoned, self } = parts;
+    const { clock, defer, rng } = parts.runtime;
+    this.cluster = cluster;
+    this.electionTimeoutMs = parts.raftConfig.electionTimeoutMs;
+    this.#self = self;
+    this.#transport = parts.transport;
+    this.driver = new RaftDriver({
+      self: self.key,
+      cluster,
+      startCounter: parts.startCounter,
+      raftConfig: parts.raftConfig,
+      driverConfig: parts.driverConfig,
+      logStore,
+      logState,
+      stateMachine: new KvStateMachine(parts.stateStore, {
+        knownLevel: parts.stateLevel,
+        onUnknownLevel: (error) => {
+          this.driver.stop();
+          poisoned(error);
+        },
+        mayWrite: parts.mayWrite,
+        onWritten: parts.written,
+      }),
+      transport: parts.transport,
+      rng,
+      schedule: defer,
+      nowMs: () => clock.monotonicMs(),
+      observer: { applied, changed, committed, poisoned },
+      logger: parts.logger,
+    });
+  }
+
+  status(): RaftStatus {
+    return this.driver.status();
+  }
+
+  /**
+   * Whether a disk write has been pending for so long that the disk is reported as hanging (N38).
+   */
+  isDiskHanging(): boolean {
+    return this.driver.view().diskWaitMs >= HANGING_DISK_MS;
+  }
+
+  configuration(): Configuration {
+    return this.driver.view().configuration.configuration;
+  }
+
+  /**
+   * The current leader; undefined if none is known, or if the local configuration does not contain
+   * its key yet.
+   */
+  leader(): Member | undefined {
+    const { leader } = this.driver.view();
+    const member = leader === undefined ? undefined : memberOf(this.configuration(), leader);
+    return member === undefined ? undefined : { ...member, rpcAddress: this.addressOf(member) };
+  }
+
+  /**
+   * The address of a member. If the member has moved, its new address is known here before the
+   * configuration changes.
+   */
+  addressOf({ key, rpcAddress }: Member): string {
+    return this.#transport.addressOf(key) ?? rpcAddress;
+  }
+
+  route(): Route {
+    if (this.driver.view().role === "leader") return { kind: "self" };
+    const leader = this.leader();
+    if (leader === undefined || leader.key === this.#self.key) return { kind: "none" };
+    return { kind: "other", leader };
+  }
+
+  /** Whether the local configuration lists this node with its current addresses. */
+  isRecorded(): boolean {
+    const self = this.#self;
+    const recorded = memberOf(this.configuration(), self.key);
+    return recorded?.rpcAddress === self.rpcAddress && recorded.apiAddress === self.apiAddress;
+  }
+}

@@ -1,0 +1,105 @@
+/** Reads keys from a state, now or at an earlier revision, and checks what the caller asks for. */
+import { CaucusError } from "@caucus/base";
+import type { KeyRange } from "@caucus/kv";
+import {
+  currentRevision,
+  getRecord,
+  getRecordAt,
+  listRecords,
+  OLD_KEY_BYTES_MAX,
+  oldestRevision,
+  type PointReader,
+  readCounters,
+  readRetention,
+  revisionProblem,
+  type StateReader,
+} from "@caucus/kv";
+import type {
+  HistoryReading,
+  HistoryStatus,
+  KeyListing,
+  KeyReading,
+  ListOptions,
+} from "../api/kv-service.ts";
+import { revisionError } from "../api/refusals.ts";
+
+/** Maximum number of items in one page of any list. */
+const LIST_LIMIT_MAX = 1_000;
+
+/** @throws CaucusError `invalid_argument` */
+export function checkKey(key: Uint8Array): void {
+  if (key.length > 0 && key.length <= OLD_KEY_BYTES_MAX) return;
+  const message = `key must have 1 to ${OLD_KEY_BYTES_MAX} bytes, not ${key.length}`;
+  throw new CaucusError("invalid_argument", message);
+}
+
+/** @throws CaucusError `invalid_argument` */
+export function checkList(range: KeyRange, limit: number): void {
+  checkLimit(limit, 1);
+  checkRange(range);
+}
+
+/** @throws CaucusError `invalid_argument` */
+export function checkLimit(limit: number, min: number): void {
+  if (Number.isSafeInteger(limit) && limit >= min && limit <= LIST_LIMIT_MAX) return;
+  const message = `limit must be an integer from ${min} to ${LIST_LIMIT_MAX}, not ${limit}`;
+  throw new CaucusError("invalid_argument", message);
+}
+
+/** @throws CaucusError `invalid_argument` */
+export function checkRange(range: KeyRange): void {
+  for (const field of ["from", "to"] as const) {
+    const bytes = range[field]?.length ?? 0;
+    // The smallest key after a key has one byte more.
+    if (bytes <= OLD_KEY_BYTES_MAX + 1) continue;
+    const message = `${field} must have at most ${OLD_KEY_BYTES_MAX} bytes, not ${bytes}`;
+    throw new CaucusError("invalid_argument", message);
+  }
+}
+
+/**
+ * `revision`: undefined reads the latest one.
+ * @throws CaucusError `compacted` or `future_revision`
+ */
+export function readKey(
+  state: StateReader,
+  key: Uint8Array,
+  revision: number | undefined,
+): KeyReading {
+  checkRevision(state, revision);
+  const record = revision === undefined ? getRecord(state, key) : getRecordAt(state, key, revision);
+  return { record, revision: currentRevision(state) };
+}
+
+/** Like {@link readKey}, for the first records of a range. */
+export function readList(
+  state: StateReader,
+  range: KeyRange,
+  limit: number,
+  { keysOnly, revision, view }: ListOptions,
+): KeyListing {
+  const list = (reader: StateReader): KeyListing => {
+    checkRevision(reader, revision);
+    return {
+      ...listRecords(reader, { ...range, limit, revision, keysOnly }),
+      revision: currentRevision(reader),
+    };
+  };
+  return view === undefined ? list(state) : view.read(revision ?? currentRevision(state), list);
+}
+
+export function historyStatus(state: PointReader): HistoryStatus {
+  const counters = readCounters(state);
+  const { bytes, revisions } = counters.history;
+  return { oldestRevision: oldestRevision(counters), revisions, bytes };
+}
+
+export function readHistory(state: PointReader): HistoryReading {
+  const revision = currentRevision(state);
+  return { ...historyStatus(state), revision, policy: readRetention(state) };
+}
+
+function checkRevision(state: StateReader, revision: number | undefined): void {
+  const problem = revision === undefined ? undefined : revisionProblem(state, revision);
+  if (problem !== undefined) throw revisionError(problem, revision as number);
+}

@@ -1,0 +1,84 @@
+import type { Clock } from "@caucus/base";
+import { CaucusError } from "@caucus/base";
+import type { LeaderRouting } from "../replica/leader-routing.ts";
+import type { Deadlines } from "../runtime/deadlines.ts";
+import type { StallMonitor } from "../runtime/stall-monitor.ts";
+import type { TimeSlices } from "../runtime/time-slices.ts";
+
+export const TIMEOUT_DEFAULT_MS = 5_000;
+export const TIMEOUT_MAX_MS = 60_000;
+
+/** A tenth of each timeout is reserved for sending the reply, but at most this long, in ms. */
+const ANSWER_MARGIN_MAX_MS = 100;
+
+/** Delay before a refused attempt is repeated, in ms. {@link LeaderRouting} may end it earlier. */
+const RETRY_MS = 50;
+
+/**
+ * The monotonic deadline of a request that arrived at `arrivedMs` and may take `timeoutMs`.
+ * @throws CaucusError `invalid_argument`
+ */
+export function requestDeadline(arrivedMs: number, timeoutMs: number = TIMEOUT_DEFAULT_MS): number {
+  if (!Number.isSafeInteger(timeoutMs) || timeoutMs < 1 || timeoutMs > TIMEOUT_MAX_MS) {
+    throw new CaucusError(
+      "invalid_argument",
+      `timeoutMs must be an integer from 1 to ${TIMEOUT_MAX_MS}, not ${timeoutMs}`,
+    );
+  }
+  return arrivedMs + timeoutMs - Math.min(ANSWER_MARGIN_MAX_MS, timeoutMs / 10);
+}
+
+/** The deadline of the request that is being served now. @throws CaucusError `invalid_argument` */
+export function arrivalDeadline(
+  { slices, stalls }: { readonly slices: TimeSlices; readonly stalls: StallMonitor },
+  timeoutMs?: number,
+): number {
+  return requestDeadline(stalls.arrivedMs() - slices.waitedMs, timeoutMs);
+}
+
+/**
+ * N51: refuses a request whose deadline has passed. Its client has given up and may have tried
+ * another node.
+ * @throws CaucusError `timeout` with outcome `not_applied`
+ */
+export function refuseLate(clock: Clock, deadlineMs: number): void {
+  if (clock.monotonicMs() < deadlineMs) return;
+  throw new CaucusError("timeout", TOO_LATE, { outcome: "not_applied" });
+}
+
+const TOO_LATE =
+  "the request timed out before this node could start on it, because the node was paused or too busy";
+
+/**
+ * Why a wait ended: it is time for another attempt, the deadline has passed, or the queue was full.
+ */
+export type WaitEnd = "retry" | "deadline" | "overloaded";
+
+/** Waits until another attempt makes sense. Calls `done` once, but never during this call. */
+export function waitForRetry(
+  routing: LeaderRouting,
+  deadlines: Deadlines,
+  clock: Clock,
+  deadlineMs: number,
+  done: (end: WaitEnd) => void,
+): void {
+  const nowMs = clock.monotonicMs();
+  // If there is no leader, wait until one is known. If there is one, the refusal was only
+  // temporary, so try again soon.
+  const untilMs =
+    routing.route.kind === "none" ? deadlineMs : Math.min(nowMs + RETRY_MS, deadlineMs);
+  // After a pause of this process, the deadline may have passed even if the wake-up comes first.
+  const end = (): void => done(clock.monotonicMs() >= deadlineMs ? "deadline" : "retry");
+  const woken = (): void => {
+    deadlines.drop(deadline);
+    end();
+  };
+  const deadline = deadlines.add(untilMs, () => {
+    routing.cancel(woken);
+    end();
+  });
+  if (!routing.wait(woken)) {
+    deadlines.drop(deadline);
+    deadlines.add(nowMs, () => done("overloaded"));
+  }
+}

@@ -1,0 +1,341 @@
+/**
+ * The path of a write: to the local Raft if this node leads, otherwise over a stream to the leader.
+ *
+ * N5: a write is sent again only after a definite "not appended"; any other result is final.
+ * N6: a failed write reports `not_applied` only if no log can hold it, otherwise `unknown`.
+ * K36: a forwarded write is proposed only if this node can apply it.
+ * N50: after another node has applied a write, the client gets its reply once this node has applied
+ * it too.
+ */
+import { assertNever, CaucusError, type Clock, type ErrorCode } from "@caucus/base";
+import { type CommandResult, type LeaderStamps, objectionToCommand, wrapCommand } from "@caucus/kv";
+import type { Member, ProposalOutcome } from "@caucus/raft";
+import type { ForwardedReply, ForwardedWrite, NodeCalls, WriteRefusal } from "@caucus/rpc";
+import { type LeaderRouting, WAITING_MAX } from "../replica/leader-routing.ts";
+import type { Deadlines } from "../runtime/deadlines.ts";
+import type { ServiceRefusal } from "../runtime/node-context.ts";
+import type { StallMonitor } from "../runtime/stall-monitor.ts";
+import type { AppliedWaits } from "./applied-waits.ts";
+import { LargeWrites, SIZE_CLASSES, WAITING_BYTES_MAX } from "./large-writes.ts";
+import { waitForRetry } from "./request-deadline.ts";
+import {
+  type Attempt,
+  attemptOf,
+  decodeReply,
+  encodeReply,
+  type LeaderReply,
+  replyOfProposal,
+  type WriteOutcome,
+} from "./write-reply.ts";
+
+export interface WriteRequest {
+  /** Encoded by kv's `encodeCommand`. */
+  readonly data: Uint8Array;
+  /** Encoded by kv's `encodePrincipal`; `AS_MEMBER` for the node's own commands. */
+  readonly principal?: Uint8Array | undefined;
+  /** Monotonic. */
+  readonly deadlineMs: number;
+  readonly forward: boolean;
+  /** As in {@link WriteOptions}. */
+  readonly isWanted?: (() => boolean) | undefined;
+}
+
+type QueuedWrite = Omit<WriteRequest, "forward">;
+
+/** Calls either `refuse` or `begin`, and `done` with the answer of the latter. */
+interface Turn<Answer> {
+  readonly begin: (done: (answer: Answer) => void) => void;
+  readonly refuse: (reply: LeaderReply) => void;
+  readonly done: (answer: Answer) => void;
+}
+
+/** The queues of the large writes of one class of sizes. */
+interface Queues {
+  readonly bytesMin: number;
+  /** On their way to another leader. */
+  readonly forwarded: LargeWrites;
+  /** Of a leader's own clients. They queue here first, so that those of others get an equal share. */
+  readonly own: LargeWrites;
+  /** Of all nodes, into the leader's log. */
+  readonly log: LargeWrites;
+}
+
+export interface WritePathParts {
+  readonly propose: (
+    data: Uint8Array,
+    deadlineMs: number,
+    done: (outcome: ProposalOutcome<CommandResult>) => void,
+  ) => void;
+  /** The newest state level that this node accepts. */
+  readonly stateLevel: number;
+  /** Counts and logs something that another member should not have sent. */
+  readonly refused: (why: string) => void;
+  /** N150: why the disks have no room for this command; nearly always undefined. */
+  readonly whyNoRoom: (data: Uint8Array) => WriteRefusal | undefined;
+  /** The leader's timestamps for an entry that is being appended now. */
+  readonly stamps: () => LeaderStamps;
+  readonly routing: LeaderRouting;
+  readonly calls: Pick<NodeCalls, "forward">;
+  readonly applied: AppliedWaits;
+  readonly deadlines: Deadlines;
+  readonly clock: Clock;
+  readonly stalls: StallMonitor;
+  /** Why the node accepts no requests; nearly always undefined. */
+  readonly whyRefused: () => ServiceRefusal | undefined;
+}
+
+const NO_LEADER = "no leader is known";
+/** The same in the past tense, for messages that are shown later. */
+const WAS_NO_LEADER = "no leader was known";
+
+/** Limit on writes that the leader has applied but this node has not applied yet. */
+const UNSEEN_MAX = 4_096;
+
+/**
+ * Minimum time left for another attempt, in ms. With less, the attempt would probably end with
+ * outcome `unknown`. Without the attempt, the write is certainly not applied.
+ */
+const FURTHER_ATTEMPT_MS_MIN = 100;
+
+/**
+ * The share of its remaining time that a write may spend in a queue. If it could spend all of it,
+ * an overloaded node would work only on writes that are about to time out.
+ */
+const QUEUED_SHARE_MAX = 0.5;
+
+export class WritePath {
+  readonly #parts: WritePathParts;
+  readonly #queues: readonly Queues[];
+
+  constructor(parts: WritePathParts) {
+    this.#parts = parts;
+    const queue = (): LargeWrites => new LargeWrites(parts.deadlines, parts.routing);
+    this.#queues = SIZE_CLASSES.map((bytesMin) => ({
+      bytesMin,
+      forwarded: queue(),
+      own: queue(),
+      log: queue(),
+    }));
+  }
+
+  /** Calls `done` exactly once, with the final outcome. */
+  submit(request: WriteRequest, done: (outcome: WriteOutcome) => void): void {
+    this.#attempt(request, (attempt) => {
+      if (attempt.kind === "not-appended") this.#retry(request, attempt.error, done);
+      else done(attempt);
+    });
+  }
+
+  /**
+   * Handles a write that another member forwarded: proposes it here or refuses it, but never
+   * forwards it again.
+   */
+  acceptForwarded(write: ForwardedWrite, reply: (reply: ForwardedReply) => void): void {
+    const { refused, routing, stalls, stateLevel } = this.#parts;
+    if (routing.route.kind !== "self") {
+      reply({ kind: "not-leader" });
+      return;
+    }
+    const objection = objectionToCommand(write.data, stateLevel);
+    if (objection !== undefined) {
+      refused(`an invalid forwarded write: ${objection}`);
+      reply({ kind: "refused", reason: "not-understood" });
+      return;
+    }
+    const { data, principal, timeoutMs } = write;
+    const request = { data, principal, deadlineMs: stalls.arrivedMs() + timeoutMs };
+    this.#propose("log", request, (answer) => reply(encodeReply(answer)));
+  }
+
+  #attempt(request: WriteRequest, done: (attempt: Attempt) => void): void {
+    const { route } = this.#parts.routing;
+    switch (route.kind) {
+      case "self":
+        this.#propose("own", request, (reply) => done(attemptOf(reply, undefined)));
+        return;
+      case "none":
+        // Waiting for a leader only helps a write that may be forwarded.
+        if (request.forward)
+          done({ kind: "not-appended", error: notApplied("no_leader", WAS_NO_LEADER) });
+        else done(failed(notApplied("not_leader", `this node is not the leader; ${NO_LEADER}`)));
+        return;
+      case "other": {
+        if (request.forward) {
+          this.#forwardInTurn(request, route.leader, done);
+          return;
+        }
+        const { label } = route.leader;
+        const message = `this node is not the leader; the leader is node ${label}`;
+        done(failed(notApplied("not_leader", message, label)));
+        return;
+      }
+      default:
+        assertNever(route);
+    }
+  }
+
+  /** Undefined for a small write. */
+  #queuesOf({ data }: QueuedWrite): Queues | undefined {
+    return this.#queues.find(({ bytesMin }) => data.length >= bytesMin);
+  }
+
+  #propose(queue: "own" | "log", request: QueuedWrite, done: (reply: LeaderReply) => void): void {
+    const queues = this.#queuesOf(request);
+    if (queues === undefined) {
+      this.#proposeNow(request, done);
+      return;
+    }
+    this.#inTurn(queues[queue], request, {
+      begin: (answer) => {
+        const isLast = queue === "log" || this.#parts.routing.route.kind !== "self";
+        if (isLast) this.#proposeNow(request, answer);
+        else this.#propose("log", request, answer);
+      },
+      refuse: done,
+      done,
+    });
+  }
+
+  #forwardInTurn(request: WriteRequest, leader: Member, done: (attempt: Attempt) => void): void {
+    const { key, label, rpcAddress } = leader;
+    const queues = this.#queuesOf(request);
+    if (queues === undefined) {
+      this.#forward(request, rpcAddress, label, done);
+      return;
+    }
+    this.#inTurn<Attempt>(queues.forwarded, request, {
+      begin: (answer) => {
+        const { route } = this.#parts.routing;
+        if (route.kind === "other" && route.leader.key === key)
+          this.#forward(request, rpcAddress, label, answer);
+        else answer(attemptOf({ kind: "not-leader" }, label));
+      },
+      refuse: (reply) => done(attemptOf(reply, undefined)),
+      done,
+    });
+  }
+
+  /** N67: calls `begin` when the turn of a large write comes. */
+  #inTurn<Answer>(
+    large: LargeWrites,
+    { data, deadlineMs, isWanted = () => true }: QueuedWrite,
+    { begin, done, refuse }: Turn<Answer>,
+  ): void {
+    const bytes = data.length;
+    const nowMs = this.#parts.clock.monotonicMs();
+    const overdueMs = nowMs + (deadlineMs - nowMs) * QUEUED_SHARE_MAX;
+    const isTaken = large.add(bytes, overdueMs, (isOverdue) => {
+      if (!isOverdue && isWanted()) {
+        begin((answer) => {
+          large.ended(bytes);
+          done(answer);
+        });
+      } else {
+        large.ended(bytes);
+        refuse(isOverdue ? this.#whyOverdue() : { kind: "refused", reason: "late" });
+      }
+    });
+    if (isTaken) return;
+    const limit = `${WAITING_BYTES_MAX} bytes of large writes are already waiting`;
+    refuse({ kind: "overloaded", limit });
+  }
+
+  /** A queue also stands still during an election. Then the write waits on, for the next leader. */
+  #whyOverdue(): LeaderReply {
+    const { routing, whyRefused } = this.#parts;
+    if (whyRefused() !== undefined) return { kind: "refused", reason: "stopping" };
+    if (routing.route.kind === "none") return { kind: "not-leader" };
+    const limit = "the write has waited behind other large ones for half of its time";
+    return { kind: "overloaded", limit };
+  }
+
+  /** N51: a write is never proposed after its deadline. */
+  #proposeNow(
+    { data, deadlineMs, principal }: QueuedWrite,
+    done: (reply: LeaderReply) => void,
+  ): void {
+    const { clock, propose, stamps } = this.#parts;
+    if (clock.monotonicMs() >= deadlineMs) {
+      done({ kind: "refused", reason: "late" });
+      return;
+    }
+    const reason = this.#parts.whyNoRoom(data);
+    if (reason !== undefined) {
+      done({ kind: "refused", reason });
+      return;
+    }
+    const envelope = wrapCommand(data, stamps(), principal);
+    propose(envelope, deadlineMs, (outcome) => done(replyOfProposal(outcome)));
+  }
+
+  #forward(
+    { data, deadlineMs, principal }: WriteRequest,
+    address: string,
+    leader: number,
+    done: (attempt: Attempt) => void,
+  ): void {
+    const { applied, calls, clock } = this.#parts;
+    const timeoutMs = deadlineMs - clock.monotonicMs();
+    if (timeoutMs <= 0) {
+      done(attemptOf({ kind: "refused", reason: "late" }, leader));
+      return;
+    }
+    if (applied.size >= UNSEEN_MAX) {
+      done(overloaded(`${UNSEEN_MAX} writes are already waiting until this node has applied them`));
+      return;
+    }
+    calls.forward(address, { data, principal, timeoutMs }, (reply) => {
+      const answer = decodeReply(reply);
+      const end = (): void => done(attemptOf(answer, leader));
+      if (answer.kind === "applied") applied.wait(answer.index, deadlineMs, end);
+      else end();
+    });
+  }
+
+  #retry(request: WriteRequest, last: CaucusError, done: (outcome: WriteOutcome) => void): void {
+    const { clock, deadlines, routing, whyRefused } = this.#parts;
+    const lastMs = request.deadlineMs - FURTHER_ATTEMPT_MS_MIN;
+    waitForRetry(routing, deadlines, clock, lastMs, (end) => {
+      switch (end) {
+        case "retry": {
+          // The node may be stopping. Waiting writes are then refused, like new ones.
+          const refusal = whyRefused();
+          if (refusal === undefined) this.submit(request, done);
+          else done(failed(notApplied(refusal.code, refusal.message)));
+          return;
+        }
+        case "deadline":
+          done(failed(deadlinePassed(routing.route.kind === "none", last)));
+          return;
+        case "overloaded":
+          done(overloaded(`${WAITING_MAX} requests are already waiting for a leader`));
+          return;
+        default:
+          assertNever(end);
+      }
+    });
+  }
+}
+
+/**
+ * The error for a write that has no time left for another attempt. The second argument says why the
+ * last attempt appended nothing; the leader may have been lost since then.
+ */
+function deadlinePassed(isLeaderless: boolean, { message }: CaucusError): CaucusError {
+  const end = "there is no time left for another attempt";
+  if (!isLeaderless) return notApplied("timeout", `${message}; ${end}`);
+  const before = message === WAS_NO_LEADER ? "" : `; before that: ${message}`;
+  return notApplied("no_leader", `${NO_LEADER}; ${end}${before}`);
+}
+
+function notApplied(code: ErrorCode, message: string, leader?: number): CaucusError {
+  return new CaucusError(code, message, { outcome: "not_applied", leader });
+}
+
+function overloaded(limit: string): WriteOutcome {
+  return failed(CaucusError.overloaded(limit, { outcome: "not_applied" }));
+}
+
+function failed(error: CaucusError): WriteOutcome {
+  return { kind: "failed", error };
+}

@@ -1,0 +1,150 @@
+import { isSwept, readCounters, type StateReader } from "@caucus/kv";
+import { type DiskSpace, type DiskState, isShortOfRoom } from "@caucus/storage";
+import type { DiskOrders, DiskReport } from "../../admin/admin-reports.ts";
+import { askMember } from "../../admin/ask-member.ts";
+import { diskWarning } from "../../api/disk-words.ts";
+import type { RaftMember } from "../../replica/raft-member.ts";
+import type { AppliedWaits } from "../../requests/applied-waits.ts";
+import type { NodeContext } from "../../runtime/node-context.ts";
+import { LeaderDisks } from "./leader-disks.ts";
+
+const LOOK_EVERY_MS = 1_000;
+const LOOK_CLOSELY_EVERY_MS = 100;
+const REPORT_LIMITS = { beginWithinMs: 1_000, timeoutMs: 1_000 };
+/** Pause after asking the engine for room, in ms. It doubles while nothing is being removed. */
+const RECLAIM_PAUSE_MS = 1_000;
+const RECLAIM_PAUSE_MS_MAX = 600_000;
+/** The least pause on a disk that is only low, where clients go on writing. */
+const LOW_RECLAIM_PAUSE_MS = 15_000;
+/** Once the pause has grown to this, in ms, the engine has had three chances to give room back. */
+const OVERDUE_PAUSE_MS = 4_000;
+
+const NO_ORDERS: DiskOrders = { mustFollow: false, neededAfter: 0 };
+
+export interface DiskKeeperParts extends NodeContext {
+  readonly raft: Pick<RaftMember, "configuration" | "driver" | "route">;
+  readonly state: StateReader;
+  readonly applied: Pick<AppliedWaits, "giveUp">;
+  /** Undefined if this node stores nothing on a disk. It may still lead others that do. */
+  readonly space: DiskSpace | undefined;
+  readonly reachableMs: number;
+}
+
+/**
+ * Watches the room on this member's disk, and tells Raft and the leader about it. While the disk is
+ * low or full, frees what is no longer needed. See docs/design/storage.md.
+ */
+export class DiskKeeper {
+  readonly leader: LeaderDisks;
+  readonly #parts: DiskKeeperParts;
+  #orders = NO_ORDERS;
+  #logged: DiskState = "ok";
+  #reported: DiskState = "ok";
+  #isReporting = false;
+
+  constructor(parts: DiskKeeperParts) {
+    this.#parts = parts;
+    this.leader = new LeaderDisks(parts);
+  }
+
+  /** N152: whether this node takes no entries, to save what is left of its reserve. */
+  get isPaused(): boolean {
+    if (this.#state !== "exhausted" || this.#orders.mustFollow) return false;
+    return this.#parts.raft.driver.view().role !== "leader";
+  }
+
+  get warning(): string | undefined {
+    const { space } = this.#parts;
+    return space && diskWarning(space.reading);
+  }
+
+  /** Resolves when the node stops. */
+  async run(): Promise<void> {
+    const { space } = this.#parts;
+    await Promise.all([this.#watch(), space && this.#makeRoom(space)]);
+  }
+
+  /** Answers the report of a member. */
+  answer(report: DiskReport): DiskOrders {
+    const orders = this.leader.report(report);
+    this.#tellRaft();
+    return orders;
+  }
+
+  get #state(): DiskState {
+    return this.#parts.space?.reading.state ?? "ok";
+  }
+
+  async #watch(): Promise<void> {
+    const { raft, self, signal, sleep, space } = this.#parts;
+    while (!signal.aborted) {
+      const report = { key: self.key, state: this.#state };
+      const orders = this.answer(report);
+      if (raft.route().kind === "self") {
+        this.#orders = orders;
+        this.leader.act(orders);
+      } else void this.#report(report);
+      this.#log();
+      await sleep(space?.reading.isNearlyFull ? LOOK_CLOSELY_EVERY_MS : LOOK_EVERY_MS);
+      await space?.look();
+    }
+  }
+
+  async #report(report: DiskReport): Promise<void> {
+    const { calls, raft } = this.#parts;
+    const route = raft.route();
+    if (route.kind !== "other" || this.#isReporting) return;
+    if (report.state === "ok" && this.#reported === "ok") return;
+    this.#isReporting = true;
+    this.#reported = report.state;
+    // A leader of an older version does not know the call.
+    this.#orders = await askMember(calls, route.leader, "report-disk", report, REPORT_LIMITS).then(
+      ({ result }) => result,
+      () => NO_ORDERS,
+    );
+    this.#isReporting = false;
+    this.#tellRaft();
+  }
+
+  #tellRaft(): void {
+    this.#parts.raft.driver.setFullDisks({ members: this.leader.full, isPaused: this.isPaused });
+    if (this.isPaused) this.#parts.applied.giveUp();
+  }
+
+  #log(): void {
+    const { logger } = this.#parts;
+    const { warning } = this;
+    if (this.#state === this.#logged) return;
+    this.#logged = this.#state;
+    if (warning === undefined) logger.info("the disk of this node has room again");
+    else logger.warn(warning, { state: this.#logged });
+  }
+
+  /** N153: drops the log that nobody needs, and has the engine give back what was removed. */
+  async #makeRoom(space: DiskSpace): Promise<void> {
+    const { clock, raft, signal, sleep, state } = this.#parts;
+    let last = { removed: "", atMs: -Infinity, pauseMs: 0 };
+    const sweptAtStart = readCounters(state).history.sweptRevision;
+    for (; !signal.aborted; await sleep(RECLAIM_PAUSE_MS)) {
+      if (this.#state === "ok") {
+        last = { ...last, removed: "" };
+        continue;
+      }
+      const { history } = readCounters(state);
+      const { isReceivingSnapshot } = raft.driver.status();
+      if (isReceivingSnapshot) continue;
+      const removed = `${history.sweptRevision} ${isSwept(history)} ${this.#state}`;
+      const isNew = removed !== last.removed;
+      const isFull = isShortOfRoom(this.#state);
+      const waitMs = Math.max(isNew ? 0 : last.pauseMs, isFull ? 0 : LOW_RECLAIM_PAUSE_MS);
+      if (clock.monotonicMs() < last.atMs + waitMs) continue;
+      if (isFull) raft.driver.compact(this.#orders.neededAfter);
+      // A paused member is not ready anyway, and no majority needs it.
+      const isOverdue = this.isPaused && !isNew && last.pauseMs >= OVERDUE_PAUSE_MS;
+      // Only after a removal since this start, or a node full of live data would start anew for ever.
+      space.reclaim({ mayReopen: isOverdue && history.sweptRevision > sweptAtStart });
+      const pauseMs = isNew ? RECLAIM_PAUSE_MS : Math.min(2 * last.pauseMs, RECLAIM_PAUSE_MS_MAX);
+      last = { removed, atMs: clock.monotonicMs(), pauseMs };
+    }
+  }
+}

@@ -1,0 +1,82 @@
+import {
+  AS_MEMBER,
+  type Command,
+  encodeCommand,
+  isSwept,
+  planCompaction,
+  readCounters,
+  type StateReader,
+} from "@caucus/kv";
+import type { RaftMember } from "../../replica/raft-member.ts";
+import type { WritePath } from "../../requests/write-path.ts";
+import type { NodeContext } from "../../runtime/node-context.ts";
+import type { LeaderTime } from "../time/leader-time.ts";
+
+const LOOK_EVERY_MS = 500;
+/**
+ * Pause between two commands while there is something to do, in ms. Each removes the history of up
+ * to 128 writes, which takes 2 to 3 ms. That leaves most of the time to clients.
+ */
+const PAUSE_MS = 10;
+/** So that the history does not outgrow the sweeping, each this many new revisions add a sweep. */
+const REVISIONS_PER_SWEEP = 128;
+const SWEEPS_MAX = 16;
+const WRITE_TIMEOUT_MS = 5_000;
+
+export interface HistoryKeeperParts extends NodeContext {
+  readonly raft: Pick<RaftMember, "driver">;
+  readonly state: StateReader;
+  readonly time: Pick<LeaderTime, "stamps">;
+  readonly writes: Pick<WritePath, "submit">;
+}
+
+/**
+ * N90: while this node leads, compacts the history as the retention policy demands, and removes what
+ * a compaction has made needless, whoever asked for it. In small steps, with pauses.
+ */
+export class HistoryKeeper {
+  readonly #parts: HistoryKeeperParts;
+
+  constructor(parts: HistoryKeeperParts) {
+    this.#parts = parts;
+  }
+
+  /** Resolves when the node stops. */
+  async run(): Promise<void> {
+    const { signal, sleep, state } = this.#parts;
+    let before = Number.POSITIVE_INFINITY;
+    while (!signal.aborted) {
+      const command = this.#next();
+      const { revision } = readCounters(state);
+      if (command?.kind === "sweep-history") {
+        const more = Math.min(SWEEPS_MAX - 1, (revision - before) / REVISIONS_PER_SWEEP);
+        for (let sweep = 1; sweep <= more; sweep++) void this.#propose(command);
+      }
+      before = revision;
+      const isDone = command !== undefined && (await this.#propose(command));
+      await sleep(isDone ? PAUSE_MS : LOOK_EVERY_MS);
+    }
+  }
+
+  #next(): Command | undefined {
+    const { raft, state, time } = this.#parts;
+    if (raft.driver.view().role !== "leader") return undefined;
+    const { history, level } = readCounters(state);
+    if (level < 3) return undefined;
+    if (!isSwept(history)) return { kind: "sweep-history" };
+    const revision = planCompaction(state, time.stamps().elapsedMs);
+    return revision === undefined ? undefined : { kind: "compact", revision };
+  }
+
+  /** Returns whether the command was applied. If not, the next look tries again. */
+  #propose(command: Command): Promise<boolean> {
+    const { clock, writes } = this.#parts;
+    const data = encodeCommand(command);
+    const deadlineMs = clock.monotonicMs() + WRITE_TIMEOUT_MS;
+    return new Promise((resolve) => {
+      writes.submit({ data, principal: AS_MEMBER, deadlineMs, forward: false }, (outcome) =>
+        resolve(outcome.kind === "applied"),
+      );
+    });
+  }
+}

@@ -1,0 +1,147 @@
+/**
+ * The server side of Peer.Snapshot. Reads each part only once the receiver has
+ * taken the previous one.
+ */
+import { DecodeError } from "@caucus/base";
+import { decodeSnapshotHeader, type SnapshotHeader, type SnapshotReceiver } from "@caucus/raft";
+import type { handleClientStreamingCall, ServerReadableStream, sendUnaryData } from "@grpc/grpc-js";
+import { toStatus } from "../grpc/grpc-status.ts";
+import type { SnapshotAnswerMessage, SnapshotPartMessage } from "../grpc/proto-types.ts";
+import type { ServedPeer, ServerContext } from "./server-context.ts";
+
+type SnapshotStream = ServerReadableStream<SnapshotPartMessage, SnapshotAnswerMessage>;
+
+interface Incoming {
+  readonly header: SnapshotHeader;
+  readonly handler: ServedPeer;
+  readonly receiver: SnapshotReceiver;
+}
+
+export function snapshotService(
+  context: ServerContext,
+): handleClientStreamingCall<SnapshotPartMessage, SnapshotAnswerMessage> {
+  return (call, respond) => {
+    const reception = new SnapshotReception(context, call, respond);
+    call.on("data", (part: SnapshotPartMessage) => reception.take(part));
+    call.on("cancelled", () => reception.fail(new DecodeError("the sender closed the stream")));
+    call.on("error", (error) => reception.fail(error));
+    call.on("end", () => reception.fail(new DecodeError("the snapshot is incomplete")));
+  };
+}
+
+class SnapshotReception {
+  readonly #context: ServerContext;
+  readonly #call: SnapshotStream;
+  readonly #respond: sendUnaryData<SnapshotAnswerMessage>;
+  #incoming: Incoming | undefined;
+  #stall: NodeJS.Timeout | undefined;
+  /** The last part has arrived. Whatever happens on the stream after that does not matter. */
+  #isFinishing: boolean = false;
+  #hasAnswered: boolean = false;
+
+  constructor(
+    context: ServerContext,
+    call: SnapshotStream,
+    respond: sendUnaryData<SnapshotAnswerMessage>,
+  ) {
+    this.#context = context;
+    this.#call = call;
+    this.#respond = respond;
+    this.#watch();
+  }
+
+  take(part: SnapshotPartMessage): void {
+    if (this.#hasAnswered || this.#isFinishing) return;
+    this.#watch();
+    try {
+      if (this.#incoming === undefined) this.#begin(part.header);
+      else if (part.chunk) this.#write(this.#incoming.receiver, part.chunk);
+      else if (part.end) this.#finish(this.#incoming);
+      else throw new DecodeError("a part of the snapshot is neither a chunk nor the end");
+    } catch (thrown) {
+      this.#count(thrown);
+      this.fail(thrown);
+    }
+  }
+
+  /** Makes the receiver discard the snapshot, and reports the error to the sender. */
+  fail(thrown: unknown): void {
+    if (this.#isFinishing || this.#hasAnswered) return;
+    this.#incoming?.receiver.abort();
+    this.#answer(thrown instanceof Error ? thrown : new Error(String(thrown)));
+  }
+
+  /** R31: counts only errors that the sender has caused. */
+  #count(thrown: unknown): void {
+    if (!(thrown instanceof DecodeError)) return;
+    const why = `an invalid snapshot: ${thrown.message}`;
+    this.#context.peerHandler()?.refused?.(this.#incoming?.header.from, why);
+  }
+
+  #begin(bytes: Uint8Array | undefined): void {
+    if (bytes === undefined) throw new DecodeError("the snapshot has no header");
+    const header = decodeSnapshotHeader(bytes);
+    const refusal = this.#context.guard.refusal(this.#call, "the snapshot", header.from);
+    if (refusal !== undefined) throw refusal;
+    const { member, cluster } = this.#context.identify();
+    if (header.cluster !== cluster || header.to !== member.key) {
+      const message = `this node is member ${member.key} of cluster ${cluster ?? "none"}`;
+      this.#answer({ delivered: false, message });
+      return;
+    }
+    const handler = this.#context.peerHandler();
+    const receiver = handler?.receiveSnapshot(header);
+    if (handler === undefined || receiver === undefined) {
+      this.#answer({ delivered: false, message: "this node does not need a snapshot now" });
+      return;
+    }
+    this.#incoming = { header, handler, receiver };
+  }
+
+  #write(receiver: SnapshotReceiver, chunk: Uint8Array): void {
+    let taken = false;
+    receiver.write(chunk, (error) => {
+      taken = true;
+      if (error !== undefined) {
+        this.#context.logger.warn("can't store the leader's snapshot", { why: error.message });
+        return this.fail(error);
+      }
+      this.#watch();
+      this.#call.resume();
+    });
+    if (!taken) this.#call.pause();
+  }
+
+  #finish({ header, handler, receiver }: Incoming): void {
+    receiver.finish((result) => {
+      if (this.#hasAnswered) {
+        if (!(result instanceof Error)) result.discard();
+        return;
+      }
+      if (result instanceof Error) {
+        this.#count(result);
+        return this.#answer(result);
+      }
+      handler.snapshotReceived(header, result);
+      this.#answer({ delivered: true, message: "" });
+    });
+    this.#isFinishing = true;
+  }
+
+  #answer(answer: SnapshotAnswerMessage | Error): void {
+    if (this.#hasAnswered) return;
+    this.#hasAnswered = true;
+    clearTimeout(this.#stall);
+    if (this.#call.cancelled) return;
+    if (answer instanceof Error) this.#respond(toStatus(answer));
+    else this.#respond(null, answer);
+  }
+
+  #watch(): void {
+    clearTimeout(this.#stall);
+    if (this.#hasAnswered) return;
+    const { snapshotStallMs } = this.#context.config;
+    const late = new Error(`no part of the snapshot arrived for ${snapshotStallMs} ms`);
+    this.#stall = setTimeout(() => this.fail(late), snapshotStallMs);
+  }
+}

@@ -1,0 +1,125 @@
+import { assert, putNewest } from "@caucus/base";
+import type { Member, MemberKey } from "@caucus/raft";
+import { Reach } from "../grpc/reach.ts";
+import { ReceiptBook } from "./receipt-book.ts";
+
+/** Limit on remembered keys. The oldest is dropped first. */
+const PEERS_MAX = 1_024;
+
+interface Owner {
+  readonly member: Member;
+  readonly startCounter: number;
+}
+
+interface PeerRecord {
+  startCounter: number;
+  rpcAddress: string;
+  contactMs: number;
+}
+
+/**
+ * What this process has learned about its peers from handshakes in both directions. The server and
+ * the transport share it. So when a peer connects, the transport can connect back at once, to the
+ * address that the peer reported.
+ */
+export class PeerRegistry {
+  /** Give it to the node's {@link NodeCalls} too, so that they know how far the peers are. */
+  readonly reach: Reach = new Reach();
+  #receipts: ReceiptBook | undefined;
+  #owner: (() => Owner) | undefined;
+  readonly #peers: Map<MemberKey, PeerRecord> = new Map();
+  #companyMs: number;
+  #members: ReadonlyMap<MemberKey, Member> = new Map();
+  readonly #nowMs: () => number;
+  #onCall: ((key: MemberKey, restarted: boolean) => void) | undefined;
+
+  /**
+   * Leaving out `receipts` is deprecated. They are then kept in memory only, so peers that outlive
+   * this process refuse the next one as an old copy.
+   */
+  constructor(receipts?: ReceiptBook | (() => number), nowMs?: () => number) {
+    const isClock = typeof receipts === "function";
+    this.#receipts = isClock ? undefined : receipts;
+    this.#nowMs = (isClock ? receipts : nowMs) ?? (() => performance.now());
+    this.#companyMs = this.#nowMs();
+  }
+
+  get receipts(): ReceiptBook {
+    if (this.#receipts === undefined) {
+      assert(this.#owner !== undefined, "the registry has a server or a transport");
+      const { member, startCounter } = this.#owner();
+      const unsaved = { table: {}, save: async () => {}, outdated: () => {} };
+      this.#receipts = new ReceiptBook({ self: member.key, startCounter, ...unsaved });
+    }
+    return this.#receipts;
+  }
+
+  /** Says whose receipts a registry keeps that was given none. */
+  belongsTo(owner: () => Owner): void {
+    this.#owner = owner;
+  }
+
+  /** Sets the members of the current configuration. */
+  setMembers(members: readonly Member[]): void {
+    this.#members = new Map(members.map((member) => [member.key, member]));
+  }
+
+  /**
+   * The address that the current configuration has for `key`; undefined if `key` is not a member.
+   */
+  configuredAddressOf(key: MemberKey): string | undefined {
+    return this.#members.get(key)?.rpcAddress;
+  }
+
+  /**
+   * Whether no member has been heard from for `ms`. Before the first contact, counts
+   * from the start of this process.
+   */
+  isAloneFor(ms: number): boolean {
+    return this.#nowMs() - this.#companyMs > ms;
+  }
+
+  /** The latest start counter of `key`. */
+  startCounterOf(key: MemberKey): number | undefined {
+    return this.#peers.get(key)?.startCounter;
+  }
+
+  /** Call after a handshake with `key` in either direction. */
+  recordHandshake(key: MemberKey, startCounter: number, rpcAddress: string): void {
+    putNewest(this.#peers, key, { startCounter, rpcAddress, contactMs: this.#nowMs() }, PEERS_MAX);
+  }
+
+  /** Call when something has arrived from `key`. */
+  touch(key: MemberKey): void {
+    const known = this.#peers.get(key);
+    if (known !== undefined) known.contactMs = this.#nowMs();
+    if (this.#members.has(key)) this.#companyMs = this.#nowMs();
+  }
+
+  /**
+   * Call when the peer has opened a stream to this node, so it can be reached now. `restarted`: the
+   * peer has restarted, so streams to its earlier process are dead.
+   */
+  called(key: MemberKey, restarted: boolean): void {
+    this.#onCall?.(key, restarted);
+  }
+
+  /** Sets the observer of `called`. There is only one, the transport. */
+  observe(onCall: ((key: MemberKey, restarted: boolean) => void) | undefined): void {
+    this.#onCall = onCall;
+  }
+
+  /**
+   * The peer's address according to the latest handshake: the one at which this node reached it, or
+   * the one that the peer reported.
+   */
+  addressOf(key: MemberKey): string | undefined {
+    return this.#peers.get(key)?.rpcAddress;
+  }
+
+  /** Milliseconds since the peer was last heard; undefined if never. */
+  lastContactMs(key: MemberKey): number | undefined {
+    const known = this.#peers.get(key);
+    return known === undefined ? undefined : this.#nowMs() - known.contactMs;
+  }
+}

@@ -1,0 +1,282 @@
+import { once } from "node:events";
+import { type AddressInfo, createServer, type Server as NetServer } from "node:net";
+import type { Duplex } from "node:stream";
+import { TLSSocket } from "node:tls";
+import {
+  type Address,
+  CaucusError,
+  formatAddress,
+  type Logger,
+  listenError,
+  parseAddress,
+  silentLogger,
+} from "@caucus/base";
+import type { MemberKey } from "@caucus/raft";
+import { beginsTls, HANDSHAKE_MS, identityOf, type NodeSecurity } from "@caucus/security";
+import type { handleBidiStreamingCall } from "@grpc/grpc-js";
+import { type Server, ServerCredentials } from "@grpc/grpc-js";
+import { CallGuard } from "../calls/call-guard.ts";
+import { GrpcNodeCalls } from "../calls/grpc-node-calls.ts";
+import { type NodeCallServing, serveNodeCalls } from "../calls/node-call-service.ts";
+import type { NodeCallHandler } from "../calls/node-calls.ts";
+import { serverOptions } from "../grpc/channel-options.ts";
+import type { PeerAnswerMessage, PeerMessage } from "../grpc/proto-types.ts";
+import { nodeCallService, peerService } from "../grpc/service-definitions.ts";
+import { ConnectionPacer } from "../limits/connection-pacer.ts";
+import { RpcConnections } from "../limits/rpc-connections.ts";
+import { IncomingStream } from "../peers/incoming-stream.ts";
+import type { ServedPeer, ServerContext } from "../peers/server-context.ts";
+import { snapshotService } from "../peers/snapshot-service.ts";
+import type { PeerRegistry } from "../receipts/peer-registry.ts";
+import { RPC_DEFAULTS, type RpcConfig } from "../rpc-config.ts";
+
+/**
+ * Limit on connections waiting to be accepted. Beyond it, a member's attempt gets no answer, and
+ * the member's system retries only after a second.
+ */
+const BACKLOG = 4_096;
+
+/** Time limit for the last replies to leave the sockets, in ms. */
+const FLUSH_MS = 100;
+
+/** A caller that is not a member keeps its connection just long enough to be told so, in ms. */
+const REFUSED_MS = 5_000;
+
+export interface RpcServerOptions {
+  /** Handles calls from other nodes. Also supplies this node's identity at each handshake. */
+  readonly handler: NodeCallHandler;
+  /** Shared with the transport of this node. */
+  readonly registry: PeerRegistry;
+  /** Default: RPC_DEFAULTS. */
+  readonly config?: RpcConfig;
+  /** Default: none, so all connections are plain and anybody may call. */
+  readonly security?: NodeSecurity | undefined;
+  readonly logger?: Logger;
+}
+
+/** The gRPC server of a node. It serves its own port, sockets that are passed to it, or both. */
+export interface RpcServer {
+  /** Without a handler, peers are refused. */
+  setPeerHandler(handler: ServedPeer | undefined): void;
+  /**
+   * Listens on `host:port`, and resolves to the address with the actual port. Rejects with
+   * CaucusError `unavailable`, which names the address and the `option` that changes it.
+   */
+  listen(address: string, option?: string): Promise<string>;
+  /** Connections on all ports. */
+  readonly connections: Pick<RpcConnections, "counts" | "setStrangersMax">;
+  /** Takes over a connection that started with the HTTP/2 preface, or with a TLS handshake. */
+  injectConnection(socket: Duplex): void;
+  /** Number of connections that were slowed down or closed because they sent too much. */
+  readonly connectionsSlowed: number;
+  /** Gives open calls `graceMs` (default 1,000) to finish, then ends them. */
+  close(graceMs?: number): Promise<void>;
+}
+
+export function createRpcServer(options: RpcServerOptions): RpcServer {
+  return new GrpcServer(options);
+}
+
+/**
+ * All connections reach gRPC through its injector, even those to the server's own port. So there is
+ * only one way in, and every socket is known when the server closes.
+ */
+class GrpcServer implements RpcServer {
+  readonly #logger: Logger;
+  readonly #security: NodeSecurity | undefined;
+  readonly #server: Server;
+  readonly #injector: ReturnType<Server["createConnectionInjector"]>;
+  readonly #pacer: ConnectionPacer;
+  /** For calling a member back, to check that a call in its name really came from it. */
+  readonly #calls: GrpcNodeCalls;
+  readonly #streams: PeerStreams;
+  readonly #serving: NodeCallServing;
+  readonly #listeners: Set<NetServer> = new Set();
+  readonly connections: RpcConnections = new RpcConnections();
+  #peerHandler: ServedPeer | undefined;
+  #closing: Promise<void> | undefined;
+
+  constructor(options: RpcServerOptions) {
+    const { handler, registry, security, config = RPC_DEFAULTS, logger = silentLogger } = options;
+    this.#logger = logger;
+    this.#calls = new GrpcNodeCalls(config, security, registry.reach);
+    this.#security = security;
+    const guard = new CallGuard(security, this.connections);
+    const context: ServerContext = {
+      config,
+      registry,
+      logger,
+      guard,
+      calls: this.#calls,
+      connections: this.connections,
+      identify: () => handler.identify(),
+      peerHandler: () => this.#peerHandler,
+    };
+    this.#pacer = new ConnectionPacer(logger, (socket) => this.connections.isPeer(socket));
+    this.#streams = new PeerStreams(context);
+    this.#serving = serveNodeCalls(handler, guard, (why) =>
+      this.#peerHandler?.refused?.(undefined, why),
+    );
+    this.#server = guard.createServer(serverOptions(config), [
+      [peerService, { Messages: this.#streams.handle, Snapshot: snapshotService(context) }],
+      [nodeCallService, this.#serving.implementation],
+    ]);
+    this.#injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
+  }
+
+  get connectionsSlowed(): number {
+    return this.#pacer.slowed;
+  }
+
+  setPeerHandler(handler: ServedPeer | undefined): void {
+    this.#peerHandler = handler;
+    if (handler === undefined) this.#streams.close();
+  }
+
+  async listen(address: string, option = "the rpc address"): Promise<string> {
+    const { host, port } = addressOf(address);
+    const listener = createServer({ noDelay: true }, (socket) => this.injectConnection(socket));
+    listener.listen({ port, host, backlog: BACKLOG });
+    try {
+      await once(listener, "listening");
+    } catch (cause) {
+      throw listenError(cause, address, option);
+    }
+    this.#listeners.add(listener);
+    // A connection could not be accepted, most likely because no file descriptor was left.
+    listener.on("error", ({ message }) => this.#logger.warn(`connection lost: ${message}`));
+    const bound = listener.address() as AddressInfo;
+    return formatAddress({ host, port: bound.port });
+  }
+
+  injectConnection(socket: Duplex): void {
+    // The calls on a connection handle its failure.
+    socket.on("error", () => {});
+    if (this.#closing !== undefined || socket.destroyed || !this.connections.enter(socket)) {
+      socket.destroy();
+    } else if (this.#security === undefined) this.#serve(socket);
+    else if (socket instanceof TLSSocket) {
+      if (identityOf(socket).kind !== "member") closeAfter(REFUSED_MS, socket);
+      this.#serve(socket);
+    } else this.#secure(socket, this.#security);
+  }
+
+  /** The first byte tells whether a connection begins TLS. */
+  #secure(socket: Duplex, security: NodeSecurity): void {
+    const timer = closeAfter(HANDSHAKE_MS, socket);
+    socket.resume().once("data", (bytes: Buffer) => {
+      clearTimeout(timer);
+      socket.pause().unshift(bytes);
+      if (beginsTls(bytes)) {
+        security.accept(socket, (secured) => {
+          this.connections.leave(socket);
+          this.injectConnection(secured);
+        });
+      } else if (this.#closing === undefined && security.admitPlain(socket)) this.#serve(socket);
+      else socket.destroy();
+    });
+  }
+
+  #serve(socket: Duplex): void {
+    const paced = this.#pacer.pace(socket);
+    this.connections.serve(socket, paced);
+    this.#injector.injectConnection(paced);
+  }
+
+  close(graceMs = 1_000): Promise<void> {
+    this.#closing ??= this.#close(graceMs);
+    return this.#closing;
+  }
+
+  async #close(graceMs: number): Promise<void> {
+    this.setPeerHandler(undefined);
+    this.#calls.close();
+    const released = [...this.#listeners].map(
+      (listener) => new Promise((resolve) => listener.close(resolve)),
+    );
+    const endMs = performance.now() + graceMs;
+    await within(graceMs, this.#serving.drain());
+    // This also ends the injector's sessions. If the injector were drained first,
+    // `shutDown` would return at once.
+    await shutDown(this.#server, Math.max(0, endMs - performance.now()));
+    // Every socket must be closed here, because a closed session can leave its peer with a
+    // half-open connection. End the sockets before destroying them: a session that closed early
+    // (Node 24) may still have replies to send.
+    await within(FLUSH_MS, this.#endSockets());
+    this.#injector.destroy();
+    for (const socket of this.connections.all()) socket.destroy();
+    this.connections.close();
+    await Promise.all(released);
+  }
+
+  #endSockets(): Promise<unknown> {
+    return Promise.all(
+      this.connections.all().map(
+        (socket) =>
+          new Promise((resolve) => {
+            socket.once("close", resolve);
+            socket.end();
+          }),
+      ),
+    );
+  }
+}
+
+function closeAfter(limitMs: number, socket: Duplex): NodeJS.Timeout {
+  const timer = setTimeout(() => socket.destroy(), limitMs);
+  socket.once("close", () => clearTimeout(timer));
+  return timer;
+}
+
+/** Resolves when `work` has resolved, or after `limitMs`. */
+function within(limitMs: number, work: Promise<unknown>): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, limitMs);
+    void work.then(() => {
+      clearTimeout(timer);
+      resolve();
+    });
+  });
+}
+
+/** @throws CaucusError `invalid_argument` unless `text` is `host:port` or `[ipv6]:port` */
+function addressOf(text: string): Address {
+  const address = parseAddress(text, 0);
+  if (address !== undefined) return address;
+  const message = `address must be host:port with a port from 0 to 65535, not ${JSON.stringify(text)}`;
+  throw new CaucusError("invalid_argument", message);
+}
+
+/** Always resolves: after `graceMs`, the remaining calls are ended. */
+function shutDown(server: Server, graceMs: number): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(() => {
+      server.forceShutdown();
+      resolve();
+    }, graceMs);
+    server.tryShutdown(() => {
+      clearTimeout(timer);
+      resolve();
+    });
+  });
+}
+
+/** Open streams, by the key that the handshake proved. A newer stream ends the older one. */
+class PeerStreams {
+  readonly #context: ServerContext;
+  readonly #streams: Map<MemberKey, IncomingStream> = new Map();
+
+  constructor(context: ServerContext) {
+    this.#context = context;
+  }
+
+  readonly handle: handleBidiStreamingCall<PeerMessage, PeerAnswerMessage> = (call) => {
+    new IncomingStream(call, this.#context, this.#streams).begin();
+  };
+
+  /** Ends all streams, so that the callers see that this node is leaving. */
+  close(): void {
+    for (const stream of this.#streams.values()) stream.end();
+    this.#streams.clear();
+  }
+}

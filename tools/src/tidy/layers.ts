@@ -1,0 +1,56 @@
+import { importsOf } from "./masked-source.ts";
+import { resolveRelative } from "./relative-path.ts";
+import type { Problem, Repository } from "./repository.ts";
+
+/** The folders in the `src` of a package, from the top. Each may import only those after it. */
+const LAYERS: ReadonlyMap<string, string> = new Map([
+  [
+    "node",
+    "assembly gossip leases backup membership auth watch upkeep admin requests replica api runtime",
+  ],
+  ["rpc", "server peers calls receipts limits grpc"],
+  ["kv", "core wire model"],
+  ["http", "dialects routes auth connections metrics forwarding websockets hooks errors schemas"],
+  ["cli", "commands daemon options framework"],
+]);
+
+/** A folder with more files than this, tests aside, has more than one job. */
+const FILES_MAX = 20;
+
+/** Imports run one way between the folders of a package, and no folder is crowded. */
+export function layers(repository: Repository): Problem[] {
+  const problems: Problem[] = [];
+  const counts = new Map<string, number>();
+  for (const path of repository.withEnding(".ts")) {
+    const [name, folder] = placeOf(path);
+    const order = LAYERS.get(name)?.split(" ");
+    if (order === undefined || path.endsWith(".test.ts")) continue;
+    const parent = path.slice(0, path.lastIndexOf("/"));
+    counts.set(parent, (counts.get(parent) ?? 0) + 1);
+    if (counts.get(parent) === FILES_MAX + 1) {
+      problems.push({ path, message: `${parent} has more than ${FILES_MAX} files` });
+    }
+    if (folder === "") continue;
+    if (!order.includes(folder)) {
+      problems.push({ path, message: `${folder} is not in the table of tools/src/tidy/layers.ts` });
+      continue;
+    }
+    for (const { specifier, line } of importsOf(repository.source(path))) {
+      const [, target] = specifier.startsWith(".") ? placeOf(resolveRelative(path, specifier)) : [];
+      if (order.slice(0, order.indexOf(folder)).includes(target ?? "")) {
+        problems.push({
+          path,
+          line,
+          message: `${folder} must not import ${target}, which is above it`,
+        });
+      }
+    }
+  }
+  return problems;
+}
+
+/** The package and the folder in its `src`; empty where there is none. */
+function placeOf(path: string): readonly [string, string] {
+  const [, name = "", folder = ""] = /^packages\/([^/]+)\/src\/(?:([^/]+)\/)?/.exec(path) ?? [];
+  return [name, folder];
+}
