@@ -32,14 +32,11 @@ export class BoundedQueue<T> {
 
   /** Removes the items that match, and returns them in order. */
   remove(matches: (item: T) => boolean): T[] {
-    // Callers ask at every tick, and nearly always find nothing. That needs no copy.
-    const isWaiting = (item: T, at: number): boolean => at >= this.#headIndex && matches(item);
-    if (!this.#head.some(isWaiting) && !this.#tail.some(matches)) return [];
-    const items = this.#head.slice(this.#headIndex).concat(this.#tail);
-    const removed = items.filter(matches);
-    this.#head = [];
-    this.#headIndex = 0;
-    this.#tail = items.filter((item) => !matches(item));
+    const removed: T[] = [];
+    for (let count = this.length; count > 0; count--) {
+      const item = this.shift() as T;
+      (matches(item) ? removed : this.#tail).push(item);
+    }
     return removed;
   }
 

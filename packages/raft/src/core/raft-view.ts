@@ -3,8 +3,7 @@ import type { LoggedConfiguration } from "./membership/configuration-log.ts";
 import type { RaftState } from "./raft-state.ts";
 import type { Watermark } from "./replication/catch-up.ts";
 import type { ProgressKind } from "./replication/progress.ts";
-import { readIndexOf } from "./replication/replicate.ts";
-import { hasCommittedInTerm } from "./roles/leader.ts";
+import { hasCommittedInTerm, readIndexOf } from "./replication/replicate.ts";
 import type { Divergence, RoleKind } from "./roles/role.ts";
 
 export interface PeerProgress {

@@ -22,7 +22,7 @@ import { assertInvariants } from "./raft-invariants.ts";
 import { RaftState } from "./raft-state.ts";
 import { type PeerProgress, peersOf, type RaftView, viewOf } from "./raft-view.ts";
 import { OwnReads } from "./reads/own-reads.ts";
-import { isAwaitingCommit, replicate } from "./replication/replicate.ts";
+import { hasCommittedInTerm, isAwaitingCommit, replicate } from "./replication/replicate.ts";
 import { electionTimeout } from "./roles/election.ts";
 import type { FullDisks } from "./roles/full-disks.ts";
 import {
@@ -30,7 +30,6 @@ import {
   appendAsLeader,
   appendConfiguration,
   handleReadIndexRequest,
-  hasCommittedInTerm,
   leaderPersisted,
   leaderTick,
 } from "./roles/leader.ts";

@@ -22,6 +22,8 @@ export class PendingProposals<Result> {
    */
   readonly #pending: BoundedQueue<Pending<Result>>;
   #lastIndex: LogIndex = 0;
+  /** No proposal has an earlier deadline, so most ticks need not look at them. */
+  #earliestMs: number = Number.POSITIVE_INFINITY;
 
   /** `ended` holds the counters to increment, by outcome. */
   constructor(max: number, ended: Record<ProposalOutcome["kind"], number>) {
@@ -44,6 +46,7 @@ export class PendingProposals<Result> {
     const truncated =
       index > this.#lastIndex ? [] : this.#pending.remove((each) => each.index >= index);
     this.#lastIndex = index;
+    this.#earliestMs = Math.min(this.#earliestMs, deadlineMs);
     this.#pending.push({ index, term, deadlineMs, done });
     for (const pending of truncated) this.#end(pending, { kind: "unknown", why: "not-committed" });
   }
@@ -74,8 +77,13 @@ export class PendingProposals<Result> {
   }
 
   expire(nowMs: number, commitIndex: LogIndex): void {
-    if (this.size === 0) return;
-    for (const pending of this.#pending.remove(({ deadlineMs }) => nowMs >= deadlineMs)) {
+    if (nowMs < this.#earliestMs) return;
+    this.#earliestMs = Number.POSITIVE_INFINITY;
+    const expired = this.#pending.remove(({ deadlineMs }) => {
+      if (nowMs < deadlineMs) this.#earliestMs = Math.min(this.#earliestMs, deadlineMs);
+      return nowMs >= deadlineMs;
+    });
+    for (const pending of expired) {
       const why = pending.index <= commitIndex ? "not-applied" : "not-committed";
       this.#end(pending, { kind: "unknown", why });
     }

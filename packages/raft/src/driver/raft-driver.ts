@@ -12,7 +12,7 @@ import type { SnapshotMeta } from "../core/configuration.ts";
 import type { Entry } from "../core/entry.ts";
 import type { LogIndex, MemberKey, Term } from "../core/identity.ts";
 import type { MembershipChange } from "../core/membership/plan-change.ts";
-import type { Message, SnapshotReceived } from "../core/message.ts";
+import type { Message } from "../core/message.ts";
 import type { Output, PersistBatch } from "../core/output.ts";
 import { type Appended, Raft } from "../core/raft.ts";
 import type { RaftView } from "../core/raft-view.ts";
@@ -58,7 +58,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   readonly #proposals: PendingProposals<Result>;
   readonly #reads: PendingReads;
   readonly #admin: PendingAdmin = new PendingAdmin();
-  readonly #snapshots: SnapshotTransfers = new SnapshotTransfers();
+  readonly #snapshots: SnapshotTransfers;
   readonly #compactor: LogCompactor;
   readonly #counts: MutableCounts = newCounts();
   readonly #batches: BatchTimer;
@@ -106,6 +106,18 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
       logStore,
       stateMachine,
       raft: this.#raft,
+    });
+    this.#snapshots = new SnapshotTransfers(parts, this.#raft, {
+      counts: this.#counts,
+      logger: this.#logger,
+      isStopped: () => this.#isStopped,
+      refused: (from, why) => this.refused(from, why),
+      schedule: () => this.#schedule(),
+      step: (work) =>
+        this.#guard(() => {
+          this.#advanceClock();
+          work();
+        }),
     });
     this.#inbox = new BoundedQueue(driverConfig.inboxMax);
     this.#proposals = new PendingProposals(driverConfig.proposalsMax, this.#counts.proposals);
@@ -243,32 +255,14 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   }
 
   receiveSnapshot(header: SnapshotHeader): SnapshotReceiver | undefined {
-    const { self, cluster, stateMachine } = this.#parts;
-    const { commitIndex, leader, term } = this.#raft.view();
-    if (this.#isStopped || header.cluster !== cluster || header.to !== self) return undefined;
-    if (header.term < term) return undefined;
-    const objection = this.#raft.objectionTo(announced(header));
-    if (objection !== undefined) {
-      this.refused(header.from, objection);
-      return undefined;
-    }
-    if (header.meta.index <= commitIndex) {
-      this.#answerKnownSnapshot(header);
-      return undefined;
-    }
-    // R32: accept a snapshot only from the leader that this node follows. A new leader, which this
-    // node does not follow yet, offers the snapshot again once this node has replied to it.
-    if (leader !== header.from || header.term !== term) return undefined;
-    return this.#snapshots.receive(() => stateMachine.receiveSnapshot(header.meta));
+    return this.#snapshots.receive(header);
   }
 
   snapshotReceived(header: SnapshotHeader, install: SnapshotInstall): void {
     if (this.#isStopped) this.#snapshots.refuse(install);
     this.#guard(() => {
       this.#advanceClock();
-      const isWanted = this.#raft.snapshotReceived(announced(header));
-      if (isWanted) this.#snapshots.accept(install);
-      else this.#snapshots.refuse(install);
+      this.#snapshots.received(header, install);
       // Take the output now: the next batch must be the one that installs the snapshot.
       this.#work();
     });
@@ -339,19 +333,6 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     this.#admin.stop();
   }
 
-  /**
-   * Tells the leader that everything in the snapshot is already committed on this node. Otherwise
-   * the leader would keep offering the snapshot.
-   */
-  #answerKnownSnapshot(header: SnapshotHeader): void {
-    this.#guard(() => {
-      this.#advanceClock();
-      const isWanted = this.#raft.snapshotReceived(announced(header));
-      assert(!isWanted, "R7: a snapshot of committed entries must not be installed");
-      this.#schedule();
-    });
-  }
-
   #tryPropose(data: Uint8Array): Appended | NotAppended {
     if (this.#isStopped) return STOPPED;
     if (this.#proposals.isFull()) {
@@ -410,7 +391,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     if (output.persist !== undefined) this.#write(output.persist);
     this.#apply(output.committed);
     this.#answer(output);
-    for (const to of output.snapshotTargets) this.#sendSnapshot(to);
+    for (const to of output.snapshotTargets) this.#snapshots.send(to);
     this.#compactor.maybeCompact(this.#appliedIndex, this.#snapshots.streamingIndex());
     // R42: asking a state machine again at once that has taken nothing would be a busy loop.
     const isHeldUp = output.committed.length > 0 && this.#appliedIndex === appliedBefore;
@@ -446,7 +427,6 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     this.#appliedIndex = meta.index;
     this.#appliedTerm = meta.term;
     this.#snapshots.installed();
-    this.#counts.snapshotsInstalled += 1;
     this.#proposals.skipped(meta.index);
     this.#parts.observer?.applied?.(meta.index);
   }
@@ -491,22 +471,6 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     this.#parts.observer?.changed?.();
   }
 
-  #sendSnapshot(to: MemberKey): void {
-    const { self, cluster, stateMachine, transport } = this.#parts;
-    const source = stateMachine.openSnapshot();
-    const { term, compactedIndex } = this.#raft.view();
-    assert(source.meta.index >= compactedIndex, "R7: a snapshot must reach the compacted index");
-    const header: SnapshotHeader = { cluster, from: self, to, term, meta: source.meta };
-    this.#logger.info("sending a snapshot", { to, index: source.meta.index });
-    this.#snapshots.send(transport, header, source, (index) => {
-      if (this.#isStopped) return;
-      this.#logger.info("finished sending a snapshot", { to, delivered: index !== undefined });
-      if (index !== undefined) this.#counts.snapshotsSent += 1;
-      this.#raft.snapshotSent(to, index);
-      this.#schedule();
-    });
-  }
-
   #poison(error: Error): void {
     if (this.#isStopped) return;
     this.#poisoned = error;
@@ -516,8 +480,4 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     this.stop();
     this.#parts.observer?.poisoned?.(error);
   }
-}
-
-function announced({ from, meta, term, to }: SnapshotHeader): SnapshotReceived {
-  return { kind: "snapshot", from, to, term, meta };
 }

@@ -98,12 +98,21 @@ export function broadcastHeartbeat(raft: RaftState, leader: LeaderRole): void {
 }
 
 /**
+ * A new leader knows what is committed only once it has committed an entry
+ * of its own term (Raft §8).
+ */
+export function hasCommittedInTerm(raft: RaftState, leader: LeaderRole): boolean {
+  return raft.log.commitIndex >= leader.termStart;
+}
+
+/**
  * R35: whether the leader waits for a commit, and has nothing to send but entries that were proposed
  * meanwhile. A follower that is catching up is never kept waiting.
  */
-export function isAwaitingCommit({ log, self }: RaftState, leader: LeaderRole): boolean {
+export function isAwaitingCommit(raft: RaftState, leader: LeaderRole): boolean {
+  const { log, self } = raft;
   const pendingFrom = log.pendingFrom();
-  const isBatchUnderWay = log.commitIndex >= leader.termStart && log.commitIndex + 1 < pendingFrom;
+  const isBatchUnderWay = hasCommittedInTerm(raft, leader) && log.commitIndex + 1 < pendingFrom;
   if (!isBatchUnderWay || leader.reads.needsRound()) return false;
   for (const progress of leader.progress.values()) {
     if (progress.key !== self && progress.isReady() && progress.nextIndex < pendingFrom)

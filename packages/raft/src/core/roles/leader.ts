@@ -13,7 +13,7 @@ import type { AppendReply, HeartbeatReply, ReadIndexRequest } from "../message.t
 import { quorumValue } from "../quorum/joint.ts";
 import type { RaftState } from "../raft-state.ts";
 import { Progress } from "../replication/progress.ts";
-import { broadcastHeartbeat } from "../replication/replicate.ts";
+import { broadcastHeartbeat, hasCommittedInTerm } from "../replication/replicate.ts";
 import { becomeFollower } from "./become.ts";
 import { leaveHangingDisk } from "./hanging-disk.ts";
 import type { LeaderRole } from "./role.ts";
@@ -134,14 +134,6 @@ function afterCommit(raft: RaftState, leader: LeaderRole): void {
   } else if (!isVoter(configuration, raft.self)) {
     leaveLeadership(raft, leader);
   }
-}
-
-/**
- * A new leader knows what is committed only once it has committed an entry
- * of its own term (Raft §8).
- */
-export function hasCommittedInTerm(raft: RaftState, leader: LeaderRole): boolean {
-  return raft.log.commitIndex >= leader.termStart;
 }
 
 export function handleAppendReply(raft: RaftState, leader: LeaderRole, message: AppendReply): void {
