@@ -36,7 +36,7 @@ export function nextBuild(meaning: TwoBuilds["meaning"]): Mutant {
   const isNew = meaning === "state" ? `counters.level >= ${level}` : "true";
   return mutant(
     `the next build, which goes by the ${meaning}`,
-    patch("wire/format-version", `LEVEL = ${KNOWN_STATE_LEVEL};`, `LEVEL = ${level};`),
+    patch("model/state-level", `LEVEL = ${KNOWN_STATE_LEVEL};`, `LEVEL = ${level};`),
     patch(
       "core/keys/key-changes",
       "this.#revision = counters.revision + 1;",

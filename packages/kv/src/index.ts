@@ -175,6 +175,7 @@ export type { KeyEntry, KeyRecord } from "./model/record.ts";
 export type { CommandResult, ExecutedResult, RefusedResult } from "./model/result.ts";
 export type { KeyGrant, Right, RoleRecord, UserLimits, Verb } from "./model/role.ts";
 export { BUILT_IN_ROLES, limitsBy, RIGHTS, VERBS } from "./model/role.ts";
+export { KNOWN_STATE_LEVEL, STATE_LEVEL } from "./model/state-level.ts";
 export type {
   AppliedPosition,
   AuthCounters,
@@ -215,7 +216,7 @@ export type {
 export type { TaggedCommand } from "./wire/command-codec.ts";
 export { decodeCommand, encodeCommand } from "./wire/command-codec.ts";
 export { encodeEnvelope, isEnvelope, openEnvelope } from "./wire/envelope-codec.ts";
-export { KNOWN_STATE_LEVEL, NewerFormatError } from "./wire/format-version.ts";
+export { NewerFormatError } from "./wire/format-version.ts";
 export { AS_MEMBER, encodePrincipal } from "./wire/principal-codec.ts";
 export { decodeRecord, encodeRecord } from "./wire/record-codec.ts";
 export { decodeResult, encodeResult } from "./wire/result-codec.ts";

@@ -10,8 +10,8 @@ import { PendingState } from "../src/core/pending-state.ts";
 import { readCounters } from "../src/core/state-meta.ts";
 import { type Command, DELETED_KEYS_MAX, KEY_BYTES_MAX } from "../src/model/command.ts";
 import type { CommandResult } from "../src/model/result.ts";
+import { KNOWN_STATE_LEVEL } from "../src/model/state-level.ts";
 import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
-import { KNOWN_STATE_LEVEL } from "../src/wire/format-version.ts";
 import { anyHistory, checkHistory } from "../testing/history-property.ts";
 import { harnessOf, MapStateStore } from "./map-state-store.ts";
 

@@ -18,6 +18,7 @@ import { PendingState } from "../src/core/pending-state.ts";
 import { readCounters } from "../src/core/state-meta.ts";
 import type { Command } from "../src/model/command.ts";
 import type { CommandResult } from "../src/model/result.ts";
+import { STATE_LEVEL } from "../src/model/state-level.ts";
 import type { StateReader } from "../src/model/state-store.ts";
 import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
 import { anyCommand, anyHistoryCommand } from "./arbitraries.ts";
@@ -43,7 +44,7 @@ export function anyHistory(level: number): fc.Arbitrary<readonly HistoryStep[]> 
     { arbitrary: anyLeaseCommand, weight: 4 },
     { arbitrary: anyExpiringPut, weight: 2 },
     { arbitrary: anyTransact, weight: 4 },
-    { arbitrary: anyExpiry, weight: level >= 8 ? 1 : 0 },
+    { arbitrary: anyExpiry, weight: level >= STATE_LEVEL.batchedExpiry ? 1 : 0 },
   );
   const reach = fc.oneof(
     { arbitrary: fc.constant("pending" as const), weight: 4 },
@@ -93,7 +94,9 @@ async function play(
   steps: readonly HistoryStep[],
   counts: Required<HistoryCounts>,
 ): Promise<void> {
-  const model = new StateModel(level < 9 ? 3 : 9);
+  const model = new StateModel(
+    level < STATE_LEVEL.leasedKeys ? STATE_LEVEL.history : STATE_LEVEL.leasedKeys,
+  );
   let pending = new PendingState(store);
   apply(pending, { kind: "report-state-level", level, members: ["a"] });
   apply(pending, { kind: "raise-state-level", level, members: ["a"] });

@@ -2,6 +2,7 @@ import type { Command, Condition, Operation } from "../src/model/command.ts";
 import type { ExpireLeases, LeaseCommand } from "../src/model/lease-command.ts";
 import type { KeyRecord } from "../src/model/record.ts";
 import type { CommandResult, RefusedResult } from "../src/model/result.ts";
+import { STATE_LEVEL } from "../src/model/state-level.ts";
 import type { MembershipPolicy } from "../src/model/state-records.ts";
 import { latin1, transactInModel } from "./transact-model.ts";
 
@@ -41,7 +42,7 @@ export class StateModel {
 
   constructor(level: 1 | 3 | 9) {
     this.#level = level;
-    this.revision = level === 1 ? 0 : 1;
+    this.revision = level === STATE_LEVEL.first ? 0 : 1;
     this.past.set(this.revision, new Map());
   }
 
@@ -51,8 +52,8 @@ export class StateModel {
     const { revision } = this;
     this.records = new Map(before);
     const result = this.#apply(command);
-    if (this.#level === 1) return result;
-    if (this.#level === 9) this.#dispose(command, result, before);
+    if (this.#isFirst) return result;
+    if (this.#level === STATE_LEVEL.leasedKeys) this.#dispose(command, result, before);
     // A revision exists only if it leaves something changed behind.
     if (this.revision > revision && eventsBetween(before, this.records).length === 0) {
       this.revision = revision;
@@ -86,6 +87,10 @@ export class StateModel {
       this.apply({ kind: "end-lease", lease, expiredGrant: grant });
     }
     return this.#done(leases.length);
+  }
+
+  get #isFirst(): boolean {
+    return this.#level === STATE_LEVEL.first;
   }
 
   #apply(command: Command): CommandResult {
@@ -132,14 +137,14 @@ export class StateModel {
         return { kind: "compare-and-set", revision: this.revision, succeeded, current };
       }
       case "set-node":
-        if (this.#level === 1 && this.nodes.get(command.label) !== command.address) {
+        if (this.#isFirst && this.nodes.get(command.label) !== command.address) {
           this.revision = at;
         }
         this.nodes.set(command.label, command.address);
         return this.#done(1);
       case "open-session":
-        if (this.#level === 1) this.revision = at;
-        this.sessions = this.#level === 1 ? at : this.sessions + 1;
+        if (this.#isFirst) this.revision = at;
+        this.sessions = this.#isFirst ? at : this.sessions + 1;
         return { kind: "session", revision: this.revision, session: this.sessions };
       case "set-membership-policy": {
         const before = JSON.stringify(this.policy());

@@ -73,6 +73,7 @@ export {
   ROLES_MAX,
   SESSION_TTL_MS,
   SESSION_WINDOW,
+  STATE_LEVEL,
   simplify,
   TO_HAVE_LEASES,
   toHave,

@@ -1,6 +1,6 @@
 /** What the keys of a lease mean for its end. Call these at rest. */
 import { encodeUtf8 } from "@caucus/base";
-import { limitsBy, readLease } from "@caucus/kv";
+import { limitsBy, readLease, STATE_LEVEL } from "@caucus/kv";
 import { CheckedCaller, type Command, type WriteResult } from "@caucus/node";
 import { leaderOf } from "./lease-trial.ts";
 import type { NodesCluster } from "./node-machine.ts";
@@ -94,7 +94,8 @@ export async function tryForeignKey(world: NodesCluster): Promise<void> {
 
 function membersAtLevel9(world: NodesCluster): readonly NodeProcess[] {
   const leader = leaderOf(world)?.process;
-  if (leader === undefined || leader.member.service.status().stateLevel < 9) return [];
+  if (leader === undefined || leader.member.service.status().stateLevel < STATE_LEVEL.leasedKeys)
+    return [];
   const { voters } = leader.status.configuration;
   return world.machines.flatMap(({ process }) =>
     process && voters.includes(process.key) ? [process] : [],

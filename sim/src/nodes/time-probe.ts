@@ -1,4 +1,4 @@
-import { readCounters, type StateCounters } from "@caucus/kv";
+import { readCounters, STATE_LEVEL, type StateCounters } from "@caucus/kv";
 import type { NodesCluster } from "./node-machine.ts";
 import type { NodeProcess } from "./node-process.ts";
 
@@ -73,7 +73,7 @@ export class TimeProbe {
     const lostMs = atMs - before.atMs - (times.elapsedMs - before.times.elapsedMs);
     const wrongMs = times.dateMs - process.machine.clock.trueWallMs();
     // An old build keeps the cluster at the first level, where time works as in Caucus 0.1.0.
-    if (times.level < 2) this.#right.add(cluster);
+    if (times.level < STATE_LEVEL.replicatedTime) this.#right.add(cluster);
     else if (lostMs > SLACK_MS)
       this.#missing = `the replicated time lost ${lostMs} ms between two writes`;
     else if (Math.abs(wrongMs) > DATE_ERROR_MS_MAX) this.#missing = `dates are ${wrongMs} ms ahead`;

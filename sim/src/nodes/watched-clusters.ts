@@ -3,7 +3,7 @@
  * then, the history is compacted under them.
  */
 import { CaucusError } from "@caucus/base";
-import { currentRevision, readCounters, readStateLevel } from "@caucus/kv";
+import { currentRevision, readCounters, readStateLevel, STATE_LEVEL } from "@caucus/kv";
 import type { KeyWatch, WatchMessage, WatchRequest, WatchSink } from "@caucus/node";
 import type { ClusterId } from "@caucus/raft";
 import { Dice } from "../kernel/dice.ts";
@@ -92,7 +92,8 @@ export class WatchedClusters {
   /** The watchers move on too soon to see much of a lonely node, so each gets a watch that stays. */
   #stayWith(process: NodeProcess): void {
     const isReady =
-      process.identity.cluster !== undefined && readStateLevel(process.stateImage) >= 3;
+      process.identity.cluster !== undefined &&
+      readStateLevel(process.stateImage) >= STATE_LEVEL.history;
     if (!isReady || this.#stayedWith.has(process)) return;
     this.#stayedWith.add(process);
     const range = { from: Uint8Array.of(0), to: Uint8Array.of(1) };
@@ -131,7 +132,7 @@ export class WatchedClusters {
       enter: (event) => process.enter(event),
       latestRevision() {
         const state = process.stateImage;
-        return readStateLevel(state) < 3 ? undefined : currentRevision(state);
+        return readStateLevel(state) < STATE_LEVEL.history ? undefined : currentRevision(state);
       },
       watch: (request, sink) => this.#watch(process, request, sink),
     };
@@ -196,7 +197,7 @@ export class WatchedClusters {
 
   #compact(process: NodeProcess): void {
     const { level, revision } = readCounters(process.stateImage);
-    if (level < 3) return;
+    if (level < STATE_LEVEL.history) return;
     const options = { timeoutMs: TIMEOUT_MS };
     process.enter(() => {
       process.write({ kind: "compact", revision }, options).then(

@@ -1,4 +1,4 @@
-import { type Command, isSwept, planCompaction, readCounters } from "@caucus/kv";
+import { type Command, isSwept, planCompaction, readCounters, STATE_LEVEL } from "@caucus/kv";
 import type { Dice } from "../kernel/dice.ts";
 import type { RaftProcess } from "./raft-process.ts";
 import type { RaftWorld } from "./raft-world.ts";
@@ -39,7 +39,7 @@ export class HistoryKeeper {
   #act(leader: RaftProcess): void {
     const { counters, options } = this.#world;
     const { history, level, revision } = readCounters(leader.state);
-    if (level < 3) return;
+    if (level < STATE_LEVEL.history) return;
     const write = (command: Command): void => {
       leader.write(command, undefined, options.workload.timeoutMs, ({ kind }) => {
         if (kind === "applied" && command.kind === "compact") counters.add("history compacted");

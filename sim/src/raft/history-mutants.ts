@@ -21,7 +21,7 @@ const WRITTEN: readonly Mutant[] = [
     "history begins with the build, not with the level",
     kv(
       "core/keys/key-changes",
-      "this.#hasHistory = counters.level >= 3;",
+      "this.#hasHistory = counters.level >= STATE_LEVEL.history;",
       "this.#hasHistory = true;",
     ),
   ),
@@ -29,7 +29,7 @@ const WRITTEN: readonly Mutant[] = [
     "sessions numbered by the build, not by the level",
     kv(
       "core/sessions",
-      "...(counters.level < 3 ? { revision: session } : { lastSession: session }),",
+      "...(counters.level < STATE_LEVEL.history ? { revision: session } : { lastSession: session }),",
       "lastSession: session,",
     ),
   ),
@@ -189,8 +189,8 @@ const WATCHES: readonly Mutant[] = [
     ),
     node(
       "watch/tail-reader",
-      "import { readCounters, readEvents, }",
-      "import { readAppliedPosition, readCounters, readEvents, }",
+      "import { readCounters,",
+      "import { readAppliedPosition, readCounters,",
     ),
   ),
   mutant(

@@ -13,6 +13,7 @@ import {
   readAppliedPosition,
   readStateLevel,
   type SessionTag,
+  STATE_LEVEL,
   type StateStore,
 } from "@caucus/kv";
 import type { KeyWatch, WatchRequest, WatchSink } from "@caucus/node";
@@ -170,7 +171,9 @@ export class RaftProcess implements ObservedNode, WatchableNode {
 
   /** Below state level 3, there is no history to watch. */
   latestRevision(): number | undefined {
-    return readStateLevel(this.state) < 3 ? undefined : currentRevision(this.state);
+    return readStateLevel(this.state) < STATE_LEVEL.history
+      ? undefined
+      : currentRevision(this.state);
   }
 
   watch(request: WatchRequest, sink: WatchSink): KeyWatch {

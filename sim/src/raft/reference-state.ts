@@ -15,6 +15,7 @@ import {
   PendingState,
   readCounters,
   readLease,
+  STATE_LEVEL,
   type StateCounters,
 } from "@caucus/kv";
 import type { Entry, LogIndex } from "@caucus/raft";
@@ -128,7 +129,7 @@ function afterEachLease(
 
 /** The oldest revision that a state with these counters can be asked for. */
 export function oldestRevision({ history, level, revision }: StateCounters): number {
-  return level < 3 ? revision : Math.max(1, history.compactedRevision);
+  return level < STATE_LEVEL.history ? revision : Math.max(1, history.compactedRevision);
 }
 
 /** A text that differs for different records, given that no two values begin alike. */

@@ -55,6 +55,12 @@ const BANS: readonly Ban[] = [
     isBannedIn: readsUsersFiles,
     reason: "read bytes, and give them to decodeText or decodeLines of @caucus/base",
   },
+  {
+    // Comparisons with 0 and 1 check the range of a number.
+    words: /[lL]evel(\([\w.]*\))? ([<>]=?|[=!]==) ([2-9]|\d\d)\b/g,
+    isBannedIn: (path) => !path.endsWith(".test.ts"),
+    reason: "state levels have names in STATE_LEVEL of @caucus/kv",
+  },
 ];
 
 /** Matches unfinished work without an issue number. `TODO(#12)` is fine. */

@@ -11,6 +11,7 @@ import {
   makeDirectory,
   type RunningNode,
   readBackup,
+  STATE_LEVEL,
 } from "@caucus/node";
 import { systemCode } from "../framework/command/exit-codes.ts";
 import type { BackupSettings } from "../options/backup-schema.ts";
@@ -70,7 +71,10 @@ export class BackupSchedule {
       const status = backups.status();
       if (isProofDue(status, view))
         await this.#record(`read back ${status.file}`, this.#prove(status, view));
-    } else if (isBackupDue(backups.status(), view) && service.status().stateLevel >= 6) {
+    } else if (
+      isBackupDue(backups.status(), view) &&
+      service.status().stateLevel >= STATE_LEVEL.backupStatus
+    ) {
       const claim = { everyMs: view.everyMs, attemptedAtMs: view.nowMs, attemptedBy: view.label };
       const isOwn = await backups.changeStatus((status) =>
         isBackupDue(status, view) ? claim : undefined,

@@ -6,6 +6,7 @@ import { assertNever, DecodeError } from "@caucus/base";
 import type { LeaderStamps } from "../model/command.ts";
 import type { Principal } from "../model/principal.ts";
 import type { CommandResult } from "../model/result.ts";
+import { KNOWN_STATE_LEVEL, STATE_LEVEL } from "../model/state-level.ts";
 import type { StateCounters } from "../model/state-records.ts";
 import {
   commandBody,
@@ -14,7 +15,7 @@ import {
   type TaggedCommand,
 } from "../wire/command-codec.ts";
 import { openEnvelope } from "../wire/envelope-codec.ts";
-import { KNOWN_STATE_LEVEL, NewerFormatError } from "../wire/format-version.ts";
+import { NewerFormatError } from "../wire/format-version.ts";
 import { decodePrincipal } from "../wire/principal-codec.ts";
 import { fingerprint } from "../wire/session-codec.ts";
 import { authorize } from "./auth/authorize.ts";
@@ -80,7 +81,8 @@ function decodeCommitted(bytes: Uint8Array, level: number): DecodedEntry | Apply
         `the command needs state level ${needed}, but the cluster is at level ${level}`,
       );
     }
-    const principal = level < 5 || named === undefined ? undefined : decodePrincipal(named);
+    const principal =
+      level < STATE_LEVEL.rights || named === undefined ? undefined : decodePrincipal(named);
     return { kind: "entry", stamps, principal, tagged: decodeCommand(command), bytes: command };
   } catch (error) {
     if (error instanceof NewerFormatError) return { kind: "stop", message: error.message };
@@ -129,7 +131,7 @@ function applyDecoded(
     finish(state, before, executed.counters);
     return { kind: "applied", result: executed.result };
   }
-  const request = counters.level < 3 ? 0 : fingerprint(commandBody(bytes));
+  const request = counters.level < STATE_LEVEL.history ? 0 : fingerprint(commandBody(bytes));
   const decision = admit(state, counters, tag, request);
   switch (decision.kind) {
     case "answer":

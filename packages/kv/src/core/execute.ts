@@ -9,6 +9,7 @@ import { type Command, NODES_MAX, type SetNode } from "../model/command.ts";
 import { nodeKey } from "../model/key-layout.ts";
 import type { LeasedPut } from "../model/lease-command.ts";
 import { isLockCommand } from "../model/lock-command.ts";
+import { STATE_LEVEL } from "../model/state-level.ts";
 import type { StateCounters } from "../model/state-records.ts";
 import { guardedBy } from "../model/transact.ts";
 import { encodeNodeAddress } from "../wire/state-codec.ts";
@@ -126,6 +127,6 @@ function setNode(state: PendingState, counters: StateCounters, command: SetNode)
   state.put(key, bytes);
   const nodes = stored === undefined ? counters.nodes + 1 : counters.nodes;
   // Below state level 3, this makes a revision.
-  const revision = counters.level < 3 ? counters.revision + 1 : counters.revision;
+  const revision = counters.level < STATE_LEVEL.history ? counters.revision + 1 : counters.revision;
   return done({ ...counters, nodes, revision }, 1);
 }

@@ -5,6 +5,7 @@
  * is corrected if it was wrong.
  */
 import type { LeaderStamps } from "../model/command.ts";
+import { STATE_LEVEL } from "../model/state-level.ts";
 import { changeCounters, type StateCounters } from "../model/state-records.ts";
 
 /**
@@ -16,7 +17,7 @@ export const DATE_SLACK_MS = 5_000;
 
 /** K33, K34: advances both clocks to the time of the entry with these timestamps. */
 export function advanceTime(before: StateCounters, stamps: LeaderStamps): StateCounters {
-  if (before.level < 2) {
+  if (before.level < STATE_LEVEL.replicatedTime) {
     return changeCounters(before, { elapsedMs: Math.max(before.elapsedMs, stamps.leaderTimeMs) });
   }
   const elapsedMs = Math.max(before.elapsedMs, stamps.elapsedMs);

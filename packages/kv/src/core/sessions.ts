@@ -7,6 +7,7 @@
 import type { SessionTag } from "../model/command.ts";
 import { EXPIRY_BOUNDS, expiryKey, parseExpiryKey, sessionKey } from "../model/key-layout.ts";
 import type { CommandResult } from "../model/result.ts";
+import { STATE_LEVEL } from "../model/state-level.ts";
 import type { SessionAnswer, SessionRecord, StateCounters } from "../model/state-records.ts";
 import type { PointReader } from "../model/state-store.ts";
 import { withoutRecords } from "../model/transact-result.ts";
@@ -119,7 +120,8 @@ export function openSession(
   counters: StateCounters,
 ): { readonly session: number; readonly counters: StateCounters } | undefined {
   if (counters.sessions >= SESSIONS_MAX) return undefined;
-  const session = (counters.level < 3 ? counters.revision : counters.lastSession) + 1;
+  const session =
+    (counters.level < STATE_LEVEL.history ? counters.revision : counters.lastSession) + 1;
   const lastUsedMs = counters.elapsedMs;
   const expiryMs = expiresAtMs({ lastUsedMs });
   const record = { lastUsedMs, lowestUnanswered: 1, expiryRowMs: expiryMs, answers: new Map() };
@@ -127,7 +129,7 @@ export function openSession(
   state.put(expiryKey(expiryMs, session), EXECUTED);
   const opened: StateCounters = {
     ...counters,
-    ...(counters.level < 3 ? { revision: session } : { lastSession: session }),
+    ...(counters.level < STATE_LEVEL.history ? { revision: session } : { lastSession: session }),
     sessions: counters.sessions + 1,
     sweepAtMs: counters.sweepAtMs === 0 ? expiryMs : Math.min(counters.sweepAtMs, expiryMs),
   };
@@ -176,7 +178,8 @@ export function sweepSessions(state: PendingState, counters: StateCounters): Sta
         continue;
       }
       state.put(expiryKey(expiryMs, session), EXECUTED);
-      if (counters.level >= 3) writeSession(state, session, { ...record, expiryRowMs: expiryMs });
+      if (counters.level >= STATE_LEVEL.history)
+        writeSession(state, session, { ...record, expiryRowMs: expiryMs });
       nextMs = expiryMs;
     }
     sweepAtMs = sweepAtMs === 0 ? nextMs : Math.min(sweepAtMs, nextMs);

@@ -1,21 +1,8 @@
-/**
- * The state level determines what commands and records mean. It is part of the replicated state, so
- * that members with different builds have identical states: each build goes by
- * `StateCounters.level`, never by its own version. Once every member has reported that it knows a
- * new level, a committed command raises the level. It never falls.
- *
- * Level 1 is the behaviour of Caucus 0.1.0. Level 2 has replicated time, level 3 a history, level 4
- * locks, level 5 rights and quotas, level 6 the status of backups, level 7 limits to the
- * keys and values that one small command can reach (K111 to K113), level 8 the expiry of many leases
- * in one entry, level 9 leases that end with their key (K55) and rights for revoking (K85).
- *
- * To change the meaning of an entry or record, or to add a command:
- * raise KNOWN_STATE_LEVEL, branch on the level of the state, and let `raiseStateLevel` convert what
- * the old meaning has left.
- */
+/** How the state level rises: members report what they know, then a command raises it. */
 
 import type { RaiseStateLevel, ReportStateLevel } from "../model/command.ts";
 import { COUNTERS_KEY, LEVELS_KEY } from "../model/key-layout.ts";
+import { STATE_LEVEL } from "../model/state-level.ts";
 import type { LevelReports, StateCounters } from "../model/state-records.ts";
 import type { PointReader } from "../model/state-store.ts";
 import { decodeLevelReports, encodeLevelReports } from "../wire/state-codec.ts";
@@ -94,7 +81,9 @@ export function raiseStateLevel(
   const kept = new Map(reports.filter(([member]) => command.members.includes(member)));
   state.put(LEVELS_KEY, encodeLevelReports(kept));
   const raised = { ...counters, level: command.level };
-  return counters.level < 3 && command.level >= 3 ? beginHistory(raised) : raised;
+  return counters.level < STATE_LEVEL.history && command.level >= STATE_LEVEL.history
+    ? beginHistory(raised)
+    : raised;
 }
 
 /**

@@ -16,8 +16,8 @@ import {
   STATE_LEVEL_MAX,
 } from "../model/command.ts";
 import { isLockCommand } from "../model/lock-command.ts";
+import { KNOWN_STATE_LEVEL, STATE_LEVEL } from "../model/state-level.ts";
 import { guardedBy } from "../model/transact.ts";
-import { KNOWN_STATE_LEVEL } from "../wire/format-version.ts";
 import { authProblem } from "./auth/validate-auth.ts";
 import { backupStatusProblem } from "./backup/backup-status.ts";
 import { leaseProblem } from "./leases/validate-lease.ts";
@@ -42,7 +42,7 @@ export function validateCommand(
 ): string | undefined {
   if (isLockCommand(command)) return lockProblem(command);
   if (isAuthCommand(command)) return authProblem(command);
-  const newKey = level < 3 ? keyProblem : newKeyProblem;
+  const newKey = level < STATE_LEVEL.history ? keyProblem : newKeyProblem;
   switch (command.kind) {
     case "put":
     case "get-and-set":

@@ -4,6 +4,7 @@ import type { Comparison } from "./comparison.ts";
 import type { LeaseCommand } from "./lease-command.ts";
 import type { FencingToken, LockCommand } from "./lock-command.ts";
 import type { Principal } from "./principal.ts";
+import { STATE_LEVEL } from "./state-level.ts";
 import type { Transact } from "./transact.ts";
 
 /**
@@ -60,7 +61,7 @@ export const RANGE_KEY_BYTES_MAX: number = 16 * 1024 * 1024;
 
 /** {@link RANGE_KEY_BYTES_MAX} as it applies to a state of this level. */
 export function rangeKeyBytesMax(level: number): number {
-  return level < 7 ? Infinity : RANGE_KEY_BYTES_MAX;
+  return level < STATE_LEVEL.limitedReach ? Infinity : RANGE_KEY_BYTES_MAX;
 }
 /**
  * Maximum size of the keys and values in one command, and of the previous values that it returns.

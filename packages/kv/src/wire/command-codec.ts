@@ -20,10 +20,11 @@ import {
 } from "../model/command.ts";
 import type { LeaseCommand } from "../model/lease-command.ts";
 import { isLockCommand, type LockCommand } from "../model/lock-command.ts";
+import { KNOWN_STATE_LEVEL } from "../model/state-level.ts";
 import type { Transact } from "../model/transact.ts";
 import { readAuthCommand, writeAuthCommand } from "./auth-codec.ts";
 import { readBackupFields, writeBackupFields } from "./backup-codec.ts";
-import { KNOWN_STATE_LEVEL, readFormatVersion } from "./format-version.ts";
+import { readFormatVersion } from "./format-version.ts";
 import { readLeaseCommand, writeLeaseCommand } from "./lease-codec.ts";
 import { readLockCommand, readToken, writeLockCommand, writeToken } from "./lock-codec.ts";
 import {

@@ -1,8 +1,5 @@
 import { type ByteReader, DecodeError } from "@caucus/base";
 
-/** The newest state level that this build knows; `core/state-level.ts` explains levels. */
-export const KNOWN_STATE_LEVEL = 9;
-
 /**
  * Thrown for bytes that a newer version of this program wrote. If they are committed, they can't be
  * skipped, so the node must stop.

@@ -1,4 +1,5 @@
 import { ByteReader, ByteWriter, crc32, DecodeError } from "@caucus/base";
+import { STATE_LEVEL } from "../model/state-level.ts";
 import type { SessionAnswer, SessionRecord } from "../model/state-records.ts";
 import { readFormatVersion } from "./format-version.ts";
 
@@ -6,7 +7,7 @@ import { readFormatVersion } from "./format-version.ts";
 export const SESSION_FORMAT = 3;
 
 export function encodeSession(session: SessionRecord, level: number): Uint8Array {
-  const isOld = level < 3;
+  const isOld = level < STATE_LEVEL.history;
   const writer = new ByteWriter(64);
   if (session.owner === "") writer.u8(isOld ? 1 : 2);
   else {

@@ -7,8 +7,9 @@
 import { assert, ByteReader, ByteWriter, crc32, DecodeError } from "@caucus/base";
 import { compareBytes } from "../model/byte-order.ts";
 import { descriptionName } from "../model/key-layout.ts";
+import { KNOWN_STATE_LEVEL } from "../model/state-level.ts";
 import type { PointReader, StateRecord } from "../model/state-store.ts";
-import { KNOWN_STATE_LEVEL, readFormatVersion } from "./format-version.ts";
+import { readFormatVersion } from "./format-version.ts";
 
 /**
  * Size limit of a chunk, passed to StateSnapshot.next. A single larger record makes a larger chunk.

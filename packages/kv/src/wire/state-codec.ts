@@ -8,6 +8,7 @@ import {
   NODE_ADDRESS_BYTES_MAX,
   type RetentionPolicy,
 } from "../model/command.ts";
+import { KNOWN_STATE_LEVEL, STATE_LEVEL } from "../model/state-level.ts";
 import {
   type AppliedPosition,
   type AuthCounters,
@@ -20,7 +21,7 @@ import {
   type StateCounters,
   type StoredConfiguration,
 } from "../model/state-records.ts";
-import { KNOWN_STATE_LEVEL, readFormatVersion } from "./format-version.ts";
+import { readFormatVersion } from "./format-version.ts";
 
 export const STATE_FORMAT = 1;
 
@@ -36,14 +37,14 @@ export function encodeCounters(counters: StateCounters): Uint8Array {
   writer.varint(counters.sessions);
   writer.varint(counters.sweepAtMs);
   writer.varint(counters.nodes);
-  if (counters.level >= 2) writer.varint(counters.dateMs);
-  if (counters.level >= 3) {
+  if (counters.level >= STATE_LEVEL.replicatedTime) writer.varint(counters.dateMs);
+  if (counters.level >= STATE_LEVEL.history) {
     writer.varint(counters.lastSession);
     writeHistory(writer, counters.history);
     writer.varint(counters.leases.count);
     writer.varint(counters.leases.lastGrant);
   }
-  if (counters.level >= 5) writeAuth(writer, counters.auth);
+  if (counters.level >= STATE_LEVEL.rights) writeAuth(writer, counters.auth);
   return writer.finish();
 }
 
@@ -91,11 +92,14 @@ export function decodeCounters(bytes: Uint8Array): StateCounters {
     sessions: reader.varint(),
     sweepAtMs: reader.varint(),
     nodes: reader.varint(),
-    dateMs: level >= 2 ? reader.varint() : 0,
-    lastSession: level >= 3 ? reader.varint() : 0,
-    history: level >= 3 ? readHistory(reader) : NO_HISTORY,
-    leases: level >= 3 ? { count: reader.varint(), lastGrant: reader.varint() } : NO_LEASES,
-    auth: level >= 5 ? readAuth(reader) : NO_AUTH,
+    dateMs: level >= STATE_LEVEL.replicatedTime ? reader.varint() : 0,
+    lastSession: level >= STATE_LEVEL.history ? reader.varint() : 0,
+    history: level >= STATE_LEVEL.history ? readHistory(reader) : NO_HISTORY,
+    leases:
+      level >= STATE_LEVEL.history
+        ? { count: reader.varint(), lastGrant: reader.varint() }
+        : NO_LEASES,
+    auth: level >= STATE_LEVEL.rights ? readAuth(reader) : NO_AUTH,
   };
   reader.end();
   return counters;

@@ -1,5 +1,5 @@
 import { CaucusError, type Clock } from "@caucus/base";
-import { readStateLevel, type StateReader } from "@caucus/kv";
+import { readStateLevel, STATE_LEVEL, type StateReader } from "@caucus/kv";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { TimeSlices } from "../runtime/time-slices.ts";
 import { WatchHub } from "../watch/watch-hub.ts";
@@ -62,6 +62,6 @@ function whyWithoutNews(active: ActiveMember | undefined, state: StateReader): s
     return "this node has lost its cluster: it hears from no leader";
   }
   const level = readStateLevel(state);
-  if (level >= 3) return undefined;
-  return `the cluster is at state level ${level}, and keys can be watched from level 3 on`;
+  if (level >= STATE_LEVEL.history) return undefined;
+  return `the cluster is at state level ${level}, and keys can be watched from level ${STATE_LEVEL.history} on`;
 }

@@ -1,5 +1,11 @@
 import { CaucusError } from "@caucus/base";
-import { type Command, findLapsedClaims, readStateLevel, type TokenRecord } from "@caucus/kv";
+import {
+  type Command,
+  findLapsedClaims,
+  readStateLevel,
+  STATE_LEVEL,
+  type TokenRecord,
+} from "@caucus/kv";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { AccessControl } from "./access-control.ts";
 
@@ -47,7 +53,7 @@ export class AuthKeeper {
   async #step(): Promise<void> {
     const { access, logger, requiresAuth } = this.#parts;
     const { auth, dateMs, state } = access.view();
-    if (requiresAuth && !auth.isRequired && readStateLevel(state) >= 5) {
+    if (requiresAuth && !auth.isRequired && readStateLevel(state) >= STATE_LEVEL.rights) {
       await access.writeAsMember({ kind: "require-auth" });
       logger.info("the cluster requires authentication from now on");
     }

@@ -18,6 +18,7 @@ import {
   readAppliedPosition,
   readCounters,
   readLease,
+  STATE_LEVEL,
   type StateChange,
   type StateReader,
   wrapCommand,
@@ -252,7 +253,7 @@ export class LeaseKeeper {
     const { clock, state } = this.#parts;
     const proposedMs = clock.monotonicMs();
     const outcomes = await Promise.all(
-      readCounters(state).level >= 8
+      readCounters(state).level >= STATE_LEVEL.batchedExpiry
         ? [this.#endTogether(reign, leases)]
         : leases.map((lease) => this.#endOne(reign, lease)),
     );

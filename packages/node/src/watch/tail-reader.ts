@@ -8,6 +8,7 @@ import {
   type RevisionEvents,
   readCounters,
   readEvents,
+  STATE_LEVEL,
   type StateReader,
 } from "@caucus/kv";
 import { beginOf, type OpenWatch } from "./open-watch.ts";
@@ -78,7 +79,7 @@ export class TailReader {
       this.#welcome();
       const { history, level, revision: latest } = readCounters(this.#parts.state);
       // Below state level 3, there is no history. When it begins, older positions are compacted.
-      if (level < 3) return;
+      if (level < STATE_LEVEL.history) return;
       const { part, revision } = this.#next;
       if (revision > latest && part === 0) return;
       if (this.#members.size === 0) this.#passTo(latest);

@@ -1,4 +1,11 @@
-import { type KeyEvent, readEvents, recordBefore, recordOf, type StateReader } from "@caucus/kv";
+import {
+  type KeyEvent,
+  readEvents,
+  recordBefore,
+  recordOf,
+  STATE_LEVEL,
+  type StateReader,
+} from "@caucus/kv";
 import { keyText } from "../../kernel/state-image.ts";
 import type { Report } from "../../kernel/violation.ts";
 import { type ReferenceState, recordText } from "../reference-state.ts";
@@ -42,7 +49,7 @@ export function eventsAreDifferences(report: Report, reference: ReferenceState):
   return {
     inspected(node, { index, span, state }) {
       const { history, level } = reference.countersAt(index);
-      if (level < 3) {
+      if (level < STATE_LEVEL.history) {
         if (readEvents(state, { revision: 0, part: 0 }, 1).length === 0) return;
         report(`node ${node.label} has events at entry ${index}, which is at level ${level}`);
         return;

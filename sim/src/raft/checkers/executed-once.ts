@@ -1,4 +1,4 @@
-import { decodeCommand, encodeCommand, openEnvelope } from "@caucus/kv";
+import { decodeCommand, encodeCommand, openEnvelope, STATE_LEVEL } from "@caucus/kv";
 import type { Entry, LogIndex } from "@caucus/raft";
 import { keyText } from "../../kernel/state-image.ts";
 import type { Report } from "../../kernel/violation.ts";
@@ -30,7 +30,8 @@ export function executedOnce(
       const { command, name } = write;
       const first = executions.get(name);
       const isMeant =
-        first?.command === command || reference.countersAt((first?.index ?? 1) - 1).level < 3;
+        first?.command === command ||
+        reference.countersAt((first?.index ?? 1) - 1).level < STATE_LEVEL.history;
       if (first === undefined) executions.set(name, { index: entry.index, result, command });
       else if (first.result !== result || !isMeant) {
         report(

@@ -1,3 +1,4 @@
+import { STATE_LEVEL } from "@caucus/kv";
 import type { Report } from "../../kernel/violation.ts";
 import { type KeyRecords, type ReferenceState, recordText } from "../reference-state.ts";
 import type { RaftChecker } from "./raft-checker.ts";
@@ -22,10 +23,16 @@ export function revisionPerChange(
       const hasChanged = !sameRecords(before, after);
       before = after;
       const made = now.revision - old.revision;
-      const opensSession = result.startsWith("session") && old.level < 3;
-      const expected = hasChanged || opensSession || (old.level < 3 && now.level >= 3) ? 1 : 0;
+      const opensSession = result.startsWith("session") && old.level < STATE_LEVEL.history;
+      const expected =
+        hasChanged ||
+        opensSession ||
+        (old.level < STATE_LEVEL.history && now.level >= STATE_LEVEL.history)
+          ? 1
+          : 0;
       // Below level 3, a command that creates a key and deletes it again makes a revision.
-      if (made === expected || (old.level < 3 && made === 1 && result !== "")) return;
+      if (made === expected || (old.level < STATE_LEVEL.history && made === 1 && result !== ""))
+        return;
       report(
         `entry ${entry.index} raised the revision by ${made} to ${now.revision} at level ` +
           `${old.level}, should be by ${expected}: ${result}`,

@@ -2,6 +2,7 @@
 import { assert } from "@caucus/base";
 import type { Command } from "../../model/command.ts";
 import { type Principal, ROLES_MAX, USER_PREFIXES } from "../../model/principal.ts";
+import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import { type Executed, refused } from "../keys/execute-keys.ts";
 import { disposableLeaseOf, readLease, writeLease } from "../leases/lease-records.ts";
@@ -28,7 +29,11 @@ export function executeAllowed(
 ): Executed {
   if (principal?.kind === "jwt") noteRoles(state, principal, demands);
   const inner = command.kind === "fenced" ? command.command : command;
-  if (inner.kind === "end-lease" && principal !== undefined && counters.level >= 9) {
+  if (
+    inner.kind === "end-lease" &&
+    principal !== undefined &&
+    counters.level >= STATE_LEVEL.leasedKeys
+  ) {
     const revoker = permissionsOf({ state, ...counters }, principal);
     if (revoker !== undefined && !mayRevoke(state, revoker, inner.lease)) {
       const message = `${revoker.user} may not revoke lease ${inner.lease}, because it may not delete all of its keys`;

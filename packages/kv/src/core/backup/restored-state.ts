@@ -10,6 +10,7 @@ import {
   ORIGINS_KEY,
   parseExpiryKey,
 } from "../../model/key-layout.ts";
+import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { PointReader } from "../../model/state-store.ts";
 import { decodeOrigins, encodeOrigins } from "../../wire/backup-codec.ts";
 import { encodeMembershipPolicy } from "../../wire/state-codec.ts";
@@ -88,7 +89,7 @@ function skipNumbers(state: PendingState, nowMs: number): void {
   const { lastSession, leases, level } = state.counters;
   const revision = skip(state.counters.revision);
   state.counters = { ...state.counters, revision };
-  if (level < 3) return;
+  if (level < STATE_LEVEL.history) return;
   state.counters = {
     ...compact(state.counters, revision),
     lastSession: skip(lastSession),

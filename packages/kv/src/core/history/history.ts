@@ -13,6 +13,7 @@ import {
   versionsEnd,
 } from "../../model/key-layout.ts";
 import type { KeyRecord, StoredRecord } from "../../model/record.ts";
+import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import type { PointReader, StateReader } from "../../model/state-store.ts";
 import { decodeEvents } from "../../wire/events-codec.ts";
@@ -32,7 +33,7 @@ export type RevisionProblem =
  * latest one.
  */
 export function oldestRevision({ history, level, revision }: StateCounters): number {
-  return level < 3 ? revision : Math.max(1, history.compactedRevision);
+  return level < STATE_LEVEL.history ? revision : Math.max(1, history.compactedRevision);
 }
 
 /** K38: returns why the state at `revision` can't be read, or undefined if it can. */

@@ -5,6 +5,7 @@
 
 import type { RetentionPolicy, SetRetention } from "../../model/command.ts";
 import { RETENTION_KEY } from "../../model/key-layout.ts";
+import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { PointReader, StateReader } from "../../model/state-store.ts";
 import { decodeRetention, encodeRetention } from "../../wire/state-codec.ts";
 import type { PendingState } from "../pending-state.ts";
@@ -59,7 +60,7 @@ export function setRetention(state: PendingState, change: SetRetention): boolean
  */
 export function planCompaction(reader: StateReader, nowMs: number): number | undefined {
   const { history, level, revision: latest } = readCounters(reader);
-  if (level < 3 || !isSwept(history)) return undefined;
+  if (level < STATE_LEVEL.history || !isSwept(history)) return undefined;
   const first = eventsFrom(reader, history.compactedRevision);
   if (first === undefined) return undefined;
   const policy = readRetention(reader);

@@ -18,6 +18,7 @@ import { isTrue } from "../../model/comparison.ts";
 import { dataKey, userKey } from "../../model/key-layout.ts";
 import type { KeyRecord } from "../../model/record.ts";
 import type { CommandResult, RefusedResult } from "../../model/result.ts";
+import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import type { StateRecord } from "../../model/state-store.ts";
 import type { PendingState } from "../pending-state.ts";
@@ -90,7 +91,7 @@ function deleteRange(
   changes: KeyChanges,
   command: DeleteRange,
 ): Executed {
-  const keysMax = counters.level < 3 ? OPERATIONS_MAX : DELETED_KEYS_MAX;
+  const keysMax = counters.level < STATE_LEVEL.history ? OPERATIONS_MAX : DELETED_KEYS_MAX;
   const keyBytesMax = rangeKeyBytesMax(counters.level);
   const records: StateRecord[] = [];
   let keyBytes = 0;
@@ -101,7 +102,7 @@ function deleteRange(
     keyBytes += userKey(record.key).length;
     if (keyBytes > keyBytesMax) return refuseRange(counters, keyBytesMax, "bytes of keys");
     bytes += record.key.length + record.value.length;
-    if (counters.level >= 3 && bytes > RANGE_BYTES_MAX) {
+    if (counters.level >= STATE_LEVEL.history && bytes > RANGE_BYTES_MAX) {
       return refuseRange(counters, RANGE_BYTES_MAX, "bytes");
     }
   }

@@ -7,6 +7,7 @@ import { latin1 } from "@caucus/base";
 import type { KeyEvent } from "../../model/event.ts";
 import { dataKey, eventsKey, largeValueKey, versionKey } from "../../model/key-layout.ts";
 import type { KeyRecord, StoredRecord } from "../../model/record.ts";
+import { STATE_LEVEL } from "../../model/state-level.ts";
 import { changeCounters, type StateCounters } from "../../model/state-records.ts";
 import { encodeEvents } from "../../wire/events-codec.ts";
 import { decodeStoredRecord, encodeRecord } from "../../wire/record-codec.ts";
@@ -57,7 +58,7 @@ export class KeyChanges {
     this.#state = state;
     this.#counters = counters;
     this.#revision = counters.revision + 1;
-    this.#hasHistory = counters.level >= 3;
+    this.#hasHistory = counters.level >= STATE_LEVEL.history;
   }
 
   /** Call this before changing many keys. Only with a history are all their old records held anyway. */
@@ -133,7 +134,7 @@ export class KeyChanges {
       if (leaseBefore !== 0n || lease !== 0n) {
         attachments ??= new AttachmentChanges(this.#state, this.#counters.level);
         attachments.move(key, leaseBefore, lease);
-        if (this.#counters.level >= 4) this.#requeue(key, leaseBefore, last);
+        if (this.#counters.level >= STATE_LEVEL.locks) this.#requeue(key, leaseBefore, last);
       }
       if (before === undefined) {
         events.push({ kind, key, previousRevision: 0, previousBytes: 0 });

@@ -4,6 +4,7 @@
  */
 import { VALUE_BYTES_MAX } from "../../model/command.ts";
 import { dataKey } from "../../model/key-layout.ts";
+import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { PendingState } from "../pending-state.ts";
 
 const REPLACED_BYTES_MAX: number = 64 * 1024 * 1024;
@@ -15,7 +16,11 @@ export function objectionToReplacing(
   operations: readonly { readonly key: Uint8Array }[],
 ): string | undefined {
   // A few keys can't reach the limit, and need not be read for it.
-  if (level < 7 || operations.length * 2 * VALUE_BYTES_MAX <= REPLACED_BYTES_MAX) return undefined;
+  if (
+    level < STATE_LEVEL.limitedReach ||
+    operations.length * 2 * VALUE_BYTES_MAX <= REPLACED_BYTES_MAX
+  )
+    return undefined;
   let bytes = 0;
   for (const { key } of operations) {
     bytes += state.get(dataKey(key))?.length ?? 0;

@@ -1,5 +1,6 @@
 import { attachmentKey, leaseKey } from "../../model/key-layout.ts";
 import { ONLY_KEY_BYTES_MAX } from "../../model/lease-command.ts";
+import { STATE_LEVEL } from "../../model/state-level.ts";
 import { changeHoldings } from "../auth/holdings.ts";
 import type { PendingState } from "../pending-state.ts";
 import { adopted, readLease, writeLease } from "./lease-records.ts";
@@ -30,7 +31,7 @@ export class AttachmentChanges {
   /** Moves a key from one lease to another. 0 stands for no lease. */
   move(key: Uint8Array, from: bigint, to: bigint): void {
     if (from === to) {
-      const record = this.#level >= 9 ? readLease(this.#state, to) : undefined;
+      const record = this.#level >= STATE_LEVEL.leasedKeys ? readLease(this.#state, to) : undefined;
       if (record?.isDisposable === true) writeLease(this.#state, to, adopted(record));
       return;
     }
@@ -67,8 +68,9 @@ export class AttachmentChanges {
         continue;
       }
       const keys = record.keys + added;
-      const keyBytes = level >= 7 ? Math.max(0, record.keyBytes + addedBytes) : 0;
-      const onlyKey = level >= 5 && keys === 1 ? shortKey : undefined;
+      const keyBytes =
+        level >= STATE_LEVEL.limitedReach ? Math.max(0, record.keyBytes + addedBytes) : 0;
+      const onlyKey = level >= STATE_LEVEL.rights && keys === 1 ? shortKey : undefined;
       writeLease(this.#state, lease, { ...adopted(record), keys, keyBytes, onlyKey });
     }
     return ended;

@@ -15,6 +15,7 @@ import {
   type LeasedPut,
 } from "../../model/lease-command.ts";
 import type { RefusedResult } from "../../model/result.ts";
+import { STATE_LEVEL } from "../../model/state-level.ts";
 import { changeCounters, type StateCounters } from "../../model/state-records.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { changeHoldings } from "../auth/holdings.ts";
@@ -197,7 +198,10 @@ function putLeased(state: PendingState, counters: StateCounters, command: Leased
   changes.put(key, value, granted.lease);
   const after = changes.finish();
   // K55: whoever gives a lease its id has plans for it.
-  const made = counters.level >= 9 && lease === 0n ? readLease(state, granted.lease) : undefined;
+  const made =
+    counters.level >= STATE_LEVEL.leasedKeys && lease === 0n
+      ? readLease(state, granted.lease)
+      : undefined;
   if (made !== undefined) writeLease(state, granted.lease, { ...made, isDisposable: true });
   return answer({ lease: granted.lease, counters: after });
 }

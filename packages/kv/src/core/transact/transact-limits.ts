@@ -4,6 +4,7 @@ import { COMMAND_BYTES_MAX, rangeKeyBytesMax } from "../../model/command.ts";
 import type { KeyRange, KeySelection } from "../../model/key-range.ts";
 import type { KeyRecord } from "../../model/record.ts";
 import type { RefusedResult } from "../../model/result.ts";
+import { STATE_LEVEL } from "../../model/state-level.ts";
 import { TRANSACT_KEYS_MAX } from "../../model/transact.ts";
 
 /** Maximum size of the records that one transaction may look at. */
@@ -26,7 +27,7 @@ export class TransactLimits {
 
   constructor(level: number) {
     this.#keyBytesMax = rangeKeyBytesMax(level);
-    this.#keptBytesMax = level < 7 ? Infinity : COMMAND_BYTES_MAX;
+    this.#keptBytesMax = level < STATE_LEVEL.limitedReach ? Infinity : COMMAND_BYTES_MAX;
   }
 
   /** Only the first reason counts. Sessions store it, so the texts must never change (K4). */

@@ -4,7 +4,7 @@
  * hashes of the others.
  */
 import { CaucusError } from "@caucus/base";
-import { oldestRevision, readCounters } from "@caucus/kv";
+import { oldestRevision, readCounters, STATE_LEVEL } from "@caucus/kv";
 import { type Member, type MemberKey, memberOf } from "@caucus/raft";
 import type {
   ComparedHashes,
@@ -96,7 +96,7 @@ export class HistoryComparison {
   async #exchange(): Promise<void> {
     const { raft, state } = this.#parts;
     // Before all members know this level, they have no history, and may run an older build.
-    if (readCounters(state).level < 3) return;
+    if (readCounters(state).level < STATE_LEVEL.history) return;
     const route = raft.route();
     if (route.kind === "self") this.#beginIfDue();
     else if (route.kind === "other") await this.#ask(route.leader);

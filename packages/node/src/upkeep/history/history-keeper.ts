@@ -5,6 +5,7 @@ import {
   isSwept,
   planCompaction,
   readCounters,
+  STATE_LEVEL,
   type StateReader,
 } from "@caucus/kv";
 import type { RaftMember } from "../../replica/raft-member.ts";
@@ -62,7 +63,7 @@ export class HistoryKeeper {
     const { raft, state, time } = this.#parts;
     if (raft.driver.view().role !== "leader") return undefined;
     const { history, level } = readCounters(state);
-    if (level < 3) return undefined;
+    if (level < STATE_LEVEL.history) return undefined;
     if (!isSwept(history)) return { kind: "sweep-history" };
     const revision = planCompaction(state, time.stamps().elapsedMs);
     return revision === undefined ? undefined : { kind: "compact", revision };

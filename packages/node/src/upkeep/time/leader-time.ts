@@ -1,5 +1,5 @@
 import type { Clock } from "@caucus/base";
-import { type LeaderStamps, type PointReader, readCounters } from "@caucus/kv";
+import { type LeaderStamps, type PointReader, readCounters, STATE_LEVEL } from "@caucus/kv";
 import type { LogIndex, Term } from "@caucus/raft";
 
 export interface Leading {
@@ -68,7 +68,7 @@ export class LeaderTime {
     const nowMs = clock.monotonicMs();
     const offsetMs = this.#dateOffsetMs;
     return {
-      leaderTimeMs: this.#level < 2 ? clock.wallMs() : 0,
+      leaderTimeMs: this.#level < STATE_LEVEL.replicatedTime ? clock.wallMs() : 0,
       elapsedMs: Math.floor(this.#elapsedAt(nowMs)),
       dateMs: offsetMs === undefined ? 0 : Math.max(0, Math.floor(nowMs + offsetMs)),
     };

@@ -1,0 +1,33 @@
+/**
+ * The state level determines what commands and records mean. It is part of the replicated state, so
+ * that members with different builds have identical states: each build goes by
+ * `StateCounters.level`, never by its own version. Once every member has reported that it knows a
+ * new level, a committed command raises the level. It never falls.
+ *
+ * To change the meaning of an entry or record, or to add a command: add a level, raise
+ * KNOWN_STATE_LEVEL, branch on the level of the state, and let `raiseStateLevel` convert what the old
+ * meaning has left. A release has at most one new level, and a released one never changes.
+ */
+export const STATE_LEVEL = {
+  /** Caucus 0.1.0: keys, sessions and the membership policy. */
+  first: 1,
+  /** Time that all replicas agree on. This level and those up to 8 belong to 0.2.0. */
+  replicatedTime: 2,
+  /** Past revisions and their events; leases; transactions; fingerprints of requests in sessions. */
+  history: 3,
+  /** Locks, fenced writes, and conditions on a put with a lease. */
+  locks: 4,
+  /** Principals, rights and quotas. */
+  rights: 5,
+  /** The status of backups. */
+  backupStatus: 6,
+  /** Limits to the keys and values that one small command can reach (K111 to K113). */
+  limitedReach: 7,
+  /** The expiry of many leases in one entry. */
+  batchedExpiry: 8,
+  /** 0.3.0: leases that end with their key (K55), and rights to the keys of a revoked one (K85). */
+  leasedKeys: 9,
+} as const;
+
+/** The newest state level that this build knows. */
+export const KNOWN_STATE_LEVEL = 9;
