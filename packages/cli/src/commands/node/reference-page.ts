@@ -21,41 +21,36 @@ file. The first of these that has a value counts:
 3. the configuration file in TOML given by \`--conf FILE\`, \`--config FILE\` or \`CAUCUS_CONF\`: \`data_dir = "DIR"\`;
 4. the default.
 
-Unknown flags and keys are errors; the message says where the name stands and suggests the nearest known one. It is an
-error to set an option twice in one place under two of its names. \`caucus config show\`, with the same flags, prints
-every value and where it comes from. Paths are relative to the working directory. Paths and names must not have control
-characters. Every file that Caucus parses may be UTF-8, with or without a byte order mark, or UTF-16 with one.
+Unknown flags and keys are errors, and so is an option that is set twice in one place. \`caucus config show\`, with the
+same flags, prints every value and where it comes from. Paths are relative to the working directory, and \`~\` is not
+expanded. Every file that Caucus parses may be UTF-8, or UTF-16 with a byte order mark. A range is one of integers,
+unless it says "a number".
 
-- \`CAUCUS_LOG\` is short for \`CAUCUS_LOG_LEVEL\`. If neither is set, the default level in \`RUST_LOG\` counts: \`info\` in
-  \`info,hyper=debug\`. \`trace\` means \`debug\`, and \`off\` means \`silent\`.
+- \`CAUCUS_LOG\` is short for \`CAUCUS_LOG_LEVEL\`. If neither is set, the default level in \`RUST_LOG\` counts.
 - \`CAUCUS_NODE_ID\` is refused, because it could mean the label or the gossip name: use \`CAUCUS_ID\` or
   \`CAUCUS_NODE_NAME\`.
-- An unknown \`CAUCUS_\` variable stops a command only if it is a near miss of a real one, like \`CAUCUS_DATADIR\`, or
-  names an option of that command which must be a flag. Others, like \`CAUCUS_VERSION\`, cause a warning.
-- Variables like \`CAUCUS_SERVICE_HOST\` and \`CAUCUS_PORT_7001_TCP\` are ignored: Kubernetes sets them for a service
-  named caucus.
+- An unknown \`CAUCUS_\` variable causes a warning. It stops a command only if it is a near miss, like
+  \`CAUCUS_DATADIR\`, or names an option that must be a flag. Those that Kubernetes sets for a service are ignored.
 
 The configuration file of one of three nodes:
 
 \`\`\`toml
 node_id = 1
-raft_addr = "127.0.0.1:7001"
-http_addr = "127.0.0.1:8001"
-join = ["127.0.0.1:7002", "127.0.0.1:7003"]
-data_path = "data/node1"
-forward_writes = true
-dialects = ["raft-cluster"]
-log_file = "logs/node1.log"
-\`\`\`
-
-A node answers HTTP requests for \`localhost\`, for IP addresses, and for the names in its own addresses, such as
-\`--public-addr db1.example\`. If clients use another name, for example that of a container, a load balancer or a
-Prometheus target, add it here; otherwise they get status 421:
-
-\`\`\`toml
-http_hosts = ["caucus.example", "node-1"]
+listen = "127.0.0.1:10001"
+join = ["127.0.0.1:10002", "127.0.0.1:10003"]
+data_dir = "data/node1"
+http_hosts = ["caucus.example"]
 \`\`\`
 `;
+
+/** The head of the page explains these types once, whereas `--help` does so for each option. */
+const SHORT_TYPES: Partial<Record<OptionSpec["type"], string>> = {
+  path: "path",
+  address: "host:port",
+  "address-list": "host:port, …",
+  "host-list": "host, …",
+  flag: "boolean",
+};
 
 /** Returns the page as Markdown. Only table rows may be longer than the line limit. */
 export function referencePage(groups: readonly OptionGroup[]): string {
@@ -85,10 +80,15 @@ function optionRow(field: string, spec: OptionSpec): string {
   const cells = [
     names.map((name) => `\`${name}\``).join(", "),
     defaultText(spec) ?? "none",
-    allowedText(spec),
+    shortAllowedText(spec),
     spec.doc + only,
   ];
   return `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
+}
+
+function shortAllowedText(spec: OptionSpec): string {
+  const short = SHORT_TYPES[spec.type];
+  return short ?? allowedText(spec).replace(/^an integer (from|of) |^one of /, "");
 }
 
 function furtherKeys(groups: readonly OptionGroup[]): readonly string[] {
