@@ -49,7 +49,7 @@ import { registerSecretRoutes } from "./routes/auth/secrets.ts";
 import { registerAdminRoutes } from "./routes/cluster/admin.ts";
 import { registerClusterRoutes } from "./routes/cluster/cluster.ts";
 import { EventFeed } from "./routes/cluster/event-feed.ts";
-import { eventState } from "./routes/cluster/event-state.ts";
+import { eventMark, eventState } from "./routes/cluster/event-state.ts";
 import { registerEventRoutes } from "./routes/cluster/events.ts";
 import { registerMemberRoutes } from "./routes/cluster/members.ts";
 import { registerHistoryRoutes } from "./routes/keys/history.ts";
@@ -248,6 +248,7 @@ function createFeed({
     waitingBytesMax: EVENT_WAITING_BYTES_MAX,
     slowMs: EVENT_SLOW_MS,
     read: () => eventState(service, gossip),
+    mark: () => eventMark(service, gossip),
     nowMs: () => performance.now(),
     startTimer(everyMs, run) {
       const timer = setInterval(run, everyMs);

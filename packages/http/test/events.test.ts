@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import type { IncomingMessage } from "node:http";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { startNode } from "@caucus/node";
 import { type ClientOptions, WebSocket } from "ws";
 import { createHttpServer, type HttpServer, type HttpServerOptions } from "../src/index.ts";
 import { EventFeed } from "../src/routes/cluster/event-feed.ts";
@@ -139,6 +140,32 @@ test("H24: writes and the passing of time are no change", async () => {
       client.messages.map(({ state }) => state.cluster?.["term"]),
       [1, 5],
     );
+  });
+});
+
+test("H24: the state of a real node is read only when it has changed", async (t) => {
+  const addresses = { rpcAddress: "127.0.0.1:1", apiAddress: "127.0.0.1:1" };
+  const gossip = { listenAddress: "127.0.0.1:0", gossipIntervalMs: 50 };
+  const node = await startNode({ ...addresses, label: 1, storage: "memory", gossip });
+  t.after(() => node.stop());
+  const { service } = node;
+  await service.initialize();
+  await eventually("the level is reported", () => !!service.status().peers[0]?.knownStateLevel);
+  await withServer({ service, gossip: node.gossip }, async ({ connect }) => {
+    const client = connect();
+    await heard(client, 1);
+    const looks = t.mock.method(service as Required<typeof service>, "changeMark").mock;
+    const reads = t.mock.method(service, "membership").mock;
+    await service.write({ kind: "put", key: Buffer.from("a"), value: Buffer.from("b") });
+    await eventually("four looks", () => looks.callCount() >= 4);
+    assert.equal(reads.callCount(), 0);
+    await service.setMembershipPolicy({ automatic: true });
+    await heard(client, 2);
+    assert.deepEqual(client.messages[1]?.state.cluster?.["policy"], {
+      automatic: true,
+      paused: [],
+    });
+    assert.equal(reads.callCount(), 1);
   });
 });
 

@@ -78,6 +78,8 @@ export interface GossipService {
    * name, all of them appear.
    */
   members(): readonly GossipedNode[];
+  /** A cheap text that stays the same only while the nodes, their liveness and their keys do. */
+  changeMark?(): string;
   /** Gossip addresses of the configured seeds, as their names currently resolve. */
   seeds(): readonly string[];
   /** The cluster that this node may serve or join. Without this method, any will do. */

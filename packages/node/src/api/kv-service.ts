@@ -364,6 +364,11 @@ export interface NodeInspection<Status = NodeStatus | AgentStatus> {
   /** Whether `status().state` is `poisoned`. Costs next to nothing, unlike the whole status. */
   readonly isPoisoned: boolean;
   status(): Status;
+  /**
+   * A cheap signal of change: a text that stays the same only while state, role, term, leader,
+   * members, state levels, autopilot and gossip do. Writes of keys and time do not change it.
+   */
+  changeMark?(): string;
   readiness(): Readiness;
   /**
    * Whether this node leads, as a quorum has confirmed after the call. False if that takes more than

@@ -15,6 +15,7 @@ import {
 import { askMember } from "../admin/ask-member.ts";
 import { parseJson } from "../admin/json-fields.ts";
 import { replyError } from "../api/refusals.ts";
+import { digestKeys } from "../backup/key-digest.ts";
 import { CHANGE_TIMEOUT_MS } from "../membership/autopilot/membership-changes.ts";
 import { CATCH_UP_TIMEOUT_MS } from "../membership/autopilot/operator-changes.ts";
 import { WAITING_MAX } from "../replica/leader-routing.ts";
@@ -173,7 +174,9 @@ const RUNNERS: Runners = {
   },
   "report-disk": async ({ disk }, report) => disk.answer(report),
   "compare-history": async ({ comparison }, report) => comparison.answer(report),
-  "digest-keys": async ({ digestKeys }, request) => ({ digest: await digestKeys(request) }),
+  "digest-keys": async (active, request) => ({
+    digest: await digestKeys({ ...active, cluster: active.raft.cluster }, request),
+  }),
 };
 
 function run<Method extends AdminMethod>(

@@ -26,7 +26,6 @@ import type { NodeContext } from "../runtime/node-context.ts";
 import type { NodeConnections, NodeRpc } from "../runtime/node-rpc.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { StallMonitor } from "../runtime/stall-monitor.ts";
-import { Ticker } from "../runtime/ticker.ts";
 import { TimeSlices } from "../runtime/time-slices.ts";
 import type { ActiveMember } from "./active-member.ts";
 import { Lifecycle } from "./lifecycle.ts";
@@ -54,7 +53,7 @@ export class ClusterNode implements RunningNode {
   readonly #context: NodeContext;
   readonly #deadlines: Deadlines;
   readonly #lifecycle: Lifecycle;
-  readonly #ticker: Ticker;
+  readonly #stopTicks: () => void;
   readonly #handler: NodeCallHandler;
   readonly #rpc: NodeRpc;
   readonly #promises: BootstrapPromises;
@@ -115,12 +114,11 @@ export class ClusterNode implements RunningNode {
     });
     const lastIndex = (): number => active()?.raft.driver.view().lastIndex ?? 0;
     const joiner = new Joiner({ self, stateLevel, calls, lastIndex });
-    // Start the ticker last: if anything above throws, no timer must keep running.
-    this.#ticker = new Ticker(deadlines, stalls, runtime, config.raftDriver.tickMs);
+    // The only timer of a node. It starts late: if anything above throws, none must keep running.
+    this.#stopTicks = runtime.repeat(config.raftDriver.tickMs, () => this.#tick(stalls));
     this.#raftRunner = new RaftRunner({
       ...{ context, config, storage, runtime, lifecycle, deadlines, stalls, rpc, receipts },
       ...{ joiner, slices, surrender: this.#surrender, ended, former, views },
-      ticker: this.#ticker,
       gossip: () => this.gossip?.members() ?? [],
       isLinkedTo: (cluster) => this.gossip?.isLinkedTo?.(cluster) === true,
       committed: (latencyMs) => this.metrics.committed(latencyMs),
@@ -137,6 +135,7 @@ export class ClusterNode implements RunningNode {
       refusal: () => lifecycle.whyRefused(),
       isPoisoned: () => lifecycle.state === "poisoned",
       view: () => this.#view(),
+      changeMark: () => this.#changeMark(),
       initialize: (force) => this.#bootstrap.createAlone(force),
     });
     const agreedDateMs = (): number => active()?.clocks.dateMs() ?? 0;
@@ -224,6 +223,12 @@ export class ClusterNode implements RunningNode {
 
   get #active(): ActiveMember | undefined {
     return this.#lifecycle.active;
+  }
+
+  #tick(stalls: StallMonitor): void {
+    stalls.tick();
+    this.#deadlines.advance(this.#runtime.clock.monotonicMs());
+    this.#raftRunner.tick();
   }
 
   async #startGossip(): Promise<void> {
@@ -325,7 +330,7 @@ export class ClusterNode implements RunningNode {
     this.#active?.routing.wake();
     this.#deadlines.expireAll();
     await this.#rpc.close(RPC_CLOSE_MS);
-    this.#ticker.stop();
+    this.#stopTicks();
     this.#deadlines.expireAll();
     await this.#storage.close();
     logger.info("the node has stopped", { label: this.#context.self.label });
@@ -348,19 +353,22 @@ export class ClusterNode implements RunningNode {
       openRequest: refusal?.message ?? active?.joinLoop.open,
       isRemoved: active?.joinLoop.isRemoved === true,
       isPaused: active?.disk.isPaused === true,
-      otherCluster: active?.watch.otherCluster,
+      otherCluster: active?.rivals.otherCluster,
       yields: this.#surrender.advice,
-      warnings: this.#warnings(),
+      warnings: [
+        ...(this.gossip?.warnings() ?? []),
+        ...(active?.jobs.flatMap(({ warning }) => warning ?? []) ?? []),
+      ],
     };
   }
 
-  #warnings(): readonly string[] {
-    const own = [
-      this.#active?.clocks.warning,
-      this.#active?.comparison.warning,
-      this.#active?.disk.warning,
-      this.#active?.watch.warning,
-    ];
-    return [...(this.gossip?.warnings() ?? []), ...own.filter((warning) => warning !== undefined)];
+  /** See `NodeInspection.changeMark`. */
+  #changeMark(): string {
+    const own = `${this.#lifecycle.state} ${this.#promises.cluster} ${this.gossip?.changeMark?.()}`;
+    if (this.#active === undefined) return own;
+    const { autopilot, raft } = this.#active;
+    const { configuration, leader, role, term } = raft.driver.view();
+    const ofRaft = [role, term, leader, raft.leader()?.rpcAddress, configuration.index];
+    return [own, ofRaft, autopilot.changeMark()].join(" ");
   }
 }

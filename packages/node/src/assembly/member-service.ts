@@ -107,6 +107,7 @@ export interface MemberServiceParts {
   readonly refusal: () => ServiceRefusal | undefined;
   readonly isPoisoned: () => boolean;
   readonly view: () => StatusView;
+  readonly changeMark: () => string;
   readonly initialize: (force: boolean) => Promise<void>;
 }
 
@@ -290,6 +291,10 @@ export class MemberService implements KvService {
 
   status(): NodeStatus {
     return nodeStatus(this.#parts.view());
+  }
+
+  changeMark(): string {
+    return this.#parts.changeMark();
   }
 
   readiness(): Readiness {

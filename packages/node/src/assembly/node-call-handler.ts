@@ -54,7 +54,7 @@ export function createNodeCallHandler(parts: NodeCallHandlerParts): NodeCallHand
         stateLevel,
         yieldsTo: yieldsTo(),
         ended: ended.all,
-        origins: active()?.watch.origins ?? [],
+        origins: active()?.rivals.origins ?? [],
         wallMs: clock.wallMs(),
       };
       return { ...who, startCounter, lastIndex, leader, members, receipts: receipts.table };

@@ -14,13 +14,12 @@ import { RaftMember } from "../replica/raft-member.ts";
 import { AppliedWaits } from "../requests/applied-waits.ts";
 import type { Deadlines } from "../runtime/deadlines.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
-import type { NodeRpc, NodeTransport } from "../runtime/node-rpc.ts";
+import type { NodeRpc } from "../runtime/node-rpc.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { StallMonitor } from "../runtime/stall-monitor.ts";
-import type { Ticker } from "../runtime/ticker.ts";
 import type { TimeSlices } from "../runtime/time-slices.ts";
 import { withinRoom } from "../upkeep/disk/within-room.ts";
-import { type ActiveMember, createActiveMember, runningLoops } from "./active-member.ts";
+import { type ActiveMember, createActiveMember } from "./active-member.ts";
 import type { Lifecycle } from "./lifecycle.ts";
 import type { NodeConfig } from "./node-options.ts";
 
@@ -34,7 +33,6 @@ export interface RaftRunnerParts {
   readonly stalls: StallMonitor;
   readonly slices: TimeSlices;
   readonly views: ListViews;
-  readonly ticker: Ticker;
   readonly rpc: NodeRpc;
   readonly receipts: ReceiptBook;
   readonly joiner: Joiner;
@@ -68,7 +66,8 @@ export class RaftRunner {
    * entries were written.
    */
   #logState: LogState;
-  #transport: NodeTransport | undefined;
+  /** Undefined until Raft starts. */
+  #running: ActiveMember | undefined;
 
   constructor(parts: RaftRunnerParts) {
     this.#parts = parts;
@@ -109,8 +108,15 @@ export class RaftRunner {
     lifecycle.background(introduced.then(() => this.#beginRaft(active)));
   }
 
+  /** Call this at every tick. */
+  tick(): void {
+    this.#running?.raft.driver.tick();
+    this.#running?.time.look();
+    this.#running?.leases.tick();
+  }
+
   #activate(cluster: ClusterId): ActiveMember {
-    const { config, context, deadlines, gossip, joiner, lifecycle } = this.#parts;
+    const { config, context, deadlines, gossip, isLinkedTo, joiner, lifecycle } = this.#parts;
     const { committed, rpc, slices, stalls, storage, runtime } = this.#parts;
     const { logger, self } = context;
     const { autopilot: limits, join, stateLevel } = config;
@@ -138,17 +144,17 @@ export class RaftRunner {
       },
       poisoned: (error) => this.#raftFailed(error),
     });
-    const active = createActiveMember(context, {
+    const active = createActiveMember({
+      ...context,
       ...{ raft, transport, applied, deadlines, identity, stateLevel, gossip, join, joiner },
-      isLinkedTo: this.#parts.isLinkedTo,
-      ...{ limits, slices, stalls },
+      ...{ isLinkedTo, limits, slices, stalls },
+      reachableMs: limits.reachableMs,
       state: stateStore,
       space: storage.space,
       identify: this.#identify,
       whyRefused: () => lifecycle.whyRefused(),
       yieldTo: (to, members) => this.#yieldTo(to, members),
     });
-    this.#transport = transport;
     lifecycle.enter({ kind: "returning", active });
     this.#parts.clusterChanged();
     return active;
@@ -156,21 +162,17 @@ export class RaftRunner {
 
   /** N16: Raft starts here and nowhere else. */
   #beginRaft(active: ActiveMember): void {
-    const { context, lifecycle, rpc, storage, surrender, ticker } = this.#parts;
+    const { context, lifecycle, rpc, storage, surrender } = this.#parts;
     if (lifecycle.life.kind !== "returning") return;
     lifecycle.enter({ kind: "member", active });
     this.#changed();
     // The only voter has no leader to wait for.
     if (active.raft.configuration().voters.length === 1) active.raft.driver.campaignNow();
-    ticker.drive(() => {
-      active.raft.driver.tick();
-      active.time.look();
-      active.leases.tick();
-    });
+    this.#running = active;
     const { driver } = active.raft;
     rpc.setPeerHandler(storage.space ? withinRoom(driver, storage.space, context.clock) : driver);
     if (surrender.yielding !== undefined) this.#yield(active);
-    for (const loop of runningLoops(active)) lifecycle.background(loop);
+    for (const job of active.jobs) lifecycle.background(job.run());
   }
 
   /** N44: makes this node yield to the cluster `to`. From now on, it serves nothing. */
@@ -201,10 +203,10 @@ export class RaftRunner {
     const { former, lifecycle, receipts } = this.#parts;
     const { active, life } = lifecycle;
     if (active === undefined || life.kind === "returning") return;
-    const { autopilot, raft, routing } = active;
+    const { autopilot, raft, routing, transport } = active;
     const configuration = raft.configuration();
     receipts.forget(configuration.removed);
-    this.#transport?.setPeers(configuration.members);
+    transport.setPeers(configuration.members);
     lifecycle.background(former.note(configuration));
     autopilot.changed();
     routing.changed();

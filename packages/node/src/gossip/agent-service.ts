@@ -35,6 +35,7 @@ export function createAgentService(
     cluster: undefined,
     isPoisoned: false,
     status: () => ({ state: "gossip-only", apiAddress, version }),
+    changeMark: () => "",
     readiness: () =>
       withDeprecated<Readiness>(
         { isReady: true, reasons: [AGENT_NOTICE, ...(gossip?.warnings() ?? [])] },

@@ -43,6 +43,7 @@ export class ChitchatGossip implements GossipService {
   readonly #seal: SealOptions | undefined;
   readonly #seeds: SeedWatch;
   #service: ServiceInfo;
+  #membershipEvents = 0;
 
   constructor(
     chitchat: Chitchat,
@@ -54,6 +55,7 @@ export class ChitchatGossip implements GossipService {
     this.#seal = seal;
     this.#chitchat = chitchat;
     this.#service = service;
+    chitchat.subscribeMembership(() => this.#membershipEvents++);
   }
 
   get clusterId(): string {
@@ -97,6 +99,13 @@ export class ChitchatGossip implements GossipService {
         ...readAdvertisement((key) => state.get(key)),
       }),
     );
+  }
+
+  /** Between two events, nodes are only added and first counted as dead, and versions only rise. */
+  changeMark(): string {
+    const states = this.#chitchat.nodeStates();
+    const versions = states.reduce((sum, { maxVersion }) => sum + maxVersion, 0n);
+    return `${this.#membershipEvents} ${states.length} ${this.#chitchat.deadNodes().length} ${versions}`;
   }
 
   warnings(): readonly string[] {

@@ -1,8 +1,7 @@
 /**
  * Sends the state of the cluster to each client when it connects, and whenever the state changes.
- * While there are clients, the feed polls the state ten times a second and compares it with the
- * previous one. This way it notices a change whatever the cause. Several changes between two polls
- * are sent as one.
+ * While there are clients, the feed looks at the node's change mark ten times a second, and reads
+ * the state only if the mark is new. Several changes between two looks are sent as one.
  */
 import { EventClient, type EventClientLimits, type EventSocket } from "./event-client.ts";
 
@@ -12,6 +11,8 @@ export interface EventFeedOptions extends EventClientLimits {
   readonly clientsMax: number;
   /** The state as JSON text; may throw while the node stops. */
   readonly read: () => string;
+  /** Stays the same only while the state does. Without a mark, the state is read at every look. */
+  readonly mark?: () => string | undefined;
   /** Monotonic. */
   readonly nowMs: () => number;
   /** Calls `run` every `everyMs` until the returned function is called. */
@@ -23,6 +24,7 @@ export class EventFeed {
   readonly #clients = new Map<EventSocket, EventClient>();
   #stopTimer: (() => void) | undefined;
   #sequence = 0;
+  #mark: string | undefined;
   #state: string | undefined;
   #message: string | undefined;
   #ending: { readonly code: number; readonly reason: string } | undefined;
@@ -84,13 +86,14 @@ export class EventFeed {
     this.#message = `{"kind":"state","sequence":${this.#sequence},"state":${state}}`;
   }
 
-  /**
-   * Returns undefined if the node is stopping and can't report its state. The last state then stays
-   * current.
-   */
+  /** Undefined if nothing has changed, or if the node is stopping and can't report its state. */
   #read(): string | undefined {
     try {
-      return this.#options.read();
+      const mark = this.#options.mark?.();
+      if (mark !== undefined && mark === this.#mark) return undefined;
+      const state = this.#options.read();
+      this.#mark = mark;
+      return state;
     } catch {
       return undefined;
     }

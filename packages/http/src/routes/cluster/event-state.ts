@@ -24,6 +24,15 @@ export function eventState(
   return JSON.stringify(withoutOthers(clusterEventSchema.properties.state, state));
 }
 
+/** Undefined if the service or the gossip offers no mark. The gossip need not be the service's own. */
+export function eventMark(
+  service: NodeInspection,
+  gossip: GossipService | undefined,
+): string | undefined {
+  const marks = [service.changeMark?.(), gossip === undefined ? "" : gossip.changeMark?.()];
+  return marks.includes(undefined) ? undefined : marks.join();
+}
+
 /** Returns a copy of `value` without the fields that `schema` does not have. */
 function withoutOthers({ items, properties }: Schema, value: unknown): unknown {
   if (Array.isArray(value)) {

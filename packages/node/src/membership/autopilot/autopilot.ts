@@ -1,11 +1,7 @@
-import { listNodes, readLevelReports, readStateLevel, type StateStore } from "@caucus/kv";
+import { listNodes, readLevelReports, readStateLevel } from "@caucus/kv";
 import { type ClusterId, type MemberKey, memberOf } from "@caucus/raft";
-import type { GossipedNode } from "../../api/gossip-service.ts";
 import type { DiscoveredNode, Explanation, MembershipView } from "../../api/kv-service.ts";
-import type { RaftMember } from "../../replica/raft-member.ts";
-import type { WritePath } from "../../requests/write-path.ts";
-import type { NodeContext } from "../../runtime/node-context.ts";
-import type { NodeTransport } from "../../runtime/node-rpc.ts";
+import type { MemberContext } from "../../upkeep/member-job.ts";
 import { explainLevel } from "../../upkeep/state-level/level-rules.ts";
 import type { AutopilotLimits } from "./autopilot-options.ts";
 import { DecisionLog } from "./decision-log.ts";
@@ -20,15 +16,9 @@ import { Reconciler } from "./reconciler.ts";
 /** Maximum number of discovered nodes in a view. */
 const DISCOVERED_MAX = 64;
 
-export interface AutopilotParts extends NodeContext {
-  readonly raft: RaftMember;
-  readonly transport: NodeTransport;
-  readonly state: StateStore;
-  readonly writes: WritePath;
+export interface AutopilotParts extends MemberContext {
   /** The state level that a new member must know. */
   readonly neededLevel: () => number;
-  /** All nodes that gossip knows; empty if this node does not gossip. */
-  readonly gossip: () => readonly GossipedNode[];
   readonly limits: AutopilotLimits;
   /** Sentences about full disks, for the member that asks. */
   readonly diskLines: (asker: MemberKey) => readonly string[];
@@ -84,6 +74,13 @@ export class Autopilot {
   /** Call this when the role, the leader or the configuration may have changed. */
   changed(): void {
     this.#observer.observe();
+  }
+
+  /** Changes with the policy, the decisions and the state levels. */
+  changeMark(): string {
+    const { state } = this.#parts;
+    const levels = [readStateLevel(state), ...readLevelReports(state)];
+    return [this.#decisions.count, ...Object.values(this.policy.current), levels].join(" ");
   }
 
   view(): MembershipView {

@@ -6,6 +6,8 @@ const DECISIONS_MAX = 32;
 
 /** N35: logs every membership decision with its reason, and keeps the latest ones. */
 export class DecisionLog {
+  /** Decisions so far, including dropped ones. */
+  count = 0;
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #decisions: MembershipDecision[] = [];
@@ -22,6 +24,7 @@ export class DecisionLog {
 
   record(decision: string, reason: string): void {
     this.#logger.info("changing the membership", { decision, reason });
+    this.count += 1;
     this.#decisions.push({ timeMs: this.#clock.wallMs(), decision, reason });
     if (this.#decisions.length > DECISIONS_MAX) this.#decisions.shift();
   }

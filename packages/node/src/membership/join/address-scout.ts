@@ -1,9 +1,5 @@
 import { memberOf } from "@caucus/raft";
-import type { NodeCalls } from "@caucus/rpc";
-import type { GossipedNode } from "../../api/gossip-service.ts";
-import type { RaftMember } from "../../replica/raft-member.ts";
-import type { NodeContext } from "../../runtime/node-context.ts";
-import type { NodeTransport } from "../../runtime/node-rpc.ts";
+import type { MemberContext } from "../../upkeep/member-job.ts";
 
 const LOOK_EVERY_MS = 250;
 const CALL_TIMEOUT_MS = 1_000;
@@ -18,26 +14,17 @@ const ASK_EVERY_MS_MAX = 10_000;
 /** Members that were reachable within this time are not searched for, in ms. */
 const MISSED_MS = 200;
 
-export interface AddressScoutParts extends NodeContext {
-  readonly raft: RaftMember;
-  readonly transport: NodeTransport;
-  readonly gossip: () => readonly GossipedNode[];
-  /** Addresses that the operator listed. */
-  readonly join: readonly string[];
-  readonly identify: NodeCalls["identify"];
-}
-
 /**
  * N46: finds members that have moved away from the addresses in the configuration. If all have
  * moved, there is no leader to record their new addresses. So every member searches for the others
  * in gossip and at the addresses of `--join`.
  */
 export class AddressScout {
-  readonly #parts: AddressScoutParts;
+  readonly #parts: MemberContext;
   #askEveryMs = ASK_EVERY_MS_MIN;
   #waitedMs = 0;
 
-  constructor(parts: AddressScoutParts) {
+  constructor(parts: MemberContext) {
     this.#parts = parts;
   }
 

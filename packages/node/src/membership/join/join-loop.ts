@@ -1,12 +1,7 @@
 import { assertNever, CaucusError } from "@caucus/base";
 import { isVoter, memberOf } from "@caucus/raft";
-import type { IdentityStore } from "@caucus/storage";
-import type { GossipedNode } from "../../api/gossip-service.ts";
-import type { LeaderRouting } from "../../replica/leader-routing.ts";
 import { removalAdvice } from "../../replica/node-status.ts";
-import type { RaftMember } from "../../replica/raft-member.ts";
-import type { NodeContext } from "../../runtime/node-context.ts";
-import type { NodeTransport } from "../../runtime/node-rpc.ts";
+import type { MemberContext } from "../../upkeep/member-job.ts";
 import { readIntention, writeIntention } from "./intention.ts";
 import type { Joiner } from "./joiner.ts";
 
@@ -18,15 +13,8 @@ const ASK_EVERY_MS = 500;
  */
 const LEADERLESS_MS = 3_000;
 
-export interface JoinLoopParts extends NodeContext {
-  readonly identity: IdentityStore;
-  readonly raft: RaftMember;
-  readonly transport: Pick<NodeTransport, "silentMs">;
-  readonly routing: LeaderRouting;
+export interface JoinLoopParts extends MemberContext {
   readonly joiner: Joiner;
-  readonly gossip: () => readonly GossipedNode[];
-  /** Addresses that the operator listed. */
-  readonly join: readonly string[];
 }
 
 /**

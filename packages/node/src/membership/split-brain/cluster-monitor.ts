@@ -3,11 +3,11 @@
  * cluster was created by mistake.
  */
 
-import { readOrigins, type StateReader } from "@caucus/kv";
-import { type ClusterId, type Configuration, memberOf } from "@caucus/raft";
-import type { Identity, NodeCalls } from "@caucus/rpc";
-import type { GossipedNode } from "../../api/gossip-service.ts";
-import type { NodeContext } from "../../runtime/node-context.ts";
+import { readOrigins } from "@caucus/kv";
+import { type ClusterId, memberOf } from "@caucus/raft";
+import type { Identity } from "@caucus/rpc";
+import type { MemberContext } from "../../upkeep/member-job.ts";
+import { readPromise } from "../join/intention.ts";
 import type { YieldTo } from "./ended-clusters.ts";
 import { decideRival, describeRestore } from "./rival-rules.ts";
 
@@ -20,22 +20,14 @@ const WARNING_MS: number = 3 * ASK_AGAIN_MS;
 /** How many members of other clusters are asked at the same time. */
 const ASKED_MAX = 3;
 
-export interface ClusterMonitorParts extends NodeContext {
-  readonly cluster: ClusterId;
-  readonly isFounder: boolean;
-  readonly state: StateReader;
-  readonly configuration: () => Configuration;
-  /** All nodes that gossip knows; empty if this node does not gossip. */
-  readonly gossip: () => readonly GossipedNode[];
+export interface ClusterMonitorParts extends MemberContext {
   /** See `GossipService.isLinkedTo`. */
   readonly isLinkedTo: (cluster: string) => boolean;
-  readonly join: readonly string[];
-  readonly identify: NodeCalls["identify"];
   readonly yieldTo: YieldTo;
 }
 
 export class ClusterMonitor {
-  readonly #parts: ClusterMonitorParts;
+  readonly #parts: ClusterMonitorParts & { cluster: ClusterId; isFounder: boolean };
   /** Other clusters found at listed addresses, by address. */
   #listed: ReadonlyMap<string, ClusterId> = new Map();
   #listedMs = Number.NEGATIVE_INFINITY;
@@ -44,7 +36,8 @@ export class ClusterMonitor {
   #warning: { readonly text: string; readonly untilMs: number } | undefined;
 
   constructor(parts: ClusterMonitorParts) {
-    this.#parts = parts;
+    const isFounder = readPromise(parts.identity)?.asker === parts.self.key;
+    this.#parts = { ...parts, cluster: parts.raft.cluster, isFounder };
   }
 
   /** Names the clusters found at listed addresses, for `/readyz`; undefined if there are none. */
@@ -77,11 +70,11 @@ export class ClusterMonitor {
   }
 
   async #lookAtGossip(): Promise<void> {
-    const { cluster, configuration, gossip } = this.#parts;
+    const { cluster, gossip, raft } = this.#parts;
     const live = gossip().filter((member) => member.isLive && !member.isSelf);
     for (const { key = "", rpcAddress, yieldsTo } of live) {
       if (yieldsTo === undefined || rpcAddress === undefined) continue;
-      if (memberOf(configuration(), key) === undefined) continue;
+      if (memberOf(raft.configuration(), key) === undefined) continue;
       const mate = await this.#identify(rpcAddress);
       // Any node can gossip anything. The yield counts only if the node itself confirms it, as a
       // member of this cluster.
@@ -153,7 +146,7 @@ export class ClusterMonitor {
       this.#warning = { text, untilMs: clock.monotonicMs() + WARNING_MS };
       return;
     }
-    const view = { ...this.#parts, configuration: this.#parts.configuration(), isLinked };
+    const view = { ...this.#parts, configuration: this.#parts.raft.configuration(), isLinked };
     const decision = decideRival(view, answer);
     if (decision.kind === "stranger") return;
     if (decision.kind === "ask-holder") {

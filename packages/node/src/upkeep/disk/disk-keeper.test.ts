@@ -5,7 +5,8 @@ import { type Command, encodeEnvelope } from "@caucus/kv";
 import { EMPTY_CONFIGURATION } from "@caucus/raft";
 import { openMemoryStorage } from "@caucus/storage";
 import { KvStateMachine } from "../../replica/kv-state-machine.ts";
-import { DiskKeeper, type DiskKeeperParts } from "./disk-keeper.ts";
+import type { MemberContext } from "../member-job.ts";
+import { DiskKeeper } from "./disk-keeper.ts";
 
 const LEVEL = { level: 3, members: ["a"] };
 const key = Uint8Array.of(1);
@@ -60,7 +61,7 @@ async function reopensAtMs(removalMs: "before the start" | number): Promise<numb
       if (nowMs >= 60_000) stopping.abort();
     },
   };
-  await new DiskKeeper(parts as unknown as DiskKeeperParts).run();
+  await new DiskKeeper(parts as unknown as MemberContext).run();
   return reopenedMs;
 }
 

@@ -1,11 +1,9 @@
-import { isSwept, readCounters, type StateReader } from "@caucus/kv";
+import { isSwept, readCounters } from "@caucus/kv";
 import { type DiskSpace, type DiskState, isShortOfRoom } from "@caucus/storage";
 import type { DiskOrders, DiskReport } from "../../admin/admin-reports.ts";
 import { askMember } from "../../admin/ask-member.ts";
 import { diskWarning } from "../../api/disk-words.ts";
-import type { RaftMember } from "../../replica/raft-member.ts";
-import type { AppliedWaits } from "../../requests/applied-waits.ts";
-import type { NodeContext } from "../../runtime/node-context.ts";
+import type { MemberContext } from "../member-job.ts";
 import { LeaderDisks } from "./leader-disks.ts";
 
 const LOOK_EVERY_MS = 1_000;
@@ -21,28 +19,19 @@ const OVERDUE_PAUSE_MS = 4_000;
 
 const NO_ORDERS: DiskOrders = { mustFollow: false, neededAfter: 0 };
 
-export interface DiskKeeperParts extends NodeContext {
-  readonly raft: Pick<RaftMember, "configuration" | "driver" | "route">;
-  readonly state: StateReader;
-  readonly applied: Pick<AppliedWaits, "giveUp">;
-  /** Undefined if this node stores nothing on a disk. It may still lead others that do. */
-  readonly space: DiskSpace | undefined;
-  readonly reachableMs: number;
-}
-
 /**
  * Watches the room on this member's disk, and tells Raft and the leader about it. While the disk is
  * low or full, frees what is no longer needed. See docs/design/storage.md.
  */
 export class DiskKeeper {
   readonly leader: LeaderDisks;
-  readonly #parts: DiskKeeperParts;
+  readonly #parts: MemberContext;
   #orders = NO_ORDERS;
   #logged: DiskState = "ok";
   #reported: DiskState = "ok";
   #isReporting = false;
 
-  constructor(parts: DiskKeeperParts) {
+  constructor(parts: MemberContext) {
     this.#parts = parts;
     this.leader = new LeaderDisks(parts);
   }

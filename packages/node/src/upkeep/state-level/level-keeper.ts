@@ -4,33 +4,22 @@ import {
   type PointReader,
   readLevelReports,
   readStateLevel,
-  type StateStore,
 } from "@caucus/kv";
-import type { RaftMember } from "../../replica/raft-member.ts";
-import type { WritePath } from "../../requests/write-path.ts";
-import type { NodeContext } from "../../runtime/node-context.ts";
+import type { MemberContext } from "../member-job.ts";
 import { decideLevel, type LevelView } from "./level-rules.ts";
 
 const LOOK_EVERY_MS = 500;
 const WRITE_TIMEOUT_MS = 5_000;
 
-export interface LevelKeeperParts extends NodeContext {
-  readonly raft: RaftMember;
-  readonly state: Pick<StateStore, "get">;
-  /** The newest state level that this node knows. */
-  readonly stateLevel: number;
-  readonly writes: Pick<WritePath, "submit">;
-}
-
 /** Regularly reports the state level that this node knows. While leading, also raises the level. */
 export class LevelKeeper {
-  readonly #parts: LevelKeeperParts;
+  readonly #parts: MemberContext;
   /**
    * The level that this leader has proposed. New members must know it even before it is applied.
    */
   #proposed = 0;
 
-  constructor(parts: LevelKeeperParts) {
+  constructor(parts: MemberContext) {
     this.#parts = parts;
   }
 
