@@ -1,5 +1,5 @@
 /**
- * `caucus cluster stop|status|logs|test|clean…`: manages the local nodes of a configuration
+ * `caucus cluster status|logs|test|clean…`: manages the local nodes of a configuration
  * directory.
  */
 import { existsSync } from "node:fs";
@@ -8,8 +8,7 @@ import {
   type CommandContext,
   defineCommand,
 } from "../../framework/command/command.ts";
-import { EXIT_CODES, type ExitName } from "../../framework/command/exit-codes.ts";
-import type { OptionSchema } from "../../framework/command/option-schema.ts";
+import { EXIT_CODES } from "../../framework/command/exit-codes.ts";
 import { watchStopSignals } from "../../framework/stop-signal.ts";
 import { jsonText } from "../client/client-schema.ts";
 import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
@@ -24,51 +23,9 @@ import { followLog } from "./follow-log.ts";
 import { asJsonLines } from "./json-lines.ts";
 import { readNodeConf } from "./node-conf.ts";
 import { processStateOf } from "./node-pid.ts";
-import {
-  type ChosenNodeFlags,
-  chosenNodes,
-  type LocalCluster,
-  NODE_OPTION,
-  onDirectory,
-  readConfs,
-  STOP_OPTION,
-  type StopFlags,
-} from "./on-directory.ts";
-import { createProgressBar } from "./progress-bar.ts";
-import { RESTART_COMMAND, START_COMMAND } from "./start-commands.ts";
-import { stopNodes } from "./stop-nodes.ts";
+import { onDirectory, readConfs } from "./on-directory.ts";
+import { RESTART_COMMAND, START_COMMAND, STOP_COMMAND } from "./start-commands.ts";
 import { testNodes } from "./test-nodes.ts";
-
-type StopCommandFlags = ChosenNodeFlags & StopFlags;
-
-const STOP_SCHEMA: OptionSchema<StopCommandFlags> = {
-  ...NODE_OPTION,
-  ...STOP_OPTION,
-  ...DIRECTORY_SCHEMA,
-};
-
-const STOP: CliCommand = defineCommand<StopCommandFlags>({
-  name: "cluster stop",
-  summary: "stops the nodes of a directory",
-  about: [
-    "Stops the nodes, one after the other, and kills those that do not stop in time. Ignores nodes that are not running. Checks that the process in a PID file really is the node, and never stops another program.",
-  ],
-  schema: STOP_SCHEMA,
-  run: (flags, context) => onDirectory(flags, context, (cluster) => stop(flags, cluster)),
-});
-
-async function stop(flags: StopCommandFlags, cluster: LocalCluster): Promise<ExitName> {
-  const { context, directory, report } = cluster;
-  report.info(flags.node === undefined ? "Stopping all nodes..." : "Stopping one node...");
-  const nodes = await stopNodes(chosenNodes(flags, directory), {
-    report,
-    killAfterMs: flags.killAfterMs,
-    bar: createProgressBar({ sink: context.stderr }),
-  });
-  if (flags.json) context.stdout.write(jsonText({ nodes }));
-  if (flags.node === undefined) report.success("All nodes stopped");
-  return "ok";
-}
 
 const STATUS: CliCommand = defineCommand<DirectoryFlags>({
   name: "cluster status",
@@ -237,7 +194,7 @@ function cleanDataCommand(
 /** In the order of `caucus cluster --help`. */
 export const LOCAL_COMMANDS: readonly CliCommand[] = [
   START_COMMAND,
-  STOP,
+  STOP_COMMAND,
   RESTART_COMMAND,
   STATUS,
   LOGS,

@@ -1,46 +1,13 @@
 import { CaucusError } from "@caucus/base";
 import type { CommandContext } from "../../framework/command/command.ts";
 import { ExitError, type ExitName, exitNameOf } from "../../framework/command/exit-codes.ts";
-import type { OptionSchema } from "../../framework/command/option-schema.ts";
 import {
   type ClusterDirectory,
   type DirectoryFlags,
-  type LocalNode,
-  nodeNamed,
   readClusterDirectory,
 } from "./cluster-directory.ts";
 import { type ClusterReport, createClusterReport } from "./cluster-report.ts";
 import { type NodeConf, readNodeConf } from "./node-conf.ts";
-
-export interface ChosenNodeFlags extends DirectoryFlags {
-  readonly node: string | undefined;
-}
-
-export interface StopFlags {
-  readonly killAfterMs: number;
-}
-
-/** For the commands that stop nodes. */
-export const STOP_OPTION: OptionSchema<StopFlags> = {
-  killAfterMs: {
-    type: "integer",
-    min: 100,
-    max: 600_000,
-    unit: "ms",
-    settableBy: "flag",
-    default: 10_000,
-    doc: "Kills a node that is still running this long after it was told to stop.",
-  },
-};
-
-export const NODE_OPTION = {
-  node: {
-    type: "text",
-    settableBy: "flag",
-    placeholder: "NAME",
-    doc: "Only this node. Default: all nodes.",
-  },
-} as const;
 
 /** What a command needs to work on the nodes of a directory. */
 export interface LocalCluster {
@@ -66,13 +33,6 @@ export async function onDirectory(
     report.error(thrown.message);
     return exitNameOf(thrown);
   }
-}
-
-export function chosenNodes(
-  { node }: ChosenNodeFlags,
-  directory: ClusterDirectory,
-): readonly LocalNode[] {
-  return node === undefined ? directory.nodes : [nodeNamed(node, directory)];
 }
 
 /** Throws ExitError `usage` for the first file with an error. */

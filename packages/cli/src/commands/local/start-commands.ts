@@ -1,29 +1,53 @@
-/**
- * `caucus cluster start` and `restart`: start the nodes of a directory and wait until they are
- * ready.
- */
+/** `caucus cluster start`, `restart` and `stop`, for the nodes of a directory. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
 import { ExitError, type ExitName } from "../../framework/command/exit-codes.ts";
 import type { ChoiceOption, OptionSchema } from "../../framework/command/option-schema.ts";
 import { LOG_SCHEMA } from "../../options/node-schema.ts";
 import { jsonText } from "../client/client-schema.ts";
-import { DIRECTORY_SCHEMA } from "./cluster-directory.ts";
+import {
+  type ClusterDirectory,
+  DIRECTORY_SCHEMA,
+  type DirectoryFlags,
+  type LocalNode,
+  nodeNamed,
+} from "./cluster-directory.ts";
 import type { NodeConf } from "./node-conf.ts";
 import { processStateOf } from "./node-pid.ts";
-import {
-  type ChosenNodeFlags,
-  chosenNodes,
-  type LocalCluster,
-  NODE_OPTION,
-  onDirectory,
-  readConfs,
-  STOP_OPTION,
-  type StopFlags,
-} from "./on-directory.ts";
+import { type LocalCluster, onDirectory, readConfs } from "./on-directory.ts";
 import { createProgressBar, type ProgressBar } from "./progress-bar.ts";
 import { type StartedNode, startNodes } from "./start-nodes.ts";
 import { stopNodes } from "./stop-nodes.ts";
+
+interface ChosenNodeFlags extends DirectoryFlags {
+  readonly node: string | undefined;
+}
+
+interface StopFlags {
+  readonly killAfterMs: number;
+}
+
+/** For the commands that stop nodes. */
+const STOP_OPTION: OptionSchema<StopFlags> = {
+  killAfterMs: {
+    type: "integer",
+    min: 100,
+    max: 600_000,
+    unit: "ms",
+    settableBy: "flag",
+    default: 10_000,
+    doc: "Kills a node that is still running this long after it was told to stop.",
+  },
+};
+
+const NODE_OPTION = {
+  node: {
+    type: "text",
+    settableBy: "flag",
+    placeholder: "NAME",
+    doc: "Only this node. Default: all nodes.",
+  },
+} as const;
 
 const LEVELS: readonly string[] = (LOG_SCHEMA.logLevel as ChoiceOption).choices;
 
@@ -197,4 +221,31 @@ function claimsOf({ addresses, dataDir, label }: NodeConf): readonly Claim[] {
     { what: "gossip address", value: addresses.gossip },
     ...(dataDir === undefined ? [] : [{ what: "data directory", value: dataDir }]),
   ];
+}
+
+export const STOP_COMMAND: CliCommand = defineCommand<ChosenNodeFlags & StopFlags>({
+  name: "cluster stop",
+  summary: "stops the nodes of a directory",
+  about: [
+    "Stops the nodes, one after the other, and kills those that do not stop in time. Ignores nodes that are not running. Checks that the process in a PID file really is the node, and never stops another program.",
+  ],
+  schema: { ...NODE_OPTION, ...STOP_OPTION, ...DIRECTORY_SCHEMA },
+  run: (flags, context) => onDirectory(flags, context, (cluster) => stop(flags, cluster)),
+});
+
+async function stop(flags: ChosenNodeFlags & StopFlags, cluster: LocalCluster): Promise<ExitName> {
+  const { context, directory, report } = cluster;
+  report.info(flags.node === undefined ? "Stopping all nodes..." : "Stopping one node...");
+  const nodes = await stopNodes(chosenNodes(flags, directory), {
+    report,
+    killAfterMs: flags.killAfterMs,
+    bar: createProgressBar({ sink: context.stderr }),
+  });
+  if (flags.json) context.stdout.write(jsonText({ nodes }));
+  if (flags.node === undefined) report.success("All nodes stopped");
+  return "ok";
+}
+
+function chosenNodes({ node }: ChosenNodeFlags, directory: ClusterDirectory): readonly LocalNode[] {
+  return node === undefined ? directory.nodes : [nodeNamed(node, directory)];
 }
