@@ -37,7 +37,7 @@ interface Modules {
 }
 
 /** By their names alone, because releases keep them in different folders. */
-const MODULES = /(^|[\/])(commands|exit-codes|option-schema|read-environment|toml-keys)\.ts$/;
+const MODULES = /(^|[/])(commands|exit-codes|option-schema|read-environment|toml-keys)\.ts$/;
 
 export async function commandsOf(root: string): Promise<Offer> {
   const urls = readdirSync(join(root, "packages/cli/src"), { recursive: true, encoding: "utf8" })

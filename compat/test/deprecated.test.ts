@@ -27,7 +27,7 @@ test("options that have moved are honoured, and those at their new places win", 
   const old = { ...NODE, settleMs: 7, openFilesMax: 9, raft: { ...RAFT_DEFAULTS, tickMs: 3 } };
   const config = resolveNodeConfig(old);
   assert.deepEqual(
-    [config.autopilot.settleMs, config.tableFiles?.max, config.raftDriver.tickMs],
+    [config.autopilot.settleMs, config.openFilesMax, config.raftDriver.tickMs],
     [7, 9, 3],
   );
   const both = resolveNodeConfig({ ...old, autopilot: { settleMs: 8 }, raftDriver: { tickMs: 4 } });

@@ -59,20 +59,20 @@ test("S32: RocksDB frees a few large values among many small ones, and nothing e
   rows.close();
 });
 
-test("S32: without the room to free any, RocksDB fails as on a full disk, if it may", () => {
-  const failures = (engine: "rocksdb" | "lmdb", mayReopen: boolean): readonly unknown[] => {
+test("S32: without the room to free any, an engine that opening helps fails as on a full disk, if it may", () => {
+  const failures = (freesRoomOnOpen: boolean, mayReopen: boolean): readonly unknown[] => {
     const seen: unknown[] = [];
     new DirectorySpace({
       ...{ reserveBytes: 0, bufferBytes: Infinity, isUrgent: false },
       directory: dataDirectory(tmpdir()),
-      database: { engine, reusableBytes: () => 0 },
+      database: { freesRoomOnOpen, reusableBytes: () => 0 },
       thread: { reclaim: () => assert.fail("there is no room") },
       writer: { poison: (error) => void seen.push(diskRefusal(error)) },
     }).reclaim({ mayReopen });
     return seen;
   };
   assert.deepEqual(
-    [failures("rocksdb", true), failures("rocksdb", false), failures("lmdb", true)],
+    [failures(true, true), failures(true, false), failures(false, true)],
     [["full"], [], []],
   );
 });

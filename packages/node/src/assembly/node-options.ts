@@ -102,6 +102,8 @@ export interface NodeConfig extends NodeLimits {
   readonly dataDirectory: string | undefined;
   readonly storage: EngineChoice | "memory";
   readonly tableFiles: TableFilesLimit | undefined;
+  /** @deprecated Use `tableFiles`. */
+  readonly openFilesMax?: number | undefined;
   readonly join: readonly string[];
   readonly bootstrap: boolean;
   readonly bootstrapExpect: number | undefined;
@@ -149,7 +151,6 @@ export function resolveNodeConfig(options: NodeOptions): NodeConfig {
     { ...pickDeclared(RAFT_DRIVER_OPTIONS, raft), ...options.raftDriver },
     problems,
   );
-  const { openFilesMax: max, tableFiles = max ? { max, by: "openFilesMax" } : undefined } = options;
   problems.refuse();
   return {
     label,
@@ -158,7 +159,8 @@ export function resolveNodeConfig(options: NodeOptions): NodeConfig {
     apiAddress: options.apiAddress,
     dataDirectory,
     storage: options.storage,
-    tableFiles,
+    tableFiles: options.tableFiles,
+    openFilesMax: options.openFilesMax,
     join: options.join ?? [],
     bootstrap,
     bootstrapExpect,

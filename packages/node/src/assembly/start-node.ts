@@ -36,18 +36,15 @@ async function openConfigured(
   config: NodeConfig,
   onPoisoned: (error: Error) => void,
 ): Promise<OpenedStorage> {
-  const { dataDirectory, label, storage, tableFiles } = config;
-  if (storage === "memory") return openMemoryStorage({ label });
-  const directory = dataDirectory ?? ".";
-  const reserveBytes = config.diskReserveBytes;
-  return await openStorage({
-    directory,
-    engine: storage,
-    label,
-    onPoisoned,
-    reserveBytes,
-    tableFiles,
-  });
+  const {
+    dataDirectory: directory = ".",
+    diskReserveBytes: reserveBytes,
+    storage: engine,
+  } = config;
+  const { label, openFilesMax, tableFiles } = config;
+  if (engine === "memory") return openMemoryStorage({ label });
+  const limits = { openFilesMax, reserveBytes, tableFiles };
+  return await openStorage({ ...limits, directory, engine, label, onPoisoned });
 }
 
 /** The real world: this process and the machine it runs on. */

@@ -64,10 +64,10 @@ export class DatabaseStateStore implements StateStore {
     texts: readonly string[],
   ): readonly (Uint8Array | undefined)[] {
     const generation = this.#generation();
-    const stored = this.#database.getMany(
-      "state",
-      Array.from(keys, (key) => stateKey(generation, key)),
-    );
+    const database = this.#database;
+    const wanted = Array.from(keys, (key) => stateKey(generation, key));
+    const stored =
+      database.getMany?.("state", wanted) ?? wanted.map((key) => database.get("state", key));
     return Array.from(texts, (text, place) => {
       const unwritten = this.#overlay.get(text);
       return unwritten === undefined ? stored[place] : unwritten.value;

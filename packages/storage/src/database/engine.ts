@@ -30,10 +30,13 @@ export type DatabaseHandle = bigint | string;
 /** An open database, as the main thread sees it. */
 export interface Database {
   readonly engine: EngineName;
+  /** Whether opening it again may free room that it can't free while it is open. */
+  readonly freesRoomOnOpen: boolean;
   /** Valid until `close`. */
   readonly handle: DatabaseHandle;
   get(column: ColumnName, key: Uint8Array): Uint8Array | undefined;
-  getMany(column: ColumnName, keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[];
+  /** Only for engines where that is faster than a `get` for each key. */
+  getMany?(column: ColumnName, keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[];
   /** Returns an iterator over [from, to). The caller must close it. */
   iterate(column: ColumnName, from: Uint8Array, to: Uint8Array, pageBytes: number): RowIterator;
   /**

@@ -72,8 +72,7 @@ export async function openStorage(options: StorageOptions): Promise<OpenedStorag
   const directory = dataDirectory(resolve(options.directory));
   const engine = await chooseEngine(directory.root, options.engine ?? "auto");
   await makeDirectory(directory.root);
-  const { openFilesMax: max, tableFiles = max ? { max, by: "openFilesMax" } : undefined } = options;
-  await refuseTooManyFiles(directory, tableFiles);
+  await refuseTooManyFiles(directory, options);
   const plan = await planSpace(directory.root, options.reserveBytes);
   const database = await openDatabase(engine, directory, plan.bufferBytes);
   try {
@@ -87,9 +86,9 @@ export async function openStorage(options: StorageOptions): Promise<OpenedStorag
 
 async function refuseTooManyFiles(
   { database, root }: DataDirectory,
-  limit: TableFilesLimit | undefined,
+  { openFilesMax = Infinity, tableFiles }: StorageOptions,
 ): Promise<void> {
-  if (limit === undefined) return;
+  const limit = tableFiles ?? { max: openFilesMax, by: "openFilesMax" };
   const names = await readdir(database).catch(() => []);
   const count = names.filter((name) => name.endsWith(".sst")).length;
   if (count <= limit.max) return;

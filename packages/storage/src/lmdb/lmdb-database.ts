@@ -22,6 +22,7 @@ const META_PAGES = 2;
  */
 export class LmdbDatabase implements Database {
   readonly engine = "lmdb";
+  readonly freesRoomOnOpen = false;
   readonly handle: string;
   readonly #environment: Environment;
   readonly #directory: DataDirectory;
@@ -33,10 +34,6 @@ export class LmdbDatabase implements Database {
     this.#environment = environment;
     this.#directory = directory;
     this.#lock = lock;
-  }
-
-  getMany(column: ColumnName, keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] {
-    return keys.map((key) => this.get(column, key));
   }
 
   get(column: ColumnName, key: Uint8Array): Uint8Array | undefined {

@@ -50,6 +50,8 @@ const VALUES_PER_PAGE = 512;
  */
 export class RocksDatabase implements Database {
   readonly engine = "rocksdb";
+  /** It needs room before it gives any back, except when it is opened, which flushes it. */
+  readonly freesRoomOnOpen = true;
   readonly #columns: Readonly<Record<ColumnName, Column>>;
   readonly #binding: RocksBinding;
   /** Must stay referenced: the binding closes the database when this is garbage-collected. */

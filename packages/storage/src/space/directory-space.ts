@@ -1,7 +1,7 @@
 import { access, constants, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { DataDirectory } from "../data-directory.ts";
-import type { DiskReading, DiskSpace, EngineName } from "../ports.ts";
+import type { DiskReading, DiskSpace } from "../ports.ts";
 import { diskRefusal, storageFailure } from "../storage-failure.ts";
 import { type DiskRoom, isShortOfRoom, nextDiskState, RECOVERED_RESERVES } from "./disk-state.ts";
 import { measureFileSystem, type SpacePlan, UNLIMITED } from "./file-system.ts";
@@ -25,7 +25,7 @@ const SCATTERED_RESERVES = 0.5;
 
 export interface DirectorySpaceParts extends SpacePlan {
   readonly directory: DataDirectory;
-  readonly database: { readonly engine: EngineName; reusableBytes(): number };
+  readonly database: { readonly freesRoomOnOpen: boolean; reusableBytes(): number };
   readonly thread: { reclaim(bufferBytes: number): void };
   readonly writer: { poison(error: Error): void };
 }
@@ -92,14 +92,14 @@ export class DirectorySpace implements DiskSpace {
     });
   }
 
-  /** S32: RocksDB needs room before it gives any back, except when it is opened, which flushes it. */
+  /** S32: has the engine free room or, if there is too little even for that, has it opened again. */
   reclaim({ mayReopen }: { readonly mayReopen: boolean }): void {
     const { bufferBytes, database, thread, writer } = this.#parts;
     if (this.#isClosed) return;
     const { bytes, inodes } = this.reading.free;
     const canOpen = bytes >= LEAST_ROOM.bytes && inodes >= LEAST_ROOM.inodes;
     if (bytes > bufferBytes) thread.reclaim(bufferBytes);
-    else if (mayReopen && canOpen && database.engine === "rocksdb") {
+    else if (mayReopen && canOpen && database.freesRoomOnOpen) {
       const message = "the database must be opened again to free the room of deleted data";
       writer.poison(storageFailure(message, Object.assign(new Error(message), { code: "ENOSPC" })));
     }
