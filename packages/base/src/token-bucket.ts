@@ -1,3 +1,5 @@
+import { putNewest } from "./newest-entries.ts";
+
 export interface Allowance {
   readonly perSecond: number;
   /** How much can be saved up while nothing is spent. */
@@ -31,5 +33,27 @@ export class TokenBucket {
     if (this.#left <= 0) return false;
     this.#left -= cost;
     return true;
+  }
+}
+
+/** A {@link TokenBucket} for each key. Beyond `keysMax`, the oldest is forgotten and starts afresh. */
+export class TokenBuckets {
+  readonly #buckets = new Map<string, TokenBucket>();
+  readonly #keysMax: number;
+  readonly #nowMs: () => number;
+
+  constructor(keysMax: number, nowMs: () => number) {
+    this.#keysMax = keysMax;
+    this.#nowMs = nowMs;
+  }
+
+  /** Like {@link TokenBucket.spend}. A key keeps the allowance with which it was first used. */
+  spend(key: string, allowance: Allowance, cost: number): boolean {
+    let bucket = this.#buckets.get(key);
+    if (bucket === undefined) {
+      bucket = new TokenBucket(allowance, this.#nowMs);
+      putNewest(this.#buckets, key, bucket, this.#keysMax);
+    }
+    return bucket.spend(cost);
   }
 }

@@ -3,26 +3,13 @@
 import type { Duplex } from "node:stream";
 import {
   isInRange,
-  type Logger,
   type LogLevelSwitch,
   OptionProblems,
   type Partially,
   pickDeclared,
   rangeText,
-  silentLogger,
 } from "@caucus/base";
-import {
-  type AccessControl,
-  type Backups,
-  type GossipService,
-  type KvService,
-  type NodeInspection,
-  type NodeMetrics,
-  REFUSED_WITHOUT_RAFT,
-  TimeSlices,
-} from "@caucus/node";
-import type { JwtVerifier, NodeSecurity } from "@caucus/security";
-import type { Audit } from "./auth/audit-requests.ts";
+import type { Server, ServerOptions } from "@caucus/server";
 import { HTTP_OPTIONS, type HttpLimits } from "./defaults.ts";
 import type { RateLimit } from "./hooks/rate-limit.ts";
 import { DIALECTS, type DialectName } from "./schemas/dialect-names.ts";
@@ -40,35 +27,9 @@ export interface HttpAddress {
   readonly port: number;
 }
 
-export interface HttpServerOptions extends Partially<HttpLimits> {
-  /** The service of a member, or the status of a node without Raft. */
-  readonly service: KvService | NodeInspection;
-  /** If absent, the node does not gossip, and the gossip dialects are not served. */
-  readonly gossip?: GossipService | undefined;
-  /**
-   * If absent, the Prometheus metrics lack the node's own counters, such as proposals and fsyncs.
-   */
-  readonly metrics?: NodeMetrics | undefined;
-  /**
-   * The node's own time slices, so that its reads and all other work share each event-loop turn.
-   * Default: separate ones.
-   */
-  readonly slices?: TimeSlices;
+export interface HttpServerOptions extends ServerOptions, Partially<HttpLimits> {
   /** If absent, the port serves only HTTP/1.1 and answers an HTTP/2 preface with 400. */
   readonly grpc?: GrpcConnections;
-  /** If absent, the port speaks no TLS, and asks for no credential. */
-  readonly security?: NodeSecurity | undefined;
-  /** That of the node. A member with `security` needs it. */
-  readonly access?: AccessControl | undefined;
-  /** If absent, the routes for backups answer 503. */
-  readonly backups?: Backups | undefined;
-  /** If absent, nothing is recorded. */
-  readonly audit?: Audit | undefined;
-  /** If absent, no JWT is accepted. */
-  readonly jwt?: JwtVerifier | undefined;
-  /** Whether the node can be reached beyond loopback without a secret. Default false. */
-  readonly isInsecure?: boolean;
-  readonly logger?: Logger;
   /** That of `logger`. If absent, the level can't be read or changed over HTTP. */
   readonly logLevel?: LogLevelSwitch | undefined;
   /**
@@ -97,34 +58,17 @@ export interface HttpServerOptions extends Partially<HttpLimits> {
 }
 
 /** Options without a default. */
-type Optional =
-  | "grpc"
-  | "healthAddress"
-  | "gossip"
-  | "logLevel"
-  | "metrics"
-  | "rateLimit"
-  | "security"
-  | "access"
-  | "audit"
-  | "backups"
-  | "jwt";
+type Optional = "grpc" | "healthAddress" | "logLevel" | "rateLimit";
 
-export type HttpServerConfig = HttpLimits &
-  Required<Omit<HttpServerOptions, keyof HttpLimits | Optional>> &
+/** Those of HTTP alone. */
+type OwnConfig = HttpLimits &
+  Required<Omit<HttpServerOptions, keyof HttpLimits | keyof ServerOptions | Optional>> &
   Pick<HttpServerOptions, Optional>;
 
-export function hasRaft(service: KvService | NodeInspection): service is KvService {
-  return service.status().state !== "gossip-only";
-}
-
-/** On a node without Raft, the result refuses every call. It checks no rights. */
-export function raftServiceOf(service: KvService | NodeInspection): typeof REFUSED_WITHOUT_RAFT {
-  return hasRaft(service) ? service : REFUSED_WITHOUT_RAFT;
-}
+export type HttpServerConfig = OwnConfig & Server["config"];
 
 /** Throws CaucusError `invalid_argument`, which lists each problem and what is allowed. */
-export function resolveHttpServerConfig(options: HttpServerOptions): HttpServerConfig {
+export function resolveHttpServerConfig(options: HttpServerOptions): OwnConfig {
   const problems = new OptionProblems();
   const { dialects = DIALECTS, rateLimit } = options;
   for (const dialect of dialects) {
@@ -138,9 +82,6 @@ export function resolveHttpServerConfig(options: HttpServerOptions): HttpServerC
   const limits = problems.numbers(HTTP_OPTIONS, pickDeclared(HTTP_OPTIONS, options));
   problems.refuse();
   return {
-    slices: new TimeSlices({ monotonicMs: () => performance.now() }, setImmediate),
-    logger: silentLogger,
-    isInsecure: false,
     hosts: [],
     corsOrigins: [],
     dialects,

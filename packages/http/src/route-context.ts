@@ -11,12 +11,12 @@ import {
   type SessionTag,
   type WriteOptions,
 } from "@caucus/node";
+import type { Server } from "@caucus/server";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Gate } from "./auth/gate.ts";
 import type { HttpConnections } from "./connections/http-connections.ts";
 import type { Problem } from "./errors/problem.ts";
 import type { Forwarder } from "./forwarding/forwarder.ts";
-import type { Exporter } from "./metrics/exporter.ts";
 import type { HttpServerConfig } from "./options.ts";
 import type { DialectName } from "./schemas/dialect-names.ts";
 import { invalid, lockBytes, positiveInteger, quote } from "./schemas/key-value-input.ts";
@@ -33,7 +33,7 @@ export interface RouteContext {
   readonly forwarder: Forwarder | undefined;
   readonly config: HttpServerConfig;
   readonly connections: Pick<HttpConnections, "warnings">;
-  readonly exporter: Exporter;
+  readonly server: Server;
   readonly gate: Gate;
 }
 

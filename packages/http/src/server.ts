@@ -1,12 +1,12 @@
 /** Creates the HTTP server: combines its routes, hooks, limits and WebSockets. */
 
-import { setMaxListeners } from "node:events";
 import { formatAddress, listenError } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
+import { hasRaft, Server } from "@caucus/server";
 import { type FastifyInstance, fastify } from "fastify";
+import { AgentGate } from "./auth/agent-gate.ts";
 import { auditRequests } from "./auth/audit-requests.ts";
-import { createGate } from "./auth/create-gate.ts";
-import { guardRoutes } from "./auth/gate.ts";
+import { exceptHealthPort, guardRoutes, serverGate } from "./auth/gate.ts";
 import { ConnectionDrain } from "./connections/connection-drain.ts";
 import { allowHalfClose } from "./connections/half-close.ts";
 import { HealthPort } from "./connections/health-port.ts";
@@ -21,25 +21,22 @@ import { formatSchemaErrors } from "./errors/schema-error.ts";
 import { followSecurityMode } from "./forwarding/follow-security-mode.ts";
 import { forwardRoutes } from "./forwarding/forward-routes.ts";
 import { Forwarder } from "./forwarding/forwarder.ts";
-import { AccessRefusals } from "./hooks/access-refusals.ts";
-import { createAnswerRoom, limitAnswers } from "./hooks/answers.ts";
-import { createBodyRoom, limitBodies, SMALL_BODY_BYTES } from "./hooks/bodies/body-limits.ts";
+import { limitAnswers } from "./hooks/answers.ts";
+import { limitBodies, SMALL_BODY_BYTES } from "./hooks/bodies/body-limits.ts";
 import { acceptJsonBodies } from "./hooks/bodies/json-body.ts";
 import { guardAgainstBrowsers, SWAGGER_UI_PREFIX } from "./hooks/browser-guard.ts";
 import { nameCluster } from "./hooks/cluster-header.ts";
 import { holdToDeclarations } from "./hooks/declared/hold-to-declarations.ts";
 import { refuseForeignHosts } from "./hooks/host-guard.ts";
-import { ProbeLane } from "./hooks/probe-lane.ts";
+import { declareHttpSeries } from "./hooks/http-series.ts";
 import { limitMessages, limitRequests } from "./hooks/rate-limit.ts";
+import { RequestLog } from "./hooks/request-log.ts";
 import { refuseUnknownRoutes } from "./hooks/route-table.ts";
 import { refuseLateRequests, takeTurns } from "./hooks/turns.ts";
-import { Exporter } from "./metrics/exporter.ts";
 import {
   type HttpAddress,
   type HttpServerConfig,
   type HttpServerOptions,
-  hasRaft,
-  raftServiceOf,
   resolveHttpServerConfig,
 } from "./options.ts";
 import type { RouteContext } from "./route-context.ts";
@@ -58,7 +55,6 @@ import { registerKeyList } from "./routes/keys/key-list.ts";
 import { registerQuotaRoutes } from "./routes/keys/quotas.ts";
 import { registerKeyRoutes } from "./routes/keys/raw-keys.ts";
 import { registerLeaseRoutes } from "./routes/locks/leases.ts";
-import { LockWaits } from "./routes/locks/lock-waits.ts";
 import { registerLockRoutes } from "./routes/locks/locks.ts";
 import { registerOpenApi } from "./routes/openapi.ts";
 import { registerBackupRoutes } from "./routes/operations/backup.ts";
@@ -67,8 +63,7 @@ import { registerLogLevelRoutes } from "./routes/operations/log-level.ts";
 import { registerMetricsRoutes } from "./routes/operations/metrics.ts";
 import { registerSocketRoute } from "./routes/socket/socket.ts";
 import { registerTransactionRoutes } from "./routes/txn/transactions.ts";
-import { createEventRoom } from "./routes/watch/event-room.ts";
-import { type OpenStreams, registerWatchRoutes } from "./routes/watch/watch.ts";
+import { registerWatchRoutes } from "./routes/watch/watch.ts";
 import { compileSchemasOnDemand } from "./schemas/schema-compilers.ts";
 import type { SchemaTypes } from "./schemas/schema-types.ts";
 import { acceptWebSockets, CLOSE_CODES } from "./websockets/accept-websockets.ts";
@@ -116,43 +111,42 @@ const BACKLOG = 4_096;
 const EVENT_WAITING_BYTES_MAX = 256 * 1024;
 const EVENT_SLOW_MS = 30_000;
 
-export async function createHttpServer(options: HttpServerOptions): Promise<HttpServer> {
-  const config = resolveHttpServerConfig(options);
+/** Pass `shared` if the node serves other protocols too; it must have the same options. */
+export async function createHttpServer(
+  options: HttpServerOptions,
+  shared?: Server,
+): Promise<HttpServer> {
+  const own = resolveHttpServerConfig(options);
+  const server = shared ?? new Server(options);
+  const config: HttpServerConfig = { ...server.config, ...own };
+  const { auditor, budgets, lane, refusals } = server;
+  const { grpc, security, service: node, slices, sniffTimeoutMs: timeoutMs } = config;
   const app = createFastify(config);
   const connections = new HttpConnections(app, config.connectionsMax);
-  const farewell = new ConnectionDrain(app, connections);
+  const drain = new ConnectionDrain(app, connections);
   let closed: Promise<void> | undefined;
   const feed = createFeed(config);
-  const bodies = createBodyRoom(config.bodyLimitBytes, config.logger);
-  const answers = createAnswerRoom(config.logger);
-  const refusals = new AccessRefusals();
-  if (config.security !== undefined) refusals.countFromZero(app);
-  if (config.audit !== undefined) auditRequests(app, config.audit, refusals);
-  const exporter = new Exporter(config, app, refusals, () => ({
-    connections: connections.counts(),
-    eventClients: feed.size,
-    bodies,
-    answers,
-    slices: config.slices,
-  }));
-  const lane = new ProbeLane(config.slices);
-  takeTurns(app, lane, config.slices);
+  app.addHook("onRoute", ({ access = "public" }) => {
+    if (security !== undefined && access !== "public") refusals.expect(access);
+  });
+  if (auditor !== undefined) auditRequests(app, auditor);
+  server.metrics.countConnections(() => connections.counts());
+  declareHttpSeries(app, server, new RequestLog(app, config), () => feed.size);
+  takeTurns(app, lane, slices);
   const health = new HealthPort(app, connections, lane, (error) => warnOfLoss(config, error));
-  limitBodies(app, bodies);
-  limitAnswers(app, answers);
+  limitBodies(app, budgets.requests);
+  limitAnswers(app, budgets.answers);
   const dialects = servedDialects(config);
-  const stopping = new AbortController();
-  const forwarder = createForwarder(app, config, stopping.signal);
-  const gate = createGate(config, refusals, health, forwarder);
-  const services = { node: config.service, administration: raftServiceOf(config.service), gate };
-  const streams = await registerRoutes(
+  const forwarder = createForwarder(app, config, server.stopping);
+  const ofAgent = security && forwarder && new AgentGate({ forwarder, refusals, security });
+  const gate = exceptHealthPort(ofAgent ?? serverGate(server), health);
+  const administration = server.service;
+  await registerRoutes(
     app,
-    { ...services, forwarder, config, dialects, connections, exporter },
+    { node, administration, gate, forwarder, config, dialects, connections, server },
     feed,
-    stopping.signal,
   );
   await app.ready();
-  const { grpc, security, slices, sniffTimeoutMs: timeoutMs } = config;
   limitPipelining(app.server, slices, (socket) => connections.openRequests(socket));
   allowHalfClose(app.server);
   const serve = installSniffer(app.server, {
@@ -182,11 +176,10 @@ export async function createHttpServer(options: HttpServerOptions): Promise<Http
     connections,
     inject: app.inject.bind(app) as FastifyInstance["inject"],
     close() {
-      closed ??= close(app, config, farewell, () => {
+      closed ??= close(app, config, drain, () => {
         feed.close(CLOSE_CODES.goingAway, "the node is stopping");
-        for (const each of streams) each.close();
+        server.endStreams();
         forwarder?.endStreams();
-        stopping.abort();
       });
       health.close();
       return closed;
@@ -228,8 +221,8 @@ function createForwarder(
   config: HttpServerConfig,
   stopping: AbortSignal,
 ): Forwarder | undefined {
-  const { gossip, security, service } = config;
-  if (hasRaft(service) || gossip === undefined) return undefined;
+  const { gossip, security } = config;
+  if (hasRaft(config.service) || gossip === undefined) return undefined;
   const forwarder = new Forwarder(gossip, config);
   if (security !== undefined) void followSecurityMode(security, forwarder, stopping);
   app.addHook("onClose", async () => forwarder.close());
@@ -261,11 +254,8 @@ async function registerRoutes(
   app: FastifyInstance,
   context: RouteContext,
   feed: EventFeed,
-  stopping: AbortSignal,
-): Promise<readonly OpenStreams[]> {
-  const { config } = context;
-  // Each long poll listens to it.
-  setMaxListeners(0, stopping);
+): Promise<void> {
+  const { config, server } = context;
   compileSchemasOnDemand(app);
   await acceptWebSockets(app, config.headersTimeoutMs);
   acceptJsonBodies(app, config.slices);
@@ -299,20 +289,12 @@ async function registerRoutes(
   registerQuotaRoutes(typed);
   registerHealthRoutes(typed, context);
   registerMetricsRoutes(typed, context, metricsOfDialects);
-  await registerKeyRoutes(typed, context, stopping);
+  await registerKeyRoutes(typed, context, server.stopping);
   await registerDialects(app, context);
-  const { node } = context;
-  const locks = new LockWaits(raftServiceOf(config.service));
-  registerLockRoutes(typed, { locks, stopping });
-  const { eventPingMs: pingMs, logger, rateLimit, slices } = config;
-  const room = createEventRoom(logger);
-  const limit = limitMessages(app, rateLimit);
-  // Locks come first: their waiters keep their places, which a closed WebSocket would give up.
-  return [
-    locks,
-    registerWatchRoutes(typed, room),
-    registerSocketRoute(typed, { locks, node, slices, limit, room, logger, pingMs }),
-  ];
+  registerLockRoutes(typed, server);
+  registerWatchRoutes(typed, server);
+  const limit = limitMessages(app, config.rateLimit);
+  registerSocketRoute(typed, { server, limit, pingMs: config.eventPingMs });
 }
 
 async function listen(
@@ -346,12 +328,12 @@ function addressOf(app: FastifyInstance): HttpAddress | undefined {
 async function close(
   app: FastifyInstance,
   config: HttpServerConfig,
-  farewell: ConnectionDrain,
+  drain: ConnectionDrain,
   endStreams: () => void,
 ): Promise<void> {
   endStreams();
-  await farewell.stopListening();
-  await farewell.finish(config.closeGraceMs);
+  await drain.stopListening();
+  await drain.finish(config.closeGraceMs);
   await config.grpc?.close();
   await app.close();
 }

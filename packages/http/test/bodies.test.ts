@@ -5,9 +5,9 @@ import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import { silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
+import { MemoryBudget } from "@caucus/server";
 import { fastify } from "fastify";
 import { limitBodies } from "../src/hooks/bodies/body-limits.ts";
-import { MemoryRoom } from "../src/hooks/memory-room.ts";
 import { createHttpServer, type HttpAddress, type HttpServer } from "../src/index.ts";
 import { createFakeKvService } from "../testing/index.ts";
 import { createApi } from "./api.ts";
@@ -126,7 +126,7 @@ test("H31: a large request that is pipelined, by a client that leaves before its
 });
 
 test("H31: a client that has gone before its turn came takes no room", async () => {
-  const room = new MemoryRoom({
+  const room = new MemoryBudget({
     of: "large requests",
     bytesMax: LIMIT,
     clientBytesMax: LIMIT,

@@ -3,12 +3,11 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { REFUSED_WITHOUT_RAFT, uncheckedCaller } from "@caucus/node";
 import { createSecret, createToken } from "@caucus/security";
 import { certificateFor } from "@caucus/security/testing";
 import { fastify } from "fastify";
 import { WebSocket } from "ws";
-import { guardRoutes, openGate } from "../src/auth/gate.ts";
+import { guardRoutes } from "../src/auth/gate.ts";
 import { createApi } from "./api.ts";
 import { bearer, nobody, root, secret, serveSecured } from "./secured-api.ts";
 
@@ -16,7 +15,7 @@ const WHOAMI = "GET /api/auth/whoami";
 
 test("H100: a route that does not say who may use it can't be registered", () => {
   const app = fastify();
-  guardRoutes(app, openGate(uncheckedCaller(REFUSED_WITHOUT_RAFT)), "/docs");
+  guardRoutes(app, { admit: () => undefined, reveals: async () => true }, "/docs");
   assert.throws(
     () => app.get("/docs-of-mine", async () => ""),
     /GET \/docs-of-mine must declare its access/,

@@ -5,10 +5,10 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { TimeSlices } from "@caucus/node";
+import { MemoryBudget } from "@caucus/server";
 import { fastify } from "fastify";
 import { addErrorHook, sendThrown } from "../src/errors/problem.ts";
 import { limitAnswers } from "../src/hooks/answers.ts";
-import { MemoryRoom } from "../src/hooks/memory-room.ts";
 import { createHttpServer } from "../src/index.ts";
 import { createFakeKvService, type FakeKvService } from "../testing/index.ts";
 import { converse, say } from "./raw-client.ts";
@@ -164,7 +164,7 @@ const LARGE_BYTES = 24 * 1024 * 1024;
 
 test("H29: a large answer that nobody takes leaves others a clear refusal, then its room", async () => {
   const time = { nowMs: 0 };
-  const room = new MemoryRoom({
+  const room = new MemoryBudget({
     of: "answers",
     bytesMax: LARGE_BYTES,
     clientBytesMax: LARGE_BYTES,
@@ -198,7 +198,7 @@ test("H29: a large answer that nobody takes leaves others a clear refusal, then 
 });
 
 test("H29: an answer for which there is no room is refused, unless the request may have written", async (t) => {
-  const room = new MemoryRoom({
+  const room = new MemoryBudget({
     of: "answers",
     bytesMax: 1,
     clientBytesMax: 1,

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CaucusError } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
-import { waitForChange } from "../src/routes/watch/wait-for-change.ts";
+import { waitForChange } from "@caucus/server";
 import { createFakeKvService, type EventSource } from "../testing/index.ts";
 import { createApi } from "./api.ts";
 import { withServer } from "./listening-server.ts";

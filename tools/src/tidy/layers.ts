@@ -10,7 +10,8 @@ const LAYERS: ReadonlyMap<string, string> = new Map([
   ],
   ["rpc", "server peers calls receipts limits grpc"],
   ["kv", "core wire model"],
-  ["http", "dialects routes auth connections metrics forwarding websockets hooks errors schemas"],
+  ["server", "metrics locks streams auth audit admission"],
+  ["http", "dialects routes auth connections forwarding websockets hooks errors schemas"],
   ["cli", "commands daemon options framework"],
 ]);
 

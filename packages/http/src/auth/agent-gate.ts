@@ -17,11 +17,11 @@ import {
   uncheckedCaller,
 } from "@caucus/node";
 import { identityOf, type NodeSecurity } from "@caucus/security";
+import type { Server } from "@caucus/server";
 import type { FastifyRequest } from "fastify";
 import type { Forwarder } from "../forwarding/forwarder.ts";
-import type { AccessRefusals } from "../hooks/access-refusals.ts";
+import { callOf } from "./calls.ts";
 import type { Gate } from "./gate.ts";
-import { bearerOf } from "./shown-credential.ts";
 
 /** H132: the pause before a member is asked again whether a stream may go on, in ms. */
 const RECHECK_MS = 500;
@@ -35,7 +35,7 @@ const WITHOUT_KEYS: Caller = uncheckedCaller(REFUSED_WITHOUT_RAFT);
 export interface AgentGateParts {
   readonly forwarder: Pick<Forwarder, "objection">;
   readonly security: Pick<NodeSecurity, "mode">;
-  readonly refusals: AccessRefusals;
+  readonly refusals: Server["refusals"];
 }
 
 export class AgentGate implements Gate {
@@ -46,13 +46,11 @@ export class AgentGate implements Gate {
     this.#parts = parts;
   }
 
-  admit(request: FastifyRequest, demands: readonly Demand[]): Promise<void> | undefined {
-    if (request.routeOptions.config.isPassedOn === true) {
-      // The member judges it. All that this node can do with it is say that there is no member.
-      request.caller = WITHOUT_KEYS;
-      return undefined;
-    }
-    request.caller = {
+  admit(request: FastifyRequest): Caller | Promise<Caller> {
+    // The member judges it. All that this node can do with it is say that there is no member.
+    if (request.routeOptions.config.isPassedOn === true) return WITHOUT_KEYS;
+    const call = callOf(request);
+    const caller: Caller = {
       ...WITHOUT_KEYS,
       require: async (wanted) => {
         const error = await this.#objectionWithinLimit(request, wanted);
@@ -60,7 +58,8 @@ export class AgentGate implements Gate {
       },
       hold: (wanted, end) => this.#hold(request, wanted, end),
     };
-    return request.caller.require(demands);
+    call.caller = caller;
+    return caller.require(call.required).then(() => caller);
   }
 
   async reveals(request: FastifyRequest, right: Right): Promise<boolean> {
@@ -84,7 +83,7 @@ export class AgentGate implements Gate {
     request: FastifyRequest,
     [demand, ...more]: readonly Demand[],
   ): Promise<CaucusError | undefined> {
-    const bearer = bearerOf(request);
+    const { bearer } = callOf(request).arrival;
     if (bearer === undefined) return this.#objectionToConnection(request);
     if (!BEARER.test(bearer)) return commandError(INVALID_CREDENTIAL);
     if (demand?.kind !== "right" || more.length > 0) {
@@ -126,7 +125,7 @@ export class AgentGate implements Gate {
 
   #noted(request: FastifyRequest, error: CaucusError): CaucusError {
     const isUndecided = error.code === "unavailable" || error.code === "overloaded";
-    return isUndecided ? error : this.#parts.refusals.note(request, error);
+    return isUndecided ? error : this.#parts.refusals.note(callOf(request), error);
   }
 }
 

@@ -1,18 +1,17 @@
 import { assert } from "@caucus/base";
-import { type Caller, type Demand, type Right, toHave } from "@caucus/node";
+import { type Caller, type Right, toHave } from "@caucus/node";
+import type { Access, Call, Server } from "@caucus/server";
 import type {
   FastifyInstance,
   FastifyRequest,
   onRequestHookHandler,
   preHandlerHookHandler,
 } from "fastify";
+import type { HealthPort } from "../connections/health-port.ts";
 import { hasBody } from "../hooks/bodies/body-limits.ts";
+import { callOf } from "./calls.ts";
 
-/**
- * Who may use a route: anybody, whoever has this right, or whoever has a valid `credential`. Keys and
- * leases are judged apart from that, one by one, by `request.caller`.
- */
-export type RouteAccess = "public" | "credential" | Right;
+export type RouteAccess = "public" | Access;
 
 declare module "fastify" {
   interface RouteShorthandOptions {
@@ -26,27 +25,35 @@ declare module "fastify" {
   interface FastifyRequest {
     /** The only way to keys and leases. Public routes have none. */
     caller: Caller;
+    /** Use `callOf`. */
+    call: Call | undefined;
   }
 }
 
 /** Finds out who sends a request, before its body is read. */
 export interface Gate {
   /**
-   * Sets `request.caller`. Returns a promise only if it has to wait for something.
-   * @throws CaucusError unless the caller has what is demanded
+   * Returns a promise only if it has to wait for something.
+   * @throws CaucusError unless the caller has the access that the route declares
    */
-  admit(request: FastifyRequest, demands: readonly Demand[]): Promise<void> | undefined;
+  admit(request: FastifyRequest): Caller | undefined | Promise<Caller>;
   /** For a public route that tells more to those who have this right. */
   reveals(request: FastifyRequest, right: Right): Promise<boolean>;
 }
 
-/** The gate of a node without a secret. */
-export function openGate(caller: Caller): Gate {
+/** The gate of a member, and of any node without a secret. */
+export function serverGate(server: Server): Gate {
   return {
-    admit(request) {
-      request.caller = caller;
-    },
-    reveals: async () => true,
+    admit: (request) => server.anybody ?? server.authenticate(callOf(request)),
+    reveals: (request, right) => server.hasRight(callOf(request), right),
+  };
+}
+
+/** The port for health checks has no TLS, so it asks for no credential. It serves nothing else. */
+export function exceptHealthPort(gate: Gate, health: Pick<HealthPort, "has">): Gate {
+  return {
+    admit: (request) => (health.has(request) ? undefined : gate.admit(request)),
+    reveals: async (request, right) => health.has(request) || gate.reveals(request, right),
   };
 }
 
@@ -56,6 +63,7 @@ export function openGate(caller: Caller): Gate {
  */
 export function guardRoutes(app: FastifyInstance, gate: Gate, publicPrefix: string): void {
   app.decorateRequest("caller");
+  app.decorateRequest("call");
   app.addHook("onRoute", (route) => {
     const access = `${route.url}/`.startsWith(`${publicPrefix}/`) ? "public" : route.access;
     assert(access !== undefined, `${route.method} ${route.url} must declare its access`);
@@ -63,10 +71,16 @@ export function guardRoutes(app: FastifyInstance, gate: Gate, publicPrefix: stri
     if (access === "public") return;
     const demands = access === "credential" ? [] : [toHave(access)];
     const admit: onRequestHookHandler = (request, _reply, done) => {
-      const admitted = gate.admit(request, demands);
-      if (admitted === undefined) done();
-      // H94: the client may have gone meanwhile.
-      else admitted.then(() => request.raw.socket.destroyed || done(), done);
+      const admitted = gate.admit(request);
+      if (!(admitted instanceof Promise)) {
+        if (admitted !== undefined) request.caller = admitted;
+        return done();
+      }
+      admitted.then((caller) => {
+        request.caller = caller;
+        // H94: the client may have gone meanwhile.
+        if (!request.raw.socket.destroyed) done();
+      }, done);
     };
     route.onRequest = [route.onRequest ?? [], admit].flat();
     if (demands.length === 0) return;

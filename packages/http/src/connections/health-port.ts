@@ -2,10 +2,10 @@ import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
 import { formatAddress, listenError } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
+import type { ProbeLane } from "@caucus/server";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { problemOf, sendProblem } from "../errors/problem.ts";
-import type { ProbeLane } from "../hooks/probe-lane.ts";
-import { isWatching } from "../hooks/rate-limit.ts";
+import { isProbe } from "../hooks/rate-limit.ts";
 import type { HttpAddress } from "../options.ts";
 import type { HttpConnections } from "./http-connections.ts";
 
@@ -39,7 +39,7 @@ export class HealthPort {
     this.#lost = lost;
     app.addHook("onRequest", (request, reply, done) => {
       const { socket } = request.raw;
-      if (!this.#sockets.has(socket) || isWatching(request)) {
+      if (!this.#sockets.has(socket) || isProbe(request)) {
         done();
         return;
       }

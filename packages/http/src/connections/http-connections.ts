@@ -5,10 +5,9 @@
  */
 
 import type { Socket } from "node:net";
-import { ConnectionRoom } from "@caucus/base";
+import { ConnectionRoom, type RoomCounts } from "@caucus/base";
+import { clientNetwork } from "@caucus/server";
 import type { FastifyInstance } from "fastify";
-import { clientNetwork } from "../hooks/client-network.ts";
-import type { HttpConnectionCounts } from "../metrics/http-series.ts";
 
 /**
  * Maximum number of newcomers. A client that sends data immediately is a newcomer only until its
@@ -130,7 +129,7 @@ export class HttpConnections {
    * H35: turns a newcomer into a client. If there is no room, returns the reason. The connection then
    * stays a newcomer, and the caller must close it.
    */
-  admit(socket: Socket, isWatching: boolean): string | undefined {
+  admit(socket: Socket, isProbe: boolean): string | undefined {
     const { max } = this.#clients.counts();
     const network = clientNetwork(socket.remoteAddress);
     const size = this.#sizes.get(network) ?? 0;
@@ -140,7 +139,7 @@ export class HttpConnections {
     const isGreedy = forOthers > 0 && size >= max - forOthers;
     const rivals = (other: Socket): boolean => this.#networks.get(other) === network;
     if (!this.#clients.enter(socket, isGreedy ? rivals : undefined)) {
-      if (isWatching && this.#watching.enter(socket)) {
+      if (isProbe && this.#watching.enter(socket)) {
         this.#newcomers.leave(socket);
         return undefined;
       }
@@ -190,3 +189,13 @@ export class HttpConnections {
     else this.#sizes.delete(network);
   }
 }
+
+export type HttpConnectionCounts = {
+  /** Newcomers, whose protocol is not known yet. */
+  readonly undecided: RoomCounts;
+  readonly http: RoomCounts;
+  /** Connections for health checks and metrics that found no place among the clients. */
+  readonly watching: RoomCounts;
+  /** Connections to the port for health checks. */
+  readonly health: RoomCounts;
+};

@@ -10,9 +10,9 @@ import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import type { TimeSlices } from "@caucus/node";
 import { beginsTls, type NodeSecurity } from "@caucus/security";
+import type { ProbeLane } from "@caucus/server";
 import { refuseConnection, refusePlaintext } from "../errors/client-error.ts";
-import type { ProbeLane } from "../hooks/probe-lane.ts";
-import { beginsWatching } from "../hooks/rate-limit.ts";
+import { beginsProbe } from "../hooks/rate-limit.ts";
 import type { GrpcConnections } from "../options.ts";
 import type { HttpConnections } from "./http-connections.ts";
 
@@ -51,8 +51,8 @@ export function installSniffer(server: Server, options: SnifferOptions): (socket
     }
     connections.arrived(socket);
     sniff(socket, timeoutMs, (isHttp2, bytes, handOver) => {
-      const isWatching = !isHttp2 && beginsWatching(bytes);
-      lane.run(socket, isWatching ? "watching" : "connecting", (busy) => {
+      const isProbe = !isHttp2 && beginsProbe(bytes);
+      lane.run(socket, isProbe ? "watching" : "connecting", (busy) => {
         if (!handOver()) return;
         if (security !== undefined && beginsTls(bytes)) {
           // Even a busy node shakes hands: the caller may be a member, and others must be told.
@@ -64,7 +64,7 @@ export function installSniffer(server: Server, options: SnifferOptions): (socket
           connections.handedOver(socket);
           grpc.injectConnection(socket);
         } else if (security?.admitPlain(socket) === false) refusePlaintext(socket);
-        else admit(socket, bytes, busy?.message ?? connections.admit(socket, isWatching));
+        else admit(socket, bytes, busy?.message ?? connections.admit(socket, isProbe));
       });
     });
   };

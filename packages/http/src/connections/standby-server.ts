@@ -9,9 +9,8 @@ import { PROBLEM_TYPE } from "@caucus/api";
 import { formatAddress, listenError } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
 import { beginsTls, type NodeSecurity } from "@caucus/security";
-import { Registry } from "prom-client";
+import { PROMETHEUS_TYPE, standbyMetrics } from "@caucus/server";
 import { problemOf } from "../errors/problem.ts";
-import { declareDiskState } from "../metrics/disk-series.ts";
 import type { HttpAddress } from "../options.ts";
 import { allowHalfClose } from "./half-close.ts";
 import { sniff } from "./sniffer.ts";
@@ -72,13 +71,11 @@ export async function startStandbyServer({
 }
 
 async function answers(reason: string): Promise<RequestListener> {
-  const registry = new Registry();
-  declareDiskState(registry, () => "unwritable");
   const json = (status: number, body: object, type = "application/json") => ({
     ...{ status, type },
     text: JSON.stringify(body),
   });
-  const metrics = { status: 200, type: registry.contentType, text: await registry.metrics() };
+  const metrics = { status: 200, type: PROMETHEUS_TYPE, text: await standbyMetrics() };
   // Restarting the process would not help, so it counts as alive.
   const alive = json(200, { status: "ok" });
   const problem = { ...problemOf("unavailable", reason), outcome: "not_applied" };

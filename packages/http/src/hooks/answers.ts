@@ -1,8 +1,8 @@
 /** Limits the memory that answers take, which clients may read slowly or not at all. */
 import { Readable } from "node:stream";
-import { CaucusError, type Logger } from "@caucus/base";
+import { CaucusError } from "@caucus/base";
+import type { MemoryBudget } from "@caucus/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { MemoryRoom } from "./memory-room.ts";
 
 /**
  * Answers up to this size are not counted: the number of connections already bounds their total.
@@ -19,26 +19,11 @@ const PIECE_BYTES = 64 * 1024;
 const READS = /read$/;
 
 /**
- * Memory for about 16 full pages of a list, or 64 of the largest values. One client may use half of
- * it.
- */
-export function createAnswerRoom(logger: Logger): MemoryRoom {
-  return new MemoryRoom({
-    of: "large responses that clients have not read",
-    bytesMax: 64 * 1024 * 1024,
-    clientBytesMax: 32 * 1024 * 1024,
-    idleMsMax: 2_000,
-    logger,
-    nowMs: () => performance.now(),
-  });
-}
-
-/**
  * H29: an answer stays in memory until its client has read it. So a large answer reserves memory,
  * and frees it piece by piece as the client reads. Streams are not counted, because they produce
  * data only as the client reads.
  */
-export function limitAnswers(app: FastifyInstance, room: MemoryRoom): void {
+export function limitAnswers(app: FastifyInstance, room: MemoryBudget): void {
   // Writing an answer as JSON costs far more than finding out that there is no room for it.
   app.addHook("preSerialization", (request, reply, payload, done) => {
     const bytes = isRead(request) ? textLength(payload) : 0;

@@ -16,7 +16,7 @@ export interface RateLimit {
 const CLIENTS_MAX = 10_000;
 
 /** Routes for health checks and metrics. They must work especially when a node is overloaded. */
-const WATCHING: ReadonlySet<string | undefined> = new Set([
+const PROBES: ReadonlySet<string | undefined> = new Set([
   "/livez",
   "/healthz",
   "/readyz",
@@ -26,14 +26,14 @@ const WATCHING: ReadonlySet<string | undefined> = new Set([
   "/metrics/prometheus",
 ]);
 
-export function isWatching({ routeOptions }: FastifyRequest): boolean {
-  return WATCHING.has(routeOptions.url);
+export function isProbe({ routeOptions }: FastifyRequest): boolean {
+  return PROBES.has(routeOptions.url);
 }
 
-/** Like {@link isWatching}, but judges by the first bytes of a connection. */
-export function beginsWatching(bytes: Buffer): boolean {
+/** Like {@link isProbe}, but judges by the first bytes of a connection. */
+export function beginsProbe(bytes: Buffer): boolean {
   const [, path] = /^(?:GET|HEAD) ([^ ?]+)[ ?]/.exec(bytes.toString("latin1", 0, 64)) ?? [];
-  return WATCHING.has(path);
+  return PROBES.has(path);
 }
 
 /**
@@ -50,7 +50,7 @@ export async function limitRequests(
     max,
     timeWindow: windowMs,
     cache: CLIENTS_MAX,
-    allowList: isWatching,
+    allowList: isProbe,
     errorResponseBuilder: (_request, { ttl }) => tooMany(limit, ttl),
   });
 }

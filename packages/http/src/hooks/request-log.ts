@@ -1,9 +1,9 @@
 import { type LogFields, TokenBucket } from "@caucus/base";
 import { type RequestTrace, UNFINISHED } from "@caucus/node";
+import { clientAddress } from "@caucus/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { traceFields } from "../errors/trace-context.ts";
 import type { HttpServerConfig } from "../options.ts";
-import { clientAddress } from "./client-network.ts";
 
 declare module "fastify" {
   /** The request is its own trace, so that a fast one allocates nothing for it. */

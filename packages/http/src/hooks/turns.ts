@@ -1,9 +1,9 @@
 import type { Socket } from "node:net";
 import type { CaucusError } from "@caucus/base";
 import type { TimeSlices } from "@caucus/node";
+import type { ProbeLane } from "@caucus/server";
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import type { ProbeLane } from "./probe-lane.ts";
-import { isWatching } from "./rate-limit.ts";
+import { isProbe } from "./rate-limit.ts";
 
 /**
  * H28: every request waits for its turn before anything else is done for it. Until then, not even
@@ -14,7 +14,7 @@ import { isWatching } from "./rate-limit.ts";
 export function takeTurns(app: FastifyInstance, lane: ProbeLane, slices: TimeSlices): void {
   app.addHook("onRequest", (request, _reply, done) => {
     const begin = (): void =>
-      lane.run(request.raw.socket, isWatching(request) ? "watching" : "ordinary", (refusal) => {
+      lane.run(request.raw.socket, isProbe(request) ? "watching" : "ordinary", (refusal) => {
         // H94: whatever the request opened now would wait for a `close` that has come already.
         if (request.raw.socket.destroyed) return;
         if (refusal !== undefined) refusals.set(request, refusal);

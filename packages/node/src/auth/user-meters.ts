@@ -1,4 +1,4 @@
-import { CaucusError, type Clock, putNewest, TokenBucket } from "@caucus/base";
+import { CaucusError, type Clock, TokenBuckets } from "@caucus/base";
 import type { Permissions } from "@caucus/kv";
 
 /** Beyond this, the bucket that was made first is forgotten, and its user starts afresh. */
@@ -11,12 +11,11 @@ const RATES = {
 
 /** N103: measures each user against those of its limits that hold on one node. */
 export class UserMeters {
-  readonly #clock: Clock;
-  readonly #buckets = new Map<string, TokenBucket>();
+  readonly #buckets: TokenBuckets;
   readonly #streams = new Map<string, number>();
 
   constructor(clock: Clock) {
-    this.#clock = clock;
+    this.#buckets = new TokenBuckets(BUCKETS_MAX, () => clock.monotonicMs());
   }
 
   /**
@@ -25,7 +24,9 @@ export class UserMeters {
    */
   spend({ limits, user }: Permissions, rate: keyof typeof RATES, cost: () => number): void {
     const limit = limits[rate];
-    if (limit === 0 || this.#bucket(`${rate} ${limit} ${user}`, limit).spend(cost())) return;
+    if (limit === 0) return;
+    const allowance = { perSecond: limit, burst: limit };
+    if (this.#buckets.spend(`${rate} ${limit} ${user}`, allowance, cost())) return;
     throw beyond(user, `${limit} ${RATES[rate]}`);
   }
 
@@ -43,16 +44,6 @@ export class UserMeters {
       if (left === 0) this.#streams.delete(user);
       else this.#streams.set(user, left);
     };
-  }
-
-  #bucket(name: string, perSecond: number): TokenBucket {
-    const known = this.#buckets.get(name);
-    if (known !== undefined) return known;
-    const bucket = new TokenBucket({ perSecond, burst: perSecond }, () =>
-      this.#clock.monotonicMs(),
-    );
-    putNewest(this.#buckets, name, bucket, BUCKETS_MAX);
-    return bucket;
   }
 }
 

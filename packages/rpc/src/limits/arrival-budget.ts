@@ -1,3 +1,4 @@
+import { ByteBudget } from "@caucus/base";
 import type { ArrivingMessages } from "./arriving-messages.ts";
 
 /**
@@ -18,16 +19,6 @@ export const OWN_BYTES_MAX: number = 256 * 1024;
  */
 export const PATIENCE_MS = 1_000;
 
-interface Arriving {
-  readonly bytes: number;
-  readonly finished: number;
-  /**
-   * When the current message began or, if later, when another message on this
-   * connection was completed.
-   */
-  readonly sinceMs: number;
-}
-
 /**
  * Limits the memory that incomplete messages take up. If they exceed the limit, connections with
  * large messages are no longer read, and those whose message has been incomplete for longest are
@@ -35,47 +26,35 @@ interface Arriving {
  */
 export class ArrivalBudget<Connection extends object> {
   readonly #cut: (connection: Connection) => void;
-  readonly #nowMs: () => number;
-  /** Ordered by `sinceMs`. */
-  readonly #arriving: Map<Connection, Arriving> = new Map();
-  #bytes = 0;
+  readonly #arriving: ByteBudget<Connection>;
+  /** How many messages each connection had completed when it was last noted. */
+  readonly #finished = new WeakMap<Connection, number>();
 
   constructor(cut: (connection: Connection) => void, nowMs: () => number) {
     this.#cut = cut;
-    this.#nowMs = nowMs;
+    this.#arriving = new ByteBudget(nowMs);
   }
 
   /** Returns false while the connection must not be read. */
   admits(connection: Connection): boolean {
-    const own = this.#arriving.get(connection)?.bytes ?? 0;
-    if (own < OWN_BYTES_MAX || this.#bytes < ARRIVING_BYTES_MAX) return true;
-    this.#cutOldest();
-    return this.#bytes < ARRIVING_BYTES_MAX;
+    const arriving = this.#arriving;
+    if (arriving.bytesOf(connection) < OWN_BYTES_MAX) return true;
+    for (const late of arriving.stalled(PATIENCE_MS)) {
+      if (arriving.bytes < ARRIVING_BYTES_MAX) break;
+      this.forget(late);
+      this.#cut(late);
+    }
+    return arriving.bytes < ARRIVING_BYTES_MAX;
   }
 
   /** Call when something has arrived on a connection. */
   note(connection: Connection, { bytes, finished }: ArrivingMessages): void {
-    const before = this.#arriving.get(connection);
-    if (bytes === 0 && before === undefined) return;
-    const isSame = bytes > 0 && before?.finished === finished;
-    if (!isSame) this.#arriving.delete(connection);
-    const sinceMs = isSame ? before.sinceMs : this.#nowMs();
-    if (bytes > 0) this.#arriving.set(connection, { bytes, finished, sinceMs });
-    this.#bytes += bytes - (before?.bytes ?? 0);
+    this.#arriving.set(connection, bytes, this.#finished.get(connection) !== finished);
+    if (bytes > 0) this.#finished.set(connection, finished);
   }
 
   /** Call when the connection is closed. */
   forget(connection: Connection): void {
-    this.#bytes -= this.#arriving.get(connection)?.bytes ?? 0;
-    this.#arriving.delete(connection);
-  }
-
-  #cutOldest(): void {
-    const lateMs = this.#nowMs() - PATIENCE_MS;
-    for (const [connection, { sinceMs }] of this.#arriving) {
-      if (this.#bytes < ARRIVING_BYTES_MAX || sinceMs > lateMs) return;
-      this.forget(connection);
-      this.#cut(connection);
-    }
+    this.#arriving.set(connection, 0, true);
   }
 }

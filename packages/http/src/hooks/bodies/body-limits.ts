@@ -5,9 +5,9 @@
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { CaucusError, type Logger } from "@caucus/base";
+import { CaucusError } from "@caucus/base";
+import type { MemoryBudget } from "@caucus/server";
 import { errorCodes, type FastifyInstance, type FastifyRequest } from "fastify";
-import { MemoryRoom } from "../memory-room.ts";
 
 /** Bodies up to this size are not counted: the number of connections already bounds their total. */
 export const SMALL_BODY_BYTES: number = 32 * 1024;
@@ -27,24 +27,11 @@ export function roomTakerOf(request: FastifyRequest): TakeRoom | undefined {
 }
 
 /**
- * Memory for four bodies of the largest size, of which at most two may come from the same client.
- */
-export function createBodyRoom(bodyLimitBytes: number, logger: Logger): MemoryRoom {
-  return new MemoryRoom({
-    of: "large requests",
-    bytesMax: 4 * bodyLimitBytes,
-    clientBytesMax: 2 * bodyLimitBytes,
-    logger,
-    nowMs: () => performance.now(),
-  });
-}
-
-/**
  * H31, H33: refuses a body at once when it breaks a limit. Node still reads the rest of it and
  * drops it, because a client that is cut off while sending would not see the answer. Call this
  * before the routes are registered.
  */
-export function limitBodies(app: FastifyInstance, room: MemoryRoom): void {
+export function limitBodies(app: FastifyInstance, room: MemoryBudget): void {
   app.addHook("preParsing", (request, reply, _payload, done) => {
     const { "content-length": length, "transfer-encoding": encoding } = request.headers;
     const bytes = Number(length ?? 0);
@@ -62,7 +49,7 @@ export function limitBodies(app: FastifyInstance, room: MemoryRoom): void {
   });
 }
 
-function takerOf(room: MemoryRoom, socket: Socket, answer: ServerResponse): TakeRoom {
+function takerOf(room: MemoryBudget, socket: Socket, answer: ServerResponse): TakeRoom {
   let taken = 0;
   answer.once("close", () => room.giveBack(socket, taken));
   return (bytes) => {

@@ -1,5 +1,6 @@
 import { auditHeadsSchema } from "@caucus/api";
-import { type HttpServerConfig, hasRaft } from "../../options.ts";
+import { hasRaft } from "@caucus/server";
+import type { HttpServerConfig } from "../../options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
 /** There is one for each member that ever kept a log. */

@@ -53,7 +53,7 @@ export function registerInvitationRoutes(app: TypedApp, context: RouteContext): 
         );
       // A made-up code costs no round of heartbeats.
       const id = verifyInvitationCode(secret, body.code);
-      const audit = stepRecorder(context.config.audit, request, { id });
+      const audit = stepRecorder(context.server.auditor, request, { id });
       if (id === undefined || !(await useUp(access, id, audit))) {
         await audit("denied");
         throw new CaucusError(

@@ -1,6 +1,6 @@
 import { type ClusterEventBody, clusterEventSchema } from "@caucus/api";
 import type { GossipService, KvService, NodeInspection } from "@caucus/node";
-import { hasRaft } from "../../options.ts";
+import { hasRaft } from "@caucus/server";
 import { clusterState } from "./cluster.ts";
 
 type State = ClusterEventBody["state"];

@@ -7,6 +7,7 @@ import {
   showLockSchema,
 } from "@caucus/api";
 import { claimRange } from "@caucus/node";
+import type { LockRequest, Server } from "@caucus/server";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { problemOfThrown } from "../../errors/problem.ts";
 import { timeoutOptions } from "../../route-context.ts";
@@ -23,19 +24,11 @@ import { prefers } from "../keys/preferred-type.ts";
 import { beginStream } from "../watch/event-stream.ts";
 import { watchText } from "../watch/watch-text.ts";
 import { acquireOf, claimBody, claimValue } from "./claim-body.ts";
-import type { LockRequest } from "./lock-waiter.ts";
-import type { LockWaits } from "./lock-waits.ts";
 
-interface LockRouteParts {
-  readonly locks: LockWaits;
-  readonly stopping: AbortSignal;
-}
-
-export function registerLockRoutes(app: TypedApp, parts: LockRouteParts): void {
-  const { locks } = parts;
+export function registerLockRoutes(app: TypedApp, server: Server): void {
   for (const kind of ["locks", "elections"] as const) {
-    registerAcquire(app, kind, locks);
-    registerShow(app, kind, parts);
+    registerAcquire(app, kind, server.locks);
+    registerShow(app, kind, server);
     app.delete(
       `/api/${kind}/:name`,
       { access: "credential", schema: releaseSchema(kind) },
@@ -66,7 +59,7 @@ export function registerLockRoutes(app: TypedApp, parts: LockRouteParts): void {
   );
 }
 
-function registerAcquire(app: TypedApp, kind: LockKind, locks: LockWaits): void {
+function registerAcquire(app: TypedApp, kind: LockKind, locks: Server["locks"]): void {
   const options = {
     access: "credential",
     schema: acquireSchema(kind),
@@ -106,7 +99,7 @@ async function requireLease({ body }: FastifyRequest): Promise<void> {
 /** The stream begins with its first message, so that an early failure has an error status. */
 async function streamClaim(
   reply: FastifyReply,
-  locks: LockWaits,
+  locks: Server["locks"],
   request: Omit<LockRequest, "queued">,
 ): Promise<FastifyReply> {
   const { raw } = reply;
@@ -130,7 +123,7 @@ async function streamClaim(
   return reply;
 }
 
-function registerShow(app: TypedApp, kind: LockKind, { stopping }: LockRouteParts): void {
+function registerShow(app: TypedApp, kind: LockKind, { stopping }: Server): void {
   app.get(
     `/api/${kind}/:name`,
     { access: "credential", schema: showLockSchema(kind) },

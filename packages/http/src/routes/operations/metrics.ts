@@ -5,21 +5,21 @@ import {
   prometheusSchema,
 } from "@caucus/api";
 import type { NodeStatus } from "@caucus/node";
+import { PROMETHEUS_TYPE } from "@caucus/server";
 import type { FastifyReply } from "fastify";
 import { ABOUT_NODE } from "../../forwarding/forward-routes.ts";
-import { PROMETHEUS_TYPE } from "../../metrics/exporter.ts";
-import { OPEN_METRICS, OPEN_METRICS_TYPE, openMetricsOf } from "../../metrics/open-metrics.ts";
 import { type RouteContext, raftStatus } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { SharedAnswer } from "../cluster/shared-answer.ts";
 import { prefers } from "../keys/preferred-type.ts";
+import { OPEN_METRICS, OPEN_METRICS_TYPE, openMetricsOf } from "./open-metrics.ts";
 
 export function registerMetricsRoutes(
   app: TypedApp,
-  { config, exporter, node }: RouteContext,
+  { config, node, server }: RouteContext,
   json: (status: NodeStatus) => MetricsBody,
 ): void {
-  const prometheus = new SharedAnswer(config.slices, () => exporter.text());
+  const prometheus = new SharedAnswer(config.slices, () => server.metrics.text());
   app.get(
     "/metrics",
     { access: "metrics", schema: chosenMetricsSchema },

@@ -1,25 +1,28 @@
 import type { SocketAcquireBody, SocketRequest, SocketWatchBody } from "@caucus/api";
-import { assertNever, BoundedQueue, CaucusError, type Logger } from "@caucus/base";
-import type { ClaimResult, KeyWatch, NodeInspection, TimeSlices } from "@caucus/node";
+import { assertNever, BoundedQueue, CaucusError } from "@caucus/base";
+import type { ClaimResult } from "@caucus/node";
 import { onKeys, TO_HAVE_LEASES } from "@caucus/node";
+import {
+  type Server,
+  SMALL_MESSAGE_BYTES,
+  type WatchOutlet,
+  type WatchStream,
+} from "@caucus/server";
 import type { FastifyRequest } from "fastify";
 import { holdSocket } from "../../auth/hold-socket.ts";
 import { problemOfThrown } from "../../errors/problem.ts";
 import { requireCluster } from "../../hooks/cluster-header.ts";
-import type { MemoryRoom } from "../../hooks/memory-room.ts";
 import type { MessageLimit } from "../../hooks/rate-limit.ts";
 import { quote } from "../../schemas/key-value-input.ts";
 import type { WebSocket } from "../../websockets/accept-websockets.ts";
 import { CLOSE_CODES } from "../../websockets/accept-websockets.ts";
 import { Heartbeat } from "../../websockets/heartbeat.ts";
 import { acquireOf, claimBody } from "../locks/claim-body.ts";
-import type { LockWaits } from "../locks/lock-waits.ts";
 import { watchOf } from "../watch/watch-input.ts";
-import { LargeMessages } from "./large-messages.ts";
+import { nameOfEnd, textOfEnd, textOfMessage } from "../watch/watch-text.ts";
 import { LeaseRenewals } from "./lease-renewals.ts";
 import { Outbox } from "./outbox.ts";
 import { idIn, readMessage } from "./read-message.ts";
-import { SocketWatch } from "./socket-watch.ts";
 
 /** The most watches on one connection. Each wait for a lock counts as one. */
 const WATCHES_MAX = 1_000;
@@ -34,12 +37,8 @@ const ARRIVED_MAX = 2_000;
 const REFUSED_IN_A_ROW_MAX = 100;
 
 export interface ClientSocketServices {
-  readonly locks: LockWaits;
-  readonly node: Pick<NodeInspection, "cluster">;
-  readonly slices: TimeSlices;
+  readonly server: Server;
   readonly limit: MessageLimit;
-  readonly room: MemoryRoom;
-  readonly logger: Logger;
   /** Interval between pings. */
   readonly pingMs: number;
 }
@@ -53,9 +52,9 @@ export class ClientSocket {
   readonly #socket: WebSocket;
   readonly #upgrade: FastifyRequest;
   readonly #outbox: Outbox;
-  readonly #large: LargeMessages;
+  readonly #heartbeat: Heartbeat;
   readonly #renewals: LeaseRenewals;
-  readonly #watches = new Map<string, SocketWatch>();
+  readonly #watches = new Map<string, WatchStream>();
   readonly #waits = new Map<string, AbortController>();
   readonly #arrived = new BoundedQueue<Buffer>(ARRIVED_MAX);
   #isHandling = false;
@@ -68,7 +67,7 @@ export class ClientSocket {
     this.#outbox = new Outbox(socket);
     const heartbeat = new Heartbeat(socket);
     const timer = setInterval(() => heartbeat.beat(), services.pingMs);
-    this.#large = new LargeMessages(upgrade.raw.socket, services.room, heartbeat);
+    this.#heartbeat = heartbeat;
     this.#renewals = new LeaseRenewals(upgrade.caller.leases);
     socket.on("message", (data, isBinary) => {
       if (isBinary) this.close(CLOSE_CODES.refused, "messages must be text, not binary");
@@ -124,7 +123,7 @@ export class ClientSocket {
     let message: unknown;
     try {
       await this.#services.limit(this.#upgrade);
-      await this.#services.slices.call("ordinary", () => {
+      await this.#services.server.config.slices.call("ordinary", () => {
         // A watch that is opened now would never be closed.
         if (!this.#isOpen) return;
         message = parse(data);
@@ -140,7 +139,8 @@ export class ClientSocket {
 
   #tellError(id: string | null, thrown: unknown): void {
     const { code, detail, reason } = problemOfThrown(thrown, 0);
-    if (code === "internal") this.#services.logger.error("a message failed", { reason: detail });
+    if (code === "internal")
+      this.#services.server.config.logger.error("a message failed", { reason: detail });
     this.#outbox.answer({ kind: "error", id, code, reason, detail });
   }
 
@@ -164,7 +164,7 @@ export class ClientSocket {
         this.#cancel(request.id);
         break;
       case "mark":
-        this.#watchOf(request.id).mark();
+        this.#watchOf(request.id).watch.mark();
         break;
       case "renew":
         // Otherwise whoever may have no lease would get a thousand refusals for one message.
@@ -187,14 +187,14 @@ export class ClientSocket {
     this.#outbox.answer({ kind: "canceled", id });
   }
 
-  #watchOf(id: string): SocketWatch {
+  #watchOf(id: string): WatchStream {
     const watch = this.#watches.get(id);
     if (watch !== undefined) return watch;
     throw new CaucusError("not_found", `there is no watch with the id ${quote(id)}`);
   }
 
   #admit(id: string, cluster: string | undefined): void {
-    requireCluster(this.#services.node, cluster);
+    requireCluster(this.#services.server.config.service, cluster);
     if (this.#watches.has(id) || this.#waits.has(id)) {
       throw new CaucusError("conflict", `the id ${quote(id)} is in use on this connection`);
     }
@@ -217,7 +217,7 @@ export class ClientSocket {
       if (CaucusError.from(thrown).code !== "aborted") this.#tellError(id, thrown);
       else this.#outbox.answer({ kind: "canceled", id });
     };
-    this.#services.locks
+    this.#services.server.locks
       .acquire({ caller: this.#upgrade.caller, command, gone: gone.signal, queued })
       .finally(() => this.#waits.delete(id))
       .then((claim) => tell("acquired", claim), failed);
@@ -225,14 +225,12 @@ export class ClientSocket {
 
   async #open({ cluster, id, ...fields }: SocketWatchBody): Promise<void> {
     this.#admit(id, cluster);
-    const ended = (): void => void this.#watches.delete(id);
-    const sink = new SocketWatch({ id, outbox: this.#outbox, large: this.#large, ended });
-    let watch: KeyWatch;
+    let stream: WatchStream;
     try {
-      const [{ caller }, wanted] = [this.#upgrade, watchOf(fields)];
+      const [{ caller, raw }, wanted] = [this.#upgrade, watchOf(fields)];
       await caller.require([onKeys("read", wanted.range)]);
       if (!this.#isOpen) return;
-      watch = caller.keyValues.watch(wanted, sink);
+      stream = this.#services.server.watch(caller, wanted, raw.socket, this.#outletOf(id));
     } catch (thrown) {
       const { detail, status } = problemOfThrown(thrown, 0);
       if (status < 500) throw thrown;
@@ -240,9 +238,28 @@ export class ClientSocket {
       this.#outbox.answer({ kind: "unavailable", id, reason: detail });
       return;
     }
-    this.#watches.set(id, sink);
-    this.#outbox.answer({ kind: "opened", id, revision: watch.position ?? null });
-    sink.begin(watch);
+    this.#watches.set(id, stream);
+    this.#outbox.answer({ kind: "opened", id, revision: stream.watch.position ?? null });
+    // The first mark tells the client that it is up to date.
+    stream.watch.mark();
+  }
+
+  #outletOf(id: string): WatchOutlet {
+    const outbox = this.#outbox;
+    return {
+      isBusy: () => outbox.isBusy,
+      encode: (message) => textOfMessage(message).data,
+      send: ({ kind }, data, taken) =>
+        outbox.tell({ kind, id }, data, () => {
+          // A client that is busy with large messages may see a ping late.
+          if (data.length > SMALL_MESSAGE_BYTES) this.#heartbeat.heard();
+          taken?.();
+        }),
+      end: (reason) => {
+        outbox.tell({ kind: nameOfEnd(reason), id }, textOfEnd(reason).data, () => {});
+        this.#watches.delete(id);
+      },
+    };
   }
 }
 

@@ -1,6 +1,6 @@
 import type { SocketAnswer } from "@caucus/api";
+import { SMALL_MESSAGE_BYTES } from "@caucus/server";
 import type { WebSocket } from "../../websockets/accept-websockets.ts";
-import { SMALL_BYTES } from "../watch/event-room.ts";
 
 /** While more than this waits, each watch adds at most one small message. */
 const BUSY_BYTES = 64 * 1_024;
@@ -10,7 +10,7 @@ const WAITING_BYTES_MAX = 256 * 1_024;
 
 /**
  * H55: sends messages to one client, and counts the small ones that its connection has not taken yet.
- * {@link LargeMessages} limits the others.
+ * The server limits the others.
  */
 export class Outbox {
   readonly #socket: Pick<WebSocket, "send">;
@@ -36,7 +36,7 @@ export class Outbox {
   tell(head: object, data: Buffer, taken: () => void): void {
     const begin = Buffer.from(`${JSON.stringify(head).slice(0, -1)},`);
     const rest = data.subarray(1);
-    if (data.length <= SMALL_BYTES) {
+    if (data.length <= SMALL_MESSAGE_BYTES) {
       this.#sendSmall(Buffer.concat([begin, rest]), taken);
       return;
     }

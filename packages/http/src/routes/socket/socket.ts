@@ -4,13 +4,12 @@ import { whyUnserved } from "../../forwarding/forward-routes.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { askForUpgrade, CLOSE_CODES } from "../../websockets/accept-websockets.ts";
 import { SOCKET_PATH } from "../../websockets/upgradable-request.ts";
-import type { OpenStreams } from "../watch/watch.ts";
 import { ClientSocket, type ClientSocketServices } from "./client-socket.ts";
 
 /** `GET /api/socket`, which upgrades to a WebSocket. */
-export function registerSocketRoute(app: TypedApp, services: ClientSocketServices): OpenStreams {
+export function registerSocketRoute(app: TypedApp, services: ClientSocketServices): void {
   const clients = new Set<ClientSocket>();
-  let isStopping = false;
+  const { stopping } = services.server;
   const sayGoodbye = (client: ClientSocket): void =>
     client.close(CLOSE_CODES.goingAway, "the node is stopping");
   app.route({
@@ -26,13 +25,10 @@ export function registerSocketRoute(app: TypedApp, services: ClientSocketService
       socket.on("close", () => clients.delete(client));
       const reason = whyUnserved(request);
       if (reason !== undefined) client.turnAway(reason);
-      else if (isStopping) sayGoodbye(client);
+      else if (stopping.aborted) sayGoodbye(client);
     },
   });
-  return {
-    close() {
-      isStopping = true;
-      for (const client of clients) sayGoodbye(client);
-    },
-  };
+  stopping.addEventListener("abort", () => {
+    for (const client of clients) sayGoodbye(client);
+  });
 }

@@ -1,25 +1,25 @@
 import { watchSchema } from "@caucus/api";
 import { onKeys } from "@caucus/node";
+import type { Server } from "@caucus/server";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { problemOfThrown, sendProblem } from "../../errors/problem.ts";
-import type { MemoryRoom } from "../../hooks/memory-room.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
-import { beginStream, EventStream, STREAM_HEADERS } from "./event-stream.ts";
+import { beginStream, eventOutlet, STREAM_HEADERS } from "./event-stream.ts";
 import { COMPACTED_ID, watchOfQuery } from "./watch-input.ts";
-import { unavailableText } from "./watch-text.ts";
+import { openingText, unavailableText } from "./watch-text.ts";
 
 /** After how long, in ms, a browser asks again if a node could not serve its watch. */
 const RETRY_MS = 5_000;
 
-/** Connections of clients that follow something until they or the server end it. */
-export interface OpenStreams {
-  /** Ends them all, because the server stops. */
-  close(): void;
-}
+/** The same if its connection has ended. */
+const RECONNECT_MS = 1_000;
 
 /** `GET /api/watch`, as Server-Sent Events. */
-export function registerWatchRoutes(app: TypedApp, room: MemoryRoom): OpenStreams {
-  const streams = new Set<EventStream>();
+export function registerWatchRoutes(app: TypedApp, server: Server): void {
+  const open = new Set<() => void>();
+  server.stopping.addEventListener("abort", () => {
+    for (const end of open) end();
+  });
   app.route({
     method: "GET",
     url: "/api/watch",
@@ -35,20 +35,24 @@ export function registerWatchRoutes(app: TypedApp, room: MemoryRoom): OpenStream
       await caller.require([onKeys("read", wanted.range)]);
       // H94: the client may have gone meanwhile.
       if (raw.socket.destroyed) return reply.hijack();
-      const stream = new EventStream(reply.raw, room);
-      const watch = caller.keyValues.watch(wanted, stream);
+      const stream = server.watch(caller, wanted, raw.socket, eventOutlet(reply.raw));
+      // The client then comes back, or goes elsewhere.
+      const end = (): void => {
+        stream.close();
+        reply.raw.end();
+      };
       beginStream(reply);
-      streams.add(stream);
-      reply.raw.on("close", () => streams.delete(stream));
-      stream.begin(watch);
+      open.add(end);
+      reply.raw.on("close", () => {
+        open.delete(end);
+        stream.close();
+      });
+      reply.raw.write(openingText(RECONNECT_MS, stream.watch.position));
+      // The first mark tells the client that it is up to date.
+      stream.watch.mark();
       return reply;
     },
   });
-  return {
-    close() {
-      for (const stream of streams) stream.close();
-    },
-  };
 }
 
 /**

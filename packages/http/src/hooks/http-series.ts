@@ -1,0 +1,42 @@
+import type { Server } from "@caucus/server";
+import type { FastifyInstance } from "fastify";
+import type { RequestLog } from "./request-log.ts";
+
+/** Unmatched paths share one label, so clients cannot inflate cardinality. */
+const NO_ROUTE = "none";
+
+/** Measures every request of `app`. Call this before the routes are registered. */
+export function declareHttpSeries(
+  app: FastifyInstance,
+  server: Server,
+  log: RequestLog,
+  eventClients: () => number,
+): void {
+  const answers = server.metrics.answers("caucus_http");
+  const series = server.metrics.series("caucus_http");
+  let misdirected = 0;
+  series.counter("host_refused_total", "Requests refused for their Host.", () => misdirected);
+  series.counter(
+    "slow_requests_total",
+    "Requests that took longer than --slow-request-ms.",
+    () => log.slow,
+  );
+  series.gauge("event_clients", "WebSockets that receive cluster events.", eventClients);
+  series.gaugeBy("connections", "Open connections of the HTTP port.", "protocol", () => {
+    const counts = server.metrics.connections();
+    const open = (kind: string): number => counts[kind]?.open ?? 0;
+    return [
+      ["undecided", open("undecided")],
+      ["http", open("http") + open("watching")],
+      ["grpc", open("grpc") + open("peers")],
+    ];
+  });
+  app.addHook("onResponse", (request, reply, done) => {
+    const route = request.routeOptions.url ?? NO_ROUTE;
+    const { elapsedTime: totalMs, statusCode } = reply;
+    if (statusCode === 421) misdirected++;
+    answers.add(route, request.method, statusCode, totalMs / 1_000);
+    log.answered(request, reply, totalMs);
+    done();
+  });
+}

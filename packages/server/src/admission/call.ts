@@ -1,0 +1,59 @@
+import type { Socket } from "node:net";
+import { TLSSocket } from "node:tls";
+import { type Caller, type Demand, type Right, toHave } from "@caucus/node";
+import { clientAddress } from "./client-network.ts";
+
+/**
+ * Who may make a call: whoever has this right, or whoever has a valid `credential`. Keys and leases
+ * are judged apart from that, one by one, by its {@link Caller}.
+ */
+export type Access = "credential" | Right;
+
+/** What an adapter knows of a request or stream when it arrives. */
+export interface Arrival {
+  readonly socket: Socket;
+  /** A token or a JWT; empty if the client has sent something else in its place. */
+  readonly bearer: string | undefined;
+  readonly access: Access;
+  /** Only to tell a client that has put its token there. */
+  readonly url?: string;
+  /** Health checks and metrics don't count towards the rate of their user. */
+  readonly isProbe?: boolean;
+  /** Names it in the audit log: `action`, and ids of the request and its trace. */
+  describe(): { readonly action: string; readonly request_id?: string };
+}
+
+/** One request or stream of a client, in any protocol. */
+export class Call {
+  readonly arrival: Arrival;
+  readonly peer: Peer;
+  /** What its `access` asks of the caller. */
+  readonly required: readonly Demand[];
+  readonly startedMs: number = performance.now();
+  /** Set once its credential has been read, even if the call is then refused. */
+  caller: Caller | undefined;
+  isRefused = false;
+
+  constructor(arrival: Arrival) {
+    this.arrival = arrival;
+    this.peer = peerOf(arrival.socket);
+    this.required = arrival.access === "credential" ? [] : [toHave(arrival.access)];
+  }
+}
+
+export interface Peer {
+  readonly source: string | undefined;
+  readonly tls: string | undefined;
+}
+
+/** A closed socket does not know its peer. */
+const peers = new WeakMap<Socket, Peer>();
+
+function peerOf(socket: Socket): Peer {
+  const known = peers.get(socket);
+  if (known !== undefined) return known;
+  const tls = (socket instanceof TLSSocket && socket.getProtocol()) || undefined;
+  const peer = { source: clientAddress(socket.remoteAddress), tls };
+  peers.set(socket, peer);
+  return peer;
+}

@@ -1,0 +1,67 @@
+import assert from "node:assert/strict";
+import { EventEmitter } from "node:events";
+import type { Socket } from "node:net";
+import { test } from "node:test";
+import { silentLogger } from "@caucus/base";
+import { MemoryBudget } from "./memory-budget.ts";
+
+class FakeSocket extends EventEmitter {}
+
+function connectionOf(remoteAddress: string): Socket {
+  const socket = Object.assign(new FakeSocket(), { remoteAddress, destroyed: false });
+  const destroy = (): void => {
+    socket.destroyed = true;
+    socket.emit("close");
+  };
+  return Object.assign(socket, { destroy }) as unknown as Socket;
+}
+
+function harness() {
+  const time = { nowMs: 0 };
+  const room = new MemoryBudget({
+    of: "things",
+    bytesMax: 100,
+    clientBytesMax: 60,
+    idleMsMax: 10,
+    logger: silentLogger,
+    nowMs: () => time.nowMs,
+  });
+  return { room, time };
+}
+
+test("H29: whoever gives nothing back for longest makes room, and nobody who does", () => {
+  const { room, time } = harness();
+  const [slow, idle, newcomer] = ["a", "b", "c"].map(connectionOf) as [Socket, Socket, Socket];
+  room.take(slow, 50);
+  time.nowMs = 1;
+  room.take(idle, 50);
+  time.nowMs = 9;
+  assert.match(room.take(newcomer, 30) ?? "", /^things can use at most 100 bytes in total$/);
+  room.giveBack(slow, 1);
+  time.nowMs = 11;
+  assert.equal(room.take(newcomer, 30), undefined);
+  assert.deepEqual([slow.destroyed, idle.destroyed], [false, true]);
+  assert.deepEqual([room.bytes, room.refused, room.ended], [79, 1, 1]);
+});
+
+test("H29: one client can't take the room of all, and makes room for itself only", () => {
+  const { room, time } = harness();
+  const [first, second, other] = ["a", "a", "b"].map(connectionOf) as [Socket, Socket, Socket];
+  room.take(other, 40);
+  time.nowMs = 5;
+  room.take(first, 40);
+  time.nowMs = 12;
+  assert.match(room.take(second, 40) ?? "", /things can use at most 60 bytes per client/);
+  time.nowMs = 15;
+  assert.equal(room.take(second, 40), undefined);
+  assert.deepEqual([other.destroyed, first.destroyed], [false, true]);
+});
+
+test("H29: what is alone may be larger than the room, and a closed connection holds nothing", () => {
+  const { room } = harness();
+  const socket = connectionOf("a");
+  assert.equal(room.take(socket, 1_000), undefined);
+  socket.destroy();
+  room.giveBack(socket, 1_000);
+  assert.equal(room.bytes, 0);
+});

@@ -1,0 +1,42 @@
+import type { Socket } from "node:net";
+import { type Allowance, type CaucusError, TokenBuckets } from "@caucus/base";
+import type { TimeSlices, WorkClass } from "@caucus/node";
+import { clientNetwork } from "./client-network.ts";
+
+/**
+ * How many health checks and metrics requests of one client may overtake other requests per second.
+ * A request on a new connection counts twice.
+ */
+const PROBES: Allowance = { perSecond: 100, burst: 100 };
+const CLIENTS_MAX = 10_000;
+
+/**
+ * H28: health checks and metrics requests overtake all other requests. A client that sends hundreds
+ * per second is not a monitor: the rest of its checks wait like ordinary requests, so that the
+ * checks of other clients overtake them too.
+ */
+export class ProbeLane {
+  readonly #slices: Pick<TimeSlices, "run">;
+  readonly #passed: TokenBuckets;
+  readonly #exempt = new WeakSet<Socket>();
+
+  constructor(slices: Pick<TimeSlices, "run">, nowMs: () => number = () => performance.now()) {
+    this.#slices = slices;
+    this.#passed = new TokenBuckets(CLIENTS_MAX, nowMs);
+  }
+
+  /** Health checks on this connection always overtake. The caller limits how many there can be. */
+  exempt(socket: Socket): void {
+    this.#exempt.add(socket);
+  }
+
+  /** Like `TimeSlices.run`, for work caused by a request or a new connection on `socket`. */
+  run(socket: Socket, of: WorkClass, work: (refusal?: CaucusError) => void): void {
+    this.#slices.run(of === "watching" && !this.#mayPass(socket) ? "ordinary" : of, work);
+  }
+
+  #mayPass(socket: Socket): boolean {
+    if (this.#exempt.has(socket)) return true;
+    return this.#passed.spend(clientNetwork(socket.remoteAddress), PROBES, 1);
+  }
+}

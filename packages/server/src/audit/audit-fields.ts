@@ -1,0 +1,51 @@
+/** What an audit line says about a request. H140: never a value, a header or the URL. */
+import { withoutSecrets } from "@caucus/base";
+import { CheckedCaller, type Demand, simplify } from "@caucus/node";
+import type { AuditEvent } from "@caucus/security";
+import type { Call } from "../admission/call.ts";
+
+const RESOURCES_MAX = 128;
+const KEY_CHARACTERS_MAX = 256;
+
+export function eventOf(
+  { arrival, caller, peer }: Call,
+  outcome: AuditEvent["outcome"],
+): AuditEvent {
+  const known = caller instanceof CheckedCaller ? caller.permissions : undefined;
+  const { action, ...ids } = arrival.describe();
+  const principal = known && { user: known.user, token_id: known.token?.name };
+  return { action, outcome, principal, ...peer, ...ids };
+}
+
+export function resourcesOf(demands: readonly Demand[], max: number = RESOURCES_MAX): object {
+  if (demands.length === 0) return {};
+  const omitted = demands.length > max ? demands.length - max : undefined;
+  return { resources: demands.slice(0, max).map(resourceOf), resources_omitted: omitted };
+}
+
+function resourceOf(demand: Demand): object {
+  switch (demand.kind) {
+    case "keys": {
+      // `keys` may be a whole command, with its value.
+      const [{ verb }, keys] = [demand, simplify(demand.keys)];
+      if ("key" in keys) return { verb, key: keyText(keys.key) };
+      if ("prefix" in keys) return { verb, prefix: keyText(keys.prefix) };
+      return { verb, from: keyText(keys.from), to: keys.to && keyText(keys.to) };
+    }
+    case "right":
+      return { right: demand.right };
+    case "lease":
+      return { lease: String(demand.lease) };
+    case "session":
+      return { session: demand.session };
+    case "another":
+      return { new: demand.of };
+    default:
+      return { needs: demand.kind };
+  }
+}
+
+export function keyText(key: Uint8Array | string): string {
+  const text = withoutSecrets(Buffer.from(key).toString());
+  return text.length > KEY_CHARACTERS_MAX ? `${text.slice(0, KEY_CHARACTERS_MAX)}…` : text;
+}

@@ -1,0 +1,11 @@
+export { type Access, Call } from "./admission/call.ts";
+export { clientAddress, clientNetwork } from "./admission/client-network.ts";
+export { MemoryBudget } from "./admission/memory-budget.ts";
+export type { ProbeLane } from "./admission/probe-lane.ts";
+export type { LockRequest } from "./locks/lock-waiter.ts";
+export { standbyMetrics } from "./metrics/disk-series.ts";
+export { PROMETHEUS_TYPE } from "./metrics/exporter.ts";
+export { hasRaft, type ServerOptions } from "./options.ts";
+export { Server } from "./server.ts";
+export { waitForChange } from "./streams/wait-for-change.ts";
+export { SMALL_MESSAGE_BYTES, type WatchOutlet, type WatchStream } from "./streams/watch-stream.ts";

@@ -1,0 +1,59 @@
+import { type Logger, silentLogger } from "@caucus/base";
+import {
+  type AccessControl,
+  type Backups,
+  type GossipService,
+  type KvService,
+  type NodeInspection,
+  type NodeMetrics,
+  TimeSlices,
+} from "@caucus/node";
+import type { JwtVerifier, NodeSecurity } from "@caucus/security";
+import type { Audit } from "./audit/auditor.ts";
+
+export interface ServerOptions {
+  /** The service of a member, or the status of a node without Raft. */
+  readonly service: KvService | NodeInspection;
+  /** If absent, the node does not gossip, and the gossip dialects are not served. */
+  readonly gossip?: GossipService | undefined;
+  /**
+   * If absent, the Prometheus metrics lack the node's own counters, such as proposals and fsyncs.
+   */
+  readonly metrics?: NodeMetrics | undefined;
+  /**
+   * The node's own time slices, so that its reads and all other work share each event-loop turn.
+   * Default: separate ones.
+   */
+  readonly slices?: TimeSlices;
+  /** If absent, no port speaks TLS or asks for a credential. */
+  readonly security?: NodeSecurity | undefined;
+  /** That of the node. A member with `security` needs it. */
+  readonly access?: AccessControl | undefined;
+  /** If absent, the routes for backups answer 503. */
+  readonly backups?: Backups | undefined;
+  /** If absent, nothing is recorded. */
+  readonly audit?: Audit | undefined;
+  /** If absent, no JWT is accepted. */
+  readonly jwt?: JwtVerifier | undefined;
+  /** Whether the node can be reached beyond loopback without a secret. Default false. */
+  readonly isInsecure?: boolean;
+  readonly logger?: Logger;
+  /** Largest request. Default 8 MiB. */
+  readonly bodyLimitBytes?: number | undefined;
+}
+
+export type ServerConfig = ServerOptions &
+  Required<Pick<ServerOptions, "slices" | "isInsecure" | "logger">>;
+
+export function hasRaft(service: KvService | NodeInspection): service is KvService {
+  return service.status().state !== "gossip-only";
+}
+
+export function resolveServerConfig(options: ServerOptions): ServerConfig {
+  return {
+    slices: new TimeSlices({ monotonicMs: () => performance.now() }, setImmediate),
+    logger: silentLogger,
+    isInsecure: false,
+    ...options,
+  };
+}

@@ -1,0 +1,97 @@
+import { setMaxListeners } from "node:events";
+import type { Socket } from "node:net";
+import { assert } from "@caucus/base";
+import {
+  type Caller,
+  REFUSED_WITHOUT_RAFT,
+  type Right,
+  uncheckedCaller,
+  type WatchRequest,
+} from "@caucus/node";
+import { type Budgets, createBudgets } from "./admission/budgets.ts";
+import type { Call } from "./admission/call.ts";
+import { ProbeLane } from "./admission/probe-lane.ts";
+import { Auditor } from "./audit/auditor.ts";
+import { AccessRefusals } from "./auth/access-refusals.ts";
+import { Authenticator } from "./auth/authenticator.ts";
+import { LockWaits } from "./locks/lock-waits.ts";
+import { Exporter } from "./metrics/exporter.ts";
+import { hasRaft, resolveServerConfig, type ServerConfig, type ServerOptions } from "./options.ts";
+import { LargeMessages } from "./streams/large-messages.ts";
+import { type WatchOutlet, WatchStream } from "./streams/watch-stream.ts";
+
+const REQUEST_BYTES_MAX = 8 * 1_024 * 1_024;
+
+/** What the protocols of one node share. It opens no port: each protocol is an adapter on it. */
+export class Server {
+  readonly config: ServerConfig;
+  /** Checks no rights. On an agent, it refuses every call. */
+  readonly service: typeof REFUSED_WITHOUT_RAFT;
+  /** The caller of all clients if the node has no secret. */
+  readonly anybody: Caller | undefined;
+  readonly budgets: Budgets;
+  /** Every request waits here for its turn. */
+  readonly lane: ProbeLane;
+  /** Undefined without an audit log. */
+  readonly auditor: Auditor | undefined;
+  readonly refusals: AccessRefusals;
+  readonly locks: LockWaits;
+  readonly metrics: Exporter;
+  readonly #authenticator: Authenticator | undefined;
+  readonly #large = new WeakMap<Socket, LargeMessages>();
+  readonly #stopping = new AbortController();
+
+  constructor(options: ServerOptions) {
+    this.config = resolveServerConfig(options);
+    const { access, audit, bodyLimitBytes, jwt, logger, security, service, slices } = this.config;
+    this.service = hasRaft(service) ? service : REFUSED_WITHOUT_RAFT;
+    this.anybody = security === undefined ? uncheckedCaller(this.service) : undefined;
+    this.budgets = createBudgets(bodyLimitBytes ?? REQUEST_BYTES_MAX, logger);
+    this.lane = new ProbeLane(slices);
+    this.auditor = audit && new Auditor(audit);
+    this.refusals = new AccessRefusals(this.auditor);
+    this.locks = new LockWaits(this.service);
+    this.metrics = new Exporter(this.config, this.refusals, this.budgets);
+    const { auditor, refusals } = this;
+    this.#authenticator =
+      security && access && new Authenticator({ access, auditor, jwt, refusals, security });
+    // Each open stream listens to it.
+    setMaxListeners(0, this.stopping);
+  }
+
+  /** Aborted when streams must end, because the node stops. */
+  get stopping(): AbortSignal {
+    return this.#stopping.signal;
+  }
+
+  /**
+   * Returns the only way of a client to keys and leases; a promise only if it has to wait.
+   * @throws CaucusError unless the client has the access that the call needs
+   */
+  authenticate(call: Call): Caller | Promise<Caller> {
+    if (this.anybody !== undefined) return this.anybody;
+    assert(this.#authenticator !== undefined, "a server with `security` needs `access` too");
+    return this.#authenticator.authenticate(call);
+  }
+
+  /** For a public call that tells more to those who have this right. Counts and records nothing. */
+  async hasRight(call: Call, right: Right): Promise<boolean> {
+    return this.#authenticator?.hasRight(call, right) ?? this.anybody !== undefined;
+  }
+
+  /**
+   * Opens a watch whose messages go to a client on `socket`. `require` the reading of its range first.
+   * @throws CaucusError like `KeyValues.watch`
+   */
+  watch(caller: Caller, request: WatchRequest, socket: Socket, outlet: WatchOutlet): WatchStream {
+    const large = this.#large.get(socket) ?? new LargeMessages(socket, this.budgets.events);
+    this.#large.set(socket, large);
+    return new WatchStream(caller.keyValues, request, large, outlet);
+  }
+
+  /** Ends the waits for locks, whose claims keep their places, and then all other streams. */
+  endStreams(): void {
+    this.locks.close();
+    this.#stopping.abort();
+  }
+}

@@ -1,0 +1,76 @@
+import type {
+  KeyValues,
+  KeyWatch,
+  SinkState,
+  WatchEnd,
+  WatchMessage,
+  WatchRequest,
+  WatchSink,
+} from "@caucus/node";
+import type { LargeMessages } from "./large-messages.ts";
+
+/** Up to this size, messages are not counted: the number of watches already bounds their total. */
+export const SMALL_MESSAGE_BYTES: number = 16 * 1_024;
+
+/** How a protocol brings the messages of one watch to its client. */
+export interface WatchOutlet {
+  /** Whether much is waiting for the client already. */
+  isBusy(): boolean;
+  encode(message: WatchMessage): Buffer;
+  /** Calls `taken` when the connection has taken the bytes or has closed, never within this call. */
+  send(message: WatchMessage, bytes: Buffer, taken: (() => void) | undefined): void;
+  /** The watch has ended by itself. */
+  end(reason: WatchEnd): void;
+}
+
+/**
+ * H51: one watch of a client. What the client has not read stays within the buffer of its connection
+ * and one message.
+ */
+export class WatchStream implements WatchSink {
+  readonly watch: KeyWatch;
+  readonly #large: LargeMessages;
+  readonly #outlet: WatchOutlet;
+
+  /** @throws CaucusError like {@link KeyValues.watch} */
+  constructor(
+    keyValues: Pick<KeyValues, "watch">,
+    request: WatchRequest,
+    large: LargeMessages,
+    outlet: WatchOutlet,
+  ) {
+    this.#large = large;
+    this.#outlet = outlet;
+    this.watch = keyValues.watch(request, this);
+  }
+
+  tell(message: WatchMessage): SinkState {
+    const bytes = this.#outlet.encode(message);
+    if (bytes.length > SMALL_MESSAGE_BYTES) {
+      if (!this.#large.begin(this, bytes.length)) return "declined";
+      this.#outlet.send(message, bytes, () => {
+        this.#large.end(bytes.length);
+        this.resume();
+      });
+      return "full";
+    }
+    this.#large.leave(this);
+    const isBusy = this.#outlet.isBusy();
+    this.#outlet.send(message, bytes, isBusy ? () => this.resume() : undefined);
+    return isBusy ? "full" : "ready";
+  }
+
+  end(reason: WatchEnd): void {
+    this.#outlet.end(reason);
+    this.#large.leave(this);
+  }
+
+  resume(): void {
+    this.watch.resume();
+  }
+
+  close(): void {
+    this.watch.close();
+    this.#large.leave(this);
+  }
+}
