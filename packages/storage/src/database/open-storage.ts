@@ -50,7 +50,7 @@ export interface StorageOptions {
   readonly engine?: EngineChoice | undefined;
   /** Called at most once, after a write or an fsync has failed. Default: does nothing. */
   readonly onPoisoned?: (error: Error) => void;
-  /** Size limit of the recent log entries kept in memory. Default ENTRY_CACHE_BYTES (32 MiB). */
+  /** Size limit of the recent log entries kept in memory. Default ENTRY_CACHE_BYTES (8 MiB). */
   readonly entryCacheBytes?: number;
   /** Room to set aside for a full disk. Default, or 0: by the size of the file system. */
   readonly reserveBytes?: number;
