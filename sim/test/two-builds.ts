@@ -43,9 +43,9 @@ export function nextBuild(meaning: TwoBuilds["meaning"]): Mutant {
       `this.#revision = counters.revision + (${isNew} ? 2 : 1);`,
     ),
     patch(
-      "wire/command-codec",
-      "    switch (kind) {",
-      `    switch (kind) { case "get-and-set": return ${level + 1};`,
+      "core/command-codec",
+      "function formatOf(command) {",
+      `function formatOf(command) { if (command.kind === "get-and-set") return ${level + 1};`,
     ),
   );
 }

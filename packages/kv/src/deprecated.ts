@@ -1,10 +1,14 @@
-/** Keeps programs of Caucus 0.1.0 working. */
+/** Keeps programs of Caucus 0.1.0 and 0.2.0 working. */
 
+import type { RequiredPermission } from "./core/auth/required-permission.ts";
+import { decodeCommand, type TaggedCommand } from "./core/command-codec.ts";
+import { needsDiskSpace } from "./core/commands.ts";
 import { type KeyPage, type ListQuery, listRecords as list } from "./core/keys/query.ts";
-import { compareBytes, keyAfter, prefixEnd } from "./model/byte-order.ts";
+import type { Command, LegacyTxn } from "./model/command.ts";
+import { compareBytes, keyAfter, prefixEnd } from "./model/key-range.ts";
 import type { StateCounters } from "./model/state-records.ts";
 import type { StateReader } from "./model/state-store.ts";
-import { decodeCommand, type TaggedCommand } from "./wire/command-codec.ts";
+import type { KeyOperation, Txn } from "./model/txn.ts";
 import { type OpenedEnvelope, openEnvelope, wrapCommand as wrap } from "./wire/envelope-codec.ts";
 
 export {
@@ -55,4 +59,25 @@ export function listRecords(
   const from = after !== undefined && compareBytes(after, prefix) >= 0 ? keyAfter(after) : prefix;
   const page = list(reader, { from, to: prefixEnd(prefix), limit });
   return { ...page, more: page.next !== undefined };
+}
+
+/** @deprecated Use `LegacyTxn`. */
+export type Transaction = LegacyTxn;
+/** @deprecated Use `Txn`. */
+export type Transact = Txn;
+/** @deprecated Use `RequiredPermission`. */
+export type Demand = RequiredPermission;
+
+export {
+  /** @deprecated Use `encodedCommandProblem`. */
+  encodedCommandProblem as objectionToCommand,
+} from "./core/command-codec.ts";
+export {
+  /** @deprecated Use `requiredPermissions`. */
+  requiredPermissions as demandsOf,
+} from "./core/commands.ts";
+
+/** @deprecated Use `needsDiskSpace`. */
+export function needsRoom(command: Command | KeyOperation): boolean {
+  return command.kind !== "get" && needsDiskSpace(command as Command);
 }

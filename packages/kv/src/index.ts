@@ -1,30 +1,30 @@
 /** The replicated state without I/O: its commands, their effects, and what can be read of it. */
 export type { ApplyOutcome } from "./core/apply.ts";
 export { applyEnvelope } from "./core/apply.ts";
-export { listAuthRecords, readAuthRecord } from "./core/auth/auth-records.ts";
 export {
   authorize,
   EXPIRED_CREDENTIAL,
   INVALID_CREDENTIAL,
   NO_CREDENTIAL,
 } from "./core/auth/authorize.ts";
-export {
-  type Demand,
-  demandsOf,
-  onKeys,
-  TO_HAVE_LEASES,
-  toHave,
-  toLock,
-} from "./core/auth/demands.ts";
 export { findLapsedClaims } from "./core/auth/lapsed-claims.ts";
 export { keysOfLease, mayKnowLeasedKey } from "./core/auth/leased-keys.ts";
 export {
   type AuthView,
   expiryOf,
+  listAuthRecords,
   type Permissions,
   permissionsOf,
+  readAuthRecord,
 } from "./core/auth/permissions.ts";
 export { readQuotas } from "./core/auth/quota-records.ts";
+export {
+  onKeys,
+  type RequiredPermission,
+  TO_HAVE_LEASES,
+  toHave,
+  toLock,
+} from "./core/auth/required-permission.ts";
 export { isPlainName } from "./core/auth/validate-auth.ts";
 export {
   BACKUP_PAGE_RECORDS,
@@ -35,7 +35,19 @@ export {
 export { readBackupStatus } from "./core/backup/backup-status.ts";
 export { checkRecord } from "./core/backup/check-record.ts";
 export { readOrigins, restoreState } from "./core/backup/restored-state.ts";
-export { objectionToCommand } from "./core/check-command.ts";
+export type { TaggedCommand } from "./core/command-codec.ts";
+export {
+  decodeCommand,
+  encodeCommand,
+  encodedCommandProblem,
+  encodeEnvelope,
+} from "./core/command-codec.ts";
+export {
+  needsDiskSpace,
+  requiredPermissions,
+  validateCommand,
+  validateSessionTag,
+} from "./core/commands.ts";
 export { isSwept } from "./core/history/compaction.ts";
 export {
   getRecordAt,
@@ -69,9 +81,9 @@ export {
   listLeases,
   readLease,
 } from "./core/leases/lease-records.ts";
+export { describeUnknownLevel, readLevelReports, readStateLevel } from "./core/level-commands.ts";
 export { claimKey, claimRange, type LockReading, readLock } from "./core/locks/lock-queue.ts";
-export { PAUSED_LABELS_MAX, readMembershipPolicy } from "./core/membership-policy.ts";
-export { needsRoom } from "./core/needs-room.ts";
+export { PAUSED_LABELS_MAX, readMembershipPolicy } from "./core/membership-commands.ts";
 export { PendingState } from "./core/pending-state.ts";
 export {
   SESSION_ANSWER_BYTES_MAX,
@@ -79,7 +91,6 @@ export {
   SESSION_WINDOW,
   SESSIONS_MAX,
 } from "./core/sessions.ts";
-export { describeUnknownLevel, readLevelReports, readStateLevel } from "./core/state-level.ts";
 export {
   readAppliedPosition,
   readCounters,
@@ -87,14 +98,19 @@ export {
   writeAppliedPosition,
   writeStoredConfiguration,
 } from "./core/state-meta.ts";
-export { isReadOnly, readTransaction } from "./core/transact/execute-transact.ts";
-export { validateCommand, validateSessionTag } from "./core/validate-command.ts";
+export { isReadOnly, readTransaction } from "./core/txn/execute-txn.ts";
 export {
   ADDRESS_BYTES_MAX,
   type Counters,
+  type Demand,
   decodeEnvelope,
+  demandsOf,
   listRecords,
+  needsRoom,
+  objectionToCommand,
   readConfiguration,
+  type Transact,
+  type Transaction,
   wrapCommand,
   writeConfiguration,
 } from "./deprecated.ts";
@@ -105,12 +121,6 @@ export type {
   RecordIn,
   TokenRecord,
 } from "./model/auth-command.ts";
-export {
-  BACKUP_TEXT_LENGTH_MAX,
-  type BackupStatus,
-  NO_BACKUPS,
-} from "./model/backup-record.ts";
-export { compareBytes, keyAfter, prefixEnd } from "./model/byte-order.ts";
 export type {
   Batch,
   CloseSession,
@@ -123,6 +133,7 @@ export type {
   DeleteRange,
   GetAndSet,
   LeaderStamps,
+  LegacyTxn,
   OpenSession,
   Operation,
   Put,
@@ -134,7 +145,6 @@ export type {
   SetNode,
   SetRetention,
   SweepHistory,
-  Transaction,
 } from "./model/command.ts";
 export {
   COMMAND_BYTES_MAX,
@@ -147,11 +157,9 @@ export {
   RANGE_KEY_BYTES_MAX,
   VALUE_BYTES_MAX,
 } from "./model/command.ts";
-export type { Comparison } from "./model/comparison.ts";
-export type { KeyEvent } from "./model/event.ts";
 export { overlongKey } from "./model/key-layout.ts";
 export type { KeyRange, KeySelection } from "./model/key-range.ts";
-export { simplify } from "./model/key-range.ts";
+export { compareBytes, keyAfter, prefixEnd, simplify } from "./model/key-range.ts";
 export type {
   CheckpointLeases,
   EndLease,
@@ -170,11 +178,29 @@ export {
 } from "./model/lease-command.ts";
 export type { AcquireLock, ClaimResult, FencingToken } from "./model/lock-command.ts";
 export { CLAIM_VALUE_BYTES_MAX, LOCK_NAME_BYTES_MAX } from "./model/lock-command.ts";
-export { isUserName, type Principal, ROLES_MAX, USER_PREFIXES } from "./model/principal.ts";
-export type { KeyEntry, KeyRecord } from "./model/record.ts";
-export type { CommandResult, ExecutedResult, RefusedResult } from "./model/result.ts";
-export type { KeyGrant, Right, RoleRecord, UserLimits, Verb } from "./model/role.ts";
-export { BUILT_IN_ROLES, limitsBy, RIGHTS, VERBS } from "./model/role.ts";
+export type { KeyEntry, KeyEvent, KeyRecord } from "./model/record.ts";
+export type {
+  BranchResult,
+  CommandResult,
+  DeleteResult,
+  ExecutedResult,
+  GetResult,
+  OperationResult,
+  PutResult,
+  RefusedResult,
+  TransactResult,
+} from "./model/result.ts";
+export type { KeyGrant, Right, RoleRecord, UserLimits, Verb } from "./model/rights.ts";
+export {
+  BUILT_IN_ROLES,
+  isUserName,
+  limitsBy,
+  type Principal,
+  RIGHTS,
+  ROLES_MAX,
+  USER_PREFIXES,
+  VERBS,
+} from "./model/rights.ts";
 export { KNOWN_STATE_LEVEL, STATE_LEVEL } from "./model/state-level.ts";
 export type {
   AppliedPosition,
@@ -185,6 +211,7 @@ export type {
   StateCounters,
   StoredConfiguration,
 } from "./model/state-records.ts";
+export { BACKUP_TEXT_LENGTH_MAX, type BackupStatus, NO_BACKUPS } from "./model/state-records.ts";
 export type {
   PointReader,
   StateChange,
@@ -197,26 +224,17 @@ export type {
 } from "./model/state-store.ts";
 export { heldBytes } from "./model/state-store.ts";
 export type {
+  Comparison,
   DeleteKeys,
   GetKeys,
   KeyCondition,
   KeyOperation,
   PutKey,
-  Transact,
-} from "./model/transact.ts";
-export { guardedBy, TRANSACT_DEPTH_MAX, TRANSACT_KEYS_MAX } from "./model/transact.ts";
-export type {
-  BranchResult,
-  DeleteResult,
-  GetResult,
-  OperationResult,
-  PutResult,
-  TransactResult,
-} from "./model/transact-result.ts";
-export type { TaggedCommand } from "./wire/command-codec.ts";
-export { decodeCommand, encodeCommand } from "./wire/command-codec.ts";
-export { encodeEnvelope, isEnvelope, openEnvelope } from "./wire/envelope-codec.ts";
-export { NewerFormatError } from "./wire/format-version.ts";
+  Txn,
+} from "./model/txn.ts";
+export { guardedBy, TRANSACT_DEPTH_MAX, TRANSACT_KEYS_MAX } from "./model/txn.ts";
+export { isEnvelope, openEnvelope } from "./wire/envelope-codec.ts";
+export { NewerFormatError } from "./wire/field-codec.ts";
 export { AS_MEMBER, encodePrincipal } from "./wire/principal-codec.ts";
 export { decodeRecord, encodeRecord } from "./wire/record-codec.ts";
 export { decodeResult, encodeResult } from "./wire/result-codec.ts";

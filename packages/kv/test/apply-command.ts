@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { applyEnvelope } from "../src/core/apply.ts";
+import { encodeEnvelope } from "../src/core/command-codec.ts";
 import type { PendingState } from "../src/core/pending-state.ts";
 import type { Command } from "../src/model/command.ts";
 import type { CommandResult } from "../src/model/result.ts";
-import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
 
 /** Applies a command without a session, as its own entry. */
 export function apply(state: PendingState, command: Command): CommandResult {

@@ -2,9 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { applyEnvelope } from "../src/core/apply.ts";
+import { encodeEnvelope } from "../src/core/command-codec.ts";
+import { validateCommand } from "../src/core/commands.ts";
 import { getRecord } from "../src/core/keys/key-records.ts";
 import { currentRevision, listNodes } from "../src/core/keys/query.ts";
-import { PAUSED_LABELS_MAX, readMembershipPolicy } from "../src/core/membership-policy.ts";
+import { PAUSED_LABELS_MAX, readMembershipPolicy } from "../src/core/membership-commands.ts";
 import { PendingState } from "../src/core/pending-state.ts";
 import {
   readAppliedPosition,
@@ -12,7 +14,6 @@ import {
   writeAppliedPosition,
   writeStoredConfiguration,
 } from "../src/core/state-meta.ts";
-import { validateCommand } from "../src/core/validate-command.ts";
 import {
   type Command,
   NODES_MAX,
@@ -22,7 +23,6 @@ import {
 } from "../src/model/command.ts";
 import { dataKey } from "../src/model/key-layout.ts";
 import type { CommandResult } from "../src/model/result.ts";
-import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
 import { MapStateStore } from "./map-state-store.ts";
 
 const NOTHING = new Uint8Array(0);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { applyEnvelope } from "../src/core/apply.ts";
+import { encodeEnvelope } from "../src/core/command-codec.ts";
 import { isSwept } from "../src/core/history/compaction.ts";
 import { revisionProblem } from "../src/core/history/history.ts";
 import { HistoryHash, type RevisionSpan } from "../src/core/history/history-hash.ts";
@@ -10,7 +11,6 @@ import { PendingState } from "../src/core/pending-state.ts";
 import { readCounters } from "../src/core/state-meta.ts";
 import type { Command } from "../src/model/command.ts";
 import type { StateReader } from "../src/model/state-store.ts";
-import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
 import { anyCommand } from "../testing/arbitraries.ts";
 import { MapStateStore } from "./map-state-store.ts";
 

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { applyEnvelope } from "../src/core/apply.ts";
+import { encodeEnvelope } from "../src/core/command-codec.ts";
 import { isSwept } from "../src/core/history/compaction.ts";
 import { getRecordAt, readEvents, revisionProblem } from "../src/core/history/history.ts";
 import { currentRevision, listRecords } from "../src/core/keys/query.ts";
@@ -11,7 +12,6 @@ import { readCounters } from "../src/core/state-meta.ts";
 import { type Command, DELETED_KEYS_MAX, KEY_BYTES_MAX } from "../src/model/command.ts";
 import type { CommandResult } from "../src/model/result.ts";
 import { KNOWN_STATE_LEVEL } from "../src/model/state-level.ts";
-import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
 import { anyHistory, checkHistory } from "../testing/history-property.ts";
 import { harnessOf, MapStateStore } from "./map-state-store.ts";
 

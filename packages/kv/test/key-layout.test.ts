@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { compareBytes } from "../src/model/byte-order.ts";
 import { expiryKey, nodeKey, nodeLabel, parseExpiryKey } from "../src/model/key-layout.ts";
+import { compareBytes } from "../src/model/key-range.ts";
 
 test("numbers in state keys come back, and keys have the order of their numbers", () => {
   const number = fc.maxSafeNat();

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { decodeCommand, encodeCommand } from "../src/core/command-codec.ts";
 import { readEvents } from "../src/core/history/history.ts";
 import { getRecord } from "../src/core/keys/key-records.ts";
 import { currentRevision } from "../src/core/keys/query.ts";
@@ -10,7 +11,6 @@ import { readCounters } from "../src/core/state-meta.ts";
 import { type Command, KEY_BYTES_MAX } from "../src/model/command.ts";
 import { type LeasedPut, ONLY_KEY_BYTES_MAX } from "../src/model/lease-command.ts";
 import type { CommandResult } from "../src/model/result.ts";
-import { decodeCommand, encodeCommand } from "../src/wire/command-codec.ts";
 import { apply } from "./apply-command.ts";
 import { MapStateStore } from "./map-state-store.ts";
 

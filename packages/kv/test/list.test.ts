@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { applyEnvelope } from "../src/core/apply.ts";
+import { encodeEnvelope } from "../src/core/command-codec.ts";
 import { listRecords } from "../src/core/keys/query.ts";
 import { PendingState } from "../src/core/pending-state.ts";
-import { prefixEnd } from "../src/model/byte-order.ts";
-import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
+import { prefixEnd } from "../src/model/key-range.ts";
 import { MapStateStore } from "./map-state-store.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

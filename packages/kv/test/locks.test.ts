@@ -3,14 +3,13 @@ import { test } from "node:test";
 import { encodeUtf8, latin1 } from "@caucus/base";
 import fc from "fast-check";
 import { applyEnvelope } from "../src/core/apply.ts";
+import { decodeCommand, encodeCommand, encodeEnvelope } from "../src/core/command-codec.ts";
 import { getRecord } from "../src/core/keys/key-records.ts";
 import { claimKey, readLock } from "../src/core/locks/lock-queue.ts";
 import { PendingState } from "../src/core/pending-state.ts";
 import type { Command } from "../src/model/command.ts";
 import type { ClaimResult } from "../src/model/lock-command.ts";
 import type { CommandResult } from "../src/model/result.ts";
-import { decodeCommand, encodeCommand } from "../src/wire/command-codec.ts";
-import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
 import { decodeResult, encodeResult } from "../src/wire/result-codec.ts";
 import { MapStateStore } from "./map-state-store.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { crc32 } from "@caucus/base";
-import { compareBytes } from "../src/model/byte-order.ts";
+import { compareBytes } from "../src/model/key-range.ts";
 import type {
   StateChange,
   StateInstall,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { PendingState } from "../src/core/pending-state.ts";
-import { compareBytes, prefixEnd } from "../src/model/byte-order.ts";
+import { compareBytes, prefixEnd } from "../src/model/key-range.ts";
 import type { StateReader } from "../src/model/state-store.ts";
 import { anyKey, anyValue } from "../testing/arbitraries.ts";
 import { MapStateStore } from "./map-state-store.ts";

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { applyEnvelope } from "../src/core/apply.ts";
+import { encodeEnvelope } from "../src/core/command-codec.ts";
 import { PendingState } from "../src/core/pending-state.ts";
 import { DATE_SLACK_MS } from "../src/core/replicated-time.ts";
 import { SESSION_TTL_MS } from "../src/core/sessions.ts";
@@ -8,7 +9,6 @@ import { readCounters } from "../src/core/state-meta.ts";
 import type { Command, LeaderStamps, SessionTag } from "../src/model/command.ts";
 import type { CommandResult } from "../src/model/result.ts";
 import type { StateCounters } from "../src/model/state-records.ts";
-import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
 import { MapStateStore } from "./map-state-store.ts";
 
 const TEN_YEARS_MS = 10 * 365 * 24 * 3_600_000;

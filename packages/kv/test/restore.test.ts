@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeUtf8 } from "@caucus/base";
-import { readHoldings } from "../src/core/auth/holdings.ts";
+import { readHoldings } from "../src/core/auth/quota-records.ts";
 import {
   checkRecord,
   getRecord,

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { applyEnvelope } from "../src/core/apply.ts";
+import { encodeEnvelope } from "../src/core/command-codec.ts";
 import { isSwept } from "../src/core/history/compaction.ts";
 import {
   DEFAULT_RETENTION,
@@ -11,7 +12,6 @@ import {
 import { PendingState } from "../src/core/pending-state.ts";
 import { readCounters } from "../src/core/state-meta.ts";
 import type { Command, RetentionPolicy } from "../src/model/command.ts";
-import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
 import { MapStateStore } from "./map-state-store.ts";
 
 const LEVEL = { level: 3, members: ["a"] };

@@ -14,7 +14,7 @@ import {
   onKeys,
   type Principal,
   SESSION_TTL_MS,
-  type Transact,
+  type Txn,
   VERBS,
   wrapCommand,
 } from "../src/index.ts";
@@ -40,7 +40,7 @@ const LEASED = {
 } as const;
 
 /** Hides an operation in a branch that does not run, one level down. */
-function nested(operation: KeyOperation): Transact {
+function nested(operation: KeyOperation): Txn {
   const inner = { kind: "transact", conditions: [], success: [], failure: [operation] } as const;
   return { ...inner, success: [{ ...PUT, key: encodeUtf8("a/first") }, inner], failure: [] };
 }

@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { applyEnvelope } from "../src/core/apply.ts";
+import { encodeEnvelope } from "../src/core/command-codec.ts";
 import { getRecord } from "../src/core/keys/key-records.ts";
 import { currentRevision } from "../src/core/keys/query.ts";
-import { PAUSED_LABELS_MAX } from "../src/core/membership-policy.ts";
+import { PAUSED_LABELS_MAX } from "../src/core/membership-commands.ts";
 import { PendingState } from "../src/core/pending-state.ts";
 import {
   SESSION_ANSWER_BYTES_MAX,
@@ -22,7 +23,6 @@ import {
 } from "../src/model/command.ts";
 import { sessionKey } from "../src/model/key-layout.ts";
 import type { CommandResult } from "../src/model/result.ts";
-import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
 import { SnapshotChunkReader, SnapshotChunkWriter } from "../src/wire/snapshot-codec.ts";
 import { MapStateStore } from "./map-state-store.ts";
 

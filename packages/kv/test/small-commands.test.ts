@@ -5,7 +5,7 @@ import { readLease } from "../src/core/leases/lease-records.ts";
 import { PendingState } from "../src/core/pending-state.ts";
 import { type Command, RANGE_KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../src/model/command.ts";
 import type { CommandResult } from "../src/model/result.ts";
-import type { KeyOperation, PutKey } from "../src/model/transact.ts";
+import type { KeyOperation, PutKey } from "../src/model/txn.ts";
 import { apply } from "./apply-command.ts";
 import { MapStateStore } from "./map-state-store.ts";
 

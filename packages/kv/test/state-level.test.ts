@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { applyEnvelope } from "../src/core/apply.ts";
+import { encodeCommand, encodeEnvelope } from "../src/core/command-codec.ts";
 import { currentRevision } from "../src/core/keys/query.ts";
+import { LEVEL_REPORTS_MAX, readLevelReports, readStateLevel } from "../src/core/level-commands.ts";
 import { PendingState } from "../src/core/pending-state.ts";
-import { LEVEL_REPORTS_MAX, readLevelReports, readStateLevel } from "../src/core/state-level.ts";
 import type { Command } from "../src/model/command.ts";
 import type { CommandResult } from "../src/model/result.ts";
-import { encodeCommand } from "../src/wire/command-codec.ts";
-import { encodeEnvelope, wrapCommand } from "../src/wire/envelope-codec.ts";
+import { wrapCommand } from "../src/wire/envelope-codec.ts";
 import { MapStateStore } from "./map-state-store.ts";
 
 const STAMPS = { leaderTimeMs: 1 };

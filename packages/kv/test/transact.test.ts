@@ -1,16 +1,16 @@
 /** Transactions in cases that random ones rarely reach; history.test.ts compares those with a model. */
 import assert from "node:assert/strict";
 import { describe, it, test } from "node:test";
+import { validateCommand } from "../src/core/commands.ts";
 import { PendingState } from "../src/core/pending-state.ts";
-import { validateCommand } from "../src/core/validate-command.ts";
 import { COMMAND_BYTES_MAX, OPERATIONS_MAX } from "../src/model/command.ts";
 import {
   type KeyOperation,
   type PutKey,
   TRANSACT_DEPTH_MAX,
   TRANSACT_KEYS_MAX,
-  type Transact,
-} from "../src/model/transact.ts";
+  type Txn,
+} from "../src/model/txn.ts";
 import { apply } from "./apply-command.ts";
 import { MapStateStore } from "./map-state-store.ts";
 
@@ -39,12 +39,12 @@ function get(from: string, to: string, returns: "records" | "count" = "records")
   return { kind: "get", keys, revision: undefined, returns, limit: 0 };
 }
 
-function run(success: readonly KeyOperation[], failure: readonly KeyOperation[] = []): Transact {
+function run(success: readonly KeyOperation[], failure: readonly KeyOperation[] = []): Txn {
   return { kind: "transact", conditions: [], success, failure };
 }
 
 describe("K60: a transaction that could write a key twice is refused before consensus", () => {
-  const refused: readonly (readonly [string, Transact])[] = [
+  const refused: readonly (readonly [string, Txn])[] = [
     ["two puts", run([put("d"), put("d")])],
     ["a put and a deletion", run([put("d"), remove("d")])],
     ["a deletion and a put", run([remove("d"), put("d")])],
@@ -64,7 +64,7 @@ describe("K60: a transaction that could write a key twice is refused before cons
     });
   }
 
-  const allowed: readonly (readonly [string, Transact])[] = [
+  const allowed: readonly (readonly [string, Txn])[] = [
     ["both branches", run([put("d")], [put("d")])],
     ["both branches of one within", run([run([put("d")], [remove("a", "z")])])],
     ["a range that ends before the put", run([remove("c", "d"), put("d")])],

@@ -1,9 +1,9 @@
 /** Generators of random commands, records and results for property tests. */
 import fc from "fast-check";
 import type { Command, Condition, Operation, SessionTag } from "../src/model/command.ts";
-import type { Comparison } from "../src/model/comparison.ts";
 import type { KeyRecord } from "../src/model/record.ts";
 import type { CommandResult } from "../src/model/result.ts";
+import type { Comparison } from "../src/model/txn.ts";
 
 /**
  * Like fc.record, but creates plain objects: deepEqual distinguishes null-prototype

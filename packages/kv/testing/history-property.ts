@@ -5,6 +5,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { applyEnvelope } from "../src/core/apply.ts";
+import { encodeEnvelope } from "../src/core/command-codec.ts";
 import {
   getRecordAt,
   readEvents,
@@ -20,7 +21,6 @@ import type { Command } from "../src/model/command.ts";
 import type { CommandResult } from "../src/model/result.ts";
 import { STATE_LEVEL } from "../src/model/state-level.ts";
 import type { StateReader } from "../src/model/state-store.ts";
-import { encodeEnvelope } from "../src/wire/envelope-codec.ts";
 import { anyCommand, anyHistoryCommand } from "./arbitraries.ts";
 import { anyExpiringPut, anyExpiry, anyLeaseCommand } from "./lease-arbitraries.ts";
 import { type ModelEvent, StateModel } from "./state-model.ts";

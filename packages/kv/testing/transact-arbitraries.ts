@@ -1,9 +1,8 @@
 /** Generators of random transactions and their results. */
 import fc from "fast-check";
 import type { KeySelection } from "../src/model/key-range.ts";
-import type { CommandResult } from "../src/model/result.ts";
-import type { KeyCondition, KeyOperation, Transact } from "../src/model/transact.ts";
-import type { OperationResult } from "../src/model/transact-result.ts";
+import type { CommandResult, OperationResult } from "../src/model/result.ts";
+import type { KeyCondition, KeyOperation, Txn } from "../src/model/txn.ts";
 import { anyComparison, anyKey, anyRecord, anyValue, record } from "./arbitraries.ts";
 
 const anyKeys: fc.Arbitrary<KeySelection> = fc.oneof(
@@ -37,7 +36,7 @@ export const anyKeyCondition: fc.Arbitrary<KeyCondition> = fc.oneof(
 
 const kept = { nil: undefined, freq: 4 };
 
-const anyOperation: fc.Arbitrary<Exclude<KeyOperation, Transact>> = fc.oneof(
+const anyOperation: fc.Arbitrary<Exclude<KeyOperation, Txn>> = fc.oneof(
   record({
     kind: fc.constant("get" as const),
     keys: anyKeys,
@@ -55,7 +54,7 @@ const anyOperation: fc.Arbitrary<Exclude<KeyOperation, Transact>> = fc.oneof(
   record({ kind: fc.constant("delete" as const), keys: anyKeys, returnPrevious: fc.boolean() }),
 );
 
-function transactionsOf(operation: fc.Arbitrary<KeyOperation>): fc.Arbitrary<Transact> {
+function transactionsOf(operation: fc.Arbitrary<KeyOperation>): fc.Arbitrary<Txn> {
   const branch = fc.array(operation, { maxLength: 4 });
   return record({
     kind: fc.constant("transact" as const),
@@ -65,7 +64,7 @@ function transactionsOf(operation: fc.Arbitrary<KeyOperation>): fc.Arbitrary<Tra
   });
 }
 
-export const anyTransact: fc.Arbitrary<Transact> = transactionsOf(
+export const anyTransact: fc.Arbitrary<Txn> = transactionsOf(
   fc.oneof(
     { arbitrary: anyOperation, weight: 6 },
     { arbitrary: transactionsOf(anyOperation), weight: 1 },

@@ -11,8 +11,8 @@ import type {
   KeySelection,
   OperationResult,
   RefusedResult,
-  Transact,
   TransactResult,
+  Txn,
 } from "@caucus/kv";
 
 type Records = ReadonlyMap<string, KeyRecord>;
@@ -27,10 +27,7 @@ export interface ModelState {
 }
 
 /** Returns the result. Changes `state` if the transaction is executed. */
-export function transactInModel(
-  state: ModelState,
-  command: Transact,
-): TransactResult | RefusedResult {
+export function transactInModel(state: ModelState, command: Txn): TransactResult | RefusedResult {
   const run = new ModelRun(state);
   if (writesTwice(command)) run.refuse("invalid");
   const { results, succeeded } = run.run(command);
@@ -60,7 +57,7 @@ class ModelRun {
     this.refusal ??= { kind: "refused", reason, message: "" };
   }
 
-  run({ conditions, failure, success }: Transact): BranchResult {
+  run({ conditions, failure, success }: Txn): BranchResult {
     const succeeded = conditions.every((condition) => holds(this.#state.records, condition));
     const results = (succeeded ? success : failure).map((operation) => this.#execute(operation));
     return { kind: "transact", succeeded, results };
@@ -158,16 +155,16 @@ function covers(keys: KeySelection, key: string): boolean {
 interface Write {
   readonly put: string | undefined;
   readonly deleted: KeySelection | undefined;
-  readonly path: ReadonlyMap<Transact, "success" | "failure">;
+  readonly path: ReadonlyMap<Txn, "success" | "failure">;
 }
 
 /** Compares each write with each other one. */
-function writesTwice(command: Transact): boolean {
+function writesTwice(command: Txn): boolean {
   const writes = writesOf(command, new Map());
   return writes.some((a, place) => writes.slice(place + 1).some((b) => conflict(a, b)));
 }
 
-function writesOf(command: Transact, path: Write["path"]): readonly Write[] {
+function writesOf(command: Txn, path: Write["path"]): readonly Write[] {
   return (["success", "failure"] as const).flatMap((branch) => {
     const inner = new Map(path).set(command, branch);
     return command[branch].flatMap((operation): readonly Write[] => {

@@ -219,7 +219,7 @@ const LEVELS: readonly Mutant[] = [
       "Math.min(...members.map((key) => reports.get(key) ?? 0))",
       "known",
     ),
-    kv("core/state-level", "if (old === undefined)", "if (true)"),
+    kv("core/level-commands", "if (old === undefined)", "if (true)"),
   ),
   mutant(
     "a rolled back build keeps its old report",

@@ -86,7 +86,7 @@ const COMPACTED: readonly Mutant[] = [
   ),
   mutant(
     "compaction taken back by an older one",
-    kv("core/execute", "if (revision <= compactedRevision) {", "if (false) {"),
+    kv("core/history/history-commands", "if (revision <= compactedRevision) {", "if (false) {"),
   ),
 ];
 
@@ -139,23 +139,19 @@ const TRANSACTIONS: readonly Mutant[] = [
   mutant(
     "condition of a transaction sees what the transaction wrote",
     kv(
-      "core/transact/execute-transact",
+      "core/txn/execute-txn",
       "selectKeys(this.#before, condition.keys)",
       "selectKeys(this.#now, condition.keys)",
     ),
   ),
   mutant(
     "read in a transaction misses what the transaction wrote",
-    kv(
-      "core/transact/execute-transact",
-      "revision === undefined ? this.#now : this.#before",
-      "this.#before",
-    ),
+    kv("core/txn/execute-txn", "revision === undefined ? this.#now : this.#before", "this.#before"),
   ),
   mutant(
     "refused transaction executed in part",
     kv(
-      "core/transact/execute-transact",
+      "core/txn/execute-txn",
       "return { result: run.limits.refusal, counters };",
       "return { result: run.limits.refusal, counters: run.finish(state) };",
     ),

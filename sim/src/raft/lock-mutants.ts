@@ -10,7 +10,7 @@ export const LOCK_MUTANTS: readonly Mutant[] = [
     // No node can have seen more when it proposes a write than the state before its batch.
     "lock: token compared at the edge only, with the state before the entries in flight",
     kv("core/pending-state", "this.#base = base;", "this.#base = this.before = base;"),
-    kv("core/execute", "holdsLock(state, command)", "holdsLock(state.before, command)"),
+    kv("core/commands", "holdsLock(state, command)", "holdsLock(state.before, command)"),
   ),
   mutant(
     "lock: token of a released lock accepted",
@@ -24,9 +24,9 @@ export const LOCK_MUTANTS: readonly Mutant[] = [
     "lock: token of a waiter accepted",
     kv("core/locks/lock-queue", "?.token === token", "?.token <= token"),
   ),
-  mutant("lock: holder withdrawn", kv("core/locks/execute-locks", " && !place.isConfirmed", "")),
+  mutant("lock: holder withdrawn", kv("core/locks/lock-commands", " && !place.isConfirmed", "")),
   mutant(
     "lock: place lost by asking again",
-    kv("core/locks/execute-locks", "if (place !== undefined) {", "if (false) {"),
+    kv("core/locks/lock-commands", "if (place !== undefined) {", "if (false) {"),
   ),
 ];

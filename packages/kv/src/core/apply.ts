@@ -4,28 +4,22 @@
  */
 import { assertNever, DecodeError } from "@caucus/base";
 import type { LeaderStamps } from "../model/command.ts";
-import type { Principal } from "../model/principal.ts";
 import type { CommandResult } from "../model/result.ts";
+import type { Principal } from "../model/rights.ts";
 import { KNOWN_STATE_LEVEL, STATE_LEVEL } from "../model/state-level.ts";
 import type { StateCounters } from "../model/state-records.ts";
-import {
-  commandBody,
-  decodeCommand,
-  levelOfCommand,
-  type TaggedCommand,
-} from "../wire/command-codec.ts";
 import { openEnvelope } from "../wire/envelope-codec.ts";
-import { NewerFormatError } from "../wire/format-version.ts";
+import { NewerFormatError } from "../wire/field-codec.ts";
 import { decodePrincipal } from "../wire/principal-codec.ts";
 import { fingerprint } from "../wire/session-codec.ts";
 import { authorize } from "./auth/authorize.ts";
-import { demandsOf } from "./auth/demands.ts";
 import { executeAllowed } from "./auth/owners.ts";
+import { commandBody, decodeCommand, levelOfCommand, type TaggedCommand } from "./command-codec.ts";
+import { requiredPermissions, validateCommand, validateSessionTag } from "./commands.ts";
+import { describeUnknownLevel, whatHoldsLevel } from "./level-commands.ts";
 import type { PendingState } from "./pending-state.ts";
 import { advanceTime } from "./replicated-time.ts";
 import { admit, remember, sweepSessions } from "./sessions.ts";
-import { describeUnknownLevel, whatHoldsLevel } from "./state-level.ts";
-import { validateCommand, validateSessionTag } from "./validate-command.ts";
 
 /**
  * `stop`: a newer version wrote the entry or the state, or the state is damaged. Continuing would
@@ -109,17 +103,17 @@ function applyDecoded(
     return refused("invalid", problem);
   }
   // This comes before the session is asked, whose answers are only for those who may still ask.
-  const demands = demandsOf(command, tag);
+  const required = requiredPermissions(command, tag);
   const denial = authorize(
     { state, auth: counters.auth, dateMs: counters.dateMs },
     principal,
-    demands,
+    required,
   );
   if (denial !== undefined) {
     finish(state, before, counters);
     return { kind: "applied", result: denial };
   }
-  const allowed = { command, principal, demands };
+  const allowed = { command, principal, required };
   if (command.kind === "raise-state-level" && command.level > knownLevel) {
     // If a member does not know the new level yet, every build refuses the command below instead.
     if (whatHoldsLevel(state, counters, command) === undefined) {

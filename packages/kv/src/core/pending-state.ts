@@ -1,6 +1,6 @@
 import { compareTexts, latin1, lowerBound } from "@caucus/base";
-import { keyAfter } from "../model/byte-order.ts";
 import { COUNTERS_KEY } from "../model/key-layout.ts";
+import { keyAfter } from "../model/key-range.ts";
 import { NO_COUNTERS, type StateCounters } from "../model/state-records.ts";
 import {
   heldBytes,

@@ -4,17 +4,18 @@
  * replicas make the same decision about each request.
  */
 
-import type { SessionTag } from "../model/command.ts";
+import type { CloseSession, OpenSession, SessionTag } from "../model/command.ts";
 import { EXPIRY_BOUNDS, expiryKey, parseExpiryKey, sessionKey } from "../model/key-layout.ts";
-import type { CommandResult } from "../model/result.ts";
+import { type CommandResult, withoutRecords } from "../model/result.ts";
 import { STATE_LEVEL } from "../model/state-level.ts";
 import type { SessionAnswer, SessionRecord, StateCounters } from "../model/state-records.ts";
 import type { PointReader } from "../model/state-store.ts";
-import { withoutRecords } from "../model/transact-result.ts";
 import { decodeResult, encodeResult } from "../wire/result-codec.ts";
 import { decodeSession, encodeSession } from "../wire/session-codec.ts";
-import { changeHoldings } from "./auth/holdings.ts";
+import { changeHoldings } from "./auth/quota-records.ts";
+import { type CommandFamily, done, type Executed, refused } from "./command-type.ts";
 import type { PendingState } from "./pending-state.ts";
+import { numberProblem } from "./validate-fields.ts";
 
 export const SESSIONS_MAX = 10_000;
 /**
@@ -111,15 +112,40 @@ export function remember(
   writeSession(state, id, { ...session, answers });
 }
 
+export const SESSION_COMMANDS: CommandFamily<OpenSession | CloseSession> = {
+  "open-session": {
+    number: 9,
+    level: STATE_LEVEL.first,
+    isStandalone: true,
+    write: () => undefined,
+    read: () => ({ kind: "open-session" }),
+    problem: () => undefined,
+    permissions: () => [{ kind: "another", of: "sessions" }],
+    needsDiskSpace: false,
+    execute: openSession,
+  },
+  "close-session": {
+    number: 21,
+    level: STATE_LEVEL.history,
+    isStandalone: true,
+    write: (writer, { session }) => writer.varint(session),
+    read: (reader) => ({ kind: "close-session", session: reader.varint() }),
+    problem: ({ session }) => numberProblem("session", session, 1),
+    permissions: ({ session }) => [{ kind: "session", session }],
+    needsDiskSpace: false,
+    execute: (state, counters, { session }) => closeSession(state, counters, session),
+  },
+};
+
 /**
  * Adds a session with the next id. Below state level 3, opening a session makes a revision, which is
- * its id. Returns undefined if the table is full.
+ * its id.
  */
-export function openSession(
-  state: PendingState,
-  counters: StateCounters,
-): { readonly session: number; readonly counters: StateCounters } | undefined {
-  if (counters.sessions >= SESSIONS_MAX) return undefined;
+function openSession(state: PendingState, counters: StateCounters): Executed {
+  if (counters.sessions >= SESSIONS_MAX) {
+    const message = `${SESSIONS_MAX} sessions are open, allowed are ${SESSIONS_MAX}`;
+    return refused(counters, "session-limit", message);
+  }
   const session =
     (counters.level < STATE_LEVEL.history ? counters.revision : counters.lastSession) + 1;
   const lastUsedMs = counters.elapsedMs;
@@ -133,24 +159,19 @@ export function openSession(
     sessions: counters.sessions + 1,
     sweepAtMs: counters.sweepAtMs === 0 ? expiryMs : Math.min(counters.sweepAtMs, expiryMs),
   };
-  return { session, counters: opened };
+  return { result: { kind: "session", revision: opened.revision, session }, counters: opened };
 }
 
-/** Returns undefined if there is no such session. */
-export function closeSession(
-  state: PendingState,
-  counters: StateCounters,
-  session: number,
-): StateCounters | undefined {
+function closeSession(state: PendingState, counters: StateCounters, session: number): Executed {
   const record = readSession(state, session);
-  if (record === undefined) return undefined;
+  if (record === undefined) return done(counters, 0);
   const { expiryRowMs, owner } = record;
   state.delete(sessionKey(session));
   changeHoldings(state, owner, "sessions", -1);
   // The sweep finds the row of a session from below state level 3, and counts it then.
-  if (expiryRowMs === 0) return counters;
+  if (expiryRowMs === 0) return done(counters, 1);
   state.delete(expiryKey(expiryRowMs, session));
-  return { ...counters, sessions: counters.sessions - 1 };
+  return done({ ...counters, sessions: counters.sessions - 1 }, 1);
 }
 
 /**

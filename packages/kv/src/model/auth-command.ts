@@ -1,5 +1,5 @@
 /** The records that say who may do what, and the commands on them. They exist since state level 5. */
-import type { RoleRecord } from "./role.ts";
+import type { RoleRecord } from "./rights.ts";
 
 /** Maximum number of tokens, roles and users together. */
 export const AUTH_RECORDS_MAX = 20_000;
@@ -84,15 +84,3 @@ export type AuthCommand =
   /** From here on, an entry without a principal is refused. Nothing undoes this. */
   | { readonly kind: "require-auth" }
   | SetQuota;
-
-const KINDS: Readonly<Record<AuthCommand["kind"], true>> = {
-  "put-auth-record": true,
-  "delete-auth-record": true,
-  "touch-token": true,
-  "require-auth": true,
-  "set-quota": true,
-};
-
-export function isAuthCommand(command: { readonly kind: string }): command is AuthCommand {
-  return command.kind in KINDS;
-}

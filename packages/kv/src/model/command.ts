@@ -1,11 +1,10 @@
 import type { AuthCommand } from "./auth-command.ts";
-import type { SetBackupStatus } from "./backup-record.ts";
-import type { Comparison } from "./comparison.ts";
 import type { LeaseCommand } from "./lease-command.ts";
 import type { FencingToken, LockCommand } from "./lock-command.ts";
-import type { Principal } from "./principal.ts";
+import type { Principal } from "./rights.ts";
 import { STATE_LEVEL } from "./state-level.ts";
-import type { Transact } from "./transact.ts";
+import type { SetBackupStatus } from "./state-records.ts";
+import type { Comparison, Txn } from "./txn.ts";
 
 /**
  * The commands that change the replicated state. A command raises the revision by at most one,
@@ -16,8 +15,8 @@ export type Command =
   | Delete
   | DeleteRange
   | Batch
-  | Transaction
-  | Transact
+  | LegacyTxn
+  | Txn
   | GetAndSet
   | CompareAndSet
   | SetNode
@@ -102,8 +101,8 @@ export interface Batch {
 
 export type Operation = Put | Delete;
 
-/** The transaction of the old `/txn`. The one behind `/api/txn` is {@link Transact}. */
-export interface Transaction {
+/** The transaction of the old `/txn`. The one behind `/api/txn` is {@link Txn}. */
+export interface LegacyTxn {
   readonly kind: "transaction";
   /** If all conditions hold, or there are none, `then` runs. If not, `otherwise` runs. */
   readonly conditions: readonly Condition[];
@@ -271,17 +270,3 @@ export interface CommandEnvelope extends Partial<LeaderStamps> {
   readonly session: SessionTag | undefined;
   readonly command: Command;
 }
-
-export type KeyCommand = Extract<
-  Command,
-  {
-    readonly kind:
-      | "put"
-      | "delete"
-      | "batch"
-      | "delete-range"
-      | "transaction"
-      | "get-and-set"
-      | "compare-and-set";
-  }
->;

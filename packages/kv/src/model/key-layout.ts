@@ -23,7 +23,7 @@
  */
 import { ByteReader, DecodeError, encodeUtf8 } from "@caucus/base";
 import { AUTH_TABLES, type AuthTable } from "./auth-command.ts";
-import { compareBytes } from "./byte-order.ts";
+import { compareBytes } from "./key-range.ts";
 import { LEASE_ID_MAX } from "./lease-command.ts";
 
 const AUTH = 0x61;

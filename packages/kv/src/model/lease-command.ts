@@ -1,5 +1,5 @@
 /** The commands on leases. Ids are unsigned 64-bit numbers from 1; they exist since state level 3. */
-import type { KeyCondition } from "./transact.ts";
+import type { KeyCondition } from "./txn.ts";
 
 /** The largest id of a lease. */
 export const LEASE_ID_MAX = 0xffff_ffff_ffff_ffffn;

@@ -63,15 +63,3 @@ export interface ClaimResult {
   /** How often `acquire-lock` has asked for this claim. */
   readonly attempt: number;
 }
-
-const KINDS: Readonly<Record<LockCommand["kind"], true>> = {
-  "acquire-lock": true,
-  "confirm-claim": true,
-  "withdraw-claim": true,
-  "release-lock": true,
-  proclaim: true,
-};
-
-export function isLockCommand(command: { readonly kind: string }): command is LockCommand {
-  return command.kind in KINDS;
-}

@@ -1,25 +1,16 @@
-/** Encodes and decodes tokens, roles and users, and the commands on them (see docs/wire/kv.md). */
+/** Encodes and decodes tokens, roles and users, quotas and holdings (see docs/wire/kv.md). */
 import { assertNever, ByteReader, ByteWriter, DecodeError } from "@caucus/base";
-import { AUTH_TABLES, type AuthCommand, type AuthRecord } from "../model/auth-command.ts";
-import { NAME_BYTES_MAX } from "../model/principal.ts";
-import { type KeyGrant, LIMITS, limitsBy, RIGHTS, VERBS } from "../model/role.ts";
-import { readFormatVersion } from "./format-version.ts";
+import { AUTH_TABLES, type AuthRecord, type Holdings, type Quota } from "../model/auth-command.ts";
+import { type KeyGrant, LIMITS, limitsBy, NAME_BYTES_MAX, RIGHTS, VERBS } from "../model/rights.ts";
+import { readFormatVersion, readList, readName } from "./field-codec.ts";
 import { readRoleNames, writeRoleNames } from "./principal-codec.ts";
-import { readList, readName } from "./transact-codec.ts";
 
 const AUTH_FORMAT = 1;
-
-/** The commands' numbers on the wire, since command format 6. Never reuse one. */
-const PUT_AUTH_RECORD = 29;
-const DELETE_AUTH_RECORD = 30;
-const TOUCH_TOKEN = 31;
-const REQUIRE_AUTH = 32;
-const SET_QUOTA = 33;
 
 export function encodeAuthRecord(record: AuthRecord): Uint8Array {
   const writer = new ByteWriter(160);
   writer.u8(AUTH_FORMAT);
-  writeRecord(writer, record);
+  writeAuthFields(writer, record);
   return writer.finish();
 }
 
@@ -27,64 +18,12 @@ export function encodeAuthRecord(record: AuthRecord): Uint8Array {
 export function decodeAuthRecord(bytes: Uint8Array): AuthRecord {
   const reader = new ByteReader(bytes);
   readFormatVersion(reader, 'state record "auth"', AUTH_FORMAT);
-  const record = readRecord(reader);
+  const record = readAuthFields(reader);
   reader.end();
   return record;
 }
 
-export function writeAuthCommand(writer: ByteWriter, command: AuthCommand): void {
-  switch (command.kind) {
-    case "put-auth-record":
-      writer.u8(PUT_AUTH_RECORD);
-      writeRecord(writer, command.record);
-      return;
-    case "delete-auth-record":
-      writer.u8(DELETE_AUTH_RECORD);
-      writer.u8(AUTH_TABLES.indexOf(command.table));
-      writer.string(command.name);
-      return;
-    case "touch-token":
-      writer.u8(TOUCH_TOKEN);
-      writer.string(command.id);
-      writer.varint(command.usedAtMs);
-      return;
-    case "require-auth":
-      writer.u8(REQUIRE_AUTH);
-      return;
-    case "set-quota":
-      writer.u8(SET_QUOTA);
-      writer.bytes(command.prefix);
-      writer.varint(command.bytesMax);
-      writer.varint(command.keysMax);
-      return;
-    default:
-      assertNever(command);
-  }
-}
-
-/** Returns undefined if `number` is not that of a command on rights or quotas. */
-export function readAuthCommand(reader: ByteReader, number: number): AuthCommand | undefined {
-  switch (number) {
-    case PUT_AUTH_RECORD:
-      return { kind: "put-auth-record", record: readRecord(reader) };
-    case DELETE_AUTH_RECORD: {
-      const table = readName(reader, "table", AUTH_TABLES);
-      return { kind: "delete-auth-record", table, name: readText(reader) };
-    }
-    case TOUCH_TOKEN:
-      return { kind: "touch-token", id: readText(reader), usedAtMs: reader.varint() };
-    case REQUIRE_AUTH:
-      return { kind: "require-auth" };
-    case SET_QUOTA: {
-      const prefix = reader.bytes();
-      return { kind: "set-quota", prefix, bytesMax: reader.varint(), keysMax: reader.varint() };
-    }
-    default:
-      return undefined;
-  }
-}
-
-function writeRecord(writer: ByteWriter, record: AuthRecord): void {
+export function writeAuthFields(writer: ByteWriter, record: AuthRecord): void {
   writer.u8(AUTH_TABLES.indexOf(record.kind));
   writer.string(record.name);
   switch (record.kind) {
@@ -117,16 +56,16 @@ function writeRecord(writer: ByteWriter, record: AuthRecord): void {
   }
 }
 
-function readRecord(reader: ByteReader): AuthRecord {
+export function readAuthFields(reader: ByteReader): AuthRecord {
   const kind = readName(reader, "table", AUTH_TABLES);
-  const name = readText(reader);
+  const name = readAuthName(reader);
   switch (kind) {
     case "token":
       return {
         kind,
         name,
-        label: readText(reader),
-        hash: readText(reader),
+        label: readAuthName(reader),
+        hash: readAuthName(reader),
         roles: readRoleNames(reader),
         isInvitation: reader.boolean(),
         createdAtMs: reader.varint(),
@@ -146,7 +85,7 @@ function readRecord(reader: ByteReader): AuthRecord {
         name,
         prunedThrough: reader.varint(),
         sequence: reader.varint(),
-        hash: readText(reader),
+        hash: readAuthName(reader),
       };
     default:
       return assertNever(kind);
@@ -176,6 +115,54 @@ function readSet<Name>(reader: ByteReader, all: readonly Name[]): readonly Name[
   return all.filter((_name, place) => (bits & (1 << place)) !== 0);
 }
 
-function readText(reader: ByteReader): string {
+export function readAuthName(reader: ByteReader): string {
   return reader.string(NAME_BYTES_MAX);
+}
+
+const QUOTA_FORMAT = 1;
+
+export function encodeQuotas(quotas: readonly Quota[]): Uint8Array {
+  const writer = new ByteWriter(64);
+  writer.u8(QUOTA_FORMAT);
+  writer.varint(quotas.length);
+  for (const { bytes, bytesMax, keys, keysMax, prefix, uncountedFrom } of quotas) {
+    writer.bytes(prefix);
+    for (const number of [bytesMax, keysMax, bytes, keys]) writer.varint(number);
+    writer.boolean(uncountedFrom !== undefined);
+    if (uncountedFrom !== undefined) writer.bytes(uncountedFrom);
+  }
+  return writer.finish();
+}
+
+/** @throws DecodeError, or its subclass NewerFormatError */
+export function decodeQuotas(bytes: Uint8Array): readonly Quota[] {
+  const reader = new ByteReader(bytes);
+  readFormatVersion(reader, 'state record "quotas"', QUOTA_FORMAT);
+  const quotas = readList(reader, () => ({
+    prefix: reader.bytes(),
+    bytesMax: reader.varint(),
+    keysMax: reader.varint(),
+    bytes: reader.varint(),
+    keys: reader.varint(),
+    uncountedFrom: reader.boolean() ? reader.bytes() : undefined,
+  }));
+  reader.end();
+  return quotas;
+}
+
+export function encodeHoldings({ leases, sessions }: Holdings): Uint8Array {
+  const writer = new ByteWriter(16);
+  writer.u8(QUOTA_FORMAT);
+  writer.varint(leases);
+  writer.varint(sessions);
+  return writer.finish();
+}
+
+/** @throws DecodeError, or its subclass NewerFormatError */
+export function decodeHoldings(bytes: Uint8Array): Holdings {
+  const reader = new ByteReader(bytes);
+  readFormatVersion(reader, 'state record "holdings"', QUOTA_FORMAT);
+  const holdings = { leases: reader.varint(), sessions: reader.varint() };
+  reader.end();
+  return holdings;
 }

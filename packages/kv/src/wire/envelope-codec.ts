@@ -3,10 +3,8 @@
  * command (see docs/wire/kv.md).
  */
 import { ByteReader, ByteWriter, DecodeError, SlabPool } from "@caucus/base";
-import type { CommandEnvelope, LeaderStamps } from "../model/command.ts";
-import { estimateBytes, writeTaggedCommand } from "./command-codec.ts";
-import { readFormatVersion } from "./format-version.ts";
-import { encodePrincipal } from "./principal-codec.ts";
+import type { LeaderStamps } from "../model/command.ts";
+import { readFormatVersion } from "./field-codec.ts";
 
 /**
  * This version never changes, because additions are optional fields. Format 1 held only the leader's
@@ -39,17 +37,6 @@ export function wrapCommand(
   );
   writeEnvelopeHeader(writer, stamps, principal);
   writer.raw(command);
-  return writer.finish();
-}
-
-/**
- * Returns the same bytes as `wrapCommand(encodeCommand(command, session), stamps)`, in one pass.
- */
-export function encodeEnvelope(envelope: CommandEnvelope): Uint8Array {
-  const { command, principal, session } = envelope;
-  const writer = ByteWriter.pooled(ENVELOPE_HEADER_BYTES + estimateBytes(command));
-  writeEnvelopeHeader(writer, envelope, principal && encodePrincipal(principal));
-  writeTaggedCommand(writer, command, session);
   return writer.finish();
 }
 

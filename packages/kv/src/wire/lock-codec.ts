@@ -1,24 +1,10 @@
-/** Encodes and decodes the queues of locks, and the commands on locks (see docs/wire/kv.md). */
+/** Encodes and decodes the queues of locks, and fencing tokens (see docs/wire/kv.md). */
 import { ByteReader, ByteWriter } from "@caucus/base";
-import {
-  CLAIM_VALUE_BYTES_MAX,
-  type FencingToken,
-  LOCK_NAME_BYTES_MAX,
-  type LockCommand,
-} from "../model/lock-command.ts";
+import { type FencingToken, LOCK_NAME_BYTES_MAX, type ReleaseLock } from "../model/lock-command.ts";
 import type { PlaceRecord, QueueRecord } from "../model/state-records.ts";
-import { readFormatVersion } from "./format-version.ts";
+import { readFormatVersion } from "./field-codec.ts";
 
 const QUEUE_FORMAT = 1;
-
-/** The commands' numbers on the wire, since command format 5. Never reuse one. */
-const NUMBERS: Readonly<Record<LockCommand["kind"], number>> = {
-  "acquire-lock": 23,
-  "confirm-claim": 24,
-  "withdraw-claim": 25,
-  "release-lock": 26,
-  proclaim: 27,
-};
 
 export function encodeQueue({ first, last, length }: QueueRecord): Uint8Array {
   const writer = new ByteWriter(32);
@@ -73,43 +59,11 @@ export function readToken(reader: ByteReader): FencingToken {
   return { lock: reader.bytes(LOCK_NAME_BYTES_MAX), token: reader.varint() };
 }
 
-export function writeLockCommand(writer: ByteWriter, command: LockCommand): void {
-  writer.u8(NUMBERS[command.kind]);
-  if (command.kind === "acquire-lock") {
-    writer.bytes(command.lock);
-    writer.u64BigInt(command.lease);
-    writer.bytes(command.value);
-    writer.boolean(command.mayWait);
-    return;
-  }
-  writeToken(writer, command);
-  if (command.kind === "proclaim") writer.bytes(command.value);
-  else writer.u64BigInt(command.lease);
-  if (command.kind === "withdraw-claim") writer.varint(command.attempt);
+export function writeClaim(writer: ByteWriter, claim: Omit<ReleaseLock, "kind">): void {
+  writeToken(writer, claim);
+  writer.u64BigInt(claim.lease);
 }
 
-/** Returns undefined if `number` is not that of a command on locks. */
-export function readLockCommand(reader: ByteReader, number: number): LockCommand | undefined {
-  switch (number) {
-    case NUMBERS["acquire-lock"]:
-      return {
-        kind: "acquire-lock",
-        lock: reader.bytes(LOCK_NAME_BYTES_MAX),
-        lease: reader.u64BigInt(),
-        value: reader.bytes(CLAIM_VALUE_BYTES_MAX),
-        mayWait: reader.boolean(),
-      };
-    case NUMBERS["confirm-claim"]:
-      return { kind: "confirm-claim", ...readToken(reader), lease: reader.u64BigInt() };
-    case NUMBERS["withdraw-claim"]: {
-      const claim = { ...readToken(reader), lease: reader.u64BigInt() };
-      return { kind: "withdraw-claim", ...claim, attempt: reader.varint() };
-    }
-    case NUMBERS["release-lock"]:
-      return { kind: "release-lock", ...readToken(reader), lease: reader.u64BigInt() };
-    case NUMBERS.proclaim:
-      return { kind: "proclaim", ...readToken(reader), value: reader.bytes(CLAIM_VALUE_BYTES_MAX) };
-    default:
-      return undefined;
-  }
+export function readClaim(reader: ByteReader): Omit<ReleaseLock, "kind"> {
+  return { ...readToken(reader), lease: reader.u64BigInt() };
 }

@@ -6,8 +6,8 @@ import {
   type Principal,
   ROLES_MAX,
   USER_PREFIXES,
-} from "../model/principal.ts";
-import { readName } from "./transact-codec.ts";
+} from "../model/rights.ts";
+import { readName } from "./field-codec.ts";
 
 /** The number of each kind is its position in the list. */
 const KINDS: readonly Principal["kind"][] = ["root", "member", "token", "certificate", "jwt"];

@@ -1,6 +1,8 @@
+/** Encodes and decodes the records of keys, and the events of a revision (see docs/wire/kv.md). */
+
 import { ByteReader, ByteWriter, DecodeError, SlabPool } from "@caucus/base";
-import type { KeyRecord, StoredRecord } from "../model/record.ts";
-import { readFormatVersion } from "./format-version.ts";
+import type { EventsPart, KeyEvent, KeyRecord, StoredRecord } from "../model/record.ts";
+import { readFormatVersion } from "./field-codec.ts";
 
 /** Records stay in the cache of reads, or in a store in memory. */
 const RECORDS = new SlabPool();
@@ -62,4 +64,44 @@ export function decodeStoredRecord(bytes: Uint8Array): StoredRecord {
   const valueBytes = reader.varint();
   reader.end();
   return { createRevision, modRevision, version, lease, value: undefined, valueBytes };
+}
+
+const EVENTS_FORMAT = 1;
+
+/** The number of a kind on the wire is its position in this list, so only append to it. */
+const KINDS: readonly KeyEvent["kind"][] = ["put", "delete", "expired", "revoked"];
+
+export function encodeEvents({ elapsedMs, events }: EventsPart): Uint8Array {
+  const writer = new ByteWriter(64);
+  writer.u8(EVENTS_FORMAT);
+  writer.varint(elapsedMs);
+  writer.varint(events.length);
+  for (const { kind, key, previousBytes, previousRevision } of events) {
+    writer.u8(KINDS.indexOf(kind));
+    writer.varint(previousRevision);
+    writer.varint(previousBytes);
+    writer.bytes(key);
+  }
+  return writer.finish();
+}
+
+/** @throws DecodeError, or its subclass NewerFormatError. The keys are views into `bytes`. */
+export function decodeEvents(bytes: Uint8Array): EventsPart {
+  const reader = new ByteReader(bytes);
+  readFormatVersion(reader, "events", EVENTS_FORMAT);
+  const elapsedMs = reader.varint();
+  const count = reader.count(4);
+  const events: KeyEvent[] = [];
+  for (let place = 0; place < count; place++) {
+    const number = reader.u8();
+    const kind = KINDS[number];
+    if (kind === undefined) {
+      throw new DecodeError(`event kind must be 0 to ${KINDS.length - 1}, not ${number}`);
+    }
+    const previousRevision = reader.varint();
+    const previousBytes = reader.varint();
+    events.push({ kind, key: reader.bytes(), previousRevision, previousBytes });
+  }
+  reader.end();
+  return { elapsedMs, events };
 }

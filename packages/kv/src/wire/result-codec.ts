@@ -3,16 +3,12 @@
  * node that forwarded the command.
  */
 import { assertNever, ByteReader, ByteWriter, DecodeError } from "@caucus/base";
-import { OPERATIONS_MAX } from "../model/command.ts";
-import type { KeyRecord } from "../model/record.ts";
-import type { CommandResult, RefusedResult } from "../model/result.ts";
-import { readFormatVersion } from "./format-version.ts";
-import {
-  readMaybeRecord,
-  readOperationResults,
-  writeMaybeRecord,
-  writeOperationResults,
-} from "./transact-result-codec.ts";
+import { OLD_KEY_BYTES_MAX, OPERATIONS_MAX, VALUE_BYTES_MAX } from "../model/command.ts";
+import type { KeyEntry, KeyRecord } from "../model/record.ts";
+import type { CommandResult, OperationResult, RefusedResult } from "../model/result.ts";
+import { TRANSACT_DEPTH_MAX } from "../model/txn.ts";
+import { readFormatVersion } from "./field-codec.ts";
+import { decodeRecord, encodeRecord } from "./record-codec.ts";
 
 export const RESULT_FORMAT = 1;
 
@@ -178,4 +174,100 @@ function readResult(reader: ByteReader): CommandResult {
     default:
       throw new DecodeError(`result kind must be 1 to 6, 8 or 9, not ${number}`);
   }
+}
+
+/** The results' numbers on the wire. Never reuse one. */
+const OF_GET = 0;
+const OF_PUT = 1;
+const OF_DELETE = 2;
+const OF_TRANSACT = 3;
+
+/** An encoded record has at most 64 bytes more than its value. */
+const RECORD_BYTES_MAX = VALUE_BYTES_MAX + 64;
+
+export function writeOperationResults(
+  writer: ByteWriter,
+  results: readonly OperationResult[],
+): void {
+  writer.varint(results.length);
+  for (const result of results) {
+    switch (result.kind) {
+      case "get":
+        writer.u8(OF_GET);
+        writer.varint(result.count);
+        writer.boolean(result.hasValues);
+        writeEntries(writer, result.entries);
+        break;
+      case "put":
+        writer.u8(OF_PUT);
+        writeEntries(writer, result.previous);
+        break;
+      case "delete":
+        writer.u8(OF_DELETE);
+        writer.varint(result.count);
+        writeEntries(writer, result.previous);
+        break;
+      case "transact":
+        writer.u8(OF_TRANSACT);
+        writer.boolean(result.succeeded);
+        writeOperationResults(writer, result.results);
+        break;
+      default:
+        assertNever(result);
+    }
+  }
+}
+
+export function readOperationResults(reader: ByteReader, depth = 1): readonly OperationResult[] {
+  if (depth > TRANSACT_DEPTH_MAX) {
+    throw new DecodeError(`results must be at most ${TRANSACT_DEPTH_MAX} deep`);
+  }
+  return Array.from({ length: reader.count(2) }, () => readOperationResult(reader, depth));
+}
+
+function readOperationResult(reader: ByteReader, depth: number): OperationResult {
+  const kind = reader.u8();
+  switch (kind) {
+    case OF_GET: {
+      const count = reader.varint();
+      const hasValues = reader.boolean();
+      return { kind: "get", count, hasValues, entries: readEntries(reader) };
+    }
+    case OF_PUT:
+      return { kind: "put", previous: readEntries(reader) };
+    case OF_DELETE: {
+      const count = reader.varint();
+      return { kind: "delete", count, previous: readEntries(reader) };
+    }
+    case OF_TRANSACT: {
+      const succeeded = reader.boolean();
+      return { kind: "transact", succeeded, results: readOperationResults(reader, depth + 1) };
+    }
+    default:
+      throw new DecodeError(`operation result must be ${OF_GET} to ${OF_TRANSACT}, not ${kind}`);
+  }
+}
+
+function writeEntries(writer: ByteWriter, entries: readonly KeyEntry[]): void {
+  writer.varint(entries.length);
+  for (const { key, record } of entries) {
+    writer.bytes(key);
+    writer.bytes(encodeRecord(record));
+  }
+}
+
+function readEntries(reader: ByteReader): readonly KeyEntry[] {
+  return Array.from({ length: reader.count(2) }, () => ({
+    key: reader.bytes(OLD_KEY_BYTES_MAX),
+    record: decodeRecord(reader.bytes(RECORD_BYTES_MAX)),
+  }));
+}
+
+export function writeMaybeRecord(writer: ByteWriter, record: KeyRecord | undefined): void {
+  writer.boolean(record !== undefined);
+  if (record !== undefined) writer.bytes(encodeRecord(record));
+}
+
+export function readMaybeRecord(reader: ByteReader): KeyRecord | undefined {
+  return reader.boolean() ? decodeRecord(reader.bytes(RECORD_BYTES_MAX)) : undefined;
 }

@@ -1,7 +1,7 @@
 import { ByteReader, ByteWriter, crc32, DecodeError } from "@caucus/base";
 import { STATE_LEVEL } from "../model/state-level.ts";
 import type { SessionAnswer, SessionRecord } from "../model/state-records.ts";
-import { readFormatVersion } from "./format-version.ts";
+import { readFormatVersion } from "./field-codec.ts";
 
 /** Format 2 exists since state level 3; format 3 since level 5, and only for sessions with an owner. */
 export const SESSION_FORMAT = 3;

@@ -5,11 +5,11 @@
  * the state's level, so a build that does not know the level refuses the first chunk.
  */
 import { assert, ByteReader, ByteWriter, crc32, DecodeError } from "@caucus/base";
-import { compareBytes } from "../model/byte-order.ts";
 import { descriptionName } from "../model/key-layout.ts";
+import { compareBytes } from "../model/key-range.ts";
 import { KNOWN_STATE_LEVEL } from "../model/state-level.ts";
 import type { PointReader, StateRecord } from "../model/state-store.ts";
-import { readFormatVersion } from "./format-version.ts";
+import { readFormatVersion } from "./field-codec.ts";
 
 /**
  * Size limit of a chunk, passed to StateSnapshot.next. A single larger record makes a larger chunk.

@@ -12,16 +12,18 @@ import { KNOWN_STATE_LEVEL, STATE_LEVEL } from "../model/state-level.ts";
 import {
   type AppliedPosition,
   type AuthCounters,
+  type BackupStatus,
   type HistoryCounters,
   type LevelReports,
   type MembershipPolicy,
   NO_AUTH,
+  NO_BACKUPS,
   NO_HISTORY,
   NO_LEASES,
   type StateCounters,
   type StoredConfiguration,
 } from "../model/state-records.ts";
-import { readFormatVersion } from "./format-version.ts";
+import { readFormatVersion } from "./field-codec.ts";
 
 export const STATE_FORMAT = 1;
 
@@ -211,4 +213,65 @@ function open(bytes: Uint8Array, name: string): ByteReader {
   const reader = new ByteReader(bytes);
   readFormatVersion(reader, `state record "${name}"`, STATE_FORMAT);
   return reader;
+}
+
+const BACKUP_FORMAT = 1;
+
+/** In their order on the wire. */
+const BACKUP_NUMBERS = [
+  "version",
+  "everyMs",
+  "attemptedAtMs",
+  "attemptedBy",
+  "succeededAtMs",
+  "label",
+  "revision",
+  "bytes",
+  "verifiedAtMs",
+  "downloadedAtMs",
+  "failedAtMs",
+  "failures",
+] as const;
+
+export function writeBackupFields(writer: ByteWriter, status: BackupStatus): void {
+  for (const field of BACKUP_NUMBERS) writer.varint(status[field]);
+  writer.string(status.file);
+  writer.string(status.error);
+}
+
+export function readBackupFields(reader: ByteReader): BackupStatus {
+  const status = { ...NO_BACKUPS };
+  for (const field of BACKUP_NUMBERS) status[field] = reader.varint();
+  return { ...status, file: reader.string(), error: reader.string() };
+}
+
+export function encodeBackupStatus(status: BackupStatus): Uint8Array {
+  const writer = new ByteWriter(256);
+  writer.u8(BACKUP_FORMAT);
+  writeBackupFields(writer, status);
+  return writer.finish();
+}
+
+export function decodeBackupStatus(bytes: Uint8Array): BackupStatus {
+  const reader = new ByteReader(bytes);
+  readFormatVersion(reader, 'state record "backups"', BACKUP_FORMAT);
+  const status = readBackupFields(reader);
+  reader.end();
+  return status;
+}
+
+export function encodeOrigins(clusters: readonly string[]): Uint8Array {
+  const writer = new ByteWriter(64);
+  writer.u8(BACKUP_FORMAT);
+  writer.varint(clusters.length);
+  for (const cluster of clusters) writer.string(cluster);
+  return writer.finish();
+}
+
+export function decodeOrigins(bytes: Uint8Array): readonly string[] {
+  const reader = new ByteReader(bytes);
+  readFormatVersion(reader, 'state record "origins"', BACKUP_FORMAT);
+  const clusters = Array.from({ length: reader.count(1) }, () => reader.string());
+  reader.end();
+  return clusters;
 }

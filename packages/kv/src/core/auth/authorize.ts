@@ -5,14 +5,14 @@
  */
 import { assertNever } from "@caucus/base";
 import { describeKeys } from "../../model/key-range.ts";
-import type { Principal } from "../../model/principal.ts";
 import type { RefusedResult } from "../../model/result.ts";
+import type { Principal } from "../../model/rights.ts";
 import type { PointReader } from "../../model/state-store.ts";
 import { readLease } from "../leases/lease-records.ts";
 import { holdsLock, readQueue } from "../locks/lock-queue.ts";
 import { readSession } from "../sessions.ts";
-import type { Demand } from "./demands.ts";
 import { type AuthView, covers, expiryOf, type Permissions, permissionsOf } from "./permissions.ts";
+import type { RequiredPermission } from "./required-permission.ts";
 
 /** One text for all that is wrong with a credential, so that it helps nobody who guesses. */
 export const INVALID_CREDENTIAL: RefusedResult = refusal(
@@ -28,44 +28,51 @@ export const EXPIRED_CREDENTIAL: RefusedResult = refusal(
   "the credential has expired",
 );
 
-/** Returns why the principal can't have what is demanded; undefined if it can. */
+/** Returns why the principal can't have what is required; undefined if it can. */
 export function authorize(
   view: AuthView,
   principal: Principal | undefined,
-  demands: readonly Demand[],
+  required: readonly RequiredPermission[],
 ): RefusedResult | undefined {
   if (principal === undefined) {
-    return view.auth.isRequired || demands.some(outlastsAnonymity) ? NO_CREDENTIAL : undefined;
+    return view.auth.isRequired || required.some(outlastsAnonymity) ? NO_CREDENTIAL : undefined;
   }
   if (principal.kind === "root" || principal.kind === "member") return undefined;
   const permissions = permissionsOf(view, principal);
   if (permissions === undefined) return INVALID_CREDENTIAL;
   const expiresAtMs = expiryOf(principal, permissions);
   if (expiresAtMs !== 0 && expiresAtMs <= view.dateMs) return EXPIRED_CREDENTIAL;
-  const unmet = demands.find((demand) => !meets(view.state, permissions, demand));
+  const unmet = required.find((permission) => !meets(view.state, permissions, permission));
   if (unmet === undefined) return undefined;
   return refusal("permission-denied", `${permissions.user} ${describeLack(unmet)}`);
 }
 
 /** While anybody may write, nobody must be able to make a token for the time after that. */
-function outlastsAnonymity(demand: Demand): boolean {
-  return demand.kind === "secret" || (demand.kind === "right" && demand.right === "auth:manage");
+function outlastsAnonymity(permission: RequiredPermission): boolean {
+  return (
+    permission.kind === "secret" ||
+    (permission.kind === "right" && permission.right === "auth:manage")
+  );
 }
 
-function meets(state: PointReader, permissions: Permissions, demand: Demand): boolean {
+function meets(
+  state: PointReader,
+  permissions: Permissions,
+  permission: RequiredPermission,
+): boolean {
   const { ranges, rights } = permissions;
-  switch (demand.kind) {
+  switch (permission.kind) {
     case "keys":
-      return covers(ranges[demand.verb], demand.keys);
+      return covers(ranges[permission.verb], permission.keys);
     case "right":
-      return rights.has(demand.right);
+      return rights.has(permission.right);
     case "lease":
-      return owns(permissions, readLease(state, demand.lease));
+      return owns(permissions, readLease(state, permission.lease));
     case "session":
-      return owns(permissions, readSession(state, demand.session));
+      return owns(permissions, readSession(state, permission.session));
     case "holder": {
-      const lease = readLease(state, readQueue(state, demand.lock).first);
-      return !holdsLock(state, demand) || owns(permissions, lease);
+      const lease = readLease(state, readQueue(state, permission.lock).first);
+      return !holdsLock(state, permission) || owns(permissions, lease);
     }
     case "another":
       return (
@@ -76,7 +83,7 @@ function meets(state: PointReader, permissions: Permissions, demand: Demand): bo
     case "member":
       return false;
     default:
-      return assertNever(demand);
+      return assertNever(permission);
   }
 }
 
@@ -87,25 +94,25 @@ function owns(
   return thing === undefined || thing.owner === user || rights.has("leases:manage");
 }
 
-function describeLack(demand: Demand): string {
-  switch (demand.kind) {
+function describeLack(permission: RequiredPermission): string {
+  switch (permission.kind) {
     case "keys":
-      return `may not ${demand.verb} ${describeKeys(demand.keys)}`;
+      return `may not ${permission.verb} ${describeKeys(permission.keys)}`;
     case "right":
-      return `does not have the right ${demand.right}`;
+      return `does not have the right ${permission.right}`;
     case "lease":
-      return `does not own lease ${demand.lease}`;
+      return `does not own lease ${permission.lease}`;
     case "session":
-      return `does not own session ${demand.session}`;
+      return `does not own session ${permission.session}`;
     case "holder":
-      return `does not own the claim with token ${demand.token}`;
+      return `does not own the claim with token ${permission.token}`;
     case "another":
-      return `may not have ${demand.of}, because it may not write, delete or lock any key`;
+      return `may not have ${permission.of}, because it may not write, delete or lock any key`;
     case "secret":
     case "member":
       return "may not do this: it takes the cluster's secret";
     default:
-      return assertNever(demand);
+      return assertNever(permission);
   }
 }
 

@@ -1,17 +1,17 @@
 /** Finds the claims to locks whose owners could not make them any more. */
 
-import { keyAfter } from "../../model/byte-order.ts";
 import { leaseId, PLACE_BOUNDS, placeLock } from "../../model/key-layout.ts";
+import { keyAfter } from "../../model/key-range.ts";
 import { LOCK_NAME_BYTES_MAX, type ReleaseLock } from "../../model/lock-command.ts";
-import { type Principal, USER_PREFIXES } from "../../model/principal.ts";
+import { type Principal, USER_PREFIXES } from "../../model/rights.ts";
 import type { LeaseRecord } from "../../model/state-records.ts";
 import type { StateReader } from "../../model/state-store.ts";
 import { decodePlace } from "../../wire/lock-codec.ts";
 import { readLease } from "../leases/lease-records.ts";
 import { claimKey } from "../locks/lock-queue.ts";
 import { authorize } from "./authorize.ts";
-import { onKeys, toLock } from "./demands.ts";
 import type { AuthView } from "./permissions.ts";
+import { onKeys, toLock } from "./required-permission.ts";
 
 const PAGE_CLAIMS = 500;
 

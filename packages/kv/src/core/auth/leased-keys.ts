@@ -2,7 +2,7 @@
  * K85: owning a lease gives no right to its keys. Others may have attached them, or its owner with a
  * stronger credential, or with rights that have ended since.
  */
-import { keyAfter } from "../../model/byte-order.ts";
+import { keyAfter } from "../../model/key-range.ts";
 import type { StateReader } from "../../model/state-store.ts";
 import { listLeaseKeys, readLease } from "../leases/lease-records.ts";
 import { claimedLock, claimRange } from "../locks/lock-queue.ts";

@@ -1,33 +1,33 @@
 /** K83: a lease or a session belongs to the user that has asked for it. */
 import { assert } from "@caucus/base";
 import type { Command } from "../../model/command.ts";
-import { type Principal, ROLES_MAX, USER_PREFIXES } from "../../model/principal.ts";
+import { type Principal, ROLES_MAX, USER_PREFIXES } from "../../model/rights.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
-import { type Executed, refused } from "../keys/execute-keys.ts";
+import { type Executed, refused } from "../command-type.ts";
 import { disposableLeaseOf, readLease, writeLease } from "../leases/lease-records.ts";
 import type { PendingState } from "../pending-state.ts";
 import { readSession, writeSession } from "../sessions.ts";
-import type { Demand } from "./demands.ts";
-import { changeHoldings, readHoldings } from "./holdings.ts";
 import { mayRevoke } from "./leased-keys.ts";
 import { permissionsOf } from "./permissions.ts";
+import { changeHoldings, readHoldings } from "./quota-records.ts";
 import { executeWithinQuotas } from "./quotas.ts";
+import type { RequiredPermission } from "./required-permission.ts";
 
 /** A command that `authorize` has allowed. */
 export interface Allowed {
   readonly command: Command;
   readonly principal: Principal | undefined;
-  readonly demands: readonly Demand[];
+  readonly required: readonly RequiredPermission[];
 }
 
 /** Executes a command within the limits of its user, who then owns what it has made. */
 export function executeAllowed(
   state: PendingState,
   counters: StateCounters,
-  { command, demands, principal }: Allowed,
+  { command, required, principal }: Allowed,
 ): Executed {
-  if (principal?.kind === "jwt") noteRoles(state, principal, demands);
+  if (principal?.kind === "jwt") noteRoles(state, principal, required);
   const inner = command.kind === "fenced" ? command.command : command;
   if (
     inner.kind === "end-lease" &&
@@ -40,7 +40,7 @@ export function executeAllowed(
       return refused(counters, "permission-denied", message);
     }
   }
-  const of = demands.find((demand) => demand.kind === "another")?.of;
+  const of = required.find((permission) => permission.kind === "another")?.of;
   if (principal === undefined || of === undefined) {
     return executeWithinQuotas(state, counters, command);
   }
@@ -76,9 +76,9 @@ export function executeAllowed(
 function noteRoles(
   state: PendingState,
   { name, roles }: Extract<Principal, { readonly kind: "jwt" }>,
-  demands: readonly Demand[],
+  required: readonly RequiredPermission[],
 ): void {
-  for (const { lease } of demands.filter((demand) => demand.kind === "lease")) {
+  for (const { lease } of required.filter((permission) => permission.kind === "lease")) {
     const record = readLease(state, lease);
     if (record?.owner !== USER_PREFIXES.jwt + name) continue;
     if (roles.every((role) => record.jwtRoles.includes(role))) continue;

@@ -1,13 +1,28 @@
 /** Finds out what a principal may do, by adding up its roles. */
-import { assertNever } from "@caucus/base";
-import type { TokenRecord } from "../../model/auth-command.ts";
-import { compareBytes } from "../../model/byte-order.ts";
-import type { KeyRange, KeySelection } from "../../model/key-range.ts";
-import { type Principal, USER_PREFIXES } from "../../model/principal.ts";
-import { limitsBy, type Right, type UserLimits, VERBS, type Verb } from "../../model/role.ts";
+import { assertNever, DecodeError } from "@caucus/base";
+import type { AuthTable, RecordIn, TokenRecord } from "../../model/auth-command.ts";
+import { authKey } from "../../model/key-layout.ts";
+import {
+  compareBytes,
+  type KeyRange,
+  type KeySelection,
+  keyAfter,
+  prefixEnd,
+} from "../../model/key-range.ts";
+import {
+  builtInRole,
+  limitsBy,
+  type Principal,
+  type Right,
+  type RoleRecord,
+  USER_PREFIXES,
+  type UserLimits,
+  VERBS,
+  type Verb,
+} from "../../model/rights.ts";
 import type { AuthCounters } from "../../model/state-records.ts";
-import type { PointReader } from "../../model/state-store.ts";
-import { readAuthRecord, readRole } from "./auth-records.ts";
+import type { PointReader, StateReader } from "../../model/state-store.ts";
+import { decodeAuthRecord } from "../../wire/auth-codec.ts";
 
 export interface Permissions {
   readonly user: string;
@@ -143,4 +158,34 @@ function join(ranges: KeyRange[]): readonly KeyRange[] {
       joined[joined.length - 1] = { from: last.from, to: range.to };
   }
   return joined;
+}
+
+export function readAuthRecord<Table extends AuthTable>(
+  reader: PointReader,
+  table: Table,
+  name: string,
+): RecordIn<Table> | undefined {
+  const bytes = reader.get(authKey(table, name));
+  return bytes === undefined ? undefined : recordIn(table, bytes);
+}
+
+export function readRole(reader: PointReader, name: string): RoleRecord | undefined {
+  return builtInRole(name) ?? readAuthRecord(reader, "role", name);
+}
+
+/** Returns the first stored records with names above `after`, at most `limit`. */
+export function listAuthRecords<Table extends AuthTable>(
+  reader: StateReader,
+  table: Table,
+  after: string,
+  limit: number,
+): readonly RecordIn<Table>[] {
+  const range = { from: keyAfter(authKey(table, after)), to: prefixEnd(authKey(table, "")), limit };
+  return reader.scan(range).map(({ value }) => recordIn(table, value));
+}
+
+function recordIn<Table extends AuthTable>(table: Table, bytes: Uint8Array): RecordIn<Table> {
+  const record = decodeAuthRecord(bytes);
+  if (record.kind !== table) throw new DecodeError(`a ${record.kind} is stored as a ${table}`);
+  return record as RecordIn<Table>;
 }

@@ -1,11 +1,16 @@
-import type { Quota, SetQuota } from "../../model/auth-command.ts";
-import { compareBytes, prefixEnd } from "../../model/byte-order.ts";
-import { QUOTAS_KEY, userKey } from "../../model/key-layout.ts";
+import type { Holdings, Quota, SetQuota } from "../../model/auth-command.ts";
+import { holdingsKey, QUOTAS_KEY, userKey } from "../../model/key-layout.ts";
+import { compareBytes, prefixEnd } from "../../model/key-range.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import type { PointReader } from "../../model/state-store.ts";
-import { decodeQuotas, encodeQuotas } from "../../wire/quota-codec.ts";
+import {
+  decodeHoldings,
+  decodeQuotas,
+  encodeHoldings,
+  encodeQuotas,
+} from "../../wire/auth-codec.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
-import { done, type Executed, refused } from "../keys/execute-keys.ts";
+import { done, type Executed, refused } from "../command-type.ts";
 import { findRows } from "../keys/find-keys.ts";
 import type { PendingState } from "../pending-state.ts";
 
@@ -67,4 +72,24 @@ function countMore(state: PendingState, quota: Quota): Quota {
     keys++;
   }
   return { ...quota, bytes, keys, uncountedFrom: undefined };
+}
+
+/** The leases and sessions of a user. One that has neither has no record. */
+export function readHoldings(reader: PointReader, user: string): Holdings {
+  const bytes = reader.get(holdingsKey(user));
+  return bytes === undefined ? { leases: 0, sessions: 0 } : decodeHoldings(bytes);
+}
+
+/** `owner` is empty for what was made without a credential. */
+export function changeHoldings(
+  state: PendingState,
+  owner: string,
+  of: keyof Holdings,
+  change: 1 | -1,
+): void {
+  if (owner === "") return;
+  const before = readHoldings(state, owner);
+  const after = { ...before, [of]: before[of] + change };
+  if (after.leases + after.sessions === 0) state.delete(holdingsKey(owner));
+  else state.put(holdingsKey(owner), encodeHoldings(after));
 }

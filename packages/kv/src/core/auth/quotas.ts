@@ -4,14 +4,13 @@
  */
 
 import type { Quota } from "../../model/auth-command.ts";
-import { compareBytes } from "../../model/byte-order.ts";
 import type { Command } from "../../model/command.ts";
 import { isDataKey, userKey } from "../../model/key-layout.ts";
-import { quoteKey } from "../../model/key-range.ts";
+import { compareBytes, quoteKey } from "../../model/key-range.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import type { StateChange } from "../../model/state-store.ts";
-import { execute } from "../execute.ts";
-import { type Executed, refused } from "../keys/execute-keys.ts";
+import { type Executed, refused } from "../command-type.ts";
+import { execute } from "../commands.ts";
 import { PendingState } from "../pending-state.ts";
 import { quotaBytes, readQuotas, writeQuotas } from "./quota-records.ts";
 

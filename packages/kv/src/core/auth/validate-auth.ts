@@ -1,44 +1,30 @@
 /** Each function returns what is wrong with its argument, or undefined if nothing is. */
 
 import { assertNever } from "@caucus/base";
-import type { AuthCommand, AuthRecord, AuthTable } from "../../model/auth-command.ts";
-import { compareBytes } from "../../model/byte-order.ts";
-import { isUserName, NAME_BYTES_MAX, ROLES_MAX } from "../../model/principal.ts";
-import { builtInRole, GRANTS_MAX, type KeyGrant, LIMITS } from "../../model/role.ts";
-import { numberProblem } from "../validate-fields.ts";
+import type { AuthRecord, AuthTable } from "../../model/auth-command.ts";
+import { compareBytes } from "../../model/key-range.ts";
+import {
+  builtInRole,
+  GRANTS_MAX,
+  isUserName,
+  type KeyGrant,
+  LIMITS,
+  NAME_BYTES_MAX,
+  ROLES_MAX,
+} from "../../model/rights.ts";
+import { firstOf, numberProblem } from "../validate-fields.ts";
 
 type Problem = string | undefined;
 
 /** Maximum length of the bounds of a grant, and of the prefix of a quota, in bytes. */
 const BOUND_BYTES_MAX = 512;
 
-export function authProblem(command: AuthCommand): Problem {
-  switch (command.kind) {
-    case "put-auth-record":
-      return nameProblem(command.record.kind, command.record.name) ?? recordProblem(command.record);
-    case "delete-auth-record":
-      return nameProblem(command.table, command.name);
-    case "touch-token":
-      return nameProblem("token", command.id) ?? numberProblem("usedAtMs", command.usedAtMs, 0);
-    case "require-auth":
-      return undefined;
-    case "set-quota":
-      return (
-        lengthProblem("prefix", command.prefix) ??
-        numberProblem("bytesMax", command.bytesMax, 0) ??
-        numberProblem("keysMax", command.keysMax, 0)
-      );
-    default:
-      return assertNever(command);
-  }
-}
-
 /** Whether the text can be the name of a role, or the label of a token. */
 export function isPlainName(text: string): boolean {
   return /^[A-Za-z0-9][\w.@-]{0,63}$/.test(text);
 }
 
-function nameProblem(table: AuthTable, name: string): Problem {
+export function nameProblem(table: AuthTable, name: string): Problem {
   if (table === "token") {
     // The message leaves the value out, because it may well be the token itself.
     return /^[0-9a-f]{16}$/.test(name) ? undefined : "id must be 16 hexadecimal digits";
@@ -58,7 +44,7 @@ function plainNameProblem(field: string, name: string): Problem {
   return `${field} must be 1 to 64 letters, digits and _ . @ -, beginning with a letter or digit, not ${quoted(name)}`;
 }
 
-function recordProblem(record: AuthRecord): Problem {
+export function recordProblem(record: AuthRecord): Problem {
   switch (record.kind) {
     case "token":
       return firstOf([
@@ -110,13 +96,9 @@ function countProblem(field: string, { length }: readonly unknown[], max: number
   return length <= max ? undefined : `${field} must have at most ${max} items, not ${length}`;
 }
 
-function lengthProblem(field: string, { length }: Uint8Array): Problem {
+export function lengthProblem(field: string, { length }: Uint8Array): Problem {
   if (length <= BOUND_BYTES_MAX) return undefined;
   return `${field} must have at most ${BOUND_BYTES_MAX} bytes, not ${length}`;
-}
-
-function firstOf(problems: readonly Problem[]): Problem {
-  return problems.find((problem) => problem !== undefined);
 }
 
 /** Short enough to leave out the secret part of a token that was given by mistake. */

@@ -1,13 +1,21 @@
+import { BACKUPS_KEY } from "../../model/key-layout.ts";
+import { STATE_LEVEL } from "../../model/state-level.ts";
 import {
   BACKUP_TEXT_LENGTH_MAX,
   type BackupStatus,
   NO_BACKUPS,
-} from "../../model/backup-record.ts";
-import { BACKUPS_KEY } from "../../model/key-layout.ts";
+  type SetBackupStatus,
+} from "../../model/state-records.ts";
 import type { PointReader } from "../../model/state-store.ts";
-import { decodeBackupStatus, encodeBackupStatus } from "../../wire/backup-codec.ts";
-import type { PendingState } from "../pending-state.ts";
-import { numberProblem } from "../validate-fields.ts";
+import {
+  decodeBackupStatus,
+  encodeBackupStatus,
+  readBackupFields,
+  writeBackupFields,
+} from "../../wire/state-codec.ts";
+import { TO_BE_MEMBER } from "../auth/required-permission.ts";
+import { type CommandFamily, done } from "../command-type.ts";
+import { firstOf, numberProblem } from "../validate-fields.ts";
 
 /** @throws DecodeError if the record is damaged */
 export function readBackupStatus(reader: PointReader): BackupStatus {
@@ -15,19 +23,26 @@ export function readBackupStatus(reader: PointReader): BackupStatus {
   return bytes === undefined ? NO_BACKUPS : decodeBackupStatus(bytes);
 }
 
-/** Returns false if another change came first. */
-export function setBackupStatus(state: PendingState, status: BackupStatus): boolean {
-  const isNext = status.version === readBackupStatus(state).version + 1;
-  if (isNext) state.put(BACKUPS_KEY, encodeBackupStatus(status));
-  return isNext;
-}
+export const BACKUP_COMMANDS: CommandFamily<SetBackupStatus> = {
+  "set-backup-status": {
+    number: 34,
+    level: STATE_LEVEL.backupStatus,
+    write: (writer, { status }) => writeBackupFields(writer, status),
+    read: (reader) => ({ kind: "set-backup-status", status: readBackupFields(reader) }),
+    problem: ({ status }) => firstOf(Object.entries(status).map(fieldProblem)),
+    permissions: () => [TO_BE_MEMBER],
+    needsDiskSpace: false,
+    execute(state, counters, { status }) {
+      // Another change may have come first.
+      if (status.version !== readBackupStatus(state).version + 1) return done(counters, 0);
+      state.put(BACKUPS_KEY, encodeBackupStatus(status));
+      return done(counters, 1);
+    },
+  },
+};
 
-export function backupStatusProblem(status: BackupStatus): string | undefined {
-  return Object.entries(status)
-    .map(([field, value]: [string, number | string]) => {
-      if (typeof value === "number") return numberProblem(field, value, 0);
-      if (value.length <= BACKUP_TEXT_LENGTH_MAX) return undefined;
-      return `${field} must have at most ${BACKUP_TEXT_LENGTH_MAX} characters, not ${value.length}`;
-    })
-    .find((problem) => problem !== undefined);
+function fieldProblem([field, value]: [string, number | string]): string | undefined {
+  if (typeof value === "number") return numberProblem(field, value, 0);
+  if (value.length <= BACKUP_TEXT_LENGTH_MAX) return undefined;
+  return `${field} must have at most ${BACKUP_TEXT_LENGTH_MAX} characters, not ${value.length}`;
 }

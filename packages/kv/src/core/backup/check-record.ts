@@ -1,18 +1,16 @@
 import { DecodeError } from "@caucus/base";
-import { compareBytes } from "../../model/byte-order.ts";
 import { leaseId, parseExpiryKey, type RecordKind, recordKind } from "../../model/key-layout.ts";
+import { compareBytes } from "../../model/key-range.ts";
 import type { PointReader, StateRecord } from "../../model/state-store.ts";
-import { decodeAuthRecord } from "../../wire/auth-codec.ts";
-import { decodeEvents } from "../../wire/events-codec.ts";
+import { decodeAuthRecord, decodeHoldings } from "../../wire/auth-codec.ts";
 import { decodeLease } from "../../wire/lease-codec.ts";
 import { decodePlace, decodeQueue } from "../../wire/lock-codec.ts";
-import { decodeHoldings } from "../../wire/quota-codec.ts";
-import { decodeStoredRecord } from "../../wire/record-codec.ts";
+import { decodeEvents, decodeStoredRecord } from "../../wire/record-codec.ts";
 import { decodeSession } from "../../wire/session-codec.ts";
 import { decodeNodeAddress } from "../../wire/state-codec.ts";
 import { readQuotas } from "../auth/quota-records.ts";
 import { readRetention } from "../history/retention.ts";
-import { readMembershipPolicy } from "../membership-policy.ts";
+import { readMembershipPolicy } from "../membership-commands.ts";
 import { readAppliedPosition, readCounters } from "../state-meta.ts";
 import { readOrigins } from "./restored-state.ts";
 

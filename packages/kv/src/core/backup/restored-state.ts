@@ -12,15 +12,14 @@ import {
 } from "../../model/key-layout.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { PointReader } from "../../model/state-store.ts";
-import { decodeOrigins, encodeOrigins } from "../../wire/backup-codec.ts";
-import { encodeMembershipPolicy } from "../../wire/state-codec.ts";
-import { listAuthRecords } from "../auth/auth-records.ts";
-import { executeAuthCommand } from "../auth/execute-auth.ts";
+import { decodeOrigins, encodeMembershipPolicy, encodeOrigins } from "../../wire/state-codec.ts";
+import { listAuthRecords } from "../auth/permissions.ts";
+import { execute } from "../commands.ts";
 import { compact } from "../history/compaction.ts";
 import { listNodes } from "../keys/query.ts";
-import { readMembershipPolicy } from "../membership-policy.ts";
+import { readMembershipPolicy } from "../membership-commands.ts";
 import type { PendingState } from "../pending-state.ts";
-import { closeSession, SESSIONS_MAX } from "../sessions.ts";
+import { SESSIONS_MAX } from "../sessions.ts";
 
 const ORIGINS_MAX = 32;
 
@@ -60,7 +59,7 @@ export function restoreState(
   const revoked = tokens.filter(({ isInvitation }) => revokesTokens || isInvitation);
   for (const { name } of revoked) {
     const command = { kind: "delete-auth-record", table: "token", name } as const;
-    state.counters = executeAuthCommand(state, state.counters, command).counters;
+    state.counters = execute(state, state.counters, command).counters;
   }
   return tokens.length - revoked.length;
 }
@@ -76,7 +75,7 @@ function forgetMembers(state: PendingState): void {
 /** A session that lacks its latest writes can't promise to execute each of them once. */
 function closeSessions(state: PendingState): void {
   for (const { key } of state.scan({ ...EXPIRY_BOUNDS, limit: SESSIONS_MAX })) {
-    closeSession(state, state.counters, parseExpiryKey(key).session);
+    execute(state, state.counters, { kind: "close-session", session: parseExpiryKey(key).session });
     state.delete(key);
   }
   state.counters = { ...state.counters, sessions: 0, sweepAtMs: 0 };

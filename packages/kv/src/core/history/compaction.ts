@@ -8,10 +8,10 @@
  * itself stay, so that a watch can begin there, deletions included.
  */
 
-import type { KeyEvent } from "../../model/event.ts";
 import { eventsKey, largeValueKey, parseEventsKey, versionKey } from "../../model/key-layout.ts";
+import type { KeyEvent } from "../../model/record.ts";
 import type { HistoryCounters, StateCounters } from "../../model/state-records.ts";
-import { decodeEvents } from "../../wire/events-codec.ts";
+import { decodeEvents } from "../../wire/record-codec.ts";
 import { SMALL_VALUE_BYTES } from "../keys/key-records.ts";
 import type { PendingState } from "../pending-state.ts";
 

@@ -9,7 +9,6 @@
  * it. So the work can be done in steps, between which the state changes.
  */
 import { ByteWriter, crc32 } from "@caucus/base";
-import { compareBytes, keyAfter } from "../../model/byte-order.ts";
 import {
   dataBounds,
   dataKey,
@@ -20,6 +19,7 @@ import {
   versionBounds,
   versionKey,
 } from "../../model/key-layout.ts";
+import { compareBytes, keyAfter } from "../../model/key-range.ts";
 import type { StateReader } from "../../model/state-store.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { completeRecord } from "../keys/key-records.ts";

@@ -4,7 +4,6 @@
  * otherwise the first one that ended after R, unless that one was written after R too.
  */
 
-import type { EventsPart, KeyEvent } from "../../model/event.ts";
 import {
   dataKey,
   eventsKey,
@@ -12,12 +11,11 @@ import {
   versionKey,
   versionsEnd,
 } from "../../model/key-layout.ts";
-import type { KeyRecord, StoredRecord } from "../../model/record.ts";
+import type { EventsPart, KeyEvent, KeyRecord, StoredRecord } from "../../model/record.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import type { PointReader, StateReader } from "../../model/state-store.ts";
-import { decodeEvents } from "../../wire/events-codec.ts";
-import { decodeStoredRecord } from "../../wire/record-codec.ts";
+import { decodeEvents, decodeStoredRecord } from "../../wire/record-codec.ts";
 import { completeRecord } from "../keys/key-records.ts";
 import { readCounters } from "../state-meta.ts";
 

@@ -1,6 +1,5 @@
 /** Finds keys in their order, now or at an earlier revision. */
 
-import { compareBytes, keyAfter } from "../../model/byte-order.ts";
 import {
   dataBounds,
   dataKey,
@@ -9,7 +8,13 @@ import {
   versionBounds,
   versionKey,
 } from "../../model/key-layout.ts";
-import { type KeyRange, type KeySelection, rangeOf } from "../../model/key-range.ts";
+import {
+  compareBytes,
+  type KeyRange,
+  type KeySelection,
+  keyAfter,
+  rangeOf,
+} from "../../model/key-range.ts";
 import type { StoredRecord } from "../../model/record.ts";
 import type { StateReader, StateRecord } from "../../model/state-store.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";

@@ -4,13 +4,12 @@
  * command goes into the history, and what the command leaves behind is the event (K37).
  */
 import { latin1 } from "@caucus/base";
-import type { KeyEvent } from "../../model/event.ts";
+import { VALUE_BYTES_MAX } from "../../model/command.ts";
 import { dataKey, eventsKey, largeValueKey, versionKey } from "../../model/key-layout.ts";
-import type { KeyRecord, StoredRecord } from "../../model/record.ts";
+import type { KeyEvent, KeyRecord, StoredRecord } from "../../model/record.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import { changeCounters, type StateCounters } from "../../model/state-records.ts";
-import { encodeEvents } from "../../wire/events-codec.ts";
-import { decodeStoredRecord, encodeRecord } from "../../wire/record-codec.ts";
+import { decodeStoredRecord, encodeEvents, encodeRecord } from "../../wire/record-codec.ts";
 import { AttachmentChanges } from "../leases/attachment-changes.ts";
 import { dequeue, enqueue } from "../locks/lock-queue.ts";
 import type { PendingState } from "../pending-state.ts";
@@ -66,7 +65,7 @@ export class KeyChanges {
     if (this.#hasHistory) this.#state.prefetch(operations, ({ key }) => dataKey(key));
   }
 
-  /** The key dies with `lease`, which must exist; 0 for none. Check `objectionToPuts` first. */
+  /** The key dies with `lease`, which must exist; 0 for none. Check `denialOfPuts` first. */
   put(key: Uint8Array, value: Uint8Array, lease = 0n): KeyRecord {
     const stateKey = dataKey(key);
     const text = latin1(stateKey);
@@ -213,4 +212,32 @@ function endOfPart(events: readonly KeyEvent[], from: number): number {
     to++;
   }
   return to;
+}
+
+/**
+ * K113: a record that was written below state level 3 holds its value, however large. Changing its key
+ * copies it into the history, so a small command could write a gigabyte.
+ */
+const REPLACED_BYTES_MAX: number = 64 * 1024 * 1024;
+
+/** Returns why one command can't change all these keys, or undefined if it can. */
+export function replacingProblem(
+  state: PendingState,
+  level: number,
+  operations: readonly { readonly key: Uint8Array }[],
+): string | undefined {
+  // A few keys can't reach the limit, and need not be read for it.
+  if (
+    level < STATE_LEVEL.limitedReach ||
+    operations.length * 2 * VALUE_BYTES_MAX <= REPLACED_BYTES_MAX
+  )
+    return undefined;
+  let bytes = 0;
+  for (const { key } of operations) {
+    bytes += state.get(dataKey(key))?.length ?? 0;
+    if (bytes > REPLACED_BYTES_MAX) {
+      return `the values that are replaced or deleted must have at most ${REPLACED_BYTES_MAX} bytes together; nothing was executed`;
+    }
+  }
+  return undefined;
 }

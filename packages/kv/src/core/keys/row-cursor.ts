@@ -1,4 +1,4 @@
-import { compareBytes } from "../../model/byte-order.ts";
+import { compareBytes } from "../../model/key-range.ts";
 import type { StateReader, StateRecord } from "../../model/state-store.ts";
 
 /** Number of records on the first page, and on each page after a jump. */

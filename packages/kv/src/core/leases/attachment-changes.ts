@@ -1,7 +1,7 @@
 import { attachmentKey, leaseKey } from "../../model/key-layout.ts";
 import { ONLY_KEY_BYTES_MAX } from "../../model/lease-command.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
-import { changeHoldings } from "../auth/holdings.ts";
+import { changeHoldings } from "../auth/quota-records.ts";
 import type { PendingState } from "../pending-state.ts";
 import { adopted, readLease, writeLease } from "./lease-records.ts";
 

@@ -2,7 +2,7 @@
  * Grants and ends leases. Deadlines are no part of the state: the leader measures them and proposes
  * the end of a lease. So only a committed entry ends one, and no replica looks at a clock.
  */
-import { assertNever } from "@caucus/base";
+
 import { RANGE_KEY_BYTES_MAX } from "../../model/command.ts";
 import { dataKey, leaseKey } from "../../model/key-layout.ts";
 import {
@@ -11,15 +11,14 @@ import {
   EXPIRED_KEYS_MAX,
   type ExpireLeases,
   type GrantLease,
-  type LeaseCommand,
   type LeasedPut,
 } from "../../model/lease-command.ts";
 import type { RefusedResult } from "../../model/result.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import { changeCounters, type StateCounters } from "../../model/state-records.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
-import { changeHoldings } from "../auth/holdings.ts";
-import { done, type Executed, refused } from "../keys/execute-keys.ts";
+import { changeHoldings } from "../auth/quota-records.ts";
+import { done, type Executed, refused } from "../command-type.ts";
 import { KeyChanges } from "../keys/key-changes.ts";
 import type { PendingState } from "../pending-state.ts";
 import {
@@ -40,50 +39,34 @@ export const LEASE_KEYS_MAX = 50_000;
  */
 const CHOSEN_IDS_BEGIN = 0x100_0000_0000n;
 
-export function executeLeaseCommand(
-  state: PendingState,
-  counters: StateCounters,
-  command: LeaseCommand,
-): Executed {
-  switch (command.kind) {
-    case "grant-lease": {
-      const granted = grantLease(state, counters, command);
-      return "reason" in granted
-        ? refused(counters, granted.reason, granted.message)
-        : answer(granted);
-    }
-    case "end-lease":
-      return endLease(state, counters, command);
-    case "expire-leases":
-      return expireLeases(state, counters, command);
-    case "checkpoint-leases":
-      return done(counters, checkpoint(state, command));
-    case "leased-put":
-      return putLeased(state, counters, command);
-    default:
-      return assertNever(command);
-  }
-}
-
 /** Why a command can't have its lease. */
-type Objection = Pick<RefusedResult, "reason" | "message">;
+type Denial = Pick<RefusedResult, "reason" | "message">;
 
 interface NewLease {
   readonly lease: bigint;
   readonly counters: StateCounters;
 }
 
+export function executeGrant(
+  state: PendingState,
+  counters: StateCounters,
+  command: GrantLease,
+): Executed {
+  const granted = grantLease(state, counters, command);
+  return "reason" in granted ? refused(counters, granted.reason, granted.message) : answer(granted);
+}
+
 function answer({ counters, lease }: NewLease): Executed {
   return { result: { kind: "lease", revision: counters.revision, lease }, counters };
 }
 
-/** Grants a lease, perhaps for a `key`. Changes nothing if there is an objection. */
+/** Grants a lease, perhaps for a `key`. Changes nothing if there is a denial. */
 function grantLease(
   state: PendingState,
   counters: StateCounters,
   { lease: wanted, ttlMs }: Pick<GrantLease, "lease" | "ttlMs">,
   key?: Uint8Array,
-): NewLease | Objection {
+): NewLease | Denial {
   const { count, lastGrant } = counters.leases;
   if (count >= LEASES_MAX && (key === undefined || disposableLeaseOf(state, key) === undefined)) {
     const message = `${count} leases exist, allowed are ${LEASES_MAX}`;
@@ -117,7 +100,7 @@ function chosenId(grant: number): bigint {
 }
 
 /** K52: deletes the keys in one revision, in byte order. */
-function endLease(
+export function endLease(
   state: PendingState,
   counters: StateCounters,
   { expiredGrant, lease }: Omit<EndLease, "kind">,
@@ -146,7 +129,7 @@ function endLease(
 }
 
 /** K114. The records of all leases are read together, and so are the keys that they name. */
-function expireLeases(
+export function expireLeases(
   state: PendingState,
   before: StateCounters,
   { leases }: ExpireLeases,
@@ -173,7 +156,7 @@ function expireLeases(
  * Returns the number of leases that it has changed. K55: only a renewal returns the full time to a
  * lease, so such a lease is not disposable.
  */
-function checkpoint(state: PendingState, { leases }: CheckpointLeases): number {
+export function checkpoint(state: PendingState, { leases }: CheckpointLeases): number {
   let changed = 0;
   for (const { grant, lease, remainingMs } of leases) {
     const record = readLease(state, lease);
@@ -187,11 +170,15 @@ function checkpoint(state: PendingState, { leases }: CheckpointLeases): number {
   return changed;
 }
 
-function putLeased(state: PendingState, counters: StateCounters, command: LeasedPut): Executed {
+export function putLeased(
+  state: PendingState,
+  counters: StateCounters,
+  command: LeasedPut,
+): Executed {
   const { key, lease, ttlMs, value } = command;
   const granted =
     ttlMs === undefined
-      ? (objectionToPuts(state, [command]) ?? { lease, counters })
+      ? (denialOfPuts(state, [command]) ?? { lease, counters })
       : grantLease(state, counters, { lease, ttlMs }, key);
   if ("reason" in granted) return refused(counters, granted.reason, granted.message);
   const changes = new KeyChanges(state, granted.counters);
@@ -210,10 +197,10 @@ function putLeased(state: PendingState, counters: StateCounters, command: Leased
  * Returns why keys can't be attached to their leases, or undefined if they can. A command with
  * several puts must ask before its first change. Each key may occur only once.
  */
-export function objectionToPuts(
+export function denialOfPuts(
   state: PendingState,
   puts: readonly { readonly key: Uint8Array; readonly lease: bigint }[],
-): Objection | undefined {
+): Denial | undefined {
   const added = new Map<bigint, KeySum>();
   for (const { key, lease } of puts) {
     if (lease === 0n) continue;
@@ -225,8 +212,8 @@ export function objectionToPuts(
     more.keyBytes += key.length;
   }
   for (const [lease, more] of added) {
-    const objection = objectionToKeys(state, lease, more);
-    if (objection !== undefined) return objection;
+    const denial = denialOfKeys(state, lease, more);
+    if (denial !== undefined) return denial;
   }
   return undefined;
 }
@@ -236,7 +223,7 @@ interface KeySum {
   keyBytes: number;
 }
 
-function objectionToKeys(state: PendingState, lease: bigint, more: KeySum): Objection | undefined {
+function denialOfKeys(state: PendingState, lease: bigint, more: KeySum): Denial | undefined {
   const record = readLease(state, lease);
   if (record === undefined) {
     return { reason: "lease-not-found", message: `lease ${lease} does not exist` };

@@ -4,9 +4,8 @@
  * reads: a scan from the front would have to pass what all earlier holders have left in storage.
  */
 import { DecodeError, encodeUtf8, latin1 } from "@caucus/base";
-import { prefixEnd } from "../../model/byte-order.ts";
 import { placeKey, queueKey } from "../../model/key-layout.ts";
-import type { KeyRange } from "../../model/key-range.ts";
+import { type KeyRange, prefixEnd } from "../../model/key-range.ts";
 import type { FencingToken } from "../../model/lock-command.ts";
 import type { KeyEntry } from "../../model/record.ts";
 import type { PlaceRecord, QueueRecord } from "../../model/state-records.ts";

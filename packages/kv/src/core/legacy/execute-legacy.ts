@@ -1,82 +1,42 @@
-/** Executes the commands that change users' keys, each as one revision at most. */
+/** Executes the commands of `legacy-commands.ts`, each as one revision at most. */
 
-import { assertNever } from "@caucus/base";
-import { compareBytes } from "../../model/byte-order.ts";
-import type { KeyCommand } from "../../model/command.ts";
 import {
   COMMAND_BYTES_MAX,
   type CompareAndSet,
   type Condition,
   DELETED_KEYS_MAX,
   type DeleteRange,
+  type GetAndSet,
+  type LegacyTxn,
   OPERATIONS_MAX,
   type Operation,
   rangeKeyBytesMax,
-  type Transaction,
 } from "../../model/command.ts";
-import { isTrue } from "../../model/comparison.ts";
 import { dataKey, userKey } from "../../model/key-layout.ts";
+import { compareBytes } from "../../model/key-range.ts";
 import type { KeyRecord } from "../../model/record.ts";
-import type { CommandResult, RefusedResult } from "../../model/result.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import type { StateRecord } from "../../model/state-store.ts";
+import { isTrue } from "../../model/txn.ts";
+import { done, type Executed, refused } from "../command-type.ts";
+import { findRows } from "../keys/find-keys.ts";
+import { KeyChanges, replacingProblem } from "../keys/key-changes.ts";
+import { getRecord } from "../keys/key-records.ts";
 import type { PendingState } from "../pending-state.ts";
-import { findRows } from "./find-keys.ts";
-import { KeyChanges } from "./key-changes.ts";
-import { getRecord } from "./key-records.ts";
-import { objectionToReplacing } from "./replaced-bytes.ts";
 
 /** Maximum size of the records that a delete-range moves into the history. */
 const RANGE_BYTES_MAX: number = 256 * 1024 * 1024;
 
-/** The result of a command, and the counters after it. */
-export interface Executed {
-  readonly result: CommandResult;
-  readonly counters: StateCounters;
-}
-
-export function executeKeyCommand(
+export function runAll(
   state: PendingState,
   counters: StateCounters,
-  command: KeyCommand,
-): Executed {
-  const changes = new KeyChanges(state, counters);
-  switch (command.kind) {
-    case "put":
-      changes.put(command.key, command.value);
-      return done(changes.finish(), 1);
-    case "delete": {
-      const count = changes.delete(command.key) ? 1 : 0;
-      return done(changes.finish(), count);
-    }
-    case "batch":
-      return runAll(state, counters, changes, command.operations);
-    case "delete-range":
-      return deleteRange(state, counters, changes, command);
-    case "transaction":
-      return runTransaction(state, counters, changes, command);
-    case "get-and-set": {
-      const previous = getRecord(state, command.key);
-      changes.put(command.key, command.value);
-      return done(changes.finish(), 1, previous);
-    }
-    case "compare-and-set":
-      return compareAndSet(state, changes, command);
-    default:
-      return assertNever(command);
-  }
-}
-
-function runAll(
-  state: PendingState,
-  counters: StateCounters,
-  changes: KeyChanges,
   operations: readonly Operation[],
 ): Executed {
+  const changes = new KeyChanges(state, counters);
   changes.prefetch(operations);
-  const objection = objectionToReplacing(state, counters.level, operations);
-  if (objection !== undefined) return refused(counters, "too-many-keys", objection);
+  const problem = replacingProblem(state, counters.level, operations);
+  if (problem !== undefined) return refused(counters, "too-many-keys", problem);
   for (const operation of operations) {
     if (operation.kind === "put") changes.put(operation.key, operation.value);
     else changes.delete(operation.key);
@@ -85,10 +45,9 @@ function runAll(
 }
 
 /** Looks at the whole range first, because a refused command must not change anything. */
-function deleteRange(
+export function deleteRange(
   state: PendingState,
   counters: StateCounters,
-  changes: KeyChanges,
   command: DeleteRange,
 ): Executed {
   const keysMax = counters.level < STATE_LEVEL.history ? OPERATIONS_MAX : DELETED_KEYS_MAX;
@@ -106,6 +65,7 @@ function deleteRange(
       return refuseRange(counters, RANGE_BYTES_MAX, "bytes");
     }
   }
+  const changes = new KeyChanges(state, counters);
   for (const { key, value } of records) changes.deleteStored(userKey(key), value);
   return done(changes.finish(), records.length);
 }
@@ -115,11 +75,10 @@ function refuseRange(counters: StateCounters, max: number, unit: string): Execut
   return refused(counters, "too-many-keys", message);
 }
 
-function runTransaction(
+export function runLegacyTxn(
   state: PendingState,
   counters: StateCounters,
-  changes: KeyChanges,
-  command: Transaction,
+  command: LegacyTxn,
 ): Executed {
   const succeeded = command.conditions.every((condition) => holds(state, condition));
   const operations = succeeded ? command.then : command.otherwise;
@@ -136,7 +95,7 @@ function runTransaction(
       previous.push(record);
     }
   }
-  const executed = runAll(state, counters, changes, operations);
+  const executed = runAll(state, counters, operations);
   if (executed.result.kind === "refused") return executed;
   const after = executed.counters;
   return {
@@ -155,7 +114,12 @@ function holds(state: PendingState, condition: Condition): boolean {
   return isTrue(kind, compareBytes(record.value, condition.value));
 }
 
-function compareAndSet(state: PendingState, changes: KeyChanges, command: CompareAndSet): Executed {
+export function compareAndSet(
+  state: PendingState,
+  before: StateCounters,
+  command: CompareAndSet,
+): Executed {
+  const changes = new KeyChanges(state, before);
   const record = getRecord(state, command.key);
   const succeeded = (record === undefined ? 0 : record.version) === command.expectedVersion;
   const current = succeeded ? changes.put(command.key, command.value) : record;
@@ -166,18 +130,13 @@ function compareAndSet(state: PendingState, changes: KeyChanges, command: Compar
   };
 }
 
-export function done(counters: StateCounters, count: number, previous?: KeyRecord): Executed {
-  return { result: { kind: "done", revision: counters.revision, count, previous }, counters };
-}
-
-/**
- * If the command belongs to a session, the result is stored in the state. Never change the text of
- * such a message: replicas with different builds would then have different states (K4).
- */
-export function refused(
+export function getAndSet(
+  state: PendingState,
   counters: StateCounters,
-  reason: RefusedResult["reason"],
-  message: string,
+  command: GetAndSet,
 ): Executed {
-  return { result: { kind: "refused", reason, message }, counters };
+  const changes = new KeyChanges(state, counters);
+  const previous = getRecord(state, command.key);
+  changes.put(command.key, command.value);
+  return done(changes.finish(), 1, previous);
 }

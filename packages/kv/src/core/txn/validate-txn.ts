@@ -5,8 +5,8 @@ import {
   type KeyCondition,
   type KeyOperation,
   TRANSACT_DEPTH_MAX,
-  type Transact,
-} from "../../model/transact.ts";
+  type Txn,
+} from "../../model/txn.ts";
 import {
   boundProblem,
   keyProblem,
@@ -23,7 +23,7 @@ interface Size {
 }
 
 /** Returns the reason why a transaction is invalid, or undefined if it is valid. */
-export function transactProblem(command: Transact): string | undefined {
+export function txnProblem(command: Txn): string | undefined {
   const size = { items: 0, bytes: 0 };
   const problem = branchesProblem(command, "", 1, size);
   if (problem !== undefined) return problem;
@@ -35,7 +35,7 @@ export function transactProblem(command: Transact): string | undefined {
 }
 
 function branchesProblem(
-  { conditions, failure, success }: Transact,
+  { conditions, failure, success }: Txn,
   path: string,
   depth: number,
   size: Size,
@@ -78,7 +78,7 @@ function conditionProblem(condition: KeyCondition, at: string, size: Size): stri
 }
 
 function operationProblem(
-  operation: Exclude<KeyOperation, Transact>,
+  operation: Exclude<KeyOperation, Txn>,
   at: string,
   size: Size,
 ): string | undefined {

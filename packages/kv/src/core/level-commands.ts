@@ -1,19 +1,65 @@
 /** How the state level rises: members report what they know, then a command raises it. */
 
-import type { RaiseStateLevel, ReportStateLevel } from "../model/command.ts";
+import type { ByteReader, ByteWriter } from "@caucus/base";
+import {
+  MEMBER_KEY_BYTES_MAX,
+  OPERATIONS_MAX,
+  type RaiseStateLevel,
+  type ReportStateLevel,
+  STATE_LEVEL_MAX,
+} from "../model/command.ts";
 import { COUNTERS_KEY, LEVELS_KEY } from "../model/key-layout.ts";
 import { STATE_LEVEL } from "../model/state-level.ts";
 import type { LevelReports, StateCounters } from "../model/state-records.ts";
 import type { PointReader } from "../model/state-store.ts";
 import { decodeLevelReports, encodeLevelReports } from "../wire/state-codec.ts";
+import { TO_BE_MEMBER } from "./auth/required-permission.ts";
+import { type CommandFamily, done, type Executed, refused } from "./command-type.ts";
 import { newHistory } from "./history/compaction.ts";
 import type { PendingState } from "./pending-state.ts";
+import { utf8Bytes } from "./validate-fields.ts";
 
 /**
  * Maximum number of reports kept, which is more than any cluster has members. The oldest ones are
  * dropped first. If a dropped report is still needed, its member reports again.
  */
 export const LEVEL_REPORTS_MAX = 1024;
+
+const ON_LEVEL = {
+  level: STATE_LEVEL.first,
+  isStandalone: true,
+  write(writer: ByteWriter, { level, members }: ReportStateLevel | RaiseStateLevel): void {
+    writer.varint(level);
+    writer.varint(members.length);
+    for (const member of members) writer.string(member);
+  },
+  problem: levelProblem,
+  permissions: () => [TO_BE_MEMBER],
+  needsDiskSpace: false,
+} as const;
+
+export const LEVEL_COMMANDS: CommandFamily<ReportStateLevel | RaiseStateLevel> = {
+  "report-state-level": {
+    ...ON_LEVEL,
+    number: 11,
+    read: (reader) => ({
+      kind: "report-state-level",
+      level: reader.varint(),
+      members: readMembers(reader),
+    }),
+    execute: (state, counters, command) => done(counters, reportStateLevel(state, command) ? 1 : 0),
+  },
+  "raise-state-level": {
+    ...ON_LEVEL,
+    number: 12,
+    read: (reader) => ({
+      kind: "raise-state-level",
+      level: reader.varint(),
+      members: readMembers(reader),
+    }),
+    execute: raiseStateLevel,
+  },
+};
 
 /** Reads the level of any state, even a newer one. All later builds must keep this working. */
 export function readStateLevel(reader: PointReader): number {
@@ -35,7 +81,7 @@ export function describeUnknownLevel(level: number, known: number): string {
 }
 
 /** K28: stores the reports. Returns whether anything changed. */
-export function reportStateLevel(state: PendingState, command: ReportStateLevel): boolean {
+function reportStateLevel(state: PendingState, command: ReportStateLevel): boolean {
   const { level, members } = command;
   const reports = new Map(readLevelReports(state));
   if (members.every((member) => reports.get(member) === level)) return false;
@@ -67,23 +113,21 @@ export function whatHoldsLevel(
   return `the state level can't rise to ${level}, because member ${old} ${known}`;
 }
 
-/**
- * Raises the level and drops the reports of non-members. Call this only if
- * `whatHoldsLevel` finds no obstacle.
- */
-export function raiseStateLevel(
+/** Raises the level and drops the reports of non-members. */
+function raiseStateLevel(
   state: PendingState,
   counters: StateCounters,
   command: RaiseStateLevel,
-): StateCounters {
-  if (command.level <= counters.level) return counters;
+): Executed {
+  const obstacle = whatHoldsLevel(state, counters, command);
+  if (obstacle !== undefined) return refused(counters, "state-level", obstacle);
+  if (command.level <= counters.level) return done(counters, 0);
   const reports = [...readLevelReports(state)];
   const kept = new Map(reports.filter(([member]) => command.members.includes(member)));
   state.put(LEVELS_KEY, encodeLevelReports(kept));
   const raised = { ...counters, level: command.level };
-  return counters.level < STATE_LEVEL.history && command.level >= STATE_LEVEL.history
-    ? beginHistory(raised)
-    : raised;
+  const beginsHistory = counters.level < STATE_LEVEL.history && raised.level >= STATE_LEVEL.history;
+  return done(beginsHistory ? beginHistory(raised) : raised, raised.level - counters.level);
 }
 
 /**
@@ -94,4 +138,21 @@ function beginHistory(counters: StateCounters): StateCounters {
   const revision = counters.revision + 1;
   const history = newHistory(revision === 1 ? 0 : revision);
   return { ...counters, revision, lastSession: counters.revision, history };
+}
+
+function readMembers(reader: ByteReader): readonly string[] {
+  const count = reader.count(1);
+  return Array.from({ length: count }, () => reader.string(MEMBER_KEY_BYTES_MAX));
+}
+
+function levelProblem({ level, members }: ReportStateLevel | RaiseStateLevel): string | undefined {
+  if (!Number.isSafeInteger(level) || level < 1 || level > STATE_LEVEL_MAX) {
+    return `level must be an integer from 1 to ${STATE_LEVEL_MAX}, not ${level}`;
+  }
+  if (members.length < 1 || members.length > OPERATIONS_MAX) {
+    return `members must have 1 to ${OPERATIONS_MAX} keys, not ${members.length}`;
+  }
+  const place = members.findIndex((member) => utf8Bytes(member) > MEMBER_KEY_BYTES_MAX);
+  if (place === -1) return undefined;
+  return `members[${place}] must have at most ${MEMBER_KEY_BYTES_MAX} bytes`;
 }

@@ -3,32 +3,36 @@
  * has succeeded, so it does not matter at which operation a transaction is refused.
  */
 import { assertNever } from "@caucus/base";
-import { compareBytes } from "../../model/byte-order.ts";
-import { isTrue } from "../../model/comparison.ts";
 import { dataKey, userKey } from "../../model/key-layout.ts";
-import type { KeySelection } from "../../model/key-range.ts";
+import { compareBytes, type KeySelection } from "../../model/key-range.ts";
 import type { KeyEntry, KeyRecord, StoredRecord } from "../../model/record.ts";
-import type { CommandResult } from "../../model/result.ts";
-import type { StateCounters } from "../../model/state-records.ts";
-import type { StateReader, StateRecord } from "../../model/state-store.ts";
-import type { DeleteKeys, GetKeys, KeyCondition, PutKey, Transact } from "../../model/transact.ts";
 import type {
   BranchResult,
+  CommandResult,
   DeleteResult,
   GetResult,
   OperationResult,
   PutResult,
-} from "../../model/transact-result.ts";
+} from "../../model/result.ts";
+import type { StateCounters } from "../../model/state-records.ts";
+import type { StateReader, StateRecord } from "../../model/state-store.ts";
+import {
+  type DeleteKeys,
+  type GetKeys,
+  isTrue,
+  type KeyCondition,
+  type PutKey,
+  type Txn,
+} from "../../model/txn.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { revisionProblem } from "../history/history.ts";
 import { findRows, selectKeys } from "../keys/find-keys.ts";
-import { KeyChanges } from "../keys/key-changes.ts";
+import { KeyChanges, replacingProblem } from "../keys/key-changes.ts";
 import { completeRecord } from "../keys/key-records.ts";
-import { objectionToReplacing } from "../keys/replaced-bytes.ts";
-import { objectionToPuts } from "../leases/execute-leases.ts";
+import { denialOfPuts } from "../leases/execute-leases.ts";
 import { PendingState } from "../pending-state.ts";
 import { readCounters } from "../state-meta.ts";
-import { TransactLimits } from "./transact-limits.ts";
+import { TxnLimits } from "./txn-limits.ts";
 
 const NOTHING: Uint8Array = new Uint8Array(0);
 
@@ -38,11 +42,7 @@ export interface Transacted {
   readonly counters: StateCounters;
 }
 
-export function executeTransact(
-  state: PendingState,
-  counters: StateCounters,
-  command: Transact,
-): Transacted {
+export function executeTxn(state: PendingState, counters: StateCounters, command: Txn): Transacted {
   const run = new TransactRun(state, counters);
   const { results, succeeded } = run.run(command);
   run.checkPuts(state, counters.level);
@@ -54,12 +54,12 @@ export function executeTransact(
 }
 
 /** Executes a transaction that only reads. Check `isReadOnly` and `validateCommand` first. */
-export function readTransaction(reader: StateReader, command: Transact): CommandResult {
-  return executeTransact(new PendingState(reader), readCounters(reader), command).result;
+export function readTransaction(reader: StateReader, command: Txn): CommandResult {
+  return executeTxn(new PendingState(reader), readCounters(reader), command).result;
 }
 
 /** Whether no branch of the transaction could change anything. */
-export function isReadOnly({ failure, success }: Transact): boolean {
+export function isReadOnly({ failure, success }: Txn): boolean {
   return [...success, ...failure].every(
     (operation) =>
       operation.kind === "get" || (operation.kind === "transact" && isReadOnly(operation)),
@@ -71,16 +71,16 @@ class TransactRun {
   readonly #now: PendingState;
   readonly #changes: KeyChanges;
   readonly #puts: { readonly key: Uint8Array; readonly lease: bigint }[] = [];
-  readonly limits: TransactLimits;
+  readonly limits: TxnLimits;
 
   constructor(state: StateReader, counters: StateCounters) {
     this.#before = state;
     this.#now = new PendingState(state);
     this.#changes = new KeyChanges(this.#now, counters);
-    this.limits = new TransactLimits(counters.level);
+    this.limits = new TxnLimits(counters.level);
   }
 
-  run({ conditions, failure, success }: Transact): BranchResult {
+  run({ conditions, failure, success }: Txn): BranchResult {
     const succeeded = conditions.every((condition) => this.#holds(condition));
     const results: OperationResult[] = [];
     for (const operation of succeeded ? success : failure) {
@@ -106,9 +106,9 @@ class TransactRun {
   }
 
   checkPuts(state: PendingState, level: number): void {
-    const objection = objectionToPuts(state, this.#puts);
-    if (objection !== undefined) this.limits.refuse(objection.reason, objection.message);
-    const tooLarge = objectionToReplacing(state, level, this.#puts);
+    const denial = denialOfPuts(state, this.#puts);
+    if (denial !== undefined) this.limits.refuse(denial.reason, denial.message);
+    const tooLarge = replacingProblem(state, level, this.#puts);
     if (tooLarge !== undefined) this.limits.refuse("too-many-keys", tooLarge);
   }
 

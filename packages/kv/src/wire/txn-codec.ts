@@ -1,16 +1,17 @@
 /** Encodes and decodes the command `transact` (see docs/wire/kv.md). */
 import { assertNever, type ByteReader, type ByteWriter, DecodeError } from "@caucus/base";
-import { OLD_KEY_BYTES_MAX, OPERATIONS_MAX, VALUE_BYTES_MAX } from "../model/command.ts";
-import type { Comparison } from "../model/comparison.ts";
+import { OLD_KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../model/command.ts";
 import type { KeySelection } from "../model/key-range.ts";
 import {
+  type Comparison,
   type GetKeys,
   type KeyCondition,
   type KeyOperation,
   type PutKey,
   TRANSACT_DEPTH_MAX,
-  type Transact,
-} from "../model/transact.ts";
+  type Txn,
+} from "../model/txn.ts";
+import { readList, readName } from "./field-codec.ts";
 
 /** The number of each name is its position in the list, so only append to the lists. */
 const COMPARISONS: readonly Comparison[] = [
@@ -31,7 +32,7 @@ const FIELDS: readonly KeyCondition["field"][] = [
 const OPERATIONS: readonly KeyOperation["kind"][] = ["get", "put", "delete", "transact"];
 const RETURNS: readonly GetKeys["returns"][] = ["records", "keys", "count"];
 
-export function writeTransact(writer: ByteWriter, command: Transact): void {
+export function writeTxn(writer: ByteWriter, command: Txn): void {
   writeKeyConditions(writer, command.conditions);
   for (const branch of [command.success, command.failure]) {
     writer.varint(branch.length);
@@ -39,7 +40,7 @@ export function writeTransact(writer: ByteWriter, command: Transact): void {
   }
 }
 
-export function readTransact(reader: ByteReader, depth = 1): Transact {
+export function readTxn(reader: ByteReader, depth = 1): Txn {
   if (depth > TRANSACT_DEPTH_MAX) {
     throw new DecodeError(`transactions must be at most ${TRANSACT_DEPTH_MAX} deep`);
   }
@@ -103,7 +104,7 @@ function writeOperation(writer: ByteWriter, operation: KeyOperation): void {
       writer.boolean(operation.returnPrevious);
       return;
     case "transact":
-      writeTransact(writer, operation);
+      writeTxn(writer, operation);
       return;
     default:
       assertNever(operation);
@@ -125,7 +126,7 @@ function readOperation(reader: ByteReader, depth: number): KeyOperation {
     case "delete":
       return { kind, keys: readKeys(reader), returnPrevious: reader.boolean() };
     case "transact":
-      return readTransact(reader, depth + 1);
+      return readTxn(reader, depth + 1);
     default:
       return assertNever(kind);
   }
@@ -163,22 +164,4 @@ function readKeys(reader: ByteReader): KeySelection {
   const from = reader.bytes(OLD_KEY_BYTES_MAX);
   if (kind === ONE_KEY) return { key: from };
   return { from, to: kind === BOUNDED ? reader.bytes(OLD_KEY_BYTES_MAX) : undefined };
-}
-
-export function readName<T>(reader: ByteReader, what: string, names: readonly T[]): T {
-  const number = reader.u8();
-  const name = names[number];
-  if (name === undefined) {
-    throw new DecodeError(`${what} must be 0 to ${names.length - 1}, not ${number}`);
-  }
-  return name;
-}
-
-/** Each item has at least three bytes, so a false count can't reserve much memory. */
-export function readList<T>(reader: ByteReader, readItem: () => T): readonly T[] {
-  const count = reader.count(3);
-  if (count > OPERATIONS_MAX) {
-    throw new DecodeError(`a list must have at most ${OPERATIONS_MAX} items, not ${count}`);
-  }
-  return Array.from({ length: count }, readItem);
 }

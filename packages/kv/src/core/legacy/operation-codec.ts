@@ -6,8 +6,8 @@ import {
   OPERATIONS_MAX,
   type Operation,
   VALUE_BYTES_MAX,
-} from "../model/command.ts";
-import type { Comparison } from "../model/comparison.ts";
+} from "../../model/command.ts";
+import type { Comparison } from "../../model/txn.ts";
 
 /** The numbers on the wire. Never reuse one. */
 const PUT = 1;

@@ -1,11 +1,11 @@
 /** K62: limits what one transaction costs, and remembers why it is refused. */
-import { compareBytes } from "../../model/byte-order.ts";
+
 import { COMMAND_BYTES_MAX, rangeKeyBytesMax } from "../../model/command.ts";
-import type { KeyRange, KeySelection } from "../../model/key-range.ts";
+import { compareBytes, type KeyRange, type KeySelection } from "../../model/key-range.ts";
 import type { KeyRecord } from "../../model/record.ts";
 import type { RefusedResult } from "../../model/result.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
-import { TRANSACT_KEYS_MAX } from "../../model/transact.ts";
+import { TRANSACT_KEYS_MAX } from "../../model/txn.ts";
 
 /** Maximum size of the records that one transaction may look at. */
 const READ_BYTES_MAX: number = 256 * 1024 * 1024;
@@ -13,7 +13,7 @@ const READ_BYTES_MAX: number = 256 * 1024 * 1024;
 const RECORD_BYTES = 64;
 
 /** Each method returns false if the transaction can't go on. */
-export class TransactLimits {
+export class TxnLimits {
   readonly #keyBytesMax: number;
   readonly #keptBytesMax: number;
   #keys = 0;

@@ -11,7 +11,8 @@
  *       failure: [],
  *     }
  */
-import type { Comparison } from "./comparison.ts";
+
+import { assertNever } from "@caucus/base";
 import type { KeySelection } from "./key-range.ts";
 
 /** Maximum depth of transactions within each other. One without others has depth 1. */
@@ -27,7 +28,7 @@ export const TRANSACT_KEYS_MAX = 100_000;
  * as one revision. All conditions, also those of transactions within it, see the state before it.
  * No key may be written twice.
  */
-export interface Transact {
+export interface Txn {
   readonly kind: "transact";
   readonly conditions: readonly KeyCondition[];
   readonly success: readonly KeyOperation[];
@@ -48,7 +49,7 @@ export type KeyCondition = {
   | { readonly field: "lease"; readonly operand: bigint }
 );
 
-export type KeyOperation = GetKeys | PutKey | DeleteKeys | Transact;
+export type KeyOperation = GetKeys | PutKey | DeleteKeys | Txn;
 
 export interface GetKeys {
   readonly kind: "get";
@@ -87,7 +88,7 @@ export interface DeleteKeys {
 export function guardedBy(
   { conditions, key }: { readonly conditions: readonly KeyCondition[]; readonly key: Uint8Array },
   ...success: readonly KeyOperation[]
-): Transact {
+): Txn {
   const look = {
     kind: "get",
     keys: { key },
@@ -96,4 +97,32 @@ export function guardedBy(
     limit: 1,
   } as const;
   return { kind: "transact", conditions, success, failure: [look] };
+}
+
+export type Comparison =
+  | "equal"
+  | "not-equal"
+  | "greater"
+  | "less"
+  | "greater-equal"
+  | "less-equal";
+
+/** Whether a comparison holds; `order` is what comparing the two values returned, like `compareBytes`. */
+export function isTrue(comparison: Comparison, order: number): boolean {
+  switch (comparison) {
+    case "equal":
+      return order === 0;
+    case "not-equal":
+      return order !== 0;
+    case "greater":
+      return order > 0;
+    case "less":
+      return order < 0;
+    case "greater-equal":
+      return order >= 0;
+    case "less-equal":
+      return order <= 0;
+    default:
+      return assertNever(comparison);
+  }
 }

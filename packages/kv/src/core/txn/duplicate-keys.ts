@@ -5,7 +5,7 @@
  */
 import { latin1, lowerBound } from "@caucus/base";
 import { rangeOf } from "../../model/key-range.ts";
-import type { DeleteKeys, KeyOperation, PutKey, Transact } from "../../model/transact.ts";
+import type { DeleteKeys, KeyOperation, PutKey, Txn } from "../../model/txn.ts";
 
 /** Keys that are put, and those of them that are deleted, by their places in the sorted list. */
 interface Written {
@@ -13,13 +13,13 @@ interface Written {
   readonly deleted: Set<number>;
 }
 
-export function hasDuplicateKey(command: Transact): boolean {
+export function hasDuplicateKey(command: Txn): boolean {
   const texts = new Set<string>();
   collectPuts(command, texts);
   return texts.size > 0 && writtenBy(command, [...texts].sort()) === undefined;
 }
 
-function collectPuts({ failure, success }: Transact, texts: Set<string>): void {
+function collectPuts({ failure, success }: Txn, texts: Set<string>): void {
   for (const operation of [...success, ...failure]) {
     if (operation.kind === "put") texts.add(latin1(operation.key));
     else if (operation.kind === "transact") collectPuts(operation, texts);
@@ -27,7 +27,7 @@ function collectPuts({ failure, success }: Transact, texts: Set<string>): void {
 }
 
 /** Returns what either branch writes, or undefined if one of them writes a key twice. */
-function writtenBy({ failure, success }: Transact, keys: readonly string[]): Written | undefined {
+function writtenBy({ failure, success }: Txn, keys: readonly string[]): Written | undefined {
   const first = writtenInBranch(success, keys);
   const second = first === undefined ? undefined : writtenInBranch(failure, keys);
   if (first === undefined || second === undefined) return undefined;

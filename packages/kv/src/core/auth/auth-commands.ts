@@ -1,0 +1,149 @@
+/** The commands on rights and quotas. None of them makes a revision. */
+
+import {
+  AUTH_RECORDS_MAX,
+  AUTH_TABLES,
+  type AuthCommand,
+  type AuthRecord,
+  type AuthTable,
+} from "../../model/auth-command.ts";
+import { authKey } from "../../model/key-layout.ts";
+import { STATE_LEVEL } from "../../model/state-level.ts";
+import type { StateCounters } from "../../model/state-records.ts";
+import {
+  encodeAuthRecord,
+  readAuthFields,
+  readAuthName,
+  writeAuthFields,
+} from "../../wire/auth-codec.ts";
+import { readName } from "../../wire/field-codec.ts";
+import { type CommandFamily, done, type Executed, refused } from "../command-type.ts";
+import type { PendingState } from "../pending-state.ts";
+import { numberProblem } from "../validate-fields.ts";
+import { readAuthRecord, readRole } from "./permissions.ts";
+import { setQuota } from "./quota-records.ts";
+import { type RequiredPermission, TO_HAVE_SECRET, toHave } from "./required-permission.ts";
+import { lengthProblem, nameProblem, recordProblem } from "./validate-auth.ts";
+
+export const AUTH_COMMANDS: CommandFamily<AuthCommand> = {
+  "put-auth-record": {
+    number: 29,
+    level: STATE_LEVEL.rights,
+    write: (writer, { record }) => writeAuthFields(writer, record),
+    read: (reader) => ({ kind: "put-auth-record", record: readAuthFields(reader) }),
+    problem: ({ record }) => nameProblem(record.kind, record.name) ?? recordProblem(record),
+    permissions: ({ record }) => [
+      record.kind === "token" && record.isInvitation ? TO_HAVE_SECRET : toChange(record.kind),
+    ],
+    needsDiskSpace: false,
+    execute: (state, counters, { record }) => putRecord(state, counters, record),
+  },
+  "delete-auth-record": {
+    number: 30,
+    level: STATE_LEVEL.rights,
+    write(writer, { name, table }) {
+      writer.u8(AUTH_TABLES.indexOf(table));
+      writer.string(name);
+    },
+    read(reader) {
+      const table = readName(reader, "table", AUTH_TABLES);
+      return { kind: "delete-auth-record", table, name: readAuthName(reader) };
+    },
+    problem: ({ name, table }) => nameProblem(table, name),
+    permissions: ({ table }) => [toChange(table)],
+    needsDiskSpace: false,
+    execute(state, counters, { name, table }) {
+      const key = authKey(table, name);
+      if (state.get(key) === undefined) return done(counters, 0);
+      state.delete(key);
+      return done(afterChange(counters, table, -1), 1);
+    },
+  },
+  "touch-token": {
+    number: 31,
+    level: STATE_LEVEL.rights,
+    write(writer, { id, usedAtMs }) {
+      writer.string(id);
+      writer.varint(usedAtMs);
+    },
+    read: (reader) => ({
+      kind: "touch-token",
+      id: readAuthName(reader),
+      usedAtMs: reader.varint(),
+    }),
+    problem: ({ id, usedAtMs }) =>
+      nameProblem("token", id) ?? numberProblem("usedAtMs", usedAtMs, 0),
+    permissions: () => [TO_HAVE_SECRET],
+    needsDiskSpace: false,
+    execute(state, counters, { id, usedAtMs }) {
+      const token = readAuthRecord(state, "token", id);
+      if (token === undefined) return done(counters, 0);
+      state.put(authKey("token", id), encodeAuthRecord({ ...token, usedAtMs }));
+      return done(counters, 1);
+    },
+  },
+  "require-auth": {
+    number: 32,
+    level: STATE_LEVEL.rights,
+    write: () => undefined,
+    read: () => ({ kind: "require-auth" }),
+    problem: () => undefined,
+    permissions: () => [TO_HAVE_SECRET],
+    needsDiskSpace: false,
+    execute(_state, counters) {
+      const { auth } = counters;
+      if (auth.isRequired) return done(counters, 0);
+      return done({ ...counters, auth: { ...auth, isRequired: true } }, 1);
+    },
+  },
+  "set-quota": {
+    number: 33,
+    level: STATE_LEVEL.rights,
+    write(writer, { bytesMax, keysMax, prefix }) {
+      writer.bytes(prefix);
+      writer.varint(bytesMax);
+      writer.varint(keysMax);
+    },
+    read(reader) {
+      const prefix = reader.bytes();
+      return { kind: "set-quota", prefix, bytesMax: reader.varint(), keysMax: reader.varint() };
+    },
+    problem: ({ bytesMax, keysMax, prefix }) =>
+      lengthProblem("prefix", prefix) ??
+      numberProblem("bytesMax", bytesMax, 0) ??
+      numberProblem("keysMax", keysMax, 0),
+    permissions: () => [toHave("cluster:operate")],
+    needsDiskSpace: false,
+    execute: setQuota,
+  },
+};
+
+function toChange(table: AuthTable): RequiredPermission {
+  return table === "audit-head" ? TO_HAVE_SECRET : toHave("auth:manage");
+}
+
+function putRecord(state: PendingState, counters: StateCounters, record: AuthRecord): Executed {
+  const named = "roles" in record ? record.roles : [];
+  const missing = named.find((name) => readRole(state, name) === undefined);
+  if (missing !== undefined) {
+    return refused(counters, "invalid", `roles must exist, but there is no role "${missing}"`);
+  }
+  const key = authKey(record.kind, record.name);
+  const after = afterChange(counters, record.kind, state.get(key) === undefined ? 1 : 0);
+  if (after.auth.records > AUTH_RECORDS_MAX) {
+    const message = `${AUTH_RECORDS_MAX} tokens, roles and users exist, which is the limit`;
+    return refused(counters, "quota", message);
+  }
+  state.put(key, encodeAuthRecord(record));
+  return done(after, 1);
+}
+
+/** No decision depends on the heads of audit logs, and there is only one for each member. */
+function afterChange(counters: StateCounters, table: AuthTable, added: number): StateCounters {
+  if (table === "audit-head") return counters;
+  const { auth } = counters;
+  return {
+    ...counters,
+    auth: { ...auth, version: auth.version + 1, records: auth.records + added },
+  };
+}

@@ -1,0 +1,44 @@
+/** What a request may require of its principal. `authorize.ts` decides whether it has that. */
+
+import type { Holdings } from "../../model/auth-command.ts";
+import type { KeySelection } from "../../model/key-range.ts";
+import type { FencingToken } from "../../model/lock-command.ts";
+import type { Right, Verb } from "../../model/rights.ts";
+import { claimRange } from "../locks/lock-queue.ts";
+
+export type RequiredPermission =
+  | { readonly kind: "keys"; readonly verb: Verb; readonly keys: KeySelection }
+  | { readonly kind: "right"; readonly right: Right }
+  /** To be its owner. What does not exist has none, and fails later for that reason. */
+  | { readonly kind: "lease"; readonly lease: bigint }
+  | { readonly kind: "session"; readonly session: number }
+  | ({ readonly kind: "holder" } & FencingToken)
+  /** To have a use for another one. */
+  | { readonly kind: "another"; readonly of: keyof Holdings }
+  /** To be a member or root. */
+  | { readonly kind: "secret" }
+  /** The same once authentication is required; until then, members may be unable to prove it. */
+  | { readonly kind: "member" };
+
+export function onKeys(verb: Verb, keys: KeySelection): RequiredPermission {
+  return { kind: "keys", verb, keys };
+}
+
+export function toHave(right: Right): RequiredPermission {
+  return { kind: "right", right };
+}
+
+/** To hold a lock or wait for it. Whoever does either learns who else does. */
+export function toLock(lock: Uint8Array): RequiredPermission[] {
+  const claims = claimRange(lock);
+  return [onKeys("lock", claims), onKeys("read", claims)];
+}
+
+export const TO_BE_MEMBER: RequiredPermission = { kind: "member" };
+export const TO_HAVE_SECRET: RequiredPermission = { kind: "secret" };
+export const TO_HAVE_LEASES: RequiredPermission = { kind: "another", of: "leases" };
+
+/** The end of the lease will delete the key. */
+export function onLeasedKey(key: KeySelection): RequiredPermission[] {
+  return [onKeys("write", key), onKeys("delete", key)];
+}

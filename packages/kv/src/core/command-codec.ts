@@ -1,0 +1,120 @@
+/**
+ * Encodes and decodes commands (see docs/wire/kv.md). A follower forwards the bytes of
+ * `encodeCommand` to the leader, which makes a log entry of them (see envelope-codec.ts).
+ */
+import { ByteReader, ByteWriter, DecodeError } from "@caucus/base";
+import type { Command, CommandEnvelope, SessionTag } from "../model/command.ts";
+import { KNOWN_STATE_LEVEL } from "../model/state-level.ts";
+import { wrapCommand } from "../wire/envelope-codec.ts";
+import { readFormatVersion } from "../wire/field-codec.ts";
+import { encodePrincipal } from "../wire/principal-codec.ts";
+import {
+  codecOf,
+  readCommand,
+  validateCommand,
+  validateSessionTag,
+  writeCommand,
+} from "./commands.ts";
+import { describeUnknownLevel } from "./level-commands.ts";
+
+/**
+ * A command's format is one above the state level that it needs, except that level 1 has formats 1
+ * and 2. Until the state reaches that level, every member refuses the command, whatever its build.
+ */
+const COMMAND_FORMAT: number = KNOWN_STATE_LEVEL + 1;
+/** The commands up to this number have format 1. */
+const FORMAT_1_NUMBER_MAX = 9;
+
+/** A command and, if it has one, the session tag that makes it exactly-once. */
+export interface TaggedCommand {
+  readonly command: Command;
+  readonly session: SessionTag | undefined;
+}
+
+/** Encodes a command in the form that is sent to the leader. Call `validateCommand` first. */
+export function encodeCommand(command: Command, session?: SessionTag): Uint8Array {
+  // The buffer need not grow for one key and one value.
+  const bytes =
+    "value" in command && "key" in command ? command.key.length + command.value.length : 224;
+  const writer = ByteWriter.pooled(32 + bytes);
+  writer.u8(formatOf(command));
+  writer.boolean(session !== undefined);
+  if (session !== undefined) {
+    writer.varint(session.session);
+    writer.varint(session.sequence);
+    writer.varint(session.lowestUnanswered);
+  }
+  writeCommand(writer, command);
+  return writer.finish();
+}
+
+/** Makes the log entry for a command. */
+export function encodeEnvelope(envelope: CommandEnvelope): Uint8Array {
+  const { command, principal, session } = envelope;
+  return wrapCommand(
+    encodeCommand(command, session),
+    envelope,
+    principal && encodePrincipal(principal),
+  );
+}
+
+/**
+ * Decodes a command. Its keys and values are views into `bytes`.
+ * @throws DecodeError, or its subclass NewerFormatError
+ */
+export function decodeCommand(bytes: Uint8Array): TaggedCommand {
+  const reader = new ByteReader(bytes);
+  const session = readSessionTag(reader);
+  const command = readCommand(reader, reader.u8());
+  reader.end();
+  // Otherwise this build would execute what an older member can't read.
+  if (formatOf(command) - 1 > levelOfCommand(bytes)) {
+    throw new DecodeError(`${command.kind} must have format ${formatOf(command)}, not ${bytes[0]}`);
+  }
+  return { command, session };
+}
+
+/**
+ * K36: checks a received command before it is proposed, because no replica can skip a committed
+ * command. Returns the reason not to propose it, or undefined if there is none. `knownLevel` is the
+ * newest state level that this build knows.
+ */
+export function encodedCommandProblem(bytes: Uint8Array, knownLevel: number): string | undefined {
+  try {
+    const { command, session } = decodeCommand(bytes);
+    if (command.kind === "raise-state-level" && command.level > knownLevel) {
+      return describeUnknownLevel(command.level, knownLevel);
+    }
+    const problem = validateCommand(command);
+    if (problem !== undefined || session === undefined) return problem;
+    return validateSessionTag(session, command);
+  } catch (error) {
+    if (error instanceof DecodeError) return error.message;
+    throw error;
+  }
+}
+
+/** Returns the encoded command without its session tag, as a view. */
+export function commandBody(command: Uint8Array): Uint8Array {
+  const reader = new ByteReader(command);
+  readSessionTag(reader);
+  return reader.raw(reader.remaining);
+}
+
+/** Returns the state level that an encoded command needs. */
+export function levelOfCommand(command: Uint8Array): number {
+  return Math.max(1, (command[0] ?? 0) - 1);
+}
+
+function formatOf(command: Command): number {
+  const { level, number } = codecOf(command);
+  const format = number <= FORMAT_1_NUMBER_MAX ? 1 : level + 1;
+  return command.kind === "fenced" ? Math.max(format, formatOf(command.command)) : format;
+}
+
+function readSessionTag(reader: ByteReader): SessionTag | undefined {
+  readFormatVersion(reader, "command", COMMAND_FORMAT);
+  return reader.boolean()
+    ? { session: reader.varint(), sequence: reader.varint(), lowestUnanswered: reader.varint() }
+    : undefined;
+}

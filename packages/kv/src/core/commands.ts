@@ -1,0 +1,147 @@
+/** All kinds of commands, and the questions that each of them answers. */
+
+import { assert, assertNever, type ByteReader, type ByteWriter, DecodeError } from "@caucus/base";
+import type { Command, FencedCommand, SessionTag } from "../model/command.ts";
+import { KNOWN_STATE_LEVEL, STATE_LEVEL } from "../model/state-level.ts";
+import type { StateCounters } from "../model/state-records.ts";
+import { readToken, writeToken } from "../wire/lock-codec.ts";
+import { AUTH_COMMANDS } from "./auth/auth-commands.ts";
+import { onKeys, type RequiredPermission } from "./auth/required-permission.ts";
+import { BACKUP_COMMANDS } from "./backup/backup-status.ts";
+import type { CommandCodec, CommandFamily, CommandType, Executed } from "./command-type.ts";
+import { HISTORY_COMMANDS } from "./history/history-commands.ts";
+import { KEY_COMMANDS } from "./keys/key-commands.ts";
+import { LEASE_COMMANDS } from "./leases/lease-commands.ts";
+import { LEGACY_COMMANDS } from "./legacy/legacy-commands.ts";
+import { LEVEL_COMMANDS } from "./level-commands.ts";
+import { fencedOut, LOCK_COMMANDS, lockProblem } from "./locks/lock-commands.ts";
+import { claimRange, holdsLock } from "./locks/lock-queue.ts";
+import { MEMBERSHIP_COMMANDS } from "./membership-commands.ts";
+import type { PendingState } from "./pending-state.ts";
+import { SESSION_COMMANDS } from "./sessions.ts";
+import { numberProblem } from "./validate-fields.ts";
+
+/** Wraps a command of any family. */
+const FENCED: CommandType<FencedCommand> = {
+  number: 22,
+  level: STATE_LEVEL.locks,
+  write(writer, command) {
+    writeToken(writer, command);
+    writeCommand(writer, command.command);
+  },
+  read(reader) {
+    const token = readToken(reader);
+    const inner = reader.u8();
+    if (inner === FENCED.number)
+      throw new DecodeError("a fenced command can't contain another one");
+    return { kind: "fenced", ...token, command: readCommand(reader, inner) };
+  },
+  problem(fenced, level) {
+    const { command } = fenced;
+    const mayNameLock = command.kind !== "fenced" && !typeOf(command).isStandalone;
+    return (
+      lockProblem(fenced) ??
+      (mayNameLock
+        ? validateCommand(command, level)
+        : `a ${command.kind} command can't name a lock`)
+    );
+  },
+  permissions: ({ command, lock }) => [
+    ...requiredPermissions(command),
+    onKeys("read", claimRange(lock)),
+  ],
+  needsDiskSpace: ({ command }) => needsDiskSpace(command),
+  execute: (state, counters, command) =>
+    holdsLock(state, command)
+      ? execute(state, counters, command.command)
+      : fencedOut(counters, command),
+};
+
+const TYPES: CommandFamily<Command> = {
+  ...KEY_COMMANDS,
+  ...LEASE_COMMANDS,
+  ...LOCK_COMMANDS,
+  ...HISTORY_COMMANDS,
+  ...SESSION_COMMANDS,
+  ...AUTH_COMMANDS,
+  ...MEMBERSHIP_COMMANDS,
+  ...LEVEL_COMMANDS,
+  ...BACKUP_COMMANDS,
+  ...LEGACY_COMMANDS,
+  fenced: FENCED,
+};
+
+const CODECS = new Map<number, CommandCodec<Command>>();
+for (const type of Object.values(TYPES)) {
+  for (const codec of type.variant === undefined ? [type] : [type, type.variant]) {
+    assert(!CODECS.has(codec.number), "each kind of command has a number of its own");
+    CODECS.set(codec.number, codec);
+  }
+}
+
+function typeOf(command: Command): CommandType<Command> {
+  return (TYPES[command.kind] as CommandType<Command>) ?? assertNever(command as never);
+}
+
+export function codecOf(command: Command): CommandCodec<Command> {
+  const type = typeOf(command);
+  return type.variant?.isFor(command) ? type.variant : type;
+}
+
+export function writeCommand(writer: ByteWriter, command: Command): void {
+  const codec = codecOf(command);
+  writer.u8(codec.number);
+  codec.write(writer, command);
+}
+
+export function readCommand(reader: ByteReader, number: number): Command {
+  const codec = CODECS.get(number);
+  if (codec === undefined) throw new DecodeError(`command kind ${number} is unknown`);
+  return codec.read(reader);
+}
+
+/**
+ * Returns the reason why the command is invalid, or undefined if it is valid. Replicas run the same
+ * check as the nodes that receive requests, but by the `level` of their state.
+ */
+export function validateCommand(
+  command: Command,
+  level: number = KNOWN_STATE_LEVEL,
+): string | undefined {
+  return typeOf(command).problem(command, level);
+}
+
+/** Like {@link validateCommand}, but checks the session tag of a command. */
+export function validateSessionTag(tag: SessionTag, command: Command): string | undefined {
+  if (typeOf(command).isStandalone) return `a ${command.kind} command can't have a session`;
+  const problem =
+    numberProblem("session", tag.session, 1) ??
+    numberProblem("sequence", tag.sequence, 1) ??
+    numberProblem("lowestUnanswered", tag.lowestUnanswered, 1);
+  if (problem !== undefined) return problem;
+  if (tag.lowestUnanswered <= tag.sequence) return undefined;
+  return `lowestUnanswered must be at most the sequence, ${tag.sequence}, not ${tag.lowestUnanswered}`;
+}
+
+/** What a principal needs to have the command executed. */
+export function requiredPermissions(
+  command: Command,
+  tag?: SessionTag,
+): readonly RequiredPermission[] {
+  const own = typeOf(command).permissions(command);
+  return tag === undefined ? own : [...own, { kind: "session", session: tag.session }];
+}
+
+/**
+ * Whether a leader must not propose the command while the disks are full. Applying a command never
+ * asks this: replicas have different disks.
+ */
+export function needsDiskSpace(command: Command): boolean {
+  const needs = typeOf(command).needsDiskSpace;
+  return typeof needs === "boolean" ? needs : needs(command);
+}
+
+/** `apply.ts` has already validated and admitted the command. */
+export function execute(state: PendingState, counters: StateCounters, command: Command): Executed {
+  return typeOf(command).execute(state, counters, command);
+}

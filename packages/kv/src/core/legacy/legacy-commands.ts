@@ -1,0 +1,154 @@
+/** The commands of the dialects. A new protocol needs none of them: `transact` does what they do. */
+import {
+  type Batch,
+  COMMAND_BYTES_MAX,
+  type CompareAndSet,
+  type Condition,
+  type DeleteRange,
+  type GetAndSet,
+  type LegacyTxn,
+  OPERATIONS_MAX,
+  type Operation,
+} from "../../model/command.ts";
+import { STATE_LEVEL } from "../../model/state-level.ts";
+import { readKey, readValue, writeKeyValue } from "../../wire/field-codec.ts";
+import { onKeys, type RequiredPermission } from "../auth/required-permission.ts";
+import type { CommandFamily } from "../command-type.ts";
+import {
+  boundProblem,
+  keyProblem,
+  newKeyProblem,
+  numberProblem,
+  putProblem,
+  valueProblem,
+} from "../validate-fields.ts";
+import { compareAndSet, deleteRange, getAndSet, runAll, runLegacyTxn } from "./execute-legacy.ts";
+import {
+  readConditions,
+  readOperations,
+  writeConditions,
+  writeOperations,
+} from "./operation-codec.ts";
+
+export const LEGACY_COMMANDS: CommandFamily<
+  DeleteRange | Batch | LegacyTxn | GetAndSet | CompareAndSet
+> = {
+  "delete-range": {
+    number: 3,
+    level: STATE_LEVEL.first,
+    write(writer, { from, to }) {
+      writer.bytes(from);
+      writer.boolean(to !== undefined);
+      if (to !== undefined) writer.bytes(to);
+    },
+    read(reader) {
+      const from = readKey(reader);
+      return { kind: "delete-range", from, to: reader.boolean() ? readKey(reader) : undefined };
+    },
+    problem: ({ from, to }) => boundProblem("from", from) ?? boundProblem("to", to),
+    permissions: (command) => [onKeys("delete", command)],
+    needsDiskSpace: false,
+    execute: deleteRange,
+  },
+  batch: {
+    number: 4,
+    level: STATE_LEVEL.first,
+    write: (writer, { operations }) => writeOperations(writer, operations),
+    read: (reader) => ({ kind: "batch", operations: readOperations(reader) }),
+    problem: ({ operations }, level) => listsProblem({ operations }, level),
+    permissions: ({ operations }) => operations.map(toChange),
+    needsDiskSpace: ({ operations }) => operations.some(isPut),
+    execute: (state, counters, { operations }) => runAll(state, counters, operations),
+  },
+  transaction: {
+    number: 5,
+    level: STATE_LEVEL.first,
+    write(writer, command) {
+      writer.boolean(command.returnPrevious);
+      writeConditions(writer, command.conditions);
+      writeOperations(writer, command.then);
+      writeOperations(writer, command.otherwise);
+    },
+    read(reader) {
+      const returnPrevious = reader.boolean();
+      const conditions = readConditions(reader);
+      const then = readOperations(reader);
+      const otherwise = readOperations(reader);
+      return { kind: "transaction", conditions, then, otherwise, returnPrevious };
+    },
+    problem: ({ conditions, then, otherwise }, level) =>
+      listsProblem({ conditions, then, otherwise }, level),
+    permissions({ conditions, then, otherwise, returnPrevious }) {
+      const changes = [...then, ...otherwise];
+      const seen = [...conditions, ...(returnPrevious ? changes : [])];
+      return [...changes.map(toChange), ...seen.map((keys) => onKeys("read", keys))];
+    },
+    needsDiskSpace: ({ then, otherwise }) => then.some(isPut) || otherwise.some(isPut),
+    execute: runLegacyTxn,
+  },
+  "get-and-set": {
+    number: 6,
+    level: STATE_LEVEL.first,
+    write: writeKeyValue,
+    read: (reader) => ({ kind: "get-and-set", key: readKey(reader), value: readValue(reader) }),
+    problem: putProblem,
+    permissions: (command) => [onKeys("write", command), onKeys("read", command)],
+    needsDiskSpace: true,
+    execute: getAndSet,
+  },
+  "compare-and-set": {
+    number: 7,
+    level: STATE_LEVEL.first,
+    write(writer, { expectedVersion, key, value }) {
+      writer.bytes(key);
+      writer.varint(expectedVersion);
+      writer.bytes(value);
+    },
+    read(reader) {
+      const key = readKey(reader);
+      const expectedVersion = reader.varint();
+      return { kind: "compare-and-set", key, expectedVersion, value: readValue(reader) };
+    },
+    problem: ({ expectedVersion, key, value }, level) =>
+      newKeyProblem("key", key, level) ??
+      numberProblem("expectedVersion", expectedVersion, 0) ??
+      valueProblem("value", value),
+    permissions: (command) => [onKeys("write", command), onKeys("read", command)],
+    needsDiskSpace: true,
+    execute: compareAndSet,
+  },
+};
+
+function isPut({ kind }: Operation): boolean {
+  return kind === "put";
+}
+
+function toChange(operation: Operation): RequiredPermission {
+  return onKeys(operation.kind === "put" ? "write" : "delete", operation);
+}
+
+function listsProblem(
+  lists: Readonly<Record<string, readonly (Operation | Condition)[]>>,
+  level: number,
+): string | undefined {
+  const count = Object.values(lists).reduce((sum, items) => sum + items.length, 0);
+  if (count > OPERATIONS_MAX) {
+    return `the command must have at most ${OPERATIONS_MAX} operations and conditions, not ${count}`;
+  }
+  let bytes = 0;
+  for (const [list, items] of Object.entries(lists)) {
+    for (const [place, item] of items.entries()) {
+      const value = "value" in item ? item.value : undefined;
+      const problem =
+        (item.kind === "put" ? newKeyProblem : keyProblem)(
+          `${list}[${place}].key`,
+          item.key,
+          level,
+        ) ?? (value === undefined ? undefined : valueProblem(`${list}[${place}].value`, value));
+      if (problem !== undefined) return problem;
+      bytes += item.key.length + (value === undefined ? 0 : value.length);
+    }
+  }
+  if (bytes <= COMMAND_BYTES_MAX) return undefined;
+  return `keys and values must have at most ${COMMAND_BYTES_MAX} bytes in total, not ${bytes}`;
+}
