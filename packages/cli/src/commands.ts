@@ -60,7 +60,7 @@ export const COMMANDS: readonly CommandSource[] = [
   },
   {
     name: "cluster",
-    load: async () => (await import("./commands/cluster/cluster-command.ts")).CLUSTER_COMMAND,
+    load: async () => (await import("./commands/cluster/admin-commands.ts")).CLUSTER_COMMAND,
   },
   {
     name: "secret",

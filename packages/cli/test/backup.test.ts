@@ -24,7 +24,7 @@ import { eventually } from "@caucus/base/testing";
 import { NO_BACKUPS, type RunningNode, readBackup } from "@caucus/node";
 import { createSecret, rootCredentials } from "@caucus/security";
 import { clientOf } from "../src/commands/client/client-schema.ts";
-import { BackupSchedule } from "../src/daemon/backup-schedule.ts";
+import { BackupSchedule } from "../src/daemon/backup/backup-schedule.ts";
 import { startCaucus } from "../testing/caucus-process.ts";
 import { ProcessCluster } from "../testing/index.ts";
 import { type Ran, runCommand } from "./run-command.ts";

@@ -200,7 +200,7 @@ export type { GossipSealMode } from "./gossip/gossip-security.ts";
 export type { GossipOptions, RunningGossip } from "./gossip/start-gossip.ts";
 export { startGossip } from "./gossip/start-gossip.ts";
 export type { Formation } from "./membership/bootstrap/bootstrap.ts";
-export { discardData } from "./membership/bootstrap/discard-data.ts";
+export { discardData } from "./membership/join/intention.ts";
 export { PINNED_MS_MAX } from "./replica/pinned-snapshot.ts";
 export type { WorkClass } from "./runtime/time-slices.ts";
 export { TimeSlices } from "./runtime/time-slices.ts";

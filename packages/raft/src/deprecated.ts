@@ -7,6 +7,7 @@ import {
   type RaftOptions,
   resolveRaftConfig as resolveCoreConfig,
 } from "./core/raft-config.ts";
+import type { RaftDriverParts } from "./driver/driver-config.ts";
 import {
   RAFT_DRIVER_DEFAULTS,
   RAFT_DRIVER_OPTIONS,
@@ -14,7 +15,6 @@ import {
   type RaftDriverOptions,
   resolveRaftDriverConfig,
 } from "./driver/driver-config.ts";
-import type { RaftDriverParts } from "./driver/driver-parts.ts";
 import type { StateMachine } from "./driver/ports.ts";
 
 /** The defaults of the core. Those of the driver are deprecated here: use `RAFT_DRIVER_DEFAULTS`. */

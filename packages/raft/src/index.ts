@@ -31,13 +31,16 @@ export type { RaftConfig, RaftOptions } from "./core/raft-config.ts";
 export type { PeerProgress, RaftView } from "./core/raft-view.ts";
 export { RAFT_DEFAULTS, resolveRaftConfig } from "./deprecated.ts";
 export type { EntryStages } from "./driver/batch-timer.ts";
-export type { RaftDriverConfig, RaftDriverOptions } from "./driver/driver-config.ts";
+export type {
+  DriverObserver,
+  RaftDriverConfig,
+  RaftDriverOptions,
+  RaftDriverParts,
+} from "./driver/driver-config.ts";
 export {
   RAFT_DRIVER_DEFAULTS,
   resolveRaftDriverConfig,
 } from "./driver/driver-config.ts";
-export type { DriverCounts } from "./driver/driver-counts.ts";
-export type { DriverObserver, RaftDriverParts } from "./driver/driver-parts.ts";
 export { createInitialBatch, INITIAL_LOG_STATE } from "./driver/initial-batch.ts";
 export type {
   ChangeOutcome,
@@ -63,7 +66,7 @@ export type {
   StateMachine,
 } from "./driver/ports.ts";
 export { RaftDriver } from "./driver/raft-driver.ts";
-export type { RaftStatus } from "./driver/raft-status.ts";
+export type { DriverCounts, RaftStatus } from "./driver/raft-status.ts";
 export {
   decodeConfiguration,
   encodeConfiguration,

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { silentLogger } from "@caucus/base";
 import type { Append } from "../src/core/message.ts";
-import { logChange } from "../src/driver/leader-changes.ts";
+import { logChange } from "../src/driver/driver-log.ts";
 import { CoreCluster, configurationOf, keyOf } from "../testing/core-cluster.ts";
 import { CLUSTER, createDriver, type DriverFixture } from "./driver-fixture.ts";
 

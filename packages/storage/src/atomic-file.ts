@@ -1,4 +1,4 @@
-import { open, rename, stat } from "node:fs/promises";
+import { mkdir, open, rename, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 
 /** Replaces a file atomically: after a crash, it has either the old content or the new. */
@@ -50,4 +50,32 @@ export async function syncDirectory(path: string): Promise<void> {
   } finally {
     await directory.close();
   }
+}
+
+/** Only the owner may read a member's data. */
+const MODE = 0o700;
+
+/**
+ * Creates a directory and any missing parents. Does not use the `recursive` option of `mkdir`,
+ * which never returns if a file system such as /proc reports "not found" for a new name.
+ */
+export async function makeDirectory(path: string): Promise<void> {
+  // Asked first, because another process may create the parent just after the attempt has failed.
+  const hadParent = await isDirectory(dirname(path));
+  try {
+    await mkdir(path, MODE);
+  } catch (thrown) {
+    if (await isDirectory(path)) return;
+    const isParentMissing = (thrown as NodeJS.ErrnoException).code === "ENOENT";
+    if (!isParentMissing || hadParent) throw thrown;
+    await makeDirectory(dirname(path));
+    await makeDirectory(path);
+  }
+}
+
+async function isDirectory(path: string): Promise<boolean> {
+  return await stat(path).then(
+    (found) => found.isDirectory(),
+    () => false,
+  );
 }

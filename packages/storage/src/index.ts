@@ -1,4 +1,4 @@
-export { syncDirectory } from "./atomic-file.ts";
+export { makeDirectory, syncDirectory } from "./atomic-file.ts";
 export { divergedAdvice, forgetfulAdvice } from "./data-directory.ts";
 export { discardStorage } from "./database/discard-data.ts";
 export { engineOf } from "./database/engines.ts";
@@ -12,7 +12,6 @@ export type { FenceWrite } from "./fence/fence-slots.ts";
 export { FENCE_FILE_BYTES, FENCE_SLOT_BYTES, FenceSlots } from "./fence/fence-slots.ts";
 export type { IdentityStore, StoredIdentity } from "./identity.ts";
 export { newIdentity, PROMISE_BYTES_MAX } from "./identity.ts";
-export { makeDirectory } from "./make-directory.ts";
 export type { Defer, MemoryStorageOptions } from "./memory/open-memory-storage.ts";
 export {
   DeferredJournal,
@@ -30,7 +29,7 @@ export type {
   StorageCounts,
   StorageMeter,
 } from "./ports.ts";
-export { isDataDirectory } from "./recognize-data.ts";
+export { isDataDirectory, refuseStrayFiles } from "./recognize-data.ts";
 export type { DiskState } from "./space/disk-state.ts";
 export { DISK_STATES, isShortOfRoom } from "./space/disk-state.ts";
 export { examineSpace, timeFsync } from "./space/examine-disk.ts";
@@ -50,4 +49,3 @@ export type {
   StorageWrite,
 } from "./storage-write.ts";
 export { isSynced } from "./storage-write.ts";
-export { refuseStrayFiles } from "./stray-files.ts";

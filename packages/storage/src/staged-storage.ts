@@ -7,13 +7,12 @@ import { existsSync } from "node:fs";
 import { mkdir, rename, rm, rmdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { CaucusError } from "@caucus/base";
-import { syncDirectory } from "./atomic-file.ts";
+import { makeDirectory, syncDirectory } from "./atomic-file.ts";
 import { dataDirectory } from "./data-directory.ts";
 import { openStorage, type StorageOptions } from "./database/open-storage.ts";
 import { readIdentityFile } from "./identity-file.ts";
-import { makeDirectory } from "./make-directory.ts";
 import type { OpenedStorage } from "./ports.ts";
-import { refuseStrayFiles } from "./stray-files.ts";
+import { refuseStrayFiles } from "./recognize-data.ts";
 
 export type StagingOptions = Pick<StorageOptions, "directory" | "engine" | "label">;
 

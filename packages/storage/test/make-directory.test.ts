@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { makeDirectory } from "../src/make-directory.ts";
+import { makeDirectory } from "../src/atomic-file.ts";
 import { temporaryDirectory } from "./child-process.ts";
 
 test("a directory is made even if somebody else makes its parent at the same time", async (t) => {

@@ -88,7 +88,7 @@ const CHANGES: readonly Mutant[] = [
   mutant(
     "quorum that does not answer",
     node(
-      "membership/autopilot/answering-majority",
+      "membership/autopilot/autopilot-state",
       "if (voters.length - silent.length >= needed)",
       "if (true)",
     ),

@@ -42,7 +42,7 @@ const ELECTION: readonly Mutant[] = [
   mutant(
     "vote counted from outside the configuration",
     raft(
-      "core/quorum/majority",
+      "core/quorum/joint",
       "for (const key of keys) {\n        const vote = votes.get(key);",
       "for (const vote of votes.values()) {",
     ),
@@ -162,7 +162,7 @@ const DISKS: readonly Mutant[] = [
   ),
   mutant(
     "leader with a hanging disk leads on",
-    raft("core/roles/hanging-disk", "if (transferee !== undefined)", "if (false)"),
+    raft("core/roles/transfer", 'startTransfer(raft, leader, transferee, "step-down");', ";"),
   ),
 ];
 

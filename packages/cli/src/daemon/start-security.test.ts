@@ -11,8 +11,7 @@ import { parseOptions } from "../framework/command/option-parser.ts";
 import type { Environment } from "../framework/config/read-environment.ts";
 import { type AddressFlags, resolveAddresses } from "../options/resolve-addresses.ts";
 import { SECURITY_SCHEMA, type SecurityFlags } from "../options/security-schema.ts";
-import { SecurityFiles } from "./security-files.ts";
-import { startSecurity } from "./start-security.ts";
+import { SecurityFiles, startSecurity } from "./start-security.ts";
 
 const directory = await mkdtemp(join(tmpdir(), "caucus-security-"));
 after(() => rm(directory, { recursive: true }));

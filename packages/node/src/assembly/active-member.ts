@@ -87,7 +87,7 @@ export function createActiveMember(parts: ActiveMemberParts): ActiveMember {
     joinLoop,
     rivals,
     new AddressScout(context),
-    autopilot.reconciler,
+    autopilot,
     level,
     new HistoryKeeper(context),
   ];

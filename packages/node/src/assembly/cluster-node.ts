@@ -28,7 +28,7 @@ import type { Runtime } from "../runtime/runtime.ts";
 import { StallMonitor } from "../runtime/stall-monitor.ts";
 import { TimeSlices } from "../runtime/time-slices.ts";
 import type { ActiveMember } from "./active-member.ts";
-import { Lifecycle } from "./lifecycle.ts";
+import { keepSecurityFloor, Lifecycle } from "./lifecycle.ts";
 import { MemberService } from "./member-service.ts";
 import { createNodeCallHandler } from "./node-call-handler.ts";
 import { NodeMeter } from "./node-meter.ts";
@@ -36,7 +36,6 @@ import type { NodeConfig } from "./node-options.ts";
 import { createNodeWatches } from "./node-watches.ts";
 import { RaftRunner } from "./raft-runner.ts";
 import type { NodeEnd, RunningNode } from "./running-node.ts";
-import { keepSecurityFloor } from "./security-floor.ts";
 
 /** Time that pending rpc calls get to finish when the node stops, in ms. */
 const RPC_CLOSE_MS = 500;

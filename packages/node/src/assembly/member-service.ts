@@ -76,9 +76,9 @@ import {
   transactResult,
 } from "../requests/transactions.ts";
 import type { Deadlines } from "../runtime/deadlines.ts";
+import { stretchedMs } from "../runtime/deadlines.ts";
 import type { ServiceRefusal } from "../runtime/node-context.ts";
 import type { StallMonitor } from "../runtime/stall-monitor.ts";
-import { stretchedMs } from "../runtime/stretched-limit.ts";
 import type { TimeSlices, WorkClass } from "../runtime/time-slices.ts";
 import { checkWatch } from "../watch/watch-events.ts";
 import type { WatchHub } from "../watch/watch-hub.ts";

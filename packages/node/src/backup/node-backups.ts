@@ -14,9 +14,8 @@ import type { AccessControl } from "../auth/access-control.ts";
 import { PinnedSnapshot } from "../replica/pinned-snapshot.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { BackupManifest } from "./backup-format.ts";
-import { readPages, type Turns } from "./read-pages.ts";
 import { Witnesses } from "./witnesses.ts";
-import { writeBackup } from "./write-backup.ts";
+import { readPages, type Turns, writeBackup } from "./write-backup.ts";
 
 /** Enough for a scheduled backup and one of an operator. */
 const OPEN_MAX = 2;

@@ -1,14 +1,19 @@
+/** Reads the state page by page, and turns the pages into the frames of a backup. */
 import { createHash } from "node:crypto";
 import { promisify } from "node:util";
 import { deflateRaw } from "node:zlib";
 import { CaucusError } from "@caucus/base";
 import {
   type BackupPage,
+  backupPages,
   digestedBytes,
   keyAfter,
   SnapshotChunkWriter,
   type StateRecord,
 } from "@caucus/kv";
+import type { PinnedSnapshot } from "../replica/pinned-snapshot.ts";
+import type { NodeContext } from "../runtime/node-context.ts";
+import type { TimeSlices } from "../runtime/time-slices.ts";
 import { type BackupManifest, type BackupTrailer, encodeFrame, MAGIC } from "./backup-format.ts";
 import type { Witnesses } from "./witnesses.ts";
 
@@ -56,5 +61,44 @@ export async function* writeBackup(
   } catch (thrown) {
     yield encodeFrame("failure", CaucusError.from(thrown).message);
     throw thrown;
+  }
+}
+
+const RETRY_MS = 1_000;
+
+export interface Turns extends Pick<NodeContext, "sleep"> {
+  readonly slices: Pick<TimeSlices, "call">;
+}
+
+/**
+ * Reads one page of a backup per turn of the event loop, and closes the snapshot afterwards. Throws
+ * CaucusError if it has closed before.
+ */
+export async function* readPages(turns: Turns, pinned: PinnedSnapshot): AsyncGenerator<BackupPage> {
+  try {
+    const pages = pinned.read(backupPages);
+    for (;;) {
+      const page = await inTurn(turns, pinned, () => pages.next().value);
+      if (page === undefined) return;
+      yield page;
+    }
+  } finally {
+    pinned.close();
+  }
+}
+
+/** A busy node may refuse a turn, which must not cost the whole backup. */
+async function inTurn<Result>(
+  { sleep, slices }: Turns,
+  pinned: PinnedSnapshot,
+  query: () => Result,
+): Promise<Result> {
+  for (;;) {
+    try {
+      return await slices.call("long", () => pinned.read(query));
+    } catch (thrown) {
+      if (!pinned.isOpen || CaucusError.from(thrown).code !== "overloaded") throw thrown;
+      await sleep(RETRY_MS);
+    }
   }
 }

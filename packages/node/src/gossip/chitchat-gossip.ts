@@ -27,8 +27,8 @@ import {
   serviceText,
 } from "./advertisement.ts";
 import type { GossipSecurity } from "./gossip-security.ts";
+import { sealWarnings } from "./gossip-security.ts";
 import { presentLives } from "./present-lives.ts";
-import { sealWarnings } from "./seal-warnings.ts";
 import { SeedWatch } from "./seed-watch.ts";
 
 /**

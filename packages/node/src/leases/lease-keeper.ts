@@ -27,8 +27,7 @@ import type { ProposalOutcome, RaftView, ReadOutcome, Term } from "@caucus/raft"
 import { replyError } from "../api/refusals.ts";
 import { readConfirmed } from "../requests/read-path.ts";
 import { replyOfProposal } from "../requests/write-reply.ts";
-import { EndingPace } from "./ending-pace.ts";
-import { LAST_CALL_MS, LeaseClock } from "./lease-clock.ts";
+import { EndingPace, LAST_CALL_MS, LeaseClock } from "./lease-clock.ts";
 
 /** Looking at all leases takes 1 to 2 ms per 100,000 of them. */
 const LOOK_EVERY_MS = 50;

@@ -4,7 +4,7 @@ import type { LeaderRouting } from "../replica/leader-routing.ts";
 import type { RaftMember } from "../replica/raft-member.ts";
 import { waitForRetry } from "../requests/request-deadline.ts";
 import type { Deadline, Deadlines } from "../runtime/deadlines.ts";
-import { stretchedMs } from "../runtime/stretched-limit.ts";
+import { stretchedMs } from "../runtime/deadlines.ts";
 import type { LeaseKeeper } from "./lease-keeper.ts";
 
 /** Maximum number of renewals that wait on this node. */

@@ -1,7 +1,7 @@
 import type { TransferOutcome } from "@caucus/raft";
 import type { RaftMember } from "../replica/raft-member.ts";
+import { stretchedMs } from "../runtime/deadlines.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
-import { stretchedMs } from "../runtime/stretched-limit.ts";
 
 /** How long a stopping leader waits for another member to take over, in ms. */
 const HAND_OVER_MS = 2_000;

@@ -16,7 +16,7 @@ import {
   type RpcServer,
 } from "@caucus/rpc";
 import type { NodeSecurity } from "@caucus/security";
-import { stretchedMs } from "./stretched-limit.ts";
+import { stretchedMs } from "./deadlines.ts";
 
 export interface NodeRpcOptions {
   /** Handles calls from other nodes. */

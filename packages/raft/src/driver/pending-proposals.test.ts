@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { newCounts } from "./driver-counts.ts";
 import type { ProposalOutcome } from "./outcome.ts";
 import { PendingProposals } from "./pending-proposals.ts";
+import { newCounts } from "./raft-status.ts";
 
 test("a proposal that is given up says how far it had come", () => {
   const pending = new PendingProposals(10, newCounts().proposals);

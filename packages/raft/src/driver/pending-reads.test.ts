@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { newCounts } from "./driver-counts.ts";
 import type { ReadOutcome } from "./outcome.ts";
 import { PendingReads } from "./pending-reads.ts";
+import { newCounts } from "./raft-status.ts";
 
 test("a read that comes too late says whether a quorum had confirmed it", () => {
   const rounds = { readIndex: () => true, cancelRead: () => {} };

@@ -19,13 +19,17 @@ import type { RaftView } from "../core/raft-view.ts";
 import type { FullDisks } from "../core/roles/full-disks.ts";
 import { currentParts, type OldDriverParts } from "../deprecated.ts";
 import { BatchTimer, type EntryStages } from "./batch-timer.ts";
-import { DiskWatch } from "./disk-watch.ts";
-import { copyOf, type DriverCounts, type MutableCounts, newCounts } from "./driver-counts.ts";
-import type { RaftDriverParts } from "./driver-parts.ts";
+import type { RaftDriverParts } from "./driver-config.ts";
+import {
+  countChange,
+  DiskWatch,
+  logChange,
+  looksAlike,
+  lostCommits,
+  RefusalLog,
+} from "./driver-log.ts";
 import { LagMeter } from "./lag-meter.ts";
-import { countChange, logChange, looksAlike } from "./leader-changes.ts";
 import { LogCompactor } from "./log-compactor.ts";
-import { lostCommits } from "./lost-commits.ts";
 import type {
   ChangeOutcome,
   NotAppended,
@@ -44,7 +48,7 @@ import type {
   SnapshotReceiver,
 } from "./ports.ts";
 import type { RaftStatus } from "./raft-status.ts";
-import { RefusalLog } from "./refusal-log.ts";
+import { copyOf, type DriverCounts, type MutableCounts, newCounts } from "./raft-status.ts";
 import { SnapshotTransfers } from "./snapshot-transfers.ts";
 
 const STOPPED = { kind: "stopped" } as const;

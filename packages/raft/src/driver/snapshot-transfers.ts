@@ -3,9 +3,9 @@ import { assert, type Logger } from "@caucus/base";
 import type { LogIndex, MemberKey } from "../core/identity.ts";
 import type { SnapshotReceived } from "../core/message.ts";
 import type { Raft } from "../core/raft.ts";
-import type { MutableCounts } from "./driver-counts.ts";
-import type { RaftDriverParts } from "./driver-parts.ts";
+import type { RaftDriverParts } from "./driver-config.ts";
 import type { SnapshotHeader, SnapshotInstall, SnapshotReceiver } from "./ports.ts";
+import type { MutableCounts } from "./raft-status.ts";
 
 type Parts = Pick<RaftDriverParts, "self" | "cluster" | "stateMachine" | "transport">;
 

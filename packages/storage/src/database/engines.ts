@@ -2,8 +2,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { CaucusError } from "@caucus/base";
+import { makeDirectory } from "../atomic-file.ts";
 import { type DataDirectory, dataDirectory, inUse } from "../data-directory.ts";
-import { makeDirectory } from "../make-directory.ts";
 import type { EngineChoice, EngineName } from "../ports.ts";
 import { missingFlags, requireProcessor } from "../rocksdb/processor.ts";
 import { storageFailure } from "../storage-failure.ts";

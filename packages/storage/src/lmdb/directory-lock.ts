@@ -8,8 +8,8 @@
  */
 import { truncate } from "node:fs/promises";
 import { join } from "node:path";
+import { makeDirectory } from "../atomic-file.ts";
 import { type DataDirectory, inUse } from "../data-directory.ts";
-import { makeDirectory } from "../make-directory.ts";
 import { allocateLockFile, type Environment, isDamage, type Opener } from "./environment.ts";
 
 export type DirectoryLock = Pick<Environment, "close">;

@@ -1,3 +1,4 @@
+/** Opens RocksDB, writes its batches, and makes it give back the room of deleted keys. */
 import { assert } from "@caucus/base";
 import { damagedDatabase, inUse } from "../data-directory.ts";
 import type { AddOperation, BatchWriter, DatabaseHandle, Engine } from "../database/engine.ts";
@@ -8,8 +9,6 @@ import {
   loadRocksBinding,
   type RocksBinding,
 } from "./binding.ts";
-import { DeletedKeys } from "./deleted-keys.ts";
-import { MemtableFiller } from "./memtable-filler.ts";
 import { RocksDatabase } from "./rocks-database.ts";
 
 /** Throws if the optional dependency is missing or has no build for this platform. */
@@ -93,5 +92,77 @@ function emptyUntil(
     return rows[0] ?? (finished ? STATE_TO : gte);
   } finally {
     binding.iterator_close(iterator);
+  }
+}
+
+/** Range tombstones slow reads down until they are flushed, so there must not be many. */
+const SAMPLE_MAX = 2_048;
+
+/**
+ * S32: RocksDB guesses what a delete frees from the average size of all records. So if a few large
+ * values among many small ones are deleted, it sees no reason to compact. What a deleted range
+ * frees, it measures. This keeps a sample of deleted keys, to find the empty ranges around them.
+ */
+class DeletedKeys {
+  #sample: Uint8Array[] = [];
+  #count = 0;
+
+  /** Reservoir sampling: every key has the same chance. */
+  add(key: Uint8Array): void {
+    const count = this.#count++;
+    const place = count < SAMPLE_MAX ? count : Math.floor(Math.random() * (count + 1));
+    if (place < SAMPLE_MAX) this.#sample[place] = Uint8Array.from(key);
+  }
+
+  /**
+   * Returns ranges that hold no record now, and begins a new sample. `emptyUntil` returns the first
+   * key from the given one on that may have a record.
+   */
+  takeGaps(emptyUntil: (key: Uint8Array) => Uint8Array): { gte: Uint8Array; lt: Uint8Array }[] {
+    const gaps = [];
+    let lt: Uint8Array = new Uint8Array();
+    for (const gte of this.#sample.sort(Buffer.compare)) {
+      if (Buffer.compare(gte, lt) < 0) continue;
+      lt = emptyUntil(gte);
+      if (Buffer.compare(gte, lt) < 0) gaps.push({ gte, lt });
+    }
+    this.#sample = [];
+    this.#count = 0;
+    return gaps;
+  }
+}
+
+/** Lies behind all records of both columns. */
+const FILLER_KEY = STATE_TO;
+const PIECES_PER_BUFFER = 32;
+/** A column is flushed when two memtables are full, each a quarter of its buffer. */
+const PIECES_PER_COLUMN = PIECES_PER_BUFFER / 2 + 3;
+
+/**
+ * S32: RocksDB frees the room of deleted records only once it has flushed their tombstones, which
+ * are so small that they might stay in memory for ever. The binding can neither flush nor compact.
+ * So this fills the memtables with a record that the same batch deletes: nobody can read it, and it
+ * reaches no table file.
+ */
+class MemtableFiller {
+  #piecesLeft = 0;
+  #pieceBytes = 0;
+
+  get isFilling(): boolean {
+    return this.#piecesLeft > 0;
+  }
+
+  begin(bufferBytes: number): void {
+    if (this.isFilling) return;
+    this.#pieceBytes = Math.ceil(bufferBytes / PIECES_PER_BUFFER);
+    this.#piecesLeft = 2 * PIECES_PER_COLUMN;
+  }
+
+  /** Each batch gets only one piece, so that other writes are not held up. */
+  addPiece(add: AddOperation): void {
+    const column = this.#piecesLeft > PIECES_PER_COLUMN ? "log" : "state";
+    this.#piecesLeft -= 1;
+    add(column, FILLER_KEY, new Uint8Array(this.#pieceBytes));
+    add(column, FILLER_KEY, undefined);
   }
 }

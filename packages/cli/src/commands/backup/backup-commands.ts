@@ -5,16 +5,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { CaucusError } from "@caucus/base";
 import { type BackupSummary, readBackup, readManifest, restoreBackup } from "@caucus/node";
-import { copyBackup, saveBackup } from "../../daemon/backup-file.ts";
+import { copyBackup, saveBackup } from "../../daemon/backup/backup-file.ts";
 import { type ByteSink, type CliCommand, defineCommand } from "../../framework/command/command.ts";
 import { ExitError, isDiskFull } from "../../framework/command/exit-codes.ts";
 import { editDistance } from "../../framework/command/nearest-name.ts";
 import { controlProblem } from "../../framework/command/parse-value.ts";
+import { createProgressBar, withProgress } from "../../framework/progress-bar.ts";
 import { dateText } from "../auth/auth-text.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { print } from "../client/output.ts";
 import { tableText } from "../client/table-text.ts";
-import { createProgressBar, withProgress } from "../local/progress-bar.ts";
 import { manifestText, summaryText } from "./backup-text.ts";
 import { bytesOf, bytesWithProgress, interruptible } from "./interruptible.ts";
 

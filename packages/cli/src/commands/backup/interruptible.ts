@@ -5,8 +5,8 @@ import { addAbortSignal, type Readable } from "node:stream";
 import { CaucusError } from "@caucus/base";
 import type { CommandContext } from "../../framework/command/command.ts";
 import { EXIT_CODES, ExitError } from "../../framework/command/exit-codes.ts";
+import { createProgressBar, withProgress } from "../../framework/progress-bar.ts";
 import { watchStopSignals } from "../../framework/stop-signal.ts";
-import { createProgressBar, withProgress } from "../local/progress-bar.ts";
 
 /** A signal fails `work`, which can clean up first. */
 export async function interruptible<Result>(

@@ -1,9 +1,9 @@
 import { resolve } from "node:path";
 import { CaucusError } from "@caucus/base";
 import { restoreBackup } from "@caucus/node";
-import { deniedDirectory } from "../../daemon/denied-directory.ts";
 import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
 import { ExitError, isDiskFull, systemCode } from "../../framework/command/exit-codes.ts";
+import { deniedDirectory } from "../../framework/denied-directory.ts";
 import { CLIENT_SCHEMA } from "../client/client-schema.ts";
 import { print } from "../client/output.ts";
 import { BACKUP_FILE } from "./backup-commands.ts";

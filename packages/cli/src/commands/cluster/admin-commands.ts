@@ -9,10 +9,12 @@ import {
   type CommandContext,
   defineCommand,
 } from "../../framework/command/command.ts";
+import { defineCommandGroup } from "../../framework/command/command-group.ts";
 import type { OptionSchema } from "../../framework/command/option-schema.ts";
+import { createProgressBar } from "../../framework/progress-bar.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf, jsonText } from "../client/client-schema.ts";
 import { defineChange } from "../client/fence.ts";
-import { createProgressBar } from "../local/progress-bar.ts";
+import { LOCAL_COMMANDS } from "../local/local-commands.ts";
 import { ADMIN_SCHEMA, idOf, leaderView } from "./admin-request.ts";
 import { POLICY_COMMAND } from "./policy-command.ts";
 import { UPGRADE_COMMAND } from "./upgrade-command.ts";
@@ -202,7 +204,7 @@ const EXPLAIN: CliCommand = defineCommand<ClientFlags>({
   },
 });
 
-export const ADMIN_COMMANDS: readonly CliCommand[] = [
+const ADMIN_COMMANDS: readonly CliCommand[] = [
   EXPLAIN,
   ADD,
   PROMOTE,
@@ -211,3 +213,12 @@ export const ADMIN_COMMANDS: readonly CliCommand[] = [
   POLICY_COMMAND,
   UPGRADE_COMMAND,
 ];
+
+export const CLUSTER_COMMAND: CliCommand = defineCommandGroup({
+  name: "cluster",
+  summary: "runs nodes from a directory of configuration files; changes the members of a cluster",
+  about: [
+    "start, stop, restart, status, logs, test and clean work on nodes on this machine: one per configuration file conf/NAME.toml, with logs/NAME.log and logs/NAME.pid. The other commands work on any running cluster, through any of its nodes.",
+  ],
+  commands: [...LOCAL_COMMANDS, ...ADMIN_COMMANDS],
+});

@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { type Environment, withoutOwnVariables } from "../../framework/config/read-environment.ts";
 import { MAIN_PATH } from "../../main-path.ts";
+import type { DemoOutput } from "./demo-output.ts";
 
 export interface DemoChildOptions {
   readonly label: number;
@@ -65,4 +66,40 @@ async function endOf(label: number, child: ChildProcess): Promise<ChildEnd> {
       resolve({ label, code: code ?? undefined, signal: signal ?? undefined }),
     );
   });
+}
+
+/** Not SIGUSR1, which makes Node.js start its debugger. */
+const REVIVE_SIGNAL = "SIGUSR2";
+
+/** Reports nodes that end, and restarts them when the demo receives {@link REVIVE_SIGNAL}. */
+export function reviveOnSignal(
+  children: readonly DemoChild[],
+  start: (label: number) => DemoChild,
+  output: DemoOutput,
+): { dispose(): void } {
+  const ended = new Set<number>();
+  let isOver = false;
+  const report = async (child: DemoChild): Promise<void> => {
+    const end = await child.ended;
+    output.say(`node ${end.label} has ended (${describeEnd(end)})`);
+    if (isOver) return;
+    ended.add(end.label);
+    output.say(`to start it again: kill -${REVIVE_SIGNAL.slice(3)} ${process.pid}`);
+  };
+  const revive = (): void => {
+    for (const label of ended) {
+      const child = start(label);
+      output.say(`node ${label} is starting again, pid ${child.pid}`);
+      void report(child);
+    }
+    ended.clear();
+  };
+  for (const child of children) void report(child);
+  process.on(REVIVE_SIGNAL, revive);
+  return {
+    dispose(): void {
+      isOver = true;
+      process.off(REVIVE_SIGNAL, revive);
+    },
+  };
 }

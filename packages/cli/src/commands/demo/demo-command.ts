@@ -3,21 +3,66 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import type { LogLevel } from "@caucus/base";
 import type { Client } from "@caucus/client";
-import { checkPorts } from "../../daemon/port-check.ts";
 import {
   type CliCommand,
   type CommandContext,
   defineCommand,
 } from "../../framework/command/command.ts";
 import { EXIT_CODES, ExitError, type ExitName } from "../../framework/command/exit-codes.ts";
+import type { OptionSchema } from "../../framework/command/option-schema.ts";
+import { checkPorts } from "../../framework/port-check.ts";
 import { watchStopSignals } from "../../framework/stop-signal.ts";
+import { LOG_SCHEMA } from "../../options/node-schema.ts";
 import { clientOf } from "../client/client-schema.ts";
-import { type ChildEnd, type DemoChild, describeEnd, startDemoChild } from "./demo-child.ts";
+import {
+  type ChildEnd,
+  type DemoChild,
+  describeEnd,
+  reviveOnSignal,
+  startDemoChild,
+} from "./demo-child.ts";
 import { createDemoOutput, type DemoOutput, welcomeText } from "./demo-output.ts";
-import { DEMO_NODES, DEMO_SCHEMA, type DemoFlags } from "./demo-schema.ts";
 import { type DemoFiles, prepareSecret, prepareToken } from "./demo-security.ts";
-import { reviveOnSignal } from "./revive-nodes.ts";
+
+/** How many nodes the demo runs. */
+const DEMO_NODES = 3;
+
+export interface DemoFlags {
+  readonly secure: boolean;
+  readonly portBase: number;
+  readonly dataDir: string | undefined;
+  readonly storage: "auto" | "rocksdb" | "lmdb" | "memory";
+  readonly logLevel: LogLevel;
+}
+
+const DEMO_SCHEMA: OptionSchema<DemoFlags> = {
+  secure: {
+    type: "flag",
+    doc: "Creates a secret, which turns on TLS, sealed gossip and authentication, and a token to try them with.",
+  },
+  portBase: {
+    type: "integer",
+    min: 1,
+    max: 65_535 - DEMO_NODES + 1,
+    default: 10_001,
+    doc: `The port of the first of the ${DEMO_NODES} nodes on 127.0.0.1; the others use the next ones.`,
+  },
+  dataDir: {
+    type: "path",
+    placeholder: "DIR",
+    defaultText: "a temporary directory that is removed at the end",
+    doc: "A directory for the nodes' data, in node-1, node-2 and node-3. It is not removed at the end.",
+  },
+  storage: {
+    type: "choice",
+    choices: ["auto", "rocksdb", "lmdb", "memory"],
+    default: "auto",
+    doc: "Where the nodes keep the log and the data. auto is rocksdb, or lmdb on a platform without a build of RocksDB.",
+  },
+  logLevel: LOG_SCHEMA.logLevel,
+};
 
 const HOST = "127.0.0.1";
 const READY_LIMIT_MS = 60_000;

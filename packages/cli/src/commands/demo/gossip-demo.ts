@@ -9,11 +9,11 @@ import {
   parseAddress,
 } from "@caucus/base";
 import { checkServiceInfo, type ServiceType, serviceKind } from "@caucus/node/defaults";
-import { checkPorts } from "../../daemon/port-check.ts";
 import { firstBeyondLoopback } from "../../daemon/start-security.ts";
 import type { CommandContext } from "../../framework/command/command.ts";
 import type { ExitName } from "../../framework/command/exit-codes.ts";
 import { optionName } from "../../framework/command/option-schema.ts";
+import { checkPorts } from "../../framework/port-check.ts";
 import { secretSourceOf } from "../../framework/secret-source.ts";
 import type { StopSignal } from "../../framework/stop-signal.ts";
 import { gossipRules, httpSettings } from "../../options/member-settings.ts";

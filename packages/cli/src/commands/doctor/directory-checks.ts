@@ -11,10 +11,10 @@ import {
   refuseStrayFiles,
   timeFsync,
 } from "@caucus/node";
-import { deniedDirectory } from "../../daemon/denied-directory.ts";
 import { engineWarnings } from "../../daemon/engine-warnings.ts";
 import { MEMBER_FILES, openFilesMax } from "../../daemon/open-files.ts";
 import { ExitError, systemCode } from "../../framework/command/exit-codes.ts";
+import { deniedDirectory } from "../../framework/denied-directory.ts";
 import { type Finding, findingsOf, ok, problem, type Verdict, warning } from "./finding.ts";
 import { judgeFsync, judgeOpenFiles, judgeSpace } from "./machine-rules.ts";
 

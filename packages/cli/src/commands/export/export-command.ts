@@ -1,8 +1,8 @@
 import type { ListEntry } from "@caucus/client";
 import { type ByteSink, type CliCommand, defineCommand } from "../../framework/command/command.ts";
 import { ExitError, isDiskFull, systemCode } from "../../framework/command/exit-codes.ts";
+import { createProgressBar } from "../../framework/progress-bar.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
-import { createProgressBar } from "../local/progress-bar.ts";
 import { keysText, lineOf } from "./key-lines.ts";
 
 const PAGE_KEYS = 1_000;

@@ -9,10 +9,10 @@ import {
   defineCommand,
 } from "../../framework/command/command.ts";
 import { ExitError, exitNameOf, systemCode } from "../../framework/command/exit-codes.ts";
+import { createProgressBar, type ProgressBar } from "../../framework/progress-bar.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
 import { print, printLines, shownValue } from "../client/output.ts";
-import { createProgressBar, type ProgressBar } from "../local/progress-bar.ts";
 import { FORMATS, type Format, type Input, readInput } from "./import-formats.ts";
 import { checkedKeys, type ImportedKey } from "./imported-keys.ts";
 import {

@@ -1,6 +1,8 @@
 /** The commands of `caucus kv` that change keys. */
+
+import type { WriteBody } from "@caucus/api";
 import { CaucusError, decodeText, printable } from "@caucus/base";
-import type { BranchResult, WriteOptions, WriteReceipt } from "@caucus/client";
+import type { BranchResult, Transport, WriteOptions, WriteReceipt } from "@caucus/client";
 import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
 import { ExitError, type ExitName } from "../../framework/command/exit-codes.ts";
 import type { OptionSchema } from "../../framework/command/option-schema.ts";
@@ -9,7 +11,33 @@ import { CLIENT_SCHEMA, type ClientFlags, clientOf, jsonText } from "../client/c
 import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
 import { print, shownValue } from "../client/output.ts";
 import { ttlArgument, withLease } from "../locks/lease-arguments.ts";
-import { withExpiringWrites } from "./expiring-writes.ts";
+
+/**
+ * Sends a client's writes as `PUT /api/kv?ttl_ms=`, the one route that grants a lease and writes the
+ * key in a single step. With two steps, each write would leave a lease behind, and a repetition
+ * within a session would grant another. Failover, sessions and errors stay those of the client.
+ */
+function withExpiringWrites(transport: Transport, ttlMs: number): Transport {
+  return {
+    subscribe: (...given) => transport.subscribe(...given),
+    send(request) {
+      const url = new URL(request.url);
+      if (url.pathname !== "/api/write") return transport.send(request);
+      const { encoding = "utf-8", key, value }: WriteBody = JSON.parse(request.body ?? "");
+      url.pathname = "/api/kv/";
+      url.searchParams.set("key", key);
+      url.searchParams.set("ttl_ms", `${ttlMs}`);
+      return transport.send({
+        ...request,
+        method: "PUT",
+        url: url.href,
+        headers: { ...request.headers, "content-type": "application/octet-stream" },
+        // The transport of Node.js hands the body to node:http, which also takes bytes.
+        body: Buffer.from(value, encoding) as unknown as string,
+      });
+    },
+  };
+}
 
 interface WriteFlags extends ClientFlags, FenceFlags {
   readonly session: number | undefined;

@@ -1,9 +1,9 @@
 import { closeSync, existsSync, lstatSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { whyNotListen } from "../../daemon/port-check.ts";
 import { ExitError } from "../../framework/command/exit-codes.ts";
+import { whyNotListen } from "../../framework/port-check.ts";
 import type { LocalNode } from "./cluster-directory.ts";
-import { openLog } from "./log-file.ts";
+import { openLog } from "./cluster-directory.ts";
 import type { NodeConf } from "./node-conf.ts";
 import { processStateOf, removePid } from "./node-pid.ts";
 

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describe, it } from "node:test";
-import { followLog, lastLine } from "./follow-log.ts";
+import { describe, it, test } from "node:test";
+import { asJsonLines, followLog, lastLine } from "./follow-log.ts";
 
 /** Longer than the chunks in which a log is read. */
 const LONG = "x".repeat(100_000);
@@ -45,4 +45,12 @@ describe("the end of a log", () => {
       await withLog(text, async (path) => assert.equal(await lastLine(path), line));
     }
   });
+});
+
+test("each whole line of a log becomes one JSON object, however the bytes arrive", () => {
+  let out = "";
+  const sink = asJsonLines({ write: (text) => (out += text) });
+  for (const byte of Buffer.from('{"level":30}\n\n✓ up\n7\n{"cut\n{"half'))
+    sink.write(Uint8Array.of(byte));
+  assert.equal(out, '{"level":30}\n{"msg":"✓ up"}\n{"msg":"7"}\n{"msg":"{\\"cut"}\n');
 });

@@ -19,8 +19,7 @@ import {
   type LocalNode,
   nodeNamed,
 } from "./cluster-directory.ts";
-import { followLog } from "./follow-log.ts";
-import { asJsonLines } from "./json-lines.ts";
+import { asJsonLines, followLog } from "./follow-log.ts";
 import { readNodeConf } from "./node-conf.ts";
 import { processStateOf } from "./node-pid.ts";
 import { onDirectory, readConfs } from "./on-directory.ts";

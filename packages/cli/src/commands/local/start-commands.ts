@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
 import { ExitError, type ExitName } from "../../framework/command/exit-codes.ts";
 import type { ChoiceOption, OptionSchema } from "../../framework/command/option-schema.ts";
+import { createProgressBar, type ProgressBar } from "../../framework/progress-bar.ts";
 import { LOG_SCHEMA } from "../../options/node-schema.ts";
 import { jsonText } from "../client/client-schema.ts";
 import {
@@ -15,7 +16,6 @@ import {
 import type { NodeConf } from "./node-conf.ts";
 import { processStateOf } from "./node-pid.ts";
 import { type LocalCluster, onDirectory, readConfs } from "./on-directory.ts";
-import { createProgressBar, type ProgressBar } from "./progress-bar.ts";
 import { type StartedNode, startNodes } from "./start-nodes.ts";
 import { stopNodes } from "./stop-nodes.ts";
 

@@ -2,17 +2,17 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { accessSync, closeSync, constants } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { checkPorts } from "../../daemon/port-check.ts";
 import { EXIT_CODES, ExitError, type ExitName } from "../../framework/command/exit-codes.ts";
 import { makeDirectory } from "../../framework/make-directory.ts";
+import { checkPorts } from "../../framework/port-check.ts";
+import type { ProgressBar } from "../../framework/progress-bar.ts";
 import { MAIN_PATH } from "../../main-path.ts";
 import type { ClusterDirectory, LocalNode } from "./cluster-directory.ts";
-import type { ClusterReport } from "./cluster-report.ts";
+import { openLog } from "./cluster-directory.ts";
 import { lastLine } from "./follow-log.ts";
-import { openLog } from "./log-file.ts";
 import type { NodeConf } from "./node-conf.ts";
 import { nodeArguments, processStateOf, removePid, writePid } from "./node-pid.ts";
-import type { ProgressBar } from "./progress-bar.ts";
+import type { ClusterReport } from "./on-directory.ts";
 
 /** A node that does not serve HTTP within this time has failed. */
 const LISTEN_LIMIT_MS = 30_000;

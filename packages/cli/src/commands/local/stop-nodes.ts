@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import type { ProgressBar } from "../../framework/progress-bar.ts";
 import type { LocalNode } from "./cluster-directory.ts";
-import type { ClusterReport } from "./cluster-report.ts";
 import { isNode, processStateOf, removePid } from "./node-pid.ts";
-import type { ProgressBar } from "./progress-bar.ts";
+import type { ClusterReport } from "./on-directory.ts";
 
 export interface StoppedNode {
   readonly name: string;

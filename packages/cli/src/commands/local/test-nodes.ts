@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { WriteOptions } from "@caucus/client";
-import type { ClusterReport } from "./cluster-report.ts";
 import type { NodeConf } from "./node-conf.ts";
+import type { ClusterReport } from "./on-directory.ts";
 
 /** Written and read back by the test. */
 const TEST_KEY = "test:timestamp";

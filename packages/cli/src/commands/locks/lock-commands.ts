@@ -1,6 +1,7 @@
 /** `caucus lock` and `caucus elect`: run a program while holding a lock, or show who holds it. */
 import { assert, printable } from "@caucus/base";
 import {
+  type Client,
   type HeldLock,
   type Holder,
   LOCK_TTL_MS,
@@ -16,12 +17,40 @@ import {
 import { type Exit, ExitError } from "../../framework/command/exit-codes.ts";
 import { type OptionSchema, optionName } from "../../framework/command/option-schema.ts";
 import type { Sources } from "../../framework/config/layers.ts";
+import type { Environment } from "../../framework/config/read-environment.ts";
 import { hasTerminal } from "../../framework/stop-signal.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { print, printLines, shownValue } from "../client/output.ts";
 import { aborted, reporter, untilStopped } from "../client/until-stopped.ts";
-import { isInside, lockVariables } from "./enclosing-locks.ts";
 import { GuardedProgram } from "./guarded-program.ts";
+
+// The locks within which this process runs, as the `caucus lock` commands around it have told it.
+
+/** `TOKEN:NAME` of the locks around the innermost one. It is no option, so it lacks their prefix. */
+const OUTER = "OUTER_CAUCUS_LOCKS";
+
+function entryOf(name: string, token: number | string): string {
+  return `${token}:${Buffer.from(name).toString("base64url")}`;
+}
+
+function enclosing(environment: Environment): readonly string[] {
+  const { CAUCUS_LOCK: name, CAUCUS_LOCK_TOKEN: token, [OUTER]: outer } = environment;
+  return name && token ? [...(outer?.split(" ") ?? []), entryOf(name, token)] : [];
+}
+
+/** The variables for a command that runs under this lock. */
+function lockVariables(environment: Environment, name: string, token: number): Environment {
+  const outer = enclosing(environment).join(" ");
+  return { ...(outer && { [OUTER]: outer }), CAUCUS_LOCK: name, CAUCUS_LOCK_TOKEN: `${token}` };
+}
+
+/** Whether the lock is held by a command around this process, which would wait for it in turn. */
+async function isInside(client: Client, environment: Environment, name: string): Promise<boolean> {
+  const entries = enclosing(environment);
+  if (!entries.some((entry) => entry.endsWith(entryOf(name, "")))) return false;
+  const { holder } = await client.showLock(name);
+  return holder !== undefined && entries.includes(entryOf(name, holder.token));
+}
 
 const NAME = { name: "NAME", doc: "1 to 1,024 bytes of UTF-8." } as const;
 const COMMAND = {

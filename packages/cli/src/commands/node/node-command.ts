@@ -1,10 +1,8 @@
 /** `caucus node`: runs one node until a signal, the end of its parent process, or a failure. */
 
 import { resolve } from "node:path";
-import type { Logger } from "@caucus/base";
+import { formatAddress, type Logger, parseAddress } from "@caucus/base";
 import { AGENT_NOTICE } from "@caucus/node";
-import { withAnyAddress } from "../../daemon/any-address.ts";
-import { checkPorts, type WantedPort } from "../../daemon/port-check.ts";
 import { type Protection, startSecurity } from "../../daemon/start-security.ts";
 import { createStartupMessages, type StartupMessages } from "../../daemon/startup-messages.ts";
 import {
@@ -20,6 +18,7 @@ import {
   switchOnSignal,
   wantsColour,
 } from "../../framework/console-logger.ts";
+import { checkPorts, type WantedPort, whyNotListen } from "../../framework/port-check.ts";
 import { type StopSignal, watchStopSignals } from "../../framework/stop-signal.ts";
 import { resolveAgentSettings, resolveMemberSettings } from "../../options/member-settings.ts";
 import { NODE_GROUPS, NODE_SCHEMA, type NodeFlags } from "../../options/node-schema.ts";
@@ -267,4 +266,22 @@ function announce(
     gossip: addresses.gossip,
     ...(addresses.publicApi === addresses.api ? {} : { publicApi: addresses.publicApi }),
   });
+}
+
+// `[::]` means all addresses of a machine. Where the system has no IPv6, that is `0.0.0.0`.
+
+const LISTENING = ["listen", "apiAddr", "rpcAddr", "gossipAddr", "healthAddr"] as const;
+const NO_IPV6 = ["EAFNOSUPPORT", "EPROTONOSUPPORT", "EADDRNOTAVAIL"];
+
+/** Returns the flags with addresses on which this system can listen. */
+async function withAnyAddress(given: NodeFlags): Promise<NodeFlags> {
+  const flags = { ...given };
+  for (const field of LISTENING) {
+    const address = given[field] ?? "";
+    const { host, port = 0 } = parseAddress(address) ?? {};
+    if (host !== "::") continue;
+    const code = await whyNotListen({ address, protocol: "udp" });
+    if (NO_IPV6.includes(code ?? "")) flags[field] = formatAddress({ host: "0.0.0.0", port });
+  }
+  return flags;
 }

@@ -3,7 +3,6 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { CaucusError } from "@caucus/base";
 import { discardData, isDataDirectory } from "@caucus/node";
-import { deniedDirectory } from "../../daemon/denied-directory.ts";
 import {
   type CliCommand,
   type CommandContext,
@@ -11,6 +10,7 @@ import {
 } from "../../framework/command/command.ts";
 import { ExitError, type ExitName } from "../../framework/command/exit-codes.ts";
 import type { OptionSchema } from "../../framework/command/option-schema.ts";
+import { deniedDirectory } from "../../framework/denied-directory.ts";
 
 export interface RejoinFlags {
   readonly dataDir: string;

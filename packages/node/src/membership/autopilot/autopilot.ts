@@ -4,17 +4,19 @@ import type { DiscoveredNode, Explanation, MembershipView } from "../../api/kv-s
 import type { MemberContext } from "../../upkeep/member-job.ts";
 import { explainLevel } from "../../upkeep/state-level/level-rules.ts";
 import type { AutopilotLimits } from "./autopilot-options.ts";
-import { DecisionLog } from "./decision-log.ts";
 import { explain } from "./explanation.ts";
 import { JoinHandler } from "./join-handler.ts";
 import { JoinHistory } from "./join-history.ts";
 import { LeaderObserver } from "./leader-observer.ts";
+import { commitDecision, DecisionLog } from "./membership-changes.ts";
 import { OperatorChanges } from "./operator-changes.ts";
 import { PolicyStore } from "./policy-store.ts";
-import { Reconciler } from "./reconciler.ts";
+import { decideVoters, explainLearner } from "./promoter.ts";
 
 /** Maximum number of discovered nodes in a view. */
 const DISCOVERED_MAX = 64;
+const LOOK_EVERY_MS = 200;
+const PAUSE_AFTER_FAILURE_MS = 1_000;
 
 export interface AutopilotParts extends MemberContext {
   /** The state level that a new member must know. */
@@ -33,7 +35,6 @@ export class Autopilot {
   readonly joinHandler: JoinHandler;
   readonly operator: OperatorChanges;
   readonly policy: PolicyStore;
-  readonly reconciler: Reconciler;
   readonly #parts: AutopilotParts;
   readonly #history: JoinHistory;
   readonly #decisions: DecisionLog;
@@ -58,7 +59,6 @@ export class Autopilot {
     this.#observer = observer;
     this.policy = policy;
     this.joinHandler = new JoinHandler({ ...parts, decisions, history, observer });
-    this.reconciler = new Reconciler({ ...parts, decisions, observer });
     this.operator = new OperatorChanges({
       ...parts,
       observer,
@@ -69,6 +69,14 @@ export class Autopilot {
         raft.configuration().members.find((member) => member.label === label)?.rpcAddress ??
         this.#discovered().find((node) => node.label === label)?.rpcAddress,
     });
+  }
+
+  /** While this node leads, calls `decideVoters` regularly and carries out its decisions. */
+  async run(): Promise<void> {
+    const { signal, sleep } = this.#parts;
+    while (!signal.aborted) {
+      await sleep((await this.#reconcile()) ? LOOK_EVERY_MS : PAUSE_AFTER_FAILURE_MS);
+    }
   }
 
   /** Call this when the role, the leader or the configuration may have changed. */
@@ -110,7 +118,7 @@ export class Autopilot {
       about,
       answers: (key) => this.#answers(key),
       silentMs: (key) => seen?.peers.find((peer) => peer.key === key)?.silentMs,
-      nonVoters: [...this.reconciler.explainLearners(), ...waiting],
+      nonVoters: [...this.#explainLearners(), ...waiting],
       policy: this.policy.current,
       deadVoterAfterMs: limits.deadVoterAfterMs,
       otherClusters: this.#otherClusters(),
@@ -125,6 +133,27 @@ export class Autopilot {
     const level = readStateLevel(state);
     const configuration = raft.configuration();
     return explainLevel({ configuration, level, reports: readLevelReports(state) });
+  }
+
+  /** Returns false if a change failed. */
+  async #reconcile(): Promise<boolean> {
+    const { clock, limits, raft } = this.#parts;
+    const state = this.#observer.observe();
+    const found = state && decideVoters(state, limits);
+    if (found === undefined) return true;
+    return (
+      (await commitDecision({ clock, raft, decisions: this.#decisions }, found)).kind === "changed"
+    );
+  }
+
+  /** Why each learner does not vote; empty if this node does not lead. */
+  #explainLearners(): readonly string[] {
+    const state = this.#observer.observe();
+    if (state === undefined) return [];
+    const { learners, members } = state.configuration;
+    return members
+      .filter(({ key }) => learners.includes(key))
+      .map((member) => explainLearner(state, this.#parts.limits, member));
   }
 
   /** Other clusters that live nodes in the same gossip claim to belong to. */

@@ -6,10 +6,10 @@ import type { RaftMember } from "../../replica/raft-member.ts";
 import type { NodeContext } from "../../runtime/node-context.ts";
 import type { JoinLimits } from "./autopilot-options.ts";
 import type { AutopilotState } from "./autopilot-state.ts";
-import type { DecisionLog } from "./decision-log.ts";
 import type { JoinHistory } from "./join-history.ts";
 import { acknowledgedIndex, decideJoin } from "./join-rules.ts";
 import type { LeaderObserver } from "./leader-observer.ts";
+import type { DecisionLog } from "./membership-changes.ts";
 import { commitDecision, type DecidedChange, describeMember } from "./membership-changes.ts";
 
 const IDENTIFY_TIMEOUT_MS = 1_000;

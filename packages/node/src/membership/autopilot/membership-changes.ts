@@ -1,7 +1,7 @@
 /**
  * Builds the changes of membership that autopilot and operators make, and commits them through Raft.
  */
-import type { Clock } from "@caucus/base";
+import type { Clock, Logger } from "@caucus/base";
 import {
   type ChangeOutcome,
   type Configuration,
@@ -11,9 +11,9 @@ import {
   type MembershipChange,
   memberOf,
 } from "@caucus/raft";
+import type { MembershipDecision } from "../../api/kv-service.ts";
 import { changeError } from "../../api/refusals.ts";
 import type { RaftMember } from "../../replica/raft-member.ts";
-import type { DecisionLog } from "./decision-log.ts";
 
 /** Timeout of a membership change, in ms. */
 export const CHANGE_TIMEOUT_MS = 10_000;
@@ -119,4 +119,33 @@ function changeTo(
     members: updated === undefined ? members : [...members, updated],
     expectedConfigurationIndex,
   };
+}
+
+/** Maximum number of decisions to keep. The oldest is dropped first. */
+const DECISIONS_MAX = 32;
+
+/** N35: logs every membership decision with its reason, and keeps the latest ones. */
+export class DecisionLog {
+  /** Decisions so far, including dropped ones. */
+  count = 0;
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  readonly #decisions: MembershipDecision[] = [];
+
+  constructor(clock: Clock, logger: Logger) {
+    this.#clock = clock;
+    this.#logger = logger;
+  }
+
+  /** Newest last. */
+  get decisions(): readonly MembershipDecision[] {
+    return [...this.#decisions];
+  }
+
+  record(decision: string, reason: string): void {
+    this.#logger.info("changing the membership", { decision, reason });
+    this.count += 1;
+    this.#decisions.push({ timeMs: this.#clock.wallMs(), decision, reason });
+    if (this.#decisions.length > DECISIONS_MAX) this.#decisions.shift();
+  }
 }

@@ -31,8 +31,8 @@ import type {
 import { changeError, replyError, transferError } from "../../api/refusals.ts";
 import type { RaftMember } from "../../replica/raft-member.ts";
 import type { NodeContext } from "../../runtime/node-context.ts";
-import { objectionToVoters } from "./answering-majority.ts";
 import type { JoinLimits } from "./autopilot-options.ts";
+import { objectionToVoters } from "./autopilot-state.ts";
 import { objectionToBuild } from "./join-rules.ts";
 import type { LeaderObserver } from "./leader-observer.ts";
 import { addLearner, commitChange, describeMember } from "./membership-changes.ts";

@@ -1,6 +1,6 @@
 /**
  * Decides which learners become voters, and which voters they replace (docs/design/membership.md). Pure:
- * it looks at one `AutopilotState`, and `Reconciler` carries out the decision. Every change names
+ * it looks at one `AutopilotState`, and `Autopilot` carries out the decision. Every change names
  * the configuration that it is based on, so the Raft core refuses a decision that is out of date.
  *
  * N10: a learner with the label of a silent voter replaces it.
@@ -17,9 +17,9 @@ import {
   type MemberKey,
   memberOf,
 } from "@caucus/raft";
-import { answersNow, objectionToVoters } from "./answering-majority.ts";
 import type { AutopilotLimits } from "./autopilot-options.ts";
 import type { AutopilotState } from "./autopilot-state.ts";
+import { answersNow, objectionToVoters } from "./autopilot-state.ts";
 import { type DecidedChange, promote } from "./membership-changes.ts";
 
 /** Autopilot adds no voters beyond this number, but an operator may. */

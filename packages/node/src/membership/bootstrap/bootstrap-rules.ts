@@ -15,10 +15,11 @@
  * N159: a node with seeds joins a cluster that gossip shows only if that is the cluster of its seeds.
  * N45: a node that was emptied so that it can return to one cluster ignores all others.
  */
+
+import { type Address, compareAddresses, parseAddress } from "@caucus/base";
 import type { ClusterId, Member, MemberKey } from "@caucus/raft";
 import type { Identity } from "@caucus/rpc";
 import type { SeedCluster } from "../../api/gossip-service.ts";
-import { lowestAddress } from "../address-order.ts";
 import { describeReturn } from "./promises.ts";
 
 /** An address, and the identity of the node that answered there; undefined if none did. */
@@ -278,4 +279,20 @@ function decideListed({ listed, self }: BootstrapView): BootstrapStep {
 
 function wait(reason: string): BootstrapStep {
   return { kind: "wait", reason };
+}
+
+/**
+ * N4: picks the node that creates a cluster (docs/design/membership.md). All members must pick the same
+ * node from the same list, so the choice depends only on how the addresses are written: host names
+ * are not resolved. If the lowest address is written in two ways, the first one is returned.
+ */
+export function lowestAddress(addresses: readonly [string, ...string[]]): string {
+  return addresses.reduce((lowest, address) =>
+    compareAddresses(read(address), read(lowest)) < 0 ? address : lowest,
+  );
+}
+
+/** Also accepts text that is not an address, because a misbehaving peer could send it. */
+function read(text: string): Address {
+  return parseAddress(text, 0) ?? { host: text, port: 0 };
 }

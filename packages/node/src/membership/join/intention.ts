@@ -4,7 +4,7 @@
  */
 import type { ClusterId, Member } from "@caucus/raft";
 import type { BootstrapPromise } from "@caucus/rpc";
-import type { IdentityStore, StoredIdentity } from "@caucus/storage";
+import { discardStorage, type IdentityStore, type StoredIdentity } from "@caucus/storage";
 
 /**
  * What a node has durably committed itself to.
@@ -179,4 +179,13 @@ function encode(intention: Intention | undefined, memory: Remembered): string | 
 
 function orNothing<T>(list: readonly T[]): readonly T[] | undefined {
   return list.length === 0 ? undefined : list;
+}
+
+/**
+ * Removes the log and state of a stopped member. The member keeps its label and gets a new key. Its
+ * directory remembers the cluster (N45): when started again, the node returns to that cluster, or
+ * waits until it can. Resolves and rejects like `discardStorage` of `@caucus/storage`.
+ */
+export function discardData(root: string): Promise<{ readonly label: number | undefined }> {
+  return discardStorage(root, memoryOfDiscarded);
 }

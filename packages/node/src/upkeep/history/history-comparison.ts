@@ -4,7 +4,15 @@
  * hashes of the others.
  */
 import { CaucusError } from "@caucus/base";
-import { oldestRevision, readCounters, STATE_LEVEL } from "@caucus/kv";
+import {
+  type HashProgress,
+  HistoryHash,
+  oldestRevision,
+  type RevisionSpan,
+  readCounters,
+  STATE_LEVEL,
+  type StateReader,
+} from "@caucus/kv";
 import { type Member, type MemberKey, memberOf } from "@caucus/raft";
 import type {
   ComparedHashes,
@@ -15,8 +23,8 @@ import type {
 import { askMember } from "../../admin/ask-member.ts";
 import type { RaftMember } from "../../replica/raft-member.ts";
 import type { NodeContext } from "../../runtime/node-context.ts";
+import type { TimeSlices } from "../../runtime/time-slices.ts";
 import { type Difference, describeDamage, findDifference, nextSpan } from "./comparison-rules.ts";
-import { type HashSpanParts, hashSpan } from "./hash-span.ts";
 
 /** Time from the end of one comparison to the beginning of the next one, in ms. */
 const COMPARE_EVERY_MS = 600_000;
@@ -198,4 +206,46 @@ export class HistoryComparison {
 
 function isSame(one: ComparedSpan, other: ComparedSpan): boolean {
   return one.round === other.round && one.oldest === other.oldest && one.latest === other.latest;
+}
+
+/** Each step is followed by a pause of this many times its duration. */
+const PAUSE_PER_STEP = 10;
+
+export interface HashSpanParts extends Pick<NodeContext, "clock" | "signal" | "sleep"> {
+  readonly state: StateReader;
+  readonly slices: Pick<TimeSlices, "call">;
+}
+
+/**
+ * Computes the hash of a span of revisions in the background. A turn of the event loop runs at most
+ * one step, of a few milliseconds, and all of them take at most a tenth of a core. For a million
+ * keys, that takes some minutes. Returns `unfinished` if the node stops meanwhile.
+ * @throws CaucusError if the data of this node is damaged
+ */
+async function hashSpan(
+  { clock, signal, sleep, slices, state }: HashSpanParts,
+  span: RevisionSpan,
+): Promise<HashProgress> {
+  const hash = new HistoryHash(state, span);
+  let progress: HashProgress = { kind: "unfinished" };
+  let tookMs = 0;
+  const step = (): HashProgress => {
+    // The node may have stopped before the turn of this step came.
+    if (signal.aborted) return progress;
+    const beganMs = clock.monotonicMs();
+    const next = hash.step();
+    tookMs = clock.monotonicMs() - beganMs;
+    return next;
+  };
+  while (progress.kind === "unfinished" && !signal.aborted) {
+    progress = await slices.call("long", step).catch(postponed);
+    if (progress.kind === "unfinished") await sleep(PAUSE_PER_STEP * tookMs);
+  }
+  return progress;
+}
+
+/** A busy node may refuse the turn of a step, which can then be repeated. */
+function postponed(error: CaucusError): HashProgress {
+  if (error.code !== "overloaded") throw error;
+  return { kind: "unfinished" };
 }

@@ -1,6 +1,5 @@
 import type { Configuration } from "../configuration.ts";
 import type { MemberKey } from "../identity.ts";
-import { majorityValue, majorityVote, type VoteResult } from "./majority.ts";
 
 /**
  * Raft §6: while joint, every decision needs a majority of the new voters and a majority of
@@ -25,4 +24,33 @@ export function quorumVote(
   const outgoing = majorityVote(configuration.outgoing, votes);
   if (incoming === "lost" || outgoing === "lost") return "lost";
   return incoming === "won" && outgoing === "won" ? "won" : "pending";
+}
+
+/**
+ * The largest value that a majority of `keys` has reached. Infinity if there are no keys, so that
+ * an empty `outgoing` never limits the result.
+ */
+function majorityValue(keys: readonly MemberKey[], reached: (key: MemberKey) => number): number {
+  if (keys.length === 0) return Number.POSITIVE_INFINITY;
+  const values = keys.map(reached).sort((left, right) => right - left);
+  return values[Math.floor(keys.length / 2)] as number;
+}
+
+export type VoteResult = "won" | "lost" | "pending";
+
+/** Counts only the votes of `keys` and ignores votes under any other key. */
+function majorityVote(
+  keys: readonly MemberKey[],
+  votes: ReadonlyMap<MemberKey, boolean>,
+): VoteResult {
+  const needed = Math.floor(keys.length / 2) + 1;
+  let granted = 0;
+  let refused = 0;
+  for (const key of keys) {
+    const vote = votes.get(key);
+    if (vote === true) granted++;
+    else if (vote === false) refused++;
+  }
+  if (keys.length === 0 || granted >= needed) return "won";
+  return refused > keys.length - needed ? "lost" : "pending";
 }

@@ -15,9 +15,13 @@ import type { RaftState } from "../raft-state.ts";
 import { Progress } from "../replication/progress.ts";
 import { broadcastHeartbeat, hasCommittedInTerm } from "../replication/replicate.ts";
 import { becomeFollower } from "./become.ts";
-import { leaveHangingDisk } from "./hanging-disk.ts";
 import type { LeaderRole } from "./role.ts";
-import { endOverdueTransfer, leaveLeadership, maybeHandOver } from "./transfer.ts";
+import {
+  endOverdueTransfer,
+  leaveHangingDisk,
+  leaveLeadership,
+  maybeHandOver,
+} from "./transfer.ts";
 
 /**
  * Begins the term with an empty entry. Committing it also commits everything before it (Raft §8).

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { listenFailureText, parseAddress } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
-import { ExitError, systemCode } from "../framework/command/exit-codes.ts";
+import { ExitError, systemCode } from "./command/exit-codes.ts";
 
 export interface WantedPort {
   /** `host:port`. */

@@ -13,8 +13,8 @@ import {
   readBackup,
   STATE_LEVEL,
 } from "@caucus/node";
-import { systemCode } from "../framework/command/exit-codes.ts";
-import type { BackupSettings } from "../options/backup-schema.ts";
+import { systemCode } from "../../framework/command/exit-codes.ts";
+import type { BackupSettings } from "../../options/backup-schema.ts";
 import { saveBackup } from "./backup-file.ts";
 import {
   backupName,

@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
 import { testContext } from "../../test/test-context.ts";
 import { PinnedSnapshot } from "../replica/pinned-snapshot.ts";
-import { readPages } from "./read-pages.ts";
+import { readPages } from "./write-backup.ts";
 
 test("a turn that a busy node refuses is asked for again", async () => {
   let refusals = 2;

@@ -1,4 +1,4 @@
-import type { TextSink } from "../../framework/console-logger.ts";
+import type { TextSink } from "./console-logger.ts";
 
 export interface ProgressBar {
   /** Shows how much of `total` is done, in any unit, followed by `text`. Without a total, only `text`. */

@@ -5,7 +5,7 @@
 import { accessSync, constants, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { denialIn, withDenial } from "@caucus/base/denied-access";
-import { ExitError } from "../framework/command/exit-codes.ts";
+import { ExitError } from "./command/exit-codes.ts";
 
 const { R_OK, W_OK, X_OK } = constants;
 

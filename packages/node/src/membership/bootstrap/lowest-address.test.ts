@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { lowestAddress } from "./address-order.ts";
+import { lowestAddress } from "./bootstrap-rules.ts";
 
 test("N4: the lowest address is the same whatever the given order, text that is none included", () => {
   const addresses = ["b.example:1", "127.0.0.1:10001", "?", "127.0.0.1:9", "[::1]:1"] as const;

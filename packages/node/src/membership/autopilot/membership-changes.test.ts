@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { silentLogger } from "@caucus/base";
-import { DecisionLog } from "./decision-log.ts";
+import { DecisionLog } from "./membership-changes.ts";
 
 test("N35: each decision is logged with its reason, and the last 32 are kept, newest last", () => {
   let wallMs = 0;

@@ -1,0 +1,116 @@
+/** What the driver tells operators: changes of leader, a hanging disk, refusals, lost commits. */
+import { CaucusError, type Logger } from "@caucus/base";
+import { memberOf } from "../core/configuration.ts";
+import type { MemberKey } from "../core/identity.ts";
+import type { RaftView } from "../core/raft-view.ts";
+import type { Divergence } from "../core/roles/role.ts";
+import type { MutableCounts } from "./raft-status.ts";
+
+/** Whether the role, term, leader and configuration are the same in both views. */
+export function looksAlike(view: RaftView, seen: RaftView): boolean {
+  return (
+    view.role === seen.role &&
+    view.term === seen.term &&
+    view.leader === seen.leader &&
+    view.configuration.index === seen.configuration.index
+  );
+}
+
+/** Counts new leaders and new campaigns between one view of the core and the next. */
+export function countChange(
+  counts: MutableCounts,
+  before: RaftView | undefined,
+  now: RaftView,
+): void {
+  if (now.leader !== undefined && now.leader !== before?.leader) counts.leaderChanges += 1;
+  if (asksForVotes(now) && !asksForVotes(before)) counts.campaigns += 1;
+}
+
+/** Logs every change at level debug and, for operators, changes of leader at level info. */
+export function logChange(logger: Logger, before: RaftView | undefined, now: RaftView): void {
+  const { configuration, leader, role, term } = now;
+  logger.debug("raft state", { role, term, leader, configurationIndex: configuration.index });
+  if (leader === before?.leader) return;
+  if (leader === undefined && before?.role === "leader") {
+    logger.info("this node is no longer the leader", { term });
+  } else if (leader === undefined) {
+    logger.info("the leader is no longer known", { term, before: nameOf(before, before?.leader) });
+  } else if (role === "leader") logger.info("this node is now the leader", { term });
+  else logger.info("another node is now the leader", { term, leader: nameOf(now, leader) });
+}
+
+/** The node's label, or its key if the configuration does not name it yet. */
+function nameOf(view: RaftView | undefined, key: MemberKey | undefined): string | undefined {
+  if (view === undefined || key === undefined) return key;
+  const member = memberOf(view.configuration.configuration, key);
+  return member === undefined ? key : `node ${member.label}`;
+}
+
+function asksForVotes(view: RaftView | undefined): boolean {
+  return view?.role === "candidate" || view?.role === "pre-candidate";
+}
+
+/** Logs once when the local disk begins to hang, and once when it recovers. */
+export class DiskWatch {
+  readonly #logger: Logger;
+  #isHanging = false;
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  look({ diskWaitMs, isDiskHanging, role }: RaftView): void {
+    if (isDiskHanging === this.#isHanging) return;
+    this.#isHanging = isDiskHanging;
+    if (isDiskHanging) {
+      const waitedMs = Math.round(diskWaitMs);
+      this.#logger.warn("the disk hangs: a write is still pending", { role, waitedMs });
+    } else {
+      this.#logger.info("the disk completes writes again");
+    }
+  }
+}
+
+/**
+ * Minimum time between two log lines, in ms. A peer that sends one impossible
+ * message may send a million.
+ */
+const LOG_EVERY_MS = 10_000;
+
+/** R31: logs input from peers that this node has refused. */
+export class RefusalLog {
+  readonly #logger: Logger;
+  #nextMs: number = Number.NEGATIVE_INFINITY;
+  #unlogged = 0;
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  /** `from` is undefined if the sender has not identified itself. */
+  add(from: MemberKey | undefined, why: string, nowMs: number): void {
+    if (nowMs < this.#nextMs) {
+      this.#unlogged += 1;
+      return;
+    }
+    const fields = { peer: from ?? "unknown", why, unlogged: this.#unlogged };
+    this.#logger.warn("refused a message from a peer; it had no effect", fields);
+    this.#nextMs = nowMs + LOG_EVERY_MS;
+    this.#unlogged = 0;
+  }
+}
+
+/** R24: the error that stops a node whose committed entries differ from its leader's. */
+export function lostCommits(view: RaftView, divergence: Divergence): CaucusError {
+  const { index, ownTerm, leaderTerm } = divergence;
+  const { leader, configuration } = view;
+  const member = leader === undefined ? undefined : memberOf(configuration.configuration, leader);
+  const name = member === undefined ? "the leader" : `the leader, node ${member.label},`;
+  return new CaucusError(
+    "conflict",
+    `this node has committed entry ${index} with term ${ownTerm}, but ${name} has a different entry ` +
+      `there, with term ${leaderTerm}: one side has lost acknowledged writes, for example because a ` +
+      "data directory was restored from an old copy",
+    { reason: "log_diverged" },
+  );
+}
