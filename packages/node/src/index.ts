@@ -120,6 +120,13 @@ export type {
   WatchRequest,
   WatchSink,
 } from "./api/key-watch.ts";
+export {
+  deleteKeys,
+  type KeyDeletion,
+  type KeyPut,
+  type KeysWritten,
+  putKey,
+} from "./api/key-writes.ts";
 export type {
   AgentStatus,
   ClusterAdministration,

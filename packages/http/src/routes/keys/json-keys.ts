@@ -10,7 +10,7 @@ import {
   readQuerySchema,
   writeSchema,
 } from "@caucus/api";
-import type { Caller, ReadOptions } from "@caucus/node";
+import { type Caller, deleteKeys, putKey, type ReadOptions } from "@caucus/node";
 import type { FastifyRequest } from "fastify";
 import { type RouteContext, timeoutOptions, writeOptions } from "../../route-context.ts";
 import {
@@ -38,30 +38,23 @@ function registerWrites(app: TypedApp, { config }: RouteContext): void {
     { access: "credential", schema: writeSchema, bodyLimit: config.bodyLimitBytes },
     async (request) => {
       const { key, lease, value, encoding = "utf-8" } = request.body;
-      const put = { key: keyBytes(key), value: encodedValueBytes({ value, encoding }) };
-      // The common case has no spread, which in Node.js 20 would make a slow object.
-      const { result, index, term } = await request.caller.keyValues.write(
-        lease === undefined
-          ? { kind: "put", key: put.key, value: put.value }
-          : {
-              kind: "leased-put",
-              ...put,
-              lease: leaseId(lease, "lease"),
-              ttlMs: undefined,
-              conditions: [],
-            },
-        writeOptions(request, config),
-      );
-      return { success: true, revision: result.revision, index, term };
+      const put = {
+        key: keyBytes(key),
+        value: encodedValueBytes({ value, encoding }),
+        lease: lease === undefined ? 0n : leaseId(lease, "lease"),
+      };
+      const options = writeOptions(request, config);
+      const { revision, index, term } = await putKey(request.caller.keyValues, put, options);
+      return { success: true, revision, index, term };
     },
   );
   app.post("/api/delete", { access: "credential", schema: deleteSchema }, async (request) => {
-    const { result, index, term } = await request.caller.keyValues.write(
-      { kind: "delete", key: oldKeyBytes(request.body.key) },
+    const { count, revision, index, term } = await deleteKeys(
+      request.caller.keyValues,
+      { keys: { key: oldKeyBytes(request.body.key) } },
       writeOptions(request, config),
     );
-    const deleted = result.kind === "done" ? result.count : 0;
-    return { success: true, revision: result.revision, index, term, deleted };
+    return { success: true, revision, index, term, deleted: count };
   });
 }
 

@@ -11,13 +11,15 @@ import {
   type WriteQuery,
 } from "@caucus/api";
 import {
-  type Command,
-  guardedBy,
+  deleteKeys,
   type KeyCondition,
+  type KeyPut,
   type KeyReading,
+  type KeysWritten,
   keyAfter,
+  putKey,
   VALUE_BYTES_MAX,
-  type WriteResult,
+  type WriteOptions,
 } from "@caucus/node";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { problemOf, sendProblem } from "../../errors/problem.ts";
@@ -142,35 +144,23 @@ function registerWrites(app: TypedApp, context: RouteContext): void {
       // Without a body, there is nothing to parse.
       const value = body instanceof Uint8Array ? body : new Uint8Array(0);
       const { lease, ttlMs } = leaseOf(query);
-      const written = await write(context, request, key, (conditions) => {
-        if (lease !== 0n || ttlMs !== undefined) {
-          return { kind: "leased-put", key, value, lease, ttlMs, conditions };
-        }
-        // A transaction costs more than a plain command.
-        if (conditions.length === 0) return { kind: "put", key, value };
-        const put = { kind: "put", key, value, lease, returnPrevious: false } as const;
-        return guardedBy({ key, conditions }, put);
-      });
+      const written = await write(context, request, key, (conditions, options) =>
+        putKey(request.caller.keyValues, { key, value, lease, ttlMs, conditions }, options),
+      );
       if ("current" in written) return refuse(reply, written.current);
-      const { index, result, term } = written;
-      const { revision } = result;
-      const owner = result.kind === "lease" ? result.lease : lease;
+      const { index, lease: owner, revision, term } = written;
       setEtag(reply, revision);
       return { revision, index, term, ...(owner === 0n ? {} : { lease: owner.toString() }) };
     },
   );
   app.delete(PATH, { access: "credential", schema: deleteKeySchema }, async (request, reply) => {
     const key = oldKeyBytes(keyAt(request.params["*"], request.query.key));
-    const written = await write(context, request, key, (conditions) => {
-      if (conditions.length === 0) return { kind: "delete", key };
-      const deletion = { kind: "delete", keys: { key }, returnPrevious: false } as const;
-      return guardedBy({ key, conditions }, deletion);
-    });
+    const written = await write(context, request, key, (conditions, options) =>
+      deleteKeys(request.caller.keyValues, { keys: { key }, conditions }, options),
+    );
     if ("current" in written) return refuse(reply, written.current);
-    const { index, result, term } = written;
-    const [deletion = result] = result.kind === "transact" ? result.results : [];
-    const deleted = "count" in deletion ? deletion.count : 0;
-    return { revision: result.revision, index, term, deleted };
+    const { count, index, revision, term } = written;
+    return { revision, index, term, deleted: count };
   });
 }
 
@@ -184,8 +174,8 @@ async function write(
   { config }: RouteContext,
   request: FastifyRequest<{ Querystring: WriteQuery }>,
   key: Uint8Array,
-  commandOf: (conditions: readonly KeyCondition[]) => Command,
-): Promise<WriteResult | Refused> {
+  attempt: (conditions: readonly KeyCondition[], options: WriteOptions) => Promise<KeysWritten>,
+): Promise<KeysWritten | Refused> {
   const options = writeOptions(request, config);
   const match = matchOf(request.headers);
   const untried = new Set(typeof match === "object" ? match : []);
@@ -196,11 +186,9 @@ async function write(
   for (let wanted = typeof match === "object" ? match.at(-1) : match; ; ) {
     const conditions = writeConditions(key, request.headers, wanted);
     if (match !== undefined && wanted === undefined) return { current: undefined };
-    const written = await request.caller.keyValues.write(commandOf(conditions), options);
-    const { result } = written;
-    if (result.kind !== "transact" || result.succeeded) return written;
-    const [found] = result.results;
-    const current = found?.kind === "get" ? found.entries[0]?.record.modRevision : undefined;
+    const written = await attempt(conditions, options);
+    if (written.succeeded) return written;
+    const current = written.previous[0]?.record.modRevision;
     if (current === undefined || current === wanted || !untried.delete(current)) return { current };
     wanted = current;
   }
@@ -217,14 +205,7 @@ function refuse(reply: FastifyReply, current: number | undefined): FastifyReply 
 
 type PutQuery = FromSchema<typeof putKeySchema.querystring>;
 
-interface Lease {
-  /** 0: none or, with `ttlMs`, whichever id the state chooses. */
-  readonly lease: bigint;
-  /** Undefined if the lease exists already. */
-  readonly ttlMs: number | undefined;
-}
-
-function leaseOf({ lease, ttl_ms }: PutQuery): Lease {
+function leaseOf({ lease, ttl_ms }: PutQuery): Required<Pick<KeyPut, "lease" | "ttlMs">> {
   const id = lease === undefined ? 0n : leaseId(lease, "lease");
   if (ttl_ms === undefined) return { lease: id, ttlMs: undefined };
   const ttlMs = /^\d{1,13}$/.test(ttl_ms) ? Number(ttl_ms) : Number.NaN;
