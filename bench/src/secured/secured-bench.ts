@@ -1,7 +1,7 @@
 /** `npm run bench -- secured`: what security costs. It takes the options of the comparison with etcd. */
 import { Agent } from "node:https";
 import { assert, encodeUtf8 } from "@caucus/base";
-import { authorize, demandsOf } from "@caucus/kv";
+import { authorize, requiredPermissions } from "@caucus/kv";
 import { CheckedCaller } from "@caucus/node";
 import { MemoryKeyValues } from "@caucus/node/testing";
 import { createToken, parseToken } from "@caucus/security";
@@ -55,7 +55,9 @@ async function measureChecks(): Promise<void> {
   });
   const [view, key] = [access.view(), encodeUtf8("key-123")];
   const authorizing = microsOf(
-    () => authorize(view, principal, demandsOf({ kind: "put", key, value: key })) === undefined,
+    () =>
+      authorize(view, principal, requiredPermissions({ kind: "put", key, value: key })) ===
+      undefined,
   );
   console.log(
     `\nAuthenticating a token takes ${authenticating} µs. Authorizing a put takes ${authorizing} µs, at the edge and on each member.`,

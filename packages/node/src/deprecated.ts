@@ -11,7 +11,7 @@ import {
   NODE_OPTIONS,
 } from "./defaults.ts";
 
-export type { CommandResult, KeyPage } from "@caucus/kv";
+export type { CommandResult, Demand, KeyPage, Transact } from "@caucus/kv";
 export { RAFT_DEFAULTS } from "@caucus/raft";
 export { SERVICE_TYPES, serviceKind } from "./defaults.ts";
 

@@ -18,7 +18,6 @@ export type {
   Command,
   Comparison,
   Condition,
-  Demand,
   ExecutedResult,
   FencingToken,
   KeyCondition,
@@ -35,13 +34,14 @@ export type {
   Principal,
   Quota,
   RecordIn,
+  RequiredPermission,
   RetentionPolicy,
   Right,
   RoleRecord,
   SessionTag,
   TokenRecord,
-  Transact,
   TransactResult,
+  Txn,
 } from "@caucus/kv";
 export {
   BUILT_IN_ROLES,
@@ -192,7 +192,15 @@ export type { Backups, OpenBackup } from "./backup/node-backups.ts";
 export { type BackupSummary, readBackup, readManifest } from "./backup/read-backup.ts";
 export { recoverCluster, type Survivor } from "./backup/recover-cluster.ts";
 export { restoreBackup } from "./backup/restore-backup.ts";
-export type { CommandResult, GossipMember, KeyPage, Nominee, StateSnapshot } from "./deprecated.ts";
+export type {
+  CommandResult,
+  Demand,
+  GossipMember,
+  KeyPage,
+  Nominee,
+  StateSnapshot,
+  Transact,
+} from "./deprecated.ts";
 export {
   GOSSIP_DEFAULTS,
   NODE_DEFAULTS,

@@ -1,9 +1,9 @@
 import { setTimeout } from "node:timers/promises";
-import type { KeyRange } from "@caucus/kv";
 import {
   type Command,
   currentRevision,
   encodeEnvelope,
+  type KeyRange,
   KNOWN_STATE_LEVEL,
   type LockReading,
   listNodes,
@@ -15,8 +15,8 @@ import {
   type SessionTag,
   type StateReader,
   type StateStore,
-  type Transact,
   type TransactResult,
+  type Txn,
 } from "@caucus/kv";
 import { EMPTY_CONFIGURATION } from "@caucus/raft";
 import { openMemoryStorage } from "@caucus/storage";
@@ -55,8 +55,12 @@ import {
   readKey,
   readList,
 } from "../src/replica/state-reads.ts";
-import { checkedCommand } from "../src/requests/checked-command.ts";
-import { isServedAsRead, readTogether, transactResult } from "../src/requests/transactions.ts";
+import {
+  checkedCommand,
+  isServedAsRead,
+  readTogether,
+  transactResult,
+} from "../src/requests/commands.ts";
 import { checkWatch } from "../src/watch/watch-events.ts";
 import { WatchHub } from "../src/watch/watch-hub.ts";
 
@@ -125,7 +129,7 @@ export class MemoryKeyValues implements KeyValues, Leases {
     return this.apply(checkedCommand(command, options), options.session, options.principal);
   }
 
-  async transact(command: Transact, options: WriteOptions = {}): Promise<TransactResult> {
+  async transact(command: Txn, options: WriteOptions = {}): Promise<TransactResult> {
     return isServedAsRead(command, options)
       ? readTogether(this.#state, command)
       : transactResult(await this.write(command, options));

@@ -14,8 +14,8 @@ export const AUTH_MUTANTS: readonly Mutant[] = [
     // A JWT is the one principal that names roles, so the edge passes those of a token off as one.
     node(
       "auth/checked-service",
-      "principal: judge.principal",
-      'principal: { kind: "jwt", name: "a", roles: judge.permissions.roles, expiresAtMs: 0 }',
+      "principal: authorizer.principal",
+      'principal: { kind: "jwt", name: "a", roles: authorizer.permissions.roles, expiresAtMs: 0 }',
     ),
   ),
   mutant(
@@ -32,7 +32,7 @@ export const AUTH_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "rights not checked again after a read",
-    node("auth/checked-service", "this.#judge.check(demands);", ""),
+    node("auth/checked-service", "this.#authorizer.check(demands);", ""),
   ),
   mutant(
     "rights of a watch checked only now and then",

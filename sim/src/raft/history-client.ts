@@ -14,7 +14,7 @@ import {
   readTransaction,
   revisionProblem,
   type StateReader,
-  type Transact,
+  type Txn,
 } from "@caucus/kv";
 import type { Dice } from "../kernel/dice.ts";
 import { keyText } from "../kernel/state-image.ts";
@@ -28,7 +28,7 @@ import { drawTransaction } from "./transaction-draw.ts";
 /** What the client wants to know or change. `look`: a transaction that only reads. */
 type Wish =
   | { readonly kind: "read"; readonly revision: number; readonly isLocal: boolean }
-  | { readonly kind: "look"; readonly command: Transact }
+  | { readonly kind: "look"; readonly command: Txn }
   | { readonly kind: "write"; readonly command: Command; readonly sequence: number };
 
 const KEYS = ["h0", "h1", "h2", "h3"];

@@ -4,7 +4,7 @@ import {
   type KeyCondition,
   type KeyOperation,
   type KeySelection,
-  type Transact,
+  type Txn,
   validateCommand,
 } from "@caucus/kv";
 import type { Dice } from "../kernel/dice.ts";
@@ -27,7 +27,7 @@ const CONDITIONS_MAX = 2;
 const COMPARISONS: readonly Comparison[] = ["equal", "not-equal", "greater", "less"];
 
 /** Draws a valid transaction, which may have another one within it. */
-export function drawTransaction(material: TransactionMaterial): Transact {
+export function drawTransaction(material: TransactionMaterial): Txn {
   for (;;) {
     const transaction = draw(material, true);
     // Those that write a key twice are refused before consensus.
@@ -35,7 +35,7 @@ export function drawTransaction(material: TransactionMaterial): Transact {
   }
 }
 
-function draw(material: TransactionMaterial, mayNest: boolean): Transact {
+function draw(material: TransactionMaterial, mayNest: boolean): Txn {
   const { dice } = material;
   const operations = (): KeyOperation[] =>
     times(dice.integer(OPERATIONS_MAX + 1), () => drawOperation(material, mayNest));

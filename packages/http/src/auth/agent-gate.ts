@@ -7,11 +7,11 @@ import { CaucusError } from "@caucus/base";
 import {
   type Caller,
   commandError,
-  type Demand,
   type Hold,
   INVALID_CREDENTIAL,
   NO_CREDENTIAL,
   REFUSED_WITHOUT_RAFT,
+  type RequiredPermission,
   type Right,
   toHave,
   uncheckedCaller,
@@ -68,7 +68,7 @@ export class AgentGate implements Gate {
 
   async #objectionWithinLimit(
     request: FastifyRequest,
-    demands: readonly Demand[],
+    demands: readonly RequiredPermission[],
   ): Promise<CaucusError | undefined> {
     if (this.#waiting >= WAITING_MAX) {
       return CaucusError.overloaded(`${WAITING_MAX} credentials wait to be checked by a member`, {
@@ -81,7 +81,7 @@ export class AgentGate implements Gate {
 
   async #objection(
     request: FastifyRequest,
-    [demand, ...more]: readonly Demand[],
+    [demand, ...more]: readonly RequiredPermission[],
   ): Promise<CaucusError | undefined> {
     const { bearer } = callOf(request).arrival;
     if (bearer === undefined) return this.#objectionToConnection(request);
@@ -101,7 +101,7 @@ export class AgentGate implements Gate {
 
   #hold(
     request: FastifyRequest,
-    demands: readonly Demand[],
+    demands: readonly RequiredPermission[],
     end: (error: CaucusError) => void,
   ): Hold {
     let isHeld = true;

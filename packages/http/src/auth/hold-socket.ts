@@ -1,12 +1,12 @@
 import { CaucusError } from "@caucus/base";
-import type { Caller, Demand } from "@caucus/node";
+import type { Caller, RequiredPermission } from "@caucus/node";
 import { CLOSE_CODES, type WebSocket } from "../websockets/accept-websockets.ts";
 
 /** Closes a WebSocket once its client no longer has what is demanded. Calls `ending` before that. */
 export function holdSocket(
   socket: WebSocket,
   caller: Caller,
-  demands: readonly Demand[],
+  demands: readonly RequiredPermission[],
   ending: (error: CaucusError) => void = () => {},
 ): void {
   const end = (error: CaucusError): void => {

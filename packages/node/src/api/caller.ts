@@ -1,5 +1,5 @@
 import type { CaucusError } from "@caucus/base";
-import type { Demand, Principal } from "@caucus/kv";
+import type { Principal, RequiredPermission } from "@caucus/kv";
 import type { KeyValues } from "./kv-service.ts";
 import type { Leases } from "./lease-service.ts";
 
@@ -22,20 +22,20 @@ export interface Caller {
   readonly keyValues: KeyValues;
   readonly leases: Leases;
   /** Rejects unless the client may have all that is demanded. */
-  require(demands: readonly Demand[]): Promise<void>;
+  require(demands: readonly RequiredPermission[]): Promise<void>;
   /**
    * For whatever lasts longer than one answer, after `require`: calls `end` once the client may no
    * longer have it.
    * @throws CaucusError if that is so already, or if its user has too many streams
    */
-  hold(demands: readonly Demand[], end: (error: CaucusError) => void): Hold;
+  hold(demands: readonly RequiredPermission[], end: (error: CaucusError) => void): Hold;
   /** @throws CaucusError `rate_limited` if its user sends too many */
   countRequest(): void;
 }
 
 /** A read, watch or write that was permitted. */
 export interface KeyUse {
-  readonly demands: readonly Demand[];
+  readonly demands: readonly RequiredPermission[];
   readonly isWrite: boolean;
   readonly revision?: number;
   readonly error?: CaucusError;

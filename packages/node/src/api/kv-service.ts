@@ -12,8 +12,8 @@ import type {
   RetentionPolicy,
   SessionTag,
   StateReader,
-  Transact,
   TransactResult,
+  Txn,
 } from "@caucus/kv";
 import type { Configuration, LogIndex, Member, MemberKey, Term } from "@caucus/raft";
 import type { KeyWatch, WatchRequest, WatchSink } from "./key-watch.ts";
@@ -293,7 +293,7 @@ export interface KeyValues {
    * Executes a transaction. One that only reads is a linearizable read of one moment, and makes no
    * log entry, unless it belongs to a session or names a lock.
    */
-  transact(command: Transact, options?: WriteOptions): Promise<TransactResult>;
+  transact(command: Txn, options?: WriteOptions): Promise<TransactResult>;
   get(key: Uint8Array, options?: ReadOptions): Promise<KeyReading>;
   /** The first records of the range: at most `limit` (1 to 1,000) and 4 MiB. */
   list(range: KeyRange, limit: number, options?: ListOptions): Promise<KeyListing>;

@@ -3,12 +3,12 @@
  * and membership changes to the leader.
  */
 import { CaucusError, type Clock } from "@caucus/base";
-import type { KeyRange } from "@caucus/kv";
 import {
   type Command,
   currentRevision,
   encodeCommand,
   encodePrincipal,
+  type KeyRange,
   type LockReading,
   listNodes,
   type MembershipPolicy,
@@ -17,35 +17,35 @@ import {
   readMembershipPolicy,
   readQuotas,
   type StateStore,
-  type Transact,
   type TransactResult,
+  type Txn,
 } from "@caucus/kv";
 import type { ClusterId, LogIndex } from "@caucus/raft";
 import type { AdminReply, AdminRequest, NodeCalls } from "@caucus/rpc";
 import { PAUSED } from "../api/disk-words.ts";
 import type { KeyWatch, WatchRequest, WatchSink } from "../api/key-watch.ts";
-import type {
-  Explanation,
-  HistoryReading,
-  KeyListing,
-  KeyReading,
-  KnownNode,
-  KvService,
-  LearnerRequest,
-  ListOptions,
-  ListView,
-  MembershipRequest,
-  MembershipResult,
-  MembershipView,
-  NodeStatus,
-  PolicyRequest,
-  Readiness,
-  ReadOptions,
-  RemovalRequest,
-  WriteOptions,
-  WriteResult,
+import {
+  type Explanation,
+  type HistoryReading,
+  type KeyListing,
+  type KeyReading,
+  type KnownNode,
+  type KvService,
+  type LearnerRequest,
+  type ListOptions,
+  type ListView,
+  type MembershipRequest,
+  type MembershipResult,
+  type MembershipView,
+  type NodeStatus,
+  type PolicyRequest,
+  type Readiness,
+  type ReadOptions,
+  type RemovalRequest,
+  UNFINISHED,
+  type WriteOptions,
+  type WriteResult,
 } from "../api/kv-service.ts";
-import { UNFINISHED } from "../api/kv-service.ts";
 import type {
   LeaseKeys,
   LeaseListing,
@@ -66,15 +66,16 @@ import {
   readKey,
   readList,
 } from "../replica/state-reads.ts";
-import { checkedCommand } from "../requests/checked-command.ts";
-import { ReadPath } from "../requests/read-path.ts";
-import { arrivalDeadline, refuseLate, requestDeadline } from "../requests/request-deadline.ts";
 import {
   answerBytes,
+  type CheckedWriteOptions,
+  checkedCommand,
   isServedAsRead,
   readTogether,
   transactResult,
-} from "../requests/transactions.ts";
+} from "../requests/commands.ts";
+import { ReadPath } from "../requests/read-path.ts";
+import { arrivalDeadline, refuseLate, requestDeadline } from "../requests/request-deadline.ts";
 import type { Deadlines } from "../runtime/deadlines.ts";
 import { stretchedMs } from "../runtime/deadlines.ts";
 import type { ServiceRefusal } from "../runtime/node-context.ts";
@@ -139,12 +140,11 @@ export class MemberService implements KvService {
     return this.#parts.isPoisoned();
   }
 
-  async write(command: Command, options: WriteOptions = {}): Promise<WriteResult> {
+  async write(command: Command, options: CheckedWriteOptions = {}): Promise<WriteResult> {
     const { forward = true, isWanted, session, timeoutMs, trace } = options;
-    const checked = checkedCommand(command, options);
+    const data = options.encoded ?? encodeCommand(checkedCommand(command, options), session);
     const deadlineMs = arrivalDeadline(this.#parts, timeoutMs);
     const { autopilot, writes } = this.#require("not_applied");
-    const data = encodeCommand(checked, session);
     const principal = options.principal && encodePrincipal(options.principal);
     if (trace !== undefined) trace.logIndex = UNFINISHED;
     return new Promise((resolve, reject) => {
@@ -166,7 +166,7 @@ export class MemberService implements KvService {
     });
   }
 
-  async transact(command: Transact, options: WriteOptions = {}): Promise<TransactResult> {
+  async transact(command: Txn, options: WriteOptions = {}): Promise<TransactResult> {
     if (!isServedAsRead(command, options))
       return transactResult(await this.write(command, options));
     const { slices, state } = this.#parts;

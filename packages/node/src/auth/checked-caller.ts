@@ -8,12 +8,12 @@
 import { CaucusError } from "@caucus/base";
 import {
   authorize,
-  type Demand,
   INVALID_CREDENTIAL,
   type Permissions,
   type Principal,
   permissionsOf,
   type RefusedResult,
+  type RequiredPermission,
   type Right,
 } from "@caucus/kv";
 import type { Caller, Credential, Hold, KeyUse } from "../api/caller.ts";
@@ -39,7 +39,7 @@ export class CheckedCaller implements Caller {
   readonly #access: AccessControl;
   readonly #credential: Credential;
   #permissions: Permissions | undefined;
-  #demands: readonly Demand[] = [];
+  #demands: readonly RequiredPermission[] = [];
 
   constructor(
     access: AccessControl,
@@ -60,7 +60,7 @@ export class CheckedCaller implements Caller {
   }
 
   /** What was judged last. */
-  get demands(): readonly Demand[] {
+  get demands(): readonly RequiredPermission[] {
     return this.#demands;
   }
 
@@ -70,7 +70,7 @@ export class CheckedCaller implements Caller {
   }
 
   /** Judges by what this node has applied, however old that is. */
-  objection(demands: readonly Demand[]): RefusedResult | undefined {
+  denial(demands: readonly RequiredPermission[]): RefusedResult | undefined {
     const { isWithdrawn, principal, tokenHash } = this.#credential;
     const view = this.#access.view();
     this.#demands = demands;
@@ -79,20 +79,25 @@ export class CheckedCaller implements Caller {
     // The time that comparing hashes takes tells nothing about the token.
     if (permissions?.token?.hash !== tokenHash) return INVALID_CREDENTIAL;
     this.#permissions = permissions ?? this.#permissions;
-    const objection = authorize(view, principal, demands);
-    if (objection !== undefined) return objection;
+    const denial = authorize(view, principal, demands);
+    if (denial !== undefined) return denial;
     if (permissions?.token !== undefined) this.#access.touch(permissions.token, view.dateMs);
     return isWithdrawn?.() === true ? INVALID_CREDENTIAL : undefined;
   }
 
-  /** Throws the {@link objection}, if there is one. */
-  check(demands: readonly Demand[]): void {
-    const objection = this.objection(demands);
-    if (objection !== undefined) this.#refuse(commandError(objection));
+  /** @deprecated Use `denial`. */
+  objection(demands: readonly RequiredPermission[]): RefusedResult | undefined {
+    return this.denial(demands);
+  }
+
+  /** Throws the {@link denial}, if there is one. */
+  check(demands: readonly RequiredPermission[]): void {
+    const denial = this.denial(demands);
+    if (denial !== undefined) this.#refuse(commandError(denial));
   }
 
   /** Catches up first. Nothing has been done yet, whatever goes wrong. */
-  async checkAnew(demands: readonly Demand[], maxStaleMs = 0): Promise<void> {
+  async checkAnew(demands: readonly RequiredPermission[], maxStaleMs = 0): Promise<void> {
     try {
       if (this.isRevocable) await this.#access.catchUp(maxStaleMs);
     } catch (thrown) {
@@ -100,28 +105,28 @@ export class CheckedCaller implements Caller {
       const message = `this node can't check the credential now, because its cluster does not answer (${code})`;
       throw new CaucusError("unavailable", message, { outcome: "not_applied", retryAfterSeconds });
     }
-    if (maxStaleMs > 0 && this.objection(demands) !== undefined) await this.checkAnew(demands);
+    if (maxStaleMs > 0 && this.denial(demands) !== undefined) await this.checkAnew(demands);
     else this.check(demands);
   }
 
   /** Whether {@link require} would succeed without waiting for anything. */
-  hasAtOnce(demands: readonly Demand[]): boolean {
-    return this.objection(demands) === undefined && demands.every(worksWithoutQuorum);
+  hasAtOnce(demands: readonly RequiredPermission[]): boolean {
+    return this.denial(demands) === undefined && demands.every(worksWithoutQuorum);
   }
 
-  async require(demands: readonly Demand[]): Promise<void> {
+  async require(demands: readonly RequiredPermission[]): Promise<void> {
     if (this.hasAtOnce(demands)) return;
     const isGrave = demands.some(({ kind }) => kind === "right" || kind === "secret");
     await this.checkAnew(demands, isGrave ? 0 : RIGHTS_STALE_MS_MAX);
   }
 
-  hold(demands: readonly Demand[], end: (error: CaucusError) => void): Hold {
+  hold(demands: readonly RequiredPermission[], end: (error: CaucusError) => void): Hold {
     this.check(demands);
     const { holds, meters } = this.#access;
     // A connection that only carries streams is none itself.
     const released = demands.length > 0 ? this.#measure((of) => meters.openStream(of)) : undefined;
-    const objection = (): CaucusError | undefined => {
-      const found = this.objection(demands);
+    const denial = (): CaucusError | undefined => {
+      const found = this.denial(demands);
       if (found === undefined) return undefined;
       const { code, message, reason } = commandError(found);
       const error = new CaucusError(code, message, {
@@ -130,7 +135,7 @@ export class CheckedCaller implements Caller {
       this.refused(error);
       return error;
     };
-    return holds.add(objection, end, () => released?.());
+    return holds.add(denial, end, () => released?.());
   }
 
   countRequest(): void {
@@ -156,6 +161,6 @@ export class CheckedCaller implements Caller {
 }
 
 /** Gossip and metrics are needed most when there is no leader. */
-function worksWithoutQuorum(demand: Demand): boolean {
+function worksWithoutQuorum(demand: RequiredPermission): boolean {
   return demand.kind === "right" && !GRAVE_RIGHTS.has(demand.right);
 }

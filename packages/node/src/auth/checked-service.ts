@@ -3,8 +3,6 @@ import { CaucusError, type ErrorCode } from "@caucus/base";
 import {
   type Command,
   claimRange,
-  type Demand,
-  demandsOf,
   encodeCommand,
   type KeyRange,
   type LockReading,
@@ -15,10 +13,12 @@ import {
   permissionsOf,
   type Quota,
   type RefusedResult,
+  type RequiredPermission,
   readLease,
+  requiredPermissions,
   TO_HAVE_LEASES,
-  type Transact,
   type TransactResult,
+  type Txn,
   toHave,
 } from "@caucus/kv";
 import type { Caller, KeyUse } from "../api/caller.ts";
@@ -42,8 +42,13 @@ import type {
   LeaseRenewal,
   Leases,
 } from "../api/lease-service.ts";
-import { checkedCommand } from "../requests/checked-command.ts";
-import { isServedAsRead, transactResult } from "../requests/transactions.ts";
+import {
+  type CheckedWriteOptions,
+  checkedCommand,
+  isServedAsRead,
+  overheadBytes,
+  transactResult,
+} from "../requests/commands.ts";
 import type { AccessControl } from "./access-control.ts";
 
 /** N102: for how long a node that has lost its cluster still hands out keys by the rights it knows. */
@@ -56,13 +61,13 @@ const REFUSED_IN_APPLY: ReadonlySet<ErrorCode> = new Set([
 ]);
 
 /** Implemented, and described, by `CheckedCaller`. */
-interface Judge extends Pick<Caller, "hold" | "require"> {
+interface Authorizer extends Pick<Caller, "hold" | "require"> {
   readonly principal: Principal | undefined;
   readonly isRevocable: boolean;
   readonly used: ((use: KeyUse) => void) | undefined;
-  objection(demands: readonly Demand[]): RefusedResult | undefined;
-  check(demands: readonly Demand[]): void;
-  checkAnew(demands: readonly Demand[]): Promise<void>;
+  denial(demands: readonly RequiredPermission[]): RefusedResult | undefined;
+  check(demands: readonly RequiredPermission[]): void;
+  checkAnew(demands: readonly RequiredPermission[]): Promise<void>;
   countWrite(bytes: () => number): void;
   refused(error: CaucusError): void;
 }
@@ -70,37 +75,40 @@ interface Judge extends Pick<Caller, "hold" | "require"> {
 export class CheckedService implements KeyValues, Leases {
   readonly #access: AccessControl;
   readonly #service: KeyValues & Leases;
-  readonly #judge: Judge;
+  readonly #authorizer: Authorizer;
 
-  constructor(access: AccessControl, judge: Judge) {
+  constructor(access: AccessControl, authorizer: Authorizer) {
     this.#access = access;
     this.#service = access.service;
-    this.#judge = judge;
+    this.#authorizer = authorizer;
   }
 
   async write(command: Command, options: WriteOptions = {}): Promise<WriteResult> {
-    const judge = this.#judge;
-    const demands = demandsOf(checkedCommand(command, options), options.session);
-    if (judge.objection(demands) !== undefined) await judge.checkAnew(demands);
-    judge.countWrite(() => encodeCommand(command).length);
+    const authorizer = this.#authorizer;
+    const checked = checkedCommand(command, options);
+    const demands = requiredPermissions(checked, options.session);
+    if (authorizer.denial(demands) !== undefined) await authorizer.checkAnew(demands);
+    const encoded = encodeCommand(checked, options.session);
+    authorizer.countWrite(() => encoded.length - overheadBytes(options));
     try {
       const written = await this.#service.write(
         command,
-        withFields(options, { principal: judge.principal }),
+        withFields(options, { principal: authorizer.principal, encoded }),
       );
-      judge.used?.({ demands, isWrite: true, revision: written.result.revision });
+      authorizer.used?.({ demands, isWrite: true, revision: written.result.revision });
       return written;
     } catch (thrown) {
-      if (thrown instanceof CaucusError && REFUSED_IN_APPLY.has(thrown.code)) judge.refused(thrown);
-      else judge.used?.({ demands, isWrite: true, error: CaucusError.from(thrown) });
+      if (thrown instanceof CaucusError && REFUSED_IN_APPLY.has(thrown.code))
+        authorizer.refused(thrown);
+      else authorizer.used?.({ demands, isWrite: true, error: CaucusError.from(thrown) });
       throw thrown;
     }
   }
 
-  async transact(command: Transact, options: WriteOptions = {}): Promise<TransactResult> {
+  async transact(command: Txn, options: WriteOptions = {}): Promise<TransactResult> {
     if (!isServedAsRead(command, options))
       return transactResult(await this.write(command, options));
-    return this.#read(demandsOf(command), () => this.#service.transact(command, options));
+    return this.#read(requiredPermissions(command), () => this.#service.transact(command, options));
   }
 
   get(key: Uint8Array, options: ReadOptions = {}): Promise<KeyReading> {
@@ -118,7 +126,7 @@ export class CheckedService implements KeyValues, Leases {
   /** Each list is judged again. This check keeps those without the right from taking the places. */
   async openView(range: KeyRange): Promise<ListView> {
     const demands = [onKeys("read", range)];
-    if (this.#judge.objection(demands) !== undefined) await this.#judge.checkAnew(demands);
+    if (this.#authorizer.denial(demands) !== undefined) await this.#authorizer.checkAnew(demands);
     return this.#service.openView(range);
   }
 
@@ -134,7 +142,7 @@ export class CheckedService implements KeyValues, Leases {
 
   /** Those who set quotas see them too. */
   quotas(options: ReadOptions = {}): Promise<readonly Quota[]> {
-    const mayOperate = this.#judge.objection([toHave("cluster:operate")]) === undefined;
+    const mayOperate = this.#authorizer.denial([toHave("cluster:operate")]) === undefined;
     return this.#read([toHave(mayOperate ? "cluster:operate" : "cluster:view")], () =>
       this.#service.quotas(options),
     );
@@ -144,7 +152,7 @@ export class CheckedService implements KeyValues, Leases {
   watch(request: WatchRequest, sink: WatchSink): KeyWatch {
     let watch: KeyWatch;
     const demands = [onKeys("read", request.range)];
-    const hold = this.#judge.hold(demands, (error) => {
+    const hold = this.#authorizer.hold(demands, (error) => {
       watch.close();
       sink.end({ kind: "failed", error });
     });
@@ -160,7 +168,7 @@ export class CheckedService implements KeyValues, Leases {
       hold.release();
       throw thrown;
     }
-    this.#judge.used?.({ demands, isWrite: false });
+    this.#authorizer.used?.({ demands, isWrite: false });
     return {
       get position() {
         return watch.position;
@@ -178,13 +186,13 @@ export class CheckedService implements KeyValues, Leases {
   async renewLease(lease: bigint, options?: LeaseOptions): Promise<LeaseRenewal> {
     const demands = [{ kind: "lease", lease } as const, TO_HAVE_LEASES];
     const isKnown = readLease(this.#access.view().state, lease) !== undefined;
-    await (isKnown ? this.#judge.require(demands) : this.#judge.checkAnew(demands));
+    await (isKnown ? this.#authorizer.require(demands) : this.#authorizer.checkAnew(demands));
     return this.#service.renewLease(lease, options);
   }
 
   /** K85: names only the keys that the caller may know, by its rights at the moment of the read. */
   getLease(lease: bigint, keys: LeaseKeys, options?: LeaseOptions): Promise<LeaseReading> {
-    const { principal } = this.#judge;
+    const { principal } = this.#authorizer;
     let permissions: Permissions | undefined;
     const isShown = (key: Uint8Array): boolean => {
       if (keys.isShown?.(key) === false) return false;
@@ -204,16 +212,16 @@ export class CheckedService implements KeyValues, Leases {
   }
 
   /** The read may bring this node up to date, so the second look is the one that counts. */
-  async #read<T>(demands: readonly Demand[], read: () => Promise<T>): Promise<T> {
-    if (this.#judge.objection(demands) !== undefined) await this.#judge.checkAnew(demands);
+  async #read<T>(demands: readonly RequiredPermission[], read: () => Promise<T>): Promise<T> {
+    if (this.#authorizer.denial(demands) !== undefined) await this.#authorizer.checkAnew(demands);
     const result = await read();
-    this.#judge.check(demands);
-    this.#judge.used?.({ demands, isWrite: false });
+    this.#authorizer.check(demands);
+    this.#authorizer.used?.({ demands, isWrite: false });
     return result;
   }
 
   #recent<Options extends ReadOptions>(options: Options): Options {
-    if (options.consistency !== "local" || !this.#judge.isRevocable) return options;
+    if (options.consistency !== "local" || !this.#authorizer.isRevocable) return options;
     const { maxStaleMs = RIGHTS_STALE_MS_MAX } = options;
     return withFields(options, { maxStaleMs: Math.min(maxStaleMs, RIGHTS_STALE_MS_MAX) });
   }
@@ -222,7 +230,7 @@ export class CheckedService implements KeyValues, Leases {
 /** A spread that adds a field is slow in Node.js 20, and so is reading its result: 4 % of a read. */
 function withFields<Options extends object>(
   options: Options,
-  fields: ReadOptions | WriteOptions,
+  fields: ReadOptions | CheckedWriteOptions,
 ): Options {
   return Object.assign({}, options, fields);
 }

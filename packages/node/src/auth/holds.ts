@@ -22,14 +22,14 @@ export class Holds {
 
   /** `released` is called once, however the stream ends. */
   add(
-    objection: () => CaucusError | undefined,
+    denial: () => CaucusError | undefined,
     end: (error: CaucusError) => void,
     released: () => void,
   ): Hold {
     let error: CaucusError | undefined;
     const hold: OpenHold = {
       stands() {
-        error ??= objection();
+        error ??= denial();
         return error === undefined;
       },
       release: () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { LeaderRouting, type Route } from "../replica/leader-routing.ts";
 import { Deadlines } from "../runtime/deadlines.ts";
-import { LargeWrites } from "./large-writes.ts";
+import { WriteQueue } from "./large-writes.ts";
 
 const MIB = 1024 * 1024;
 const LEADER = { key: "2".repeat(32), label: 2, rpcAddress: "h:2", apiAddress: "h:2" };
@@ -12,7 +12,7 @@ class Harness {
   route: Route = { kind: "self" };
   readonly deadlines: Deadlines = new Deadlines(0);
   readonly routing: LeaderRouting = new LeaderRouting(() => this.route);
-  readonly large: LargeWrites = new LargeWrites(this.deadlines, this.routing);
+  readonly large: WriteQueue = new WriteQueue(this.deadlines, this.routing);
   readonly proposed: number[] = [];
 
   constructor(count: number) {

@@ -1,3 +1,10 @@
+/**
+ * N67: lets only a few large writes into the log at a time, or on their way to the leader. The
+ * others wait in a queue, in order. The log is written and applied in sequence. So if all large
+ * writes entered it at once, every small write would have to wait for the megabytes ahead of it.
+ */
+
+import type { Clock } from "@caucus/base";
 import type { LeaderRouting, Route } from "../replica/leader-routing.ts";
 import type { Deadline, Deadlines } from "../runtime/deadlines.ts";
 
@@ -7,7 +14,7 @@ const MIB = 1024 * 1024;
  * Where each class of sizes begins, largest first. Classes do not wait for each other. Smaller writes
  * never wait here: even thousands of them are made within their time.
  */
-export const SIZE_CLASSES: readonly number[] = [64 * 1024, 4 * 1024];
+const SIZE_CLASSES: readonly number[] = [64 * 1024, 4 * 1024];
 
 /**
  * Limit on the bytes of large writes that are proposed but not yet answered. It is high enough to
@@ -17,18 +24,97 @@ const PROPOSED_BYTES_MAX = 4 * MIB;
 
 export const WAITING_BYTES_MAX: number = 64 * MIB;
 
+/**
+ * The share of its remaining time that a write may spend in a queue. If it could spend all of it,
+ * an overloaded node would work only on writes that are about to time out.
+ */
+const QUEUED_SHARE_MAX = 0.5;
+
+/**
+ * `forwarded`: on the way to another leader. `log`: of all nodes, into the leader's log. `own`: of a
+ * leader's own clients. They queue there before `log`, so that those of others get an equal share.
+ */
+export type Lane = "forwarded" | "own" | "log";
+
+export interface QueuedWrite {
+  readonly data: Uint8Array;
+  /** Monotonic. */
+  readonly deadlineMs: number;
+  /** As in {@link WriteOptions}. */
+  readonly isWanted?: (() => boolean) | undefined;
+}
+
+/** Why a write is not admitted: too much waits, it has waited too long, or nobody waits for it. */
+export type QueueRefusal = "full" | "overdue" | "unwanted";
+
+export class LargeWrites {
+  readonly #clock: Clock;
+  readonly #routing: LeaderRouting;
+  readonly #classes: readonly (Readonly<Record<Lane, WriteQueue>> & {
+    readonly bytesMin: number;
+  })[];
+
+  constructor(clock: Clock, deadlines: Deadlines, routing: LeaderRouting) {
+    this.#clock = clock;
+    this.#routing = routing;
+    const queue = (): WriteQueue => new WriteQueue(deadlines, routing);
+    this.#classes = SIZE_CLASSES.map((bytesMin) => ({
+      bytesMin,
+      forwarded: queue(),
+      own: queue(),
+      log: queue(),
+    }));
+  }
+
+  /**
+   * Calls either `run` or `refuse`, once; for a small write, `run` at once. `run` must call `release`
+   * when the write has been answered.
+   */
+  admit(
+    lane: Lane,
+    write: QueuedWrite,
+    run: (release: () => void) => void,
+    refuse: (why: QueueRefusal) => void,
+  ): void {
+    const queues = this.#classes.find(({ bytesMin }) => write.data.length >= bytesMin);
+    if (queues === undefined) {
+      run(NOTHING_HELD);
+      return;
+    }
+    const pass = (queue: WriteQueue, releaseEarlier: () => void, next: typeof run): void => {
+      const { data, deadlineMs, isWanted = () => true } = write;
+      const nowMs = this.#clock.monotonicMs();
+      const overdueMs = nowMs + (deadlineMs - nowMs) * QUEUED_SHARE_MAX;
+      const release = (): void => {
+        queue.ended(data.length);
+        releaseEarlier();
+      };
+      const isTaken = queue.add(data.length, overdueMs, (isOverdue) => {
+        if (!isOverdue && isWanted()) return next(release);
+        release();
+        refuse(isOverdue ? "overdue" : "unwanted");
+      });
+      if (isTaken) return;
+      releaseEarlier();
+      refuse("full");
+    };
+    pass(queues[lane], NOTHING_HELD, (release) => {
+      if (lane === "own" && this.#routing.route.kind === "self") pass(queues.log, release, run);
+      else run(release);
+    });
+  }
+}
+
+const NOTHING_HELD = (): void => undefined;
+
 interface Waiting {
   readonly bytes: number;
   readonly deadline: Deadline;
   readonly propose: (isOverdue: boolean) => void;
 }
 
-/**
- * N67: lets only a few large writes into the log at a time, or on their way to the leader. The
- * others wait in a queue, in order. The log is written and applied in sequence. So if all large
- * writes entered it at once, every small write would have to wait for the megabytes ahead of it.
- */
-export class LargeWrites {
+/** One lane of one class of sizes. */
+export class WriteQueue {
   readonly #deadlines: Deadlines;
   readonly #routing: LeaderRouting;
   readonly #waiting = new Set<Waiting>();

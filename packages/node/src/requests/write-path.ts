@@ -8,7 +8,12 @@
  * it too.
  */
 import { assertNever, CaucusError, type Clock, type ErrorCode } from "@caucus/base";
-import { type CommandResult, type LeaderStamps, objectionToCommand, wrapCommand } from "@caucus/kv";
+import {
+  type CommandResult,
+  encodedCommandProblem,
+  type LeaderStamps,
+  wrapCommand,
+} from "@caucus/kv";
 import type { Member, ProposalOutcome } from "@caucus/raft";
 import type { ForwardedReply, ForwardedWrite, NodeCalls, WriteRefusal } from "@caucus/rpc";
 import { type LeaderRouting, WAITING_MAX } from "../replica/leader-routing.ts";
@@ -16,7 +21,12 @@ import type { Deadlines } from "../runtime/deadlines.ts";
 import type { ServiceRefusal } from "../runtime/node-context.ts";
 import type { StallMonitor } from "../runtime/stall-monitor.ts";
 import type { AppliedWaits } from "./applied-waits.ts";
-import { LargeWrites, SIZE_CLASSES, WAITING_BYTES_MAX } from "./large-writes.ts";
+import {
+  LargeWrites,
+  type QueuedWrite,
+  type QueueRefusal,
+  WAITING_BYTES_MAX,
+} from "./large-writes.ts";
 import { waitForRetry } from "./request-deadline.ts";
 import {
   type Attempt,
@@ -28,36 +38,14 @@ import {
   type WriteOutcome,
 } from "./write-reply.ts";
 
-export interface WriteRequest {
-  /** Encoded by kv's `encodeCommand`. */
-  readonly data: Uint8Array;
+/** Its `data` is encoded by kv's `encodeCommand`. */
+interface Proposal extends QueuedWrite {
   /** Encoded by kv's `encodePrincipal`; `AS_MEMBER` for the node's own commands. */
   readonly principal?: Uint8Array | undefined;
-  /** Monotonic. */
-  readonly deadlineMs: number;
+}
+
+export interface WriteRequest extends Proposal {
   readonly forward: boolean;
-  /** As in {@link WriteOptions}. */
-  readonly isWanted?: (() => boolean) | undefined;
-}
-
-type QueuedWrite = Omit<WriteRequest, "forward">;
-
-/** Calls either `refuse` or `begin`, and `done` with the answer of the latter. */
-interface Turn<Answer> {
-  readonly begin: (done: (answer: Answer) => void) => void;
-  readonly refuse: (reply: LeaderReply) => void;
-  readonly done: (answer: Answer) => void;
-}
-
-/** The queues of the large writes of one class of sizes. */
-interface Queues {
-  readonly bytesMin: number;
-  /** On their way to another leader. */
-  readonly forwarded: LargeWrites;
-  /** Of a leader's own clients. They queue here first, so that those of others get an equal share. */
-  readonly own: LargeWrites;
-  /** Of all nodes, into the leader's log. */
-  readonly log: LargeWrites;
 }
 
 export interface WritePathParts {
@@ -97,25 +85,13 @@ const UNSEEN_MAX = 4_096;
  */
 const FURTHER_ATTEMPT_MS_MIN = 100;
 
-/**
- * The share of its remaining time that a write may spend in a queue. If it could spend all of it,
- * an overloaded node would work only on writes that are about to time out.
- */
-const QUEUED_SHARE_MAX = 0.5;
-
 export class WritePath {
   readonly #parts: WritePathParts;
-  readonly #queues: readonly Queues[];
+  readonly #large: LargeWrites;
 
   constructor(parts: WritePathParts) {
     this.#parts = parts;
-    const queue = (): LargeWrites => new LargeWrites(parts.deadlines, parts.routing);
-    this.#queues = SIZE_CLASSES.map((bytesMin) => ({
-      bytesMin,
-      forwarded: queue(),
-      own: queue(),
-      log: queue(),
-    }));
+    this.#large = new LargeWrites(parts.clock, parts.deadlines, parts.routing);
   }
 
   /** Calls `done` exactly once, with the final outcome. */
@@ -136,9 +112,9 @@ export class WritePath {
       reply({ kind: "not-leader" });
       return;
     }
-    const objection = objectionToCommand(write.data, stateLevel);
-    if (objection !== undefined) {
-      refused(`an invalid forwarded write: ${objection}`);
+    const problem = encodedCommandProblem(write.data, stateLevel);
+    if (problem !== undefined) {
+      refused(`an invalid forwarded write: ${problem}`);
       reply({ kind: "refused", reason: "not-understood" });
       return;
     }
@@ -174,86 +150,48 @@ export class WritePath {
     }
   }
 
-  /** Undefined for a small write. */
-  #queuesOf({ data }: QueuedWrite): Queues | undefined {
-    return this.#queues.find(({ bytesMin }) => data.length >= bytesMin);
-  }
-
-  #propose(queue: "own" | "log", request: QueuedWrite, done: (reply: LeaderReply) => void): void {
-    const queues = this.#queuesOf(request);
-    if (queues === undefined) {
-      this.#proposeNow(request, done);
-      return;
-    }
-    this.#inTurn(queues[queue], request, {
-      begin: (answer) => {
-        const isLast = queue === "log" || this.#parts.routing.route.kind !== "self";
-        if (isLast) this.#proposeNow(request, answer);
-        else this.#propose("log", request, answer);
-      },
-      refuse: done,
-      done,
-    });
+  #propose(lane: "own" | "log", request: Proposal, done: (reply: LeaderReply) => void): void {
+    const run = (release: () => void): void =>
+      this.#proposeNow(request, (reply) => {
+        release();
+        done(reply);
+      });
+    this.#large.admit(lane, request, run, (why) => done(this.#replyTo(why)));
   }
 
   #forwardInTurn(request: WriteRequest, leader: Member, done: (attempt: Attempt) => void): void {
     const { key, label, rpcAddress } = leader;
-    const queues = this.#queuesOf(request);
-    if (queues === undefined) {
-      this.#forward(request, rpcAddress, label, done);
-      return;
+    const run = (release: () => void): void => {
+      const end = (attempt: Attempt): void => {
+        release();
+        done(attempt);
+      };
+      const { route } = this.#parts.routing;
+      if (route.kind === "other" && route.leader.key === key)
+        this.#forward(request, rpcAddress, label, end);
+      else end(attemptOf({ kind: "not-leader" }, label));
+    };
+    this.#large.admit("forwarded", request, run, (why) =>
+      done(attemptOf(this.#replyTo(why), undefined)),
+    );
+  }
+
+  #replyTo(why: QueueRefusal): LeaderReply {
+    if (why === "unwanted") return { kind: "refused", reason: "late" };
+    if (why === "full") {
+      const limit = `${WAITING_BYTES_MAX} bytes of large writes are already waiting`;
+      return { kind: "overloaded", limit };
     }
-    this.#inTurn<Attempt>(queues.forwarded, request, {
-      begin: (answer) => {
-        const { route } = this.#parts.routing;
-        if (route.kind === "other" && route.leader.key === key)
-          this.#forward(request, rpcAddress, label, answer);
-        else answer(attemptOf({ kind: "not-leader" }, label));
-      },
-      refuse: (reply) => done(attemptOf(reply, undefined)),
-      done,
-    });
-  }
-
-  /** N67: calls `begin` when the turn of a large write comes. */
-  #inTurn<Answer>(
-    large: LargeWrites,
-    { data, deadlineMs, isWanted = () => true }: QueuedWrite,
-    { begin, done, refuse }: Turn<Answer>,
-  ): void {
-    const bytes = data.length;
-    const nowMs = this.#parts.clock.monotonicMs();
-    const overdueMs = nowMs + (deadlineMs - nowMs) * QUEUED_SHARE_MAX;
-    const isTaken = large.add(bytes, overdueMs, (isOverdue) => {
-      if (!isOverdue && isWanted()) {
-        begin((answer) => {
-          large.ended(bytes);
-          done(answer);
-        });
-      } else {
-        large.ended(bytes);
-        refuse(isOverdue ? this.#whyOverdue() : { kind: "refused", reason: "late" });
-      }
-    });
-    if (isTaken) return;
-    const limit = `${WAITING_BYTES_MAX} bytes of large writes are already waiting`;
-    refuse({ kind: "overloaded", limit });
-  }
-
-  /** A queue also stands still during an election. Then the write waits on, for the next leader. */
-  #whyOverdue(): LeaderReply {
     const { routing, whyRefused } = this.#parts;
     if (whyRefused() !== undefined) return { kind: "refused", reason: "stopping" };
+    // A queue also stands still during an election. Then the write waits on, for the next leader.
     if (routing.route.kind === "none") return { kind: "not-leader" };
     const limit = "the write has waited behind other large ones for half of its time";
     return { kind: "overloaded", limit };
   }
 
   /** N51: a write is never proposed after its deadline. */
-  #proposeNow(
-    { data, deadlineMs, principal }: QueuedWrite,
-    done: (reply: LeaderReply) => void,
-  ): void {
+  #proposeNow({ data, deadlineMs, principal }: Proposal, done: (reply: LeaderReply) => void): void {
     const { clock, propose, stamps } = this.#parts;
     if (clock.monotonicMs() >= deadlineMs) {
       done({ kind: "refused", reason: "late" });

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
-import { type Caller, type Demand, type Right, toHave } from "@caucus/node";
+import { type Caller, type RequiredPermission, type Right, toHave } from "@caucus/node";
 import { clientAddress } from "./client-network.ts";
 
 /**
@@ -28,7 +28,7 @@ export class Call {
   readonly arrival: Arrival;
   readonly peer: Peer;
   /** What its `access` asks of the caller. */
-  readonly required: readonly Demand[];
+  readonly required: readonly RequiredPermission[];
   readonly startedMs: number = performance.now();
   /** Set once its credential has been read, even if the call is then refused. */
   caller: Caller | undefined;

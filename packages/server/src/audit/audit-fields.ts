@@ -1,6 +1,6 @@
 /** What an audit line says about a request. H140: never a value, a header or the URL. */
 import { withoutSecrets } from "@caucus/base";
-import { CheckedCaller, type Demand, simplify } from "@caucus/node";
+import { CheckedCaller, type RequiredPermission, simplify } from "@caucus/node";
 import type { AuditEvent } from "@caucus/security";
 import type { Call } from "../admission/call.ts";
 
@@ -17,13 +17,16 @@ export function eventOf(
   return { action, outcome, principal, ...peer, ...ids };
 }
 
-export function resourcesOf(demands: readonly Demand[], max: number = RESOURCES_MAX): object {
+export function resourcesOf(
+  demands: readonly RequiredPermission[],
+  max: number = RESOURCES_MAX,
+): object {
   if (demands.length === 0) return {};
   const omitted = demands.length > max ? demands.length - max : undefined;
   return { resources: demands.slice(0, max).map(resourceOf), resources_omitted: omitted };
 }
 
-function resourceOf(demand: Demand): object {
+function resourceOf(demand: RequiredPermission): object {
   switch (demand.kind) {
     case "keys": {
       // `keys` may be a whole command, with its value.

@@ -74,13 +74,13 @@ export class Authenticator {
   }
 
   async #judgeAnew(call: Call, caller: CheckedCaller): Promise<Caller> {
-    const isUnknown = (): boolean => caller.objection([]) === INVALID_CREDENTIAL;
+    const isUnknown = (): boolean => caller.denial([]) === INVALID_CREDENTIAL;
     if (isUnknown() && !this.#mayFail(call, 0)) {
       await this.#catchUpLater();
       if (isUnknown() && !this.#mayFail(call, 0)) throw this.#throttled(call);
     }
     // A credential that has expired must not use up what its successor is allowed.
-    if (caller.objection([]) === undefined && call.arrival.isProbe !== true) caller.countRequest();
+    if (caller.denial([]) === undefined && call.arrival.isProbe !== true) caller.countRequest();
     await caller.require(call.required);
     return caller;
   }

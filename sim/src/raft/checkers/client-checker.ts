@@ -1,4 +1,4 @@
-import type { CommandResult, RevisionProblem, Transact } from "@caucus/kv";
+import type { CommandResult, RevisionProblem, Txn } from "@caucus/kv";
 import type { WatchEnd, WatchMessage } from "@caucus/node";
 import type { MemberKey } from "@caucus/raft";
 import type { ClientOperation, SeenRecord } from "../client-history.ts";
@@ -57,7 +57,7 @@ export interface ClientChecker {
   /** A write of several keys was answered. */
   answeredAt?(request: string, revision: number): void;
   /** A transaction was answered, perhaps with a refusal. */
-  transacted?(request: string, command: Transact, result: CommandResult): void;
+  transacted?(request: string, command: Txn, result: CommandResult): void;
   pastRead?(read: PastRead): void;
   /** A client begins to watch. `next` is the first revision that it wants. */
   watchBegun?(watcher: string, range: WatchedRange, next: number): void;

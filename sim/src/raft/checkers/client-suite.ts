@@ -1,4 +1,4 @@
-import type { CommandResult, Transact } from "@caucus/kv";
+import type { CommandResult, Txn } from "@caucus/kv";
 import type { WatchEnd, WatchMessage } from "@caucus/node";
 import type { Report } from "../../kernel/violation.ts";
 import type { ClientOperation } from "../client-history.ts";
@@ -66,7 +66,7 @@ export class ClientSuite {
     for (const checker of this.#checkers) checker.answeredAt?.(request, revision);
   }
 
-  transacted(request: string, command: Transact, result: CommandResult): void {
+  transacted(request: string, command: Txn, result: CommandResult): void {
     for (const checker of this.#checkers) checker.transacted?.(request, command, result);
   }
 

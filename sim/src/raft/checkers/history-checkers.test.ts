@@ -12,7 +12,7 @@ import {
   readTransaction,
   type SessionTag,
   type StateReader,
-  type Transact,
+  type Txn,
 } from "@caucus/kv";
 import type { WatchEvent, WatchMessage } from "@caucus/node";
 import { type AppliedEntry, EMPTY_CONFIGURATION, type Entry } from "@caucus/raft";
@@ -336,7 +336,7 @@ test("N75 N76 N77 Watched Events: an event lost, told twice or late, a mark too 
 
 test("K61 Transactions: a wrong answer, a wrong change, a refusal without a reason", () => {
   const lease = 0n;
-  const command: Transact = {
+  const command: Txn = {
     kind: "transact",
     conditions: [{ keys: { key: bytes("h2") }, field: "version", comparison: "equal", operand: 0 }],
     success: [

@@ -1,11 +1,5 @@
 import { compareTexts } from "@caucus/base";
-import type {
-  BranchResult,
-  CommandResult,
-  OperationResult,
-  RefusedResult,
-  Transact,
-} from "@caucus/kv";
+import type { BranchResult, CommandResult, OperationResult, RefusedResult, Txn } from "@caucus/kv";
 import { type ModelState, transactInModel } from "@caucus/kv/testing/transact-model";
 import { keyText } from "../../kernel/state-image.ts";
 import type { Report } from "../../kernel/violation.ts";
@@ -32,7 +26,7 @@ export function transactions(
   const latestBefore = new Map<string, number>();
   const latest = (): number => reference.countersAt(reference.index).revision;
 
-  function judge(command: Transact, result: CommandResult, before: number): string | undefined {
+  function judge(command: Txn, result: CommandResult, before: number): string | undefined {
     if (result.kind === "refused") {
       const isOwn = OWN_REASONS.includes(result.reason);
       return isOwn ? judgeRefusal(command, result.reason, before) : undefined;
@@ -53,7 +47,7 @@ export function transactions(
   }
 
   /** The model knows neither which leases exist nor what is compacted. */
-  function judgeRefusal(command: Transact, reason: string, before: number): string | undefined {
+  function judgeRefusal(command: Txn, reason: string, before: number): string | undefined {
     const values = valuesOf(command);
     let isMissing = false;
     for (let revision = before; revision <= latest(); revision++) {
@@ -85,7 +79,7 @@ interface Expected {
 /** What a transaction must do if it finds the state at `revision`; undefined if there is none. */
 function expectedOf(
   reference: Pick<ReferenceState, "recordsAt">,
-  command: Transact,
+  command: Txn,
   revision: number,
 ): Expected | undefined {
   const before = reference.recordsAt(revision);
@@ -115,7 +109,7 @@ function operationText(result: OperationResult): string {
 }
 
 /** All values that the transaction may write. Nobody else writes the same ones. */
-function valuesOf({ failure, success }: Transact): ReadonlySet<string> {
+function valuesOf({ failure, success }: Txn): ReadonlySet<string> {
   const values = [...success, ...failure].flatMap((operation) => {
     if (operation.kind === "transact") return [...valuesOf(operation)];
     return operation.kind === "put" && operation.value ? [keyText(operation.value)] : [];
@@ -123,7 +117,7 @@ function valuesOf({ failure, success }: Transact): ReadonlySet<string> {
   return new Set(values);
 }
 
-function commandText(command: Transact): string {
+function commandText(command: Txn): string {
   return JSON.stringify(command, (_name, value: unknown) => {
     if (value instanceof Uint8Array) return keyText(value);
     return typeof value === "bigint" ? `${value}` : value;

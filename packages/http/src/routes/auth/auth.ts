@@ -20,10 +20,10 @@ import {
   type AuthTable,
   BUILT_IN_ROLES,
   CheckedCaller,
-  type Demand,
   expiryOf,
   onKeys,
   type RecordIn,
+  type RequiredPermission,
   type TokenRecord,
   toHave,
 } from "@caucus/node";
@@ -70,12 +70,12 @@ function registerQuestions(app: TypedApp): void {
     if (!(caller instanceof CheckedCaller) || caller.hasAtOnce(demands))
       return { allowed: true, reason: null };
     await caller.checkAnew([]);
-    const reason = caller.objection(demands)?.message ?? null;
+    const reason = caller.denial(demands)?.message ?? null;
     return { allowed: reason === null, reason };
   });
 }
 
-function demandOf({ right, verb, ...keys }: FromSchema<typeof canSchema.body>): Demand {
+function demandOf({ right, verb, ...keys }: FromSchema<typeof canSchema.body>): RequiredPermission {
   if (verb !== undefined && right === undefined) return onKeys(verb, namedRange(keys, "the body"));
   if (right !== undefined && verb === undefined && Object.keys(keys).length === 0)
     return toHave(right);

@@ -1,4 +1,5 @@
 /** The routes that read and write keys. */
+
 import {
   type Consistency,
   deleteSchema,
@@ -8,9 +9,10 @@ import {
   readBodySchema,
   readPathSchema,
   readQuerySchema,
+  type StoredBody,
   writeSchema,
 } from "@caucus/api";
-import { type Caller, deleteKeys, putKey, type ReadOptions } from "@caucus/node";
+import { type Caller, deleteKeys, type KeyRecord, putKey, type ReadOptions } from "@caucus/node";
 import type { FastifyRequest } from "fastify";
 import { type RouteContext, timeoutOptions, writeOptions } from "../../route-context.ts";
 import {
@@ -21,9 +23,9 @@ import {
   oldKeyBytes,
   quote,
   revisionOf,
+  textOrBase64,
 } from "../../schemas/key-value-input.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
-import { storedBody } from "./record-body.ts";
 
 /** The key routes of `gossip-and-raft`, and variants of its reads for keys that do not fit in a path. */
 export function registerKvRoutes(app: TypedApp, context: RouteContext): void {
@@ -107,4 +109,21 @@ export function listLimit(text: string | undefined): number {
   const limit = /^\d{1,6}$/.test(text) ? Number(text) : Number.NaN;
   if (limit >= 1 && limit <= LIST_LIMIT_MAX) return limit;
   throw invalid(`limit must be an integer from 1 to ${LIST_LIMIT_MAX}, not ${quote(text)}`);
+}
+
+/** What all routes of the API say of a record besides its key, value and lease. */
+export function metadataOf(
+  record: KeyRecord,
+): Pick<StoredBody, "create_revision" | "mod_revision" | "version"> {
+  return {
+    create_revision: record.createRevision,
+    mod_revision: record.modRevision,
+    version: record.version,
+  };
+}
+
+export function storedBody(key: string, record: KeyRecord): StoredBody {
+  const { encoding, value } = textOrBase64(record.value);
+  const { create_revision, mod_revision, version } = metadataOf(record);
+  return { key, value, encoding, create_revision, mod_revision, version };
 }

@@ -17,7 +17,7 @@ import {
 } from "@caucus/node";
 import type { FastifyReply } from "fastify";
 import { REVISION_HEADER } from "../../hooks/cluster-header.ts";
-import { chosenReadOptions } from "../../route-context.ts";
+import { chosenReadOptions, prefers } from "../../route-context.ts";
 import {
   firstAfter,
   invalid,
@@ -27,10 +27,8 @@ import {
   textOrBase64,
 } from "../../schemas/key-value-input.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
-import { listLimit } from "./json-keys.ts";
+import { listLimit, storedBody } from "./json-keys.ts";
 import { NDJSON_TYPE, streamOfPages } from "./list-stream.ts";
-import { prefers } from "./preferred-type.ts";
-import { storedBody } from "./record-body.ts";
 
 export function registerKeyList(app: TypedApp): void {
   app.get("/api/kv", { access: "credential", schema: listSchema }, async (request, reply) => {

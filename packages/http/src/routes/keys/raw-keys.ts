@@ -25,7 +25,12 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import { problemOf, sendProblem } from "../../errors/problem.ts";
 import { acceptAnyBytes } from "../../hooks/bodies/receive-body.ts";
 import { REVISION_HEADER } from "../../hooks/cluster-header.ts";
-import { chosenReadOptions, type RouteContext, writeOptions } from "../../route-context.ts";
+import {
+  chosenReadOptions,
+  prefers,
+  type RouteContext,
+  writeOptions,
+} from "../../route-context.ts";
 import {
   invalid,
   keyBytes,
@@ -35,10 +40,8 @@ import {
 } from "../../schemas/key-value-input.ts";
 import type { SchemaTypes, TypedApp } from "../../schemas/schema-types.ts";
 import { checkTtl } from "../locks/leases.ts";
-import { keyOf } from "./json-keys.ts";
+import { keyOf, storedBody } from "./json-keys.ts";
 import { longPoll, waitOf } from "./long-poll.ts";
-import { prefers } from "./preferred-type.ts";
-import { storedBody } from "./record-body.ts";
 import { etagOf, isKnown, type Match, matchOf, writeConditions } from "./write-condition.ts";
 
 const PATH = "/api/kv/*";

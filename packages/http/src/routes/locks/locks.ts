@@ -10,7 +10,7 @@ import { claimRange } from "@caucus/node";
 import type { LockRequest, Server } from "@caucus/server";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { problemOfThrown } from "../../errors/problem.ts";
-import { timeoutOptions } from "../../route-context.ts";
+import { prefers, timeoutOptions } from "../../route-context.ts";
 import {
   invalid,
   leaseId,
@@ -20,7 +20,6 @@ import {
 } from "../../schemas/key-value-input.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { longPoll, waitOf } from "../keys/long-poll.ts";
-import { prefers } from "../keys/preferred-type.ts";
 import { beginStream } from "../watch/event-stream.ts";
 import { watchText } from "../watch/watch-text.ts";
 import { acquireOf, claimBody, claimValue } from "./claim-body.ts";

@@ -8,10 +8,9 @@ import type { NodeStatus } from "@caucus/node";
 import { PROMETHEUS_TYPE } from "@caucus/server";
 import type { FastifyReply } from "fastify";
 import { ABOUT_NODE } from "../../forwarding/forward-routes.ts";
-import { type RouteContext, raftStatus } from "../../route-context.ts";
+import { prefers, type RouteContext, raftStatus } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { SharedAnswer } from "../cluster/shared-answer.ts";
-import { prefers } from "../keys/preferred-type.ts";
 import { OPEN_METRICS, OPEN_METRICS_TYPE, openMetricsOf } from "./open-metrics.ts";
 
 export function registerMetricsRoutes(

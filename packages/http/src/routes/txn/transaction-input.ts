@@ -9,7 +9,7 @@ import {
   type KeySelection,
   OLD_KEY_BYTES_MAX,
   prefixEnd,
-  type Transact,
+  type Txn,
 } from "@caucus/node";
 import { formatSchemaErrors } from "../../errors/schema-error.ts";
 import { encodedValueBytes, invalid, quote } from "../../schemas/key-value-input.ts";
@@ -26,7 +26,7 @@ export function toTransact(
   { conditions = [], failure = [], success = [] }: TxnBody,
   nested: BodyCheck,
   path = "",
-): Transact {
+): Txn {
   return {
     kind: "transact",
     conditions: conditions.map((body, place) => toCondition(body, `${path}conditions.${place}`)),

@@ -3,7 +3,7 @@ import type { TxnAnswerBody, TxnRecordBody, TxnResultBody } from "@caucus/api";
 import { assertNever } from "@caucus/base";
 import type { KeyEntry, OperationResult, TransactResult } from "@caucus/node";
 import { textOrBase64 } from "../../schemas/key-value-input.ts";
-import { metadataOf } from "../keys/record-body.ts";
+import { metadataOf } from "../keys/json-keys.ts";
 
 export function answerOfTransact(result: TransactResult): TxnAnswerBody {
   const { isComplete, results, revision, succeeded } = result;

@@ -3,7 +3,7 @@ import type { WatchEventBody, WatchMessageBody } from "@caucus/api";
 import type { KeyRecord, RevisionMessage, WatchEnd, WatchEvent, WatchMessage } from "@caucus/node";
 import { problemOfThrown } from "../../errors/problem.ts";
 import { textOrBase64 } from "../../schemas/key-value-input.ts";
-import { metadataOf } from "../keys/record-body.ts";
+import { metadataOf } from "../keys/json-keys.ts";
 import { COMPACTED_ID } from "./watch-input.ts";
 
 /** A message in both forms, which share their memory. */

@@ -1,4 +1,4 @@
-import { decodeCommand, isSwept, needsRoom, readCounters, type StateReader } from "@caucus/kv";
+import { decodeCommand, isSwept, needsDiskSpace, readCounters, type StateReader } from "@caucus/kv";
 import { type LogIndex, type MemberKey, memberOf } from "@caucus/raft";
 import type { WriteRefusal } from "@caucus/rpc";
 import { type DiskState, isShortOfRoom } from "@caucus/storage";
@@ -55,7 +55,8 @@ export class LeaderDisks {
 
   /** Why a valid command must not be proposed now; nearly always undefined, and then at no cost. */
   refusalOf(data: Uint8Array): WriteRefusal | undefined {
-    if (this.#refusal === undefined || !needsRoom(decodeCommand(data).command)) return undefined;
+    if (this.#refusal === undefined || !needsDiskSpace(decodeCommand(data).command))
+      return undefined;
     if (this.isRefusing) this.refusedCount += 1;
     return this.#refusal;
   }
