@@ -9,122 +9,59 @@ export interface CommandSource {
 
 /** In the order of `caucus help`. */
 export const COMMANDS: readonly CommandSource[] = [
-  {
-    name: "demo",
-    load: async () => (await import("./commands/demo/demo-command.ts")).DEMO_COMMAND,
-  },
+  source("demo", () => import("./commands/demo/demo-command.ts"), "DEMO_COMMAND"),
   { name: "node", load: loadNodeCommand },
-  {
-    name: "node log-level",
-    load: async () => (await import("./commands/node/log-level-command.ts")).LOG_LEVEL_COMMAND,
-  },
-  {
-    name: "kv",
-    load: async () => (await import("./commands/keys/kv-commands.ts")).KV_COMMAND,
-  },
-  {
-    name: "lease",
-    load: async () => (await import("./commands/locks/lease-commands.ts")).LEASE_COMMAND,
-  },
-  {
-    name: "lock",
-    load: async () => (await import("./commands/locks/lock-commands.ts")).LOCK_COMMAND,
-  },
-  {
-    name: "elect",
-    load: async () => (await import("./commands/locks/lock-commands.ts")).ELECT_COMMAND,
-  },
-  {
-    name: "session",
-    load: async () => (await import("./commands/locks/session-commands.ts")).SESSION_COMMAND,
-  },
-  {
-    name: "export",
-    load: async () => (await import("./commands/export/export-command.ts")).EXPORT_COMMAND,
-  },
-  {
-    name: "import",
-    load: async () => (await import("./commands/export/import-command.ts")).IMPORT_COMMAND,
-  },
-  {
-    name: "members",
-    load: async () => (await import("./commands/cluster/members-command.ts")).MEMBERS_COMMAND,
-  },
-  {
-    name: "status",
-    load: async () => (await import("./commands/cluster/status-command.ts")).STATUS_COMMAND,
-  },
-  {
-    name: "doctor",
-    load: async () => (await import("./commands/doctor/doctor-command.ts")).DOCTOR_COMMAND,
-  },
-  {
-    name: "cluster",
-    load: async () => (await import("./commands/cluster/admin-commands.ts")).CLUSTER_COMMAND,
-  },
-  {
-    name: "secret",
-    load: async () => (await import("./commands/secret/secret-command.ts")).SECRET_COMMAND,
-  },
-  {
-    name: "auth",
-    load: async () => (await import("./commands/auth/auth-command.ts")).AUTH_COMMAND,
-  },
-  {
-    name: "audit",
-    load: async () => (await import("./commands/audit/audit-command.ts")).AUDIT_COMMAND,
-  },
-  {
-    name: "profile",
-    load: async () => (await import("./commands/auth/profile-commands.ts")).PROFILE_COMMAND,
-  },
-  {
-    name: "invite",
-    load: async () => (await import("./commands/secret/invite-command.ts")).INVITE_COMMAND,
-  },
-  {
-    name: "config",
-    load: async () => (await import("./commands/node/config-command.ts")).CONFIG_COMMAND,
-  },
-  {
-    name: "backup",
-    load: async () => (await import("./commands/backup/backup-commands.ts")).BACKUP_COMMAND,
-  },
-  {
-    name: "backup verify",
-    load: async () => (await import("./commands/backup/backup-commands.ts")).VERIFY_COMMAND,
-  },
-  {
-    name: "backup show",
-    load: async () => (await import("./commands/backup/backup-commands.ts")).SHOW_COMMAND,
-  },
-  {
-    name: "backup status",
-    load: async () => (await import("./commands/backup/backup-commands.ts")).BACKUP_STATUS_COMMAND,
-  },
-  {
-    name: "restore",
-    load: async () => (await import("./commands/backup/restore-command.ts")).RESTORE_COMMAND,
-  },
-  {
-    name: "recover",
-    load: async () => (await import("./commands/backup/recover-command.ts")).RECOVER_COMMAND,
-  },
-  {
-    name: "rejoin",
-    load: async () => (await import("./commands/node/rejoin-command.ts")).REJOIN_COMMAND,
-  },
-  {
-    name: "completion",
-    load: async () =>
-      (await import("./framework/command/completion.ts")).completionCommand(() =>
-        loadAll(COMMANDS),
-      ),
-  },
+  source(
+    "node log-level",
+    () => import("./commands/node/log-level-command.ts"),
+    "LOG_LEVEL_COMMAND",
+  ),
+  source("kv", () => import("./commands/keys/kv-commands.ts"), "KV_COMMAND"),
+  source("lease", () => import("./commands/locks/lease-commands.ts"), "LEASE_COMMAND"),
+  source("lock", () => import("./commands/locks/lock-commands.ts"), "LOCK_COMMAND"),
+  source("elect", () => import("./commands/locks/lock-commands.ts"), "ELECT_COMMAND"),
+  source("session", () => import("./commands/locks/session-commands.ts"), "SESSION_COMMAND"),
+  source("export", () => import("./commands/export/export-command.ts"), "EXPORT_COMMAND"),
+  source("import", () => import("./commands/export/import-command.ts"), "IMPORT_COMMAND"),
+  source("members", () => import("./commands/cluster/members-command.ts"), "MEMBERS_COMMAND"),
+  source("status", () => import("./commands/cluster/status-command.ts"), "STATUS_COMMAND"),
+  source("doctor", () => import("./commands/doctor/doctor-command.ts"), "DOCTOR_COMMAND"),
+  source("cluster", () => import("./commands/cluster/admin-commands.ts"), "CLUSTER_COMMAND"),
+  source("secret", () => import("./commands/secret/secret-command.ts"), "SECRET_COMMAND"),
+  source("auth", () => import("./commands/auth/auth-command.ts"), "AUTH_COMMAND"),
+  source("audit", () => import("./commands/audit/audit-command.ts"), "AUDIT_COMMAND"),
+  source("profile", () => import("./commands/auth/profile-commands.ts"), "PROFILE_COMMAND"),
+  source("invite", () => import("./commands/secret/invite-command.ts"), "INVITE_COMMAND"),
+  source("config", () => import("./commands/node/config-command.ts"), "CONFIG_COMMAND"),
+  source("backup", () => import("./commands/backup/backup-commands.ts"), "BACKUP_COMMAND"),
+  source("backup verify", () => import("./commands/backup/backup-commands.ts"), "VERIFY_COMMAND"),
+  source("backup show", () => import("./commands/backup/backup-commands.ts"), "SHOW_COMMAND"),
+  source(
+    "backup status",
+    () => import("./commands/backup/backup-commands.ts"),
+    "BACKUP_STATUS_COMMAND",
+  ),
+  source("restore", () => import("./commands/backup/restore-command.ts"), "RESTORE_COMMAND"),
+  source("recover", () => import("./commands/backup/recover-command.ts"), "RECOVER_COMMAND"),
+  source("rejoin", () => import("./commands/node/rejoin-command.ts"), "REJOIN_COMMAND"),
+  { name: "completion", load: loadCompletion },
 ];
 
 export function loadAll(sources: readonly CommandSource[]): Promise<readonly CliCommand[]> {
   return Promise.all(sources.map((source) => source.load()));
+}
+
+function source<Exported extends string>(
+  name: string,
+  module: () => Promise<NoInfer<Record<Exported, CliCommand>>>,
+  exported: Exported,
+): CommandSource {
+  return { name, load: async () => (await module())[exported] };
+}
+
+async function loadCompletion(): Promise<CliCommand> {
+  const { completionCommand } = await import("./framework/command/completion.ts");
+  return completionCommand(() => loadAll(COMMANDS));
 }
 
 async function loadNodeCommand(): Promise<CliCommand> {

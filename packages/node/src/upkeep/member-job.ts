@@ -1,4 +1,5 @@
-import type { StateStore } from "@caucus/kv";
+import type { Clock } from "@caucus/base";
+import { AS_MEMBER, type Command, encodeCommand, type StateStore } from "@caucus/kv";
 import type { NodeCalls } from "@caucus/rpc";
 import type { DiskSpace, IdentityStore } from "@caucus/storage";
 import type { GossipedNode } from "../api/gossip-service.ts";
@@ -6,10 +7,13 @@ import type { LeaderRouting } from "../replica/leader-routing.ts";
 import type { RaftMember } from "../replica/raft-member.ts";
 import type { AppliedWaits } from "../requests/applied-waits.ts";
 import type { WritePath } from "../requests/write-path.ts";
+import type { WriteOutcome } from "../requests/write-reply.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { NodeTransport } from "../runtime/node-rpc.ts";
 import type { TimeSlices } from "../runtime/time-slices.ts";
 import type { LeaderTime } from "./time/leader-time.ts";
+
+const WRITE_TIMEOUT_MS = 5_000;
 
 /** Work that a member does in the background. `assembly/active-member.ts` lists all jobs. */
 export interface MemberJob {
@@ -42,4 +46,17 @@ export interface MemberContext extends NodeContext {
   readonly gossip: () => readonly GossipedNode[];
   /** N74: also notices if an answer says that this node's cluster has ended. */
   readonly identify: NodeCalls["identify"];
+}
+
+/** Writes in the member's own name. Without `forward`, it fails unless this node leads. */
+export function submitAsMember(
+  { clock, writes }: { readonly clock: Clock; readonly writes: Pick<WritePath, "submit"> },
+  command: Command,
+  forward = false,
+): Promise<WriteOutcome> {
+  const data = encodeCommand(command);
+  const deadlineMs = clock.monotonicMs() + WRITE_TIMEOUT_MS;
+  return new Promise((done) =>
+    writes.submit({ data, principal: AS_MEMBER, deadlineMs, forward }, done),
+  );
 }

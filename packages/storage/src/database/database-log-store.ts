@@ -44,14 +44,8 @@ export class DatabaseLogStore implements LogStore {
     this.#database = database;
     this.#tail = tail;
     this.#writer = new LogWriter(tail, journal, generations);
-    const { compacted, last, hardState } = tail;
-    this.#cache = new EntryCache(last.index + 1, cacheBytes);
-    this.opened = {
-      hardState,
-      compactedIndex: compacted.index,
-      compactedTerm: compacted.term,
-      lastIndex: last.index,
-    };
+    this.#cache = new EntryCache(tail.last.index + 1, cacheBytes);
+    this.opened = tail.state;
   }
 
   term(index: LogIndex): Term {

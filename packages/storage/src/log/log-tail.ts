@@ -1,5 +1,5 @@
 import { assert } from "@caucus/base";
-import type { HardState, LogBatch, LogIndex, SnapshotMeta, Term } from "@caucus/raft";
+import type { HardState, LogBatch, LogIndex, LogState, SnapshotMeta, Term } from "@caucus/raft";
 import type { LogPosition } from "../fence/fence.ts";
 import type { LogWrite } from "../storage-write.ts";
 import { TermRuns } from "./term-runs.ts";
@@ -32,6 +32,16 @@ export class LogTail {
 
   get last(): LogPosition {
     return this.#terms.last;
+  }
+
+  get state(): LogState {
+    const { index: compactedIndex, term: compactedTerm } = this.compacted;
+    return {
+      hardState: this.#hardState,
+      compactedIndex,
+      compactedTerm,
+      lastIndex: this.last.index,
+    };
   }
 
   recover(index: LogIndex, term: Term): void {

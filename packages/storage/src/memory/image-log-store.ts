@@ -28,12 +28,7 @@ export class ImageLogStore implements LogStore {
       this.#tail.recover(index, image.termAt(index) as Term);
     }
     this.#writer = new LogWriter(this.#tail, journal, generations);
-    this.opened = {
-      hardState: image.hardState,
-      compactedIndex: image.compacted.index,
-      compactedTerm: image.compacted.term,
-      lastIndex: image.lastIndex,
-    };
+    this.opened = this.#tail.state;
   }
 
   term(index: LogIndex): Term {

@@ -1,7 +1,5 @@
 import { CaucusError, type Clock } from "@caucus/base";
 import {
-  AS_MEMBER,
-  encodeCommand,
   type MembershipPolicy,
   type PointReader,
   readMembershipPolicy,
@@ -9,8 +7,7 @@ import {
   validateCommand,
 } from "@caucus/kv";
 import type { WritePath } from "../../requests/write-path.ts";
-
-const WRITE_TIMEOUT_MS = 5_000;
+import { submitAsMember } from "../../upkeep/member-job.ts";
 
 export interface PolicyStoreParts {
   readonly state: PointReader;
@@ -81,22 +78,15 @@ export class PolicyStore {
   }
 
   /** Resolves to the policy after the change. Leader only. @throws CaucusError with `outcome` */
-  change(wanted: Partial<SetMembershipPolicy>): Promise<MembershipPolicy> {
-    const { clock, writes } = this.#parts;
+  async change(wanted: Partial<SetMembershipPolicy>): Promise<MembershipPolicy> {
     const { automatic, pause = [], readmit = [] } = wanted;
     const command = { kind: "set-membership-policy", automatic, pause, readmit } as const;
     const problem = validateCommand(command);
     if (problem !== undefined) {
-      const options = { outcome: "not_applied" } as const;
-      return Promise.reject(new CaucusError("invalid_argument", problem, options));
+      throw new CaucusError("invalid_argument", problem, { outcome: "not_applied" });
     }
-    const data = encodeCommand(command);
-    const deadlineMs = clock.monotonicMs() + WRITE_TIMEOUT_MS;
-    return new Promise((resolve, reject) => {
-      writes.submit({ data, principal: AS_MEMBER, deadlineMs, forward: false }, (outcome) => {
-        if (outcome.kind === "failed") reject(outcome.error);
-        else resolve(this.current);
-      });
-    });
+    const outcome = await submitAsMember(this.#parts, command);
+    if (outcome.kind === "failed") throw outcome.error;
+    return this.current;
   }
 }

@@ -1,7 +1,5 @@
 import {
-  AS_MEMBER,
   type Command,
-  encodeCommand,
   isSwept,
   planCompaction,
   readCounters,
@@ -11,6 +9,7 @@ import {
 import type { RaftMember } from "../../replica/raft-member.ts";
 import type { WritePath } from "../../requests/write-path.ts";
 import type { NodeContext } from "../../runtime/node-context.ts";
+import { submitAsMember } from "../member-job.ts";
 import type { LeaderTime } from "../time/leader-time.ts";
 
 const LOOK_EVERY_MS = 500;
@@ -22,7 +21,6 @@ const PAUSE_MS = 10;
 /** So that the history does not outgrow the sweeping, each this many new revisions add a sweep. */
 const REVISIONS_PER_SWEEP = 128;
 const SWEEPS_MAX = 16;
-const WRITE_TIMEOUT_MS = 5_000;
 
 export interface HistoryKeeperParts extends NodeContext {
   readonly raft: Pick<RaftMember, "driver">;
@@ -51,11 +49,12 @@ export class HistoryKeeper {
       const { revision } = readCounters(state);
       if (command?.kind === "sweep-history") {
         const more = Math.min(SWEEPS_MAX - 1, (revision - before) / REVISIONS_PER_SWEEP);
-        for (let sweep = 1; sweep <= more; sweep++) void this.#propose(command);
+        for (let sweep = 1; sweep <= more; sweep++) void submitAsMember(this.#parts, command);
       }
       before = revision;
-      const isDone = command !== undefined && (await this.#propose(command));
-      await sleep(isDone ? PAUSE_MS : LOOK_EVERY_MS);
+      // If it fails, the next look tries again.
+      const outcome = command && (await submitAsMember(this.#parts, command));
+      await sleep(outcome?.kind === "applied" ? PAUSE_MS : LOOK_EVERY_MS);
     }
   }
 
@@ -67,17 +66,5 @@ export class HistoryKeeper {
     if (!isSwept(history)) return { kind: "sweep-history" };
     const revision = planCompaction(state, time.stamps().elapsedMs);
     return revision === undefined ? undefined : { kind: "compact", revision };
-  }
-
-  /** Returns whether the command was applied. If not, the next look tries again. */
-  #propose(command: Command): Promise<boolean> {
-    const { clock, writes } = this.#parts;
-    const data = encodeCommand(command);
-    const deadlineMs = clock.monotonicMs() + WRITE_TIMEOUT_MS;
-    return new Promise((resolve) => {
-      writes.submit({ data, principal: AS_MEMBER, deadlineMs, forward: false }, (outcome) =>
-        resolve(outcome.kind === "applied"),
-      );
-    });
   }
 }

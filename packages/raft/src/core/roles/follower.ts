@@ -1,6 +1,6 @@
 /** Handles the leader's messages on a follower (Raft §5.3, §7). */
 import type { Entry } from "../entry.ts";
-import type { LogIndex, Term } from "../identity.ts";
+import type { LogIndex, MemberKey, Term } from "../identity.ts";
 import { appendToLog } from "../log/append-to-log.ts";
 import type { Append, Heartbeat, ReadIndexReply, SnapshotReceived } from "../message.ts";
 import type { RaftState } from "../raft-state.ts";
@@ -36,14 +36,19 @@ function acceptEntries(raft: RaftState, message: Append, entries: readonly Entry
   // Confirm only what this message proves to match, even if more is committed on this node.
   const matchIndex = message.previousIndex + message.entries.length;
   raft.commitTo(Math.min(message.commit, matchIndex));
+  confirm(raft, message.from, matchIndex, message.readRound);
+}
+
+function confirm(raft: RaftState, to: MemberKey, matchIndex: LogIndex, readRound: number): void {
+  const { self: from, term } = raft;
   raft.sendWhenDurable({
     kind: "append-reply",
-    from: raft.self,
-    to: message.from,
-    term: raft.term,
+    from,
+    to,
+    term,
     rejected: false,
     matchIndex,
-    readRound: message.readRound,
+    readRound,
   });
 }
 
@@ -105,15 +110,7 @@ export function handleSnapshot(raft: RaftState, message: SnapshotReceived): bool
       raft.snapshotToInstall = meta;
     }
   }
-  raft.sendWhenDurable({
-    kind: "append-reply",
-    from: raft.self,
-    to: message.from,
-    term: raft.term,
-    rejected: false,
-    matchIndex: meta.index,
-    readRound: 0,
-  });
+  confirm(raft, message.from, meta.index, 0);
   return install;
 }
 
