@@ -16,7 +16,7 @@ const LAYERS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** A folder with more files than this, tests aside, has more than one job. */
-const FILES_MAX = 20;
+const FILES_MAX = 13;
 
 /** Imports run one way between the folders of a package, and no folder is crowded. */
 export function layers(repository: Repository): Problem[] {
