@@ -213,7 +213,7 @@ export class Raft {
     const raft = this.#state;
     const { role } = raft;
     if (role.kind !== "leader") return { kind: "not-leader", leader: raft.leader() };
-    const chosen = target ?? bestTransferee(raft, role)?.key;
+    const chosen = target ?? this.successor();
     if (chosen === undefined) {
       return { kind: "invalid", message: "no other voter is ready to take over leadership" };
     }
@@ -328,6 +328,12 @@ export class Raft {
     const isQuiet =
       raft.messages.length + raft.confirmedReads.length === 0 && !this.hasMoreToApply();
     return isQuiet && raft.role.kind === "leader" && isAwaitingCommit(raft, raft.role);
+  }
+
+  /** The voter that a transfer without a target would choose now. Undefined on other nodes than the leader. */
+  successor(): MemberKey | undefined {
+    const raft = this.#state;
+    return raft.role.kind === "leader" ? bestTransferee(raft, raft.role)?.key : undefined;
   }
 
   /** R42: takes back the last `count` committed entries of the latest output. The next has them again. */

@@ -14,10 +14,7 @@ export interface Lag {
   readonly closingPerSecond: number | undefined;
   /** Whether everything that was committed two election timeouts ago is applied on this node. */
   readonly isCaughtUp: boolean;
-  /**
-   * Whether a leader has reported within two election timeouts. If not, the figures are outdated. A
-   * learner never campaigns, so it still names its leader however long that has been silent.
-   */
+  /** Whether a leader has reported within two election timeouts. If not, the figures are outdated. */
   readonly isLeaderHeard: boolean;
 }
 

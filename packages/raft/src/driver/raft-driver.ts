@@ -311,6 +311,11 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     return this.#batches.stages(index, ageMsMax, this.#parts.nowMs());
   }
 
+  /** The voter that a transfer without a target would choose now. */
+  successor(): MemberKey | undefined {
+    return this.#raft.successor();
+  }
+
   /** The core's own view of its state. Cheaper than `status`. */
   view(): RaftView {
     return this.#raft.view();

@@ -132,14 +132,10 @@ export class LeaderDisks {
     if (nowMs - this.#followedMs < HEARD_ALL_MS) return;
     if (nowMs - this.#handOverFailedMs < HAND_OVER_EVERY_MS) return;
     if (raft.driver.view().transferTarget !== undefined) return;
-    const { configuration, members, reachableMs } = this.#disks();
-    const [best] = members
-      .filter(({ key, state }) => configuration.voters.includes(key) && !isShortOfRoom(state))
-      .filter(({ lastContactMs }) => lastContactMs < reachableMs / 2)
-      .sort((one, other) => other.matchIndex - one.matchIndex);
-    if (best === undefined) return;
+    const successor = raft.driver.successor();
+    if (successor === undefined || this.full.has(successor)) return;
     this.#handOverFailedMs = nowMs;
-    raft.driver.transferLeadership(best.key, ({ kind }) => {
+    raft.driver.transferLeadership(successor, ({ kind }) => {
       if (kind === "transferred") this.#handOverFailedMs = -Infinity;
       logger.info("tried to hand over leadership, because the disk is full", { outcome: kind });
     });

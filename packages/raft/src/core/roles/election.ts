@@ -13,6 +13,11 @@ import { beginTerm } from "./leader.ts";
  * hanging disk keeps waiting.
  */
 export function electionTimeout(raft: RaftState): void {
+  if (!raft.mayCampaign() && raft.role.kind === "follower") {
+    // A voter forgets a silent leader by campaigning.
+    becomeFollower(raft, raft.term, undefined);
+    return;
+  }
   if (!raft.mayCampaign() || raft.isDiskHanging()) {
     raft.resetElectionTimer();
     return;
