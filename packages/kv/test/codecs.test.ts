@@ -4,11 +4,11 @@ import { DecodeError } from "@caucus/base";
 import fc from "fast-check";
 import { decodeCommand, encodeCommand, encodeEnvelope } from "../src/core/command-codec.ts";
 import { OPERATIONS_MAX } from "../src/model/command.ts";
-import { decodeAuthRecord, decodeHoldings, decodeQuotas } from "../src/wire/auth-codec.ts";
+import { AUTH_RECORD, HOLDINGS_RECORD, QUOTAS_RECORD } from "../src/wire/auth-codec.ts";
 import { openEnvelope, wrapCommand } from "../src/wire/envelope-codec.ts";
 import { NewerFormatError } from "../src/wire/field-codec.ts";
 import { decodeLease, encodeLease } from "../src/wire/lease-codec.ts";
-import { decodePlace, decodeQueue } from "../src/wire/lock-codec.ts";
+import { PLACE_RECORD, QUEUE_RECORD } from "../src/wire/lock-codec.ts";
 import { decodePrincipal, encodePrincipal } from "../src/wire/principal-codec.ts";
 import { decodeEvents, decodeRecord, encodeRecord } from "../src/wire/record-codec.ts";
 import { decodeResult, encodeResult } from "../src/wire/result-codec.ts";
@@ -16,14 +16,13 @@ import { decodeSession, encodeSession } from "../src/wire/session-codec.ts";
 import {
   decodeCounters,
   decodeLevelReports,
-  decodeMembershipPolicy,
-  decodeNodeAddress,
-  decodePosition,
-  decodeRetention,
   decodeStoredConfiguration,
   encodeCounters,
   encodeLevelReports,
-  encodeMembershipPolicy,
+  MEMBERSHIP_RECORD,
+  NODE_RECORD,
+  POSITION_RECORD,
+  RETENTION_RECORD,
 } from "../src/wire/state-codec.ts";
 import {
   anyBackupStatus,
@@ -71,21 +70,21 @@ const DECODERS: Readonly<Record<string, (bytes: Uint8Array) => unknown>> = {
   result: decodeResult,
   record: decodeRecord,
   counters: decodeCounters,
-  position: decodePosition,
+  position: POSITION_RECORD.decode,
   configuration: decodeStoredConfiguration,
   session: decodeSession,
-  node: decodeNodeAddress,
-  membership: decodeMembershipPolicy,
+  node: NODE_RECORD.decode,
+  membership: MEMBERSHIP_RECORD.decode,
   levels: decodeLevelReports,
-  retention: decodeRetention,
+  retention: RETENTION_RECORD.decode,
   events: decodeEvents,
   lease: decodeLease,
-  queue: decodeQueue,
-  place: decodePlace,
-  auth: decodeAuthRecord,
+  queue: QUEUE_RECORD.decode,
+  place: PLACE_RECORD.decode,
+  auth: AUTH_RECORD.decode,
   principal: decodePrincipal,
-  quotas: decodeQuotas,
-  holdings: decodeHoldings,
+  quotas: QUOTAS_RECORD.decode,
+  holdings: HOLDINGS_RECORD.decode,
 };
 
 test("K1: commands come back as they were, with and without a session", () => {
@@ -161,7 +160,7 @@ test("K1: results, records and sessions come back as they were", () => {
       assert.deepEqual(decodeResult(encodeResult(result)), result);
       assert.deepEqual(decodeRecord(encodeRecord(record)), record);
       const policy = { automatic: true, paused: [2, 9, 2 ** 40] };
-      assert.deepEqual(decodeMembershipPolicy(encodeMembershipPolicy(policy)), policy);
+      assert.deepEqual(MEMBERSHIP_RECORD.decode(MEMBERSHIP_RECORD.encode(policy)), policy);
       const reports = new Map([["ab", 2]]);
       assert.deepEqual(decodeLevelReports(encodeLevelReports(reports)), reports);
       const lease = { ttlMs: 2 ** 40, remainingMs: 3, grant: 200, keys: 0, owner: "é" };

@@ -10,9 +10,9 @@ import { readFormatVersion } from "../wire/field-codec.ts";
 import { encodePrincipal } from "../wire/principal-codec.ts";
 import {
   codecOf,
-  readCommand,
   validateCommand,
   validateSessionTag,
+  wireFormOf,
   writeCommand,
 } from "./commands.ts";
 import { describeUnknownLevel } from "./level-commands.ts";
@@ -65,7 +65,7 @@ export function encodeEnvelope(envelope: CommandEnvelope): Uint8Array {
 export function decodeCommand(bytes: Uint8Array): TaggedCommand {
   const reader = new ByteReader(bytes);
   const session = readSessionTag(reader);
-  const command = readCommand(reader, reader.u8());
+  const command = codecOf(reader.u8()).read(reader);
   reader.end();
   // Otherwise this build would execute what an older member can't read.
   if (formatOf(command) - 1 > levelOfCommand(bytes)) {
@@ -107,7 +107,7 @@ export function levelOfCommand(command: Uint8Array): number {
 }
 
 function formatOf(command: Command): number {
-  const { level, number } = codecOf(command);
+  const { level, number } = wireFormOf(command);
   const format = number <= FORMAT_1_NUMBER_MAX ? 1 : level + 1;
   return command.kind === "fenced" ? Math.max(format, formatOf(command.command)) : format;
 }

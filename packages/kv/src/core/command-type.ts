@@ -1,10 +1,10 @@
 /** What the state machine must know about one kind of command. `commands.ts` lists all kinds. */
 
-import type { ByteReader, ByteWriter } from "@caucus/base";
 import type { Command } from "../model/command.ts";
 import type { KeyRecord } from "../model/record.ts";
 import type { CommandResult, RefusedResult } from "../model/result.ts";
 import type { StateCounters } from "../model/state-records.ts";
+import type { Fields } from "../wire/field-codec.ts";
 import type { RequiredPermission } from "./auth/required-permission.ts";
 import type { PendingState } from "./pending-state.ts";
 
@@ -14,19 +14,17 @@ export type CommandFamily<C extends Command> = {
 };
 
 /** The bytes of a command (see docs/wire/kv.md). */
-export interface CommandCodec<C> {
+export interface CommandFormat<C> {
   /** Comes before the fields. Never reuse one; docs/wire/kv.md lists those in use. */
   readonly number: number;
   /** Below this state level, every member refuses the command, whatever its build. */
   readonly level: number;
-  write(writer: ByteWriter, command: C): void;
-  /** Keys and values are views into the bytes. @throws DecodeError */
-  read(reader: ByteReader): C;
+  readonly fields: Fields<C>;
 }
 
-export interface CommandType<C> extends CommandCodec<C> {
+export interface CommandType<C> extends CommandFormat<C> {
   /** A later form with more fields, for the commands that need them. */
-  readonly variant?: CommandCodec<C> & { isFor(command: C): boolean };
+  readonly variant?: CommandFormat<C> & { isFor(command: C): boolean };
   /** The command can neither belong to a session nor name a lock. */
   readonly isStandalone?: true;
   /** Why the command is invalid at this state level: the field, its size, and what is allowed. */

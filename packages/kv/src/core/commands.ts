@@ -4,11 +4,12 @@ import { assert, assertNever, type ByteReader, type ByteWriter, DecodeError } fr
 import type { Command, FencedCommand, SessionTag } from "../model/command.ts";
 import { KNOWN_STATE_LEVEL, STATE_LEVEL } from "../model/state-level.ts";
 import type { StateCounters } from "../model/state-records.ts";
-import { readToken, writeToken } from "../wire/lock-codec.ts";
+import { type Field, struct } from "../wire/field-codec.ts";
+import { TOKEN } from "../wire/lock-codec.ts";
 import { AUTH_COMMANDS } from "./auth/auth-commands.ts";
 import { onKeys, type RequiredPermission } from "./auth/required-permission.ts";
 import { BACKUP_COMMANDS } from "./backup/backup-status.ts";
-import type { CommandCodec, CommandFamily, CommandType, Executed } from "./command-type.ts";
+import type { CommandFamily, CommandFormat, CommandType, Executed } from "./command-type.ts";
 import { HISTORY_COMMANDS } from "./history/history-commands.ts";
 import { KEY_COMMANDS } from "./keys/key-commands.ts";
 import { LEASE_COMMANDS } from "./leases/lease-commands.ts";
@@ -25,17 +26,7 @@ import { numberProblem } from "./validate-fields.ts";
 const FENCED: CommandType<FencedCommand> = {
   number: 22,
   level: STATE_LEVEL.locks,
-  write(writer, command) {
-    writeToken(writer, command);
-    writeCommand(writer, command.command);
-  },
-  read(reader) {
-    const token = readToken(reader);
-    const inner = reader.u8();
-    if (inner === FENCED.number)
-      throw new DecodeError("a fenced command can't contain another one");
-    return { kind: "fenced", ...token, command: readCommand(reader, inner) };
-  },
+  fields: { ...TOKEN, command: { write: writeCommand, read: readFenced } },
   problem(fenced, level) {
     const { command } = fenced;
     const mayNameLock = command.kind !== "fenced" && !typeOf(command).isStandalone;
@@ -71,11 +62,12 @@ const TYPES: CommandFamily<Command> = {
   fenced: FENCED,
 };
 
-const CODECS = new Map<number, CommandCodec<Command>>();
-for (const type of Object.values(TYPES)) {
-  for (const codec of type.variant === undefined ? [type] : [type, type.variant]) {
-    assert(!CODECS.has(codec.number), "each kind of command has a number of its own");
-    CODECS.set(codec.number, codec);
+/** By the numbers of the commands. */
+const CODECS = new Map<number, Field<Command>>();
+for (const [kind, type] of Object.entries(TYPES)) {
+  for (const { fields, number } of type.variant === undefined ? [type] : [type, type.variant]) {
+    assert(!CODECS.has(number), "each kind of command has a number of its own");
+    CODECS.set(number, struct<Command>(fields, kind));
   }
 }
 
@@ -83,21 +75,27 @@ function typeOf(command: Command): CommandType<Command> {
   return (TYPES[command.kind] as CommandType<Command>) ?? assertNever(command as never);
 }
 
-export function codecOf(command: Command): CommandCodec<Command> {
+export function wireFormOf(command: Command): CommandFormat<Command> {
   const type = typeOf(command);
   return type.variant?.isFor(command) ? type.variant : type;
 }
 
 export function writeCommand(writer: ByteWriter, command: Command): void {
-  const codec = codecOf(command);
-  writer.u8(codec.number);
-  codec.write(writer, command);
+  const { number } = wireFormOf(command);
+  writer.u8(number);
+  codecOf(number).write(writer, command);
 }
 
-export function readCommand(reader: ByteReader, number: number): Command {
+export function codecOf(number: number): Field<Command> {
   const codec = CODECS.get(number);
   if (codec === undefined) throw new DecodeError(`command kind ${number} is unknown`);
-  return codec.read(reader);
+  return codec;
+}
+
+function readFenced(reader: ByteReader): Command {
+  const number = reader.u8();
+  if (number === FENCED.number) throw new DecodeError("a fenced command can't contain another one");
+  return codecOf(number).read(reader);
 }
 
 /**

@@ -1,6 +1,5 @@
 /** How the state level rises: members report what they know, then a command raises it. */
 
-import type { ByteReader, ByteWriter } from "@caucus/base";
 import {
   MEMBER_KEY_BYTES_MAX,
   OPERATIONS_MAX,
@@ -12,6 +11,7 @@ import { COUNTERS_KEY, LEVELS_KEY } from "../model/key-layout.ts";
 import { STATE_LEVEL } from "../model/state-level.ts";
 import type { LevelReports, StateCounters } from "../model/state-records.ts";
 import type { PointReader } from "../model/state-store.ts";
+import { listOf, textField, VARINT } from "../wire/field-codec.ts";
 import { decodeLevelReports, encodeLevelReports } from "../wire/state-codec.ts";
 import { TO_BE_MEMBER } from "./auth/required-permission.ts";
 import { type CommandFamily, done, type Executed, refused } from "./command-type.ts";
@@ -28,11 +28,7 @@ export const LEVEL_REPORTS_MAX = 1024;
 const ON_LEVEL = {
   level: STATE_LEVEL.first,
   isStandalone: true,
-  write(writer: ByteWriter, { level, members }: ReportStateLevel | RaiseStateLevel): void {
-    writer.varint(level);
-    writer.varint(members.length);
-    for (const member of members) writer.string(member);
-  },
+  fields: { level: VARINT, members: listOf(textField(MEMBER_KEY_BYTES_MAX)) },
   problem: levelProblem,
   permissions: () => [TO_BE_MEMBER],
   needsDiskSpace: false,
@@ -42,21 +38,11 @@ export const LEVEL_COMMANDS: CommandFamily<ReportStateLevel | RaiseStateLevel> =
   "report-state-level": {
     ...ON_LEVEL,
     number: 11,
-    read: (reader) => ({
-      kind: "report-state-level",
-      level: reader.varint(),
-      members: readMembers(reader),
-    }),
     execute: (state, counters, command) => done(counters, reportStateLevel(state, command) ? 1 : 0),
   },
   "raise-state-level": {
     ...ON_LEVEL,
     number: 12,
-    read: (reader) => ({
-      kind: "raise-state-level",
-      level: reader.varint(),
-      members: readMembers(reader),
-    }),
     execute: raiseStateLevel,
   },
 };
@@ -138,11 +124,6 @@ function beginHistory(counters: StateCounters): StateCounters {
   const revision = counters.revision + 1;
   const history = newHistory(revision === 1 ? 0 : revision);
   return { ...counters, revision, lastSession: counters.revision, history };
-}
-
-function readMembers(reader: ByteReader): readonly string[] {
-  const count = reader.count(1);
-  return Array.from({ length: count }, () => reader.string(MEMBER_KEY_BYTES_MAX));
 }
 
 function levelProblem({ level, members }: ReportStateLevel | RaiseStateLevel): string | undefined {

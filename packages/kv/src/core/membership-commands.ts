@@ -13,11 +13,8 @@ import { compareBytes } from "../model/key-range.ts";
 import { STATE_LEVEL } from "../model/state-level.ts";
 import type { MembershipPolicy, StateCounters } from "../model/state-records.ts";
 import type { PointReader } from "../model/state-store.ts";
-import {
-  decodeMembershipPolicy,
-  encodeMembershipPolicy,
-  encodeNodeAddress,
-} from "../wire/state-codec.ts";
+import { type Field, listOf, textField, VARINT } from "../wire/field-codec.ts";
+import { MEMBERSHIP_RECORD, NODE_RECORD } from "../wire/state-codec.ts";
 import { toHave } from "./auth/required-permission.ts";
 import { type CommandFamily, done, type Executed, refused } from "./command-type.ts";
 import type { PendingState } from "./pending-state.ts";
@@ -30,19 +27,20 @@ const NO_POLICY: MembershipPolicy = { automatic: false, paused: [] };
 
 /** Stands for an undefined `automatic`, in a byte that is otherwise a boolean. */
 const UNCHANGED = 2;
+const AUTOMATIC: Field<boolean | undefined> = {
+  write: (writer, automatic) => writer.u8(automatic === undefined ? UNCHANGED : Number(automatic)),
+  read(reader) {
+    const number = reader.u8();
+    if (number > UNCHANGED) throw new DecodeError(`automatic must be 0 to 2, not ${number}`);
+    return number === UNCHANGED ? undefined : number === 1;
+  },
+};
 
 export const MEMBERSHIP_COMMANDS: CommandFamily<SetNode | SetMembershipPolicy> = {
   "set-node": {
     number: 8,
     level: STATE_LEVEL.first,
-    write(writer, { address, label }) {
-      writer.varint(label);
-      writer.string(address);
-    },
-    read(reader) {
-      const label = reader.varint();
-      return { kind: "set-node", label, address: reader.string(NODE_ADDRESS_BYTES_MAX) };
-    },
+    fields: { label: VARINT, address: textField(NODE_ADDRESS_BYTES_MAX) },
     problem: ({ address, label }) => numberProblem("label", label, 1) ?? addressProblem(address),
     permissions: () => [toHave("cluster:operate")],
     needsDiskSpace: false,
@@ -51,20 +49,7 @@ export const MEMBERSHIP_COMMANDS: CommandFamily<SetNode | SetMembershipPolicy> =
   "set-membership-policy": {
     number: 10,
     level: STATE_LEVEL.first,
-    write(writer, { automatic, pause, readmit }) {
-      writer.u8(automatic === undefined ? UNCHANGED : Number(automatic));
-      for (const labels of [pause, readmit]) {
-        writer.varint(labels.length);
-        for (const label of labels) writer.varint(label);
-      }
-    },
-    read(reader) {
-      const number = reader.u8();
-      if (number > UNCHANGED) throw new DecodeError(`automatic must be 0 to 2, not ${number}`);
-      const automatic = number === UNCHANGED ? undefined : number === 1;
-      const labels = () => Array.from({ length: reader.count(1) }, () => reader.varint());
-      return { kind: "set-membership-policy", automatic, pause: labels(), readmit: labels() };
-    },
+    fields: { automatic: AUTOMATIC, pause: listOf(VARINT), readmit: listOf(VARINT) },
     problem({ pause, readmit }) {
       const problem = labelsProblem("pause", pause) ?? labelsProblem("readmit", readmit);
       if (problem !== undefined) return problem;
@@ -84,7 +69,7 @@ export const MEMBERSHIP_COMMANDS: CommandFamily<SetNode | SetMembershipPolicy> =
  */
 export function readMembershipPolicy(reader: PointReader): MembershipPolicy {
   const bytes = reader.get(MEMBERSHIP_KEY);
-  return bytes === undefined ? NO_POLICY : decodeMembershipPolicy(bytes);
+  return bytes === undefined ? NO_POLICY : MEMBERSHIP_RECORD.decode(bytes);
 }
 
 /**
@@ -108,7 +93,7 @@ function setMembershipPolicy(
     paused: [...paused].sort((a, b) => a - b),
   };
   const changed = after.automatic !== before.automatic || !sameLabels(after, before);
-  if (changed) state.put(MEMBERSHIP_KEY, encodeMembershipPolicy(after));
+  if (changed) state.put(MEMBERSHIP_KEY, MEMBERSHIP_RECORD.encode(after));
   return done(counters, changed ? 1 : 0);
 }
 
@@ -122,7 +107,7 @@ function sameLabels(left: MembershipPolicy, right: MembershipPolicy): boolean {
 function setNode(state: PendingState, counters: StateCounters, command: SetNode): Executed {
   const key = nodeKey(command.label);
   const stored = state.get(key);
-  const bytes = encodeNodeAddress(command.address);
+  const bytes = NODE_RECORD.encode(command.address);
   if (stored !== undefined && compareBytes(stored, bytes) === 0) return done(counters, 1);
   if (stored === undefined && counters.nodes >= NODES_MAX) {
     const message = `${counters.nodes} nodes are recorded, allowed are ${NODES_MAX}`;

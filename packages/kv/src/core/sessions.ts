@@ -10,6 +10,7 @@ import { type CommandResult, withoutRecords } from "../model/result.ts";
 import { STATE_LEVEL } from "../model/state-level.ts";
 import type { SessionAnswer, SessionRecord, StateCounters } from "../model/state-records.ts";
 import type { PointReader } from "../model/state-store.ts";
+import { VARINT } from "../wire/field-codec.ts";
 import { decodeResult, encodeResult } from "../wire/result-codec.ts";
 import { decodeSession, encodeSession } from "../wire/session-codec.ts";
 import { changeHoldings } from "./auth/quota-records.ts";
@@ -117,8 +118,7 @@ export const SESSION_COMMANDS: CommandFamily<OpenSession | CloseSession> = {
     number: 9,
     level: STATE_LEVEL.first,
     isStandalone: true,
-    write: () => undefined,
-    read: () => ({ kind: "open-session" }),
+    fields: {},
     problem: () => undefined,
     permissions: () => [{ kind: "another", of: "sessions" }],
     needsDiskSpace: false,
@@ -128,8 +128,7 @@ export const SESSION_COMMANDS: CommandFamily<OpenSession | CloseSession> = {
     number: 21,
     level: STATE_LEVEL.history,
     isStandalone: true,
-    write: (writer, { session }) => writer.varint(session),
-    read: (reader) => ({ kind: "close-session", session: reader.varint() }),
+    fields: { session: VARINT },
     problem: ({ session }) => numberProblem("session", session, 1),
     permissions: ({ session }) => [{ kind: "session", session }],
     needsDiskSpace: false,

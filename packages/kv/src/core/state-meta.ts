@@ -8,10 +8,9 @@ import {
 import type { PointReader } from "../model/state-store.ts";
 import {
   decodeCounters,
-  decodePosition,
   decodeStoredConfiguration,
-  encodePosition,
   encodeStoredConfiguration,
+  POSITION_RECORD,
 } from "../wire/state-codec.ts";
 import { PendingState } from "./pending-state.ts";
 
@@ -29,12 +28,12 @@ export function readCounters(reader: PointReader): StateCounters {
 
 export function readAppliedPosition(reader: PointReader): AppliedPosition {
   const bytes = reader.get(APPLIED_KEY);
-  return bytes === undefined ? NO_POSITION : decodePosition(bytes);
+  return bytes === undefined ? NO_POSITION : POSITION_RECORD.decode(bytes);
 }
 
 /** Records the position. Must be part of the same atomic write as the effects of the entry. */
 export function writeAppliedPosition(state: PendingState, position: AppliedPosition): void {
-  state.put(APPLIED_KEY, encodePosition(position));
+  state.put(APPLIED_KEY, POSITION_RECORD.encode(position));
 }
 
 export function readStoredConfiguration(reader: PointReader): StoredConfiguration {

@@ -1,7 +1,7 @@
-/** The parts that several formats share: the version byte, numbers, keys, names and lists. */
+/** The parts of which formats are made: the version byte, and fields that write and read themselves. */
 
-import { type ByteReader, type ByteWriter, DecodeError } from "@caucus/base";
-import { OLD_KEY_BYTES_MAX, OPERATIONS_MAX, type Put, VALUE_BYTES_MAX } from "../model/command.ts";
+import { ByteReader, ByteWriter, DecodeError } from "@caucus/base";
+import { OLD_KEY_BYTES_MAX, OPERATIONS_MAX, VALUE_BYTES_MAX } from "../model/command.ts";
 
 /**
  * Thrown for bytes that a newer version of this program wrote. If they are committed, they can't be
@@ -30,28 +30,6 @@ export function readFormatVersion(reader: ByteReader, format: string, newest: nu
   return found;
 }
 
-export function writeOptional(writer: ByteWriter, number: number | undefined): void {
-  writer.boolean(number !== undefined);
-  if (number !== undefined) writer.varint(number);
-}
-
-export function readOptional(reader: ByteReader): number | undefined {
-  return reader.boolean() ? reader.varint() : undefined;
-}
-
-export function readKey(reader: ByteReader): Uint8Array {
-  return reader.bytes(OLD_KEY_BYTES_MAX);
-}
-
-export function readValue(reader: ByteReader): Uint8Array {
-  return reader.bytes(VALUE_BYTES_MAX);
-}
-
-export function writeKeyValue(writer: ByteWriter, { key, value }: Omit<Put, "kind">): void {
-  writer.bytes(key);
-  writer.bytes(value);
-}
-
 export function readName<T>(reader: ByteReader, what: string, names: readonly T[]): T {
   const number = reader.u8();
   const name = names[number];
@@ -62,10 +40,119 @@ export function readName<T>(reader: ByteReader, what: string, names: readonly T[
 }
 
 /** Each item has at least three bytes, so a false count can't reserve much memory. */
-export function readList<T>(reader: ByteReader, readItem: () => T): readonly T[] {
+export function readListCount(reader: ByteReader): number {
   const count = reader.count(3);
   if (count > OPERATIONS_MAX) {
     throw new DecodeError(`a list must have at most ${OPERATIONS_MAX} items, not ${count}`);
   }
-  return Array.from({ length: count }, readItem);
+  return count;
+}
+
+export interface Field<T> {
+  write(writer: ByteWriter, value: T): void;
+  /** Bytes are views into those of the reader. @throws DecodeError */
+  read(reader: ByteReader): T;
+}
+
+/** The order of the properties is the order on the wire. */
+export type Fields<T> = { readonly [Name in Exclude<keyof T, "kind">]-?: Field<T[Name]> };
+
+export const BOOLEAN: Field<boolean> = {
+  write: (w, value) => w.boolean(value),
+  read: (r) => r.boolean(),
+};
+export const VARINT: Field<number> = { write: (w, n) => w.varint(n), read: (r) => r.varint() };
+export const U64: Field<bigint> = { write: (w, n) => w.u64BigInt(n), read: (r) => r.u64BigInt() };
+export const KEY: Field<Uint8Array> = bytesField(OLD_KEY_BYTES_MAX);
+export const VALUE: Field<Uint8Array> = bytesField(VALUE_BYTES_MAX);
+
+export function bytesField(bytesMax?: number): Field<Uint8Array> {
+  return {
+    write: (writer, bytes) => writer.bytes(bytes),
+    read: (reader) => reader.bytes(bytesMax),
+  };
+}
+
+export function textField(bytesMax?: number): Field<string> {
+  return {
+    write: (writer, text) => writer.string(text),
+    read: (reader) => reader.string(bytesMax),
+  };
+}
+
+export function optional<T>(field: Field<T>): Field<T | undefined> {
+  return {
+    write(writer, value) {
+      writer.boolean(value !== undefined);
+      if (value !== undefined) field.write(writer, value);
+    },
+    read: (reader) => (reader.boolean() ? field.read(reader) : undefined),
+  };
+}
+
+/** `readCount` refuses a false count, which could reserve much memory. */
+export function listOf<T>(
+  item: Field<T>,
+  readCount: (reader: ByteReader) => number = (reader) => reader.count(1),
+): Field<readonly T[]> {
+  return {
+    write(writer, items) {
+      writer.varint(items.length);
+      for (const each of items) item.write(writer, each);
+    },
+    read: (reader) => Array.from({ length: readCount(reader) }, () => item.read(reader)),
+  };
+}
+
+/** For {@link listOf}: at most `max` items, each of at least `itemBytesMin`. */
+export function atMost(
+  max: number,
+  items: string,
+  itemBytesMin: number,
+): (reader: ByteReader) => number {
+  return (reader) => {
+    const count = reader.count(itemBytesMin);
+    if (count > max) throw new DecodeError(`there must be at most ${max} ${items}, not ${count}`);
+    return count;
+  };
+}
+
+/** An object as its fields, one after the other. A `kind` is not written, but given to what is read. */
+export function struct<T>(fields: Fields<T>, kind?: string): Field<T> {
+  const named = Object.entries<Field<unknown>>(fields).map(([name, field]) => ({ name, field }));
+  return {
+    write(writer, value) {
+      for (const { field, name } of named) field.write(writer, value[name as keyof T]);
+    },
+    read(reader) {
+      const value: Record<string, unknown> = kind === undefined ? {} : { kind };
+      for (const { field, name } of named) value[name] = field.read(reader);
+      return value as T;
+    },
+  };
+}
+
+/** A record of the state that has only ever had format 1. */
+export interface RecordCodec<T> {
+  encode(value: T): Uint8Array;
+  /** @throws DecodeError, or its subclass NewerFormatError */
+  decode(bytes: Uint8Array): T;
+}
+
+export function recordCodec<T>(name: string, field: Field<T>): RecordCodec<T> {
+  return {
+    encode(value) {
+      const writer = new ByteWriter(64);
+      writer.u8(1);
+      field.write(writer, value);
+      return writer.finish();
+    },
+    decode(bytes) {
+      const reader = new ByteReader(bytes);
+      readFormatVersion(reader, name, 1);
+      const value = field.read(reader);
+      reader.end();
+      return value;
+    },
+  };
 }

@@ -4,7 +4,7 @@ import { ONLY_KEY_BYTES_MAX } from "../model/lease-command.ts";
 import { NAME_BYTES_MAX } from "../model/rights.ts";
 import type { LeaseRecord } from "../model/state-records.ts";
 import { readFormatVersion } from "./field-codec.ts";
-import { readRoleNames, writeRoleNames } from "./principal-codec.ts";
+import { ROLE_NAMES } from "./principal-codec.ts";
 
 /**
  * Format 2 exists since state level 5, and adds roles and `onlyKey`. Format 3, since level 7, adds
@@ -24,7 +24,7 @@ export function encodeLease(record: LeaseRecord): Uint8Array {
   writer.varint(record.keys);
   writer.string(record.owner);
   if (format === 1) return writer.finish();
-  writeRoleNames(writer, jwtRoles);
+  ROLE_NAMES.write(writer, jwtRoles);
   writer.boolean(onlyKey !== undefined);
   if (onlyKey !== undefined) writer.bytes(onlyKey);
   if (format > 2) writer.varint(keyBytes);
@@ -47,7 +47,7 @@ export function decodeLease(bytes: Uint8Array): LeaseRecord {
     grant: reader.varint(),
     keys: reader.varint(),
     owner: reader.string(NAME_BYTES_MAX),
-    jwtRoles: format === 1 ? [] : readRoleNames(reader),
+    jwtRoles: format === 1 ? [] : ROLE_NAMES.read(reader),
     onlyKey: format > 1 && reader.boolean() ? reader.bytes(ONLY_KEY_BYTES_MAX) : undefined,
     keyBytes: format > 2 ? reader.varint() : 0,
   };

@@ -7,10 +7,13 @@ import {
   ROLES_MAX,
   USER_PREFIXES,
 } from "../model/rights.ts";
-import { readName } from "./field-codec.ts";
+import { atMost, type Field, listOf, readName, textField } from "./field-codec.ts";
 
 /** The number of each kind is its position in the list. */
 const KINDS: readonly Principal["kind"][] = ["root", "member", "token", "certificate", "jwt"];
+
+export const NAME: Field<string> = textField(NAME_BYTES_MAX);
+export const ROLE_NAMES: Field<readonly string[]> = listOf(NAME, atMost(ROLES_MAX, "roles", 1));
 
 export function encodePrincipal(principal: Principal): Uint8Array {
   const writer = ByteWriter.pooled(32);
@@ -20,7 +23,7 @@ export function encodePrincipal(principal: Principal): Uint8Array {
     writer.string(principal.name);
     writer.varint(principal.expiresAtMs);
   }
-  if (principal.kind === "jwt") writeRoleNames(writer, principal.roles);
+  if (principal.kind === "jwt") ROLE_NAMES.write(writer, principal.roles);
   return writer.finish();
 }
 
@@ -45,20 +48,5 @@ function readPrincipal(reader: ByteReader): Principal {
     throw new DecodeError("a principal has no valid name");
   const expiresAtMs = reader.varint();
   if (kind === "certificate") return { kind, name, expiresAtMs };
-  return { kind, name, expiresAtMs, roles: readRoleNames(reader) };
-}
-
-export function writeRoleNames(writer: ByteWriter, roles: readonly string[]): void {
-  writer.varint(roles.length);
-  for (const role of roles) writer.string(role);
-}
-
-export function readRoleNames(reader: ByteReader): readonly string[] {
-  const length = reader.count(1);
-  if (length > ROLES_MAX) {
-    throw new DecodeError(`there must be at most ${ROLES_MAX} roles, not ${length}`);
-  }
-  const roles: string[] = [];
-  while (roles.length < length) roles.push(reader.string(NAME_BYTES_MAX));
-  return roles;
+  return { kind, name, expiresAtMs, roles: ROLE_NAMES.read(reader) };
 }

@@ -17,13 +17,22 @@ import {
   type LevelReports,
   type MembershipPolicy,
   NO_AUTH,
-  NO_BACKUPS,
   NO_HISTORY,
   NO_LEASES,
   type StateCounters,
   type StoredConfiguration,
 } from "../model/state-records.ts";
-import { readFormatVersion } from "./field-codec.ts";
+import {
+  BOOLEAN,
+  type Field,
+  listOf,
+  type RecordCodec,
+  readFormatVersion,
+  recordCodec,
+  struct,
+  textField,
+  VARINT,
+} from "./field-codec.ts";
 
 export const STATE_FORMAT = 1;
 
@@ -107,21 +116,6 @@ export function decodeCounters(bytes: Uint8Array): StateCounters {
   return counters;
 }
 
-export function encodePosition(position: AppliedPosition): Uint8Array {
-  const writer = new ByteWriter(24);
-  writer.u8(STATE_FORMAT);
-  writer.varint(position.index);
-  writer.varint(position.term);
-  return writer.finish();
-}
-
-export function decodePosition(bytes: Uint8Array): AppliedPosition {
-  const reader = open(bytes, "applied position");
-  const position: AppliedPosition = { index: reader.varint(), term: reader.varint() };
-  reader.end();
-  return position;
-}
-
 export function encodeStoredConfiguration(configuration: StoredConfiguration): Uint8Array {
   const writer = new ByteWriter(16 + configuration.data.length);
   writer.u8(STATE_FORMAT);
@@ -133,58 +127,6 @@ export function encodeStoredConfiguration(configuration: StoredConfiguration): U
 export function decodeStoredConfiguration(bytes: Uint8Array): StoredConfiguration {
   const reader = open(bytes, "configuration");
   return { index: reader.varint(), data: reader.raw(reader.remaining) };
-}
-
-export function encodeNodeAddress(address: string): Uint8Array {
-  const writer = new ByteWriter(64);
-  writer.u8(STATE_FORMAT);
-  writer.string(address);
-  return writer.finish();
-}
-
-export function decodeNodeAddress(bytes: Uint8Array): string {
-  const reader = open(bytes, "node");
-  const address = reader.string(NODE_ADDRESS_BYTES_MAX);
-  reader.end();
-  return address;
-}
-
-export function encodeMembershipPolicy(policy: MembershipPolicy): Uint8Array {
-  const writer = new ByteWriter(64);
-  writer.u8(STATE_FORMAT);
-  writer.boolean(policy.automatic);
-  writer.varint(policy.paused.length);
-  for (const label of policy.paused) writer.varint(label);
-  return writer.finish();
-}
-
-export function decodeMembershipPolicy(bytes: Uint8Array): MembershipPolicy {
-  const reader = open(bytes, "membership");
-  const automatic = reader.boolean();
-  const count = reader.count(1);
-  const paused = Array.from({ length: count }, () => reader.varint());
-  reader.end();
-  return { automatic, paused };
-}
-
-export function encodeRetention(policy: RetentionPolicy): Uint8Array {
-  const writer = new ByteWriter(32);
-  writer.u8(STATE_FORMAT);
-  writer.varint(policy.revisionsMax);
-  writer.varint(policy.ageMaxMs);
-  writer.varint(policy.bytesMax);
-  return writer.finish();
-}
-
-export function decodeRetention(bytes: Uint8Array): RetentionPolicy {
-  const reader = open(bytes, "retention");
-  const policy: RetentionPolicy = {
-    revisionsMax: reader.varint(),
-    ageMaxMs: reader.varint(),
-    bytesMax: reader.varint(),
-  };
-  reader.end();
-  return policy;
 }
 
 export function encodeLevelReports(reports: LevelReports): Uint8Array {
@@ -215,63 +157,44 @@ function open(bytes: Uint8Array, name: string): ByteReader {
   return reader;
 }
 
-const BACKUP_FORMAT = 1;
+export const POSITION_RECORD: RecordCodec<AppliedPosition> = recordCodec(
+  'state record "applied position"',
+  struct<AppliedPosition>({ index: VARINT, term: VARINT }),
+);
+export const NODE_RECORD: RecordCodec<string> = recordCodec(
+  'state record "node"',
+  textField(NODE_ADDRESS_BYTES_MAX),
+);
+export const MEMBERSHIP_RECORD: RecordCodec<MembershipPolicy> = recordCodec(
+  'state record "membership"',
+  struct<MembershipPolicy>({ automatic: BOOLEAN, paused: listOf(VARINT) }),
+);
+export const RETENTION_RECORD: RecordCodec<RetentionPolicy> = recordCodec(
+  'state record "retention"',
+  struct<RetentionPolicy>({ revisionsMax: VARINT, ageMaxMs: VARINT, bytesMax: VARINT }),
+);
+export const ORIGINS_RECORD: RecordCodec<readonly string[]> = recordCodec(
+  'state record "origins"',
+  listOf(textField()),
+);
 
-/** In their order on the wire. */
-const BACKUP_NUMBERS = [
-  "version",
-  "everyMs",
-  "attemptedAtMs",
-  "attemptedBy",
-  "succeededAtMs",
-  "label",
-  "revision",
-  "bytes",
-  "verifiedAtMs",
-  "downloadedAtMs",
-  "failedAtMs",
-  "failures",
-] as const;
-
-export function writeBackupFields(writer: ByteWriter, status: BackupStatus): void {
-  for (const field of BACKUP_NUMBERS) writer.varint(status[field]);
-  writer.string(status.file);
-  writer.string(status.error);
-}
-
-export function readBackupFields(reader: ByteReader): BackupStatus {
-  const status = { ...NO_BACKUPS };
-  for (const field of BACKUP_NUMBERS) status[field] = reader.varint();
-  return { ...status, file: reader.string(), error: reader.string() };
-}
-
-export function encodeBackupStatus(status: BackupStatus): Uint8Array {
-  const writer = new ByteWriter(256);
-  writer.u8(BACKUP_FORMAT);
-  writeBackupFields(writer, status);
-  return writer.finish();
-}
-
-export function decodeBackupStatus(bytes: Uint8Array): BackupStatus {
-  const reader = new ByteReader(bytes);
-  readFormatVersion(reader, 'state record "backups"', BACKUP_FORMAT);
-  const status = readBackupFields(reader);
-  reader.end();
-  return status;
-}
-
-export function encodeOrigins(clusters: readonly string[]): Uint8Array {
-  const writer = new ByteWriter(64);
-  writer.u8(BACKUP_FORMAT);
-  writer.varint(clusters.length);
-  for (const cluster of clusters) writer.string(cluster);
-  return writer.finish();
-}
-
-export function decodeOrigins(bytes: Uint8Array): readonly string[] {
-  const reader = new ByteReader(bytes);
-  readFormatVersion(reader, 'state record "origins"', BACKUP_FORMAT);
-  const clusters = Array.from({ length: reader.count(1) }, () => reader.string());
-  reader.end();
-  return clusters;
-}
+export const BACKUP_STATUS: Field<BackupStatus> = struct<BackupStatus>({
+  version: VARINT,
+  everyMs: VARINT,
+  attemptedAtMs: VARINT,
+  attemptedBy: VARINT,
+  succeededAtMs: VARINT,
+  label: VARINT,
+  revision: VARINT,
+  bytes: VARINT,
+  verifiedAtMs: VARINT,
+  downloadedAtMs: VARINT,
+  failedAtMs: VARINT,
+  failures: VARINT,
+  file: textField(),
+  error: textField(),
+});
+export const BACKUPS_RECORD: RecordCodec<BackupStatus> = recordCodec(
+  'state record "backups"',
+  BACKUP_STATUS,
+);

@@ -9,9 +9,19 @@ import {
   type KeyOperation,
   type PutKey,
   TRANSACT_DEPTH_MAX,
-  type Txn,
 } from "../model/txn.ts";
-import { readList, readName } from "./field-codec.ts";
+import {
+  BOOLEAN,
+  type Field,
+  KEY,
+  listOf,
+  optional,
+  readListCount,
+  readName,
+  struct,
+  U64,
+  VALUE,
+} from "./field-codec.ts";
 
 /** The number of each name is its position in the list, so only append to the lists. */
 const COMPARISONS: readonly Comparison[] = [
@@ -29,37 +39,24 @@ const FIELDS: readonly KeyCondition["field"][] = [
   "modRevision",
   "lease",
 ];
-const OPERATIONS: readonly KeyOperation["kind"][] = ["get", "put", "delete", "transact"];
+const KINDS: readonly KeyOperation["kind"][] = ["get", "put", "delete", "transact"];
 const RETURNS: readonly GetKeys["returns"][] = ["records", "keys", "count"];
 
-export function writeTxn(writer: ByteWriter, command: Txn): void {
-  writeKeyConditions(writer, command.conditions);
-  for (const branch of [command.success, command.failure]) {
-    writer.varint(branch.length);
-    for (const operation of branch) writeOperation(writer, operation);
-  }
-}
+export const KEY_CONDITIONS: Field<readonly KeyCondition[]> = listOf(
+  { write: writeCondition, read: readCondition },
+  readListCount,
+);
+/** `success` or `failure` of the outermost transaction. */
+export const BRANCH: Field<readonly KeyOperation[]> = branchAt(1);
 
-export function readTxn(reader: ByteReader, depth = 1): Txn {
-  if (depth > TRANSACT_DEPTH_MAX) {
-    throw new DecodeError(`transactions must be at most ${TRANSACT_DEPTH_MAX} deep`);
-  }
-  const readAny = (): KeyOperation => readOperation(reader, depth);
-  return {
-    kind: "transact",
-    conditions: readKeyConditions(reader),
-    success: readList(reader, readAny),
-    failure: readList(reader, readAny),
-  };
-}
+const PUT_KEY = struct<PutKey>(
+  { key: KEY, value: optional(VALUE), lease: optional(U64), returnPrevious: BOOLEAN },
+  "put",
+);
 
-export function writeKeyConditions(writer: ByteWriter, conditions: readonly KeyCondition[]): void {
-  writer.varint(conditions.length);
-  for (const condition of conditions) writeCondition(writer, condition);
-}
-
-export function readKeyConditions(reader: ByteReader): readonly KeyCondition[] {
-  return readList(reader, () => readCondition(reader));
+function branchAt(depth: number): Field<readonly KeyOperation[]> {
+  const read = (reader: ByteReader): KeyOperation => readOperation(reader, depth);
+  return listOf({ write: writeOperation, read }, readListCount);
 }
 
 function writeCondition(writer: ByteWriter, condition: KeyCondition): void {
@@ -83,7 +80,7 @@ function readCondition(reader: ByteReader): KeyCondition {
 }
 
 function writeOperation(writer: ByteWriter, operation: KeyOperation): void {
-  writer.u8(OPERATIONS.indexOf(operation.kind));
+  writer.u8(KINDS.indexOf(operation.kind));
   switch (operation.kind) {
     case "get":
       writeKeys(writer, operation.keys);
@@ -92,19 +89,16 @@ function writeOperation(writer: ByteWriter, operation: KeyOperation): void {
       writer.varint(operation.limit);
       return;
     case "put":
-      writer.bytes(operation.key);
-      writer.boolean(operation.value !== undefined);
-      if (operation.value !== undefined) writer.bytes(operation.value);
-      writer.boolean(operation.lease !== undefined);
-      if (operation.lease !== undefined) writer.u64BigInt(operation.lease);
-      writer.boolean(operation.returnPrevious);
+      PUT_KEY.write(writer, operation);
       return;
     case "delete":
       writeKeys(writer, operation.keys);
       writer.boolean(operation.returnPrevious);
       return;
     case "transact":
-      writeTxn(writer, operation);
+      KEY_CONDITIONS.write(writer, operation.conditions);
+      BRANCH.write(writer, operation.success);
+      BRANCH.write(writer, operation.failure);
       return;
     default:
       assertNever(operation);
@@ -112,7 +106,7 @@ function writeOperation(writer: ByteWriter, operation: KeyOperation): void {
 }
 
 function readOperation(reader: ByteReader, depth: number): KeyOperation {
-  const kind = readName(reader, "operation kind", OPERATIONS);
+  const kind = readName(reader, "operation kind", KINDS);
   switch (kind) {
     case "get": {
       const keys = readKeys(reader);
@@ -122,24 +116,20 @@ function readOperation(reader: ByteReader, depth: number): KeyOperation {
       return { kind, keys, revision: revision === 0 ? undefined : revision, returns, limit };
     }
     case "put":
-      return readPut(reader);
+      return PUT_KEY.read(reader);
     case "delete":
       return { kind, keys: readKeys(reader), returnPrevious: reader.boolean() };
-    case "transact":
-      return readTxn(reader, depth + 1);
+    case "transact": {
+      if (depth === TRANSACT_DEPTH_MAX) {
+        throw new DecodeError(`transactions must be at most ${TRANSACT_DEPTH_MAX} deep`);
+      }
+      const conditions = KEY_CONDITIONS.read(reader);
+      const branch = branchAt(depth + 1);
+      return { kind, conditions, success: branch.read(reader), failure: branch.read(reader) };
+    }
     default:
       return assertNever(kind);
   }
-}
-
-function readPut(reader: ByteReader): PutKey {
-  return {
-    kind: "put",
-    key: reader.bytes(OLD_KEY_BYTES_MAX),
-    value: reader.boolean() ? reader.bytes(VALUE_BYTES_MAX) : undefined,
-    lease: reader.boolean() ? reader.u64BigInt() : undefined,
-    returnPrevious: reader.boolean(),
-  };
 }
 
 /** What follows the first key. */

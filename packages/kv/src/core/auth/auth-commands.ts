@@ -2,7 +2,6 @@
 
 import {
   AUTH_RECORDS_MAX,
-  AUTH_TABLES,
   type AuthCommand,
   type AuthRecord,
   type AuthTable,
@@ -10,13 +9,9 @@ import {
 import { authKey } from "../../model/key-layout.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
-import {
-  encodeAuthRecord,
-  readAuthFields,
-  readAuthName,
-  writeAuthFields,
-} from "../../wire/auth-codec.ts";
-import { readName } from "../../wire/field-codec.ts";
+import { AUTH_FIELDS, AUTH_RECORD, AUTH_TABLE } from "../../wire/auth-codec.ts";
+import { bytesField, VARINT } from "../../wire/field-codec.ts";
+import { NAME } from "../../wire/principal-codec.ts";
 import { type CommandFamily, done, type Executed, refused } from "../command-type.ts";
 import type { PendingState } from "../pending-state.ts";
 import { numberProblem } from "../validate-fields.ts";
@@ -29,8 +24,7 @@ export const AUTH_COMMANDS: CommandFamily<AuthCommand> = {
   "put-auth-record": {
     number: 29,
     level: STATE_LEVEL.rights,
-    write: (writer, { record }) => writeAuthFields(writer, record),
-    read: (reader) => ({ kind: "put-auth-record", record: readAuthFields(reader) }),
+    fields: { record: AUTH_FIELDS },
     problem: ({ record }) => nameProblem(record.kind, record.name) ?? recordProblem(record),
     permissions: ({ record }) => [
       record.kind === "token" && record.isInvitation ? TO_HAVE_SECRET : toChange(record.kind),
@@ -41,14 +35,7 @@ export const AUTH_COMMANDS: CommandFamily<AuthCommand> = {
   "delete-auth-record": {
     number: 30,
     level: STATE_LEVEL.rights,
-    write(writer, { name, table }) {
-      writer.u8(AUTH_TABLES.indexOf(table));
-      writer.string(name);
-    },
-    read(reader) {
-      const table = readName(reader, "table", AUTH_TABLES);
-      return { kind: "delete-auth-record", table, name: readAuthName(reader) };
-    },
+    fields: { table: AUTH_TABLE, name: NAME },
     problem: ({ name, table }) => nameProblem(table, name),
     permissions: ({ table }) => [toChange(table)],
     needsDiskSpace: false,
@@ -62,15 +49,7 @@ export const AUTH_COMMANDS: CommandFamily<AuthCommand> = {
   "touch-token": {
     number: 31,
     level: STATE_LEVEL.rights,
-    write(writer, { id, usedAtMs }) {
-      writer.string(id);
-      writer.varint(usedAtMs);
-    },
-    read: (reader) => ({
-      kind: "touch-token",
-      id: readAuthName(reader),
-      usedAtMs: reader.varint(),
-    }),
+    fields: { id: NAME, usedAtMs: VARINT },
     problem: ({ id, usedAtMs }) =>
       nameProblem("token", id) ?? numberProblem("usedAtMs", usedAtMs, 0),
     permissions: () => [TO_HAVE_SECRET],
@@ -78,15 +57,14 @@ export const AUTH_COMMANDS: CommandFamily<AuthCommand> = {
     execute(state, counters, { id, usedAtMs }) {
       const token = readAuthRecord(state, "token", id);
       if (token === undefined) return done(counters, 0);
-      state.put(authKey("token", id), encodeAuthRecord({ ...token, usedAtMs }));
+      state.put(authKey("token", id), AUTH_RECORD.encode({ ...token, usedAtMs }));
       return done(counters, 1);
     },
   },
   "require-auth": {
     number: 32,
     level: STATE_LEVEL.rights,
-    write: () => undefined,
-    read: () => ({ kind: "require-auth" }),
+    fields: {},
     problem: () => undefined,
     permissions: () => [TO_HAVE_SECRET],
     needsDiskSpace: false,
@@ -99,15 +77,7 @@ export const AUTH_COMMANDS: CommandFamily<AuthCommand> = {
   "set-quota": {
     number: 33,
     level: STATE_LEVEL.rights,
-    write(writer, { bytesMax, keysMax, prefix }) {
-      writer.bytes(prefix);
-      writer.varint(bytesMax);
-      writer.varint(keysMax);
-    },
-    read(reader) {
-      const prefix = reader.bytes();
-      return { kind: "set-quota", prefix, bytesMax: reader.varint(), keysMax: reader.varint() };
-    },
+    fields: { prefix: bytesField(), bytesMax: VARINT, keysMax: VARINT },
     problem: ({ bytesMax, keysMax, prefix }) =>
       lengthProblem("prefix", prefix) ??
       numberProblem("bytesMax", bytesMax, 0) ??
@@ -134,7 +104,7 @@ function putRecord(state: PendingState, counters: StateCounters, record: AuthRec
     const message = `${AUTH_RECORDS_MAX} tokens, roles and users exist, which is the limit`;
     return refused(counters, "quota", message);
   }
-  state.put(key, encodeAuthRecord(record));
+  state.put(key, AUTH_RECORD.encode(record));
   return done(after, 1);
 }
 

@@ -6,7 +6,7 @@ import { LOCK_NAME_BYTES_MAX, type ReleaseLock } from "../../model/lock-command.
 import { type Principal, USER_PREFIXES } from "../../model/rights.ts";
 import type { LeaseRecord } from "../../model/state-records.ts";
 import type { StateReader } from "../../model/state-store.ts";
-import { decodePlace } from "../../wire/lock-codec.ts";
+import { PLACE_RECORD } from "../../wire/lock-codec.ts";
 import { readLease } from "../leases/lease-records.ts";
 import { claimKey } from "../locks/lock-queue.ts";
 import { authorize } from "./authorize.ts";
@@ -36,7 +36,7 @@ export function findLapsedClaims(
     // Such a key only looks like a claim: no command can name its lock.
     if (lock.length > LOCK_NAME_BYTES_MAX) return [];
     const record = readLease(view.state, lease);
-    const { attempt, token } = decodePlace(value);
+    const { attempt, token } = PLACE_RECORD.decode(value);
     // A claim for which nobody has asked was written as an ordinary key.
     const demands = attempt > 0 ? toLock(lock) : [onKeys("write", { key: claimKey(lock, lease) })];
     const stands = (principal: Principal): boolean =>

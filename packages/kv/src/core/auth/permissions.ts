@@ -22,7 +22,7 @@ import {
 } from "../../model/rights.ts";
 import type { AuthCounters } from "../../model/state-records.ts";
 import type { PointReader, StateReader } from "../../model/state-store.ts";
-import { decodeAuthRecord } from "../../wire/auth-codec.ts";
+import { AUTH_RECORD } from "../../wire/auth-codec.ts";
 
 export interface Permissions {
   readonly user: string;
@@ -185,7 +185,7 @@ export function listAuthRecords<Table extends AuthTable>(
 }
 
 function recordIn<Table extends AuthTable>(table: Table, bytes: Uint8Array): RecordIn<Table> {
-  const record = decodeAuthRecord(bytes);
+  const record = AUTH_RECORD.decode(bytes);
   if (record.kind !== table) throw new DecodeError(`a ${record.kind} is stored as a ${table}`);
   return record as RecordIn<Table>;
 }

@@ -3,12 +3,7 @@ import { holdingsKey, QUOTAS_KEY, userKey } from "../../model/key-layout.ts";
 import { compareBytes, prefixEnd } from "../../model/key-range.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import type { PointReader } from "../../model/state-store.ts";
-import {
-  decodeHoldings,
-  decodeQuotas,
-  encodeHoldings,
-  encodeQuotas,
-} from "../../wire/auth-codec.ts";
+import { HOLDINGS_RECORD, QUOTAS_RECORD } from "../../wire/auth-codec.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { done, type Executed, refused } from "../command-type.ts";
 import { findRows } from "../keys/find-keys.ts";
@@ -22,11 +17,11 @@ export const COUNTED_KEYS_MAX = 2_000;
 /** Returns the quotas in order of their prefixes. */
 export function readQuotas(reader: PointReader): readonly Quota[] {
   const bytes = reader.get(QUOTAS_KEY);
-  return bytes === undefined ? [] : decodeQuotas(bytes);
+  return bytes === undefined ? [] : QUOTAS_RECORD.decode(bytes);
 }
 
 export function writeQuotas(state: PendingState, quotas: readonly Quota[]): void {
-  state.put(QUOTAS_KEY, encodeQuotas(quotas));
+  state.put(QUOTAS_KEY, QUOTAS_RECORD.encode(quotas));
 }
 
 /** What a key takes of a quota. `stored` is its record; undefined if there is none. */
@@ -77,7 +72,7 @@ function countMore(state: PendingState, quota: Quota): Quota {
 /** The leases and sessions of a user. One that has neither has no record. */
 export function readHoldings(reader: PointReader, user: string): Holdings {
   const bytes = reader.get(holdingsKey(user));
-  return bytes === undefined ? { leases: 0, sessions: 0 } : decodeHoldings(bytes);
+  return bytes === undefined ? { leases: 0, sessions: 0 } : HOLDINGS_RECORD.decode(bytes);
 }
 
 /** `owner` is empty for what was made without a credential. */
@@ -91,5 +86,5 @@ export function changeHoldings(
   const before = readHoldings(state, owner);
   const after = { ...before, [of]: before[of] + change };
   if (after.leases + after.sessions === 0) state.delete(holdingsKey(owner));
-  else state.put(holdingsKey(owner), encodeHoldings(after));
+  else state.put(holdingsKey(owner), HOLDINGS_RECORD.encode(after));
 }

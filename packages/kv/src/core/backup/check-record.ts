@@ -2,12 +2,12 @@ import { DecodeError } from "@caucus/base";
 import { leaseId, parseExpiryKey, type RecordKind, recordKind } from "../../model/key-layout.ts";
 import { compareBytes } from "../../model/key-range.ts";
 import type { PointReader, StateRecord } from "../../model/state-store.ts";
-import { decodeAuthRecord, decodeHoldings } from "../../wire/auth-codec.ts";
+import { AUTH_RECORD, HOLDINGS_RECORD } from "../../wire/auth-codec.ts";
 import { decodeLease } from "../../wire/lease-codec.ts";
-import { decodePlace, decodeQueue } from "../../wire/lock-codec.ts";
+import { PLACE_RECORD, QUEUE_RECORD } from "../../wire/lock-codec.ts";
 import { decodeEvents, decodeStoredRecord } from "../../wire/record-codec.ts";
 import { decodeSession } from "../../wire/session-codec.ts";
-import { decodeNodeAddress } from "../../wire/state-codec.ts";
+import { NODE_RECORD } from "../../wire/state-codec.ts";
 import { readQuotas } from "../auth/quota-records.ts";
 import { readRetention } from "../history/retention.ts";
 import { readMembershipPolicy } from "../membership-commands.ts";
@@ -15,17 +15,17 @@ import { readAppliedPosition, readCounters } from "../state-meta.ts";
 import { readOrigins } from "./restored-state.ts";
 
 const DECODERS: Readonly<Record<RecordKind, (value: Uint8Array, key: Uint8Array) => unknown>> = {
-  auth: decodeAuthRecord,
+  auth: AUTH_RECORD.decode,
   largeValue: (value) => value,
   data: decodeStoredRecord,
   events: decodeEvents,
-  holdings: decodeHoldings,
+  holdings: HOLDINGS_RECORD.decode,
   attachment: (_, key) => leaseId(key),
   lease: decodeLease,
   meta: decodeMeta,
-  node: decodeNodeAddress,
-  place: decodePlace,
-  queue: decodeQueue,
+  node: NODE_RECORD.decode,
+  place: PLACE_RECORD.decode,
+  queue: QUEUE_RECORD.decode,
   session: decodeSession,
   version: decodeStoredRecord,
   expiry: (_, key) => parseExpiryKey(key),

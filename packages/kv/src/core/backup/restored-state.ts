@@ -12,7 +12,7 @@ import {
 } from "../../model/key-layout.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { PointReader } from "../../model/state-store.ts";
-import { decodeOrigins, encodeMembershipPolicy, encodeOrigins } from "../../wire/state-codec.ts";
+import { MEMBERSHIP_RECORD, ORIGINS_RECORD } from "../../wire/state-codec.ts";
 import { listAuthRecords } from "../auth/permissions.ts";
 import { execute } from "../commands.ts";
 import { compact } from "../history/compaction.ts";
@@ -42,7 +42,7 @@ export interface Restoration {
 /** The clusters from which this one was restored, directly or not. The latest comes first. */
 export function readOrigins(reader: PointReader): readonly string[] {
   const bytes = reader.get(ORIGINS_KEY);
-  return bytes === undefined ? [] : decodeOrigins(bytes);
+  return bytes === undefined ? [] : ORIGINS_RECORD.decode(bytes);
 }
 
 /** Changes no key. Returns the number of tokens that are kept. */
@@ -50,7 +50,10 @@ export function restoreState(
   state: PendingState,
   { nowMs, origin, revokesTokens }: Restoration,
 ): number {
-  state.put(ORIGINS_KEY, encodeOrigins([origin, ...readOrigins(state)].slice(0, ORIGINS_MAX)));
+  state.put(
+    ORIGINS_KEY,
+    ORIGINS_RECORD.encode([origin, ...readOrigins(state)].slice(0, ORIGINS_MAX)),
+  );
   forgetMembers(state);
   closeSessions(state);
   skipNumbers(state, nowMs);
@@ -67,7 +70,10 @@ export function restoreState(
 function forgetMembers(state: PendingState): void {
   for (const { label } of listNodes(state)) state.delete(nodeKey(label));
   state.counters = { ...state.counters, nodes: 0 };
-  state.put(MEMBERSHIP_KEY, encodeMembershipPolicy({ ...readMembershipPolicy(state), paused: [] }));
+  state.put(
+    MEMBERSHIP_KEY,
+    MEMBERSHIP_RECORD.encode({ ...readMembershipPolicy(state), paused: [] }),
+  );
   state.delete(LEVELS_KEY);
   state.delete(BACKUPS_KEY);
 }

@@ -3,7 +3,7 @@
 import type { Compact, SetRetention, SweepHistory } from "../../model/command.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
-import { readOptional, writeOptional } from "../../wire/field-codec.ts";
+import { optional, VARINT } from "../../wire/field-codec.ts";
 import { TO_BE_MEMBER, toHave } from "../auth/required-permission.ts";
 import { type CommandFamily, done, type Executed, refused } from "../command-type.ts";
 import { firstOf, numberProblem } from "../validate-fields.ts";
@@ -11,13 +11,13 @@ import { compact, sweepHistory } from "./compaction.ts";
 import { setRetention } from "./retention.ts";
 
 const RETENTION_FIELDS = ["revisionsMax", "ageMaxMs", "bytesMax"] as const;
+const LIMIT = optional(VARINT);
 
 export const HISTORY_COMMANDS: CommandFamily<Compact | SweepHistory | SetRetention> = {
   compact: {
     number: 13,
     level: STATE_LEVEL.history,
-    write: (writer, { revision }) => writer.varint(revision),
-    read: (reader) => ({ kind: "compact", revision: reader.varint() }),
+    fields: { revision: VARINT },
     problem: ({ revision }) => numberProblem("revision", revision, 1),
     permissions: () => [toHave("cluster:operate")],
     needsDiskSpace: false,
@@ -27,8 +27,7 @@ export const HISTORY_COMMANDS: CommandFamily<Compact | SweepHistory | SetRetenti
     number: 14,
     level: STATE_LEVEL.history,
     isStandalone: true,
-    write: () => undefined,
-    read: () => ({ kind: "sweep-history" }),
+    fields: {},
     problem: () => undefined,
     permissions: () => [TO_BE_MEMBER],
     needsDiskSpace: false,
@@ -37,15 +36,7 @@ export const HISTORY_COMMANDS: CommandFamily<Compact | SweepHistory | SetRetenti
   "set-retention": {
     number: 15,
     level: STATE_LEVEL.history,
-    write(writer, command) {
-      for (const field of RETENTION_FIELDS) writeOptional(writer, command[field]);
-    },
-    read: (reader) => ({
-      kind: "set-retention",
-      revisionsMax: readOptional(reader),
-      ageMaxMs: readOptional(reader),
-      bytesMax: readOptional(reader),
-    }),
+    fields: { revisionsMax: LIMIT, ageMaxMs: LIMIT, bytesMax: LIMIT },
     problem: (command) =>
       firstOf(RETENTION_FIELDS.map((field) => numberProblem(field, command[field] ?? 0, 0))),
     permissions: () => [toHave("cluster:operate")],

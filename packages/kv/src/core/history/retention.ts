@@ -7,7 +7,7 @@ import type { RetentionPolicy, SetRetention } from "../../model/command.ts";
 import { RETENTION_KEY } from "../../model/key-layout.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { PointReader, StateReader } from "../../model/state-store.ts";
-import { decodeRetention, encodeRetention } from "../../wire/state-codec.ts";
+import { RETENTION_RECORD } from "../../wire/state-codec.ts";
 import type { PendingState } from "../pending-state.ts";
 import { readCounters } from "../state-meta.ts";
 import { isSwept } from "./compaction.ts";
@@ -32,7 +32,7 @@ export const RETENTION_AGE_MIN_MS = 300_000;
 /** @throws DecodeError if the record is damaged */
 export function readRetention(reader: PointReader): RetentionPolicy {
   const bytes = reader.get(RETENTION_KEY);
-  return bytes === undefined ? DEFAULT_RETENTION : decodeRetention(bytes);
+  return bytes === undefined ? DEFAULT_RETENTION : RETENTION_RECORD.decode(bytes);
 }
 
 /** Returns whether anything changed. */
@@ -47,7 +47,7 @@ export function setRetention(state: PendingState, change: SetRetention): boolean
     policy.revisionsMax === old.revisionsMax &&
     policy.ageMaxMs === old.ageMaxMs &&
     policy.bytesMax === old.bytesMax;
-  if (!isSame) state.put(RETENTION_KEY, encodeRetention(policy));
+  if (!isSame) state.put(RETENTION_KEY, RETENTION_RECORD.encode(policy));
   return !isSame;
 }
 

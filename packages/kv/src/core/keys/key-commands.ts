@@ -4,8 +4,8 @@ import { assertNever } from "@caucus/base";
 import type { Delete, Put } from "../../model/command.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { KeyOperation, Txn } from "../../model/txn.ts";
-import { readKey, readValue, writeKeyValue } from "../../wire/field-codec.ts";
-import { readTxn, writeTxn } from "../../wire/txn-codec.ts";
+import { KEY, VALUE } from "../../wire/field-codec.ts";
+import { BRANCH, KEY_CONDITIONS } from "../../wire/txn-codec.ts";
 import { onKeys, onLeasedKey, type RequiredPermission } from "../auth/required-permission.ts";
 import { type CommandFamily, done } from "../command-type.ts";
 import { executeTxn } from "../txn/execute-txn.ts";
@@ -17,8 +17,7 @@ export const KEY_COMMANDS: CommandFamily<Put | Delete | Txn> = {
   put: {
     number: 1,
     level: STATE_LEVEL.first,
-    write: writeKeyValue,
-    read: (reader) => ({ kind: "put", key: readKey(reader), value: readValue(reader) }),
+    fields: { key: KEY, value: VALUE },
     problem: putProblem,
     permissions: (command) => [onKeys("write", command)],
     needsDiskSpace: true,
@@ -31,8 +30,7 @@ export const KEY_COMMANDS: CommandFamily<Put | Delete | Txn> = {
   delete: {
     number: 2,
     level: STATE_LEVEL.first,
-    write: (writer, { key }) => writer.bytes(key),
-    read: (reader) => ({ kind: "delete", key: readKey(reader) }),
+    fields: { key: KEY },
     problem: ({ key }) => keyProblem("key", key),
     permissions: (command) => [onKeys("delete", command)],
     needsDiskSpace: false,
@@ -45,8 +43,7 @@ export const KEY_COMMANDS: CommandFamily<Put | Delete | Txn> = {
   transact: {
     number: 20,
     level: STATE_LEVEL.history,
-    write: writeTxn,
-    read: readTxn,
+    fields: { conditions: KEY_CONDITIONS, success: BRANCH, failure: BRANCH },
     problem: txnProblem,
     permissions: permissionsFor,
     needsDiskSpace: hasPut,

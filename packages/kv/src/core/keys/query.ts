@@ -4,7 +4,7 @@ import { NODES_MAX } from "../../model/command.ts";
 import { NODE_BOUNDS, nodeLabel } from "../../model/key-layout.ts";
 import type { KeyEntry } from "../../model/record.ts";
 import type { PointReader, StateReader } from "../../model/state-store.ts";
-import { decodeNodeAddress } from "../../wire/state-codec.ts";
+import { NODE_RECORD } from "../../wire/state-codec.ts";
 import { readCounters } from "../state-meta.ts";
 import { findKeys } from "./find-keys.ts";
 import { completeRecord } from "./key-records.ts";
@@ -73,7 +73,7 @@ export function listNodes(reader: StateReader): readonly NodeAddress[] {
   const records = reader.scan({ ...NODE_BOUNDS, limit: NODES_MAX });
   return records.map(({ key, value }) => ({
     label: nodeLabel(key),
-    address: decodeNodeAddress(value),
+    address: NODE_RECORD.decode(value),
   }));
 }
 

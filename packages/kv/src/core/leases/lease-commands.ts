@@ -1,25 +1,30 @@
 /** The commands on leases, and the put of a key that belongs to one. */
 
-import { type ByteReader, type ByteWriter, DecodeError } from "@caucus/base";
+import { type ByteReader, DecodeError } from "@caucus/base";
 import {
   CHECKPOINT_LEASES_MAX,
   EXPIRED_LEASES_MAX,
+  type GrantedLease,
   type GrantLease,
   LEASE_TTL_MAX_MS,
   LEASE_TTL_MIN_MS,
+  type LeaseCheckpoint,
   type LeaseCommand,
   type LeasedPut,
 } from "../../model/lease-command.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import { guardedBy } from "../../model/txn.ts";
 import {
-  readKey,
-  readOptional,
-  readValue,
-  writeKeyValue,
-  writeOptional,
+  atMost,
+  KEY,
+  listOf,
+  optional,
+  struct,
+  U64,
+  VALUE,
+  VARINT,
 } from "../../wire/field-codec.ts";
-import { readKeyConditions, writeKeyConditions } from "../../wire/txn-codec.ts";
+import { KEY_CONDITIONS } from "../../wire/txn-codec.ts";
 import { onKeys, onLeasedKey, TO_BE_MEMBER, TO_HAVE_LEASES } from "../auth/required-permission.ts";
 import { type CommandFamily, done } from "../command-type.ts";
 import { executeTxn } from "../txn/execute-txn.ts";
@@ -27,15 +32,15 @@ import { txnProblem } from "../txn/validate-txn.ts";
 import { leaseIdProblem, putProblem } from "../validate-fields.ts";
 import { checkpoint, endLease, executeGrant, expireLeases, putLeased } from "./execute-leases.ts";
 
+const EXPIRED = struct<GrantedLease>({ lease: U64, grant: VARINT });
+const CHECKPOINT = struct<LeaseCheckpoint>({ lease: U64, grant: VARINT, remainingMs: VARINT });
+const LEASED_PUT = { key: KEY, value: VALUE, lease: U64, ttlMs: optional(VARINT) };
+
 export const LEASE_COMMANDS: CommandFamily<LeaseCommand> = {
   "grant-lease": {
     number: 16,
     level: STATE_LEVEL.history,
-    write(writer, { lease, ttlMs }) {
-      writer.u64BigInt(lease);
-      writer.varint(ttlMs);
-    },
-    read: (reader) => ({ kind: "grant-lease", lease: reader.u64BigInt(), ttlMs: reader.varint() }),
+    fields: { lease: U64, ttlMs: VARINT },
     problem: grantProblem,
     permissions: () => [TO_HAVE_LEASES],
     needsDiskSpace: true,
@@ -44,15 +49,7 @@ export const LEASE_COMMANDS: CommandFamily<LeaseCommand> = {
   "end-lease": {
     number: 17,
     level: STATE_LEVEL.history,
-    write(writer, { expiredGrant, lease }) {
-      writer.u64BigInt(lease);
-      writeOptional(writer, expiredGrant);
-    },
-    read: (reader) => ({
-      kind: "end-lease",
-      lease: reader.u64BigInt(),
-      expiredGrant: readOptional(reader),
-    }),
+    fields: { lease: U64, expiredGrant: optional(VARINT) },
     problem: ({ lease }) => leaseIdProblem(lease, 1n),
     permissions: ({ expiredGrant, lease }) => [
       expiredGrant === undefined ? { kind: "lease", lease } : TO_BE_MEMBER,
@@ -64,18 +61,7 @@ export const LEASE_COMMANDS: CommandFamily<LeaseCommand> = {
     number: 35,
     level: STATE_LEVEL.batchedExpiry,
     isStandalone: true,
-    write(writer, { leases }) {
-      writer.varint(leases.length);
-      for (const { grant, lease } of leases) {
-        writer.u64BigInt(lease);
-        writer.varint(grant);
-      }
-    },
-    read(reader) {
-      const length = readCount(reader, 9, EXPIRED_LEASES_MAX);
-      const readLease = () => ({ lease: reader.u64BigInt(), grant: reader.varint() });
-      return { kind: "expire-leases", leases: Array.from({ length }, readLease) };
-    },
+    fields: { leases: listOf(EXPIRED, atMost(EXPIRED_LEASES_MAX, "leases", 9)) },
     problem: ({ leases }) => countProblem(leases.length, EXPIRED_LEASES_MAX),
     permissions: () => [TO_BE_MEMBER],
     needsDiskSpace: false,
@@ -85,22 +71,7 @@ export const LEASE_COMMANDS: CommandFamily<LeaseCommand> = {
     number: 18,
     level: STATE_LEVEL.history,
     isStandalone: true,
-    write(writer, { leases }) {
-      writer.varint(leases.length);
-      for (const { grant, lease, remainingMs } of leases) {
-        writer.u64BigInt(lease);
-        writer.varint(grant);
-        writer.varint(remainingMs);
-      }
-    },
-    read: (reader) => ({
-      kind: "checkpoint-leases",
-      leases: Array.from({ length: readCount(reader, 10, CHECKPOINT_LEASES_MAX) }, () => ({
-        lease: reader.u64BigInt(),
-        grant: reader.varint(),
-        remainingMs: reader.varint(),
-      })),
-    }),
+    fields: { leases: listOf(CHECKPOINT, atMost(CHECKPOINT_LEASES_MAX, "leases", 10)) },
     problem: ({ leases }) => countProblem(leases.length, CHECKPOINT_LEASES_MAX),
     permissions: () => [TO_BE_MEMBER],
     needsDiskSpace: false,
@@ -109,14 +80,15 @@ export const LEASE_COMMANDS: CommandFamily<LeaseCommand> = {
   "leased-put": {
     number: 19,
     level: STATE_LEVEL.history,
-    write: writeLeasedPut,
-    read: (reader) => readLeasedPut(reader, () => []),
+    fields: { ...LEASED_PUT, conditions: { write: () => undefined, read: () => [] } },
     variant: {
       isFor: ({ conditions }) => conditions.length > 0,
       number: 28,
       level: STATE_LEVEL.locks,
-      write: writeLeasedPut,
-      read: (reader) => readLeasedPut(reader, readSomeConditions),
+      fields: {
+        ...LEASED_PUT,
+        conditions: { write: KEY_CONDITIONS.write, read: readSomeConditions },
+      },
     },
     problem(command, level) {
       const { lease, ttlMs } = command;
@@ -143,35 +115,11 @@ export const LEASE_COMMANDS: CommandFamily<LeaseCommand> = {
   },
 };
 
-function writeLeasedPut(writer: ByteWriter, command: LeasedPut): void {
-  writeKeyValue(writer, command);
-  writer.u64BigInt(command.lease);
-  writeOptional(writer, command.ttlMs);
-  if (command.conditions.length > 0) writeKeyConditions(writer, command.conditions);
-}
-
-function readLeasedPut(reader: ByteReader, readRest: typeof readSomeConditions): LeasedPut {
-  return {
-    kind: "leased-put",
-    key: readKey(reader),
-    value: readValue(reader),
-    lease: reader.u64BigInt(),
-    ttlMs: readOptional(reader),
-    conditions: readRest(reader),
-  };
-}
-
 /** Without any, the command would pass for one of format 4, which older builds can't read. */
 function readSomeConditions(reader: ByteReader): LeasedPut["conditions"] {
-  const conditions = readKeyConditions(reader);
+  const conditions = KEY_CONDITIONS.read(reader);
   if (conditions.length === 0) throw new DecodeError("there must be at least 1 condition, not 0");
   return conditions;
-}
-
-function readCount(reader: ByteReader, leaseBytesMin: number, max: number): number {
-  const count = reader.count(leaseBytesMin);
-  if (count > max) throw new DecodeError(`there must be at most ${max} leases, not ${count}`);
-  return count;
 }
 
 function grantProblem({ lease, ttlMs }: Omit<GrantLease, "kind">): string | undefined {

@@ -11,7 +11,7 @@ import {
   type Operation,
 } from "../../model/command.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
-import { readKey, readValue, writeKeyValue } from "../../wire/field-codec.ts";
+import { BOOLEAN, KEY, optional, VALUE, VARINT } from "../../wire/field-codec.ts";
 import { onKeys, type RequiredPermission } from "../auth/required-permission.ts";
 import type { CommandFamily } from "../command-type.ts";
 import {
@@ -23,12 +23,7 @@ import {
   valueProblem,
 } from "../validate-fields.ts";
 import { compareAndSet, deleteRange, getAndSet, runAll, runLegacyTxn } from "./execute-legacy.ts";
-import {
-  readConditions,
-  readOperations,
-  writeConditions,
-  writeOperations,
-} from "./operation-codec.ts";
+import { CONDITIONS, OPERATIONS } from "./operation-codec.ts";
 
 export const LEGACY_COMMANDS: CommandFamily<
   DeleteRange | Batch | LegacyTxn | GetAndSet | CompareAndSet
@@ -36,15 +31,7 @@ export const LEGACY_COMMANDS: CommandFamily<
   "delete-range": {
     number: 3,
     level: STATE_LEVEL.first,
-    write(writer, { from, to }) {
-      writer.bytes(from);
-      writer.boolean(to !== undefined);
-      if (to !== undefined) writer.bytes(to);
-    },
-    read(reader) {
-      const from = readKey(reader);
-      return { kind: "delete-range", from, to: reader.boolean() ? readKey(reader) : undefined };
-    },
+    fields: { from: KEY, to: optional(KEY) },
     problem: ({ from, to }) => boundProblem("from", from) ?? boundProblem("to", to),
     permissions: (command) => [onKeys("delete", command)],
     needsDiskSpace: false,
@@ -53,8 +40,7 @@ export const LEGACY_COMMANDS: CommandFamily<
   batch: {
     number: 4,
     level: STATE_LEVEL.first,
-    write: (writer, { operations }) => writeOperations(writer, operations),
-    read: (reader) => ({ kind: "batch", operations: readOperations(reader) }),
+    fields: { operations: OPERATIONS },
     problem: ({ operations }, level) => listsProblem({ operations }, level),
     permissions: ({ operations }) => operations.map(toChange),
     needsDiskSpace: ({ operations }) => operations.some(isPut),
@@ -63,18 +49,12 @@ export const LEGACY_COMMANDS: CommandFamily<
   transaction: {
     number: 5,
     level: STATE_LEVEL.first,
-    write(writer, command) {
-      writer.boolean(command.returnPrevious);
-      writeConditions(writer, command.conditions);
-      writeOperations(writer, command.then);
-      writeOperations(writer, command.otherwise);
-    },
-    read(reader) {
-      const returnPrevious = reader.boolean();
-      const conditions = readConditions(reader);
-      const then = readOperations(reader);
-      const otherwise = readOperations(reader);
-      return { kind: "transaction", conditions, then, otherwise, returnPrevious };
+    fields: {
+      returnPrevious: BOOLEAN,
+      conditions: CONDITIONS,
+      // biome-ignore lint/suspicious/noThenProperty: It is the name of the field, and no function.
+      then: OPERATIONS,
+      otherwise: OPERATIONS,
     },
     problem: ({ conditions, then, otherwise }, level) =>
       listsProblem({ conditions, then, otherwise }, level),
@@ -89,8 +69,7 @@ export const LEGACY_COMMANDS: CommandFamily<
   "get-and-set": {
     number: 6,
     level: STATE_LEVEL.first,
-    write: writeKeyValue,
-    read: (reader) => ({ kind: "get-and-set", key: readKey(reader), value: readValue(reader) }),
+    fields: { key: KEY, value: VALUE },
     problem: putProblem,
     permissions: (command) => [onKeys("write", command), onKeys("read", command)],
     needsDiskSpace: true,
@@ -99,16 +78,7 @@ export const LEGACY_COMMANDS: CommandFamily<
   "compare-and-set": {
     number: 7,
     level: STATE_LEVEL.first,
-    write(writer, { expectedVersion, key, value }) {
-      writer.bytes(key);
-      writer.varint(expectedVersion);
-      writer.bytes(value);
-    },
-    read(reader) {
-      const key = readKey(reader);
-      const expectedVersion = reader.varint();
-      return { kind: "compare-and-set", key, expectedVersion, value: readValue(reader) };
-    },
+    fields: { key: KEY, expectedVersion: VARINT, value: VALUE },
     problem: ({ expectedVersion, key, value }, level) =>
       newKeyProblem("key", key, level) ??
       numberProblem("expectedVersion", expectedVersion, 0) ??

@@ -15,7 +15,8 @@ import {
 } from "../../model/lock-command.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { PlaceRecord, StateCounters } from "../../model/state-records.ts";
-import { readClaim, readToken, writeClaim, writeToken } from "../../wire/lock-codec.ts";
+import { BOOLEAN, U64, VARINT } from "../../wire/field-codec.ts";
+import { CLAIM_VALUE, LOCK, TOKEN } from "../../wire/lock-codec.ts";
 import { type RequiredPermission, toLock } from "../auth/required-permission.ts";
 import {
   type CommandFamily,
@@ -46,27 +47,14 @@ export const LOCK_COMMANDS: CommandFamily<LockCommand> = {
   "acquire-lock": {
     ...ON_CLAIM,
     number: 23,
-    write(writer, { lease, lock, mayWait, value }) {
-      writer.bytes(lock);
-      writer.u64BigInt(lease);
-      writer.bytes(value);
-      writer.boolean(mayWait);
-    },
-    read: (reader) => ({
-      kind: "acquire-lock",
-      lock: reader.bytes(LOCK_NAME_BYTES_MAX),
-      lease: reader.u64BigInt(),
-      value: reader.bytes(CLAIM_VALUE_BYTES_MAX),
-      mayWait: reader.boolean(),
-    }),
+    fields: { lock: LOCK, lease: U64, value: CLAIM_VALUE, mayWait: BOOLEAN },
     needsDiskSpace: true,
     execute: onClaim(acquire),
   },
   "confirm-claim": {
     ...ON_CLAIM,
     number: 24,
-    write: writeClaim,
-    read: (reader) => ({ kind: "confirm-claim", ...readClaim(reader) }),
+    fields: { ...TOKEN, lease: U64 },
     needsDiskSpace: false,
     execute: onClaim((state, counters, command, place) =>
       place?.token === command.token
@@ -77,11 +65,7 @@ export const LOCK_COMMANDS: CommandFamily<LockCommand> = {
   "withdraw-claim": {
     ...ON_CLAIM,
     number: 25,
-    write(writer, command) {
-      writeClaim(writer, command);
-      writer.varint(command.attempt);
-    },
-    read: (reader) => ({ kind: "withdraw-claim", ...readClaim(reader), attempt: reader.varint() }),
+    fields: { ...TOKEN, lease: U64, attempt: VARINT },
     needsDiskSpace: false,
     execute: onClaim((state, counters, command, place) =>
       isAbandoned(place, command) ? remove(state, counters, command) : done(counters, 0),
@@ -90,23 +74,14 @@ export const LOCK_COMMANDS: CommandFamily<LockCommand> = {
   "release-lock": {
     ...ON_CLAIM,
     number: 26,
-    write: writeClaim,
-    read: (reader) => ({ kind: "release-lock", ...readClaim(reader) }),
+    fields: { ...TOKEN, lease: U64 },
     needsDiskSpace: false,
     execute: onClaim(release),
   },
   proclaim: {
     number: 27,
     level: STATE_LEVEL.locks,
-    write(writer, command) {
-      writeToken(writer, command);
-      writer.bytes(command.value);
-    },
-    read: (reader) => ({
-      kind: "proclaim",
-      ...readToken(reader),
-      value: reader.bytes(CLAIM_VALUE_BYTES_MAX),
-    }),
+    fields: { ...TOKEN, value: CLAIM_VALUE },
     problem: lockProblem,
     permissions: ({ lock, token }) => [...toLock(lock), { kind: "holder", lock, token }],
     needsDiskSpace: true,

@@ -10,7 +10,7 @@ import type { FencingToken } from "../../model/lock-command.ts";
 import type { KeyEntry } from "../../model/record.ts";
 import type { PlaceRecord, QueueRecord } from "../../model/state-records.ts";
 import type { PointReader } from "../../model/state-store.ts";
-import { decodePlace, decodeQueue, encodePlace, encodeQueue } from "../../wire/lock-codec.ts";
+import { PLACE_RECORD, QUEUE_RECORD } from "../../wire/lock-codec.ts";
 import { getRecord } from "../keys/key-records.ts";
 import type { PendingState } from "../pending-state.ts";
 import { readCounters } from "../state-meta.ts";
@@ -20,7 +20,7 @@ const EMPTY: QueueRecord = { first: 0n, last: 0n, length: 0 };
 
 export function readQueue(reader: PointReader, lock: Uint8Array): QueueRecord {
   const bytes = reader.get(queueKey(lock));
-  return bytes === undefined ? EMPTY : decodeQueue(bytes);
+  return bytes === undefined ? EMPTY : QUEUE_RECORD.decode(bytes);
 }
 
 /** Undefined if the lease has no claim to the lock. */
@@ -30,7 +30,7 @@ export function readPlace(
   lease: bigint,
 ): PlaceRecord | undefined {
   const bytes = reader.get(placeKey(lease, lock));
-  return bytes === undefined ? undefined : decodePlace(bytes);
+  return bytes === undefined ? undefined : PLACE_RECORD.decode(bytes);
 }
 
 /** The claim must exist. */
@@ -42,7 +42,7 @@ export function changePlace(
 ): void {
   const place = readPlace(state, lock, lease);
   if (place === undefined) throw new DecodeError(`the queue of a lock has lost lease ${lease}`);
-  state.put(placeKey(lease, lock), encodePlace({ ...place, ...change }));
+  state.put(placeKey(lease, lock), PLACE_RECORD.encode({ ...place, ...change }));
 }
 
 /** Call this when `revision` has created a key of `lease`. Does nothing unless it is a claim. */
@@ -61,7 +61,7 @@ export function enqueue(
     changePlace(state, lock, last, { next: lease });
   }
   const place = { token: revision, previous: last, next: 0n, attempt: 0, isConfirmed: false };
-  state.put(placeKey(lease, lock), encodePlace(place));
+  state.put(placeKey(lease, lock), PLACE_RECORD.encode(place));
   writeQueue(state, lock, { first: length > 0 ? first : lease, last: lease, length: length + 1 });
 }
 
@@ -84,7 +84,7 @@ export function dequeue(state: PendingState, key: Uint8Array, lease: bigint): vo
 
 function writeQueue(state: PendingState, lock: Uint8Array, queue: QueueRecord): void {
   if (queue.length === 0) state.delete(queueKey(lock));
-  else state.put(queueKey(lock), encodeQueue(queue));
+  else state.put(queueKey(lock), QUEUE_RECORD.encode(queue));
 }
 
 /**
