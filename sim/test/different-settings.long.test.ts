@@ -89,7 +89,13 @@ async function work(
 }
 
 test("K80: other keys, modes, clocks and builds make no difference to the state, history included", async (t) => {
-  const next = new PatchedBuild(`settings-${process.pid}`, ["server", "http", "client", "cli"]);
+  const next = new PatchedBuild(`settings-${process.pid}`, [
+    "server",
+    "http",
+    "etcd",
+    "client",
+    "cli",
+  ]);
   t.after(() => next.remove());
   next.apply(nextBuild("state"));
   await withCluster({ ...FAULTY_MACHINES, secret: createSecret() }, async (cluster) => {

@@ -52,7 +52,7 @@ export function nextBuild(meaning: TwoBuilds["meaning"]): Mutant {
 
 /** Upgrades all nodes, after rolling two of them back once. Finally, the state level rises. */
 export async function upgradeUnderLoad({ log, meaning }: TwoBuilds): Promise<Upgraded> {
-  const next = new PatchedBuild(`next-${process.pid}`, ["server", "http", "client", "cli"]);
+  const next = new PatchedBuild(`next-${process.pid}`, ["server", "http", "etcd", "client", "cli"]);
   let upgraded: Upgraded | undefined;
   try {
     next.apply(nextBuild(meaning));

@@ -98,6 +98,7 @@ export {
   writeAppliedPosition,
   writeStoredConfiguration,
 } from "./core/state-meta.ts";
+export { hasDuplicateKey } from "./core/txn/duplicate-keys.ts";
 export { isReadOnly, readTransaction } from "./core/txn/execute-txn.ts";
 export {
   ADDRESS_BYTES_MAX,
@@ -159,7 +160,7 @@ export {
 } from "./model/command.ts";
 export { overlongKey } from "./model/key-layout.ts";
 export type { KeyRange, KeySelection } from "./model/key-range.ts";
-export { compareBytes, keyAfter, prefixEnd, simplify } from "./model/key-range.ts";
+export { compareBytes, keyAfter, prefixEnd, rangeOf, simplify } from "./model/key-range.ts";
 export type {
   CheckpointLeases,
   EndLease,

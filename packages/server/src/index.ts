@@ -2,6 +2,7 @@ export { type Access, Call } from "./admission/call.ts";
 export { clientAddress, clientNetwork } from "./admission/client-network.ts";
 export { MemoryBudget } from "./admission/memory-budget.ts";
 export type { ProbeLane } from "./admission/probe-lane.ts";
+export { sniff } from "./admission/sniff.ts";
 export type { LockRequest } from "./locks/lock-waiter.ts";
 export { standbyMetrics } from "./metrics/disk-series.ts";
 export { PROMETHEUS_TYPE } from "./metrics/exporter.ts";

@@ -38,7 +38,7 @@ export class Server {
   readonly locks: LockWaits;
   readonly metrics: Exporter;
   readonly #authenticator: Authenticator | undefined;
-  readonly #large = new WeakMap<Socket, LargeMessages>();
+  readonly #large = new WeakMap<object, LargeMessages>();
   readonly #stopping = new AbortController();
 
   constructor(options: ServerOptions) {
@@ -84,8 +84,9 @@ export class Server {
    * @throws CaucusError like `KeyValues.watch`
    */
   watch(caller: Caller, request: WatchRequest, socket: Socket, outlet: WatchOutlet): WatchStream {
-    const large = this.#large.get(socket) ?? new LargeMessages(socket, this.budgets.events);
-    this.#large.set(socket, large);
+    const { channel = socket } = outlet;
+    const large = this.#large.get(channel) ?? new LargeMessages(socket, this.budgets.events);
+    this.#large.set(channel, large);
     return new WatchStream(caller.keyValues, request, large, outlet);
   }
 

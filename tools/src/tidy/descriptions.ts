@@ -8,16 +8,20 @@ const SHORT_LINES_MAX = 100;
  */
 export function descriptions(repository: Repository): Problem[] {
   const paths = [".ts", ".mjs", ".js"].flatMap((ending) => repository.withEnding(ending));
-  return paths.flatMap((path) => {
-    const text = (repository.text(path) ?? "").replace(/^#!.*\n/, "");
-    if (text.startsWith("//")) {
-      return [{ path, line: 1, message: "the first comment must be a doc comment, not //" }];
-    }
-    const isShort = text.split("\n").length - 1 <= SHORT_LINES_MAX;
-    const isTest = path.endsWith(".test.ts");
-    if (isShort || isTest || text.startsWith("/**") || describesNamesake(path, text)) return [];
-    return [{ path, line: 1, message: "the file must begin with a doc comment that describes it" }];
-  });
+  return paths
+    .filter((path) => !path.includes("/generated/"))
+    .flatMap((path) => {
+      const text = (repository.text(path) ?? "").replace(/^#!.*\n/, "");
+      if (text.startsWith("//")) {
+        return [{ path, line: 1, message: "the first comment must be a doc comment, not //" }];
+      }
+      const isShort = text.split("\n").length - 1 <= SHORT_LINES_MAX;
+      const isTest = path.endsWith(".test.ts");
+      if (isShort || isTest || text.startsWith("/**") || describesNamesake(path, text)) return [];
+      return [
+        { path, line: 1, message: "the file must begin with a doc comment that describes it" },
+      ];
+    });
 }
 
 /** Whether `read-path.ts` has a doc comment at its export `ReadPath` or `readPath`. */

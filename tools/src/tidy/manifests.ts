@@ -5,6 +5,7 @@ const NODE_RANGE = "^20.19 || >=22.12";
 const ALLOWED_LICENCES: ReadonlySet<string> = new Set([
   "0BSD",
   "Apache-2.0",
+  "Apache-2.0 AND BSD-3-Clause",
   "BlueOak-1.0.0",
   "BSD-2-Clause",
   "BSD-3-Clause",
@@ -97,7 +98,7 @@ function lockedPackages(repository: Repository): Map<string, string> {
   for (const [path, entry] of Object.entries(lock.packages ?? {})) {
     if (!path.startsWith("node_modules/") || entry.link === true) continue;
     const name = path.slice("node_modules/".length);
-    licences.set(name, entry.license ?? "unknown");
+    licences.set(name, entry.license?.replace(/^\((.*)\)$/, "$1") ?? "unknown");
   }
   return licences;
 }

@@ -1,5 +1,6 @@
 import { readdir } from "node:fs/promises";
 import type { Logger } from "@caucus/base";
+import type { EtcdServer } from "@caucus/etcd";
 import type { HttpServer } from "@caucus/http";
 import type { RunningNode } from "@caucus/node";
 import { connectionShares, filesLimit, RAISE_LIMIT } from "./open-files.ts";
@@ -12,6 +13,8 @@ export interface OpenFilesWatchOptions {
   /** How many client connections the operator allows. */
   readonly clientsMax: number;
   readonly http: Pick<HttpServer, "connections">;
+  /** Its clients get half of the places. */
+  readonly etcd?: Pick<EtcdServer, "connections"> | undefined;
   /** Undefined for a node without Raft. */
   readonly node: Pick<RunningNode, "connections"> | undefined;
   readonly logger: Logger;
@@ -53,17 +56,21 @@ export class OpenFilesWatch {
 
   /** Counts open files and adjusts the connection limits. */
   async look(): Promise<void> {
-    const { clientsMax, filesMax, http, node } = this.#options;
+    const { clientsMax, etcd, filesMax, http, node } = this.#options;
     const open = await countOpenFiles(filesMax);
     if (open === undefined) return;
     const { http: clients, undecided } = http.connections.counts();
     const strangers = node?.connections.counts().grpc.open ?? 0;
-    this.#used = open - clients.open - undecided.open - strangers;
+    this.#used =
+      open - clients.open - undecided.open - strangers - (etcd?.connections.counts().open ?? 0);
     const shares = connectionShares(filesMax, this.#used);
-    const isLow = shares.clients < clientsMax;
+    const places = Math.min(clientsMax, Math.ceil(shares.clients / (etcd === undefined ? 1 : 2)));
+    const isLow = places < clientsMax;
+    // The port of etcd adds an eighth for connections whose protocol it does not know yet.
+    etcd?.connections.setMax(isLow ? Math.ceil((8 * places) / 9) : places);
     node?.connections.setStrangersMax(shares.others);
     http.connections.setMax({
-      clients: Math.min(clientsMax, shares.clients),
+      clients: places,
       newcomers: shares.others,
       limit: isLow ? filesLimit(filesMax) : "connections_max",
     });
@@ -71,7 +78,7 @@ export class OpenFilesWatch {
     // than losing the node.
     const missing = open + Math.ceil(shares.others / 2) - filesMax;
     if (missing > 0) http.connections.cut(missing);
-    if (isLow) this.#warn(shares.clients);
+    if (isLow) this.#warn(places);
   }
 
   #warn(clients: number): void {

@@ -1,6 +1,8 @@
-import { CaucusError, type Logger, parseAddress } from "@caucus/base";
+import { type Address, CaucusError, type Logger, parseAddress } from "@caucus/base";
+import type { EtcdOptions, EtcdServer } from "@caucus/etcd";
 import { createHttpServer, type HttpServerOptions } from "@caucus/http";
 import type { RunningNode } from "@caucus/node";
+import { Server } from "@caucus/server";
 import { engineWarnings } from "./engine-warnings.ts";
 import { OpenFilesWatch } from "./open-files-watch.ts";
 
@@ -9,19 +11,19 @@ export interface HttpStart extends HttpServerOptions {
   readonly logger: Logger;
   /** Where to listen. */
   readonly api: string;
+  /** Undefined unless the node serves the etcd API too. */
+  readonly etcd?: (EtcdOptions & { readonly address: string }) | undefined;
   /** Undefined for a node without Raft. */
   readonly node: RunningNode | undefined;
   /** How many files this process may have open; undefined: no limit. */
   readonly filesMax: number | undefined;
 }
 
-/** Serves HTTP, with no more connections than the limit on open files allows. */
+/** Serves the clients of all protocols, with no more connections than the limit on open files allows. */
 export async function startHttp(start: HttpStart): Promise<{ close(): Promise<void> }> {
-  const { api, filesMax, node, ...options } = start;
+  const { api, etcd: ofEtcd, filesMax, node, ...options } = start;
   const { connectionsMax: clientsMax, logger } = options;
-  const address = parseAddress(api);
-  if (address === undefined)
-    throw new CaucusError("invalid_argument", `the HTTP address must be host:port, not ${api}`);
+  const address = addressOf("HTTP", api);
   let files: OpenFilesWatch | undefined;
   const ofEngine = engineWarnings(node?.service.status().storage).map(
     ({ advice, text }) => `${text}; ${advice}`,
@@ -32,16 +34,51 @@ export async function startHttp(start: HttpStart): Promise<{ close(): Promise<vo
     ...(files?.warnings() ?? []),
     ...(options.audit?.log.warnings() ?? []),
   ];
-  const http = await createHttpServer({ ...options, warnings });
+  const server = new Server(options);
+  const http = await createHttpServer({ ...options, warnings }, server);
+  const etcd = ofEtcd && (await etcdOn(server, ofEtcd, options));
   if (filesMax !== undefined) {
-    files = new OpenFilesWatch({ filesMax, clientsMax, http, node, logger });
+    files = new OpenFilesWatch({ filesMax, clientsMax, http, etcd, node, logger });
     await files.look();
   }
-  await http.listen(address.host, address.port);
-  return {
-    close() {
-      files?.stop();
-      return http.close();
-    },
+  const close = async (): Promise<void> => {
+    files?.stop();
+    // Closing HTTP stops a node that shares its port, and the last calls of etcd need the node.
+    if (etcd !== undefined) await etcd.close();
+    await http.close();
   };
+  await http.listen(address.host, address.port);
+  if (ofEtcd !== undefined) {
+    const { host, port } = addressOf("etcd", ofEtcd.address);
+    await etcd
+      ?.listen(host, port)
+      .catch((thrown: unknown) => close().then(() => Promise.reject(thrown)));
+  }
+  return { close };
+}
+
+/** Only a node that serves this API takes the time to load it. */
+async function etcdOn(
+  server: Server,
+  own: EtcdOptions,
+  http: HttpServerOptions,
+): Promise<EtcdServer> {
+  const { createEtcdServer } = await import("@caucus/etcd");
+  const { closeGraceMs, connectionsMax, forwardWrites, rateLimit } = http;
+  return createEtcdServer(server, {
+    ...own,
+    closeGraceMs,
+    connectionsMax,
+    forwardWrites,
+    rateLimit,
+  });
+}
+
+function addressOf(protocol: string, text: string): Address {
+  const address = parseAddress(text);
+  if (address !== undefined) return address;
+  throw new CaucusError(
+    "invalid_argument",
+    `the ${protocol} address must be host:port, not ${text}`,
+  );
 }

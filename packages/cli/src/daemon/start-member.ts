@@ -42,6 +42,7 @@ export async function startMember(
       ...settings.http,
       ...{ node, filesMax, logger, jwt, audit },
       api: settings.addresses.api,
+      etcd: settings.etcd && { ...settings.etcd, address: settings.addresses.etcd ?? "" },
       service: node.service,
       gossip: node.gossip,
       access: node.access,

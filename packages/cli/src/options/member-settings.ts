@@ -14,6 +14,7 @@ import {
 import { optionName } from "../framework/command/option-schema.ts";
 import { auditSettings } from "./audit-schema.ts";
 import { backupSettings } from "./backup-schema.ts";
+import { etcdSettings } from "./etcd-schema.ts";
 import type { GossipFlags } from "./gossip-schema.ts";
 import { type HttpFlags, RATE_LIMIT_WINDOW_MS } from "./http-schema.ts";
 import { jwtSettings } from "./jwt-schema.ts";
@@ -37,6 +38,7 @@ const MEMBER_FLAGS = [
   "auditFile",
   "auditRequired",
   "backupDir",
+  "etcdAddr",
 ] as const;
 
 /** Throws CaucusError `invalid_argument`, also for flags that only a member can use. */
@@ -51,6 +53,7 @@ export function resolveAgentSettings(flags: NodeFlags, version: string): AgentSe
       `--${optionName(field)} needs --id N: without an id, a node only takes part in gossip`,
     );
   }
+  etcdSettings(flags);
   const addresses = addressesOf(flags);
   const gossip = gossipOptions(flags, addresses);
   return { addresses, version, gossip, http: httpSettings(flags, addresses) };
@@ -90,6 +93,7 @@ export function resolveMemberSettings(
     addresses,
     gossip: gossipOptions(flags, addresses),
     http: httpSettings(flags, addresses),
+    etcd: etcdSettings(flags),
     jwt: jwtSettings(flags),
     audit: auditSettings(flags),
     backup: backupSettings(flags),
@@ -136,6 +140,8 @@ function addressesOf(flags: NodeFlags): Addresses {
     rpc: flags.rpcAddr,
     gossip: flags.gossipAddr,
     public: flags.publicAddr,
+    etcd: flags.etcdAddr,
+    publicEtcd: flags.etcdPublicAddr,
   });
 }
 
@@ -148,6 +154,7 @@ function gossipOptions(flags: NodeFlags, addresses: Addresses): GossipOptions {
     ...gossipRules(flags),
     listenAddress: gossip,
     advertiseAddress: publicGossip,
+    etcdAddress: addresses.publicEtcd,
     nodeName: flags.nodeName,
     sealMode: flags.gossipSeal,
     seeds: flags.seed.length > 0 ? flags.seed : fallback,

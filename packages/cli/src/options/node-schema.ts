@@ -17,6 +17,7 @@ import {
 import type { LogFormat } from "../framework/console-logger.ts";
 import { AUDIT_SCHEMA, type AuditFlags } from "./audit-schema.ts";
 import { BACKUP_SCHEMA, type BackupFlags } from "./backup-schema.ts";
+import { ETCD_SCHEMA, type EtcdFlags } from "./etcd-schema.ts";
 import { GOSSIP_SCHEMA, type GossipFlags } from "./gossip-schema.ts";
 import { HTTP_SCHEMA, type HttpFlags } from "./http-schema.ts";
 import { JWT_SCHEMA, type JwtFlags } from "./jwt-schema.ts";
@@ -78,6 +79,7 @@ export type NodeFlags = IdentityFlags &
   ClusterFlags &
   GossipFlags &
   HttpFlags &
+  EtcdFlags &
   SecurityFlags &
   JwtFlags &
   AuditFlags &
@@ -273,6 +275,7 @@ export const NODE_SCHEMA: OptionSchema<NodeFlags> = {
   ...CLUSTER_SCHEMA,
   ...GOSSIP_SCHEMA,
   ...HTTP_SCHEMA,
+  ...ETCD_SCHEMA,
   ...SECURITY_SCHEMA,
   ...JWT_SCHEMA,
   ...AUDIT_SCHEMA,
@@ -289,6 +292,7 @@ export const NODE_GROUPS: readonly OptionGroup[] = [
   group("Data and cluster", CLUSTER_SCHEMA),
   group("Gossip and services", GOSSIP_SCHEMA),
   group("HTTP", HTTP_SCHEMA),
+  group("The etcd API", ETCD_SCHEMA),
   group("Security", SECURITY_SCHEMA),
   group("JSON Web Tokens", JWT_SCHEMA),
   group("Audit log", AUDIT_SCHEMA),

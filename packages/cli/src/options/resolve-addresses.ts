@@ -24,6 +24,8 @@ export interface AddressFlags {
    * host. If gossip has a separate port, it keeps that port.
    */
   readonly public?: string | undefined;
+  readonly etcd?: string | undefined;
+  readonly publicEtcd?: string | undefined;
 }
 
 /** The addresses of a node, each as `host:port`. */
@@ -38,6 +40,9 @@ export interface Addresses {
   readonly publicApi: string;
   readonly publicRpc: string;
   readonly publicGossip: string;
+  /** Both are absent unless the node serves the etcd API. */
+  readonly etcd?: string;
+  readonly publicEtcd?: string;
 }
 
 const DEFAULT_LISTEN = "127.0.0.1:10000";
@@ -46,6 +51,16 @@ const DEFAULT_GOSSIP = "127.0.0.1:9000";
 
 /** Pure. Throws CaucusError `invalid_argument` if others could not connect to an address. */
 export function resolveAddresses(flags: AddressFlags): Addresses {
+  const own = ownAddresses(flags);
+  const { etcd } = flags;
+  if (etcd === undefined) return own;
+  const { host } = parsed(flags.public === undefined ? etcd : own.publicApi);
+  const publicEtcd = flags.publicEtcd ?? formatAddress({ host, port: portOf(etcd) });
+  refuseUnspecified(publicEtcd, "clients", "--etcd-public-addr");
+  return { ...own, etcd, publicEtcd };
+}
+
+function ownAddresses(flags: AddressFlags): Addresses {
   const bound = boundAddresses(flags);
   if (flags.public === undefined) {
     refuseUnspecified(bound.api);
@@ -119,11 +134,11 @@ function parsed(address: string): Address {
   return result;
 }
 
-function refuseUnspecified(address: string): void {
+function refuseUnspecified(address: string, who = "other nodes", flag = "--public-addr"): void {
   if (!isUnspecified(parsed(address))) return;
   throw new CaucusError(
     "invalid_argument",
-    `other nodes can't reach ${address}, which means all interfaces; add --public-addr HOST:PORT with an address that they can reach`,
+    `${who} can't reach ${address}, which means all interfaces; add ${flag} HOST:PORT with an address that they can reach`,
   );
 }
 

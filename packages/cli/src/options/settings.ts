@@ -1,4 +1,5 @@
 import type { Logger } from "@caucus/base";
+import type { EtcdOptions } from "@caucus/etcd";
 import type { HttpServerOptions } from "@caucus/http";
 import type { HttpLimits } from "@caucus/http/defaults";
 import type { Formation, GossipOptions, NodeOptions } from "@caucus/node";
@@ -29,6 +30,8 @@ export interface MemberSettings extends Omit<AgentSettings, "version"> {
   readonly node: Omit<NodeOptions, "gossip" | "logger" | "tableFiles">;
   /** The files and directories that options name. A new data directory may contain them. */
   readonly namedPaths: readonly string[];
+  /** Undefined unless the member serves the etcd API. */
+  readonly etcd?: EtcdOptions | undefined;
   readonly jwt: JwtOptions | undefined;
   readonly audit: AuditSettings | undefined;
   readonly backup: BackupSettings | undefined;

@@ -1,8 +1,7 @@
 /**
  * Serves HTTP/1.1 and gRPC on one port. Fastify's own server listens and enforces its timeouts for
  * heads and requests. Only its `connection` listeners are held back until the first bytes are
- * known. An HTTP/2 connection begins with the preface `PRI * HTTP/2.0`, and no HTTP/1 method is
- * `PRI`. After a TLS handshake, the decrypted connection arrives like a new one, so all limits apply
+ * known. After a TLS handshake, the decrypted connection arrives like a new one, so all limits apply
  * to it in the same way.
  */
 
@@ -10,13 +9,11 @@ import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import type { TimeSlices } from "@caucus/node";
 import { beginsTls, type NodeSecurity } from "@caucus/security";
-import type { ProbeLane } from "@caucus/server";
+import { type ProbeLane, sniff } from "@caucus/server";
 import { refuseConnection, refusePlaintext } from "../errors/client-error.ts";
 import { beginsProbe } from "../hooks/rate-limit.ts";
 import type { GrpcConnections } from "../options.ts";
 import type { HttpConnections } from "./http-connections.ts";
-
-const PREFACE = Buffer.from("PRI");
 
 export interface SnifferOptions {
   /** Undefined: every connection is treated as HTTP/1.1. */
@@ -82,42 +79,4 @@ export function installSniffer(server: Server, options: SnifferOptions): (socket
     receive(socket, options.security);
   });
   return serve;
-}
-
-/**
- * Calls `tell` as soon as the first bytes of the socket reveal its protocol, which takes one to
- * three bytes. The socket is then paused, and its bytes are put back. If it ends or fails before it
- * is handed over, it is destroyed.
- */
-export function sniff(
-  socket: Socket,
-  timeoutMs: number,
-  tell: (isHttp2: boolean, bytes: Buffer, handOver: () => boolean) => void,
-): void {
-  let seen: Buffer = Buffer.alloc(0);
-  const cut = (): void => {
-    socket.destroy();
-  };
-  const timer = setTimeout(cut, timeoutMs);
-
-  const onData = (chunk: Buffer): void => {
-    seen = seen.length === 0 ? chunk : Buffer.concat([seen, chunk]);
-    const compared = Math.min(seen.length, PREFACE.length);
-    const matches = seen.subarray(0, compared).equals(PREFACE.subarray(0, compared));
-    if (matches && compared < PREFACE.length) return;
-    clearTimeout(timer);
-    socket.off("data", onData);
-    socket.pause();
-    socket.unshift(seen);
-    tell(matches, seen, handOver);
-  };
-  const handOver = (): boolean => {
-    forget();
-    return !socket.destroyed;
-  };
-  const forget = (): void => {
-    clearTimeout(timer);
-    socket.off("data", onData).off("end", cut).off("error", cut).off("close", forget);
-  };
-  socket.on("data", onData).on("end", cut).on("error", cut).on("close", forget);
 }

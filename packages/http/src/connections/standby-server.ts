@@ -9,11 +9,10 @@ import { PROBLEM_TYPE } from "@caucus/api";
 import { formatAddress, listenError } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
 import { beginsTls, type NodeSecurity } from "@caucus/security";
-import { PROMETHEUS_TYPE, standbyMetrics } from "@caucus/server";
+import { PROMETHEUS_TYPE, sniff, standbyMetrics } from "@caucus/server";
 import { problemOf } from "../errors/problem.ts";
 import type { HttpAddress } from "../options.ts";
 import { allowHalfClose } from "./half-close.ts";
-import { sniff } from "./sniffer.ts";
 
 const CONNECTIONS_MAX = 256;
 /** Each connection serves one request, and is cut after this time, in ms. */

@@ -25,6 +25,8 @@ export interface GossipedNode {
   /** The service that the node advertises; undefined if none, as is usual for other programs. */
   readonly service: ServiceInfo | undefined;
   readonly apiAddress: string | undefined;
+  /** Where it serves the etcd API, if it does. */
+  readonly etcdAddress?: string | undefined;
   readonly version: string | undefined;
   /** Only nodes with a secret have these two. The secret in use comes first. */
   readonly securityMode?: SecurityMode | undefined;

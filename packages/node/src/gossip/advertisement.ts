@@ -18,6 +18,7 @@ export const SERVES_KEY: string = `${RESERVED_PREFIX}serves`;
 const KEYS = {
   seeds: `${RESERVED_PREFIX}seeds`,
   apiAddress: `${RESERVED_PREFIX}api_addr`,
+  etcdAddress: `${RESERVED_PREFIX}etcd_addr`,
   version: `${RESERVED_PREFIX}version`,
   label: `${RESERVED_PREFIX}id`,
   key: `${RESERVED_PREFIX}key`,
@@ -43,6 +44,7 @@ export interface Advertisement {
   readonly service: ServiceInfo;
   /** Where clients reach the node's HTTP API. */
   readonly apiAddress: string;
+  readonly etcdAddress?: string | undefined;
   readonly version: string;
   /** Undefined for a node that takes part in gossip only. */
   readonly raft: RaftAdvertisement | undefined;
@@ -54,9 +56,10 @@ export function isReservedKey(key: string): boolean {
 }
 
 export function advertisedKeys(advertisement: Advertisement): Readonly<Record<string, string>> {
-  const { apiAddress, raft, service, version } = advertisement;
+  const { apiAddress, etcdAddress, raft, service, version } = advertisement;
   return {
     [KEYS.apiAddress]: apiAddress,
+    ...(etcdAddress === undefined ? {} : { [KEYS.etcdAddress]: etcdAddress }),
     [KEYS.version]: version,
     [SERVICE_KEY]: serviceText(service),
     ...(raft === undefined
@@ -117,6 +120,7 @@ export function serviceText(service: ServiceInfo): string {
 export interface ReadAdvertisement {
   readonly service: ServiceInfo | undefined;
   readonly apiAddress: string | undefined;
+  readonly etcdAddress?: string;
   readonly version: string | undefined;
   readonly label: number | undefined;
   readonly key: string | undefined;
@@ -169,7 +173,9 @@ export function readAdvertisement(get: (key: string) => string | undefined): Rea
     return value !== undefined && parseAddress(value) !== undefined ? value : undefined;
   };
   const label = Number(text(KEYS.label, /^[1-9]\d{0,15}$/));
+  const etcdAddress = address(KEYS.etcdAddress);
   return {
+    ...(etcdAddress === undefined ? {} : { etcdAddress }),
     service: readService(get(SERVICE_KEY)),
     apiAddress: address(KEYS.apiAddress),
     version: text(KEYS.version, /^[\w.+-]+$/),

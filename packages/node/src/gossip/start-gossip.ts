@@ -32,6 +32,8 @@ export interface GossipOptions extends ChitchatRuleOptions {
   readonly seeds?: readonly string[] | undefined;
   /** Default: an API gateway at the API address. */
   readonly service?: ServiceInfo | undefined;
+  /** Where clients reach the etcd API of this node. Default: it serves none. */
+  readonly etcdAddress?: string | undefined;
   /** Seals gossip. Default: that of the member; without any, gossip is plain. */
   readonly security?: GossipSecurity | undefined;
   /** Default `auto`. A cluster with nodes of the Rust library needs `off`. */
@@ -70,6 +72,7 @@ export async function startGossip(
     security,
     sealMode = "auto",
     intervalMs,
+    etcdAddress,
     ...more
   } = options;
   const seal = sealOf(security, sealMode);
@@ -89,7 +92,7 @@ export async function startGossip(
     // Keys spread in this order, so a node never looks like one that can't tell its seeds.
     keyValues: {
       ...advertisedSeeds(hasSeeds ? [undefined] : []),
-      ...advertisedKeys({ ...about, service }),
+      ...advertisedKeys({ ...about, etcdAddress, service }),
     },
     logger,
     seal,

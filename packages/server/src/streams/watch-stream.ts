@@ -14,6 +14,10 @@ export const SMALL_MESSAGE_BYTES: number = 16 * 1_024;
 
 /** How a protocol brings the messages of one watch to its client. */
 export interface WatchOutlet {
+  /** Watches with the same one take turns with large messages. Default: their socket. */
+  readonly channel?: object;
+  /** Whether it can take nothing now. It then calls `resume` when it can. Default: never. */
+  mustWait?(resume: () => void): boolean;
   /** Whether much is waiting for the client already. */
   isBusy(): boolean;
   encode(message: WatchMessage): Buffer;
@@ -45,6 +49,10 @@ export class WatchStream implements WatchSink {
   }
 
   tell(message: WatchMessage): SinkState {
+    if (this.#outlet.mustWait?.(() => this.resume()) === true) {
+      this.#large.leave(this);
+      return "declined";
+    }
     const bytes = this.#outlet.encode(message);
     if (bytes.length > SMALL_MESSAGE_BYTES) {
       if (!this.#large.begin(this, bytes.length)) return "declined";

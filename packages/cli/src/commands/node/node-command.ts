@@ -229,11 +229,14 @@ function wantedPorts(
   addresses: Addresses,
   flags: NodeFlags,
 ): readonly (WantedPort & { readonly option: string })[] {
-  const { api, gossip, rpc } = addresses;
+  const { api, etcd, gossip, rpc } = addresses;
   const options = optionsOfAddresses(addresses, flags);
   return [
     { address: api, protocol: "tcp", option: options.api },
     ...(rpc === api ? [] : [{ address: rpc, protocol: "tcp" as const, option: options.rpc }]),
+    ...(etcd === undefined
+      ? []
+      : [{ address: etcd, protocol: "tcp" as const, option: "--etcd-addr" }]),
     { address: gossip, protocol: "udp", option: options.gossip },
   ];
 }
@@ -264,13 +267,14 @@ function announce(
     ...facts,
     ...(storage === undefined ? {} : { storage }),
     gossip: addresses.gossip,
+    ...(addresses.etcd === undefined ? {} : { etcd: addresses.etcd }),
     ...(addresses.publicApi === addresses.api ? {} : { publicApi: addresses.publicApi }),
   });
 }
 
 // `[::]` means all addresses of a machine. Where the system has no IPv6, that is `0.0.0.0`.
 
-const LISTENING = ["listen", "apiAddr", "rpcAddr", "gossipAddr", "healthAddr"] as const;
+const LISTENING = ["listen", "apiAddr", "rpcAddr", "gossipAddr", "healthAddr", "etcdAddr"] as const;
 const NO_IPV6 = ["EAFNOSUPPORT", "EPROTONOSUPPORT", "EADDRNOTAVAIL"];
 
 /** Returns the flags with addresses on which this system can listen. */

@@ -1,0 +1,67 @@
+import { CaucusError, defaultsOf } from "@caucus/base";
+import type { EtcdOptions } from "@caucus/etcd";
+import { ETCD_OPTIONS, ETCD_VERSION } from "@caucus/etcd/defaults";
+import { declared, type OptionSchema, optionName } from "../framework/command/option-schema.ts";
+
+/** The flags of `caucus node` for the etcd API. */
+export interface EtcdFlags {
+  readonly etcdAddr: string | undefined;
+  readonly etcdPublicAddr: string | undefined;
+  readonly etcdVersion: string;
+  readonly etcdRequestBytesMax: number;
+  readonly etcdTxnOperationsMax: number;
+}
+
+export const ETCD_SCHEMA: OptionSchema<EtcdFlags> = {
+  etcdAddr: {
+    type: "address",
+    defaultText: "none",
+    doc: "The address on which a member serves the etcd v3 API: gRPC and its JSON gateway. TLS, rights, the rate limit and the most connections are as for HTTP.",
+  },
+  etcdPublicAddr: {
+    type: "address",
+    defaultText: "--etcd-addr, with the host of --public-addr if that is given",
+    doc: "The address at which clients reach that API, as the list of members tells them.",
+  },
+  etcdVersion: {
+    type: "text",
+    placeholder: "3.N.N",
+    default: ETCD_VERSION,
+    doc: "The version of etcd that clients are told. They choose their features by it.",
+  },
+  etcdRequestBytesMax: declared(
+    ETCD_OPTIONS.requestBytesMax,
+    "The largest request of the etcd API.",
+  ),
+  etcdTxnOperationsMax: declared(
+    ETCD_OPTIONS.txnOperationsMax,
+    "The most conditions, and the most operations in each branch, of a transaction of the etcd API.",
+  ),
+};
+
+/** A member is cut off when it has known no leader for this many election timeouts. */
+const CUT_OFF_TIMEOUTS = 3;
+
+/** Undefined without `--etcd-addr`. Throws CaucusError `invalid_argument` for flags that need it. */
+export function etcdSettings(
+  flags: EtcdFlags & { readonly electionTimeoutMs: number },
+): EtcdOptions | undefined {
+  if (flags.etcdAddr !== undefined) {
+    const { cutOffMs } = defaultsOf(ETCD_OPTIONS);
+    return {
+      version: flags.etcdVersion,
+      requestBytesMax: flags.etcdRequestBytesMax,
+      txnOperationsMax: flags.etcdTxnOperationsMax,
+      cutOffMs: Math.max(cutOffMs, CUT_OFF_TIMEOUTS * flags.electionTimeoutMs),
+    };
+  }
+  for (const [field, option] of Object.entries(ETCD_SCHEMA)) {
+    if (flags[field as keyof EtcdFlags] === ("default" in option ? option.default : undefined))
+      continue;
+    throw new CaucusError(
+      "invalid_argument",
+      `--${optionName(field)} has no effect without --etcd-addr`,
+    );
+  }
+  return undefined;
+}

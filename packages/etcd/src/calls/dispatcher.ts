@@ -1,0 +1,184 @@
+/** Takes each call through what all protocols share: its turn, rights, audit, budgets and metrics. */
+import { type DescMessage, type MessageShape, toJson } from "@bufbuild/protobuf";
+import { CaucusError, TokenBuckets } from "@caucus/base";
+import { type Caller, REFUSED_WITHOUT_RAFT, uncheckedCaller } from "@caucus/node";
+import { Call, clientNetwork, type Server } from "@caucus/server";
+import type { EtcdConfig } from "../options.ts";
+import { type Encoded, type Exchange, sizeOf } from "./exchange.ts";
+import type { MemberView } from "./member-view.ts";
+import type { CallContext, Method } from "./method.ts";
+import { etcdError, Status, statusOf } from "./status.ts";
+
+/** As in etcd, a call waits this long for the cluster, unless its client has less patience. */
+const TIMEOUT_MS_MAX = 7_000;
+
+/** Open calls and streams. One client can have all but an eighth of them. */
+const CALLS_MAX = 16_384;
+const CLIENT_CALLS_MAX: number = CALLS_MAX - CALLS_MAX / 8;
+
+/** Smaller messages are not counted in the budgets: the number of calls bounds their total. */
+export const SMALL_BYTES: number = 4 * 1_024;
+
+const RATE_CLIENTS_MAX = 10_000;
+const NOBODY: Caller = uncheckedCaller(REFUSED_WITHOUT_RAFT);
+
+export class Dispatcher {
+  readonly #server: Server;
+  readonly #member: MemberView;
+  readonly #config: EtcdConfig;
+  readonly #answers: ReturnType<Server["metrics"]["answers"]>;
+  readonly #rates = new TokenBuckets(RATE_CLIENTS_MAX, () => performance.now());
+  readonly #ofClient = new Map<string, number>();
+  readonly #streams = new Set<Exchange>();
+  #open = 0;
+
+  constructor(server: Server, member: MemberView, config: EtcdConfig) {
+    this.#server = server;
+    this.#member = member;
+    this.#config = config;
+    this.#answers = server.metrics.answers("caucus_etcd");
+    const series = server.metrics.series("caucus_etcd");
+    series.gauge("calls_open", "Open calls and streams of the etcd API.", () => this.#open);
+    member.onChange(() => {
+      if (!member.isCutOff) return;
+      for (const stream of this.#streams)
+        if (stream.wantsLeader) stream.end(etcdError("no leader"));
+    });
+    server.stopping.addEventListener("abort", () => {
+      for (const stream of this.#streams) stream.end(etcdError("server stopped"));
+    });
+  }
+
+  dispatch(method: Method, exchange: Exchange): void {
+    const startedMs = performance.now();
+    const end = (status: Status | undefined): void => {
+      exchange.end(status);
+      const seconds = (performance.now() - startedMs) / 1_000;
+      const { name, parent } = method.about;
+      const route = `${parent.name}/${name}`;
+      this.#answers.add(route, exchange.transport, status?.httpStatus ?? 200, seconds);
+    };
+    const refusal = this.#admit(exchange);
+    if (refusal !== undefined) end(refusal);
+    else {
+      const of =
+        method.access === "public" && method.about.name === "Check" ? "watching" : "ordinary";
+      this.#server.lane.run(exchange.socket, of, (late) => {
+        if (late !== undefined) end(statusOf(late));
+        else if (exchange.isOpen) void this.#serve(method, exchange).then(end);
+      });
+    }
+  }
+
+  #admit(exchange: Exchange): Status | undefined {
+    const client = clientNetwork(exchange.socket.remoteAddress);
+    const { rateLimit } = this.#config;
+    if (rateLimit !== undefined) {
+      const { max, windowMs } = rateLimit;
+      if (!this.#rates.spend(client, { perSecond: (1_000 * max) / windowMs, burst: max }, 1)) {
+        const message = `this client sent more than ${max} requests within ${windowMs} ms`;
+        return statusOf(new CaucusError("rate_limited", message));
+      }
+    }
+    if (this.#open >= CALLS_MAX || (this.#ofClient.get(client) ?? 0) >= CLIENT_CALLS_MAX) {
+      return etcdError("too many requests");
+    }
+    this.#count(client, 1);
+    exchange.onClose(() => this.#count(client, -1));
+    return undefined;
+  }
+
+  #count(client: string, calls: number): void {
+    const ofClient = (this.#ofClient.get(client) ?? 0) + calls;
+    this.#open += calls;
+    if (ofClient > 0) this.#ofClient.set(client, ofClient);
+    else this.#ofClient.delete(client);
+  }
+
+  /** Resolves with the reason why the call has failed, if it has. */
+  async #serve(method: Method, exchange: Exchange): Promise<Status | undefined> {
+    const { auditor, config } = this.#server;
+    const call = this.#server.anybody === undefined ? callOf(method, exchange) : undefined;
+    try {
+      if (exchange.wantsLeader && this.#member.isCutOff) throw etcdError("no leader");
+      const caller = call ? await this.#server.authenticate(call) : this.#server.anybody;
+      const { input, methodKind } = method.about;
+      const request = methodKind === "bidi_streaming" ? undefined : await only(exchange, input);
+      // A client can hold back its request until its right has ended.
+      if (call !== undefined && call.required.length > 0) await caller?.require(call.required);
+      if (call !== undefined && auditor?.levelOf(call.arrival.access) === "admin") {
+        const body = request && toJson(input, request, { useProtoFieldName: true });
+        await auditor.attempt(call, { input: { body } });
+      }
+      await this.#run(method, request, this.#contextOf(exchange, caller ?? NOBODY));
+      if (call !== undefined) auditor?.ended(call, { status: 200, isSuccess: true, result: {} });
+      return undefined;
+    } catch (thrown) {
+      const status = statusOf(thrown);
+      const end = { status: status.httpStatus, isSuccess: false, result: thrown };
+      if (call !== undefined) auditor?.ended(call, end);
+      if (status.kind === "internal" && !(thrown instanceof Status))
+        config.logger.error("a call failed", { method: method.about.name, reason: status.message });
+      return status;
+    }
+  }
+
+  async #run(method: Method, request: unknown, call: CallContext): Promise<void> {
+    const { exchange } = call;
+    const { isWrite: asked = false } = method;
+    const isWrite = typeof asked === "boolean" ? asked : asked(request);
+    if (isWrite && this.#member.isCutOff) {
+      const status = etcdError("no leader");
+      exchange.turnAway(status);
+      throw status;
+    }
+    if (method.about.methodKind !== "unary") {
+      if (this.#server.stopping.aborted) throw etcdError("server stopped");
+      this.#streams.add(exchange);
+      exchange.onClose(() => this.#streams.delete(exchange));
+    }
+    const answer = await method.run(request, call);
+    if (answer !== undefined) this.#answer(method, exchange, answer, isWrite);
+  }
+
+  /** H29: a large answer holds its share of the budget until the client has read it. */
+  #answer({ about }: Method, exchange: Exchange, answer: Encoded, isWrite: boolean): void {
+    const { answers } = this.#server.budgets;
+    const { socket } = exchange;
+    let held = sizeOf(answer);
+    const isLarge = held > SMALL_BYTES && exchange.isOpen;
+    if (isLarge && answers.take(socket, held) === undefined) {
+      const giveBack = (bytes: number): void => {
+        const freed = Math.min(bytes, held);
+        held -= freed;
+        answers.giveBack(socket, freed);
+      };
+      exchange.onClose(() => giveBack(held));
+      exchange.answer(about.output, answer, giveBack);
+    } else if (isLarge && !isWrite) throw etcdError("too many requests");
+    else exchange.answer(about.output, answer);
+  }
+
+  #contextOf(exchange: Exchange, caller: Caller): CallContext {
+    const timeoutMs = Math.max(1, Math.min(exchange.timeoutMs ?? TIMEOUT_MS_MAX, TIMEOUT_MS_MAX));
+    const forward = this.#config.forwardWrites;
+    return { caller, exchange, options: { timeoutMs, forward, isWanted: () => exchange.isOpen } };
+  }
+}
+
+function callOf({ about, access }: Method, { bearer, socket }: Exchange): Call | undefined {
+  if (access === "public") return undefined;
+  const describe = (): { action: string } => ({
+    action: `etcd ${about.parent.name}/${about.name}`,
+  });
+  return new Call({ socket, bearer, access, describe });
+}
+
+async function only<Schema extends DescMessage>(
+  exchange: Exchange,
+  schema: Schema,
+): Promise<MessageShape<Schema>> {
+  const request = await exchange.read(schema);
+  if (request !== undefined) return request;
+  throw new Status(exchange.isOpen ? "internal" : "canceled", "grpc: the call has no request");
+}

@@ -1,0 +1,41 @@
+import type { Socket } from "node:net";
+import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
+import type { Status } from "./status.ts";
+
+/** A message in the binary format. The pieces are shared, and must not be changed. */
+export type Encoded = readonly Uint8Array[];
+
+/** One call, whether it has come over gRPC or through the JSON gateway. */
+export interface Exchange {
+  readonly transport: "grpc" | "gateway";
+  readonly socket: Socket;
+  readonly bearer: string | undefined;
+  /** Whether the client wants an error from a node that has no leader. */
+  readonly wantsLeader: boolean;
+  /** How long the client waits; undefined: for ever. */
+  readonly timeoutMs: number | undefined;
+  readonly isOpen: boolean;
+  /** Whether much is waiting for the client to read it. */
+  readonly isBusy: boolean;
+  /**
+   * The next message; undefined once the client sends no more. One read at a time.
+   * @throws Status if the message is malformed or too large
+   */
+  read<Schema extends DescMessage>(schema: Schema): Promise<MessageShape<Schema> | undefined>;
+  /** `taken` is called when the connection has taken the message or has closed, but not at once. */
+  send(schema: DescMessage, message: Encoded, taken?: () => void): void;
+  /** Sends the only answer and ends. `taken` is told of each part of its bytes that has left. */
+  answer(schema: DescMessage, message: Encoded, taken?: (bytes: number) => void): void;
+  /** Does nothing if the call has ended already. */
+  end(status?: Status): void;
+  /** Ends a call that has not been executed, so that the client tries another node if it can. */
+  turnAway(status: Status): void;
+  /** Called once, when the call is over for whatever reason. */
+  onClose(closed: () => void): void;
+}
+
+export function sizeOf(message: Encoded): number {
+  let bytes = 0;
+  for (const piece of message) bytes += piece.length;
+  return bytes;
+}

@@ -1,0 +1,114 @@
+/** How a call of the API is declared: its messages, paths and access, and what answers it. */
+import {
+  create,
+  type DescMessage,
+  type DescMethod,
+  type MessageInitShape,
+  type MessageShape,
+  toBinary,
+} from "@bufbuild/protobuf";
+import type { Caller, WriteOptions } from "@caucus/node";
+import type { Access } from "@caucus/server";
+import type { Encoded, Exchange } from "./exchange.ts";
+
+/** What a method gets besides its messages. */
+export interface CallContext {
+  /** Of a public method: one that refuses everything. */
+  readonly caller: Caller;
+  readonly exchange: Exchange;
+  /** For all that it asks of the node. */
+  readonly options: WriteOptions & { readonly timeoutMs: number };
+}
+
+type Described<Input, Output> = DescMethod & { readonly input: Input; readonly output: Output };
+
+export interface MethodOptions<Request> {
+  /** Its paths in the gateway, below `/v3/`. */
+  readonly paths: readonly string[];
+  readonly access: Access | "public";
+  /** Whether it may change something. Its answer is then never withheld. Default false. */
+  readonly isWrite?: boolean | ((request: Request) => boolean);
+}
+
+export interface Method extends MethodOptions<unknown> {
+  readonly about: DescMethod;
+  /** Resolves with the answer or, if the method answers with a stream, once that has ended. */
+  run(request: unknown, call: CallContext): Promise<Encoded | undefined>;
+}
+
+export function encode<Schema extends DescMessage>(
+  schema: Schema,
+  message: MessageInitShape<Schema>,
+): Uint8Array {
+  return toBinary(schema, create(schema, message));
+}
+
+export function unary<Input extends DescMessage, Output extends DescMessage>(
+  about: Described<Input, Output>,
+  options: MethodOptions<MessageShape<Input>>,
+  answer: (
+    request: MessageShape<Input>,
+    call: CallContext,
+  ) => Promise<MessageInitShape<Output> | Encoded>,
+): Method {
+  return {
+    ...(options as MethodOptions<unknown>),
+    about,
+    async run(request, call) {
+      const result = await answer(request as MessageShape<Input>, call);
+      if (Array.isArray(result)) return result;
+      return [encode<Output>(about.output, result as MessageInitShape<Output>)];
+    },
+  };
+}
+
+/** A method that gets one request, and answers with as many messages as the client reads. */
+export function answerStream<Input extends DescMessage, Output extends DescMessage>(
+  about: Described<Input, Output>,
+  options: MethodOptions<MessageShape<Input>>,
+  answers: (
+    request: MessageShape<Input>,
+    call: CallContext,
+  ) => AsyncIterable<MessageInitShape<Output>>,
+): Method {
+  return {
+    ...(options as MethodOptions<unknown>),
+    about,
+    async run(request, call) {
+      for await (const message of answers(request as MessageShape<Input>, call)) {
+        await sent<Output>(call.exchange, about.output, message);
+        if (!call.exchange.isOpen) break;
+      }
+      return undefined;
+    },
+  };
+}
+
+/** A method that reads and sends its messages itself. */
+export function duplex(
+  about: DescMethod,
+  options: MethodOptions<unknown>,
+  serve: (call: CallContext) => Promise<void>,
+): Method {
+  return { ...options, about, run: (_none, call) => serve(call).then(() => undefined) };
+}
+
+/** Resolves when the client can take more. */
+export function sent<Schema extends DescMessage>(
+  exchange: Exchange,
+  schema: Schema,
+  message: MessageInitShape<Schema>,
+): Promise<void> {
+  return new Promise((resolve) => {
+    const { isBusy } = exchange;
+    exchange.send(schema, [encode(schema, message)], isBusy ? resolve : undefined);
+    if (!isBusy) resolve();
+  });
+}
+
+/** Aborted when the call is over. */
+export function closedSignal(exchange: Exchange): AbortSignal {
+  const closed = new AbortController();
+  exchange.onClose(() => closed.abort());
+  return closed.signal;
+}

@@ -1,0 +1,27 @@
+/** The default and range of each option, for programs that read options but run no server. */
+import type { NumberOptions } from "@caucus/base";
+
+export interface EtcdLimits {
+  /** Largest request, as in etcd. Default 1.5 MiB. */
+  readonly requestBytesMax: number;
+  /** Most conditions, and most operations in each branch, of a transaction. Default 128. */
+  readonly txnOperationsMax: number;
+  /** At the limit, a new connection replaces an idle one. Default 4,096. */
+  readonly connectionsMax: number;
+  /** A member that has known no leader for this long sends its clients to others. Default 2,000. */
+  readonly cutOffMs: number;
+  /** How long `close` waits for calls in progress before it cuts them. Default 3,000. */
+  readonly closeGraceMs: number;
+}
+
+const MIB = 1_024 * 1_024;
+
+export const ETCD_OPTIONS: NumberOptions<EtcdLimits> = {
+  requestBytesMax: { default: 1.5 * MIB, min: 1_024, max: 4 * MIB, unit: "bytes" },
+  txnOperationsMax: { default: 128, max: 1_024, unit: "operations" },
+  connectionsMax: { default: 4_096, max: 1_000_000, unit: "connections" },
+  cutOffMs: { default: 2_000, max: 86_400_000, unit: "ms" },
+  closeGraceMs: { default: 3_000, max: 600_000, unit: "ms" },
+};
+
+export const ETCD_VERSION = "3.6.11";

@@ -1,0 +1,48 @@
+import { assert, type RoomCounts } from "@caucus/base";
+import { hasRaft, type Server } from "@caucus/server";
+import { Dispatcher } from "./calls/dispatcher.ts";
+import { MemberView } from "./calls/member-view.ts";
+import { type EtcdOptions, resolveEtcdConfig } from "./options.ts";
+import { declareEtcdSeries } from "./services/health.ts";
+import { allMethods } from "./services/methods.ts";
+import { Port } from "./transport/port.ts";
+
+export interface EtcdServer {
+  /** Port 0 lets the system choose. Rejects with a CaucusError that names the address. */
+  listen(host: string, port: number): Promise<{ readonly host: string; readonly port: number }>;
+  readonly connections: { counts(): RoomCounts; setMax(max: number): void };
+  /** Ends all streams of the node, sends clients elsewhere, and lets calls in progress finish. */
+  close(): Promise<void>;
+}
+
+/**
+ * Serves the etcd v3 API of a member, on a port of its own.
+ * @throws CaucusError `invalid_argument`
+ */
+export function createEtcdServer(server: Server, options: EtcdOptions = {}): EtcdServer {
+  const config = resolveEtcdConfig(options);
+  const { security, service } = server.config;
+  assert(hasRaft(service), "only a member serves the etcd API");
+  const member = new MemberView(service, config.cutOffMs);
+  const parts = { server, member, config };
+  const methods = allMethods(parts);
+  for (const { access } of methods) {
+    if (security !== undefined && access !== "public") server.refusals.expect(access);
+  }
+  declareEtcdSeries(parts);
+  const port = new Port({ ...parts, methods, dispatcher: new Dispatcher(server, member, config) });
+  let closed: Promise<void> | undefined;
+  return {
+    async listen(host, wanted) {
+      const { address, port: given } = await port.listen(host, wanted);
+      return { host: address, port: given };
+    },
+    connections: port,
+    close() {
+      // GOAWAY comes first, so that clients do not resume their streams here.
+      closed ??= port.close(config.closeGraceMs).finally(() => member.close());
+      server.endStreams();
+      return closed;
+    },
+  };
+}

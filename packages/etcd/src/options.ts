@@ -1,0 +1,31 @@
+import { OptionProblems, type Partially, pickDeclared } from "@caucus/base";
+import { ETCD_OPTIONS, ETCD_VERSION, type EtcdLimits } from "./defaults.ts";
+
+export interface EtcdOptions extends Partially<EtcdLimits> {
+  /** The version of etcd that clients are told; they choose their features by it. Default 3.6.11. */
+  readonly version?: string | undefined;
+  /** Whether a follower forwards writes. Default true. */
+  readonly forwardWrites?: boolean | undefined;
+  /** Limits the calls of each client. Default: no limit. */
+  readonly rateLimit?: { readonly max: number; readonly windowMs: number } | undefined;
+}
+
+export type EtcdConfig = EtcdLimits &
+  Pick<EtcdOptions, "rateLimit"> & { readonly version: string; readonly forwardWrites: boolean };
+
+/** @throws CaucusError `invalid_argument` */
+export function resolveEtcdConfig(options: EtcdOptions): EtcdConfig {
+  const { forwardWrites = true, rateLimit, version = ETCD_VERSION } = options;
+  const problems = new OptionProblems();
+  // Patroni reads each part as a number.
+  if (!/^3\.\d{1,3}\.\d{1,3}$/.test(version))
+    problems.add("version", version, `three numbers, such as ${ETCD_VERSION}`);
+  const limits = problems.numbers(ETCD_OPTIONS, pickDeclared(ETCD_OPTIONS, options));
+  problems.refuse();
+  return { ...limits, forwardWrites, rateLimit, version };
+}
+
+/** The version of the cluster and of its storage, which etcd gives without the patch level. */
+export function clusterVersion({ version }: EtcdConfig): string {
+  return version.replace(/\d+$/, "0");
+}

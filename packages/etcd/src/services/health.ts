@@ -1,0 +1,83 @@
+/** What monitors ask: the health service of gRPC, `/health`, alarms, and metrics under etcd's names. */
+import { answerStream, type Method, unary } from "../calls/method.ts";
+import { Status } from "../calls/status.ts";
+import { Health, HealthCheckResponse_ServingStatus } from "../generated/health_pb.ts";
+import type { ServiceParts } from "./service-parts.ts";
+
+const { NOT_SERVING, SERVICE_UNKNOWN, SERVING } = HealthCheckResponse_ServingStatus;
+
+/** Shorter than the time that load balancers usually give a health check. */
+const CHECK_MS = 1_000;
+
+export function healthMethods({ member }: ServiceParts): Method[] {
+  const options = { paths: [], access: "public" } as const;
+  const now = (): HealthCheckResponse_ServingStatus => (member.isCutOff ? NOT_SERVING : SERVING);
+  return [
+    unary(Health.method.check, options, async ({ service }) => {
+      if (service !== "") throw new Status("notFound", "unknown service");
+      return { status: now() };
+    }),
+    answerStream(Health.method.watch, options, async function* ({ service }, { exchange }) {
+      let wake = (): void => {};
+      const forget = member.onChange(() => wake());
+      exchange.onClose(() => forget() && wake());
+      for (let told: number | undefined; exchange.isOpen; ) {
+        const status = service === "" ? now() : SERVICE_UNKNOWN;
+        if (status !== told) yield { status };
+        else {
+          await new Promise<void>((resolve) => {
+            wake = resolve;
+          });
+        }
+        told = status;
+      }
+    }),
+  ];
+}
+
+/** The alarms of this member. They follow from its state, and end with their cause. */
+export function alarmsOf({ server }: ServiceParts): ("NOSPACE" | "CORRUPT")[] {
+  const { disk, isDataSuspect, isRefusingPuts } = server.config.metrics?.counts() ?? {};
+  const isFull = isRefusingPuts === true || disk?.state === "full" || disk?.state === "exhausted";
+  return [...(isFull ? ["NOSPACE" as const] : []), ...(isDataSuspect ? ["CORRUPT" as const] : [])];
+}
+
+/** Undefined if the member is healthy. `isLocal`: without asking the cluster. */
+export async function whyUnhealthy(
+  parts: ServiceParts,
+  { excluded, isLocal }: { readonly excluded: readonly string[]; readonly isLocal: boolean },
+): Promise<string | undefined> {
+  const { member, server } = parts;
+  const alarm = alarmsOf(parts).find((name) => !excluded.includes(name));
+  if (alarm !== undefined) return `ALARM ${alarm}`;
+  if (!isLocal && member.isCutOff) return "RAFT NO LEADER";
+  const consistency = isLocal ? "local" : "linearizable";
+  return server.service.history({ consistency, timeoutMs: CHECK_MS }).then(
+    () => undefined,
+    () => "RANGE ERROR",
+  );
+}
+
+/** The series that dashboards and alerts for etcd use most. */
+export function declareEtcdSeries({ member, server }: ServiceParts): void {
+  const series = server.metrics.series("etcd");
+  series.gauge("server_has_leader", "1 if this member knows a leader.", () =>
+    Number(member.status().leader !== undefined),
+  );
+  series.gauge("server_is_leader", "1 on the leader.", () =>
+    Number(member.status().role === "leader"),
+  );
+  series.gauge("mvcc_db_total_size_in_bytes", "Size of the database files.", async () =>
+    Number(await server.config.metrics?.diskBytes().catch(() => Number.NaN)),
+  );
+  series.gauge(
+    "debugging_mvcc_current_revision",
+    "Latest revision.",
+    () => member.status().revision,
+  );
+  series.gauge(
+    "debugging_mvcc_compact_revision",
+    "Oldest revision that can be read.",
+    () => member.status().history.oldestRevision,
+  );
+}

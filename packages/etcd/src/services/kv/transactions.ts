@@ -1,0 +1,168 @@
+/** Turns the transactions of etcd into those of the state, and their results into answers. */
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { assert } from "@caucus/base";
+import type {
+  BranchResult,
+  DeleteKeys,
+  GetResult,
+  KeyCondition,
+  KeyOperation,
+  OperationResult,
+  PutKey,
+  Txn,
+} from "@caucus/kv";
+import { etcdError, Status } from "../../calls/status.ts";
+import {
+  type Compare,
+  Compare_CompareTarget,
+  type DeleteRangeRequest,
+  type PutRequest,
+  type RangeRequest,
+  type RequestOp,
+  type ResponseOpSchema,
+  type TxnRequest,
+} from "../../generated/rpc_pb.ts";
+import { keyValueOf, leaseOf, numberOf, selectionOf } from "../keys.ts";
+import { RangeQuery } from "./range-query.ts";
+
+type Response = MessageInitShape<typeof ResponseOpSchema>;
+
+/** In the order of their numbers in etcd. */
+const COMPARISONS = ["equal", "greater", "less", "not-equal"] as const;
+const FIELDS = ["version", "createRevision", "modRevision", "value", "lease"] as const;
+
+/** As in etcd, what the longest list of a transaction takes of `operationsMax` is lost to inner ones. */
+export function txnOf({ compare, failure, success }: TxnRequest, operationsMax: number): Txn {
+  const left = operationsMax - Math.max(compare.length, success.length, failure.length);
+  if (left < 0) throw etcdError("too many operations in txn request");
+  return {
+    kind: "transact",
+    conditions: compare.map(conditionOf),
+    success: success.map((operation) => operationOf(operation, left)),
+    failure: failure.map((operation) => operationOf(operation, left)),
+  };
+}
+
+export function writes({ failure, success }: TxnRequest): boolean {
+  return [...success, ...failure].some(({ request }) =>
+    request.case === "requestTxn" ? writes(request.value) : request.case !== "requestRange",
+  );
+}
+
+/** An operand that is missing, or belongs to another target, is 0 or empty. */
+function conditionOf(compare: Compare): KeyCondition {
+  const { result, target, targetUnion } = compare;
+  const keys = selectionOf(compare);
+  const [comparison, field] = [COMPARISONS[result], FIELDS[target]];
+  if (comparison === undefined || field === undefined) {
+    const allowed = `a result from 0 to 3 and a target from 0 to ${Compare_CompareTarget.LEASE}`;
+    throw new Status(
+      "invalidArgument",
+      `caucus: a compare needs ${allowed}, not ${result} and ${target}`,
+    );
+  }
+  const given = targetUnion.case === field ? targetUnion.value : undefined;
+  if (field === "value") {
+    return {
+      keys,
+      field,
+      comparison,
+      operand: given instanceof Uint8Array ? given : new Uint8Array(0),
+    };
+  }
+  const operand = typeof given === "bigint" ? given : 0n;
+  if (field === "lease") return { keys, field, comparison, operand: leaseOf(operand) };
+  if (operand >= 0n) return { keys, field, comparison, operand: numberOf(operand) };
+  const holds = comparison === "greater" || comparison === "not-equal";
+  return { keys, field, comparison: holds ? "greater-equal" : "less", operand: 0 };
+}
+
+function operationOf({ request }: RequestOp, operationsMax: number): KeyOperation {
+  switch (request.case) {
+    case "requestRange": {
+      const { isCountOnly, isPlain, keys, limit, needsValues, revision } = new RangeQuery(
+        request.value,
+      );
+      const returns = isCountOnly ? "count" : needsValues ? "records" : "keys";
+      return {
+        kind: "get",
+        keys,
+        revision,
+        returns,
+        limit: isPlain && limit < Infinity ? limit : 0,
+      };
+    }
+    case "requestPut":
+      return putOf(request.value);
+    case "requestDeleteRange":
+      return deleteOf(request.value);
+    case "requestTxn":
+      return txnOf(request.value, operationsMax);
+    default:
+      throw etcdError("key not found");
+  }
+}
+
+export function putOf({ ignoreLease, ignoreValue, key, lease, prevKv, value }: PutRequest): PutKey {
+  if (key.length === 0) throw etcdError("key is not provided");
+  if (ignoreValue && value.length > 0) throw etcdError("value is provided");
+  if (ignoreLease && lease !== 0n) throw etcdError("lease is provided");
+  return {
+    kind: "put",
+    key,
+    value: ignoreValue ? undefined : value,
+    lease: ignoreLease ? undefined : leaseOf(lease),
+    returnPrevious: prevKv,
+  };
+}
+
+export function deleteOf(request: DeleteRangeRequest): DeleteKeys {
+  return { kind: "delete", keys: selectionOf(request), returnPrevious: request.prevKv };
+}
+
+/** Each operation tells the revision that it has seen: the new one from the first change on. */
+export function responsesOf(request: TxnRequest, result: BranchResult, made: number): Response[] {
+  let revision = BigInt(changes(result) ? made - 1 : made);
+  const ofBranch = (
+    { failure, success }: TxnRequest,
+    { results, succeeded }: BranchResult,
+  ): Response[] =>
+    results.map((each, place) => {
+      const asked = (succeeded ? success : failure)[place]?.request;
+      if (each.kind === "transact") {
+        assert(asked?.case === "requestTxn", "results must follow their operations");
+        const value = {
+          header: {},
+          succeeded: each.succeeded,
+          responses: ofBranch(asked.value, each),
+        };
+        return { response: { case: "responseTxn", value } };
+      }
+      if (changes(each)) revision = BigInt(made);
+      const header = { revision };
+      if (each.kind === "get") {
+        assert(asked?.case === "requestRange", "results must follow their operations");
+        return {
+          response: { case: "responseRange", value: { header, ...found(asked.value, each) } },
+        };
+      }
+      const previous = each.previous.map(keyValueOf);
+      if (each.kind === "put")
+        return { response: { case: "responsePut", value: { header, prevKv: previous[0] } } };
+      const value = { header, deleted: BigInt(each.count), prevKvs: previous };
+      return { response: { case: "responseDeleteRange", value } };
+    });
+  return ofBranch(request, result);
+}
+
+function changes(result: OperationResult): boolean {
+  if (result.kind === "transact") return result.results.some(changes);
+  return result.kind === "put" || (result.kind === "delete" && result.count > 0);
+}
+
+function found(request: RangeRequest, { count, entries }: GetResult): object {
+  const query = new RangeQuery(request);
+  const chosen = query.choose(entries);
+  const more = !query.isCountOnly && (query.isPlain ? count : chosen.length) > query.limit;
+  return { kvs: query.keyValuesOf(chosen.slice(0, query.limit)), count: BigInt(count), more };
+}

@@ -1,0 +1,114 @@
+/** The service Lease. */
+import { assert, CaucusError } from "@caucus/base";
+import { LEASE_TTL_MAX_MS } from "@caucus/kv";
+import { type CallContext, duplex, type Method, sent, unary } from "../calls/method.ts";
+import { etcdError, statusOf } from "../calls/status.ts";
+import { Lease, LeaseRequestSchema, LeaseResponseSchema } from "../generated/rpc_pb.ts";
+import { idOf, leaseOf } from "./keys.ts";
+import type { ServiceParts } from "./service-parts.ts";
+
+/** etcd raises a shorter time to live to this, in seconds. */
+const TTL_MIN = 2n;
+const PAGE = 1_000;
+
+/** Renewals of one stream that are under way. Answers keep their order. */
+const RENEWALS_MAX = 256;
+/** Less than Patroni waits for one node. */
+const RENEWAL_MS_MAX = 3_000;
+
+export function leaseMethods(parts: ServiceParts): Method[] {
+  const { member } = parts;
+  const access = "credential";
+  const both = (name: string): string[] => [`lease/${name}`, `kv/lease/${name}`];
+  const { leaseGrant, leaseKeepAlive, leaseLeases, leaseRevoke, leaseTimeToLive } = Lease.method;
+  return [
+    unary(leaseGrant, { paths: ["lease/grant"], access, isWrite: true }, async (request, call) => {
+      const TTL = request.TTL < TTL_MIN ? TTL_MIN : request.TTL;
+      if (TTL * 1_000n > LEASE_TTL_MAX_MS) throw etcdError("too large lease TTL");
+      const { lease, revision } = await grant(leaseOf(request.ID), Number(TTL) * 1_000, call);
+      return { header: member.header(revision), ID: idOf(lease), TTL };
+    }),
+    unary(leaseRevoke, { paths: both("revoke"), access, isWrite: true }, async ({ ID }, call) => {
+      if (ID === 0n) throw etcdError("requested lease not found");
+      const command = { kind: "end-lease", lease: leaseOf(ID), expiredGrant: undefined } as const;
+      const { result } = await call.caller.keyValues.write(command, call.options);
+      return { header: member.header(result.revision) };
+    }),
+    duplex(leaseKeepAlive, { paths: ["lease/keepalive"], access }, (call) =>
+      keepAlive(parts, call),
+    ),
+    unary(leaseTimeToLive, { paths: both("timetolive"), access }, async ({ ID, keys }, call) => {
+      const found = await ifKnown(ID, (lease) => timeToLive(lease, keys, call));
+      return { header: member.header(), ID, ...(found ?? { TTL: -1n }) };
+    }),
+    unary(leaseLeases, { paths: both("leases"), access }, async (_request, { caller, options }) => {
+      const leases: { ID: bigint }[] = [];
+      for (let after = 0n; ; ) {
+        const page = await caller.leases.listLeases(after, PAGE, options);
+        leases.push(...page.leases.map(({ lease }) => ({ ID: idOf(lease) })));
+        if (!page.hasMore) return { header: member.header(page.revision), leases };
+        after = page.leases.at(-1)?.lease ?? after;
+      }
+    }),
+  ];
+}
+
+export async function grant(
+  lease: bigint,
+  ttlMs: number,
+  { caller, options }: CallContext,
+): Promise<{ readonly lease: bigint; readonly revision: number }> {
+  const { result } = await caller.keyValues.write({ kind: "grant-lease", lease, ttlMs }, options);
+  assert(result.kind === "lease", "a grant must return a lease");
+  return result;
+}
+
+/** Undefined if there is no such lease, which is no error for etcd. */
+async function ifKnown<T>(id: bigint, ask: (lease: bigint) => Promise<T>): Promise<T | undefined> {
+  try {
+    return id === 0n ? undefined : await ask(leaseOf(id));
+  } catch (thrown) {
+    if (CaucusError.from(thrown).reason === "unknown_lease") return undefined;
+    throw thrown;
+  }
+}
+
+async function timeToLive(
+  lease: bigint,
+  hasKeys: boolean,
+  { caller, options }: CallContext,
+): Promise<{ TTL: bigint; grantedTTL: bigint; keys: Uint8Array[] }> {
+  const keys: Uint8Array[] = [];
+  for (let from: Uint8Array = new Uint8Array(0); ; ) {
+    const page = await caller.leases.getLease(lease, { from, limit: hasKeys ? PAGE : 0 }, options);
+    keys.push(...page.keys);
+    if (hasKeys && page.nextKey !== undefined) from = page.nextKey;
+    else return { TTL: seconds(page.remainingMs), grantedTTL: seconds(page.ttlMs), keys };
+  }
+}
+
+/** Rounds down, so that no client counts on more time than there is. */
+function seconds(timeMs: number): bigint {
+  return BigInt(Math.max(0, Math.floor(timeMs / 1_000)));
+}
+
+async function keepAlive({ member, server }: ServiceParts, call: CallContext): Promise<void> {
+  const { caller, exchange } = call;
+  const timeoutMs = Math.min(call.options.timeoutMs, RENEWAL_MS_MAX);
+  const renew = async (ID: bigint, before: Promise<void> | undefined): Promise<void> => {
+    // Taken first: the answer must not say that the lease lived at a revision after its end.
+    const header = member.header();
+    const renewing = ifKnown(ID, (lease) => caller.leases.renewLease(lease, { timeoutMs }));
+    const [renewal] = await Promise.all([renewing, before]);
+    await sent(exchange, LeaseResponseSchema, { header, ID, TTL: seconds(renewal?.ttlMs ?? 0) });
+  };
+  const underWay: Promise<void>[] = [];
+  for (let asked = await exchange.read(LeaseRequestSchema); asked !== undefined; ) {
+    await server.config.slices.call("ordinary", () => caller.countRequest());
+    const renewal = renew(asked.ID, underWay.at(-1));
+    renewal.catch((thrown: unknown) => exchange.end(statusOf(thrown)));
+    if (underWay.push(renewal) >= RENEWALS_MAX) await underWay.shift();
+    asked = await exchange.read(LeaseRequestSchema);
+  }
+  await underWay.at(-1);
+}

@@ -1,0 +1,153 @@
+/** The service Maintenance: status, alarms, hashes, backups, and handing over leadership. */
+import { createHash } from "node:crypto";
+import { CaucusError } from "@caucus/base";
+import { HistoryHash, type StateReader } from "@caucus/kv";
+import { toHave } from "@caucus/node";
+import { type Header, shortId } from "../calls/member-view.ts";
+import { answerStream, type CallContext, type Method, unary } from "../calls/method.ts";
+import { etcdError, Status } from "../calls/status.ts";
+import {
+  type AlarmRequest,
+  AlarmRequest_AlarmAction,
+  AlarmType,
+  Maintenance,
+} from "../generated/rpc_pb.ts";
+import { clusterVersion } from "../options.ts";
+import { alarmsOf } from "./health.ts";
+import { positive } from "./keys.ts";
+import type { ServiceParts } from "./service-parts.ts";
+
+const BLOB_BYTES: number = 32 * 1_024;
+/** `etcdctl` takes a file for complete if it has whole blocks of this size, and then their SHA-256. */
+const BLOCK_BYTES = 512;
+
+export function maintenanceMethods(parts: ServiceParts): Method[] {
+  const { config, member, server } = parts;
+  const { alarm, defragment, hash, hashKV, moveLeader, snapshot, status } = Maintenance.method;
+  const at = (name: string): string[] => [`maintenance/${name}`];
+  const access = "cluster:operate";
+  return [
+    unary(status, { paths: at("status"), access: "credential" }, async () => {
+      const dbSize = BigInt((await server.config.metrics?.diskBytes()) ?? 0);
+      const { appliedIndex, commitIndex, key, leader, revision, role, term } = member.status();
+      const errors = alarmsOf(parts).map((name) => `memberID:${shortId(key)} alarm:${name} `);
+      return {
+        header: member.header(revision),
+        ...{ version: config.version, storageVersion: clusterVersion(config) },
+        ...{ dbSize, dbSizeInUse: dbSize, isLearner: role === "learner" },
+        leader: leader === undefined ? 0n : shortId(leader.key),
+        raftIndex: BigInt(commitIndex),
+        raftAppliedIndex: BigInt(appliedIndex),
+        raftTerm: BigInt(term),
+        errors: leader === undefined ? [etcdError("no leader").message, ...errors] : errors,
+      };
+    }),
+    unary(alarm, { paths: at("alarm"), access: "credential" }, async (request) => ({
+      header: member.header(),
+      alarms: answerAlarm(parts, request),
+    })),
+    unary(defragment, { paths: at("defragment"), access }, async () => ({
+      header: member.header(),
+    })),
+    unary(hash, { paths: at("hash"), access }, (_request, call) =>
+      hashHistory(parts, undefined, call),
+    ),
+    unary(hashKV, { paths: at("hashkv"), access }, ({ revision }, call) =>
+      hashHistory(parts, positive(revision), call),
+    ),
+    answerStream(snapshot, { paths: at("snapshot"), access: "backup" }, (_request, call) =>
+      blobs(parts, call),
+    ),
+    unary(moveLeader, { paths: at("transfer-leadership"), access }, async ({ targetID }) => {
+      const { peers, role } = member.status();
+      if (role !== "leader") throw etcdError("not leader");
+      const target = peers.find((peer) => shortId(peer.member.key) === targetID);
+      if (target?.role !== "voter") throw etcdError("bad leader transferee");
+      if (!target.isSelf) await server.service.transferLeadership(target.member.label);
+      return { header: member.header() };
+    }),
+  ];
+}
+
+function answerAlarm(
+  parts: ServiceParts,
+  { action, alarm, memberID }: AlarmRequest,
+): { memberID: bigint; alarm: AlarmType }[] {
+  const own = shortId(parts.member.status().key);
+  const alarms = alarmsOf(parts)
+    .map((name) => ({ memberID: own, alarm: AlarmType[name] }))
+    .filter((each) => alarm === AlarmType.NONE || alarm === each.alarm);
+  if (action === AlarmRequest_AlarmAction.GET) return alarms;
+  const why =
+    "caucus: an alarm lasts exactly as long as its cause; `caucus doctor` says what to do";
+  if (action !== AlarmRequest_AlarmAction.DEACTIVATE) throw new Status("unimplemented", why);
+  if (alarms.length > 0 && memberID === own) throw new Status("failedPrecondition", why);
+  return [];
+}
+
+/** Hashes all that can be read up to `revision`. Members can compare it; it is not the hash of etcd. */
+async function hashHistory(
+  { member, server }: ServiceParts,
+  revision: number | undefined,
+  { caller, exchange }: CallContext,
+): Promise<{ header: Header; hash: number; compactRevision: bigint; hashRevision: bigint }> {
+  const now = await caller.keyValues.history({
+    consistency: "local",
+    ...(revision && { revision }),
+  });
+  const span = { oldest: now.oldestRevision, latest: revision ?? now.revision };
+  if (span.latest < span.oldest) throw etcdError("mvcc: required revision has been compacted");
+  if (span.latest > now.revision) throw etcdError("mvcc: required revision is a future revision");
+  const view = await server.service.openView({ from: new Uint8Array(0), to: undefined });
+  const reader: StateReader = {
+    get: (key, text) => view.read(span.oldest, (state) => state.get(key, text)),
+    scan: (range) => view.read(span.oldest, (state) => state.scan(range)),
+  };
+  try {
+    const hashing = new HistoryHash(reader, span);
+    while (exchange.isOpen) {
+      const step = await server.config.slices.call("long", () => hashing.step());
+      if (step.kind === "unreadable") throw etcdError("mvcc: required revision has been compacted");
+      if (step.kind !== "done") continue;
+      const compactRevision = span.oldest > 1 ? BigInt(span.oldest) : -1n;
+      const hashRevision = BigInt(span.latest);
+      return {
+        header: member.header(now.revision),
+        hash: step.hash,
+        compactRevision,
+        hashRevision,
+      };
+    }
+    throw new Status("canceled", "caucus: the client has gone");
+  } finally {
+    view.close();
+  }
+}
+
+/** A backup of Caucus, in the wrapping that `etcdctl snapshot save` insists on. */
+async function* blobs(
+  { config, server }: ServiceParts,
+  { caller, exchange, options }: CallContext,
+): AsyncGenerator<{ blob: Uint8Array; version?: string }> {
+  const { backups } = server.config;
+  if (backups === undefined) throw new CaucusError("unavailable", "this node makes no backups");
+  const backup = await backups.open({ timeoutMs: options.timeoutMs });
+  exchange.onClose(() => backup.close());
+  const hold = caller.hold([toHave("backup")], ({ message }) => backup.close(message));
+  exchange.onClose(() => hold.release());
+  const hash = createHash("sha256");
+  const version = clusterVersion(config);
+  let size = 0;
+  for await (const bytes of backup.bytes) {
+    hash.update(bytes);
+    size += bytes.length;
+    for (let at = 0; at < bytes.length; at += BLOB_BYTES)
+      yield { blob: bytes.subarray(at, at + BLOB_BYTES), version };
+  }
+  const padding = new Uint8Array((BLOCK_BYTES - (size % BLOCK_BYTES)) % BLOCK_BYTES);
+  if (padding.length > 0) yield { blob: padding, version };
+  yield { blob: hash.update(padding).digest(), version };
+  // The backup is good even if the cluster can't take note of it.
+  const downloadedAtMs = backup.manifest.createdAtMs;
+  await backups.changeStatus(() => ({ downloadedAtMs })).catch(() => {});
+}

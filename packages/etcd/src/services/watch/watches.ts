@@ -1,0 +1,258 @@
+/** The watches on one stream of a client. */
+import { compareBytes, rangeOf } from "@caucus/kv";
+import { onKeys, type WatchEnd, type WatchMessage, type WatchRequest } from "@caucus/node";
+import type { WatchOutlet, WatchStream } from "@caucus/server";
+import { type CallContext, duplex, type Method } from "../../calls/method.ts";
+import { etcdError, Status, statusOf } from "../../calls/status.ts";
+import {
+  Watch,
+  type WatchCreateRequest,
+  WatchCreateRequest_FilterType,
+  WatchRequestSchema,
+} from "../../generated/rpc_pb.ts";
+import { positive, selectionOf } from "../keys.ts";
+import type { ServiceParts } from "../service-parts.ts";
+import { encodeEvents, JOINED_BYTES_MAX, WatchWriter } from "./watch-writer.ts";
+
+/** The id of an answer that is about no single watch. */
+const NO_WATCH = -1n;
+
+/** How often the watches are asked for their progress until it may lie below an event that was sent. */
+const PROGRESS_ROUNDS = 3;
+/** Further requests for progress that wait at the same time share these answers. */
+const PROGRESS_ANSWERS_MAX = 100;
+
+const NOTHING: Buffer = Buffer.alloc(0);
+const FIRST_KEY: Uint8Array = Uint8Array.of(0);
+const TOO_LARGE = `caucus: the events of one revision have more than ${JOINED_BYTES_MAX} bytes; watch with fragment`;
+
+interface OpenWatch {
+  readonly id: bigint;
+  readonly takesFragments: boolean;
+  readonly wantsProgress: boolean;
+  stream: WatchStream | undefined;
+  /** All of its events up to this revision have been sent. */
+  told: number;
+}
+
+/** Requests for progress that are being answered. */
+interface Progress {
+  readonly answers: number;
+  readonly round: number;
+  /** The latest revision when the round began, and the watches that have not reached it. */
+  readonly revision: number;
+  readonly missing: Set<OpenWatch>;
+}
+
+export function watchMethod(parts: ServiceParts): Method {
+  return duplex(Watch.method.watch, { paths: ["watch"], access: "credential" }, (call) =>
+    new Watches(parts, call).serve(),
+  );
+}
+
+class Watches {
+  readonly #parts: ServiceParts;
+  readonly #call: CallContext;
+  readonly #writer: WatchWriter;
+  readonly #watches = new Map<bigint, OpenWatch>();
+  #nextId = 0n;
+  #hasLastRequest = false;
+  /** The highest revision that any watch has been told of. */
+  #highest = 0;
+  #progress: Progress | undefined;
+  /** Requests for progress that wait for the next round. */
+  #asked = 0;
+
+  constructor(parts: ServiceParts, call: CallContext) {
+    this.#parts = parts;
+    this.#call = call;
+    this.#writer = new WatchWriter(parts, call.exchange);
+  }
+
+  /** Resolves when the stream has ended. Watches go on after the last request. */
+  async serve(): Promise<void> {
+    const { caller, exchange } = this.#call;
+    const hold = caller.hold([], (error) => exchange.end(statusOf(error)));
+    const closed = new Promise<void>((resolve) => exchange.onClose(resolve));
+    exchange.onClose(() => {
+      hold.release();
+      this.#progress = undefined;
+      for (const watch of this.#watches.values()) this.#remove(watch);
+    });
+    for (;;) {
+      const request = (await exchange.read(WatchRequestSchema))?.requestUnion;
+      if (request === undefined) break;
+      await this.#parts.server.config.slices.call("ordinary", () => caller.countRequest());
+      if (request.case === "createRequest") await this.#create(request.value);
+      else if (request.case === "cancelRequest") this.#cancel(request.value.watchId);
+      else if (request.case === "progressRequest") this.#askForProgress();
+      await this.#writer.taken;
+    }
+    this.#hasLastRequest = true;
+    this.#endIfUseless();
+    await closed;
+  }
+
+  async #create(request: WatchCreateRequest): Promise<void> {
+    const { member, server } = this.#parts;
+    const { caller, exchange } = this.#call;
+    try {
+      const wanted = watchOf(request);
+      await caller.require([onKeys("read", wanted.range)]);
+      if (!exchange.isOpen) return;
+      const { fragment: takesFragments, progressNotify: wantsProgress } = request;
+      const id = this.#idOf(request);
+      const watch: OpenWatch = { id, takesFragments, wantsProgress, stream: undefined, told: 0 };
+      watch.stream = server.watch(caller, wanted, exchange.socket, this.#outletOf(watch));
+      this.#watches.set(id, watch);
+      // Some clients resume after the revision of this answer, so it lies before the first event.
+      const { revision } = member.status();
+      const header = member.header(Math.min(watch.stream.watch.position ?? revision, revision));
+      this.#writer.send({ header, watchId: id, created: true });
+      if (this.#progress?.missing.add(watch) !== undefined) watch.stream.watch.mark();
+    } catch (thrown) {
+      const status = statusOf(thrown);
+      if (status.kind === "unavailable") throw status;
+      const cancelReason = thrown instanceof Status ? status.message : status.goText;
+      const refusal = { watchId: NO_WATCH, created: true, canceled: true, cancelReason };
+      this.#writer.send({ header: member.header(), ...refusal });
+    }
+  }
+
+  #idOf({ watchId }: WatchCreateRequest): bigint {
+    if (watchId === NO_WATCH)
+      throw new Status("invalidArgument", "caucus: watch_id must not be -1");
+    if (watchId !== 0n && this.#watches.has(watchId))
+      throw new Status("invalidArgument", "mvcc: duplicate watch ID provided on the WatchStream");
+    if (watchId !== 0n) return watchId;
+    while (this.#watches.has(this.#nextId)) this.#nextId++;
+    return this.#nextId++;
+  }
+
+  #cancel(id: bigint, why: { cancelReason?: string; compactRevision?: bigint } = {}): void {
+    const watch = this.#watches.get(id);
+    if (watch === undefined) return;
+    // A client that resumes after the revision of this answer must not skip what it has missed.
+    const header = this.#parts.member.header(Object.keys(why).length > 0 ? 0 : undefined);
+    this.#writer.send({ header, watchId: id, canceled: true, ...why });
+    this.#remove(watch);
+    this.#endIfUseless();
+  }
+
+  #remove(watch: OpenWatch): void {
+    watch.stream?.close();
+    this.#watches.delete(watch.id);
+    this.#writer.abandon(watch.id);
+    if (this.#progress?.missing.delete(watch) === true) this.#answerProgress();
+  }
+
+  /** Patroni overlooks that its watch is canceled, but not that the answer ends. */
+  #endIfUseless(): void {
+    const { exchange } = this.#call;
+    const isUseless = this.#hasLastRequest && this.#watches.size === 0;
+    if (isUseless && exchange.transport === "gateway") exchange.end();
+  }
+
+  #outletOf(watch: OpenWatch): WatchOutlet {
+    const { exchange } = this.#call;
+    let hasFailed = false;
+    return {
+      channel: exchange,
+      isBusy: () => exchange.isBusy,
+      mustWait: (resume) => hasFailed || this.#writer.mustWait(watch.id, resume),
+      encode: (message) => (message.kind === "events" ? encodeEvents(message) : NOTHING),
+      send: (message, bytes, taken) => {
+        hasFailed = !this.#tell(watch, message, bytes, taken);
+        // A watch must not be closed while it is told something.
+        if (hasFailed) setImmediate(() => this.#ended(watch, undefined));
+      },
+      end: (reason) => this.#ended(watch, reason),
+    };
+  }
+
+  #tell(watch: OpenWatch, message: WatchMessage, bytes: Buffer, taken?: () => void): boolean {
+    if (message.kind === "events") {
+      if (message.isLast) watch.told = message.revision;
+      this.#highest = Math.max(this.#highest, message.revision);
+      return this.#writer.sendEvents(watch, message, bytes, taken);
+    }
+    if (message.kind === "mark") this.#marked(watch, message.revision);
+    if (taken !== undefined) void this.#writer.taken.then(taken);
+    return true;
+  }
+
+  /** `reason`: undefined if a revision was too large. */
+  #ended(watch: OpenWatch, reason: WatchEnd | undefined): void {
+    if (this.#watches.get(watch.id) !== watch) return;
+    if (reason === undefined) this.#cancel(watch.id, { cancelReason: TOO_LARGE });
+    else if (reason.kind === "compacted")
+      this.#cancel(watch.id, { compactRevision: BigInt(reason.oldest) });
+    else if (reason.error.reason === "permission_revoked")
+      this.#cancel(watch.id, { cancelReason: statusOf(reason.error).goText });
+    else this.#call.exchange.end(statusOf(reason.error));
+  }
+
+  #marked(watch: OpenWatch, revision: number): void {
+    const progress = this.#progress;
+    watch.told = revision;
+    if (progress !== undefined && revision >= progress.revision && progress.missing.delete(watch)) {
+      this.#answerProgress();
+    } else if (watch.wantsProgress) {
+      this.#highest = Math.max(this.#highest, revision);
+      this.#writer.send({ header: this.#parts.member.header(revision), watchId: watch.id });
+    }
+  }
+
+  #askForProgress(): void {
+    this.#asked = Math.min(this.#asked + 1, PROGRESS_ANSWERS_MAX);
+    if (this.#progress === undefined) this.#beginRound(1, 0);
+  }
+
+  #beginRound(round: number, earlier: number): void {
+    const answers = Math.min(earlier + this.#asked, PROGRESS_ANSWERS_MAX);
+    const missing = new Set(this.#watches.values());
+    this.#asked = 0;
+    this.#progress = { answers, round, revision: this.#parts.member.status().revision, missing };
+    for (const { stream } of missing) stream?.watch.mark();
+    this.#answerProgress();
+  }
+
+  /**
+   * Tells the revision up to which all watches have been told everything. Clients resume there, so
+   * it should not lie below an event that one of them has got meanwhile.
+   */
+  #answerProgress(): void {
+    const progress = this.#progress;
+    if (progress === undefined || progress.missing.size > 0) return;
+    if (this.#writer.mustWait(undefined, () => this.#answerProgress())) return;
+    let least = this.#parts.member.status().revision;
+    for (const { told } of this.#watches.values()) least = Math.min(least, told);
+    if (least < this.#highest && progress.round < PROGRESS_ROUNDS) {
+      this.#beginRound(progress.round + 1, progress.answers);
+      return;
+    }
+    const answer = { header: this.#parts.member.header(least), watchId: NO_WATCH };
+    for (let count = 0; count < progress.answers; count++) this.#writer.send(answer);
+    this.#progress = undefined;
+    if (this.#asked > 0) this.#beginRound(1, 0);
+  }
+}
+
+/** @throws Status */
+function watchOf({
+  filters,
+  key,
+  prevKv,
+  rangeEnd,
+  startRevision,
+}: WatchCreateRequest): WatchRequest {
+  const { NODELETE, NOPUT } = WatchCreateRequest_FilterType;
+  const range = rangeOf(selectionOf({ key: key.length === 0 ? FIRST_KEY : key, rangeEnd }));
+  if (range.to !== undefined && compareBytes(range.from, range.to) >= 0)
+    throw new Status("invalidArgument", "mvcc: watcher range is empty");
+  if (startRevision < 0n) throw etcdError("mvcc: required revision has been compacted");
+  if (filters.some((filter) => filter !== NOPUT && filter !== NODELETE))
+    throw new Status("invalidArgument", "caucus: a filter must be NOPUT or NODELETE");
+  const [puts, deletes] = [!filters.includes(NOPUT), !filters.includes(NODELETE)];
+  return { range, revision: positive(startRevision), puts, deletes, previous: prevKv };
+}

@@ -1,0 +1,42 @@
+import type { DescMessage } from "@bufbuild/protobuf";
+import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
+import { Status } from "../calls/status.ts";
+
+/** Enough for the largest transaction. */
+const FIELDS_MAX = 20_000;
+const DEPTH_MAX = 70;
+
+/** A shorter message can neither have too many fields nor be too deep for the stack. */
+const HARMLESS_BYTES = 2_048;
+
+/**
+ * Refuses a message that would keep the decoder busy for long: a megabyte can hold half a million
+ * empty operations, each of which becomes an object.
+ * @throws Status, or any error if the bytes are malformed
+ */
+export function checkFields(schema: DescMessage, bytes: Uint8Array): void {
+  if (bytes.length > HARMLESS_BYTES) count(schema, bytes, { fields: 0 }, 0);
+}
+
+function count(
+  schema: DescMessage,
+  bytes: Uint8Array,
+  seen: { fields: number },
+  depth: number,
+): void {
+  for (const reader = new BinaryReader(bytes); reader.pos < reader.len; ) {
+    if (++seen.fields > FIELDS_MAX || depth > DEPTH_MAX) throw tooComplex();
+    const [number, type] = reader.tag();
+    const field = schema.fields.find((known) => known.number === number);
+    if (type !== WireType.LengthDelimited) reader.skip(type, number);
+    else if (field?.message !== undefined) count(field.message, reader.bytes(), seen, depth + 1);
+    else if (field?.fieldKind === "list") seen.fields += reader.bytes().length;
+    else reader.skip(type, number);
+  }
+  if (seen.fields > FIELDS_MAX) throw tooComplex();
+}
+
+function tooComplex(): Status {
+  const limits = `${FIELDS_MAX} fields, and be at most ${DEPTH_MAX} levels deep`;
+  return new Status("invalidArgument", `caucus: a request must have at most ${limits}`);
+}

@@ -1,0 +1,117 @@
+/** What the port answers over HTTP/1.1: the JSON gateway, and the paths that monitors ask for. */
+import {
+  createServer,
+  type Server as Http,
+  type IncomingMessage,
+  type ServerResponse,
+} from "node:http";
+import { Call, PROMETHEUS_TYPE } from "@caucus/server";
+import { statusOf } from "../calls/status.ts";
+import { clusterVersion } from "../options.ts";
+import { whyUnhealthy } from "../services/health.ts";
+import { unserved } from "../services/methods.ts";
+import { GatewayExchange } from "./gateway-exchange.ts";
+import { bearerIn } from "./grpc-exchange.ts";
+import type { PortParts } from "./port-parts.ts";
+
+const HEADERS_TIMEOUT_MS = 10_000;
+const IDLE_MS = 75_000;
+
+interface Page {
+  readonly status: number;
+  readonly type?: string;
+  readonly text: string;
+}
+
+/** A server that never listens: it is given its connections. */
+export function createGateway(parts: PortParts): Http {
+  const { config, dispatcher, methods, server } = parts;
+  const byPath = new Map(methods.flatMap((method) => method.paths.map((path) => [path, method])));
+  const limits = { budget: server.budgets.requests, requestBytesMax: config.requestBytesMax };
+  const options = {
+    headersTimeout: HEADERS_TIMEOUT_MS,
+    requestTimeout: 0,
+    keepAliveTimeout: IDLE_MS,
+  };
+  return createServer(options, (request, response) => {
+    const [url = "", query = ""] = (request.url ?? "").split("?", 2);
+    const [, path] = /^\/v3(?:beta|alpha)?\/(.+)$/.exec(url) ?? [];
+    const method = byPath.get(path ?? "");
+    // Node gives a pipelined request its socket only after the answers before it, and never closes it.
+    if (response.socket === null) request.socket.destroy();
+    else if (isOfWebPage(request)) send(response, failure(403, 7, WEB_PAGES));
+    else if (path === undefined) {
+      server.lane.run(request.socket, "watching", (late) => {
+        const page = late ? Promise.reject(late) : pageOf(parts, request, url, query);
+        void page.catch(failureOf).then((ready) => send(response, ready));
+      });
+    } else if (request.method !== "POST") send(response, failure(405, 12, "caucus: use POST"));
+    else if (method !== undefined) {
+      dispatcher.dispatch(method, new GatewayExchange(request, response, method, limits));
+    } else {
+      const status = unserved(path);
+      send(response, status ? failureOf(status) : failure(404, 5, "Not Found"));
+    }
+  });
+}
+
+const WEB_PAGES = "caucus: this port does not serve web pages; they can use the HTTP API";
+
+/** The gateway reads a body of any type, so any page could write to a node that has no secret. */
+function isOfWebPage({ headers }: IncomingMessage): boolean {
+  return headers.origin !== undefined || (headers["sec-fetch-site"] ?? "none") !== "none";
+}
+
+async function pageOf(
+  parts: PortParts,
+  request: IncomingMessage,
+  url: string,
+  query: string,
+): Promise<Page> {
+  const { config, server } = parts;
+  if (!["/version", "/health", "/livez", "/readyz", "/metrics"].includes(url))
+    return failure(404, 5, "Not Found");
+  if (request.method !== "GET" && request.method !== "HEAD")
+    return failure(405, 12, "caucus: use GET");
+  if (url === "/version") {
+    const cluster = clusterVersion(config);
+    return json(200, { etcdserver: config.version, etcdcluster: cluster, storage: cluster });
+  }
+  if (url === "/metrics") {
+    const { headers, socket } = request;
+    const describe = (): { action: string } => ({ action: "GET /metrics" });
+    const bearer = bearerIn(headers.authorization);
+    await server.authenticate(
+      new Call({ socket, bearer, access: "metrics", isProbe: true, describe }),
+    );
+    const text = await server.metrics.text();
+    server.config.slices.owe(text.length);
+    return { status: 200, type: PROMETHEUS_TYPE, text };
+  }
+  const asked = new URLSearchParams(query);
+  if (url === "/livez" && !server.config.service.isPoisoned)
+    return { status: 200, type: "text/plain", text: "ok\n" };
+  const isLocal = url === "/livez" || asked.get("serializable") === "true";
+  const reason = await whyUnhealthy(parts, { isLocal, excluded: asked.getAll("exclude") });
+  const status = reason === undefined ? 200 : 503;
+  if (url !== "/health") return { status, type: "text/plain", text: `${reason ?? "ok"}\n` };
+  return json(status, { health: String(reason === undefined), reason: reason ?? "" });
+}
+
+function json(status: number, body: object): Page {
+  return { status, text: JSON.stringify(body) };
+}
+
+function failure(status: number, code: number, message: string): Page {
+  return json(status, { error: message, code, message });
+}
+
+function failureOf(thrown: unknown): Page {
+  const { code, httpStatus, message } = statusOf(thrown);
+  return failure(httpStatus, code, message);
+}
+
+function send(response: ServerResponse, { status, text, type = "application/json" }: Page): void {
+  const headers = { "content-type": type, "content-length": Buffer.byteLength(text) };
+  response.writeHead(status, headers).end(text);
+}

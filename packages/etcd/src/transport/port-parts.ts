@@ -1,0 +1,8 @@
+import type { Dispatcher } from "../calls/dispatcher.ts";
+import type { Method } from "../calls/method.ts";
+import type { ServiceParts } from "../services/service-parts.ts";
+
+export interface PortParts extends ServiceParts {
+  readonly dispatcher: Dispatcher;
+  readonly methods: readonly Method[];
+}
