@@ -57,6 +57,7 @@ const right = {
     "backup",
     "leases:manage",
     "auth:manage",
+    "history:compact",
   ],
 } as const;
 

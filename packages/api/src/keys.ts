@@ -121,7 +121,7 @@ export const putKeySchema = {
   }),
   body: {
     content: {
-      "application/octet-stream": { schema: { description: "Up to 1,048,576 bytes." } },
+      "application/octet-stream": { schema: { description: "Up to 1,572,864 bytes." } },
     },
   },
   response: {

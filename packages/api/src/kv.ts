@@ -124,7 +124,7 @@ export const writeSchema = {
   querystring: writeQuery,
   body: bodyOf(["key", "value"], {
     key,
-    value: { type: "string", description: "Up to 1,048,576 bytes." },
+    value: { type: "string", description: "Up to 1,572,864 bytes." },
     encoding: {
       ...encoding,
       description: "Encoding of `value`; default utf-8.",

@@ -32,7 +32,7 @@ const condition = bodyOf([], {
 const operation = bodyOf(["op"], {
   op: { type: "string", enum: ["get", "put", "delete", "txn"] },
   ...keys,
-  value: { type: "string", description: "put: the value, of up to 1,048,576 bytes." },
+  value: { type: "string", description: "put: the value, of up to 1,572,864 bytes." },
   encoding: { ...encoding, description: "Encoding of `value`; default utf-8." },
   keep_value: { type: "boolean", description: "put: keep the value of the key, which must exist." },
   lease: { type: "string", description: "put: the lease with which the key ends; default none." },

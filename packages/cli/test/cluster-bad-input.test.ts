@@ -58,8 +58,8 @@ async function refusesBadRequests(node: NodeProcess): Promise<void> {
     [{ key: "", value: "x" }, /key must have 1 to 3900 bytes, not 0/],
     [{ key: "é".repeat(2049), value: "x" }, /key must have at most 3900 bytes, not 4098/],
     [
-      { key: "a", value: "x".repeat(1024 * 1024 + 1) },
-      /^value must have at most 1048576 bytes, not 1048577$/,
+      { key: "a", value: "x".repeat(1536 * 1024 + 1) },
+      /^value must have at most 1572864 bytes, not 1572865$/,
     ],
     [{ key: "a", value: 5 }, /value must be a string, not a number/],
     [{ key: "a", value: "x", extra: 1 }, /unknown field "extra"; known: key, value/],

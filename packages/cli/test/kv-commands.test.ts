@@ -145,8 +145,8 @@ describe("caucus kv with what can't be", { concurrency: false }, () => {
     );
     const typed = await kv(["put", "a"], { stdin: "terminal" });
     assert.deepEqual([typed.code, /VALUE is missing/.test(typed.err)], [usage, true]);
-    const long = await kv(["put", "a"], { stdin: new Uint8Array(1_048_577) });
-    assert.match(long.err, /standard input is too long: a value must have at most 1048576 bytes/);
+    const long = await kv(["put", "a"], { stdin: new Uint8Array(1_572_865) });
+    assert.match(long.err, /standard input is too long: a value must have at most 1572864 bytes/);
   });
 
   it("says what became of a write that failed, in words and by its exit code", async () => {

@@ -10,7 +10,7 @@ const MIB = 1_024 * 1_024;
 
 /** The limits and timeouts of the server. */
 export interface HttpLimits {
-  /** Largest request body. Default 8 MiB: in JSON, each byte of a 1 MiB value may take 6 bytes. */
+  /** Largest request body. Default 10 MiB: in JSON, each byte of a value may take 6 bytes. */
   readonly bodyLimitBytes: number;
   /** Maximum number of clients of `/api/cluster/events`; any more get 503. Default 64. */
   readonly eventClientsMax: number;
@@ -40,7 +40,7 @@ export interface HttpLimits {
 
 /** The default and the range of each limit and timeout. */
 export const HTTP_OPTIONS: NumberOptions<HttpLimits> = {
-  bodyLimitBytes: { default: 8 * MIB, min: 1_024, max: 1_024 * MIB, unit: "bytes" },
+  bodyLimitBytes: { default: 10 * MIB, min: 1_024, max: 1_024 * MIB, unit: "bytes" },
   eventClientsMax: { default: 64, max: 100_000, unit: "clients" },
   eventPingMs: timeout(30_000),
   connectionsMax: { default: 4_096, max: 1_000_000, unit: "connections" },

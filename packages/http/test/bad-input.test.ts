@@ -8,7 +8,7 @@ import { createFakeKvService } from "../testing/index.ts";
 import { type Api, CURL, createApi, type Reply } from "./api.ts";
 
 const LONG_KEY = "k".repeat(4097);
-const LARGE_VALUE = "v".repeat(1024 * 1024 + 1);
+const LARGE_VALUE = "v".repeat(1536 * 1024 + 1);
 
 // All tests share one server: they check that bad input changes nothing.
 const api: Api = await createApi();
@@ -40,7 +40,7 @@ const CANONICAL: readonly Case[] = [
   {
     url: "/api/write",
     body: { key: "a", value: LARGE_VALUE },
-    says: /^value must have at most 1048576 bytes, not 1048577$/,
+    says: /^value must have at most 1572864 bytes, not 1572865$/,
   },
   {
     url: "/api/write",
@@ -63,7 +63,7 @@ const CANONICAL: readonly Case[] = [
     body: { key: "a", value: "b" },
     says: /timeout_ms must be an integer from 1 to 60000, not "0"/,
   },
-  { url: "/api/write", body: "x".repeat(9 * 1024 * 1024), says: /8388608 bytes/, status: 413 },
+  { url: "/api/write", body: "x".repeat(11 * 1024 * 1024), says: /10485760 bytes/, status: 413 },
   { url: "/api/delete", body: "{", says: /not JSON/ },
   { url: "/api/delete", body: {}, says: /key is missing/ },
   { url: "/api/delete", body: { key: "" }, says: /key must have 1 to 4096 bytes/ },
@@ -178,7 +178,7 @@ const RAFT_KEY_VALUE: readonly Case[] = [
   {
     url: "/write",
     body: { Set: { key: "a", value: LARGE_VALUE } },
-    says: /^Set\.value must have at most 1048576 bytes, not 1048577$/,
+    says: /^Set\.value must have at most 1572864 bytes, not 1572865$/,
   },
   { url: "/write", body: '{"Set":{"key":"a","value":"b","x":1}}', says: /unknown field "x"/ },
   {

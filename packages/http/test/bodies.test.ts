@@ -192,5 +192,5 @@ test("H5: base64 of several megabytes is refused by its length", async () => {
   const value = "A".repeat(8_000_000);
   const reply = await api.post("/api/write", { key: "a", value, encoding: "base64" });
   assert.equal(reply.status, 400);
-  assert.match(reply.text, /value must have at most 1048576 bytes, not 6000000/);
+  assert.match(reply.text, /value must have at most 1572864 bytes, not 6000000/);
 });

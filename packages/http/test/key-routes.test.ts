@@ -36,12 +36,12 @@ describe("the value of a key", () => {
   });
 
   it("H40: the largest value fits, and one byte more is refused with the limit", async () => {
-    const largest = Buffer.alloc(1_048_576, 7);
+    const largest = Buffer.alloc(1_572_864, 7);
     assert.equal((await put("large", largest)).status, 200);
     assert.deepEqual(await bytesOf("large"), largest);
-    const refused = await put("large", Buffer.alloc(1_048_577));
+    const refused = await put("large", Buffer.alloc(1_572_865));
     assert.deepEqual(codeOf(refused), [413, "payload_too_large"]);
-    assert.match(refused.text, /at most 1048576 bytes/);
+    assert.match(refused.text, /at most 1572864 bytes/);
   });
 });
 

@@ -84,8 +84,8 @@ test("H4: a key over the limit, none, two, and one that is not UTF-8 are refused
   }
 });
 
-test("a value of exactly 1 MiB is stored, also where JSON needs six bytes for each", async () => {
-  const value = "\u0001".repeat(1024 * 1024);
+test("a value of exactly 1.5 MiB is stored, also where JSON needs six bytes for each", async () => {
+  const value = "\u0001".repeat(1536 * 1024);
   assert.equal((await api.post("/api/write", { key: "a", value })).status, 200);
   assert.equal((await api.get("/api/read/a")).json()["value"], value);
 });
@@ -98,7 +98,7 @@ test("a value that is not UTF-8 is written and read as base64, and the answer sa
   for (const [value, says] of [
     ["/wA", /value must be base64/],
     ["not base64", /value must be base64/],
-    [Buffer.alloc(1024 * 1024 + 1).toString("base64"), /at most 1048576 bytes, not 1048577/],
+    [Buffer.alloc(1536 * 1024 + 1).toString("base64"), /at most 1572864 bytes, not 1572865/],
   ] as const) {
     const reply = await api.post("/api/write", { key: "bin", value, encoding: "base64" });
     assert.equal(reply.status, 400);

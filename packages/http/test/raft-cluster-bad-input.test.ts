@@ -42,8 +42,8 @@ const BAD: readonly BadCase[] = [
   },
   {
     url: "/set",
-    body: { key: "a", value: "v".repeat(1_048_577) },
-    says: /^value must have at most 1048576 bytes, not 1048577$/,
+    body: { key: "a", value: "v".repeat(1_572_865) },
+    says: /^value must have at most 1572864 bytes, not 1572865$/,
   },
   { url: "/set", body: { key: "a", value: "b", ttl: 1 }, says: /unknown field "ttl"/ },
   { url: "/set", body: '{"key":"\\ud800","value":"b"}', says: /half of a surrogate pair/ },

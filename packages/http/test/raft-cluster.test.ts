@@ -210,8 +210,8 @@ dialectTest("S3, batch_write: what is too large names the limit and the size", a
     errorOf(await api.post(`${at}/batch_write`, { operations: large }), 400),
     new RegExp(`keys and values .* ${COMMAND_BYTES_MAX} bytes.*not 5242890`),
   );
-  const huge = `{"operations":[${" ".repeat(9 * 1024 * 1024)}]}`;
-  assert.match(errorOf(await api.post(`${at}/batch_write`, huge), 413), /8388608 bytes/);
+  const huge = `{"operations":[${" ".repeat(11 * 1024 * 1024)}]}`;
+  assert.match(errorOf(await api.post(`${at}/batch_write`, huge), 413), /10485760 bytes/);
   assert.equal(api.service.status().lastLogIndex, before);
   const most = many.slice(0, OPERATIONS_MAX);
   ok(await api.post(`${at}/batch_write`, { operations: most }));

@@ -84,6 +84,7 @@ export {
 export { describeUnknownLevel, readLevelReports, readStateLevel } from "./core/level-commands.ts";
 export { claimKey, claimRange, type LockReading, readLock } from "./core/locks/lock-queue.ts";
 export { PAUSED_LABELS_MAX, readMembershipPolicy } from "./core/membership-commands.ts";
+export { newerContentOf } from "./core/newer-content.ts";
 export { PendingState } from "./core/pending-state.ts";
 export {
   SESSION_ANSWER_BYTES_MAX,

@@ -91,7 +91,7 @@ test("K7: a transaction whose previous values are too many bytes is refused and 
   const state = new PendingState(new MapStateStore());
   const keys = [1, 2, 3, 4, 5].map((byte) => key(byte));
   for (const one of keys) {
-    apply(state, { kind: "put", key: one, value: new Uint8Array(VALUE_BYTES_MAX) });
+    apply(state, { kind: "put", key: one, value: new Uint8Array(1024 * 1024) });
   }
   const result = apply(state, {
     kind: "transaction",
@@ -199,12 +199,12 @@ test("the limits that only the edge can meet have messages with size and limit",
   assert.equal(validateCommand(put(4097, 0), 2), "key must have 1 to 4096 bytes, not 4097");
   assert.equal(
     validateCommand(put(1, VALUE_BYTES_MAX + 1)),
-    "value must have at most 1048576 bytes, not 1048577",
+    "value must have at most 1572864 bytes, not 1572865",
   );
   const operations = [1, 2, 3, 4].map((byte) => ({
     kind: "put" as const,
     key: key(byte),
-    value: new Uint8Array(VALUE_BYTES_MAX),
+    value: new Uint8Array(1024 * 1024),
   }));
   assert.equal(
     validateCommand({ kind: "batch", operations }),

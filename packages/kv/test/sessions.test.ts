@@ -17,9 +17,9 @@ import { readCounters } from "../src/core/state-meta.ts";
 import {
   type Command,
   NODES_MAX,
+  OLD_VALUE_BYTES_MAX,
   OPERATIONS_MAX,
   type SessionTag,
-  VALUE_BYTES_MAX,
 } from "../src/model/command.ts";
 import { sessionKey } from "../src/model/key-layout.ts";
 import type { CommandResult } from "../src/model/result.ts";
@@ -96,7 +96,7 @@ test("K4: refusals that a session stores have the same text in every build", () 
   };
   const large = [1, 2, 3, 4, 5].map((byte) => Uint8Array.of(byte));
   for (const key of large) {
-    replica.apply({ kind: "put", key, value: new Uint8Array(VALUE_BYTES_MAX) });
+    replica.apply({ kind: "put", key, value: new Uint8Array(OLD_VALUE_BYTES_MAX) });
   }
   for (let i = 0; i < OPERATIONS_MAX; i++) {
     replica.apply({ kind: "put", key: Uint8Array.of(107, i >> 8, i), value: KEY });

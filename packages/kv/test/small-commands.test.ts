@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readLease } from "../src/core/leases/lease-records.ts";
 import { PendingState } from "../src/core/pending-state.ts";
-import { type Command, RANGE_KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../src/model/command.ts";
+import { type Command, OLD_VALUE_BYTES_MAX, RANGE_KEY_BYTES_MAX } from "../src/model/command.ts";
 import type { CommandResult } from "../src/model/result.ts";
 import type { KeyOperation, PutKey } from "../src/model/txn.ts";
 import { apply } from "./apply-command.ts";
@@ -84,7 +84,7 @@ test("K112: from level 7 on, the values that a transaction keeps have at most 4 
   const state = new PendingState(new MapStateStore());
   raise(state, 6);
   const puts = [0, 1, 2, 3, 4].map((number) => put(number, 0n));
-  const value = new Uint8Array(VALUE_BYTES_MAX);
+  const value = new Uint8Array(OLD_VALUE_BYTES_MAX);
   for (const each of puts) apply(state, transact({ ...each, value }));
   const keeping = puts.map((each) => ({ ...each, value: undefined }));
   assert.equal(apply(state, transact(...keeping)).kind, "transact");
@@ -94,12 +94,12 @@ test("K112: from level 7 on, the values that a transaction keeps have at most 4 
 
   const before = state.workBytes;
   apply(state, transact(...puts.map((each) => ({ ...each, lease: undefined }))));
-  assert.ok(state.workBytes - before < VALUE_BYTES_MAX, "keeping a lease reads no value");
+  assert.ok(state.workBytes - before < OLD_VALUE_BYTES_MAX, "keeping a lease reads no value");
 });
 
 test("K113: from level 7 on, a command moves at most 64 MiB of old values into the history", () => {
   const state = new PendingState(new MapStateStore());
-  const value = new Uint8Array(VALUE_BYTES_MAX);
+  const value = new Uint8Array(OLD_VALUE_BYTES_MAX);
   const numbers = Array.from({ length: 64 }, (_, number) => number);
   for (const number of numbers) apply(state, { kind: "put", key: keyOf(number), value });
   raise(state, 7);

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { buffer } from "node:stream/consumers";
 import { describe, it } from "node:test";
+import { VALUE_BYTES_MAX } from "@caucus/kv";
 import type { OpenedStorage } from "@caucus/storage";
 import type { ReadOptions } from "../src/api/kv-service.ts";
 import { type BackupSummary, readBackup } from "../src/backup/read-backup.ts";
@@ -47,7 +48,7 @@ describe("a backup", CONCURRENTLY, () => {
         nodes.map((node) => node.start({ join }, node === bad ? storage : undefined)),
       );
       await Promise.all(nodes.map(isReady));
-      for (const key of ["a", "b", "c"]) await put(good, key, "x".repeat(750_000));
+      for (const key of ["a", "b", "c"]) await put(good, key, "x".repeat(VALUE_BYTES_MAX));
       const { digest, keys } = await summaryOf(bad);
       const open = [await good.node.backups.open(), await good.node.backups.open()];
       await assert.rejects(good.node.backups.open(), /at most 2 backups at once/);

@@ -77,7 +77,7 @@ describe("writes and reads on any member", () => {
       const failures = await Promise.all([
         failureOf(put(node, "", "1")),
         failureOf(put(node, "k".repeat(4_097), "1")),
-        failureOf(put(node, "a", "v".repeat(1024 * 1024 + 1))),
+        failureOf(put(node, "a", "v".repeat(1536 * 1024 + 1))),
         failureOf(put(node, "a", "1", 0)),
         failureOf(service.get(bytes(""))),
         failureOf(service.get(key, { timeoutMs: 60_001 })),

@@ -1,7 +1,7 @@
 /** Members that know different state levels, as different builds do. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { KNOWN_STATE_LEVEL } from "@caucus/kv";
+import { KNOWN_STATE_LEVEL, VALUE_BYTES_MAX } from "@caucus/kv";
 import type { NodeEnd } from "../src/assembly/running-node.ts";
 import {
   CONCURRENTLY,
@@ -108,5 +108,19 @@ describe("the state level of a cluster", CONCURRENTLY, () => {
       assert.match(error.message, /^node 2 was not added: its build knows/);
       assert.equal(first.service.status().peers.length, 1);
     });
+  });
+});
+
+it("K115: a larger value is refused by its level, until the last member is upgraded", async () => {
+  await withNodes(1, async ([node]) => {
+    await node.start({ bootstrap: true, stateLevel: 8 });
+    await hasLevel([node], 8);
+    const value = "v".repeat(VALUE_BYTES_MAX);
+    const { error } = await failureOf(put(node, "a", value));
+    assert.match(error.message, /a value of more than 1048576 bytes needs state level 9/);
+    await restart(node, { stateLevel: 9 });
+    await hasLevel([node], 9);
+    await put(node, "a", value);
+    assert.equal(await get(node, "a"), value);
   });
 });

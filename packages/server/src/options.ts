@@ -38,7 +38,7 @@ export interface ServerOptions {
   /** Whether the node can be reached beyond loopback without a secret. Default false. */
   readonly isInsecure?: boolean;
   readonly logger?: Logger;
-  /** Largest request. Default 8 MiB. */
+  /** Largest request. Default 10 MiB. */
   readonly bodyLimitBytes?: number | undefined;
 }
 

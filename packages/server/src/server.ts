@@ -20,7 +20,7 @@ import { hasRaft, resolveServerConfig, type ServerConfig, type ServerOptions } f
 import { LargeMessages } from "./streams/large-messages.ts";
 import { type WatchOutlet, WatchStream } from "./streams/watch-stream.ts";
 
-const REQUEST_BYTES_MAX = 8 * 1_024 * 1_024;
+const REQUEST_BYTES_MAX = 10 * 1_024 * 1_024;
 
 /** What the protocols of one node share. It opens no port: each protocol is an adapter on it. */
 export class Server {

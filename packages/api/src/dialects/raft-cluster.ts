@@ -29,7 +29,7 @@ export const failedResponses = {
 } as const;
 
 const key = { type: "string", description: "1 to 3,900 bytes of UTF-8." } as const;
-const value = { type: "string", description: "Up to 1,048,576 bytes of UTF-8." } as const;
+const value = { type: "string", description: "Up to 1,572,864 bytes of UTF-8." } as const;
 const optionalValue = { type: ["string", "null"] } as const;
 
 const encoding = {

@@ -120,6 +120,7 @@ export interface RoleView {
     | "backup"
     | "leases:manage"
     | "auth:manage"
+    | "history:compact"
   )[];
   readonly limits: {
     /** On each node. 0: no limit. */
@@ -151,6 +152,7 @@ export const readRoleView: Read<RoleView> = objectOf({
         "backup",
         "leases:manage",
         "auth:manage",
+        "history:compact",
       ),
     ),
   ],

@@ -33,7 +33,7 @@ export interface PutOptions extends WriteOptions {
 
 /**
  * Writes values of type `In`, and reads them as `Out`. Keys are 1 to 3,900 bytes of UTF-8, and values
- * up to 1 MiB. By default, values are read as text: as base64 if their `encoding` says so.
+ * up to 1.5 MiB. By default, values are read as text: as base64 if their `encoding` says so.
  */
 export interface Keys<In = string | Uint8Array, Out = string> {
   write(key: string, value: In, options?: PutOptions): Promise<WriteReceipt>;

@@ -5,7 +5,7 @@ import { withOutcome } from "../requests/failures.ts";
 import { losslessJson } from "../requests/lossless.ts";
 
 /** The largest value that a cluster accepts. */
-export const VALUE_BYTES_MAX: number = 1_024 * 1_024;
+export const VALUE_BYTES_MAX: number = 1_536 * 1_024;
 
 /** Bytes as JSON carries them: base64 if they are not UTF-8. */
 export interface EncodedValue {

@@ -16,6 +16,7 @@ import {
   writeCommand,
 } from "./commands.ts";
 import { describeUnknownLevel } from "./level-commands.ts";
+import { newerContentOf } from "./newer-content.ts";
 
 /**
  * A command's format is one above the state level that it needs, except that level 1 has formats 1
@@ -109,7 +110,9 @@ export function levelOfCommand(command: Uint8Array): number {
 function formatOf(command: Command): number {
   const { level, number } = wireFormOf(command);
   const format = number <= FORMAT_1_NUMBER_MAX ? 1 : level + 1;
-  return command.kind === "fenced" ? Math.max(format, formatOf(command.command)) : format;
+  if (command.kind === "fenced") return Math.max(format, formatOf(command.command));
+  const newer = newerContentOf(command);
+  return newer === undefined ? format : newer.level + 1;
 }
 
 function readSessionTag(reader: ByteReader): SessionTag | undefined {

@@ -44,7 +44,9 @@ export const KEY_BYTES_MAX = 3_900;
  * the bounds of a range.
  */
 export const OLD_KEY_BYTES_MAX = 4_096;
-export const VALUE_BYTES_MAX: number = 1024 * 1024;
+export const VALUE_BYTES_MAX: number = 1536 * 1024;
+/** Maximum length of a value below state level 9. */
+export const OLD_VALUE_BYTES_MAX: number = 1024 * 1024;
 /**
  * Maximum number of operations in one batch or transaction, including both
  * branches and all conditions.

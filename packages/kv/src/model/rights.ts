@@ -48,7 +48,7 @@ export function isUserName(text: string): boolean {
 export const VERBS = ["read", "write", "delete", "lock"] as const;
 export type Verb = (typeof VERBS)[number];
 
-/** What can be done apart from keys. */
+/** What can be done apart from keys. `cluster:operate` includes `history:compact`. */
 export const RIGHTS = [
   "gossip:read",
   "gossip:write",
@@ -59,6 +59,7 @@ export const RIGHTS = [
   "backup",
   "leases:manage",
   "auth:manage",
+  "history:compact",
 ] as const;
 export type Right = (typeof RIGHTS)[number];
 
@@ -93,7 +94,11 @@ export interface RoleRecord {
 
 /** Replicas judge entries by these, so changing one needs a new state level. In order of names. */
 export const BUILT_IN_ROLES: readonly RoleRecord[] = [
-  builtIn("admin", VERBS, RIGHTS),
+  builtIn(
+    "admin",
+    VERBS,
+    RIGHTS.filter((right) => right !== "history:compact"),
+  ),
   builtIn("backup", [], ["backup"]),
   builtIn("monitor", [], ["gossip:read", "cluster:view", "metrics"]),
   builtIn("operator", [], ["gossip:read", "cluster:view", "cluster:operate", "metrics"]),

@@ -25,7 +25,10 @@ export const STATE_LEVEL = {
   limitedReach: 7,
   /** The expiry of many leases in one entry. */
   batchedExpiry: 8,
-  /** 0.3.0: leases that end with their key (K55), and rights to the keys of a revoked one (K85). */
+  /**
+   * 0.3.0: leases that end with their key (K55), rights to the keys of a revoked one (K85), values of
+   * 1.5 MiB and the right to compact (K115).
+   */
   leasedKeys: 9,
 } as const;
 

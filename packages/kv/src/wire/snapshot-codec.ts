@@ -17,7 +17,7 @@ import { readFormatVersion } from "./field-codec.ts";
 export const SNAPSHOT_CHUNK_BYTES: number = 256 * 1024;
 /**
  * Size limit of a received chunk. Writers stay below it: their chunks have at most 256 KiB, or a
- * single record of slightly more than 1 MiB.
+ * single record of slightly more than 1.5 MiB.
  */
 export const SNAPSHOT_CHUNK_BYTES_MAX: number = 2 * 1024 * 1024;
 

@@ -12,6 +12,7 @@ import {
   type LockReading,
   listNodes,
   type MembershipPolicy,
+  newerContentOf,
   type Quota,
   readLock,
   readMembershipPolicy,
@@ -158,8 +159,10 @@ export class MemberService implements KvService {
         const { error } = outcome;
         if (error.reason !== "state_level") reject(error);
         else {
-          // Say which nodes keep the state level from rising.
-          const message = [error.message, ...autopilot.upgrade()].join("; ");
+          // Say what needs the level, and which nodes keep it from rising.
+          const newer = newerContentOf(command);
+          const cause = newer ? [`${newer.what} needs state level ${newer.level}`] : [];
+          const message = [error.message, ...cause, ...autopilot.upgrade()].join("; ");
           reject(new CaucusError(error.code, message, { ...error }));
         }
       });

@@ -21,11 +21,12 @@ import { commandError } from "../api/refusals.ts";
 import type { AccessControl } from "./access-control.ts";
 import { CheckedService, RIGHTS_STALE_MS_MAX } from "./checked-service.ts";
 
-/** Nothing judges these a second time, and they can't be taken back. */
+/** What these allow can't be taken back, and most of it is not judged a second time. */
 export const GRAVE_RIGHTS: ReadonlySet<Right> = new Set([
   "cluster:operate",
   "auth:manage",
   "backup",
+  "history:compact",
 ]);
 
 export class CheckedCaller implements Caller {

@@ -1,7 +1,6 @@
 /** Finds the format of an import, and reads it. The libraries of a format are loaded only for it. */
 import { basename } from "node:path";
 import { decodeLines } from "@caucus/base";
-import { VALUE_BYTES_MAX } from "@caucus/client";
 import { ExitError } from "../../framework/command/exit-codes.ts";
 import { type ImportedKey, isObject, jsonOf, Notes, type Unit } from "./imported-keys.ts";
 import { readKeyLines } from "./key-lines.ts";
@@ -13,7 +12,7 @@ export type Format = (typeof FORMATS)[number];
 
 /** All formats but NDJSON are held in memory. A syntax tree takes some fifty times its text. */
 const DUMP_CHARACTERS_MAX = 256 * 2 ** 20;
-const SETTINGS_CHARACTERS_MAX = 8 * VALUE_BYTES_MAX;
+const SETTINGS_CHARACTERS_MAX = 8 * 2 ** 20;
 
 export type Input = { readonly unit: Unit; readonly notes: Notes } & (
   | { readonly kind: "stream"; readonly keys: AsyncIterable<ImportedKey> }

@@ -81,7 +81,7 @@ export const PUT: CliCommand = defineCommand<PutFlags>({
   otherWords: ["set", "write"],
   summary: "sets a key",
   about: [
-    "Sets a key. Returns once a majority of the voters has it on disk. The value comes from the argument, a file or standard input, and can be any bytes up to 1 MiB.",
+    "Sets a key. Returns once a majority of the voters has it on disk. The value comes from the argument, a file or standard input, and can be any bytes up to 1.5 MiB.",
   ],
   positionals: [
     KEY,
@@ -180,7 +180,7 @@ export const TXN: CliCommand = defineCommand<Omit<PutFlags, "lease" | "ttl">>({
   otherWords: ["transaction"],
   summary: "compares keys, and then reads, writes and deletes others, all at once",
   about: [
-    "Runs a transaction in the form of POST /api/txn, of up to 1 MiB. Exits with 11 if its conditions do not hold. For example:",
+    "Runs a transaction in the form of POST /api/txn, of up to 1.5 MiB. Exits with 11 if its conditions do not hold. For example:",
     `caucus kv txn '{"conditions": [{"key": "a", "exists": false}], "success": [{"op": "put", "key": "a", "value": "1"}], "failure": [{"op": "get", "key": "a"}]}'`,
   ],
   positionals: [

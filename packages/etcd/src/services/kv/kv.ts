@@ -67,7 +67,7 @@ export function kvMethods(parts: ServiceParts): Method[] {
     }),
     unary(
       KV.method.compact,
-      { ...write("compaction"), access: "cluster:operate" },
+      { ...write("compaction"), access: "history:compact" },
       async (request, call) => ({
         header: member.header(await compact(request, call)),
       }),

@@ -36,7 +36,7 @@ export function registerHistoryRoutes(app: TypedApp, { config }: RouteContext): 
   );
   app.post(
     "/api/kv/compact",
-    { access: "cluster:operate", schema: compactHistorySchema },
+    { access: "history:compact", schema: compactHistorySchema },
     async (request) => {
       const { revision } = request.body;
       const { result } = await request.caller.keyValues.write(

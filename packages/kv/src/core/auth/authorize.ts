@@ -65,7 +65,10 @@ function meets(
     case "keys":
       return covers(ranges[permission.verb], permission.keys);
     case "right":
-      return rights.has(permission.right);
+      return (
+        rights.has(permission.right) ||
+        (permission.right === "history:compact" && rights.has("cluster:operate"))
+      );
     case "lease":
       return owns(permissions, readLease(state, permission.lease));
     case "session":

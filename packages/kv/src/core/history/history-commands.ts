@@ -19,7 +19,7 @@ export const HISTORY_COMMANDS: CommandFamily<Compact | SweepHistory | SetRetenti
     level: STATE_LEVEL.history,
     fields: { revision: VARINT },
     problem: ({ revision }) => numberProblem("revision", revision, 1),
-    permissions: () => [toHave("cluster:operate")],
+    permissions: () => [toHave("history:compact")],
     needsDiskSpace: false,
     execute: (_state, counters, { revision }) => compactTo(counters, revision),
   },

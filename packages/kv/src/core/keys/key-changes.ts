@@ -4,7 +4,7 @@
  * command goes into the history, and what the command leaves behind is the event (K37).
  */
 import { latin1 } from "@caucus/base";
-import { VALUE_BYTES_MAX } from "../../model/command.ts";
+import { OLD_VALUE_BYTES_MAX } from "../../model/command.ts";
 import { dataKey, eventsKey, largeValueKey, versionKey } from "../../model/key-layout.ts";
 import type { KeyEvent, KeyRecord, StoredRecord } from "../../model/record.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
@@ -229,7 +229,7 @@ export function replacingProblem(
   // A few keys can't reach the limit, and need not be read for it.
   if (
     level < STATE_LEVEL.limitedReach ||
-    operations.length * 2 * VALUE_BYTES_MAX <= REPLACED_BYTES_MAX
+    operations.length * 2 * OLD_VALUE_BYTES_MAX <= REPLACED_BYTES_MAX
   )
     return undefined;
   let bytes = 0;

@@ -1,0 +1,60 @@
+/** What a command of an older kind may hold only from a later state level on. */
+import { type Command, OLD_VALUE_BYTES_MAX } from "../model/command.ts";
+import { STATE_LEVEL } from "../model/state-level.ts";
+import type { KeyCondition, KeyOperation } from "../model/txn.ts";
+
+export interface NewerContent {
+  /** For people. */
+  readonly what: string;
+  readonly level: number;
+}
+
+const LARGE_VALUE: NewerContent = {
+  what: `a value of more than ${OLD_VALUE_BYTES_MAX} bytes`,
+  level: STATE_LEVEL.leasedKeys,
+};
+const COMPACTING_ROLE: NewerContent = {
+  what: "a role with the right history:compact",
+  level: STATE_LEVEL.leasedKeys,
+};
+
+/** K115: such a command gets the format of that level, so that no older build tries to decode it. */
+export function newerContentOf(command: Command): NewerContent | undefined {
+  if (command.kind === "fenced") return newerContentOf(command.command);
+  if (command.kind === "put-auth-record") {
+    const { record } = command;
+    const compacts = record.kind === "role" && record.rights.includes("history:compact");
+    return compacts ? COMPACTING_ROLE : undefined;
+  }
+  return hasLargeValue(command) ? LARGE_VALUE : undefined;
+}
+
+function hasLargeValue(part: Command | KeyOperation): boolean {
+  switch (part.kind) {
+    case "transact":
+      return (
+        part.conditions.some(hasLargeOperand) ||
+        part.success.some(hasLargeValue) ||
+        part.failure.some(hasLargeValue)
+      );
+    case "leased-put":
+      return isLarge(part) || part.conditions.some(hasLargeOperand);
+    case "batch":
+      return part.operations.some(isLarge);
+    case "transaction":
+      return [...part.conditions, ...part.then, ...part.otherwise].some(isLarge);
+    default:
+      return isLarge(part);
+  }
+}
+
+function isLarge(part: {
+  readonly kind: string;
+  readonly value?: Uint8Array | undefined;
+}): boolean {
+  return (part.value?.length ?? 0) > OLD_VALUE_BYTES_MAX;
+}
+
+function hasLargeOperand(condition: KeyCondition): boolean {
+  return condition.field === "value" && condition.operand.length > OLD_VALUE_BYTES_MAX;
+}
