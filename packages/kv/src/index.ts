@@ -34,6 +34,7 @@ export {
 } from "./core/backup/backup-pages.ts";
 export { readBackupStatus } from "./core/backup/backup-status.ts";
 export { checkRecord } from "./core/backup/check-record.ts";
+export { ImportedState } from "./core/backup/imported-state.ts";
 export { readOrigins, restoreState } from "./core/backup/restored-state.ts";
 export type { TaggedCommand } from "./core/command-codec.ts";
 export {

@@ -188,6 +188,7 @@ export type { AccessControl } from "./auth/access-control.ts";
 export { CheckedCaller, GRAVE_RIGHTS } from "./auth/checked-caller.ts";
 export type { BackupManifest } from "./backup/backup-format.ts";
 export type { NewCluster } from "./backup/cluster-builder.ts";
+export { type Imported, type ImportSource, importStore } from "./backup/import-store.ts";
 export type { Backups, OpenBackup } from "./backup/node-backups.ts";
 export { type BackupSummary, readBackup, readManifest } from "./backup/read-backup.ts";
 export { recoverCluster, type Survivor } from "./backup/recover-cluster.ts";

@@ -11,7 +11,7 @@ const LAYERS: ReadonlyMap<string, string> = new Map([
   ["rpc", "server peers calls receipts limits grpc"],
   ["kv", "core wire model"],
   ["server", "metrics locks streams auth audit admission"],
-  ["etcd", "transport services calls generated"],
+  ["etcd", "source transport services calls generated"],
   ["http", "dialects routes auth connections forwarding websockets hooks errors schemas"],
   ["cli", "commands daemon options framework"],
 ]);

@@ -46,7 +46,10 @@ export async function restoreInto(
 }
 
 /** Reads every key as a client would. */
-async function digestOf(state: StateReader, signal: AbortSignal | undefined): Promise<string> {
+export async function digestOf(
+  state: StateReader,
+  signal: AbortSignal | undefined,
+): Promise<string> {
   const hash = createHash("sha256");
   let from: Uint8Array | undefined = new Uint8Array(0);
   while (from !== undefined) {

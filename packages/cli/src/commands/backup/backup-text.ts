@@ -45,8 +45,9 @@ export function summaryText(summary: BackupSummary): string {
 export function newClusterText(
   { cluster, isSecured, label, revision, tokens }: NewCluster,
   directory: string,
+  moreFlags = "",
 ): string {
-  const secret = isSecured ? " --secret-file FILE" : "";
+  const flags = moreFlags + (isSecured ? " --secret-file FILE" : "");
   return [
     `Node ${label} is the only member of the new cluster ${cluster}, which begins at revision ${revision}.`,
     ...(tokens === 0
@@ -56,7 +57,7 @@ export function newClusterText(
         ]),
     ...(isSecured ? ["The cluster requires a secret, either the old one or a new one."] : []),
     "Start it, let the others join with empty directories, and restart the clients:",
-    `  caucus node --id ${label} --data-dir ${directory} --listen HOST:PORT${secret}`,
-    `  caucus node --id N --data-dir EMPTY --listen … --join HOST:PORT${secret}`,
+    `  caucus node --id ${label} --data-dir ${directory} --listen HOST:PORT${flags}`,
+    `  caucus node --id N --data-dir EMPTY --listen … --join HOST:PORT${flags}`,
   ].join("\n");
 }

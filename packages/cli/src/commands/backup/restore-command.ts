@@ -8,12 +8,11 @@ import { CLIENT_SCHEMA } from "../client/client-schema.ts";
 import { print } from "../client/output.ts";
 import { BACKUP_FILE } from "./backup-commands.ts";
 import { newClusterText, summaryText } from "./backup-text.ts";
+import { FIRST_NODE_SCHEMA, type FirstNodeFlags } from "./first-node-schema.ts";
 import { bytesWithProgress, interruptible } from "./interruptible.ts";
 
-interface RestoreFlags {
+interface RestoreFlags extends FirstNodeFlags {
   readonly dataDir: string;
-  readonly id: number;
-  readonly storage: "auto" | "rocksdb" | "lmdb";
   readonly revokeTokens: boolean;
   readonly json: boolean;
 }
@@ -39,13 +38,7 @@ export const RESTORE_COMMAND: CliCommand = defineCommand<RestoreFlags>({
       required: true,
       doc: "The node's data directory, which must be empty or not exist.",
     },
-    id: { type: "integer", default: 1, doc: "The --id with which the node will be started." },
-    storage: {
-      type: "choice",
-      choices: ["auto", "rocksdb", "lmdb"],
-      default: "auto",
-      doc: "The storage engine. It need not be that of the old cluster.",
-    },
+    ...FIRST_NODE_SCHEMA,
     revokeTokens: REVOKE_TOKENS,
     json: CLIENT_SCHEMA.json,
   },

@@ -9,10 +9,13 @@ import {
   defineCommand,
 } from "../../framework/command/command.ts";
 import { ExitError, exitNameOf, systemCode } from "../../framework/command/exit-codes.ts";
+import { optionName } from "../../framework/command/option-schema.ts";
+import type { Sources } from "../../framework/config/layers.ts";
 import { createProgressBar, type ProgressBar } from "../../framework/progress-bar.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
 import { print, printLines, shownValue } from "../client/output.ts";
+import { FROM_ETCD_SCHEMA, type FromEtcdFlags } from "./from-etcd-schema.ts";
 import { FORMATS, type Format, type Input, readInput } from "./import-formats.ts";
 import { checkedKeys, type ImportedKey } from "./imported-keys.ts";
 import {
@@ -26,12 +29,16 @@ import {
 } from "./key-batches.ts";
 import { keysText } from "./key-lines.ts";
 
-interface ImportFlags extends ClientFlags, FenceFlags {
+interface ImportFlags extends ClientFlags, FenceFlags, FromEtcdFlags {
   readonly format: Format | "auto";
   readonly prefix: string | undefined;
   readonly existing: Existing;
   readonly dryRun: boolean;
 }
+
+const FILE_DOC = "The file to read, or - for standard input.";
+/** The options that both forms of the command have. */
+const SHARED = ["dryRun", "json", "timeoutMs"];
 
 export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
   name: "import",
@@ -41,8 +48,9 @@ export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
     'Reads lines such as {"key":"a","value":"1"} (ndjson), the output of etcdctl get -w json or consul kv export, or a file of settings. Nested names are joined with /, and values are stored as they are written.',
     "Everything is checked before anything is written; only ndjson from a pipe is checked as it is read.",
     `Up to ${BATCH_KEYS_MAX} keys are written at once, so others can see an import that is half done. If it fails, it says how far it came, and can be repeated with --existing keep.`,
+    "With --from-etcd, it moves a whole store instead: it makes --data-dir the first node of a new cluster, which the others join. Keys keep their revisions and versions, and leases their ids. If anything fails, the directory stays as it was, and the command can be repeated. It exits with 11 if etcd was written to meanwhile.",
   ],
-  positionals: [{ name: "FILE", doc: "The file to read, or - for standard input." }],
+  positionals: [{ name: "FILE", doc: FILE_DOC, optional: true }],
   schema: {
     format: {
       type: "choice",
@@ -67,13 +75,19 @@ export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
     dryRun: {
       type: "flag",
       settableBy: "flag",
-      doc: "Writes nothing, but prints each key, its value and what would happen to it; with --json, one object per line.",
+      doc: "Writes nothing, but prints each key, its value and what would happen to it; with --json, one object per line. With --from-etcd, it only checks that everything fits.",
     },
     ...FENCE_SCHEMA,
     ...CLIENT_SCHEMA,
-    timeoutMs: { ...CLIENT_SCHEMA.timeoutMs, doc: "How long to wait for each transaction." },
+    timeoutMs: {
+      ...CLIENT_SCHEMA.timeoutMs,
+      doc: "How long to wait for each transaction, or each answer of etcd.",
+    },
+    ...FROM_ETCD_SCHEMA,
   },
-  async run(flags, context, [file = ""]) {
+  async run(flags, context, [file], sources) {
+    refuseOtherForm(flags.fromEtcd !== undefined, file, sources);
+    if (file === undefined) return (await import("./from-etcd.ts")).importFromEtcd(flags, context);
     const lock = fenceOf(flags);
     const bar = createProgressBar({ sink: context.stderr });
     try {
@@ -89,6 +103,24 @@ export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
     }
   },
 });
+
+/** Variables and profiles are meant for other commands too, so only flags are refused. */
+function refuseOtherForm(isFromEtcd: boolean, file: string | undefined, sources: Sources): void {
+  if (isFromEtcd === (file !== undefined)) {
+    const problem = isFromEtcd
+      ? "FILE can't be given with --from-etcd"
+      : `FILE is missing: ${FILE_DOC}`;
+    throw new ExitError("usage", problem);
+  }
+  for (const [field, source] of Object.entries(sources)) {
+    if (source?.kind !== "flag" || SHARED.includes(field)) continue;
+    if (field in FROM_ETCD_SCHEMA === isFromEtcd) continue;
+    const when = isFromEtcd
+      ? "with --from-etcd, which fills --data-dir for a new cluster and has options of its own for TLS"
+      : "without --from-etcd";
+    throw new ExitError("usage", `--${optionName(field)} has no effect ${when}`);
+  }
+}
 
 interface Job extends BatchOptions {
   readonly keys: AsyncIterable<ImportedKey>;

@@ -1,0 +1,184 @@
+/** Makes the first node of a new cluster from the keys and leases of a running etcd. */
+import { createHash } from "node:crypto";
+import { CaucusError, printable } from "@caucus/base";
+import { digestedBytes, ImportedState, type KeyEntry, LEASE_TTL_MIN_MS } from "@caucus/kv";
+import { createStorage, type OpenedStorage, type StagingOptions } from "@caucus/storage";
+import { ClusterBuilder, type NewCluster } from "./cluster-builder.ts";
+import { digestOf } from "./restore-backup.ts";
+
+/** Another store. Its errors pass unchanged. */
+export interface ImportSource {
+  /** Its latest revision, and the number of its keys then. */
+  head(): Promise<{ readonly cluster: bigint; readonly revision: number; readonly keys: number }>;
+  /** All keys at a revision, in byte order. */
+  pages(revision: number, keysOnly: boolean): AsyncIterable<readonly KeyEntry[]>;
+  leases(): Promise<readonly bigint[]>;
+  /** The time for which each lease was granted. Those that have ended are left out. */
+  ttlsMs(leases: readonly bigint[]): Promise<ReadonlyMap<bigint, number>>;
+}
+
+interface ImportOptions {
+  readonly signal: AbortSignal;
+  onProgress(step: "checked" | "copied" | "compared", keys: number, total: number): void;
+}
+
+export interface Imported {
+  readonly sourceRevision: number;
+  readonly keys: number;
+  readonly leases: number;
+  /** Of the keys with their values, revisions and leases, like that of a backup. */
+  readonly digest: string;
+  /** The revision of the source after the copy. */
+  readonly latestRevision: number;
+  /** Whether the copy lacks a change. The end of a lease is none: it ends in the copy too. */
+  readonly isOutdated: boolean;
+  /** Undefined if the source was only checked. */
+  readonly created: NewCluster | undefined;
+}
+
+/** What the source has at one revision. */
+interface Survey {
+  readonly origin: string;
+  readonly revision: number;
+  readonly keys: number;
+  readonly digest: string;
+  readonly leases: readonly { readonly lease: bigint; readonly ttlMs: number }[];
+  /** The keys of each lease, and under 0 those without one. */
+  readonly held: ReadonlyMap<bigint, { readonly keys: number; readonly bytes: number }>;
+}
+
+const PROBLEMS_SHOWN_MAX = 20;
+const KEY_BYTES_SHOWN_MAX = 200;
+
+/**
+ * Reads the source twice at one revision: first to check it, then to copy it. What is stored must
+ * have the digest of the first reading. Without a `target`, only checks.
+ * @throws CaucusError like `createStorage`, or `invalid_argument` with what does not fit. The
+ * directory is then as it was.
+ */
+export async function importStore(
+  source: ImportSource,
+  target: StagingOptions | undefined,
+  options: ImportOptions,
+): Promise<Imported> {
+  const run = async (storage?: OpenedStorage): Promise<Imported> => {
+    const survey = await check(source, options);
+    const created = storage && (await copy(source, survey, storage, options));
+    const { digest, keys, leases, revision: sourceRevision } = survey;
+    const since = await changesSince(source, survey, options);
+    return { sourceRevision, keys, leases: leases.length, digest, ...since, created };
+  };
+  return target === undefined ? run() : createStorage(target, run);
+}
+
+async function check(source: ImportSource, { onProgress }: ImportOptions): Promise<Survey> {
+  const { cluster, keys: total, revision } = await source.head();
+  const hash = createHash("sha256");
+  const held = new Map<bigint, { keys: number; bytes: number }>();
+  const problems = new Problems();
+  let keys = 0;
+  for await (const entries of source.pages(revision, false)) {
+    hash.update(digestedBytes(entries));
+    for (const entry of entries) {
+      problems.add(ImportedState.keyProblem(entry), () => keyName(entry.key));
+      const sum = held.get(entry.record.lease) ?? { keys: 0, bytes: 0 };
+      held.set(entry.record.lease, { keys: sum.keys + 1, bytes: sum.bytes + entry.key.length });
+    }
+    keys += entries.length;
+    onProgress("checked", keys, total);
+  }
+  if (keys !== total)
+    throw new CaucusError("internal", `the source has counted ${total} keys, but sent ${keys}`);
+  const ids = [...new Set([...held.keys(), ...(await source.leases())])].filter((id) => id !== 0n);
+  const ttlsMs = await source.ttlsMs(ids);
+  // A holder may renew at any moment, and counts on the full time from then on. A lease that has
+  // ended since the revision is needed for its keys, which it soon takes with it.
+  const leases = ids
+    .filter((lease) => ttlsMs.has(lease) || held.has(lease))
+    .map((lease) => ({ lease, ttlMs: Math.max(ttlsMs.get(lease) ?? 0, LEASE_TTL_MIN_MS) }));
+  problems.add(ImportedState.countProblem(leases.length), () => "all leases");
+  for (const one of leases) {
+    const { bytes = 0, keys = 0 } = held.get(one.lease) ?? {};
+    const name = (): string => `the lease ${BigInt.asIntN(64, one.lease).toString(16)}`;
+    problems.add(ImportedState.leaseProblem(one, keys, bytes), name);
+  }
+  problems.throwIfAny();
+  const origin = cluster.toString(16).padStart(32, "0");
+  return { origin, revision, keys, digest: hash.digest("hex"), leases, held };
+}
+
+async function copy(
+  source: ImportSource,
+  survey: Survey,
+  storage: OpenedStorage,
+  { onProgress, signal }: ImportOptions,
+): Promise<NewCluster> {
+  const builder = new ClusterBuilder(storage);
+  const imported = new ImportedState();
+  await builder.install({ index: 1, term: 1 });
+  await builder.change((state) => imported.begin(state, survey.revision, survey.leases));
+  let keys = 0;
+  for await (const entries of source.pages(survey.revision, false)) {
+    await builder.change((state) => imported.putKeys(state, entries));
+    keys += entries.length;
+    onProgress("copied", keys, survey.keys);
+  }
+  await builder.change((state) => imported.queueClaims(state));
+  const created = await builder.finish(survey.origin, false);
+  const digest = await digestOf(storage.stateStore, signal);
+  if (digest === survey.digest) return created;
+  throw new CaucusError(
+    "internal",
+    `the copy must have the digest of the source, ${survey.digest}, not ${digest}`,
+  );
+}
+
+/** Kubernetes has leases that end all the time, so a higher revision alone says little. */
+async function changesSince(
+  source: ImportSource,
+  { held, revision }: Survey,
+  { onProgress }: ImportOptions,
+): Promise<Pick<Imported, "isOutdated" | "latestRevision">> {
+  const { keys: total, revision: latestRevision } = await source.head();
+  if (latestRevision === revision) return { latestRevision, isOutdated: false };
+  const left = new Map<bigint, number>();
+  let keys = 0;
+  for await (const entries of source.pages(latestRevision, true)) {
+    for (const { record } of entries) {
+      if (record.modRevision > revision) return { latestRevision, isOutdated: true };
+      left.set(record.lease, (left.get(record.lease) ?? 0) + 1);
+    }
+    keys += entries.length;
+    onProgress("compared", keys, total);
+  }
+  const shrunk = [...held]
+    .filter(([lease, { keys }]) => left.get(lease) !== keys)
+    .map(([id]) => id);
+  const isOutdated = shrunk.includes(0n) || (await source.ttlsMs(shrunk)).size > 0;
+  return { latestRevision, isOutdated };
+}
+
+function keyName(key: Uint8Array): string {
+  const shown = Buffer.from(key.subarray(0, KEY_BYTES_SHOWN_MAX)).toString();
+  return `the key ${printable(JSON.stringify(shown))}${key.length > KEY_BYTES_SHOWN_MAX ? "…" : ""}`;
+}
+
+class Problems {
+  readonly #shown: string[] = [];
+  #count = 0;
+
+  add(problem: string | undefined, subject: () => string): void {
+    if (problem !== undefined && ++this.#count <= PROBLEMS_SHOWN_MAX)
+      this.#shown.push(`${subject()}: ${problem}`);
+  }
+
+  throwIfAny(): void {
+    if (this.#count === 0) return;
+    const more = this.#count - this.#shown.length;
+    const lines = more === 0 ? this.#shown : [...this.#shown, `and ${more} more`];
+    throw new CaucusError(
+      "invalid_argument",
+      `the source has more than Caucus allows:\n  ${lines.join("\n  ")}`,
+    );
+  }
+}
