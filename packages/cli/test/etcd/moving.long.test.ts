@@ -78,6 +78,32 @@ test("large values after many small ones move, and other nodes join", { skip }, 
   assert.deepEqual([backup.keys, backup.digest], [1_080, JSON.parse(out).digest]);
 });
 
+test("what etcdctl saves of Caucus is restored, and of etcd is explained", { skip }, async (t) => {
+  const folder = scratchFolder(t);
+  const save = async (address: string, name: string): Promise<string> => {
+    await put(address, "hello", "world");
+    await run("etcdctl", ["--endpoints", address, "snapshot", "save", join(folder, name)]);
+    return join(folder, name);
+  };
+  await using etcd = await startEtcd(folder);
+  await using caucus = await startServing();
+  const [theirs, ours] = [await save(etcd.address, "theirs"), await save(caucus.etcd, "ours")];
+  const directory = join(folder, "1");
+  const commands = [
+    ["backup", "show"],
+    ["backup", "verify", "--deep"],
+    ["restore", "--data-dir", directory],
+  ];
+  for (const command of commands) {
+    assert.match((await runCommand([...command, theirs])).err, /snapshot of etcd.*--from-etcd/);
+    const { code, err } = await runCommand([...command, ours]);
+    assert.equal(code, 0, err);
+  }
+  await using restored = await startServing({ dataDirectories: [directory] });
+  const { kvs } = await must(restored.etcd, "kv/range", { key: base64("hello") });
+  assert.equal(kvs?.[0]?.["value"], base64("world"));
+});
+
 function putMany(address: string, prefix: string, count: number, lease = "0"): Promise<unknown> {
   const success = Array.from({ length: count }, (_, at) => ({
     request_put: { key: base64(prefix + at), lease },

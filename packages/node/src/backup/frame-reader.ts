@@ -10,6 +10,12 @@ import {
   MAGIC,
 } from "./backup-format.ts";
 
+/** `etcdctl snapshot save` adds zeros up to a whole block, and then the SHA-256 of all that. */
+const BLOCK_BYTES = 512;
+const SHA256_BYTES = 32;
+/** A database of etcd has this number behind 16 bytes, which is as long as our magic. */
+const BBOLT_MAGIC = 0xed0c_daed;
+
 /** Takes the frames of a backup from pieces of any size. Throws DecodeError about `offset`. */
 export class FrameReader {
   readonly #source: AsyncIterator<Uint8Array>;
@@ -37,6 +43,11 @@ export class FrameReader {
     if (magic.equals(MAGIC)) return;
     const format = Number(/^caucus-backup-(\d+)/.exec(magic.toString("latin1"))?.[1]);
     if (format > 1) throw new NewerFormatError("it", format, 1);
+    if ((await this.#has(4)) && this.#rest.readUInt32LE(0) === BBOLT_MAGIC) {
+      throw new DecodeError(
+        "it is a snapshot of etcd, not a backup of Caucus; start an etcd from it with etcdctl snapshot restore, and copy that with caucus import --from-etcd URL",
+      );
+    }
     throw new DecodeError("it does not begin like a backup of Caucus");
   }
 
@@ -61,7 +72,13 @@ export class FrameReader {
 
   async end(): Promise<void> {
     this.#offset = this.#taken;
-    if (await this.#has(1)) throw new DecodeError("it continues after its trailer");
+    if (!(await this.#has(1))) return;
+    const zeros = (BLOCK_BYTES - (this.#taken % BLOCK_BYTES)) % BLOCK_BYTES;
+    await this.#has(zeros + SHA256_BYTES + 1);
+    if (this.#rest.length !== zeros + SHA256_BYTES || (await this.#take(zeros)).some(Boolean))
+      throw new DecodeError("it continues after its trailer, but not like a whole file of etcdctl");
+    if (this.#rest.toString("hex") !== this.sha256())
+      throw new DecodeError("the SHA-256 at the end of this file of etcdctl is wrong");
   }
 
   async #take(length: number): Promise<Buffer> {

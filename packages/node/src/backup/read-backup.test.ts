@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import { buffer } from "node:stream/consumers";
 import { test } from "node:test";
 import { deflateRawSync } from "node:zlib";
@@ -82,6 +83,25 @@ test("N142: right checksums do not make a wrong backup pass", async () => {
   ];
   for (const [parts, reason] of cases)
     await assert.rejects(readBackup(inPieces(Buffer.concat(parts))), reason);
+});
+
+test("a backup is read in the wrapping of etcdctl, of which every byte counts", async () => {
+  const withFiller = (length: number): Promise<Buffer> =>
+    backupOf({ ...MANIFEST, ...{ filler: "x".repeat(length) } });
+  const toBlock = 512 - ((await withFiller(0)).length % 512);
+  for (const backup of [await withFiller(toBlock), await withFiller(toBlock + 1)]) {
+    const padded = Buffer.concat([backup], Math.ceil(backup.length / 512) * 512);
+    const file = Buffer.concat([padded, createHash("sha256").update(padded).digest()]);
+    assert.equal((await readBackup(inPieces(file))).bytes, backup.length);
+    const flipped = (at: number): Buffer => Buffer.from(file).fill(~(file.at(at) ?? 0), at, at + 1);
+    const cases: readonly (readonly [Buffer, RegExp])[] = [
+      [flipped(file.length - 1), /the SHA-256 at the end .* is wrong/],
+      [flipped(backup.length), /etcdctl/],
+      [file.subarray(0, -1), /continues after its trailer/],
+      [Buffer.concat([file, Buffer.of(0)]), /continues after its trailer/],
+    ];
+    for (const [bytes, reason] of cases) await assert.rejects(readBackup(inPieces(bytes)), reason);
+  }
 });
 
 test("N144: a restore reads its keys back, and fails unless they have the digest of the backup", async () => {

@@ -18,7 +18,10 @@ import { tableText } from "../client/table-text.ts";
 import { manifestText, summaryText } from "./backup-text.ts";
 import { bytesOf, bytesWithProgress, interruptible } from "./interruptible.ts";
 
-export const BACKUP_FILE = { name: "FILE", doc: "A backup, or - for standard input." } as const;
+export const BACKUP_FILE = {
+  name: "FILE",
+  doc: "A backup, also one that etcdctl snapshot save has made of Caucus, or - for standard input.",
+} as const;
 
 export const BACKUP_COMMAND: CliCommand = defineCommand<ClientFlags & { readonly local: boolean }>({
   name: "backup",
