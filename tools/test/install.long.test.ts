@@ -45,11 +45,20 @@ test("from the archive that npm pack makes of a fresh clone", async (t) => {
 
 async function assertWorks(t: TestContext, folder: string, caucus: string, hasClient: boolean) {
   for (const storage of ["rocksdb", "lmdb"]) {
-    const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+    const [address = "", etcd = ""] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
     const flags = ["--id", "1", "--bootstrap", "--storage", storage, "--data-dir", storage];
-    const stop = start(t, folder, caucus, ["node", "--listen", address, ...flags]);
+    const stop = start(t, folder, caucus, [
+      "node",
+      "--listen",
+      address,
+      "--etcd-addr",
+      etcd,
+      ...flags,
+    ]);
     await assertTakesWrite(folder, caucus, address);
     assert.equal((await fetch(`http://${address}/docs/static/swagger-ui-bundle.js`)).status, 200);
+    const source = ["--from-etcd", etcd, "--data-dir", `${storage}-copy`, "--storage", storage];
+    assert.match(await run(folder, caucus, "import", ...source), /^keys +1$/m);
     if (hasClient) await assertClientWorks(folder, address);
     await stop();
   }
@@ -58,8 +67,9 @@ async function assertWorks(t: TestContext, folder: string, caucus: string, hasCl
     'data:text/javascript,process.on("exit",()=>console.log(Object.keys(process.getBuiltinModule("module")._cache).join()))';
   const loaded = await run(folder, process.execPath, "--import", trace, caucus, "node", "--help");
   assert.doesNotMatch(loaded, /node_modules\/fastify\//, "a node starts from its bundle");
-  const port = await freePortRow(3);
-  const stop = start(t, folder, caucus, ["demo", "--port-base", String(port)]);
+  const port = await freePortRow(6);
+  const ports = [`--port-base=${port}`, `--etcd-port-base=${port + 3}`];
+  const stop = start(t, folder, caucus, ["demo", ...ports]);
   await assertTakesWrite(folder, caucus, `127.0.0.1:${port}`);
   await stop();
 }

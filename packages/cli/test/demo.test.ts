@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describe, it } from "node:test";
+import { describe, it, type TestContext } from "node:test";
 import { promisify } from "node:util";
 import { holdsSecret } from "@caucus/base";
 import { close, eventually, freePortRow, listen } from "@caucus/base/testing";
@@ -17,6 +17,7 @@ import {
   startCaucus,
   startProgram,
 } from "../testing/caucus-process.ts";
+import { installed } from "../testing/installed.ts";
 import { runCommand } from "./run-command.ts";
 
 const run = promisify(execFile);
@@ -31,10 +32,10 @@ interface Demo {
 
 /** Starts a demo and waits until it has printed what to try. */
 async function startDemo(...argv: readonly string[]): Promise<Demo> {
-  const portBase = await freePortRow(3);
+  const portBase = await freePortRow(6);
   // The demo must ignore settings that are meant for the user's own node.
   const environment = { CAUCUS_CONF: "/no/such/file.toml", CAUCUS_ID: "9" };
-  const started = startCaucus(["demo", "--port-base", String(portBase), ...argv], environment);
+  const started = startCaucus(["demo", ...portFlags(portBase), ...argv], environment);
   try {
     await started.saw(/Ctrl\+C stops all nodes\.\n/);
   } catch (error) {
@@ -51,6 +52,19 @@ async function startDemo(...argv: readonly string[]): Promise<Demo> {
   };
 }
 
+/** For six ports in a row. */
+function portFlags(first: number): string[] {
+  return [`--port-base=${first}`, `--etcd-port-base=${first + 3}`];
+}
+
+/** Runs the line for etcdctl as printed. */
+async function assertEtcdctlReads(t: TestContext, started: CaucusProcess): Promise<void> {
+  const [, line] = /^ {2}(.*etcdctl .*)$/m.exec(started.output().out) ?? assert.fail("no line");
+  if (installed("etcdctl") === undefined)
+    t.diagnostic("etcdctl is not installed, so it is not run");
+  else assert.equal(await shell(line), "hello\nworld\n");
+}
+
 function nodePidsOf(started: CaucusProcess): readonly number[] {
   const { out } = started.output();
   const pids = [...out.matchAll(/^ {2}node \d .* pid (\d+)$/gm)].map(([, pid]) => Number(pid));
@@ -59,7 +73,7 @@ function nodePidsOf(started: CaucusProcess): readonly number[] {
 }
 
 describe("caucus demo", { concurrency: false }, () => {
-  it("prints curl lines that work as printed, and leaves nothing after Ctrl+C", async () => {
+  it("prints curl lines that work as printed, and leaves nothing after Ctrl+C", async (t) => {
     const demo = await startDemo();
     await using started = demo.started;
     const [write, consistentRead, read, cluster, ...more] = demo.curlLines;
@@ -70,6 +84,7 @@ describe("caucus demo", { concurrency: false }, () => {
     assert.match(await shell(read), /"key":"hello"/);
     await eventually("world", async () => /"world"/.test(await shell(read)));
     assert.match(await shell(cluster), /"members":\[\{.*"role":"voter"/);
+    await assertEtcdctlReads(t, started);
     await servesClient(demo.portBase);
     await showsStatus(demo.portBase);
     const revived = await revives(demo);
@@ -82,13 +97,14 @@ describe("caucus demo", { concurrency: false }, () => {
     assert.equal(started.output().err, "");
   });
 
-  it("prints lines that work with --secure, but no token", async () => {
+  it("prints lines that work with --secure, but no token", async (t) => {
     const demo = await startDemo("--secure");
     await using started = demo.started;
     const [write, read, , , anonymous] = demo.curlLines;
     assert.match(await shell(write), /"success":true/);
     assert.match(await shell(read), /"value":"world"/);
     assert.match(await shell(anonymous), /"status":401/);
+    await assertEtcdctlReads(t, started);
     const [get, list] = started.printed().match(/(?<=npx caucus ).*/g) ?? [];
     assert.match((await runCommand(`${get}`.split(" "))).out, /^world/);
     assert.match((await runCommand(`${list}`.split(" "))).out, / demo +admin /);
@@ -102,8 +118,8 @@ describe("caucus demo", { concurrency: false }, () => {
     try {
       const block = join(directory, "block-rocksdb.cjs");
       writeFileSync(block, BLOCK_ROCKSDB);
-      const portBase = await freePortRow(3);
-      await using started = startCaucus(["demo", "--port-base", String(portBase)], {
+      const portBase = await freePortRow(6);
+      await using started = startCaucus(["demo", ...portFlags(portBase)], {
         NODE_OPTIONS: `--require ${block}`,
       });
       await started.saw(/Ctrl\+C stops all nodes\.\n/);
@@ -143,8 +159,8 @@ describe("nothing of caucus demo is left", { concurrency: false }, () => {
   });
 
   it("stops when the shell that has started it is gone, as after a signal to npm", async () => {
-    const portBase = await freePortRow(3);
-    const line = `"$0" "$1" demo --storage memory --port-base ${portBase}; true`;
+    const ports = portFlags(await freePortRow(6)).join(" ");
+    const line = `"$0" "$1" demo --storage memory ${ports}; true`;
     await using shell = startProgram("sh", ["-c", line, process.execPath, CAUCUS_BIN]);
     await shell.saw(/Ctrl\+C stops all nodes\.\n/);
     shell.child.kill("SIGTERM");

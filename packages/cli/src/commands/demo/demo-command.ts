@@ -12,7 +12,6 @@ import {
 } from "../../framework/command/command.ts";
 import { EXIT_CODES, ExitError, type ExitName } from "../../framework/command/exit-codes.ts";
 import type { OptionSchema } from "../../framework/command/option-schema.ts";
-import { checkPorts } from "../../framework/port-check.ts";
 import { watchStopSignals } from "../../framework/stop-signal.ts";
 import { LOG_SCHEMA } from "../../options/node-schema.ts";
 import { clientOf } from "../client/client-schema.ts";
@@ -24,14 +23,18 @@ import {
   startDemoChild,
 } from "./demo-child.ts";
 import { createDemoOutput, type DemoOutput, welcomeText } from "./demo-output.ts";
+import {
+  choosePorts,
+  DEMO_NODES,
+  type DemoPorts,
+  HOST,
+  PORT_SCHEMA,
+  type PortFlags,
+} from "./demo-ports.ts";
 import { type DemoFiles, prepareSecret, prepareToken } from "./demo-security.ts";
 
-/** How many nodes the demo runs. */
-const DEMO_NODES = 3;
-
-export interface DemoFlags {
+export interface DemoFlags extends PortFlags {
   readonly secure: boolean;
-  readonly portBase: number;
   readonly dataDir: string | undefined;
   readonly storage: "auto" | "rocksdb" | "lmdb" | "memory";
   readonly logLevel: LogLevel;
@@ -42,13 +45,7 @@ const DEMO_SCHEMA: OptionSchema<DemoFlags> = {
     type: "flag",
     doc: "Creates a secret, which turns on TLS, sealed gossip and authentication, and a token to try them with.",
   },
-  portBase: {
-    type: "integer",
-    min: 1,
-    max: 65_535 - DEMO_NODES + 1,
-    default: 10_001,
-    doc: `The port of the first of the ${DEMO_NODES} nodes on 127.0.0.1; the others use the next ones.`,
-  },
+  ...PORT_SCHEMA,
   dataDir: {
     type: "path",
     placeholder: "DIR",
@@ -64,7 +61,6 @@ const DEMO_SCHEMA: OptionSchema<DemoFlags> = {
   logLevel: LOG_SCHEMA.logLevel,
 };
 
-const HOST = "127.0.0.1";
 const READY_LIMIT_MS = 60_000;
 const POLL_MS = 100;
 /** A node that takes longer to stop is killed. */
@@ -74,7 +70,7 @@ export const DEMO_COMMAND: CliCommand = defineCommand<DemoFlags>({
   name: "demo",
   summary: `runs a cluster of ${DEMO_NODES} nodes on this machine to try out`,
   about: [
-    `Runs ${DEMO_NODES} nodes in separate processes on 127.0.0.1. Once the cluster is ready, prints curl commands to try. All nodes stop on Ctrl+C, or when the program that started the demo ends.`,
+    `Runs ${DEMO_NODES} nodes in separate processes on 127.0.0.1. Once the cluster is ready, prints curl and etcdctl commands to try. All nodes stop on Ctrl+C, or when the program that started the demo ends.`,
   ],
   schema: DEMO_SCHEMA,
   run: runDemo,
@@ -82,11 +78,7 @@ export const DEMO_COMMAND: CliCommand = defineCommand<DemoFlags>({
 
 /** By the time this settles, every process that it started has ended. */
 async function runDemo(flags: DemoFlags, context: CommandContext): Promise<ExitName> {
-  const ports = Array.from({ length: DEMO_NODES }, (_, index) => flags.portBase + index);
-  await checkPorts(
-    ports.map((port) => ({ address: `${HOST}:${port}`, protocol: "tcp" })),
-    (why) => `${why}; choose ${DEMO_NODES} others with --port-base (now ${ports[0]})`,
-  );
+  const ports = await choosePorts(flags);
   const output = createDemoOutput(context.stdout, context.environment.NO_COLOR);
   const temporary = flags.dataDir === undefined;
   const dataDir = temporary
@@ -112,7 +104,7 @@ async function runDemo(flags: DemoFlags, context: CommandContext): Promise<ExitN
       children.push(child);
       return child;
     };
-    for (const index of ports.keys()) start(index + 1);
+    for (const index of ports.api.keys()) start(index + 1);
     await watchOver(children, ports, dataDir, {
       output,
       context,
@@ -140,11 +132,11 @@ interface DemoRun {
 
 async function watchOver(
   children: readonly DemoChild[],
-  ports: readonly number[],
+  ports: DemoPorts,
   dataDir: string,
   { output, context, files, start, stop }: DemoRun,
 ): Promise<void> {
-  const endpoints = ports.map((port) => `${files ? "https" : "http"}://${HOST}:${port}`);
+  const endpoints = ports.api.map((port) => `${files ? "https" : "http"}://${HOST}:${port}`);
   const client = clientOf({ endpoint: endpoints, secretFile: files?.secretFile });
   const readiness = new AbortController();
   const first = await Promise.race([
@@ -159,6 +151,7 @@ async function watchOver(
       label,
       pid,
       endpoint: `${endpoints[index]}`,
+      etcd: `${HOST}:${ports.etcd[index]}`,
     }));
     if (files !== undefined) await prepareToken(client, files);
     context.stdout.write(welcomeText(nodes, dataDir, files));
@@ -221,15 +214,16 @@ async function whyNotReady(client: Client, endpoint: string): Promise<readonly s
 
 function nodeArguments(
   flags: DemoFlags,
-  ports: readonly number[],
+  ports: DemoPorts,
   label: number,
   dataDir: string,
 ): readonly string[] {
-  const own = `${HOST}:${ports[label - 1]}`;
-  const others = ports.map((port) => `${HOST}:${port}`).filter((address) => address !== own);
+  const own = `${HOST}:${ports.api[label - 1]}`;
+  const others = ports.api.map((port) => `${HOST}:${port}`).filter((address) => address !== own);
   return [
     ...["--id", String(label)],
     ...["--listen", own],
+    ...["--etcd-addr", `${HOST}:${ports.etcd[label - 1]}`],
     ...["--join", others.join(",")],
     ...["--storage", flags.storage],
     ...["--data-dir", join(dataDir, `node-${label}`)],

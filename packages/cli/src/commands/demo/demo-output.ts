@@ -32,6 +32,8 @@ export function createDemoOutput(sink: TextSink, noColour: string | undefined): 
 export interface DemoNodeView {
   readonly label: number;
   readonly endpoint: string;
+  /** `host:port` of the etcd API. */
+  readonly etcd: string;
   readonly pid: number | undefined;
 }
 
@@ -60,6 +62,10 @@ export function welcomeText(
     `  ${curl} ${at(2)}/api/read/hello`,
     `  ${curl} ${at(0)}/api/cluster`,
     "",
+    "Clients of etcd see the same keys:",
+    "",
+    `  ${etcdctl(nodes, files)} get hello`,
+    "",
     ...(files === undefined ? [] : securityLines(at(0), files)),
     "See what happens when a node dies: kill -9 its pid, then write and read again.",
     "The demo then says how to start it again.",
@@ -68,6 +74,14 @@ export function welcomeText(
     "",
     "",
   ].join("\n");
+}
+
+function etcdctl(nodes: readonly DemoNodeView[], files: DemoFiles | undefined): string {
+  const endpoints = nodes.map(({ etcd }) => (files === undefined ? etcd : `https://${etcd}`));
+  const command = `etcdctl --endpoints ${endpoints.join(",")}`;
+  if (files === undefined) return command;
+  // A variable keeps the token out of the list of processes.
+  return `ETCDCTL_USER="demo:$(cat ${quoted(files.tokenFile)})" ${command} --cacert ${quoted(files.caFile)}`;
 }
 
 function securityLines(endpoint: string, { caFile, secretFile, tokenFile }: DemoFiles): string[] {
