@@ -6,21 +6,33 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { startProgram } from "../testing/caucus-process.ts";
+import { scratchFolder, singleNode } from "./scratch-node.ts";
 
 const main = fileURLToPath(new URL("../src/main.js", import.meta.url));
 
-/** The packages that a command loads, according to the coverage report of V8. */
-async function packagesLoadedBy(...argv: readonly string[]): Promise<ReadonlySet<string>> {
+function packagesLoadedBy(...argv: readonly string[]): Promise<ReadonlySet<string>> {
+  return packagesLoadedIn((env) => promisify(execFile)(process.execPath, [main, ...argv], { env }));
+}
+
+/** The packages that a process loads, according to the coverage report of V8. */
+async function packagesLoadedIn(
+  run: (env: NodeJS.ProcessEnv) => Promise<unknown>,
+): Promise<ReadonlySet<string>> {
   const directory = mkdtempSync(join(tmpdir(), "caucus-loaded-"));
   try {
-    const env = { ...process.env, NODE_V8_COVERAGE: directory };
-    await promisify(execFile)(process.execPath, [main, ...argv], { env });
-    const [report = ""] = readdirSync(directory);
+    await run({ ...process.env, NODE_V8_COVERAGE: directory });
+    // That of the main thread.
+    const report = readdirSync(directory).find((name) => name.endsWith("-0.json")) ?? "";
     const { result } = JSON.parse(readFileSync(join(directory, report), "utf8")) as {
       readonly result: readonly { readonly url: string }[];
     };
+    // The defaults of a package are numbers for the flags, and import nothing else of it.
+    const urls = result
+      .map(({ url }) => url)
+      .filter((url) => !url.endsWith("etcd/dist/src/defaults.js"));
     return new Set(
-      result.flatMap(({ url }) => /(?:packages|node_modules)\/([^/]+)/.exec(url)?.[1] ?? []),
+      urls.flatMap((url) => /(?:packages|node_modules)\/([^/]+)/.exec(url)?.[1] ?? []),
     );
   } finally {
     rmSync(directory, { recursive: true, force: true });
@@ -52,4 +64,19 @@ test("a command that runs nodes in other processes loads no server itself", asyn
       assert.ok(!loaded.has(server), `caucus ${argv.join(" ")} loads ${server}`);
     }
   }
+});
+
+test("a node without --etcd-addr loads neither the etcd API nor its protobuf", async (t) => {
+  const { argv } = await singleNode(scratchFolder(t));
+  const loaded = await packagesLoadedIn(async (env) => {
+    await using node = startProgram(process.execPath, [main, ...argv], env);
+    await node.saw(/listening on/);
+    node.child.kill("SIGTERM");
+    await node.ended;
+  });
+  assert.ok(loaded.has("server"), "this test sees nothing");
+  assert.deepEqual(
+    ["etcd", "@bufbuild"].filter((name) => loaded.has(name)),
+    [],
+  );
 });

@@ -25,3 +25,5 @@ export const ETCD_OPTIONS: NumberOptions<EtcdLimits> = {
 };
 
 export const ETCD_VERSION = "3.6.11";
+/** Patroni reads each part as a number. */
+export const ETCD_VERSION_PATTERN: RegExp = /^3\.\d{1,3}\.\d{1,3}$/;

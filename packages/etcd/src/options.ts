@@ -1,5 +1,5 @@
 import { OptionProblems, type Partially, pickDeclared } from "@caucus/base";
-import { ETCD_OPTIONS, ETCD_VERSION, type EtcdLimits } from "./defaults.ts";
+import { ETCD_OPTIONS, ETCD_VERSION, ETCD_VERSION_PATTERN, type EtcdLimits } from "./defaults.ts";
 
 export interface EtcdOptions extends Partially<EtcdLimits> {
   /** The version of etcd that clients are told; they choose their features by it. Default 3.6.11. */
@@ -17,8 +17,7 @@ export type EtcdConfig = EtcdLimits &
 export function resolveEtcdConfig(options: EtcdOptions): EtcdConfig {
   const { forwardWrites = true, rateLimit, version = ETCD_VERSION } = options;
   const problems = new OptionProblems();
-  // Patroni reads each part as a number.
-  if (!/^3\.\d{1,3}\.\d{1,3}$/.test(version))
+  if (!ETCD_VERSION_PATTERN.test(version))
     problems.add("version", version, `three numbers, such as ${ETCD_VERSION}`);
   const limits = problems.numbers(ETCD_OPTIONS, pickDeclared(ETCD_OPTIONS, options));
   problems.refuse();

@@ -1,6 +1,6 @@
 import { CaucusError, defaultsOf } from "@caucus/base";
 import type { EtcdOptions } from "@caucus/etcd";
-import { ETCD_OPTIONS, ETCD_VERSION } from "@caucus/etcd/defaults";
+import { ETCD_OPTIONS, ETCD_VERSION, ETCD_VERSION_PATTERN } from "@caucus/etcd/defaults";
 import { declared, type OptionSchema, optionName } from "../framework/command/option-schema.ts";
 
 /** The flags of `caucus node` for the etcd API. */
@@ -47,6 +47,12 @@ export function etcdSettings(
   flags: EtcdFlags & { readonly electionTimeoutMs: number },
 ): EtcdOptions | undefined {
   if (flags.etcdAddr !== undefined) {
+    if (!ETCD_VERSION_PATTERN.test(flags.etcdVersion)) {
+      throw new CaucusError(
+        "invalid_argument",
+        `--etcd-version must be three numbers, such as ${ETCD_VERSION}, not ${JSON.stringify(flags.etcdVersion)}`,
+      );
+    }
     const { cutOffMs } = defaultsOf(ETCD_OPTIONS);
     return {
       version: flags.etcdVersion,

@@ -54,6 +54,12 @@ export function resolveAddresses(flags: AddressFlags): Addresses {
   const own = ownAddresses(flags);
   const { etcd } = flags;
   if (etcd === undefined) return own;
+  if (etcd === own.api || etcd === own.rpc) {
+    throw new CaucusError(
+      "invalid_argument",
+      `--etcd-addr needs a port of its own, but the node has ${etcd} for HTTP or for other nodes`,
+    );
+  }
   const { host } = parsed(flags.public === undefined ? etcd : own.publicApi);
   const publicEtcd = flags.publicEtcd ?? formatAddress({ host, port: portOf(etcd) });
   refuseUnspecified(publicEtcd, "clients", "--etcd-public-addr");
