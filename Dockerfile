@@ -30,7 +30,8 @@ ENV CAUCUS_DATA_DIR=/data \
   CAUCUS_HEALTH_ADDR=127.0.0.1:10100 \
   CAUCUS_ENDPOINT=127.0.0.1:10000
 VOLUME /data
-EXPOSE 10000/tcp 10000/udp
+# 2379 is for CAUCUS_ETCD_ADDR=[::]:2379, which is not set here because an agent would refuse it.
+EXPOSE 10000/tcp 10000/udp 2379/tcp
 # Not /readyz: some engines kill an unhealthy container, which doesn't help a node that waits for others.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=5m \
   CMD ["node", "-e", "http.get('http://127.0.0.1:10100/livez', (answer) => process.exit(answer.statusCode === 200 ? 0 : 1))"]

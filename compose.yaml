@@ -11,6 +11,7 @@ x-node: &node
   security_opt: ["no-new-privileges:true"]
   environment:
     CAUCUS_SECRET_FILE: /run/secrets/caucus
+    CAUCUS_ETCD_ADDR: "[::]:2379"
 
 # A folder, because a mounted file keeps its old content when an editor replaces it.
 x-secret: &secret
@@ -24,17 +25,17 @@ services:
   caucus-1:
     <<: *node
     command: node --id 1 --public-addr caucus-1 --join caucus-2:10000,caucus-3:10000
-    ports: ["127.0.0.1:10001:10000"]
+    ports: ["127.0.0.1:10001:10000", "127.0.0.1:12379:2379"]
     volumes: ["data-1:/data", *secret]
   caucus-2:
     <<: *node
     command: node --id 2 --public-addr caucus-2 --join caucus-1:10000,caucus-3:10000
-    ports: ["127.0.0.1:10002:10000"]
+    ports: ["127.0.0.1:10002:10000", "127.0.0.1:12380:2379"]
     volumes: ["data-2:/data", *secret]
   caucus-3:
     <<: *node
     command: node --id 3 --public-addr caucus-3 --join caucus-1:10000,caucus-2:10000
-    ports: ["127.0.0.1:10003:10000"]
+    ports: ["127.0.0.1:10003:10000", "127.0.0.1:12381:2379"]
     volumes: ["data-3:/data", *secret]
 
 volumes:

@@ -33,6 +33,14 @@ async function caucus(container: Container | undefined, command: string): Promis
   ).trim();
 }
 
+/** Reads the one key of the cluster through the etcd API, with TLS and a token. */
+async function assertServesEtcd(container: Container | undefined, host: string): Promise<void> {
+  const script = `caucus secret ca > /data/.ca && caucus auth token create etcd --roles admin > /data/.token &&
+    caucus import --from-etcd ${host}:2379 --dry-run --etcd-ca-file /data/.ca --etcd-user any --etcd-password-file /data/.token`;
+  assert.ok(container !== undefined);
+  assert.match(await outputOf(container.exec("sh", "-c", script)), /^keys +1$/m);
+}
+
 async function allVote(containers: readonly Container[]): Promise<void> {
   for (const one of containers) {
     await eventually(
@@ -85,6 +93,7 @@ test(
       assert.equal(await health(), 0);
       await caucus(first, "kv put hello world");
       await caucus(first, "backup -");
+      await assertServesEtcd(first, "caucus-2");
       const secret = await outputOf(
         first.exec("node", "-p", "fs.readFileSync('/run/secrets/caucus/secret', 'utf8')"),
       );
@@ -151,6 +160,7 @@ test(
       };
       await add("first start", startPod(1), startPod(2), startPod(3));
       await caucus(pods[0], "kv put hello world --endpoint caucus.shop.svc:10000");
+      await assertServesEtcd(pods[0], "caucus.shop.svc");
       await stop(pods.splice(0));
       await add("new addresses", startPod(2), startPod(3), startPod(1));
       await stop(pods.splice(2));

@@ -68,6 +68,8 @@ spec:
               value: caucus-1.caucus-peers:10000,caucus-2.caucus-peers:10000,caucus-3.caucus-peers:10000
             - name: CAUCUS_HTTP_HOSTS
               value: caucus,caucus.$(NAMESPACE),caucus.$(NAMESPACE).svc,caucus.$(NAMESPACE).svc.cluster.local
+            - name: CAUCUS_ETCD_ADDR
+              value: "[::]:2379"
             - name: CAUCUS_HEALTH_ADDR
               value: "[::]:10100"
             - name: CAUCUS_SECRET_FILE
@@ -75,6 +77,8 @@ spec:
           ports:
             - name: api
               containerPort: 10000
+            - name: etcd
+              containerPort: 2379
             - name: health
               containerPort: 10100
           startupProbe:
@@ -148,6 +152,8 @@ spec:
   ports:
     - name: api
       port: 10000
+    - name: etcd
+      port: 2379
 ---
 apiVersion: v1
 kind: Service
@@ -161,6 +167,8 @@ spec:
   ports:
     - name: api
       port: 10000
+    - name: etcd
+      port: 2379
   clusterIP: None
   publishNotReadyAddresses: true
 ---
@@ -190,6 +198,8 @@ spec:
     - ports:
         - protocol: TCP
           port: 10000
+        - protocol: TCP
+          port: 2379
     - ports:
         - protocol: UDP
           port: 10000

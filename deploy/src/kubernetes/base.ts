@@ -16,6 +16,7 @@ export const LABELS = { "app.kubernetes.io/name": "caucus" } as const;
 const OWN_PODS = { matchLabels: LABELS };
 const PEERS = "caucus-peers";
 const PORT = 10_000;
+const ETCD_PORT = 2_379;
 const HEALTH_PORT = 10_100;
 /** The user of the image. */
 const USER = 65_532;
@@ -62,11 +63,13 @@ const CONTAINER: Container = {
     // Seeds are looked up once a minute, which is too slow when all pods have new addresses.
     { name: "CAUCUS_JOIN", value: FIRST_PODS.join() },
     { name: "CAUCUS_HTTP_HOSTS", value: SERVICE_NAMES.join() },
+    { name: "CAUCUS_ETCD_ADDR", value: `[::]:${ETCD_PORT}` },
     { name: "CAUCUS_HEALTH_ADDR", value: `[::]:${HEALTH_PORT}` },
     { name: "CAUCUS_SECRET_FILE", value: "/run/secrets/caucus/secret" },
   ],
   ports: [
     { name: "api", containerPort: PORT },
+    { name: "etcd", containerPort: ETCD_PORT },
     { name: "health", containerPort: HEALTH_PORT },
   ],
   // A probe that can kill the pod must not depend on other pods.
@@ -141,7 +144,13 @@ const FOR_CLIENTS: Service = {
   apiVersion: "v1",
   kind: "Service",
   metadata: { name: NAME, labels: LABELS },
-  spec: { selector: LABELS, ports: [{ name: "api", port: PORT }] },
+  spec: {
+    selector: LABELS,
+    ports: [
+      { name: "api", port: PORT },
+      { name: "etcd", port: ETCD_PORT },
+    ],
+  },
 };
 
 const FOR_PEERS: Service = {
@@ -165,7 +174,7 @@ const POLICY: NetworkPolicy = {
   spec: {
     podSelector: OWN_PODS,
     ingress: [
-      { ports: [{ protocol: "TCP", port: PORT }] },
+      { ports: [PORT, ETCD_PORT].map((port) => ({ protocol: "TCP", port })) },
       { ports: [{ protocol: "UDP", port: PORT }], from: [{ podSelector: OWN_PODS }] },
     ],
   },
