@@ -10,6 +10,8 @@ export interface EtcdLimits {
   readonly connectionsMax: number;
   /** A member that has known no leader for this long sends its clients to others. Default 2,000. */
   readonly cutOffMs: number;
+  /** A request must arrive, and a ping be answered, within this time. Default 30,000. */
+  readonly patienceMs: number;
   /** How long `close` waits for calls in progress before it cuts them. Default 3,000. */
   readonly closeGraceMs: number;
 }
@@ -21,6 +23,7 @@ export const ETCD_OPTIONS: NumberOptions<EtcdLimits> = {
   txnOperationsMax: { default: 128, max: 1_024, unit: "operations" },
   connectionsMax: { default: 4_096, max: 1_000_000, unit: "connections" },
   cutOffMs: { default: 2_000, max: 86_400_000, unit: "ms" },
+  patienceMs: { default: 30_000, max: 600_000, unit: "ms" },
   closeGraceMs: { default: 3_000, max: 600_000, unit: "ms" },
 };
 

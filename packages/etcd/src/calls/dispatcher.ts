@@ -178,7 +178,7 @@ async function only<Schema extends DescMessage>(
   exchange: Exchange,
   schema: Schema,
 ): Promise<MessageShape<Schema>> {
-  const request = await exchange.read(schema);
+  const request = await exchange.read(schema, true);
   if (request !== undefined) return request;
   throw new Status(exchange.isOpen ? "internal" : "canceled", "grpc: the call has no request");
 }

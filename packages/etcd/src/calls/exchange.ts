@@ -18,10 +18,14 @@ export interface Exchange {
   /** Whether much is waiting for the client to read it. */
   readonly isBusy: boolean;
   /**
-   * The next message; undefined once the client sends no more. One read at a time.
+   * The next message; undefined once the client sends no more. One read at a time. `isDue`: the
+   * client must begin it soon.
    * @throws Status if the message is malformed or too large
    */
-  read<Schema extends DescMessage>(schema: Schema): Promise<MessageShape<Schema> | undefined>;
+  read<Schema extends DescMessage>(
+    schema: Schema,
+    isDue?: boolean,
+  ): Promise<MessageShape<Schema> | undefined>;
   /** `taken` is called when the connection has taken the message or has closed, but not at once. */
   send(schema: DescMessage, message: Encoded, taken?: () => void): void;
   /** Sends the only answer and ends. `taken` is told of each part of its bytes that has left. */

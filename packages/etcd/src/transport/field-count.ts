@@ -1,4 +1,4 @@
-import type { DescMessage } from "@bufbuild/protobuf";
+import { type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { Status } from "../calls/status.ts";
 
@@ -6,16 +6,13 @@ import { Status } from "../calls/status.ts";
 const FIELDS_MAX = 20_000;
 const DEPTH_MAX = 70;
 
-/** A shorter message can neither have too many fields nor be too deep for the stack. */
-const HARMLESS_BYTES = 2_048;
-
 /**
  * Refuses a message that would keep the decoder busy for long: a megabyte can hold half a million
- * empty operations, each of which becomes an object.
+ * empty operations, each of which becomes an object. The decoder would also overlook a wrong wire type.
  * @throws Status, or any error if the bytes are malformed
  */
 export function checkFields(schema: DescMessage, bytes: Uint8Array): void {
-  if (bytes.length > HARMLESS_BYTES) count(schema, bytes, { fields: 0 }, 0);
+  count(schema, bytes, { fields: 0 }, 0);
 }
 
 function count(
@@ -28,12 +25,22 @@ function count(
     if (++seen.fields > FIELDS_MAX || depth > DEPTH_MAX) throw tooComplex();
     const [number, type] = reader.tag();
     const field = schema.fields.find((known) => known.number === number);
+    if (field !== undefined && !fits(field, type))
+      throw new Error(`wrong wireType = ${type} for field ${field.name}`);
     if (type !== WireType.LengthDelimited) reader.skip(type, number);
     else if (field?.message !== undefined) count(field.message, reader.bytes(), seen, depth + 1);
     else if (field?.fieldKind === "list") seen.fields += reader.bytes().length;
     else reader.skip(type, number);
   }
   if (seen.fields > FIELDS_MAX) throw tooComplex();
+}
+
+/** All numbers of this API are varints. Lists of them may be packed. */
+function fits({ fieldKind, message, scalar }: DescField, type: WireType): boolean {
+  const hasLength =
+    message !== undefined || scalar === ScalarType.BYTES || scalar === ScalarType.STRING;
+  if (type === WireType.LengthDelimited) return hasLength || fieldKind === "list";
+  return type === WireType.Varint && !hasLength;
 }
 
 function tooComplex(): Status {

@@ -5,12 +5,41 @@ import type { Framing } from "./request-reader.ts";
 /** A flag for compression, and the length. */
 export const PREFIX_BYTES = 5;
 
+const NOTHING: Buffer = Buffer.alloc(0);
+
 type Pushed = ReturnType<Framing["push"]>;
+
+/** The bytes of a message so far. They are copied, because many tiny pieces would cost far more. */
+class Arrived {
+  #buffer = NOTHING;
+  length = 0;
+
+  /** `expected`: the size of the whole, if that is known. */
+  add(bytes: Buffer, expected = 0): void {
+    const length = this.length + bytes.length;
+    if (this.length === 0 && length >= expected) this.#buffer = bytes;
+    else {
+      if (length > this.#buffer.length) {
+        const larger = Buffer.allocUnsafe(length <= expected ? expected : 2 * length);
+        this.#buffer.copy(larger, 0, 0, this.length);
+        this.#buffer = larger;
+      }
+      bytes.copy(this.#buffer, this.length);
+    }
+    this.length = length;
+  }
+
+  take(): Buffer {
+    const whole = this.#buffer.subarray(0, this.length);
+    this.#buffer = NOTHING;
+    this.length = 0;
+    return whole;
+  }
+}
 
 export class GrpcFraming implements Framing {
   readonly #bytesMax: number;
-  #pieces: Buffer[] = [];
-  #arrived = 0;
+  readonly #arrived = new Arrived();
   /** Undefined while the prefix is arriving. */
   #length: number | undefined;
 
@@ -19,24 +48,21 @@ export class GrpcFraming implements Framing {
   }
 
   get expectedBytes(): number {
-    return this.#length ?? this.#arrived;
+    return this.#length ?? this.#arrived.length;
   }
 
   push(chunk: Buffer): Pushed {
     const wanted = this.#length ?? PREFIX_BYTES;
-    const taken = Math.min(chunk.length, wanted - this.#arrived);
-    this.#pieces.push(chunk.subarray(0, taken));
-    this.#arrived += taken;
-    if (this.#arrived < wanted) return { taken, message: undefined };
-    const whole = taken === wanted ? chunk.subarray(0, taken) : Buffer.concat(this.#pieces);
-    this.#pieces = [];
-    this.#arrived = 0;
+    const taken = Math.min(chunk.length, wanted - this.#arrived.length);
+    this.#arrived.add(chunk.subarray(0, taken), wanted);
+    if (this.#arrived.length < wanted) return { taken, message: undefined };
+    const whole = this.#arrived.take();
     if (this.#length !== undefined) {
       this.#length = undefined;
       return { taken, message: whole };
     }
     const length = this.#lengthIn(whole);
-    if (length === 0) return { taken, message: Buffer.alloc(0) };
+    if (length === 0) return { taken, message: NOTHING };
     this.#length = length;
     return { taken, message: undefined };
   }
@@ -62,19 +88,22 @@ const [OPEN_BRACE, CLOSE_BRACE, OPEN_BRACKET, CLOSE_BRACKET] = [0x7b, 0x7d, 0x5b
 /** JSON objects, one after the other. Whether one is well-formed is for the parser to say. */
 export class JsonFraming implements Framing {
   readonly #bytesMax: number;
-  #pieces: Buffer[] = [];
-  #arrived = 0;
+  readonly #announced: number;
+  readonly #arrived = new Arrived();
   #depth = 0;
   #values = 0;
   #isInString = false;
   #isEscaped = false;
 
-  constructor(bytesMax: number) {
+  /** `announced`: the length of the body, or 0. */
+  constructor(bytesMax: number, announced: number) {
     this.#bytesMax = bytesMax;
+    this.#announced = Math.min(announced, bytesMax);
   }
 
   get expectedBytes(): number {
-    return this.#arrived;
+    const { length } = this.#arrived;
+    return length > 0 ? Math.max(length, this.#announced) : 0;
   }
 
   push(chunk: Buffer): Pushed {
@@ -84,18 +113,14 @@ export class JsonFraming implements Framing {
     let taken = start;
     do this.#scan(chunk[taken++] as number);
     while (this.#depth > 0 && taken < chunk.length);
-    this.#pieces.push(chunk.subarray(start, taken));
-    this.#arrived += taken - start;
-    if (this.#arrived > this.#bytesMax) {
+    this.#arrived.add(chunk.subarray(start, taken));
+    if (this.#arrived.length > this.#bytesMax) {
       const message = `caucus: a request must have at most ${this.#bytesMax} bytes of JSON`;
       throw new Status("resourceExhausted", message);
     }
     if (this.#depth > 0) return { taken, message: undefined };
-    const message = Buffer.concat(this.#pieces);
-    this.#pieces = [];
-    this.#arrived = 0;
     this.#values = 0;
-    return { taken, message };
+    return { taken, message: this.#arrived.take() };
   }
 
   #scan(byte: number): void {

@@ -1,35 +1,23 @@
 /** One call through the JSON gateway: a POST whose body and answer are messages as JSON. */
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
-import {
-  create,
-  type DescMessage,
-  fromBinary,
-  fromJson,
-  type JsonObject,
-  type MessageShape,
-  toBinary,
-  toJson,
-} from "@bufbuild/protobuf";
-import { CaucusError } from "@caucus/base";
-import type { MemoryBudget } from "@caucus/server";
+import { create, type DescMessage, type MessageShape, toBinary } from "@bufbuild/protobuf";
+import type { TimeSlices } from "@caucus/node";
 import { type Encoded, type Exchange, sizeOf } from "../calls/exchange.ts";
 import type { Method } from "../calls/method.ts";
-import { etcdError, Status } from "../calls/status.ts";
+import { etcdError, type Status } from "../calls/status.ts";
 import { CloseListeners, writeInPieces } from "./answer-writer.ts";
 import { JsonFraming } from "./framings.ts";
+import { jsonPieces, parse } from "./gateway-json.ts";
 import { bearerIn, REQUEST_SLACK_BYTES } from "./grpc-exchange.ts";
-import { RequestReader } from "./request-reader.ts";
+import { type RequestLimits, RequestReader } from "./request-reader.ts";
 
 const JSON_TYPE = { "content-type": "application/json" };
 
-/** A larger answer is turned into JSON piece by piece, as its client reads. */
-const WHOLE_BYTES_MAX: number = 64 * 1_024;
+const [RESULT_BEGIN, RESULT_END] = [Buffer.from('{"result":'), Buffer.from("}\n")];
 
-export interface GatewayLimits {
-  readonly budget: MemoryBudget;
-  readonly requestBytesMax: number;
-}
+/** A larger message is turned into JSON piece by piece. */
+const WHOLE_BYTES_MAX: number = 64 * 1_024;
 
 export class GatewayExchange implements Exchange {
   readonly transport = "gateway";
@@ -42,6 +30,9 @@ export class GatewayExchange implements Exchange {
   readonly #requestBytesMax: number;
   readonly #isStream: boolean;
   readonly #closed = new CloseListeners();
+  readonly #slices: TimeSlices;
+  /** Writes that wait because the first of them is still being turned into JSON. True: it is done. */
+  readonly #backlog: (() => boolean)[] = [];
   #isOpen = true;
   #hasRead = false;
 
@@ -49,17 +40,20 @@ export class GatewayExchange implements Exchange {
     request: IncomingMessage,
     response: ServerResponse,
     { about }: Method,
-    { budget, requestBytesMax }: GatewayLimits,
+    limits: RequestLimits,
+    slices: TimeSlices,
   ) {
     const { headers, socket } = request;
     this.socket = socket;
     this.bearer = bearerIn(headers.authorization ?? headers["grpc-metadata-token"]);
     this.wantsLeader = headers["grpc-metadata-hasleader"] === "true";
     this.#response = response;
-    this.#requestBytesMax = requestBytesMax;
+    this.#requestBytesMax = limits.requestBytesMax;
+    this.#slices = slices;
     this.#isStream = about.methodKind !== "unary";
-    const framing = new JsonFraming(2 * (requestBytesMax + REQUEST_SLACK_BYTES));
-    this.#reader = new RequestReader(request, framing, socket, budget);
+    const bytesMax = 2 * (limits.requestBytesMax + REQUEST_SLACK_BYTES);
+    const framing = new JsonFraming(bytesMax, Number(headers["content-length"] ?? 0));
+    this.#reader = new RequestReader(request, framing, socket, limits);
     response.on("close", () => {
       this.#isOpen = false;
       this.#reader.close();
@@ -72,13 +66,14 @@ export class GatewayExchange implements Exchange {
   }
 
   get isBusy(): boolean {
-    return this.#response.writableNeedDrain;
+    return this.#response.writableNeedDrain || this.#backlog.length > 0;
   }
 
   async read<Schema extends DescMessage>(
     schema: Schema,
+    isDue?: boolean,
   ): Promise<MessageShape<Schema> | undefined> {
-    const bytes = await this.#reader.read();
+    const bytes = await this.#reader.read(isDue);
     const isFirst = !this.#hasRead;
     this.#hasRead = true;
     if (!this.#isOpen) return undefined;
@@ -98,15 +93,22 @@ export class GatewayExchange implements Exchange {
       return;
     }
     if (!this.#response.headersSent) this.#response.writeHead(200, JSON_TYPE);
-    const result = jsonOf(schema, Buffer.concat(message));
-    this.#response.write(`${JSON.stringify({ result })}\n`, taken);
+    const pieces = jsonPieces(schema, message);
+    const text: Buffer[] = [RESULT_BEGIN];
+    const isSmall = sizeOf(message) <= WHOLE_BYTES_MAX;
+    this.#inOrder(isSmall, () => {
+      const { value: piece } = isSmall ? {} : pieces.next();
+      if (piece !== undefined) text.push(piece);
+      else this.#response.write(Buffer.concat([...text, ...pieces, RESULT_END]), taken);
+      return piece === undefined;
+    });
   }
 
   answer(schema: DescMessage, message: Encoded, taken?: (bytes: number) => void): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
     if (sizeOf(message) <= WHOLE_BYTES_MAX) {
-      this.#sendWhole(200, jsonOf(schema, Buffer.concat(message)));
+      this.#sendWhole(200, Buffer.concat([...jsonPieces(schema, message)]));
       return;
     }
     this.#response.writeHead(200, JSON_TYPE);
@@ -115,22 +117,14 @@ export class GatewayExchange implements Exchange {
     writeInPieces(this.#response, jsonPieces(schema, message), left, () => this.#response.end());
   }
 
-  /** Errors have the fields of all versions of etcd, because each client knows only some. */
   end(status?: Status): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
     this.#reader.close();
-    if (status === undefined) {
-      this.#response.end();
-      return;
-    }
-    const { code, httpStatus, message } = status;
-    const http = { http_code: httpStatus, http_status: STATUS_CODES[httpStatus] };
-    const body = this.#isStream
-      ? { error: { code, grpc_code: code, message, ...http } }
-      : { error: message, code, message };
-    if (this.#response.headersSent) this.#response.end(`${JSON.stringify(body)}\n`);
-    else this.#sendWhole(httpStatus, body);
+    this.#inOrder(true, () => {
+      this.#finish(status);
+      return true;
+    });
   }
 
   turnAway(status: Status): void {
@@ -141,59 +135,38 @@ export class GatewayExchange implements Exchange {
     this.#closed.add(closed);
   }
 
-  #sendWhole(httpStatus: number, body: object): void {
-    const text = JSON.stringify(body);
-    const headers = { ...JSON_TYPE, "content-length": Buffer.byteLength(text) };
-    this.#response.writeHead(httpStatus, headers).end(text);
+  /** Calls `step` until it returns true: after all that came before it and, unless it is short, in turns. */
+  #inOrder(isShort: boolean, step: () => boolean): void {
+    if (isShort && this.#backlog.length === 0) step();
+    else if (this.#backlog.push(step) === 1) this.#workOff();
   }
-}
 
-/** Matches a string, or an integer that a double can't hold. */
-const STRING_OR_LONG = /"[^"\\]*(?:\\.[^"\\]*)*"|(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/g;
-
-function parse<Schema extends DescMessage>(schema: Schema, bytes: Buffer): MessageShape<Schema> {
-  try {
-    // The ids of leases and members have 64 bits, and must not be rounded.
-    const text = bytes
-      .toString()
-      .replace(STRING_OR_LONG, (token) => (token.startsWith('"') ? token : `"${token}"`));
-    const json = JSON.parse(text) as JsonObject;
-    refuseUnknownEnums(schema, json);
-    return fromJson(schema, json, { ignoreUnknownFields: true });
-  } catch (thrown) {
-    throw new Status(
-      "invalidArgument",
-      `caucus: ${CaucusError.from(thrown).message.slice(0, 300)}`,
+  #workOff(): void {
+    setImmediate(() =>
+      this.#slices.run("long", () => {
+        if (this.#response.destroyed) return;
+        while (this.#backlog[0]?.() === true) this.#backlog.shift();
+        if (this.#backlog.length > 0) this.#workOff();
+      }),
     );
   }
-}
 
-/** The library skips these together with unknown fields, and a comparison would become `EQUAL`. */
-function refuseUnknownEnums(schema: DescMessage, json: unknown): void {
-  for (const field of schema.fields) {
-    const given = Object(json) as Record<string, unknown>;
-    for (const value of [given[field.name] ?? given[field.jsonName] ?? []].flat()) {
-      if (field.message !== undefined) refuseUnknownEnums(field.message, value);
-      const names = field.enum?.values.map(({ name }) => name);
-      if (names === undefined || typeof value !== "string" || names.includes(value)) continue;
-      const allowed = `one of ${names.join(", ")}`;
-      throw new Error(
-        `${field.name} must be ${allowed}, not ${JSON.stringify(value.slice(0, 50))}`,
-      );
+  /** Errors have the fields of all versions of etcd, because each client knows only some. */
+  #finish(status: Status | undefined): void {
+    if (status === undefined) {
+      this.#response.end();
+      return;
     }
+    const { code, httpStatus, message } = status;
+    const http = { http_code: httpStatus, http_status: STATUS_CODES[httpStatus] };
+    const body = this.#isStream
+      ? { error: { code, grpc_code: code, message, ...http } }
+      : { error: message, code, message };
+    if (this.#response.headersSent) this.#response.end(`${JSON.stringify(body)}\n`);
+    else this.#sendWhole(httpStatus, Buffer.from(JSON.stringify(body)));
   }
-}
 
-function jsonOf(schema: DescMessage, bytes: Uint8Array): JsonObject {
-  return toJson(schema, fromBinary(schema, bytes), { useProtoFieldName: true }) as JsonObject;
-}
-
-/** The pieces of a range are messages by themselves: one with all other fields, and pages of `kvs`. */
-function* jsonPieces(schema: DescMessage, [first, ...pages]: Encoded): Generator<Uint8Array> {
-  const head = JSON.stringify(jsonOf(schema, first ?? new Uint8Array(0)));
-  yield Buffer.from(pages.length === 0 ? head : `${head.slice(0, -1)},"kvs":[`);
-  for (const [place, page] of pages.entries()) {
-    const items = JSON.stringify(jsonOf(schema, page)["kvs"]).slice(1, -1);
-    yield Buffer.from(items + (place < pages.length - 1 ? "," : "]}"));
+  #sendWhole(httpStatus: number, text: Buffer): void {
+    this.#response.writeHead(httpStatus, { ...JSON_TYPE, "content-length": text.length }).end(text);
   }
 }

@@ -13,6 +13,7 @@ import { unserved } from "../services/methods.ts";
 import { GatewayExchange } from "./gateway-exchange.ts";
 import { bearerIn } from "./grpc-exchange.ts";
 import type { PortParts } from "./port-parts.ts";
+import { requestLimits } from "./request-reader.ts";
 
 const HEADERS_TIMEOUT_MS = 10_000;
 const IDLE_MS = 75_000;
@@ -25,9 +26,9 @@ interface Page {
 
 /** A server that never listens: it is given its connections. */
 export function createGateway(parts: PortParts): Http {
-  const { config, dispatcher, methods, server } = parts;
+  const { dispatcher, methods, server } = parts;
   const byPath = new Map(methods.flatMap((method) => method.paths.map((path) => [path, method])));
-  const limits = { budget: server.budgets.requests, requestBytesMax: config.requestBytesMax };
+  const limits = requestLimits(parts);
   const options = {
     headersTimeout: HEADERS_TIMEOUT_MS,
     requestTimeout: 0,
@@ -47,7 +48,8 @@ export function createGateway(parts: PortParts): Http {
       });
     } else if (request.method !== "POST") send(response, failure(405, 12, "caucus: use POST"));
     else if (method !== undefined) {
-      dispatcher.dispatch(method, new GatewayExchange(request, response, method, limits));
+      const { slices } = server.config;
+      dispatcher.dispatch(method, new GatewayExchange(request, response, method, limits, slices));
     } else {
       const status = unserved(path);
       send(response, status ? failureOf(status) : failure(404, 5, "Not Found"));

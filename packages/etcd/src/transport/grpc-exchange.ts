@@ -8,13 +8,12 @@ import {
 import type { Socket } from "node:net";
 import { type DescMessage, fromBinary, type MessageShape } from "@bufbuild/protobuf";
 import { CaucusError } from "@caucus/base";
-import type { MemoryBudget } from "@caucus/server";
 import { type Encoded, type Exchange, sizeOf } from "../calls/exchange.ts";
 import { etcdError, Status } from "../calls/status.ts";
 import { CloseListeners, writeInPieces } from "./answer-writer.ts";
 import { checkFields } from "./field-count.ts";
 import { GrpcFraming, PREFIX_BYTES } from "./framings.ts";
-import { RequestReader } from "./request-reader.ts";
+import { type RequestLimits, RequestReader } from "./request-reader.ts";
 
 /** Up to this size, the pieces of a message are copied into one write. */
 const JOINED_BYTES_MAX: number = 16 * 1_024;
@@ -39,8 +38,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
 /** What the calls of one connection share. */
 export interface GrpcConnection {
   readonly socket: Socket;
-  readonly budget: MemoryBudget;
-  readonly requestBytesMax: number;
+  readonly limits: RequestLimits;
   /** Asks the client to leave. Returns false if it seems to have come back for lack of a choice. */
   dismiss(): boolean;
 }
@@ -59,7 +57,7 @@ export class GrpcExchange implements Exchange {
   #hasEnded = false;
 
   constructor(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, connection: GrpcConnection) {
-    const { budget, requestBytesMax, socket } = connection;
+    const { limits, socket } = connection;
     this.socket = socket;
     this.bearer = bearerIn(headers["token"] ?? headers.authorization);
     this.wantsLeader = headers["hasleader"] === "true";
@@ -67,8 +65,8 @@ export class GrpcExchange implements Exchange {
     this.timeoutMs = digits === undefined ? undefined : Math.ceil(+digits * (UNIT_MS[unit] ?? 1));
     this.#stream = stream;
     this.#connection = connection;
-    const framing = new GrpcFraming(requestBytesMax + REQUEST_SLACK_BYTES);
-    this.#reader = new RequestReader(stream, framing, socket, budget);
+    const framing = new GrpcFraming(limits.requestBytesMax + REQUEST_SLACK_BYTES);
+    this.#reader = new RequestReader(stream, framing, socket, limits);
     stream.on("close", () => {
       this.#reader.close();
       this.#closed.call();
@@ -85,10 +83,12 @@ export class GrpcExchange implements Exchange {
 
   async read<Schema extends DescMessage>(
     schema: Schema,
+    isDue?: boolean,
   ): Promise<MessageShape<Schema> | undefined> {
-    const bytes = await this.#reader.read();
+    const bytes = await this.#reader.read(isDue);
     if (bytes === undefined || !this.isOpen) return undefined;
-    if (bytes.length > this.#connection.requestBytesMax) throw etcdError("request is too large");
+    if (bytes.length > this.#connection.limits.requestBytesMax)
+      throw etcdError("request is too large");
     try {
       checkFields(schema, bytes);
       return fromBinary(schema, bytes, { readUnknownFields: false });

@@ -13,6 +13,7 @@ import { Status } from "../calls/status.ts";
 import { unserved } from "../services/methods.ts";
 import { type GrpcConnection, GrpcExchange } from "./grpc-exchange.ts";
 import type { PortParts } from "./port-parts.ts";
+import { type RequestLimits, requestLimits } from "./request-reader.ts";
 
 const STREAMS_MAX = 1_000;
 /** In MB. Node refuses new streams of a connection that has this much waiting. */
@@ -31,6 +32,7 @@ const NO_CHOICE_MS = 50;
 export class GrpcSessions {
   readonly #parts: PortParts;
   readonly #clients: ConnectionRoom<Socket>;
+  readonly #limits: RequestLimits;
   readonly #http2: Http2Server;
   readonly #byPath: ReadonlyMap<string, Method>;
   readonly #sessions = new Set<ServerHttp2Session>();
@@ -39,6 +41,7 @@ export class GrpcSessions {
   constructor(parts: PortParts, clients: ConnectionRoom<Socket>) {
     this.#parts = parts;
     this.#clients = clients;
+    this.#limits = requestLimits(parts);
     this.#byPath = new Map(
       parts.methods.map((each) => [`/${each.about.parent.typeName}/${each.about.name}`, each]),
     );
@@ -76,13 +79,11 @@ export class GrpcSessions {
   }
 
   #serve(socket: Socket): void {
-    const { config, server } = this.#parts;
     const servedMs = performance.now();
     const begin = (session: ServerHttp2Session): void => {
       const connection: GrpcConnection = {
         socket,
-        budget: server.budgets.requests,
-        requestBytesMax: config.requestBytesMax,
+        limits: this.#limits,
         dismiss() {
           session.close();
           return performance.now() - servedMs > NO_CHOICE_MS;
@@ -92,6 +93,7 @@ export class GrpcSessions {
       session.on("close", () => this.#sessions.delete(session));
       session.on("stream", (stream, headers) => this.#receive(stream, headers, connection));
       session.setLocalWindowSize(WINDOW_BYTES);
+      closeWhenDeaf(session, socket, this.#limits.patienceMs);
       if (this.#isDraining) session.close();
     };
     // Node hides the socket of a session behind a proxy, so the two are paired here.
@@ -128,4 +130,22 @@ export class GrpcSessions {
     const what = isKnown ? `method ${name} for service` : "service";
     return new Status("unimplemented", `unknown ${what} ${service}`);
   }
+}
+
+/**
+ * After a broken frame, Node sends GOAWAY and stops reading, but says nothing and keeps the socket and
+ * its streams for ever. Only a ping reveals that. It also finds a client that reads nothing at all.
+ */
+function closeWhenDeaf(session: ServerHttp2Session, socket: Socket, patienceMs: number): void {
+  let isAwaited = false;
+  const timer = setInterval(() => {
+    if (isAwaited || session.destroyed) socket.destroy();
+    else {
+      isAwaited = true;
+      session.ping(() => {
+        isAwaited = false;
+      });
+    }
+  }, patienceMs).unref();
+  socket.once("close", () => clearInterval(timer));
 }

@@ -1,11 +1,27 @@
 import type { Socket } from "node:net";
 import type { Readable } from "node:stream";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { MemoryBudget } from "@caucus/server";
 import { SMALL_BYTES } from "../calls/dispatcher.ts";
 import { etcdError, Status } from "../calls/status.ts";
+import type { ServiceParts } from "../services/service-parts.ts";
 
-/** A client that has begun a message has this long to finish it. */
-const ARRIVAL_MS_MAX = 30_000;
+/** Requests of one transport that wait for memory. Each keeps what its client has sent unasked. */
+const WAITING_MAX = 256;
+const MEMORY_RETRY_MS = 20;
+
+/** What the calls of one transport share. */
+export interface RequestLimits {
+  readonly budget: MemoryBudget;
+  readonly requestBytesMax: number;
+  readonly patienceMs: number;
+  waiting: number;
+}
+
+export function requestLimits({ config, server }: ServiceParts): RequestLimits {
+  const { patienceMs, requestBytesMax } = config;
+  return { budget: server.budgets.requests, requestBytesMax, patienceMs, waiting: 0 };
+}
 
 /** Finds the messages in the bytes of a call. */
 export interface Framing {
@@ -23,19 +39,20 @@ export class RequestReader {
   readonly #source: Readable;
   readonly #framing: Framing;
   readonly #socket: Socket;
-  readonly #budget: MemoryBudget;
+  readonly #limits: RequestLimits;
   #rest: Buffer | undefined;
   #held = 0;
+  #isClosed = false;
   #isOver = false;
   #isLate = false;
   #timer: NodeJS.Timeout | undefined;
   #wake: (() => void) | undefined;
 
-  constructor(source: Readable, framing: Framing, socket: Socket, budget: MemoryBudget) {
+  constructor(source: Readable, framing: Framing, socket: Socket, limits: RequestLimits) {
     this.#source = source;
     this.#framing = framing;
     this.#socket = socket;
-    this.#budget = budget;
+    this.#limits = limits;
     source.on("readable", () => this.#wake?.());
     source.on("end", () => this.#end());
   }
@@ -44,14 +61,15 @@ export class RequestReader {
    * The memory of a message counts until the next read, or until `close`.
    * @throws Status
    */
-  async read(): Promise<Buffer | undefined> {
+  async read(isDue = false): Promise<Buffer | undefined> {
     this.#hold(0);
-    for (;;) {
+    while (!this.#isClosed) {
       const chunk = this.#rest ?? (this.#source.read() as Buffer | null);
       if (chunk !== null) {
         const { message, taken } = this.#framing.push(chunk);
         this.#rest = taken < chunk.length ? chunk.subarray(taken) : undefined;
-        this.#hold(message?.length ?? this.#framing.expectedBytes);
+        const bytes = message?.length ?? this.#framing.expectedBytes;
+        if (!this.#hold(bytes)) await this.#waitForRoom(bytes);
         if (message === undefined) continue;
         clearTimeout(this.#timer);
         this.#timer = undefined;
@@ -62,16 +80,18 @@ export class RequestReader {
       if (this.#isOver)
         throw new Status("invalidArgument", "caucus: the request ends within a message");
       if (this.#isLate) throw etcdError("request timed out");
-      if (isPartial) this.#timer ??= setTimeout(() => this.#giveUp(), ARRIVAL_MS_MAX);
+      if (isPartial || isDue) this.#limitTime();
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
     }
+    return undefined;
   }
 
   /** Frees the memory, and drops whatever the client still sends. */
   close(): void {
     clearTimeout(this.#timer);
+    this.#isClosed = true;
     this.#hold(0);
     this.#rest = undefined;
     this.#source.removeAllListeners("readable");
@@ -79,17 +99,34 @@ export class RequestReader {
     this.#end();
   }
 
-  #hold(bytes: number): void {
-    const wanted = bytes > SMALL_BYTES && !this.#isOver ? bytes : 0;
-    if (wanted < this.#held) this.#budget.giveBack(this.#socket, this.#held - wanted);
-    if (wanted > this.#held && this.#budget.take(this.#socket, wanted - this.#held) !== undefined)
-      throw etcdError("too many requests");
+  /** Returns false if there is no room. */
+  #hold(bytes: number): boolean {
+    const { budget } = this.#limits;
+    const wanted = bytes > SMALL_BYTES && !this.#isClosed ? bytes : 0;
+    if (wanted < this.#held) budget.giveBack(this.#socket, this.#held - wanted);
+    if (wanted > this.#held && budget.take(this.#socket, wanted - this.#held) !== undefined)
+      return false;
     this.#held = wanted;
+    return true;
   }
 
-  #giveUp(): void {
-    this.#isLate = true;
-    this.#wake?.();
+  /** Requests that hold a part already would wait for each other. */
+  async #waitForRoom(bytes: number): Promise<void> {
+    const limits = this.#limits;
+    if (this.#held > 0 || limits.waiting >= WAITING_MAX) throw etcdError("too many requests");
+    this.#limitTime();
+    limits.waiting++;
+    do await sleep(MEMORY_RETRY_MS);
+    while (!(this.#isLate || this.#hold(bytes)));
+    limits.waiting--;
+    if (this.#isLate) throw etcdError("too many requests");
+  }
+
+  #limitTime(): void {
+    this.#timer ??= setTimeout(() => {
+      this.#isLate = true;
+      this.#wake?.();
+    }, this.#limits.patienceMs);
   }
 
   #end(): void {

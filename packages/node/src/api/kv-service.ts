@@ -290,10 +290,13 @@ export interface KnownNode {
 export interface KeyValues {
   write(command: Command, options?: WriteOptions): Promise<WriteResult>;
   /**
-   * Executes a transaction. One that only reads is a linearizable read of one moment, and makes no
-   * log entry, unless it belongs to a session or names a lock.
+   * Executes a transaction. One that only reads is a read of one moment with `consistency`, and makes
+   * no log entry, unless it belongs to a session or names a lock.
    */
-  transact(command: Txn, options?: WriteOptions): Promise<TransactResult>;
+  transact(
+    command: Txn,
+    options?: WriteOptions & Pick<ReadOptions, "consistency">,
+  ): Promise<TransactResult>;
   get(key: Uint8Array, options?: ReadOptions): Promise<KeyReading>;
   /** The first records of the range: at most `limit` (1 to 1,000) and 4 MiB. */
   list(range: KeyRange, limit: number, options?: ListOptions): Promise<KeyListing>;

@@ -108,7 +108,9 @@ export class CheckedService implements KeyValues, Leases {
   async transact(command: Txn, options: WriteOptions = {}): Promise<TransactResult> {
     if (!isServedAsRead(command, options))
       return transactResult(await this.write(command, options));
-    return this.#read(requiredPermissions(command), () => this.#service.transact(command, options));
+    return this.#read(requiredPermissions(command), () =>
+      this.#service.transact(command, this.#recent(options)),
+    );
   }
 
   get(key: Uint8Array, options: ReadOptions = {}): Promise<KeyReading> {

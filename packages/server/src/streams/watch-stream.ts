@@ -16,8 +16,8 @@ export const SMALL_MESSAGE_BYTES: number = 16 * 1_024;
 export interface WatchOutlet {
   /** Watches with the same one take turns with large messages. Default: their socket. */
   readonly channel?: object;
-  /** Whether it can take nothing now. It then calls `resume` when it can. Default: never. */
-  mustWait?(resume: () => void): boolean;
+  /** Whether it can't take `message` now. It then calls `resume` when it can. Default: never. */
+  mustWait?(resume: () => void, message: WatchMessage): boolean;
   /** Whether much is waiting for the client already. */
   isBusy(): boolean;
   encode(message: WatchMessage): Buffer;
@@ -49,7 +49,7 @@ export class WatchStream implements WatchSink {
   }
 
   tell(message: WatchMessage): SinkState {
-    if (this.#outlet.mustWait?.(() => this.resume()) === true) {
+    if (this.#outlet.mustWait?.(() => this.resume(), message) === true) {
       this.#large.leave(this);
       return "declined";
     }

@@ -16,7 +16,7 @@ import { type CompactionRequest, KV } from "../../generated/rpc_pb.ts";
 import { keyValueOf, numberOf } from "../keys.ts";
 import type { ServiceParts } from "../service-parts.ts";
 import { RangeReader } from "./range-reader.ts";
-import { deleteOf, putOf, responsesOf, txnOf, writes } from "./transactions.ts";
+import { deleteOf, isSerializable, putOf, responsesOf, txnOf, writes } from "./transactions.ts";
 
 const SWEEP_LOOK_MS = 50;
 
@@ -57,7 +57,9 @@ export function kvMethods(parts: ServiceParts): Method[] {
     unary(KV.method.txn, { paths: ["kv/txn"], access, isWrite: writes }, async (request, call) => {
       const txn = txnOf(request, config.txnOperationsMax);
       if (hasDuplicateKey(txn)) throw etcdError("duplicate key given in txn request");
-      const result = await transact(txn, call);
+      const result = isSerializable(request)
+        ? await call.caller.keyValues.transact(txn, { ...call.options, consistency: "local" })
+        : await transact(txn, call);
       const { revision, succeeded } = result;
       return {
         header: member.header(revision),

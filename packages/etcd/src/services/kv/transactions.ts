@@ -49,6 +49,15 @@ export function writes({ failure, success }: TxnRequest): boolean {
   );
 }
 
+/** As in etcd: if it has ranges and nothing else, and all of them ask for it. */
+export function isSerializable({ failure, success }: TxnRequest): boolean {
+  const operations = [...success, ...failure];
+  return (
+    operations.length > 0 &&
+    operations.every(({ request }) => request.case === "requestRange" && request.value.serializable)
+  );
+}
+
 /** An operand that is missing, or belongs to another target, is 0 or empty. */
 function conditionOf(compare: Compare): KeyCondition {
   const { result, target, targetUnion } = compare;

@@ -1,19 +1,34 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import type { RevisionMessage, WatchEvent } from "@caucus/node";
+import type { RevisionMessage, WatchEvent, WatchMessage } from "@caucus/node";
+import type { WatchStream } from "@caucus/server";
 import type { Exchange } from "../../calls/exchange.ts";
 import { encode, sent } from "../../calls/method.ts";
-import { Status } from "../../calls/status.ts";
 import { Event_EventType, type EventSchema } from "../../generated/mvcc_pb.ts";
 import { WatchResponseSchema } from "../../generated/rpc_pb.ts";
 import { keyValueOf } from "../keys.ts";
 import type { ServiceParts } from "../service-parts.ts";
+import { Turns } from "./turns.ts";
 
-/** The events of one revision are one message of at most this size, unless the watch takes fragments. */
-export const JOINED_BYTES_MAX: number = 30 * 1_024 * 1_024;
+/**
+ * The events of one revision are one message of about this size at most, unless the watch takes
+ * fragments. The part that is being added counts twice, and all must fit into the share of one client.
+ */
+export const JOINED_BYTES_MAX: number = 24 * 1_024 * 1_024;
+
+const MEMORY_RETRY_MS = 100;
+
+export interface OpenWatch {
+  readonly id: bigint;
+  readonly takesFragments: boolean;
+  readonly wantsProgress: boolean;
+  stream: WatchStream | undefined;
+  /** All of its events up to this revision have been sent. */
+  told: number;
+}
 
 /** A revision that the node delivers in parts. */
 interface Parted {
-  readonly id: bigint;
+  readonly watch: OpenWatch;
   /** The parts that are kept until the last one, and their size. */
   readonly joined: Buffer[];
   bytes: number;
@@ -25,87 +40,119 @@ interface Parted {
 export class WatchWriter {
   readonly #parts: ServiceParts;
   readonly #exchange: Exchange;
+  readonly #parting = new Turns<OpenWatch>();
+  readonly #joining: Turns<OpenWatch>;
   #parted: Parted | undefined;
+  /** Messages with events that wait for the client, and what waits for them. */
+  #unread = 0;
+  #afterUnread: (() => void) | undefined;
   /** Resolves when the client has made room for all answers so far, events aside. */
   taken: Promise<void> = Promise.resolve();
 
-  constructor(parts: ServiceParts, exchange: Exchange) {
+  /**
+   * All streams share `joining`. If several joined parts at once, they could use up the memory before
+   * any had its last part.
+   */
+  constructor(parts: ServiceParts, exchange: Exchange, joining: Turns<OpenWatch>) {
     this.#parts = parts;
     this.#exchange = exchange;
+    this.#joining = joining;
   }
 
-  /** Whether another watch is in the middle of a revision. If so, `resume` is called after it. */
-  mustWait(id: bigint | undefined, resume: () => void): boolean {
-    if (this.#parted === undefined || this.#parted.id === id) return false;
-    this.#parted.after.push(resume);
-    return true;
+  /** Whether a watch is in the middle of a revision. If so, `later` is called after it. */
+  defers(later: () => void): boolean {
+    return this.#parted?.after.push(later) !== undefined;
+  }
+
+  /** Whether the watch can't have this message now. If so, `resume` is called when it should try again. */
+  mustWait(watch: OpenWatch, message: WatchMessage, resume: () => void): boolean {
+    if (message.kind !== "events" || message.isLast)
+      return this.#parted?.watch !== watch && this.defers(resume);
+    if (!this.#parting.take(watch, resume)) return true;
+    this.#parted ??= { watch, joined: [], bytes: 0, after: [] };
+    if (watch.takesFragments) return false;
+    // A client that does not read must not have the turn that all others wait for.
+    if (this.#unread > 0) this.#afterUnread = resume;
+    if (this.#unread > 0 || !this.#joining.take(watch, resume)) return true;
+    const bytes = 2 * encodeEvents(message).length;
+    const limit = this.#parts.server.budgets.events.limitFor(this.#exchange.socket, bytes);
+    if (limit !== undefined) setTimeout(resume, MEMORY_RETRY_MS).unref();
+    return limit !== undefined;
   }
 
   send(answer: MessageInitShape<typeof WatchResponseSchema>): void {
     this.taken = new Promise((resolve) => {
       const send = (): void => resolve(sent(this.#exchange, WatchResponseSchema, answer));
-      if (!this.mustWait(undefined, send)) send();
+      if (!this.defers(send)) send();
     });
+  }
+
+  /** Returns false, and sends nothing, in the middle of a revision: the mark would come too late. */
+  sendMark({ id }: OpenWatch, revision: number): boolean {
+    if (this.#parted !== undefined) return false;
+    this.send({ header: this.#parts.member.header(revision), watchId: id });
+    return true;
   }
 
   /** Returns false if the revision is too large for one message. */
   sendEvents(
-    { id, takesFragments }: { readonly id: bigint; readonly takesFragments: boolean },
+    watch: OpenWatch,
     { isLast, revision }: RevisionMessage,
     events: Buffer,
     taken: (() => void) | undefined,
   ): boolean {
-    if (!isLast) this.#parted ??= { id, joined: [], bytes: 0, after: [] };
     const parted = this.#parted;
-    if (parted !== undefined && !isLast && !takesFragments) {
+    if (parted !== undefined && !isLast && !watch.takesFragments) {
       if (taken !== undefined) setImmediate(taken);
       return this.#keep(parted, events);
     }
     const header = this.#parts.member.header(revision);
-    const head = encode(WatchResponseSchema, { header, watchId: id, fragment: !isLast });
-    if (parted === undefined || !isLast) {
-      this.#exchange.send(WatchResponseSchema, [head, events], taken);
-      return true;
-    }
-    this.#exchange.send(WatchResponseSchema, [head, ...parted.joined, events], () => {
-      this.#giveBack(parted);
-      taken?.();
-    });
-    this.#goOn(parted);
+    const head = encode(WatchResponseSchema, { header, watchId: watch.id, fragment: !isLast });
+    const { bytes = 0, joined = [] } = parted ?? {};
+    const read = taken !== undefined || bytes > 0 ? this.#whenRead(bytes, taken) : undefined;
+    this.#exchange.send(WatchResponseSchema, [head, ...joined, events], read);
+    if (isLast) this.#goOn(watch);
     return true;
   }
 
-  /** Call this when a watch ends. */
-  abandon(id: bigint): void {
-    const parted = this.#parted;
-    if (parted?.id !== id) return;
-    this.#giveBack(parted);
-    this.#goOn(parted);
+  /** Call this when a watch ends, or waits for something else than this writer. */
+  abandon(watch: OpenWatch): void {
+    if (this.#parted?.watch === watch) this.#giveBack(this.#parted.bytes);
+    this.#goOn(watch);
   }
 
   #keep(parted: Parted, events: Buffer): boolean {
     if (parted.bytes + events.length > JOINED_BYTES_MAX) return false;
-    if (
-      this.#parts.server.budgets.events.take(this.#exchange.socket, events.length) === undefined
-    ) {
-      parted.joined.push(events);
-      parted.bytes += events.length;
-    } else {
-      // Waiting could block all watches that hold a part. Clients resume after this status.
-      this.#exchange.end(
-        new Status("unavailable", "caucus: there is no memory for a large revision now"),
-      );
-    }
+    // `mustWait` has seen to it that there is room.
+    this.#parts.server.budgets.events.take(this.#exchange.socket, events.length);
+    parted.joined.push(events);
+    parted.bytes += events.length;
     return true;
   }
 
-  #giveBack({ bytes }: Parted): void {
-    this.#parts.server.budgets.events.giveBack(this.#exchange.socket, bytes);
+  #whenRead(keptBytes: number, taken: (() => void) | undefined): () => void {
+    this.#unread++;
+    return () => {
+      this.#giveBack(keptBytes);
+      taken?.();
+      if (--this.#unread > 0) return;
+      this.#afterUnread?.();
+      this.#afterUnread = undefined;
+    };
   }
 
-  #goOn({ after }: Parted): void {
-    this.#parted = undefined;
-    for (const waiting of after) waiting();
+  #giveBack(bytes: number): void {
+    if (bytes > 0) this.#parts.server.budgets.events.giveBack(this.#exchange.socket, bytes);
+  }
+
+  #goOn(watch: OpenWatch): void {
+    const parted = this.#parted;
+    if (parted?.watch === watch) {
+      this.#parted = undefined;
+      for (const waiting of parted.after) waiting();
+    }
+    this.#joining.leave(watch);
+    this.#parting.leave(watch);
   }
 }
 

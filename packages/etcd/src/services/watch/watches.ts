@@ -1,7 +1,7 @@
 /** The watches on one stream of a client. */
 import { compareBytes, rangeOf } from "@caucus/kv";
 import { onKeys, type WatchEnd, type WatchMessage, type WatchRequest } from "@caucus/node";
-import type { WatchOutlet, WatchStream } from "@caucus/server";
+import type { WatchOutlet } from "@caucus/server";
 import { type CallContext, duplex, type Method } from "../../calls/method.ts";
 import { etcdError, Status, statusOf } from "../../calls/status.ts";
 import {
@@ -12,41 +12,21 @@ import {
 } from "../../generated/rpc_pb.ts";
 import { positive, selectionOf } from "../keys.ts";
 import type { ServiceParts } from "../service-parts.ts";
-import { encodeEvents, JOINED_BYTES_MAX, WatchWriter } from "./watch-writer.ts";
+import { Progress } from "./progress.ts";
+import { Turns } from "./turns.ts";
+import { encodeEvents, JOINED_BYTES_MAX, type OpenWatch, WatchWriter } from "./watch-writer.ts";
 
 /** The id of an answer that is about no single watch. */
 const NO_WATCH = -1n;
-
-/** How often the watches are asked for their progress until it may lie below an event that was sent. */
-const PROGRESS_ROUNDS = 3;
-/** Further requests for progress that wait at the same time share these answers. */
-const PROGRESS_ANSWERS_MAX = 100;
 
 const NOTHING: Buffer = Buffer.alloc(0);
 const FIRST_KEY: Uint8Array = Uint8Array.of(0);
 const TOO_LARGE = `caucus: the events of one revision have more than ${JOINED_BYTES_MAX} bytes; watch with fragment`;
 
-interface OpenWatch {
-  readonly id: bigint;
-  readonly takesFragments: boolean;
-  readonly wantsProgress: boolean;
-  stream: WatchStream | undefined;
-  /** All of its events up to this revision have been sent. */
-  told: number;
-}
-
-/** Requests for progress that are being answered. */
-interface Progress {
-  readonly answers: number;
-  readonly round: number;
-  /** The latest revision when the round began, and the watches that have not reached it. */
-  readonly revision: number;
-  readonly missing: Set<OpenWatch>;
-}
-
 export function watchMethod(parts: ServiceParts): Method {
+  const joining = new Turns<OpenWatch>();
   return duplex(Watch.method.watch, { paths: ["watch"], access: "credential" }, (call) =>
-    new Watches(parts, call).serve(),
+    new Watches(parts, call, joining).serve(),
   );
 }
 
@@ -55,18 +35,22 @@ class Watches {
   readonly #call: CallContext;
   readonly #writer: WatchWriter;
   readonly #watches = new Map<bigint, OpenWatch>();
+  readonly #progress: Progress;
   #nextId = 0n;
   #hasLastRequest = false;
-  /** The highest revision that any watch has been told of. */
-  #highest = 0;
-  #progress: Progress | undefined;
-  /** Requests for progress that wait for the next round. */
-  #asked = 0;
 
-  constructor(parts: ServiceParts, call: CallContext) {
+  constructor(parts: ServiceParts, call: CallContext, joining: Turns<OpenWatch>) {
+    const { member } = parts;
+    const writer = new WatchWriter(parts, call.exchange, joining);
     this.#parts = parts;
     this.#call = call;
-    this.#writer = new WatchWriter(parts, call.exchange);
+    this.#writer = writer;
+    this.#progress = new Progress({
+      writer,
+      watches: this.#watches,
+      latest: () => member.status().revision,
+      answer: (revision) => writer.send({ header: member.header(revision), watchId: NO_WATCH }),
+    });
   }
 
   /** Resolves when the stream has ended. Watches go on after the last request. */
@@ -76,7 +60,7 @@ class Watches {
     const closed = new Promise<void>((resolve) => exchange.onClose(resolve));
     exchange.onClose(() => {
       hold.release();
-      this.#progress = undefined;
+      this.#progress.close();
       for (const watch of this.#watches.values()) this.#remove(watch);
     });
     for (;;) {
@@ -85,7 +69,7 @@ class Watches {
       await this.#parts.server.config.slices.call("ordinary", () => caller.countRequest());
       if (request.case === "createRequest") await this.#create(request.value);
       else if (request.case === "cancelRequest") this.#cancel(request.value.watchId);
-      else if (request.case === "progressRequest") this.#askForProgress();
+      else if (request.case === "progressRequest") this.#progress.ask();
       await this.#writer.taken;
     }
     this.#hasLastRequest = true;
@@ -109,7 +93,7 @@ class Watches {
       const { revision } = member.status();
       const header = member.header(Math.min(watch.stream.watch.position ?? revision, revision));
       this.#writer.send({ header, watchId: id, created: true });
-      if (this.#progress?.missing.add(watch) !== undefined) watch.stream.watch.mark();
+      this.#progress.added(watch);
     } catch (thrown) {
       const status = statusOf(thrown);
       if (status.kind === "unavailable") throw status;
@@ -142,8 +126,8 @@ class Watches {
   #remove(watch: OpenWatch): void {
     watch.stream?.close();
     this.#watches.delete(watch.id);
-    this.#writer.abandon(watch.id);
-    if (this.#progress?.missing.delete(watch) === true) this.#answerProgress();
+    this.#writer.abandon(watch);
+    this.#progress.strike(watch);
   }
 
   /** Patroni overlooks that its watch is canceled, but not that the answer ends. */
@@ -159,7 +143,7 @@ class Watches {
     return {
       channel: exchange,
       isBusy: () => exchange.isBusy,
-      mustWait: (resume) => hasFailed || this.#writer.mustWait(watch.id, resume),
+      mustWait: (resume, message) => hasFailed || this.#mustWait(watch, message, resume),
       encode: (message) => (message.kind === "events" ? encodeEvents(message) : NOTHING),
       send: (message, bytes, taken) => {
         hasFailed = !this.#tell(watch, message, bytes, taken);
@@ -170,14 +154,25 @@ class Watches {
     };
   }
 
+  #mustWait(watch: OpenWatch, message: WatchMessage, resume: () => void): boolean {
+    if (message.kind !== "events" || !this.#progress.holdsBack(watch, message.revision, resume))
+      return this.#writer.mustWait(watch, message, resume);
+    this.#writer.abandon(watch);
+    return true;
+  }
+
   #tell(watch: OpenWatch, message: WatchMessage, bytes: Buffer, taken?: () => void): boolean {
     if (message.kind === "events") {
-      if (message.isLast) watch.told = message.revision;
-      this.#highest = Math.max(this.#highest, message.revision);
+      if (message.isLast) this.#progress.told(watch, message.revision);
       return this.#writer.sendEvents(watch, message, bytes, taken);
     }
-    if (message.kind === "mark") this.#marked(watch, message.revision);
-    if (taken !== undefined) void this.#writer.taken.then(taken);
+    const isSent =
+      message.kind === "mark" &&
+      this.#progress.marked(watch, message.revision) &&
+      watch.wantsProgress &&
+      this.#writer.sendMark(watch, message.revision);
+    if (isSent) this.#progress.told(watch, message.revision);
+    if (taken !== undefined) void (isSent ? this.#writer.taken : Promise.resolve()).then(taken);
     return true;
   }
 
@@ -190,51 +185,6 @@ class Watches {
     else if (reason.error.reason === "permission_revoked")
       this.#cancel(watch.id, { cancelReason: statusOf(reason.error).goText });
     else this.#call.exchange.end(statusOf(reason.error));
-  }
-
-  #marked(watch: OpenWatch, revision: number): void {
-    const progress = this.#progress;
-    watch.told = revision;
-    if (progress !== undefined && revision >= progress.revision && progress.missing.delete(watch)) {
-      this.#answerProgress();
-    } else if (watch.wantsProgress) {
-      this.#highest = Math.max(this.#highest, revision);
-      this.#writer.send({ header: this.#parts.member.header(revision), watchId: watch.id });
-    }
-  }
-
-  #askForProgress(): void {
-    this.#asked = Math.min(this.#asked + 1, PROGRESS_ANSWERS_MAX);
-    if (this.#progress === undefined) this.#beginRound(1, 0);
-  }
-
-  #beginRound(round: number, earlier: number): void {
-    const answers = Math.min(earlier + this.#asked, PROGRESS_ANSWERS_MAX);
-    const missing = new Set(this.#watches.values());
-    this.#asked = 0;
-    this.#progress = { answers, round, revision: this.#parts.member.status().revision, missing };
-    for (const { stream } of missing) stream?.watch.mark();
-    this.#answerProgress();
-  }
-
-  /**
-   * Tells the revision up to which all watches have been told everything. Clients resume there, so
-   * it should not lie below an event that one of them has got meanwhile.
-   */
-  #answerProgress(): void {
-    const progress = this.#progress;
-    if (progress === undefined || progress.missing.size > 0) return;
-    if (this.#writer.mustWait(undefined, () => this.#answerProgress())) return;
-    let least = this.#parts.member.status().revision;
-    for (const { told } of this.#watches.values()) least = Math.min(least, told);
-    if (least < this.#highest && progress.round < PROGRESS_ROUNDS) {
-      this.#beginRound(progress.round + 1, progress.answers);
-      return;
-    }
-    const answer = { header: this.#parts.member.header(least), watchId: NO_WATCH };
-    for (let count = 0; count < progress.answers; count++) this.#writer.send(answer);
-    this.#progress = undefined;
-    if (this.#asked > 0) this.#beginRound(1, 0);
   }
 }
 
