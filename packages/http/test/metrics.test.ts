@@ -128,7 +128,8 @@ test("/metrics?format= decides, whatever the client accepts", async () => {
 
 test("H22: docs/operating/metrics.md lists every metric with its type, and no other", async () => {
   const document = await readFile(DOCUMENT, "utf8");
-  const rows = [...document.matchAll(/^\| `([a-z0-9_]+)` \| (\w+) \|(.*)$/gm)];
+  // packages/etcd checks its own rows.
+  const rows = [...document.matchAll(/^\| `(?!(?:caucus_)?etcd_)([a-z0-9_]+)` \| (\w+) \|(.*)$/gm)];
   const security = await NodeSecurity.create({ ring: [createSecret()], mode: "mixed" });
   const documented = new Set(rows.map(([, name, type]) => `${name} ${type}`));
   await withGossip(

@@ -1,0 +1,177 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect, createServer, type Socket } from "node:net";
+import { after, before, describe, it, test } from "node:test";
+import { gzipSync } from "node:zlib";
+import { close, eventually, portOf } from "@caucus/base/testing";
+import { ask, must, TRANSPORTS } from "./client.ts";
+import { type Member, startMember } from "./member.ts";
+import { connectRaw, frame, type RawCall, type RawConnection } from "./raw-grpc.ts";
+import { fill, under } from "./writes.ts";
+
+const MIB = 1_024 * 1_024;
+const KEY_A = Buffer.from("0a0161", "hex");
+
+function nested(depth: number): Buffer {
+  let txn = Buffer.alloc(0);
+  const field = (tag: number, inner: Buffer): Buffer<ArrayBuffer> =>
+    Buffer.concat([
+      Buffer.of(
+        tag,
+        128 | (inner.length % 128),
+        128 | ((inner.length >> 7) % 128),
+        inner.length >> 14,
+      ),
+      inner,
+    ]);
+  for (let level = 0; level < depth; level++) txn = field(0x12, field(0x22, txn));
+  return txn;
+}
+
+const BROKEN: readonly (readonly [method: string, body: Buffer, status: RegExp])[] = [
+  ["Range", Buffer.alloc(0), /^\(13\) grpc: the call has no request/],
+  ["Range", Buffer.of(0, 0), /^\(3\) caucus: the request ends within a message/],
+  ["Watch", frame(KEY_A, 100_000), /^\(3\) caucus: the request ends within a message/],
+  ["Range", frame(Buffer.of(0x0a, 9, 1)), /^\(13\) grpc: error unmarshalling request/],
+  ["Put", frame(Buffer.of(0x08, 1, 0x61)), /^\(13\) .*wrong wireType = 0 for field key/],
+  ["LeaseKeepAlive", frame(Buffer.alloc(5_000, 0xff)), /^\(13\) grpc: error unmarshalling/],
+  ["Range", frame(gzipSync(KEY_A), undefined, 1), /^\(12\) caucus: compressed messages/],
+  [
+    "Put",
+    frame(KEY_A, 2 ** 32 - 1),
+    /^\(8\) grpc: received message larger than max \(4294967295 vs/,
+  ],
+  ["Txn", frame(Buffer.from("1200".repeat(500_000), "hex")), /^\(3\) .* at most 20000 fields/],
+  ["Txn", frame(nested(10_000)), /^\(3\) .* levels deep/],
+  ["Txn", frame(nested(33)), /^\(3\) caucus: .*\b32\b/],
+  [
+    "/etcdserverpb.KV/Nope",
+    frame(KEY_A),
+    /^\(12\) unknown method Nope for service etcdserverpb.KV$/,
+  ],
+  ["/nope.S/Get", frame(KEY_A), /^\(12\) unknown service nope.S$/],
+  ["/etcdserverpb.Cluster/MemberAdd", frame(KEY_A), /^\(12\) caucus: .*caucus node --join/],
+  ["/etcdserverpb.Auth/UserAdd", frame(KEY_A), /^\(12\) caucus: .*caucus auth/],
+  ["/etcdserverpb.Auth/AuthEnable", frame(KEY_A), /^\(12\) caucus: .*caucus secret/],
+];
+
+let member: Member;
+let raw: RawConnection;
+
+/** The tests of a suite share a member. */
+function shareMember(): void {
+  before(async () => {
+    member = await startMember();
+    raw = await connectRaw(member.port);
+  });
+  after(async () => {
+    await raw[Symbol.asyncDispose]();
+    await member[Symbol.asyncDispose]();
+  });
+}
+
+describe("a member with bad clients", () => {
+  shareMember();
+
+  it("E6: says what is wrong with a call, and keeps the connection", async () => {
+    for (const [method, body, status] of BROKEN) {
+      const call = raw.open(method);
+      call.stream.end(body);
+      assert.match(await call.status(), status);
+    }
+    const other = raw.open("Range", { "content-type": "application/json" });
+    assert.equal((await once(other.stream.end().resume(), "response"))[0][":status"], 415);
+    assert.equal(member.node.service.status().revision, 1);
+    await member.isIdle();
+  });
+
+  it("E6: closes a connection whose bytes are no HTTP", async () => {
+    const preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+    for (const begin of ["", preface, "POST /v3/kv/put HTTP/1.1\r\n"]) {
+      const socket = connect(member.port, "127.0.0.1").on("error", () => {});
+      socket.resume().write(begin + "\xff\x01".repeat(50_000), "latin1");
+      await eventually("it is closed", () => socket.destroyed);
+    }
+  });
+
+  it("reads a message that arrives byte by byte", async () => {
+    const call = raw.open("Range");
+    for (const byte of frame(KEY_A))
+      await new Promise((done) => call.stream.write(Buffer.of(byte), done));
+    call.stream.end();
+    assert.equal(await call.status(), "(0)");
+  });
+
+  for (const transport of TRANSPORTS) {
+    it(`E6: refuses a request that is too large in the words of etcd, by ${transport}`, async () => {
+      const client = member.connect(transport);
+      const put = async (bytes: number): Promise<string> =>
+        `${(await ask(client, "Put", { key: "a", value: "v".repeat(bytes) })).end}`;
+      assert.equal(await put(1_600_000), "(3) etcdserver: request is too large");
+      assert.match(await put(4_000_000), /^\(8\) .*(larger than max|at most \d+ bytes)/);
+      await member.isIdle();
+    });
+  }
+});
+
+describe("a member whose clients hold memory", () => {
+  shareMember();
+
+  it("E7: lets large requests wait for memory, and frees that of calls which are given up", async () => {
+    const { requests } = member.server.budgets;
+    const stuck: RawCall[] = [];
+    for (const { refused } = requests; requests.refused === refused; ) {
+      const { bytes } = requests;
+      stuck.push(raw.open("Put"));
+      stuck.at(-1)?.stream.write(frame(KEY_A, 2 * MIB));
+      await eventually("it is judged", () => requests.bytes > bytes || requests.refused > refused);
+    }
+    const put = ask(member.connect(), "Put", { key: "a", value: "v".repeat(1_000_000) });
+    const waiting = stuck.length + 1;
+    await eventually(
+      "it waits",
+      async () => (await member.metric("caucus_etcd_calls_open")) === waiting,
+    );
+    const { refused } = requests;
+    await eventually("both have tried again", () => requests.refused > refused + 4);
+    for (const { stream } of stuck) stream.close(8);
+    assert.equal((await put).end, undefined);
+    await member.isIdle();
+  });
+
+  it("E7: frees an answer that its client has not read, when the call ends", async () => {
+    await fill(member, "k/", 3, 1_000_000);
+    const call = raw.open("Range");
+    call.send(under("k/"));
+    await eventually("it is held", () => member.server.budgets.answers.bytes > 2_000_000);
+    assert.equal((await must(member.connect(), "Range", under("k/"))).count, 3);
+    call.stream.close(8);
+    await member.isIdle();
+  });
+});
+
+test("E6: a call whose request does not come ends, and so does a connection after a broken frame", async (t) => {
+  await using member = await startMember({ etcd: { patienceMs: 400 } });
+  let upstream: Socket | undefined;
+  const relay = createServer((client) => {
+    upstream = connect(member.port, "127.0.0.1").on("error", () => {});
+    client
+      .on("error", () => {})
+      .pipe(upstream)
+      .pipe(client);
+  });
+  await once(relay.listen(0, "127.0.0.1"), "listening");
+  t.after(() => close(relay));
+  await using raw = await connectRaw(portOf(relay));
+  const [watch, silent, halting] = [raw.open("Watch"), raw.open("Range"), raw.open("Watch")];
+  watch.send({ create_request: { key: "a" } });
+  halting.stream.write(frame(KEY_A, 100));
+  for (const call of [silent, halting])
+    assert.equal(await call.status(), "(14) etcdserver: request timed out");
+  assert.equal(member.node.metrics.counts().watches.open, 1);
+  upstream?.write(Buffer.alloc(100, 0xff));
+  const FRAME_SIZE_ERROR = 6;
+  assert.equal((await once(raw.session, "goaway"))[0], FRAME_SIZE_ERROR);
+  await member.isIdle();
+  await eventually("the connection is gone", () => member.etcd.connections.counts().open === 0);
+});

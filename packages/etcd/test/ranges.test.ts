@@ -1,0 +1,121 @@
+import assert from "node:assert/strict";
+import { after, before, describe, it } from "node:test";
+import { ask, type EtcdClient, must, TRANSPORTS } from "./client.ts";
+import { type Member, startMember } from "./member.ts";
+import type { Message } from "./message.ts";
+import { fill, numbered, putAll, under } from "./writes.ts";
+
+const KEYS = 3_000;
+
+function keysOf({ kvs = [] }: Message): string[] {
+  return kvs.map(({ key }) => key);
+}
+
+let member: Member;
+let grpc: EtcdClient;
+
+/** The tests of a suite share a member. */
+function shareMember(): void {
+  before(async () => {
+    member = await startMember();
+    grpc = member.connect();
+    await fill(member, "k/", KEYS, 30);
+  });
+  after(() => member[Symbol.asyncDispose]());
+}
+
+describe("a range that takes many reads", () => {
+  shareMember();
+
+  it("E2: is paged with an exact count, and each key is read twice at most", async (t) => {
+    const list = t.mock.method(member.node.service, "list");
+    const keys: string[] = [];
+    for (let [key, revision] = ["k/", 0]; keys.length < KEYS; ) {
+      const page = await must(grpc, "Range", { ...under("k/"), key, revision, limit: 100 });
+      assert.equal(page.count, KEYS - keys.length);
+      keys.push(...keysOf(page));
+      assert.equal(page.more === true, keys.length < KEYS);
+      [key, revision] = [`${keys.at(-1)}\0`, revision || (page.header?.revision ?? 0)];
+      await putAll(member, ["k/new"]);
+    }
+    assert.deepEqual(keys, numbered("k/", KEYS));
+    const pages = await Promise.all(list.mock.calls.map(({ result }) => result));
+    const read = pages.reduce((sum, page) => sum + (page?.entries.length ?? 0), 0);
+    assert.ok(read >= KEYS && read <= 2 * KEYS, `${read} keys were read`);
+    await must(grpc, "DeleteRange", { key: "k/new" });
+  });
+
+  it("E2: of many pages shows one revision, even if a compaction overtakes it", async (t) => {
+    const { service } = member.node;
+    const list = service.list.bind(service);
+    let pages = 0;
+    t.mock.method(service, "list", async (...asked: Parameters<typeof list>) => {
+      if (++pages <= 4) {
+        const revision = await putAll(member, ["k/000000", "k/002999"], pages);
+        if (pages === 3) await service.write({ kind: "compact", revision });
+      }
+      return list(...asked);
+    });
+    const { count, header, kvs = [] } = await must(grpc, "Range", under("k/"));
+    assert.equal(count, KEYS);
+    assert.deepEqual(
+      [kvs[0]?.mod_revision, kvs.at(-1)?.mod_revision],
+      Array(2).fill(header?.revision),
+    );
+  });
+});
+
+describe("a range", () => {
+  shareMember();
+
+  for (const transport of TRANSPORTS) {
+    it(`is sorted, filtered and counted across pages, by ${transport}`, async () => {
+      const client = member.connect(transport);
+      const all = numbered("k/", KEYS);
+      const shown = async (options: Message): Promise<unknown[]> => {
+        const answer = await must(client, "Range", { ...under("k/"), ...options });
+        return [answer.count, answer.more, keysOf(answer)];
+      };
+      assert.deepEqual(await shown({}), [KEYS, undefined, all]);
+      assert.deepEqual(await shown({ count_only: true }), [KEYS, undefined, []]);
+      assert.deepEqual(await shown({ limit: 1_000 }), [KEYS, true, all.slice(0, 1_000)]);
+      assert.deepEqual(await shown({ sort_order: "DESCEND", limit: 600 }), [
+        KEYS,
+        true,
+        all.slice(-600).reverse(),
+      ]);
+      const newest = {
+        sort_target: "CREATE",
+        sort_order: "DESCEND",
+        max_create_revision: 3,
+        limit: 2,
+      };
+      assert.deepEqual(await shown(newest), [KEYS, true, all.slice(1_000, 1_002)]);
+      await member.isIdle();
+    });
+  }
+
+  it("goes on after the longest key, and finds nothing under a longer one", async () => {
+    const longest = ["a", "b", "c"].map((last) => `l/${"x".repeat(3_897)}${last}`);
+    await putAll(member, longest, 1_000_000);
+    await putAll(
+      member,
+      longest.map((key) => key.replace("l/x", "l/y")),
+      1_000_000,
+    );
+    assert.equal(keysOf(await must(grpc, "Range", under("l/"))).length, 6);
+    const next = await must(grpc, "Range", { ...under("l/"), key: `${longest[0]}\0`, limit: 1 });
+    assert.deepEqual([next.count, keysOf(next)], [5, [longest[1]]]);
+    const key = `${longest[0]}z`;
+    assert.match(`${(await ask(grpc, "Put", { key })).end}`, /^\(3\) caucus: .*3900/);
+  });
+
+  it("E7: waits for memory if many large ones are asked for at once", async () => {
+    const counts = Array.from(
+      { length: 8 },
+      async () => keysOf(await must(grpc, "Range", under("l/"))).length,
+    );
+    assert.deepEqual(await Promise.all(counts), Array(8).fill(6));
+    await member.isIdle();
+  });
+});

@@ -1,0 +1,68 @@
+/** gRPC on a bare connection of HTTP/2, for clients that break its rules or don't read. */
+import { once } from "node:events";
+import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
+import { METHODS } from "./client.ts";
+import { fromWire, type Message, toWire } from "./message.ts";
+
+export interface RawCall {
+  /** Nothing is read from it until `answers` or `status` is called. */
+  readonly stream: ClientHttp2Stream;
+  send(request: Message): void;
+  answers(): AsyncGenerator<Message, void>;
+  /** `(code) text`, or the code with which the stream was reset. */
+  status(): Promise<string>;
+}
+
+export interface RawConnection extends AsyncDisposable {
+  readonly session: ClientHttp2Session;
+  /** `method`: a name, or a whole path. */
+  open(method: string, headers?: object): RawCall;
+}
+
+export function frame(message: Uint8Array, length: number = message.length, flag = 0): Buffer {
+  const prefix = Buffer.of(flag, 0, 0, 0, 0);
+  prefix.writeUInt32BE(length, 1);
+  return Buffer.concat([prefix, message]);
+}
+
+export async function connectRaw(port: number): Promise<RawConnection> {
+  const session = connect(`http://127.0.0.1:${port}`, { maxSessionMemory: 1_000 });
+  session.on("error", () => {});
+  await once(session, "remoteSettings");
+  return {
+    session,
+    open(method, headers) {
+      const { path = method, requestSerialize, responseDeserialize } = METHODS[method] ?? {};
+      const head = { ":method": "POST", ":path": path, "content-type": "application/grpc" };
+      const stream = session.request({ ...head, ...headers }).on("error", () => {});
+      const status = new Promise<string>((resolve) => {
+        const look = (fields: Record<string, unknown>): void => {
+          const text = decodeURIComponent(`${fields["grpc-message"] ?? ""}`);
+          if ("grpc-status" in fields) resolve(`(${fields["grpc-status"]}) ${text}`.trim());
+        };
+        stream.on("response", look).on("trailers", look);
+        stream.on("close", () => resolve(`reset ${stream.rstCode}`));
+      });
+      return {
+        stream,
+        send: (request) =>
+          stream.write(frame(requestSerialize?.(toWire(method, request)) as Buffer)),
+        async *answers() {
+          let bytes = Buffer.alloc(0);
+          for await (const chunk of stream.iterator({ destroyOnReturn: false })) {
+            bytes = Buffer.concat([bytes, chunk]);
+            while (bytes.length >= 5 && bytes.length >= 5 + bytes.readUInt32BE(1)) {
+              const end = 5 + bytes.readUInt32BE(1);
+              yield fromWire(method, responseDeserialize?.(bytes.subarray(5, end)) as object);
+              bytes = bytes.subarray(end);
+            }
+          }
+        },
+        status: () => stream.resume() && status,
+      };
+    },
+    async [Symbol.asyncDispose]() {
+      session.destroy();
+    },
+  };
+}

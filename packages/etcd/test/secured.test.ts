@@ -1,0 +1,219 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, before, test } from "node:test";
+import { eventually } from "@caucus/base/testing";
+import type { AuthRecord, Command } from "@caucus/kv";
+import {
+  AuditLog,
+  authorityBundle,
+  createSecret,
+  createToken,
+  NodeSecurity,
+  rootCredentials,
+} from "@caucus/security";
+import { certificateFor } from "@caucus/security/testing";
+import { ask, type EtcdClient, METHODS, must, TRANSPORTS, type Transport } from "./client.ts";
+import { type Member, startMember } from "./member.ts";
+import { Player } from "./rows.ts";
+
+const DENIED = "(7) etcdserver: permission denied";
+const WATCH_DENIED = "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
+const PUBLIC = ["Authenticate", "AuthStatus", "HealthCheck", "HealthWatch"];
+const NO_LIMITS = {
+  requestsPerSecond: 0,
+  writeBytesPerSecond: 0,
+  streams: 0,
+  leases: 0,
+  sessions: 0,
+};
+
+/** For a user with all verbs under `p/`, who may also read the key `k`. */
+const FORBIDDEN = [
+  ...[
+    "put q",
+    "range p..q",
+    "range k..%00",
+    "del k",
+    "range q count_only",
+    "range q..r serializable",
+  ],
+  ...["txn do(put p/a) else(put q)", "txn if(p/a version=9) do(range q)", "txn if(q) do(put p/a)"],
+  ...["txn do(txn do(put z))", "txn do(txn else(range z))", "put q ignore_value"],
+  ...[
+    "compact revision=1",
+    "leases",
+    "Lock name=q",
+    "Unlock key=q/1",
+    "Leader name=q",
+    "Observe name=q",
+  ],
+  ...[
+    "Snapshot",
+    "Hash",
+    "HashKV",
+    "Defragment",
+    "MoveLeader",
+    "MemberRemove ID=1",
+    "MemberPromote ID=1",
+  ],
+  ...["revoke ID=7", "renew ID=7", "ttl ID=7 keys", "put p/a lease=7"],
+];
+
+const ring = [createSecret()] as const;
+const clientIssuer = createSecret();
+let [member, folder, ca] = [undefined as unknown as Member, "", ""];
+let log: AuditLog;
+
+const asRoot = (command: Command): Promise<unknown> =>
+  member.node.service.write(command, { principal: { kind: "root" } } as object);
+const put = (record: AuthRecord): Promise<unknown> => asRoot({ kind: "put-auth-record", record });
+const role = (name: string, prefixes: readonly string[]): Promise<unknown> => {
+  const verbs = ["read", "write", "delete", "lock"] as const;
+  const grants = prefixes.map((p) => ({
+    from: Buffer.from(`${p}/`),
+    to: Buffer.from(`${p}0`),
+    verbs,
+  }));
+  const onK = { from: Buffer.from("k"), to: Buffer.from("k\0"), verbs: ["read"] as const };
+  return put({ kind: "role", name, grants: [onK, ...grants], rights: [], limits: NO_LIMITS });
+};
+const user = async (label: string, prefixes = ["p"]): Promise<{ id: string; text: string }> => {
+  const token = createToken();
+  await role(label, prefixes);
+  const times = { createdAtMs: Date.now(), expiresAtMs: 0, usedAtMs: 0 };
+  await put({
+    kind: "token",
+    name: token.id,
+    label,
+    hash: token.hash,
+    roles: [label],
+    isInvitation: false,
+    ...times,
+  });
+  return token;
+};
+const withToken = (by: Transport, token: string): EtcdClient =>
+  member.connect(by, { tls: { ca }, metadata: { token } });
+
+before(async () => {
+  folder = mkdtempSync(join(tmpdir(), "caucus-test-"));
+  log = await AuditLog.open({ file: join(folder, "audit"), level: "writes" });
+  const security = await NodeSecurity.create({
+    ring,
+    clientCa: await authorityBundle([clientIssuer]),
+  });
+  member = await startMember({
+    node: { security },
+    server: () => ({ audit: { log, isRequired: true } }),
+  });
+  const root = await rootCredentials(ring);
+  ca = root.ca;
+  await must(member.connect("grpc", { tls: root }), "LeaseGrant", { ID: 7, TTL: 600 });
+});
+after(async () => {
+  await member[Symbol.asyncDispose]();
+  await log.close();
+  rmSync(folder, { recursive: true });
+});
+
+for (const by of TRANSPORTS) {
+  test(`E5: a member with a secret serves nobody without TLS and a credential, by ${by}`, async () => {
+    const nobody = member.connect(by, { tls: { ca } });
+    for (const method of Object.keys(METHODS).filter((name) => !PUBLIC.includes(name)))
+      assert.equal((await ask(nobody, method)).end, "(3) etcdserver: user name is empty", method);
+    assert.equal((await must(nobody, "AuthStatus"))["enabled"], true);
+    assert.equal(
+      (await ask(withToken(by, "garbage"), "Status")).end,
+      "(16) etcdserver: invalid auth token",
+    );
+    const wrong = await ask(nobody, "Authenticate", { name: "a", password: createToken().text });
+    assert.equal(wrong.end, "(3) etcdserver: authentication failed, invalid user ID or password");
+    if (by === "grpc") assert.match(`${(await ask(member.connect(by), "Status")).end}`, /^\(14\) /);
+    else
+      assert.match(
+        await (await fetch(`http://127.0.0.1:${member.port}/version`)).text(),
+        /requires TLS/,
+      );
+  });
+
+  test(`E5: a member with a secret gives the user of a token or a certificate its rights and no more, by ${by}`, async () => {
+    const { text: password } = await user(`ann-${by}`);
+    const { token } = await must(member.connect(by, { tls: { ca } }), "Authenticate", {
+      name: "x",
+      password,
+    });
+    await put({ kind: "user", name: "cert:kube", roles: [`ann-${by}`], isDisabled: false });
+    const certified = member.connect(by, {
+      tls: { ca, ...(await certificateFor(clientIssuer, "kube")) },
+    });
+    for (const client of [withToken(by, `${token}`), certified]) {
+      const player = new Player(client);
+      for (const call of [
+        "put p/a",
+        "range k",
+        "range p/..p0",
+        "Status",
+        "MemberList",
+        "Alarm",
+        "grant TTL=60",
+      ])
+        assert.match(await player.play(call), /^#/, call);
+      for (const call of FORBIDDEN) assert.equal(await player.play(call), DENIED, call);
+      const refusal = `cancel_reason=${WATCH_DENIED} canceled created`;
+      const told = await player.play("watch q; watch k..%00; watch k; listen");
+      assert.equal(told.replace(/^#\d+ /, ""), `-1[${refusal} ${refusal}] 0[created]`);
+      player.close();
+    }
+    await member.isIdle();
+  });
+
+  test(`E5: a member with a secret cancels a watch whose right ends, and ends the streams of a revoked token, by ${by}`, async () => {
+    const { id, text } = await user(`bob-${by}`, ["p", "r"]);
+    const client = withToken(by, `Bearer ${text}`);
+    const [watch, observer] = [client.open("Watch"), client.open("Observe")];
+    for (const key of ["r/a", "p/a"]) watch.send({ create_request: { key } });
+    observer.send({ name: "r/vote" });
+    await must(client, "Campaign", { name: "r/vote" });
+    await Promise.all([watch.next(), observer.next()]);
+    await watch.next();
+    await role(`bob-${by}`, ["p"]);
+    const canceled = await watch.next();
+    assert.deepEqual([canceled.watch_id, canceled["cancel_reason"]], [undefined, WATCH_DENIED]);
+    assert.equal((await observer.next()).end, DENIED);
+    await must(client, "Put", { key: "p/a" });
+    assert.equal((await watch.next()).watch_id, 1);
+    await asRoot({ kind: "delete-auth-record", table: "token", name: id });
+    let last = await watch.next();
+    while (last.canceled) last = await watch.next();
+    assert.equal(last.end, DENIED);
+    assert.equal(
+      (await ask(client, "Range", { key: "p/a" })).end,
+      "(16) etcdserver: invalid auth token",
+    );
+    await asRoot({ kind: "delete-range", from: Buffer.from("r/"), to: Buffer.from("r0") });
+  });
+}
+
+test("E5: a member with a secret records writes, refusals and administration, without values and tokens", async () => {
+  const { text } = await user("eve");
+  const client = withToken("grpc", text);
+  await must(client, "Put", { key: "p/audited", value: "confidential" });
+  await ask(client, "Put", { key: "forbidden" });
+  await must(member.connect("gateway", { tls: await rootCredentials(ring) }), "Defragment");
+  const file = await eventually("the lines are written", async () => {
+    await log.flush();
+    return readFileSync(join(folder, "audit"), "utf8");
+  });
+  const lines = file.trim().split("\n").slice(-4);
+  const expected = [
+    /etcd KV\/Put.*allowed.*p\/audited/,
+    /etcd KV\/Put.*denied.*forbidden/,
+    /etcd Maintenance\/Defragment.*attempted/,
+    /etcd Maintenance\/Defragment.*allowed/,
+  ];
+  for (const [place, pattern] of expected.entries()) assert.match(lines[place] ?? "", pattern);
+  assert.match(lines[0] ?? "", /eve/);
+  assert.ok(!file.includes(text) && !file.includes("confidential"));
+});

@@ -1,0 +1,213 @@
+import assert from "node:assert/strict";
+import { after, before, describe, it } from "node:test";
+import { eventually } from "@caucus/base/testing";
+import { type Call, type EtcdClient, must, TRANSPORTS } from "./client.ts";
+import { type Member, startMember } from "./member.ts";
+import type { Message } from "./message.ts";
+import { connectRaw } from "./raw-grpc.ts";
+import { fill, numbered, putAll, under } from "./writes.ts";
+
+const PROGRESS = { progress_request: {} };
+
+async function watch(client: EtcdClient, ...requests: readonly Message[]): Promise<Call> {
+  const call = client.open("Watch");
+  for (const create_request of requests) call.send({ create_request });
+  for (let created = 0; created < requests.length; created++)
+    assert.equal((await call.next()).created, true);
+  return call;
+}
+
+function keysOf({ events = [] }: Message): string[] {
+  return events.map(({ kv }) => kv.key);
+}
+
+let member: Member;
+let grpc: EtcdClient;
+const latest = (): number => member.node.service.status().revision;
+
+/** The tests of a suite share a member. */
+function shareMember(): void {
+  before(async () => {
+    member = await startMember();
+    grpc = member.connect();
+  });
+  after(() => member[Symbol.asyncDispose]());
+}
+
+describe("a stream of watches", () => {
+  shareMember();
+
+  for (const transport of TRANSPORTS) {
+    it(`E3: names in each header the revision to resume after, by ${transport}`, async () => {
+      const first = await putAll(member, ["h/a", "h/b"]);
+      await putAll(member, ["h/c"]);
+      const call = member.connect(transport).open("Watch");
+      call.send({ create_request: { ...under("h/"), start_revision: first } });
+      // The watch outlives the requests.
+      call.halfClose();
+      const told = [await call.next(), await call.next(), await call.next()];
+      await putAll(member, ["h/d"]);
+      told.push(await call.next());
+      assert.deepEqual(
+        told.map((each) => [(each.header?.revision ?? 0) - first, ...keysOf(each)].join()),
+        ["-1", "0,h/a,h/b", "1,h/c", "2,h/d"],
+      );
+      call.cancel();
+      await member.isIdle();
+    });
+
+    it(`E3: gets a large revision whole, or in fragments with nothing between, by ${transport}`, async () => {
+      const [whole, inParts] = [{ watch_id: 1 }, { watch_id: 2, fragment: true }];
+      const ranges = [whole, inParts, { ...inParts, watch_id: 3 }].map((w) => ({
+        ...under("f/"),
+        ...w,
+      }));
+      const call = await watch(member.connect(transport), ...ranges, { key: "g", watch_id: 4 });
+      const keys = numbered("f/", 4);
+      await putAll(member, keys, 400_000);
+      await putAll(member, ["g"]);
+      call.send(PROGRESS);
+      const told: Message[] = [];
+      while (told.at(-1)?.watch_id !== -1) told.push(await call.next());
+      const of = (id: number): Message[] => told.filter(({ watch_id }) => watch_id === id);
+      assert.deepEqual(of(1).map(keysOf), [keys]);
+      assert.ok(of(1)[0]?.events?.every(({ kv }) => kv.value === "v".repeat(400_000)));
+      for (const id of [2, 3])
+        assert.deepEqual(of(id).map(keysOf), [keys.slice(0, 2), keys.slice(2)]);
+      for (const [place, { fragment, watch_id }] of told.entries())
+        if (fragment) assert.equal(told[place + 1]?.watch_id, watch_id);
+      assert.deepEqual(told.filter(({ fragment }) => fragment).length, 2);
+      call.cancel();
+      await member.isIdle();
+    });
+  }
+});
+
+describe("a stream that is asked for progress", () => {
+  shareMember();
+
+  it("E4: answers each request for progress, after all events up to it and before any later one", async () => {
+    const first = latest() + 1;
+    const prefixes = ["p/", "p/0", "p/1", "p/2", "quiet"];
+    const call = await watch(grpc, ...prefixes.map(under));
+    const written: [revision: number, key: string][] = [];
+    let isWriting = true;
+    const writers = [0, 1, 2, 3].map(async (writer) => {
+      for (let count = 0; isWriting; count++) {
+        const key = `p/${writer}`;
+        written.push([await putAll(member, [key], count % 5 === 0 ? 20_000 : 1), key]);
+      }
+    });
+    const told: Message[] = [];
+    try {
+      for (let round = 0; round < 40; round++) {
+        const asked = latest();
+        for (let count = 0; count < 3; count++) call.send(PROGRESS);
+        for (let answers = 0; answers < 3; ) {
+          told.push(await call.next());
+          const { header, watch_id } = told.at(-1) as Message;
+          if (watch_id !== -1) continue;
+          answers++;
+          assert.ok((header?.revision ?? 0) >= asked);
+        }
+      }
+    } finally {
+      isWriting = false;
+      await Promise.all(writers);
+      call.cancel();
+    }
+    written.sort(([a], [b]) => a - b);
+    const seen = prefixes.map((): number[] => []);
+    for (const { events = [], header: { revision = 0 } = {}, watch_id = 0 } of told) {
+      seen[watch_id]?.push(...events.map(({ kv }) => kv.mod_revision));
+      if (watch_id !== -1) continue;
+      const due = prefixes.map((prefix) =>
+        written.filter(([at, key]) => at <= revision && key.startsWith(prefix)).map(([at]) => at),
+      );
+      assert.deepEqual(seen, due, `at revision ${revision}`);
+    }
+    assert.ok(latest() > first + 40);
+  });
+
+  it("E4: answers a request for progress that came while another one waited", async () => {
+    const call = await watch(grpc, { key: "later", start_revision: latest() + 2 });
+    call.send(PROGRESS);
+    call.send(PROGRESS);
+    call.send({ cancel_request: { watch_id: 5 } });
+    call.send({ create_request: { key: "b", range_end: "a" } });
+    // No progress is told while a watch begins in the future: its client would resume too early.
+    assert.equal((await call.next()).canceled, true);
+    const revision = await putAll(member, ["other"]);
+    const startMs = performance.now();
+    for (const answer of [await call.next(), await call.next()])
+      assert.deepEqual([answer.watch_id, answer.header?.revision], [-1, revision]);
+    assert.ok(performance.now() - startMs < 8_000, "only the mark of a quiet watch has brought it");
+    call.cancel();
+  });
+
+  it("E4: answers a request for progress without any watch", async () => {
+    const call = await watch(grpc);
+    call.send({});
+    call.send(PROGRESS);
+    assert.equal((await call.next()).header?.revision, latest());
+    call.cancel();
+  });
+});
+
+describe("a member with large events", () => {
+  shareMember();
+
+  it("E3: gives a large revision to many streams, though it does not fit into memory for all at once", async () => {
+    const calls = await Promise.all(Array.from({ length: 24 }, () => watch(grpc, under("m/"))));
+    await putAll(member, numbered("m/", 3), 1_000_000);
+    const told = await Promise.all(
+      calls.map((call) => call.next().then((each) => each.end ?? each.events?.length)),
+    );
+    assert.deepEqual(told, Array(calls.length).fill(3));
+    for (const call of calls) call.cancel();
+    await member.isIdle();
+  });
+
+  it("E3: cancels only the watch whose revision is too large for one message", async () => {
+    await fill(member, "x/", 33, 1_000_000);
+    const call = await watch(grpc, { ...under("x/"), prev_kv: true }, under("x/"));
+    await must(grpc, "DeleteRange", under("x/"));
+    const told = [await call.next(), await call.next()];
+    const [large, small] = told.sort((a, b) => (a.watch_id ?? 0) - (b.watch_id ?? 0));
+    assert.match(`${large?.["cancel_reason"]}`, /more than \d+ bytes; watch with fragment/);
+    assert.equal(small?.events?.length, 33);
+    call.cancel();
+    await member.isIdle();
+  });
+
+  it("E7: holds one message for a client that does not read, and goes on when it does", async () => {
+    await using raw = await connectRaw(member.port);
+    const [slow, gone] = [raw.open("Watch"), raw.open("Watch")];
+    const start_revision = latest() + 1;
+    for (const call of [slow, gone])
+      call.send({ create_request: { ...under("s/"), start_revision } });
+    await putAll(member, numbered("s/", 3), 500_000);
+    for (const key of numbered("s/", 8, 3)) await putAll(member, [key], 500_000);
+    const { events } = member.server.budgets;
+    await eventually("both wait", () => events.bytes > 2 * 1_500_000);
+    assert.ok(events.bytes < 2 * 1_600_000);
+    slow.send(PROGRESS);
+    gone.stream.close(8);
+    const keys: string[] = [];
+    for await (const answer of slow.answers()) {
+      if (answer.watch_id === -1) break;
+      keys.push(...keysOf(answer));
+    }
+    assert.deepEqual(keys, numbered("s/", 11));
+    slow.stream.close(8);
+    await member.isIdle();
+  });
+
+  it("ends an answer of the gateway whose only watch is canceled: Patroni would overlook that", async () => {
+    await must(grpc, "Compact", { revision: latest() });
+    const call = await watch(member.connect("gateway"), { key: "a", start_revision: 2 });
+    call.halfClose();
+    assert.equal((await call.next())["compact_revision"], latest());
+    assert.deepEqual(await call.next(), { end: "OK" });
+  });
+});
