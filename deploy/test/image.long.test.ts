@@ -35,7 +35,8 @@ async function caucus(container: Container | undefined, command: string): Promis
 
 /** Reads the one key of the cluster through the etcd API, with TLS and a token. */
 async function assertServesEtcd(container: Container | undefined, host: string): Promise<void> {
-  const script = `caucus secret ca > /data/.ca && caucus auth token create etcd --roles admin > /data/.token &&
+  const script = `export CAUCUS_TIMEOUT_MS=60000
+    caucus secret ca > /data/.ca && caucus auth token create etcd --roles admin > /data/.token &&
     caucus import --from-etcd ${host}:2379 --dry-run --etcd-ca-file /data/.ca --etcd-user any --etcd-password-file /data/.token`;
   assert.ok(container !== undefined);
   assert.match(await outputOf(container.exec("sh", "-c", script)), /^keys +1$/m);

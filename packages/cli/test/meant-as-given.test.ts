@@ -88,7 +88,14 @@ test("no path or name of any command takes a control character", async () => {
       if (parseValue(field, spec, ["D:\temp\node1"]).kind === "value") free.add(field);
     }
   }
-  assert.deepEqual([...free].sort(), ["after", "lock", "prefix", "secret", "token"]);
+  assert.deepEqual([...free].sort(), [
+    "after",
+    "etcdPassword",
+    "lock",
+    "prefix",
+    "secret",
+    "token",
+  ]);
 });
 
 test("files that Windows has saved are read wherever a command takes one", (t) =>

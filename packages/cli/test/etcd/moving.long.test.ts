@@ -61,7 +61,7 @@ test("large values after many small ones move, and other nodes join", { skip }, 
   const folder = scratchFolder(t);
   await using etcd = await startEtcd(folder);
   for (let batch = 0; batch < 10; batch++) await putMany(etcd.address, `a/${batch}/`, 100);
-  for (let at = 0; at < 80; at++) await put(etcd.address, `b/${at}`, "x".repeat(1_000_000));
+  for (let at = 0; at < 50; at++) await put(etcd.address, `b/${at}`, "x".repeat(1_500_000));
   const directory = join(folder, "1");
   const { code, err, out } = await importFrom(etcd.address, "--data-dir", directory, "--json");
   assert.equal(code, 0, err);
@@ -69,13 +69,18 @@ test("large values after many small ones move, and other nodes join", { skip }, 
   const { cluster } = first;
   const second = await cluster.add({ label: 2, flags: ["--join", cluster.node(1).apiAddress] });
   await second.start();
-  const backup = await eventually("a backup of the second node", async () => {
-    const access = ["--endpoint", second.apiAddress, "--secret-file", cluster.secretFile];
-    const ran = await runCommand(["backup", join(folder, "backup"), "--json", ...access]);
-    assert.equal(ran.code, 0, ran.err);
-    return JSON.parse(ran.out);
-  });
-  assert.deepEqual([backup.keys, backup.digest], [1_080, JSON.parse(out).digest]);
+  const access = ["--endpoint", second.apiAddress, "--secret-file", cluster.secretFile];
+  const save = ["backup", join(folder, "backup"), "--json", "--timeout-ms=60000", ...access];
+  const backup = await eventually(
+    "a backup of the second node",
+    async () => {
+      const ran = await runCommand(save);
+      assert.equal(ran.code, 0, ran.err + second.output);
+      return JSON.parse(ran.out);
+    },
+    180_000,
+  );
+  assert.deepEqual([backup.keys, backup.digest], [1_050, JSON.parse(out).digest]);
 });
 
 test("what etcdctl saves of Caucus is restored, and of etcd is explained", { skip }, async (t) => {

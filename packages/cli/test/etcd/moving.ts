@@ -66,7 +66,7 @@ export async function fill(source: string): Promise<void> {
   await put(source, `lock/${WAITER.toString(16)}`, "waiter", WAITER);
   await put(source, "leased", "x".repeat(2_000), HOLDER);
   for (const value of ["1", "2", "3"]) await put(source, "compact_rev_key", value);
-  await put(source, "large", "x".repeat(1_000_000));
+  await put(source, "large", "x".repeat(1_500_000));
   await put(source, "deleted");
   await must(source, "kv/deleterange", { key: base64("deleted") });
   const success = Array.from({ length: 120 }, (_, at) => ({
@@ -157,7 +157,7 @@ export async function assertNoticesChanges(source: string, directory: () => stri
 export async function assertFailsCleanly(source: string, directory: string): Promise<void> {
   const cut = await importDuring(source, directory, async (cutOff) => cutOff());
   assert.equal(cut.code, 6, cut.err);
-  assert.match(cut.err, /Nothing was saved, so you can try again/);
+  assert.match(cut.err, /Nothing was saved, so you can try again\n$/);
   const compacted = await importDuring(source, directory, async () => {
     const { revision } = (await put(source, "later")).header;
     await must(source, "kv/compaction", { revision });

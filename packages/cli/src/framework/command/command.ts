@@ -134,8 +134,9 @@ function hintFor(thrown: unknown, sources: Sources): string | undefined {
   if (reason === "no_credential")
     return "; use --token-file, --cert-file, --secret-file or --profile; a node without --id passes on only tokens";
   if (reason === "tls") return "; the CA comes from --ca-file, --ca-pin or --secret-file";
-  if (sources["endpoint"]?.kind !== "default" || exitNameOf(thrown) !== "unavailable")
-    return undefined;
+  const asksDefaults =
+    sources["endpoint"]?.kind === "default" && sources["fromEtcd"]?.kind !== "flag";
+  if (!asksDefaults || exitNameOf(thrown) !== "unavailable") return undefined;
   return "; these are the default addresses, and --endpoint HOST:PORT sets others";
 }
 
