@@ -35,6 +35,7 @@ export type { Rng } from "./rng.ts";
 export { createSeededRng, nextInteger } from "./rng.ts";
 export { type SentEvent, SentEventReader } from "./sent-events.ts";
 export { SlabPool } from "./slab-pool.ts";
+export { finishSteps, type Steps, takeSteps } from "./steps.ts";
 export { compareTexts, latin1, lowerBound } from "./text-order.ts";
 export { decodeLines, decodeText } from "./text-reader.ts";
 export { type Allowance, TokenBucket, TokenBuckets } from "./token-bucket.ts";

@@ -1,6 +1,6 @@
 /** The replicated state without I/O: its commands, their effects, and what can be read of it. */
 export type { ApplyOutcome } from "./core/apply.ts";
-export { applyEnvelope } from "./core/apply.ts";
+export { applyEnvelope, applyInSteps } from "./core/apply.ts";
 export {
   authorize,
   EXPIRED_CREDENTIAL,
@@ -42,6 +42,7 @@ export {
   encodeCommand,
   encodedCommandProblem,
   encodeEnvelope,
+  leaseEndedBy,
 } from "./core/command-codec.ts";
 export {
   needsDiskSpace,
@@ -101,7 +102,7 @@ export {
   writeStoredConfiguration,
 } from "./core/state-meta.ts";
 export { hasDuplicateKey } from "./core/txn/duplicate-keys.ts";
-export { isReadOnly, readTransaction } from "./core/txn/execute-txn.ts";
+export { isReadOnly, readInSteps, readTransaction } from "./core/txn/execute-txn.ts";
 export {
   ADDRESS_BYTES_MAX,
   type Counters,

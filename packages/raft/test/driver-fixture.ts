@@ -79,7 +79,17 @@ class CountingStateMachine implements StateMachine {
   /** It stops after this many entries of a batch. */
   entriesMax: number = Infinity;
 
+  /** It needs so many more turns for the next batch. */
+  turnsLeft = 0;
+  #isWorking = false;
+
+  isWorking(): boolean {
+    return this.#isWorking;
+  }
+
   apply(entries: readonly AppliedEntry[]): readonly unknown[] {
+    this.#isWorking = this.turnsLeft-- > 0;
+    if (this.#isWorking) return [];
     return entries.slice(0, this.entriesMax).map(({ entry, meta }) => {
       this.meta = meta;
       if (entry.kind !== "command") return undefined;

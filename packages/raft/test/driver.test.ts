@@ -69,6 +69,28 @@ test("R42: a state machine that takes nothing is asked again at the next tick, n
   assert.equal(outcomes[0]?.kind, "applied");
 });
 
+test("R43: a state machine that works on an entry gets turn after turn, and confirmations go on", () => {
+  const fixture = startLeader();
+  const { driver, state } = fixture;
+  state.turnsLeft = 20;
+  const outcomes = propose(fixture, "a");
+  fixture.settle();
+  assert.equal(outcomes[0]?.kind, "applied");
+
+  state.entriesMax = 0;
+  propose(fixture, "b");
+  fixture.settle();
+  const ready: string[] = [];
+  for (const until of ["applied", "confirmed"] as const) {
+    driver.read(fixture.nowMs + 1_000, ({ kind }) => ready.push(`${until} ${kind}`), until);
+  }
+  fixture.wait(10);
+  assert.deepEqual(ready, ["confirmed ready"]);
+  state.entriesMax = 1;
+  fixture.wait(10);
+  assert.deepEqual(ready, ["confirmed ready", "applied ready"]);
+});
+
 test("R15: a failed write answers nothing as applied and stops the driver", () => {
   const fixture = startLeader();
   const outcomes = propose(fixture, "a");

@@ -52,6 +52,17 @@ test("R19: a leader whose disk hangs lets another one lead, and writes go on", (
   assert.equal(cluster.raft(next as number).view().term, term + 1);
 });
 
+test("R43: a disk that is busy with a long entry costs the leadership only after its time", () => {
+  const cluster = new CoreCluster({ voters: 3 });
+  const leader = cluster.elect();
+  cluster.raft(leader).expectSlowDisk(3000);
+  cluster.node(leader).holdDisk = true;
+  write(cluster, 2500);
+  assert.equal(cluster.leaderLabel(), leader);
+  write(cluster, 2000);
+  assert.notEqual(cluster.leaderLabel(), leader);
+});
+
 test("R19: it leads on where the others could not do without it", () => {
   const cluster = new CoreCluster({ voters: 3 });
   const leader = cluster.elect();

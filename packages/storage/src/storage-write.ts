@@ -1,4 +1,4 @@
-import type { StateChange, StateRecord } from "@caucus/kv";
+import { heldBytes, type StateChange, type StateRecord } from "@caucus/kv";
 import type { Entry, HardState, LogIndex, SnapshotMeta, Term } from "@caucus/raft";
 import type { LogPosition } from "./fence/fence.ts";
 
@@ -45,6 +45,8 @@ export type StorageWrite =
       readonly kind: "state";
       readonly generation: number;
       readonly changes: readonly StateChange[];
+      /** The changes as the writer of a database would encode them, if that has been done. */
+      readonly encoded?: readonly Uint8Array[];
     }
   | {
       readonly kind: "generation-put";
@@ -53,6 +55,24 @@ export type StorageWrite =
     }
   | { readonly kind: "generation-seal"; readonly generation: number }
   | { readonly kind: "generation-drop"; readonly generation: number };
+
+/** Working on a part takes a few milliseconds. */
+const PART_BYTES: number = 256 * 1024;
+
+/** Cuts the changes of a large write into parts, and says how many `heldBytes` each has. */
+export function* partsOf(
+  changes: readonly StateChange[],
+): Generator<{ readonly changes: readonly StateChange[]; readonly bytes: number }> {
+  let from = 0;
+  let bytes = 0;
+  for (const [place, { key, value }] of changes.entries()) {
+    bytes += heldBytes(key, value);
+    if (bytes < PART_BYTES && place < changes.length - 1) continue;
+    yield { changes: changes.slice(from, place + 1), bytes };
+    from = place + 1;
+    bytes = 0;
+  }
+}
 
 /** Whether a write needs its own fsync. */
 export function isSynced(write: StorageWrite): boolean {

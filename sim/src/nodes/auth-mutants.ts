@@ -40,7 +40,7 @@ export const AUTH_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "rights: foreign key deleted by a revocation",
-    kv("core/auth/owners", "!mayRevoke(state, revoker, inner.lease)", "false"),
+    kv("core/auth/owners", "!(yield* mayRevoke(state, revoker, inner.lease))", "false"),
   ),
   mutant(
     "rights: foreign key named by a lease",

@@ -153,7 +153,7 @@ const TRANSACTIONS: readonly Mutant[] = [
     kv(
       "core/txn/execute-txn",
       "return { result: run.limits.refusal, counters };",
-      "return { result: run.limits.refusal, counters: run.finish(state) };",
+      "return { result: run.limits.refusal, counters: yield* run.finish(state) };",
     ),
   ),
   mutant(

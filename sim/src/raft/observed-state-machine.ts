@@ -7,14 +7,20 @@ import type { RaftWorld } from "./raft-world.ts";
 const STOP_EVERY = 10;
 /** A batch that begins with a multiple of this is put off once. */
 const WAIT_EVERY = 29;
+/** After so many turns, a long entry is put off for a while, so that faults can meet it midway. */
+const TURNS_AT_ONCE = 3;
+const TURNS_PUT_OFF = 12;
 
 /** Wraps a state machine, so the checkers see the entries it applies and the snapshots it opens. */
 export function observeStateMachine(
   inner: StateMachine,
   node: ObservedNode & { readonly state: StateReader },
-  { inspector, suite }: Pick<RaftWorld, "inspector" | "suite">,
+  { counters, inspector, suite }: Pick<RaftWorld, "counters" | "inspector" | "suite">,
 ): StateMachine {
   let waitedAt = 0;
+  /** How many turns the batch that is under way has had. */
+  let turns = 0;
+  let putOff = 0;
   return {
     opened: inner.opened,
     canRead: (data) => inner.canRead(data),
@@ -25,14 +31,20 @@ export function observeStateMachine(
         waitedAt = first;
         return [];
       }
+      if (turns > 0 && putOff-- > 0) return [];
       const stop = entries.findIndex(({ entry }) => entry.index % STOP_EVERY === 0);
       const results = inner.apply(stop === -1 ? entries : entries.slice(0, stop + 1));
       entries.slice(0, results.length).forEach((applied, at) => {
         suite.applied(node, applied, resultText(results[at] as CommandResult | undefined));
       });
-      inspector.applied(node, node.state);
+      turns = inner.isWorking?.() ? turns + 1 : 0;
+      putOff = turns === TURNS_AT_ONCE ? TURNS_PUT_OFF : 0;
+      if (turns === 1) counters.add("entry applied in turns");
+      if (turns === 0) inspector.applied(node, node.state);
+      else inspector.midway(node, node.state);
       return results;
     },
+    isWorking: () => turns > 0 && turns !== TURNS_AT_ONCE,
     durableIndex: () => inner.durableIndex(),
     openSnapshot() {
       const source = inner.openSnapshot();
@@ -41,6 +53,7 @@ export function observeStateMachine(
     },
     receiveSnapshot: (meta) => inner.receiveSnapshot(meta),
     installed(meta) {
+      turns = 0;
       inner.installed(meta);
       inspector.replaced(node, node.state);
     },

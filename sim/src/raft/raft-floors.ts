@@ -51,6 +51,7 @@ export const RAFT_FLOORS = {
   "transaction answered": 100,
   "fenced write": 40,
   "write fenced out": 65,
+  "entry applied in turns": 60,
   "past read": 400,
   "past read refused": 200,
   "history compacted": 60,

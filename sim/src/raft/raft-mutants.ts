@@ -294,6 +294,19 @@ const STATE: readonly Mutant[] = [
     ),
   ),
   mutant(
+    "long entry written turn by turn",
+    node(
+      "replica/kv-state-machine",
+      "let isLong = false;",
+      "let isLong = false; this.half = pending;",
+    ),
+    node(
+      "replica/kv-state-machine",
+      "this.#batch = batch;",
+      "this.#batch = batch; this.#store.write(this.half.changes()); this.#writes++;",
+    ),
+  ),
+  mutant(
     "retried write executed twice",
     kv("core/sessions", "if (answer !== undefined) {", "if (false) {"),
   ),

@@ -182,6 +182,11 @@ export class RaftProcess implements ObservedNode, WatchableNode {
 
   #createDriver(): RaftDriver {
     const { options, cluster } = this.#world;
+    // In most seeds, each key of an entry takes a turn, as thousands do on a real node.
+    const machine = new KvStateMachine(
+      this.state,
+      options.seed % 4 !== 0 ? { turnWorkBytes: 1 } : {},
+    );
     return new RaftDriver({
       self: this.key,
       cluster,
@@ -189,7 +194,7 @@ export class RaftProcess implements ObservedNode, WatchableNode {
       raftConfig: resolveRaftConfig(options.raft),
       driverConfig: resolveRaftDriverConfig(options.raftDriver),
       logStore: this.#createLogStore(),
-      stateMachine: observeStateMachine(new KvStateMachine(this.state), this, this.#world),
+      stateMachine: observeStateMachine(machine, this, this.#world),
       transport: {
         send: (message) => this.#send(message),
         sendSnapshot: (header, source, done) => {

@@ -26,6 +26,13 @@ export class StateInspector {
     if (this.#dice.chance(GLANCE_RATE)) this.#show(node, state, GLANCE_REVISIONS);
   }
 
+  /** N160: the node has done a part of an entry. Its state must still be the one before it. */
+  midway(node: ObservedNode, state: StateReader): void {
+    const { index } = readAppliedPosition(state);
+    const { revision } = this.#suite.reference.countersAt(index);
+    this.#suite.inspected(node, { state, index, span: { oldest: revision, latest: revision } });
+  }
+
   /** The node has opened a state, or installed another one. */
   replaced(node: ObservedNode, state: StateReader): void {
     this.#show(node, state, NEW_STATE_REVISIONS);

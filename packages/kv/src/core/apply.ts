@@ -2,7 +2,7 @@
  * Applies one committed command. The result depends only on the state and the entry's bytes, so all
  * replicas stay identical. Every check that can refuse a command runs before its first change.
  */
-import { assertNever, DecodeError } from "@caucus/base";
+import { assertNever, DecodeError, finishSteps, type Steps } from "@caucus/base";
 import type { LeaderStamps } from "../model/command.ts";
 import type { CommandResult } from "../model/result.ts";
 import type { Principal } from "../model/rights.ts";
@@ -38,11 +38,23 @@ export function applyEnvelope(
   bytes: Uint8Array,
   knownLevel: number = KNOWN_STATE_LEVEL,
 ): ApplyOutcome {
+  return finishSteps(applyInSteps(state, bytes, knownLevel));
+}
+
+/**
+ * K116: {@link applyEnvelope} in steps. Until the last one, nobody else may use `state` or change
+ * the reader below it.
+ */
+export function* applyInSteps(
+  state: PendingState,
+  bytes: Uint8Array,
+  knownLevel: number,
+): Steps<ApplyOutcome> {
   try {
     const before = state.counters;
     const decoded = decodeCommitted(bytes, before.level);
     if (decoded.kind !== "entry") return decoded;
-    return applyDecoded(state, before, decoded, knownLevel);
+    return yield* applyDecoded(state, before, decoded, knownLevel);
   } catch (error) {
     if (error instanceof DecodeError) {
       return { kind: "stop", message: `a state record can't be decoded: ${error.message}` };
@@ -87,12 +99,12 @@ function decodeCommitted(bytes: Uint8Array, level: number): DecodedEntry | Apply
   }
 }
 
-function applyDecoded(
+function* applyDecoded(
   state: PendingState,
   before: StateCounters,
   { bytes, principal, stamps, tagged }: DecodedEntry,
   knownLevel: number,
-): ApplyOutcome {
+): Steps<ApplyOutcome> {
   const { command, session: tag } = tagged;
   const counters = sweepSessions(state, advanceTime(before, stamps));
   const problem =
@@ -121,7 +133,7 @@ function applyDecoded(
     }
   }
   if (tag === undefined) {
-    const executed = executeAllowed(state, counters, allowed);
+    const executed = yield* executeAllowed(state, counters, allowed);
     finish(state, before, executed.counters);
     return { kind: "applied", result: executed.result };
   }
@@ -132,7 +144,7 @@ function applyDecoded(
       finish(state, before, counters);
       return { kind: "applied", result: decision.result };
     case "execute": {
-      const executed = executeAllowed(state, counters, allowed);
+      const executed = yield* executeAllowed(state, counters, allowed);
       remember(state, tag, decision.session, request, executed.result);
       finish(state, before, executed.counters);
       return { kind: "applied", result: executed.result };

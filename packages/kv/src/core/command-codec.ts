@@ -10,6 +10,7 @@ import { readFormatVersion } from "../wire/field-codec.ts";
 import { encodePrincipal } from "../wire/principal-codec.ts";
 import {
   codecOf,
+  mayEndLease,
   validateCommand,
   validateSessionTag,
   wireFormOf,
@@ -100,6 +101,16 @@ export function commandBody(command: Uint8Array): Uint8Array {
   const reader = new ByteReader(command);
   readSessionTag(reader);
   return reader.raw(reader.remaining);
+}
+
+/** Returns the lease that an encoded command revokes, if any. The command must be valid. */
+export function leaseEndedBy(bytes: Uint8Array): bigint | undefined {
+  const reader = new ByteReader(bytes);
+  readSessionTag(reader);
+  if (!mayEndLease(reader.u8())) return undefined;
+  const { command } = decodeCommand(bytes);
+  const inner = command.kind === "fenced" ? command.command : command;
+  return inner.kind === "end-lease" ? inner.lease : undefined;
 }
 
 /** Returns the state level that an encoded command needs. */

@@ -1,5 +1,6 @@
 /** What the state machine must know about one kind of command. `commands.ts` lists all kinds. */
 
+import type { Steps } from "@caucus/base";
 import type { Command } from "../model/command.ts";
 import type { KeyRecord } from "../model/record.ts";
 import type { CommandResult, RefusedResult } from "../model/result.ts";
@@ -37,7 +38,19 @@ export interface CommandType<C> extends CommandFormat<C> {
    */
   readonly needsDiskSpace: boolean | ((command: C) => boolean);
   /** The command is valid and allowed. Whatever can refuse it runs before its first change. */
-  execute(state: PendingState, counters: StateCounters, command: C): Executed;
+  execute(state: PendingState, counters: StateCounters, command: C): Execution;
+}
+
+/** K116: a small command that can reach many keys works in steps, which count `heldBytes`. */
+export type Execution = Executed | Steps<Executed>;
+
+export function inSteps(execution: Execution): Steps<Executed> {
+  return "result" in execution ? noSteps(execution) : execution;
+}
+
+// biome-ignore lint/correctness/useYield: There is nothing left to do.
+function* noSteps(executed: Executed): Steps<Executed> {
+  return executed;
 }
 
 /** The result of a command, and the counters after it. */

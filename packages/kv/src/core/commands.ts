@@ -1,6 +1,13 @@
 /** All kinds of commands, and the questions that each of them answers. */
 
-import { assert, assertNever, type ByteReader, type ByteWriter, DecodeError } from "@caucus/base";
+import {
+  assert,
+  assertNever,
+  type ByteReader,
+  type ByteWriter,
+  DecodeError,
+  finishSteps,
+} from "@caucus/base";
 import type { Command, FencedCommand, SessionTag } from "../model/command.ts";
 import { KNOWN_STATE_LEVEL, STATE_LEVEL } from "../model/state-level.ts";
 import type { StateCounters } from "../model/state-records.ts";
@@ -9,7 +16,14 @@ import { TOKEN } from "../wire/lock-codec.ts";
 import { AUTH_COMMANDS } from "./auth/auth-commands.ts";
 import { onKeys, type RequiredPermission } from "./auth/required-permission.ts";
 import { BACKUP_COMMANDS } from "./backup/backup-status.ts";
-import type { CommandFamily, CommandFormat, CommandType, Executed } from "./command-type.ts";
+import {
+  type CommandFamily,
+  type CommandFormat,
+  type CommandType,
+  type Executed,
+  type Execution,
+  inSteps,
+} from "./command-type.ts";
 import { HISTORY_COMMANDS } from "./history/history-commands.ts";
 import { KEY_COMMANDS } from "./keys/key-commands.ts";
 import { LEASE_COMMANDS } from "./leases/lease-commands.ts";
@@ -44,7 +58,7 @@ const FENCED: CommandType<FencedCommand> = {
   needsDiskSpace: ({ command }) => needsDiskSpace(command),
   execute: (state, counters, command) =>
     holdsLock(state, command)
-      ? execute(state, counters, command.command)
+      ? beginExecution(state, counters, command.command)
       : fencedOut(counters, command),
 };
 
@@ -90,6 +104,11 @@ export function codecOf(number: number): Field<Command> {
   const codec = CODECS.get(number);
   if (codec === undefined) throw new DecodeError(`command kind ${number} is unknown`);
   return codec;
+}
+
+/** Whether the command with this number can be an `end-lease`, or contain one. */
+export function mayEndLease(number: number): boolean {
+  return number === TYPES["end-lease"].number || number === FENCED.number;
 }
 
 function readFenced(reader: ByteReader): Command {
@@ -140,6 +159,15 @@ export function needsDiskSpace(command: Command): boolean {
 }
 
 /** `apply.ts` has already validated and admitted the command. */
-export function execute(state: PendingState, counters: StateCounters, command: Command): Executed {
+export function beginExecution(
+  state: PendingState,
+  counters: StateCounters,
+  command: Command,
+): Execution {
   return typeOf(command).execute(state, counters, command);
+}
+
+/** Executes a valid command at once. */
+export function execute(state: PendingState, counters: StateCounters, command: Command): Executed {
+  return finishSteps(inSteps(beginExecution(state, counters, command)));
 }

@@ -1,4 +1,4 @@
-import { compareTexts, latin1, lowerBound } from "@caucus/base";
+import { compareTexts, latin1, lowerBound, type Steps } from "@caucus/base";
 import { COUNTERS_KEY } from "../model/key-layout.ts";
 import { keyAfter } from "../model/key-range.ts";
 import { NO_COUNTERS, type StateCounters } from "../model/state-records.ts";
@@ -64,8 +64,8 @@ export class PendingState implements StateReader {
     this.#change(key, value, text);
   }
 
-  delete(key: Uint8Array): void {
-    this.#change(key, undefined);
+  delete(key: Uint8Array, text?: string): void {
+    this.#change(key, undefined, text);
   }
 
   get(key: Uint8Array, text: string = latin1(key)): Uint8Array | undefined {
@@ -145,6 +145,14 @@ export class PendingState implements StateReader {
     return [...this.#changes.values()];
   }
 
+  /** Makes the changes of a copy, which nobody uses afterwards. */
+  *takeOver(copy: PendingState): Steps<void> {
+    for (const change of copy.changes()) {
+      this.#add(change, change.text as string);
+      yield TAKEN_OVER_WORK;
+    }
+  }
+
   /** Forgets the changes, and all that was read. Call this once the reader has the changes. */
   clear(): void {
     // The tables that an old Map outgrows would keep the changes alive until a full garbage collection.
@@ -174,9 +182,13 @@ export class PendingState implements StateReader {
   }
 
   #change(key: Uint8Array, value: Uint8Array | undefined, text: string = latin1(key)): void {
-    this.#count(key, value);
+    this.#add({ key, value, text }, text);
+  }
+
+  #add(change: StateChange, text: string): void {
+    this.#count(change.key, change.value);
     const { size } = this.#changes;
-    if (this.#changes.set(text, { key, value, text }).size > size) this.#unordered.push(text);
+    if (this.#changes.set(text, change).size > size) this.#unordered.push(text);
   }
 
   /** Returns the positions in `#ordered` of the changed keys in the range: [from, to). */
@@ -206,5 +218,8 @@ const INSERTED_SHARE = 16;
 
 /** Maximum number of records that a scan reads at once where changes hide records. */
 const HIDDEN_PAGE_MAX = 256;
+
+/** Taking over a change copies none of its bytes. */
+const TAKEN_OVER_WORK = 64;
 
 const COUNTERS_TEXT: string = latin1(COUNTERS_KEY);

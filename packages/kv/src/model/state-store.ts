@@ -1,3 +1,5 @@
+import type { Steps } from "@caucus/base";
+
 /** One change of the state: a value, or undefined for a deletion. */
 export interface StateChange {
   readonly key: Uint8Array;
@@ -42,6 +44,12 @@ export interface StateReader {
 export interface StateStore extends StateReader {
   /** Queues one atomic write after all earlier ones. The next synced batch makes it durable. */
   write(changes: readonly StateChange[]): void;
+  /**
+   * Does the work of a large `write` in steps, which count {@link heldBytes} and change nothing that
+   * can be seen. Returns the function that makes the write, and takes next to no time. Nothing else may
+   * be written in between, and neither a step nor the write may be made while `isBackedUp`.
+   */
+  prepare?(changes: readonly StateChange[]): Steps<() => void>;
   /**
    * Whether so much is waiting for the disk that `write` should not be called for now. Only a store
    * that queues its writes has it.

@@ -58,14 +58,18 @@ export function createActiveMember(parts: ActiveMemberParts): ActiveMember {
     stamps: () => time.stamps(),
     whyNoRoom: (data) => disk.leader.refusalOf(data),
     refused: (why) => raft.driver.refused(undefined, why),
-    propose: (data, deadlineMs, done) => raft.driver.propose(data, deadlineMs, done),
+    propose(data, deadlineMs, done) {
+      raft.driver.propose(data, deadlineMs, done);
+      leases.proposed(data, lastIndex);
+    },
   });
-  const leases = new LeaseKeeper({
+  const lastIndex = (): number => raft.driver.view().lastIndex;
+  const leases: LeaseKeeper = new LeaseKeeper({
     ...{ clock, state },
     view: () => raft.driver.view(),
     stamps: () => time.stamps(),
     propose: (data, deadlineMs, done) => raft.driver.propose(data, deadlineMs, done),
-    read: (deadlineMs, done) => raft.driver.read(deadlineMs, done),
+    read: (deadlineMs, done, until) => raft.driver.read(deadlineMs, done, until),
   });
   const context = { ...parts, routing, time, writes };
   const clocks: ClockMonitor = new ClockMonitor(context);

@@ -5,6 +5,7 @@
 import { CaucusError, type Clock } from "@caucus/base";
 import {
   type Command,
+  type CommandResult,
   currentRevision,
   encodeCommand,
   encodePrincipal,
@@ -72,9 +73,10 @@ import {
   type CheckedWriteOptions,
   checkedCommand,
   isServedAsRead,
-  readTogether,
+  readResult,
   transactResult,
 } from "../requests/commands.ts";
+import { LongReads } from "../requests/long-reads.ts";
 import { ReadPath } from "../requests/read-path.ts";
 import { arrivalDeadline, refuseLate, requestDeadline } from "../requests/request-deadline.ts";
 import type { Deadlines } from "../runtime/deadlines.ts";
@@ -118,10 +120,12 @@ export class MemberService implements KvService {
   readonly #administration: Administration;
   readonly #renewals: Renewals;
   readonly #reads: ReadPath;
+  readonly #longReads: LongReads;
 
   constructor(parts: MemberServiceParts) {
     this.#parts = parts;
     this.#reads = new ReadPath(parts.clock);
+    this.#longReads = new LongReads({ ...parts, require: () => this.#require(undefined) });
     this.#administration = new Administration({
       ...parts,
       require: () => this.#require("not_applied"),
@@ -172,11 +176,16 @@ export class MemberService implements KvService {
   async transact(command: Txn, options: WriteOptions = {}): Promise<TransactResult> {
     if (!isServedAsRead(command, options))
       return transactResult(await this.write(command, options));
-    const { slices, state } = this.#parts;
-    return this.#read(options, "long", () => {
-      const result = readTogether(state, command);
+    const { clock, slices } = this.#parts;
+    const deadlineMs = requestDeadline(clock.monotonicMs(), options.timeoutMs);
+    const answer = (read: CommandResult): TransactResult => {
+      const result = readResult(read);
       slices.owe(answerBytes(result));
       return result;
+    };
+    return this.#read(options, "long", () => {
+      const read = this.#longReads.read(command, deadlineMs);
+      return read instanceof Promise ? read.then(answer) : answer(read);
     });
   }
 

@@ -14,7 +14,9 @@ import {
   type GrantedLease,
   type LeaderStamps,
   type LeaseCheckpoint,
+  leaseEndedBy,
   listLeases,
+  openEnvelope,
   readAppliedPosition,
   readCounters,
   readLease,
@@ -23,7 +25,7 @@ import {
   type StateReader,
   wrapCommand,
 } from "@caucus/kv";
-import type { ProposalOutcome, RaftView, ReadOutcome, Term } from "@caucus/raft";
+import type { LogIndex, ProposalOutcome, RaftView, ReadOutcome, Term } from "@caucus/raft";
 import { replyError } from "../api/refusals.ts";
 import { readConfirmed } from "../requests/read-path.ts";
 import { replyOfProposal } from "../requests/write-reply.ts";
@@ -49,7 +51,11 @@ export interface LeaseKeeperParts {
     deadlineMs: number,
     done: (outcome: Outcome) => void,
   ) => void;
-  readonly read: (deadlineMs: number, done: (outcome: ReadOutcome) => void) => void;
+  readonly read: (
+    deadlineMs: number,
+    done: (outcome: ReadOutcome) => void,
+    until?: "confirmed",
+  ) => void;
 }
 
 /** What a leader knows about leases. It ends with its term. */
@@ -84,6 +90,8 @@ interface Restoring {
 export class LeaseKeeper {
   readonly #parts: LeaseKeeperParts;
   #reign: Reign | undefined;
+  /** Leases whose revocation may be in the log, at this index at most. */
+  readonly #revoked = new Map<bigint, LogIndex>();
   #lookAtMs = 0;
   /** Monotonic times of the last tick, and of the last one that was late. */
   #tickedMs = Number.NEGATIVE_INFINITY;
@@ -95,6 +103,7 @@ export class LeaseKeeper {
 
   /** Call this at every tick. */
   tick(): void {
+    if (this.#revoked.size > 0) this.#forgetRevoked();
     const reign = this.#current();
     if (reign === undefined) return;
     const { nowMs } = this.#parts.view();
@@ -109,6 +118,12 @@ export class LeaseKeeper {
     const checkpoints = reign.clock.look(nowMs, limit, tickMs - this.#lateMs >= LAST_CALL_MS);
     if (checkpoints.length > 0) void this.#checkpoint(reign, checkpoints);
     this.#end(reign);
+  }
+
+  /** Call this with each entry that others have proposed, and the index at which the log ends then. */
+  proposed(entry: Uint8Array, lastIndex: () => LogIndex): void {
+    const lease = leaseEndedBy(openEnvelope(entry).command);
+    if (lease !== undefined) this.#revoked.set(lease, lastIndex());
   }
 
   /** Call this with all changes of the state, after they have been written. */
@@ -132,11 +147,12 @@ export class LeaseKeeper {
    * @throws CaucusError if it is not certain that all of them are renewed; they can be renewed again
    */
   async renew(leases: readonly bigint[], deadlineMs: number): Promise<readonly number[]> {
-    const { read, view } = this.#parts;
+    const { view } = this.#parts;
     const before = view();
     if (before.role !== "leader") throw replyError({ kind: "not-leader" });
     // They must not end during the round.
-    for (const lease of leases) this.#reign?.clock.renew(lease, before.nowMs);
+    this.#keep(leases);
+    const read = this.#confirm.bind(this, leases);
     return readConfirmed(read, deadlineMs, async () => {
       const reign = this.#current();
       if (reign?.term !== before.term) throw replyError({ kind: "not-leader" });
@@ -153,6 +169,47 @@ export class LeaseKeeper {
     if (reign === undefined) throw replyError({ kind: "not-leader" });
     const remainingMs = reign.clock.remainingMs(lease, this.#parts.view().nowMs);
     return remainingMs ?? readLease(this.#parts.state, lease)?.remainingMs ?? 0;
+  }
+
+  #keep(leases: readonly bigint[]): void {
+    const { nowMs } = this.#parts.view();
+    for (const lease of leases) this.#reign?.clock.renew(lease, nowMs);
+  }
+
+  /** N85: waits for entries that are not applied yet only if one of them may concern these leases. */
+  #confirm(
+    leases: readonly bigint[],
+    deadlineMs: number,
+    done: (outcome: ReadOutcome) => void,
+  ): void {
+    const { read, state } = this.#parts;
+    const confirmed = (outcome: ReadOutcome): void => {
+      const isBehind = outcome.kind === "ready" && outcome.index > readAppliedPosition(state).index;
+      if (!isBehind || leases.every((lease) => this.#outlastsLog(lease))) done(outcome);
+      else {
+        read(deadlineMs, (applied) => {
+          // The next attempt must not come too late because this one has waited.
+          this.#keep(leases);
+          done(applied);
+        });
+      }
+    };
+    read(deadlineMs, confirmed, "confirmed");
+  }
+
+  /**
+   * Whether the lease exists, and no entry in the log can end it without the reign's clock knowing.
+   * Once a reign has begun, all entries that are not applied yet were proposed by this node.
+   */
+  #outlastsLog(lease: bigint): boolean {
+    if (this.#current() === undefined || this.#revoked.has(lease)) return false;
+    const record = readLease(this.#parts.state, lease);
+    return record !== undefined && record.isDisposable !== true;
+  }
+
+  #forgetRevoked(): void {
+    const { index } = readAppliedPosition(this.#parts.state);
+    for (const [lease, at] of this.#revoked) if (at <= index) this.#revoked.delete(lease);
   }
 
   /**

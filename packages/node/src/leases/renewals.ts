@@ -14,6 +14,8 @@ const WAITING_MAX = 20_000;
  * repeated without harm.
  */
 const ATTEMPT_MS = 1_000;
+/** Renewals wait for those before them at most this long. */
+const PATIENCE_MS = 200;
 
 export interface RenewalsParts {
   readonly clock: Clock;
@@ -40,14 +42,21 @@ interface Waiting {
   error: CaucusError | undefined;
 }
 
+interface Lane {
+  readonly waiting: Waiting[];
+  isRunning: boolean;
+}
+
 /**
  * Brings the renewals of this node's clients to the leader. Those that arrive while others are under
  * way go together, so that their number hardly matters.
  */
 export class Renewals {
   readonly #parts: RenewalsParts;
-  #waiting: Waiting[] = [];
-  #isRunning = false;
+  readonly #first: Lane = { waiting: [], isRunning: false };
+  /** Apart, because one lease whose fate is open holds up all that go with it. */
+  readonly #again: Lane = { waiting: [], isRunning: false };
+  #count = 0;
 
   constructor(parts: RenewalsParts) {
     this.#parts = parts;
@@ -58,12 +67,13 @@ export class Renewals {
    * @throws CaucusError `timeout`, `no_leader`, `overloaded` or `unavailable`
    */
   renew(lease: bigint, deadlineMs: number): Promise<number> {
-    if (this.#waiting.length >= WAITING_MAX) {
+    if (this.#count >= WAITING_MAX) {
       return Promise.reject(CaucusError.overloaded(`${WAITING_MAX} renewals are already waiting`));
     }
     return new Promise((resolve, reject) => {
       const deadline = this.#parts.deadlines.add(deadlineMs, () => {
         waiting.isOver = true;
+        this.#count--;
         reject(waiting.error ?? new CaucusError("timeout", "the leader did not answer in time"));
       });
       const waiting: Waiting = {
@@ -74,25 +84,40 @@ export class Renewals {
         isOver: false,
         error: undefined,
       };
-      this.#waiting.push(waiting);
-      if (!this.#isRunning) void this.#run();
+      this.#count++;
+      this.#add(this.#first, [waiting]);
     });
   }
 
-  async #run(): Promise<void> {
-    this.#isRunning = true;
-    while (this.#waiting.length > 0) {
-      const batch = this.#waiting.splice(0, RENEWED_LEASES_MAX).filter(({ isOver }) => !isOver);
+  #add(lane: Lane, batch: readonly Waiting[]): void {
+    lane.waiting.push(...batch);
+    if (!lane.isRunning) void this.#run(lane);
+  }
+
+  async #run(lane: Lane): Promise<void> {
+    const { clock, deadlines } = this.#parts;
+    lane.isRunning = true;
+    while (lane.waiting.length > 0) {
+      const batch = lane.waiting.splice(0, RENEWED_LEASES_MAX).filter(({ isOver }) => !isOver);
       if (batch.length === 0) continue;
-      try {
-        const active = this.#parts.require();
-        await this.#attempt(active, batch);
-      } catch (thrown) {
-        // This node serves nothing any more.
-        this.#settle(batch, ({ reject }) => reject(CaucusError.from(thrown)));
-      }
+      await new Promise<void>((resolve) => {
+        const patience = deadlines.add(clock.monotonicMs() + PATIENCE_MS, resolve);
+        void this.#send(batch).then(() => {
+          deadlines.drop(patience);
+          resolve();
+        });
+      });
     }
-    this.#isRunning = false;
+    lane.isRunning = false;
+  }
+
+  async #send(batch: readonly Waiting[]): Promise<void> {
+    try {
+      await this.#attempt(this.#parts.require(), batch);
+    } catch (thrown) {
+      // This node serves nothing any more.
+      this.#settle(batch, ({ reject }) => reject(CaucusError.from(thrown)));
+    }
   }
 
   async #attempt(active: ActiveMember, batch: readonly Waiting[]): Promise<void> {
@@ -107,12 +132,14 @@ export class Renewals {
       await new Promise<void>((resolve) => {
         waitForRetry(active.routing, deadlines, clock, untilMs, () => resolve());
       });
-      this.#waiting = [...batch, ...this.#waiting];
+      this.#add(this.#again, batch);
     }
   }
 
   #settle(batch: readonly Waiting[], settle: (waiting: Waiting, place: number) => void): void {
     for (const [place, waiting] of batch.entries()) {
+      if (waiting.isOver) continue;
+      this.#count--;
       this.#parts.deadlines.drop(waiting.deadline);
       settle(waiting, place);
     }

@@ -8,9 +8,9 @@
  * N63: a received state that contradicts its header is never installed.
  * N53: a state whose level this build does not know is never opened, installed or reached.
  */
-import { assert, assertNever, CaucusError } from "@caucus/base";
+import { assert, assertNever, CaucusError, type Steps, takeSteps } from "@caucus/base";
 import {
-  applyEnvelope,
+  applyInSteps,
   type CommandResult,
   describeUnknownLevel,
   isEnvelope,
@@ -41,6 +41,13 @@ import { differenceOf, KvSnapshotReceiver, KvSnapshotSource, readMeta } from "./
  */
 const BATCH_WORK_BYTES_MAX: number = 16 * 1024 * 1024;
 
+/** A batch of shorter entries ends once they add up to the work of so many turns. */
+const BATCH_TURNS_MAX = 16;
+/** Fewer changes are written in one turn: preparing them would wait for the disk. */
+const PREPARED_CHANGES_MIN = 4_096;
+
+type Results = readonly (CommandResult | undefined)[];
+
 /** One StateStore.write. Once it is durable, so is every entry up to `index`. */
 interface PendingWrite {
   /** The number of this write, as counted by `StateStore.durableWrites`. */
@@ -63,6 +70,11 @@ export interface StateMachineOptions {
    * snapshot replaces the state.
    */
   readonly onWritten?: (changes: readonly StateChange[]) => void;
+  /**
+   * How much work on one entry a call of `apply` does, in `heldBytes`. It changes no result. Default:
+   * all of it.
+   */
+  readonly turnWorkBytes?: number;
 }
 
 /** Applies command entries with `applyEnvelope`. Their results are {@link CommandResult}s. */
@@ -76,6 +88,8 @@ export class KvStateMachine implements StateMachine<CommandResult> {
    * for each such object, so a new one would have to look them up again.
    */
   #reusable: PendingState | undefined;
+  /** The batch that is under way. Each `next` does the work of one turn. */
+  #batch: { readonly entries: number; readonly turns: Generator<void, Results> } | undefined;
   #appliedIndex: LogIndex;
   #durableIndex: LogIndex;
   #writes: number;
@@ -110,11 +124,32 @@ export class KvStateMachine implements StateMachine<CommandResult> {
    * @throws CaucusError `unsupported` for an entry that this version can't apply; the node then
    * stops
    */
-  apply(entries: readonly AppliedEntry[]): readonly (CommandResult | undefined)[] {
+  apply(entries: readonly AppliedEntry[]): Results {
     if (entries.length === 0 || this.#store.isBackedUp?.()) return [];
+    // There must be no result for an entry that is not offered.
+    if (this.#batch === undefined || entries.length < this.#batch.entries) {
+      this.#batch = { entries: entries.length, turns: this.#applyBatch(entries) };
+    }
+    const batch = this.#batch;
+    this.#batch = undefined;
+    const turn = batch.turns.next();
+    if (turn.done === true) return turn.value;
+    this.#batch = batch;
+    return [];
+  }
+
+  isWorking(): boolean {
+    return this.#batch !== undefined && this.#store.isBackedUp?.() !== true;
+  }
+
+  /** N160: the store is not changed before the last turn, so nobody can meet half an entry. */
+  *#applyBatch(entries: readonly AppliedEntry[]): Generator<void, Results> {
+    const { turnWorkBytes = Number.POSITIVE_INFINITY } = this.#options;
     const pending = this.#reusable ?? new PendingState(this.#store);
     this.#reusable = undefined;
     const results: (CommandResult | undefined)[] = [];
+    let work = 0;
+    let isLong = false;
     for (const { entry, meta } of entries) {
       const expected = this.#appliedIndex + results.length + 1;
       assert(
@@ -125,14 +160,23 @@ export class KvStateMachine implements StateMachine<CommandResult> {
         meta.index === entry.index,
         () => `entry ${entry.index} has the metadata of entry ${meta.index}`,
       );
-      results.push(this.#applyEntry(pending, entry));
+      const steps = this.#applyEntry(pending, entry);
+      const first = takeSteps(steps, turnWorkBytes);
+      work += first.work;
+      isLong = !first.isDone;
+      results.push(first.isDone ? first.result : yield* inTurns(steps, turnWorkBytes));
+      if (isLong || work >= BATCH_TURNS_MAX * turnWorkBytes) break;
       if (pending.workBytes >= BATCH_WORK_BYTES_MAX) break;
     }
-    if (this.#options.mayWrite?.(pending) === false) return [];
     const last = entries[results.length - 1] as AppliedEntry;
     writeAppliedPosition(pending, { index: last.entry.index, term: last.entry.term });
     const changes = pending.changes();
-    this.#store.write(changes);
+    const preparing =
+      isLong && changes.length >= PREPARED_CHANGES_MIN && this.#store.prepare?.(changes);
+    const write = preparing ? yield* inTurns(preparing, turnWorkBytes) : undefined;
+    if (this.#options.mayWrite?.(pending) === false) return [];
+    if (write === undefined) this.#store.write(changes);
+    else write();
     pending.clear();
     this.#reusable = pending;
     this.#appliedIndex = last.entry.index;
@@ -170,9 +214,10 @@ export class KvStateMachine implements StateMachine<CommandResult> {
     // Pending writes to the replaced state say nothing about the new one.
     this.#pendingWrites = [];
     this.#reusable = undefined;
+    this.#batch = undefined;
   }
 
-  #applyEntry(pending: PendingState, entry: Entry): CommandResult | undefined {
+  *#applyEntry(pending: PendingState, entry: Entry): Steps<CommandResult | undefined> {
     switch (entry.kind) {
       case "empty":
         return undefined;
@@ -180,13 +225,22 @@ export class KvStateMachine implements StateMachine<CommandResult> {
         writeStoredConfiguration(pending, { index: entry.index, data: entry.data });
         return undefined;
       case "command": {
-        const outcome = applyEnvelope(pending, entry.data, this.#knownLevel);
+        const outcome = yield* applyInSteps(pending, entry.data, this.#knownLevel);
         if (outcome.kind === "applied") return outcome.result;
         throw new CaucusError("unsupported", `entry ${entry.index}: ${outcome.message}`);
       }
       default:
         return assertNever(entry.kind);
     }
+  }
+}
+
+/** Does the work in the following turns. */
+function* inTurns<Result>(steps: Steps<Result>, turnWork: number): Generator<void, Result> {
+  for (;;) {
+    yield;
+    const progress = takeSteps(steps, turnWork);
+    if (progress.isDone) return progress.result;
   }
 }
 

@@ -19,6 +19,9 @@ import { KvStateMachine } from "./kv-state-machine.ts";
 import type { Route } from "./leader-routing.ts";
 import { HANGING_DISK_MS } from "./node-status.ts";
 
+/** N160: a millisecond or two. On a busy node, the driver makes several such calls in a turn. */
+const TURN_WORK_BYTES: number = 64 * 1024;
+
 export interface RaftMemberParts {
   readonly self: Member;
   readonly cluster: ClusterId;
@@ -69,6 +72,7 @@ export class RaftMember {
       logState,
       stateMachine: new KvStateMachine(parts.stateStore, {
         knownLevel: parts.stateLevel,
+        turnWorkBytes: TURN_WORK_BYTES,
         onUnknownLevel: (error) => {
           this.driver.stop();
           poisoned(error);

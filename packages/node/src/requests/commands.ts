@@ -4,6 +4,7 @@ import { assert, CaucusError } from "@caucus/base";
 import {
   type BranchResult,
   type Command,
+  type CommandResult,
   encodeCommand,
   isReadOnly,
   readTransaction,
@@ -56,7 +57,11 @@ export function isServedAsRead(command: Txn, options: WriteOptions): boolean {
 
 /** @throws CaucusError if the state refuses the transaction */
 export function readTogether(state: StateReader, command: Txn): TransactResult {
-  const result = readTransaction(state, command);
+  return readResult(readTransaction(state, command));
+}
+
+/** @throws CaucusError if the state has refused the transaction */
+export function readResult(result: CommandResult): TransactResult {
   if (result.kind === "refused") throw commandError(result);
   return transactResult({ result });
 }

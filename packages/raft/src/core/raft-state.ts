@@ -58,6 +58,8 @@ export class RaftState {
   /** Whether the leader was reported to be down, and has not been heard since. */
   isLeaderSuspected = false;
   fullDisks: FullDisks = NO_FULL_DISKS;
+  /** Until then, the disk is expected to be slow. */
+  diskBusyUntilMs = 0;
   /** How often the election timer has expired since the last message from a leader. */
   electionTimeouts = 0;
   /** A received snapshot that the next batch installs. */

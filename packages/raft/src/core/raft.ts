@@ -138,6 +138,12 @@ export class Raft {
     if (raft.role.kind === "follower" && raft.role.leader === key) raft.suspectLeader();
   }
 
+  /** R43: for so long, a slow disk is no reason to give up leadership, because it has much to write. */
+  expectSlowDisk(durationMs: number): void {
+    const raft = this.#state;
+    raft.diskBusyUntilMs = Math.max(raft.diskBusyUntilMs, raft.nowMs + durationMs);
+  }
+
   setFullDisks(disks: FullDisks): void {
     this.#state.fullDisks = disks;
   }

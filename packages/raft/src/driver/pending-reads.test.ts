@@ -13,7 +13,7 @@ test("a read that comes too late says whether a quorum had confirmed it", () => 
   ] as const) {
     const reads = new PendingReads(10, newCounts().reads);
     const outcomes: ReadOutcome[] = [];
-    reads.add({ deadlineMs: 1_000, done: (outcome) => outcomes.push(outcome) });
+    reads.add({ needsState: true, deadlineMs: 1_000, done: (outcome) => outcomes.push(outcome) });
     reads.begin(rounds);
     if (isConfirmed) reads.confirmed(1, 9);
     reads.answer(8);

@@ -3,6 +3,8 @@ import type { ReadOutcome } from "./outcome.ts";
 
 interface Reader {
   readonly deadlineMs: number;
+  /** If false, it does not wait until the read index is applied. */
+  readonly needsState: boolean;
   readonly done: (outcome: ReadOutcome) => void;
 }
 
@@ -65,7 +67,13 @@ export class PendingReads {
 
   confirmed(number: number, index: LogIndex): void {
     const round = this.#rounds.get(number);
-    if (round !== undefined) round.index = index;
+    if (round === undefined) return;
+    round.index = index;
+    const early = round.readers.filter(({ needsState }) => !needsState);
+    if (early.length === 0) return;
+    const readers = round.readers.filter(({ needsState }) => needsState);
+    this.#rounds.set(number, { readers, index });
+    this.#finish(early, { kind: "ready", index });
   }
 
   /** Completes the reads of every confirmed round whose index the state machine has applied. */

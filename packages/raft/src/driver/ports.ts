@@ -80,6 +80,11 @@ export interface StateMachine<Result = unknown> {
    * later turn. If it applies none, for example to wait for its disk, they come by the next tick.
    */
   apply(entries: readonly AppliedEntry[]): readonly (Result | undefined)[];
+  /**
+   * R43: whether the last `apply` has returned nothing because it needs more turns for its entries. It
+   * is then called again in the next turn. Until it returns their results, nothing of them may be seen.
+   */
+  isWorking?(): boolean;
   /** Index up to which the effects are durable. The log may be compacted up to this index. */
   durableIndex(): LogIndex;
   /** Opens a consistent view of an applied state that includes at least every compacted entry. */

@@ -18,6 +18,7 @@ import { type Appended, Raft } from "../core/raft.ts";
 import type { RaftView } from "../core/raft-view.ts";
 import type { FullDisks } from "../core/roles/full-disks.ts";
 import { currentParts, type OldDriverParts } from "../deprecated.ts";
+import { ApplyTurns } from "./apply-turns.ts";
 import { BatchTimer, type EntryStages } from "./batch-timer.ts";
 import type { RaftDriverParts } from "./driver-config.ts";
 import {
@@ -67,6 +68,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   readonly #counts: MutableCounts = newCounts();
   readonly #batches: BatchTimer;
   readonly #lag: LagMeter;
+  readonly #applying: ApplyTurns<Result>;
   readonly #disk: DiskWatch;
   readonly #refusals: RefusalLog;
   #nowMs: number;
@@ -126,6 +128,11 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     this.#inbox = new BoundedQueue(driverConfig.inboxMax);
     this.#proposals = new PendingProposals(driverConfig.proposalsMax, this.#counts.proposals);
     this.#reads = new PendingReads(driverConfig.readersMax, this.#counts.reads);
+    this.#applying = new ApplyTurns(
+      stateMachine,
+      () => parts.nowMs(),
+      (ms) => this.#raft.expectSlowDisk(ms),
+    );
     this.#lag = new LagMeter(raftConfig.electionTimeoutMs);
     this.#batches = new BatchTimer((latencyMs) => parts.observer?.committed?.(latencyMs));
     this.#appliedIndex = stateMachine.opened.index;
@@ -187,16 +194,20 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
 
   /**
    * Starts a linearizable read, on any member. If the outcome is "ready", the local state is recent
-   * enough for `done` to read.
+   * enough for `done` to read. With `until` "confirmed", the state may not have reached its index yet.
    */
-  read(deadlineMs: number, done: (outcome: ReadOutcome) => void): void {
+  read(
+    deadlineMs: number,
+    done: (outcome: ReadOutcome) => void,
+    until: "confirmed" | "applied" = "applied",
+  ): void {
     if (this.#isStopped) {
       done({ kind: "stopped" });
     } else if (this.#reads.isFull()) {
       this.#counts.reads.overloaded += 1;
       done({ kind: "overloaded", limit: `${this.#parts.driverConfig.readersMax} reads` });
     } else {
-      this.#reads.add({ deadlineMs, done });
+      this.#reads.add({ deadlineMs, done, needsState: until === "applied" });
       this.#schedule();
     }
   }
@@ -403,7 +414,10 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     for (const to of output.snapshotTargets) this.#snapshots.send(to);
     this.#compactor.maybeCompact(this.#appliedIndex, this.#snapshots.streamingIndex());
     // R42: asking a state machine again at once that has taken nothing would be a busy loop.
-    const isHeldUp = output.committed.length > 0 && this.#appliedIndex === appliedBefore;
+    const isHeldUp =
+      output.committed.length > 0 &&
+      this.#appliedIndex === appliedBefore &&
+      !this.#applying.isWorking;
     if ((this.#raft.hasMoreToApply() && !isHeldUp) || this.#reads.isRoundDue()) this.#schedule();
   }
 
@@ -435,6 +449,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     this.#parts.stateMachine.installed(meta);
     this.#appliedIndex = meta.index;
     this.#appliedTerm = meta.term;
+    this.#applying.installed();
     this.#snapshots.installed();
     this.#proposals.skipped(meta.index);
     this.#parts.observer?.applied?.(meta.index);
@@ -447,7 +462,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
       const { index: at, term } = entry;
       return { entry, meta: { index: at, term, configuration, configurationIndex: index } };
     });
-    const results = this.#parts.stateMachine.apply(offered);
+    const results = this.#applying.apply(offered);
     assert(results.length <= committed.length, "there must be one result per applied entry");
     this.#raft.postponeApply(committed.length - results.length);
     const last = committed[results.length - 1];

@@ -1,4 +1,4 @@
-import { assert } from "@caucus/base";
+import { assert, type Steps } from "@caucus/base";
 import {
   heldBytes,
   type StateChange,
@@ -8,13 +8,15 @@ import {
   type StateSnapshot,
   type StateStore,
 } from "@caucus/kv";
-import { bytesToText } from "../bytes-text.ts";
+import { bytesToText, textToBytes } from "../bytes-text.ts";
 import { GenerationInstall, type Generations } from "../generation-install.ts";
-import type { Journal } from "../storage-write.ts";
+import { type Journal, partsOf, type StorageWrite } from "../storage-write.ts";
 import { DatabaseSnapshot } from "./database-snapshot.ts";
+import { EmptyRanges, findEmptyRanges } from "./empty-ranges.ts";
 import type { Database, Row } from "./engine.ts";
 import { GENERATION_PREFIX_BYTES, generationKey, stateKey } from "./key-layout.ts";
 import { type Unwritten, UnwrittenChanges } from "./unwritten-changes.ts";
+import { OperationBuffers } from "./write-encoder.ts";
 
 /** As text, keys have only units up to 0xff. */
 const AFTER_ALL_KEYS = "\u0100";
@@ -34,11 +36,14 @@ export class DatabaseStateStore implements StateStore {
   readonly #generations: Generations;
   #cache: ReadCache = new ReadCache();
   #overlay: UnwrittenChanges = new UnwrittenChanges();
-  /** The generation that the cache and the overlay belong to. */
+  #empty: EmptyRanges = new EmptyRanges();
+  /** The generation that these belong to. */
   #known: number | undefined;
   readonly #snapshots: Set<DatabaseSnapshot> = new Set();
   #durableWrites = 0;
   #unwrittenBytes = 0;
+  /** Whether a prepared write waits until the database has all earlier ones. */
+  #isDraining: boolean = false;
 
   constructor(database: Database, journal: Journal, generations: Generations) {
     this.#database = database;
@@ -75,6 +80,25 @@ export class DatabaseStateStore implements StateStore {
 
   scan(range: StateRange): readonly StateRecord[] {
     const generation = this.#generation();
+    let { from } = range;
+    let records: readonly StateRecord[] = [];
+    for (;;) {
+      const limit = range.limit - records.length;
+      const empty = this.#empty.next(bytesToText(from));
+      const isLast =
+        empty === undefined || (range.to !== undefined && bytesToText(range.to) <= empty.from);
+      const part = this.#scan(generation, {
+        from,
+        to: isLast ? range.to : textToBytes(empty.from),
+        limit,
+      });
+      records = records.length === 0 ? part : records.concat(part);
+      if (isLast || records.length >= range.limit) return records;
+      from = textToBytes(empty.to);
+    }
+  }
+
+  #scan(generation: number, range: StateRange): readonly StateRecord[] {
     const from = stateKey(generation, range.from);
     const to =
       range.to === undefined ? generationKey(generation + 1) : stateKey(generation, range.to);
@@ -103,18 +127,58 @@ export class DatabaseStateStore implements StateStore {
     const texts = changes.map(({ key, text = bytesToText(key), value }) => {
       bytes += heldBytes(key, value);
       this.#cache.update(text, value);
+      if (value !== undefined) this.#empty.fill(text);
       return text;
     });
+    this.#append({ kind: "state", generation, changes }, this.#overlay.add(texts, changes), bytes);
+  }
+
+  /** S18: builds the next overlay aside. It replaces the present one once that is empty. */
+  *prepare(changes: readonly StateChange[]): Steps<() => void> {
+    const generation = this.#generation();
+    const overlay = new UnwrittenChanges();
+    const buffers = new OperationBuffers();
+    let write = 0;
+    let bytes = 0;
+    for (const part of partsOf(changes)) {
+      const texts = part.changes.map(({ key, text = bytesToText(key), value }) => {
+        if (value !== undefined) this.#empty.fill(text);
+        return text;
+      });
+      write = overlay.addPart(texts, part.changes);
+      buffers.addState(generation, part.changes);
+      bytes += part.bytes;
+      yield part.bytes;
+    }
+    const emptied = yield* findEmptyRanges(this, changes, overlay);
+    while (this.#unwrittenBytes > 0) {
+      this.#isDraining = true;
+      yield Number.POSITIVE_INFINITY;
+    }
+    return () => {
+      assert(
+        this.#unwrittenBytes === 0 && this.#generation() === generation,
+        "the state must not change while a write is prepared",
+      );
+      this.#overlay = overlay;
+      for (const range of emptied) this.#empty.add(range);
+      this.#cache = new ReadCache();
+      this.#append({ kind: "state", generation, changes, encoded: buffers.take() }, write, bytes);
+    };
+  }
+
+  /** `write` is its number in the overlay. */
+  #append(change: StorageWrite, write: number, bytes: number): void {
     const overlay = this.#overlay;
-    const write = overlay.add(texts, changes);
     this.#unwrittenBytes += bytes;
     this.#journal.append(
-      { kind: "state", generation, changes },
+      change,
       (error) => {
         if (error === undefined) this.#durableWrites += 1;
       },
       (error) => {
         this.#unwrittenBytes -= bytes;
+        this.#isDraining &&= this.#unwrittenBytes > 0;
         // A poisoned store keeps its overlay, so that reads still see what they have seen before.
         if (error === undefined) overlay.written(write);
       },
@@ -122,7 +186,7 @@ export class DatabaseStateStore implements StateStore {
   }
 
   isBackedUp(): boolean {
-    return this.#unwrittenBytes > UNWRITTEN_BYTES_MAX;
+    return this.#isDraining || this.#unwrittenBytes > UNWRITTEN_BYTES_MAX;
   }
 
   durableWrites(): number {
@@ -154,6 +218,7 @@ export class DatabaseStateStore implements StateStore {
       this.#known = inForce;
       this.#cache = new ReadCache();
       this.#overlay = new UnwrittenChanges();
+      this.#empty = new EmptyRanges();
     }
     return inForce;
   }

@@ -3,7 +3,7 @@
  * the first scan needs them, into runs that are merged as in an LSM tree. So a scan costs little,
  * however many writes are waiting.
  */
-import { compareTexts, lowerBound } from "@caucus/base";
+import { assert, compareTexts, lowerBound } from "@caucus/base";
 import type { StateChange } from "@caucus/kv";
 
 /** A change that the database does not have yet. */
@@ -29,15 +29,15 @@ export class UnwrittenChanges {
   /** The newest change of each key. */
   #newest: Map<string, Unwritten> = new Map();
   /** The keys of each write, as text. */
-  readonly #writes: Map<number, readonly string[]> = new Map();
-  /** Oldest first. Each is more than twice as long as the next, so there are few. */
+  readonly #writes: Map<number, string[]> = new Map();
+  /** Oldest first. Apart from the parts of a large write, each is more than twice as long as the next. */
   readonly #runs: Run[] = [];
   /** The writes up to this one are in runs, or in the database. */
   #lastSorted = 0;
   #lastWrite = 0;
 
   /** `texts` are the keys of the changes. Returns the number of the write, for {@link written}. */
-  add(texts: readonly string[], changes: readonly StateChange[]): number {
+  add(texts: string[], changes: readonly StateChange[]): number {
     this.#lastWrite += 1;
     const write = this.#lastWrite;
     changes.forEach(({ key, value }, place) => {
@@ -47,12 +47,30 @@ export class UnwrittenChanges {
     return write;
   }
 
+  /**
+   * Adds a part of a write that is too large for one turn, and sorts it as a run of its own. Only for
+   * the first write. Returns its number.
+   */
+  addPart(texts: readonly string[], changes: readonly StateChange[]): number {
+    assert(this.#lastWrite <= 1, "only the first write can come in parts");
+    const write = 1;
+    this.#lastWrite = this.#lastSorted = write;
+    changes.forEach(({ key, value }, place) => {
+      this.#newest.set(texts[place] as string, { key, value, write });
+    });
+    const all = this.#writes.get(write) ?? [];
+    for (const text of texts) all.push(text);
+    this.#writes.set(write, all);
+    this.#runs.push({ texts: texts.slice().sort(compareTexts), lastWrite: write });
+    return write;
+  }
+
   /** Forgets a write, because the database has it now. Call this in the order of the writes. */
   written(write: number): void {
     const texts = this.#writes.get(write) ?? [];
     this.#writes.delete(write);
     this.#lastSorted = Math.max(this.#lastSorted, write);
-    if (this.#runs[0]?.lastWrite === write) this.#runs.shift();
+    while (this.#runs[0]?.lastWrite === write) this.#runs.shift();
     if (this.#writes.size === 0) {
       this.#newest = new Map();
       return;
@@ -69,9 +87,14 @@ export class UnwrittenChanges {
   /** Returns the changes of the keys in [from, to), in order, as the caller asks for them. */
   *between(from: string, to: string): Generator<readonly [string, Unwritten], undefined> {
     this.#sort();
-    const cursors = this.#runs.map(({ texts }) => {
-      return { texts, at: lowerBound(texts, from), to: lowerBound(texts, to) };
-    });
+    const cursors: Cursor[] = [];
+    for (const { texts } of this.#runs) {
+      // Most of the many runs of a large write lie elsewhere.
+      if (texts.length === 0 || (texts[0] as string) >= to || (texts.at(-1) as string) < from)
+        continue;
+      const cursor = { texts, at: lowerBound(texts, from), to: lowerBound(texts, to) };
+      if (cursor.at < cursor.to) cursors.push(cursor);
+    }
     for (let text = takeLowest(cursors); text !== undefined; text = takeLowest(cursors)) {
       const unwritten = this.#newest.get(text);
       if (unwritten !== undefined) yield [text, unwritten];

@@ -51,13 +51,7 @@ export interface PackedWrites {
  */
 export class WriteEncoder {
   #meta: MetaRecord;
-  /** Buffers that are full. */
-  #operations: Uint8Array[] = [];
-  #fullBytes = 0;
-  #buffer: ByteWriter = new ByteWriter(0);
-  #bufferBytes = 0;
-  /** Size of the next buffer. */
-  #nextBytes = 0;
+  readonly #buffers: OperationBuffers = new OperationBuffers();
   #cleared: ClearedRange[] = [];
 
   constructor(meta: MetaRecord) {
@@ -66,7 +60,7 @@ export class WriteEncoder {
 
   /** Number of bytes encoded since the last `take`. */
   get bytes(): number {
-    return this.#fullBytes + this.#buffer.length;
+    return this.#buffers.bytes;
   }
 
   add(write: StorageWrite): void {
@@ -79,10 +73,11 @@ export class WriteEncoder {
         this.#clearCompacted();
         return;
       case "state":
-        this.#addState(write.generation, write.changes);
+        if (write.encoded === undefined) this.#buffers.addState(write.generation, write.changes);
+        else this.#buffers.addBuffers(write.encoded);
         return;
       case "generation-put":
-        this.#addState(write.generation, write.records);
+        this.#buffers.addState(write.generation, write.records);
         return;
       case "generation-seal":
         return;
@@ -107,27 +102,17 @@ export class WriteEncoder {
   }
 
   take(): PackedWrites {
-    // The next batch probably has a similar size.
-    this.#nextBytes = this.bytes;
-    this.#endBuffer();
-    const taken = { operations: this.#operations, cleared: this.#cleared };
-    this.#operations = [];
-    this.#fullBytes = 0;
+    const taken = { operations: this.#buffers.take(), cleared: this.#cleared };
     this.#cleared = [];
     return taken;
   }
 
-  #addState(generation: number, changes: readonly StateChange[]): void {
-    const prefix = generationKey(generation);
-    for (const { key, value } of changes) this.#operation("state", key, value, prefix);
-  }
-
   #addLog(write: LogWrite): void {
     for (let index = write.dropFrom; index < write.dropTo; index++) {
-      this.#operation("log", entryKey(index), undefined);
+      this.#buffers.add("log", entryKey(index), undefined);
     }
     for (const entry of write.entries) {
-      this.#operation("log", entryKey(entry.index), encodeLogRecord(entry));
+      this.#buffers.add("log", entryKey(entry.index), encodeLogRecord(entry));
     }
     if (!write.fence.hardStateChanged && write.install === undefined) return;
     const generation = write.install?.generation ?? this.#meta.generation;
@@ -138,7 +123,7 @@ export class WriteEncoder {
 
   #setMeta(meta: MetaRecord): void {
     this.#meta = meta;
-    this.#operation("log", META_KEY, encodeMetaRecord(meta));
+    this.#buffers.add("log", META_KEY, encodeMetaRecord(meta));
   }
 
   /**
@@ -149,9 +134,48 @@ export class WriteEncoder {
     const to = entryKey(this.#meta.compacted.index + 1);
     this.#cleared.push({ column: "log", from: ENTRIES_FROM, to });
   }
+}
+
+/** Operations in buffers. */
+export class OperationBuffers {
+  /** Buffers that are full. */
+  #operations: Uint8Array[] = [];
+  #fullBytes = 0;
+  #buffer: ByteWriter = new ByteWriter(0);
+  #bufferBytes = 0;
+  /** Size of the next buffer. */
+  #nextBytes = 0;
+
+  get bytes(): number {
+    return this.#fullBytes + this.#buffer.length;
+  }
+
+  addState(generation: number, changes: readonly StateChange[]): void {
+    const prefix = generationKey(generation);
+    for (const { key, value } of changes) this.add("state", key, value, prefix);
+  }
+
+  /** Adds what `take` of another has returned. */
+  addBuffers(buffers: readonly Uint8Array[]): void {
+    this.#endBuffer();
+    for (const buffer of buffers) {
+      this.#operations.push(buffer);
+      this.#fullBytes += buffer.length;
+    }
+  }
+
+  take(): readonly Uint8Array[] {
+    // The next batch probably has a similar size.
+    this.#nextBytes = this.bytes;
+    this.#endBuffer();
+    const taken = this.#operations;
+    this.#operations = [];
+    this.#fullBytes = 0;
+    return taken;
+  }
 
   /** The stored key is `prefix` and `key`. Joining them first was 5 % of what a write allocates. */
-  #operation(
+  add(
     column: "log" | "state",
     key: Uint8Array,
     value: Uint8Array | undefined,

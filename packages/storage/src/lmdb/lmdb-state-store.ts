@@ -1,4 +1,4 @@
-import { CaucusError } from "@caucus/base";
+import { CaucusError, type Steps } from "@caucus/base";
 import {
   KEY_BYTES_MAX,
   overlongKey,
@@ -13,6 +13,7 @@ import { DatabaseStateStore } from "../database/database-state-store.ts";
 import type { CountedJournal, Database } from "../database/engine.ts";
 import { GENERATION_PREFIX_BYTES } from "../database/key-layout.ts";
 import { GenerationInstall, Generations } from "../generation-install.ts";
+import { partsOf } from "../storage-write.ts";
 import { STORED_KEY_BYTES_MAX } from "./environment.ts";
 import { COLUMN_PREFIX_BYTES } from "./stored-record.ts";
 import { UndoSnapshot } from "./undo-snapshot.ts";
@@ -58,6 +59,30 @@ export class LmdbStateStore implements StateStore {
     this.#state.write(changes);
   }
 
+  /** An undo record does no harm before its write, or without it: it says what the state says. */
+  *prepare(changes: readonly StateChange[]): Steps<() => void> {
+    for (const part of partsOf(changes)) {
+      const refusal = refusalOfKeys(part.changes);
+      if (refusal !== undefined) throw refusal;
+      yield part.changes.length;
+    }
+    const write = yield* this.#state.prepare(changes);
+    const ready = new Set<UndoSnapshot>();
+    // Snapshots that are opened meanwhile get their turn too.
+    while ([...this.#snapshots].some((snapshot) => !ready.has(snapshot))) {
+      const open = [...this.#snapshots];
+      for (const part of partsOf(changes)) {
+        this.#preserve(part.changes, ready);
+        yield part.bytes;
+      }
+      for (const snapshot of open) ready.add(snapshot);
+    }
+    return () => {
+      this.#preserve(changes, ready);
+      write();
+    };
+  }
+
   isBackedUp(): boolean {
     return this.#state.isBackedUp();
   }
@@ -96,12 +121,13 @@ export class LmdbStateStore implements StateStore {
   }
 
   /** S16: a snapshot that needs too much is given up. A write never waits for a reader. */
-  #preserve(changes: readonly StateChange[]): void {
+  #preserve(changes: readonly StateChange[], ready?: ReadonlySet<UndoSnapshot>): void {
     let bytes = 0;
     for (const snapshot of [...this.#snapshots].reverse()) {
       const onDisk = UNDO_BYTES_MAX - bytes - snapshot.undoBytes;
       const inMemory = UNDO_WAITING_BYTES_MAX - this.#journal.counts().bytesWaiting;
-      if (onDisk >= 0 && snapshot.preserve(changes, Math.min(onDisk, inMemory))) {
+      const unsaved = ready?.has(snapshot) ? [] : changes;
+      if (onDisk >= 0 && snapshot.preserve(unsaved, Math.min(onDisk, inMemory))) {
         bytes += snapshot.undoBytes;
       } else if (onDisk < inMemory) {
         snapshot.fail(givenUp(`more than ${UNDO_BYTES_MAX / MIB} MiB changed while it was read`));

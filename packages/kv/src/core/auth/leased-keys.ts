@@ -2,8 +2,9 @@
  * K85: owning a lease gives no right to its keys. Others may have attached them, or its owner with a
  * stronger credential, or with rights that have ended since.
  */
+import type { Steps } from "@caucus/base";
 import { keyAfter } from "../../model/key-range.ts";
-import type { StateReader } from "../../model/state-store.ts";
+import { heldBytes, type StateReader } from "../../model/state-store.ts";
 import { listLeaseKeys, readLease } from "../leases/lease-records.ts";
 import { claimedLock, claimRange } from "../locks/lock-queue.ts";
 import { covers, type Permissions } from "./permissions.ts";
@@ -17,7 +18,11 @@ export function mayKnowLeasedKey({ ranges }: Permissions, key: Uint8Array): bool
 }
 
 /** Whether the user may delete each key of the lease, or release it as a claim. */
-export function mayRevoke(state: StateReader, permissions: Permissions, lease: bigint): boolean {
+export function* mayRevoke(
+  state: StateReader,
+  permissions: Permissions,
+  lease: bigint,
+): Steps<boolean> {
   const { ranges, rights } = permissions;
   if (rights.has("leases:manage")) return true;
   const mayDelete = (key: Uint8Array): boolean => {
@@ -25,7 +30,10 @@ export function mayRevoke(state: StateReader, permissions: Permissions, lease: b
     const lock = claimedLock(key, lease);
     return lock !== undefined && covers(ranges.lock, claimRange(lock));
   };
-  for (const key of keysOfLease(state, lease)) if (!mayDelete(key)) return false;
+  for (const key of keysOfLease(state, lease)) {
+    if (!mayDelete(key)) return false;
+    yield heldBytes(key, undefined);
+  }
   return true;
 }
 

@@ -1,5 +1,5 @@
 /** K83: a lease or a session belongs to the user that has asked for it. */
-import { assert } from "@caucus/base";
+import { assert, type Steps } from "@caucus/base";
 import type { Command } from "../../model/command.ts";
 import { type Principal, ROLES_MAX, USER_PREFIXES } from "../../model/rights.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
@@ -22,11 +22,11 @@ export interface Allowed {
 }
 
 /** Executes a command within the limits of its user, who then owns what it has made. */
-export function executeAllowed(
+export function* executeAllowed(
   state: PendingState,
   counters: StateCounters,
   { command, required, principal }: Allowed,
-): Executed {
+): Steps<Executed> {
   if (principal?.kind === "jwt") noteRoles(state, principal, required);
   const inner = command.kind === "fenced" ? command.command : command;
   if (
@@ -35,14 +35,14 @@ export function executeAllowed(
     counters.level >= STATE_LEVEL.leasedKeys
   ) {
     const revoker = permissionsOf({ state, ...counters }, principal);
-    if (revoker !== undefined && !mayRevoke(state, revoker, inner.lease)) {
+    if (revoker !== undefined && !(yield* mayRevoke(state, revoker, inner.lease))) {
       const message = `${revoker.user} may not revoke lease ${inner.lease}, because it may not delete all of its keys`;
       return refused(counters, "permission-denied", message);
     }
   }
   const of = required.find((permission) => permission.kind === "another")?.of;
   if (principal === undefined || of === undefined) {
-    return executeWithinQuotas(state, counters, command);
+    return yield* executeWithinQuotas(state, counters, command);
   }
   const permissions = permissionsOf({ state, ...counters }, principal);
   assert(permissions !== undefined, "a principal that is allowed something has permissions");
@@ -56,7 +56,7 @@ export function executeAllowed(
   ) {
     return refused(counters, "quota", `${owner} has ${held} ${of}, allowed are ${limits[of]}`);
   }
-  const executed = executeWithinQuotas(state, counters, command);
+  const executed = yield* executeWithinQuotas(state, counters, command);
   const { result } = executed;
   if (result.kind === "lease") {
     const lease = readLease(state, result.lease);

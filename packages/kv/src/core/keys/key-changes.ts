@@ -3,12 +3,14 @@
  * at most one event, however often the command writes it: the record that the key had before the
  * command goes into the history, and what the command leaves behind is the event (K37).
  */
-import { latin1 } from "@caucus/base";
+
+import { finishSteps, latin1, type Steps } from "@caucus/base";
 import { OLD_VALUE_BYTES_MAX } from "../../model/command.ts";
 import { dataKey, eventsKey, largeValueKey, versionKey } from "../../model/key-layout.ts";
 import type { KeyEvent, KeyRecord, StoredRecord } from "../../model/record.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import { changeCounters, type StateCounters } from "../../model/state-records.ts";
+import { heldBytes } from "../../model/state-store.ts";
 import { decodeStoredRecord, encodeEvents, encodeRecord } from "../../wire/record-codec.ts";
 import { AttachmentChanges } from "../leases/attachment-changes.ts";
 import { dequeue, enqueue } from "../locks/lock-queue.ts";
@@ -104,17 +106,22 @@ export class KeyChanges {
     // Without a history, nobody needs to know what was there.
     const known = this.#hasHistory ? replaced(before) : undefined;
     const stateKey = dataKey(key);
-    this.#change(key, latin1(stateKey), known, {
+    const text = latin1(stateKey);
+    this.#change(key, text, known, {
       kind,
       lease: 0n,
       isCreated: false,
       hasLargeValue: false,
     });
-    this.#state.delete(stateKey);
+    this.#state.delete(stateKey, text);
   }
 
   /** Writes the history. Returns the counters, with the next revision if any key has changed. */
   finish(): StateCounters {
+    return finishSteps(this.finishInSteps());
+  }
+
+  *finishInSteps(): Steps<StateCounters> {
     if (!this.#hasHistory) {
       return this.#hasChanged
         ? changeCounters(this.#counters, { revision: this.#revision })
@@ -126,6 +133,7 @@ export class KeyChanges {
     let attachments: AttachmentChanges | undefined;
     let { bytes } = history;
     for (const { before, key, last } of this.#keys.values()) {
+      yield heldBytes(key, before?.bytes);
       const { kind, lease } = last;
       // The command created the key and deleted it again.
       if (before === undefined && kind !== "put") continue;
@@ -145,9 +153,9 @@ export class KeyChanges {
       bytes += previousBytes;
     }
     if (events.length === 0) return this.#counters;
-    const ended = attachments?.finish() ?? 0;
+    const ended = attachments === undefined ? 0 : yield* attachments.finish();
     const { leases } = this.#counters;
-    bytes += this.#writeEvents(events);
+    bytes += yield* this.#writeEvents(events);
     const { compactedRevision, revisions, sweptPart, sweptRevision } = history;
     return changeCounters(this.#counters, {
       revision: this.#revision,
@@ -180,7 +188,7 @@ export class KeyChanges {
   }
 
   /** Returns the size of what it has written. */
-  #writeEvents(events: readonly KeyEvent[]): number {
+  *#writeEvents(events: readonly KeyEvent[]): Steps<number> {
     const { elapsedMs } = this.#counters;
     let written = 0;
     let part = 0;
@@ -190,6 +198,7 @@ export class KeyChanges {
       this.#state.put(eventsKey(this.#revision, part), bytes);
       written += bytes.length;
       from = to;
+      yield bytes.length;
     }
     return written;
   }

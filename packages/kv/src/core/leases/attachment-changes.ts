@@ -1,6 +1,8 @@
+import type { Steps } from "@caucus/base";
 import { attachmentKey, leaseKey } from "../../model/key-layout.ts";
 import { ONLY_KEY_BYTES_MAX } from "../../model/lease-command.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
+import { heldBytes } from "../../model/state-store.ts";
 import { changeHoldings } from "../auth/quota-records.ts";
 import type { PendingState } from "../pending-state.ts";
 import { adopted, readLease, writeLease } from "./lease-records.ts";
@@ -55,10 +57,11 @@ export class AttachmentChanges {
    * Updates the records of the leases. One that the command has ended has no record any more.
    * K55: returns the number of disposable leases that have lost their key, and thereby ended.
    */
-  finish(): number {
+  *finish(): Steps<number> {
     const level = this.#level;
     let ended = 0;
     for (const [lease, { added, addedBytes, isUsed, shortKey }] of this.#changes) {
+      yield heldBytes(ATTACHED, undefined);
       const record = readLease(this.#state, lease);
       if (record === undefined) continue;
       if (record.isDisposable === true && !isUsed) {

@@ -3,6 +3,7 @@
  * the end of a lease. So only a committed entry ends one, and no replica looks at a clock.
  */
 
+import type { Steps } from "@caucus/base";
 import { RANGE_KEY_BYTES_MAX } from "../../model/command.ts";
 import { dataKey, leaseKey } from "../../model/key-layout.ts";
 import {
@@ -16,18 +17,14 @@ import {
 import type { RefusedResult } from "../../model/result.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import { changeCounters, type StateCounters } from "../../model/state-records.ts";
+import { heldBytes } from "../../model/state-store.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
+import { keysOfLease } from "../auth/leased-keys.ts";
 import { changeHoldings } from "../auth/quota-records.ts";
 import { done, type Executed, refused } from "../command-type.ts";
 import { KeyChanges } from "../keys/key-changes.ts";
 import type { PendingState } from "../pending-state.ts";
-import {
-  adopted,
-  disposableLeaseOf,
-  listLeaseKeys,
-  readLease,
-  writeLease,
-} from "./lease-records.ts";
+import { adopted, disposableLeaseOf, readLease, writeLease } from "./lease-records.ts";
 
 /** K50: maximum number of leases at a time. */
 export const LEASES_MAX = 100_000;
@@ -100,11 +97,11 @@ function chosenId(grant: number): bigint {
 }
 
 /** K52: deletes the keys in one revision, in byte order. */
-export function endLease(
+export function* endLease(
   state: PendingState,
   counters: StateCounters,
   { expiredGrant, lease }: Omit<EndLease, "kind">,
-): Executed {
+): Steps<Executed> {
   const record = readLease(state, lease);
   // K53: the number of the grant tells two leases with the same id apart.
   if (record === undefined || (expiredGrant !== undefined && record.grant !== expiredGrant)) {
@@ -112,28 +109,30 @@ export function endLease(
   }
   const changes = new KeyChanges(state, counters);
   const kind = expiredGrant === undefined ? "revoked" : "expired";
-  // The exact limit ends the scan before it meets what is left of leases that have ended.
-  const keys =
-    record.onlyKey !== undefined
-      ? [record.onlyKey]
-      : listLeaseKeys(state, lease, new Uint8Array(0), record.keys);
+  // All are listed first, because each scan would have to sort the changes so far.
+  const keys: Uint8Array[] = [];
+  for (const key of record.onlyKey === undefined ? keysOfLease(state, lease) : [record.onlyKey]) {
+    keys.push(key);
+    yield heldBytes(key, undefined);
+  }
   for (const key of keys) {
     const stored = state.get(dataKey(key));
     if (stored !== undefined) changes.deleteStored(key, stored, kind);
+    yield heldBytes(key, stored);
   }
   state.delete(leaseKey(lease));
   changeHoldings(state, record.owner, "leases", -1);
-  const after = changes.finish();
+  const after = yield* changes.finishInSteps();
   const leases = { count: after.leases.count - 1, lastGrant: after.leases.lastGrant };
   return done(changeCounters(after, { leases }), keys.length);
 }
 
 /** K114. The records of all leases are read together, and so are the keys that they name. */
-export function expireLeases(
+export function* expireLeases(
   state: PendingState,
   before: StateCounters,
   { leases }: ExpireLeases,
-): Executed {
+): Steps<Executed> {
   state.prefetch(leases, ({ lease }) => leaseKey(lease));
   state.prefetch(leases, ({ lease }) => {
     const key = readLease(state, lease)?.onlyKey;
@@ -143,7 +142,7 @@ export function expireLeases(
   let count = 0;
   let keys = 0;
   for (const { grant, lease } of leases) {
-    const ended = endLease(state, counters, { lease, expiredGrant: grant });
+    const ended = yield* endLease(state, counters, { lease, expiredGrant: grant });
     counters = ended.counters;
     count++;
     if (ended.result.kind === "done") keys += ended.result.count;

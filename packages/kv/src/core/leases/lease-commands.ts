@@ -1,6 +1,6 @@
 /** The commands on leases, and the put of a key that belongs to one. */
 
-import { type ByteReader, DecodeError } from "@caucus/base";
+import { type ByteReader, DecodeError, type Steps } from "@caucus/base";
 import {
   CHECKPOINT_LEASES_MAX,
   EXPIRED_LEASES_MAX,
@@ -13,6 +13,7 @@ import {
   type LeasedPut,
 } from "../../model/lease-command.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
+import type { StateCounters } from "../../model/state-records.ts";
 import { guardedBy } from "../../model/txn.ts";
 import {
   atMost,
@@ -26,7 +27,8 @@ import {
 } from "../../wire/field-codec.ts";
 import { KEY_CONDITIONS } from "../../wire/txn-codec.ts";
 import { onKeys, onLeasedKey, TO_BE_MEMBER, TO_HAVE_LEASES } from "../auth/required-permission.ts";
-import { type CommandFamily, done } from "../command-type.ts";
+import { type CommandFamily, done, type Executed } from "../command-type.ts";
+import type { PendingState } from "../pending-state.ts";
 import { executeTxn } from "../txn/execute-txn.ts";
 import { txnProblem } from "../txn/validate-txn.ts";
 import { leaseIdProblem, putProblem } from "../validate-fields.ts";
@@ -105,15 +107,21 @@ export const LEASE_COMMANDS: CommandFamily<LeaseCommand> = {
       return [...onLeasedKey(command), holding, ...seen.map(({ keys }) => onKeys("read", keys))];
     },
     needsDiskSpace: true,
-    execute(state, counters, command) {
-      if (command.conditions.length === 0) return putLeased(state, counters, command);
-      // K54: the check comes before anything is granted.
-      const checked = executeTxn(state, counters, guardedBy(command));
-      const holds = checked.result.kind === "transact" && checked.result.succeeded;
-      return holds ? putLeased(state, counters, command) : checked;
-    },
+    execute: (state, counters, command) =>
+      (command.conditions.length === 0 ? putLeased : putGuarded)(state, counters, command),
   },
 };
+
+/** K54: the check comes before anything is granted. */
+function* putGuarded(
+  state: PendingState,
+  counters: StateCounters,
+  command: LeasedPut,
+): Steps<Executed> {
+  const checked = yield* executeTxn(state, counters, guardedBy(command));
+  const holds = checked.result.kind === "transact" && checked.result.succeeded;
+  return holds ? putLeased(state, counters, command) : checked;
+}
 
 /** Without any, the command would pass for one of format 4, which older builds can't read. */
 function readSomeConditions(reader: ByteReader): LeasedPut["conditions"] {

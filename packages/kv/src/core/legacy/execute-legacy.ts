@@ -1,5 +1,6 @@
 /** Executes the commands of `legacy-commands.ts`, each as one revision at most. */
 
+import type { Steps } from "@caucus/base";
 import {
   COMMAND_BYTES_MAX,
   type CompareAndSet,
@@ -17,7 +18,7 @@ import { compareBytes } from "../../model/key-range.ts";
 import type { KeyRecord } from "../../model/record.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
-import type { StateRecord } from "../../model/state-store.ts";
+import { heldBytes, type StateRecord } from "../../model/state-store.ts";
 import { isTrue } from "../../model/txn.ts";
 import { done, type Executed, refused } from "../command-type.ts";
 import { findRows } from "../keys/find-keys.ts";
@@ -45,11 +46,11 @@ export function runAll(
 }
 
 /** Looks at the whole range first, because a refused command must not change anything. */
-export function deleteRange(
+export function* deleteRange(
   state: PendingState,
   counters: StateCounters,
   command: DeleteRange,
-): Executed {
+): Steps<Executed> {
   const keysMax = counters.level < STATE_LEVEL.history ? OPERATIONS_MAX : DELETED_KEYS_MAX;
   const keyBytesMax = rangeKeyBytesMax(counters.level);
   const records: StateRecord[] = [];
@@ -57,6 +58,7 @@ export function deleteRange(
   let bytes = 0;
   for (const record of findRows(state, command)) {
     records.push(record);
+    yield heldBytes(record.key, record.value);
     if (records.length > keysMax) return refuseRange(counters, keysMax, "keys");
     keyBytes += userKey(record.key).length;
     if (keyBytes > keyBytesMax) return refuseRange(counters, keyBytesMax, "bytes of keys");
@@ -66,8 +68,11 @@ export function deleteRange(
     }
   }
   const changes = new KeyChanges(state, counters);
-  for (const { key, value } of records) changes.deleteStored(userKey(key), value);
-  return done(changes.finish(), records.length);
+  for (const { key, value } of records) {
+    changes.deleteStored(userKey(key), value);
+    yield heldBytes(key, undefined);
+  }
+  return done(yield* changes.finishInSteps(), records.length);
 }
 
 function refuseRange(counters: StateCounters, max: number, unit: string): Executed {

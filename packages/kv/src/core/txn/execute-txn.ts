@@ -2,7 +2,7 @@
  * K61: executes a transaction on a copy of the state. The state itself changes only once everything
  * has succeeded, so it does not matter at which operation a transaction is refused.
  */
-import { assertNever } from "@caucus/base";
+import { assertNever, finishSteps, type Steps } from "@caucus/base";
 import { dataKey, userKey } from "../../model/key-layout.ts";
 import { compareBytes, type KeySelection } from "../../model/key-range.ts";
 import type { KeyEntry, KeyRecord, StoredRecord } from "../../model/record.ts";
@@ -15,7 +15,7 @@ import type {
   PutResult,
 } from "../../model/result.ts";
 import type { StateCounters } from "../../model/state-records.ts";
-import type { StateReader, StateRecord } from "../../model/state-store.ts";
+import { heldBytes, type StateReader, type StateRecord } from "../../model/state-store.ts";
 import {
   type DeleteKeys,
   type GetKeys,
@@ -26,7 +26,7 @@ import {
 } from "../../model/txn.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { revisionProblem } from "../history/history.ts";
-import { findRows, selectKeys } from "../keys/find-keys.ts";
+import { type FoundKey, findRows, selectKeys } from "../keys/find-keys.ts";
 import { KeyChanges, replacingProblem } from "../keys/key-changes.ts";
 import { completeRecord } from "../keys/key-records.ts";
 import { denialOfPuts } from "../leases/execute-leases.ts";
@@ -42,12 +42,16 @@ export interface Transacted {
   readonly counters: StateCounters;
 }
 
-export function executeTxn(state: PendingState, counters: StateCounters, command: Txn): Transacted {
+export function* executeTxn(
+  state: PendingState,
+  counters: StateCounters,
+  command: Txn,
+): Steps<Transacted> {
   const run = new TransactRun(state, counters);
-  const { results, succeeded } = run.run(command);
+  const { results, succeeded } = yield* run.run(command);
   run.checkPuts(state, counters.level);
   if (run.limits.refusal !== undefined) return { result: run.limits.refusal, counters };
-  const after = run.finish(state);
+  const after = yield* run.finish(state);
   const { revision } = after;
   const result = { kind: "transact", revision, succeeded, results, isComplete: true } as const;
   return { result, counters: after };
@@ -55,7 +59,12 @@ export function executeTxn(state: PendingState, counters: StateCounters, command
 
 /** Executes a transaction that only reads. Check `isReadOnly` and `validateCommand` first. */
 export function readTransaction(reader: StateReader, command: Txn): CommandResult {
-  return executeTxn(new PendingState(reader), readCounters(reader), command).result;
+  return finishSteps(readInSteps(reader, command));
+}
+
+/** {@link readTransaction} in steps, between which `reader` must not change. */
+export function* readInSteps(reader: StateReader, command: Txn): Steps<CommandResult> {
+  return (yield* executeTxn(new PendingState(reader), readCounters(reader), command)).result;
 }
 
 /** Whether no branch of the transaction could change anything. */
@@ -80,23 +89,24 @@ class TransactRun {
     this.limits = new TxnLimits(counters.level);
   }
 
-  run({ conditions, failure, success }: Txn): BranchResult {
-    const succeeded = conditions.every((condition) => this.#holds(condition));
+  *run({ conditions, failure, success }: Txn): Steps<BranchResult> {
+    let succeeded = true;
+    for (const condition of conditions) succeeded &&= yield* this.#holds(condition);
     const results: OperationResult[] = [];
     for (const operation of succeeded ? success : failure) {
       if (this.limits.refusal !== undefined) break;
       switch (operation.kind) {
         case "get":
-          results.push(this.#get(operation));
+          results.push(yield* this.#get(operation));
           break;
         case "put":
           results.push(this.#put(operation));
           break;
         case "delete":
-          results.push(this.#delete(operation));
+          results.push(yield* this.#delete(operation));
           break;
         case "transact":
-          results.push(this.run(operation));
+          results.push(yield* this.run(operation));
           break;
         default:
           assertNever(operation);
@@ -113,17 +123,14 @@ class TransactRun {
   }
 
   /** Makes the changes in the state. */
-  finish(state: PendingState): StateCounters {
-    const counters = this.#changes.finish();
-    for (const { key, value } of this.#now.changes()) {
-      if (value === undefined) state.delete(key);
-      else state.put(key, value);
-    }
+  *finish(state: PendingState): Steps<StateCounters> {
+    const counters = yield* this.#changes.finishInSteps();
+    yield* state.takeOver(this.#now);
     return counters;
   }
 
   /** All conditions see the state before the transaction. */
-  #holds(condition: KeyCondition): boolean {
+  *#holds(condition: KeyCondition): Steps<boolean> {
     const needsValue = condition.field === "value";
     let isEmpty = true;
     for (const { key, stored } of selectKeys(this.#before, condition.keys)) {
@@ -132,11 +139,12 @@ class TransactRun {
       const record = needsValue ? completeRecord(this.#before, key, stored) : withoutValue(stored);
       if (!meets(condition, record)) return false;
       isEmpty = false;
+      yield heldBytes(key, needsValue ? record.value : stored.value);
     }
     return !isEmpty || meets(condition, undefined);
   }
 
-  #get({ keys, limit, returns, revision }: GetKeys): GetResult {
+  *#get({ keys, limit, returns, revision }: GetKeys): Steps<GetResult> {
     const entries: KeyEntry[] = [];
     const hasValues = returns === "records";
     const result = { kind: "get", entries, hasValues } as const;
@@ -144,8 +152,9 @@ class TransactRun {
     if (!this.#canRead(revision) || !this.limits.passDeleted(keys)) return { ...result, count };
     // A revision that is given is at most the current one, so the changes are not part of it.
     const reader = revision === undefined ? this.#now : this.#before;
-    for (const { key, stored } of selectKeys(reader, keys, revision)) {
+    for (const { key, stored } of this.#select(reader, keys, revision)) {
       if (!this.#look(key, stored, false)) break;
+      yield heldBytes(key, stored?.value);
       if (stored === undefined) continue;
       count++;
       if (returns === "count" || (limit !== 0 && count > limit)) continue;
@@ -154,6 +163,16 @@ class TransactRun {
       entries.push({ key, record });
     }
     return { ...result, count };
+  }
+
+  /** One scan would pass all keys that the transaction has deleted, and can't be interrupted. */
+  *#select(
+    reader: StateReader,
+    keys: KeySelection,
+    revision: number | undefined,
+  ): Iterable<FoundKey> {
+    const parts = "key" in keys || revision !== undefined ? [keys] : this.limits.undeleted(keys);
+    for (const part of parts) yield* selectKeys(reader, part, revision);
   }
 
   #put({ key, lease, returnPrevious, value }: PutKey): PutResult {
@@ -183,9 +202,9 @@ class TransactRun {
     return needsValue ? completeRecord(this.#now, key, stored) : withoutValue(stored);
   }
 
-  #delete({ keys, returnPrevious }: DeleteKeys): DeleteResult {
+  *#delete({ keys, returnPrevious }: DeleteKeys): Steps<DeleteResult> {
     const previous: KeyEntry[] = [];
-    const rows = this.#rowsToDelete(keys);
+    const rows = yield* this.#rowsToDelete(keys);
     for (const { key: stateKey, value } of rows) {
       const key = userKey(stateKey);
       if (returnPrevious && this.limits.refusal === undefined) {
@@ -193,12 +212,13 @@ class TransactRun {
         if (this.limits.answer(key, record)) previous.push({ key, record });
       }
       this.#changes.deleteStored(key, value);
+      yield heldBytes(key, undefined);
     }
     if (!("key" in keys)) this.limits.addDeleted(keys, rows.length);
     return { kind: "delete", count: rows.length, previous };
   }
 
-  #rowsToDelete(keys: KeySelection): readonly StateRecord[] {
+  *#rowsToDelete(keys: KeySelection): Steps<readonly StateRecord[]> {
     if ("key" in keys) {
       const key = dataKey(keys.key);
       const value = this.#now.get(key);
@@ -208,9 +228,12 @@ class TransactRun {
     }
     const rows: StateRecord[] = [];
     if (!this.limits.passDeleted(keys)) return rows;
-    for (const row of findRows(this.#now, keys)) {
-      if (!this.limits.look(userKey(row.key), row.value.length)) return [];
-      rows.push(row);
+    for (const part of this.limits.undeleted(keys)) {
+      for (const row of findRows(this.#now, part)) {
+        if (!this.limits.look(userKey(row.key), row.value.length)) return [];
+        rows.push(row);
+        yield heldBytes(row.key, row.value);
+      }
     }
     return rows;
   }

@@ -11,6 +11,8 @@ import { TRANSACT_KEYS_MAX } from "../../model/txn.ts";
 const READ_BYTES_MAX: number = 256 * 1024 * 1024;
 /** What a record counts in the size of the result, apart from its key and value. */
 const RECORD_BYTES = 64;
+/** Passing fewer deleted keys costs less than another scan. */
+const SKIPPED_KEYS_MIN = 2;
 
 /** Each method returns false if the transaction can't go on. */
 export class TxnLimits {
@@ -77,6 +79,16 @@ export class TxnLimits {
     this.#deleted.push({ range, count });
   }
 
+  /** The parts of a range that were not deleted, in order. No put may be in the others. */
+  undeleted(whole: KeyRange): readonly KeyRange[] {
+    let parts: readonly KeyRange[] = [whole];
+    for (const { count, range } of this.#deleted) {
+      if (count < SKIPPED_KEYS_MIN) continue;
+      parts = parts.flatMap((part) => (overlap(part, range) ? around(part, range) : [part]));
+    }
+    return parts;
+  }
+
   /** Counts the deleted keys that a range has to pass. */
   passDeleted(keys: KeySelection): boolean {
     if ("key" in keys) return true;
@@ -84,6 +96,12 @@ export class TxnLimits {
     for (const { count, range } of this.#deleted) if (overlap(range, keys)) passed += count;
     return this.#count(passed, 0);
   }
+}
+
+function around({ from, to }: KeyRange, hole: KeyRange): readonly KeyRange[] {
+  const before = { from, to: hole.from };
+  const parts = hole.to === undefined ? [before] : [before, { from: hole.to, to }];
+  return parts.filter((part) => isBelow(part.from, part.to));
 }
 
 function overlap(a: KeyRange, b: KeyRange): boolean {

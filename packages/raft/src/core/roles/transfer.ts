@@ -106,6 +106,8 @@ const SLOWER_THAN_OTHERS = 3;
  * leading if there is no such voter.
  */
 export function leaveHangingDisk(raft: RaftState, leader: LeaderRole): void {
+  // The others are about to write the same, so none of them would lead better.
+  if (raft.nowMs < raft.diskBusyUntilMs) return;
   const oldest = raft.durability.oldest();
   // Only a batch that was committed without the local disk proves that the other
   // members can do without it.

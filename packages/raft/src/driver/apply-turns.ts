@@ -1,0 +1,59 @@
+import type { AppliedEntry, StateMachine } from "./ports.ts";
+
+/** The most that a long entry gets of one turn. */
+const TURN_MS_MAX = 20;
+const TURN_CALLS_MAX = 16;
+/** How many times as long as an entry took to apply, the disk may be busy with its effects. */
+const WRITING_PER_WORK = 2;
+
+/**
+ * R43: calls a state machine. One that works on a long entry gets as much time in a turn as all else
+ * has had since the last, so that a busy node finishes the entry and an idle one answers at once.
+ */
+export class ApplyTurns<Result> {
+  readonly #machine: StateMachine<Result>;
+  readonly #nowMs: () => number;
+  readonly #expectSlowDisk: (durationMs: number) => void;
+  /** When the long entry began, and when its last turn ended. */
+  #long: { readonly beganMs: number; pausedMs: number } | undefined;
+
+  constructor(
+    machine: StateMachine<Result>,
+    nowMs: () => number,
+    expectSlowDisk: (durationMs: number) => void,
+  ) {
+    this.#machine = machine;
+    this.#nowMs = nowMs;
+    this.#expectSlowDisk = expectSlowDisk;
+  }
+
+  get isWorking(): boolean {
+    return this.#machine.isWorking?.() === true;
+  }
+
+  apply(entries: readonly AppliedEntry[]): readonly (Result | undefined)[] {
+    const long = this.#long;
+    if (long === undefined) {
+      const results = this.#machine.apply(entries);
+      if (this.isWorking) this.#long = { beganMs: this.#nowMs(), pausedMs: this.#nowMs() };
+      return results;
+    }
+    const nowMs = this.#nowMs();
+    const endMs = nowMs + Math.min(nowMs - long.pausedMs, TURN_MS_MAX);
+    for (let calls = 1; ; calls++) {
+      const results = this.#machine.apply(entries);
+      long.pausedMs = this.#nowMs();
+      if (results.length > 0) {
+        this.#expectSlowDisk((long.pausedMs - long.beganMs) * WRITING_PER_WORK);
+        this.#long = undefined;
+        return results;
+      }
+      if (!this.isWorking || long.pausedMs >= endMs || calls === TURN_CALLS_MAX) return results;
+    }
+  }
+
+  /** A snapshot has replaced the state. */
+  installed(): void {
+    this.#long = undefined;
+  }
+}

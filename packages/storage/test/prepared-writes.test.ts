@@ -1,0 +1,96 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { createSeededRng, finishSteps, nextInteger, takeSteps } from "@caucus/base";
+import { compareBytes, type StateChange } from "@caucus/kv";
+import { openMemoryStorage } from "@caucus/storage";
+import { DatabaseStateStore } from "../src/database/database-state-store.ts";
+import type { Database, Row } from "../src/database/engine.ts";
+import { stateKey } from "../src/database/key-layout.ts";
+import { Generations } from "../src/generation-install.ts";
+import type { Journal, JournalCallback } from "../src/storage-write.ts";
+import { flush, records, withStorage } from "./with-storage.ts";
+
+const KEYS = 3_000;
+
+function keyAt(place: number): Uint8Array {
+  return Uint8Array.of(1, place >> 8, place);
+}
+
+function deletions(from: number, to: number): StateChange[] {
+  return Array.from({ length: to - from }, (_, at) => ({
+    key: keyAt(from + at),
+    value: undefined,
+  }));
+}
+
+for (const engine of ["rocksdb", "lmdb"] as const) {
+  test(`S18 S19: on ${engine}, prepared deletions and later puts read like plain writes`, () =>
+    withStorage(engine, async (storage) => {
+      const store = storage.stateStore;
+      const model = openMemoryStorage({ label: 1 }).stateStore;
+      const rng = createSeededRng(1);
+      const draw = (below: number): number => nextInteger(rng, below);
+      const compare = (): void => {
+        for (let scans = 0; scans < 10; scans++) {
+          const to = draw(3) === 0 ? undefined : keyAt(draw(KEYS));
+          const range = { from: keyAt(draw(KEYS)), to, limit: 1 + draw(50) };
+          assert.deepEqual(store.scan(range), model.scan(range));
+        }
+      };
+      const write = (changes: readonly StateChange[]): void => {
+        for (const each of [store, model]) each.write(changes);
+      };
+      for (let round = 0; round < 24; round++) {
+        if (round % 4 === 0) write(records(KEYS, 1, round));
+        await flush(storage);
+        const from = draw(KEYS / 2);
+        const changes = deletions(from, from + draw(KEYS / 2));
+        // One key is spared, and another one is written in the midst.
+        changes.splice(draw(changes.length + 1), 1);
+        changes.push({ key: Uint8Array.of(...keyAt(draw(KEYS)), 1), value: Uint8Array.of(round) });
+        const commit = finishSteps(store.prepare?.(changes) ?? assert.fail());
+        compare();
+        commit();
+        model.write(changes);
+        compare();
+        write([{ key: keyAt(draw(KEYS)), value: Uint8Array.of(round) }]);
+        compare();
+      }
+    }));
+}
+
+test("S18 S19: a prepared write waits for earlier ones, and a scan jumps over what it has deleted", () => {
+  const stored = records(KEYS, 1, 0).map(({ key, value }) => ({ key: stateKey(1, key), value }));
+  let rowsRead = 0;
+  const iterate: Database["iterate"] = (_column, from, to) => {
+    const left = stored.filter(
+      ({ key }) => compareBytes(key, from) >= 0 && compareBytes(key, to) < 0,
+    );
+    const next = (count: number): readonly Row[] => {
+      rowsRead += Math.min(count, left.length);
+      return left.splice(0, count);
+    };
+    return { next, seek: () => assert.fail(), close: () => undefined };
+  };
+  const written: (JournalCallback | undefined)[] = [];
+  const journal: Journal = {
+    append: (_write, _durable, done) => void written.push(done),
+    flush: () => undefined,
+  };
+  const store = new DatabaseStateStore({ iterate } as Database, journal, new Generations(1));
+  store.write([{ key: Uint8Array.of(2), value: undefined }]);
+  const steps = store.prepare(deletions(0, KEYS - 1));
+  assert.equal(takeSteps(steps, Number.MAX_SAFE_INTEGER).isDone, false);
+  assert.ok(store.isBackedUp());
+  written[0]?.();
+  assert.ok(!store.isBackedUp());
+  finishSteps(steps)();
+  store.write([{ key: keyAt(5), value: Uint8Array.of(1) }]);
+  rowsRead = 0;
+  const found = store.scan({ from: keyAt(0), to: undefined, limit: 2 });
+  assert.deepEqual(
+    found.map(({ key }) => key),
+    [keyAt(5), keyAt(KEYS - 1)],
+  );
+  assert.ok(rowsRead < 100, `${rowsRead} rows`);
+});
