@@ -185,7 +185,7 @@ function seenRecord({ value, version, mod_revision }: RecordBody): SeenRecord {
 }
 
 /** The same history, except that its last read returns the value of the first answered write. */
-function withStaleRead(operations: readonly ClientOperation[]): readonly ClientOperation[] {
+export function withStaleRead(operations: readonly ClientOperation[]): readonly ClientOperation[] {
   const first = operations.find(({ input, output }) => input.kind === "put" && output);
   const last = operations.findLast(({ output }) => output?.kind === "get");
   assert.ok(first?.input.kind === "put" && first.output !== undefined && last !== undefined);
