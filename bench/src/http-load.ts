@@ -83,6 +83,11 @@ export async function runHttpLoad(load: HttpLoad): Promise<LoadResult> {
       for (const socket of sockets) socket.destroy();
     });
   }
+  return resultOf(latenciesMs, beganMs);
+}
+
+/** Call this when the last answer has come. */
+export function resultOf(latenciesMs: number[], beganMs: number): LoadResult {
   const seconds = (performance.now() - beganMs) / 1_000;
   latenciesMs.sort((left, right) => left - right);
   const at = (share: number): number => latenciesMs[Math.floor(latenciesMs.length * share)] ?? 0;

@@ -15,6 +15,7 @@ import { benchGossipClusters } from "./gossip-clusters.ts";
 import { benchGossipFuzz } from "./gossip-fuzz.ts";
 import { benchGossipIdle } from "./gossip-idle.ts";
 import { benchGossipThousand } from "./gossip-thousand.ts";
+import { benchGrpcLayers } from "./grpc-layers.ts";
 import { benchHistory } from "./history-bench.ts";
 import { benchJunk } from "./junk-bench.ts";
 import { benchLeases } from "./leases/lease-bench.ts";
@@ -35,6 +36,7 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<voi
   attacks: benchAttacks,
   compare: benchCommit,
   "gossip-burst": benchGossipBurst,
+  "grpc-layers": benchGrpcLayers,
   floor: benchFloor,
   page: fillPage,
   restart: benchRestart,

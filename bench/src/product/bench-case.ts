@@ -1,6 +1,8 @@
+import type { GrpcOperation } from "./etcd-calls.ts";
+
 /** One operation to measure, for each system in turn. */
 export interface BenchCase {
-  readonly operation: "write" | "linearizable read" | "local read" | "9 reads, 1 write";
+  readonly operation: HttpOperation | GrpcOperation;
   /** Each connection has one request in flight. */
   readonly connections: number;
   readonly at: "leader" | "all nodes";
@@ -11,9 +13,11 @@ export interface BenchCase {
 
 const OPERATIONS = ["write", "linearizable read", "local read", "9 reads, 1 write"] as const;
 
+export type HttpOperation = (typeof OPERATIONS)[number];
+
 const KIB = 1024;
 
-/** These take two to three minutes, including the time to start the systems. */
+/** These take about four minutes, including the time to start the systems. */
 export const SHORT_CASES: readonly BenchCase[] = [
   { operation: "write", connections: 1, at: "leader", valueBytes: 100 },
   ...OPERATIONS.map(
@@ -26,6 +30,9 @@ export const SHORT_CASES: readonly BenchCase[] = [
   ),
   { operation: "write", connections: 64, at: "leader", valueBytes: 100 },
   { operation: "linearizable read", connections: 64, at: "leader", valueBytes: 100 },
+  { operation: "gRPC put", connections: 64, at: "all nodes", valueBytes: 100 },
+  { operation: "gRPC linearizable get", connections: 64, at: "all nodes", valueBytes: 100 },
+  { operation: "gRPC conditional put", connections: 64, at: "all nodes", valueBytes: 1_200 },
 ];
 
 export const FULL_CASES: readonly BenchCase[] = OPERATIONS.flatMap((operation) => [

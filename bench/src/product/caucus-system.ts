@@ -1,6 +1,8 @@
+import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { freePorts } from "@caucus/base/testing";
 import { ask, ProcessCluster, type ProcessClusterOptions } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { targetOf } from "../http-load.ts";
@@ -17,11 +19,16 @@ export const CAUCUS_REQUESTS: Requests = {
 };
 
 /** `checkout` is another built checkout to run the nodes from. Default: this one. */
-export function startCaucus(name: string, checkout?: string): Promise<System> {
-  return startCaucusWith(
-    name,
-    checkout === undefined ? {} : { program: join(checkout, "packages/cli/bin/caucus.js") },
-  );
+export async function startCaucus(name: string, checkout?: string): Promise<System> {
+  const build =
+    checkout === undefined ? {} : { program: join(checkout, "packages/cli/bin/caucus.js") };
+  const hasEtcd = checkout === undefined || existsSync(join(checkout, "packages/etcd"));
+  if (!hasEtcd) return startCaucusWith(name, build);
+  const ports = await freePorts(3);
+  const formedBy = (addresses: readonly string[], place: number): string[] => [
+    ...["--join", addresses.join(), "--etcd-addr", `127.0.0.1:${ports[place]}`],
+  ];
+  return startCaucusWith(name, { ...build, formedBy }, ports);
 }
 
 /** With mutual TLS, sealed gossip, HTTPS and an audit log. Each request shows a token. */
@@ -42,6 +49,7 @@ export async function startSecuredCaucus(name: string): Promise<System> {
 export async function startCaucusWith(
   name: string,
   options: ProcessClusterOptions,
+  etcdPorts: readonly number[] = [],
 ): Promise<System> {
   const beganMs = performance.now();
   const cluster = await ProcessCluster.start({
@@ -63,7 +71,12 @@ export async function startCaucusWith(
     name,
     startMs,
     requests: CAUCUS_REQUESTS,
-    nodes: nodes.map((node) => ({ ...targetOf(node), ...access, pid: node.pid })),
+    nodes: nodes.map((node) => ({
+      ...targetOf(node),
+      ...access,
+      pid: node.pid,
+      etcdPort: etcdPorts[node.label - 1],
+    })),
     stop: () => cluster.stop(),
   };
 }

@@ -51,6 +51,7 @@ export async function startEtcd(name: string): Promise<System> {
     const nodes = places.map((place) => ({
       host: HOST,
       port: ports[place] as number,
+      etcdPort: ports[place],
       pid: children[place]?.pid as number,
     }));
     return { name, startMs, requests: REQUESTS, nodes, stop };

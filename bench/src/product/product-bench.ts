@@ -9,6 +9,7 @@ import { etcdVersion } from "@caucus/base/testing";
 import { residentMegabytes } from "../process-usage.ts";
 import { startBare } from "./bare-system.ts";
 import { startCaucus } from "./caucus-system.ts";
+import { isGrpc } from "./etcd-calls.ts";
 import { startEtcd } from "./etcd-system.ts";
 import { htmlPage } from "./html-page.ts";
 import { lastRelease, withBuild } from "./other-build.ts";
@@ -72,7 +73,12 @@ export async function compareSystems(
       await warmUp(system, "linearizable read");
     }
     let valueBytes = 0;
+    const hasGrpc = systems.every(({ nodes }) => nodes[0]?.etcdPort !== undefined);
     for (const measured of options.cases) {
+      if (isGrpc(measured.operation)) {
+        if (!hasGrpc) continue;
+        for (const system of systems) await warmUp(system, measured.operation);
+      }
       if (measured.valueBytes !== valueBytes) {
         valueBytes = measured.valueBytes;
         for (const system of systems) await fill(system, valueBytes);

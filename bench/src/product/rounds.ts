@@ -3,9 +3,11 @@
  * The order is reversed in every other round, so that going first is no advantage.
  */
 import { randomBytes } from "node:crypto";
+import { runGrpcLoad } from "../grpc-load.ts";
 import { type HttpRequest, type LoadResult, runHttpLoad } from "../http-load.ts";
 import { processorMs } from "../process-usage.ts";
-import type { BenchCase } from "./bench-case.ts";
+import type { BenchCase, HttpOperation } from "./bench-case.ts";
+import { grpcCalls, isGrpc } from "./etcd-calls.ts";
 import type { Requests, System } from "./system.ts";
 
 const KEYS = 1_000;
@@ -90,22 +92,23 @@ function load(
   began?: () => void,
 ): Promise<LoadResult> {
   const value = textOf(valueBytes);
+  const targets = at === "leader" ? nodes.slice(0, 1) : nodes;
+  const timing = { connections, durationMs, warmUpMs: durationMs * WARM_UP, began };
+  const randomKey = (): string => `key-${Math.floor(Math.random() * keys)}`;
+  if (isGrpc(operation)) {
+    const ofEtcd = targets.map(({ etcdPort = 0, host }) => ({ host, port: etcdPort }));
+    return runGrpcLoad({ targets: ofEtcd, ...timing, ...grpcCalls(operation, randomKey, value) });
+  }
   return runHttpLoad({
-    targets: at === "leader" ? nodes.slice(0, 1) : nodes,
-    connections,
-    durationMs,
-    warmUpMs: durationMs * WARM_UP,
-    began,
-    request: (_connection, count) => {
-      const key = `key-${Math.floor(Math.random() * keys)}`;
-      return requestOf(requests, operation, count, key, value);
-    },
+    targets,
+    ...timing,
+    request: (_connection, count) => requestOf(requests, operation, count, randomKey(), value),
   });
 }
 
 function requestOf(
   requests: Requests,
-  operation: BenchCase["operation"],
+  operation: HttpOperation,
   count: number,
   key: string,
   value: string,

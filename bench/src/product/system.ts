@@ -15,6 +15,8 @@ export interface System {
 
 export interface SystemNode extends HttpTarget {
   readonly pid: number;
+  /** Where it serves the gRPC API of etcd, if it does. */
+  readonly etcdPort?: number | undefined;
 }
 
 /** Builds the HTTP requests of a system. Keys need no escaping in a path. */
