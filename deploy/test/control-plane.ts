@@ -82,11 +82,11 @@ export class ControlPlane implements AsyncDisposable {
       );
       assert.equal(this.#script.end, undefined, this.#script.printed());
     } catch (thrown) {
-      for (const log of readdirSync(this.#folder).filter((name) => name.endsWith(".log"))) {
-        const lines = readFileSync(join(this.#folder, log), "utf8").split("\n");
-        console.error(`--- ${log}\n${lines.slice(-15).join("\n")}`);
-      }
-      throw thrown;
+      const logs = readdirSync(this.#folder).filter((name) => name.endsWith(".log"));
+      const endOf = (log: string): string[] =>
+        readFileSync(join(this.#folder, log), "utf8").split("\n").slice(-10);
+      const ends = logs.flatMap((log) => [`--- ${log}`, ...endOf(log)]);
+      throw new Error([what, ...ends].join("\n"), { cause: thrown });
     }
   }
 
