@@ -14,7 +14,7 @@ import {
   startServing,
 } from "./moving.ts";
 
-test("import --from-etcd reads the etcd port of a node", async (t) => {
+test("N147: import --from-etcd reads the etcd port of a node", async (t) => {
   const folder = scratchFolder(t);
   let count = 0;
   const directory = (): string => join(folder, `${++count}`);
