@@ -1,7 +1,13 @@
 /** Makes the first node of a new cluster from the keys and leases of a running etcd. */
 import { createHash } from "node:crypto";
 import { CaucusError, printable } from "@caucus/base";
-import { digestedBytes, ImportedState, type KeyEntry, LEASE_TTL_MIN_MS } from "@caucus/kv";
+import {
+  digestedBytes,
+  ImportedState,
+  type KeyEntry,
+  LEASE_TTL_MIN_MS,
+  readLease,
+} from "@caucus/kv";
 import { createStorage, type OpenedStorage, type StagingOptions } from "@caucus/storage";
 import { ClusterBuilder, type NewCluster } from "./cluster-builder.ts";
 import { digestOf } from "./restore-backup.ts";
@@ -125,6 +131,11 @@ async function copy(
   }
   await builder.change((state) => imported.queueClaims(state));
   const created = await builder.finish(survey.origin, false);
+  for (const { lease, ttlMs } of survey.leases) {
+    const stored = readLease(storage.stateStore, lease);
+    if (stored?.ttlMs === ttlMs && stored.keys === (survey.held.get(lease)?.keys ?? 0)) continue;
+    throw new CaucusError("internal", `the copy of lease ${lease} differs from that of the source`);
+  }
   const digest = await digestOf(storage.stateStore, signal);
   if (digest === survey.digest) return created;
   throw new CaucusError(

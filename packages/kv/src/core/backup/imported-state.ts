@@ -4,6 +4,7 @@
  * could do that, and the state has no history, so `restoreState` must follow.
  */
 
+import { finishSteps } from "@caucus/base";
 import { RANGE_KEY_BYTES_MAX } from "../../model/command.ts";
 import { dataKey, largeValueKey } from "../../model/key-layout.ts";
 import type { GrantLease } from "../../model/lease-command.ts";
@@ -70,7 +71,7 @@ export class ImportedState {
       if (claimedLock(key, lease) !== undefined)
         this.#claims.push({ key: Uint8Array.from(key), lease, revision: createRevision });
     }
-    attachments.finish();
+    finishSteps(attachments.finish());
   }
 
   /** K71: keys arrive in the order of their names, and claims wait in that of their creation. */
