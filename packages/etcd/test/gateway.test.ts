@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
-import { after, before, describe, it } from "node:test";
+import { after, before, describe, it, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { type Member, startMember } from "./member.ts";
 import { putAll } from "./writes.ts";
@@ -132,4 +132,15 @@ describe("the gateway", () => {
       named(page, /^\| `((?:caucus_)?etcd_\w+)` \| (\w+) \|/gm),
     );
   });
+});
+
+test("H26: the port tells its metrics only under a name of its own", async () => {
+  await using member = await startMember();
+  const ask = async (host: string) => {
+    const socket = connect(member.port, "127.0.0.1");
+    socket.write(`GET /metrics HTTP/1.1\r\nhost: ${host}\r\nconnection: close\r\n\r\n`);
+    return (await socket.toArray()).join("");
+  };
+  assert.match(await ask("rebound.example"), /^HTTP\/1.1 421 .*--http-hosts/s);
+  assert.match(await ask("localhost"), /^HTTP\/1.1 200 .*etcd_server_has_leader 1/s);
 });

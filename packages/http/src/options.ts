@@ -36,8 +36,6 @@ export interface HttpServerOptions extends ServerOptions, Partially<HttpLimits> 
    * Where a second port listens that serves only health checks and metrics. Default: there is none.
    */
   readonly healthAddress?: HttpAddress | undefined;
-  /** Host names of this server, in addition to `localhost` and IP addresses. Default none. */
-  readonly hosts?: readonly string[];
   /** Origins whose pages may call this API; `*` allows all. Default none. */
   readonly corsOrigins?: readonly string[];
   /** Default all of {@link DIALECTS}. */
@@ -82,7 +80,6 @@ export function resolveHttpServerConfig(options: HttpServerOptions): OwnConfig {
   const limits = problems.numbers(HTTP_OPTIONS, pickDeclared(HTTP_OPTIONS, options));
   problems.refuse();
   return {
-    hosts: [],
     corsOrigins: [],
     dialects,
     forwardWrites: true,

@@ -261,7 +261,7 @@ async function registerRoutes(
   acceptJsonBodies(app, config.slices);
   nameCluster(app, config.service);
   guardAgainstBrowsers(app, config.corsOrigins);
-  refuseForeignHosts(app, config.hosts);
+  refuseForeignHosts(app, server.hostNames);
   refuseLateRequests(app);
   refuseUnknownRoutes(app, context.dialects);
   addErrorHook(app, config.logger);

@@ -38,6 +38,8 @@ export interface ServerOptions {
   /** Whether the node can be reached beyond loopback without a secret. Default false. */
   readonly isInsecure?: boolean;
   readonly logger?: Logger;
+  /** Host names of this server, in addition to `localhost` and IP addresses. Default none. */
+  readonly hosts?: readonly string[];
   /** Largest request. Default 10 MiB. */
   readonly bodyLimitBytes?: number | undefined;
 }

@@ -10,6 +10,7 @@ import {
 } from "@caucus/node";
 import { type Budgets, createBudgets } from "./admission/budgets.ts";
 import type { Call } from "./admission/call.ts";
+import { HostNames } from "./admission/host-names.ts";
 import { ProbeLane } from "./admission/probe-lane.ts";
 import { Auditor } from "./audit/auditor.ts";
 import { AccessRefusals } from "./auth/access-refusals.ts";
@@ -29,6 +30,7 @@ export class Server {
   readonly service: typeof REFUSED_WITHOUT_RAFT;
   /** The caller of all clients if the node has no secret. */
   readonly anybody: Caller | undefined;
+  readonly hostNames: HostNames;
   readonly budgets: Budgets;
   /** Every request waits here for its turn. */
   readonly lane: ProbeLane;
@@ -46,6 +48,7 @@ export class Server {
     const { access, audit, bodyLimitBytes, jwt, logger, security, service, slices } = this.config;
     this.service = hasRaft(service) ? service : REFUSED_WITHOUT_RAFT;
     this.anybody = security === undefined ? uncheckedCaller(this.service) : undefined;
+    this.hostNames = new HostNames(options.hosts ?? []);
     this.budgets = createBudgets(bodyLimitBytes ?? REQUEST_BYTES_MAX, logger);
     this.lane = new ProbeLane(slices);
     this.auditor = audit && new Auditor(audit);

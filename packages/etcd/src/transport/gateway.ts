@@ -81,6 +81,9 @@ async function pageOf(
   }
   if (url === "/metrics") {
     const { headers, socket } = request;
+    // A page whose name leads here sends no Origin with a GET.
+    const foreign = server.hostNames.refusalOf(headers.host);
+    if (foreign !== undefined) return failure(421, 7, `caucus: ${foreign}`);
     const describe = (): { action: string } => ({ action: "GET /metrics" });
     const bearer = bearerIn(headers.authorization);
     await server.authenticate(
