@@ -175,3 +175,13 @@ test("E6: a call whose request does not come ends, and so does a connection afte
   await member.isIdle();
   await eventually("the connection is gone", () => member.etcd.connections.counts().open === 0);
 });
+
+test("a client beyond the rate limit is told so, whichever way it calls", async () => {
+  await using member = await startMember({ etcd: { rateLimit: { max: 1, windowMs: 3_600_000 } } });
+  await must(member.connect(), "Status");
+  for (const by of TRANSPORTS)
+    assert.match(
+      `${(await ask(member.connect(by), "Status")).end}`,
+      /^\(8\) caucus: .* more than 1 /,
+    );
+});

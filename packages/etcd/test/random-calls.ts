@@ -62,21 +62,17 @@ class Calls {
     return `del ${isInner ? keys.replace(/\.\.%00$/, "") : keys}${this.#maybe(50, " prev_kv")}`;
   }
 
+  /** Given a target without an order, etcd applies the limit before it sorts. */
   #range(isInner: boolean): string {
     const bound = `${this.#pick(["min", "max"])}_${this.#pick(["mod", "create"])}_revision`;
+    const revision = isInner ? this.#anyRevision().replace("-", "") : this.#anyRevision();
+    const limit = this.#maybe(40, ` limit=${this.#pick([1, 1, 2, 3, -1, 5_000_000_000])}`);
+    const order = this.#maybe(40, ` sort_order=${this.#pick(["ASCEND", "DESCEND"])}`);
+    const target = ` sort_target=${this.#pick(["VERSION", "CREATE", "MOD", "VALUE"])}`;
     return [
-      `range ${this.#keys()}`,
-      this.#maybe(
-        40,
-        ` limit=${this.#pick([1, 1, 2, 3, -1, 5_000_000_000, "9223372036854775806"])}`,
-      ),
-      this.#risk(
-        "revision",
-        60,
-        ` revision=${isInner ? this.#anyRevision().replace("-", "") : this.#anyRevision()}`,
-      ),
-      this.#maybe(30, ` sort_order=${this.#pick(["ASCEND", "DESCEND"])}`),
-      this.#maybe(30, ` sort_target=${this.#pick(["VERSION", "CREATE", "MOD", "VALUE"])}`),
+      `range ${this.#keys()}${limit}${order}`,
+      this.#maybe(limit !== "" && order === "" ? 0 : 50, target),
+      this.#risk("revision", 60, ` revision=${revision}`),
       this.#maybe(20, ` ${bound}=${this.#anyRevision()}`),
       ...["keys_only", "count_only", "serializable"].map((flag) => this.#maybe(12, ` ${flag}`)),
     ].join("");

@@ -95,7 +95,7 @@ describe("a range", () => {
     });
   }
 
-  it("goes on after the longest key, and finds nothing under a longer one", async () => {
+  it("goes on after the longest key, and a longer one is refused", async () => {
     const longest = ["a", "b", "c"].map((last) => `l/${"x".repeat(3_897)}${last}`);
     await putAll(member, longest, 1_000_000);
     await putAll(

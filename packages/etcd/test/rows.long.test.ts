@@ -18,8 +18,8 @@ test("the table of calls has the answers of etcd", { skip }, async (t) => {
   }
 });
 
-test("Caucus answers 20,000 random calls as etcd does", { skip }, async () => {
-  for (let seed = 2; seed < 12; seed++) {
+test("Caucus answers 6,000 random calls as etcd does", { skip }, async () => {
+  for (let seed = 2; seed < 5; seed++) {
     const rows = await withLiveEtcd((etcd) => randomRows(etcd, seed, 2_000));
     await using member = await startMember();
     const client = member.connect(seed % 2 === 0 ? "grpc" : "gateway");

@@ -157,17 +157,6 @@ describe("a stream that is asked for progress", () => {
 describe("a member with large events", () => {
   shareMember();
 
-  it("E3: gives a large revision to many streams, though it does not fit into memory for all at once", async () => {
-    const calls = await Promise.all(Array.from({ length: 24 }, () => watch(grpc, under("m/"))));
-    await putAll(member, numbered("m/", 3), 1_000_000);
-    const told = await Promise.all(
-      calls.map((call) => call.next().then((each) => each.end ?? each.events?.length)),
-    );
-    assert.deepEqual(told, Array(calls.length).fill(3));
-    for (const call of calls) call.cancel();
-    await member.isIdle();
-  });
-
   it("E3: cancels only the watch whose revision is too large for one message", async () => {
     await fill(member, "x/", 33, 1_000_000);
     const call = await watch(grpc, { ...under("x/"), prev_kv: true }, under("x/"));

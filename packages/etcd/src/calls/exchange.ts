@@ -26,8 +26,11 @@ export interface Exchange {
     schema: Schema,
     isDue?: boolean,
   ): Promise<MessageShape<Schema> | undefined>;
-  /** `taken` is called when the connection has taken the message or has closed, but not at once. */
-  send(schema: DescMessage, message: Encoded, taken?: () => void): void;
+  /**
+   * `taken` is called when the connection has taken the message or has closed, but not at once. Over
+   * gRPC, `moved` is called for each piece before the last.
+   */
+  send(schema: DescMessage, message: Encoded, taken?: () => void, moved?: () => void): void;
   /** Sends the only answer and ends. `taken` is told of each part of its bytes that has left. */
   answer(schema: DescMessage, message: Encoded, taken?: (bytes: number) => void): void;
   /** Does nothing if the call has ended already. */

@@ -99,13 +99,22 @@ export class GrpcExchange implements Exchange {
     }
   }
 
-  send(_schema: DescMessage, message: Encoded, taken?: () => void): void {
+  send(_schema: DescMessage, message: Encoded, taken?: () => void, moved?: () => void): void {
     if (!this.#begin()) {
       if (taken !== undefined) setImmediate(taken);
       return;
     }
     const parts = framed(message);
-    for (const part of parts) this.#stream.write(part, part === parts.at(-1) ? taken : undefined);
+    const stream = this.#stream;
+    const last = parts.length - 1;
+    // Without `_writev`, Node reports each write by itself, not all of them together at the end.
+    if (moved !== undefined) Reflect.set(stream, "_writev", undefined);
+    const done = (): void => {
+      Reflect.deleteProperty(stream, "_writev");
+      taken?.();
+    };
+    for (const [place, part] of parts.entries())
+      stream.write(part, place < last ? moved : moved === undefined ? taken : done);
   }
 
   answer(_schema: DescMessage, message: Encoded, taken?: (bytes: number) => void): void {

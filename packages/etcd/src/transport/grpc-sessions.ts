@@ -96,9 +96,16 @@ export class GrpcSessions {
       closeWhenDeaf(session, socket, this.#limits.patienceMs);
       if (this.#isDraining) session.close();
     };
+    const known = socket.listenerCount("close");
     // Node hides the socket of a session behind a proxy, so the two are paired here.
     this.#http2.once("session", begin).emit("connection", socket);
     this.#http2.off("session", begin);
+    // Thousands of connections can close at once, and ending all their sessions would cost a term.
+    for (const ended of socket.listeners("close").slice(known) as (() => void)[]) {
+      const inTurn = (): void =>
+        this.#parts.server.config.slices.run("long", () => ended.call(socket));
+      socket.off("close", ended).once("close", inTurn);
+    }
   }
 
   #receive(

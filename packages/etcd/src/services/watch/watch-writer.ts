@@ -110,7 +110,9 @@ export class WatchWriter {
     const head = encode(WatchResponseSchema, { header, watchId: watch.id, fragment: !isLast });
     const { bytes = 0, joined = [] } = parted ?? {};
     const read = taken !== undefined || bytes > 0 ? this.#whenRead(bytes, taken) : undefined;
-    this.#exchange.send(WatchResponseSchema, [head, ...joined, events], read);
+    // A client that frees nothing for long is taken for one that does not read.
+    const moved = bytes > 0 ? (): void => this.#giveBack(0) : undefined;
+    this.#exchange.send(WatchResponseSchema, [head, ...joined, events], read, moved);
     if (isLast) this.#goOn(watch);
     return true;
   }
@@ -133,7 +135,7 @@ export class WatchWriter {
   #whenRead(keptBytes: number, taken: (() => void) | undefined): () => void {
     this.#unread++;
     return () => {
-      this.#giveBack(keptBytes);
+      if (keptBytes > 0) this.#giveBack(keptBytes);
       taken?.();
       if (--this.#unread > 0) return;
       this.#afterUnread?.();
@@ -142,7 +144,7 @@ export class WatchWriter {
   }
 
   #giveBack(bytes: number): void {
-    if (bytes > 0) this.#parts.server.budgets.events.giveBack(this.#exchange.socket, bytes);
+    this.#parts.server.budgets.events.giveBack(this.#exchange.socket, bytes);
   }
 
   #goOn(watch: OpenWatch): void {

@@ -1,0 +1,46 @@
+/** A member in a process of its own. It answers each message of its parent with a report. */
+import { launch } from "./member.ts";
+
+export interface Report {
+  readonly port: number;
+  readonly isReady: boolean;
+  readonly leads: boolean;
+  readonly term: number;
+  readonly connections: number;
+  /** Bytes in the three budgets, watches, and calls. */
+  readonly held: readonly number[];
+  readonly heldBytesMax: number;
+  /** Connections that were closed because they read nothing. */
+  readonly cut: number;
+  readonly residentBytesMax: number;
+  /** In time of the processor, so that a busy machine does not add to it. */
+  readonly turnMsMax: number;
+}
+
+const { etcd, node } = JSON.parse(process.argv[2] ?? "");
+const member = await launch({ etcd }, node);
+const { answers, events, requests } = member.server.budgets;
+let [heldBytesMax, turnMsMax, used] = [0, 0, process.cpuUsage()];
+
+setInterval(() => {
+  const { system, user } = process.cpuUsage(used);
+  used = process.cpuUsage();
+  turnMsMax = Math.max(turnMsMax, (system + user) / 1_000);
+  heldBytesMax = Math.max(heldBytesMax, answers.bytes, events.bytes, requests.bytes);
+}, 5);
+
+process.on("disconnect", () => process.exit());
+process.on("message", async () => {
+  const { metrics, service } = member.node;
+  const { configuration, role, term } = service.status();
+  const calls = await member.metric("caucus_etcd_calls_open");
+  process.send?.({
+    ...{ port: member.port, leads: role === "leader", term, heldBytesMax, turnMsMax },
+    isReady: service.readiness().isReady && configuration.voters.length === node.join.length,
+    connections: member.etcd.connections.counts().open,
+    held: [answers.bytes, events.bytes, requests.bytes, metrics.counts().watches.open, calls],
+    cut: answers.ended + events.ended,
+    residentBytesMax: process.resourceUsage().maxRSS * 1_024,
+  } satisfies Report);
+});
+process.send?.("started");
