@@ -75,7 +75,9 @@ export class Dispatcher {
     const { rateLimit } = this.#config;
     if (rateLimit !== undefined) {
       const { max, windowMs } = rateLimit;
-      if (!this.#rates.spend(client, { perSecond: (1_000 * max) / windowMs, burst: max }, 1)) {
+      // A bucket pays for a call while anything at all is left in it.
+      const allowance = { perSecond: (1_000 * max) / windowMs, burst: max - 0.999 };
+      if (!this.#rates.spend(client, allowance, 1)) {
         const message = `this client sent more than ${max} requests within ${windowMs} ms`;
         return statusOf(new CaucusError("rate_limited", message));
       }
