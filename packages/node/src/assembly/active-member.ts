@@ -67,6 +67,7 @@ export function createActiveMember(parts: ActiveMemberParts): ActiveMember {
   const leases: LeaseKeeper = new LeaseKeeper({
     ...{ clock, state },
     view: () => raft.driver.view(),
+    isApplyingLongEntry: () => raft.driver.isApplyingLongEntry(),
     stamps: () => time.stamps(),
     propose: (data, deadlineMs, done) => raft.driver.propose(data, deadlineMs, done),
     read: (deadlineMs, done, until) => raft.driver.read(deadlineMs, done, until),

@@ -31,6 +31,7 @@ class Harness {
     clock: { monotonicMs: () => this.view.nowMs, wallMs: () => 0 },
     state: this.state,
     view: () => this.view,
+    isApplyingLongEntry: () => this.isApplyingLongEntry,
     stamps: () => ({ leaderTimeMs: 0, elapsedMs: 0, dateMs: 0 }),
     propose: (data, _deadlineMs, done) => void this.proposed.push({ data, done }),
     read: (_deadlineMs, done) => void this.reads.push(done),
@@ -38,6 +39,7 @@ class Harness {
   readonly #machine = new KvStateMachine(this.state, {
     onWritten: (changes) => this.keeper.written(changes),
   });
+  isApplyingLongEntry = false;
   proposed: Proposed[] = [];
   reads: ((outcome: ReadOutcome) => void)[] = [];
 
@@ -264,4 +266,22 @@ test("K55: the first renewal of a disposable lease is answered once the log know
     await leader.confirm();
     assert.deepEqual(await again, await renewed);
   }
+});
+
+test("N86: ends wait for one long entry, during which a late renewal still counts", async () => {
+  const leader = new Harness(2);
+  leader.isApplyingLongEntry = true;
+  await leader.pass(2 * TTL_MS);
+  assert.deepEqual(leader.proposed, []);
+  const renewed = leader.keeper.renew([FIRST], 3 * TTL_MS);
+  await leader.confirm();
+  assert.deepEqual(await renewed, [TTL_MS]);
+  // That entry is done, and the next long one has begun.
+  leader.apply({ kind: "open-session" });
+  await leader.pass(100);
+  assert.equal(await leader.commit(), 1);
+  assert.deepEqual(
+    listLeases(leader.state, 0n, 9).map(({ lease }) => lease),
+    [FIRST],
+  );
 });

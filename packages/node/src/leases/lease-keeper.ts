@@ -45,6 +45,7 @@ export interface LeaseKeeperParts {
   readonly clock: Clock;
   readonly state: StateReader;
   readonly view: () => Pick<RaftView, "nowMs" | "role" | "term">;
+  readonly isApplyingLongEntry?: () => boolean;
   readonly stamps: () => LeaderStamps;
   readonly propose: (
     data: Uint8Array,
@@ -75,6 +76,8 @@ interface Reign {
   /** The next entry that returns their full time to leases. */
   restoring: Restoring | undefined;
   isCheckpointing: boolean;
+  /** The applied index at which ends began to wait for a long entry. */
+  heldAt?: LogIndex | undefined;
 }
 
 interface Ending {
@@ -299,10 +302,22 @@ export class LeaseKeeper {
 
   /** N84: ends the next group of leases that are due, unless one is under way. */
   #end(reign: Reign): void {
-    if (reign.ending !== undefined) return;
+    if (reign.ending !== undefined || this.#holdsEnds(reign)) return;
     const backlog = reign.clock.backlog(this.#parts.view().nowMs);
     const leases = reign.clock.nextEnds(reign.pace.groupSize(backlog));
     if (leases.length > 0) reign.ending = { leases, settled: this.#endGroup(reign, leases) };
+  }
+
+  /**
+   * N86: an end could not take effect before a long entry is applied, so until then a renewal that
+   * the entry has slowed down may still come. Only one entry is waited for, or ends could starve.
+   */
+  #holdsEnds(reign: Reign): boolean {
+    const { isApplyingLongEntry, state } = this.#parts;
+    const index = isApplyingLongEntry?.() ? readAppliedPosition(state).index : undefined;
+    const holds = index !== undefined && index === (reign.heldAt ?? index);
+    reign.heldAt = holds ? index : undefined;
+    return holds;
   }
 
   async #endGroup(reign: Reign, leases: readonly GrantedLease[]): Promise<void> {

@@ -31,6 +31,11 @@ export class ApplyTurns<Result> {
     return this.#machine.isWorking?.() === true;
   }
 
+  /** Whether a long entry has begun and is not applied yet. */
+  get isUnderWay(): boolean {
+    return this.#long !== undefined;
+  }
+
   apply(entries: readonly AppliedEntry[]): readonly (Result | undefined)[] {
     const long = this.#long;
     if (long === undefined) {

@@ -322,6 +322,11 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     return this.#batches.stages(index, ageMsMax, this.#parts.nowMs());
   }
 
+  /** R43: whether the state machine is in the midst of an entry that takes it many turns. */
+  isApplyingLongEntry(): boolean {
+    return this.#applying.isUnderWay;
+  }
+
   /** The voter that a transfer without a target would choose now. */
   successor(): MemberKey | undefined {
     return this.#raft.successor();
