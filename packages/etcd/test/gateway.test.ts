@@ -144,3 +144,14 @@ test("H26: the port tells its metrics only under a name of its own", async () =>
   assert.match(await ask("rebound.example"), /^HTTP\/1.1 421 .*--http-hosts/s);
   assert.match(await ask("localhost"), /^HTTP\/1.1 200 .*etcd_server_has_leader 1/s);
 });
+
+test("a deletion or a revocation may take a minute, and other calls seven seconds", async (t) => {
+  await using member = await startMember();
+  const write = t.mock.method(member.node.service, "write");
+  for (const path of ["kv/put", "kv/deleterange", "lease/revoke"]) {
+    const init = { method: "POST", body: '{"key":"YQ==","ID":1}' };
+    await (await fetch(`http://127.0.0.1:${member.port}/v3/${path}`, init)).text();
+  }
+  const timeouts = write.mock.calls.map((call) => call.arguments[1]?.timeoutMs);
+  assert.deepEqual(timeouts, [7_000, 60_000, 60_000]);
+});

@@ -11,6 +11,8 @@ import { etcdError, Status, statusOf } from "./status.ts";
 
 /** As in etcd, a call waits this long for the cluster, unless its client has less patience. */
 const TIMEOUT_MS_MAX = 7_000;
+/** For what may take long, if its client allows it. */
+const LONG_TIMEOUT_MS_MAX = 60_000;
 
 /** Open calls and streams. One client can have all but an eighth of them. */
 const CALLS_MAX = 16_384;
@@ -112,7 +114,7 @@ export class Dispatcher {
         const body = request && toJson(input, request, { useProtoFieldName: true });
         await auditor.attempt(call, { input: { body } });
       }
-      await this.#run(method, request, this.#contextOf(exchange, caller ?? NOBODY));
+      await this.#run(method, request, this.#contextOf(method, exchange, caller ?? NOBODY));
       if (call !== undefined) auditor?.ended(call, { status: 200, isSuccess: true, result: {} });
       return undefined;
     } catch (thrown) {
@@ -161,8 +163,9 @@ export class Dispatcher {
     else exchange.answer(about.output, answer);
   }
 
-  #contextOf(exchange: Exchange, caller: Caller): CallContext {
-    const timeoutMs = Math.max(1, Math.min(exchange.timeoutMs ?? TIMEOUT_MS_MAX, TIMEOUT_MS_MAX));
+  #contextOf({ mayTakeLong }: Method, exchange: Exchange, caller: Caller): CallContext {
+    const limitMs = mayTakeLong === true ? LONG_TIMEOUT_MS_MAX : TIMEOUT_MS_MAX;
+    const timeoutMs = Math.max(1, Math.min(exchange.timeoutMs ?? limitMs, limitMs));
     const forward = this.#config.forwardWrites;
     return { caller, exchange, options: { timeoutMs, forward, isWanted: () => exchange.isOpen } };
   }

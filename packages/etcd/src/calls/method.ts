@@ -28,6 +28,8 @@ export interface MethodOptions<Request> {
   readonly access: Access | "public";
   /** Whether it may change something. Its answer is then never withheld. Default false. */
   readonly isWrite?: boolean | ((request: Request) => boolean);
+  /** Whether it can delete so many keys that it may take up to a minute. Default false. */
+  readonly mayTakeLong?: boolean;
 }
 
 export interface Method extends MethodOptions<unknown> {

@@ -28,12 +28,16 @@ export function leaseMethods(parts: ServiceParts): Method[] {
       const { lease, revision } = await grant(leaseOf(request.ID), Number(TTL) * 1_000, call);
       return { header: member.header(revision), ID: idOf(lease), TTL };
     }),
-    unary(leaseRevoke, { paths: both("revoke"), access, isWrite: true }, async ({ ID }, call) => {
-      if (ID === 0n) throw etcdError("requested lease not found");
-      const command = { kind: "end-lease", lease: leaseOf(ID), expiredGrant: undefined } as const;
-      const { result } = await call.caller.keyValues.write(command, call.options);
-      return { header: member.header(result.revision) };
-    }),
+    unary(
+      leaseRevoke,
+      { paths: both("revoke"), access, isWrite: true, mayTakeLong: true },
+      async ({ ID }, call) => {
+        if (ID === 0n) throw etcdError("requested lease not found");
+        const command = { kind: "end-lease", lease: leaseOf(ID), expiredGrant: undefined } as const;
+        const { result } = await call.caller.keyValues.write(command, call.options);
+        return { header: member.header(result.revision) };
+      },
+    ),
     duplex(leaseKeepAlive, { paths: ["lease/keepalive"], access }, (call) =>
       keepAlive(parts, call),
     ),

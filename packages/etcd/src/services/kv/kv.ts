@@ -42,18 +42,22 @@ export function kvMethods(parts: ServiceParts): Method[] {
             );
       return { header: member.header(revision), prevKv: previous.map(keyValueOf)[0] };
     }),
-    unary(KV.method.deleteRange, write("deleterange"), async (request, { caller, options }) => {
-      const { count, previous, revision } = await deleteKeys(
-        caller.keyValues,
-        deleteOf(request),
-        options,
-      );
-      return {
-        header: member.header(revision),
-        deleted: BigInt(count),
-        prevKvs: previous.map(keyValueOf),
-      };
-    }),
+    unary(
+      KV.method.deleteRange,
+      { ...write("deleterange"), mayTakeLong: true },
+      async (request, { caller, options }) => {
+        const { count, previous, revision } = await deleteKeys(
+          caller.keyValues,
+          deleteOf(request),
+          options,
+        );
+        return {
+          header: member.header(revision),
+          deleted: BigInt(count),
+          prevKvs: previous.map(keyValueOf),
+        };
+      },
+    ),
     unary(KV.method.txn, { paths: ["kv/txn"], access, isWrite: writes }, async (request, call) => {
       const txn = txnOf(request, config.txnOperationsMax);
       if (hasDuplicateKey(txn)) throw etcdError("duplicate key given in txn request");
