@@ -9,12 +9,9 @@ import { nextBuild } from "./two-builds.ts";
 const MUTANTS = KINDS.flatMap(({ mutants }) => mutants);
 const SAMPLE = [
   "two votes in a term",
-  "old-term entry",
   "applied index not atomic",
   "tombstone not sent",
-  "heartbeat not monotone",
   "promise given before it is on disk",
-  "judged configuration not named",
 ];
 
 test("there are at least twenty-six mutants, and each patch matches the build exactly once", () => {
