@@ -9,6 +9,8 @@ import {
   type MessageShape,
   toBinary,
 } from "@bufbuild/protobuf";
+import { CODES } from "../calls/status.ts";
+import { PREFIX_BYTES } from "../transport/framings.ts";
 
 export interface ConnectionOptions {
   /** `http://host:port` or `https://host:port`. */
@@ -19,16 +21,6 @@ export interface ConnectionOptions {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
-
-/** The codes of gRPC that a reader tells apart. */
-export const CODE = {
-  invalidArgument: 3,
-  permissionDenied: 7,
-  resourceExhausted: 8,
-  outOfRange: 11,
-  unavailable: 14,
-  unauthenticated: 16,
-} as const;
 
 /** A status of the server, or `unavailable` if there was none. */
 export class CallError extends Error {
@@ -42,8 +34,6 @@ export class CallError extends Error {
 
 const ANSWER_BYTES_MAX = 64 * 1_024 * 1_024;
 const WINDOW_BYTES = 8 * 1_024 * 1_024;
-/** Whether the message is compressed, and its length. */
-const PREFIX_BYTES = 5;
 
 export class Connection {
   readonly #options: ConnectionOptions;
@@ -70,7 +60,7 @@ export class Connection {
     } catch (thrown) {
       if (thrown instanceof CallError) throw thrown;
       const { cause, message } = thrown as Error;
-      throw new CallError(CODE.unavailable, cause instanceof Error ? cause.message : message);
+      throw new CallError(CODES.unavailable, cause instanceof Error ? cause.message : message);
     }
   }
 
@@ -100,7 +90,7 @@ export class Connection {
       chunks.push(chunk);
       bytes += chunk.length;
       if (bytes > ANSWER_BYTES_MAX)
-        stream.destroy(new CallError(CODE.resourceExhausted, "its answer is too large"));
+        stream.destroy(new CallError(CODES.resourceExhausted, "its answer is too large"));
     });
     stream.end(frame);
     return new Promise((resolve, reject) => {

@@ -8,9 +8,11 @@ import type {
 import { CaucusError, printable } from "@caucus/base";
 import { type KeyEntry, keyAfter } from "@caucus/kv";
 import type { ImportSource } from "@caucus/node";
+import { CODES } from "../calls/status.ts";
 import type { KeyValue } from "../generated/mvcc_pb.ts";
 import { Auth, KV, Lease, type RangeResponse } from "../generated/rpc_pb.ts";
-import { CallError, CODE, Connection, type ConnectionOptions } from "./connection.ts";
+import { idOf, leaseOf } from "../services/keys.ts";
+import { CallError, Connection, type ConnectionOptions } from "./connection.ts";
 
 interface EtcdSourceOptions extends ConnectionOptions {
   readonly user: { readonly name: string; readonly password: string } | undefined;
@@ -72,13 +74,13 @@ export class EtcdSource implements ImportSource {
 
   async leases(): Promise<readonly bigint[]> {
     const { leases } = await this.#call(Lease.method.leaseLeases, {});
-    return leases.map(({ ID }) => BigInt.asUintN(64, ID));
+    return leases.map(({ ID }) => leaseOf(ID));
   }
 
   async ttlsMs(leases: readonly bigint[]): Promise<ReadonlyMap<bigint, number>> {
     const found = new Map<bigint, number>();
     const ask = async (lease: bigint): Promise<void> => {
-      const ID = BigInt.asIntN(64, lease);
+      const ID = idOf(lease);
       const { grantedTTL } = await this.#call(Lease.method.leaseTimeToLive, { ID });
       if (grantedTTL > 0n) found.set(lease, Number(grantedTTL) * 1_000);
     };
@@ -113,23 +115,23 @@ export class EtcdSource implements ImportSource {
 }
 
 function unlessExpired(thrown: CallError): undefined {
-  if (thrown.status !== CODE.unauthenticated) throw thrown;
+  if (thrown.status !== CODES.unauthenticated) throw thrown;
   return undefined;
 }
 
 function errorOf(url: string, { message, status }: CallError): CaucusError {
   const text = `etcd at ${url} can't be read: ${printable(message.trim().slice(0, 500))}`;
   switch (status) {
-    case CODE.unavailable:
+    case CODES.unavailable:
       return new CaucusError("unavailable", text);
-    case CODE.resourceExhausted:
+    case CODES.resourceExhausted:
       return new CaucusError("overloaded", text);
-    case CODE.outOfRange:
+    case CODES.outOfRange:
       return new CaucusError("compacted", text);
     // etcd has this code for a missing user and for a wrong password.
-    case CODE.invalidArgument:
-    case CODE.unauthenticated:
-    case CODE.permissionDenied:
+    case CODES.invalidArgument:
+    case CODES.unauthenticated:
+    case CODES.permissionDenied:
       return new CaucusError("permission_denied", text);
     default:
       return new CaucusError("internal", text);
@@ -142,7 +144,7 @@ function entryOf({ createRevision, key, lease, modRevision, value, version }: Ke
     createRevision: numberOf("create_revision", createRevision),
     modRevision: numberOf("mod_revision", modRevision),
     version: numberOf("version", version),
-    lease: BigInt.asUintN(64, lease),
+    lease: leaseOf(lease),
   };
   return { key, record };
 }
