@@ -12,6 +12,7 @@ import {
   readLease,
   readLock,
   readQuotas,
+  readTransaction,
   type SessionTag,
   type StateReader,
   type StateStore,
@@ -58,7 +59,7 @@ import {
 import {
   checkedCommand,
   isServedAsRead,
-  readTogether,
+  readResult,
   transactResult,
 } from "../src/requests/commands.ts";
 import { checkWatch } from "../src/watch/watch-events.ts";
@@ -131,7 +132,7 @@ export class MemoryKeyValues implements KeyValues, Leases {
 
   async transact(command: Txn, options: WriteOptions = {}): Promise<TransactResult> {
     return isServedAsRead(command, options)
-      ? readTogether(this.#state, command)
+      ? readResult(readTransaction(this.#state, command))
       : transactResult(await this.write(command, options));
   }
 

@@ -7,8 +7,6 @@ import {
   type CommandResult,
   encodeCommand,
   isReadOnly,
-  readTransaction,
-  type StateReader,
   type TransactResult,
   type Txn,
   validateCommand,
@@ -53,11 +51,6 @@ export function isServedAsRead(command: Txn, options: WriteOptions): boolean {
   if (session !== undefined || fencing !== undefined || !isReadOnly(command)) return false;
   checkedCommand(command, options);
   return true;
-}
-
-/** @throws CaucusError if the state refuses the transaction */
-export function readTogether(state: StateReader, command: Txn): TransactResult {
-  return readResult(readTransaction(state, command));
 }
 
 /** @throws CaucusError if the state has refused the transaction */
