@@ -9,6 +9,7 @@ import { holdsSecret } from "@caucus/base";
 import { close, eventually, freePortRow, listen } from "@caucus/base/testing";
 import { createClient } from "@caucus/client";
 import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
+import { SAME_REQUEST_MS } from "../src/framework/stop-signal.ts";
 import {
   CAUCUS_BIN,
   type CaucusProcess,
@@ -180,14 +181,15 @@ describe("nothing of caucus demo is left", { concurrency: false }, () => {
     process.kill(stuck, "SIGSTOP");
     started.child.kill("SIGINT");
     await started.saw(/stopping \(SIGINT\)/);
-    // Signals within the first half second count as one request, because npm repeats each signal
-    // immediately.
-    const repeat = setInterval(() => started.child.kill("SIGINT"), 100);
-    try {
-      await started.saw(/node 2 has ended \(signal SIGKILL\)/);
-    } finally {
-      clearInterval(repeat);
-    }
+    // The demo had the first signal before it printed that. A third one could meet it when it is
+    // exiting, and has no handler any more.
+    const firstMs = performance.now();
+    await eventually(
+      "a signal to count again",
+      () => performance.now() - firstMs > SAME_REQUEST_MS,
+    );
+    started.child.kill("SIGINT");
+    await started.saw(/node 2 has ended \(signal SIGKILL\)/);
     assert.equal((await started.ended).code, EXIT_CODES.interrupted.code);
     assert.deepEqual(demo.nodePids.filter(isAlive), []);
   });

@@ -23,7 +23,7 @@ export interface StopSignalOptions {
  * Ctrl+C reaches every process of a terminal, and npm forwards it once more. A second signal within
  * this time counts as the same request.
  */
-const SAME_REQUEST_MS = 500;
+export const SAME_REQUEST_MS = 500;
 
 const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 
