@@ -139,6 +139,8 @@ export interface DriverFixture {
   readonly logged: string[];
   /** Latencies of committed batches, in ms. */
   readonly commits: number[];
+  /** What `scheduleAfter` was given. The test runs it. */
+  readonly timers: { readonly delayMs: number; readonly turn: () => void }[];
   nowMs: number;
   /** Runs scheduled turns and makes every batch durable, until nothing more happens. */
   settle(): void;
@@ -177,6 +179,7 @@ export function createDriver(options: DriverFixtureOptions): DriverFixture {
     poisoned: [],
     logged: [],
     commits: [],
+    timers: [],
     nowMs: 0,
     driver: undefined as never,
     turn() {
@@ -218,6 +221,7 @@ export function createDriver(options: DriverFixtureOptions): DriverFixture {
     },
     rng: createSeededRng(1),
     schedule: (turn) => turns.push(turn),
+    scheduleAfter: (delayMs, turn) => fixture.timers.push({ delayMs, turn }),
     nowMs: () => fixture.nowMs,
     logger: { debug() {}, info: say, warn: say, error: say },
     observer: {

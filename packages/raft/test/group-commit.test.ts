@@ -71,3 +71,72 @@ test("R35: a read does not wait for a write, and reads that arrive during its ro
   confirm(fixture, commitIndex, 2);
   assert.equal(answered, 4);
 });
+
+/** Writes one entry `pauseMs` after the last commit, and has it committed. */
+function commitOne(fixture: DriverFixture, pauseMs: number, isAwaited = false): void {
+  fixture.nowMs += pauseMs;
+  fixture.driver.propose(Uint8Array.of(1), NEVER_MS, () => {}, isAwaited);
+  fixture.settle();
+  confirm(fixture, fixture.driver.view().lastIndex);
+}
+
+const toldCommit = ({ sent }: DriverFixture): number | undefined =>
+  sent.findLast((message) => message.kind === "append")?.commit;
+
+test("R44: the commit of a write in a row rides on the next one, and that of the last follows in 2 ms", () => {
+  const fixture = startLeader();
+  for (let count = 0; count < 3; count++) commitOne(fixture, 1);
+  assert.deepEqual(batches(fixture), [1, 1, 1]);
+  const { commitIndex } = fixture.driver.view();
+  assert.equal(toldCommit(fixture), commitIndex - 1);
+  // The timer of the first write finds a later commit, and waits on for that.
+  for (const delayMs of [0, 2]) {
+    fixture.nowMs += delayMs;
+    assert.equal(fixture.timers[0]?.delayMs, 2);
+    fixture.timers.shift()?.turn();
+  }
+  assert.deepEqual([batches(fixture), toldCommit(fixture)], [[1, 1, 1, 0], commitIndex]);
+  assert.deepEqual(fixture.timers, []);
+});
+
+test("R44: the commit of a single write, or of one that another member waits for, is told at once", () => {
+  const fixture = startLeader();
+  commitOne(fixture, 5);
+  assert.deepEqual(batches(fixture), [1, 0]);
+  commitOne(fixture, 1, true);
+  assert.deepEqual(batches(fixture), [1, 0, 1, 0]);
+  assert.equal(toldCommit(fixture), fixture.driver.view().commitIndex);
+});
+
+test("R44: a follower that reads is told at once of the commit that it will wait for", () => {
+  const fixture = startLeader();
+  commitOne(fixture, 1);
+  const { commitIndex, term } = fixture.driver.view();
+  assert.equal(toldCommit(fixture), commitIndex - 1);
+  const context = { key: keyOf(2), startCounter: 1, number: 1 };
+  fixture.driver.receive([{ ...FROM_SECOND, kind: "read-index", term, context }]);
+  fixture.settle();
+  assert.equal(toldCommit(fixture), commitIndex);
+});
+
+test("R44: a follower does not answer a commit, but answers the same append when it comes as a check", () => {
+  const fixture = createDriver({ voters: [1, 2] });
+  const { lastIndex, lastTerm } = fixture.driver.view();
+  const term = lastTerm + 1;
+  const heads = { ...FROM_SECOND, kind: "append", term, readRound: 0 } as const;
+  const entry = { index: lastIndex + 1, term, kind: "empty", data: new Uint8Array() } as const;
+  const first = { previousIndex: lastIndex, previousTerm: lastTerm, entries: [entry], commit: 0 };
+  const empty = {
+    previousIndex: entry.index,
+    previousTerm: term,
+    entries: [],
+    commit: entry.index,
+  };
+  const replies = [first, empty, empty].map((append) => {
+    fixture.driver.receive([{ ...heads, ...append }]);
+    fixture.settle();
+    return fixture.sent.splice(0).length;
+  });
+  assert.deepEqual(replies, [1, 0, 1]);
+  assert.equal(fixture.driver.status().appliedIndex, entry.index);
+});

@@ -89,8 +89,9 @@ export class EventLoop {
     const next = (): void => {
       timer = this.#world.scheduler.after(everyMs / this.#host.clock.rate, () => {
         if (this.#isOver) return;
-        this.run(event);
+        // First, so that the event can cancel it.
         next();
+        this.run(event);
       });
     };
     next();

@@ -203,6 +203,7 @@ export class RaftProcess implements ObservedNode, WatchableNode {
       },
       rng: new Dice(options.seed, `node ${this.key} ${this.startCounter}`),
       schedule: (turn) => this.#loop.defer(turn),
+      scheduleAfter: (delayMs, turn) => void this.#loop.after(delayMs, turn),
       nowMs: () => this.machine.clock.monotonicMs(),
       observer: {
         poisoned: (error) => this.#blame(error),

@@ -58,8 +58,8 @@ export function createActiveMember(parts: ActiveMemberParts): ActiveMember {
     stamps: () => time.stamps(),
     whyNoRoom: (data) => disk.leader.refusalOf(data),
     refused: (why) => raft.driver.refused(undefined, why),
-    propose(data, deadlineMs, done) {
-      raft.driver.propose(data, deadlineMs, done);
+    propose(data, deadlineMs, done, isForwarded) {
+      raft.driver.propose(data, deadlineMs, done, isForwarded);
       leases.proposed(data, lastIndex);
     },
   });

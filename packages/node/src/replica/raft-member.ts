@@ -34,7 +34,7 @@ export interface RaftMemberParts {
   readonly raftConfig: RaftConfig;
   readonly driverConfig: RaftDriverConfig;
   readonly transport: NodeTransport;
-  readonly runtime: Pick<Runtime, "clock" | "defer" | "rng">;
+  readonly runtime: Pick<Runtime, "clock" | "defer" | "repeat" | "rng">;
   readonly logger: Logger;
   readonly changed: () => void;
   readonly applied: (index: LogIndex) => void;
@@ -57,7 +57,7 @@ export class RaftMember {
   /** @throws DecodeError when the stored state can't be read */
   constructor(parts: RaftMemberParts) {
     const { applied, changed, cluster, committed, logState, logStore, poisoned, self } = parts;
-    const { clock, defer, rng } = parts.runtime;
+    const { clock, defer, repeat, rng } = parts.runtime;
     this.cluster = cluster;
     this.electionTimeoutMs = parts.raftConfig.electionTimeoutMs;
     this.#self = self;
@@ -83,6 +83,12 @@ export class RaftMember {
       transport: parts.transport,
       rng,
       schedule: defer,
+      scheduleAfter(delayMs, turn) {
+        const cancel = repeat(delayMs, () => {
+          cancel();
+          turn();
+        });
+      },
       nowMs: () => clock.monotonicMs(),
       observer: { applied, changed, committed, poisoned },
       logger: parts.logger,

@@ -53,6 +53,7 @@ export interface WritePathParts {
     data: Uint8Array,
     deadlineMs: number,
     done: (outcome: ProposalOutcome<CommandResult>) => void,
+    isForwarded: boolean,
   ) => void;
   /** The newest state level that this node accepts. */
   readonly stateLevel: number;
@@ -152,7 +153,7 @@ export class WritePath {
 
   #propose(lane: "own" | "log", request: Proposal, done: (reply: LeaderReply) => void): void {
     const run = (release: () => void): void =>
-      this.#proposeNow(request, (reply) => {
+      this.#proposeNow(request, lane === "log", (reply) => {
         release();
         done(reply);
       });
@@ -191,7 +192,11 @@ export class WritePath {
   }
 
   /** N51: a write is never proposed after its deadline. */
-  #proposeNow({ data, deadlineMs, principal }: Proposal, done: (reply: LeaderReply) => void): void {
+  #proposeNow(
+    { data, deadlineMs, principal }: Proposal,
+    isForwarded: boolean,
+    done: (reply: LeaderReply) => void,
+  ): void {
     const { clock, propose, stamps } = this.#parts;
     if (clock.monotonicMs() >= deadlineMs) {
       done({ kind: "refused", reason: "late" });
@@ -203,7 +208,7 @@ export class WritePath {
       return;
     }
     const envelope = wrapCommand(data, stamps(), principal);
-    propose(envelope, deadlineMs, (outcome) => done(replyOfProposal(outcome)));
+    propose(envelope, deadlineMs, (outcome) => done(replyOfProposal(outcome)), isForwarded);
   }
 
   #forward(

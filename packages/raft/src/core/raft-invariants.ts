@@ -11,7 +11,8 @@ export function assertInvariants(raft: RaftState): void {
     log.compactedIndex <= log.appliedIndex &&
       log.appliedIndex <= log.commitIndex &&
       log.commitIndex <= log.lastIndex,
-    `R4: compacted ${log.compactedIndex} ≤ applied ${log.appliedIndex} ≤ ` +
+    () =>
+      `R4: compacted ${log.compactedIndex} ≤ applied ${log.appliedIndex} ≤ ` +
       `commit ${log.commitIndex} ≤ last ${log.lastIndex}`,
   );
   assert(

@@ -34,6 +34,7 @@ export interface RaftStateStart {
   readonly log: RaftLog;
   readonly configurations: ConfigurationLog;
   readonly ownReads: OwnReads;
+  readonly commitLingerMs: number;
 }
 
 export class RaftState {
@@ -43,6 +44,7 @@ export class RaftState {
   readonly log: RaftLog;
   readonly configurations: ConfigurationLog;
   readonly ownReads: OwnReads;
+  readonly commitLingerMs: number;
   readonly durability: Durability = new Durability();
   term: Term;
   vote: MemberKey | undefined;
@@ -80,6 +82,7 @@ export class RaftState {
     this.log = start.log;
     this.configurations = start.configurations;
     this.ownReads = start.ownReads;
+    this.commitLingerMs = start.commitLingerMs;
     this.resetElectionTimer();
   }
 

@@ -22,7 +22,12 @@ import { assertInvariants } from "./raft-invariants.ts";
 import { RaftState } from "./raft-state.ts";
 import { type PeerProgress, peersOf, type RaftView, viewOf } from "./raft-view.ts";
 import { OwnReads } from "./reads/own-reads.ts";
-import { hasCommittedInTerm, isAwaitingCommit, replicate } from "./replication/replicate.ts";
+import {
+  commitDueMs,
+  hasCommittedInTerm,
+  isAwaitingCommit,
+  replicate,
+} from "./replication/replicate.ts";
 import { electionTimeout } from "./roles/election.ts";
 import type { FullDisks } from "./roles/full-disks.ts";
 import {
@@ -51,6 +56,11 @@ export interface RaftStart {
   readonly reader: LogReader;
   /** See `StateMachine.canRead`. */
   readonly canRead: (data: Uint8Array) => boolean;
+  /**
+   * R44: how long a commit may wait for an append to carry it. Take an output at `commitDueMs` then.
+   * Default 0.
+   */
+  readonly commitLingerMs?: number;
 }
 
 export type ProposalRefusal =
@@ -101,6 +111,7 @@ export class Raft {
       log,
       configurations: loadConfigurations(log, applied),
       ownReads: new OwnReads(start.self, start.startCounter, start.config.readsMax),
+      commitLingerMs: start.commitLingerMs ?? 0,
     });
   }
 
@@ -178,7 +189,8 @@ export class Raft {
     return objectionTo(message, { self, term, leader, lastIndex, readRound, canRead });
   }
 
-  propose(data: Uint8Array): Appended | ProposalRefusal {
+  /** With `isAwaited`, somebody waits on another member until that has applied the entry. */
+  propose(data: Uint8Array, isAwaited: boolean = false): Appended | ProposalRefusal {
     const raft = this.#state;
     const { role } = raft;
     if (role.kind !== "leader") return { kind: "not-leader", leader: raft.leader() };
@@ -188,6 +200,7 @@ export class Raft {
       return { kind: "overloaded", limit: `${uncommittedBytesMax} uncommitted bytes` };
     }
     const index = appendAsLeader(raft, role, "command", data);
+    if (isAwaited) role.commitNotice.hasten(index);
     return { kind: "appended", index, term: raft.term };
   }
 
@@ -334,6 +347,12 @@ export class Raft {
     const isQuiet =
       raft.messages.length + raft.confirmedReads.length === 0 && !this.hasMoreToApply();
     return isQuiet && raft.role.kind === "leader" && isAwaitingCommit(raft, raft.role);
+  }
+
+  /** R44: when a follower must be told of a commit, on the core's clock. Undefined if none must. */
+  commitDueMs(): number | undefined {
+    const raft = this.#state;
+    return raft.role.kind === "leader" ? commitDueMs(raft, raft.role) : undefined;
   }
 
   /** The voter that a transfer without a target would choose now. Undefined on other nodes than the leader. */

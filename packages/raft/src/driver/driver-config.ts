@@ -111,6 +111,11 @@ export interface RaftDriverParts<Result = unknown> {
   readonly rng: Rng;
   /** Runs `turn` soon, but not within this call. */
   readonly schedule: (turn: () => void) => void;
+  /**
+   * Runs `turn` after a few milliseconds. Only with this does a commit wait for the next append, which
+   * saves a message to each follower (R44).
+   */
+  readonly scheduleAfter?: (delayMs: number, turn: () => void) => void;
   /** Returns the current monotonic time. */
   readonly nowMs: () => number;
   readonly observer?: DriverObserver;

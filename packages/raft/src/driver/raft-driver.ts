@@ -54,6 +54,8 @@ import { SnapshotTransfers } from "./snapshot-transfers.ts";
 
 const STOPPED = { kind: "stopped" } as const;
 const ABORTED = { kind: "aborted" } as const;
+/** R44: time for a client nearby to get its answer and to send the next write. */
+const COMMIT_LINGER_MS = 2;
 
 export class RaftDriver<Result = unknown> implements PeerHandler {
   readonly #parts: RaftDriverParts<Result>;
@@ -79,6 +81,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   #appliedIndex: LogIndex;
   #appliedTerm: Term;
   #isScheduled: boolean = false;
+  #isCommitScheduled: boolean = false;
   #isStopped: boolean = false;
   #poisoned: Error | undefined;
   /** The view that the observer was last notified of. */
@@ -106,6 +109,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
       applied: stateMachine.opened,
       reader: logStore,
       canRead: (data) => stateMachine.canRead(data),
+      commitLingerMs: parts.scheduleAfter === undefined ? 0 : COMMIT_LINGER_MS,
     });
     this.#compactor = new LogCompactor({
       config: driverConfig,
@@ -175,14 +179,16 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
 
   /**
    * Appends a command if this node leads. Calls `done` exactly once.
-   * `deadlineMs` is monotonic time.
+   * `deadlineMs` is monotonic time. With `isAwaited`, somebody waits on another member until that has
+   * applied the entry, so its commit is told at once.
    */
   propose(
     data: Uint8Array,
     deadlineMs: number,
     done: (outcome: ProposalOutcome<Result>) => void,
+    isAwaited: boolean = false,
   ): void {
-    const begun = this.#tryPropose(data);
+    const begun = this.#tryPropose(data, isAwaited);
     if (begun.kind === "appended") {
       this.#proposals.add(begun.index, begun.term, deadlineMs, done);
       this.#schedule();
@@ -358,12 +364,12 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     this.#admin.stop();
   }
 
-  #tryPropose(data: Uint8Array): Appended | NotAppended {
+  #tryPropose(data: Uint8Array, isAwaited: boolean): Appended | NotAppended {
     if (this.#isStopped) return STOPPED;
     if (this.#proposals.isFull()) {
       return { kind: "overloaded", limit: `${this.#parts.driverConfig.proposalsMax} proposals` };
     }
-    return this.#raft.propose(data);
+    return this.#raft.propose(data, isAwaited);
   }
 
   #schedule(): void {
@@ -372,6 +378,18 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     this.#parts.schedule(() => {
       this.#isScheduled = false;
       this.#turn("event");
+    });
+  }
+
+  /** R44: one timer at a time. Mostly an append has carried the commit before it fires. */
+  #scheduleCommit(): void {
+    const dueMs = this.#isCommitScheduled ? undefined : this.#raft.commitDueMs();
+    if (dueMs === undefined) return;
+    this.#isCommitScheduled = true;
+    const delayMs = Math.max(1, Math.ceil(dueMs - this.#raft.view().nowMs));
+    this.#parts.scheduleAfter?.(delayMs, () => {
+      this.#isCommitScheduled = false;
+      if (this.#raft.commitDueMs() !== undefined) this.#turn("tick");
     });
   }
 
@@ -424,6 +442,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
       this.#appliedIndex === appliedBefore &&
       !this.#applying.isWorking;
     if ((this.#raft.hasMoreToApply() && !isHeldUp) || this.#reads.isRoundDue()) this.#schedule();
+    this.#scheduleCommit();
   }
 
   #write(batch: PersistBatch): void {

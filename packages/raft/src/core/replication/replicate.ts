@@ -11,6 +11,7 @@ import type { Progress } from "./progress.ts";
  */
 export function replicate(raft: RaftState, leader: LeaderRole): void {
   if (leader.reads.beginRound()) broadcastHeartbeat(raft, leader);
+  if (raft.log.hasPending()) leader.commitNotice.batchBegan(raft.nowMs);
   for (const progress of leader.progress.values()) {
     if (progress.key !== raft.self) replicateTo(raft, leader, progress);
   }
@@ -19,12 +20,24 @@ export function replicate(raft: RaftState, leader: LeaderRole): void {
 function replicateTo(raft: RaftState, leader: LeaderRole, progress: Progress): void {
   while (progress.isReady()) {
     const hasEntries = progress.nextIndex <= raft.log.lastIndex;
-    const hasCommit = raft.log.commitIndex > progress.sentCommit;
+    const hasCommit =
+      raft.log.commitIndex > progress.sentCommit &&
+      raft.nowMs >= leader.commitNotice.dueMs(progress.sentCommit);
     if (!hasEntries && !hasCommit && progress.kind !== "probe") break;
     if (!sendAppend(raft, leader, progress, raft.config.entriesPerMessageMax)) return;
   }
   // R23: an append without entries may be sent even if the window is full.
   if (progress.needsCheck) sendAppend(raft, leader, progress, 0);
+}
+
+/** R44: when the first commit that still waits for an append must be sent without one. */
+export function commitDueMs(raft: RaftState, leader: LeaderRole): number | undefined {
+  for (const progress of leader.progress.values()) {
+    const isUntold = progress.key !== raft.self && progress.sentCommit < raft.log.commitIndex;
+    if (!isUntold || progress.nextIndex <= raft.log.lastIndex || !progress.isReady()) continue;
+    return leader.commitNotice.dueMs(progress.sentCommit);
+  }
+  return undefined;
 }
 
 /** Returns false if the follower needs a snapshot first. */

@@ -3,6 +3,7 @@ import { assert } from "@caucus/base";
 import type { MemberKey, Term } from "../identity.ts";
 import type { RaftState } from "../raft-state.ts";
 import { LeaderReads } from "../reads/leader-reads.ts";
+import { CommitNotice } from "../replication/commit-notice.ts";
 import { followerOf } from "./role.ts";
 
 /** Enters `term` (or stays in it) as a follower of `leader`, if one is known. */
@@ -37,10 +38,12 @@ export function becomeCandidate(raft: RaftState): void {
  */
 export function becomeLeader(raft: RaftState): void {
   assert(raft.role.kind === "candidate", "only a candidate becomes leader");
+  const termStart = raft.log.lastIndex + 1;
   raft.role = {
     kind: "leader",
     progress: new Map(),
-    termStart: raft.log.lastIndex + 1,
+    termStart,
+    commitNotice: new CommitNotice(raft.commitLingerMs, termStart),
     reads: new LeaderReads(raft.config.readsMax),
     unsettled: [],
     unsettledBytes: 0,

@@ -35,12 +35,24 @@ function acceptEntries(raft: RaftState, message: Append, entries: readonly Entry
   if (fresh !== -1) appendToLog(raft, entries.slice(fresh));
   // Confirm only what this message proves to match, even if more is committed on this node.
   const matchIndex = message.previousIndex + message.entries.length;
+  const isNotice = isCommitNotice(raft, message);
   raft.commitTo(Math.min(message.commit, matchIndex));
-  confirm(raft, message.from, matchIndex, message.readRound);
+  if (!isNotice) confirm(raft, message.from, matchIndex, message.readRound);
+}
+
+/**
+ * R44: whether the append only brings a new commit, and a reply would repeat an earlier one. If that one
+ * was lost, the leader asks again (R23), and its commit is then no news.
+ */
+function isCommitNotice({ log, role }: RaftState, append: Append): boolean {
+  const { commit, entries, previousIndex } = append;
+  const isConfirmed = role.kind === "follower" && previousIndex <= role.confirmedIndex;
+  return entries.length === 0 && isConfirmed && Math.min(commit, previousIndex) > log.commitIndex;
 }
 
 function confirm(raft: RaftState, to: MemberKey, matchIndex: LogIndex, readRound: number): void {
-  const { self: from, term } = raft;
+  const { self: from, role, term } = raft;
+  if (role.kind === "follower") role.confirmedIndex = Math.max(role.confirmedIndex, matchIndex);
   raft.sendWhenDurable({
     kind: "append-reply",
     from,

@@ -55,6 +55,7 @@ export function appendConfiguration(
   configuration: Configuration,
 ): LogIndex {
   const index = appendAsLeader(raft, leader, "configuration", encodeConfiguration(configuration));
+  leader.commitNotice.hasten(index);
   syncProgress(raft, leader);
   maybeCommit(raft, leader);
   return index;
@@ -110,6 +111,7 @@ export function maybeCommit(raft: RaftState, leader: LeaderRole): void {
   if (index <= raft.log.commitIndex || raft.log.term(index) !== raft.term) return;
   raft.commitTo(index);
   raft.durability.committed(index, raft.nowMs);
+  leader.commitNotice.committed(raft.nowMs);
   afterCommit(raft, leader);
 }
 
@@ -196,6 +198,7 @@ export function handleReadIndexRequest(
   leader: LeaderRole,
   message: Pick<ReadIndexRequest, "context">,
 ): void {
+  if (message.context.key !== raft.self) leader.commitNotice.hasten(raft.log.commitIndex);
   leader.reads.add(message.context, raft.log.commitIndex, hasCommittedInTerm(raft, leader));
 }
 

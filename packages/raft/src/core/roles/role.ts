@@ -1,6 +1,7 @@
 import type { LogIndex, MemberKey, Term } from "../identity.ts";
 import type { LeaderReads } from "../reads/leader-reads.ts";
 import type { Watermark } from "../replication/catch-up.ts";
+import type { CommitNotice } from "../replication/commit-notice.ts";
 import type { Progress } from "../replication/progress.ts";
 
 /**
@@ -19,6 +20,8 @@ export interface FollowerRole {
   watermark: Watermark | undefined;
   /** Undefined unless the leader's log contradicts an entry that is committed on this node. */
   divergence: Divergence | undefined;
+  /** The highest index that this node has confirmed to this leader. */
+  confirmedIndex: LogIndex;
 }
 
 /** R24: an entry that is committed on this node but has a different term in the leader's log. */
@@ -35,7 +38,13 @@ export interface Divergence {
 }
 
 export function followerOf(leader: MemberKey | undefined): FollowerRole {
-  return { kind: "follower", leader, watermark: undefined, divergence: undefined };
+  return {
+    kind: "follower",
+    leader,
+    watermark: undefined,
+    divergence: undefined,
+    confirmedIndex: 0,
+  };
 }
 
 /**
@@ -61,6 +70,7 @@ export interface LeaderRole {
    */
   readonly termStart: LogIndex;
   readonly reads: LeaderReads;
+  readonly commitNotice: CommitNotice;
   /** Entries of this term that are uncommitted or not yet on the local disk, oldest first. */
   readonly unsettled: { readonly index: LogIndex; readonly bytes: number }[];
   unsettledBytes: number;
