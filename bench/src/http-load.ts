@@ -104,7 +104,7 @@ function targetAt({ targets }: HttpLoad, connection: number): HttpTarget {
   return targets[connection % targets.length] as HttpTarget;
 }
 
-async function open(target: HttpTarget): Promise<Socket> {
+export async function open(target: HttpTarget): Promise<Socket> {
   const socket = target.ca === undefined ? connect(target) : connectTls(target);
   await once(socket, target.ca === undefined ? "connect" : "secureConnect");
   return socket.setNoDelay();
@@ -160,7 +160,7 @@ function runConnection(
   });
 }
 
-function writeRequest(socket: Socket, target: HttpTarget, request: HttpRequest): void {
+export function writeRequest(socket: Socket, target: HttpTarget, request: HttpRequest): void {
   const { method, path, body } = request;
   const bearer = target.token === undefined ? "" : `authorization: Bearer ${target.token}\r\n`;
   const head = `${method} ${path} HTTP/1.1\r\nhost: ${target.host}:${target.port}\r\n${bearer}`;
@@ -174,7 +174,7 @@ function writeRequest(socket: Socket, target: HttpTarget, request: HttpRequest):
 }
 
 /** Length of the first answer in the buffer, in bytes; undefined while its head is incomplete. */
-function answerLength(received: Buffer): number | undefined {
+export function answerLength(received: Buffer): number | undefined {
   const headEnd = received.indexOf("\r\n\r\n");
   if (headEnd === -1) return undefined;
   const head = received.toString("latin1", 0, headEnd).toLowerCase();

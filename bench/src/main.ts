@@ -6,6 +6,7 @@ import { benchAttacks } from "./attacks/attack-bench.ts";
 import { type BenchRow, printRows } from "./bench-row.ts";
 import { benchFlaps, benchLocks } from "./client-bench.ts";
 import { benchCore } from "./core-bench.ts";
+import { benchCounts } from "./counts/counts-bench.ts";
 import { benchDeletes } from "./deletes-bench.ts";
 import { benchElections } from "./elections-bench.ts";
 import { benchEngines } from "./engines-bench.ts";
@@ -22,6 +23,7 @@ import { benchLeases } from "./leases/lease-bench.ts";
 import { benchOverload } from "./overload-bench.ts";
 import { fillPage } from "./performance-page.ts";
 import { benchCommit, benchFloor, benchProduct } from "./product/product-bench.ts";
+import { printMedians } from "./product/runs.ts";
 import { benchScale } from "./product/scale-bench.ts";
 import { benchRestart } from "./restart-bench.ts";
 import { benchSecured } from "./secured/secured-bench.ts";
@@ -35,9 +37,11 @@ import { benchWatches } from "./watch-bench.ts";
 const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
   attacks: benchAttacks,
   compare: benchCommit,
+  counts: benchCounts,
   "gossip-burst": benchGossipBurst,
   "grpc-layers": benchGrpcLayers,
   floor: benchFloor,
+  medians: printMedians,
   page: fillPage,
   restart: benchRestart,
   scale: benchScale,

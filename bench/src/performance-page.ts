@@ -1,22 +1,44 @@
 /**
- * `npm run bench -- page FILE`: runs every bench that the Markdown file names in a comment like
- * `<!-- npm run bench core -->`, and puts what it prints between that line and `<!-- end -->`.
+ * `npm run bench -- page FILE [NAME…]`: runs the benches that the Markdown file names in a comment like
+ * `<!-- npm run bench core -->`, and puts what each prints between that line and `<!-- end -->`. Names
+ * select benches, and `default` is the one without a name. Files of `--json` stand for that one too, and
+ * their medians are taken instead of a new run.
  */
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { usageError } from "./product/product-options.ts";
 
 const SECTION = /(<!-- npm run bench([^\n]*) -->\n).*?(<!-- end -->)/gs;
 const MAIN = fileURLToPath(new URL("main.js", import.meta.url));
+const DEFAULT = "default";
 
-export async function fillPage([file]: readonly string[]): Promise<void> {
-  if (file === undefined) throw new Error("name the Markdown file to fill");
-  const page = readFileSync(file, "utf8");
-  const filled = page.replaceAll(SECTION, (_, begin: string, args: string, end: string) => {
-    const words = args.split(" ").filter((word) => word !== "" && word !== "--");
-    return `${begin}\n${outputOf(words)}\n\n${end}`;
-  });
-  writeFileSync(file, filled);
+export async function fillPage([file, ...chosen]: readonly string[]): Promise<void> {
+  if (file === undefined) throw usageError("name the Markdown file to fill");
+  const runs = chosen.filter((word) => word.endsWith(".json"));
+  const names = chosen.map((word) => (runs.includes(word) ? DEFAULT : word));
+  const marks = [...readFileSync(file, "utf8").matchAll(SECTION)].map((found) => found[2] ?? "");
+  const unknown = names.find((name) => !marks.map(nameOf).includes(name));
+  if (unknown !== undefined) {
+    throw usageError(`the bench must be one of ${marks.map(nameOf).join(", ")}, not ${unknown}`);
+  }
+  for (const mark of marks.filter((each) => names.length === 0 || names.includes(nameOf(each)))) {
+    const hasRuns = runs.length > 0 && nameOf(mark) === DEFAULT;
+    const output = outputOf(hasRuns ? ["medians", ...runs] : wordsOf(mark));
+    // A bench takes minutes, in which the page may have been edited.
+    const filled = readFileSync(file, "utf8").replaceAll(SECTION, (old, begin, args, end) =>
+      args === mark ? `${begin}\n${output}\n\n${end}` : old,
+    );
+    writeFileSync(file, filled);
+  }
+}
+
+function wordsOf(mark: string): string[] {
+  return mark.split(" ").filter((word) => word !== "" && word !== "--");
+}
+
+function nameOf(mark: string): string {
+  return wordsOf(mark)[0] ?? DEFAULT;
 }
 
 function outputOf(args: readonly string[]): string {

@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 
 /** The kernel counts CPU time in hundredths of a second. */
 const TICK_MS = 10;
@@ -10,6 +10,23 @@ export function processorMs(pid: number): number {
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   const [userTicks, systemTicks] = [fields[11], fields[12]];
   return (Number(userTicks) + Number(systemTicks)) * TICK_MS;
+}
+
+export interface ThreadUsage {
+  readonly id: number;
+  readonly processorMicros: number;
+  /** How often the thread has waited for something. */
+  readonly wakeUps: number;
+}
+
+/** What the living threads of a process have used; Linux only, empty elsewhere. */
+export function threadsOf(pid: number): readonly ThreadUsage[] {
+  const folder = `/proc/${pid}/task`;
+  return (existsSync(folder) ? readdirSync(folder) : []).map((id) => ({
+    id: Number(id),
+    processorMicros: Number(readProcess(pid, `task/${id}/schedstat`).split(" ")[0]) / 1_000,
+    wakeUps: Number(/^voluntary\S+\s+(\d+)/m.exec(readProcess(pid, `task/${id}/status`))?.[1] ?? 0),
+  }));
 }
 
 /** Resident memory in MB; Linux only, NaN elsewhere and once the process has ended. */

@@ -1,7 +1,7 @@
 import type { Address } from "@caucus/base";
 import { type HttpRequest, runHttpLoad } from "./http-load.ts";
 
-const KEYS_PER_REQUEST = 500;
+export const KEYS_PER_REQUEST = 500;
 
 const listedKey = (number: number): string => `listed-${String(number).padStart(6, "0")}`;
 
@@ -23,9 +23,11 @@ export async function writeKeys(
 }
 
 function batchOf(length: number, nextKey: () => string): HttpRequest {
-  const operations = Array.from({ length }, () => {
-    const key = nextKey();
-    return { op: "set", key, value: `value-${key.slice(-6)}` };
-  });
+  const keys = Array.from({ length }, nextKey);
+  return batchWrite(keys.map((key) => ({ key, value: `value-${key.slice(-6)}` })));
+}
+
+export function batchWrite(pairs: readonly { key: string; value: string }[]): HttpRequest {
+  const operations = pairs.map(({ key, value }) => ({ op: "set", key, value }));
   return { method: "POST", path: "/batch_write", body: JSON.stringify({ operations }) };
 }

@@ -2,7 +2,7 @@ import type { GrpcOperation } from "./etcd-calls.ts";
 
 /** One operation to measure, for each system in turn. */
 export interface BenchCase {
-  readonly operation: HttpOperation | GrpcOperation;
+  readonly operation: HttpOperation | GrpcOperation | typeof WATCH;
   /** Each connection has one request in flight. */
   readonly connections: number;
   readonly at: "leader" | "all nodes";
@@ -13,7 +13,12 @@ export interface BenchCase {
 
 const OPERATIONS = ["write", "linearizable read", "local read", "9 reads, 1 write"] as const;
 
-export type HttpOperation = (typeof OPERATIONS)[number];
+/** Its rate and its CPU time are for keys, and its latencies for requests. */
+export const BATCH = "new key, in batches of 500";
+/** Its latencies run from the answer to the event. */
+export const WATCH = "write, then event on a follower";
+
+export type HttpOperation = (typeof OPERATIONS)[number] | typeof BATCH;
 
 const KIB = 1024;
 
@@ -33,7 +38,15 @@ export const SHORT_CASES: readonly BenchCase[] = [
   { operation: "gRPC put", connections: 64, at: "all nodes", valueBytes: 100 },
   { operation: "gRPC linearizable get", connections: 64, at: "all nodes", valueBytes: 100 },
   { operation: "gRPC conditional put", connections: 64, at: "all nodes", valueBytes: 1_200 },
+  { operation: "write", connections: 64, at: "all nodes", valueBytes: 8 * KIB },
+  { operation: "write", connections: 64, at: "all nodes", valueBytes: 64 * KIB },
+  { operation: BATCH, connections: 4, at: "leader", valueBytes: 12 },
+  { operation: WATCH, connections: 1, at: "leader", valueBytes: 100 },
 ];
+
+export const COUNTED_CASES: readonly BenchCase[] = SHORT_CASES.filter(
+  ({ at, operation }) => operation === "write" && at === "leader",
+);
 
 export const FULL_CASES: readonly BenchCase[] = OPERATIONS.flatMap((operation) => [
   ...(["leader", "all nodes"] as const).flatMap((at) =>

@@ -1,11 +1,19 @@
+/** Caucus as a system to measure: this build or another, plain or secured. */
+import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "@caucus/base/testing";
-import { ask, ProcessCluster, type ProcessClusterOptions } from "@caucus/cli/testing";
+import {
+  ask,
+  type NodeProcess,
+  ProcessCluster,
+  type ProcessClusterOptions,
+} from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { targetOf } from "../http-load.ts";
+import { batchWrite } from "../write-keys.ts";
 import type { Requests, System } from "./system.ts";
 
 export const CAUCUS_REQUESTS: Requests = {
@@ -14,14 +22,22 @@ export const CAUCUS_REQUESTS: Requests = {
     path: "/api/write",
     body: JSON.stringify({ key, value }),
   }),
+  batch: batchWrite,
+  watch: (key) => ({ method: "GET", path: `/api/watch?prefix=${key}` }),
   linearizableRead: (key) => ({ method: "GET", path: `/api/consistent_read/${key}` }),
   localRead: (key) => ({ method: "GET", path: `/api/read/${key}` }),
 };
 
 /** `checkout` is another built checkout to run the nodes from. Default: this one. */
-export async function startCaucus(name: string, checkout?: string): Promise<System> {
+export async function startCaucus(
+  name: string,
+  checkout?: string,
+  nodeOptions: readonly string[] = [],
+): Promise<System> {
   const build =
-    checkout === undefined ? {} : { program: join(checkout, "packages/cli/bin/caucus.js") };
+    checkout === undefined
+      ? { nodeOptions }
+      : { nodeOptions, program: join(checkout, "packages/cli/bin/caucus.js") };
   const hasEtcd = checkout === undefined || existsSync(join(checkout, "packages/etcd"));
   if (!hasEtcd) return startCaucusWith(name, build);
   const ports = await freePorts(3);
@@ -58,6 +74,7 @@ export async function startCaucusWith(
     flags: ["--log-level", "warn"],
   });
   const startMs = performance.now() - beganMs;
+  await Promise.all(cluster.nodes.map(completeReserve));
   const leader = await cluster.leader();
   const nodes = [leader, ...cluster.nodes.filter((node) => node !== leader)];
   const created =
@@ -79,4 +96,12 @@ export async function startCaucusWith(
     })),
     stop: () => cluster.stop(),
   };
+}
+
+/** A new node would write its reserve during its first 75 s, which slows every system on the disk. */
+async function completeReserve(node: NodeProcess): Promise<void> {
+  const { body } = await ask(node, "/metrics");
+  const [, bytes] = /^caucus_disk_reserve_target_bytes (\d+)$/m.exec(String(body)) ?? [];
+  if (bytes !== undefined)
+    spawnSync("fallocate", ["-l", bytes, join(node.dataDirectory, "reserve")]);
 }

@@ -5,6 +5,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { KEYS_PER_REQUEST } from "../write-keys.ts";
 import type { Requests, System } from "./system.ts";
 
 const HOST = "127.0.0.1";
@@ -13,6 +14,13 @@ export const base64 = (text: string): string => Buffer.from(text).toString("base
 
 const REQUESTS: Requests = {
   write: (key, value) => post("/v3/kv/put", { key: base64(key), value: base64(value) }),
+  batch: (pairs) =>
+    post("/v3/kv/txn", {
+      success: pairs.map(({ key, value }) => ({
+        request_put: { key: base64(key), value: base64(value) },
+      })),
+    }),
+  watch: (key) => post("/v3/watch", { create_request: { key: base64(key) } }),
   linearizableRead: (key) => post("/v3/kv/range", { key: base64(key) }),
   localRead: (key) => post("/v3/kv/range", { key: base64(key), serializable: true }),
 };
@@ -35,6 +43,7 @@ export async function startEtcd(name: string): Promise<System> {
       ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer],
       ...["--listen-client-urls", client, "--advertise-client-urls", client],
       ...["--initial-cluster", initial, "--initial-cluster-state", "new"],
+      ...["--max-txn-ops", `${KEYS_PER_REQUEST}`],
     ];
     // The log of etcd is long and contains nothing that belongs in the results.
     return spawn("etcd", options, { stdio: "ignore" });
@@ -54,7 +63,7 @@ export async function startEtcd(name: string): Promise<System> {
       etcdPort: ports[place],
       pid: children[place]?.pid as number,
     }));
-    return { name, startMs, requests: REQUESTS, nodes, stop };
+    return { name, startMs, isCompiled: true, requests: REQUESTS, nodes, stop };
   } catch (error) {
     await stop();
     throw error;

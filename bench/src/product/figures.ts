@@ -5,15 +5,14 @@ export function median(rounds: readonly Measurement[], field: keyof Measurement)
   return medianOf(rounds.map((round) => round[field]));
 }
 
-/**
- * For each other system: the first system's throughput divided by the other's, as the median over
- * all rounds. With enough rounds, its 95 % confidence interval follows: `× 0.97 (0.94 to 1.01)`.
- */
-export function ratios({ systems: [first, ...others] }: CaseResult): readonly string[] {
-  return others.map(({ rounds }) => {
-    const paired = rounds.map(
-      ({ perSecond }, round) => (first?.rounds[round]?.perSecond ?? 0) / perSecond,
-    );
-    return `× ${medianText(paired, 2)}`;
-  });
+/** For each other system and each round: the first system's throughput divided by the other's. */
+export function pairedRatios({ systems: [first, ...others] }: CaseResult): readonly number[][] {
+  return others.map(({ rounds }) =>
+    rounds.map(({ perSecond }, round) => (first?.rounds[round]?.perSecond ?? 0) / perSecond),
+  );
+}
+
+/** Their medians. With enough rounds, the 95 % confidence interval follows: `× 0.97 (0.94 to 1.01)`. */
+export function ratios(result: CaseResult): readonly string[] {
+  return pairedRatios(result).map((paired) => `× ${medianText(paired, 2)}`);
 }

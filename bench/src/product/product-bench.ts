@@ -6,25 +6,27 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism, cpus } from "node:os";
 import { etcdVersion } from "@caucus/base/testing";
-import { residentMegabytes } from "../process-usage.ts";
+import { type CountsTable, countBuild, printCounts } from "../counts/counts-bench.ts";
 import { startBare } from "./bare-system.ts";
 import { startCaucus } from "./caucus-system.ts";
-import { isGrpc } from "./etcd-calls.ts";
 import { startEtcd } from "./etcd-system.ts";
 import { htmlPage } from "./html-page.ts";
 import { lastRelease, withBuild } from "./other-build.ts";
 import { type ProductOptions, readProductOptions } from "./product-options.ts";
-import { type CaseResult, fill, measureCase, type RoundsOptions, warmUp } from "./rounds.ts";
+import { type CaseResult, measureCase, prepare, type RoundsOptions } from "./rounds.ts";
+import type { Run } from "./runs.ts";
 import type { System } from "./system.ts";
 import { tableHead, tableLines } from "./table.ts";
 
 export async function benchProduct(args: readonly string[]): Promise<void> {
   const options = readProductOptions(args);
   if (options.builds.length > 0) throw new Error(`unexpected argument ${options.builds[0]}`);
-  await compareSystems(options, async () => [
-    await startCaucus(`caucus ${ownVersion()}`),
+  const name = `caucus ${ownVersion()}`;
+  const start = async (): Promise<System[]> => [
+    await startCaucus(name),
     ...(await startEtcdIfInstalled()),
-  ]);
+  ];
+  await compareSystems(options, start, [{ name }]);
 }
 
 export async function startEtcdIfInstalled(): Promise<readonly System[]> {
@@ -49,56 +51,55 @@ export async function benchCommit(args: readonly string[]): Promise<void> {
     throw new Error("name at most two builds, each a commit or the folder of a built checkout");
   }
   const compare = (checkout?: string): Promise<void> =>
-    withBuild(base, (baseCheckout) =>
-      compareSystems(options, async () => [
-        await startCaucus(build ?? "this build", checkout),
+    withBuild(base, (baseCheckout) => {
+      const name = build ?? "this build";
+      const start = async (): Promise<System[]> => [
+        await startCaucus(name, checkout),
         await startCaucus(base, baseCheckout),
-      ]),
-    );
+      ];
+      return compareSystems(options, start, [
+        { name, checkout },
+        { name: base, checkout: baseCheckout },
+      ]);
+    });
   await (build === undefined ? compare() : withBuild(build, compare));
 }
 
+/** The counts of the `counted` builds follow the table, unless `--rows` has selected some rows. */
 export async function compareSystems(
   options: ProductOptions,
   start: () => Promise<System[]>,
+  counted: readonly { name: string; checkout?: string | undefined }[] = [],
 ): Promise<void> {
   const facts = surroundings(options.rounds);
   for (const [name, text] of facts) console.log(`- ${name}: ${text}`);
   const results: CaseResult[] = [];
   const systems = await start();
   try {
-    console.log(`\n${tableHead()}`);
-    for (const system of systems) {
-      await warmUp(system, "write");
-      await warmUp(system, "linearizable read");
-    }
-    let valueBytes = 0;
-    const hasGrpc = systems.every(({ nodes }) => nodes[0]?.etcdPort !== undefined);
+    const starts = systems.map(
+      ({ name, startMs }) => `${name} after ${(startMs / 1_000).toFixed(1)} s`,
+    );
+    console.log(`- serving: ${starts.join(", ")}\n\n${tableHead()}`);
     for (const measured of options.cases) {
-      if (isGrpc(measured.operation)) {
-        if (!hasGrpc) continue;
-        for (const system of systems) await warmUp(system, measured.operation);
-      }
-      if (measured.valueBytes !== valueBytes) {
-        valueBytes = measured.valueBytes;
-        for (const system of systems) await fill(system, valueBytes);
-      }
+      if (!(await prepare(systems, measured, options.rounds))) continue;
       const result = await measureCase(systems, measured, options.rounds);
       results.push(result);
       console.log(tableLines(result));
     }
-    for (const { name, nodes, startMs } of systems) {
-      const memory = nodes.map(({ pid }) => residentMegabytes(pid).toFixed(0)).join(", ");
-      facts.set(name, `served after ${(startMs / 1_000).toFixed(1)} s; memory ${memory} MB`);
-      console.log(`${results.length === 0 ? "" : "\n"}${name}: ${facts.get(name)}`);
-    }
   } finally {
     await Promise.all(systems.map((system) => system.stop()));
   }
-  if (options.json !== undefined) {
-    const text = JSON.stringify({ surroundings: Object.fromEntries(facts), results }, undefined, 2);
-    writeFileSync(options.json, `${text}\n`);
+  const counts: CountsTable[] = [];
+  for (const { name, checkout } of options.hasAllRows && process.platform === "linux"
+    ? counted
+    : []) {
+    const table = await countBuild(name, checkout, options.rounds);
+    printCounts(table);
+    counts.push(table);
   }
+  const run: Run = { surroundings: Object.fromEntries(facts), results, counts };
+  if (options.json !== undefined)
+    writeFileSync(options.json, `${JSON.stringify(run, undefined, 2)}\n`);
   if (options.html !== undefined) writeFileSync(options.html, htmlPage(facts, results));
 }
 

@@ -3,27 +3,38 @@
  * The order is reversed in every other round, so that going first is no advantage.
  */
 import { randomBytes } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
 import { runGrpcLoad } from "../grpc-load.ts";
 import { type HttpRequest, type LoadResult, runHttpLoad } from "../http-load.ts";
-import { processorMs } from "../process-usage.ts";
-import type { BenchCase, HttpOperation } from "./bench-case.ts";
+import { processorMs, residentMegabytes, threadsOf } from "../process-usage.ts";
+import { KEYS_PER_REQUEST } from "../write-keys.ts";
+import { BATCH, type BenchCase, type HttpOperation, WATCH } from "./bench-case.ts";
 import { grpcCalls, isGrpc } from "./etcd-calls.ts";
 import type { Requests, System } from "./system.ts";
+import { runWatchedWrites } from "./watch-delay.ts";
 
 const KEYS = 1_000;
-const WARM_UP_REQUESTS = 30_000;
+export const WARM_UP_REQUESTS = 30_000;
 
 /** Length of the warm-up before each measurement, as a fraction of the measurement. */
 const WARM_UP = 0.25;
 
+/** A system is quiet if its processes take at most a fifth of a core. */
+const QUIET = { ms: 25, usedMsMax: 5, waitMsMax: 2_000 };
+
 export interface RoundsOptions {
   readonly rounds: number;
   readonly durationMs: number;
+  readonly warmUpRequests: number;
 }
 
 export interface Measurement extends LoadResult {
   /** CPU time of all three processes per operation, in µs. */
   readonly processorMicros: number;
+  /** The same for this process, which makes the load. */
+  readonly generatorMicros: number;
+  /** Resident memory of the largest process at the end, in MB. */
+  readonly megabytes: number;
 }
 
 export interface CaseResult {
@@ -44,20 +55,70 @@ export async function measureCase(
     const turns = [...systems.entries()];
     for (const [place, system] of round % 2 === 0 ? turns : turns.reverse()) {
       results[place]?.rounds.push(await measure(system, measured, durationMs));
+      await quiet(system);
     }
   }
   return { measured, systems: results };
 }
 
+/** Waits for what a system does after its round, such as compacting, which would slow the next one. */
+async function quiet({ nodes }: System): Promise<void> {
+  const usedMs = (): number =>
+    nodes
+      .flatMap(({ pid }) => threadsOf(pid))
+      .reduce((sum, each) => sum + each.processorMicros, 0) / 1_000;
+  for (let [waitedMs, beforeMs] = [0, usedMs()]; waitedMs < QUIET.waitMsMax; waitedMs += QUIET.ms) {
+    await sleep(QUIET.ms);
+    const afterMs = usedMs();
+    if (afterMs - beforeMs <= QUIET.usedMsMax) return;
+    beforeMs = afterMs;
+  }
+}
+
+const warmed = new WeakMap<System, Set<string>>();
+
+/** Makes the systems ready for a case. Returns false if one of them lacks its protocol. */
+export async function prepare(
+  systems: readonly System[],
+  { operation, valueBytes }: BenchCase,
+  { warmUpRequests }: RoundsOptions,
+): Promise<boolean> {
+  const hasGrpc = systems.every(({ nodes }) => nodes[0]?.etcdPort !== undefined);
+  if (isGrpc(operation) && !hasGrpc) return false;
+  const isReading = /read|get/.test(operation);
+  await warmUp(systems, "write", warmUpRequests);
+  if (isGrpc(operation)) {
+    await warmUp(systems, "gRPC put", warmUpRequests);
+    // Most of its code is that of a put.
+    await warmUp(systems, operation, warmUpRequests / 3);
+  } else if (isReading) await warmUp(systems, "linearizable read", warmUpRequests);
+  if (isReading) for (const system of systems) await fill(system, valueBytes);
+  return true;
+}
+
 /**
  * V8 needs tens of thousands of requests to optimize their code, and until then a node is up to three
- * times slower. The benches are about nodes that have been running for a while.
+ * times slower. The benches are about nodes that have been running for a while. The systems take turns
+ * here too, because V8 gives up some of that code when a process is idle for several seconds.
  */
-export async function warmUp(system: System, operation: BenchCase["operation"]): Promise<void> {
+export async function warmUp(
+  systems: readonly System[],
+  operation: BenchCase["operation"],
+  requests: number = WARM_UP_REQUESTS,
+): Promise<void> {
   const warming = { operation, connections: 64, at: "all nodes", valueBytes: 100 } as const;
-  for (let answers = 0; answers < WARM_UP_REQUESTS; ) {
-    answers += (await load(system, warming, 1_000)).answers;
+  const cold = systems.filter((system) => warmed.get(system)?.has(operation) !== true);
+  const turns = cold.map((system) => ({ system, answers: 0 }));
+  const isCold = ({ answers, system }: (typeof turns)[number]): boolean =>
+    answers < (system.isCompiled === true ? 1 : requests);
+  while (turns.some(isCold)) {
+    for (const turn of turns.filter((each) => isCold(each) || each.system.isCompiled !== true)) {
+      turn.answers += (
+        await load(turn.system, warming, { durationMs: 1_000, warmUpMs: 0 })
+      ).answers;
+    }
   }
+  for (const system of cold) warmed.set(system, new Set(warmed.get(system)).add(operation));
 }
 
 /** Writes the keys that the reads need. */
@@ -78,33 +139,50 @@ export async function measure(
   durationMs: number,
 ): Promise<Measurement> {
   const usedMs = (): number => system.nodes.reduce((sum, { pid }) => sum + processorMs(pid), 0);
-  let before = 0;
-  const result = await load(system, measured, durationMs, () => {
-    before = usedMs();
+  let [beforeMs, ownBefore] = [0, process.cpuUsage()];
+  const began = (): void => {
+    [beforeMs, ownBefore] = [usedMs(), process.cpuUsage()];
+  };
+  const result = await load(system, measured, {
+    durationMs,
+    warmUpMs: durationMs * WARM_UP,
+    began,
   });
-  return { ...result, processorMicros: ((usedMs() - before) * 1_000) / result.answers };
+  const own = process.cpuUsage(ownBefore);
+  return {
+    ...result,
+    processorMicros: ((usedMs() - beforeMs) * 1_000) / result.answers,
+    generatorMicros: (own.user + own.system) / result.answers,
+    megabytes: Math.max(...system.nodes.map(({ pid }) => residentMegabytes(pid))),
+  };
 }
 
-function load(
-  { nodes, requests }: System,
+export async function load(
+  system: System,
   { at, connections, keys = KEYS, operation, valueBytes }: BenchCase,
-  durationMs: number,
-  began?: () => void,
+  times: { durationMs: number; warmUpMs: number; began?: () => void },
 ): Promise<LoadResult> {
+  const { nodes, requests } = system;
   const value = textOf(valueBytes);
+  if (operation === WATCH) return runWatchedWrites(system, value, times);
   const targets = at === "leader" ? nodes.slice(0, 1) : nodes;
-  const timing = { connections, durationMs, warmUpMs: durationMs * WARM_UP, began };
+  const timing = { connections, ...times };
   const randomKey = (): string => `key-${Math.floor(Math.random() * keys)}`;
   if (isGrpc(operation)) {
     const ofEtcd = targets.map(({ etcdPort = 0, host }) => ({ host, port: etcdPort }));
     return runGrpcLoad({ targets: ofEtcd, ...timing, ...grpcCalls(operation, randomKey, value) });
   }
-  return runHttpLoad({
+  const result = await runHttpLoad({
     targets,
     ...timing,
     request: (_connection, count) => requestOf(requests, operation, count, randomKey(), value),
   });
+  const each = operation === BATCH ? KEYS_PER_REQUEST : 1;
+  return { ...result, answers: result.answers * each, perSecond: result.perSecond * each };
 }
+
+/** They all have the same length, so that they come in order. */
+let newKeys = 100_000_000;
 
 function requestOf(
   requests: Requests,
@@ -120,6 +198,10 @@ function requestOf(
       return requests.linearizableRead(key);
     case "local read":
       return requests.localRead(key);
+    case BATCH: {
+      const newPair = (): { key: string; value: string } => ({ key: `new-${newKeys++}`, value });
+      return requests.batch(Array.from({ length: KEYS_PER_REQUEST }, newPair));
+    }
     case "9 reads, 1 write":
       return count % 10 === 0 ? requests.write(key, value) : requests.linearizableRead(key);
   }

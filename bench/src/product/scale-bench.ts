@@ -103,7 +103,7 @@ async function compare(system: System, measured: BenchCase, plain: System): Prom
 async function withSystem(size: number, body: (system: System) => Promise<void>): Promise<void> {
   const system = await startCaucusWith("caucus", { size });
   try {
-    await warmUp(system, "write");
+    await warmUp([system], "write");
     await body(system);
   } finally {
     await system.stop();

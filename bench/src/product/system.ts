@@ -10,6 +10,8 @@ export interface System {
   readonly requests: Requests;
   /** Time from starting the processes until all three serve. */
   readonly startMs: number;
+  /** Whether it needs no warm-up, because its code is compiled before it runs. */
+  readonly isCompiled?: boolean;
   stop(): Promise<void>;
 }
 
@@ -22,6 +24,10 @@ export interface SystemNode extends HttpTarget {
 /** Builds the HTTP requests of a system. Keys need no escaping in a path. */
 export interface Requests {
   write(key: string, value: string): HttpRequest;
+  /** Writes all keys in one revision. */
+  batch(pairs: readonly { key: string; value: string }[]): HttpRequest;
+  /** Opens a stream with the changes of a key, as JSON. */
+  watch(key: string): HttpRequest;
   /** Reads the latest value, whichever node receives the request. */
   linearizableRead(key: string): HttpRequest;
   /** Reads the value that the node itself has, which may be stale. */

@@ -35,7 +35,7 @@ export async function measureReadCosts(options: RoundsOptions): Promise<void> {
   const bareTls = await startBare("bare Fastify with TLS", true);
   const systems = [plain, tls, token, bare, bareTls];
   await fill(token, READS.valueBytes);
-  for (const system of systems) await warmUp(system, READS.operation);
+  await warmUp(systems, READS.operation);
   const result = await measureCase(systems, READS, options);
   for (const system of [token, bare, bareTls]) await system.stop();
 

@@ -1,0 +1,105 @@
+/**
+ * Preloaded into each thread of a node, of any build: counts what passes between the node and Node.js
+ * or RocksDB. It tells the totals to whoever connects to `FOLDER/THREAD-ID`, where the folder is the
+ * query of this file's URL.
+ */
+import { readlinkSync } from "node:fs";
+import { connect } from "node:http2";
+import { createServer } from "node:net";
+import { basename, join } from "node:path";
+import { Duplex } from "node:stream";
+import { GCProfiler, getHeapStatistics } from "node:v8";
+import { isMainThread, Worker } from "node:worker_threads";
+
+/** Totals of one thread. */
+export interface Probed {
+  allocatedBytes: number;
+  /** Writes to streams of HTTP/2. gRPC makes one for each message. */
+  frames: number;
+  frameBytes: number;
+  handOvers: number;
+  recordsRead: number;
+  recordsWritten: number;
+}
+
+interface RocksBinding {
+  db_open(database: object, ...rest: unknown[]): void;
+  db_get_many_sync(database: object, keys: readonly unknown[], options: unknown): unknown;
+  db_get_latest_sequence(database: object): number;
+}
+
+const totals: Probed = {
+  ...{ allocatedBytes: 0, frames: 0, frameBytes: 0 },
+  ...{ handOvers: 0, recordsRead: 0, recordsWritten: 0 },
+};
+/** RocksDB gives each put and each deletion the next number. */
+let lastSequence = (): number => 0;
+let collections = new GCProfiler();
+let freedBytes = 0;
+
+function countFrames(): void {
+  // The class of the streams is not exported, so a session that leads nowhere makes one.
+  const createConnection = (): Duplex => new Duplex({ read() {}, write() {} });
+  const session = connect("http://127.0.0.1", { createConnection });
+  const stream = session.request().on("error", () => {});
+  const streams: Duplex = Object.getPrototypeOf(Object.getPrototypeOf(stream));
+  session.destroy();
+  const { write } = streams;
+  streams.write = function (this: Duplex, ...args: [Uint8Array]): boolean {
+    totals.frames++;
+    totals.frameBytes += args[0].length;
+    return write.apply(this, args as never);
+  };
+}
+
+function countHandOvers(): void {
+  const { postMessage } = Worker.prototype;
+  Worker.prototype.postMessage = function (value, transfer): void {
+    totals.handOvers++;
+    postMessage.call(this, value, transfer);
+  };
+}
+
+function countRecords(): void {
+  const { dlopen } = process;
+  process.dlopen = (...args): void => {
+    dlopen(...args);
+    const binding = (args[0] as { exports: RocksBinding }).exports;
+    const { db_get_many_sync: read, db_open: open } = binding;
+    if (open === undefined) return;
+    binding.db_open = (database, ...rest) => {
+      lastSequence = () => binding.db_get_latest_sequence(database);
+      open(database, ...rest);
+    };
+    binding.db_get_many_sync = (database, keys, options) => {
+      totals.recordsRead += keys.length;
+      return read(database, keys, options);
+    };
+  };
+}
+
+/** What the heap holds, and all that has been collected from it. */
+function allocatedBytes(): number {
+  const usedBytes = getHeapStatistics().used_heap_size;
+  for (const { afterGC, beforeGC } of collections.stop().statistics) {
+    freedBytes += beforeGC.heapStatistics.usedHeapSize - afterGC.heapStatistics.usedHeapSize;
+  }
+  collections = new GCProfiler();
+  collections.start();
+  return usedBytes + freedBytes;
+}
+
+collections.start();
+if (isMainThread) {
+  countFrames();
+  countHandOvers();
+  countRecords();
+}
+const folder = decodeURIComponent(new URL(import.meta.url).search.slice(1));
+createServer((socket) => {
+  totals.allocatedBytes = allocatedBytes();
+  totals.recordsWritten = lastSequence();
+  socket.end(JSON.stringify(totals));
+})
+  .listen(join(folder, basename(readlinkSync("/proc/thread-self"))))
+  .unref();
