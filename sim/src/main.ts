@@ -16,7 +16,8 @@ Options:
   --steps N    events of the safety phase of each seed (default 10000)
   --jobs N     processes (default: one per core)
   --quiet      with --seed: no trace, only the result
-  --only TEXT  with --mutants: only those whose name contains TEXT`;
+  --only TEXT  with --mutants: only those whose name contains TEXT
+  --record     with --mutants: note the seed that catches each, which later runs try first`;
 
 const DEFAULT_STEPS = 10_000;
 
@@ -64,6 +65,7 @@ async function main(): Promise<boolean> {
       jobs: { type: "string" },
       quiet: { type: "boolean" },
       only: { type: "string" },
+      record: { type: "boolean" },
       help: { type: "boolean" },
     },
   });
@@ -84,7 +86,10 @@ async function main(): Promise<boolean> {
     };
     return await all(kinds, (kind) => replay(kind, request));
   }
-  if (values.mutants === true) return await runMutants({ kinds, jobs, steps, only: values.only });
+  if (values.mutants === true) {
+    const isRecording = values.record === true;
+    return await runMutants({ kinds, jobs, steps, only: values.only, isRecording });
+  }
   if (values.seeds !== undefined) {
     const range = { from, seeds: numberOf("seeds", values.seeds, 1), steps, jobs };
     return await all(kinds, (kind) => runSeeds(kind, range));

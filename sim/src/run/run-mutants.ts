@@ -1,5 +1,6 @@
 import type { Mutant } from "../kernel/mutant.ts";
 import type { SimulationKind, SimulationResult } from "../kernel/simulation-kind.ts";
+import { readKillingSeeds, recordKillingSeed } from "./killing-seeds.ts";
 import { PatchedBuild } from "./patched-build.ts";
 import { runSeedProcesses, type SeedRange } from "./seed-processes.ts";
 
@@ -13,6 +14,8 @@ export interface MutantOptions {
   readonly steps: number;
   /** Only mutants whose name contains this. */
   readonly only: string | undefined;
+  /** Whether to note the seed that catches each mutant, for the next run. Default false. */
+  readonly isRecording?: boolean;
   /** Defaults to the console. */
   readonly print?: (line: string) => void;
 }
@@ -37,14 +40,20 @@ export async function runMutants(options: MutantOptions): Promise<boolean> {
   const count = waiting.length;
   print(`${count} mutants, each within ${MUTANT_SEEDS_MAX} seeds of ${options.steps} steps:\n`);
   const survivors: string[] = [];
+  const killers = readKillingSeeds();
   const work = async (job: number): Promise<void> => {
     const build = new PatchedBuild(`${process.pid}-${job}`);
     try {
       for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
         const { kind, mutant } = next;
-        const kill = await hunt(mutant, build, { kind, steps: options.steps });
+        const kill = await hunt(mutant, build, {
+          kind,
+          steps: options.steps,
+          first: killers.get(mutant.name),
+        });
         print(describe(mutant, kill));
         if (kill.kind === "survived") survivors.push(mutant.name);
+        else if (options.isRecording === true) recordKillingSeed(mutant.name, kill.result.seed);
       }
     } finally {
       build.remove();
@@ -59,7 +68,7 @@ export async function runMutants(options: MutantOptions): Promise<boolean> {
 async function hunt(
   mutant: Mutant,
   build: PatchedBuild,
-  run: Pick<SeedRange, "kind" | "steps">,
+  run: Pick<SeedRange, "kind" | "steps" | "first">,
 ): Promise<Kill> {
   build.apply(mutant);
   let seeds = 0;
@@ -84,7 +93,7 @@ async function hunt(
 function describe(mutant: Mutant, kill: Kill): string {
   const name = mutant.name.padEnd(54);
   if (kill.kind === "survived") return `${name} SURVIVED  ${kill.why}`;
-  const { violation } = kill.result;
-  const seeds = `${kill.seeds} seed${kill.seeds === 1 ? "" : "s"}`;
-  return `${name} ${seeds.padStart(9)}  ${violation?.property}: ${violation?.message}`;
+  const { seed, violation } = kill.result;
+  const seeds = `seed ${seed}, try ${kill.seeds}`;
+  return `${name} ${seeds.padEnd(17)}  ${violation?.property}: ${violation?.message}`;
 }
