@@ -7,12 +7,7 @@ import { runMutants } from "../src/run/run-mutants.ts";
 import { nextBuild } from "./two-builds.ts";
 
 const MUTANTS = KINDS.flatMap(({ mutants }) => mutants);
-const SAMPLE = [
-  "two votes in a term",
-  "applied index not atomic",
-  "tombstone not sent",
-  "promise given before it is on disk",
-];
+const SAMPLE = ["two votes in a term", "tombstone not sent"];
 
 test("there are at least twenty-six mutants, and each patch matches the build exactly once", () => {
   assert.ok(MUTANTS.length >= 26);

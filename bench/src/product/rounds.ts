@@ -99,7 +99,8 @@ export async function prepare(
 /**
  * V8 needs tens of thousands of requests to optimize their code, and until then a node is up to three
  * times slower. The benches are about nodes that have been running for a while. The systems take turns
- * here too, because V8 gives up some of that code when a process is idle for several seconds.
+ * here too, because V8 shrinks the young generation of a process that is idle for long, and one
+ * connection hardly makes it grow again: such a node collects five times as often.
  */
 export async function warmUp(
   systems: readonly System[],

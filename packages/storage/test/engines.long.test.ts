@@ -12,9 +12,11 @@ import { flush, inDirectory, records, restOf, whileOpen, withStorage } from "./w
 
 const MIB = 1024 * 1024;
 
-test("S3, S13: LMDB has every acknowledged write after each of 30 SIGKILLs", async (t) => {
-  t.diagnostic(await killRounds("lmdb", 30));
-});
+for (const engine of ENGINES) {
+  test(`S3, S13: ${engine} has every acknowledged write after each of 30 SIGKILLs`, async (t) => {
+    t.diagnostic(await killRounds(engine, 30));
+  });
+}
 
 function isFullDisk(error: NodeJS.ErrnoException): boolean {
   return ((error.cause ?? error) as NodeJS.ErrnoException).code === "ENOSPC";

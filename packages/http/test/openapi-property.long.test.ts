@@ -1,0 +1,3 @@
+import { testRandomRequests } from "./openapi-property.ts";
+
+testRandomRequests(60);
