@@ -24,6 +24,11 @@ export interface GrpcLoad {
 const [DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE] = [0, 1, 3, 4, 6, 7, 8];
 const [END_STREAM, ACK, END_HEADERS] = [1, 1, 4];
 const HEAD_BYTES = 9;
+const PREFIX_BYTES = 5;
+const NOTHING: Buffer = Buffer.alloc(0);
+
+/** All connections read into this, which saves a buffer and a stream's work for each read. */
+const READ_BUFFER: Buffer = Buffer.alloc(65_536);
 
 /** POST, http, and the four headers that the first call has put into the table of HPACK. */
 const KNOWN_HEADERS: Buffer = Buffer.from("8386c1c0bfbe", "hex");
@@ -31,9 +36,12 @@ const KNOWN_HEADERS: Buffer = Buffer.from("8386c1c0bfbe", "hex");
 export async function runGrpcLoad(load: GrpcLoad): Promise<LoadResult> {
   const connections = await Promise.all(
     Array.from({ length: load.connections }, async (_, place) => {
-      const socket = connect(load.targets[place % load.targets.length] as Address).setNoDelay();
-      await once(socket, "connect");
-      return new Connection(socket, load.path);
+      const connection = new Connection(
+        load.targets[place % load.targets.length] as Address,
+        load.path,
+      );
+      await once(connection.socket, "connect");
+      return connection;
     }),
   );
   const run = async (durationMs: number): Promise<LoadResult> => {
@@ -65,32 +73,44 @@ class Connection {
   answer: Buffer | undefined;
   #headers: Buffer;
   #stream = -1;
-  #received: Buffer = Buffer.alloc(0);
+  #received: Buffer = NOTHING;
+  /** etcd sends a ping for nearly every call. Its answer goes with the next, which saves a write. */
+  #pong: Buffer = NOTHING;
   #settle: (error?: Error) => void = () => {};
 
-  constructor(socket: Socket, path: string) {
+  constructor({ host, port }: Address, path: string) {
     const text = (value: string): number[] => [value.length, ...Buffer.from(value)];
+    const callback = (bytes: number): boolean => {
+      this.#take(READ_BUFFER.subarray(0, bytes));
+      return true;
+    };
+    const socket = connect({
+      host,
+      port,
+      noDelay: true,
+      onread: { buffer: READ_BUFFER, callback },
+    });
     this.socket = socket;
     this.#headers = Buffer.from([
       ...[0x83, 0x86, 0x44, ...text(path), 0x41, ...text("bench")],
       ...[0x5f, ...text("application/grpc"), 0x40, ...text("te"), ...text("trailers")],
     ]);
     socket.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
-    socket.write(frame(SETTINGS, 0, 0));
-    socket.write(frame(WINDOW_UPDATE, 0, 0, Buffer.from("7fff0000", "hex")));
+    socket.write(frame(SETTINGS, 0));
+    socket.write(frame(WINDOW_UPDATE, 0, Buffer.from("7fff0000", "hex")));
     socket.on("error", (error) => this.#settle(error));
     socket.on("end", () => this.#settle(new Error("the server has closed the connection")));
-    socket.on("data", (chunk: Buffer) => this.#take(chunk));
   }
 
   call(request: Uint8Array): Promise<void> {
-    const prefix = Buffer.alloc(5);
-    prefix.writeUInt32BE(request.length, 1);
     this.#stream += 2;
-    const head = frame(HEADERS, END_HEADERS, this.#stream, this.#headers);
-    this.socket.write(
-      Buffer.concat([head, frame(DATA, END_STREAM, this.#stream, prefix, request)]),
-    );
+    const [pong, headers, dataBytes] = [this.#pong, this.#headers, PREFIX_BYTES + request.length];
+    const bytes = Buffer.allocUnsafe(pong.length + 2 * HEAD_BYTES + headers.length + dataBytes);
+    let at = writeHead(bytes, pong.copy(bytes), headers.length, HEADERS, END_HEADERS, this.#stream);
+    at = writeHead(bytes, at + headers.copy(bytes, at), dataBytes, DATA, END_STREAM, this.#stream);
+    bytes.set(request, bytes.writeUIntBE(request.length, at, PREFIX_BYTES));
+    this.socket.write(bytes);
+    this.#pong = NOTHING;
     this.#headers = KNOWN_HEADERS;
     this.answer = undefined;
     return new Promise((resolve, reject) => {
@@ -98,36 +118,50 @@ class Connection {
     });
   }
 
+  /** The next read overwrites `chunk`, so whatever is kept is copied. */
   #take(chunk: Buffer): void {
-    let rest = this.#received.length === 0 ? chunk : Buffer.concat([this.#received, chunk]);
-    while (rest.length >= HEAD_BYTES && rest.length >= HEAD_BYTES + rest.readUIntBE(0, 3)) {
-      const [type, flags = 0, end] = [rest[3], rest[4], HEAD_BYTES + rest.readUIntBE(0, 3)];
-      const payload = rest.subarray(HEAD_BYTES, end);
-      const isOwn = rest.readUInt32BE(5) === this.#stream;
-      rest = rest.subarray(end);
-      if (type === DATA && payload.length > 0) this.answer ??= payload.subarray(5);
-      else if (type === HEADERS && (flags & END_STREAM) !== 0) {
+    const bytes = this.#received.length === 0 ? chunk : Buffer.concat([this.#received, chunk]);
+    let at = 0;
+    while (at + HEAD_BYTES <= bytes.length) {
+      const [start, end] = [at + HEAD_BYTES, at + HEAD_BYTES + bytes.readUIntBE(at, 3)];
+      if (end > bytes.length) break;
+      const [type, flags = 0] = [bytes[at + 3], bytes[at + 4]];
+      const isOwn = bytes.readUInt32BE(at + 5) === this.#stream;
+      at = end;
+      if (type === DATA && end > start) {
+        this.answer ??= Buffer.from(bytes.subarray(start + PREFIX_BYTES, end));
+      } else if (type === HEADERS && (flags & END_STREAM) !== 0) {
         this.#settle(this.answer === undefined ? new Error("a call has failed") : undefined);
-      } else if ((type === SETTINGS || type === PING) && (flags & ACK) === 0) {
-        this.socket.write(type === PING ? frame(PING, ACK, 0, payload) : frame(SETTINGS, ACK, 0));
+      } else if (type === PING && (flags & ACK) === 0) {
+        this.#pong = frame(PING, ACK, bytes.subarray(start, end));
+      } else if (type === SETTINGS && (flags & ACK) === 0) {
+        this.socket.write(frame(SETTINGS, ACK));
       } else if (type === GOAWAY || (type === RST_STREAM && isOwn)) {
         this.#settle(new Error("the server has refused a call"));
       }
     }
-    this.#received = rest;
+    this.#received = at === bytes.length ? NOTHING : Buffer.from(bytes.subarray(at));
   }
 }
 
-function frame(
+/** A frame of the connection itself. */
+function frame(type: number, flags: number, payload: Buffer = NOTHING): Buffer {
+  const bytes = Buffer.allocUnsafe(HEAD_BYTES + payload.length);
+  payload.copy(bytes, writeHead(bytes, 0, payload.length, type, flags, 0));
+  return bytes;
+}
+
+/** Returns where the payload begins. */
+function writeHead(
+  bytes: Buffer,
+  at: number,
+  length: number,
   type: number,
   flags: number,
   stream: number,
-  ...payload: readonly Uint8Array[]
-): Buffer {
-  const bytes = Buffer.concat([Buffer.alloc(HEAD_BYTES), ...payload]);
-  bytes.writeUIntBE(bytes.length - HEAD_BYTES, 0, 3);
-  bytes[3] = type;
-  bytes[4] = flags;
-  bytes.writeUInt32BE(stream, 5);
-  return bytes;
+): number {
+  bytes.writeUIntBE(length, at, 3);
+  bytes[at + 3] = type;
+  bytes[at + 4] = flags;
+  return bytes.writeUInt32BE(stream, at + 5);
 }

@@ -1,6 +1,6 @@
 /** The calls of etcd's own protocol that the benchmark makes, as bytes. */
 import { randomUUID } from "node:crypto";
-import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
+import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { assert } from "@caucus/base";
 import type { GrpcLoad } from "../grpc-load.ts";
 
@@ -11,7 +11,10 @@ export const GRPC_OPERATIONS = [
 ] as const;
 export type GrpcOperation = (typeof GRPC_OPERATIONS)[number];
 
-const TARGET_MOD = 2;
+/** Fields of a comparison: its target is the revision of the last change, which is field 6. */
+const OF_MOD_REVISION: Buffer = Buffer.of(2 << 3, 2);
+const REVISION_TAG: Buffer = Buffer.of(6 << 3);
+const ZERO: Buffer = Buffer.of(0);
 
 export function isGrpc(operation: string): operation is GrpcOperation {
   return (GRPC_OPERATIONS as readonly string[]).includes(operation);
@@ -32,37 +35,41 @@ export function grpcCalls(
     // As Kubernetes updates an object: put it if it is still at the revision known, or else get it.
     request(connection, answer) {
       const key = `object-${own}-${connection}`;
-      const compare = new BinaryWriter().tag(2, WireType.Varint).int32(TARGET_MOD);
-      compare.tag(3, WireType.LengthDelimited).string(key);
-      compare.tag(6, WireType.Varint).int64(answer === undefined ? 0 : revisionMade(answer));
-      return message(
-        compare.finish(),
-        message(undefined, message(key, value)),
-        message(message(key)),
-      );
+      const compare = Buffer.concat([
+        OF_MOD_REVISION,
+        message(undefined, undefined, key),
+        REVISION_TAG,
+        answer === undefined ? ZERO : revisionMade(answer),
+      ]);
+      return message(compare, message(undefined, message(key, value)), message(message(key)));
     },
   };
 }
 
 /** A message whose fields 1, 2 and so on have these bytes. */
 function message(...fields: readonly (string | Uint8Array | undefined)[]): Uint8Array {
-  const parts: Uint8Array[] = [];
+  const lengthOf = (field: string | Uint8Array = ""): number => Buffer.byteLength(field);
+  const bytes = Buffer.allocUnsafe(fields.reduce((sum, field) => sum + 3 + lengthOf(field), 0));
+  let at = 0;
   for (const [place, field] of fields.entries()) {
     if (field === undefined) continue;
-    const bytes = typeof field === "string" ? Buffer.from(field) : field;
-    const { length } = bytes;
-    const size = length < 128 ? [length] : [(length & 127) | 128, length >> 7];
-    parts.push(Buffer.from([((place + 1) << 3) | WireType.LengthDelimited, ...size]), bytes);
+    const length = lengthOf(field);
+    bytes[at++] = ((place + 1) << 3) | WireType.LengthDelimited;
+    if (length >= 128) bytes[at++] = (length & 127) | 128;
+    bytes[at++] = length >= 128 ? length >> 7 : length;
+    if (typeof field === "string") bytes.write(field, at);
+    else bytes.set(field, at);
+    at += length;
   }
-  return Buffer.concat(parts);
+  return bytes.subarray(0, at);
 }
 
-/** Both servers send the header first, and then `succeeded` if it is true. */
-function revisionMade(answer: Buffer): bigint | string {
+/** As a varint. Both servers send the header first, and then `succeeded` if it is true. */
+function revisionMade(answer: Buffer): Uint8Array {
   const reader = new BinaryReader(answer);
   reader.tag();
   const header = new BinaryReader(reader.bytes());
   assert(reader.tag()[0] === 2, "a conditional put has failed");
   while (header.tag()[0] !== 3) header.skip(WireType.Varint);
-  return header.int64();
+  return header.skip(WireType.Varint);
 }
