@@ -79,6 +79,7 @@ export { LEASE_KEYS_MAX, LEASES_MAX } from "./core/leases/execute-leases.ts";
 export type { LeaseEntry } from "./core/leases/lease-records.ts";
 export {
   changeOfLease,
+  changesOfLeases,
   listLeaseKeys,
   listLeases,
   readLease,
@@ -125,6 +126,7 @@ export type {
   RecordIn,
   TokenRecord,
 } from "./model/auth-command.ts";
+export { ChangeMap, scanThrough } from "./model/changes/change-set.ts";
 export type {
   Batch,
   CloseSession,
@@ -217,6 +219,7 @@ export type {
 } from "./model/state-records.ts";
 export { BACKUP_TEXT_LENGTH_MAX, type BackupStatus, NO_BACKUPS } from "./model/state-records.ts";
 export type {
+  ChangeSet,
   PointReader,
   StateChange,
   StateInstall,

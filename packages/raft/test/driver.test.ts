@@ -242,6 +242,24 @@ test("the log is compacted by policy, keeping some entries for followers that la
   assert.equal(fixture.driver.compact(), appliedIndex);
 });
 
+test("a compaction that the state holds back asks for a flush, and follows it", () => {
+  const fixture = startLeader({ compactionEntries: 20, compactionKeepEntries: 5 });
+  let [durable, flushes] = [0, 0];
+  Object.assign(fixture.state, { durableIndex: () => durable, flush: () => flushes++ });
+  const write = (count: number): readonly unknown[] => {
+    for (let i = 0; i < count; i++) {
+      propose(fixture, `${i}`);
+      fixture.settle();
+    }
+    return [fixture.log.compactedIndex > 0, flushes > 0];
+  };
+  assert.deepEqual(write(10), [false, false]);
+  assert.deepEqual(write(20), [false, true]);
+  durable = 25;
+  write(1);
+  assert.equal(fixture.log.compactedIndex, 25);
+});
+
 test("a log that would take long to replay loses its first entry, so new members get a snapshot", () => {
   const fixture = startLeader();
   const compacted = Array.from({ length: 6 }, () => {

@@ -45,7 +45,7 @@ export type StorageWrite =
       readonly kind: "state";
       readonly generation: number;
       readonly changes: readonly StateChange[];
-      /** The changes as the writer of a database would encode them, if that has been done. */
+      /** Stands for `changes`: those of a large write, as the writer of a database encodes them. */
       readonly encoded?: readonly Uint8Array[];
     }
   | {
@@ -61,17 +61,19 @@ const PART_BYTES: number = 256 * 1024;
 
 /** Cuts the changes of a large write into parts, and says how many `heldBytes` each has. */
 export function* partsOf(
-  changes: readonly StateChange[],
+  all: Iterable<StateChange>,
 ): Generator<{ readonly changes: readonly StateChange[]; readonly bytes: number }> {
-  let from = 0;
+  let changes: StateChange[] = [];
   let bytes = 0;
-  for (const [place, { key, value }] of changes.entries()) {
-    bytes += heldBytes(key, value);
-    if (bytes < PART_BYTES && place < changes.length - 1) continue;
-    yield { changes: changes.slice(from, place + 1), bytes };
-    from = place + 1;
+  for (const change of all) {
+    changes.push(change);
+    bytes += heldBytes(change.key, change.value);
+    if (bytes < PART_BYTES) continue;
+    yield { changes, bytes };
+    changes = [];
     bytes = 0;
   }
+  if (changes.length > 0) yield { changes, bytes };
 }
 
 /** Whether a write needs its own fsync. */

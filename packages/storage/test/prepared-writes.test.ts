@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createSeededRng, finishSteps, nextInteger, takeSteps } from "@caucus/base";
-import { compareBytes, type StateChange } from "@caucus/kv";
+import { createSeededRng, finishSteps, nextInteger } from "@caucus/base";
+import { ChangeMap, compareBytes, type StateChange } from "@caucus/kv";
 import { openMemoryStorage } from "@caucus/storage";
 import { DatabaseStateStore } from "../src/database/database-state-store.ts";
 import type { Database, Row } from "../src/database/engine.ts";
 import { stateKey } from "../src/database/key-layout.ts";
 import { Generations } from "../src/generation-install.ts";
-import type { Journal, JournalCallback } from "../src/storage-write.ts";
+import type { Journal } from "../src/storage-write.ts";
 import { flush, records, withStorage } from "./with-storage.ts";
 
 const KEYS = 3_000;
@@ -21,6 +21,12 @@ function deletions(from: number, to: number): StateChange[] {
     key: keyAt(from + at),
     value: undefined,
   }));
+}
+
+function setOf(changes: readonly StateChange[]): ChangeMap {
+  const set = new ChangeMap();
+  for (const change of changes) set.set(change);
+  return set;
 }
 
 for (const engine of ["rocksdb", "lmdb"] as const) {
@@ -38,17 +44,18 @@ for (const engine of ["rocksdb", "lmdb"] as const) {
         }
       };
       const write = (changes: readonly StateChange[]): void => {
-        for (const each of [store, model]) each.write(changes);
+        store.writeBehind?.(changes);
+        model.write(changes);
       };
       for (let round = 0; round < 24; round++) {
         if (round % 4 === 0) write(records(KEYS, 1, round));
-        await flush(storage);
+        if (round % 3 > 0) await flush(storage);
         const from = draw(KEYS / 2);
         const changes = deletions(from, from + draw(KEYS / 2));
         // One key is spared, and another one is written in the midst.
         changes.splice(draw(changes.length + 1), 1);
         changes.push({ key: Uint8Array.of(...keyAt(draw(KEYS)), 1), value: Uint8Array.of(round) });
-        const commit = finishSteps(store.prepare?.(changes) ?? assert.fail());
+        const commit = finishSteps(store.prepare?.(setOf(changes)) ?? assert.fail());
         compare();
         commit();
         model.write(changes);
@@ -59,7 +66,7 @@ for (const engine of ["rocksdb", "lmdb"] as const) {
     }));
 }
 
-test("S18 S19: a prepared write waits for earlier ones, and a scan jumps over what it has deleted", () => {
+test("S18 S19: a prepared write follows earlier ones, and a scan jumps over what it has deleted", () => {
   const stored = records(KEYS, 1, 0).map(({ key, value }) => ({ key: stateKey(1, key), value }));
   let rowsRead = 0;
   const iterate: Database["iterate"] = (_column, from, to) => {
@@ -72,19 +79,10 @@ test("S18 S19: a prepared write waits for earlier ones, and a scan jumps over wh
     };
     return { next, seek: () => assert.fail(), close: () => undefined };
   };
-  const written: (JournalCallback | undefined)[] = [];
-  const journal: Journal = {
-    append: (_write, _durable, done) => void written.push(done),
-    flush: () => undefined,
-  };
+  const journal: Journal = { append: () => undefined, flush: () => undefined };
   const store = new DatabaseStateStore({ iterate } as Database, journal, new Generations(1));
-  store.write([{ key: Uint8Array.of(2), value: undefined }]);
-  const steps = store.prepare(deletions(0, KEYS - 1));
-  assert.equal(takeSteps(steps, Number.MAX_SAFE_INTEGER).isDone, false);
-  assert.ok(store.isBackedUp());
-  written[0]?.();
-  assert.ok(!store.isBackedUp());
-  finishSteps(steps)();
+  store.writeBehind([{ key: keyAt(KEYS - 2), value: Uint8Array.of(1) }]);
+  finishSteps(store.prepare(setOf(deletions(0, KEYS - 1))))();
   store.write([{ key: keyAt(5), value: Uint8Array.of(1) }]);
   rowsRead = 0;
   const found = store.scan({ from: keyAt(0), to: undefined, limit: 2 });

@@ -93,10 +93,10 @@ class Member {
     while (this.#applied < lastIndex - UNCOMMITTED) {
       this.#applied += 1;
       const value = numberAsBytes(this.#applied);
-      stateStore.write([
-        { key: keyOf(this.#applied), value },
-        { key: APPLIED_KEY, value },
-      ]);
+      const changes = [keyOf(this.#applied), APPLIED_KEY].map((key) => ({ key, value }));
+      // S20: a kill loses what has gathered. Few runs live until the store writes that by itself.
+      if (Math.random() < 0.05) stateStore.write(changes);
+      else stateStore.writeBehind?.(changes);
       this.#appliedBy.push(this.#applied);
     }
   }

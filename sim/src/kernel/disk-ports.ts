@@ -49,10 +49,15 @@ export function createStateStore(session: DiskSession): StateStore {
   return {
     get: (key: Uint8Array): Uint8Array | undefined => session.live.state.get(key),
     scan: (range: StateRange): readonly StateRecord[] => session.live.state.scan(range),
-    write: (changes: readonly StateChange[]): void =>
-      session.writeLazily({ kind: "state", changes: changes.slice() }),
+    write(changes: readonly StateChange[]): void {
+      session.writeBehind({ kind: "state", changes: changes.slice() });
+      session.handOver();
+    },
+    writeBehind: (changes) => session.writeBehind({ kind: "state", changes: changes.slice() }),
+    flush: () => session.handOver(),
     durableWrites: (): number => session.durableStateWrites,
     snapshot: (): StateSnapshot => {
+      session.handOver();
       // The port allows a snapshot to miss recent writes, as long as they are not durable.
       const lags = session.dice.chance(0.5);
       return openSnapshot((lags ? session.durable : session.live).state.clone(), session);

@@ -4,9 +4,9 @@
  * It works like a write-ahead log with group commit. A node sees its writes at once; they become
  * durable when a sync that started after them ends. A crash keeps everything that was synced, and a
  * random number of the records that come directly after. The record being written may be torn,
- * which its checksum reveals. Log batches are synced. State changes reach the disk with the next
- * sync, or with a lazy flush. The fence is a small separate file, maintained by the real code of
- * the storage package.
+ * which its checksum reveals. Log batches are synced. State changes gather outside the journal for a
+ * while, and then reach the disk with the next sync, or with a lazy flush. The fence is a small
+ * separate file, maintained by the real code of the storage package.
  */
 import { assert } from "@caucus/base";
 import type { LogBatch, LogIndex, MemberKey, Term } from "@caucus/raft";
@@ -36,6 +36,9 @@ export const DISK_FAILURE = "fsync failed";
  * them.
  */
 const FORGETTABLE_RECORDS = 48;
+
+/** S20: for so many ms, changes of the state gather where no sync reaches them. */
+const GATHER_MS = 100;
 
 /** Counts what a disk does to records. */
 export interface DiskCounters {
@@ -246,6 +249,9 @@ export class DiskSession {
   durableStateWrites = 0;
   /** Records written but not yet durable, in order. */
   #pending: DiskRecord[] = [];
+  /** Changes of the state that are not in the journal yet. */
+  #gathered: DiskRecord[] = [];
+  #gathering: Timer | undefined;
   #syncing = false;
   /** Number of records that the current sync covers. */
   #syncCount = 0;
@@ -280,6 +286,7 @@ export class DiskSession {
       this.later(0, () => done(failure));
       return;
     }
+    if (batch.install !== undefined) this.handOver();
     // The log switches to a received snapshot at once, the state only when the batch is durable.
     writeLog(this.live.log, batch);
     this.#pending.push({ kind: "batch", batch, done });
@@ -290,7 +297,25 @@ export class DiskSession {
   writeLazily(record: Exclude<DiskRecord, { kind: "batch" }>): void {
     if (this.#ended) return;
     this.live.apply(record);
-    if (this.#failure !== undefined) return;
+    this.#queue(record);
+  }
+
+  /** Like `writeLazily`, but a crash loses the record until `handOver`, whatever is synced. */
+  writeBehind(record: Extract<DiskRecord, { kind: "state" }>): void {
+    if (this.#ended) return;
+    this.live.apply(record);
+    this.#gathered.push(record);
+    this.#gathering ??= this.later(GATHER_MS, () => this.handOver());
+  }
+
+  handOver(): void {
+    this.#gathering?.cancel();
+    this.#gathering = undefined;
+    for (const record of this.#gathered.splice(0)) this.#queue(record);
+  }
+
+  #queue(record: DiskRecord): void {
+    if (this.#ended || this.#failure !== undefined) return;
     this.#pending.push(record);
     this.#flush ??= this.later(this.dice.uniform(1, this.#options.flushMsMax), () => {
       this.#flush = undefined;
@@ -309,7 +334,8 @@ export class DiskSession {
     this.#ended = true;
     this.#flush?.cancel();
     const count = this.#syncing ? this.#syncCount : this.#pending.length;
-    return { reached: this.#pending.slice(0, count), waited: this.#pending.length - count };
+    const waited = this.#pending.length - count + this.#gathered.length;
+    return { reached: this.#pending.slice(0, count), waited };
   }
 
   get #options(): DiskOptions {

@@ -15,7 +15,7 @@ const WRITTEN: readonly Mutant[] = [
   ),
   mutant(
     "revision without a change",
-    kv("core/keys/key-changes", "if (events.length === 0)", "if (false)"),
+    kv("core/keys/key-changes", "if (this.#parts === 0)", "if (false)"),
   ),
   mutant(
     "history begins with the build, not with the level",

@@ -46,6 +46,7 @@ export function observeStateMachine(
     },
     isWorking: () => turns > 0 && turns !== TURNS_AT_ONCE,
     durableIndex: () => inner.durableIndex(),
+    flush: () => inner.flush?.(),
     openSnapshot() {
       const source = inner.openSnapshot();
       suite.snapshotOpened(node, source.meta);

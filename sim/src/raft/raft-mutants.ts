@@ -294,6 +294,14 @@ const STATE: readonly Mutant[] = [
     ),
   ),
   mutant(
+    "state that is written behind taken for durable",
+    node(
+      "replica/kv-state-machine",
+      "this.#store.durableWrites();\n        const",
+      "this.#writes;\n        const",
+    ),
+  ),
+  mutant(
     "long entry written turn by turn",
     node(
       "replica/kv-state-machine",

@@ -1,8 +1,11 @@
-import { compareTexts, latin1, lowerBound, type Steps } from "@caucus/base";
+import { latin1, type Steps } from "@caucus/base";
+import { ChangeMap, scanThrough } from "../model/changes/change-set.ts";
+import { PackedChanges } from "../model/changes/packed-changes.ts";
 import { COUNTERS_KEY } from "../model/key-layout.ts";
-import { keyAfter } from "../model/key-range.ts";
+import type { KeyRange } from "../model/key-range.ts";
 import { NO_COUNTERS, type StateCounters } from "../model/state-records.ts";
 import {
+  type ChangeSet,
   heldBytes,
   type StateChange,
   type StateRange,
@@ -17,13 +20,7 @@ import { decodeCounters, encodeCounters } from "../wire/state-codec.ts";
  */
 export class PendingState implements StateReader {
   readonly #base: StateReader;
-  /**
-   * The keys are the bytes of the state keys as Latin-1 text, which sorts in unsigned byte order.
-   */
-  #changes = new Map<string, StateChange>();
-  /** The keys in order, without those in `#unordered`. Only scans need the order. */
-  #ordered: string[] = [];
-  #unordered: string[] = [];
+  #changes: ChangeMap | PackedChanges = new ChangeMap();
   /** What the reader has for the keys of every `prefetch`. */
   #prefetched: Map<string, Uint8Array | undefined> | undefined;
   /**
@@ -60,6 +57,11 @@ export class PendingState implements StateReader {
     return this.#workBytes;
   }
 
+  /** Whether the changes are so many that they are held as bytes. */
+  get isPacked(): boolean {
+    return this.#changes instanceof PackedChanges;
+  }
+
   put(key: Uint8Array, value: Uint8Array, text?: string): void {
     this.#change(key, value, text);
   }
@@ -76,7 +78,7 @@ export class PendingState implements StateReader {
 
   #get(key: Uint8Array, text: string): Uint8Array | undefined {
     if (this.#hasNewCounters && text === COUNTERS_TEXT) this.#encodeCounters();
-    const change = this.#changes.get(text);
+    const change = this.#changes.get(key, text);
     if (change !== undefined) return change.value;
     return this.#prefetched?.has(text) ? this.#prefetched.get(text) : this.#base.get(key, text);
   }
@@ -104,65 +106,69 @@ export class PendingState implements StateReader {
   }
 
   scan(range: StateRange): readonly StateRecord[] {
-    this.#encodeCounters();
-    const changed = this.#changedIn(range);
-    if (changed.from === changed.to) return this.#scanBase(range);
-    const records: StateRecord[] = [];
-    let next = changed.from;
-    /** Adds the changes before `end`, or all if there is none. */
-    const addChanges = (end: string | undefined): void => {
-      for (; next < changed.to; next++) {
-        const text = this.#ordered[next] as string;
-        if (records.length === range.limit || (end !== undefined && text >= end)) return;
-        const { key, value } = this.#changes.get(text) as StateChange;
-        this.#count(key, value);
-        if (value !== undefined) records.push({ key, value });
-      }
-    };
-    let { from } = range;
-    let wanted = range.limit;
-    while (records.length < range.limit) {
-      const page = this.#scanBase({ from, to: range.to, limit: wanted });
-      for (const record of page) {
-        const text = latin1(record.key);
-        addChanges(text);
-        if (records.length === range.limit) return records;
-        if (!this.#changes.has(text)) records.push(record);
-      }
-      const last = page.at(-1);
-      if (last === undefined || page.length < wanted) break;
-      from = keyAfter(last.key);
-      // Changes may hide many more records.
-      wanted = Math.min(2 * wanted, HIDDEN_PAGE_MAX);
-    }
-    addChanges(undefined);
-    return records;
+    if (this.changeSet().size === 0) return this.#scanBase(range);
+    return scanThrough(this.#pass(range), (part) => this.#scanBase(part), range);
   }
 
   /** Returns the changes for one StateStore.write, with at most one per key. */
   changes(): readonly StateChange[] {
+    return [...this.changeSet()];
+  }
+
+  /** The same without an object for each. After `clear`, they stay as they are. */
+  changeSet(): ChangeSet {
     this.#encodeCounters();
-    return [...this.#changes.values()];
+    return this.#changes;
+  }
+
+  /**
+   * K117: a command that may change a great many keys calls this after each page of them. From some
+   * thousand changes on, they take little more memory than their bytes.
+   */
+  pack(): void {
+    this.#prefetched = undefined;
+    if (this.isPacked || this.#changes.size < PACKED_CHANGES_MIN) return;
+    const packed = new PackedChanges();
+    for (const change of this.#changes) packed.set(change);
+    this.#changes = packed;
+  }
+
+  /** Notes that a scan of the range has come to its end, and each key has been changed. */
+  cover(range: KeyRange): void {
+    if (this.#changes instanceof PackedChanges) this.#changes.covered.push(range);
   }
 
   /** Makes the changes of a copy, which nobody uses afterwards. */
   *takeOver(copy: PendingState): Steps<void> {
-    for (const change of copy.changes()) {
-      this.#add(change, change.text as string);
+    copy.#encodeCounters();
+    const [older, newer] = [this.#changes, copy.#changes];
+    // The fewer changes join the others.
+    const isAdopted = copy.isPacked && newer.size > older.size;
+    if (isAdopted) {
+      this.#changes = newer;
+      this.#workBytes += copy.#workBytes;
+    }
+    for (const change of isAdopted ? older : newer) {
+      if (!isAdopted || newer.get(change.key) === undefined) this.#add(change);
       yield TAKEN_OVER_WORK;
     }
   }
 
   /** Forgets the changes, and all that was read. Call this once the reader has the changes. */
   clear(): void {
-    // The tables that an old Map outgrows would keep the changes alive until a full garbage collection.
-    this.#changes = new Map();
-    this.#ordered = [];
-    this.#unordered = [];
+    this.#changes = new ChangeMap();
     this.#prefetched = undefined;
     this.#counters = undefined;
     this.#hasNewCounters = false;
     this.#workBytes = 0;
+  }
+
+  *#pass(range: KeyRange): Generator<StateChange, undefined> {
+    for (const change of this.#changes.between(range)) {
+      this.#count(change.key, change.value);
+      yield change;
+    }
+    return undefined;
   }
 
   #scanBase(range: StateRange): readonly StateRecord[] {
@@ -178,46 +184,20 @@ export class PendingState implements StateReader {
   #encodeCounters(): void {
     if (!this.#hasNewCounters) return;
     this.#hasNewCounters = false;
-    this.#change(COUNTERS_KEY, encodeCounters(this.counters));
+    this.#change(COUNTERS_KEY, encodeCounters(this.counters), COUNTERS_TEXT);
   }
 
-  #change(key: Uint8Array, value: Uint8Array | undefined, text: string = latin1(key)): void {
-    this.#add({ key, value, text }, text);
+  #change(key: Uint8Array, value: Uint8Array | undefined, text: string | undefined): void {
+    this.#add(this.isPacked ? { key, value } : { key, value, text: text ?? latin1(key) });
   }
 
-  #add(change: StateChange, text: string): void {
+  #add(change: StateChange): void {
     this.#count(change.key, change.value);
-    const { size } = this.#changes;
-    if (this.#changes.set(text, change).size > size) this.#unordered.push(text);
-  }
-
-  /** Returns the positions in `#ordered` of the changed keys in the range: [from, to). */
-  #changedIn({ from, to }: StateRange): { readonly from: number; readonly to: number } {
-    this.#order();
-    const start = lowerBound(this.#ordered, latin1(from));
-    const end = to === undefined ? this.#ordered.length : lowerBound(this.#ordered, latin1(to));
-    return { from: start, to: Math.max(start, end) };
-  }
-
-  #order(): void {
-    const added = this.#unordered;
-    this.#unordered = [];
-    if (added.length * INSERTED_SHARE > this.#ordered.length) {
-      this.#ordered = this.#ordered.concat(added).sort(compareTexts);
-      return;
-    }
-    for (const text of added) this.#ordered.splice(lowerBound(this.#ordered, text), 0, text);
+    this.#changes.set(change);
   }
 }
 
-/**
- * If fewer than one in this many keys are new, they are inserted one by one. If every command scans,
- * sorting would look at the keys of all earlier commands each time.
- */
-const INSERTED_SHARE = 16;
-
-/** Maximum number of records that a scan reads at once where changes hide records. */
-const HIDDEN_PAGE_MAX = 256;
+const PACKED_CHANGES_MIN = 2_048;
 
 /** Taking over a change copies none of its bytes. */
 const TAKEN_OVER_WORK = 64;

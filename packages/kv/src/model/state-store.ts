@@ -1,4 +1,5 @@
 import type { Steps } from "@caucus/base";
+import type { KeyRange } from "./key-range.ts";
 
 /** One change of the state: a value, or undefined for a deletion. */
 export interface StateChange {
@@ -6,6 +7,17 @@ export interface StateChange {
   readonly value: Uint8Array | undefined;
   /** `latin1(key)`, if it is at hand. Maps need the key as text, and it is hashed only once. */
   readonly text?: string;
+}
+
+/** Changes, at most one for each key. Iterating gives them in any order. */
+export interface ChangeSet extends Iterable<StateChange> {
+  readonly size: number;
+  /** `text` is as in {@link StateChange}. */
+  get(key: Uint8Array, text?: string): StateChange | undefined;
+  /** Returns those of the range in order. Nothing may be added while they are read. */
+  between(range: KeyRange): Generator<StateChange, undefined>;
+  /** Some ranges in which every key of the state below has a change. */
+  readonly covered?: readonly KeyRange[];
 }
 
 /** One key of the state and its value. */
@@ -45,11 +57,18 @@ export interface StateStore extends StateReader {
   /** Queues one atomic write after all earlier ones. The next synced batch makes it durable. */
   write(changes: readonly StateChange[]): void;
   /**
+   * Like `write`, but may wait a moment with queuing it, to make one write of many. Until then, no
+   * synced batch makes it durable. It counts in `durableWrites` like a `write`.
+   */
+  writeBehind?(changes: readonly StateChange[]): void;
+  /** Begins to make all writes durable. A store that has `writeBehind` has this too. */
+  flush?(): void;
+  /**
    * Does the work of a large `write` in steps, which count {@link heldBytes} and change nothing that
    * can be seen. Returns the function that makes the write, and takes next to no time. Nothing else may
-   * be written in between, and neither a step nor the write may be made while `isBackedUp`.
+   * be written in between, and the write may not be made while `isBackedUp`. The store keeps `changes`.
    */
-  prepare?(changes: readonly StateChange[]): Steps<() => void>;
+  prepare?(changes: ChangeSet): Steps<() => void>;
   /**
    * Whether so much is waiting for the disk that `write` should not be called for now. Only a store
    * that queues its writes has it.
@@ -59,7 +78,7 @@ export interface StateStore extends StateReader {
   durableWrites(): number;
   /**
    * Returns a consistent view of the state. It may lag behind `get`, but has
-   * everything that is durable.
+   * everything that is durable. Those that are taken a moment later have all that was written before.
    */
   snapshot(): StateSnapshot;
   /** Starts a new generation of the state, separate from the current one. */

@@ -95,6 +95,9 @@ const EXPLAIN_TIMEOUT_MS = 1_500;
 /** Shorter than the time that load balancers usually give a health check. */
 const LEADERSHIP_TIMEOUT_MS = 1_000;
 
+/** How long purging the log waits until the state of its entries is durable, in ms. */
+const PURGE_WAIT_MS = 1_000;
+
 export interface MemberServiceParts {
   readonly state: StateStore;
   readonly calls: Pick<NodeCalls, "admin">;
@@ -298,7 +301,16 @@ export class MemberService implements KvService {
       const message = `upTo must be a positive integer, not ${upTo}`;
       throw new CaucusError("invalid_argument", message);
     }
-    return this.#require(undefined).raft.driver.compact(upTo);
+    const { clock, deadlines } = this.#parts;
+    const { driver } = this.#require(undefined).raft;
+    const wanted = Math.min(upTo ?? Number.POSITIVE_INFINITY, driver.view().appliedIndex);
+    const endMs = clock.monotonicMs() + PURGE_WAIT_MS;
+    for (;;) {
+      const [index, nowMs] = [driver.compact(wanted), clock.monotonicMs()];
+      if (index >= wanted || nowMs >= endMs) return index;
+      await new Promise<void>((resolve) => deadlines.add(nowMs + 1, resolve));
+      this.#require(undefined);
+    }
   }
 
   status(): NodeStatus {

@@ -130,7 +130,7 @@ export class LeaseKeeper {
   }
 
   /** Call this with all changes of the state, after they have been written. */
-  written(changes: readonly StateChange[]): void {
+  written(changes: Iterable<StateChange>): void {
     const reign = this.#reign;
     if (reign === undefined) return;
     for (const change of changes) {

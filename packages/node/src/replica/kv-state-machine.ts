@@ -12,6 +12,7 @@ import { assert, assertNever, CaucusError, type Steps, takeSteps } from "@caucus
 import {
   applyInSteps,
   type CommandResult,
+  changesOfLeases,
   describeUnknownLevel,
   isEnvelope,
   KNOWN_STATE_LEVEL,
@@ -43,8 +44,6 @@ const BATCH_WORK_BYTES_MAX: number = 16 * 1024 * 1024;
 
 /** A batch of shorter entries ends once they add up to the work of so many turns. */
 const BATCH_TURNS_MAX = 16;
-/** Fewer changes are written in one turn: preparing them would wait for the disk. */
-const PREPARED_CHANGES_MIN = 4_096;
 
 type Results = readonly (CommandResult | undefined)[];
 
@@ -70,6 +69,8 @@ export interface StateMachineOptions {
    * snapshot replaces the state.
    */
   readonly onWritten?: (changes: readonly StateChange[]) => void;
+  /** Like `onWritten`, but may leave out what concerns no lease, which spares a large entry much memory. */
+  readonly onLeasesWritten?: (changes: Iterable<StateChange>) => void;
   /**
    * How much work on one entry a call of `apply` does, in `heldBytes`. It changes no result. Default:
    * all of it.
@@ -170,27 +171,30 @@ export class KvStateMachine implements StateMachine<CommandResult> {
     }
     const last = entries[results.length - 1] as AppliedEntry;
     writeAppliedPosition(pending, { index: last.entry.index, term: last.entry.term });
-    const changes = pending.changes();
-    const preparing =
-      isLong && changes.length >= PREPARED_CHANGES_MIN && this.#store.prepare?.(changes);
+    const store = this.#store;
+    const preparing = pending.isPacked && store.prepare?.(pending.changeSet());
     const write = preparing ? yield* inTurns(preparing, turnWorkBytes) : undefined;
     if (this.#options.mayWrite?.(pending) === false) return [];
-    if (write === undefined) this.#store.write(changes);
+    if (write === undefined) (store.writeBehind ?? store.write).call(store, pending.changes());
     else write();
-    pending.clear();
-    this.#reusable = pending;
     this.#appliedIndex = last.entry.index;
     this.#pendingWrites.push({ number: ++this.#writes, index: last.entry.index });
-    this.#options.onWritten?.(changes);
+    this.#options.onWritten?.(pending.changes());
+    this.#options.onLeasesWritten?.(changesOfLeases(pending));
+    pending.clear();
+    this.#reusable = pending;
     return results;
+  }
+
+  flush(): void {
+    this.#store.flush?.();
   }
 
   durableIndex(): LogIndex {
     const durableWrites = this.#store.durableWrites();
-    const firstPending = this.#pendingWrites.findIndex((write) => write.number > durableWrites);
-    const settled = firstPending === -1 ? this.#pendingWrites.length : firstPending;
-    for (const write of this.#pendingWrites.splice(0, settled)) {
-      this.#durableIndex = Math.max(this.#durableIndex, write.index);
+    const writes = this.#pendingWrites;
+    while (writes[0] !== undefined && writes[0].number <= durableWrites) {
+      this.#durableIndex = (writes.shift() as PendingWrite).index;
     }
     return this.#durableIndex;
   }

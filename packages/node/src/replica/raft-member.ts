@@ -40,8 +40,8 @@ export interface RaftMemberParts {
   readonly applied: (index: LogIndex) => void;
   /** Asked before each batch of entries changes the state. */
   readonly mayWrite: (next: PointReader) => boolean;
-  /** Called with all changes of the state, except when a snapshot replaces it. */
-  readonly written: (changes: readonly StateChange[]) => void;
+  /** Called with at least the changes of leases, except when a snapshot replaces the state. */
+  readonly written: (changes: Iterable<StateChange>) => void;
   readonly committed: (latencyMs: number) => void;
   readonly poisoned: (error: Error) => void;
 }
@@ -78,7 +78,7 @@ export class RaftMember {
           poisoned(error);
         },
         mayWrite: parts.mayWrite,
-        onWritten: parts.written,
+        onLeasesWritten: parts.written,
       }),
       transport: parts.transport,
       rng,

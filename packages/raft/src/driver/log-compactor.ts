@@ -37,7 +37,7 @@ export class LogCompactor {
   maybeCompact(appliedIndex: LogIndex, streamingIndex: LogIndex | undefined): void {
     const state = this.#state(appliedIndex, streamingIndex);
     const target = compactionTarget(this.#parts.config, state);
-    if (target !== undefined) this.#drop(target, appliedIndex);
+    if (target !== undefined) this.#drop(target, state);
   }
 
   /**
@@ -45,8 +45,7 @@ export class LogCompactor {
    * entries for slow followers.
    */
   compactTo(upTo: LogIndex, appliedIndex: LogIndex, streamingIndex: LogIndex | undefined): void {
-    const state = this.#state(appliedIndex, streamingIndex);
-    this.#drop(Math.min(upTo, releasable(this.#parts.config, state)), appliedIndex);
+    this.#drop(Math.min(upTo, appliedIndex), this.#state(appliedIndex, streamingIndex));
   }
 
   #state(appliedIndex: LogIndex, streamingIndex: LogIndex | undefined): CompactionState {
@@ -60,10 +59,11 @@ export class LogCompactor {
     };
   }
 
-  #drop(index: LogIndex, appliedIndex: LogIndex): void {
-    const { logStore, raft } = this.#parts;
-    const target = Math.min(index, appliedIndex);
-    if (target <= raft.view().compactedIndex) return;
+  #drop(wanted: LogIndex, state: CompactionState): void {
+    const { config, logStore, raft, stateMachine } = this.#parts;
+    if (wanted > state.durableIndex) stateMachine.flush?.();
+    const target = Math.min(wanted, releasable(config, state));
+    if (target <= state.compactedIndex) return;
     // Compact the core first: it needs the term of the entry at `target`, which
     // the store may drop at once.
     const term = raft.termAt(target);
@@ -85,7 +85,7 @@ interface CompactionState {
 }
 
 /**
- * Returns the index up to which to compact the log now; undefined if
+ * Returns the index up to which the log should be compacted; undefined if
  * compaction is not worthwhile yet.
  */
 function compactionTarget(config: RaftDriverConfig, state: CompactionState): LogIndex | undefined {
@@ -93,13 +93,12 @@ function compactionTarget(config: RaftDriverConfig, state: CompactionState): Log
   const isHeavy = state.appliedBytes >= config.compactionBytes;
   if (applied < config.compactionEntries && !isHeavy) {
     const isLongReplay = state.compactedIndex === 0 && state.appliedBytes >= REPLAYED_BYTES_MAX;
-    return isLongReplay ? Math.min(1, releasable(config, state)) : undefined;
+    return isLongReplay ? 1 : undefined;
   }
   // Keep at most half of the applied entries. If entries are large, the log may hold fewer than
   // `compactionKeepEntries`.
   const keep = Math.min(config.compactionKeepEntries, Math.floor(applied / 2));
-  const target = Math.min(state.appliedIndex - keep, releasable(config, state));
-  return target > state.compactedIndex ? target : undefined;
+  return state.appliedIndex - keep;
 }
 
 /**

@@ -87,6 +87,8 @@ export interface StateMachine<Result = unknown> {
   isWorking?(): boolean;
   /** Index up to which the effects are durable. The log may be compacted up to this index. */
   durableIndex(): LogIndex;
+  /** Begins to make all effects durable. Called in each turn in which a compaction waits for that. */
+  flush?(): void;
   /** Opens a consistent view of an applied state that includes at least every compacted entry. */
   openSnapshot(): SnapshotSource;
   receiveSnapshot(meta: SnapshotMeta): SnapshotReceiver;

@@ -1,5 +1,7 @@
 import { assert, type Steps } from "@caucus/base";
 import {
+  type ChangeSet,
+  compareBytes,
   heldBytes,
   type StateChange,
   type StateInstall,
@@ -13,22 +15,26 @@ import { GenerationInstall, type Generations } from "../generation-install.ts";
 import { type Journal, partsOf, type StorageWrite } from "../storage-write.ts";
 import { DatabaseSnapshot } from "./database-snapshot.ts";
 import { EmptyRanges, findEmptyRanges } from "./empty-ranges.ts";
-import type { Database, Row } from "./engine.ts";
+import type { Database } from "./engine.ts";
 import { GENERATION_PREFIX_BYTES, generationKey, stateKey } from "./key-layout.ts";
-import { type Unwritten, UnwrittenChanges } from "./unwritten-changes.ts";
-import { OperationBuffers } from "./write-encoder.ts";
+import { ReadCache } from "./read-cache.ts";
+import { UnwrittenChanges } from "./unwritten-changes.ts";
+import { OperationBuffers, releasable } from "./write-encoder.ts";
 
-/** As text, keys have only units up to 0xff. */
-const AFTER_ALL_KEYS = "\u0100";
 const SCAN_PAGE_RECORDS = 128;
 const SCAN_PAGE_BYTES: number = 1024 * 1024;
 
 /** N157: with the largest batch on top, this is still below the limit of the writer's queue. */
 const UNWRITTEN_BYTES_MAX: number = 16 * 1024 * 1024;
 
+/** S20: `writeBehind` gathers changes for this long, in ms. */
+const GATHER_MS = 100;
+/** Or up to so many `heldBytes`. Entries of the log wait a few milliseconds behind such a write. */
+const GATHERED_BYTES_MAX: number = 512 * 1024;
+
 /**
- * The state in a database. Reads go through an overlay with the changes that
- * the database does not have yet.
+ * The state in a database. Reads go through an overlay with the changes that the database does not
+ * have yet. They gather there, and go to the journal as one write with one record for each key.
  */
 export class DatabaseStateStore implements StateStore {
   readonly #database: Database;
@@ -41,9 +47,14 @@ export class DatabaseStateStore implements StateStore {
   #known: number | undefined;
   readonly #snapshots: Set<DatabaseSnapshot> = new Set();
   #durableWrites = 0;
+  /** The calls of `write` and `writeBehind` that the journal has not been given, and their size. */
+  #gatheredWrites = 0;
+  #gatheredBytes = 0;
+  #timer: NodeJS.Timeout | undefined;
+  /** Whether the journal has been given a write since the last `flush`. */
+  #isUnflushed: boolean = false;
+  /** What the journal has been given, and the database lacks. */
   #unwrittenBytes = 0;
-  /** Whether a prepared write waits until the database has all earlier ones. */
-  #isDraining: boolean = false;
 
   constructor(database: Database, journal: Journal, generations: Generations) {
     this.#database = database;
@@ -55,7 +66,7 @@ export class DatabaseStateStore implements StateStore {
     const generation = this.#generation();
     const cached = this.#cache.get(text);
     if (cached !== undefined) return cached;
-    const unwritten = this.#overlay.get(text);
+    const unwritten = this.#overlay.get(key, text);
     if (unwritten !== undefined) return unwritten.value;
     const value = this.#database.get("state", stateKey(generation, key));
     if (value !== undefined) this.#cache.add(text, value);
@@ -73,7 +84,7 @@ export class DatabaseStateStore implements StateStore {
     const stored =
       database.getMany?.("state", wanted) ?? wanted.map((key) => database.get("state", key));
     return Array.from(texts, (text, place) => {
-      const unwritten = this.#overlay.get(text);
+      const unwritten = this.#overlay.get(keys[place] as Uint8Array, text);
       return unwritten === undefined ? stored[place] : unwritten.value;
     });
   }
@@ -87,106 +98,122 @@ export class DatabaseStateStore implements StateStore {
       const empty = this.#empty.next(bytesToText(from));
       const isLast =
         empty === undefined || (range.to !== undefined && bytesToText(range.to) <= empty.from);
-      const part = this.#scan(generation, {
-        from,
-        to: isLast ? range.to : textToBytes(empty.from),
-        limit,
-      });
+      const to = isLast ? range.to : textToBytes(empty.from);
+      const part = this.#overlay.scan({ from, to, limit }, (of) =>
+        this.#scanStored(generation, of),
+      );
       records = records.length === 0 ? part : records.concat(part);
       if (isLast || records.length >= range.limit) return records;
       from = textToBytes(empty.to);
     }
   }
 
-  #scan(generation: number, range: StateRange): readonly StateRecord[] {
-    const from = stateKey(generation, range.from);
-    const to =
-      range.to === undefined ? generationKey(generation + 1) : stateKey(generation, range.to);
-    const start = bytesToText(range.from);
-    const end = range.to === undefined ? AFTER_ALL_KEYS : bytesToText(range.to);
-    if (range.limit <= 0 || start >= end) return [];
-    const overlay = this.#overlay.between(start, end);
-    const iterator = this.#database.iterate("state", from, to, SCAN_PAGE_BYTES);
-    let pageRecords = Math.min(range.limit, SCAN_PAGE_RECORDS);
-    const nextPage = (): readonly Row[] => {
-      const page = iterator.next(pageRecords);
-      // The scan needs further pages if changes hide records of this one, maybe many.
-      pageRecords = SCAN_PAGE_RECORDS;
-      return page;
-    };
+  #scanStored(generation: number, { from, limit, to }: StateRange): readonly StateRecord[] {
+    const records: StateRecord[] = [];
+    if (limit <= 0 || (to !== undefined && compareBytes(from, to) >= 0)) return records;
+    const start = stateKey(generation, from);
+    const end = to === undefined ? generationKey(generation + 1) : stateKey(generation, to);
+    const iterator = this.#database.iterate("state", start, end, SCAN_PAGE_BYTES);
     try {
-      return mergeOverlay(nextPage, overlay, range.limit);
+      while (records.length < limit) {
+        const page = iterator.next(Math.min(limit - records.length, SCAN_PAGE_RECORDS));
+        if (page.length === 0) break;
+        for (const { key, value } of page) {
+          records.push({ key: key.subarray(GENERATION_PREFIX_BYTES), value });
+        }
+      }
+      return records;
     } finally {
       iterator.close();
     }
   }
 
   write(changes: readonly StateChange[]): void {
-    const generation = this.#generation();
-    let bytes = 0;
-    const texts = changes.map(({ key, text = bytesToText(key), value }) => {
-      bytes += heldBytes(key, value);
-      this.#cache.update(text, value);
-      if (value !== undefined) this.#empty.fill(text);
-      return text;
-    });
-    this.#append({ kind: "state", generation, changes }, this.#overlay.add(texts, changes), bytes);
+    this.#gather(changes);
+    this.#handOver();
   }
 
-  /** S18: builds the next overlay aside. It replaces the present one once that is empty. */
-  *prepare(changes: readonly StateChange[]): Steps<() => void> {
+  writeBehind(changes: readonly StateChange[]): void {
+    this.#gather(changes);
+    if (this.#gatheredBytes >= GATHERED_BYTES_MAX) this.#handOver();
+    else this.#timer ??= setTimeout(() => this.#handOver(), GATHER_MS);
+  }
+
+  flush(): void {
+    this.#handOver();
+    if (this.#isUnflushed) this.#journal.flush(() => undefined);
+    this.#isUnflushed = false;
+  }
+
+  /** S18: the changes themselves become a layer of the overlay. */
+  *prepare(changes: ChangeSet): Steps<() => void> {
     const generation = this.#generation();
-    const overlay = new UnwrittenChanges();
     const buffers = new OperationBuffers();
-    let write = 0;
+    const encoded: Uint8Array[] = [];
     let bytes = 0;
     for (const part of partsOf(changes)) {
-      const texts = part.changes.map(({ key, text = bytesToText(key), value }) => {
-        if (value !== undefined) this.#empty.fill(text);
-        return text;
-      });
-      write = overlay.addPart(texts, part.changes);
+      for (const { key, value } of part.changes) {
+        if (value !== undefined && this.#empty.hasAny) this.#empty.fill(bytesToText(key));
+      }
       buffers.addState(generation, part.changes);
+      encoded.push(...buffers.take().map(releasable));
       bytes += part.bytes;
       yield part.bytes;
     }
-    const emptied = yield* findEmptyRanges(this, changes, overlay);
-    while (this.#unwrittenBytes > 0) {
-      this.#isDraining = true;
-      yield Number.POSITIVE_INFINITY;
-    }
+    const emptied = yield* findEmptyRanges(this, changes);
     return () => {
-      assert(
-        this.#unwrittenBytes === 0 && this.#generation() === generation,
-        "the state must not change while a write is prepared",
-      );
-      this.#overlay = overlay;
+      assert(this.#generation() === generation, "a write was prepared for another state");
+      this.#handOver();
+      this.#overlay.add(changes);
       for (const range of emptied) this.#empty.add(range);
       this.#cache = new ReadCache();
-      this.#append({ kind: "state", generation, changes, encoded: buffers.take() }, write, bytes);
+      this.#append({ kind: "state", generation, changes: [], encoded }, 1, bytes);
     };
   }
 
-  /** `write` is its number in the overlay. */
-  #append(change: StorageWrite, write: number, bytes: number): void {
-    const overlay = this.#overlay;
+  #gather(changes: readonly StateChange[]): void {
+    this.#generation();
+    for (const change of changes) {
+      const { key, text = bytesToText(key), value } = change;
+      this.#gatheredBytes += heldBytes(key, value);
+      this.#cache.update(text, value);
+      if (value !== undefined) this.#empty.fill(text);
+      this.#overlay.gather(change, text);
+    }
+    this.#gatheredWrites++;
+  }
+
+  /** K23: what was gathered for a generation that has been replaced is gone, but its writes count. */
+  #handOver(): void {
+    if (this.#gatheredWrites === 0) return;
+    const generation = this.#generation();
+    const changes = this.#overlay.takeGathered();
+    this.#append({ kind: "state", generation, changes }, this.#gatheredWrites, this.#gatheredBytes);
+    this.#gatheredWrites = this.#gatheredBytes = 0;
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+  }
+
+  /** `write` stands for so many `calls`, and is the newest one of the overlay. */
+  #append(write: StorageWrite, calls: number, bytes: number): void {
     this.#unwrittenBytes += bytes;
+    this.#isUnflushed = true;
+    const overlay = this.#overlay;
     this.#journal.append(
-      change,
+      write,
       (error) => {
-        if (error === undefined) this.#durableWrites += 1;
+        if (error === undefined) this.#durableWrites += calls;
       },
       (error) => {
         this.#unwrittenBytes -= bytes;
-        this.#isDraining &&= this.#unwrittenBytes > 0;
         // A poisoned store keeps its overlay, so that reads still see what they have seen before.
-        if (error === undefined) overlay.written(write);
+        if (error === undefined) overlay.written();
       },
     );
   }
 
   isBackedUp(): boolean {
-    return this.#isDraining || this.#unwrittenBytes > UNWRITTEN_BYTES_MAX;
+    return this.#unwrittenBytes > UNWRITTEN_BYTES_MAX;
   }
 
   durableWrites(): number {
@@ -194,6 +221,7 @@ export class DatabaseStateStore implements StateStore {
   }
 
   snapshot(): StateSnapshot {
+    this.#handOver();
     const generation = this.#generations.inForce;
     const snapshot: DatabaseSnapshot = new DatabaseSnapshot(this.#database, generation, () => {
       this.#snapshots.delete(snapshot);
@@ -208,6 +236,7 @@ export class DatabaseStateStore implements StateStore {
 
   /** Closes all open snapshots. Call this before the database is closed. */
   close(): void {
+    clearTimeout(this.#timer);
     for (const snapshot of [...this.#snapshots]) snapshot.close();
   }
 
@@ -221,89 +250,5 @@ export class DatabaseStateStore implements StateStore {
       this.#empty = new EmptyRanges();
     }
     return inForce;
-  }
-}
-
-/** Merges stored records and the overlay in key order. If both have a key, the overlay wins. */
-function mergeOverlay(
-  nextPage: () => readonly Row[],
-  overlay: Iterator<readonly [string, Unwritten], undefined>,
-  limit: number,
-): StateRecord[] {
-  const merged: StateRecord[] = [];
-  let page = nextPage();
-  let row = 0;
-  let over = overlay.next().value;
-  while (merged.length < limit) {
-    if (row === page.length && page.length > 0) {
-      page = nextPage();
-      row = 0;
-    }
-    const stored = page[row];
-    const storedText =
-      stored === undefined ? undefined : bytesToText(stored.key).slice(GENERATION_PREFIX_BYTES);
-    const [overText, unwritten] = over ?? [undefined, undefined];
-    if (overText === undefined || unwritten === undefined) {
-      if (stored === undefined) break;
-      merged.push({ key: stored.key.subarray(GENERATION_PREFIX_BYTES), value: stored.value });
-      row += 1;
-      continue;
-    }
-    if (stored !== undefined && storedText !== undefined && storedText < overText) {
-      merged.push({ key: stored.key.subarray(GENERATION_PREFIX_BYTES), value: stored.value });
-      row += 1;
-      continue;
-    }
-    if (storedText === overText) row += 1;
-    over = overlay.next().value;
-    if (unwritten.value !== undefined) merged.push({ key: unwritten.key, value: unwritten.value });
-  }
-  assert(merged.length <= limit, "a scan returned more than its limit");
-  return merged;
-}
-
-/** Maximum number of records in each of the two parts. */
-const RECORDS_MAX = 4_096;
-/** Maximum size of a record with its key. With larger ones, the cache could take much memory. */
-const RECORD_BYTES_MAX = 2_048;
-
-/**
- * The current values of keys that were read lately. Most of what a small read costs is the call of
- * the engine's binding, and every request needs the same few records, such as the counters.
- */
-export class ReadCache {
-  #recent: Map<string, Uint8Array> = new Map();
-  /** What `#recent` held when it was last full. Records that are read again return there. */
-  #older: Map<string, Uint8Array> = new Map();
-
-  get(key: string): Uint8Array | undefined {
-    const recent = this.#recent.get(key);
-    if (recent !== undefined) return recent;
-    const older = this.#older.get(key);
-    if (older === undefined) return undefined;
-    this.#older.delete(key);
-    this.add(key, older);
-    return older;
-  }
-
-  /** Call this with what the database has, if `get` did not find the key. */
-  add(key: string, value: Uint8Array): void {
-    if (key.length + value.length > RECORD_BYTES_MAX) return;
-    if (this.#recent.size >= RECORDS_MAX) {
-      this.#older = this.#recent;
-      this.#recent = new Map();
-    }
-    this.#recent.set(key, value);
-  }
-
-  /** Call this for every write. Keys that nobody reads do not enter the cache. */
-  update(key: string, value: Uint8Array | undefined): void {
-    const fits = value !== undefined && key.length + value.length <= RECORD_BYTES_MAX;
-    if (fits && this.#recent.has(key)) {
-      this.#recent.set(key, value);
-      return;
-    }
-    const isKnown = this.#recent.delete(key) || this.#older.delete(key);
-    if (isKnown && value !== undefined) this.add(key, value);
   }
 }

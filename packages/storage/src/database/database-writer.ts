@@ -98,7 +98,9 @@ export class DatabaseWriter implements Journal {
   }
 
   append(write: StorageWrite, durable: JournalCallback, written?: JournalCallback): void {
-    const isLong = write.kind === "state" && write.changes.length >= MANY_CHANGES;
+    const isLong =
+      write.kind === "state" &&
+      (write.encoded !== undefined || write.changes.length >= MANY_CHANGES);
     if (isLong && this.#pending?.synced) this.#post();
     const fence = write.kind === "log" ? write.fence : undefined;
     this.#enqueue(() => this.#encoder.add(write), isSynced(write), fence, durable, written);

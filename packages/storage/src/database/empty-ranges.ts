@@ -4,9 +4,16 @@
  * tombstones of RocksDB. Forgetting a range costs only time. Keys are text, as in the overlay.
  */
 import { compareTexts, lowerBound, type Steps } from "@caucus/base";
-import { heldBytes, type StateChange, type StateReader } from "@caucus/kv";
-import { bytesToText, textToBytes } from "../bytes-text.ts";
-import type { UnwrittenChanges } from "./unwritten-changes.ts";
+import {
+  type ChangeSet,
+  compareBytes,
+  heldBytes,
+  type KeyRange,
+  keyAfter,
+  type StateReader,
+  type StateRecord,
+} from "@caucus/kv";
+import { bytesToText } from "../bytes-text.ts";
 
 /** No key in [from, to) exists. */
 export interface EmptyRange {
@@ -20,11 +27,17 @@ const GROUP_KEYS = 64;
 /** Passing fewer keys takes a millisecond. */
 const MARKS_MIN = 4;
 const RANGES_MAX = 128;
+/** Passing a change copies none of its bytes. */
+const PASSED_WORK = 32;
 
 export class EmptyRanges {
   /** In order, and none overlaps another. */
   #ranges: readonly EmptyRange[] = [];
   #ends: readonly string[] = [];
+
+  get hasAny(): boolean {
+    return this.#ranges.length > 0;
+  }
 
   /** The first range that ends after `key`. */
   next(key: string): EmptyRange | undefined {
@@ -60,44 +73,47 @@ export class EmptyRanges {
   }
 }
 
-/**
- * Finds the ranges that are empty once `state` has the changes, which `overlay` holds. Only deletions
- * that come in the order of their keys are noticed, as those of a range or a lease do.
- */
-export function* findEmptyRanges(
-  state: StateReader,
-  changes: readonly StateChange[],
-  overlay: UnwrittenChanges,
-): Steps<readonly EmptyRange[]> {
+/** Finds the ranges that are empty once `state` has the changes. */
+export function* findEmptyRanges(state: StateReader, changes: ChangeSet): Steps<EmptyRange[]> {
   const found: EmptyRange[] = [];
-  let open: EmptyRange | undefined;
-  let group: string[] = [];
-  for (const { key, text, value } of changes) {
-    if (value !== undefined || group.push(text ?? bytesToText(key)) < GROUP_KEYS) continue;
-    const [first, last] = [group.sort(compareTexts)[0] as string, group.at(-1) as string];
-    group = [];
-    if (open === undefined || first < open.to) open = { from: first, to: first, marks: [] };
-    const to = `${last}\0`;
-    if (isEmptied(state, overlay, open.to, to)) {
-      open.to = to;
-      if (open.marks.push(last) === MARKS_MIN && found.length < RANGES_MAX) found.push(open);
+  let open: { readonly range: EmptyRange; end: Uint8Array } | undefined;
+  let group: Uint8Array[] = [];
+  for (const { key, value } of changes.between({ from: new Uint8Array(0), to: undefined })) {
+    if (value !== undefined) {
+      [open, group] = [undefined, []];
+      yield PASSED_WORK;
+      continue;
+    }
+    if (group.push(key) < GROUP_KEYS) continue;
+    const [from, end] = [open?.end ?? (group[0] as Uint8Array), keyAfter(key)];
+    const part = { from, to: end, limit: GROUP_KEYS + 1 };
+    if (
+      changes.covered?.some((range) => contains(range, part)) ||
+      hasOnly(state.scan(part), group)
+    ) {
+      const range = open?.range ?? { from: bytesToText(from), to: "", marks: [] };
+      range.to = bytesToText(end);
+      if (range.marks.push(bytesToText(key)) === MARKS_MIN && found.length < RANGES_MAX) {
+        found.push(range);
+      }
+      open = { range, end };
     } else open = undefined;
+    group = [];
     yield GROUP_KEYS * heldBytes(key, undefined);
   }
   return found;
 }
 
-/** Gives up if the range has more than a group of keys. */
-function isEmptied(
-  state: StateReader,
-  overlay: UnwrittenChanges,
-  from: string,
-  to: string,
-): boolean {
-  let deleted = 0;
-  for (const [, { value }] of overlay.between(from, to)) {
-    if (value !== undefined || ++deleted > GROUP_KEYS) return false;
+function contains({ from, to }: KeyRange, part: { from: Uint8Array; to: Uint8Array }): boolean {
+  return compareBytes(from, part.from) <= 0 && (to === undefined || compareBytes(part.to, to) <= 0);
+}
+
+/** Whether every record has one of the keys. Both are in order. */
+function hasOnly(records: readonly StateRecord[], keys: readonly Uint8Array[]): boolean {
+  let at = 0;
+  for (const key of keys) {
+    const record = records[at];
+    if (record !== undefined && compareBytes(record.key, key) === 0) at++;
   }
-  const rows = state.scan({ from: textToBytes(from), to: textToBytes(to), limit: deleted + 1 });
-  return rows.every(({ key }) => overlay.get(bytesToText(key)) !== undefined);
+  return at === records.length;
 }

@@ -220,6 +220,7 @@ async function startStores(
   let closing: Promise<void> | undefined;
   const close = async (): Promise<void> => {
     await Promise.all([space.close(), identityFile.close()]);
+    stateStore.flush?.();
     await new Promise<void>((done) => logStore.close(done));
     await thread.close();
     stateStore.close();

@@ -209,12 +209,32 @@ export class OperationBuffers {
 }
 
 /**
+ * Copies operations of a large write into memory that decoding gives back at once. The engine makes two
+ * more copies of the write, long before the garbage collector would come.
+ */
+export function releasable(operations: Uint8Array): Uint8Array {
+  const { length } = operations;
+  const copy = new Uint8Array(new ArrayBuffer(length, { maxByteLength: length }), 0, length);
+  copy.set(operations);
+  return copy;
+}
+
+/** Code that has once met resizable memory stays slower, so it is only ever copied. */
+function released(operations: Uint8Array): Uint8Array {
+  const memory = operations.buffer as ArrayBuffer;
+  if (!memory.resizable) return operations;
+  const copy = new Uint8Array(operations);
+  memory.resize(0);
+  return copy;
+}
+
+/**
  * Unpacks the operations that `WriteEncoder.take` returned. Keys and values are views into the
  * buffers.
  */
 export function* decodeOperations(buffers: readonly Uint8Array[]): Generator<BatchOperation> {
   for (const buffer of buffers) {
-    const reader = new ByteReader(buffer);
+    const reader = new ByteReader(released(buffer));
     while (reader.remaining > 0) {
       const flags = reader.u8();
       const column = (flags & 1) === 1 ? STATE_COLUMN : LOG_COLUMN;

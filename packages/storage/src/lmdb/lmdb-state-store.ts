@@ -1,5 +1,6 @@
 import { CaucusError, type Steps } from "@caucus/base";
 import {
+  type ChangeSet,
   KEY_BYTES_MAX,
   overlongKey,
   type StateChange,
@@ -53,14 +54,21 @@ export class LmdbStateStore implements StateStore {
 
   /** Throws `unsupported`, and writes nothing, if a key is too long. */
   write(changes: readonly StateChange[]): void {
-    const refusal = refusalOfKeys(changes);
-    if (refusal !== undefined) throw refusal;
-    if (this.#snapshots.size > 0) this.#preserve(changes);
+    this.#admit(changes);
     this.#state.write(changes);
   }
 
+  writeBehind(changes: readonly StateChange[]): void {
+    this.#admit(changes);
+    this.#state.writeBehind(changes);
+  }
+
+  flush(): void {
+    this.#state.flush();
+  }
+
   /** An undo record does no harm before its write, or without it: it says what the state says. */
-  *prepare(changes: readonly StateChange[]): Steps<() => void> {
+  *prepare(changes: ChangeSet): Steps<() => void> {
     for (const part of partsOf(changes)) {
       const refusal = refusalOfKeys(part.changes);
       if (refusal !== undefined) throw refusal;
@@ -118,10 +126,17 @@ export class LmdbStateStore implements StateStore {
 
   close(): void {
     for (const snapshot of this.#snapshots) snapshot.close();
+    this.#state.close();
+  }
+
+  #admit(changes: readonly StateChange[]): void {
+    const refusal = refusalOfKeys(changes);
+    if (refusal !== undefined) throw refusal;
+    if (this.#snapshots.size > 0) this.#preserve(changes);
   }
 
   /** S16: a snapshot that needs too much is given up. A write never waits for a reader. */
-  #preserve(changes: readonly StateChange[], ready?: ReadonlySet<UndoSnapshot>): void {
+  #preserve(changes: Iterable<StateChange>, ready?: ReadonlySet<UndoSnapshot>): void {
     let bytes = 0;
     for (const snapshot of [...this.#snapshots].reverse()) {
       const onDisk = UNDO_BYTES_MAX - bytes - snapshot.undoBytes;

@@ -61,7 +61,7 @@ export class UndoSnapshot implements StateSnapshot {
   }
 
   /** Saves what `changes` are about to replace. Returns false if that takes more than `bytesMax`. */
-  preserve(changes: readonly StateChange[], bytesMax: number): boolean {
+  preserve(changes: Iterable<StateChange>, bytesMax: number): boolean {
     const { state, undo } = this.#sources;
     const records: StateRecord[] = [];
     let bytes = 0;

@@ -44,12 +44,23 @@ export function* keysOfLease(
   from: Uint8Array = new Uint8Array(0),
   pageKeys: number = PAGE_KEYS,
 ): Generator<Uint8Array> {
+  for (const page of pagesOfLease(state, lease, from, pageKeys, PAGE_KEYS)) yield* page;
+}
+
+/** The same in pages: one of `firstKeys`, then those of `laterKeys`. */
+export function* pagesOfLease(
+  state: StateReader,
+  lease: bigint,
+  from: Uint8Array,
+  firstKeys: number,
+  laterKeys: number = firstKeys,
+): Generator<readonly Uint8Array[]> {
   let next = from;
   // The exact limit ends the scan before it meets what is left of leases that have ended.
   let left = readLease(state, lease)?.keys ?? 0;
-  for (let size = pageKeys; left > 0; size = PAGE_KEYS) {
+  for (let size = firstKeys; left > 0; size = laterKeys) {
     const page = listLeaseKeys(state, lease, next, Math.min(left, size));
-    yield* page;
+    yield page;
     const last = page[size - 1];
     if (last === undefined) return;
     left -= size;

@@ -6,14 +6,16 @@
 import type { Steps } from "@caucus/base";
 import type { Quota } from "../../model/auth-command.ts";
 import type { Command } from "../../model/command.ts";
-import { isDataKey, userKey } from "../../model/key-layout.ts";
-import { compareBytes, quoteKey } from "../../model/key-range.ts";
+import { dataBounds, type KeyBounds, userKey } from "../../model/key-layout.ts";
+import { prefixEnd, quoteKey } from "../../model/key-range.ts";
 import type { StateCounters } from "../../model/state-records.ts";
-import { heldBytes, type StateChange } from "../../model/state-store.ts";
+import { type ChangeSet, heldBytes } from "../../model/state-store.ts";
 import { type Executed, inSteps, refused } from "../command-type.ts";
 import { beginExecution } from "../commands.ts";
 import { PendingState } from "../pending-state.ts";
 import { quotaBytes, readQuotas, writeQuotas } from "./quota-records.ts";
+
+const ALL_KEYS: KeyBounds = dataBounds(new Uint8Array(0), undefined);
 
 export function executeWithinQuotas(
   state: PendingState,
@@ -32,11 +34,12 @@ function* executeOnCopy(
 ): Steps<Executed> {
   const trial = new PendingState(state);
   const executed = yield* inSteps(beginExecution(trial, counters, command));
-  const ofKeys = trial.changes().filter(({ key }) => isDataKey(key));
+  const changes = trial.changeSet();
+  const changesKeys = changes.between(ALL_KEYS).next().done !== true;
   const quotas: Quota[] = [];
   let hasChanged = false;
-  for (const before of ofKeys.length === 0 ? [] : readQuotas(state)) {
-    const after = yield* withChanges(state, before, ofKeys);
+  for (const before of changesKeys ? readQuotas(state) : []) {
+    const after = yield* withChanges(state, before, changes);
     const excess = excessOf(before, after, "bytes") ?? excessOf(before, after, "keys");
     if (excess !== undefined) return refused(counters, "quota", excess);
     quotas.push(after);
@@ -47,29 +50,17 @@ function* executeOnCopy(
   return executed;
 }
 
-function* withChanges(
-  state: PendingState,
-  quota: Quota,
-  changes: readonly StateChange[],
-): Steps<Quota> {
+function* withChanges(state: PendingState, quota: Quota, changes: ChangeSet): Steps<Quota> {
   let { bytes, keys } = quota;
-  for (const { key: stateKey, value } of changes) {
+  const counted = dataBounds(quota.prefix, quota.uncountedFrom ?? prefixEnd(quota.prefix));
+  for (const { key: stateKey, value } of changes.between(counted)) {
     const key = userKey(stateKey);
-    if (!isCounted(quota, key)) {
-      yield quota.prefix.length + 1;
-      continue;
-    }
     const before = state.get(stateKey);
     yield heldBytes(key, before);
     bytes += quotaBytes(key, value) - quotaBytes(key, before);
     keys += Number(value !== undefined) - Number(before !== undefined);
   }
   return bytes === quota.bytes && keys === quota.keys ? quota : { ...quota, bytes, keys };
-}
-
-function isCounted({ prefix, uncountedFrom }: Quota, key: Uint8Array): boolean {
-  if (!prefix.every((byte, place) => key[place] === byte)) return false;
-  return uncountedFrom === undefined || compareBytes(key, uncountedFrom) < 0;
 }
 
 /** A sum that does not grow may be above its limit, or nobody could make room. */

@@ -21,6 +21,13 @@ import { SMALL_VALUE_BYTES } from "./key-records.ts";
 const PART_EVENTS_MAX = 1_000;
 const PART_BYTES_MAX: number = 64 * 1_024;
 
+/** So many deleted keys are held as objects at most. */
+export const PAGE_KEYS = 256;
+/** The work of giving a key its event, in `heldBytes`. */
+const SETTLED_WORK = 256;
+
+type DeletionKind = Exclude<KeyEvent["kind"], "put">;
+
 interface ChangedKey {
   readonly key: Uint8Array;
   /** What the key had before the command; undefined if it did not exist. */
@@ -50,8 +57,16 @@ export class KeyChanges {
   readonly #revision: number;
   /** Whether the state has a history, which begins with state level 3. */
   readonly #hasHistory: boolean;
-  /** By state key, as text. */
-  readonly #keys: Map<string, ChangedKey> = new Map();
+  /** The keys that have no event yet, by state key as text. */
+  #keys: Map<string, ChangedKey> = new Map();
+  /** The part of the events that is being filled, and the size of its keys. */
+  #events: KeyEvent[] = [];
+  #eventKeyBytes = 0;
+  #parts = 0;
+  /** What the history has grown by. */
+  #historyBytes = 0;
+  /** Most commands touch no lease. */
+  #attachments: AttachmentChanges | undefined;
   /** Whether the command did anything. Without a history, this alone makes a revision. */
   #hasChanged: boolean = false;
 
@@ -93,27 +108,19 @@ export class KeyChanges {
   delete(key: Uint8Array): boolean {
     const before = this.#state.get(dataKey(key));
     if (before === undefined) return false;
-    this.deleteStored(key, before);
+    this.#delete(key, before, "delete");
     return true;
   }
 
-  /** Deletes a key whose stored record is known. */
-  deleteStored(
-    key: Uint8Array,
-    before: Uint8Array,
-    kind: Exclude<KeyEvent["kind"], "put"> = "delete",
-  ): void {
-    // Without a history, nobody needs to know what was there.
-    const known = this.#hasHistory ? replaced(before) : undefined;
-    const stateKey = dataKey(key);
-    const text = latin1(stateKey);
-    this.#change(key, text, known, {
-      kind,
-      lease: 0n,
-      isCreated: false,
-      hasLargeValue: false,
-    });
-    this.#state.delete(stateKey, text);
+  /**
+   * Deletes a key whose stored record is known. Only for commands that change no key twice: the history
+   * of the keys so far may be written at once, so that any number can follow.
+   */
+  deleteStored(key: Uint8Array, before: Uint8Array, kind: DeletionKind = "delete"): void {
+    this.#delete(key, before, kind);
+    if (this.#keys.size < PAGE_KEYS) return;
+    this.#settleKeys();
+    this.#state.pack();
   }
 
   /** Writes the history. Returns the counters, with the next revision if any key has changed. */
@@ -127,41 +134,28 @@ export class KeyChanges {
         ? changeCounters(this.#counters, { revision: this.#revision })
         : this.#counters;
     }
-    const { history } = this.#counters;
-    const events: KeyEvent[] = [];
-    /** Most commands touch no lease. */
-    let attachments: AttachmentChanges | undefined;
-    let { bytes } = history;
-    for (const { before, key, last } of this.#keys.values()) {
-      yield heldBytes(key, before?.bytes);
-      const { kind, lease } = last;
-      // The command created the key and deleted it again.
-      if (before === undefined && kind !== "put") continue;
-      const leaseBefore = before?.record.lease ?? 0n;
-      if (leaseBefore !== 0n || lease !== 0n) {
-        attachments ??= new AttachmentChanges(this.#state, this.#counters.level);
-        attachments.move(key, leaseBefore, lease);
-        if (this.#counters.level >= STATE_LEVEL.locks) this.#requeue(key, leaseBefore, last);
-      }
-      if (before === undefined) {
-        events.push({ kind, key, previousRevision: 0, previousBytes: 0 });
-        continue;
-      }
-      const previousBytes = versionBytes(key, before);
-      events.push({ kind, key, previousRevision: before.record.modRevision, previousBytes });
-      this.#state.put(versionKey(key, this.#revision), before.bytes);
-      bytes += previousBytes;
-    }
-    if (events.length === 0) return this.#counters;
-    const ended = attachments === undefined ? 0 : yield* attachments.finish();
-    const { leases } = this.#counters;
-    bytes += yield* this.#writeEvents(events);
+    yield this.#keys.size * SETTLED_WORK;
+    this.#settleKeys();
+    if (this.#events.length > 0) this.#writeEvents();
+    if (this.#parts === 0) return this.#counters;
+    const ended = this.#attachments === undefined ? 0 : yield* this.#attachments.finish();
+    const { history, leases } = this.#counters;
     const { compactedRevision, revisions, sweptPart, sweptRevision } = history;
+    const bytes = history.bytes + this.#historyBytes;
     return changeCounters(this.#counters, {
       revision: this.#revision,
       history: { compactedRevision, sweptRevision, sweptPart, revisions: revisions + 1, bytes },
       leases: ended === 0 ? leases : { count: leases.count - ended, lastGrant: leases.lastGrant },
     });
+  }
+
+  #delete(key: Uint8Array, before: Uint8Array, kind: DeletionKind): void {
+    // Without a history, nobody needs to know what was there.
+    const known = this.#hasHistory ? replaced(before) : undefined;
+    const stateKey = dataKey(key);
+    const text = latin1(stateKey);
+    this.#change(key, text, known, { kind, lease: 0n, isCreated: false, hasLargeValue: false });
+    this.#state.delete(stateKey, text);
   }
 
   #change(
@@ -181,27 +175,49 @@ export class KeyChanges {
     known.last = last;
   }
 
+  /** Gives the keys so far their events, and moves what they had into the history. */
+  #settleKeys(): void {
+    for (const changed of this.#keys.values()) this.#settle(changed);
+    this.#keys = new Map();
+  }
+
+  #settle({ before, key, last }: ChangedKey): void {
+    const { kind, lease } = last;
+    // The command created the key and deleted it again.
+    if (before === undefined && kind !== "put") return;
+    const leaseBefore = before?.record.lease ?? 0n;
+    if (leaseBefore !== 0n || lease !== 0n) {
+      this.#attachments ??= new AttachmentChanges(this.#state, this.#counters.level);
+      this.#attachments.move(key, leaseBefore, lease);
+      if (this.#counters.level >= STATE_LEVEL.locks) this.#requeue(key, leaseBefore, last);
+    }
+    if (before !== undefined) this.#state.put(versionKey(key, this.#revision), before.bytes);
+    const previousRevision = before?.record.modRevision ?? 0;
+    const previousBytes = before === undefined ? 0 : versionBytes(key, before);
+    this.#historyBytes += previousBytes;
+    this.#eventKeyBytes += key.length;
+    const events = this.#events.push({ kind, key, previousRevision, previousBytes });
+    if (events === PART_EVENTS_MAX || this.#eventKeyBytes >= PART_BYTES_MAX) this.#writeEvents();
+  }
+
   /** A claim to a lock lasts from the creation of its key for as long as that has its lease. */
   #requeue(key: Uint8Array, leaseBefore: bigint, { isCreated, lease }: LastChange): void {
     if (isCreated || lease !== leaseBefore) dequeue(this.#state, key, leaseBefore);
     if (isCreated) enqueue(this.#state, key, lease, this.#revision);
   }
 
-  /** Returns the size of what it has written. */
-  *#writeEvents(events: readonly KeyEvent[]): Steps<number> {
-    const { elapsedMs } = this.#counters;
-    let written = 0;
-    let part = 0;
-    for (let from = 0; from < events.length; part++) {
-      const to = endOfPart(events, from);
-      const bytes = encodeEvents({ elapsedMs, events: events.slice(from, to) });
-      this.#state.put(eventsKey(this.#revision, part), bytes);
-      written += bytes.length;
-      from = to;
-      yield bytes.length;
-    }
-    return written;
+  #writeEvents(): void {
+    const bytes = encodeEvents({ elapsedMs: this.#counters.elapsedMs, events: this.#events });
+    this.#state.put(eventsKey(this.#revision, this.#parts++), bytes);
+    this.#historyBytes += bytes.length;
+    this.#events = [];
+    this.#eventKeyBytes = 0;
   }
+}
+
+/** The work of deleting a key, for a step: its record is read, deleted, and put into the history. */
+export function deletionWork(key: Uint8Array, stored: Uint8Array | undefined): number {
+  return heldBytes(key, stored) + heldBytes(key, undefined);
 }
 
 /** Size of a replaced record with its value, as the history counts it. */
@@ -211,16 +227,6 @@ function versionBytes(key: Uint8Array, { bytes, record }: ReplacedRecord): numbe
 
 function replaced(bytes: Uint8Array): ReplacedRecord {
   return { bytes, record: decodeStoredRecord(bytes) };
-}
-
-function endOfPart(events: readonly KeyEvent[], from: number): number {
-  let bytes = 0;
-  let to = from;
-  while (to < events.length && to - from < PART_EVENTS_MAX && bytes < PART_BYTES_MAX) {
-    bytes += (events[to] as KeyEvent).key.length;
-    to++;
-  }
-  return to;
 }
 
 /**

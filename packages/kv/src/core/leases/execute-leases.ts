@@ -17,12 +17,11 @@ import {
 import type { RefusedResult } from "../../model/result.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import { changeCounters, type StateCounters } from "../../model/state-records.ts";
-import { heldBytes } from "../../model/state-store.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
-import { keysOfLease } from "../auth/leased-keys.ts";
+import { pagesOfLease } from "../auth/leased-keys.ts";
 import { changeHoldings } from "../auth/quota-records.ts";
 import { done, type Executed, refused } from "../command-type.ts";
-import { KeyChanges } from "../keys/key-changes.ts";
+import { deletionWork, KeyChanges, PAGE_KEYS } from "../keys/key-changes.ts";
 import type { PendingState } from "../pending-state.ts";
 import { adopted, disposableLeaseOf, readLease, writeLease } from "./lease-records.ts";
 
@@ -35,6 +34,8 @@ export const LEASE_KEYS_MAX = 50_000;
  * and a program that reads them as a floating-point number does not lose a digit.
  */
 const CHOSEN_IDS_BEGIN = 0x100_0000_0000n;
+
+const FIRST_KEY: Uint8Array = new Uint8Array(0);
 
 /** Why a command can't have its lease. */
 type Denial = Pick<RefusedResult, "reason" | "message">;
@@ -109,22 +110,22 @@ export function* endLease(
   }
   const changes = new KeyChanges(state, counters);
   const kind = expiredGrant === undefined ? "revoked" : "expired";
-  // All are listed first, because each scan would have to sort the changes so far.
-  const keys: Uint8Array[] = [];
-  for (const key of record.onlyKey === undefined ? keysOfLease(state, lease) : [record.onlyKey]) {
-    keys.push(key);
-    yield heldBytes(key, undefined);
-  }
-  for (const key of keys) {
-    const stored = state.get(dataKey(key));
-    if (stored !== undefined) changes.deleteStored(key, stored, kind);
-    yield heldBytes(key, stored);
+  let keys = 0;
+  const { onlyKey } = record;
+  for (const page of onlyKey ? [[onlyKey]] : pagesOfLease(state, lease, FIRST_KEY, PAGE_KEYS)) {
+    if (page.length > 1) changes.prefetch(page.map((key) => ({ key })));
+    for (const key of page) {
+      const stored = state.get(dataKey(key));
+      if (stored !== undefined) changes.deleteStored(key, stored, kind);
+      yield deletionWork(key, stored);
+    }
+    keys += page.length;
   }
   state.delete(leaseKey(lease));
   changeHoldings(state, record.owner, "leases", -1);
   const after = yield* changes.finishInSteps();
   const leases = { count: after.leases.count - 1, lastGrant: after.leases.lastGrant };
-  return done(changeCounters(after, { leases }), keys.length);
+  return done(changeCounters(after, { leases }), keys);
 }
 
 /** K114. The records of all leases are read together, and so are the keys that they name. */

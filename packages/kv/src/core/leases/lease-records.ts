@@ -56,6 +56,11 @@ export function changeOfLease({ key, value }: StateChange):
   return { lease: leaseId(key), record: value === undefined ? undefined : decodeLease(value) };
 }
 
+/** Returns changes among which are all that concern a lease, and at most some thousand others. */
+export function changesOfLeases(state: PendingState): Iterable<StateChange> {
+  return state.isPacked ? state.changeSet().between(LEASE_BOUNDS) : state.changeSet();
+}
+
 /** Returns the first leases with ids above `after`, at most `limit`, in ascending order. */
 export function listLeases(
   reader: StateReader,

@@ -13,18 +13,17 @@ import {
   type Operation,
   rangeKeyBytesMax,
 } from "../../model/command.ts";
-import { dataKey, userKey } from "../../model/key-layout.ts";
+import { dataBounds, dataKey, userKey } from "../../model/key-layout.ts";
 import { compareBytes } from "../../model/key-range.ts";
 import type { KeyRecord } from "../../model/record.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
-import { heldBytes, type StateRecord } from "../../model/state-store.ts";
 import { isTrue } from "../../model/txn.ts";
 import { done, type Executed, refused } from "../command-type.ts";
 import { findRows } from "../keys/find-keys.ts";
-import { KeyChanges, replacingProblem } from "../keys/key-changes.ts";
+import { deletionWork, KeyChanges, replacingProblem } from "../keys/key-changes.ts";
 import { getRecord } from "../keys/key-records.ts";
-import type { PendingState } from "../pending-state.ts";
+import { PendingState } from "../pending-state.ts";
 
 /** Maximum size of the records that a delete-range moves into the history. */
 const RANGE_BYTES_MAX: number = 256 * 1024 * 1024;
@@ -45,7 +44,7 @@ export function runAll(
   return done(changes.finish(), operations.length);
 }
 
-/** Looks at the whole range first, because a refused command must not change anything. */
+/** Works on a copy, because a refused command must not change anything. */
 export function* deleteRange(
   state: PendingState,
   counters: StateCounters,
@@ -53,26 +52,26 @@ export function* deleteRange(
 ): Steps<Executed> {
   const keysMax = counters.level < STATE_LEVEL.history ? OPERATIONS_MAX : DELETED_KEYS_MAX;
   const keyBytesMax = rangeKeyBytesMax(counters.level);
-  const records: StateRecord[] = [];
+  const copy = new PendingState(state);
+  const changes = new KeyChanges(copy, counters);
+  let keys = 0;
   let keyBytes = 0;
   let bytes = 0;
-  for (const record of findRows(state, command)) {
-    records.push(record);
-    yield heldBytes(record.key, record.value);
-    if (records.length > keysMax) return refuseRange(counters, keysMax, "keys");
-    keyBytes += userKey(record.key).length;
+  for (const { key, value } of findRows(state, command)) {
+    if (++keys > keysMax) return refuseRange(counters, keysMax, "keys");
+    keyBytes += userKey(key).length;
     if (keyBytes > keyBytesMax) return refuseRange(counters, keyBytesMax, "bytes of keys");
-    bytes += record.key.length + record.value.length;
+    bytes += key.length + value.length;
     if (counters.level >= STATE_LEVEL.history && bytes > RANGE_BYTES_MAX) {
       return refuseRange(counters, RANGE_BYTES_MAX, "bytes");
     }
-  }
-  const changes = new KeyChanges(state, counters);
-  for (const { key, value } of records) {
     changes.deleteStored(userKey(key), value);
-    yield heldBytes(key, undefined);
+    yield deletionWork(key, value);
   }
-  return done(yield* changes.finishInSteps(), records.length);
+  copy.cover(dataBounds(command.from, command.to));
+  const after = yield* changes.finishInSteps();
+  yield* state.takeOver(copy);
+  return done(after, keys);
 }
 
 function refuseRange(counters: StateCounters, max: number, unit: string): Executed {

@@ -3,7 +3,8 @@
  * has succeeded, so it does not matter at which operation a transaction is refused.
  */
 import { assertNever, finishSteps, type Steps } from "@caucus/base";
-import { dataKey, userKey } from "../../model/key-layout.ts";
+import { COMMAND_BYTES_MAX } from "../../model/command.ts";
+import { dataBounds, dataKey, userKey } from "../../model/key-layout.ts";
 import { compareBytes, type KeySelection } from "../../model/key-range.ts";
 import type { KeyEntry, KeyRecord, StoredRecord } from "../../model/record.ts";
 import type {
@@ -27,12 +28,12 @@ import {
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { revisionProblem } from "../history/history.ts";
 import { type FoundKey, findRows, selectKeys } from "../keys/find-keys.ts";
-import { KeyChanges, replacingProblem } from "../keys/key-changes.ts";
+import { deletionWork, KeyChanges, replacingProblem } from "../keys/key-changes.ts";
 import { completeRecord } from "../keys/key-records.ts";
 import { denialOfPuts } from "../leases/execute-leases.ts";
 import { PendingState } from "../pending-state.ts";
 import { readCounters } from "../state-meta.ts";
-import { TxnLimits } from "./txn-limits.ts";
+import { answerBytes, TxnLimits } from "./txn-limits.ts";
 
 const NOTHING: Uint8Array = new Uint8Array(0);
 
@@ -204,38 +205,35 @@ class TransactRun {
 
   *#delete({ keys, returnPrevious }: DeleteKeys): Steps<DeleteResult> {
     const previous: KeyEntry[] = [];
-    const rows = yield* this.#rowsToDelete(keys);
-    for (const { key: stateKey, value } of rows) {
+    let previousBytes = 0;
+    let count = 0;
+    for (const { key: stateKey, value } of this.#rowsToDelete(keys)) {
       const key = userKey(stateKey);
-      if (returnPrevious && this.limits.refusal === undefined) {
+      if (!this.limits.look(key, value.length)) break;
+      if (returnPrevious && previousBytes <= COMMAND_BYTES_MAX) {
         const record = completeRecord(this.#now, key, decodeStoredRecord(value));
-        if (this.limits.answer(key, record)) previous.push({ key, record });
+        previousBytes += answerBytes(key, record);
+        previous.push({ key, record });
       }
       this.#changes.deleteStored(key, value);
-      yield heldBytes(key, undefined);
+      count++;
+      yield deletionWork(key, value);
     }
-    if (!("key" in keys)) this.limits.addDeleted(keys, rows.length);
-    return { kind: "delete", count: rows.length, previous };
+    // Only now, because too many keys are the first reason to refuse.
+    for (const { key, record } of previous) this.limits.answer(key, record);
+    if (!("key" in keys)) this.limits.addDeleted(keys, count);
+    return { kind: "delete", count, previous };
   }
 
-  *#rowsToDelete(keys: KeySelection): Steps<readonly StateRecord[]> {
+  *#rowsToDelete(keys: KeySelection): Iterable<StateRecord> {
     if ("key" in keys) {
       const key = dataKey(keys.key);
       const value = this.#now.get(key);
-      return value !== undefined && this.limits.look(keys.key, value.length)
-        ? [{ key, value }]
-        : [];
+      if (value !== undefined) yield { key, value };
+    } else if (this.limits.passDeleted(keys)) {
+      for (const part of this.limits.undeleted(keys)) yield* findRows(this.#now, part);
+      this.#now.cover(dataBounds(keys.from, keys.to));
     }
-    const rows: StateRecord[] = [];
-    if (!this.limits.passDeleted(keys)) return rows;
-    for (const part of this.limits.undeleted(keys)) {
-      for (const row of findRows(this.#now, part)) {
-        if (!this.limits.look(userKey(row.key), row.value.length)) return [];
-        rows.push(row);
-        yield heldBytes(row.key, row.value);
-      }
-    }
-    return rows;
   }
 
   #canRead(revision: number | undefined): boolean {

@@ -68,7 +68,7 @@ export class TxnLimits {
 
   /** Counts a record of the result. */
   answer(key: Uint8Array, record: KeyRecord): boolean {
-    this.#resultBytes += RECORD_BYTES + key.length + record.value.length;
+    this.#resultBytes += answerBytes(key, record);
     if (this.#resultBytes <= COMMAND_BYTES_MAX) return true;
     const message = `the result must have at most ${COMMAND_BYTES_MAX} bytes; nothing was executed`;
     return this.refuse("too-many-keys", message);
@@ -96,6 +96,11 @@ export class TxnLimits {
     for (const { count, range } of this.#deleted) if (overlap(range, keys)) passed += count;
     return this.#count(passed, 0);
   }
+}
+
+/** What a record counts in the size of a result, which may have COMMAND_BYTES_MAX. */
+export function answerBytes(key: Uint8Array, record: KeyRecord): number {
+  return RECORD_BYTES + key.length + record.value.length;
 }
 
 function around({ from, to }: KeyRange, hole: KeyRange): readonly KeyRange[] {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { ReadCache } from "./database-state-store.ts";
+import { ReadCache } from "./read-cache.ts";
 
 const SMALL: Uint8Array = Uint8Array.of(1);
 const CHANGED: Uint8Array = Uint8Array.of(2);
