@@ -56,6 +56,53 @@ test("T17: garbage, half-open and half-sent connections leave the others alone",
   await eventually("a message still arrives", () => handler.messages.length === 1);
 });
 
+/** An HTTP/2 frame, in hexadecimal. */
+function frameOf(type: number, flags: number, stream: number, content = ""): string {
+  const head = Buffer.of(0, 0, content.length / 2, type, flags, 0, 0, 0, stream);
+  return head.toString("hex") + content;
+}
+
+/** The headers of a POST on the first stream, which stays open. */
+function callOf(path: string, type: string): string {
+  const text = (value: string): string =>
+    Buffer.from([value.length, ...Buffer.from(value)]).toString("hex");
+  return frameOf(1, 4, 1, `838604${text(path)}01${text("x")}0f10${text(type)}`);
+}
+
+test("T17: a connection that cannot go on is closed, even if its caller never closes it", async () => {
+  const config = { keepAliveMs: 100, keepAliveTimeoutMs: 200 };
+  const calls = [
+    "",
+    callOf("/caucus.v1.Cluster/Identify", "application/grpc"),
+    callOf("/nope.S/Get", "application/grpc"),
+    callOf("/", "text/plain"),
+  ];
+  const endings = {
+    "a frame that is too long": "ff".repeat(100),
+    "a window that does not grow": frameOf(8, 0, 0, "00000000"),
+    "headers that are not HPACK": frameOf(1, 4, 3, "ffffffff"),
+    "a reset": frameOf(3, 0, 1, "00000008"),
+    GOAWAY: frameOf(7, 0, 0, "0000000000000000"),
+    "GOAWAY with an error": frameOf(7, 0, 0, "0000000000000001"),
+  };
+  const checks = Object.entries(endings).map(async ([name, ending]) => {
+    const { member, server } = await start({ label: 1, config });
+    for (const call of calls) {
+      const socket = await rawSocket(member.rpcAddress);
+      socket.allowHalfOpen = true;
+      socket.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+      socket.write(frameOf(4, 0, 0), "hex");
+      await once(socket, "data");
+      socket.write(call + ending, "hex");
+    }
+    await eventually(
+      `none is left after ${name}`,
+      () => server.connections.counts().grpc.open === 0,
+    );
+  });
+  await Promise.all(checks);
+});
+
 test("N68: idle strangers crowd out neither members nor calls, and go first", async () => {
   const callee = await start({ label: 1, handler: new RecordingHandler() });
   const member = await start({ label: 2, handler: new RecordingHandler() });

@@ -29,6 +29,7 @@ import type { ServedPeer, ServerContext } from "../peers/server-context.ts";
 import { snapshotService } from "../peers/snapshot-service.ts";
 import type { PeerRegistry } from "../receipts/peer-registry.ts";
 import { RPC_DEFAULTS, type RpcConfig } from "../rpc-config.ts";
+import { skipEndedCalls } from "./ended-calls.ts";
 
 /**
  * Limit on connections waiting to be accepted. Beyond it, a member's attempt gets no answer, and
@@ -84,6 +85,7 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 class GrpcServer implements RpcServer {
   readonly #logger: Logger;
   readonly #security: NodeSecurity | undefined;
+  readonly #lingerMs: number;
   readonly #server: Server;
   readonly #injector: ReturnType<Server["createConnectionInjector"]>;
   readonly #pacer: ConnectionPacer;
@@ -99,6 +101,7 @@ class GrpcServer implements RpcServer {
   constructor(options: RpcServerOptions) {
     const { handler, registry, security, config = RPC_DEFAULTS, logger = silentLogger } = options;
     this.#logger = logger;
+    this.#lingerMs = config.keepAliveTimeoutMs;
     this.#calls = new GrpcNodeCalls(config, security, registry.reach);
     this.#security = security;
     const guard = new CallGuard(security, this.connections);
@@ -121,6 +124,7 @@ class GrpcServer implements RpcServer {
       [peerService, { Messages: this.#streams.handle, Snapshot: snapshotService(context) }],
       [nodeCallService, this.#serving.implementation],
     ]);
+    skipEndedCalls(this.#server);
     this.#injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
   }
 
@@ -179,6 +183,8 @@ class GrpcServer implements RpcServer {
 
   #serve(socket: Duplex): void {
     const paced = this.#pacer.pace(socket);
+    // After a GOAWAY, Node ends its own side, and would wait for ever for the caller to end the other.
+    paced.once("finish", () => closeAfter(this.#lingerMs, socket).unref());
     this.connections.serve(socket, paced);
     this.#injector.injectConnection(paced);
   }
