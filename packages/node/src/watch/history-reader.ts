@@ -4,8 +4,11 @@ import type { WatchEvent } from "../api/key-watch.ts";
 import { beginOf, type EventPosition, type OpenWatch } from "./open-watch.ts";
 import { completeEvent, eventBytes, isWanted, MESSAGE_BYTES_MAX } from "./watch-events.ts";
 
-/** Number of parts of revisions that one step reads. */
+/** Number of parts of revisions that are read at once. Each has up to a thousand events. */
 const PARTS_MAX = 32;
+
+/** A step ends with the part that brings it to this many events. */
+const STEP_EVENTS_MAX = 250;
 
 /** After this many steps, it is the next watch's turn. */
 const STEPS_MAX = 8;
@@ -41,12 +44,22 @@ export class HistoryReader {
   *read(upTo: () => number): Generator<void, ReadOutcome> {
     const watch = this.#watch;
     for (let steps = 1; ; steps++) {
-      const oldest = readCounters(this.#state).history.compactedRevision;
-      if (watch.next.revision < oldest) return { kind: "compacted", oldest };
+      let outcome = this.#compacted();
+      if (outcome !== undefined) return outcome;
       const end = upTo();
       const parts = readEvents(this.#state, watch.next, PARTS_MAX);
       const wanted = parts.filter(({ revision }) => revision <= end);
-      for (const part of wanted) if (!this.#readPart(part)) return { kind: "full" };
+      let events = 0;
+      for (const part of wanted) {
+        if (events >= STEP_EVENTS_MAX) {
+          yield;
+          events = 0;
+          outcome = this.#compacted();
+          if (outcome !== undefined) return outcome;
+        }
+        if (!this.#readPart(part)) return { kind: "full" };
+        events += part.events.length;
+      }
       if (wanted.length < PARTS_MAX) {
         if (!this.#finishRevision()) return { kind: "full" };
         if (watch.next.revision <= end) watch.next = beginOf(end + 1);
@@ -55,6 +68,12 @@ export class HistoryReader {
       if (steps >= STEPS_MAX && this.#events.length === 0) return { kind: "interrupted" };
       yield;
     }
+  }
+
+  /** The state may change between any two steps. */
+  #compacted(): ReadOutcome | undefined {
+    const oldest = readCounters(this.#state).history.compactedRevision;
+    return this.#watch.next.revision < oldest ? { kind: "compacted", oldest } : undefined;
   }
 
   /** Returns whether the watch can take more. */

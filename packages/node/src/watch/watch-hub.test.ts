@@ -27,6 +27,7 @@ interface Client {
 class Bench {
   readonly data = new MemoryKeyValues();
   nowMs = 0;
+  turns = 0;
   /** What the hub reads; the test can replace it. */
   state: StateReader = this.data.state;
   readonly #turns: (() => void)[] = [];
@@ -74,7 +75,10 @@ class Bench {
   }
 
   work(): void {
-    for (let turn = this.#turns.shift(); turn !== undefined; turn = this.#turns.shift()) turn();
+    for (let turn = this.#turns.shift(); turn !== undefined; turn = this.#turns.shift()) {
+      this.turns++;
+      turn();
+    }
   }
 }
 
@@ -233,4 +237,29 @@ test("watches can be ended by their range, and all at once", () => {
   bench.hub.stop(error);
   assert.deepEqual(all.ends, [{ kind: "failed", error }]);
   assert.throws(() => bench.open(), error);
+});
+
+test("N78: a large revision is read in many turns", () => {
+  const bench = new Bench();
+  for (let from = 0; from < 8_000; from += 500) {
+    const operations = Array.from(
+      { length: 500 },
+      (_, place) => ({ kind: "put", key: bytes(`k${from + place}`), value: bytes("v") }) as const,
+    );
+    bench.apply({ kind: "batch", operations });
+  }
+  bench.apply({ kind: "delete-range", ...ALL });
+  const { state } = bench;
+  const turns = new Set<number>();
+  bench.state = {
+    scan: (range) => state.scan(range),
+    get(key) {
+      bench.nowMs += 0.01;
+      turns.add(bench.turns);
+      return state.get(key);
+    },
+  };
+  const client = bench.open({ revision: 18, previous: true });
+  assert.deepEqual(revisionsOf(client), [18]);
+  assert.ok(turns.size >= 8, `${turns.size} turns`);
 });
