@@ -15,3 +15,17 @@ test("T23: the last bit pays for anything, and the rest is owed", () => {
   assert.ok(bucket.spend(1));
   assert.ok(!bucket.spend(1));
 });
+
+test("a part of the cost does not cover it", () => {
+  let nowMs = 0;
+  const bucket = new TokenBucket({ perSecond: 10, burst: 2 }, () => nowMs++);
+  assert.deepEqual(
+    [1, 1, 1].map((cost) => bucket.spendIfCovered(cost)),
+    [true, true, false],
+  );
+  nowMs += 100;
+  assert.deepEqual(
+    [2, 1].map((cost) => bucket.spendIfCovered(cost)),
+    [false, true],
+  );
+});

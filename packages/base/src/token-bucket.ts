@@ -25,14 +25,25 @@ export class TokenBucket {
    * balance may become negative.
    */
   spend(cost: number): boolean {
+    if (this.#fill() <= 0) return false;
+    this.#left -= cost;
+    return true;
+  }
+
+  /** Spends `cost` only if that much is left. So a burst of 100 pays for exactly 100 calls. */
+  spendIfCovered(cost: number): boolean {
+    if (this.#fill() < cost) return false;
+    this.#left -= cost;
+    return true;
+  }
+
+  #fill(): number {
     const { burst, perSecond } = this.#allowance;
     const nowMs = this.#nowMs();
     const earned = ((nowMs - this.#filledMs) / 1_000) * perSecond;
     this.#left = Math.min(burst, this.#left + earned);
     this.#filledMs = nowMs;
-    if (this.#left <= 0) return false;
-    this.#left -= cost;
-    return true;
+    return this.#left;
   }
 }
 
@@ -49,11 +60,20 @@ export class TokenBuckets {
 
   /** Like {@link TokenBucket.spend}. A key keeps the allowance with which it was first used. */
   spend(key: string, allowance: Allowance, cost: number): boolean {
+    return this.#bucketOf(key, allowance).spend(cost);
+  }
+
+  /** Like {@link TokenBucket.spendIfCovered}. */
+  spendIfCovered(key: string, allowance: Allowance, cost: number): boolean {
+    return this.#bucketOf(key, allowance).spendIfCovered(cost);
+  }
+
+  #bucketOf(key: string, allowance: Allowance): TokenBucket {
     let bucket = this.#buckets.get(key);
     if (bucket === undefined) {
       bucket = new TokenBucket(allowance, this.#nowMs);
       putNewest(this.#buckets, key, bucket, this.#keysMax);
     }
-    return bucket.spend(cost);
+    return bucket;
   }
 }

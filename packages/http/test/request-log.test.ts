@@ -46,9 +46,9 @@ test("all slow requests are counted, but only so many are logged, without their 
   for (let i = 0; i < 30; i++) await api.get("/api/kv/private");
   nowMs += 60_000;
   await api.get("/api/kv/private", { traceparent });
-  assert.equal(lines.length, 22);
+  assert.equal(lines.length, 21);
   const line = lines.at(-1);
-  assert.deepEqual(line, { ...line, ...TRACE, route: "GET /api/kv/*", status: 404, omitted: 9 });
+  assert.deepEqual(line, { ...line, ...TRACE, route: "GET /api/kv/*", status: 404, omitted: 10 });
   assert.doesNotMatch(JSON.stringify(lines), /private/);
   assert.match(
     (await api.get("/metrics/prometheus")).text,

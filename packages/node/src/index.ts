@@ -218,5 +218,6 @@ export { startGossip } from "./gossip/start-gossip.ts";
 export type { Formation } from "./membership/bootstrap/bootstrap.ts";
 export { discardData } from "./membership/join/intention.ts";
 export { PINNED_MS_MAX } from "./replica/pinned-snapshot.ts";
+export { OneAtATime } from "./runtime/one-at-a-time.ts";
 export type { WorkClass } from "./runtime/time-slices.ts";
 export { TimeSlices } from "./runtime/time-slices.ts";

@@ -1,5 +1,7 @@
+export { gateOf } from "./admission/bulk-reading.ts";
 export { type Access, Call } from "./admission/call.ts";
 export { clientAddress, clientNetwork } from "./admission/client-network.ts";
+export { ClientShares, clientShareOf } from "./admission/client-shares.ts";
 export { MemoryBudget } from "./admission/memory-budget.ts";
 export type { ProbeLane } from "./admission/probe-lane.ts";
 export { sniff } from "./admission/sniff.ts";

@@ -5,7 +5,7 @@ import { type AddressInfo, connect } from "node:net";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { TimeSlices } from "@caucus/node";
-import { gateOf } from "./bulk-reading.ts";
+import { gateOf } from "@caucus/server";
 import { limitPipelining } from "./pipelining.ts";
 
 const FULL = new Uint8Array(64 * 1024);

@@ -6,7 +6,7 @@
 
 import type { Socket } from "node:net";
 import { ConnectionRoom, type RoomCounts } from "@caucus/base";
-import { clientNetwork } from "@caucus/server";
+import { ClientShares } from "@caucus/server";
 import type { FastifyInstance } from "fastify";
 
 /**
@@ -43,8 +43,7 @@ export class HttpConnections {
   readonly #clients: ConnectionRoom<Socket>;
   readonly #watching: ConnectionRoom<Socket>;
   readonly #health: ConnectionRoom<Socket>;
-  readonly #networks: Map<Socket, string> = new Map();
-  readonly #sizes: Map<string, number> = new Map();
+  readonly #shares: ClientShares;
   #limits: ConnectionLimits;
 
   /**
@@ -59,6 +58,7 @@ export class HttpConnections {
     this.#limits = { clients: clientsMax, newcomers: NEWCOMERS_MAX, limit: "connections_max" };
     this.#newcomers = new ConnectionRoom({ max: NEWCOMERS_MAX, quietMs: 0, nowMs });
     this.#clients = new ConnectionRoom({ max: clientsMax, quietMs: QUIET_MS, nowMs });
+    this.#shares = new ClientShares(this.#clients);
     this.#watching = new ConnectionRoom({ max: WATCHING_MAX, quietMs: 0, nowMs });
     this.#health = new ConnectionRoom({ max: HEALTH_MAX, quietMs: 0, nowMs });
     const served = [this.#clients, this.#watching, this.#health];
@@ -110,7 +110,7 @@ export class HttpConnections {
     this.#newcomers.enter(socket);
     socket.once("close", () => {
       this.#newcomers.leave(socket);
-      this.#forget(socket);
+      this.#watching.leave(socket);
     });
   }
 
@@ -130,27 +130,14 @@ export class HttpConnections {
    * stays a newcomer, and the caller must close it.
    */
   admit(socket: Socket, isProbe: boolean): string | undefined {
-    const { max } = this.#clients.counts();
-    const network = clientNetwork(socket.remoteAddress);
-    const size = this.#sizes.get(network) ?? 0;
-    // H36: keeps an eighth of the places for other clients. With fewer than eight places, it keeps
-    // none.
-    const forOthers = Math.floor(max / 8);
-    const isGreedy = forOthers > 0 && size >= max - forOthers;
-    const rivals = (other: Socket): boolean => this.#networks.get(other) === network;
-    if (!this.#clients.enter(socket, isGreedy ? rivals : undefined)) {
-      if (isProbe && this.#watching.enter(socket)) {
-        this.#newcomers.leave(socket);
-        return undefined;
-      }
-      return isGreedy
-        ? `this client already has ${size} connections, all in use; the rest of the ${max} that ${this.#limits.limit} allows is reserved for others`
-        : `all ${max} client connections are in use; the maximum is set by ${this.#limits.limit}`;
+    if (this.#shares.enter(socket) || (isProbe && this.#watching.enter(socket))) {
+      this.#newcomers.leave(socket);
+      return undefined;
     }
-    this.#newcomers.leave(socket);
-    this.#networks.set(socket, network);
-    this.#sizes.set(network, (this.#sizes.get(network) ?? 0) + 1);
-    return undefined;
+    const { max } = this.#clients.counts();
+    return this.#shares.hasShare(socket)
+      ? `this client already has ${this.#shares.countOf(socket)} connections, all in use; the rest of the ${max} that ${this.#limits.limit} allows is reserved for others`
+      : `all ${max} client connections are in use; the maximum is set by ${this.#limits.limit}`;
   }
 
   /** Requests without a complete answer; more than one when the client pipelines. */
@@ -176,17 +163,6 @@ export class HttpConnections {
   #makeRoomForNewcomers(): void {
     const { clients, newcomers } = this.#limits;
     this.#newcomers.setMax(newcomers + Math.max(0, clients - this.#clients.size));
-  }
-
-  #forget(socket: Socket): void {
-    this.#clients.leave(socket);
-    this.#watching.leave(socket);
-    const network = this.#networks.get(socket);
-    if (network === undefined) return;
-    this.#networks.delete(socket);
-    const size = (this.#sizes.get(network) ?? 0) - 1;
-    if (size > 0) this.#sizes.set(network, size);
-    else this.#sizes.delete(network);
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import type { TimeSlices } from "@caucus/node";
-import { gateOf } from "./bulk-reading.ts";
+import { gateOf } from "@caucus/server";
 
 const HEAD_END = "\r\n\r\n";
 

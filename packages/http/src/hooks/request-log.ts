@@ -40,7 +40,7 @@ export class RequestLog {
     const { logger, logLevel, slowRequestMs } = this.#config;
     if (totalMs >= slowRequestMs && !isMeantToLast(request, reply)) {
       this.#slow += 1;
-      if (!this.#lines.spend(1)) {
+      if (!this.#lines.spendIfCovered(1)) {
         this.#omitted += 1;
         return;
       }

@@ -12,6 +12,7 @@ import {
   type Txn,
 } from "@caucus/kv";
 import type { Deadlines } from "../runtime/deadlines.ts";
+import { OneAtATime } from "../runtime/one-at-a-time.ts";
 import type { TimeSlices } from "../runtime/time-slices.ts";
 
 /** In `heldBytes`: a few thousand small records. */
@@ -29,8 +30,7 @@ export interface LongReadsParts {
 
 export class LongReads {
   readonly #parts: LongReadsParts;
-  #last: Promise<unknown> = Promise.resolve();
-  #waiting = 0;
+  readonly #reads = new OneAtATime();
 
   constructor(parts: LongReadsParts) {
     this.#parts = parts;
@@ -44,14 +44,11 @@ export class LongReads {
     const { state } = this.#parts;
     const first = takeSteps(readInSteps(state, command), TURN_WORK_BYTES);
     if (first.isDone) return first.result;
-    if (this.#waiting >= WAITING_MAX) {
+    if (this.#reads.size >= WAITING_MAX) {
       throw CaucusError.overloaded(`${WAITING_MAX} reads of many keys are already waiting`);
     }
     const { index } = readAppliedPosition(state);
-    this.#waiting++;
-    const result = this.#last.then(() => this.#readSnapshot(command, index, deadlineMs));
-    this.#last = result.catch(() => undefined).then(() => this.#waiting--);
-    return result;
+    return this.#reads.run(() => this.#readSnapshot(command, index, deadlineMs));
   }
 
   async #readSnapshot(command: Txn, index: number, deadlineMs: number): Promise<CommandResult> {

@@ -8,7 +8,7 @@ test("H28: a client that sends hundreds of health checks passes others with the 
   const time = { nowMs: 0 };
   const classes: WorkClass[] = [];
   const slices = { run: (of: WorkClass): void => void classes.push(of) };
-  const lane = new ProbeLane(slices, () => time.nowMs);
+  const lane = new ProbeLane(slices, () => (time.nowMs += 0.001));
   const send = (remoteAddress: string, count: number): readonly WorkClass[] => {
     classes.length = 0;
     for (let sent = 0; sent < count; sent++) {

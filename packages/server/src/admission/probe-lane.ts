@@ -37,6 +37,6 @@ export class ProbeLane {
 
   #mayPass(socket: Socket): boolean {
     if (this.#exempt.has(socket)) return true;
-    return this.#passed.spend(clientNetwork(socket.remoteAddress), PROBES, 1);
+    return this.#passed.spendIfCovered(clientNetwork(socket.remoteAddress), PROBES, 1);
   }
 }

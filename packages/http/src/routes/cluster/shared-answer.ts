@@ -1,4 +1,4 @@
-import type { TimeSlices } from "@caucus/node";
+import { OneAtATime, type TimeSlices } from "@caucus/node";
 
 /**
  * H30: shares an answer that is slow to build and the same for all clients. Only one answer is
@@ -10,7 +10,7 @@ import type { TimeSlices } from "@caucus/node";
 export class SharedAnswer<T extends string | Buffer> {
   readonly #slices: TimeSlices;
   readonly #make: () => Promise<T>;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #builds = new OneAtATime();
   #next: Promise<T> | undefined;
 
   constructor(slices: TimeSlices, make: () => Promise<T>) {
@@ -25,15 +25,10 @@ export class SharedAnswer<T extends string | Buffer> {
   }
 
   #join(): Promise<T> {
-    if (this.#next === undefined) {
-      const next = this.#last.then(() => {
-        this.#next = undefined;
-        return this.#make();
-      });
-      this.#next = next;
-      // The callers waiting for this answer get its error. The next answer is built regardless.
-      this.#last = next.catch(() => {});
-    }
+    this.#next ??= this.#builds.run(() => {
+      this.#next = undefined;
+      return this.#make();
+    });
     return this.#next;
   }
 }
