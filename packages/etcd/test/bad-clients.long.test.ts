@@ -1,72 +1,26 @@
 /** Heavy clients on the leader of three members, each in a process of its own. */
 import assert from "node:assert/strict";
-import { type ChildProcess, fork } from "node:child_process";
-import { once } from "node:events";
 import { connect } from "node:net";
 import { type TestContext, test } from "node:test";
-import { eventually, freePorts } from "@caucus/base/testing";
-import {
-  ask,
-  connect as connectBy,
-  type EtcdClient,
-  must,
-  TRANSPORTS,
-  type Transport,
-} from "./client.ts";
-import type { Report } from "./member-process.ts";
+import { eventually } from "@caucus/base/testing";
+import { ask, must, TRANSPORTS } from "./client.ts";
+import { forkMembers, type MemberProcess } from "./member-processes.ts";
 import { connectRaw, frame, type RawConnection } from "./raw-grpc.ts";
 import { numbered, under } from "./writes.ts";
 
 const MIB = 1_024 * 1_024;
 /** One client may have 2,000 of them. */
 const CONNECTIONS_MAX = 2_285;
-/** The members here are more patient, as the machine may be busy. Their turns must be shorter even so. */
-const DEFAULT_ELECTION_TIMEOUT_MS = 600;
-
-interface Leader {
-  readonly port: number;
-  connect(transport?: Transport): EtcdClient;
-  report(): Promise<Report>;
-}
-
-async function reportOf(child: ChildProcess): Promise<Report> {
-  child.send("report");
-  return (await once(child, "message"))[0];
-}
+/** The default. */
+const ELECTION_TIMEOUT_MS = 600;
 
 /** Afterwards the leader is the same, holds nothing, and has never exceeded the share of one client. */
-async function onLeader(t: TestContext, body: (leader: Leader) => Promise<void>): Promise<void> {
-  const join = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
-  const children = join.map((address, place) => {
-    const node = {
-      label: place + 1,
-      rpcListenAddress: address,
-      apiAddress: address,
-      storage: "memory",
-      raft: { electionTimeoutMs: 5_000 },
-      join,
-    };
-    const options = JSON.stringify({ node, etcd: { connectionsMax: CONNECTIONS_MAX } });
-    const child = fork(new URL("member-process.js", import.meta.url), [options]);
-    t.after(() => child.kill("SIGKILL") && once(child, "exit"));
-    return child;
-  });
-  await Promise.all(children.map((child) => once(child, "message")));
-  const before = await eventually("they are ready", async () => {
-    const reports = await Promise.all(children.map(reportOf));
-    return reports.every(({ isReady }) => isReady) && reports;
-  });
-  const place = before.findIndex(({ leads }) => leads);
-  const { port, term } = before[place] as Report;
-  const leader: Leader = {
-    port,
-    connect(transport = "grpc") {
-      const client = connectBy(transport, port);
-      t.after(() => client.close());
-      return client;
-    },
-    report: () => reportOf(children[place] as ChildProcess),
-  };
+async function onLeader(
+  t: TestContext,
+  body: (leader: MemberProcess) => Promise<void>,
+): Promise<void> {
+  const [leader] = await forkMembers(t, 3, { etcd: { connectionsMax: CONNECTIONS_MAX } });
+  const { term } = await leader.report();
   await body(leader);
   await eventually("it holds nothing", async () =>
     assert.deepEqual((await leader.report()).held, [0, 0, 0, 0, 0]),
@@ -80,13 +34,13 @@ async function onLeader(t: TestContext, body: (leader: Leader) => Promise<void>)
     `longest turn ${Math.round(after.turnMsMax)} ms, fullest budget ${held} MiB, process ${resident} MiB`,
   );
   assert.ok(after.heldBytesMax <= 32 * MIB);
-  assert.ok(after.turnMsMax < DEFAULT_ELECTION_TIMEOUT_MS);
+  assert.ok(after.turnMsMax < ELECTION_TIMEOUT_MS);
   assert.deepEqual([after.leads, after.term], [true, term]);
 }
 
 /** Writes the keys in transactions of `step`, and returns the last revision. */
 async function putAll(
-  leader: Leader,
+  leader: MemberProcess,
   keys: readonly string[],
   step = 128,
   valueBytes = 1,
@@ -185,12 +139,28 @@ test("E7: clients that never read hold up no other", (t) =>
     await Promise.all(deaf.map((raw) => raw[Symbol.asyncDispose]()));
   }));
 
-test("E3 E4: the deletion of 12,000 keys reaches many watches on few streams, before their progress", (t) =>
+test("E7: 100 puts of a megabyte at once are made, or refused as too many", (t) =>
   onLeader(t, async (leader) => {
-    await putAll(leader, numbered("d/", 12_000));
+    const value = "v".repeat(1_000_000);
+    for (const by of TRANSPORTS) {
+      const client = leader.connect(by);
+      const answers = await Promise.all(
+        numbered(`${by}/`, 100).map((key) => ask(client, "Put", { key, value })),
+      );
+      const ends = answers.flatMap(({ end }) => end ?? []);
+      for (const end of ends) assert.equal(end, "(8) etcdserver: too many requests");
+      const { count } = await must(client, "Range", { ...under(`${by}/`), count_only: true });
+      assert.equal(count, 100 - ends.length);
+      t.diagnostic(`${count} by ${by}`);
+    }
+  }));
+
+test("E3 E4: the deletion of 20,000 keys reaches many watches on few streams, before their progress", (t) =>
+  onLeader(t, async (leader) => {
+    await putAll(leader, numbered("d/", 20_000));
     const calls = TRANSPORTS.map((by) => leader.connect(by).open("Watch"));
     for (const call of calls) {
-      for (let id = 0; id < 6; id++) {
+      for (let id = 0; id < 4; id++) {
         call.send({
           create_request: { ...under("d/"), fragment: id % 2 === 0, progress_notify: true },
         });
@@ -200,10 +170,10 @@ test("E3 E4: the deletion of 12,000 keys reaches many watches on few streams, be
     await must(leader.connect(), "DeleteRange", under("d/"));
     const checks = calls.map(async (call) => {
       call.send({ progress_request: {} });
-      const keys = Array.from({ length: 6 }, (): string[] => []);
+      const keys = Array.from({ length: 4 }, (): string[] => []);
       for (let told = await call.next(); told.watch_id !== -1; told = await call.next())
         for (const { kv } of told.events ?? []) keys[told.watch_id ?? 0]?.push(kv.key);
-      for (const each of keys) assert.equal(each.join(), numbered("d/", 12_000).join());
+      for (const each of keys) assert.equal(each.join(), numbered("d/", 20_000).join());
       call.cancel();
     });
     await Promise.all(checks);

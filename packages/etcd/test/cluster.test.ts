@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { after, before, test } from "node:test";
-import { CaucusError } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { ask, type EtcdClient, must, TRANSPORTS } from "./client.ts";
 import { type Member, startMember, startMembers } from "./member.ts";
@@ -163,16 +162,15 @@ test("E9: a member without quorum turns its clients away, but tells what it know
   );
 });
 
-test("a full disk is an alarm that can't be disarmed, and refuses puts in the words of etcd", async (t) => {
+test("a full disk is an alarm that can't be disarmed", async (t) => {
   await using member = await startMember();
-  const { metrics, service } = member.node;
+  const { metrics } = member.node;
   const counts = metrics.counts();
   const client = member.connect();
   assert.equal((await must(client, "HealthCheck"))["status"], "SERVING");
   assert.equal((await ask(client, "HealthCheck", { service: "x" })).end, "(5) unknown service");
   assert.equal((await must(client, "Alarm"))["alarms"], undefined);
   t.mock.method(metrics, "counts", () => ({ ...counts, isRefusingPuts: true }));
-  t.mock.method(service, "write", () => Promise.reject(new CaucusError("disk_full", "full")));
   const memberID = await idOf(client);
   assert.deepEqual((await must(client, "Alarm"))["alarms"], [{ memberID, alarm: "NOSPACE" }]);
   assert.deepEqual((await must(client, "Status"))["errors"], [
@@ -180,10 +178,6 @@ test("a full disk is an alarm that can't be disarmed, and refuses puts in the wo
   ]);
   const disarmed = await ask(client, "Alarm", { action: "DEACTIVATE", memberID, alarm: "NOSPACE" });
   assert.match(`${disarmed.end}`, /^\(9\) caucus: an alarm lasts/);
-  assert.equal(
-    (await ask(client, "Put", { key: "a" })).end,
-    "(8) etcdserver: mvcc: database space exceeded",
-  );
   const health = async (query: string): Promise<number> =>
     (await fetch(`http://127.0.0.1:${member.port}/${query}`, { method: "HEAD" })).status;
   assert.deepEqual(

@@ -1,8 +1,8 @@
 /** A member in a process of its own. It answers each message of its parent with a report. */
+import { KNOWN_STATE_LEVEL } from "@caucus/node";
 import { launch } from "./member.ts";
 
 export interface Report {
-  readonly port: number;
   readonly isReady: boolean;
   readonly leads: boolean;
   readonly term: number;
@@ -17,7 +17,7 @@ export interface Report {
   readonly turnMsMax: number;
 }
 
-const { etcd, node } = JSON.parse(process.argv[2] ?? "");
+const { count, etcd, node } = JSON.parse(process.argv[2] ?? "");
 const member = await launch({ etcd }, node);
 const { answers, events, requests } = member.server.budgets;
 let [heldBytesMax, turnMsMax, used] = [0, 0, process.cpuUsage()];
@@ -32,15 +32,18 @@ setInterval(() => {
 process.on("disconnect", () => process.exit());
 process.on("message", async () => {
   const { metrics, service } = member.node;
-  const { configuration, role, term } = service.status();
+  const { configuration, role, stateLevel, term } = service.status();
   const calls = await member.metric("caucus_etcd_calls_open");
   process.send?.({
-    ...{ port: member.port, leads: role === "leader", term, heldBytesMax, turnMsMax },
-    isReady: service.readiness().isReady && configuration.voters.length === node.join.length,
+    ...{ leads: role === "leader", term, heldBytesMax, turnMsMax },
+    isReady:
+      service.readiness().isReady &&
+      configuration.voters.length === count &&
+      stateLevel === KNOWN_STATE_LEVEL,
     connections: member.etcd.connections.counts().open,
     held: [answers.bytes, events.bytes, requests.bytes, metrics.counts().watches.open, calls],
     cut: answers.ended + events.ended,
     residentBytesMax: process.resourceUsage().maxRSS * 1_024,
   } satisfies Report);
 });
-process.send?.("started");
+process.send?.(member.port);

@@ -2,7 +2,7 @@
 import { type DescMessage, type MessageShape, toJson } from "@bufbuild/protobuf";
 import { CaucusError, TokenBuckets } from "@caucus/base";
 import { type Caller, REFUSED_WITHOUT_RAFT, uncheckedCaller } from "@caucus/node";
-import { Call, clientNetwork, type Server } from "@caucus/server";
+import { Call, clientNetwork, clientShareOf, type Server } from "@caucus/server";
 import type { EtcdConfig } from "../options.ts";
 import { type Encoded, type Exchange, sizeOf } from "./exchange.ts";
 import type { MemberView } from "./member-view.ts";
@@ -14,9 +14,9 @@ const TIMEOUT_MS_MAX = 7_000;
 /** For what may take long, if its client allows it. */
 const LONG_TIMEOUT_MS_MAX = 60_000;
 
-/** Open calls and streams. One client can have all but an eighth of them. */
+/** Open calls and streams. */
 const CALLS_MAX = 16_384;
-const CLIENT_CALLS_MAX: number = CALLS_MAX - CALLS_MAX / 8;
+const CLIENT_CALLS_MAX: number = clientShareOf(CALLS_MAX);
 
 /** Smaller messages are not counted in the budgets: the number of calls bounds their total. */
 export const SMALL_BYTES: number = 4 * 1_024;
@@ -77,9 +77,8 @@ export class Dispatcher {
     const { rateLimit } = this.#config;
     if (rateLimit !== undefined) {
       const { max, windowMs } = rateLimit;
-      // A bucket pays for a call while anything at all is left in it.
-      const allowance = { perSecond: (1_000 * max) / windowMs, burst: max - 0.999 };
-      if (!this.#rates.spend(client, allowance, 1)) {
+      const allowance = { perSecond: (1_000 * max) / windowMs, burst: max };
+      if (!this.#rates.spendIfCovered(client, allowance, 1)) {
         const message = `this client sent more than ${max} requests within ${windowMs} ms`;
         return statusOf(new CaucusError("rate_limited", message));
       }

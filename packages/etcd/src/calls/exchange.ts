@@ -28,7 +28,7 @@ export interface Exchange {
   ): Promise<MessageShape<Schema> | undefined>;
   /**
    * `taken` is called when the connection has taken the message or has closed, but not at once. Over
-   * gRPC, `moved` is called for each piece before the last.
+   * gRPC, `moved` is called whenever it has taken a piece.
    */
   send(schema: DescMessage, message: Encoded, taken?: () => void, moved?: () => void): void;
   /** Sends the only answer and ends. `taken` is told of each part of its bytes that has left. */

@@ -4,8 +4,8 @@ import type { Writable } from "node:stream";
 const PIECE_BYTES: number = 64 * 1_024;
 
 /**
- * Writes an answer no faster than its client reads it, and tells `taken` of each piece. Stops, and
- * does not call `done`, if the connection closes.
+ * Writes an answer no faster than its client reads it, and tells `taken` of each piece. Stops if
+ * the connection closes. `done` is called in any case.
  */
 export function writeInPieces(
   target: Pick<Writable, "write" | "destroyed">,
@@ -20,7 +20,8 @@ export function writeInPieces(
     else {
       target.write(piece, (error) => {
         taken?.(piece.length);
-        if (!error && !target.destroyed) writeNext();
+        if (error || target.destroyed) done();
+        else writeNext();
       });
     }
   };

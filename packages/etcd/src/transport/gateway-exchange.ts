@@ -41,7 +41,6 @@ export class GatewayExchange implements Exchange {
     response: ServerResponse,
     { about }: Method,
     limits: RequestLimits,
-    slices: TimeSlices,
   ) {
     const { headers, socket } = request;
     this.socket = socket;
@@ -49,7 +48,7 @@ export class GatewayExchange implements Exchange {
     this.wantsLeader = headers["grpc-metadata-hasleader"] === "true";
     this.#response = response;
     this.#requestBytesMax = limits.requestBytesMax;
-    this.#slices = slices;
+    this.#slices = limits.slices;
     this.#isStream = about.methodKind !== "unary";
     const bytesMax = 2 * (limits.requestBytesMax + REQUEST_SLACK_BYTES);
     const framing = new JsonFraming(bytesMax, Number(headers["content-length"] ?? 0));

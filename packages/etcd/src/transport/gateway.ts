@@ -48,8 +48,7 @@ export function createGateway(parts: PortParts): Http {
       });
     } else if (request.method !== "POST") send(response, failure(405, 12, "caucus: use POST"));
     else if (method !== undefined) {
-      const { slices } = server.config;
-      dispatcher.dispatch(method, new GatewayExchange(request, response, method, limits, slices));
+      dispatcher.dispatch(method, new GatewayExchange(request, response, method, limits));
     } else {
       const status = unserved(path);
       send(response, status ? failureOf(status) : failure(404, 5, "Not Found"));

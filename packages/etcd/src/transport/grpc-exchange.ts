@@ -53,6 +53,8 @@ export class GrpcExchange implements Exchange {
   readonly #connection: GrpcConnection;
   readonly #reader: RequestReader;
   readonly #closed = new CloseListeners();
+  /** Set while a message is written in pieces: what must wait for its last one. */
+  #later: (() => void)[] | undefined;
   #status: Status | undefined;
   #hasEnded = false;
 
@@ -78,7 +80,7 @@ export class GrpcExchange implements Exchange {
   }
 
   get isBusy(): boolean {
-    return this.#stream.writableLength > BUSY_BYTES;
+    return this.#later !== undefined || this.#stream.writableLength > BUSY_BYTES;
   }
 
   async read<Schema extends DescMessage>(
@@ -104,17 +106,7 @@ export class GrpcExchange implements Exchange {
       if (taken !== undefined) setImmediate(taken);
       return;
     }
-    const parts = framed(message);
-    const stream = this.#stream;
-    const last = parts.length - 1;
-    // Without `_writev`, Node reports each write by itself, not all of them together at the end.
-    if (moved !== undefined) Reflect.set(stream, "_writev", undefined);
-    const done = (): void => {
-      Reflect.deleteProperty(stream, "_writev");
-      taken?.();
-    };
-    for (const [place, part] of parts.entries())
-      stream.write(part, place < last ? moved : moved === undefined ? taken : done);
+    this.#write(framed(message), taken, moved);
   }
 
   answer(_schema: DescMessage, message: Encoded, taken?: (bytes: number) => void): void {
@@ -156,9 +148,26 @@ export class GrpcExchange implements Exchange {
     return true;
   }
 
+  #write(parts: Encoded, taken: (() => void) | undefined, moved: (() => void) | undefined): void {
+    if (this.#later !== undefined) this.#later.push(() => this.#write(parts, taken, moved));
+    else if (moved === undefined) {
+      for (const [place, part] of parts.entries())
+        this.#stream.write(part, place === parts.length - 1 ? taken : undefined);
+    } else {
+      const later: (() => void)[] = [];
+      this.#later = later;
+      writeInPieces(this.#stream, parts, moved, () => {
+        this.#later = undefined;
+        for (const write of later) write();
+        taken?.();
+      });
+    }
+  }
+
   #finish(last: Uint8Array | undefined): void {
     this.#reader.close();
-    if (!this.#stream.writableEnded) this.#stream.end(last);
+    if (this.#later !== undefined) this.#later.push(() => this.#finish(last));
+    else if (!this.#stream.writableEnded) this.#stream.end(last);
   }
 }
 

@@ -5,7 +5,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from "node:n
 import { ConnectionRoom, formatAddress, listenError, type RoomCounts } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
 import { beginsTls, type NodeSecurity } from "@caucus/security";
-import { clientNetwork, sniff } from "@caucus/server";
+import { ClientShares, gateOf, sniff } from "@caucus/server";
 import { createGateway } from "./gateway.ts";
 import { GrpcSessions } from "./grpc-sessions.ts";
 import type { PortParts } from "./port-parts.ts";
@@ -26,8 +26,7 @@ export class Port {
   readonly #grpc: GrpcSessions;
   readonly #newcomers: ConnectionRoom<Socket>;
   readonly #clients: ConnectionRoom<Socket>;
-  /** The connections of each client. */
-  readonly #ofClient = new Map<string, Set<Socket>>();
+  readonly #shares: ClientShares;
   #isClosing = false;
 
   constructor(parts: PortParts) {
@@ -36,6 +35,7 @@ export class Port {
     this.#parts = parts;
     this.#newcomers = new ConnectionRoom({ max: NEWCOMERS_MAX, quietMs: 0, nowMs });
     this.#clients = new ConnectionRoom({ max: config.connectionsMax, quietMs: QUIET_MS, nowMs });
+    this.#shares = new ClientShares(this.#clients);
     this.setMax(config.connectionsMax);
     this.#grpc = new GrpcSessions(parts, this.#clients);
     this.#gateway = createGateway(parts);
@@ -115,30 +115,27 @@ export class Port {
         } else if (busy !== undefined || !this.#admit(socket)) {
           refuse(socket, isHttp2, "503 Service Unavailable", "all connections are in use");
         } else if (isHttp2) this.#grpc.accept(socket);
-        else {
-          this.#gateway.emit("connection", socket);
-          socket.resume();
-        }
+        else this.#serveGateway(socket);
       });
     });
   }
 
-  /** H36: an eighth of the places is kept for other clients. */
-  #admit(socket: Socket): boolean {
-    const client = clientNetwork(socket.remoteAddress);
-    const own = this.#ofClient.get(client) ?? new Set();
-    const { max } = this.#clients.counts();
-    const isGreedy = own.size >= max - Math.floor(max / 8);
-    if (!this.#clients.enter(socket, isGreedy ? (other) => own.has(other) : undefined))
-      return false;
-    this.#newcomers.leave(socket);
-    this.#ofClient.set(client, own.add(socket));
-    socket.once("close", () => {
-      this.#clients.leave(socket);
-      own.delete(socket);
-      if (own.size === 0) this.#ofClient.delete(client);
+  /** H34: also what is dropped after a refusal is read in turns. In gRPC, the windows see to that. */
+  #serveGateway(socket: Socket): void {
+    this.#gateway.emit("connection", socket);
+    const mayParse = gateOf(socket, this.#parts.server.config.slices);
+    const [parse] = socket.listeners("data") as [(bytes: Buffer) => void];
+    socket.off("data", parse).on("data", (bytes: Buffer) => {
+      if (mayParse(bytes)) parse(bytes);
+      else socket.pause().unshift(bytes);
     });
-    return true;
+    socket.resume();
+  }
+
+  #admit(socket: Socket): boolean {
+    const isAdmitted = this.#shares.enter(socket);
+    if (isAdmitted) this.#newcomers.leave(socket);
+    return isAdmitted;
   }
 }
 

@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
 import type { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
+import type { TimeSlices } from "@caucus/node";
 import type { MemoryBudget } from "@caucus/server";
 import { SMALL_BYTES } from "../calls/dispatcher.ts";
 import { etcdError, Status } from "../calls/status.ts";
@@ -9,10 +10,13 @@ import type { ServiceParts } from "../services/service-parts.ts";
 /** Requests of one transport that wait for memory. Each keeps what its client has sent unasked. */
 const WAITING_MAX = 256;
 const MEMORY_RETRY_MS = 20;
+/** A larger message is decoded in its turn: many that began together also end together. */
+const AT_ONCE_BYTES_MAX: number = 128 * 1_024;
 
 /** What the calls of one transport share. */
 export interface RequestLimits {
   readonly budget: MemoryBudget;
+  readonly slices: TimeSlices;
   readonly requestBytesMax: number;
   readonly patienceMs: number;
   waiting: number;
@@ -20,7 +24,8 @@ export interface RequestLimits {
 
 export function requestLimits({ config, server }: ServiceParts): RequestLimits {
   const { patienceMs, requestBytesMax } = config;
-  return { budget: server.budgets.requests, requestBytesMax, patienceMs, waiting: 0 };
+  const { slices } = server.config;
+  return { budget: server.budgets.requests, slices, requestBytesMax, patienceMs, waiting: 0 };
 }
 
 /** Finds the messages in the bytes of a call. */
@@ -73,6 +78,8 @@ export class RequestReader {
         if (message === undefined) continue;
         clearTimeout(this.#timer);
         this.#timer = undefined;
+        const { slices } = this.#limits;
+        if (bytes > AT_ONCE_BYTES_MAX) await slices.call("long", () => slices.owe(bytes));
         return message;
       }
       const isPartial = this.#framing.expectedBytes > 0;

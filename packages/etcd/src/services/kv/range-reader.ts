@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, latin1, putNewest } from "@caucus/base";
 import { type KeyEntry, type KeyRange, keyAfter, rangeOf } from "@caucus/kv";
-import type { KeyListing, ReadOptions } from "@caucus/node";
+import { type KeyListing, OneAtATime, type ReadOptions } from "@caucus/node";
 import { SMALL_BYTES } from "../../calls/dispatcher.ts";
 import { type Encoded, sizeOf } from "../../calls/exchange.ts";
 import { type CallContext, encode } from "../../calls/method.ts";
@@ -38,8 +38,7 @@ export class RangeReader {
   readonly #parts: ServiceParts;
   /** The number of keys in a range at a revision. That never changes. */
   readonly #counts = new Map<string, number>();
-  #queue: Promise<unknown> = Promise.resolve();
-  #waiting = 0;
+  readonly #large = new OneAtATime();
 
   constructor(parts: ServiceParts) {
     this.#parts = parts;
@@ -58,8 +57,9 @@ export class RangeReader {
       this.#inTurn(() => this.#readLarge(query, options, call));
     // The client has asked for no revision, so a compaction that overtakes the read is not its fault.
     return read().catch((thrown: unknown) => {
-      const isOvertaken = thrown instanceof CaucusError && thrown.code === "compacted";
-      return isOvertaken && query.revision === undefined ? read() : Promise.reject(thrown);
+      const code = thrown instanceof CaucusError ? thrown.code : undefined;
+      if (code === "compacted" && query.revision === undefined) return read();
+      throw code === "no_leader" ? etcdError("request timed out") : thrown;
     });
   }
 
@@ -94,14 +94,8 @@ export class RangeReader {
   }
 
   #inTurn(read: () => Promise<Encoded>): Promise<Encoded> {
-    if (this.#waiting >= WAITING_MAX) throw etcdError("too many requests");
-    this.#waiting++;
-    const answer = this.#queue.then(read).finally(() => this.#waiting--);
-    this.#queue = answer.then(
-      () => {},
-      () => {},
-    );
-    return answer;
+    if (this.#large.size >= WAITING_MAX) throw etcdError("too many requests");
+    return this.#large.run(read);
   }
 
   async #answer(reading: Reading, first: KeyListing): Promise<Encoded> {
