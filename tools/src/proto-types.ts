@@ -27,7 +27,7 @@ const source = `
    * Written by \`npm run fix\` from proto/*.proto: do not edit. At most one of the optional fields of a
    * message is set.
    */
-  import type { MethodDefinition, ServiceDefinition } from "@grpc/grpc-js";
+  import type { MethodDefinition } from "@grpc/proto-loader";
 
   ${declarations.nestedArray.map(declarationOf).join("\n\n")}
 `;
@@ -76,7 +76,7 @@ function serviceOf(service: protobuf.Service): string {
     const types = `${typeName(request)}, ${typeName(response)}`;
     return `${commentOf(method)}readonly ${name}: MethodDefinition<${types}>;`;
   });
-  const head = `export interface ${service.name}Service extends ServiceDefinition`;
+  const head = `export interface ${service.name}Service`;
   return `${commentOf(service)}${head} {\n${methods.join("\n")}\n}`;
 }
 

@@ -16,11 +16,11 @@ import {
   type NodeSecurityOptions,
 } from "@caucus/security";
 import { certificateFor } from "@caucus/security/testing";
-import { Client, connectivityState, credentials, type ServiceError, status } from "@grpc/grpc-js";
+import { Client, credentials, type ServiceError, status } from "@grpc/grpc-js";
 import { CallGuard } from "../src/calls/call-guard.ts";
 import type { ForwardedReply } from "../src/calls/forwarded-write.ts";
 import { GrpcNodeCalls } from "../src/calls/grpc-node-calls.ts";
-import { dial } from "../src/grpc/dial.ts";
+import { Connection } from "../src/grpc/connection.ts";
 import { nodeCallService, peerService } from "../src/grpc/service-definitions.ts";
 import { RPC_DEFAULTS } from "../src/rpc-config.ts";
 import { MemoryLogger } from "./memory-logger.ts";
@@ -104,9 +104,9 @@ function forward(from: Secured, to: TestNode): Promise<ForwardedReply> {
 }
 
 test("T29: a server with a method that does not declare its callers does not start", () => {
-  const service = { Debug: { ...nodeCallService.Identify, path: "/caucus.v1.Cluster/Debug" } };
+  const routes = [{ path: "/caucus.v1.Cluster/Debug", serve: () => {} }];
   const guard = new CallGuard(undefined, { of: () => undefined });
-  assert.throws(() => guard.createServer({}, [[service, {}]]), /Debug does not declare/);
+  assert.throws(() => guard.createServer(RPC_DEFAULTS, routes), /Debug does not declare/);
 });
 
 test("T29: without TLS, the connection is closed whatever the method", async () => {
@@ -270,32 +270,25 @@ test("T33: calls in a row share a connection, which is not slowed down, until it
   assert.equal(handshakes.callCount(), 3);
 });
 
-test("no connection of a closed client stays, even if gRPC goes on using it or connects again", async (t) => {
+test("nothing of a closed connection stays, though a call was open, and it never connects again", async (t) => {
   const [{ security }, callee] = [await start(1), await start(2)];
   const open = (): number => callee.security.connectionsUnder(SECRET.keyId);
-  const client = dial(
+  const connection = new Connection(
     { address: callee.member.rpcAddress },
     { config: RPC_DEFAULTS, reach: callee.registry.reach, security },
   );
-  const { path, requestSerialize, responseDeserialize } = nodeCallService.Forward;
-  // Closing a client leaves its calls open.
-  const call = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
-  t.after(() => call.cancel());
-  await once(
-    call.on("error", () => {}),
-    "metadata",
-  );
+  await new Promise<void>((opened) => {
+    connection.call(nodeCallService.Forward, { opened, message() {}, ended() {} });
+  });
   assert.equal(open(), 1);
-  client.close();
+  connection.close();
   await eventually("the connection is gone", () => open() === 0);
 
   const { mock: handshakes } = t.mock.method(security, "connect");
-  const channel = client.getChannel();
-  channel.getConnectivityState(true);
-  await eventually(
-    "it is closed again",
-    () => channel.getConnectivityState(false) === connectivityState.SHUTDOWN,
-  );
+  const error = await new Promise((done) => {
+    connection.unary(nodeCallService.Identify, {}, WAIT_MS, done);
+  });
+  assert.match(`${error}`, /was cancelled/);
   assert.equal(handshakes.callCount(), 0);
 });
 

@@ -3,16 +3,9 @@ import { TLSSocket } from "node:tls";
 import { assert, CaucusError } from "@caucus/base";
 import type { MemberKey } from "@caucus/raft";
 import { identityOf, type NodeSecurity, whyNotMember } from "@caucus/security";
-import {
-  Server,
-  ServerInterceptingCall,
-  type ServerInterceptor,
-  type ServerOptions,
-  type ServiceDefinition,
-  type UntypedServiceImplementation,
-} from "@grpc/grpc-js";
-import { toStatus } from "../grpc/grpc-status.ts";
+import { GrpcServer, type Route } from "../grpc/grpc-server.ts";
 import type { RpcConnections } from "../limits/rpc-connections.ts";
+import type { RpcConfig } from "../rpc-config.ts";
 import type { CallerProof } from "./node-calls.ts";
 
 /** T29: who may call each method. So far, none is for anybody but members. */
@@ -38,18 +31,11 @@ export class CallGuard {
   }
 
   /** A server that checks the caller of every method before it decodes any message. */
-  createServer(
-    options: ServerOptions,
-    services: readonly (readonly [ServiceDefinition, UntypedServiceImplementation])[],
-  ): Server {
-    const server = new Server({ ...options, interceptors: [this.#intercept] });
-    for (const [service, implementation] of services) {
-      for (const { path } of Object.values(service)) {
-        assert(path in CALLERS, `${path} does not declare who may call it`);
-      }
-      server.addService(service, implementation);
+  createServer(config: RpcConfig, routes: readonly Route[]): GrpcServer {
+    for (const { path } of routes) {
+      assert(path in CALLERS, `${path} does not declare who may call it`);
     }
-    return server;
+    return new GrpcServer(config, routes, (arrival, path) => this.refusal(arrival, path));
   }
 
   proofOf(call: object): CallerProof {
@@ -76,13 +62,4 @@ export class CallGuard {
       message,
     );
   }
-
-  readonly #intercept: ServerInterceptor = ({ path }, call) => {
-    const refusal = this.refusal({ call }, path);
-    // A permitted call is not wrapped, so its messages cost nothing extra.
-    if (refusal === undefined) return call as ServerInterceptingCall;
-    return new ServerInterceptingCall(call, {
-      start: (next) => next({ onReceiveMetadata: () => call.sendStatus(toStatus(refusal)) }),
-    });
-  };
 }

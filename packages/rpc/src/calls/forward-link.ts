@@ -3,9 +3,10 @@
  * each with its remaining time. A write that was never sent is certainly in no log. A write that
  * was sent but not answered is `unknown`.
  */
-import type { Client, ClientDuplexStream } from "@grpc/grpc-js";
+import type { ClientCall } from "../grpc/client-call.ts";
 import { limitConnecting, probe } from "../grpc/connect-limit.ts";
-import { type DialContext, dial } from "../grpc/dial.ts";
+import { Connection } from "../grpc/connection.ts";
+import type { DialContext } from "../grpc/dial.ts";
 import type {
   ForwardedRepliesMessage,
   ForwardedWriteMessage,
@@ -30,8 +31,8 @@ interface Pending extends Pick<ForwardedWrite, "data" | "principal"> {
 }
 
 interface ForwardAttempt {
-  readonly client: Client;
-  readonly call: ClientDuplexStream<ForwardedWritesMessage, ForwardedRepliesMessage>;
+  readonly client: Connection;
+  readonly call: ClientCall<ForwardedWritesMessage, ForwardedRepliesMessage>;
   readonly liftLimit: () => void;
   standing: boolean;
   /** Bytes handed to gRPC that the socket has not taken yet. */
@@ -117,13 +118,7 @@ export class ForwardLink {
   }
 
   #connect(): void {
-    const client = dial({ address: this.#address }, this.#context);
-    const { path, requestSerialize, responseDeserialize } = nodeCallService.Forward;
-    const call: ForwardAttempt["call"] = client.makeBidiStreamRequest(
-      path,
-      requestSerialize,
-      responseDeserialize,
-    );
+    const client = new Connection({ address: this.#address }, this.#context);
     const lost = (): void => {
       if (this.#attempt === attempt) this.#fail();
     };
@@ -131,19 +126,20 @@ export class ForwardLink {
       probe(this.#address, this.#context);
       lost();
     });
+    const call = client.call(nodeCallService.Forward, {
+      opened: () => {
+        liftLimit();
+        client.answered();
+        attempt.standing = true;
+        this.#flush();
+      },
+      message: ({ replies }) => {
+        for (const reply of replies) this.#answer(reply.number, fromForwardedReplyMessage(reply));
+      },
+      ended: lost,
+    });
     const attempt: ForwardAttempt = { client, call, liftLimit, standing: false, leavingBytes: 0 };
     this.#attempt = attempt;
-    call.on("metadata", () => {
-      liftLimit();
-      client.answered();
-      attempt.standing = true;
-      if (this.#attempt === attempt) this.#flush();
-    });
-    call.on("data", ({ replies }: ForwardedRepliesMessage) => {
-      for (const reply of replies) this.#answer(reply.number, fromForwardedReplyMessage(reply));
-    });
-    call.on("error", lost);
-    call.on("end", lost);
   }
 
   /**

@@ -1,16 +1,16 @@
 import { CaucusError } from "@caucus/base";
 import type { ClusterId, MemberKey } from "@caucus/raft";
 import { type NodeSecurity, type TlsIdentity, whyNotMember } from "@caucus/security";
-import { type Client, type MethodDefinition, type ServiceError, status } from "@grpc/grpc-js";
+import type { MethodDefinition } from "@grpc/proto-loader";
 import { limitConnecting, probe } from "../grpc/connect-limit.ts";
-import { type DialContext, dial } from "../grpc/dial.ts";
-import { fromServiceError } from "../grpc/grpc-status.ts";
+import { Connection } from "../grpc/connection.ts";
+import type { DialContext } from "../grpc/dial.ts";
 import { Reach } from "../grpc/reach.ts";
 import { nodeCallService } from "../grpc/service-definitions.ts";
 import { RPC_DEFAULTS, type RpcConfig } from "../rpc-config.ts";
 import { ForwardLink } from "./forward-link.ts";
 import type { ForwardedReply, ForwardedWrite } from "./forwarded-write.ts";
-import { type CallConnection, IdleConnections, isConnected } from "./idle-connections.ts";
+import { type CallConnection, IdleConnections } from "./idle-connections.ts";
 import {
   fromAdminReplyMessage,
   fromIdentityMessage,
@@ -45,7 +45,7 @@ export class GrpcNodeCalls implements NodeCalls {
   /** Streams from before the node's secrets changed, which still wait for answers. */
   readonly #retiring: Set<ForwardLink> = new Set();
   readonly #stopFollowing: (() => void) | undefined;
-  readonly #clients: Set<Client> = new Set();
+  readonly #clients: Set<Connection> = new Set();
   #idle: IdleConnections = new IdleConnections();
   #isClosed: boolean = false;
 
@@ -157,7 +157,7 @@ export class GrpcNodeCalls implements NodeCalls {
       connection.callee = callee;
     };
     const connection: CallConnection = {
-      client: dial({ address, proved }, this.#context),
+      client: new Connection({ address, proved }, this.#context),
       dialedMs: performance.now(),
     };
     return connection;
@@ -170,7 +170,6 @@ export class GrpcNodeCalls implements NodeCalls {
     timeoutMs: number,
     answeredBy: (callee: TlsIdentity | undefined) => void = () => {},
   ): Promise<Reply> {
-    const { path, requestSerialize, responseDeserialize } = method;
     if (this.#isClosed) {
       const message = `this node is stopping and no longer calls ${address}`;
       return Promise.reject(new CaucusError("unavailable", message));
@@ -185,38 +184,28 @@ export class GrpcNodeCalls implements NodeCalls {
       if (!this.#isClosed) probe(address, this.#context);
     };
     return new Promise((resolve, reject) => {
-      const deadline = Date.now() + timeoutMs + reach.allowanceMs(address);
-      const answered = (error: ServiceError | null, reply?: Reply): void => {
+      client.unary(method, request, timeoutMs + reach.allowanceMs(address), (error, reply) => {
         liftLimit();
         this.#clients.delete(client);
         if (reply !== undefined) {
           // Other methods may take their time.
-          if (kept === undefined && path === nodeCallService.Identify.path) client.answered();
+          if (kept === undefined && method.path === nodeCallService.Identify.path)
+            client.answered();
           idle.release(address, connection, reach.allowanceMs(address));
           answeredBy(connection.callee);
           resolve(reply);
           return;
         }
-        if (error?.code === status.DEADLINE_EXCEEDED) missed();
+        if (error?.code === "timeout") missed();
         client.close();
-        if (error !== null) reject(fromServiceError(error, address));
-        else reject(new CaucusError("unavailable", `${address} did not answer`));
-      };
-      const call = client.makeUnaryRequest(
-        path,
-        requestSerialize,
-        responseDeserialize,
-        request,
-        { deadline },
-        answered,
-      );
+        reject(error);
+      });
       // A reply may take long, but connecting does not. So give up early on an address that can't
       // be reached: the caller may have others to try.
       const liftLimit = limitConnecting(address, this.#context, (why) => {
-        if (isConnected(client)) return;
+        if (client.hasConnected) return;
         missed();
-        reject(new CaucusError("unavailable", why));
-        call.cancel();
+        client.close(new CaucusError("unavailable", why));
       });
     });
   }

@@ -1,6 +1,5 @@
 import type { TlsIdentity } from "@caucus/security";
-import { type Client, connectivityState } from "@grpc/grpc-js";
-import type { DialedClient } from "../grpc/dial.ts";
+import type { Connection } from "../grpc/connection.ts";
 
 /** Twice the pause between the regular calls of members, which compare their clocks and histories. */
 const IDLE_MS_MAX = 10_000;
@@ -11,7 +10,7 @@ const CONNECTIONS_MAX = 16;
 const FAR_MS = 400;
 
 export interface CallConnection {
-  readonly client: DialedClient;
+  readonly client: Connection;
   /** By `performance.now`. */
   readonly dialedMs: number;
   /** Who is at the other end, once TLS has proved it. */
@@ -34,7 +33,7 @@ export class IdleConnections {
     this.#idle.delete(address);
     clearTimeout(idle.timer);
     const { client, dialedMs } = idle.connection;
-    if (isConnected(client) && performance.now() - dialedMs < AGE_MS_MAX) return idle.connection;
+    if (client.isConnected && performance.now() - dialedMs < AGE_MS_MAX) return idle.connection;
     client.close();
     return undefined;
   }
@@ -57,8 +56,4 @@ export class IdleConnections {
     this.#isClosed = true;
     for (const address of this.#idle.keys()) this.take(address)?.client.close();
   }
-}
-
-export function isConnected(client: Client): boolean {
-  return client.getChannel().getConnectivityState(false) === connectivityState.READY;
 }

@@ -3,31 +3,17 @@
  */
 
 import { CaucusError } from "@caucus/base";
-import {
-  type handleBidiStreamingCall,
-  type handleUnaryCall,
-  Metadata,
-  type ServerDuplexStream,
-  type UntypedServiceImplementation,
-} from "@grpc/grpc-js";
-import { toStatus } from "../grpc/grpc-status.ts";
+import type { MethodDefinition } from "@grpc/proto-loader";
+import { type Route, route } from "../grpc/grpc-server.ts";
 import type {
-  AdminReplyMessage,
-  AdminRequestMessage,
-  BootstrapPromiseMessage,
-  DoneMessage,
   ForwardedRepliesMessage,
   ForwardedReplyMessage,
   ForwardedWriteMessage,
   ForwardedWritesMessage,
-  IdentifyRequestMessage,
-  IdentityMessage,
-  JoinReplyMessage,
-  JoinRequestMessage,
-  PromiseNameMessage,
-  PromiseReplyMessage,
 } from "../grpc/proto-types.ts";
 import { checkIdentity } from "../grpc/protocol.ts";
+import type { ServerCall } from "../grpc/server-call.ts";
+import { nodeCallService } from "../grpc/service-definitions.ts";
 import type { CallGuard } from "./call-guard.ts";
 import {
   type ForwardedReply,
@@ -45,7 +31,7 @@ import {
 import type { CallerProof, NodeCallHandler } from "./node-calls.ts";
 
 export interface NodeCallServing {
-  readonly implementation: UntypedServiceImplementation;
+  readonly routes: readonly Route[];
   /** Ends each forward stream once all its writes are answered. Resolves when no call is open. */
   drain(): Promise<void>;
 }
@@ -59,7 +45,7 @@ export function serveNodeCalls(
   const open = new OpenCalls();
   const forwards = new ForwardStreams(handler, guard, open);
   return {
-    implementation: implement(handler, guard, forwards, open, refused),
+    routes: routesOf(handler, guard, forwards, open, refused),
     drain: () => {
       forwards.drain();
       return open.ended();
@@ -90,79 +76,87 @@ class OpenCalls {
   }
 }
 
-function implement(
+function routesOf(
   handler: NodeCallHandler,
   guard: CallGuard,
   forwards: ForwardStreams,
   open: OpenCalls,
   refused: (why: string) => void,
-): UntypedServiceImplementation {
-  const unary = <Request, Reply>(method: (request: Request, call: object) => Promise<Reply>) =>
-    answerUnary(method, open, refused);
+): readonly Route[] {
+  const unary = <Request, Reply>(
+    method: MethodDefinition<Request, Reply>,
+    answer: (request: Request, call: object) => Promise<Reply>,
+  ): Route => route(method, answerUnary(answer, open, refused));
   /** Returns `key` if the caller may speak in the name of that member. */
   const own = (call: object, what: string, key: string): string => {
     const refusal = guard.refusal(call, what, key);
     if (refusal !== undefined) throw refusal;
     return key;
   };
-  return {
-    Identify: unary<IdentifyRequestMessage, IdentityMessage>(async () =>
-      toIdentityMessage(handler.identify()),
-    ),
-    Promise: unary<BootstrapPromiseMessage, PromiseReplyMessage>(async (message, call) => {
+  return [
+    unary(nodeCallService.Identify, async () => toIdentityMessage(handler.identify())),
+    unary(nodeCallService.Promise, async (message, call) => {
       const request = fromPromiseMessage(message);
       own(call, "Promise", request.asker);
       return toPromiseReplyMessage(await handler.prepareBootstrap(request));
     }),
-    Withdraw: unary<PromiseNameMessage, DoneMessage>(async ({ asker, cluster }, call) => {
+    unary(nodeCallService.Withdraw, async ({ asker, cluster }, call) => {
       await handler.abortBootstrap(
         own(call, "Withdraw", checkIdentity(asker, "asker")),
         checkIdentity(cluster, "cluster"),
       );
       return {};
     }),
-    Invite: unary<PromiseNameMessage, DoneMessage>(async ({ asker, cluster }, call) => {
+    unary(nodeCallService.Invite, async ({ asker, cluster }, call) => {
       await handler.commitBootstrap(
         own(call, "Invite", checkIdentity(asker, "asker")),
         checkIdentity(cluster, "cluster"),
       );
       return {};
     }),
-    Join: unary<JoinRequestMessage, JoinReplyMessage>(async (message, call) => {
+    unary(nodeCallService.Join, async (message, call) => {
       const request = fromJoinMessage(message);
       own(call, "Join", request.member.key);
       return toJoinReplyMessage(await handler.join(request));
     }),
-    Admin: unary<AdminRequestMessage, AdminReplyMessage>(async (request, call) =>
+    unary(nodeCallService.Admin, async (request, call) =>
       toAdminReplyMessage(await handler.admin(request, guard.proofOf(call))),
     ),
-    Forward: forwards.handle,
-  };
+    route(nodeCallService.Forward, (call) => forwards.serve(call)),
+  ];
 }
 
 function answerUnary<Request, Reply>(
   method: (request: Request, call: object) => Promise<Reply>,
   open: OpenCalls,
   refused: (why: string) => void,
-): handleUnaryCall<Request, Reply> {
-  return (call, respond) => {
+): (call: ServerCall<Request, Reply>) => void {
+  const answer = async (call: ServerCall<Request, Reply>, request: Request): Promise<void> => {
     open.begin();
-    // A method that throws is treated like one that rejects.
-    const answering = new Promise<Reply>((resolve) => resolve(method(call.request, call)));
-    answering
-      .then(
-        (reply) => respond(null, reply),
-        (thrown: unknown) => {
-          const { code, message } = CaucusError.from(thrown);
-          if (code === "invalid_argument") refused(`an invalid request: ${message}`);
-          respond(toStatus(thrown));
-        },
-      )
-      .finally(() => open.end());
+    try {
+      call.write(await method(request, call));
+      call.end();
+    } catch (thrown) {
+      const error = CaucusError.from(thrown);
+      if (error.code === "invalid_argument") refused(`an invalid request: ${error.message}`);
+      call.end(error);
+    }
+    open.end();
+  };
+  return (call) => {
+    let requests = 0;
+    const refuse = (): void =>
+      call.end(new CaucusError("invalid_argument", `the call takes one request, not ${requests}`));
+    call.listen({
+      message: (request) => (++requests === 1 ? void answer(call, request) : refuse()),
+      ended: () => {
+        if (requests === 0) refuse();
+      },
+    });
   };
 }
 
-type ForwardCall = ServerDuplexStream<ForwardedWritesMessage, ForwardedRepliesMessage>;
+type ForwardCall = ServerCall<ForwardedWritesMessage, ForwardedRepliesMessage>;
 
 class ForwardStreams {
   readonly #handler: NodeCallHandler;
@@ -176,27 +170,21 @@ class ForwardStreams {
     this.#openCalls = open;
   }
 
-  readonly handle: handleBidiStreamingCall<ForwardedWritesMessage, ForwardedRepliesMessage> = (
-    call,
-  ) => {
+  serve(call: ForwardCall): void {
     const stream = new ForwardStream(call, this.#handler, this.#guard.proofOf(call));
     this.#streams.add(stream);
     this.#openCalls.begin();
-    const close = (): void => {
-      stream.close();
-      if (this.#streams.delete(stream)) this.#openCalls.end();
-    };
-    call.on("cancelled", close);
-    call.on("error", close);
-    call.on("close", close);
-    call.on("end", () => {
-      close();
-      call.end();
+    call.listen({
+      message: ({ writes }) => stream.take(writes),
+      ended: () => {
+        call.end();
+        this.#streams.delete(stream);
+        this.#openCalls.end();
+      },
     });
-    call.on("data", ({ writes }: ForwardedWritesMessage) => stream.take(writes));
-    // Tells the caller that the stream is open. The caller sends no writes before that.
-    call.sendMetadata(new Metadata());
-  };
+    // The caller sends no writes before this.
+    call.open();
+  }
 
   drain(): void {
     for (const stream of this.#streams) stream.drain();
@@ -211,7 +199,6 @@ class ForwardStream {
   #replies: ForwardedReplyMessage[] = [];
   #unanswered = 0;
   #isDraining: boolean = false;
-  #isOpen: boolean = true;
 
   constructor(call: ForwardCall, handler: NodeCallHandler, caller: CallerProof) {
     this.#caller = caller;
@@ -229,11 +216,7 @@ class ForwardStream {
 
   drain(): void {
     this.#isDraining = true;
-    if (this.#unanswered === 0) this.#call.end();
-  }
-
-  close(): void {
-    this.#isOpen = false;
+    if (this.#unanswered + this.#replies.length === 0) this.#call.end();
   }
 
   #reply(number: number, reply: ForwardedReply): void {
@@ -244,7 +227,6 @@ class ForwardStream {
     queueMicrotask(() => {
       const replies = this.#replies;
       this.#replies = [];
-      if (!this.#isOpen) return;
       this.#call.write({ replies });
       if (this.#isDraining && this.#unanswered === 0) this.#call.end();
     });

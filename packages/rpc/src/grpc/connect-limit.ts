@@ -1,6 +1,7 @@
 /** The time limit for connecting, and how a slow address is told from a dead one. */
 import { parseAddress } from "@caucus/base";
-import { type DialContext, dial } from "./dial.ts";
+import { Connection } from "./connection.ts";
+import type { DialContext } from "./dial.ts";
 import { CONNECT_MS_MAX } from "./reach.ts";
 import { nodeCallService } from "./service-definitions.ts";
 
@@ -40,28 +41,17 @@ export function limitConnecting(
 export function probe(address: string, context: DialContext, times: number = 2): void {
   const { probes } = context.reach;
   if (times === 0 || probes.has(address) || probes.size >= PROBES_MAX) return;
-  const client = dial({ address }, context);
+  const connection = new Connection({ address }, context);
   const stop = (): void => {
     probes.delete(address);
-    call.cancel();
-    client.close();
+    connection.close();
   };
   probes.set(address, stop);
-  const { path, requestSerialize, responseDeserialize } = nodeCallService.Identify;
-  const ended = (error: Error | null): void => {
+  connection.unary(nodeCallService.Identify, {}, CONNECT_MS_MAX, (error) => {
     if (probes.get(address) !== stop) return;
     stop();
-    if (error !== null) return;
-    client.answered();
+    if (error !== undefined) return;
+    connection.answered();
     probe(address, context, times - 1);
-  };
-  const limit = { deadline: Date.now() + CONNECT_MS_MAX };
-  const call = client.makeUnaryRequest(
-    path,
-    requestSerialize,
-    responseDeserialize,
-    {},
-    limit,
-    ended,
-  );
+  });
 }

@@ -1,36 +1,26 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { createServer, type Socket } from "node:net";
+import { type AddressInfo, createServer } from "node:net";
 import { test } from "node:test";
-import { setImmediate as endOfTurn } from "node:timers/promises";
-import { freePorts } from "@caucus/base/testing";
-import { connectivityState } from "@grpc/grpc-js";
 import { RPC_DEFAULTS } from "../rpc-config.ts";
 import { dial } from "./dial.ts";
 import { Reach } from "./reach.ts";
 
-test("a client that is closed in the turn in which it began to connect stays closed", async (t) => {
-  const client = dial({ address: "127.0.0.1:9" }, { config: RPC_DEFAULTS, reach: new Reach() });
-  t.after(() => client.close());
-  client.getChannel().getConnectivityState(true);
-  client.close();
-  await endOfTurn();
-  assert.equal(client.getChannel().getConnectivityState(false), connectivityState.SHUTDOWN);
+test("dialling that is aborted in its first turn opens no socket", async () => {
+  const dialling = dial({ address: "127.0.0.1:9" }, { config: RPC_DEFAULTS, reach: new Reach() });
+  dialling.abort();
+  await assert.rejects(dialling.socket, { message: "the connection to 127.0.0.1:9 broke" });
 });
 
-test("a client that is closed after a refusal keeps no connection once the port opens", async (t) => {
-  const [port] = await freePorts(1);
-  const config = { ...RPC_DEFAULTS, reconnectMinMs: 500, reconnectMaxMs: 500 };
-  const client = dial({ address: `127.0.0.1:${port}` }, { config, reach: new Reach() });
-  const same = (buffer: Buffer): Buffer => buffer;
-  await once(client.makeBidiStreamRequest("/a/b", same, same), "error");
-  client.close();
-  const listener = createServer().listen(port, "127.0.0.1");
+test("of the addresses of a name, one that refuses gives way to the next", async (t) => {
+  const listener = createServer((socket) => socket.end()).listen(0, "127.0.0.1");
   t.after(() => listener.close());
-  const signal = AbortSignal.timeout(10_000);
-  // If a later gRPC makes no further attempt, this fails, and the test can go.
-  const [socket] = (await once(listener, "connection", { signal })) as [Socket];
+  await once(listener, "listening");
+  const { port } = listener.address() as AddressInfo;
+  const reach = new Reach();
+  const found = ["127.0.0.2", "127.0.0.1"].map((address) => ({ address, family: 4 }));
+  t.mock.method(reach.hosts, "addressesOf", async () => found);
+  const socket = await dial({ address: `peer:${port}` }, { config: RPC_DEFAULTS, reach }).socket;
   t.after(() => socket.destroy());
-  await once(socket.resume(), "close", { signal });
-  assert.equal(socket.bytesRead, 0);
+  assert.equal(socket.remoteAddress, "127.0.0.1");
 });

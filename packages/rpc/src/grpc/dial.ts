@@ -1,24 +1,15 @@
-/** Opens connections to other nodes: plain ones, or TLS in which the callee proves to be a member. */
+/** Opens sockets to other nodes: plain ones, or TLS in which the callee proves to be a member. */
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
-import { parseAddress, parseIp } from "@caucus/base";
+import { type Address, CaucusError, parseAddress, parseIp } from "@caucus/base";
 import {
   type NodeSecurity,
   type TlsIdentity,
   type TlsRefusal,
   whyNotMember,
 } from "@caucus/security";
-import {
-  type ChannelCredentials,
-  Client,
-  connectivityState,
-  credentials,
-  type experimental,
-} from "@grpc/grpc-js";
 import type { RpcConfig } from "../rpc-config.ts";
-import { clientOptions } from "./channel-options.ts";
-import { refusedCallee } from "./grpc-status.ts";
-import { resolvedBy } from "./name-resolver.ts";
+import { connectionBroke } from "./grpc-status.ts";
 import { CONNECT_MS_MAX, type Reach } from "./reach.ts";
 
 export interface DialContext {
@@ -36,87 +27,99 @@ export interface Callee {
   readonly proved?: (identity: TlsIdentity) => void;
 }
 
-export type DialedClient = Client & {
-  /** Call on an answer that the callee gives at once. The first one measures the address (T34). */
-  readonly answered: () => void;
-};
+export interface Dialling {
+  /** Rejects with a CaucusError that names the address. */
+  readonly socket: Promise<Socket>;
+  /** When connecting began, after the lookup of the name. By `performance.now`. */
+  readonly beganMs: number;
+  /** Destroys the sockets that are still being connected. */
+  abort(): void;
+}
 
 /** What OpenSSL reports when a handshake is answered in plain HTTP/1.1 or HTTP/2. */
 const NOT_TLS = /^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)$/;
 
-/**
- * Returns a client with a connection of its own. None outlasts `close` for long, whatever
- * gRPC does with it: one that stayed would hold up the rotation of a secret.
- */
-export function dial(callee: Callee, context: DialContext): DialedClient {
-  const { config, security } = context;
+/** How long one address of a name is tried alone, in ms (RFC 8305). */
+const HEAD_START_MS = 250;
+
+type OpenSocket = (to: Address) => Promise<Socket>;
+
+export function dial(callee: Callee, { reach, security }: DialContext): Dialling {
   const sockets = new Set<Socket>();
-  let isClosed = false;
-  const own = (socket: Socket): void => {
-    // After a refused connection, gRPC tries once more, even if the client was closed meanwhile.
-    if (isClosed) {
-      socket.destroy();
-      close();
-      throw new Error("the client is closed");
-    }
-    sockets.add(socket.once("close", () => sockets.delete(socket)));
+  let isOver = false;
+  const abort = (): void => {
+    isOver = true;
+    // Node crashes if a socket is destroyed within a callback of the TLS on top of it.
+    for (const socket of sockets) setImmediate(() => socket.destroy(new Error("not needed")));
+    sockets.clear();
   };
-  const chosen = credentialsOf(async (socket) => {
-    own(socket);
-    if (security === undefined) return { socket, secure: false };
-    const secured = await secure(socket, callee, security);
-    // In mixed mode, a plain connection may have taken the place of the first.
-    if (!secured.secure) own(secured.socket);
-    return secured;
-  });
-  const client = timedClient(callee, chosen, context);
-  const closeOnce = client.close.bind(client);
-  function close(): void {
-    isClosed = true;
-    closeOnce();
-    // gRPC resolves an IP address at the end of the turn. If the client was closed meanwhile, that
-    // opens it again, and its pings keep the connection for ever.
-    setImmediate(closeOnce);
-    // gRPC forgets a socket whose handshake is under way. Others get time to send what they have.
-    for (const socket of sockets)
-      setTimeout(() => socket.destroy(), config.handshakeTimeoutMs).unref();
-  }
-  return Object.assign(client, { close });
+  const open: OpenSocket = async ({ host, port }) => {
+    if (isOver) throw new Error("not needed");
+    const socket = connect({ host, port, noDelay: true }).on("error", () => {});
+    sockets.add(socket);
+    await once(socket, "connect");
+    return socket;
+  };
+  const run = async (): Promise<Socket> => {
+    const addresses = await addressesOf(callee.address, reach);
+    dialling.beganMs = performance.now();
+    try {
+      const plain = await firstToConnect(addresses, open);
+      const socket = security === undefined ? plain : await secure(plain, callee, security, open);
+      // A TLS socket lives on the plain one. In mixed mode, another may have taken its place.
+      sockets.delete("encrypted" in socket ? plain : socket);
+      return socket;
+    } catch (thrown) {
+      throw thrown instanceof CaucusError ? thrown : connectionBroke(callee.address, thrown);
+    } finally {
+      abort();
+    }
+  };
+  const dialling = { socket: run(), beganMs: performance.now(), abort };
+  return dialling;
 }
 
-/** A client that takes names from `reach`, and tells it how long connecting took. */
-function timedClient(
-  { address }: Callee,
-  chosen: ChannelCredentials,
-  { config, reach }: DialContext,
-): DialedClient {
-  let begunMs = performance.now();
+async function addressesOf(address: string, reach: Reach): Promise<readonly Address[]> {
   const parsed = parseAddress(address);
-  const { target, options } =
-    parsed === undefined || parseIp(parsed.host) !== undefined
-      ? { target: address, options: {} }
-      : resolvedBy(parsed, async () => {
-          const found = await reach.hosts.addressesOf(parsed.host);
-          begunMs = performance.now();
-          return found.map(({ address: host }) => ({ host, port: parsed.port }));
-        });
-  const client = new Client(target, chosen, { ...clientOptions(config), ...options });
-  const channel = client.getChannel();
-  const look = (): void => {
-    const state = channel.getConnectivityState(false);
-    if (state === connectivityState.IDLE || state === connectivityState.CONNECTING) {
-      channel.watchConnectivityState(state, Number.POSITIVE_INFINITY, look);
-      return;
-    }
-    if (state === connectivityState.READY) reach.connected(address, performance.now() - begunMs);
-  };
-  look();
-  let isMeasured = false;
-  const answered = (): void => {
-    if (!isMeasured) reach.answered(address, performance.now() - begunMs);
-    isMeasured = true;
-  };
-  return Object.assign(client, { answered });
+  if (parsed === undefined) {
+    const shown = JSON.stringify(address);
+    throw new CaucusError("unavailable", `${shown} can't be reached: it is not host:port`);
+  }
+  if (parseIp(parsed.host) !== undefined) return [parsed];
+  const found = await reach.hosts
+    .addressesOf(parsed.host)
+    .catch(({ code }: NodeJS.ErrnoException) => {
+      const message = `${address} can't be reached (${code ?? "no address"}): DNS gives no address`;
+      throw new CaucusError("unavailable", message);
+    });
+  return found.map(({ address: host }) => ({ host, port: parsed.port }));
+}
+
+/**
+ * Node's own choice among several addresses gives each up when it begins the next, so it would never
+ * reach a far one. Rejects with the error of the last that fails.
+ */
+function firstToConnect(addresses: readonly Address[], open: OpenSocket): Promise<Socket> {
+  return new Promise((resolve, reject) => {
+    let begun = 0;
+    let failed = 0;
+    let timer: NodeJS.Timeout | undefined;
+    const next = (): void => {
+      clearTimeout(timer);
+      const address = addresses[begun++];
+      if (address === undefined) return;
+      if (begun < addresses.length) timer = setTimeout(next, HEAD_START_MS);
+      const connected = (socket: Socket): void => {
+        begun = addresses.length;
+        clearTimeout(timer);
+        resolve(socket);
+      };
+      open(address).then(connected, (error) =>
+        ++failed < addresses.length ? next() : reject(error),
+      );
+    };
+    next();
+  });
 }
 
 /** T31: nothing is sent to a callee before it has proved who it is, except in mixed mode. */
@@ -124,11 +127,12 @@ async function secure(
   plain: Socket,
   { address, key, proved }: Callee,
   security: NodeSecurity,
-): Promise<experimental.SecureConnectResult> {
+  open: OpenSocket,
+): Promise<Socket> {
   const { remoteAddress: host = "", remotePort: port = 0 } = plain;
   const refuse = (refusal: TlsRefusal): never => {
     security.refusedPeers.note("callee", address, refusal);
-    throw refusedCallee(refusal.message);
+    throw new CaucusError("unavailable", `${address} is refused: ${refusal.message}`);
   };
   const secured = await security
     .connect(plain, CONNECT_MS_MAX)
@@ -141,28 +145,10 @@ async function secure(
         reason: "anonymous",
         message: "it does not speak TLS, so it runs without a secret",
       });
-    const socket = connect({ host, port, noDelay: true });
-    await once(socket, "connect");
-    return { socket, secure: false };
+    return open({ host, port });
   }
   const refusal = whyNotMember(secured.identity, key);
   if (refusal !== undefined) refuse(refusal);
   proved?.(secured.identity);
-  return { socket: secured.socket, secure: true };
-}
-
-/**
- * gRPC's own TLS can neither fall back to a plain connection nor say what is wrong with a
- * certificate, so its connector is replaced. If a later gRPC ignored that, calls would fail, and
- * not go out unprotected.
- */
-function credentialsOf(connect: experimental.SecureConnector["connect"]): ChannelCredentials {
-  const connector: experimental.SecureConnector = {
-    connect,
-    waitForReady: () => Promise.resolve(),
-    getCallCredentials: () => credentials.createEmpty(),
-    destroy: () => {},
-  };
-  const unusable = credentials.createFromSecureContext({ context: undefined });
-  return Object.assign(unusable, { _createSecureConnector: () => connector });
+  return secured.socket;
 }

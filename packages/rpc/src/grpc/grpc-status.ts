@@ -1,9 +1,33 @@
 /** Converts errors to the statuses of gRPC, and back. */
+import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http2";
 import { CaucusError, type ErrorCode, isErrorCode, isErrorReason } from "@caucus/base";
-import { Metadata, type ServiceError, type StatusObject, status } from "@grpc/grpc-js";
+
+export const GRPC_TYPE = "application/grpc";
+
+const status = {
+  OK: 0,
+  CANCELLED: 1,
+  UNKNOWN: 2,
+  INVALID_ARGUMENT: 3,
+  DEADLINE_EXCEEDED: 4,
+  NOT_FOUND: 5,
+  ALREADY_EXISTS: 6,
+  PERMISSION_DENIED: 7,
+  RESOURCE_EXHAUSTED: 8,
+  FAILED_PRECONDITION: 9,
+  ABORTED: 10,
+  OUT_OF_RANGE: 11,
+  UNIMPLEMENTED: 12,
+  INTERNAL: 13,
+  UNAVAILABLE: 14,
+  DATA_LOSS: 15,
+  UNAUTHENTICATED: 16,
+} as const;
+
+type Status = (typeof status)[keyof typeof status];
 
 /** The only mapping from error codes to gRPC's status codes. */
-const STATUS_OF_CODE: Readonly<Record<ErrorCode, status>> = {
+const STATUS_OF_CODE: Readonly<Record<ErrorCode, Status>> = {
   invalid_argument: status.INVALID_ARGUMENT,
   not_found: status.NOT_FOUND,
   unauthenticated: status.UNAUTHENTICATED,
@@ -36,87 +60,87 @@ const STATUS_OF_CODE: Readonly<Record<ErrorCode, status>> = {
 const CODE_TRAILER = "caucus-code";
 const REASON_TRAILER = "caucus-reason";
 
-export function grpcStatusOf(code: ErrorCode): status {
+export function grpcStatusOf(code: ErrorCode): Status {
   return STATUS_OF_CODE[code];
 }
 
-/** The gRPC status with which a server method reports an error. */
-export function toStatus(thrown: unknown): Pick<StatusObject, "code" | "details" | "metadata"> {
-  const error = CaucusError.from(thrown);
-  const metadata = new Metadata();
-  metadata.set(CODE_TRAILER, error.code);
-  if (error.reason !== undefined) metadata.set(REASON_TRAILER, error.reason);
-  return { code: STATUS_OF_CODE[error.code], details: error.message, metadata };
-}
+/** HTTP/2 limits the size of headers. */
+const MESSAGE_LENGTH_MAX = 4_000;
 
-/** The error for a failed call to `address`. */
-export function fromServiceError(error: ServiceError, address: string): CaucusError {
-  const [reason] = error.metadata.get(REASON_TRAILER);
-  return new CaucusError(codeOf(error), describeFailure(error, address), {
-    cause: error,
-    reason: isErrorReason(reason) ? reason : undefined,
-  });
-}
-
-/** Finds the system's error code, such as ECONNREFUSED, in the gRPC library's own text. */
-const SYSTEM_ERROR: RegExp = /\bE[A-Z]{3,}[A-Z_]*\b/;
-
-/** gRPC keeps only the text of an error in connecting, so the reason is marked within it. */
-export function refusedCallee(why: string): Error {
-  return new Error(`<refused>${why}</refused>`);
-}
-
-/** The same for a name whose lookup has failed with `code`. */
-export function unresolvedName(code: string): string {
-  return `<unresolved>${code}</unresolved>`;
+/** The trailers with which a server ends a call. */
+export function trailersOf(error: CaucusError | undefined): OutgoingHttpHeaders {
+  if (error === undefined) return { "grpc-status": status.OK };
+  const wellFormed = Buffer.from(error.message.slice(0, MESSAGE_LENGTH_MAX)).toString();
+  return {
+    "grpc-status": STATUS_OF_CODE[error.code],
+    "grpc-message": encodeURI(wellFormed),
+    [CODE_TRAILER]: error.code,
+    [REASON_TRAILER]: error.reason,
+  };
 }
 
 /**
- * Describes a failure in a sentence. Includes the error message of another node, but
- * not that of the gRPC library.
+ * The error with which `address` has ended a call; undefined if it succeeded. It has the words of another
+ * node, but not those of a gRPC library or a proxy.
  */
-export function describeFailure(error: Error, address: string): string {
-  const { code, details = "", metadata } = error as Partial<ServiceError>;
-  if (metadata?.get(CODE_TRAILER).length && details !== "") return `${address}: ${details}`;
-  const why = /<refused>(.{1,500})<\/refused>/.exec(details)?.[1];
-  if (why !== undefined) return `${address} is refused: ${why}`;
-  const lookup = /<unresolved>(.{1,50})<\/unresolved>/.exec(details)?.[1];
-  if (lookup !== undefined) return `${address} can't be reached (${lookup}): DNS gives no address`;
-  const reason = SYSTEM_ERROR.exec(details || error.message)?.[0];
-  switch (code) {
+export function errorInTrailers(
+  trailers: IncomingHttpHeaders,
+  address: string,
+): CaucusError | undefined {
+  const { "grpc-status": given, [CODE_TRAILER]: code, [REASON_TRAILER]: reason } = trailers;
+  if (given === String(status.OK)) return undefined;
+  const said = decoded(String(trailers["grpc-message"] ?? ""));
+  if (isErrorCode(code) && said !== "") {
+    const options = { reason: isErrorReason(reason) ? reason : undefined };
+    return new CaucusError(code, `${address}: ${said}`, options);
+  }
+  switch (Number(given)) {
     case status.DEADLINE_EXCEEDED:
-      return `${address} did not answer in time`;
+      return new CaucusError("timeout", `${address} did not answer in time`);
     case status.UNAVAILABLE:
-      return reason === undefined
-        ? `the connection to ${address} broke`
-        : `${address} can't be reached (${reason})`;
     case status.CANCELLED:
-      return `the call to ${address} was cancelled, because one of the two nodes is stopping`;
-    case status.UNIMPLEMENTED:
-      return `${address} does not support this call, because it runs another version`;
+      return connectionBroke(address);
+    case status.UNIMPLEMENTED: {
+      const message = `${address} does not support this call, because it runs another version`;
+      return new CaucusError("unsupported", message);
+    }
     case status.RESOURCE_EXHAUSTED:
-      return `a message to or from ${address} exceeds the size limit`;
+      return new CaucusError(
+        "overloaded",
+        `a message to or from ${address} exceeds the size limit`,
+      );
     default:
-      return `${address} answered, but not like a Caucus node`;
+      return notANode(address);
   }
 }
 
-function codeOf(error: ServiceError): ErrorCode {
-  const named = error.metadata.get(CODE_TRAILER)[0];
-  if (isErrorCode(named)) return named;
-  switch (error.code) {
-    case status.INVALID_ARGUMENT:
-      return "invalid_argument";
-    case status.NOT_FOUND:
-      return "not_found";
-    case status.DEADLINE_EXCEEDED:
-      return "timeout";
-    case status.RESOURCE_EXHAUSTED:
-      return "overloaded";
-    case status.UNIMPLEMENTED:
-      return "unsupported";
-    default:
-      // The node was not reached, the call was cancelled, or the server is not Caucus.
-      return "unavailable";
+/** Names the system's error code, such as ECONNREFUSED, if `cause` has one. */
+export function connectionBroke(address: string, cause?: unknown): CaucusError {
+  const code = systemCodeOf(cause);
+  const message =
+    code === undefined
+      ? `the connection to ${address} broke`
+      : `${address} can't be reached (${code})`;
+  return new CaucusError("unavailable", message, { cause });
+}
+
+export function isNobodyListening({ cause }: CaucusError): boolean {
+  return systemCodeOf(cause) === "ECONNREFUSED";
+}
+
+export function notANode(address: string): CaucusError {
+  return new CaucusError("unavailable", `${address} answered, but not like a Caucus node`);
+}
+
+function systemCodeOf(cause: unknown): string | undefined {
+  const code = (cause as NodeJS.ErrnoException | undefined)?.code;
+  return /^E[A-Z]+$/.test(code ?? "") ? code : undefined;
+}
+
+function decoded(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
   }
 }

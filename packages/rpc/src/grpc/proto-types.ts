@@ -2,9 +2,9 @@
  * Written by `npm run fix` from proto/*.proto: do not edit. At most one of the optional fields of a
  * message is set.
  */
-import type { MethodDefinition, ServiceDefinition } from "@grpc/grpc-js";
+import type { MethodDefinition } from "@grpc/proto-loader";
 
-export interface PeerService extends ServiceDefinition {
+export interface PeerService {
   /**
    * One stream per peer and direction, for all messages from the caller to the callee. It begins
    * with hello, receipt, noted and welcome (docs/design/membership.md). Frames follow. After the welcome,
@@ -104,7 +104,7 @@ export interface MemberMessage {
   readonly apiAddress: string;
 }
 
-export interface ClusterService extends ServiceDefinition {
+export interface ClusterService {
   readonly Identify: MethodDefinition<IdentifyRequestMessage, IdentityMessage>;
   readonly Promise: MethodDefinition<BootstrapPromiseMessage, PromiseReplyMessage>;
   readonly Withdraw: MethodDefinition<PromiseNameMessage, DoneMessage>;

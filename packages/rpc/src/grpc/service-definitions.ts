@@ -1,6 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { loadSync } from "@grpc/proto-loader";
-import type { ClusterService, PeerService } from "./proto-types.ts";
+import { framed } from "./framing.ts";
+import type { ClusterService, PeerMessage, PeerService } from "./proto-types.ts";
 
 // This module runs from dist/src/grpc. The .proto files are next to dist.
 const PROTO_FOLDER: string = fileURLToPath(new URL("../../../proto", import.meta.url));
@@ -13,8 +14,42 @@ const definitions = loadSync(["peer.proto", "cluster.proto"], {
   defaults: true,
 });
 
-export const peerService: PeerService = definitions["caucus.v1.Peer"] as unknown as PeerService;
+const { Messages, Snapshot } = definitions["caucus.v1.Peer"] as unknown as PeerService;
+
+export const peerService: PeerService = {
+  Messages: {
+    ...Messages,
+    requestDeserialize: (bytes) => frameIn(bytes) ?? Messages.requestDeserialize(bytes),
+  },
+  Snapshot,
+};
 
 export const nodeCallService: ClusterService = definitions[
   "caucus.v1.Cluster"
 ] as unknown as ClusterService;
+
+/** The tag of `PeerMessage.frame`. Nearly every message has that field alone, and needs no library. */
+const FRAME_TAG = 0x12;
+
+/** `{ frame }`, ready to be written. */
+export function frameMessage(frame: Uint8Array): Buffer {
+  const head = [FRAME_TAG];
+  let rest = frame.length;
+  for (; rest > 0x7f; rest >>>= 7) head.push(0x80 | (rest & 0x7f));
+  head.push(rest);
+  return framed(frame, head);
+}
+
+/** Undefined unless the message is exactly what `frameMessage` makes. */
+function frameIn(bytes: Uint8Array): PeerMessage | undefined {
+  if (bytes[0] !== FRAME_TAG) return undefined;
+  let length = 0;
+  for (let at = 1; at <= 4 && at < bytes.length; at++) {
+    const byte = bytes[at] as number;
+    length |= (byte & 0x7f) << (7 * (at - 1));
+    if (byte > 0x7f) continue;
+    if (at + 1 + length !== bytes.length) return undefined;
+    return { frame: new Uint8Array(bytes.buffer, bytes.byteOffset + at + 1, length) };
+  }
+  return undefined;
+}

@@ -114,7 +114,7 @@ export class RpcConnections {
 
   /** The connection on which a call arrived; undefined once it is closed. */
   of(call: object): Connection | undefined {
-    const served = connectionOf(call);
+    const served = (call as { readonly connection?: Duplex }).connection;
     return served && this.#byServed.get(served);
   }
 
@@ -127,25 +127,4 @@ export class RpcConnections {
       this.#peers.heard(connection);
     }
   }
-}
-
-/**
- * Internals of gRPC and Node.js. Their public APIs reveal only the address of a call's
- * connection, and only for plain sockets.
- */
-interface CallWithin {
-  readonly call?: {
-    readonly stream?: {
-      readonly session?: { readonly socket?: { readonly stream?: Duplex } };
-    };
-  };
-}
-
-/**
- * The connection on which `call` arrived, as the stream that was passed to the gRPC server.
- * Undefined if it is closed, or if a new version of gRPC keeps it elsewhere. In the latter
- * case, the test of N68 fails.
- */
-function connectionOf(call: object): Duplex | undefined {
-  return (call as CallWithin).call?.stream?.session?.socket?.stream;
 }

@@ -8,7 +8,6 @@
  */
 import { CaucusError, DecodeError } from "@caucus/base";
 import { decodeMessages, type FrameHeader, isIdentity, type MemberKey } from "@caucus/raft";
-import type { ServerDuplexStream } from "@grpc/grpc-js";
 import type { Identity } from "../calls/node-calls.ts";
 import type {
   HelloMessage,
@@ -18,6 +17,7 @@ import type {
   RefusalReason,
 } from "../grpc/proto-types.ts";
 import { checkMember, OLD_COPY, PEER_PROTOCOL } from "../grpc/protocol.ts";
+import type { ServerCall } from "../grpc/server-call.ts";
 import { DiskInquiry } from "../receipts/disk-inquiry.ts";
 import { checkReceipts, toReceiptTableMessage } from "../receipts/receipt-wire.ts";
 import { COMPANY_MS, mayBelong, mayHoldReceipt } from "./holder-witness.ts";
@@ -44,7 +44,7 @@ interface Caller {
 }
 
 export class IncomingStream {
-  readonly #call: ServerDuplexStream<PeerMessage, PeerAnswerMessage>;
+  readonly #call: ServerCall<PeerMessage, PeerAnswerMessage>;
   readonly #context: ServerContext;
   /**
    * All streams whose handshake is complete, by the key of the caller. Frames on
@@ -59,7 +59,7 @@ export class IncomingStream {
   #timer: NodeJS.Timeout | undefined;
 
   constructor(
-    call: ServerDuplexStream<PeerMessage, PeerAnswerMessage>,
+    call: ServerCall<PeerMessage, PeerAnswerMessage>,
     context: ServerContext,
     welcomed: Map<MemberKey, IncomingStream>,
   ) {
@@ -69,24 +69,15 @@ export class IncomingStream {
   }
 
   begin(): void {
-    const call = this.#call;
     this.#timer = setTimeout(() => this.end(), this.#context.config.handshakeTimeoutMs);
-    call.on("cancelled", () => this.#close());
-    call.on("close", () => this.#close());
-    call.on("error", () => this.#close());
-    call.on("end", () => this.end());
-    call.on("data", (message: PeerMessage) => this.#take(message));
+    this.#call.listen({ message: (message) => this.#take(message), ended: () => this.end() });
   }
 
   end(): void {
-    this.#close();
-    this.#call.end();
-  }
-
-  #close(): void {
     this.#isOver = true;
     clearTimeout(this.#timer);
     if (this.#isWelcome()) this.#welcomed.delete(this.#key());
+    this.#call.end();
   }
 
   #key(): MemberKey {
@@ -256,9 +247,7 @@ export class IncomingStream {
     if (disk.isInDoubt) this.#giveReceipt(caller, false);
     try {
       if (bytes === undefined) throw new DecodeError("the message has no frame");
-      // Each entry is a view of the frame, and a view of a Buffer takes 1.4 times as long to make.
-      const view = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-      const frame = decodeMessages(view, header);
+      const frame = decodeMessages(bytes, header);
       registry.touch(header.from);
       if (frame.kind === "messages") {
         handler.receive(frame.messages);

@@ -10,10 +10,11 @@
  */
 import { CaucusError, type Logger, type Rng } from "@caucus/base";
 import { encodeMessages, type FrameHeader, type MemberKey, type Message } from "@caucus/raft";
-import type { Client, ClientDuplexStream } from "@grpc/grpc-js";
+import type { ClientCall } from "../grpc/client-call.ts";
 import { limitConnecting, probe } from "../grpc/connect-limit.ts";
-import { type DialContext, dial } from "../grpc/dial.ts";
-import { describeFailure } from "../grpc/grpc-status.ts";
+import { Connection } from "../grpc/connection.ts";
+import type { DialContext } from "../grpc/dial.ts";
+import { isNobodyListening } from "../grpc/grpc-status.ts";
 import type {
   PeerAnswerMessage,
   PeerMessage,
@@ -22,7 +23,7 @@ import type {
   WelcomeMessage,
 } from "../grpc/proto-types.ts";
 import { type LocalPeer, PEER_PROTOCOL } from "../grpc/protocol.ts";
-import { peerService } from "../grpc/service-definitions.ts";
+import { frameMessage, peerService } from "../grpc/service-definitions.ts";
 import type { PeerRegistry } from "../receipts/peer-registry.ts";
 import { fromReceiptTableMessage } from "../receipts/receipt-wire.ts";
 import { FrameQueue } from "./frame-queue.ts";
@@ -42,12 +43,10 @@ export interface LinkContext extends DialContext {
   readonly down: ((key: MemberKey) => void) | undefined;
 }
 
-type MessageStream = ClientDuplexStream<PeerMessage, PeerAnswerMessage>;
-
 /** Each attempt has its own connection, which is discarded if the attempt fails. */
 interface LinkAttempt {
-  readonly client: Client;
-  readonly call: MessageStream;
+  readonly client: Connection;
+  readonly call: ClientCall<PeerMessage, PeerAnswerMessage>;
   readonly address: string;
   readonly liftLimit: () => void;
   timer?: NodeJS.Timeout;
@@ -160,13 +159,7 @@ export class PeerLink {
 
   #connect(address: string): void {
     const { self } = this.#context;
-    const client = dial({ address, key: this.key }, this.#context);
-    const { path, requestSerialize, responseDeserialize } = peerService.Messages;
-    const call: MessageStream = client.makeBidiStreamRequest(
-      path,
-      requestSerialize,
-      responseDeserialize,
-    );
+    const client = new Connection({ address, key: this.key }, this.#context);
     const fail = (why: string): void => {
       if (this.#attempt !== attempt) return;
       this.#fail(why, address);
@@ -176,22 +169,21 @@ export class PeerLink {
       probe(address, this.#context);
       fail(why);
     });
+    const call = client.call(peerService.Messages, {
+      message: (answer) => {
+        client.answered();
+        if (answer.receipt) void this.#given(attempt, answer.receipt);
+        else if (answer.welcome) this.#welcomed(attempt, answer.welcome);
+        else if (answer.refusal) this.#refused(attempt, answer.refusal);
+      },
+      ended: (error) => {
+        if (error !== undefined && isNobodyListening(error)) this.#context.down?.(this.key);
+        fail(error?.message ?? "the peer closed the stream");
+      },
+    });
     const attempt: LinkAttempt = { client, call, address, liftLimit };
     this.#attempt = attempt;
     this.#state = "connecting";
-    call.on("error", (error) => {
-      if (error.message.includes("ECONNREFUSED")) this.#context.down?.(this.key);
-      fail(describeFailure(error, address));
-    });
-    call.on("end", () => fail("the peer closed the stream"));
-    call.on("drain", () => this.#flush());
-    call.on("data", (answer: PeerAnswerMessage) => {
-      if (this.#attempt !== attempt) return;
-      client.answered();
-      if (answer.receipt) void this.#given(attempt, answer.receipt);
-      else if (answer.welcome) this.#welcomed(attempt, answer.welcome);
-      else if (answer.refusal) this.#refused(attempt, answer.refusal);
-    });
     call.write({
       hello: {
         protocol: PEER_PROTOCOL,
@@ -320,11 +312,9 @@ export class PeerLink {
     const { unsentBytesMax, frameBytesMax } = this.#context.config;
     if (attempt === undefined || this.#state !== "open") return;
     while (this.#queue.length > 0 && this.#unsentBytes < unsentBytesMax) {
-      if (attempt.call.writableNeedDrain) return;
       const frame = encodeMessages(this.#frameHeader, this.#queue.takeFrame(frameBytesMax));
       this.#unsentBytes += frame.length;
-      attempt.call.write({ frame }, () => {
-        if (this.#attempt !== attempt) return;
+      attempt.call.writeFramed(frameMessage(frame), () => {
         this.#unsentBytes -= frame.length;
         this.#flush();
       });

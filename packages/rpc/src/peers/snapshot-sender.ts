@@ -4,10 +4,8 @@ import {
   type SnapshotOutcome,
   type SnapshotSource,
 } from "@caucus/raft";
-import type { ClientWritableStream } from "@grpc/grpc-js";
-import { dial } from "../grpc/dial.ts";
-import { describeFailure } from "../grpc/grpc-status.ts";
-import type { SnapshotAnswerMessage, SnapshotPartMessage } from "../grpc/proto-types.ts";
+import { Connection } from "../grpc/connection.ts";
+import type { SnapshotPartMessage } from "../grpc/proto-types.ts";
 import { peerService } from "../grpc/service-definitions.ts";
 import type { LinkContext } from "./peer-link.ts";
 
@@ -33,8 +31,7 @@ export function startSnapshotSending(
   done: (outcome: SnapshotOutcome) => void,
 ): SnapshotSending {
   const { config, logger } = context;
-  const client = dial({ address, key: header.to }, context);
-  const { path, requestSerialize, responseDeserialize } = peerService.Snapshot;
+  const client = new Connection({ address, key: header.to }, context);
   let ended = false;
   let stall: NodeJS.Timeout | undefined;
 
@@ -56,29 +53,21 @@ export function startSnapshotSending(
       stallMs,
     );
   };
-  const answered = (error: Error | null, answer?: SnapshotAnswerMessage): void => {
-    if (error !== null) end("failed", describeFailure(error, address));
+  const call = client.ask(peerService.Snapshot, (error, answer) => {
+    if (error !== undefined) end("failed", error.message);
     else if (answer?.delivered) end("delivered", "the receiver has the complete snapshot");
     else end("refused", answer?.message || "the receiver gave no reason");
-  };
-  const call: ClientWritableStream<SnapshotPartMessage> = client.makeClientStreamRequest(
-    path,
-    requestSerialize,
-    responseDeserialize,
-    answered,
-  );
-  call.on("error", (error) => end("failed", describeFailure(error, address)));
-  const sendNext = (error?: Error | null): void => {
-    if (ended) return;
-    const part = error ?? nextPart(source);
+  });
+  const sendNext = (): void => {
+    const part = nextPart(source);
     if (part instanceof Error) {
       end("failed", part.message);
       return;
     }
     // The receiver answers only after it has verified the whole snapshot.
     watch(part.end ? VERIFY_FACTOR * config.snapshotStallMs : undefined);
-    if (part.end) call.end(part);
-    else call.write(part, sendNext);
+    call.write(part, part.end ? undefined : sendNext);
+    if (part.end) call.end();
   };
   watch();
   call.write({ header: encodeSnapshotHeader(header) }, sendNext);

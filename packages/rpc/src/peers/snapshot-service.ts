@@ -2,14 +2,13 @@
  * The server side of Peer.Snapshot. Reads each part only once the receiver has
  * taken the previous one.
  */
-import { DecodeError } from "@caucus/base";
+import { CaucusError, DecodeError } from "@caucus/base";
 import { decodeSnapshotHeader, type SnapshotHeader, type SnapshotReceiver } from "@caucus/raft";
-import type { handleClientStreamingCall, ServerReadableStream, sendUnaryData } from "@grpc/grpc-js";
-import { toStatus } from "../grpc/grpc-status.ts";
 import type { SnapshotAnswerMessage, SnapshotPartMessage } from "../grpc/proto-types.ts";
+import type { ServerCall } from "../grpc/server-call.ts";
 import type { ServedPeer, ServerContext } from "./server-context.ts";
 
-type SnapshotStream = ServerReadableStream<SnapshotPartMessage, SnapshotAnswerMessage>;
+type SnapshotStream = ServerCall<SnapshotPartMessage, SnapshotAnswerMessage>;
 
 interface Incoming {
   readonly header: SnapshotHeader;
@@ -17,36 +16,26 @@ interface Incoming {
   readonly receiver: SnapshotReceiver;
 }
 
-export function snapshotService(
-  context: ServerContext,
-): handleClientStreamingCall<SnapshotPartMessage, SnapshotAnswerMessage> {
-  return (call, respond) => {
-    const reception = new SnapshotReception(context, call, respond);
-    call.on("data", (part: SnapshotPartMessage) => reception.take(part));
-    call.on("cancelled", () => reception.fail(new DecodeError("the sender closed the stream")));
-    call.on("error", (error) => reception.fail(error));
-    call.on("end", () => reception.fail(new DecodeError("the snapshot is incomplete")));
-  };
+export function receiveSnapshot(context: ServerContext, call: SnapshotStream): void {
+  const reception = new SnapshotReception(context, call);
+  call.listen({
+    message: (part) => reception.take(part),
+    ended: () => reception.fail(new DecodeError("the snapshot is incomplete")),
+  });
 }
 
 class SnapshotReception {
   readonly #context: ServerContext;
   readonly #call: SnapshotStream;
-  readonly #respond: sendUnaryData<SnapshotAnswerMessage>;
   #incoming: Incoming | undefined;
   #stall: NodeJS.Timeout | undefined;
   /** The last part has arrived. Whatever happens on the stream after that does not matter. */
   #isFinishing: boolean = false;
   #hasAnswered: boolean = false;
 
-  constructor(
-    context: ServerContext,
-    call: SnapshotStream,
-    respond: sendUnaryData<SnapshotAnswerMessage>,
-  ) {
+  constructor(context: ServerContext, call: SnapshotStream) {
     this.#context = context;
     this.#call = call;
-    this.#respond = respond;
     this.#watch();
   }
 
@@ -132,9 +121,8 @@ class SnapshotReception {
     if (this.#hasAnswered) return;
     this.#hasAnswered = true;
     clearTimeout(this.#stall);
-    if (this.#call.cancelled) return;
-    if (answer instanceof Error) this.#respond(toStatus(answer));
-    else this.#respond(null, answer);
+    if (!(answer instanceof Error)) this.#call.write(answer);
+    this.#call.end(answer instanceof Error ? CaucusError.from(answer) : undefined);
   }
 
   #watch(): void {

@@ -13,23 +13,21 @@ import {
 } from "@caucus/base";
 import type { MemberKey } from "@caucus/raft";
 import { beginsTls, HANDSHAKE_MS, identityOf, type NodeSecurity } from "@caucus/security";
-import type { handleBidiStreamingCall } from "@grpc/grpc-js";
-import { type Server, ServerCredentials } from "@grpc/grpc-js";
 import { CallGuard } from "../calls/call-guard.ts";
 import { GrpcNodeCalls } from "../calls/grpc-node-calls.ts";
 import { type NodeCallServing, serveNodeCalls } from "../calls/node-call-service.ts";
 import type { NodeCallHandler } from "../calls/node-calls.ts";
-import { serverOptions } from "../grpc/channel-options.ts";
+import { type GrpcServer, route } from "../grpc/grpc-server.ts";
 import type { PeerAnswerMessage, PeerMessage } from "../grpc/proto-types.ts";
-import { nodeCallService, peerService } from "../grpc/service-definitions.ts";
+import type { ServerCall } from "../grpc/server-call.ts";
+import { peerService } from "../grpc/service-definitions.ts";
 import { ConnectionPacer } from "../limits/connection-pacer.ts";
 import { RpcConnections } from "../limits/rpc-connections.ts";
 import { IncomingStream } from "../peers/incoming-stream.ts";
 import type { ServedPeer, ServerContext } from "../peers/server-context.ts";
-import { snapshotService } from "../peers/snapshot-service.ts";
+import { receiveSnapshot } from "../peers/snapshot-service.ts";
 import type { PeerRegistry } from "../receipts/peer-registry.ts";
 import { RPC_DEFAULTS, type RpcConfig } from "../rpc-config.ts";
-import { skipEndedCalls } from "./ended-calls.ts";
 
 /**
  * Limit on connections waiting to be accepted. Beyond it, a member's attempt gets no answer, and
@@ -75,19 +73,15 @@ export interface RpcServer {
 }
 
 export function createRpcServer(options: RpcServerOptions): RpcServer {
-  return new GrpcServer(options);
+  return new NodeServer(options);
 }
 
-/**
- * All connections reach gRPC through its injector, even those to the server's own port. So there is
- * only one way in, and every socket is known when the server closes.
- */
-class GrpcServer implements RpcServer {
+/** All connections come in through `injectConnection`, so every socket is known when the server closes. */
+class NodeServer implements RpcServer {
   readonly #logger: Logger;
   readonly #security: NodeSecurity | undefined;
   readonly #lingerMs: number;
-  readonly #server: Server;
-  readonly #injector: ReturnType<Server["createConnectionInjector"]>;
+  readonly #server: GrpcServer;
   readonly #pacer: ConnectionPacer;
   /** For calling a member back, to check that a call in its name really came from it. */
   readonly #calls: GrpcNodeCalls;
@@ -120,12 +114,11 @@ class GrpcServer implements RpcServer {
     this.#serving = serveNodeCalls(handler, guard, (why) =>
       this.#peerHandler?.refused?.(undefined, why),
     );
-    this.#server = guard.createServer(serverOptions(config), [
-      [peerService, { Messages: this.#streams.handle, Snapshot: snapshotService(context) }],
-      [nodeCallService, this.#serving.implementation],
+    this.#server = guard.createServer(config, [
+      route(peerService.Messages, (call) => this.#streams.serve(call)),
+      route(peerService.Snapshot, (call) => receiveSnapshot(context, call)),
+      ...this.#serving.routes,
     ]);
-    skipEndedCalls(this.#server);
-    this.#injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
   }
 
   get connectionsSlowed(): number {
@@ -186,7 +179,7 @@ class GrpcServer implements RpcServer {
     // After a GOAWAY, Node ends its own side, and would wait for ever for the caller to end the other.
     paced.once("finish", () => closeAfter(this.#lingerMs, socket).unref());
     this.connections.serve(socket, paced);
-    this.#injector.injectConnection(paced);
+    this.#server.serve(paced);
   }
 
   close(graceMs = 1_000): Promise<void> {
@@ -202,14 +195,12 @@ class GrpcServer implements RpcServer {
     );
     const endMs = performance.now() + graceMs;
     await within(graceMs, this.#serving.drain());
-    // This also ends the injector's sessions. If the injector were drained first,
-    // `shutDown` would return at once.
-    await shutDown(this.#server, Math.max(0, endMs - performance.now()));
+    await within(Math.max(0, endMs - performance.now()), this.#server.drain());
     // Every socket must be closed here, because a closed session can leave its peer with a
     // half-open connection. End the sockets before destroying them: a session that closed early
     // (Node 24) may still have replies to send.
     await within(FLUSH_MS, this.#endSockets());
-    this.#injector.destroy();
+    this.#server.destroy();
     for (const socket of this.connections.all()) socket.destroy();
     this.connections.close();
     await Promise.all(released);
@@ -253,20 +244,6 @@ function addressOf(text: string): Address {
   throw new CaucusError("invalid_argument", message);
 }
 
-/** Always resolves: after `graceMs`, the remaining calls are ended. */
-function shutDown(server: Server, graceMs: number): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = setTimeout(() => {
-      server.forceShutdown();
-      resolve();
-    }, graceMs);
-    server.tryShutdown(() => {
-      clearTimeout(timer);
-      resolve();
-    });
-  });
-}
-
 /** Open streams, by the key that the handshake proved. A newer stream ends the older one. */
 class PeerStreams {
   readonly #context: ServerContext;
@@ -276,9 +253,9 @@ class PeerStreams {
     this.#context = context;
   }
 
-  readonly handle: handleBidiStreamingCall<PeerMessage, PeerAnswerMessage> = (call) => {
+  serve(call: ServerCall<PeerMessage, PeerAnswerMessage>): void {
     new IncomingStream(call, this.#context, this.#streams).begin();
-  };
+  }
 
   /** Ends all streams, so that the callers see that this node is leaving. */
   close(): void {

@@ -1,0 +1,166 @@
+import { type ClientHttp2Session, connect } from "node:http2";
+import type { Socket } from "node:net";
+import { CaucusError } from "@caucus/base";
+import type { MethodDefinition } from "@grpc/proto-loader";
+import { ClientCall, type ReplyListener } from "./client-call.ts";
+import { type Callee, type DialContext, type Dialling, dial } from "./dial.ts";
+import { connectionBroke, notANode } from "./grpc-status.ts";
+import { keepAlive, sessionOptions } from "./sessions.ts";
+
+type OpenCall = Pick<ClientCall<unknown, unknown>, "begin" | "fail">;
+
+/** Exactly one of the two is given. */
+export type Answered<Reply> = (error: CaucusError | undefined, reply?: Reply) => void;
+
+/**
+ * One connection to another node, and the calls on it. It is made at once, and never again: when it
+ * breaks, all calls fail. Nothing is sent before the callee has spoken HTTP/2, so a call that fails
+ * before `hasConnected` has certainly not arrived.
+ */
+export class Connection {
+  readonly #address: string;
+  readonly #context: DialContext;
+  readonly #calls: Set<OpenCall> = new Set();
+  readonly #dialling: Dialling;
+  #socket: Socket | undefined;
+  #session: ClientHttp2Session | undefined;
+  #hasConnected: boolean = false;
+  #isMeasured: boolean = false;
+  #failure: CaucusError | undefined;
+
+  constructor(callee: Callee, context: DialContext) {
+    this.#address = callee.address;
+    this.#context = context;
+    this.#dialling = dial(callee, context);
+    this.#dialling.socket.then(
+      (socket) => this.#greet(socket),
+      (thrown: unknown) => this.#end(CaucusError.from(thrown)),
+    );
+  }
+
+  /** Whether calls may have been sent. */
+  get hasConnected(): boolean {
+    return this.#hasConnected;
+  }
+
+  /** Whether it can carry a new call now. */
+  get isConnected(): boolean {
+    const session = this.#session;
+    const isUsable = session !== undefined && !session.closed && !session.destroyed;
+    return this.#hasConnected && this.#failure === undefined && isUsable;
+  }
+
+  /** Call on an answer that the callee gives at once. The first one measures the address (T34). */
+  answered(): void {
+    if (!this.#isMeasured) this.#context.reach.answered(this.#address, this.#tookMs());
+    this.#isMeasured = true;
+  }
+
+  call<Request, Reply>(
+    method: MethodDefinition<Request, Reply>,
+    listener: ReplyListener<Reply>,
+  ): ClientCall<Request, Reply> {
+    const call: ClientCall<Request, Reply> = new ClientCall({
+      method,
+      listener,
+      address: this.#address,
+      messageBytesMax: this.#context.config.grpcMessageBytesMax,
+      released: () => {
+        this.#calls.delete(call);
+        // A connection that is only kept for later does not keep the process alive.
+        if (this.#calls.size === 0) this.#socket?.unref();
+      },
+    });
+    this.#calls.add(call);
+    if (this.#failure !== undefined) call.fail(this.#failure);
+    else if (this.#hasConnected) this.#begin(call);
+    return call;
+  }
+
+  /** A call with one reply. */
+  ask<Request, Reply>(
+    method: MethodDefinition<Request, Reply>,
+    done: Answered<Reply>,
+  ): ClientCall<Request, Reply> {
+    let reply: Reply | undefined;
+    return this.call(method, {
+      message: (message) => {
+        reply = message;
+      },
+      ended: (error) => {
+        if (error === undefined && reply !== undefined) done(undefined, reply);
+        else done(error ?? notANode(this.#address));
+      },
+    });
+  }
+
+  /** A call with one request and one reply. After `timeoutMs`, it fails with `timeout`. */
+  unary<Request, Reply>(
+    method: MethodDefinition<Request, Reply>,
+    request: Request,
+    timeoutMs: number,
+    done: Answered<Reply>,
+  ): void {
+    const timer = setTimeout(() => {
+      call.fail(new CaucusError("timeout", `${this.#address} did not answer in time`));
+    }, timeoutMs);
+    const call = this.ask(method, (error, reply) => {
+      clearTimeout(timer);
+      done(error, reply);
+    });
+    call.write(request);
+    call.end();
+  }
+
+  /** Open calls fail, with `why` if it is given. What they have written may still leave. */
+  close(why?: CaucusError): void {
+    const message = `the call to ${this.#address} was cancelled, because this node is stopping`;
+    this.#end(why ?? new CaucusError("unavailable", message));
+  }
+
+  #greet(socket: Socket): void {
+    if (this.#failure !== undefined || socket.destroyed) {
+      socket.destroy();
+      this.#end(connectionBroke(this.#address));
+      return;
+    }
+    const { config, reach } = this.#context;
+    const options = { ...sessionOptions(config), createConnection: () => socket };
+    // The authority is for proxies; an IPv6 zone is no part of it.
+    const session = connect(`http://${this.#address.replace(/%.*\]/, "]")}`, options);
+    this.#socket = socket;
+    this.#session = session;
+    const broke = (error?: Error): void => this.#end(connectionBroke(this.#address, error));
+    session.on("error", broke).on("close", broke);
+    session.once("remoteSettings", () => {
+      if (this.#failure !== undefined) return;
+      this.#hasConnected = true;
+      keepAlive(session, config);
+      reach.connected(this.#address, this.#tookMs());
+      for (const call of this.#calls) this.#begin(call);
+    });
+  }
+
+  #begin(call: OpenCall): void {
+    this.#socket?.ref();
+    if (this.isConnected) call.begin(this.#session as ClientHttp2Session);
+    else call.fail(connectionBroke(this.#address));
+  }
+
+  #tookMs(): number {
+    return performance.now() - this.#dialling.beganMs;
+  }
+
+  #end(why: CaucusError): void {
+    if (this.#failure !== undefined) return;
+    this.#failure = why;
+    this.#dialling.abort();
+    for (const call of this.#calls) call.fail(why);
+    const [session, socket] = [this.#session, this.#socket];
+    if (session === undefined || socket === undefined) return;
+    // After the calls have been reset. A socket that stayed would hold up the rotation of a secret.
+    setImmediate(() => session.close());
+    const lingerMs = this.#hasConnected ? this.#context.config.handshakeTimeoutMs : 0;
+    setTimeout(() => socket.destroy(), lingerMs).unref();
+  }
+}
