@@ -49,9 +49,12 @@ test("R35: the first write leaves at once, and those behind it leave together wi
   assert.deepEqual(batches(fixture), [1, 3]);
 });
 
-test("R35: if the commit takes long, writes wait only until the next tick", () => {
+test("R35: if the commit takes long, writes wait only until the last batch is a tick old", () => {
   const fixture = startLeader();
   propose(fixture, 4);
+  fixture.nowMs += 9;
+  fixture.driver.tick();
+  assert.deepEqual(batches(fixture), [1]);
   fixture.wait(10);
   assert.deepEqual(batches(fixture), [1, 3]);
 });

@@ -74,6 +74,8 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   readonly #disk: DiskWatch;
   readonly #refusals: RefusalLog;
   #nowMs: number;
+  /** When the last output was taken. */
+  #workedMs: number = Number.NEGATIVE_INFINITY;
   /**
    * Index up to which the state machine has actually applied entries or installed a
    * snapshot. Reads wait for it.
@@ -389,13 +391,13 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     const delayMs = Math.max(1, Math.ceil(dueMs - this.#raft.view().nowMs));
     this.#parts.scheduleAfter?.(delayMs, () => {
       this.#isCommitScheduled = false;
-      if (this.#raft.commitDueMs() !== undefined) this.#turn("tick");
+      if (this.#raft.commitDueMs() !== undefined) this.#turn("event");
     });
   }
 
   /**
    * R35: messages and disk writes cost about the same however much they carry. So new writes wait for
-   * the commit of earlier ones, and new reads for the earlier round, but at most until the next tick.
+   * the commit of earlier ones, and new reads for the earlier round. A tick ends the wait.
    */
   #turn(cause: "event" | "tick"): void {
     this.#guard(() => {
@@ -405,7 +407,10 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
         if (objection !== undefined) this.refused(message.from, objection);
       }
       this.#raft.tick();
-      if (cause === "tick" || this.#reads.isRoundDue()) this.#reads.begin(this.#raft);
+      // A tick that comes soon after the last batch would only cut the next one in two.
+      const isLong = this.#nowMs - this.#workedMs >= this.#parts.driverConfig.tickMs;
+      const isDue = cause === "tick" && (isLong || this.#reads.size > 0);
+      if (isDue || this.#reads.isRoundDue()) this.#reads.begin(this.#raft);
       else if (this.#raft.canOutputWait()) return;
       this.#work();
     });
@@ -428,6 +433,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   /** Takes one output from the core and carries it out. */
   #work(): void {
     const appliedBefore = this.#appliedIndex;
+    this.#workedMs = this.#nowMs;
     const output = this.#raft.takeOutput();
     for (const message of output.messages) this.#parts.transport.send(message);
     this.#counts.messagesSent += output.messages.length;
