@@ -190,19 +190,17 @@ test(
         }
       }
       assert.deepEqual(users.failures, []);
-      for (const of of ["disk", "memory"] as const) {
+      const growing = (["disk", "memory"] as const).filter((of) => {
         const peaks = minutes.map((minute) => Math.round(minute[of]));
         t.diagnostic(
           `${of} in MiB, by minute, during ${users.answers()} requests: ${peaks.join(" ")}`,
         );
-        assert.ok(
-          Math.max(...peaks.slice(6)) < 1.3 * Math.max(...peaks.slice(0, 6)),
-          `${of} grows`,
-        );
-      }
+        return Math.max(...peaks.slice(6)) >= 1.3 * Math.max(...peaks.slice(0, 6));
+      });
       const { text } = await plane.ask("GET /metrics");
       assert.match(text, /^apiserver_storage_consistency_checks_total\{.*status="success"/m);
       assert.doesNotMatch(text, /^apiserver_storage_consistency_checks_total\{.*status="failure"/m);
+      assert.deepEqual(growing, []);
     });
   },
 );
