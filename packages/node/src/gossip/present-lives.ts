@@ -30,6 +30,7 @@ function latestBy(
   states: readonly ReadonlyNodeState[],
   textOf: (state: ReadonlyNodeState) => string,
 ): readonly ReadonlyNodeState[] {
+  if (states.length === 1) return states;
   return [...new Map(states.map((state) => [textOf(state), state])).values()];
 }
 

@@ -16,6 +16,7 @@ import { ENTRY_BYTES_MIN, readEntry, writeEntry } from "./entry-codec.ts";
 import { readIdentity, writeIdentity } from "./identity-codec.ts";
 
 const FRAME_VERSION = 2;
+const HEADER_BYTES: number = 1 + 3 * 16;
 
 /** The smallest encoded message: kind and term. */
 const MESSAGE_BYTES_MIN = 2;
@@ -55,10 +56,7 @@ export type Frame =
 /** Encodes one frame. All messages must be from `header.from` to `header.to`. */
 export function encodeMessages(header: FrameHeader, messages: readonly Message[]): Uint8Array {
   const writer = ByteWriter.pooled(sizeHint(messages));
-  writer.u8(FRAME_VERSION);
-  writeIdentity(writer, header.cluster);
-  writeIdentity(writer, header.from);
-  writeIdentity(writer, header.to);
+  writer.raw(bytesOf(header));
   writer.varint(messages.length);
   for (const message of messages) {
     assert(
@@ -77,13 +75,13 @@ export function encodeMessages(header: FrameHeader, messages: readonly Message[]
  */
 export function decodeMessages(bytes: Uint8Array, expected: FrameHeader): Frame {
   const reader = new ByteReader(bytes);
-  readVersion(reader, FRAME_VERSION, "frame");
-  const cluster = readIdentity(reader);
-  const from = readIdentity(reader);
-  const to = readIdentity(reader);
-  if (cluster !== expected.cluster || from !== expected.from || to !== expected.to) {
-    return { kind: "misdirected", header: { cluster, from, to } };
+  if (!beginsWith(bytes, bytesOf(expected))) {
+    readVersion(reader, FRAME_VERSION, "frame");
+    const cluster = readIdentity(reader);
+    const from = readIdentity(reader);
+    return { kind: "misdirected", header: { cluster, from, to: readIdentity(reader) } };
   }
+  reader.skip(HEADER_BYTES);
   const count = reader.count(MESSAGE_BYTES_MIN);
   const messages: Message[] = [];
   for (let i = 0; i < count; i++) {
@@ -91,6 +89,25 @@ export function decodeMessages(bytes: Uint8Array, expected: FrameHeader): Frame 
   }
   reader.end();
   return { kind: "messages", messages };
+}
+
+/** All frames of a stream have the same header. */
+const ENCODED_HEADERS: WeakMap<FrameHeader, Uint8Array> = new WeakMap();
+
+function bytesOf(header: FrameHeader): Uint8Array {
+  const known = ENCODED_HEADERS.get(header);
+  if (known !== undefined) return known;
+  const writer = new ByteWriter(HEADER_BYTES);
+  writer.u8(FRAME_VERSION);
+  for (const identity of [header.cluster, header.from, header.to]) writeIdentity(writer, identity);
+  const bytes = writer.finish();
+  ENCODED_HEADERS.set(header, bytes);
+  return bytes;
+}
+
+function beginsWith(bytes: Uint8Array, start: Uint8Array): boolean {
+  for (let at = 0; at < start.length; at++) if (bytes[at] !== start[at]) return false;
+  return true;
 }
 
 function sizeHint(messages: readonly Message[]): number {
@@ -168,9 +185,9 @@ function readMessage(
     case "vote-reply":
       return { kind, from, to, term, granted: reader.boolean() };
     case "append":
-      return { kind, from, to, term, ...readAppend(reader, retainedBytes) };
+      return readAppend(reader, { from, to, term }, retainedBytes);
     case "append-reply":
-      return { kind, from, to, term, ...readAppendReply(reader) };
+      return readAppendReply(reader, { from, to, term });
     case "heartbeat": {
       const commit = reader.varint();
       const readIndex = reader.varint();
@@ -198,9 +215,9 @@ function writeAppend(writer: ByteWriter, message: Append): void {
   for (const entry of message.entries) writeEntry(writer, entry);
 }
 
-type AppendFields = Omit<Append, "kind" | "from" | "to" | "term">;
+type Heads = Pick<Message, "from" | "to" | "term">;
 
-function readAppend(reader: ByteReader, retainedBytes: number): AppendFields {
+function readAppend(reader: ByteReader, { from, term, to }: Heads, retainedBytes: number): Append {
   const previousIndex = reader.varint();
   const previousTerm = reader.varint();
   const commit = reader.varint();
@@ -215,7 +232,17 @@ function readAppend(reader: ByteReader, retainedBytes: number): AppendFields {
     entries.push(entry);
   }
   const detached = detachEntries(entries, retainedBytes);
-  return { previousIndex, previousTerm, commit, readRound, entries: detached };
+  return {
+    kind: "append",
+    from,
+    to,
+    term,
+    previousIndex,
+    previousTerm,
+    entries: detached,
+    commit,
+    readRound,
+  };
 }
 
 /**
@@ -252,24 +279,17 @@ function writeAppendReply(writer: ByteWriter, message: AppendReply): void {
   writer.varint(message.readRound);
 }
 
-type AppendReplyFields =
-  | { rejected: false; matchIndex: number; readRound: number }
-  | {
-      rejected: true;
-      rejectedIndex: number;
-      hintIndex: number;
-      hintTerm: number;
-      readRound: number;
-    };
-
-function readAppendReply(reader: ByteReader): AppendReplyFields {
+function readAppendReply(reader: ByteReader, { from, term, to }: Heads): AppendReply {
+  const kind = "append-reply";
   if (!reader.boolean()) {
-    return { rejected: false, matchIndex: reader.varint(), readRound: reader.varint() };
+    const matchIndex = reader.varint();
+    return { kind, from, to, term, rejected: false, matchIndex, readRound: reader.varint() };
   }
   const rejectedIndex = reader.varint();
   const hintIndex = reader.varint();
   const hintTerm = reader.varint();
-  return { rejected: true, rejectedIndex, hintIndex, hintTerm, readRound: reader.varint() };
+  const readRound = reader.varint();
+  return { kind, from, to, term, rejected: true, rejectedIndex, hintIndex, hintTerm, readRound };
 }
 
 function writeReadContext(writer: ByteWriter, context: ReadContext): void {

@@ -93,7 +93,7 @@ const TEXT_BYTES_MAX = 64;
  * format, the slot number and the fence. See docs/wire/storage.md.
  */
 export function encodeFence(fence: Fence, slotNumber: number): Uint8Array {
-  const body = new ByteWriter(128);
+  const body = ByteWriter.pooled(128);
   body.u8(FENCE_FORMAT);
   body.u64(slotNumber);
   body.string(fence.memberKey);
@@ -103,7 +103,7 @@ export function encodeFence(fence: Fence, slotNumber: number): Uint8Array {
   body.u64(fence.lastIndex);
   body.u64(fence.lastTerm);
   const bytes = body.finish();
-  const slot = new ByteWriter(128);
+  const slot = ByteWriter.pooled(128);
   slot.u32(FENCE_MAGIC);
   slot.u32(crc32(bytes));
   slot.u32(bytes.length);

@@ -32,8 +32,15 @@ export function quorumVote(
  */
 function majorityValue(keys: readonly MemberKey[], reached: (key: MemberKey) => number): number {
   if (keys.length === 0) return Number.POSITIVE_INFINITY;
-  const values = keys.map(reached).sort((left, right) => right - left);
-  return values[Math.floor(keys.length / 2)] as number;
+  // Voters are few, and `sort` takes a kilobyte for its work, in every turn of a leader.
+  const values = keys.map(reached);
+  let largest = Number.NEGATIVE_INFINITY;
+  for (const value of values) {
+    let count = 0;
+    for (const other of values) if (other >= value) count++;
+    if (count > keys.length / 2 && value > largest) largest = value;
+  }
+  return largest;
 }
 
 export type VoteResult = "won" | "lost" | "pending";
