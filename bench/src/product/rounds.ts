@@ -80,13 +80,15 @@ const warmed = new WeakMap<System, Set<string>>();
 /** Makes the systems ready for a case. Returns false if one of them lacks its protocol. */
 export async function prepare(
   systems: readonly System[],
-  { operation, valueBytes }: BenchCase,
+  { connections, operation, valueBytes }: BenchCase,
   { warmUpRequests }: RoundsOptions,
 ): Promise<boolean> {
   const hasGrpc = systems.every(({ nodes }) => nodes[0]?.etcdPort !== undefined);
   if (isGrpc(operation) && !hasGrpc) return false;
   const isReading = /read|get/.test(operation);
   await warmUp(systems, "write", warmUpRequests);
+  // Those writes were only a thousand rounds of the log, and here each write is a round.
+  if (connections === 1) await warmUp(systems, "write", warmUpRequests / 3, 1);
   if (isGrpc(operation)) {
     await warmUp(systems, "gRPC put", warmUpRequests);
     // Most of its code is that of a put.
@@ -106,9 +108,11 @@ export async function warmUp(
   systems: readonly System[],
   operation: BenchCase["operation"],
   requests: number = WARM_UP_REQUESTS,
+  connections = 64,
 ): Promise<void> {
-  const warming = { operation, connections: 64, at: "all nodes", valueBytes: 100 } as const;
-  const cold = systems.filter((system) => warmed.get(system)?.has(operation) !== true);
+  const warming = { operation, connections, at: "all nodes", valueBytes: 100 } as const;
+  const name = `${operation} ${connections}`;
+  const cold = systems.filter((system) => warmed.get(system)?.has(name) !== true);
   const turns = cold.map((system) => ({ system, answers: 0 }));
   const isCold = ({ answers, system }: (typeof turns)[number]): boolean =>
     answers < (system.isCompiled === true ? 1 : requests);
@@ -119,7 +123,7 @@ export async function warmUp(
       ).answers;
     }
   }
-  for (const system of cold) warmed.set(system, new Set(warmed.get(system)).add(operation));
+  for (const system of cold) warmed.set(system, new Set(warmed.get(system)).add(name));
 }
 
 /** Writes the keys that the reads need. */
