@@ -1,6 +1,6 @@
 /** The replicated state without I/O: its commands, their effects, and what can be read of it. */
 export type { ApplyOutcome } from "./core/apply.ts";
-export { applyEnvelope, applyInSteps } from "./core/apply.ts";
+export { applyEnvelope, beginApply } from "./core/apply.ts";
 export {
   authorize,
   EXPIRED_CREDENTIAL,

@@ -9,13 +9,13 @@ const WRITTEN: readonly Mutant[] = [
     "same key twice in a revision",
     kv(
       "core/keys/key-changes",
-      "this.#keys.set(text, {",
-      "this.#keys.set(text + this.#keys.size, {",
+      "left.set(old.text, { old, record:",
+      "left.set(old.text + left.size, { old, record:",
     ),
   ),
   mutant(
     "revision without a change",
-    kv("core/keys/key-changes", "if (this.#parts === 0)", "if (false)"),
+    kv("core/keys/key-changes", "if (!this.#hasChanged)", "if (false)"),
   ),
   mutant(
     "history begins with the build, not with the level",

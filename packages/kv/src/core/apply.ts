@@ -2,7 +2,7 @@
  * Applies one committed command. The result depends only on the state and the entry's bytes, so all
  * replicas stay identical. Every check that can refuse a command runs before its first change.
  */
-import { assertNever, DecodeError, finishSteps, type Steps } from "@caucus/base";
+import { DecodeError, finishSteps, type Steps } from "@caucus/base";
 import type { LeaderStamps } from "../model/command.ts";
 import type { CommandResult } from "../model/result.ts";
 import type { Principal } from "../model/rights.ts";
@@ -15,6 +15,7 @@ import { fingerprint } from "../wire/session-codec.ts";
 import { authorize } from "./auth/authorize.ts";
 import { executeAllowed } from "./auth/owners.ts";
 import { commandBody, decodeCommand, levelOfCommand, type TaggedCommand } from "./command-codec.ts";
+import type { Executed } from "./command-type.ts";
 import { requiredPermissions, validateCommand, validateSessionTag } from "./commands.ts";
 import { describeUnknownLevel, whatHoldsLevel } from "./level-commands.ts";
 import type { PendingState } from "./pending-state.ts";
@@ -38,29 +39,42 @@ export function applyEnvelope(
   bytes: Uint8Array,
   knownLevel: number = KNOWN_STATE_LEVEL,
 ): ApplyOutcome {
-  return finishSteps(applyInSteps(state, bytes, knownLevel));
+  const begun = beginApply(state, bytes, knownLevel);
+  return "kind" in begun ? begun : finishSteps(begun);
 }
 
 /**
- * K116: {@link applyEnvelope} in steps. Until the last one, nobody else may use `state` or change
- * the reader below it.
+ * K116: like {@link applyEnvelope}, but a command that can reach many keys returns steps. Until the last
+ * one, nobody else may use `state` or change the reader below it.
  */
-export function* applyInSteps(
+export function beginApply(
   state: PendingState,
   bytes: Uint8Array,
   knownLevel: number,
-): Steps<ApplyOutcome> {
+): ApplyOutcome | Steps<ApplyOutcome> {
   try {
     const before = state.counters;
     const decoded = decodeCommitted(bytes, before.level);
-    if (decoded.kind !== "entry") return decoded;
-    return yield* applyDecoded(state, before, decoded, knownLevel);
+    return decoded.kind === "entry" ? applyDecoded(state, before, decoded, knownLevel) : decoded;
   } catch (error) {
-    if (error instanceof DecodeError) {
-      return { kind: "stop", message: `a state record can't be decoded: ${error.message}` };
-    }
-    throw error;
+    return stopIfDamaged(error);
   }
+}
+
+function* concludeInSteps(
+  steps: Steps<Executed>,
+  conclude: (executed: Executed) => ApplyOutcome,
+): Steps<ApplyOutcome> {
+  try {
+    return conclude(yield* steps);
+  } catch (error) {
+    return stopIfDamaged(error);
+  }
+}
+
+function stopIfDamaged(error: unknown): ApplyOutcome {
+  if (!(error instanceof DecodeError)) throw error;
+  return { kind: "stop", message: `a state record can't be decoded: ${error.message}` };
 }
 
 interface DecodedEntry {
@@ -99,12 +113,12 @@ function decodeCommitted(bytes: Uint8Array, level: number): DecodedEntry | Apply
   }
 }
 
-function* applyDecoded(
+function applyDecoded(
   state: PendingState,
   before: StateCounters,
   { bytes, principal, stamps, tagged }: DecodedEntry,
   knownLevel: number,
-): Steps<ApplyOutcome> {
+): ApplyOutcome | Steps<ApplyOutcome> {
   const { command, session: tag } = tagged;
   const counters = sweepSessions(state, advanceTime(before, stamps));
   const problem =
@@ -125,33 +139,26 @@ function* applyDecoded(
     finish(state, before, counters);
     return { kind: "applied", result: denial };
   }
-  const allowed = { command, principal, required };
   if (command.kind === "raise-state-level" && command.level > knownLevel) {
     // If a member does not know the new level yet, every build refuses the command below instead.
     if (whatHoldsLevel(state, counters, command) === undefined) {
       return { kind: "stop", message: describeUnknownLevel(command.level, knownLevel) };
     }
   }
-  if (tag === undefined) {
-    const executed = yield* executeAllowed(state, counters, allowed);
-    finish(state, before, executed.counters);
-    return { kind: "applied", result: executed.result };
+  const isCompared = tag !== undefined && counters.level >= STATE_LEVEL.history;
+  const request = isCompared ? fingerprint(commandBody(bytes)) : 0;
+  const decision = tag && admit(state, counters, tag, request);
+  if (decision?.kind === "answer") {
+    finish(state, before, counters);
+    return { kind: "applied", result: decision.result };
   }
-  const request = counters.level < STATE_LEVEL.history ? 0 : fingerprint(commandBody(bytes));
-  const decision = admit(state, counters, tag, request);
-  switch (decision.kind) {
-    case "answer":
-      finish(state, before, counters);
-      return { kind: "applied", result: decision.result };
-    case "execute": {
-      const executed = yield* executeAllowed(state, counters, allowed);
-      remember(state, tag, decision.session, request, executed.result);
-      finish(state, before, executed.counters);
-      return { kind: "applied", result: executed.result };
-    }
-    default:
-      return assertNever(decision);
-  }
+  const conclude = ({ counters: after, result }: Executed): ApplyOutcome => {
+    if (tag && decision) remember(state, tag, decision.session, request, result);
+    finish(state, before, after);
+    return { kind: "applied", result };
+  };
+  const execution = executeAllowed(state, counters, { command, principal, required });
+  return "result" in execution ? conclude(execution) : concludeInSteps(execution, conclude);
 }
 
 function refused(reason: "invalid" | "state-level", message: string): ApplyOutcome {

@@ -83,26 +83,35 @@ export class PendingState implements StateReader {
     return this.#prefetched?.has(text) ? this.#prefetched.get(text) : this.#base.get(key, text);
   }
 
+  getMany(
+    keys: readonly Uint8Array[],
+    texts: readonly string[],
+  ): readonly (Uint8Array | undefined)[] {
+    if (this.#hasNewCounters && texts.includes(COUNTERS_TEXT)) this.#encodeCounters();
+    const stored = this.#base.getMany?.(keys, texts);
+    const values: (Uint8Array | undefined)[] = [];
+    for (const key of keys) {
+      const at = values.length;
+      const change = this.#changes.get(key, texts[at]);
+      if (change !== undefined) values.push(change.value);
+      else values.push(stored === undefined ? this.#base.get(key, texts[at]) : stored[at]);
+      this.#count(key, values[at]);
+    }
+    return values;
+  }
+
   /**
-   * Reads keys together that are about to be read one by one. It changes no result.
-   *
-   * No array on the way to the database comes from `map`. Once V8 has optimized that, it makes arrays
-   * of another kind, and every function that receives them is compiled again.
+   * Reads keys together that are about to be read one by one. It changes no result. Among packed
+   * changes, only the latest of them are kept.
    */
   prefetch<Item>(items: readonly Item[], keyOf: (item: Item) => Uint8Array | undefined): void {
     if (this.#base.getMany === undefined) return;
-    const keys: Uint8Array[] = [];
-    const texts: string[] = [];
-    for (const item of items) {
-      const key = keyOf(item);
-      if (key === undefined) continue;
-      keys.push(key);
-      texts.push(latin1(key));
-    }
+    const { keys, texts } = namedKeys(items, keyOf);
     if (keys.length === 0) return;
     const values = this.#base.getMany(keys, texts);
-    this.#prefetched ??= new Map();
-    for (const [place, text] of texts.entries()) this.#prefetched.set(text, values[place]);
+    const prefetched = (this.isPacked ? undefined : this.#prefetched) ?? new Map();
+    for (let at = 0; at < texts.length; at++) prefetched.set(texts[at] as string, values[at]);
+    this.#prefetched = prefetched;
   }
 
   scan(range: StateRange): readonly StateRecord[] {
@@ -122,11 +131,10 @@ export class PendingState implements StateReader {
   }
 
   /**
-   * K117: a command that may change a great many keys calls this after each page of them. From some
+   * K117: a command that may change a great many keys calls this after each of them. From some
    * thousand changes on, they take little more memory than their bytes.
    */
   pack(): void {
-    this.#prefetched = undefined;
     if (this.isPacked || this.#changes.size < PACKED_CHANGES_MIN) return;
     const packed = new PackedChanges();
     for (const change of this.#changes) packed.set(change);
@@ -195,6 +203,25 @@ export class PendingState implements StateReader {
     this.#count(change.key, change.value);
     this.#changes.set(change);
   }
+}
+
+/**
+ * The arguments of `getMany`. No array on the way to the database comes from `map`. Once V8 has
+ * optimized that, it makes arrays of another kind, and every function that receives them is compiled again.
+ */
+export function namedKeys<Item>(
+  items: readonly Item[],
+  keyOf: (item: Item) => Uint8Array | undefined,
+): { readonly keys: readonly Uint8Array[]; readonly texts: readonly string[] } {
+  const keys: Uint8Array[] = [];
+  const texts: string[] = [];
+  for (const item of items) {
+    const key = keyOf(item);
+    if (key === undefined) continue;
+    keys.push(key);
+    texts.push(latin1(key));
+  }
+  return { keys, texts };
 }
 
 const PACKED_CHANGES_MIN = 2_048;

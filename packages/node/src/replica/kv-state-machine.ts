@@ -10,7 +10,8 @@
  */
 import { assert, assertNever, CaucusError, type Steps, takeSteps } from "@caucus/base";
 import {
-  applyInSteps,
+  type ApplyOutcome,
+  beginApply,
   type CommandResult,
   changesOfLeases,
   describeUnknownLevel,
@@ -153,19 +154,18 @@ export class KvStateMachine implements StateMachine<CommandResult> {
     let isLong = false;
     for (const { entry, meta } of entries) {
       const expected = this.#appliedIndex + results.length + 1;
-      assert(
-        entry.index === expected,
-        () => `N1: the next entry to apply must be ${expected}, not ${entry.index}`,
-      );
-      assert(
-        meta.index === entry.index,
-        () => `entry ${entry.index} has the metadata of entry ${meta.index}`,
-      );
-      const steps = this.#applyEntry(pending, entry);
-      const first = takeSteps(steps, turnWorkBytes);
-      work += first.work;
-      isLong = !first.isDone;
-      results.push(first.isDone ? first.result : yield* inTurns(steps, turnWorkBytes));
+      assertNext(entry, meta, expected);
+      let outcome = this.#begin(pending, entry);
+      if (outcome !== undefined && !("kind" in outcome)) {
+        const first = takeSteps(outcome, turnWorkBytes);
+        work += first.work;
+        isLong = !first.isDone;
+        outcome = first.isDone ? first.result : yield* inTurns(outcome, turnWorkBytes);
+      }
+      if (outcome?.kind === "stop") {
+        throw new CaucusError("unsupported", `entry ${entry.index}: ${outcome.message}`);
+      }
+      results.push(outcome?.result);
       if (isLong || work >= BATCH_TURNS_MAX * turnWorkBytes) break;
       if (pending.workBytes >= BATCH_WORK_BYTES_MAX) break;
     }
@@ -221,22 +221,25 @@ export class KvStateMachine implements StateMachine<CommandResult> {
     this.#batch = undefined;
   }
 
-  *#applyEntry(pending: PendingState, entry: Entry): Steps<CommandResult | undefined> {
+  #begin(pending: PendingState, entry: Entry): ApplyOutcome | Steps<ApplyOutcome> | undefined {
     switch (entry.kind) {
       case "empty":
         return undefined;
       case "configuration":
         writeStoredConfiguration(pending, { index: entry.index, data: entry.data });
         return undefined;
-      case "command": {
-        const outcome = yield* applyInSteps(pending, entry.data, this.#knownLevel);
-        if (outcome.kind === "applied") return outcome.result;
-        throw new CaucusError("unsupported", `entry ${entry.index}: ${outcome.message}`);
-      }
+      case "command":
+        return beginApply(pending, entry.data, this.#knownLevel);
       default:
         return assertNever(entry.kind);
     }
   }
+}
+
+function assertNext({ index }: Entry, meta: SnapshotMeta, expected: LogIndex): void {
+  if (index === expected && meta.index === index) return;
+  assert(index === expected, `N1: the next entry to apply must be ${expected}, not ${index}`);
+  assert(false, `entry ${index} has the metadata of entry ${meta.index}`);
 }
 
 /** Does the work in the following turns. */

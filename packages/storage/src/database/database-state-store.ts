@@ -16,7 +16,7 @@ import { type Journal, partsOf, type StorageWrite } from "../storage-write.ts";
 import { DatabaseSnapshot } from "./database-snapshot.ts";
 import { EmptyRanges, findEmptyRanges } from "./empty-ranges.ts";
 import type { Database } from "./engine.ts";
-import { GENERATION_PREFIX_BYTES, generationKey, stateKey } from "./key-layout.ts";
+import { GENERATION_PREFIX_BYTES, generationKey, pooledStateKey, stateKey } from "./key-layout.ts";
 import { ReadCache } from "./read-cache.ts";
 import { UnwrittenChanges } from "./unwritten-changes.ts";
 import { OperationBuffers, releasable } from "./write-encoder.ts";
@@ -68,25 +68,36 @@ export class DatabaseStateStore implements StateStore {
     if (cached !== undefined) return cached;
     const unwritten = this.#overlay.get(key, text);
     if (unwritten !== undefined) return unwritten.value;
-    const value = this.#database.get("state", stateKey(generation, key));
+    const value = this.#database.get("state", pooledStateKey(generation, key));
     if (value !== undefined) this.#cache.add(text, value);
     return value;
   }
 
-  /** Bypasses the cache, which a large batch would only flush. */
+  /** Adds nothing to the cache, which a large batch would only flush. */
   getMany(
     keys: readonly Uint8Array[],
     texts: readonly string[],
   ): readonly (Uint8Array | undefined)[] {
     const generation = this.#generation();
+    const values: (Uint8Array | undefined)[] = [];
+    const missing: number[] = [];
+    const wanted: Uint8Array[] = [];
+    for (const key of keys) {
+      const text = texts[values.length] as string;
+      const unwritten = this.#overlay.get(key, text);
+      const value = unwritten === undefined ? this.#cache.get(text) : unwritten.value;
+      if (unwritten === undefined && value === undefined) {
+        missing.push(values.length);
+        wanted.push(pooledStateKey(generation, key));
+      }
+      values.push(value);
+    }
     const database = this.#database;
-    const wanted = Array.from(keys, (key) => stateKey(generation, key));
-    const stored =
-      database.getMany?.("state", wanted) ?? wanted.map((key) => database.get("state", key));
-    return Array.from(texts, (text, place) => {
-      const unwritten = this.#overlay.get(keys[place] as Uint8Array, text);
-      return unwritten === undefined ? stored[place] : unwritten.value;
+    const stored = wanted.length > 0 ? database.getMany?.("state", wanted) : undefined;
+    wanted.forEach((key, at) => {
+      values[missing[at] as number] = stored ? stored[at] : database.get("state", key);
     });
+    return values;
   }
 
   scan(range: StateRange): readonly StateRecord[] {

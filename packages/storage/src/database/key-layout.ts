@@ -44,7 +44,15 @@ export function generationKey(generation: number): Uint8Array {
 const NOTHING = new Uint8Array(0);
 
 export function stateKey(generation: number, key: Uint8Array): Uint8Array {
-  const prefixed = new Uint8Array(GENERATION_PREFIX_BYTES + key.length);
+  return prefix(new Uint8Array(GENERATION_PREFIX_BYTES + key.length), generation, key);
+}
+
+/** For one read. V8 would give a small key memory of its own when native code asks for its bytes. */
+export function pooledStateKey(generation: number, key: Uint8Array): Uint8Array {
+  return prefix(Buffer.allocUnsafe(GENERATION_PREFIX_BYTES + key.length), generation, key);
+}
+
+function prefix(prefixed: Uint8Array, generation: number, key: Uint8Array): Uint8Array {
   setU32(prefixed, 0, generation);
   prefixed.set(key, GENERATION_PREFIX_BYTES);
   return prefixed;

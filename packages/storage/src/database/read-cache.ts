@@ -39,7 +39,7 @@ export class ReadCache {
       this.#recent.set(key, value);
       return;
     }
-    const isKnown = this.#recent.delete(key) || this.#older.delete(key);
+    const isKnown = (!fits && this.#recent.delete(key)) || this.#older.delete(key);
     if (isKnown && value !== undefined) this.add(key, value);
   }
 }

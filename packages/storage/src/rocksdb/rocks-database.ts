@@ -99,11 +99,8 @@ export class RocksDatabase implements Database {
   getMany(column: ColumnName, keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] {
     this.#assertOpen();
     const options = { column: this.#columns[column], valueEncoding: "buffer" } as const;
-    // For native code, V8 would give each small key memory of its own. Buffers come from a pool.
-    const pooled: Buffer[] = [];
-    for (const key of keys) pooled.push(Buffer.from(key));
     const values: (Uint8Array | undefined)[] = [];
-    for (const value of this.#binding.db_get_many_sync(this.#context, pooled, options)) {
+    for (const value of this.#binding.db_get_many_sync(this.#context, keys, options)) {
       assert(value !== null, "the values of one read must have less than 2 GiB");
       values.push(value && plain(value));
     }

@@ -4,7 +4,7 @@ import type { Command } from "../../model/command.ts";
 import { type Principal, ROLES_MAX, USER_PREFIXES } from "../../model/rights.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
-import { type Executed, refused } from "../command-type.ts";
+import { type Executed, type Execution, inSteps, refused } from "../command-type.ts";
 import { disposableLeaseOf, readLease, writeLease } from "../leases/lease-records.ts";
 import type { PendingState } from "../pending-state.ts";
 import { readSession, writeSession } from "../sessions.ts";
@@ -22,18 +22,29 @@ export interface Allowed {
 }
 
 /** Executes a command within the limits of its user, who then owns what it has made. */
-export function* executeAllowed(
+export function executeAllowed(
   state: PendingState,
   counters: StateCounters,
-  { command, required, principal }: Allowed,
-): Steps<Executed> {
+  allowed: Allowed,
+): Execution {
+  const { command, principal, required } = allowed;
   if (principal?.kind === "jwt") noteRoles(state, principal, required);
   const inner = command.kind === "fenced" ? command.command : command;
-  if (
-    inner.kind === "end-lease" &&
-    principal !== undefined &&
-    counters.level >= STATE_LEVEL.leasedKeys
-  ) {
+  const concernsOwner =
+    inner.kind === "end-lease" || required.some(({ kind }) => kind === "another");
+  return principal !== undefined && concernsOwner
+    ? executeAsOwner(state, counters, allowed, principal)
+    : executeWithinQuotas(state, counters, command);
+}
+
+function* executeAsOwner(
+  state: PendingState,
+  counters: StateCounters,
+  { command, required }: Allowed,
+  principal: Principal,
+): Steps<Executed> {
+  const inner = command.kind === "fenced" ? command.command : command;
+  if (inner.kind === "end-lease" && counters.level >= STATE_LEVEL.leasedKeys) {
     const revoker = permissionsOf({ state, ...counters }, principal);
     if (revoker !== undefined && !(yield* mayRevoke(state, revoker, inner.lease))) {
       const message = `${revoker.user} may not revoke lease ${inner.lease}, because it may not delete all of its keys`;
@@ -41,8 +52,8 @@ export function* executeAllowed(
     }
   }
   const of = required.find((permission) => permission.kind === "another")?.of;
-  if (principal === undefined || of === undefined) {
-    return yield* executeWithinQuotas(state, counters, command);
+  if (of === undefined) {
+    return yield* inSteps(executeWithinQuotas(state, counters, command));
   }
   const permissions = permissionsOf({ state, ...counters }, principal);
   assert(permissions !== undefined, "a principal that is allowed something has permissions");
@@ -56,7 +67,7 @@ export function* executeAllowed(
   ) {
     return refused(counters, "quota", `${owner} has ${held} ${of}, allowed are ${limits[of]}`);
   }
-  const executed = yield* executeWithinQuotas(state, counters, command);
+  const executed = yield* inSteps(executeWithinQuotas(state, counters, command));
   const { result } = executed;
   if (result.kind === "lease") {
     const lease = readLease(state, result.lease);

@@ -10,7 +10,7 @@ import { dataBounds, type KeyBounds, userKey } from "../../model/key-layout.ts";
 import { prefixEnd, quoteKey } from "../../model/key-range.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import { type ChangeSet, heldBytes } from "../../model/state-store.ts";
-import { type Executed, inSteps, refused } from "../command-type.ts";
+import { type Executed, type Execution, inSteps, refused } from "../command-type.ts";
 import { beginExecution } from "../commands.ts";
 import { PendingState } from "../pending-state.ts";
 import { quotaBytes, readQuotas, writeQuotas } from "./quota-records.ts";
@@ -21,10 +21,10 @@ export function executeWithinQuotas(
   state: PendingState,
   counters: StateCounters,
   command: Command,
-): Steps<Executed> {
+): Execution {
   return counters.auth.hasQuotas
     ? executeOnCopy(state, counters, command)
-    : inSteps(beginExecution(state, counters, command));
+    : beginExecution(state, counters, command);
 }
 
 function* executeOnCopy(

@@ -1,11 +1,11 @@
 /**
- * Collects what one command does to users' keys. All of it has one revision, in which each key has
- * at most one event, however often the command writes it: the record that the key had before the
- * command goes into the history, and what the command leaves behind is the event (K37).
+ * What one command does to users' keys. All of it has one revision, in which each key has at most one
+ * event (K37). So a command changes each key once: the record that it had goes into the history at
+ * once, and nothing is kept of it here, however many keys follow.
  */
 
 import { finishSteps, latin1, type Steps } from "@caucus/base";
-import { OLD_VALUE_BYTES_MAX } from "../../model/command.ts";
+import type { Operation } from "../../model/command.ts";
 import { dataKey, eventsKey, largeValueKey, versionKey } from "../../model/key-layout.ts";
 import type { KeyEvent, KeyRecord, StoredRecord } from "../../model/record.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
@@ -14,41 +14,30 @@ import { heldBytes } from "../../model/state-store.ts";
 import { decodeStoredRecord, encodeEvents, encodeRecord } from "../../wire/record-codec.ts";
 import { AttachmentChanges } from "../leases/attachment-changes.ts";
 import { dequeue, enqueue } from "../locks/lock-queue.ts";
-import type { PendingState } from "../pending-state.ts";
+import { namedKeys, type PendingState } from "../pending-state.ts";
 import { SMALL_VALUE_BYTES } from "./key-records.ts";
 
 /** Size limits of one part of the events of a revision. */
 const PART_EVENTS_MAX = 1_000;
 const PART_BYTES_MAX: number = 64 * 1_024;
 
-/** So many deleted keys are held as objects at most. */
-export const PAGE_KEYS = 256;
-/** The work of giving a key its event, in `heldBytes`. */
-const SETTLED_WORK = 256;
+/**
+ * K113: a record that was written below state level 3 holds its value, however large. Changing its key
+ * copies it into the history, so a small command could write a gigabyte.
+ */
+const REPLACED_BYTES_MAX: number = 64 * 1024 * 1024;
 
 type DeletionKind = Exclude<KeyEvent["kind"], "put">;
 
-interface ChangedKey {
+/** A key as it was before the command. */
+interface OldKey {
   readonly key: Uint8Array;
-  /** What the key had before the command; undefined if it did not exist. */
-  readonly before: ReplacedRecord | undefined;
-  last: LastChange;
-}
-
-/** A record, and its bytes in the state. */
-interface ReplacedRecord {
-  readonly bytes: Uint8Array;
-  readonly record: StoredRecord;
-}
-
-/** What the command did last with a key. */
-interface LastChange {
-  readonly kind: KeyEvent["kind"];
-  readonly lease: bigint;
-  /** Whether this revision has created the key, perhaps after deleting it. */
-  readonly isCreated: boolean;
-  /** Whether a large value of this revision is stored. */
-  readonly hasLargeValue: boolean;
+  readonly stateKey: Uint8Array;
+  /** `stateKey` as text. */
+  readonly text: string;
+  /** Both are undefined if the key did not exist. */
+  readonly bytes: Uint8Array | undefined;
+  readonly record: StoredRecord | undefined;
 }
 
 export class KeyChanges {
@@ -57,14 +46,14 @@ export class KeyChanges {
   readonly #revision: number;
   /** Whether the state has a history, which begins with state level 3. */
   readonly #hasHistory: boolean;
-  /** The keys that have no event yet, by state key as text. */
-  #keys: Map<string, ChangedKey> = new Map();
   /** The part of the events that is being filled, and the size of its keys. */
   #events: KeyEvent[] = [];
   #eventKeyBytes = 0;
   #parts = 0;
   /** What the history has grown by. */
   #historyBytes = 0;
+  /** The size of the records that K113 limits. */
+  #replacedBytes = 0;
   /** Most commands touch no lease. */
   #attachments: AttachmentChanges | undefined;
   /** Whether the command did anything. Without a history, this alone makes a revision. */
@@ -77,123 +66,136 @@ export class KeyChanges {
     this.#hasHistory = counters.level >= STATE_LEVEL.history;
   }
 
-  /** Call this before changing many keys. Only with a history are all their old records held anyway. */
-  prefetch(operations: readonly { readonly key: Uint8Array }[]): void {
-    if (this.#hasHistory) this.#state.prefetch(operations, ({ key }) => dataKey(key));
-  }
-
   /** The key dies with `lease`, which must exist; 0 for none. Check `denialOfPuts` first. */
   put(key: Uint8Array, value: Uint8Array, lease = 0n): KeyRecord {
+    const old = this.#read(key);
+    this.#replacedBytes += old.bytes?.length ?? 0;
+    return this.#put(old, this.#successor(old.record, value, lease));
+  }
+
+  /** Like a deletion and a put: the key has a new create revision, even if it exists. */
+  create(key: Uint8Array, value: Uint8Array, lease: bigint): KeyRecord {
+    return this.#put(this.#read(key), this.#successor(undefined, value, lease));
+  }
+
+  /** Returns whether the key existed. */
+  delete(key: Uint8Array): boolean {
+    const old = this.#read(key);
+    if (old.bytes !== undefined) this.#delete(old, "delete");
+    return old.bytes !== undefined;
+  }
+
+  /** Deletes a key whose stored record is known, as one of perhaps very many. */
+  deleteStored(key: Uint8Array, bytes: Uint8Array, kind: DeletionKind = "delete"): void {
+    const stateKey = dataKey(key);
+    this.#delete(oldKey(key, stateKey, latin1(stateKey), bytes), kind);
+    this.#state.pack();
+  }
+
+  /** The operations may name a key again and again. Does nothing if there is a `replacingProblem`. */
+  executeAll(operations: readonly Operation[]): void {
+    if (!this.#hasHistory) {
+      // One by one, because old records may have a gigabyte together.
+      for (const operation of operations) {
+        if (operation.kind === "put") this.put(operation.key, operation.value);
+        else this.delete(operation.key);
+      }
+      return;
+    }
+    const { keys, texts } = namedKeys(operations, ({ key }) => dataKey(key));
+    const stored = this.#state.getMany(keys, texts);
+    for (const bytes of stored) this.#replacedBytes += bytes?.length ?? 0;
+    if (this.replacingProblem !== undefined) return;
+    /** What the operations leave of each key, in the order of their first changes. */
+    const left = new Map<string, { readonly old: OldKey; readonly record?: KeyRecord }>();
+    operations.forEach((operation, at) => {
+      const old = oldKey(operation.key, keys[at] as Uint8Array, texts[at] as string, stored[at]);
+      const { record } = left.get(old.text) ?? old;
+      if (operation.kind === "put") {
+        left.set(old.text, { old, record: this.#successor(record, operation.value, 0n) });
+      } else if (record !== undefined) left.set(old.text, { old });
+    });
+    for (const { old, record } of left.values()) {
+      if (record !== undefined) this.#put(old, record);
+      else if (old.record !== undefined) this.#delete(old, "delete");
+    }
+  }
+
+  /** Why one command can't put all these keys, or undefined if it can. */
+  get replacingProblem(): string | undefined {
+    const isLimited = this.#counters.level >= STATE_LEVEL.limitedReach;
+    if (!isLimited || this.#replacedBytes <= REPLACED_BYTES_MAX) return undefined;
+    return `the values that are replaced or deleted must have at most ${REPLACED_BYTES_MAX} bytes together; nothing was executed`;
+  }
+
+  /** Returns the counters, with the next revision if any key has changed. */
+  finish(): StateCounters {
+    return this.#finish(this.#attachments ? finishSteps(this.#attachments.finish()) : 0);
+  }
+
+  /** For keys of very many leases. */
+  *finishInSteps(): Steps<StateCounters> {
+    return this.#finish(this.#attachments ? yield* this.#attachments.finish() : 0);
+  }
+
+  #finish(endedLeases: number): StateCounters {
+    if (!this.#hasChanged) return this.#counters;
+    const revision = this.#revision;
+    if (!this.#hasHistory) return changeCounters(this.#counters, { revision });
+    if (this.#events.length > 0) this.#writeEvents();
+    const { history, leases } = this.#counters;
+    const { compactedRevision, revisions, sweptPart, sweptRevision } = history;
+    const bytes = history.bytes + this.#historyBytes;
+    const { count, lastGrant } = leases;
+    return changeCounters(this.#counters, {
+      revision,
+      history: { compactedRevision, sweptRevision, sweptPart, revisions: revisions + 1, bytes },
+      leases: endedLeases === 0 ? leases : { count: count - endedLeases, lastGrant },
+    });
+  }
+
+  #read(key: Uint8Array): OldKey {
     const stateKey = dataKey(key);
     const text = latin1(stateKey);
-    const bytes = this.#state.get(stateKey, text);
-    const before = bytes === undefined ? undefined : replaced(bytes);
-    const previous = before?.record;
-    const record: KeyRecord = {
+    return oldKey(key, stateKey, text, this.#state.get(stateKey, text));
+  }
+
+  #successor(
+    previous: Pick<KeyRecord, "createRevision" | "version"> | undefined,
+    value: Uint8Array,
+    lease: bigint,
+  ): KeyRecord {
+    return {
       value,
       createRevision: previous === undefined ? this.#revision : previous.createRevision,
       modRevision: this.#revision,
       version: previous === undefined ? 1 : previous.version + 1,
       lease,
     };
-    const hasLargeValue = this.#hasHistory && value.length > SMALL_VALUE_BYTES;
-    const isCreated = record.createRevision === this.#revision;
-    this.#change(key, text, before, { kind: "put", lease, isCreated, hasLargeValue });
-    if (hasLargeValue) this.#state.put(largeValueKey(this.#revision, key), value);
-    this.#state.put(stateKey, encodeRecord(record, hasLargeValue), text);
+  }
+
+  #put(old: OldKey, record: KeyRecord): KeyRecord {
+    const isApart = this.#hasHistory && record.value.length > SMALL_VALUE_BYTES;
+    if (isApart) this.#state.put(largeValueKey(this.#revision, old.key), record.value);
+    this.#state.put(old.stateKey, encodeRecord(record, isApart), old.text);
+    this.#addEvent(old, "put", record.lease, record.createRevision === this.#revision);
     return record;
   }
 
-  /** Returns whether the key existed. */
-  delete(key: Uint8Array): boolean {
-    const before = this.#state.get(dataKey(key));
-    if (before === undefined) return false;
-    this.#delete(key, before, "delete");
-    return true;
+  #delete(old: OldKey, kind: DeletionKind): void {
+    this.#state.delete(old.stateKey, old.text);
+    this.#addEvent(old, kind, 0n, false);
   }
 
-  /**
-   * Deletes a key whose stored record is known. Only for commands that change no key twice: the history
-   * of the keys so far may be written at once, so that any number can follow.
-   */
-  deleteStored(key: Uint8Array, before: Uint8Array, kind: DeletionKind = "delete"): void {
-    this.#delete(key, before, kind);
-    if (this.#keys.size < PAGE_KEYS) return;
-    this.#settleKeys();
-    this.#state.pack();
-  }
-
-  /** Writes the history. Returns the counters, with the next revision if any key has changed. */
-  finish(): StateCounters {
-    return finishSteps(this.finishInSteps());
-  }
-
-  *finishInSteps(): Steps<StateCounters> {
-    if (!this.#hasHistory) {
-      return this.#hasChanged
-        ? changeCounters(this.#counters, { revision: this.#revision })
-        : this.#counters;
-    }
-    yield this.#keys.size * SETTLED_WORK;
-    this.#settleKeys();
-    if (this.#events.length > 0) this.#writeEvents();
-    if (this.#parts === 0) return this.#counters;
-    const ended = this.#attachments === undefined ? 0 : yield* this.#attachments.finish();
-    const { history, leases } = this.#counters;
-    const { compactedRevision, revisions, sweptPart, sweptRevision } = history;
-    const bytes = history.bytes + this.#historyBytes;
-    return changeCounters(this.#counters, {
-      revision: this.#revision,
-      history: { compactedRevision, sweptRevision, sweptPart, revisions: revisions + 1, bytes },
-      leases: ended === 0 ? leases : { count: leases.count - ended, lastGrant: leases.lastGrant },
-    });
-  }
-
-  #delete(key: Uint8Array, before: Uint8Array, kind: DeletionKind): void {
-    // Without a history, nobody needs to know what was there.
-    const known = this.#hasHistory ? replaced(before) : undefined;
-    const stateKey = dataKey(key);
-    const text = latin1(stateKey);
-    this.#change(key, text, known, { kind, lease: 0n, isCreated: false, hasLargeValue: false });
-    this.#state.delete(stateKey, text);
-  }
-
-  #change(
-    key: Uint8Array,
-    text: string,
-    before: ReplacedRecord | undefined,
-    last: LastChange,
-  ): void {
+  #addEvent(old: OldKey, kind: KeyEvent["kind"], lease: bigint, isCreated: boolean): void {
     this.#hasChanged = true;
     if (!this.#hasHistory) return;
-    const known = this.#keys.get(text);
-    if (known === undefined) {
-      this.#keys.set(text, { key, before, last });
-      return;
-    }
-    if (known.last.hasLargeValue) this.#state.delete(largeValueKey(this.#revision, key));
-    known.last = last;
-  }
-
-  /** Gives the keys so far their events, and moves what they had into the history. */
-  #settleKeys(): void {
-    for (const changed of this.#keys.values()) this.#settle(changed);
-    this.#keys = new Map();
-  }
-
-  #settle({ before, key, last }: ChangedKey): void {
-    const { kind, lease } = last;
-    // The command created the key and deleted it again.
-    if (before === undefined && kind !== "put") return;
-    const leaseBefore = before?.record.lease ?? 0n;
-    if (leaseBefore !== 0n || lease !== 0n) {
-      this.#attachments ??= new AttachmentChanges(this.#state, this.#counters.level);
-      this.#attachments.move(key, leaseBefore, lease);
-      if (this.#counters.level >= STATE_LEVEL.locks) this.#requeue(key, leaseBefore, last);
-    }
-    if (before !== undefined) this.#state.put(versionKey(key, this.#revision), before.bytes);
-    const previousRevision = before?.record.modRevision ?? 0;
-    const previousBytes = before === undefined ? 0 : versionBytes(key, before);
+    const { bytes, key, record } = old;
+    const leaseBefore = record?.lease ?? 0n;
+    if (leaseBefore !== 0n || lease !== 0n) this.#move(key, leaseBefore, lease, isCreated);
+    if (bytes !== undefined) this.#state.put(versionKey(key, this.#revision), bytes);
+    const previousRevision = record?.modRevision ?? 0;
+    const previousBytes = versionBytes(old);
     this.#historyBytes += previousBytes;
     this.#eventKeyBytes += key.length;
     const events = this.#events.push({ kind, key, previousRevision, previousBytes });
@@ -201,7 +203,10 @@ export class KeyChanges {
   }
 
   /** A claim to a lock lasts from the creation of its key for as long as that has its lease. */
-  #requeue(key: Uint8Array, leaseBefore: bigint, { isCreated, lease }: LastChange): void {
+  #move(key: Uint8Array, leaseBefore: bigint, lease: bigint, isCreated: boolean): void {
+    this.#attachments ??= new AttachmentChanges(this.#state, this.#counters.level);
+    this.#attachments.move(key, leaseBefore, lease);
+    if (this.#counters.level < STATE_LEVEL.locks) return;
     if (isCreated || lease !== leaseBefore) dequeue(this.#state, key, leaseBefore);
     if (isCreated) enqueue(this.#state, key, lease, this.#revision);
   }
@@ -221,38 +226,16 @@ export function deletionWork(key: Uint8Array, stored: Uint8Array | undefined): n
 }
 
 /** Size of a replaced record with its value, as the history counts it. */
-function versionBytes(key: Uint8Array, { bytes, record }: ReplacedRecord): number {
+function versionBytes({ bytes, key, record }: OldKey): number {
+  if (bytes === undefined || record === undefined) return 0;
   return key.length + bytes.length + (record.value === undefined ? record.valueBytes : 0);
 }
 
-function replaced(bytes: Uint8Array): ReplacedRecord {
-  return { bytes, record: decodeStoredRecord(bytes) };
-}
-
-/**
- * K113: a record that was written below state level 3 holds its value, however large. Changing its key
- * copies it into the history, so a small command could write a gigabyte.
- */
-const REPLACED_BYTES_MAX: number = 64 * 1024 * 1024;
-
-/** Returns why one command can't change all these keys, or undefined if it can. */
-export function replacingProblem(
-  state: PendingState,
-  level: number,
-  operations: readonly { readonly key: Uint8Array }[],
-): string | undefined {
-  // A few keys can't reach the limit, and need not be read for it.
-  if (
-    level < STATE_LEVEL.limitedReach ||
-    operations.length * 2 * OLD_VALUE_BYTES_MAX <= REPLACED_BYTES_MAX
-  )
-    return undefined;
-  let bytes = 0;
-  for (const { key } of operations) {
-    bytes += state.get(dataKey(key))?.length ?? 0;
-    if (bytes > REPLACED_BYTES_MAX) {
-      return `the values that are replaced or deleted must have at most ${REPLACED_BYTES_MAX} bytes together; nothing was executed`;
-    }
-  }
-  return undefined;
+function oldKey(
+  key: Uint8Array,
+  stateKey: Uint8Array,
+  text: string,
+  bytes: Uint8Array | undefined,
+): OldKey {
+  return { key, stateKey, text, bytes, record: bytes && decodeStoredRecord(bytes) };
 }

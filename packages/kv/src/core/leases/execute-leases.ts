@@ -21,7 +21,7 @@ import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { pagesOfLease } from "../auth/leased-keys.ts";
 import { changeHoldings } from "../auth/quota-records.ts";
 import { done, type Executed, refused } from "../command-type.ts";
-import { deletionWork, KeyChanges, PAGE_KEYS } from "../keys/key-changes.ts";
+import { deletionWork, KeyChanges } from "../keys/key-changes.ts";
 import type { PendingState } from "../pending-state.ts";
 import { adopted, disposableLeaseOf, readLease, writeLease } from "./lease-records.ts";
 
@@ -35,6 +35,8 @@ export const LEASE_KEYS_MAX = 50_000;
  */
 const CHOSEN_IDS_BEGIN = 0x100_0000_0000n;
 
+/** So many keys of a lease that ends are read at once. */
+const PAGE_KEYS = 256;
 const FIRST_KEY: Uint8Array = new Uint8Array(0);
 
 /** Why a command can't have its lease. */
@@ -113,7 +115,7 @@ export function* endLease(
   let keys = 0;
   const { onlyKey } = record;
   for (const page of onlyKey ? [[onlyKey]] : pagesOfLease(state, lease, FIRST_KEY, PAGE_KEYS)) {
-    if (page.length > 1) changes.prefetch(page.map((key) => ({ key })));
+    if (page.length > 1) state.prefetch(page, dataKey);
     for (const key of page) {
       const stored = state.get(dataKey(key));
       if (stored !== undefined) changes.deleteStored(key, stored, kind);

@@ -21,7 +21,7 @@ import type { StateCounters } from "../../model/state-records.ts";
 import { isTrue } from "../../model/txn.ts";
 import { done, type Executed, refused } from "../command-type.ts";
 import { findRows } from "../keys/find-keys.ts";
-import { deletionWork, KeyChanges, replacingProblem } from "../keys/key-changes.ts";
+import { deletionWork, KeyChanges } from "../keys/key-changes.ts";
 import { getRecord } from "../keys/key-records.ts";
 import { PendingState } from "../pending-state.ts";
 
@@ -34,13 +34,9 @@ export function runAll(
   operations: readonly Operation[],
 ): Executed {
   const changes = new KeyChanges(state, counters);
-  changes.prefetch(operations);
-  const problem = replacingProblem(state, counters.level, operations);
+  changes.executeAll(operations);
+  const problem = changes.replacingProblem;
   if (problem !== undefined) return refused(counters, "too-many-keys", problem);
-  for (const operation of operations) {
-    if (operation.kind === "put") changes.put(operation.key, operation.value);
-    else changes.delete(operation.key);
-  }
   return done(changes.finish(), operations.length);
 }
 

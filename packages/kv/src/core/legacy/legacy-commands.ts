@@ -107,15 +107,12 @@ function listsProblem(
   }
   let bytes = 0;
   for (const [list, items] of Object.entries(lists)) {
-    for (const [place, item] of items.entries()) {
+    for (const item of items) {
       const value = "value" in item ? item.value : undefined;
       const problem =
-        (item.kind === "put" ? newKeyProblem : keyProblem)(
-          `${list}[${place}].key`,
-          item.key,
-          level,
-        ) ?? (value === undefined ? undefined : valueProblem(`${list}[${place}].value`, value));
-      if (problem !== undefined) return problem;
+        (item.kind === "put" ? newKeyProblem : keyProblem)("key", item.key, level) ??
+        (value === undefined ? undefined : valueProblem("value", value));
+      if (problem !== undefined) return `${list}[${items.indexOf(item)}].${problem}`;
       bytes += item.key.length + (value === undefined ? 0 : value.length);
     }
   }

@@ -147,8 +147,7 @@ function acquire(
   if (denial !== undefined) return refused(counters, denial.reason, denial.message);
   const changes = new KeyChanges(state, counters);
   // A key of this name that is no claim would pass on its old create revision.
-  changes.delete(key);
-  const token = changes.put(key, value, lease).createRevision;
+  const token = changes.create(key, value, lease).createRevision;
   return tell(state, changes.finish(), command, { token, attempt: 1 });
 }
 

@@ -15,15 +15,19 @@ interface Written {
 
 export function hasDuplicateKey(command: Txn): boolean {
   const texts = new Set<string>();
-  collectPuts(command, texts);
-  return texts.size > 0 && writtenBy(command, [...texts].sort()) === undefined;
+  const writes = collectPuts(command, texts);
+  return writes > 1 && texts.size > 0 && writtenBy(command, [...texts].sort()) === undefined;
 }
 
-function collectPuts({ failure, success }: Txn, texts: Set<string>): void {
+/** Returns the number of puts and deletions. */
+function collectPuts({ failure, success }: Txn, texts: Set<string>): number {
+  let writes = 0;
   for (const operation of [...success, ...failure]) {
     if (operation.kind === "put") texts.add(latin1(operation.key));
-    else if (operation.kind === "transact") collectPuts(operation, texts);
+    if (operation.kind === "transact") writes += collectPuts(operation, texts);
+    else if (operation.kind !== "get") writes++;
   }
+  return writes;
 }
 
 /** Returns what either branch writes, or undefined if one of them writes a key twice. */

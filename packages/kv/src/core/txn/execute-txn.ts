@@ -22,13 +22,14 @@ import {
   type GetKeys,
   isTrue,
   type KeyCondition,
+  type KeyOperation,
   type PutKey,
   type Txn,
 } from "../../model/txn.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { revisionProblem } from "../history/history.ts";
 import { type FoundKey, findRows, selectKeys } from "../keys/find-keys.ts";
-import { deletionWork, KeyChanges, replacingProblem } from "../keys/key-changes.ts";
+import { deletionWork, KeyChanges } from "../keys/key-changes.ts";
 import { completeRecord } from "../keys/key-records.ts";
 import { denialOfPuts } from "../leases/execute-leases.ts";
 import { PendingState } from "../pending-state.ts";
@@ -50,7 +51,7 @@ export function* executeTxn(
 ): Steps<Transacted> {
   const run = new TransactRun(state, counters);
   const { results, succeeded } = yield* run.run(command);
-  run.checkPuts(state, counters.level);
+  run.checkPuts(state);
   if (run.limits.refusal !== undefined) return { result: run.limits.refusal, counters };
   const after = yield* run.finish(state);
   const { revision } = after;
@@ -94,7 +95,9 @@ class TransactRun {
     let succeeded = true;
     for (const condition of conditions) succeeded &&= yield* this.#holds(condition);
     const results: OperationResult[] = [];
-    for (const operation of succeeded ? success : failure) {
+    const operations = succeeded ? success : failure;
+    if (operations.length > 1) this.#now.prefetch(operations, keyOfPut);
+    for (const operation of operations) {
       if (this.limits.refusal !== undefined) break;
       switch (operation.kind) {
         case "get":
@@ -102,6 +105,7 @@ class TransactRun {
           break;
         case "put":
           results.push(this.#put(operation));
+          yield heldBytes(operation.key, undefined);
           break;
         case "delete":
           results.push(yield* this.#delete(operation));
@@ -116,10 +120,10 @@ class TransactRun {
     return { kind: "transact", succeeded, results };
   }
 
-  checkPuts(state: PendingState, level: number): void {
+  checkPuts(state: PendingState): void {
     const denial = denialOfPuts(state, this.#puts);
     if (denial !== undefined) this.limits.refuse(denial.reason, denial.message);
-    const tooLarge = replacingProblem(state, level, this.#puts);
+    const tooLarge = this.#changes.replacingProblem;
     if (tooLarge !== undefined) this.limits.refuse("too-many-keys", tooLarge);
   }
 
@@ -253,6 +257,10 @@ class TransactRun {
   }
 }
 
+function keyOfPut(operation: KeyOperation): Uint8Array | undefined {
+  return operation.kind === "put" ? dataKey(operation.key) : undefined;
+}
+
 function meets(condition: KeyCondition, record: KeyRecord | undefined): boolean {
   const { comparison, field, operand } = condition;
   if (field === "value") {
@@ -262,6 +270,6 @@ function meets(condition: KeyCondition, record: KeyRecord | undefined): boolean 
   return isTrue(comparison, Number(actual > operand) - Number(actual < operand));
 }
 
-function withoutValue({ value: _, valueBytes: __, ...head }: StoredRecord): KeyRecord {
-  return { ...head, value: NOTHING };
+function withoutValue({ createRevision, lease, modRevision, version }: StoredRecord): KeyRecord {
+  return { createRevision, modRevision, version, lease, value: NOTHING };
 }

@@ -47,61 +47,64 @@ function branchesProblem(
   if (size.items > OPERATIONS_MAX) {
     return `the transaction must have at most ${OPERATIONS_MAX} operations and conditions, also within others`;
   }
-  for (const [place, condition] of conditions.entries()) {
-    const problem = conditionProblem(condition, `${path}conditions[${place}]`, size);
-    if (problem !== undefined) return problem;
+  for (const condition of conditions) {
+    const problem = conditionProblem(condition, size);
+    if (problem !== undefined) return `${path}conditions[${conditions.indexOf(condition)}].${problem}`;
   }
-  const branches = [
-    ["success", success],
-    ["failure", failure],
-  ] as const;
-  for (const [name, operations] of branches) {
-    for (const [place, operation] of operations.entries()) {
-      const at = `${path}${name}[${place}]`;
-      const problem =
-        operation.kind === "transact"
-          ? branchesProblem(operation, `${at}.`, depth + 1, size)
-          : operationProblem(operation, at, size);
+  return (
+    branchProblem(success, `${path}success`, depth, size) ??
+    branchProblem(failure, `${path}failure`, depth, size)
+  );
+}
+
+/** Names a place only for a problem, because every member checks every transaction. */
+function branchProblem(
+  operations: readonly KeyOperation[],
+  path: string,
+  depth: number,
+  size: Size,
+): string | undefined {
+  for (let place = 0; place < operations.length; place++) {
+    const operation = operations[place] as KeyOperation;
+    if (operation.kind === "transact") {
+      const problem = branchesProblem(operation, `${path}[${place}].`, depth + 1, size);
       if (problem !== undefined) return problem;
+    } else {
+      const problem = operationProblem(operation, size);
+      if (problem !== undefined) return `${path}[${place}].${problem}`;
     }
   }
   return undefined;
 }
 
-function conditionProblem(condition: KeyCondition, at: string, size: Size): string | undefined {
-  const { field, keys, operand } = condition;
-  const problem = keysProblem(keys, at, size);
+function conditionProblem({ field, keys, operand }: KeyCondition, size: Size): string | undefined {
+  const problem = keysProblem(keys, size);
   if (problem !== undefined || field === "lease") return problem;
-  if (field !== "value") return numberProblem(`${at}.operand`, operand, 0);
+  if (field !== "value") return numberProblem("operand", operand, 0);
   size.bytes += operand.length;
-  return valueProblem(`${at}.operand`, operand);
+  return valueProblem("operand", operand);
 }
 
-function operationProblem(
-  operation: Exclude<KeyOperation, Txn>,
-  at: string,
-  size: Size,
-): string | undefined {
+function operationProblem(operation: Exclude<KeyOperation, Txn>, size: Size): string | undefined {
   if (operation.kind === "put") {
     const { key, value } = operation;
     size.bytes += key.length + (value?.length ?? 0);
-    const problem = newKeyProblem(`${at}.key`, key);
-    return problem ?? (value === undefined ? undefined : valueProblem(`${at}.value`, value));
+    return newKeyProblem("key", key) ?? (value && valueProblem("value", value));
   }
-  const problem = keysProblem(operation.keys, at, size);
+  const problem = keysProblem(operation.keys, size);
   if (problem !== undefined || operation.kind === "delete") return problem;
   const { limit, revision } = operation;
   return (
-    numberProblem(`${at}.limit`, limit, 0) ??
-    (revision === undefined ? undefined : numberProblem(`${at}.revision`, revision, 1))
+    numberProblem("limit", limit, 0) ??
+    (revision === undefined ? undefined : numberProblem("revision", revision, 1))
   );
 }
 
-function keysProblem(keys: KeySelection, at: string, size: Size): string | undefined {
+function keysProblem(keys: KeySelection, size: Size): string | undefined {
   if ("key" in keys) {
     size.bytes += keys.key.length;
-    return keyProblem(`${at}.key`, keys.key);
+    return keyProblem("key", keys.key);
   }
   size.bytes += keys.from.length + (keys.to?.length ?? 0);
-  return boundProblem(`${at}.from`, keys.from) ?? boundProblem(`${at}.to`, keys.to);
+  return boundProblem("from", keys.from) ?? boundProblem("to", keys.to);
 }
