@@ -223,7 +223,7 @@ const WATCHES: readonly Mutant[] = [
   ),
   mutant(
     "watch goes on although its past is compacted",
-    node("watch/history-reader", "if (watch.next.revision < oldest)", "if (false)"),
+    node("watch/history-reader", "this.#watch.next.revision < oldest", "false"),
   ),
   mutant(
     "declined event lost",

@@ -19,7 +19,7 @@ import type { Database } from "./engine.ts";
 import { GENERATION_PREFIX_BYTES, generationKey, pooledStateKey, stateKey } from "./key-layout.ts";
 import { ReadCache } from "./read-cache.ts";
 import { UnwrittenChanges } from "./unwritten-changes.ts";
-import { OperationBuffers, releasable } from "./write-encoder.ts";
+import { OperationBuffers, releasable, spentBuffers } from "./write-encoder.ts";
 
 const SCAN_PAGE_RECORDS = 128;
 const SCAN_PAGE_BYTES: number = 1024 * 1024;
@@ -167,7 +167,9 @@ export class DatabaseStateStore implements StateStore {
         if (value !== undefined && this.#empty.hasAny) this.#empty.fill(bytesToText(key));
       }
       buffers.addState(generation, part.changes);
-      encoded.push(...buffers.take().map(releasable));
+      const operations = buffers.take();
+      encoded.push(...operations.map(releasable));
+      buffers.reuse(spentBuffers(operations));
       bytes += part.bytes;
       yield part.bytes;
     }

@@ -123,6 +123,7 @@ export class DatabaseWriter implements Journal {
       this.poison(storageFailure(`writing to the data directory failed: ${reply.message}`));
       return;
     }
+    if (reply.spent !== undefined) this.#encoder.reuse(reply.spent);
     const end = this.#queued.findIndex(({ number }) => number > reply.last);
     const taken = this.#queued.splice(0, end === -1 ? this.#queued.length : end);
     for (const write of taken) {

@@ -33,6 +33,13 @@ export interface ClearedRange {
 /** A buffer is larger than this only if a single operation needs it. */
 const BUFFER_BYTES_MAX: number = 256 * 1024;
 
+/**
+ * A buffer above this size gets the full size, and is used again and again. Fresh memory costs more than
+ * filling it, and the writer thread would free it late.
+ */
+const REUSED_BYTES_MIN: number = 16 * 1024;
+const SPARE_BUFFERS_MAX = 16;
+
 /** The most that an operation takes in addition to its key and value: flags and two lengths. */
 const HEADER_BYTES_MAX = 17;
 const NO_PREFIX = new Uint8Array(0);
@@ -107,6 +114,10 @@ export class WriteEncoder {
     return taken;
   }
 
+  reuse(spent: readonly ArrayBuffer[]): void {
+    this.#buffers.reuse(spent);
+  }
+
   #addLog(write: LogWrite): void {
     for (let index = write.dropFrom; index < write.dropTo; index++) {
       this.#buffers.add("log", entryKey(index), undefined);
@@ -145,6 +156,7 @@ export class OperationBuffers {
   #bufferBytes = 0;
   /** Size of the next buffer. */
   #nextBytes = 0;
+  readonly #spare: ArrayBuffer[] = [];
 
   get bytes(): number {
     return this.#fullBytes + this.#buffer.length;
@@ -174,6 +186,11 @@ export class OperationBuffers {
     return taken;
   }
 
+  /** Takes what {@link spentBuffers} has returned. */
+  reuse(spent: readonly ArrayBuffer[]): void {
+    this.#spare.push(...spent.slice(0, SPARE_BUFFERS_MAX - this.#spare.length));
+  }
+
   /** The stored key is `prefix` and `key`. Joining them first was 5 % of what a write allocates. */
   add(
     column: "log" | "state",
@@ -194,9 +211,10 @@ export class OperationBuffers {
 
   #beginBuffer(bytesMin: number): void {
     this.#endBuffer();
-    const wanted = Math.max(this.#nextBytes, 2 * this.#fullBytes);
-    this.#bufferBytes = Math.max(bytesMin, Math.min(wanted, BUFFER_BYTES_MAX));
-    this.#buffer = new ByteWriter(this.#bufferBytes);
+    const wanted = Math.max(bytesMin, this.#nextBytes, 2 * this.#fullBytes);
+    this.#bufferBytes = wanted < REUSED_BYTES_MIN ? wanted : Math.max(bytesMin, BUFFER_BYTES_MAX);
+    const spare = this.#bufferBytes === BUFFER_BYTES_MAX ? this.#spare.pop() : undefined;
+    this.#buffer = new ByteWriter(spare === undefined ? this.#bufferBytes : new Uint8Array(spare));
   }
 
   #endBuffer(): void {
@@ -206,6 +224,14 @@ export class OperationBuffers {
     this.#buffer = new ByteWriter(0);
     this.#bufferBytes = 0;
   }
+}
+
+/** The memory of these operations that is worth using again. Nobody may read them any more. */
+export function spentBuffers(operations: readonly Uint8Array[]): ArrayBuffer[] {
+  const all = operations.map(({ buffer }) => buffer as ArrayBuffer);
+  return all
+    .filter(({ byteLength }) => byteLength === BUFFER_BYTES_MAX)
+    .slice(0, SPARE_BUFFERS_MAX);
 }
 
 /**

@@ -33,6 +33,8 @@ export type WriterReply =
       readonly durable: boolean;
       /** Duration of the write to the database, including its fsync. */
       readonly durationMs: number;
+      /** Buffers of the requests, for later ones. */
+      readonly spent?: readonly ArrayBuffer[];
     }
   /** Nothing in the group counts as durable, and the thread accepts no more writes. */
   | { readonly kind: "failed"; readonly message: string };

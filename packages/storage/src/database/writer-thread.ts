@@ -10,7 +10,7 @@ import { assert } from "@caucus/base";
 import { FenceFile } from "../fence/fence-file.ts";
 import type { FenceStep } from "../storage-write.ts";
 import { loadEngine } from "./engines.ts";
-import { decodeOperations } from "./write-encoder.ts";
+import { decodeOperations, spentBuffers } from "./write-encoder.ts";
 import {
   combineFenceSteps,
   type GroupWriteRequest,
@@ -54,8 +54,8 @@ function write(group: readonly GroupWriteRequest[]): { durable: boolean; duratio
   return { durable: synced, durationMs };
 }
 
-function reply(message: WriterReply): void {
-  port?.postMessage(message);
+function reply(message: WriterReply, transfer?: ArrayBuffer[]): void {
+  port?.postMessage(message, transfer);
 }
 
 function writeWaiting(): void {
@@ -66,7 +66,8 @@ function writeWaiting(): void {
   unlessFailed(() => {
     const outcome = write(group);
     const last = group.at(-1)?.last;
-    if (last !== undefined) reply({ kind: "written", last, ...outcome });
+    const spent = spentBuffers(group.flatMap(({ operations }) => operations));
+    if (last !== undefined) reply({ kind: "written", last, spent, ...outcome }, spent);
     if (database.isClearing) writeSoon();
   });
 }

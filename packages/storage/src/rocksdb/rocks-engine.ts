@@ -11,6 +11,11 @@ import {
 } from "./binding.ts";
 import { RocksDatabase } from "./rocks-database.ts";
 
+/** A batch keeps its memory for the next write, unless it has grown beyond this. */
+const KEPT_BATCH_BYTES_MAX: number = 8 * 1024 * 1024;
+/** V8 collects once more than 64 MiB were taken outside its heap. */
+const COLLECTED_BYTES: number = 72 * 1024 * 1024;
+
 /** Throws if the optional dependency is missing or has no build for this platform. */
 export function loadRocks(): Engine {
   const binding = loadRocksBinding();
@@ -41,6 +46,7 @@ function attach(binding: RocksBinding, handle: DatabaseHandle): BatchWriter {
   const filler = new MemtableFiller();
   /** Undefined until room has been short. */
   let deleted: DeletedKeys | undefined;
+  let batch = binding.batch_init();
   return {
     lingerMs: 0,
     get isClearing() {
@@ -56,19 +62,23 @@ function attach(binding: RocksBinding, handle: DatabaseHandle): BatchWriter {
       filler.begin(bufferBytes);
     },
     commit(fill, sync) {
-      const batch = binding.batch_init();
-      let isEmpty = true;
+      let bytes = 0;
       const add: AddOperation = (column, key, value) => {
         if (value === undefined) binding.batch_del(batch, key, options[column]);
         else binding.batch_put(batch, key, value, options[column]);
         if (value === undefined && column === "state") deleted?.add(key);
-        isEmpty = false;
+        bytes += key.length + (value?.length ?? 0);
       };
       fill(add);
       if (filler.isFilling) filler.addPiece(add);
-      if (sync && isEmpty) binding.batch_put(batch, SYNC_KEY, new Uint8Array(0), options.log);
-      if (sync || !isEmpty) binding.batch_write(database, batch, { sync });
+      if (sync && bytes === 0) binding.batch_put(batch, SYNC_KEY, new Uint8Array(0), options.log);
+      if (sync || bytes > 0) binding.batch_write(database, batch, { sync });
       binding.batch_clear(batch);
+      if (bytes <= KEPT_BATCH_BYTES_MAX) return;
+      batch = binding.batch_init();
+      // Only a full collection frees the old one, and V8 does not know its size. Memory that is never
+      // touched costs nothing, and brings one about.
+      void new ArrayBuffer(COLLECTED_BYTES);
     },
     clear: (column, gte, lt) => binding.db_clear(database, { ...options[column], gte, lt }),
     // The main thread owns the database.

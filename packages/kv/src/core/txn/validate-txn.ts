@@ -49,7 +49,8 @@ function branchesProblem(
   }
   for (const condition of conditions) {
     const problem = conditionProblem(condition, size);
-    if (problem !== undefined) return `${path}conditions[${conditions.indexOf(condition)}].${problem}`;
+    if (problem !== undefined)
+      return `${path}conditions[${conditions.indexOf(condition)}].${problem}`;
   }
   return (
     branchProblem(success, `${path}success`, depth, size) ??
