@@ -26,6 +26,15 @@ if (process.pid === 1) {
   }
 }
 
+// If a full collection finds no pending tick, V8 forgets their shape, and from then on makes each of
+// them five times as slowly. Streams need several for each request and frame. So one is kept.
+if (process.argv[2] === "node") {
+  process.nextTick(() => {
+    const { executionAsyncResource } = process.getBuiltinModule("node:async_hooks");
+    globalThis[Symbol("a tick")] = executionAsyncResource();
+  });
+}
+
 const MAIN = "../dist/src/main.js";
 /** The same program, which starts faster (tools/src/bundle-cli.ts). */
 const BUNDLE = "../dist/bundle/caucus.js";
