@@ -31,7 +31,7 @@ export interface WriteOptions {
    * `no_leader` if no leader is known. The outcome is `not_applied` if the write is certainly in no
    * log, otherwise `unknown`.
    */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
   /**
    * If true (the default), a follower forwards the write to the leader. If false, the write fails
    * immediately with `not_leader` and outcome `not_applied`.
@@ -42,7 +42,7 @@ export interface WriteOptions {
    * it. Without one, the write fails with `unauthenticated` once the cluster requires authentication.
    */
   readonly principal?: Principal | undefined;
-  readonly session?: SessionTag;
+  readonly session?: SessionTag | undefined;
   /** The write fails with `lock_lost` unless this token holds its lock when the write is applied. */
   readonly fencing?: FencingToken | undefined;
   /**
@@ -63,7 +63,7 @@ export interface ReadOptions {
    */
   readonly maxStaleMs?: number | undefined;
   /** Default 5,000, range 1 to 60,000. */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
   /**
    * Reads the state as it was at this revision. Default: the latest one. Fails with `compacted` if
    * it is no longer kept, and with `future_revision` if the cluster has not made it yet. A node that

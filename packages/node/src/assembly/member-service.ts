@@ -148,14 +148,14 @@ export class MemberService implements KvService {
     return this.#parts.isPoisoned();
   }
 
-  async write(command: Command, options: CheckedWriteOptions = {}): Promise<WriteResult> {
-    const { forward = true, isWanted, session, timeoutMs, trace } = options;
-    const data = options.encoded ?? encodeCommand(checkedCommand(command, options), session);
-    const deadlineMs = arrivalDeadline(this.#parts, timeoutMs);
-    const { autopilot, writes } = this.#require("not_applied");
-    const principal = options.principal && encodePrincipal(options.principal);
-    if (trace !== undefined) trace.logIndex = UNFINISHED;
+  write(command: Command, options: CheckedWriteOptions = {}): Promise<WriteResult> {
     return new Promise((resolve, reject) => {
+      const { forward = true, isWanted, session, timeoutMs, trace } = options;
+      const data = options.encoded ?? encodeCommand(checkedCommand(command, options), session);
+      const deadlineMs = arrivalDeadline(this.#parts, timeoutMs);
+      const { autopilot, writes } = this.#require("not_applied");
+      const principal = options.principal && encodePrincipal(options.principal);
+      if (trace !== undefined) trace.logIndex = UNFINISHED;
       writes.submit({ data, principal, deadlineMs, forward, isWanted }, (outcome) => {
         if (outcome.kind === "applied") {
           const { index, result, term } = outcome;
@@ -195,7 +195,7 @@ export class MemberService implements KvService {
   async get(key: Uint8Array, options: ReadOptions = {}): Promise<KeyReading> {
     checkKey(key);
     const { slices, state } = this.#parts;
-    return this.#read(options, "ordinary", () => {
+    return await this.#read(options, "ordinary", () => {
       const reading = readKey(state, key, options.revision);
       slices.owe(reading.record?.value.length ?? 0);
       return reading;
@@ -384,35 +384,60 @@ export class MemberService implements KvService {
     return this.#administration.answer(request);
   }
 
-  async #read<T>(options: ReadOptions, of: WorkClass, query: () => T): Promise<T> {
-    const { consistency = "linearizable", maxStaleMs, revision, timeoutMs } = options;
-    // The timeout starts now, not when the request arrived: a late read does no harm.
-    const deadlineMs = requestDeadline(this.#parts.clock.monotonicMs(), timeoutMs);
-    const { slices, state } = this.#parts;
-    const { disk, raft, joinLoop } = this.#require(undefined);
-    const read = (): Promise<T> =>
-      slices.call(of, () => {
-        // Check again when the turn comes: the node may have stopped in the meantime.
-        this.#require(undefined);
-        return query();
+  #read<T>(options: ReadOptions, of: WorkClass, query: () => T | Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const answer = (refusal?: CaucusError): void => {
+        try {
+          if (refusal !== undefined) throw refusal;
+          // Check again when the turn comes: the node may have stopped in the meantime.
+          this.#require(undefined);
+          resolve(query());
+        } catch (thrown) {
+          reject(CaucusError.from(thrown));
+        }
+      };
+      // Many reads can be confirmed at once, so each then waits for its turn.
+      this.#whenFresh(options, (error) => {
+        if (error === undefined) this.#parts.slices.run(of, answer);
+        else reject(error);
       });
+    });
+  }
+
+  /** Calls `done` once the local state is as new as the options ask, or can't be. May also throw. */
+  #whenFresh(options: ReadOptions, done: (error?: CaucusError) => void): void {
+    const { consistency = "linearizable", maxStaleMs, revision, timeoutMs, trace } = options;
+    const { clock, state } = this.#parts;
+    // The timeout starts now, not when the request arrived: a late read does no harm.
+    const deadlineMs = requestDeadline(clock.monotonicMs(), timeoutMs);
+    const { disk, raft, joinLoop } = this.#require(undefined);
     const isFreshEnough = maxStaleMs === undefined || this.#reads.isWithin(maxStaleMs);
     const isLocal = consistency === "local" && isFreshEnough;
-    if (isLocal && (revision === undefined || revision <= currentRevision(state))) return read();
-    if (joinLoop.isRemoved) throw new CaucusError("unavailable", REMOVED);
-    if (disk.isPaused) throw new CaucusError("unavailable", PAUSED);
-    const confirm = raft.driver.read.bind(raft.driver);
-    const confirmed = this.#reads.confirmed(confirm, deadlineMs, read, options.trace);
-    if (!isLocal || revision === undefined) return confirmed;
-    // N93: only the leader can tell a revision that is on its way from one that was never made.
-    return confirmed.catch((thrown: unknown) => {
-      const { code } = CaucusError.from(thrown);
-      if (code !== "timeout" && code !== "no_leader") throw thrown;
-      const own = currentRevision(state);
-      if (revision <= own) return read();
-      const message = `this node is behind: it has revision ${own}, not ${revision}, and could not catch up (${code}); try another node`;
-      throw new CaucusError("unavailable", message, { retryAfterSeconds: 1 });
-    });
+    if (isLocal && (revision === undefined || revision <= currentRevision(state))) done();
+    else if (joinLoop.isRemoved) done(new CaucusError("unavailable", REMOVED));
+    else if (disk.isPaused) done(new CaucusError("unavailable", PAUSED));
+    else if (!isLocal || revision === undefined) {
+      this.#reads.confirm(raft.driver, deadlineMs, trace, done);
+    } else {
+      // N93: only the leader can tell a revision that is on its way from one that was never made.
+      this.#reads.confirm(raft.driver, deadlineMs, trace, (error) =>
+        done(error && this.#whyBehind(revision, error)),
+      );
+    }
+  }
+
+  /** Undefined if the revision has come although the leader has not answered. */
+  #whyBehind(revision: number, error: CaucusError): CaucusError | undefined {
+    if (error.code !== "timeout" && error.code !== "no_leader") return error;
+    let own: number;
+    try {
+      own = currentRevision(this.#parts.state);
+    } catch (thrown) {
+      return CaucusError.from(thrown);
+    }
+    if (revision <= own) return undefined;
+    const message = `this node is behind: it has revision ${own}, not ${revision}, and could not catch up (${error.code}); try another node`;
+    return new CaucusError("unavailable", message, { retryAfterSeconds: 1 });
   }
 
   /**

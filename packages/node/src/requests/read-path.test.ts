@@ -3,18 +3,19 @@ import { test } from "node:test";
 import type { ReadOutcome } from "@caucus/raft";
 import { ReadPath } from "./read-path.ts";
 
+type Done = (outcome: ReadOutcome) => void;
+
 test("N92: the age of the state counts from the beginning of the latest confirmed read", async () => {
   let nowMs = 1_000;
   let suspendedMs = 0;
   const clock = { monotonicMs: () => nowMs, wallMs: () => 1_000_000 + nowMs + suspendedMs };
   const reads = new ReadPath(clock);
-  const waiting: ((outcome: ReadOutcome) => void)[] = [];
+  const waiting: Done[] = [];
   const read = (): Promise<string> =>
-    reads.confirmed(
-      (_deadlineMs, done) => void waiting.push(done),
-      9_000,
-      async () => "read",
-    );
+    new Promise((resolve, reject) => {
+      const raft = { read: (_deadlineMs: number, done: Done): void => void waiting.push(done) };
+      reads.confirm(raft, 9_000, undefined, (error) => (error ? reject(error) : resolve("read")));
+    });
   assert.equal(reads.isWithin(1_000_000), false, "nothing was confirmed yet");
   const first = read();
   nowMs = 1_300;

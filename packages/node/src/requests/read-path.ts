@@ -1,4 +1,4 @@
-import type { Clock } from "@caucus/base";
+import type { CaucusError, Clock } from "@caucus/base";
 import type { ReadOutcome } from "@caucus/raft";
 import { type RequestTrace, UNFINISHED } from "../api/kv-service.ts";
 import { readError } from "../api/refusals.ts";
@@ -7,8 +7,7 @@ type Confirm = (deadlineMs: number, done: (outcome: ReadOutcome) => void) => voi
 
 /**
  * A linearizable read on any member: waits until the local state holds every write acknowledged
- * before the call, then reads. Many reads can be confirmed at once, so each then waits for its time
- * slice.
+ * before the call, then reads.
  */
 export function readConfirmed<T>(
   confirm: Confirm,
@@ -52,21 +51,22 @@ export class ReadPath {
     return isRecent && now.monotonicMs - confirmed.monotonicMs <= ageMs;
   }
 
-  /** Like {@link readConfirmed}. */
-  confirmed<T>(
-    confirm: Confirm,
+  /** Calls `done` without an error once the local state holds every write acknowledged before now. */
+  confirm(
+    raft: { readonly read: Confirm },
     deadlineMs: number,
-    read: () => Promise<T>,
-    trace?: RequestTrace,
-  ): Promise<T> {
+    trace: RequestTrace | undefined,
+    done: (error?: CaucusError) => void,
+  ): void {
     const began = this.#now();
     if (trace !== undefined) trace.confirmMs = UNFINISHED;
-    return readConfirmed(confirm, deadlineMs, () => {
+    raft.read(deadlineMs, (outcome) => {
+      if (outcome.kind !== "ready") return done(readError(outcome));
       const last = this.#confirmed?.monotonicMs ?? Number.NEGATIVE_INFINITY;
       if (began.monotonicMs > last) this.#confirmed = began;
       if (trace !== undefined)
         trace.confirmMs = Math.floor(this.#clock.monotonicMs() - began.monotonicMs);
-      return read();
+      done();
     });
   }
 

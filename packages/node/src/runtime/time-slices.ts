@@ -87,6 +87,7 @@ export class TimeSlices {
     long: new BoundedQueue(WAITING_MAX),
     events: new BoundedQueue(WAITING_MAX),
   };
+  readonly #allQueues: readonly BoundedQueue<Waiting>[] = Object.values(this.#queues);
   #isDeferred = false;
   #isConnecting = false;
   #isResting = false;
@@ -114,7 +115,9 @@ export class TimeSlices {
   }
 
   get waiting(): number {
-    return Object.values(this.#queues).reduce((sum, queue) => sum + queue.length, 0);
+    let waiting = 0;
+    for (const queue of this.#allQueues) waiting += queue.length;
+    return waiting;
   }
 
   /** Number of refused work items. */
