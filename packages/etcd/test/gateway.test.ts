@@ -6,7 +6,7 @@ import { eventually } from "@caucus/base/testing";
 import { type Member, startMember } from "./member.ts";
 import { putAll } from "./writes.ts";
 
-const FOUND = /^200 {"header":H,"count":"1","kvs":\[{"key":"YQ==",[^}]*}\]}$/;
+const FOUND = /^200 {"header":H,"kvs":\[{"key":"YQ==",[^}]*}\],"count":"1"}$/;
 
 /** The path, the body, and the answer with H for each whole header. */
 const CALLS: readonly (readonly [string, string, RegExp])[] = [

@@ -1,12 +1,12 @@
 /** Takes each call through what all protocols share: its turn, rights, audit, budgets and metrics. */
-import { type DescMessage, type MessageShape, toJson } from "@bufbuild/protobuf";
+import { toJson } from "@bufbuild/protobuf";
 import { CaucusError, TokenBuckets } from "@caucus/base";
 import { type Caller, REFUSED_WITHOUT_RAFT, uncheckedCaller } from "@caucus/node";
 import { Call, clientNetwork, clientShareOf, type Server } from "@caucus/server";
 import type { EtcdConfig } from "../options.ts";
-import { type Encoded, type Exchange, sizeOf } from "./exchange.ts";
+import { type Exchange, sizeOf } from "./exchange.ts";
 import type { MemberView } from "./member-view.ts";
-import type { CallContext, Method } from "./method.ts";
+import { type Answer, type CallContext, encode, type Method } from "./method.ts";
 import { etcdError, Status, statusOf } from "./status.ts";
 
 /** As in etcd, a call waits this long for the cluster, unless its client has less patience. */
@@ -53,23 +53,21 @@ export class Dispatcher {
 
   dispatch(method: Method, exchange: Exchange): void {
     const startedMs = performance.now();
-    const end = (status: Status | undefined): void => {
-      exchange.end(status);
-      const seconds = (performance.now() - startedMs) / 1_000;
-      const { name, parent } = method.about;
-      const route = `${parent.name}/${name}`;
-      this.#answers.add(route, exchange.transport, status?.httpStatus ?? 200, seconds);
-    };
     const refusal = this.#admit(exchange);
-    if (refusal !== undefined) end(refusal);
+    if (refusal !== undefined) this.#end(method, exchange, startedMs, refusal);
     else {
-      const of =
-        method.access === "public" && method.about.name === "Check" ? "watching" : "ordinary";
+      const of = method.route === "Health/Check" ? "watching" : "ordinary";
       this.#server.lane.run(exchange.socket, of, (late) => {
-        if (late !== undefined) end(statusOf(late));
-        else if (exchange.isOpen) void this.#serve(method, exchange).then(end);
+        if (late !== undefined) this.#end(method, exchange, startedMs, statusOf(late));
+        else if (exchange.isOpen) void this.#serve(method, exchange, startedMs);
       });
     }
+  }
+
+  #end({ route }: Method, exchange: Exchange, startedMs: number, status: Status | undefined): void {
+    exchange.end(status);
+    const seconds = (performance.now() - startedMs) / 1_000;
+    this.#answers.add(route, exchange.transport, status?.httpStatus ?? 200, seconds);
   }
 
   #admit(exchange: Exchange): Status | undefined {
@@ -98,38 +96,45 @@ export class Dispatcher {
     else this.#ofClient.delete(client);
   }
 
-  /** Resolves with the reason why the call has failed, if it has. */
-  async #serve(method: Method, exchange: Exchange): Promise<Status | undefined> {
+  async #serve(method: Method, exchange: Exchange, startedMs: number): Promise<void> {
     const { auditor, config } = this.#server;
     const call = this.#server.anybody === undefined ? callOf(method, exchange) : undefined;
+    let status: Status | undefined;
     try {
       if (exchange.wantsLeader && this.#member.isCutOff) throw etcdError("no leader");
       const caller = call ? await this.#server.authenticate(call) : this.#server.anybody;
       const { input, methodKind } = method.about;
-      const request = methodKind === "bidi_streaming" ? undefined : await only(exchange, input);
+      const hasRequest = methodKind !== "bidi_streaming";
+      const request = hasRequest ? await exchange.read(input, true) : undefined;
+      if (hasRequest && request === undefined)
+        throw new Status(
+          exchange.isOpen ? "internal" : "canceled",
+          "grpc: the call has no request",
+        );
       // A client can hold back its request until its right has ended.
       if (call !== undefined && call.required.length > 0) await caller?.require(call.required);
       if (call !== undefined && auditor?.levelOf(call.arrival.access) === "admin") {
         const body = request && toJson(input, request, { useProtoFieldName: true });
         await auditor.attempt(call, { input: { body } });
       }
-      await this.#run(method, request, this.#contextOf(method, exchange, caller ?? NOBODY));
+      const isWrite =
+        typeof method.isWrite === "function" ? method.isWrite(request) : method.isWrite;
+      this.#begin(method, exchange, isWrite === true);
+      const answer = await method.run(request, this.#contextOf(method, exchange, caller ?? NOBODY));
+      if (answer !== undefined) this.#answer(method, exchange, answer, isWrite === true);
       if (call !== undefined) auditor?.ended(call, { status: 200, isSuccess: true, result: {} });
-      return undefined;
     } catch (thrown) {
-      const status = statusOf(thrown);
+      status = statusOf(thrown);
       const end = { status: status.httpStatus, isSuccess: false, result: thrown };
       if (call !== undefined) auditor?.ended(call, end);
       if (status.kind === "internal" && !(thrown instanceof Status))
         config.logger.error("a call failed", { method: method.about.name, reason: status.message });
-      return status;
     }
+    this.#end(method, exchange, startedMs, status);
   }
 
-  async #run(method: Method, request: unknown, call: CallContext): Promise<void> {
-    const { exchange } = call;
-    const { isWrite: asked = false } = method;
-    const isWrite = typeof asked === "boolean" ? asked : asked(request);
+  /** @throws Status if this member is in no state for the call */
+  #begin(method: Method, exchange: Exchange, isWrite: boolean): void {
     if (isWrite && this.#member.isCutOff) {
       const status = etcdError("no leader");
       exchange.turnAway(status);
@@ -140,12 +145,13 @@ export class Dispatcher {
       this.#streams.add(exchange);
       exchange.onClose(() => this.#streams.delete(exchange));
     }
-    const answer = await method.run(request, call);
-    if (answer !== undefined) this.#answer(method, exchange, answer, isWrite);
   }
 
   /** H29: a large answer holds its share of the budget until the client has read it. */
-  #answer({ about }: Method, exchange: Exchange, answer: Encoded, isWrite: boolean): void {
+  #answer({ about }: Method, exchange: Exchange, result: Answer, isWrite: boolean): void {
+    const answer = Array.isArray(result)
+      ? result
+      : [encode(about.output, result as Record<string, unknown>)];
     const { answers } = this.#server.budgets;
     const { socket } = exchange;
     let held = sizeOf(answer);
@@ -170,19 +176,7 @@ export class Dispatcher {
   }
 }
 
-function callOf({ about, access }: Method, { bearer, socket }: Exchange): Call | undefined {
+function callOf({ access, route }: Method, { bearer, socket }: Exchange): Call | undefined {
   if (access === "public") return undefined;
-  const describe = (): { action: string } => ({
-    action: `etcd ${about.parent.name}/${about.name}`,
-  });
-  return new Call({ socket, bearer, access, describe });
-}
-
-async function only<Schema extends DescMessage>(
-  exchange: Exchange,
-  schema: Schema,
-): Promise<MessageShape<Schema>> {
-  const request = await exchange.read(schema, true);
-  if (request !== undefined) return request;
-  throw new Status(exchange.isOpen ? "internal" : "canceled", "grpc: the call has no request");
+  return new Call({ socket, bearer, access, describe: () => ({ action: `etcd ${route}` }) });
 }

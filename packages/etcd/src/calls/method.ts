@@ -32,10 +32,14 @@ export interface MethodOptions<Request> {
   readonly mayTakeLong?: boolean;
 }
 
+export type Answer = MessageInitShape<DescMessage> | Encoded;
+
 export interface Method extends MethodOptions<unknown> {
   readonly about: DescMethod;
+  /** `Service/Name`, as metrics and the audit log call it. */
+  readonly route: string;
   /** Resolves with the answer or, if the method answers with a stream, once that has ended. */
-  run(request: unknown, call: CallContext): Promise<Encoded | undefined>;
+  run(request: unknown, call: CallContext): Promise<Answer | undefined>;
 }
 
 export function encode<Schema extends DescMessage>(
@@ -53,15 +57,7 @@ export function unary<Input extends DescMessage, Output extends DescMessage>(
     call: CallContext,
   ) => Promise<MessageInitShape<Output> | Encoded>,
 ): Method {
-  return {
-    ...(options as MethodOptions<unknown>),
-    about,
-    async run(request, call) {
-      const result = await answer(request as MessageShape<Input>, call);
-      if (Array.isArray(result)) return result;
-      return [encode<Output>(about.output, result as MessageInitShape<Output>)];
-    },
-  };
+  return methodOf(about, options, answer);
 }
 
 /** A method that gets one request, and answers with as many messages as the client reads. */
@@ -73,17 +69,13 @@ export function answerStream<Input extends DescMessage, Output extends DescMessa
     call: CallContext,
   ) => AsyncIterable<MessageInitShape<Output>>,
 ): Method {
-  return {
-    ...(options as MethodOptions<unknown>),
-    about,
-    async run(request, call) {
-      for await (const message of answers(request as MessageShape<Input>, call)) {
-        await sent<Output>(call.exchange, about.output, message);
-        if (!call.exchange.isOpen) break;
-      }
-      return undefined;
-    },
-  };
+  return methodOf(about, options, async (request, call) => {
+    for await (const message of answers(request, call)) {
+      await sent<Output>(call.exchange, about.output, message);
+      if (!call.exchange.isOpen) break;
+    }
+    return undefined;
+  });
 }
 
 /** A method that reads and sends its messages itself. */
@@ -92,7 +84,16 @@ export function duplex(
   options: MethodOptions<unknown>,
   serve: (call: CallContext) => Promise<void>,
 ): Method {
-  return { ...options, about, run: (_none, call) => serve(call).then(() => undefined) };
+  return methodOf(about, options, (_none, call) => serve(call).then(() => undefined));
+}
+
+function methodOf<Request>(
+  about: DescMethod,
+  { access, isWrite = false, mayTakeLong = false, paths }: MethodOptions<Request>,
+  run: (request: Request, call: CallContext) => Promise<unknown>,
+): Method {
+  const route = `${about.parent.name}/${about.name}`;
+  return { about, route, paths, access, isWrite, mayTakeLong, run } as Method;
 }
 
 /** Resolves when the client can take more. */

@@ -12,27 +12,44 @@ const DEPTH_MAX = 70;
  * @throws Status, or any error if the bytes are malformed
  */
 export function checkFields(schema: DescMessage, bytes: Uint8Array): void {
-  count(schema, bytes, { fields: 0 }, 0);
+  if (count(schema, new BinaryReader(bytes), bytes.length, 0, 0) > FIELDS_MAX) throw tooComplex();
 }
 
+/** Reads a message up to `end`, and adds the number of its fields to `before`. */
 function count(
   schema: DescMessage,
-  bytes: Uint8Array,
-  seen: { fields: number },
+  reader: BinaryReader,
+  end: number,
+  before: number,
   depth: number,
-): void {
-  for (const reader = new BinaryReader(bytes); reader.pos < reader.len; ) {
-    if (++seen.fields > FIELDS_MAX || depth > DEPTH_MAX) throw tooComplex();
+): number {
+  let fields = before;
+  while (reader.pos < end) {
+    if (++fields > FIELDS_MAX || depth > DEPTH_MAX) throw tooComplex();
     const [number, type] = reader.tag();
-    const field = schema.fields.find((known) => known.number === number);
+    const field = fieldOf(schema, number);
     if (field !== undefined && !fits(field, type))
       throw new Error(`wrong wireType = ${type} for field ${field.name}`);
-    if (type !== WireType.LengthDelimited) reader.skip(type, number);
-    else if (field?.message !== undefined) count(field.message, reader.bytes(), seen, depth + 1);
-    else if (field?.fieldKind === "list") seen.fields += reader.bytes().length;
-    else reader.skip(type, number);
+    if (type !== WireType.LengthDelimited) {
+      reader.skip(type, number);
+      continue;
+    }
+    const length = reader.uint32();
+    if (length > end - reader.pos) throw new Error("premature EOF");
+    if (field?.message !== undefined) {
+      fields = count(field.message, reader, reader.pos + length, fields, depth + 1);
+    } else {
+      if (field?.fieldKind === "list") fields += length;
+      reader.pos += length;
+    }
   }
-  if (seen.fields > FIELDS_MAX) throw tooComplex();
+  if (reader.pos > end) throw new Error("premature EOF");
+  return fields;
+}
+
+export function fieldOf({ fields }: DescMessage, number: number): DescField | undefined {
+  for (const field of fields) if (field.number === number) return field;
+  return undefined;
 }
 
 /** All numbers of this API are varints. Lists of them may be packed. */

@@ -52,6 +52,10 @@ export class GrpcFraming implements Framing {
   }
 
   push(chunk: Buffer): Pushed {
+    if (this.#length === undefined && this.#arrived.length === 0 && chunk.length >= PREFIX_BYTES) {
+      const end = PREFIX_BYTES + this.#lengthIn(chunk);
+      if (end <= chunk.length) return { taken: end, message: chunk.subarray(PREFIX_BYTES, end) };
+    }
     const wanted = this.#length ?? PREFIX_BYTES;
     const taken = Math.min(chunk.length, wanted - this.#arrived.length);
     this.#arrived.add(chunk.subarray(0, taken), wanted);

@@ -11,6 +11,7 @@ import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { CaucusError } from "@caucus/base";
 import type { Encoded } from "../calls/exchange.ts";
 import { Status } from "../calls/status.ts";
+import { fieldOf } from "./field-count.ts";
 
 /** Matches a string, or an integer that a double can't hold. */
 const STRING_OR_LONG = /"[^"\\]*(?:\\.[^"\\]*)*"|(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/g;
@@ -76,7 +77,7 @@ class JsonWriter {
     let text = "";
     for (const reader = new BinaryReader(bytes); reader.pos < reader.len; ) {
       const [number] = reader.tag();
-      const field = this.#schema.fields.find((known) => known.number === number) as DescField;
+      const field = fieldOf(this.#schema, number) as DescField;
       if (field === this.#last) text += ",";
       else
         text += `${this.#close(",", "{")}"${field.name}":${field.fieldKind === "list" ? "[" : ""}`;

@@ -26,6 +26,9 @@ const LINGER_MS = 5_000;
 export const REQUEST_SLACK_BYTES: number = 512 * 1_024;
 
 const HEAD: OutgoingHttpHeaders = { ":status": 200, "content-type": "application/grpc" };
+const KNOWN_FIELDS = { readUnknownFields: false };
+const WITH_TRAILERS = { waitForTrailers: true };
+const SUCCESS: OutgoingHttpHeaders = { "grpc-status": "0" };
 const UNIT_MS: Readonly<Record<string, number>> = {
   H: 36e5,
   M: 6e4,
@@ -63,8 +66,7 @@ export class GrpcExchange implements Exchange {
     this.socket = socket;
     this.bearer = bearerIn(headers["token"] ?? headers.authorization);
     this.wantsLeader = headers["hasleader"] === "true";
-    const [, digits, unit = ""] = /^(\d{1,8})([HMSmun])$/.exec(`${headers["grpc-timeout"]}`) ?? [];
-    this.timeoutMs = digits === undefined ? undefined : Math.ceil(+digits * (UNIT_MS[unit] ?? 1));
+    this.timeoutMs = timeoutIn(headers["grpc-timeout"]);
     this.#stream = stream;
     this.#connection = connection;
     const framing = new GrpcFraming(limits.requestBytesMax + REQUEST_SLACK_BYTES);
@@ -93,7 +95,7 @@ export class GrpcExchange implements Exchange {
       throw etcdError("request is too large");
     try {
       checkFields(schema, bytes);
-      return fromBinary(schema, bytes, { readUnknownFields: false });
+      return fromBinary(schema, bytes, KNOWN_FIELDS);
     } catch (thrown) {
       if (thrown instanceof Status) throw thrown;
       const { message } = CaucusError.from(thrown);
@@ -143,8 +145,8 @@ export class GrpcExchange implements Exchange {
   #begin(): boolean {
     const stream = this.#stream;
     if (!this.isOpen || stream.headersSent) return this.isOpen;
-    stream.respond(HEAD, { waitForTrailers: true });
-    stream.once("wantTrailers", () => stream.sendTrailers(trailersOf(this.#status)));
+    stream.respond(HEAD, WITH_TRAILERS);
+    stream.on("wantTrailers", () => stream.sendTrailers(trailersOf(this.#status)));
     return true;
   }
 
@@ -176,17 +178,27 @@ export function bearerIn(header: string | string[] | undefined): string | undefi
   return header === undefined ? undefined : String(header).replace(/^bearer +/i, "");
 }
 
+function timeoutIn(header: string | string[] | undefined): number | undefined {
+  if (typeof header !== "string" || !/^\d{1,8}[HMSmun]$/.test(header)) return undefined;
+  return Math.ceil(Number.parseInt(header, 10) * (UNIT_MS[header.slice(-1)] ?? 1));
+}
+
 function framed(message: Encoded): Encoded {
   const length = sizeOf(message);
-  const prefix = Buffer.allocUnsafe(PREFIX_BYTES);
-  prefix[0] = 0;
-  prefix.writeUInt32BE(length, 1);
-  const parts = [prefix, ...message.filter((piece) => piece.length > 0)];
-  return length <= JOINED_BYTES_MAX ? [Buffer.concat(parts)] : parts;
+  const isJoined = length <= JOINED_BYTES_MAX;
+  const first = Buffer.allocUnsafe(PREFIX_BYTES + (isJoined ? length : 0));
+  first[0] = 0;
+  let at = first.writeUInt32BE(length, 1);
+  if (!isJoined) return [first, ...message.filter((piece) => piece.length > 0)];
+  for (const piece of message) {
+    first.set(piece, at);
+    at += piece.length;
+  }
+  return [first];
 }
 
 function trailersOf(status: Status | undefined): OutgoingHttpHeaders {
-  if (status === undefined) return { "grpc-status": "0" };
+  if (status === undefined) return SUCCESS;
   const escaped = (text: string): string =>
     Buffer.from(text).toString("hex").toUpperCase().replace(/../g, "%$&");
   const message = status.message.slice(0, 1_000).replace(/[^ -$&-~]+/g, escaped);

@@ -114,7 +114,7 @@ export class GrpcSessions {
     connection: GrpcConnection,
   ): void {
     // The stream closes after an error, which is all that its call needs to know.
-    stream.on("error", () => {});
+    stream.on("error", ignore);
     if (stream.destroyed || stream.closed) return;
     const isGrpc = /^application\/grpc($|\+proto|;)/.test(headers["content-type"] ?? "");
     if (!isGrpc || headers[":method"] !== "POST") {
@@ -138,6 +138,8 @@ export class GrpcSessions {
     return new Status("unimplemented", `unknown ${what} ${service}`);
   }
 }
+
+function ignore(): void {}
 
 /**
  * After a broken frame, Node sends GOAWAY and stops reading, but says nothing and keeps the socket and

@@ -20,12 +20,21 @@ export interface RequestLimits {
   readonly requestBytesMax: number;
   readonly patienceMs: number;
   waiting: number;
+  /** Readers that have begun to wait for a request in this turn. Nearly all get it within the turn. */
+  readonly expecting: RequestReader[];
 }
 
 export function requestLimits({ config, server }: ServiceParts): RequestLimits {
   const { patienceMs, requestBytesMax } = config;
   const { slices } = server.config;
-  return { budget: server.budgets.requests, slices, requestBytesMax, patienceMs, waiting: 0 };
+  return {
+    budget: server.budgets.requests,
+    slices,
+    requestBytesMax,
+    patienceMs,
+    waiting: 0,
+    expecting: [],
+  };
 }
 
 /** Finds the messages in the bytes of a call. */
@@ -45,10 +54,13 @@ export class RequestReader {
   readonly #framing: Framing;
   readonly #socket: Socket;
   readonly #limits: RequestLimits;
-  #rest: Buffer | undefined;
+  /** What has arrived and is not read yet. While there is more than one, the source is paused. */
+  readonly #chunks: Buffer[] = [];
+  #isPaused = false;
   #held = 0;
   #isClosed = false;
   #isOver = false;
+  #isExpecting = false;
   #isLate = false;
   #timer: NodeJS.Timeout | undefined;
   #wake: (() => void) | undefined;
@@ -58,7 +70,7 @@ export class RequestReader {
     this.#framing = framing;
     this.#socket = socket;
     this.#limits = limits;
-    source.on("readable", () => this.#wake?.());
+    source.on("data", (chunk: Buffer) => this.#add(chunk));
     source.on("end", () => this.#end());
   }
 
@@ -69,10 +81,10 @@ export class RequestReader {
   async read(isDue = false): Promise<Buffer | undefined> {
     this.#hold(0);
     while (!this.#isClosed) {
-      const chunk = this.#rest ?? (this.#source.read() as Buffer | null);
-      if (chunk !== null) {
+      const chunk = this.#chunks.shift();
+      if (chunk !== undefined) {
         const { message, taken } = this.#framing.push(chunk);
-        this.#rest = taken < chunk.length ? chunk.subarray(taken) : undefined;
+        if (taken < chunk.length) this.#chunks.unshift(chunk.subarray(taken));
         const bytes = message?.length ?? this.#framing.expectedBytes;
         if (!this.#hold(bytes)) await this.#waitForRoom(bytes);
         if (message === undefined) continue;
@@ -87,10 +99,14 @@ export class RequestReader {
       if (this.#isOver)
         throw new Status("invalidArgument", "caucus: the request ends within a message");
       if (this.#isLate) throw etcdError("request timed out");
-      if (isPartial || isDue) this.#limitTime();
+      this.#isExpecting = isPartial || isDue;
+      if (this.#isExpecting) this.#limitTimeSoon();
+      this.#resume();
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
+      this.#isExpecting = false;
+      this.#wake = undefined;
     }
     return undefined;
   }
@@ -100,10 +116,23 @@ export class RequestReader {
     clearTimeout(this.#timer);
     this.#isClosed = true;
     this.#hold(0);
-    this.#rest = undefined;
-    this.#source.removeAllListeners("readable");
-    this.#source.resume();
+    this.#chunks.length = 0;
+    this.#resume();
     this.#end();
+  }
+
+  #add(chunk: Buffer): void {
+    if (this.#isClosed) return;
+    if (this.#chunks.push(chunk) > 1) {
+      this.#isPaused = true;
+      this.#source.pause();
+    }
+    this.#wake?.();
+  }
+
+  #resume(): void {
+    if (this.#isPaused) this.#source.resume();
+    this.#isPaused = false;
   }
 
   /** Returns false if there is no room. */
@@ -127,6 +156,15 @@ export class RequestReader {
     while (!(this.#isLate || this.#hold(bytes)));
     limits.waiting--;
     if (this.#isLate) throw etcdError("too many requests");
+  }
+
+  /** Starts the timer only for a reader that still waits at the end of this turn. */
+  #limitTimeSoon(): void {
+    const { expecting } = this.#limits;
+    if (this.#timer !== undefined || expecting.push(this) > 1) return;
+    setImmediate(() => {
+      for (const reader of expecting.splice(0)) if (reader.#isExpecting) reader.#limitTime();
+    });
   }
 
   #limitTime(): void {

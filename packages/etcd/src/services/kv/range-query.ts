@@ -66,6 +66,17 @@ export class RangeQuery {
     return this.#order === undefined ? chosen : chosen.sort(this.#order);
   }
 
+  /** `entries` are the first ones of `count`, and all of them unless the query is plain. */
+  answerOf(
+    entries: readonly KeyEntry[],
+    count: number,
+  ): { readonly kvs: KeyValueInit[]; readonly count: bigint; readonly more: boolean } {
+    const chosen = this.isPlain ? entries : this.choose(entries);
+    const more = !this.isCountOnly && (this.isPlain ? count : chosen.length) > this.limit;
+    const taken = chosen.length > this.limit ? chosen.slice(0, this.limit) : chosen;
+    return { kvs: this.keyValuesOf(taken), count: BigInt(count), more };
+  }
+
   keyValuesOf(entries: readonly KeyEntry[]): KeyValueInit[] {
     const all = entries.map(keyValueOf);
     if (this.#request.keysOnly) for (const keyValue of all) keyValue.value = NOTHING;

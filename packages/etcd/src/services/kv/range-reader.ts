@@ -52,29 +52,35 @@ export class RangeReader {
       revision: query.revision,
       timeoutMs: call.options.timeoutMs,
     } as const;
-    const read = async (): Promise<Encoded> =>
-      (await this.#readSmall(query, options, call)) ??
-      this.#inTurn(() => this.#readLarge(query, options, call));
-    // The client has asked for no revision, so a compaction that overtakes the read is not its fault.
-    return read().catch((thrown: unknown) => {
-      const code = thrown instanceof CaucusError ? thrown.code : undefined;
-      if (code === "compacted" && query.revision === undefined) return read();
-      throw code === "no_leader" ? etcdError("request timed out") : thrown;
-    });
+    for (let isRepeated = false; ; isRepeated = true) {
+      try {
+        const page = await firstPage(query, options, call);
+        const answer =
+          page.next === undefined
+            ? this.#whole(query, page)
+            : query.isPlain && page.entries.length >= query.limit
+              ? await this.#answer(readingOf(query, page, call), page)
+              : undefined;
+        if (answer !== undefined && this.#fits(answer, call)) return answer;
+        // It takes more than a page, or there is no memory for it now.
+        if (this.#large.size >= WAITING_MAX) throw etcdError("too many requests");
+        return await this.#large.run(() => this.#readLarge(query, options, call));
+      } catch (thrown) {
+        const code = thrown instanceof CaucusError ? thrown.code : undefined;
+        // The client has asked for no revision, so a compaction that overtakes the read is not its fault.
+        if (code === "compacted" && query.revision === undefined && !isRepeated) continue;
+        throw code === "no_leader" ? etcdError("request timed out") : thrown;
+      }
+    }
   }
 
-  /** Undefined if the answer takes more than a page, or there is no memory for it now. */
-  async #readSmall(
-    query: RangeQuery,
-    options: ReadOptions,
-    call: CallContext,
-  ): Promise<Encoded | undefined> {
-    const page = await firstPage(query, options, call);
-    const isComplete =
-      page.next === undefined || (query.isPlain && page.entries.length >= query.limit);
-    if (!isComplete) return undefined;
-    const answer = await this.#answer(readingOf(query, page, call), page);
-    return this.#fits(answer, call) ? answer : undefined;
+  /** The answer for a range that has only this page. */
+  #whole(query: RangeQuery, { entries, revision }: KeyListing): Encoded {
+    const found = query.answerOf(entries, entries.length);
+    const header = this.#parts.member.header(revision);
+    return [
+      encode(RangeResponseSchema, { header, kvs: found.kvs, count: found.count, more: found.more }),
+    ];
   }
 
   async #readLarge(query: RangeQuery, options: ReadOptions, call: CallContext): Promise<Encoded> {
@@ -91,11 +97,6 @@ export class RangeReader {
     const bytes = sizeOf(answer);
     if (bytes <= SMALL_BYTES || !exchange.isOpen) return true;
     return this.#parts.server.budgets.answers.limitFor(exchange.socket, bytes) === undefined;
-  }
-
-  #inTurn(read: () => Promise<Encoded>): Promise<Encoded> {
-    if (this.#large.size >= WAITING_MAX) throw etcdError("too many requests");
-    return this.#large.run(read);
   }
 
   async #answer(reading: Reading, first: KeyListing): Promise<Encoded> {

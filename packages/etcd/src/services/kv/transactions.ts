@@ -4,7 +4,6 @@ import { assert } from "@caucus/base";
 import type {
   BranchResult,
   DeleteKeys,
-  GetResult,
   KeyCondition,
   KeyOperation,
   OperationResult,
@@ -17,7 +16,6 @@ import {
   Compare_CompareTarget,
   type DeleteRangeRequest,
   type PutRequest,
-  type RangeRequest,
   type RequestOp,
   type ResponseOpSchema,
   type TxnRequest,
@@ -44,18 +42,20 @@ export function txnOf({ compare, failure, success }: TxnRequest, operationsMax: 
 }
 
 export function writes({ failure, success }: TxnRequest): boolean {
-  return [...success, ...failure].some(({ request }) =>
-    request.case === "requestTxn" ? writes(request.value) : request.case !== "requestRange",
-  );
+  return success.some(isWrite) || failure.some(isWrite);
+}
+
+function isWrite({ request }: RequestOp): boolean {
+  return request.case === "requestTxn" ? writes(request.value) : request.case !== "requestRange";
 }
 
 /** As in etcd: if it has ranges and nothing else, and all of them ask for it. */
 export function isSerializable({ failure, success }: TxnRequest): boolean {
-  const operations = [...success, ...failure];
-  return (
-    operations.length > 0 &&
-    operations.every(({ request }) => request.case === "requestRange" && request.value.serializable)
-  );
+  return success.length + failure.length > 0 && success.every(isLocal) && failure.every(isLocal);
+}
+
+function isLocal({ request }: RequestOp): boolean {
+  return request.case === "requestRange" && request.value.serializable;
 }
 
 /** An operand that is missing, or belongs to another target, is 0 or empty. */
@@ -151,9 +151,8 @@ export function responsesOf(request: TxnRequest, result: BranchResult, made: num
       const header = { revision };
       if (each.kind === "get") {
         assert(asked?.case === "requestRange", "results must follow their operations");
-        return {
-          response: { case: "responseRange", value: { header, ...found(asked.value, each) } },
-        };
+        const { count, kvs, more } = new RangeQuery(asked.value).answerOf(each.entries, each.count);
+        return { response: { case: "responseRange", value: { header, kvs, count, more } } };
       }
       const previous = each.previous.map(keyValueOf);
       if (each.kind === "put")
@@ -167,11 +166,4 @@ export function responsesOf(request: TxnRequest, result: BranchResult, made: num
 function changes(result: OperationResult): boolean {
   if (result.kind === "transact") return result.results.some(changes);
   return result.kind === "put" || (result.kind === "delete" && result.count > 0);
-}
-
-function found(request: RangeRequest, { count, entries }: GetResult): object {
-  const query = new RangeQuery(request);
-  const chosen = query.choose(entries);
-  const more = !query.isCountOnly && (query.isPlain ? count : chosen.length) > query.limit;
-  return { kvs: query.keyValuesOf(chosen.slice(0, query.limit)), count: BigInt(count), more };
 }
