@@ -27,6 +27,16 @@ export interface RoomCounts {
   readonly refused: number;
 }
 
+/** The idle connections are linked, so that an exchange allocates nothing. */
+interface Place<T> {
+  readonly occupant: T;
+  /** Number of open exchanges. */
+  open: number;
+  idleSinceMs: number;
+  older: Place<T> | undefined;
+  newer: Place<T> | undefined;
+}
+
 /**
  * A bounded set of connections of one kind. When it is full, a newcomer replaces the connection
  * that has been idle longest. A connection with an open exchange is not idle.
@@ -34,13 +44,10 @@ export interface RoomCounts {
 export class ConnectionRoom<T extends Occupant> {
   readonly #quietMs: number;
   readonly #nowMs: () => number;
-  /**
-   * Idle connections and the time at which each became idle; the connection that has been idle
-   * longest comes first.
-   */
-  readonly #silent: Map<T, number> = new Map();
-  /** Connections with open exchanges, and how many each has. */
-  readonly #busy: Map<T, number> = new Map();
+  readonly #places: Map<T, Place<T>> = new Map();
+  /** The connections that have been idle for the longest and for the shortest time. */
+  #oldest: Place<T> | undefined;
+  #newest: Place<T> | undefined;
   #max: number;
   #evicted = 0;
   #refused = 0;
@@ -53,7 +60,11 @@ export class ConnectionRoom<T extends Occupant> {
   }
 
   get size(): number {
-    return this.#silent.size + this.#busy.size;
+    return this.#places.size;
+  }
+
+  has(occupant: T): boolean {
+    return this.#places.has(occupant);
   }
 
   counts(): RoomCounts {
@@ -61,8 +72,10 @@ export class ConnectionRoom<T extends Occupant> {
   }
 
   *[Symbol.iterator](): Iterator<T> {
-    yield* this.#silent.keys();
-    yield* this.#busy.keys();
+    const all: T[] = [];
+    for (let idle = this.#oldest; idle !== undefined; idle = idle.newer) all.push(idle.occupant);
+    for (const { occupant, open } of this.#places.values()) if (open > 0) all.push(occupant);
+    for (const occupant of all) if (this.#places.has(occupant)) yield occupant;
   }
 
   /**
@@ -75,36 +88,49 @@ export class ConnectionRoom<T extends Occupant> {
       this.#refused++;
       return false;
     }
-    this.#silent.set(newcomer, this.#nowMs());
+    const place = {
+      occupant: newcomer,
+      open: 0,
+      idleSinceMs: 0,
+      older: undefined,
+      newer: undefined,
+    };
+    this.leave(newcomer);
+    this.#places.set(newcomer, place);
+    this.#link(place);
     return true;
   }
 
   /** Returns false if the connection was not in this room. */
   leave(occupant: T): boolean {
-    return this.#silent.delete(occupant) || this.#busy.delete(occupant);
+    const place = this.#places.get(occupant);
+    if (place?.open === 0) this.#unlink(place);
+    return this.#places.delete(occupant);
   }
 
   /** Data arrived on a connection that has no open exchange. */
   heard(occupant: T): void {
-    if (this.#silent.delete(occupant)) this.#silent.set(occupant, this.#nowMs());
+    const place = this.#places.get(occupant);
+    if (place?.open !== 0) return;
+    this.#unlink(place);
+    this.#link(place);
   }
 
   /** An exchange begins. No newcomer can replace the connection until the exchange ends. */
   begin(occupant: T): void {
-    const open = this.openOn(occupant);
-    if (open > 0 || this.#silent.delete(occupant)) this.#busy.set(occupant, open + 1);
+    const place = this.#places.get(occupant);
+    if (place !== undefined && place.open++ === 0) this.#unlink(place);
   }
 
   /** An exchange ends. */
   end(occupant: T): void {
-    const open = this.openOn(occupant);
-    if (open > 1) this.#busy.set(occupant, open - 1);
-    else if (this.#busy.delete(occupant)) this.#silent.set(occupant, this.#nowMs());
+    const place = this.#places.get(occupant);
+    if (place !== undefined && place.open > 0 && --place.open === 0) this.#link(place);
   }
 
   /** Number of open exchanges; more than one when the peer does not wait for responses. */
   openOn(occupant: T): number {
-    return this.#busy.get(occupant) ?? 0;
+    return this.#places.get(occupant)?.open ?? 0;
   }
 
   /**
@@ -112,8 +138,8 @@ export class ConnectionRoom<T extends Occupant> {
    * an exchange; Infinity if the connection is not in this room.
    */
   silentMs(occupant: T): number {
-    if (this.#busy.has(occupant)) return 0;
-    return this.#nowMs() - (this.#silent.get(occupant) ?? Number.NEGATIVE_INFINITY);
+    const { idleSinceMs = Number.NEGATIVE_INFINITY, open = 0 } = this.#places.get(occupant) ?? {};
+    return open > 0 ? 0 : this.#nowMs() - idleSinceMs;
   }
 
   /**
@@ -140,14 +166,34 @@ export class ConnectionRoom<T extends Occupant> {
 
   /** Evicts the matching connection that has been idle longest; returns false if none can go. */
   #evict(matches: (occupant: T) => boolean = () => true): boolean {
-    for (const occupant of this.#silent.keys()) {
+    for (let idle = this.#oldest; idle !== undefined; idle = idle.newer) {
+      const { occupant } = idle;
       if (this.silentMs(occupant) < this.#quietMs) return false;
       if (!matches(occupant)) continue;
-      this.#silent.delete(occupant);
+      this.leave(occupant);
       this.#evicted++;
       occupant.destroy();
       return true;
     }
     return false;
+  }
+
+  #link(place: Place<T>): void {
+    place.idleSinceMs = this.#nowMs();
+    place.older = this.#newest;
+    place.newer = undefined;
+    if (this.#newest === undefined) this.#oldest = place;
+    else this.#newest.newer = place;
+    this.#newest = place;
+  }
+
+  #unlink(place: Place<T>): void {
+    const { newer, older } = place;
+    if (older === undefined) this.#oldest = newer;
+    else older.newer = newer;
+    if (newer === undefined) this.#newest = older;
+    else newer.older = older;
+    place.older = undefined;
+    place.newer = undefined;
   }
 }

@@ -79,14 +79,13 @@ export function writeOptions(
 ): WriteOptions {
   const { query, raw } = request;
   const forward = query.forward === undefined ? config.forwardWrites : query.forward === "true";
-  const session = sessionTag(query);
   return {
     forward,
     trace: request,
+    session: sessionTag(query),
     fencing: fencingToken(query),
+    timeoutMs: timeoutOf(query.timeout_ms),
     isWanted: () => !raw.socket.destroyed,
-    ...(session === undefined ? {} : { session }),
-    ...timeoutOptions(query.timeout_ms),
   };
 }
 
@@ -115,7 +114,9 @@ export function readOptions(
   consistency: "local" | "linearizable",
   timeoutMs: string | undefined,
 ): ReadOptions {
-  return { consistency, ...timeoutOptions(timeoutMs) };
+  return timeoutMs === undefined
+    ? { consistency }
+    : { consistency, timeoutMs: timeoutOf(timeoutMs) };
 }
 
 /** The options of a read whose client chooses the consistency. */
@@ -136,12 +137,17 @@ export function chosenReadOptions({
 }
 
 export function timeoutOptions(text: string | undefined): { readonly timeoutMs?: number } {
-  if (text === undefined) return {};
+  const timeoutMs = timeoutOf(text);
+  return timeoutMs === undefined ? {} : { timeoutMs };
+}
+
+export function timeoutOf(text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
   const timeoutMs = /^\d{1,6}$/.test(text) ? Number(text) : Number.NaN;
   if (!(timeoutMs >= 1 && timeoutMs <= TIMEOUT_MS_MAX)) {
     throw invalid(`timeout_ms must be an integer from 1 to ${TIMEOUT_MS_MAX}, not ${quote(text)}`);
   }
-  return { timeoutMs };
+  return timeoutMs;
 }
 
 /**
@@ -149,8 +155,9 @@ export function timeoutOptions(text: string | undefined): { readonly timeoutMs?:
  * not give the other one a higher quality. `*` and `application/*` stand for the other one.
  */
 export function prefers(accept: string | undefined, wanted: string, usual: string): boolean {
+  if (accept === undefined || accept === "*/*") return false;
   const qualities = new Map<string, number>();
-  for (const range of (accept ?? "").toLowerCase().split(",")) {
+  for (const range of accept.toLowerCase().split(",")) {
     const [name = "", ...parameters] = range.split(";").map((part) => part.trim());
     const quality = parameters.find((parameter) => parameter.startsWith("q="));
     qualities.set(name, quality === undefined ? 1 : Number(quality.slice(2)) || 0);

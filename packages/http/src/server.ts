@@ -24,21 +24,18 @@ import { Forwarder } from "./forwarding/forwarder.ts";
 import { limitAnswers } from "./hooks/answers.ts";
 import { limitBodies, SMALL_BODY_BYTES } from "./hooks/bodies/body-limits.ts";
 import { acceptJsonBodies } from "./hooks/bodies/json-body.ts";
-import { guardAgainstBrowsers, SWAGGER_UI_PREFIX } from "./hooks/browser-guard.ts";
-import { nameCluster } from "./hooks/cluster-header.ts";
+import { SWAGGER_UI_PREFIX } from "./hooks/browser-guard.ts";
 import { holdToDeclarations } from "./hooks/declared/hold-to-declarations.ts";
-import { refuseForeignHosts } from "./hooks/host-guard.ts";
 import { declareHttpSeries } from "./hooks/http-series.ts";
 import { limitMessages, limitRequests } from "./hooks/rate-limit.ts";
 import { RequestLog } from "./hooks/request-log.ts";
-import { refuseUnknownRoutes } from "./hooks/route-table.ts";
-import { refuseLateRequests, takeTurns } from "./hooks/turns.ts";
 import {
   type HttpAddress,
   type HttpServerConfig,
   type HttpServerOptions,
   resolveHttpServerConfig,
 } from "./options.ts";
+import { addRequestPath } from "./request-path.ts";
 import type { RouteContext } from "./route-context.ts";
 import { registerAuditRoutes } from "./routes/auth/audit.ts";
 import { registerAuthRoutes } from "./routes/auth/auth.ts";
@@ -66,7 +63,7 @@ import { registerTransactionRoutes } from "./routes/txn/transactions.ts";
 import { registerWatchRoutes } from "./routes/watch/watch.ts";
 import { compileSchemasOnDemand } from "./schemas/schema-compilers.ts";
 import type { SchemaTypes } from "./schemas/schema-types.ts";
-import { acceptWebSockets, CLOSE_CODES } from "./websockets/accept-websockets.ts";
+import { CLOSE_CODES } from "./websockets/accept-websockets.ts";
 import { UpgradableRequest } from "./websockets/upgradable-request.ts";
 
 export interface HttpServer {
@@ -122,7 +119,7 @@ export async function createHttpServer(
   const { auditor, budgets, lane, refusals } = server;
   const { grpc, security, service: node, slices, sniffTimeoutMs: timeoutMs } = config;
   const app = createFastify(config);
-  const connections = new HttpConnections(app, config.connectionsMax);
+  const connections = new HttpConnections(config.connectionsMax);
   const drain = new ConnectionDrain(app, connections);
   let closed: Promise<void> | undefined;
   const feed = createFeed(config);
@@ -131,12 +128,12 @@ export async function createHttpServer(
   });
   if (auditor !== undefined) auditRequests(app, auditor);
   server.metrics.countConnections(() => connections.counts());
-  declareHttpSeries(app, server, new RequestLog(app, config), () => feed.size);
-  takeTurns(app, lane, slices);
-  const health = new HealthPort(app, connections, lane, (error) => warnOfLoss(config, error));
+  const measure = declareHttpSeries(server, new RequestLog(app, config), () => feed.size);
+  const health = new HealthPort(connections, lane, (error) => warnOfLoss(config, error));
   limitBodies(app, budgets.requests);
   limitAnswers(app, budgets.answers);
   const dialects = servedDialects(config);
+  await addRequestPath(app, { config, server, connections, health, dialects, measure });
   const forwarder = createForwarder(app, config, server.stopping);
   const ofAgent = security && forwarder && new AgentGate({ forwarder, refusals, security });
   const gate = exceptHealthPort(ofAgent ?? serverGate(server), health);
@@ -257,13 +254,7 @@ async function registerRoutes(
 ): Promise<void> {
   const { config, server } = context;
   compileSchemasOnDemand(app);
-  await acceptWebSockets(app, config.headersTimeoutMs);
   acceptJsonBodies(app, config.slices);
-  nameCluster(app, config.service);
-  guardAgainstBrowsers(app, config.corsOrigins);
-  refuseForeignHosts(app, server.hostNames);
-  refuseLateRequests(app);
-  refuseUnknownRoutes(app, context.dialects);
   addErrorHook(app, config.logger);
   app.setErrorHandler((thrown, request, reply) => sendThrown(request, reply, thrown));
   await limitRequests(app, config.rateLimit);

@@ -324,13 +324,13 @@ test("H9: closing answers requests in progress while gRPC works, then closes gRP
   const pending = say(address, [GET_HEALTH.replace("/livez", "/api/read/a")]);
   await asked;
 
+  const sessionClosed = once(http2Session, "close");
   const closing = server.close().then(() => order.push("closed"));
   assert.equal(await undecided.closed, "");
   await idle.closed;
   assert.deepEqual(order, []);
   answer();
   assert.match(await pending, /^HTTP\/1\.1 200 /);
-  const sessionClosed = once(http2Session, "close");
   await closing;
   assert.deepEqual(order, ["grpc", "closed"]);
   await sessionClosed;

@@ -3,7 +3,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { formatAddress, listenError } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
 import type { ProbeLane } from "@caucus/server";
-import type { FastifyInstance, FastifyRequest } from "fastify";
+import type { FastifyReply, FastifyRequest } from "fastify";
 import { problemOf, sendProblem } from "../errors/problem.ts";
 import { isProbe } from "../hooks/rate-limit.ts";
 import type { HttpAddress } from "../options.ts";
@@ -24,12 +24,8 @@ export class HealthPort {
   readonly #lost: (error: Error) => void;
   #server: Server | undefined;
 
-  /**
-   * Create this before the routes are registered. `lost` is called when a connection could not be
-   * accepted.
-   */
+  /** `lost` is called when a connection could not be accepted. */
   constructor(
-    app: FastifyInstance,
     connections: Pick<HttpConnections, "arrivedForHealth">,
     lane: Pick<ProbeLane, "exempt">,
     lost: (error: Error) => void,
@@ -37,21 +33,19 @@ export class HealthPort {
     this.#connections = connections;
     this.#lane = lane;
     this.#lost = lost;
-    app.addHook("onRequest", (request, reply, done) => {
-      const { socket } = request.raw;
-      if (!this.#sockets.has(socket) || isProbe(request)) {
-        done();
-        return;
-      }
-      // Node.js leaves a connection open after a WebSocket handshake, even a refused one.
-      reply.raw.once("finish", () => socket.destroySoon());
-      sendProblem(reply.header("connection", "close"), problemOf("not_found", NOT_SERVED));
-    });
+  }
+
+  /** Answers a request on this port that is no health check. */
+  refuseOthers(request: FastifyRequest, reply: FastifyReply): FastifyReply | undefined {
+    if (!this.has(request) || isProbe(request)) return undefined;
+    // Node.js leaves a connection open after a WebSocket handshake, even a refused one.
+    reply.raw.once("finish", () => request.raw.socket.destroySoon());
+    return sendProblem(reply.header("connection", "close"), problemOf("not_found", NOT_SERVED));
   }
 
   /** Whether the request came over this port. */
   has({ raw }: FastifyRequest): boolean {
-    return this.#sockets.has(raw.socket);
+    return this.#server !== undefined && this.#sockets.has(raw.socket);
   }
 
   get address(): HttpAddress | undefined {

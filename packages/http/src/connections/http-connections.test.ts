@@ -20,8 +20,7 @@ class FakeSocket extends EventEmitter {
 
 test("H36: one client can't hold all connections, however busy they are", () => {
   let nowMs = 0;
-  const app = { addHook: () => app } as unknown as ConstructorParameters<typeof HttpConnections>[0];
-  const connections = new HttpConnections(app, 16, () => nowMs);
+  const connections = new HttpConnections(16, () => nowMs);
   const connect = (address: string): string | undefined => {
     const socket = new FakeSocket(address) as unknown as Socket;
     connections.arrived(socket);

@@ -7,7 +7,6 @@
 import type { Socket } from "node:net";
 import { ConnectionRoom, type RoomCounts } from "@caucus/base";
 import { ClientShares } from "@caucus/server";
-import type { FastifyInstance } from "fastify";
 
 /**
  * Maximum number of newcomers. A client that sends data immediately is a newcomer only until its
@@ -46,33 +45,30 @@ export class HttpConnections {
   readonly #shares: ClientShares;
   #limits: ConnectionLimits;
 
-  /**
-   * Create this before adding other hooks to `app`, because those may answer the request and end
-   * it.
-   */
-  constructor(
-    app: Pick<FastifyInstance, "addHook">,
-    clientsMax: number,
-    nowMs: () => number = () => performance.now(),
-  ) {
+  constructor(clientsMax: number, nowMs: () => number = () => performance.now()) {
     this.#limits = { clients: clientsMax, newcomers: NEWCOMERS_MAX, limit: "connections_max" };
     this.#newcomers = new ConnectionRoom({ max: NEWCOMERS_MAX, quietMs: 0, nowMs });
     this.#clients = new ConnectionRoom({ max: clientsMax, quietMs: QUIET_MS, nowMs });
     this.#shares = new ClientShares(this.#clients);
     this.#watching = new ConnectionRoom({ max: WATCHING_MAX, quietMs: 0, nowMs });
     this.#health = new ConnectionRoom({ max: HEALTH_MAX, quietMs: 0, nowMs });
-    const served = [this.#clients, this.#watching, this.#health];
-    app.addHook("onRequest", (request, _reply, done) => {
-      for (const room of served) room.begin(request.raw.socket);
-      done();
-    });
-    app.addHook("onResponse", (request, _reply, done) => {
-      const { socket } = request.raw;
-      for (const room of served) room.end(socket);
-      // H27: the next pipelined requests may have waited for this one to end.
-      if (this.openRequests(socket) === 1) socket.resume();
-      done();
-    });
+  }
+
+  /** A request begins. Returns the {@link openRequests} of its connection. */
+  begin(socket: Socket): number {
+    const room = this.#roomOf(socket);
+    room.begin(socket);
+    return room.openOn(socket);
+  }
+
+  /** An answer has been sent. Returns the {@link openRequests} that are left. */
+  end(socket: Socket): number {
+    const room = this.#roomOf(socket);
+    room.end(socket);
+    const open = room.openOn(socket);
+    // H27: the next pipelined requests may have waited for this one to end.
+    if (open === 1) socket.resume();
+    return open;
   }
 
   counts(): HttpConnectionCounts {
@@ -142,9 +138,7 @@ export class HttpConnections {
 
   /** Requests without a complete answer; more than one when the client pipelines. */
   openRequests(socket: Socket): number {
-    return (
-      this.#clients.openOn(socket) + this.#watching.openOn(socket) + this.#health.openOn(socket)
-    );
+    return this.#roomOf(socket).openOn(socket);
   }
 
   /** Whether no request is open and most likely none is on its way. */
@@ -155,6 +149,11 @@ export class HttpConnections {
 
   all(): readonly Socket[] {
     return [...this.#newcomers, ...this.#clients, ...this.#watching, ...this.#health];
+  }
+
+  #roomOf(socket: Socket): ConnectionRoom<Socket> {
+    if (this.#clients.has(socket)) return this.#clients;
+    return this.#watching.has(socket) ? this.#watching : this.#health;
   }
 
   /**

@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import type { TimeSlices } from "@caucus/node";
 import { gateOf } from "@caucus/server";
 
-const HEAD_END = "\r\n\r\n";
+const HEAD_END: Buffer = Buffer.from("\r\n\r\n");
 
 /**
  * The minimum size of a piece, which then extends to the end of a request head. A request has at
@@ -32,9 +32,7 @@ export function limitPipelining(
         socket.unshift(bytes);
         return;
       }
-      const headEnd =
-        bytes.length <= PIECE_BYTES_MIN ? -1 : bytes.indexOf(HEAD_END, PIECE_BYTES_MIN);
-      const end = headEnd === -1 ? bytes.length : headEnd + HEAD_END.length;
+      const end = endOfPiece(bytes);
       if (end < bytes.length) {
         socket.pause();
         socket.unshift(bytes.subarray(end));
@@ -49,4 +47,11 @@ export function limitPipelining(
     // `listener` property is `parse`.
     socket.on("data", Object.assign(parsePiece, { listener: parse }));
   });
+}
+
+/** What follows the last head stays with it: that is usually its body. */
+function endOfPiece(bytes: Buffer): number {
+  const headEnd = bytes.length <= PIECE_BYTES_MIN ? -1 : bytes.indexOf(HEAD_END, PIECE_BYTES_MIN);
+  const end = headEnd + HEAD_END.length;
+  return headEnd === -1 || !bytes.includes(HEAD_END, end) ? bytes.length : end;
 }

@@ -26,9 +26,9 @@ const READS = /read$/;
 export function limitAnswers(app: FastifyInstance, room: MemoryBudget): void {
   // Writing an answer as JSON costs far more than finding out that there is no room for it.
   app.addHook("preSerialization", (request, reply, payload, done) => {
-    const bytes = isRead(request) ? textLength(payload) : 0;
-    const limit =
-      bytes <= SMALL_ANSWER_BYTES ? undefined : room.limitFor(request.raw.socket, bytes);
+    const bytes = textLength(payload);
+    const isCounted = bytes > SMALL_ANSWER_BYTES && isRead(request);
+    const limit = isCounted ? room.limitFor(request.raw.socket, bytes) : undefined;
     if (limit === undefined) done(null, payload);
     else refuse(reply, limit, done);
   });
@@ -67,7 +67,10 @@ function refuse(reply: FastifyReply, limit: string, done: (error: Error) => void
 function textLength(value: unknown): number {
   if (typeof value === "string") return value.length;
   if (typeof value !== "object" || value === null) return 0;
-  return Object.values(value).reduce((sum: number, part) => sum + textLength(part), 0);
+  let length = 0;
+  if (Array.isArray(value)) for (const part of value) length += textLength(part);
+  else for (const name in value) length += textLength(value[name as keyof object]);
+  return length;
 }
 
 export function isRead(request: FastifyRequest): boolean {

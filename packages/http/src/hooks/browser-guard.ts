@@ -4,7 +4,7 @@
  * plain GETs. `Sec-Fetch-Site` is missing over plain HTTP, except to loopback. `Referer` can be
  * suppressed by the page.
  */
-import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import type { FastifyReply, FastifyRequest } from "fastify";
 import { problemOf, sendProblem } from "../errors/problem.ts";
 import { hasBody } from "./bodies/body-limits.ts";
 import { CLUSTER_HEADER, REVISION_HEADER } from "./cluster-header.ts";
@@ -13,27 +13,23 @@ import { CLUSTER_HEADER, REVISION_HEADER } from "./cluster-header.ts";
  * H7: refuses requests from pages of other sites, unless their origin is listed. Only listed
  * origins get CORS headers, so no other site can read answers.
  */
-export function guardAgainstBrowsers(app: FastifyInstance, corsOrigins: readonly string[]): void {
-  app.addHook("onRequest", (request, reply, done) => {
-    reply.header("x-content-type-options", "nosniff");
-    const { origin } = request.headers;
-    if (origin !== undefined && isListed(corsOrigins, origin)) {
-      allowOrigin(reply, origin);
-      if (isPreflight(request)) {
-        answerPreflight(reply);
-        return;
-      }
-    } else if (isForeignPage(request)) {
-      sendProblem(reply, problemOf("forbidden", describeRefusal(origin)));
-      return;
-    }
-    if (isFromBrowser(request) && hasBody(request) && !isJson(request)) {
-      const detail = "browsers must send the body as Content-Type: application/json";
-      sendProblem(reply, problemOf("unsupported_media_type", detail));
-      return;
-    }
-    done();
-  });
+export function guardAgainstBrowsers(
+  corsOrigins: readonly string[],
+  request: FastifyRequest,
+  reply: FastifyReply,
+): FastifyReply | undefined {
+  reply.header("x-content-type-options", "nosniff");
+  if (!isFromBrowser(request)) return undefined;
+  const { origin } = request.headers;
+  if (origin !== undefined && isListed(corsOrigins, origin)) {
+    allowOrigin(reply, origin);
+    if (isPreflight(request)) return answerPreflight(reply);
+  } else if (isForeignPage(request)) {
+    return sendProblem(reply, problemOf("forbidden", describeRefusal(origin)));
+  }
+  if (!hasBody(request) || isJson(request)) return undefined;
+  const detail = "browsers must send the body as Content-Type: application/json";
+  return sendProblem(reply, problemOf("unsupported_media_type", detail));
 }
 
 /**
@@ -108,8 +104,8 @@ function isPreflight(request: FastifyRequest): boolean {
   );
 }
 
-function answerPreflight(reply: FastifyReply): void {
-  reply
+function answerPreflight(reply: FastifyReply): FastifyReply {
+  return reply
     .code(204)
     .header("access-control-allow-methods", "GET, HEAD, POST, PUT, DELETE")
     .header(

@@ -5,25 +5,23 @@
  */
 import { CaucusError } from "@caucus/base";
 import type { NodeInspection } from "@caucus/node";
-import type { FastifyInstance } from "fastify";
+import type { FastifyReply, FastifyRequest } from "fastify";
 
 export const CLUSTER_HEADER = "Caucus-Cluster";
 const HEADER_KEY = CLUSTER_HEADER.toLowerCase();
 
-export function nameCluster(app: FastifyInstance, node: Pick<NodeInspection, "cluster">): void {
-  app.addHook("onRequest", (request, reply, done) => {
-    const { cluster } = node;
-    if (cluster !== undefined) reply.header(HEADER_KEY, cluster);
-    const meant = request.headers[HEADER_KEY];
-    // An agent sees none of the messages, and this node may join another cluster while they last.
-    const isTunnel = request.ws && request.headers.via !== undefined && meant !== undefined;
-    if (isTunnel && cluster === undefined) {
-      done(new CaucusError("unavailable", "this node belongs to no cluster"));
-      return;
-    }
-    const isMisdirected = cluster !== undefined && meant !== undefined && meant !== cluster;
-    done(isMisdirected ? misdirected(cluster, String(meant)) : undefined);
-  });
+export function nameCluster(
+  { cluster }: Pick<NodeInspection, "cluster">,
+  { headers, ws }: FastifyRequest,
+  reply: FastifyReply,
+): FastifyReply | undefined {
+  if (cluster !== undefined) reply.header(HEADER_KEY, cluster);
+  const meant = headers[HEADER_KEY];
+  if (meant === undefined || meant === cluster) return undefined;
+  if (cluster !== undefined) return reply.send(misdirected(cluster, String(meant)));
+  // An agent sees none of the messages, and this node may join another cluster while they last.
+  if (!ws || headers.via === undefined) return undefined;
+  return reply.send(new CaucusError("unavailable", "this node belongs to no cluster"));
 }
 
 /**

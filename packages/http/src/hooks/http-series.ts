@@ -1,17 +1,16 @@
 import type { Server } from "@caucus/server";
-import type { FastifyInstance } from "fastify";
+import type { FastifyReply, FastifyRequest } from "fastify";
 import type { RequestLog } from "./request-log.ts";
 
 /** Unmatched paths share one label, so clients cannot inflate cardinality. */
 const NO_ROUTE = "none";
 
-/** Measures every request of `app`. Call this before the routes are registered. */
+/** Returns what measures a request that has been answered. */
 export function declareHttpSeries(
-  app: FastifyInstance,
   server: Server,
   log: RequestLog,
   eventClients: () => number,
-): void {
+): (request: FastifyRequest, reply: FastifyReply) => void {
   const answers = server.metrics.answers("caucus_http");
   const series = server.metrics.series("caucus_http");
   let misdirected = 0;
@@ -31,12 +30,11 @@ export function declareHttpSeries(
       ["grpc", open("grpc") + open("peers")],
     ];
   });
-  app.addHook("onResponse", (request, reply, done) => {
+  return (request, reply) => {
     const route = request.routeOptions.url ?? NO_ROUTE;
     const { elapsedTime: totalMs, statusCode } = reply;
     if (statusCode === 421) misdirected++;
     answers.add(route, request.method, statusCode, totalMs / 1_000);
     log.answered(request, reply, totalMs);
-    done();
-  });
+  };
 }

@@ -1,40 +1,41 @@
-import type { FastifyInstance, FastifyReply } from "fastify";
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { type Problem, problemOf, sendProblem } from "../errors/problem.ts";
 import type { Dialect } from "../route-context.ts";
 
-/**
- * Answers unknown paths with 404 and wrong methods with 405 and `Allow`, before any body is read.
- * Call it before the routes are registered.
- */
-export function refuseUnknownRoutes(app: FastifyInstance, dialects: readonly Dialect[]): void {
-  const refuse = (reply: FastifyReply, path: string, problem: Problem): void => {
-    if (dialects.some((dialect) => dialect.refuse?.(path, problem, reply) !== undefined)) return;
-    sendProblem(reply, problem);
-  };
-  const methods = new Map<string, Set<string>>();
-  app.addHook("onRoute", ({ url, method }) => {
-    const known = methods.get(url) ?? new Set<string>();
-    for (const name of Array.isArray(method) ? method : [method]) known.add(name);
-    methods.set(url, known);
-  });
-  app.addHook("onRequest", (request, reply, done) => {
-    if (!request.is404) {
-      done();
-      return;
-    }
+/** The methods of all routes that are registered later. */
+export class RouteTable {
+  readonly #dialects: readonly Dialect[];
+  readonly #methods = new Map<string, Set<string>>();
+
+  constructor(app: FastifyInstance, dialects: readonly Dialect[]) {
+    this.#dialects = dialects;
+    app.addHook("onRoute", ({ url, method }) => {
+      const known = this.#methods.get(url) ?? new Set<string>();
+      for (const name of Array.isArray(method) ? method : [method]) known.add(name);
+      this.#methods.set(url, known);
+    });
+  }
+
+  /** Answers unknown paths with 404 and wrong methods with 405 and `Allow`, before any body is read. */
+  refuseUnknown(request: FastifyRequest, reply: FastifyReply): FastifyReply | undefined {
+    if (!request.is404) return undefined;
     const path = (request.raw.url ?? "").split("?", 1)[0] ?? "";
-    const allowed = methodsAt(methods, path);
+    const allowed = methodsAt(this.#methods, path);
     const shown = path.slice(0, 100);
     if (allowed.length === 0) {
       const detail = `there is no ${shown}; GET /spec lists the API`;
-      refuse(reply, path, problemOf("not_found", detail));
-      return;
+      return this.#refuse(reply, path, problemOf("not_found", detail));
     }
     const list = allowed.join(", ");
     reply.header("allow", list);
     const detail = `${shown} does not support ${request.method}, only ${list}`;
-    refuse(reply, path, problemOf("method_not_allowed", detail));
-  });
+    return this.#refuse(reply, path, problemOf("method_not_allowed", detail));
+  }
+
+  #refuse(reply: FastifyReply, path: string, problem: Problem): FastifyReply {
+    const isTold = this.#dialects.some((one) => one.refuse?.(path, problem, reply) !== undefined);
+    return isTold ? reply : sendProblem(reply, problem);
+  }
 }
 
 function methodsAt(methods: ReadonlyMap<string, ReadonlySet<string>>, path: string): string[] {

@@ -115,14 +115,14 @@ export function encodedValueBytes(
 export function textBytes(text: unknown, field: string, bytesMax: number): Uint8Array {
   if (text === undefined) throw invalid(`${field} is missing`);
   if (typeof text !== "string") throw invalid(`${field} must be a string, not ${nameType(text)}`);
-  const length = Buffer.byteLength(text);
-  if (length > bytesMax) {
-    throw invalid(`${field} must have at most ${bytesMax} bytes, not ${length}`);
+  const bytes = text.length > bytesMax ? undefined : Buffer.from(text);
+  if (bytes === undefined || bytes.length > bytesMax) {
+    throw invalid(`${field} must have at most ${bytesMax} bytes, not ${Buffer.byteLength(text)}`);
   }
-  if (LONE_SURROGATE.test(text)) {
+  if (bytes.length > text.length && LONE_SURROGATE.test(text)) {
     throw invalid(`${field} must be valid Unicode, but has half of a surrogate pair`);
   }
-  return Buffer.from(text);
+  return bytes;
 }
 
 /** Bytes in a form that JSON can hold: text if they are valid UTF-8, else base64. */

@@ -6,7 +6,7 @@ import { isIPv6 } from "node:net";
  */
 export function clientNetwork(address: string = ""): string {
   // An address with dots belongs to an IPv4 client on an IPv6 socket.
-  if (!isIPv6(address) || address.includes(".")) return address;
+  if (address.includes(".") || !isIPv6(address)) return address;
   const [head = [], tail = []] = address.split("::").map((part) => part.split(":").filter(Boolean));
   const zeros = Array<string>(8 - head.length - tail.length).fill("0");
   return [...head, ...zeros, ...tail].slice(0, 4).join(":");

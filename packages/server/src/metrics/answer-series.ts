@@ -49,7 +49,8 @@ export class AnswerSeries {
   add(route: string, method: string, status: number, seconds: number): void {
     const totals = this.#totalsOf(route, method);
     const digit = Math.floor(status / 100);
-    const place = BOUNDS.findIndex((bound) => seconds <= bound);
+    let place = 0;
+    while (seconds > (BOUNDS[place] as number)) place++;
     totals.statuses[digit] = (totals.statuses[digit] ?? 0) + 1;
     totals.buckets[place] = (totals.buckets[place] ?? 0) + 1;
     totals.seconds += seconds;
@@ -57,8 +58,7 @@ export class AnswerSeries {
 
   #totalsOf(route: string, method: string): Totals {
     const ofRoute = this.#byRoute.get(route) ?? [];
-    const known = ofRoute.find(({ labels }) => labels.method === method);
-    if (known !== undefined) return known;
+    for (const known of ofRoute) if (known.labels.method === method) return known;
     const totals = { labels: { route, method }, statuses: [], buckets: [], seconds: 0 };
     this.#byRoute.set(route, [...ofRoute, totals]);
     return totals;

@@ -3,6 +3,8 @@ import { errorCodes } from "fastify";
 import { SMALL_BODY_BYTES, type TakeRoom } from "./body-limits.ts";
 import { JsonBounds } from "./json-bounds.ts";
 
+const NOTHING: Buffer = Buffer.alloc(0);
+
 export interface ArrivingBodyOptions {
   /** The `Content-Length`, or 0 if the request has none. */
   readonly length: number;
@@ -10,24 +12,23 @@ export interface ArrivingBodyOptions {
   /** Whether the body must keep within the limits of JSON. */
   readonly isJson: boolean;
   /** Called to reserve more memory for a body of unknown length. */
-  readonly takeRoom: TakeRoom;
+  readonly takeRoom: TakeRoom | undefined;
 }
 
 /**
- * One body, copied piece by piece into a single buffer. Separate pieces could take a
+ * One body. If it comes in pieces, they are copied into a single buffer. Separate ones could take a
  * hundred times as much memory, because a client may send single bytes. The buffer never outgrows
  * the memory reserved for it. Once the body breaks a limit, its data is dropped.
  */
 export class ArrivingBody {
   readonly #options: ArrivingBodyOptions;
   readonly #bounds: JsonBounds = new JsonBounds();
-  #bytes: Buffer;
+  #bytes: Buffer = NOTHING;
   #length = 0;
   #refusal: Error | undefined;
 
   constructor(options: ArrivingBodyOptions) {
     this.#options = options;
-    this.#bytes = Buffer.allocUnsafe(options.length);
   }
 
   /** Why the body is refused; undefined while it is within all limits. */
@@ -37,18 +38,21 @@ export class ArrivingBody {
 
   /** Everything received so far, as a view of the buffer. */
   bytes(): Buffer {
-    return this.#bytes.subarray(0, this.#length);
+    const bytes = this.#bytes;
+    return this.#length === bytes.length ? bytes : bytes.subarray(0, this.#length);
   }
 
   add(piece: Buffer): void {
     if (this.#refusal !== undefined) return;
     const length = this.#length + piece.length;
+    const isWhole = this.#length === 0 && length === this.#options.length;
+    if (isWhole) this.#bytes = piece;
     this.#refusal = this.#judge(piece, length) ?? this.#grow(length);
     if (this.#refusal !== undefined) {
-      this.#bytes = Buffer.alloc(0);
+      this.#bytes = NOTHING;
       return;
     }
-    piece.copy(this.#bytes, this.#length);
+    if (!isWhole) piece.copy(this.#bytes, this.#length);
     this.#length = length;
   }
 
@@ -59,10 +63,11 @@ export class ArrivingBody {
   }
 
   #grow(length: number): Error | undefined {
-    const { bytesMax, takeRoom } = this.#options;
+    const { bytesMax, length: announced, takeRoom } = this.#options;
+    if (this.#bytes.length < announced) this.#bytes = Buffer.allocUnsafe(announced);
     if (length <= this.#bytes.length) return undefined;
     const size = Math.min(bytesMax, Math.max(length, 2 * this.#bytes.length, SMALL_BODY_BYTES));
-    const refusal = size > SMALL_BODY_BYTES ? takeRoom(size - this.#bytes.length) : undefined;
+    const refusal = size > SMALL_BODY_BYTES ? takeRoom?.(size - this.#bytes.length) : undefined;
     if (refusal !== undefined) return refusal;
     const bytes = Buffer.allocUnsafe(size);
     this.#bytes.copy(bytes, 0, 0, this.#length);

@@ -38,3 +38,18 @@ test("H32: what stands in strings does not count, wherever the pieces of the tex
     }),
   );
 });
+
+test("H32: the same holds for long strings, which are searched", () => {
+  const run = fc
+    .tuple(fc.constantFrom('"', "\\", "[", "a"), fc.integer({ min: 1, max: 200 }))
+    .map(([text, count]) => text.repeat(count));
+  const pieces = fc.integer({ min: 100, max: 2_000 });
+  fc.assert(
+    fc.property(fc.array(run, { maxLength: 12 }), pieces, (runs, pieceBytes) => {
+      const json = JSON.stringify(runs.join(""));
+      assert.equal(judge(json, pieceBytes), undefined);
+      assert.match(judge(json + "[".repeat(JSON_DEPTH_MAX + 1), pieceBytes) ?? "", /deeper/);
+    }),
+    { numRuns: 2_000 },
+  );
+});

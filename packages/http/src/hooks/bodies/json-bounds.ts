@@ -10,6 +10,9 @@ export const JSON_DEPTH_MAX = 32;
  */
 export const JSON_VALUES_MAX = 10_000;
 
+/** Searching is far faster than looking at each byte, but only if it gets far. */
+const LOOKED_BYTES = 128;
+
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const COMMA = 0x2c;
@@ -21,7 +24,7 @@ const CLOSE_OBJECT = 0x7d;
 /**
  * H32: checks the depth and the number of values of JSON text as it arrives, by counting brackets
  * and commas outside strings. `JSON.parse` takes at least 0.1 µs for each value, so a few megabytes
- * of brackets would block the event loop for a second. This check takes 2 ms per megabyte, spread
+ * of brackets would block the event loop for a second. This check takes at most 2 ms per megabyte, spread
  * over the pieces. It does not check whether the text is valid JSON.
  */
 export class JsonBounds {
@@ -52,13 +55,16 @@ export class JsonBounds {
       this.#isEscaped = false;
       at++;
     }
-    for (; at < bytes.length; at++) {
-      const byte = bytes[at];
-      if (byte === QUOTE) {
-        this.#isInString = false;
-        return at + 1;
+    while (at < bytes.length) {
+      for (const end = Math.min(at + LOOKED_BYTES, bytes.length); at < end; at++) {
+        const byte = bytes[at];
+        if (byte === QUOTE) {
+          this.#isInString = false;
+          return at + 1;
+        }
+        if (byte === BACKSLASH) at++;
       }
-      if (byte === BACKSLASH) at++;
+      if (at < bytes.length) at = passPlainText(bytes, at);
     }
     // The piece ended with a backslash: the character that it escapes is in the next piece.
     this.#isEscaped = at > bytes.length;
@@ -89,4 +95,13 @@ export class JsonBounds {
     this.#values = values;
     return at;
   }
+}
+
+/** The place of the next quote or of the end, or that of the backslash which escapes what is there. */
+function passPlainText(bytes: Uint8Array, from: number): number {
+  const quote = bytes.indexOf(QUOTE, from);
+  const end = quote === -1 ? bytes.length : quote;
+  let plainEnd = end;
+  while (plainEnd > from && bytes[plainEnd - 1] === BACKSLASH) plainEnd--;
+  return end - ((end - plainEnd) % 2);
 }

@@ -26,7 +26,7 @@ export function receiveBody(
     length: Number(length),
     bytesMax: request.routeOptions.bodyLimit,
     isJson,
-    takeRoom: (more) => takeRoom?.(more),
+    takeRoom,
   });
   payload.on("data", (piece: Buffer) => body.add(piece));
   payload.on("end", () => {

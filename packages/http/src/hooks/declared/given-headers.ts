@@ -16,10 +16,10 @@ const NO_ENCODING = /^\s*(identity|none|utf-?8)?\s*$/i;
 export function refusedConditions(
   declared: readonly string[],
   isCacheable: boolean,
-): readonly (readonly [key: string, name: string])[] {
+): readonly { readonly key: string; readonly name: string }[] {
   return (isCacheable ? GUARDS : [...GUARDS, ...OF_CACHES])
-    .map((name) => [name.toLowerCase(), name] as const)
-    .filter(([key]) => !declared.includes(key));
+    .map((name) => ({ key: name.toLowerCase(), name }))
+    .filter(({ key }) => !declared.includes(key));
 }
 
 export function conditionRefusal(name: string, route: string): Error {

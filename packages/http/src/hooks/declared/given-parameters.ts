@@ -29,16 +29,24 @@ export function plain(name: string): string {
 
 export function objectionToQuery(
   query: Readonly<Record<string, unknown>>,
-  { declared, isStrict, options }: DeclaredQuery,
+  rules: DeclaredQuery,
 ): Error | undefined {
-  const asks = (given: string): boolean => {
-    if (declared.includes(given)) return false;
-    if (isStrict) return true;
-    const name = plain(given);
-    if (CONDITIONS.test(name) || options.some((names) => names.has(name))) return true;
-    return NUMBERED.test(name) && /^\d+$/.test(String(query[given]));
-  };
-  const name = Object.keys(query).find(asks);
-  if (name === undefined) return undefined;
-  return invalid(`unknown query parameter ${quote(name)}; known: ${declared.join(", ") || "none"}`);
+  for (const name in query) {
+    if (!asks(name, query[name], rules)) continue;
+    const known = rules.declared.join(", ") || "none";
+    return invalid(`unknown query parameter ${quote(name)}; known: ${known}`);
+  }
+  return undefined;
+}
+
+function asks(
+  given: string,
+  value: unknown,
+  { declared, isStrict, options }: DeclaredQuery,
+): boolean {
+  if (declared.includes(given)) return false;
+  if (isStrict) return true;
+  const name = plain(given);
+  if (CONDITIONS.test(name) || options.some((names) => names.has(name))) return true;
+  return NUMBERED.test(name) && /^\d+$/.test(String(value));
 }

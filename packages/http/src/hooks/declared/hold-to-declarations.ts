@@ -11,15 +11,10 @@ import type {
   RouteHandlerMethod,
   RouteOptions,
 } from "fastify";
-import { timeoutOptions } from "../../route-context.ts";
+import { timeoutOf } from "../../route-context.ts";
 import { invalid, nameType } from "../../schemas/key-value-input.ts";
 import { isRead } from "../answers.ts";
-import {
-  conditionRefusal,
-  objectionToContent,
-  objectionToTransfer,
-  refusedConditions,
-} from "./given-headers.ts";
+import { conditionRefusal, objectionToContent, refusedConditions } from "./given-headers.ts";
 import { type DeclaredQuery, objectionToQuery, plain } from "./given-parameters.ts";
 
 declare module "fastify" {
@@ -48,8 +43,6 @@ const FIELDS = /^\s*(\{\s*"|[\w-]+=)/;
  */
 export function holdToDeclarations(app: FastifyInstance, foreignPrefix: string): void {
   const parameters = new Set<string>();
-  // Passing a request on would hide this from the member.
-  app.addHook("onRequest", (request, _reply, done) => done(objectionToTransfer(request)));
   app.addHook("onRoute", (route) => {
     if (`${route.url}/`.startsWith(`${foreignPrefix}/`)) return;
     const { body, querystring } = route.schema ?? {};
@@ -57,7 +50,8 @@ export function holdToDeclarations(app: FastifyInstance, foreignPrefix: string):
     for (const name of declared) parameters.add(plain(name));
     route.preParsing = [route.preParsing ?? [], judgeHead(route, parameters)].flat();
     if (!isStrict(route) && !declared.includes("timeout_ms")) route.handler = inTime(route.handler);
-    if (body !== undefined || route.config?.hasOptionalBody === true) return;
+    const isBodyRead = [route.method].flat().some((name) => name !== "GET" && name !== "HEAD");
+    if (!isBodyRead || body !== undefined || route.config?.hasOptionalBody === true) return;
     route.preValidation = [route.preValidation ?? [], requireNoBody].flat();
   });
 }
@@ -95,7 +89,7 @@ function judgeOf(
   };
   return (request) => {
     const { headers, method, query } = request;
-    for (const [key, name] of conditions) {
+    for (const { key, name } of conditions) {
       if (headers[key] !== undefined) return conditionRefusal(name, `${method} ${route.url}`);
     }
     const found =
@@ -124,7 +118,7 @@ function contentOf(body: unknown): string | undefined {
 function inTime(handler: RouteHandlerMethod): RouteHandlerMethod {
   return function (request, reply) {
     const { timeout_ms: text } = request.query as { readonly timeout_ms?: unknown };
-    const { timeoutMs } = timeoutOptions(text === undefined ? text : String(text));
+    const timeoutMs = timeoutOf(text === undefined ? text : String(text));
     const answer = handler.call(this, request, reply);
     if (timeoutMs === undefined || !(answer instanceof Promise)) return answer;
     return new Promise((resolve, reject) => {

@@ -14,7 +14,7 @@ import {
 } from "@caucus/api";
 import { type Caller, deleteKeys, type KeyRecord, putKey, type ReadOptions } from "@caucus/node";
 import type { FastifyRequest } from "fastify";
-import { type RouteContext, timeoutOptions, writeOptions } from "../../route-context.ts";
+import { type RouteContext, timeoutOf, writeOptions } from "../../route-context.ts";
 import {
   encodedValueBytes,
   invalid,
@@ -68,7 +68,7 @@ function registerReads(app: TypedApp, path: string, consistency: Consistency): v
       consistency,
       revision,
       trace: request,
-      ...timeoutOptions(request.query.timeout_ms),
+      timeoutMs: timeoutOf(request.query.timeout_ms),
     });
 
   app.get(`${path}/*`, { access: "credential", schema: readPathSchema(consistency) }, (request) =>

@@ -70,7 +70,8 @@ function registerRead(app: TypedApp, stopping: AbortSignal): void {
     const { keyValues } = caller;
     const key = keyAt(params["*"], query.key);
     const revision = revisionOf(query.revision);
-    const options = { ...chosenReadOptions(query), revision, trace: request };
+    const { consistency = "linearizable", maxStaleMs, timeoutMs } = chosenReadOptions(query);
+    const options = { consistency, maxStaleMs, timeoutMs, revision, trace: request };
     const bytes = oldKeyBytes(key);
     const wait = waitOf(query);
     const match = matchOf(request.headers);
@@ -105,7 +106,8 @@ function sendReading(
   const etag = etagOf(record.modRevision);
   setEtag(reply, record.modRevision);
   // Whether the answer is JSON depends on `Accept`.
-  reply.header("vary", [reply.getHeader("vary") ?? [], "Accept"].flat().join(", "));
+  const vary = reply.getHeader("vary");
+  reply.header("vary", vary === undefined ? "Accept" : `${vary}, Accept`);
   if (typeof match === "object" && !match.includes(record.modRevision)) {
     const detail = "the key is not as If-Match demands";
     return sendProblem(
@@ -153,7 +155,9 @@ function registerWrites(app: TypedApp, context: RouteContext): void {
       if ("current" in written) return refuse(reply, written.current);
       const { index, lease: owner, revision, term } = written;
       setEtag(reply, revision);
-      return { revision, index, term, ...(owner === 0n ? {} : { lease: owner.toString() }) };
+      return owner === 0n
+        ? { revision, index, term }
+        : { revision, index, term, lease: `${owner}` };
     },
   );
   app.delete(PATH, { access: "credential", schema: deleteKeySchema }, async (request, reply) => {

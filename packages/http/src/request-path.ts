@@ -1,0 +1,54 @@
+/** What every request passes before and after its route, in order. */
+import type { Server } from "@caucus/server";
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import type { HealthPort } from "./connections/health-port.ts";
+import type { HttpConnections } from "./connections/http-connections.ts";
+import { guardAgainstBrowsers } from "./hooks/browser-guard.ts";
+import { nameCluster } from "./hooks/cluster-header.ts";
+import { objectionToTransfer } from "./hooks/declared/given-headers.ts";
+import { refuseForeignHost } from "./hooks/host-guard.ts";
+import { RouteTable } from "./hooks/route-table.ts";
+import { Turns } from "./hooks/turns.ts";
+import type { HttpServerConfig } from "./options.ts";
+import type { Dialect } from "./route-context.ts";
+import { acceptWebSockets } from "./websockets/accept-websockets.ts";
+
+export interface RequestPathParts {
+  readonly config: HttpServerConfig;
+  readonly server: Server;
+  readonly connections: HttpConnections;
+  readonly health: HealthPort;
+  readonly dialects: readonly Dialect[];
+  /** Counts and logs an answer that has been sent. */
+  readonly measure: (request: FastifyRequest, reply: FastifyReply) => void;
+}
+
+/** Call this before any other hook for requests is added, and before the routes are registered. */
+export async function addRequestPath(app: FastifyInstance, parts: RequestPathParts): Promise<void> {
+  const { config, connections, health, measure, server } = parts;
+  const turns = new Turns(app, server.lane, config.slices);
+  const routes = new RouteTable(app, parts.dialects);
+  app.addHook("onRequest", (request, _reply, done) => {
+    turns.take(request, connections.begin(request.raw.socket) > 1, done);
+  });
+  app.addHook("onResponse", (request, reply, done) => {
+    const { socket } = request.raw;
+    const open = connections.end(socket);
+    measure(request, reply);
+    if (open > 0) turns.passOn(socket);
+    done();
+  });
+  await acceptWebSockets(app, config.headersTimeoutMs);
+  // Each of these returns the reply if it has answered. The first ones add headers to every answer.
+  app.addHook("onRequest", (request, reply, done) => {
+    const answered =
+      health.refuseOthers(request, reply) ??
+      nameCluster(config.service, request, reply) ??
+      guardAgainstBrowsers(config.corsOrigins, request, reply) ??
+      refuseForeignHost(server.hostNames, request, reply) ??
+      turns.refuseLate(request, reply) ??
+      routes.refuseUnknown(request, reply);
+    // An agent that passed the request on would hide its codings from the member.
+    if (answered === undefined) done(objectionToTransfer(request));
+  });
+}
