@@ -126,8 +126,7 @@ export class Connection {
     }
     const { config, reach } = this.#context;
     const options = { ...sessionOptions(config), createConnection: () => socket };
-    // The authority is for proxies; an IPv6 zone is no part of it.
-    const session = connect(`http://${this.#address.replace(/%.*\]/, "]")}`, options);
+    const session = connect(originOf(this.#address), options);
     this.#socket = socket;
     this.#session = session;
     const broke = (error?: Error): void => this.#end(connectionBroke(this.#address, error));
@@ -163,4 +162,10 @@ export class Connection {
     const lingerMs = this.#hasConnected ? this.#context.config.handshakeTimeoutMs : 0;
     setTimeout(() => socket.destroy(), lingerMs).unref();
   }
+}
+
+/** Only proxies read it. A URL has no IPv6 zone, and no name that ends in a number, as `caucus.1` does. */
+function originOf(address: string): string {
+  const origin = `http://${address.replace(/%.*\]/, "]")}`;
+  return URL.canParse(origin) ? origin : "http://caucus.invalid";
 }

@@ -7,7 +7,12 @@ const WINDOW_BYTES: number = 4 * 1024 * 1024;
 
 export function sessionOptions({ concurrentStreamsMax }: RpcConfig): SessionOptions {
   return {
-    settings: { initialWindowSize: WINDOW_BYTES, maxConcurrentStreams: concurrentStreamsMax },
+    settings: {
+      initialWindowSize: WINDOW_BYTES,
+      maxConcurrentStreams: concurrentStreamsMax,
+      // A pushed stream has no listener, so its failure would end the process.
+      enablePush: false,
+    },
     // In MB. Node ends streams at this limit, though the windows and the pacer bound them already.
     maxSessionMemory: 1_000_000,
   };
