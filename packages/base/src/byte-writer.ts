@@ -154,7 +154,8 @@ export class ByteWriter {
 
   /** Keeps only the first `length` bytes. */
   truncate(length: number): void {
-    assert(length <= this.#length, `${this.#length} bytes can't be truncated to ${length}`);
+    if (length > this.#length)
+      assert(false, `${this.#length} bytes can't be truncated to ${length}`);
     this.#length = length;
   }
 

@@ -121,7 +121,8 @@ export class PendingState implements StateReader {
 
   /** Returns the changes for one StateStore.write, with at most one per key. */
   changes(): readonly StateChange[] {
-    return [...this.changeSet()];
+    const changes = this.changeSet();
+    return changes instanceof ChangeMap ? changes.toArray() : [...changes];
   }
 
   /** The same without an object for each. After `clear`, they stay as they are. */

@@ -71,8 +71,12 @@ const EVENTS_FORMAT = 1;
 /** The number of a kind on the wire is its position in this list, so only append to it. */
 const KINDS: readonly KeyEvent["kind"][] = ["put", "delete", "expired", "revoked"];
 
+/** Grows to the size of the largest part, which is below 100 KiB. */
+const EVENTS_WRITER = new ByteWriter(1_024);
+
 export function encodeEvents({ elapsedMs, events }: EventsPart): Uint8Array {
-  const writer = new ByteWriter(64);
+  const writer = EVENTS_WRITER;
+  writer.truncate(0);
   writer.u8(EVENTS_FORMAT);
   writer.varint(elapsedMs);
   writer.varint(events.length);
@@ -82,7 +86,7 @@ export function encodeEvents({ elapsedMs, events }: EventsPart): Uint8Array {
     writer.varint(previousBytes);
     writer.bytes(key);
   }
-  return writer.finish();
+  return writer.finish().slice();
 }
 
 /** @throws DecodeError, or its subclass NewerFormatError. The keys are views into `bytes`. */

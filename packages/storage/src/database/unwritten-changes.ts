@@ -29,7 +29,7 @@ export class UnwrittenChanges {
 
   /** Makes one write of what was gathered, and returns the newest change of each key. */
   takeGathered(): readonly StateChange[] {
-    const changes = [...this.#gathered];
+    const changes = this.#gathered.toArray();
     const top = this.#layers.at(-1);
     if (this.#layers.length >= LAYERS_MAX && top?.changes instanceof ChangeMap) {
       for (const change of changes) top.changes.set(change);

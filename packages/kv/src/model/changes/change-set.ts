@@ -16,8 +16,8 @@ const HIDDEN_PAGE_MAX = 256;
 export class ChangeMap implements ChangeSet {
   /** The keys are those of the changes as Latin-1 text, which sorts in unsigned byte order. */
   readonly #changes = new Map<string, StateChange>();
-  /** The keys in order, without those in `#unordered`. Only scans need the order. */
-  #ordered: string[] = [];
+  /** The keys in order, without those in `#unordered`. Undefined until a scan needs the order. */
+  #ordered: string[] | undefined;
   #unordered: string[] = [];
 
   get size(): number {
@@ -30,11 +30,17 @@ export class ChangeMap implements ChangeSet {
 
   set(change: StateChange, text: string = change.text ?? latin1(change.key)): void {
     const { size } = this.#changes;
-    if (this.#changes.set(text, change).size > size) this.#unordered.push(text);
+    const isNew = this.#changes.set(text, change).size > size;
+    if (isNew && this.#ordered !== undefined) this.#unordered.push(text);
   }
 
   [Symbol.iterator](): Iterator<StateChange> {
     return this.#changes.values();
+  }
+
+  /** V8 spreads the values of a map far faster than any other iterator. */
+  toArray(): StateChange[] {
+    return [...this.#changes.values()];
   }
 
   *between({ from, to }: KeyRange): Generator<StateChange, undefined> {
@@ -48,6 +54,7 @@ export class ChangeMap implements ChangeSet {
   }
 
   #order(): readonly string[] {
+    this.#ordered ??= [...this.#changes.keys()].sort(compareTexts);
     const added = this.#unordered;
     if (added.length === 0) return this.#ordered;
     this.#unordered = [];
