@@ -47,30 +47,10 @@ test("a full disk and a lack of open files can be told from other failures", () 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 describe("DatabaseWriter", () => {
-  it("hands over the writes of one turn together", async () => {
+  it("hands over each write at once, so that the disk works while the turn goes on", () => {
     const { posted, append } = newWriter();
-    append("a", STATE);
-    append("b", SYNCED);
-    append("c", STATE);
-    await turn();
-    append("d", STATE);
-    await turn();
-    const requests = posted as GroupWriteRequest[];
-    assert.deepEqual(
-      requests.map(({ last, synced }) => [last, synced]),
-      [
-        [3, true],
-        [4, false],
-      ],
-    );
-  });
-
-  it("hands over a synced write ahead of many changes of the state", async () => {
-    const { posted, append } = newWriter();
-    const change = { key: Uint8Array.of(1), value: undefined };
     append("a", SYNCED);
-    append("b", { ...STATE, changes: new Array(256).fill(change) });
-    await turn();
+    append("b", STATE);
     assert.deepEqual(
       (posted as GroupWriteRequest[]).map(({ last, synced }) => `${last} ${synced}`),
       ["1 true", "2 false"],
@@ -115,6 +95,6 @@ describe("DatabaseWriter", () => {
     assert.deepEqual(calls, ["d not written", "d failed"]);
     writer.receive({ kind: "failed", message: "again" });
     assert.equal(calls.length, 2);
-    assert.equal(posted.length, 2);
+    assert.equal(posted.length, 3);
   });
 });

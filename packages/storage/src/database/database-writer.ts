@@ -12,13 +12,7 @@ import {
 import type { Database } from "./engine.ts";
 import type { MetaRecord } from "./meta-record.ts";
 import { WriteEncoder } from "./write-encoder.ts";
-import {
-  combineFenceSteps,
-  type GroupWriteRequest,
-  type WriterReply,
-  type WriterRequest,
-  type WriterStart,
-} from "./writer-protocol.ts";
+import type { WriterReply, WriterRequest, WriterStart } from "./writer-protocol.ts";
 
 /**
  * Maximum number of bytes waiting for the database. The driver's own limits (its bounded inbox and
@@ -26,13 +20,6 @@ import {
  * a bug.
  */
 export const QUEUE_BYTES_MAX: number = 512 * 1024 * 1024;
-
-/**
- * Inserting this many records takes as long as an fsync. So the log entries of the same turn, which
- * the whole cluster is waiting for, go to the writer thread ahead of them. With this, 5,000 leases
- * end about 0.1 s sooner.
- */
-const MANY_CHANGES = 256;
 
 interface QueuedWrite {
   readonly number: number;
@@ -47,8 +34,8 @@ export interface WriterPort {
 }
 
 /**
- * The main thread's side of the writer thread. Numbers the writes, sends all writes of one turn
- * together, and calls their callbacks in order. Never blocks.
+ * The main thread's side of the writer thread. Numbers the writes, hands each over at once, and
+ * calls their callbacks in order. Never blocks.
  */
 export class DatabaseWriter implements Journal {
   readonly #encoder: WriteEncoder;
@@ -63,7 +50,6 @@ export class DatabaseWriter implements Journal {
   #unsynced: JournalCallback[] = [];
   #queuedBytes = 0;
   #lastNumber = 0;
-  #pending: { synced: boolean; fence: FenceStep | undefined } | undefined;
   #poison: Error | undefined;
   #groups = 0;
   #syncs = 0;
@@ -98,10 +84,6 @@ export class DatabaseWriter implements Journal {
   }
 
   append(write: StorageWrite, durable: JournalCallback, written?: JournalCallback): void {
-    const isLong =
-      write.kind === "state" &&
-      (write.encoded !== undefined || write.changes.length >= MANY_CHANGES);
-    if (isLong && this.#pending?.synced) this.#post();
     const fence = write.kind === "log" ? write.fence : undefined;
     this.#enqueue(() => this.#encoder.add(write), isSynced(write), fence, durable, written);
   }
@@ -185,31 +167,12 @@ export class DatabaseWriter implements Journal {
     );
     this.#lastNumber += 1;
     this.#queued.push({ number: this.#lastNumber, bytes, durable, written });
-    if (this.#pending === undefined) {
-      this.#pending = { synced, fence };
-      // Send all writes from one turn of the event loop as one message.
-      queueMicrotask(() => this.#post());
-    } else {
-      this.#pending.synced ||= synced;
-      this.#pending.fence = combineFenceSteps(this.#pending.fence, fence);
-    }
-  }
-
-  #post(): void {
-    const pending = this.#pending;
-    this.#pending = undefined;
-    if (pending === undefined || this.#poison !== undefined) return;
     assert(this.#port !== undefined, "the writer thread is not connected");
-    const taken = this.#encoder.take();
-    const request: GroupWriteRequest = {
-      kind: "write",
-      last: this.#lastNumber,
-      ...pending,
-      ...taken,
-    };
+    const { cleared, operations } = this.#encoder.take();
+    const last = this.#lastNumber;
     // Transferred, not copied.
-    const buffers = taken.operations.map(({ buffer }) => buffer as ArrayBuffer);
-    this.#port.post(request, buffers);
+    const buffers = operations.map(({ buffer }) => buffer as ArrayBuffer);
+    this.#port.post({ kind: "write", last, synced, fence, operations, cleared }, buffers);
   }
 }
 

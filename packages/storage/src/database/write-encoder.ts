@@ -44,7 +44,7 @@ const SPARE_BUFFERS_MAX = 16;
 const HEADER_BYTES_MAX = 17;
 const NO_PREFIX = new Uint8Array(0);
 
-/** What one turn has written. */
+/** What was written since the last `take`. */
 export interface PackedWrites {
   /** Operations, in order. Each is in one buffer. */
   readonly operations: readonly Uint8Array[];

@@ -11,10 +11,10 @@ export interface WriterStart {
   readonly fencePath: string;
 }
 
-/** All writes from one turn of the main thread, in order. */
+/** The thread commits all requests that wait as one group. */
 export interface GroupWriteRequest extends PackedWrites {
   readonly kind: "write";
-  /** Number of the last write in this request. */
+  /** Number of the write. */
   readonly last: number;
   readonly synced: boolean;
   readonly fence: FenceStep | undefined;
