@@ -11,6 +11,7 @@ import { ConnectionDrain } from "./connections/connection-drain.ts";
 import { allowHalfClose } from "./connections/half-close.ts";
 import { HealthPort } from "./connections/health-port.ts";
 import { HttpConnections } from "./connections/http-connections.ts";
+import { keepIdleTimers } from "./connections/idle-timer.ts";
 import { limitPipelining } from "./connections/pipelining.ts";
 import { installSniffer } from "./connections/sniffer.ts";
 import { metricsOfDialects } from "./dialects/raft-metrics.ts";
@@ -146,6 +147,7 @@ export async function createHttpServer(
   await app.ready();
   limitPipelining(app.server, slices, (socket) => connections.openRequests(socket));
   allowHalfClose(app.server);
+  keepIdleTimers(app.server);
   const serve = installSniffer(app.server, {
     grpc,
     connections,
