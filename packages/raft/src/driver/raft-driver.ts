@@ -391,7 +391,11 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     const delayMs = Math.max(1, Math.ceil(dueMs - this.#raft.view().nowMs));
     this.#parts.scheduleAfter?.(delayMs, () => {
       this.#isCommitScheduled = false;
-      if (this.#raft.commitDueMs() !== undefined) this.#turn("event");
+      if (this.#raft.commitDueMs() === undefined) return;
+      this.#guard(() => {
+        this.#advanceClock();
+        this.#work();
+      });
     });
   }
 
