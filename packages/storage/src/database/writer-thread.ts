@@ -24,7 +24,7 @@ assert(port !== null, "this module must run in a worker thread");
 const start = workerData as WriterStart;
 const database = (await loadEngine(start.engine)).attach(start.handle);
 const fence = new FenceFile(start.fencePath);
-let waiting: GroupWriteRequest[] = [];
+const waiting: GroupWriteRequest[] = [];
 let timer: NodeJS.Timeout | undefined;
 let failed = false;
 
@@ -58,9 +58,8 @@ function reply(message: WriterReply, transfer?: ArrayBuffer[]): void {
   port?.postMessage(message, transfer);
 }
 
-function writeWaiting(): void {
-  const group = waiting;
-  waiting = [];
+function writeWaiting(count: number = waiting.length): void {
+  const group = waiting.splice(0, count);
   clearTimeout(timer);
   timer = undefined;
   unlessFailed(() => {
@@ -89,7 +88,6 @@ function writeSoon(): void {
 }
 
 port.on("message", (first: WriterRequest) => {
-  let canLinger = database.lingerMs > 0;
   let request: WriterRequest | undefined = first;
   while (request !== undefined) {
     if (request.kind === "close") {
@@ -103,12 +101,13 @@ port.on("message", (first: WriterRequest) => {
     if (request.kind === "reclaim") {
       const { bufferBytes } = request;
       unlessFailed(() => database.reclaim?.(bufferBytes));
-    } else {
-      waiting.push(request);
-      canLinger &&= !request.synced;
-    }
+    } else waiting.push(request);
     request = receiveMessageOnPort(port)?.message as WriterRequest | undefined;
   }
-  if (canLinger) writeSoon();
+  // The cluster waits for synced writes, so what came after the last one does not hold them up.
+  const synced = waiting.findLastIndex((each) => each.synced) + 1;
+  if (synced > 0) writeWaiting(synced);
+  if (waiting.length === 0 && synced > 0) return;
+  if (database.lingerMs > 0) writeSoon();
   else writeWaiting();
 });
