@@ -143,3 +143,34 @@ test("R44: a follower does not answer a commit, but answers the same append when
   assert.deepEqual(replies, [1, 0, 1]);
   assert.equal(fixture.driver.status().appliedIndex, entry.index);
 });
+
+/** Has a batch of 20 committed, while one more write is waiting. */
+function commitMany(): DriverFixture {
+  const fixture = startLeader();
+  for (let count = 0; count < 20; count++)
+    fixture.driver.propose(Uint8Array.of(1), NEVER_MS, () => {});
+  fixture.settle();
+  propose(fixture, 1);
+  confirm(fixture, fixture.driver.view().commitIndex + 20);
+  return fixture;
+}
+
+test("R45: a write behind a large batch waits for the clients of that, and all leave together", () => {
+  const fixture = commitMany();
+  assert.equal(fixture.state.commands.length, 20);
+  propose(fixture, 16);
+  assert.deepEqual(batches(fixture), [20]);
+  propose(fixture, 1);
+  assert.deepEqual(batches(fixture), [20, 18]);
+  assert.equal(toldCommit(fixture), fixture.driver.view().commitIndex);
+});
+
+test("R45: if those clients do not come back, it leaves after 3 ms", () => {
+  const fixture = commitMany();
+  for (let timer = fixture.timers.shift(); timer; timer = fixture.timers.shift()) {
+    assert.deepEqual(batches(fixture), [20]);
+    fixture.nowMs += timer.delayMs;
+    timer.turn();
+  }
+  assert.deepEqual([batches(fixture), fixture.nowMs - 10], [[20, 1], 3]);
+});

@@ -34,7 +34,7 @@ export interface RaftStateStart {
   readonly log: RaftLog;
   readonly configurations: ConfigurationLog;
   readonly ownReads: OwnReads;
-  readonly commitLingerMs: number;
+  readonly lingerMs: number;
 }
 
 export class RaftState {
@@ -44,7 +44,7 @@ export class RaftState {
   readonly log: RaftLog;
   readonly configurations: ConfigurationLog;
   readonly ownReads: OwnReads;
-  readonly commitLingerMs: number;
+  readonly lingerMs: number;
   readonly durability: Durability = new Durability();
   term: Term;
   vote: MemberKey | undefined;
@@ -82,7 +82,7 @@ export class RaftState {
     this.log = start.log;
     this.configurations = start.configurations;
     this.ownReads = start.ownReads;
-    this.commitLingerMs = start.commitLingerMs;
+    this.lingerMs = start.lingerMs;
     this.resetElectionTimer();
   }
 

@@ -23,9 +23,9 @@ import { RaftState } from "./raft-state.ts";
 import { type PeerProgress, peersOf, type RaftView, viewOf } from "./raft-view.ts";
 import { OwnReads } from "./reads/own-reads.ts";
 import {
-  commitDueMs,
   hasCommittedInTerm,
   isAwaitingCommit,
+  outputDueMs,
   replicate,
 } from "./replication/replicate.ts";
 import { electionTimeout } from "./roles/election.ts";
@@ -57,10 +57,10 @@ export interface RaftStart {
   /** See `StateMachine.canRead`. */
   readonly canRead: (data: Uint8Array) => boolean;
   /**
-   * R44: how long a commit may wait for an append to carry it. Take an output at `commitDueMs` then.
-   * Default 0.
+   * R44, R45: how long a leader may hold back a commit or a small batch. Take an output at
+   * `outputDueMs` then. Default 0.
    */
-  readonly commitLingerMs?: number;
+  readonly lingerMs?: number;
 }
 
 export type ProposalRefusal =
@@ -111,7 +111,7 @@ export class Raft {
       log,
       configurations: loadConfigurations(log, applied),
       ownReads: new OwnReads(start.self, start.startCounter, start.config.readsMax),
-      commitLingerMs: start.commitLingerMs ?? 0,
+      lingerMs: start.lingerMs ?? 0,
     });
   }
 
@@ -200,7 +200,7 @@ export class Raft {
       return { kind: "overloaded", limit: `${uncommittedBytesMax} uncommitted bytes` };
     }
     const index = appendAsLeader(raft, role, "command", data);
-    if (isAwaited) role.commitNotice.hasten(index);
+    if (isAwaited) role.pacing.hasten(index);
     return { kind: "appended", index, term: raft.term };
   }
 
@@ -259,7 +259,7 @@ export class Raft {
     const raft = this.#state;
     if (raft.role.kind !== "leader") return [];
     // Send the remaining entries to the other members, which may still commit them.
-    replicate(raft, raft.role);
+    replicate(raft, raft.role, raft.log.lastIndex + 1);
     leaveLeadership(raft, raft.role);
     return raft.messages;
   }
@@ -313,14 +313,17 @@ export class Raft {
   takeOutput(): Output {
     const raft = this.#state;
     this.#askReads();
-    if (raft.role.kind === "leader") {
-      replicate(raft, raft.role);
-      answerReads(raft, raft.role);
+    const { log, role } = raft;
+    if (role.kind === "leader") {
+      role.pacing.look(log.commitIndex, log.lastIndex + 1 - log.pendingFrom(), raft.nowMs);
+      replicate(raft, role, role.pacing.isGathering ? log.pendingFrom() : log.lastIndex + 1);
+      answerReads(raft, role);
     }
     // Take the committed entries first: once the batch is taken, its entries can't be read
     // until the store has them.
     const committed = this.#takeCommitted();
-    const persist = this.#takeBatch();
+    const persist =
+      role.kind === "leader" && role.pacing.isGathering ? undefined : this.#takeBatch();
     for (const message of persist === undefined ? raft.durability.releaseUnbatched() : []) {
       raft.messages.push(message);
     }
@@ -349,10 +352,10 @@ export class Raft {
     return isQuiet && raft.role.kind === "leader" && isAwaitingCommit(raft, raft.role);
   }
 
-  /** R44: when a follower must be told of a commit, on the core's clock. Undefined if none must. */
-  commitDueMs(): number | undefined {
+  /** When to take an output for what is held back, on the core's clock. Undefined if nothing is. */
+  outputDueMs(): number | undefined {
     const raft = this.#state;
-    return raft.role.kind === "leader" ? commitDueMs(raft, raft.role) : undefined;
+    return raft.role.kind === "leader" ? outputDueMs(raft, raft.role) : undefined;
   }
 
   /** The voter that a transfer without a target would choose now. Undefined on other nodes than the leader. */

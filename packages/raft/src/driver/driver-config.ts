@@ -112,8 +112,8 @@ export interface RaftDriverParts<Result = unknown> {
   /** Runs `turn` soon, but not within this call. */
   readonly schedule: (turn: () => void) => void;
   /**
-   * Runs `turn` after a few milliseconds. Only with this does a commit wait for the next append, which
-   * saves a message to each follower (R44).
+   * Runs `turn` after a few milliseconds. Only with this does a leader hold back commits and small
+   * batches, which saves messages and syncs (R44, R45).
    */
   readonly scheduleAfter?: (delayMs: number, turn: () => void) => void;
   /** Returns the current monotonic time. */

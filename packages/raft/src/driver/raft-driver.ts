@@ -54,8 +54,8 @@ import { SnapshotTransfers } from "./snapshot-transfers.ts";
 
 const STOPPED = { kind: "stopped" } as const;
 const ABORTED = { kind: "aborted" } as const;
-/** R44: time for a client nearby to get its answer and to send the next write. */
-const COMMIT_LINGER_MS = 2;
+/** R44, R45: time for a client nearby to get its answer and to send the next write. */
+const LINGER_MS = 2;
 
 export class RaftDriver<Result = unknown> implements PeerHandler {
   readonly #parts: RaftDriverParts<Result>;
@@ -83,7 +83,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   #appliedIndex: LogIndex;
   #appliedTerm: Term;
   #isScheduled: boolean = false;
-  #isCommitScheduled: boolean = false;
+  #isDueScheduled: boolean = false;
   #isStopped: boolean = false;
   #poisoned: Error | undefined;
   /** The view that the observer was last notified of. */
@@ -111,7 +111,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
       applied: stateMachine.opened,
       reader: logStore,
       canRead: (data) => stateMachine.canRead(data),
-      commitLingerMs: parts.scheduleAfter === undefined ? 0 : COMMIT_LINGER_MS,
+      lingerMs: parts.scheduleAfter === undefined ? 0 : LINGER_MS,
     });
     this.#compactor = new LogCompactor({
       config: driverConfig,
@@ -383,15 +383,15 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     });
   }
 
-  /** R44: one timer at a time. Mostly an append has carried the commit before it fires. */
-  #scheduleCommit(): void {
-    const dueMs = this.#isCommitScheduled ? undefined : this.#raft.commitDueMs();
+  /** One timer at a time. Mostly what was held back has left before it fires. */
+  #scheduleDue(): void {
+    const dueMs = this.#isDueScheduled ? undefined : this.#raft.outputDueMs();
     if (dueMs === undefined) return;
-    this.#isCommitScheduled = true;
+    this.#isDueScheduled = true;
     const delayMs = Math.max(1, Math.ceil(dueMs - this.#raft.view().nowMs));
     this.#parts.scheduleAfter?.(delayMs, () => {
-      this.#isCommitScheduled = false;
-      if (this.#raft.commitDueMs() === undefined) return;
+      this.#isDueScheduled = false;
+      if (this.#raft.outputDueMs() === undefined) return;
       this.#guard(() => {
         this.#advanceClock();
         this.#work();
@@ -452,7 +452,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
       this.#appliedIndex === appliedBefore &&
       !this.#applying.isWorking;
     if ((this.#raft.hasMoreToApply() && !isHeldUp) || this.#reads.isRoundDue()) this.#schedule();
-    this.#scheduleCommit();
+    this.#scheduleDue();
   }
 
   #write(batch: PersistBatch): void {

@@ -7,35 +7,38 @@ import type { Progress } from "./progress.ts";
 
 /**
  * Sends every follower as many entries as its window allows. Called once per output, so that
- * proposals share appends.
+ * proposals share appends. No entry from `end` on is sent.
  */
-export function replicate(raft: RaftState, leader: LeaderRole): void {
+export function replicate(raft: RaftState, leader: LeaderRole, end: LogIndex): void {
   if (leader.reads.beginRound()) broadcastHeartbeat(raft, leader);
-  if (raft.log.hasPending()) leader.commitNotice.batchBegan(raft.nowMs);
   for (const progress of leader.progress.values()) {
-    if (progress.key !== raft.self) replicateTo(raft, leader, progress);
+    if (progress.key !== raft.self) replicateTo(raft, leader, progress, end);
   }
 }
 
-function replicateTo(raft: RaftState, leader: LeaderRole, progress: Progress): void {
+function replicateTo(raft: RaftState, leader: LeaderRole, progress: Progress, end: LogIndex): void {
   while (progress.isReady()) {
-    const hasEntries = progress.nextIndex <= raft.log.lastIndex;
+    const hasEntries = progress.nextIndex < end;
     const hasCommit =
       raft.log.commitIndex > progress.sentCommit &&
-      raft.nowMs >= leader.commitNotice.dueMs(progress.sentCommit);
+      raft.nowMs >= leader.pacing.commitDueMs(progress.sentCommit);
     if (!hasEntries && !hasCommit && progress.kind !== "probe") break;
-    if (!sendAppend(raft, leader, progress, raft.config.entriesPerMessageMax)) return;
+    const count = hasEntries
+      ? Math.min(end - progress.nextIndex, raft.config.entriesPerMessageMax)
+      : 0;
+    if (!sendAppend(raft, leader, progress, count)) return;
   }
   // R23: an append without entries may be sent even if the window is full.
   if (progress.needsCheck) sendAppend(raft, leader, progress, 0);
 }
 
-/** R44: when the first commit that still waits for an append must be sent without one. */
-export function commitDueMs(raft: RaftState, leader: LeaderRole): number | undefined {
+/** R44, R45: when what is held back must go; undefined if nothing is. */
+export function outputDueMs(raft: RaftState, leader: LeaderRole): number | undefined {
+  if (leader.pacing.isGathering) return leader.pacing.gatherDueMs();
   for (const progress of leader.progress.values()) {
     const isUntold = progress.key !== raft.self && progress.sentCommit < raft.log.commitIndex;
     if (!isUntold || progress.nextIndex <= raft.log.lastIndex || !progress.isReady()) continue;
-    return leader.commitNotice.dueMs(progress.sentCommit);
+    return leader.pacing.commitDueMs(progress.sentCommit);
   }
   return undefined;
 }

@@ -3,7 +3,7 @@ import { assert } from "@caucus/base";
 import type { MemberKey, Term } from "../identity.ts";
 import type { RaftState } from "../raft-state.ts";
 import { LeaderReads } from "../reads/leader-reads.ts";
-import { CommitNotice } from "../replication/commit-notice.ts";
+import { Pacing } from "../replication/pacing.ts";
 import { followerOf } from "./role.ts";
 
 /** Enters `term` (or stays in it) as a follower of `leader`, if one is known. */
@@ -43,7 +43,7 @@ export function becomeLeader(raft: RaftState): void {
     kind: "leader",
     progress: new Map(),
     termStart,
-    commitNotice: new CommitNotice(raft.commitLingerMs, termStart),
+    pacing: new Pacing(raft.lingerMs, termStart),
     reads: new LeaderReads(raft.config.readsMax),
     unsettled: [],
     unsettledBytes: 0,

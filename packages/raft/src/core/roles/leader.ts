@@ -55,7 +55,7 @@ export function appendConfiguration(
   configuration: Configuration,
 ): LogIndex {
   const index = appendAsLeader(raft, leader, "configuration", encodeConfiguration(configuration));
-  leader.commitNotice.hasten(index);
+  leader.pacing.hasten(index);
   syncProgress(raft, leader);
   maybeCommit(raft, leader);
   return index;
@@ -111,7 +111,6 @@ export function maybeCommit(raft: RaftState, leader: LeaderRole): void {
   if (index <= raft.log.commitIndex || raft.log.term(index) !== raft.term) return;
   raft.commitTo(index);
   raft.durability.committed(index, raft.nowMs);
-  leader.commitNotice.committed(raft.nowMs);
   afterCommit(raft, leader);
 }
 
@@ -198,7 +197,7 @@ export function handleReadIndexRequest(
   leader: LeaderRole,
   message: Pick<ReadIndexRequest, "context">,
 ): void {
-  if (message.context.key !== raft.self) leader.commitNotice.hasten(raft.log.commitIndex);
+  if (message.context.key !== raft.self) leader.pacing.hasten(raft.log.commitIndex);
   leader.reads.add(message.context, raft.log.commitIndex, hasCommittedInTerm(raft, leader));
 }
 

@@ -1,7 +1,7 @@
 import type { LogIndex, MemberKey, Term } from "../identity.ts";
 import type { LeaderReads } from "../reads/leader-reads.ts";
 import type { Watermark } from "../replication/catch-up.ts";
-import type { CommitNotice } from "../replication/commit-notice.ts";
+import type { Pacing } from "../replication/pacing.ts";
 import type { Progress } from "../replication/progress.ts";
 
 /**
@@ -70,7 +70,7 @@ export interface LeaderRole {
    */
   readonly termStart: LogIndex;
   readonly reads: LeaderReads;
-  readonly commitNotice: CommitNotice;
+  readonly pacing: Pacing;
   /** Entries of this term that are uncommitted or not yet on the local disk, oldest first. */
   readonly unsettled: { readonly index: LogIndex; readonly bytes: number }[];
   unsettledBytes: number;
