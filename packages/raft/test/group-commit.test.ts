@@ -97,6 +97,7 @@ test("R44: the commit of a write in a row rides on the next one, and that of the
     fixture.nowMs += delayMs;
     assert.equal(fixture.timers[0]?.delayMs, 2);
     fixture.timers.shift()?.turn();
+    fixture.settle();
   }
   assert.deepEqual([batches(fixture), toldCommit(fixture)], [[1, 1, 1, 0], commitIndex]);
   assert.deepEqual(fixture.timers, []);
@@ -165,12 +166,13 @@ test("R45: a write behind a large batch waits for the clients of that, and all l
   assert.equal(toldCommit(fixture), fixture.driver.view().commitIndex);
 });
 
-test("R45: if those clients do not come back, it leaves after 3 ms", () => {
+test("R45: if those clients do not come back, it leaves after 2 ms", () => {
   const fixture = commitMany();
   for (let timer = fixture.timers.shift(); timer; timer = fixture.timers.shift()) {
     assert.deepEqual(batches(fixture), [20]);
     fixture.nowMs += timer.delayMs;
     timer.turn();
+    fixture.settle();
   }
-  assert.deepEqual([batches(fixture), fixture.nowMs - 10], [[20, 1], 3]);
+  assert.deepEqual([batches(fixture), fixture.nowMs - 10], [[20, 1], 2]);
 });

@@ -348,7 +348,9 @@ export class Raft {
   canOutputWait(): boolean {
     const raft = this.#state;
     const isQuiet =
-      raft.messages.length + raft.confirmedReads.length === 0 && !this.hasMoreToApply();
+      raft.messages.length + raft.confirmedReads.length === 0 &&
+      !this.hasMoreToApply() &&
+      this.outputDueMs() === undefined;
     return isQuiet && raft.role.kind === "leader" && isAwaitingCommit(raft, raft.role);
   }
 

@@ -385,17 +385,15 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
 
   /** One timer at a time. Mostly what was held back has left before it fires. */
   #scheduleDue(): void {
-    const dueMs = this.#isDueScheduled ? undefined : this.#raft.outputDueMs();
+    const dueMs = this.#raft.outputDueMs();
     if (dueMs === undefined) return;
+    const delayMs = Math.ceil(dueMs - this.#raft.view().nowMs);
+    if (delayMs <= 0) this.#schedule();
+    if (delayMs <= 0 || this.#isDueScheduled) return;
     this.#isDueScheduled = true;
-    const delayMs = Math.max(1, Math.ceil(dueMs - this.#raft.view().nowMs));
     this.#parts.scheduleAfter?.(delayMs, () => {
       this.#isDueScheduled = false;
-      if (this.#raft.outputDueMs() === undefined) return;
-      this.#guard(() => {
-        this.#advanceClock();
-        this.#work();
-      });
+      if (this.#raft.outputDueMs() !== undefined) this.#schedule();
     });
   }
 

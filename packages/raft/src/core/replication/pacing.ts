@@ -20,6 +20,7 @@ export class Pacing {
   /** How many entries the next batch waits for, and until when. 0 if it does not wait. */
   #expected = 0;
   #gatherUntilMs: number | undefined;
+  #isOverdue: boolean = false;
 
   constructor(lingerMs: number, termStart: LogIndex) {
     this.#lingerMs = lingerMs;
@@ -43,8 +44,11 @@ export class Pacing {
       this.#expected = committed * EXPECTED_SHARE;
       // The wait begins with the next output, because this one takes its time to answer them all.
       this.#gatherUntilMs = undefined;
+      this.#isOverdue = false;
     } else this.#gatherUntilMs ??= nowMs + this.#lingerMs;
-    if (pending >= this.#expected || nowMs >= (this.#gatherUntilMs ?? Infinity)) this.#expected = 0;
+    if (pending >= this.#expected || this.#isOverdue) this.#expected = 0;
+    // One more turn, because a busy process sees a timer before the writes that wait in its sockets.
+    this.#isOverdue = nowMs >= (this.#gatherUntilMs ?? Number.POSITIVE_INFINITY);
     if (pending > 0 && !this.isGathering) this.#isBusy = nowMs < this.#committedMs + this.#lingerMs;
   }
 

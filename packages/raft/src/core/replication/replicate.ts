@@ -37,7 +37,7 @@ export function outputDueMs(raft: RaftState, leader: LeaderRole): number | undef
   if (leader.pacing.isGathering) return leader.pacing.gatherDueMs();
   for (const progress of leader.progress.values()) {
     const isUntold = progress.key !== raft.self && progress.sentCommit < raft.log.commitIndex;
-    if (!isUntold || progress.nextIndex <= raft.log.lastIndex || !progress.isReady()) continue;
+    if (!isUntold || progress.nextIndex < raft.log.pendingFrom() || !progress.isReady()) continue;
     return leader.pacing.commitDueMs(progress.sentCommit);
   }
   return undefined;
