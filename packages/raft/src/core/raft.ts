@@ -57,8 +57,8 @@ export interface RaftStart {
   /** See `StateMachine.canRead`. */
   readonly canRead: (data: Uint8Array) => boolean;
   /**
-   * R44, R45: how long a leader may hold back a commit or a small batch. Take an output at
-   * `outputDueMs` then. Default 0.
+   * R44, R45: how long a leader may hold back a commit or a small batch. Heed
+   * `outputDueInMs` then. Default 0.
    */
   readonly lingerMs?: number;
 }
@@ -350,14 +350,15 @@ export class Raft {
     const isQuiet =
       raft.messages.length + raft.confirmedReads.length === 0 &&
       !this.hasMoreToApply() &&
-      this.outputDueMs() === undefined;
+      this.outputDueInMs() === undefined;
     return isQuiet && raft.role.kind === "leader" && isAwaitingCommit(raft, raft.role);
   }
 
-  /** When to take an output for what is held back, on the core's clock. Undefined if nothing is. */
-  outputDueMs(): number | undefined {
+  /** How soon to take an output for what is held back. Undefined if nothing is. */
+  outputDueInMs(): number | undefined {
     const raft = this.#state;
-    return raft.role.kind === "leader" ? outputDueMs(raft, raft.role) : undefined;
+    const dueMs = raft.role.kind === "leader" ? outputDueMs(raft, raft.role) : undefined;
+    return dueMs === undefined ? undefined : dueMs - raft.nowMs;
   }
 
   /** The voter that a transfer without a target would choose now. Undefined on other nodes than the leader. */

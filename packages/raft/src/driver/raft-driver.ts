@@ -51,6 +51,7 @@ import type {
 import type { RaftStatus } from "./raft-status.ts";
 import { copyOf, type DriverCounts, type MutableCounts, newCounts } from "./raft-status.ts";
 import { SnapshotTransfers } from "./snapshot-transfers.ts";
+import { TurnScheduler } from "./turn-scheduler.ts";
 
 const STOPPED = { kind: "stopped" } as const;
 const ABORTED = { kind: "aborted" } as const;
@@ -73,6 +74,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   readonly #applying: ApplyTurns<Result>;
   readonly #disk: DiskWatch;
   readonly #refusals: RefusalLog;
+  readonly #turns: TurnScheduler;
   #nowMs: number;
   /** When the last output was taken. */
   #workedMs: number = Number.NEGATIVE_INFINITY;
@@ -82,8 +84,6 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
    */
   #appliedIndex: LogIndex;
   #appliedTerm: Term;
-  #isScheduled: boolean = false;
-  #isDueScheduled: boolean = false;
   #isStopped: boolean = false;
   #poisoned: Error | undefined;
   /** The view that the observer was last notified of. */
@@ -113,6 +113,11 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
       canRead: (data) => stateMachine.canRead(data),
       lingerMs: parts.scheduleAfter === undefined ? 0 : LINGER_MS,
     });
+    this.#turns = new TurnScheduler(
+      parts,
+      () => this.#turn("event"),
+      () => this.#raft.outputDueInMs(),
+    );
     this.#compactor = new LogCompactor({
       config: driverConfig,
       logStore,
@@ -124,7 +129,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
       logger: this.#logger,
       isStopped: () => this.#isStopped,
       refused: (from, why) => this.refused(from, why),
-      schedule: () => this.#schedule(),
+      schedule: () => this.#turns.soon(),
       step: (work) =>
         this.#guard(() => {
           this.#advanceClock();
@@ -193,7 +198,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     const begun = this.#tryPropose(data, isAwaited);
     if (begun.kind === "appended") {
       this.#proposals.add(begun.index, begun.term, deadlineMs, done);
-      this.#schedule();
+      this.#turns.soon();
     } else {
       this.#counts.proposals[begun.kind] += 1;
       done(begun);
@@ -216,7 +221,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
       done({ kind: "overloaded", limit: `${this.#parts.driverConfig.readersMax} reads` });
     } else {
       this.#reads.add({ deadlineMs, done, needsState: until === "applied" });
-      this.#schedule();
+      this.#turns.soon();
     }
   }
 
@@ -229,7 +234,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     const begun = this.#isStopped ? STOPPED : this.#raft.changeMembership(change);
     if (begun.kind === "appended") {
       this.#admin.changeStarted({ index: begun.index, term: begun.term, deadlineMs, done });
-      this.#schedule();
+      this.#turns.soon();
     } else {
       done(begun);
     }
@@ -244,7 +249,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     if (begun.kind === "started") {
       const deadlineMs = this.#raft.view().nowMs + this.#parts.raftConfig.electionTimeoutMs * 2;
       this.#admin.transferStarted({ to: begun.target, deadlineMs, done });
-      this.#schedule();
+      this.#turns.soon();
     } else {
       done(begun);
     }
@@ -269,7 +274,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
       // important ones.
       if (!this.#inbox.push(message)) this.#counts.messagesDropped += 1;
     }
-    this.#schedule();
+    this.#turns.soon();
   }
 
   refused(from: MemberKey | undefined, why: string): void {
@@ -374,29 +379,6 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     return this.#raft.propose(data, isAwaited);
   }
 
-  #schedule(): void {
-    if (this.#isScheduled) return;
-    this.#isScheduled = true;
-    this.#parts.schedule(() => {
-      this.#isScheduled = false;
-      this.#turn("event");
-    });
-  }
-
-  /** One timer at a time. Mostly what was held back has left before it fires. */
-  #scheduleDue(): void {
-    const dueMs = this.#raft.outputDueMs();
-    if (dueMs === undefined) return;
-    const delayMs = Math.ceil(dueMs - this.#raft.view().nowMs);
-    if (delayMs <= 0) this.#schedule();
-    if (delayMs <= 0 || this.#isDueScheduled) return;
-    this.#isDueScheduled = true;
-    this.#parts.scheduleAfter?.(delayMs, () => {
-      this.#isDueScheduled = false;
-      if (this.#raft.outputDueMs() !== undefined) this.#schedule();
-    });
-  }
-
   /**
    * R35: messages and disk writes cost about the same however much they carry. So new writes wait for
    * the commit of earlier ones, and new reads for the earlier round. A tick ends the wait.
@@ -449,8 +431,8 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
       output.committed.length > 0 &&
       this.#appliedIndex === appliedBefore &&
       !this.#applying.isWorking;
-    if ((this.#raft.hasMoreToApply() && !isHeldUp) || this.#reads.isRoundDue()) this.#schedule();
-    this.#scheduleDue();
+    if ((this.#raft.hasMoreToApply() && !isHeldUp) || this.#reads.isRoundDue()) this.#turns.soon();
+    this.#turns.whenDue();
   }
 
   #write(batch: PersistBatch): void {
@@ -472,7 +454,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
         if (snapshot !== undefined) this.#installed(snapshot);
         this.#batches.persisted(sequence, this.#parts.nowMs());
         this.#raft.persisted(sequence);
-        this.#schedule();
+        this.#turns.soon();
       });
     });
   }
