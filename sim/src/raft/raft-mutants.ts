@@ -58,6 +58,22 @@ const TIME: readonly Mutant[] = [
 
 const REPLICATION: readonly Mutant[] = [
   mutant(
+    "held entries gathered for ever",
+    raft(
+      "core/replication/pacing",
+      "pending >= this.#expected || this.#isOverdue",
+      "pending >= this.#expected",
+    ),
+  ),
+  mutant(
+    "held commit taken for any empty append",
+    raft(
+      "core/roles/follower",
+      "entries.length === 0 && isConfirmed &&",
+      "entries.length === 0 ||",
+    ),
+  ),
+  mutant(
     "old-term entry committed by counting",
     raft(
       "core/roles/leader",
