@@ -6,12 +6,12 @@ const PREFIX_BYTES = 5;
 const NOTHING: Buffer = Buffer.alloc(0);
 
 /** One message, made of `head` and `body`. */
-export function framed(body: Uint8Array, head: readonly number[] = []): Buffer {
+export function framed(body: Uint8Array, head: Uint8Array = NOTHING): Buffer {
   const message = Buffer.allocUnsafe(PREFIX_BYTES + head.length + body.length);
   message[0] = 0;
-  let at = message.writeUInt32BE(head.length + body.length, 1);
-  for (const byte of head) message[at++] = byte;
-  message.set(body, at);
+  message.writeUInt32BE(head.length + body.length, 1);
+  message.set(head, PREFIX_BYTES);
+  message.set(body, PREFIX_BYTES + head.length);
   return message;
 }
 

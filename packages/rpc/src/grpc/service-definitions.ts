@@ -1,4 +1,5 @@
 import { fileURLToPath } from "node:url";
+import { ByteWriter } from "@caucus/base";
 import { loadSync } from "@grpc/proto-loader";
 import { framed } from "./framing.ts";
 import type { ClusterService, PeerMessage, PeerService } from "./proto-types.ts";
@@ -33,11 +34,10 @@ const FRAME_TAG = 0x12;
 
 /** `{ frame }`, ready to be written. */
 export function frameMessage(frame: Uint8Array): Buffer {
-  const head = [FRAME_TAG];
-  let rest = frame.length;
-  for (; rest > 0x7f; rest >>>= 7) head.push(0x80 | (rest & 0x7f));
-  head.push(rest);
-  return framed(frame, head);
+  const head = new ByteWriter();
+  head.u8(FRAME_TAG);
+  head.varint(frame.length);
+  return framed(frame, head.finish());
 }
 
 /** Undefined unless the message is exactly what `frameMessage` makes. */
