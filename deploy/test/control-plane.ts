@@ -192,17 +192,32 @@ async function pageAndWatchEvents(plane: ControlPlane, namespace: string): Promi
     next = metadata.continue;
   }
   assert.deepEqual(remaining, [200, 100, undefined]);
+  const isCompacted = async (version: string): Promise<boolean> => {
+    const old = `GET ${events}?resourceVersion=${version}&resourceVersionMatch=Exact`;
+    return (await plane.ask(old)).status === 410;
+  };
   const seen: string[] = [];
+  let expected = [...Array(300).fill("ADDED"), ...Array(300).fill("DELETED")];
+  let reached = resourceVersion;
   for await (const line of createInterface({ input: watch })) {
-    const { type } = JSON.parse(line);
+    const { object, type } = JSON.parse(line);
+    if (type === "ERROR") {
+      // This watch asks for no progress. If its member restarts, it resumes at its last event, which may
+      // have been compacted meanwhile.
+      assert.deepEqual([object.code, await isCompacted(reached)], [410, true], line);
+      expected = expected.slice(0, Math.max(300, seen.length));
+      break;
+    }
+    reached = object.metadata.resourceVersion;
     if (type !== "BOOKMARK" && seen.push(type) === 600) break;
   }
   watch.destroy();
-  assert.deepEqual(seen, [...Array(300).fill("ADDED"), ...Array(300).fill("DELETED")]);
-  await plane.until("the first revision is compacted", async () => {
-    const old = `GET ${events}?resourceVersion=${resourceVersion}&resourceVersionMatch=Exact`;
-    return (await plane.ask(old)).status === 410;
+  assert.deepEqual(seen, expected);
+  await plane.until("the events have ended", async () => {
+    const { items } = await plane.json(`GET ${events}`);
+    return items.every(({ metadata }) => !/^e\d+$/.test(metadata.name));
   });
+  await plane.until("the first revision is compacted", () => isCompacted(resourceVersion));
 }
 
 async function writeConfigMaps(plane: ControlPlane, namespace: string): Promise<void> {
