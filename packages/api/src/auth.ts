@@ -41,8 +41,9 @@ const changed = {
 
 const verb = {
   type: "string",
-  enum: ["read", "write", "delete", "lock"],
-  description: "`read` includes lists, watches, conditions and previous values.",
+  enum: ["read", "write", "delete", "lock", "register", "discover"],
+  description:
+    "`read` includes lists, watches, conditions and previous values. `register` and `discover` concern the names of services, in lower case.",
 } as const;
 
 const right = {
@@ -58,6 +59,7 @@ const right = {
     "leases:manage",
     "auth:manage",
     "history:compact",
+    "registry:node",
   ],
 } as const;
 

@@ -88,7 +88,7 @@ export const readTokenView: Read<TokenView> = objectOf({
 });
 
 export interface GrantView {
-  readonly allow: readonly ("read" | "write" | "delete" | "lock")[];
+  readonly allow: readonly ("read" | "write" | "delete" | "lock" | "register" | "discover")[];
   /** This key. */
   readonly key: string | undefined;
   /** The keys that begin with this. Empty: all keys. */
@@ -99,7 +99,7 @@ export interface GrantView {
   readonly to: string | undefined;
 }
 export const readGrantView: Read<GrantView> = objectOf({
-  allow: ["allow", listOf(oneOf("read", "write", "delete", "lock"))],
+  allow: ["allow", listOf(oneOf("read", "write", "delete", "lock", "register", "discover"))],
   key: ["key", optional(text)],
   prefix: ["prefix", optional(text)],
   from: ["from", optional(text)],
@@ -121,6 +121,7 @@ export interface RoleView {
     | "leases:manage"
     | "auth:manage"
     | "history:compact"
+    | "registry:node"
   )[];
   readonly limits: {
     /** On each node. 0: no limit. */
@@ -153,6 +154,7 @@ export const readRoleView: Read<RoleView> = objectOf({
         "leases:manage",
         "auth:manage",
         "history:compact",
+        "registry:node",
       ),
     ),
   ],

@@ -33,6 +33,8 @@ import { fencedOut, LOCK_COMMANDS, lockProblem } from "./locks/lock-commands.ts"
 import { claimRange, holdsLock } from "./locks/lock-queue.ts";
 import { MEMBERSHIP_COMMANDS } from "./membership-commands.ts";
 import type { PendingState } from "./pending-state.ts";
+import { INSTANCE_COMMANDS } from "./registry/instance-commands.ts";
+import { NODE_COMMANDS } from "./registry/node-commands.ts";
 import { SESSION_COMMANDS } from "./sessions.ts";
 import { numberProblem } from "./validate-fields.ts";
 
@@ -72,6 +74,8 @@ const TYPES: CommandFamily<Command> = {
   ...MEMBERSHIP_COMMANDS,
   ...LEVEL_COMMANDS,
   ...BACKUP_COMMANDS,
+  ...INSTANCE_COMMANDS,
+  ...NODE_COMMANDS,
   ...LEGACY_COMMANDS,
   fenced: FENCED,
 };

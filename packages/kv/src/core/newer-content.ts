@@ -1,5 +1,6 @@
 /** What a command of an older kind may hold only from a later state level on. */
 import { type Command, OLD_VALUE_BYTES_MAX } from "../model/command.ts";
+import { isServiceVerb } from "../model/rights.ts";
 import { STATE_LEVEL } from "../model/state-level.ts";
 import type { KeyCondition, KeyOperation } from "../model/txn.ts";
 
@@ -17,14 +18,22 @@ const COMPACTING_ROLE: NewerContent = {
   what: "a role with the right history:compact",
   level: STATE_LEVEL.leasedKeys,
 };
+const REGISTRY_ROLE: NewerContent = {
+  what: "a role with rights to the service registry",
+  level: STATE_LEVEL.registry,
+};
 
 /** K115: such a command gets the format of that level, so that no older build tries to decode it. */
 export function newerContentOf(command: Command): NewerContent | undefined {
   if (command.kind === "fenced") return newerContentOf(command.command);
   if (command.kind === "put-auth-record") {
     const { record } = command;
-    const compacts = record.kind === "role" && record.rights.includes("history:compact");
-    return compacts ? COMPACTING_ROLE : undefined;
+    if (record.kind !== "role") return undefined;
+    if (record.rights.includes("history:compact")) return COMPACTING_ROLE;
+    const isOfRegistry =
+      record.rights.includes("registry:node") ||
+      record.grants.some(({ verbs }) => verbs.some(isServiceVerb));
+    return isOfRegistry ? REGISTRY_ROLE : undefined;
   }
   return hasLargeValue(command) ? LARGE_VALUE : undefined;
 }

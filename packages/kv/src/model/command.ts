@@ -1,6 +1,7 @@
 import type { AuthCommand } from "./auth-command.ts";
 import type { LeaseCommand } from "./lease-command.ts";
 import type { FencingToken, LockCommand } from "./lock-command.ts";
+import type { RegistryCommand } from "./registry/commands.ts";
 import type { Principal } from "./rights.ts";
 import { STATE_LEVEL } from "./state-level.ts";
 import type { SetBackupStatus } from "./state-records.ts";
@@ -32,6 +33,7 @@ export type Command =
   | LeaseCommand
   | LockCommand
   | AuthCommand
+  | RegistryCommand
   | FencedCommand;
 
 /**

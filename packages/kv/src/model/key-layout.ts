@@ -17,6 +17,7 @@
  * | `n` | label, 8 bytes big-endian | address of a node |
  * | `p` | lease, 8 bytes big-endian, and the name of a lock | PlaceRecord |
  * | `q` | the name of a lock | QueueRecord |
+ * | `r` | a table, 1 byte, and a name | the registry's head, an event, an instance, a node or a service's name |
  * | `s` | session, 8 bytes big-endian | SessionRecord |
  * | `v` | the user's key, escaped, and a revision, 8 bytes big-endian | the record that this revision replaced or deleted |
  * | `x` | time and session, 8 bytes big-endian each | empty: the session may expire at that time |
@@ -37,6 +38,7 @@ const META = 0x6d;
 const NODE = 0x6e;
 const PLACE = 0x70;
 const QUEUE = 0x71;
+const REGISTRY = 0x72;
 const SESSION = 0x73;
 const VERSION = 0x76;
 const EXPIRY = 0x78;
@@ -53,6 +55,7 @@ export type RecordKind =
   | "node"
   | "place"
   | "queue"
+  | "registry"
   | "session"
   | "version"
   | "expiry";
@@ -69,6 +72,7 @@ const KINDS: Readonly<Record<number, RecordKind>> = {
   [NODE]: "node",
   [PLACE]: "place",
   [QUEUE]: "queue",
+  [REGISTRY]: "registry",
   [SESSION]: "session",
   [VERSION]: "version",
   [EXPIRY]: "expiry",
@@ -290,6 +294,25 @@ export function authKey(table: AuthTable, name: string): Uint8Array {
 
 export function holdingsKey(user: string): Uint8Array {
   return prefixedKey(HOLDINGS, encodeUtf8(user));
+}
+
+const REGISTRY_TABLES = ["head", "event", "node", "instance", "name"] as const;
+type RegistryTable = (typeof REGISTRY_TABLES)[number];
+
+/** Bounds of what a copy of the registry holds: nodes, instances and names. */
+export const REGISTRY_ROW_BOUNDS: KeyBounds = {
+  from: registryKey("node", ""),
+  to: Uint8Array.of(REGISTRY + 1),
+};
+
+export function registryKey(table: RegistryTable, name: string): Uint8Array {
+  return prefixedKey(REGISTRY, prefixedKey(REGISTRY_TABLES.indexOf(table), encodeUtf8(name)));
+}
+
+export function parseRegistryKey(stateKey: Uint8Array): { table: RegistryTable; rest: Uint8Array } {
+  const table = stateKey[0] === REGISTRY ? REGISTRY_TABLES[stateKey[1] ?? -1] : undefined;
+  if (table === undefined) throw new DecodeError("a key of the registry names no table");
+  return { table, rest: stateKey.subarray(2) };
 }
 
 function prefixedKey(first: number, rest: Uint8Array): Uint8Array {

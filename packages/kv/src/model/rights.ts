@@ -43,10 +43,19 @@ export function isUserName(text: string): boolean {
 
 /**
  * What can be done with keys. `read` includes lists, watches, conditions and previous values. The
- * position in this list is the number on the wire, so only append to it, and to {@link RIGHTS}.
+ * position in {@link ALL_VERBS} is the number on the wire, so only append to that, and to {@link RIGHTS}.
  */
 export const VERBS = ["read", "write", "delete", "lock"] as const;
-export type Verb = (typeof VERBS)[number];
+
+/** What can be done with services. The bounds of their grants are names in lower case. */
+export const SERVICE_VERBS = ["register", "discover"] as const;
+
+export const ALL_VERBS: readonly Verb[] = [...VERBS, ...SERVICE_VERBS];
+export type Verb = (typeof VERBS)[number] | (typeof SERVICE_VERBS)[number];
+
+export function isServiceVerb(verb: Verb): boolean {
+  return verb === "register" || verb === "discover";
+}
 
 /** What can be done apart from keys. `cluster:operate` includes `history:compact`. */
 export const RIGHTS = [
@@ -60,6 +69,7 @@ export const RIGHTS = [
   "leases:manage",
   "auth:manage",
   "history:compact",
+  "registry:node",
 ] as const;
 export type Right = (typeof RIGHTS)[number];
 
@@ -96,14 +106,14 @@ export interface RoleRecord {
 export const BUILT_IN_ROLES: readonly RoleRecord[] = [
   builtIn(
     "admin",
-    VERBS,
+    ALL_VERBS,
     RIGHTS.filter((right) => right !== "history:compact"),
   ),
   builtIn("backup", [], ["backup"]),
-  builtIn("monitor", [], ["gossip:read", "cluster:view", "metrics"]),
-  builtIn("operator", [], ["gossip:read", "cluster:view", "cluster:operate", "metrics"]),
-  builtIn("reader", ["read"], ["gossip:read"]),
-  builtIn("writer", VERBS, ["gossip:read", "gossip:write", "registry:write"]),
+  builtIn("monitor", ["discover"], ["gossip:read", "cluster:view", "metrics"]),
+  builtIn("operator", ["discover"], ["gossip:read", "cluster:view", "cluster:operate", "metrics"]),
+  builtIn("reader", ["read", "discover"], ["gossip:read"]),
+  builtIn("writer", ALL_VERBS, ["gossip:read", "gossip:write", "registry:write"]),
 ];
 
 export function builtInRole(name: string): RoleRecord | undefined {
@@ -111,6 +121,8 @@ export function builtInRole(name: string): RoleRecord | undefined {
 }
 
 function builtIn(name: string, verbs: readonly Verb[], rights: readonly Right[]): RoleRecord {
-  const grants = verbs.length === 0 ? [] : [{ verbs, from: new Uint8Array(0), to: undefined }];
+  const grants = [verbs.filter((verb) => !isServiceVerb(verb)), verbs.filter(isServiceVerb)]
+    .filter((some) => some.length > 0)
+    .map((some) => ({ verbs: some, from: new Uint8Array(0), to: undefined }));
   return { kind: "role", name, grants, rights, limits: limitsBy(() => 0) };
 }

@@ -30,6 +30,8 @@ export const STATE_LEVEL = {
    * 1.5 MiB and the right to compact (K115).
    */
   leasedKeys: 9,
+  /** Also 0.3.0: the service registry. */
+  registry: 9,
 } as const;
 
 /** The newest state level that this build knows. */

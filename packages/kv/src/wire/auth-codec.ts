@@ -12,13 +12,13 @@ import {
   type UserRecord,
 } from "../model/auth-command.ts";
 import {
+  ALL_VERBS,
   type KeyGrant,
   LIMITS,
   limitsBy,
   RIGHTS,
   type RoleRecord,
   type UserLimits,
-  VERBS,
 } from "../model/rights.ts";
 import {
   BOOLEAN,
@@ -36,7 +36,7 @@ import {
 import { NAME, ROLE_NAMES } from "./principal-codec.ts";
 
 const GRANT = struct<KeyGrant>({
-  verbs: setOf(VERBS),
+  verbs: setOf(ALL_VERBS),
   from: bytesField(),
   to: optional(bytesField()),
 });

@@ -41,6 +41,8 @@ function resourceOf(demand: RequiredPermission): object {
       return { lease: String(demand.lease) };
     case "session":
       return { session: demand.session };
+    case "node":
+      return { node: keyText(demand.node) };
     case "another":
       return { new: demand.of };
     default:

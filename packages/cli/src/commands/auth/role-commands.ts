@@ -24,7 +24,7 @@ const SET = defineChange<ClientFlags & Record<keyof RoleView["limits"], number |
     NAME,
     {
       name: "PERMISSION",
-      doc: "VERBS=KEY or VERBS=PREFIX*, with some of the verbs read, write, delete and lock. Or a right, such as cluster:view; caucus auth role list shows all of them, at the role admin.",
+      doc: "VERBS=KEY or VERBS=PREFIX*, with some of the verbs read, write, delete and lock, or with register and discover for services of that name. Or a right, such as cluster:view; caucus auth role list shows all of them, at the role admin.",
       optional: true,
       isRest: true,
     },

@@ -3,13 +3,14 @@
  * stream is open, and every replica calls it again when it applies the entry. It sees the principal
  * and the replicated state, and nothing of the node (docs/design/security.md).
  */
-import { assertNever } from "@caucus/base";
+import { assertNever, utf8At } from "@caucus/base";
 import { describeKeys } from "../../model/key-range.ts";
 import type { RefusedResult } from "../../model/result.ts";
-import type { Principal } from "../../model/rights.ts";
+import { isServiceVerb, type Principal } from "../../model/rights.ts";
 import type { PointReader } from "../../model/state-store.ts";
 import { readLease } from "../leases/lease-records.ts";
 import { holdsLock, readQueue } from "../locks/lock-queue.ts";
+import { readRegistryNode } from "../registry/registry-records.ts";
 import { readSession } from "../sessions.ts";
 import { type AuthView, covers, expiryOf, type Permissions, permissionsOf } from "./permissions.ts";
 import type { RequiredPermission } from "./required-permission.ts";
@@ -77,6 +78,16 @@ function meets(
       const lease = readLease(state, readQueue(state, permission.lock).first);
       return !holdsLock(state, permission) || owns(permissions, lease);
     }
+    case "node": {
+      const owners = [
+        readRegistryNode(state, permission.node)?.owner || undefined,
+        permission.owner,
+      ];
+      return (
+        rights.has("registry:node") &&
+        owners.every((owner) => owner === undefined || owner === permissions.user)
+      );
+    }
     case "another":
       return (
         rights.has("leases:manage") ||
@@ -100,7 +111,9 @@ function owns(
 function describeLack(permission: RequiredPermission): string {
   switch (permission.kind) {
     case "keys":
-      return `may not ${permission.verb} ${describeKeys(permission.keys)}`;
+      return `may not ${permission.verb} ${describeSubject(permission)}`;
+    case "node":
+      return `may not speak for node ${permission.node}: that takes the right registry:node, and a name that no other user has claimed`;
     case "right":
       return `does not have the right ${permission.right}`;
     case "lease":
@@ -117,6 +130,12 @@ function describeLack(permission: RequiredPermission): string {
     default:
       return assertNever(permission);
   }
+}
+
+function describeSubject({ keys, verb }: Extract<RequiredPermission, { kind: "keys" }>): string {
+  if (!isServiceVerb(verb)) return describeKeys(keys);
+  if (!("key" in keys)) return "all services";
+  return `the service ${JSON.stringify(utf8At(keys.key, 0, keys.key.length))}`;
 }
 
 function refusal(reason: RefusedResult["reason"], message: string): RefusedResult {

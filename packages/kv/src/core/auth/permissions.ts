@@ -10,6 +10,7 @@ import {
   prefixEnd,
 } from "../../model/key-range.ts";
 import {
+  ALL_VERBS,
   builtInRole,
   limitsBy,
   type Principal,
@@ -17,7 +18,6 @@ import {
   type RoleRecord,
   USER_PREFIXES,
   type UserLimits,
-  VERBS,
   type Verb,
 } from "../../model/rights.ts";
 import type { AuthCounters } from "../../model/state-records.ts";
@@ -128,7 +128,7 @@ function addUp(
   const names = new Set([...named, ...(record?.roles ?? [])]);
   const roles = [...names].flatMap((name) => readRole(state, name) ?? []);
   const grants = roles.flatMap((role) => role.grants);
-  const ranges = VERBS.map((verb) => [
+  const ranges = ALL_VERBS.map((verb) => [
     verb,
     join(grants.filter(({ verbs }) => verbs.includes(verb))),
   ]);

@@ -13,6 +13,8 @@ export type RequiredPermission =
   | { readonly kind: "lease"; readonly lease: bigint }
   | { readonly kind: "session"; readonly session: number }
   | ({ readonly kind: "holder" } & FencingToken)
+  /** To speak for a node of the registry, and to be the `owner` that a claim names. */
+  | { readonly kind: "node"; readonly node: string; readonly owner?: string }
   /** To have a use for another one. */
   | { readonly kind: "another"; readonly of: keyof Holdings }
   /** To be a member or root. */

@@ -6,6 +6,7 @@ import { compareBytes } from "../../model/key-range.ts";
 import {
   builtInRole,
   GRANTS_MAX,
+  isServiceVerb,
   isUserName,
   type KeyGrant,
   LIMITS,
@@ -77,6 +78,9 @@ export function recordProblem(record: AuthRecord): Problem {
 function grantProblem({ from, to, verbs }: KeyGrant, place: number): Problem {
   const field = `grants[${place}]`;
   if (verbs.length === 0) return `${field} must allow at least one verb`;
+  if (verbs.some(isServiceVerb) && from.some((byte) => byte >= 0x41 && byte <= 0x5a)) {
+    return `${field} must name services in lower case`;
+  }
   if (to !== undefined && compareBytes(from, to) >= 0) return `${field}.to must be above its from`;
   return (
     lengthProblem(`the keys of ${field}`, from) ?? lengthProblem(`the keys of ${field}`, to ?? from)

@@ -11,6 +11,7 @@ import { NODE_RECORD } from "../../wire/state-codec.ts";
 import { readQuotas } from "../auth/quota-records.ts";
 import { readRetention } from "../history/retention.ts";
 import { readMembershipPolicy } from "../membership-commands.ts";
+import { checkRegistryRecord } from "../registry/registry-records.ts";
 import { readAppliedPosition, readCounters } from "../state-meta.ts";
 import { readOrigins } from "./restored-state.ts";
 
@@ -26,6 +27,7 @@ const DECODERS: Readonly<Record<RecordKind, (value: Uint8Array, key: Uint8Array)
   node: NODE_RECORD.decode,
   place: PLACE_RECORD.decode,
   queue: QUEUE_RECORD.decode,
+  registry: checkRegistryRecord,
   session: decodeSession,
   version: decodeStoredRecord,
   expiry: (_, key) => parseExpiryKey(key),

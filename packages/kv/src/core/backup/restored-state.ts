@@ -19,6 +19,7 @@ import { compact } from "../history/compaction.ts";
 import { listNodes } from "../keys/query.ts";
 import { readMembershipPolicy } from "../membership-commands.ts";
 import type { PendingState } from "../pending-state.ts";
+import { raiseRegistryIndexes } from "../registry/registry-changes.ts";
 import { SESSIONS_MAX } from "../sessions.ts";
 
 const ORIGINS_MAX = 32;
@@ -94,6 +95,7 @@ function skipNumbers(state: PendingState, nowMs: number): void {
   const { lastSession, leases, level } = state.counters;
   const revision = skip(state.counters.revision);
   state.counters = { ...state.counters, revision };
+  if (level >= STATE_LEVEL.registry) raiseRegistryIndexes(state, skip);
   if (level < STATE_LEVEL.history) return;
   state.counters = {
     ...compact(state.counters, revision),

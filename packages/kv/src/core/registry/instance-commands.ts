@@ -1,0 +1,217 @@
+/** The commands of clients: on instances, and on the checks and the maintenance of instances and nodes. */
+import { encodeUtf8 } from "@caucus/base";
+import type {
+  DeregisterInstance,
+  RegisterInstance,
+  SetCheck,
+  SetMaintenance,
+  Subject,
+} from "../../model/registry/commands.ts";
+import {
+  type Check,
+  foldCase,
+  type Instance,
+  REGISTRY_LIMITS as LIMITS,
+  type Registration,
+  type RegistryNode,
+} from "../../model/registry/records.ts";
+import { STATE_LEVEL } from "../../model/state-level.ts";
+import type { StateCounters } from "../../model/state-records.ts";
+import type { PointReader } from "../../model/state-store.ts";
+import { BOOLEAN, optional } from "../../wire/field-codec.ts";
+import {
+  CHECK,
+  CHECK_DEFINITION,
+  CHECKS,
+  REGISTRATION,
+  SUBJECT,
+  TEXT,
+} from "../../wire/registry-codec.ts";
+import { onKeys, type RequiredPermission } from "../auth/required-permission.ts";
+import { type CommandFamily, type Executed, refused } from "../command-type.ts";
+import type { PendingState } from "../pending-state.ts";
+import { type Happening, RegistryChanges } from "./registry-changes.ts";
+import { isSame, readInstance, readRegistryNode } from "./registry-records.ts";
+import {
+  checksProblem,
+  nameProblem,
+  nodeNameProblem,
+  quoted,
+  reasonProblem,
+  registrationProblem,
+  subjectProblem,
+} from "./validate-registry.ts";
+
+/** K125: an empty name stands for all services, because a node concerns every service on it. */
+export function onService(verb: "register" | "discover", name: string): RequiredPermission {
+  const key = encodeUtf8(foldCase(name));
+  return onKeys(verb, name === "" ? { from: key, to: undefined } : { key });
+}
+
+const OF_CLIENT = { level: STATE_LEVEL.registry, isStandalone: true } as const;
+
+export const INSTANCE_COMMANDS: CommandFamily<
+  RegisterInstance | DeregisterInstance | SetMaintenance | SetCheck
+> = {
+  "register-instance": {
+    ...OF_CLIENT,
+    number: 36,
+    fields: { node: TEXT, registration: REGISTRATION, replaces: TEXT, keepsChecks: BOOLEAN },
+    problem: ({ node, registration, replaces }) =>
+      nodeNameProblem(node) ??
+      registrationProblem(registration) ??
+      (replaces === "" ? undefined : nameProblem("replaces", replaces)),
+    permissions: ({ registration, replaces }) => [
+      onService("register", registration.service),
+      ...(replaces === "" ? [] : [onService("register", replaces)]),
+    ],
+    needsDiskSpace: true,
+    execute: register,
+  },
+  "deregister-instance": {
+    ...OF_CLIENT,
+    number: 37,
+    fields: { ...SUBJECT, reason: TEXT },
+    problem: (command) =>
+      nameProblem("id", command.id) ?? subjectProblem(command) ?? reasonProblem(command.reason),
+    permissions: ({ service }) => [onService("register", service)],
+    needsDiskSpace: false,
+    execute(state, counters, command) {
+      const changes = new RegistryChanges(state, counters);
+      const found = readSubject(state, command);
+      if (found !== undefined && "id" in found) changes.removeInstance(found, command.reason);
+      return changes.finish();
+    },
+  },
+  "set-maintenance": {
+    ...OF_CLIENT,
+    number: 38,
+    fields: { ...SUBJECT, reason: optional(TEXT) },
+    problem: (command) => subjectProblem(command) ?? reasonProblem(command.reason),
+    permissions: ({ service }) => [onService("register", service)],
+    needsDiskSpace: false,
+    execute(state, counters, command) {
+      const changes = new RegistryChanges(state, counters);
+      const [found, { reason }] = [readSubject(state, command), command];
+      if (found === undefined || found.maintenance === reason) return changes.finish();
+      const told =
+        reason === undefined
+          ? ({ type: "changed", reason: "the maintenance has ended" } as const)
+          : ({ type: "maintenance", reason } as const);
+      put(changes, { ...found, maintenance: reason }, { ...told, reach: "health" });
+      return changes.finish();
+    },
+  },
+  "set-check": {
+    ...OF_CLIENT,
+    number: 39,
+    fields: { ...SUBJECT, checkId: TEXT, check: optional(CHECK) },
+    problem: ({ check, checkId, ...subject }) =>
+      subjectProblem(subject) ??
+      (check && checksProblem([check])) ??
+      (check === undefined || check.id === checkId ? undefined : "checkId must be that of check"),
+    permissions: ({ service }) => [onService("register", service)],
+    needsDiskSpace: ({ check }) => check !== undefined,
+    execute: setCheck,
+  },
+};
+
+/** The registration as it is stored, given what its id has so far. */
+export function mergeRegistration(
+  before: Registration | undefined,
+  { keepsChecks, registration }: Pick<RegisterInstance, "keepsChecks" | "registration">,
+): Registration {
+  return {
+    ...registration,
+    checks: mergeChecks(before?.checks ?? [], registration.checks, keepsChecks),
+  };
+}
+
+function mergeChecks(
+  before: readonly Check[],
+  given: readonly Check[],
+  keepsOthers: boolean,
+): readonly Check[] {
+  const kept = before.flatMap((old) => {
+    const check = given.find(({ id }) => id === old.id);
+    if (check === undefined) return keepsOthers ? [old] : [];
+    return [check.type !== "manual" && isSame(CHECK_DEFINITION, old, check) ? old : check];
+  });
+  return [...kept, ...given.filter(({ id }) => !before.some((old) => old.id === id))];
+}
+
+function register(
+  state: PendingState,
+  counters: StateCounters,
+  command: RegisterInstance,
+): Executed {
+  const { node, registration, replaces } = command;
+  const { id, service } = registration;
+  const owner = readRegistryNode(state, node);
+  if (owner === undefined) return refused(counters, "invalid", `there is no node ${quoted(node)}`);
+  const found = readInstance(state, node, id);
+  const before = found && isOf(found, service) ? found : undefined;
+  if (found !== before && !isOf(found as Instance, replaces)) {
+    return refused(counters, "invalid", `the id ${quoted(id)} belongs to another service`);
+  }
+  const merged = mergeRegistration(before, command);
+  const problem = registrationProblem(merged);
+  if (problem !== undefined) return refused(counters, "invalid", problem);
+  const changes = new RegistryChanges(state, counters);
+  if (before !== undefined && isSame(REGISTRATION, before, merged)) return changes.finish();
+  if (found === undefined && changes.head.instances >= LIMITS.instances) {
+    return refused(counters, "quota", `${LIMITS.instances} instances exist, which is the limit`);
+  }
+  if (found === undefined && owner.instances >= LIMITS.instancesOfNode) {
+    const message = `node ${node} has ${LIMITS.instancesOfNode} instances, which is the limit`;
+    return refused(counters, "quota", message);
+  }
+  if (found !== undefined && before === undefined) {
+    changes.removeInstance(found, "its id went to another service");
+  }
+  const { createIndex = 0, maintenance } = before ?? {};
+  changes.putInstance(
+    { ...merged, node, maintenance, createIndex, modifyIndex: 0 },
+    { type: before === undefined ? "registered" : "changed", reason: "", reach: "catalog" },
+  );
+  return changes.finish();
+}
+
+function setCheck(state: PendingState, counters: StateCounters, command: SetCheck): Executed {
+  const { check, checkId } = command;
+  const changes = new RegistryChanges(state, counters);
+  const found = readSubject(state, command);
+  if (found === undefined) return changes.finish();
+  const checks =
+    check === undefined
+      ? found.checks.filter(({ id }) => id !== checkId)
+      : mergeChecks(found.checks, [check], true);
+  if (isSame(CHECKS, checks, found.checks)) return changes.finish();
+  const problem = "id" in found ? registrationProblem({ ...found, checks }) : checksProblem(checks);
+  if (problem !== undefined) return refused(counters, "invalid", problem);
+  const reason = `check ${checkId} was ${check === undefined ? "removed" : "set"}`;
+  put(changes, { ...found, checks }, { type: "changed", reason, reach: "health" });
+  return changes.finish();
+}
+
+function readSubject(
+  state: PointReader,
+  { id, node, service }: Subject,
+): Instance | RegistryNode | undefined {
+  if (id === "") return readRegistryNode(state, node);
+  const instance = readInstance(state, node, id);
+  return instance && isOf(instance, service) ? instance : undefined;
+}
+
+function isOf(instance: Instance, service: string): boolean {
+  return foldCase(instance.service) === foldCase(service);
+}
+
+export function put(
+  changes: RegistryChanges,
+  record: Instance | RegistryNode,
+  happening: Happening,
+): void {
+  if ("id" in record) changes.putInstance(record, happening);
+  else changes.putNode(record, happening);
+}

@@ -1,0 +1,206 @@
+/** The commands of nodes, and of the leader about them. K123: each holds only for what its author saw. */
+import type { Steps } from "@caucus/base";
+import { keyAfter, prefixEnd } from "../../model/key-range.ts";
+import type {
+  CheckReport,
+  ClaimNode,
+  MarkNode,
+  RemoveNode,
+  ReportChecks,
+} from "../../model/registry/commands.ts";
+import {
+  type Instance,
+  REGISTRY_LIMITS as LIMITS,
+  type RegistryNode,
+  worstOf,
+} from "../../model/registry/records.ts";
+import { STATE_LEVEL } from "../../model/state-level.ts";
+import type { StateCounters } from "../../model/state-records.ts";
+import { heldBytes } from "../../model/state-store.ts";
+import { VARINT } from "../../wire/field-codec.ts";
+import {
+  INSTANCE_RECORD,
+  NODE_DEFINITION,
+  oneOf,
+  REPORTS,
+  TEXT,
+} from "../../wire/registry-codec.ts";
+import { type CommandFamily, type Executed, refused } from "../command-type.ts";
+import type { PendingState } from "../pending-state.ts";
+import { firstOf, numberProblem } from "../validate-fields.ts";
+import { onService, put } from "./instance-commands.ts";
+import { type Happening, RegistryChanges } from "./registry-changes.ts";
+import { instanceKey, isSame, readInstance, readRegistryNode } from "./registry-records.ts";
+import {
+  nodeNameProblem,
+  nodeProblem,
+  reasonProblem,
+  reportsProblem,
+} from "./validate-registry.ts";
+
+const OF_NODE = { level: STATE_LEVEL.registry, isStandalone: true, needsDiskSpace: false } as const;
+const SCANNED_MAX = 32;
+
+export const NODE_COMMANDS: CommandFamily<ClaimNode | MarkNode | RemoveNode | ReportChecks> = {
+  "claim-node": {
+    ...OF_NODE,
+    number: 40,
+    fields: { definition: NODE_DEFINITION, ifVersion: VARINT },
+    problem: ({ definition, ifVersion }) =>
+      nodeProblem(definition) ?? numberProblem("ifVersion", ifVersion, 0),
+    permissions: ({ definition: { name, owner, session } }) => [
+      session === "" ? onService("register", "") : { kind: "node", node: name, owner },
+    ],
+    execute: claim,
+  },
+  "mark-node": {
+    ...OF_NODE,
+    number: 41,
+    fields: {
+      ...{ node: TEXT, ifVersion: VARINT },
+      state: oneOf("state", ["up", "restarting", "down"] as const),
+      ...{ downAtMs: VARINT, silentMs: VARINT },
+    },
+    problem: (command) =>
+      firstOf([
+        nodeNameProblem(command.node),
+        ...(["ifVersion", "downAtMs", "silentMs"] as const).map((field) =>
+          numberProblem(field, command[field], 0),
+        ),
+      ]),
+    permissions: ({ node }) => [{ kind: "node", node }],
+    execute: mark,
+  },
+  "remove-node": {
+    ...OF_NODE,
+    number: 42,
+    fields: { node: TEXT, ifVersion: VARINT, reason: TEXT },
+    problem: ({ ifVersion, node, reason }) =>
+      nodeNameProblem(node) ?? numberProblem("ifVersion", ifVersion, 0) ?? reasonProblem(reason),
+    permissions: ({ ifVersion, node }) => [
+      ifVersion === 0 ? onService("register", "") : { kind: "node", node },
+    ],
+    execute: remove,
+  },
+  "report-checks": {
+    ...OF_NODE,
+    number: 43,
+    fields: { node: TEXT, reports: REPORTS },
+    problem: ({ node, reports }) => nodeNameProblem(node) ?? reportsProblem(reports),
+    permissions: ({ node }) => [{ kind: "node", node }],
+    execute(state, counters, { node, reports }) {
+      const changes = new RegistryChanges(state, counters);
+      for (const report of reports) {
+        const { id, ifIndex } = report;
+        const found = id === "" ? readRegistryNode(state, node) : readInstance(state, node, id);
+        if (found === undefined) continue;
+        const index = "id" in found ? found.modifyIndex : found.version;
+        if (index === ifIndex) takeReport(changes, found, report);
+      }
+      return changes.finish();
+    },
+  },
+};
+
+const NEW_NODE = {
+  ...{ checks: [], maintenance: undefined, instances: 0 },
+  ...{ createIndex: 0, modifyIndex: 0, version: 0 },
+} as const;
+
+function claim(state: PendingState, counters: StateCounters, command: ClaimNode): Executed {
+  const { definition, ifVersion } = command;
+  const { gossipName, name, owner, session } = definition;
+  const changes = new RegistryChanges(state, counters);
+  const before = readRegistryNode(state, name);
+  if (session === "" && before !== undefined && before.state !== "external") {
+    return refused(counters, "invalid", `node ${name} runs Caucus, and describes itself`);
+  }
+  if (session !== "" && (before?.version ?? 0) !== ifVersion) return changes.finish();
+  if (before === undefined && changes.head.nodes >= LIMITS.nodes) {
+    return refused(counters, "quota", `${LIMITS.nodes} nodes exist, which is the limit`);
+  }
+  const node: RegistryNode = {
+    ...(before ?? NEW_NODE),
+    ...definition,
+    ...{ state: session === "" ? "external" : "up", downAtMs: 0, silentMs: 0 },
+  };
+  const looksSame =
+    before !== undefined &&
+    isSame(NODE_DEFINITION, { ...before, gossipName, owner, session }, node) &&
+    (before.state === "external") === (session === "");
+  if (looksSame && session === "") return changes.finish();
+  const type = before === undefined ? "registered" : session === "" ? "changed" : "up";
+  const reach = looksSame ? reachOf(before, node) : "catalog";
+  changes.putNode(node, { type, reason: type === "up" ? "it has started" : "", reach });
+  return changes.finish();
+}
+
+function mark(state: PendingState, counters: StateCounters, command: MarkNode): Executed {
+  const changes = new RegistryChanges(state, counters);
+  const before = readRegistryNode(state, command.node);
+  if (before?.version !== command.ifVersion || before.state === "external") return changes.finish();
+  const { downAtMs, silentMs } = command.state === "down" ? command : { downAtMs: 0, silentMs: 0 };
+  const node = { ...before, state: command.state, downAtMs, silentMs };
+  changes.putNode(node, { ...wordsOf(before, node), reach: reachOf(before, node) });
+  return changes.finish();
+}
+
+function wordsOf(before: RegistryNode, node: RegistryNode): Omit<Happening, "reach"> {
+  if (node.state === "restarting") return { type: "restarting", reason: "it was asked to stop" };
+  if (node.state !== "down") return { type: "up", reason: "it is heard again" };
+  if (node.silentMs > 0) {
+    return {
+      type: "hidden",
+      reason: `it has been down for ${Math.floor(node.silentMs / 1_000)} s`,
+    };
+  }
+  const isLate = before.state === "restarting";
+  return { type: "down", reason: isLate ? "it has not come back" : "it has fallen silent" };
+}
+
+function reachOf(before: RegistryNode, node: RegistryNode): Happening["reach"] {
+  if (before.silentMs !== node.silentMs) return "catalog";
+  return (before.state === "down") === (node.state === "down") ? "none" : "health";
+}
+
+function* remove(
+  state: PendingState,
+  counters: StateCounters,
+  { ifVersion, node, reason }: RemoveNode,
+): Steps<Executed> {
+  const changes = new RegistryChanges(state, counters);
+  const version = readRegistryNode(state, node)?.version;
+  if (version === undefined || (ifVersion !== 0 && version !== ifVersion)) return changes.finish();
+  const to = prefixEnd(instanceKey(node, ""));
+  for (let from: Uint8Array | undefined = instanceKey(node, ""); from !== undefined; ) {
+    const rows = state.scan({ from, to, limit: SCANNED_MAX });
+    for (const { key, value } of rows) {
+      changes.removeInstance(INSTANCE_RECORD.decode(value), reason);
+      yield 8 * heldBytes(key, value);
+    }
+    const last = rows[SCANNED_MAX - 1];
+    from = last && keyAfter(last.key);
+  }
+  changes.removeNode(node, reason);
+  return changes.finish();
+}
+
+function takeReport(
+  changes: RegistryChanges,
+  found: Instance | RegistryNode,
+  { removal, results }: CheckReport,
+): void {
+  if (removal !== undefined) {
+    if ("id" in found) changes.removeInstance(found, removal);
+    return;
+  }
+  const checks = found.checks.map((check) => {
+    const result = results.find(({ id }) => id === check.id);
+    return result === undefined || result.status === check.status ? check : { ...check, ...result };
+  });
+  const changed = checks.filter((check, at) => check !== found.checks[at]);
+  const worst = changed.find(({ status }) => status === worstOf(changed));
+  if (worst === undefined) return;
+  const reason = `check ${worst.id} is ${worst.status}${worst.output && `: ${worst.output}`}`;
+  put(changes, { ...found, checks }, { type: worstOf(checks), reason, reach: "health" });
+}

@@ -1,0 +1,151 @@
+/**
+ * What one command does to the registry. K120: each change of a node or an instance has an index and
+ * an event of its own, so the events tell a copy what to read again.
+ */
+import { registryKey } from "../../model/key-layout.ts";
+import {
+  foldCase,
+  type Instance,
+  REGISTRY_LIMITS,
+  type RegistryEvent,
+  type RegistryHead,
+  type RegistryNode,
+} from "../../model/registry/records.ts";
+import type { StateCounters } from "../../model/state-records.ts";
+import {
+  EVENT_RECORD,
+  HEAD_RECORD,
+  INSTANCE_RECORD,
+  NAME_RECORD,
+  REGISTRY_NODE_RECORD,
+} from "../../wire/registry-codec.ts";
+import { done, type Executed } from "../command-type.ts";
+import type { PendingState } from "../pending-state.ts";
+import {
+  eventKey,
+  HEAD_KEY,
+  instanceKey,
+  readRegistryEvent,
+  readRegistryHead,
+  readRegistryNode,
+  readServiceName,
+} from "./registry-records.ts";
+
+const REASON_CHARACTERS_MAX = 200;
+
+/** Who can see a change: nobody, those who ask for health, or also those who ask what there is. */
+export type Reach = "none" | "health" | "catalog";
+
+export interface Happening extends Pick<RegistryEvent, "type" | "reason"> {
+  readonly reach: Reach;
+}
+
+export class RegistryChanges {
+  readonly #state: PendingState;
+  readonly #counters: StateCounters;
+  readonly #head: { -readonly [Name in keyof RegistryHead]: number };
+  readonly #firstIndex: number;
+
+  constructor(state: PendingState, counters: StateCounters) {
+    this.#state = state;
+    this.#counters = counters;
+    this.#head = { ...readRegistryHead(state) };
+    this.#firstIndex = this.#head.index;
+  }
+
+  get head(): RegistryHead {
+    return this.#head;
+  }
+
+  /** Sets the indexes of the record. A `createIndex` of 0 stands for a new one. */
+  putNode(node: RegistryNode, happening: Happening): void {
+    const index = this.#record(node.name, undefined, happening);
+    if (node.createIndex === 0) this.#head.nodes++;
+    if (happening.reach === "catalog") this.#head.nodesIndex = index;
+    const modifyIndex = happening.reach === "none" ? node.modifyIndex : index;
+    this.#writeNode({
+      ...node,
+      ...{ createIndex: node.createIndex || index, modifyIndex, version: index },
+    });
+  }
+
+  /** It must have no instances. */
+  removeNode(name: string, reason: string): void {
+    const happening = { type: "removed", reason, reach: "catalog" } as const;
+    this.#head.nodesIndex = this.#record(name, undefined, happening);
+    this.#head.nodes--;
+    this.#state.delete(registryKey("node", name));
+  }
+
+  /** Like `putNode`. Its node must exist, and an instance that exists must stay in its service. */
+  putInstance(instance: Instance, happening: Happening): void {
+    const index = this.#record(instance.node, instance, happening);
+    if (instance.createIndex === 0) this.#count(instance, 1);
+    const record = { ...instance, createIndex: instance.createIndex || index, modifyIndex: index };
+    this.#state.put(instanceKey(instance.node, instance.id), INSTANCE_RECORD.encode(record));
+  }
+
+  removeInstance(instance: Instance, reason: string): void {
+    this.#record(instance.node, instance, { type: "removed", reason, reach: "catalog" });
+    this.#count(instance, -1);
+    this.#state.delete(instanceKey(instance.node, instance.id));
+  }
+
+  finish(): Executed {
+    const { index } = this.#head;
+    if (index > this.#firstIndex) this.#state.put(HEAD_KEY, HEAD_RECORD.encode(this.#head));
+    return done(this.#counters, index);
+  }
+
+  #record(node: string, of: Instance | undefined, { reach, reason, type }: Happening): number {
+    const head = this.#head;
+    const index = ++head.index;
+    if (reach !== "none") head.healthIndex = index;
+    if (reach === "catalog") head.servicesIndex = index;
+    this.#forget(readRegistryEvent(this.#state, index));
+    const event: RegistryEvent = {
+      ...{ index, atMs: this.#counters.dateMs, type, node },
+      ...{ id: of?.id ?? "", service: of?.service ?? "" },
+      reason: [...reason].slice(0, REASON_CHARACTERS_MAX).join(""),
+    };
+    this.#state.put(eventKey(index), EVENT_RECORD.encode(event));
+    return index;
+  }
+
+  /** K121: the record of a service without instances goes with the event of its last removal. */
+  #forget(oldest: RegistryEvent | undefined): void {
+    if (oldest?.type !== "removed" || oldest.id === "") return;
+    const record = readServiceName(this.#state, foldCase(oldest.service));
+    if (record?.instances !== 0 || record.removalIndex !== oldest.index) return;
+    this.#state.delete(registryKey("name", record.name));
+    this.#head.floorIndex = Math.max(this.#head.floorIndex, oldest.index);
+  }
+
+  #count({ node, service }: Instance, added: 1 | -1): void {
+    this.#head.instances += added;
+    const owner = readRegistryNode(this.#state, node) as RegistryNode;
+    this.#writeNode({ ...owner, instances: owner.instances + added });
+    const name = foldCase(service);
+    const before = readServiceName(this.#state, name);
+    const instances = (before?.instances ?? 0) + added;
+    const removalIndex = added < 0 ? this.#head.index : (before?.removalIndex ?? 0);
+    const record = NAME_RECORD.encode({ name, instances, removalIndex });
+    this.#state.put(registryKey("name", name), record);
+  }
+
+  #writeNode(node: RegistryNode): void {
+    this.#state.put(registryKey("node", node.name), REGISTRY_NODE_RECORD.encode(node));
+  }
+}
+
+/** K122: after a restore, every index is above `least`. The events keep their places in the ring. */
+export function raiseRegistryIndexes(state: PendingState, least: (last: number) => number): void {
+  const head = readRegistryHead(state);
+  const { events } = REGISTRY_LIMITS;
+  const index = head.index + events * Math.ceil((least(head.index) - head.index) / events);
+  const raised = {
+    ...{ ...head, index, baseIndex: index, floorIndex: index },
+    ...{ servicesIndex: index, nodesIndex: index, healthIndex: index },
+  };
+  state.put(HEAD_KEY, HEAD_RECORD.encode(raised));
+}

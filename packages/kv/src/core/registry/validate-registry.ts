@@ -1,0 +1,196 @@
+/** Each function returns what is wrong with its argument, or undefined if nothing is. */
+import { parseAddress, parseIp } from "@caucus/base";
+import type { CheckReport, Subject } from "../../model/registry/commands.ts";
+import {
+  type Check,
+  REGISTRY_LIMITS as LIMITS,
+  type NodeDefinition,
+  type Pairs,
+  type Registration,
+} from "../../model/registry/records.ts";
+import { CHECKS, NODE_DEFINITION, REGISTRATION } from "../../wire/registry-codec.ts";
+import { firstOf, numberProblem, utf8Bytes } from "../validate-fields.ts";
+import { bytesOf } from "./registry-records.ts";
+
+type Problem = string | undefined;
+
+const INTERVAL_MS_MIN = 100;
+/** A timer can't wait for much longer. */
+const TIME_MS_MAX: number = 14 * 24 * 3_600_000;
+const REMOVE_AFTER_MS_MIN = 60_000;
+const LABEL = "[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?";
+const NODE_NAME = new RegExp(`^${LABEL}(?:\\.${LABEL})*$`);
+const HOST_NAME = /^[\w-]{1,63}(\.[\w-]{1,63})*\.?$/;
+const HTTP_TOKEN = /^[\w!#$%&'*+.^`|~-]+$/;
+
+export function nodeNameProblem(name: string): Problem {
+  if (name.length <= 128 && NODE_NAME.test(name)) return undefined;
+  return `the name of a node must be up to 128 characters of DNS labels: lower-case letters, digits and inner hyphens, not ${quoted(name)}`;
+}
+
+export function subjectProblem({ id, node, service }: Subject): Problem {
+  if (id === "" && service === "") return nodeNameProblem(node);
+  return nodeNameProblem(node) ?? nameProblem("id", id) ?? nameProblem("service", service);
+}
+
+export function nodeProblem(node: NodeDefinition): Problem {
+  return firstOf([
+    nodeNameProblem(node.name),
+    hostProblem("address", node.address),
+    metaProblem(node.meta),
+    sizeProblem("a node", bytesOf(NODE_DEFINITION, node).length),
+  ]);
+}
+
+export function registrationProblem(registration: Registration): Problem {
+  const { address, checks, taggedAddresses, tags } = registration;
+  return (
+    firstOf([
+      nameProblem("the name of the service", registration.service),
+      nameProblem("id", registration.id),
+      address === "" ? undefined : hostProblem("address", address),
+      rangeProblem("port", registration.port, 0, 65_535),
+      rangeProblem("the weight when passing", registration.passingWeight, 1, 65_535),
+      rangeProblem("the weight when warning", registration.warningWeight, 0, 65_535),
+      firstOf(tags.map((tag) => textProblem("a tag", tag, LIMITS.definitionBytes))),
+      metaProblem(registration.meta),
+      ...taggedAddresses.map(
+        (each) =>
+          nameProblem("the tag of an address", each.tag) ??
+          hostProblem("a tagged address", each.address) ??
+          rangeProblem("the port of a tagged address", each.port, 0, 65_535),
+      ),
+      checksProblem(checks),
+    ]) ?? sizeProblem("an instance", bytesOf(REGISTRATION, registration).length - outputOf(checks))
+  );
+}
+
+export function checksProblem(checks: readonly Check[]): Problem {
+  if (checks.length > LIMITS.checks) {
+    return `there must be at most ${LIMITS.checks} checks, not ${checks.length}`;
+  }
+  const twice = checks.find(({ id }, at) => checks.findIndex((other) => other.id === id) < at);
+  if (twice !== undefined) return `two checks have the id ${quoted(twice.id)}`;
+  for (const check of checks) {
+    const problem = checkProblem(check);
+    if (problem !== undefined) return `check ${quoted(check.id)}: ${problem}`;
+  }
+  return sizeProblem("the checks", bytesOf(CHECKS, checks).length - outputOf(checks));
+}
+
+function checkProblem(check: Check): Problem {
+  const { removeAfterMs, type } = check;
+  const isProbe = type !== "ttl" && type !== "manual";
+  const interval = isProbe ? "the interval in ms" : "the time to live in ms";
+  return firstOf([
+    textProblem("its id", check.id, 2 * LIMITS.nameBytes, 1),
+    textProblem("its name", check.name, 2 * LIMITS.nameBytes),
+    textProblem("its notes", check.notes, LIMITS.definitionBytes),
+    textProblem("its output", check.output, LIMITS.outputBytes),
+    textProblem("its body", check.body, LIMITS.definitionBytes),
+    rangeProblem(interval, check.intervalMs, type === "manual" ? 0 : INTERVAL_MS_MIN, TIME_MS_MAX),
+    rangeProblem("the timeout in ms", check.timeoutMs, isProbe ? 1 : 0, TIME_MS_MAX),
+    ...[check.successesToPass, check.failuresToWarn, check.failuresToFail].map((count) =>
+      rangeProblem("a number of results in a row", count, 0, 1_000),
+    ),
+    removeAfterMs === 0
+      ? undefined
+      : rangeProblem(
+          "the time until removal in ms",
+          removeAfterMs,
+          REMOVE_AFTER_MS_MIN,
+          TIME_MS_MAX,
+        ),
+    check.serverName === "" ? undefined : hostProblem("the server name", check.serverName),
+    isProbe ? targetProblem(check) : undefined,
+    type === "http" ? requestProblem(check) : undefined,
+  ]);
+}
+
+function targetProblem({ target, type }: Check): Problem {
+  if (type === "http") {
+    if (/^https?:\/\/[^\s/?#]\S*$/i.test(target)) return textProblem("the URL", target, 8_192);
+    return `the URL must begin with http:// or https://, and have no spaces, not ${quoted(target)}`;
+  }
+  const address = type === "grpc" ? target.replace(/\/[\w.-]*$/, "") : target;
+  // Which other characters are letters depends on the version of Node.js.
+  if (/^[!-~]+$/.test(address) && parseAddress(address) !== undefined) return undefined;
+  return `the target must be host:port${type === "grpc" ? " or host:port/service" : ""}, not ${quoted(target)}`;
+}
+
+function requestProblem({ headers, method }: Check): Problem {
+  if (!HTTP_TOKEN.test(method)) return `the method must be a word, not ${quoted(method)}`;
+  const bad = headers.find(([name, value]) => !HTTP_TOKEN.test(name) || /[^\t -~]/.test(value));
+  return bad && `the header ${quoted(bad[0])} must have a plain name, and a value in ASCII`;
+}
+
+export function reportsProblem(reports: readonly CheckReport[]): Problem {
+  return (
+    rangeProblem("the number of reports", reports.length, 1, LIMITS.reports) ??
+    firstOf(
+      reports.flatMap(({ id, ifIndex, removal, results }) => [
+        id === "" ? undefined : nameProblem("id", id),
+        numberProblem("ifIndex", ifIndex, 1),
+        reasonProblem(removal),
+        rangeProblem("the number of results", results.length, 0, LIMITS.checks),
+        ...results.map(({ output }) => textProblem("output", output, LIMITS.outputBytes)),
+      ]),
+    )
+  );
+}
+
+export function reasonProblem(reason: string | undefined): Problem {
+  return reason === undefined ? undefined : textProblem("reason", reason, LIMITS.outputBytes);
+}
+
+export function nameProblem(field: string, name: string): Problem {
+  if (/\p{Cc}/u.test(name)) return `${field} must have no control characters`;
+  return textProblem(field, name, LIMITS.nameBytes, 1);
+}
+
+function textProblem(field: string, text: string, bytesMax: number, bytesMin = 0): Problem {
+  if (/\p{Cs}/u.test(text)) return `${field} must be Unicode text, but has a lone surrogate`;
+  const bytes = utf8Bytes(text);
+  if (bytes >= bytesMin && bytes <= bytesMax) return undefined;
+  return `${field} must have ${bytesMin} to ${bytesMax} bytes, not ${bytes}`;
+}
+
+function hostProblem(field: string, host: string): Problem {
+  const octets = parseIp(host);
+  const isGood = octets?.some((octet) => octet > 0) ?? (host.length < 254 && HOST_NAME.test(host));
+  if (isGood) return undefined;
+  return `${field} must be a host name or an IP address that others can reach, without a port, not ${quoted(host)}`;
+}
+
+function metaProblem(meta: Pairs): Problem {
+  return (
+    rangeProblem("the number of keys in meta", meta.length, 0, LIMITS.metaPairs) ??
+    firstOf(
+      meta.map(([key, value]) =>
+        key.length <= LIMITS.metaKeyBytes && /^[\w-]+$/.test(key)
+          ? textProblem(`the value of ${quoted(key)} in meta`, value, LIMITS.metaValueBytes)
+          : `a key in meta must be 1 to ${LIMITS.metaKeyBytes} letters, digits, _ and -, not ${quoted(key)}`,
+      ),
+    )
+  );
+}
+
+function rangeProblem(field: string, value: number, min: number, max: number): Problem {
+  if (Number.isSafeInteger(value) && value >= min && value <= max) return undefined;
+  return `${field} must be an integer from ${min} to ${max}, not ${value}`;
+}
+
+function sizeProblem(what: string, bytes: number): Problem {
+  if (bytes <= LIMITS.definitionBytes) return undefined;
+  return `${what} must take at most ${LIMITS.definitionBytes} bytes, not ${bytes}`;
+}
+
+/** What the outputs add to the encoded checks. From 128 bytes on, a length takes a second byte. */
+function outputOf(checks: readonly Check[]): number {
+  const sizes = checks.map(({ output }) => utf8Bytes(output));
+  return sizes.reduce((sum, bytes) => sum + bytes + (bytes < 128 ? 0 : 1), 0);
+}
+
+export function quoted(text: string): string {
+  return JSON.stringify(text.length > 60 ? `${text.slice(0, 60)}...` : text);
+}

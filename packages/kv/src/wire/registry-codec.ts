@@ -1,0 +1,132 @@
+/** The bytes of the registry's records, and of the parts of its commands (see docs/wire/kv.md). */
+
+import type { CheckReport, Subject } from "../model/registry/commands.ts";
+import {
+  CHECK_STATUSES,
+  CHECK_TYPES,
+  type Check,
+  type CheckDefinition,
+  type CheckResult,
+  EVENT_TYPES,
+  type Instance,
+  NODE_STATES,
+  type NodeDefinition,
+  type Pairs,
+  type Registration,
+  type RegistryEvent,
+  type RegistryHead,
+  type RegistryNode,
+  type ServiceName,
+  type TaggedAddress,
+} from "../model/registry/records.ts";
+import {
+  atMost,
+  BOOLEAN,
+  type Field,
+  type Fields,
+  listOf,
+  optional,
+  type RecordCodec,
+  readName,
+  recordCodec,
+  struct,
+  textField,
+  VARINT,
+} from "./field-codec.ts";
+
+export const TEXT: Field<string> = textField();
+
+export function oneOf<Name>(what: string, names: readonly Name[]): Field<Name> {
+  return {
+    write: (writer, name) => writer.u8(names.indexOf(name)),
+    read: (reader) => readName(reader, what, names),
+  };
+}
+
+/** No valid definition has a longer list, because each item takes a byte of its size. */
+function shortList<Item>(item: Field<Item>): Field<readonly Item[]> {
+  return listOf(item, atMost(16_384, "items", 1));
+}
+
+const PAIRS: Field<Pairs> = shortList<Pairs[number]>({
+  write(writer, [name, value]) {
+    writer.string(name);
+    writer.string(value);
+  },
+  read: (reader) => [reader.string(), reader.string()],
+});
+
+const DEFINITION: Fields<CheckDefinition> = {
+  ...{ id: TEXT, name: TEXT, notes: TEXT, type: oneOf("type", CHECK_TYPES), target: TEXT },
+  ...{ intervalMs: VARINT, timeoutMs: VARINT, method: TEXT, headers: PAIRS, body: TEXT },
+  ...{ usesTls: BOOLEAN, skipsVerification: BOOLEAN, serverName: TEXT },
+  ...{ successesToPass: VARINT, failuresToWarn: VARINT, failuresToFail: VARINT },
+  removeAfterMs: VARINT,
+};
+const RESULT: Fields<CheckResult> = { status: oneOf("status", CHECK_STATUSES), output: TEXT };
+
+export const CHECK_DEFINITION: Field<CheckDefinition> = struct(DEFINITION);
+export const CHECK: Field<Check> = struct<Check>({ ...DEFINITION, ...RESULT });
+export const CHECKS: Field<readonly Check[]> = shortList(CHECK);
+
+const OF_REGISTRATION: Fields<Registration> = {
+  ...{ id: TEXT, service: TEXT, address: TEXT, port: VARINT, tags: shortList(TEXT), meta: PAIRS },
+  taggedAddresses: shortList(struct<TaggedAddress>({ tag: TEXT, address: TEXT, port: VARINT })),
+  ...{ passingWeight: VARINT, warningWeight: VARINT },
+  ...{ allowsTagOverride: BOOLEAN, isDeclared: BOOLEAN, checks: CHECKS },
+};
+export const REGISTRATION: Field<Registration> = struct(OF_REGISTRATION);
+
+const OF_NODE: Fields<NodeDefinition> = {
+  ...{ name: TEXT, address: TEXT, meta: PAIRS },
+  ...{ gossipName: TEXT, session: TEXT, owner: TEXT },
+};
+export const NODE_DEFINITION: Field<NodeDefinition> = struct(OF_NODE);
+
+export const SUBJECT: Fields<Subject> = { node: TEXT, id: TEXT, service: TEXT };
+
+export const REPORTS: Field<readonly CheckReport[]> = shortList(
+  struct<CheckReport>({
+    ...{ id: TEXT, ifIndex: VARINT },
+    results: shortList(struct<CheckReport["results"][number]>({ id: TEXT, ...RESULT })),
+    removal: optional(TEXT),
+  }),
+);
+
+export const INSTANCE_RECORD: RecordCodec<Instance> = recordCodec(
+  'state record "instance"',
+  struct<Instance>({
+    ...OF_REGISTRATION,
+    ...{ node: TEXT, maintenance: optional(TEXT), createIndex: VARINT, modifyIndex: VARINT },
+  }),
+);
+
+export const REGISTRY_NODE_RECORD: RecordCodec<RegistryNode> = recordCodec(
+  'state record "node of the registry"',
+  struct<RegistryNode>({
+    ...OF_NODE,
+    ...{ state: oneOf("state", NODE_STATES), downAtMs: VARINT, silentMs: VARINT },
+    ...{ checks: CHECKS, maintenance: optional(TEXT), instances: VARINT },
+    ...{ createIndex: VARINT, modifyIndex: VARINT, version: VARINT },
+  }),
+);
+
+export const NAME_RECORD: RecordCodec<ServiceName> = recordCodec(
+  'state record "service name"',
+  struct<ServiceName>({ name: TEXT, instances: VARINT, removalIndex: VARINT }),
+);
+
+export const HEAD: Field<RegistryHead> = struct<RegistryHead>({
+  ...{ index: VARINT, baseIndex: VARINT, floorIndex: VARINT },
+  ...{ servicesIndex: VARINT, nodesIndex: VARINT, healthIndex: VARINT },
+  ...{ nodes: VARINT, instances: VARINT },
+});
+export const HEAD_RECORD: RecordCodec<RegistryHead> = recordCodec('state record "registry"', HEAD);
+
+export const EVENT_RECORD: RecordCodec<RegistryEvent> = recordCodec(
+  'state record "event of the registry"',
+  struct<RegistryEvent>({
+    ...{ index: VARINT, atMs: VARINT, type: oneOf("type", EVENT_TYPES) },
+    ...{ ...SUBJECT, reason: TEXT },
+  }),
+);

@@ -1,0 +1,266 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { encodeUtf8, latin1 } from "@caucus/base";
+import fc from "fast-check";
+import { readInstance, readServiceName } from "../src/core/registry/registry-records.ts";
+import { checkRecord, restoreState } from "../src/index.ts";
+import { REGISTRY_ROW_BOUNDS } from "../src/model/key-layout.ts";
+import {
+  type Check,
+  FEED_PAGE,
+  FEED_START,
+  type FeedCursor,
+  type Registration,
+  type RegistryCommand,
+  readFeedPage,
+  readRegistryEvent,
+  readRegistryHead,
+  readRegistryNode,
+} from "../src/registry.ts";
+import { grant, put, ROOT, SecuredState } from "./secured-state.ts";
+
+function ttl(id: string, more: Partial<Check> = {}): Check {
+  return {
+    ...{ id, name: id, notes: "", type: "ttl", target: "", intervalMs: 1_000, timeoutMs: 0 },
+    ...{ method: "", headers: [], body: "", usesTls: false, skipsVerification: false },
+    ...{ serverName: "", successesToPass: 0, failuresToWarn: 0, failuresToFail: 0 },
+    ...{ removeAfterMs: 0, status: "critical", output: "", ...more },
+  };
+}
+
+function register(node: string, id: string, service: string, more: Partial<Registration> = {}) {
+  const registration = {
+    ...{ id, service, address: "", port: 80, tags: [], meta: [], taggedAddresses: [], checks: [] },
+    ...{ passingWeight: 1, warningWeight: 1, allowsTagOverride: false, isDeclared: false, ...more },
+  };
+  return {
+    kind: "register-instance",
+    node,
+    registration,
+    replaces: "",
+    keepsChecks: false,
+  } as const;
+}
+
+function deregister(node: string, id: string, service: string): RegistryCommand {
+  return { kind: "deregister-instance", node, id, service, reason: "done" };
+}
+
+function claim(name: string, ifVersion = 0, owner = "", session = "s"): RegistryCommand {
+  const definition = { name, address: "10.0.0.1", meta: [], gossipName: name, session, owner };
+  return { kind: "claim-node", definition, ifVersion };
+}
+
+function registry(...commands: RegistryCommand[]) {
+  const secured = new SecuredState(9);
+  const run = (command: RegistryCommand) => secured.outcome(ROOT, command);
+  for (const command of commands) assert.equal(run(command), "ok");
+  return { secured, run, state: secured.state, head: () => readRegistryHead(secured.state) };
+}
+
+test("K120: each change has an index and an event, and what changes nothing has neither", () => {
+  const web = register("a", "w", "Web", { checks: [ttl("c")] });
+  const { head, run, state } = registry(claim("a"), web);
+  const results = [{ id: "c", status: "passing", output: "fine" }] as const;
+  run({
+    kind: "report-checks",
+    node: "a",
+    reports: [{ id: "w", ifIndex: 3, results, removal: undefined }],
+  });
+  run(web);
+  run(deregister("a", "w", "other"));
+  assert.equal(readInstance(state, "a", "w")?.checks[0]?.status, "passing");
+  run({ kind: "remove-node", node: "a", ifVersion: 0, reason: "gone" });
+  const events = [2, 3, 4, 5, 6].map((index) => readRegistryEvent(state, index));
+  assert.deepEqual(
+    events.map((event) => `${event?.type} ${event?.id} ${event?.reason}`),
+    [
+      "registered  ",
+      "registered w ",
+      "passing w check c is passing: fine",
+      "removed w gone",
+      "removed  gone",
+    ],
+  );
+  assert.deepEqual(
+    [head().index, head().nodes, head().instances, state.counters.revision],
+    [6, 0, 0, 1],
+  );
+});
+
+test("the registry needs level 9, and so does a role that names it", () => {
+  const secured = new SecuredState(8);
+  assert.match(secured.outcome(ROOT, claim("a")), /^state-level/);
+  assert.throws(() => secured.role("r", [grant("web", "discover")]), /state-level/);
+});
+
+test("bad registrations are refused with the cause, and change nothing", () => {
+  const { head, run } = registry(claim("a"));
+  const cases: [Partial<Registration>, RegExp][] = [
+    [{ service: "a\nb" }, /control characters/],
+    [{ port: 65_536 }, /port must be an integer from 0 to 65535/],
+    [{ address: "0.0.0.0" }, /others can reach/],
+    [{ address: "10.0.0.1:80" }, /without a port/],
+    [{ meta: [["a b", ""]] }, /a key in meta/],
+    [{ tags: Array(20).fill("x".repeat(1_000)) }, /at most 16384 bytes/],
+    [{ checks: [ttl("c"), ttl("c")] }, /two checks/],
+    [{ checks: Array.from({ length: 17 }, (_, at) => ttl(`c${at}`)) }, /at most 16 checks/],
+    [{ checks: [ttl("c", { type: "http", timeoutMs: 1, target: "file:///etc" })] }, /http:\/\//],
+  ];
+  for (const [more, cause] of cases) assert.match(run(register("a", "w", "web", more)), cause);
+  assert.match(run(register("b", "w", "web")), /there is no node "b"/);
+  assert.equal(head().index, 2);
+});
+
+test("a node has at most 1,000 instances, which leave with it", () => {
+  const all = Array.from({ length: 1_000 }, (_, at) => register("a", `w${at}`, "web"));
+  const { head, run } = registry(claim("a"), claim("a-b"), register("a-b", "w", "web"), ...all);
+  assert.match(run(register("a", "more", "web")), /^quota: node a has 1000 instances/);
+  assert.equal(run(register("a", "w1", "web", { port: 81 })), "ok");
+  run({ kind: "remove-node", node: "a", ifVersion: 0, reason: "" });
+  assert.deepEqual([head().nodes, head().instances], [1, 1]);
+});
+
+test("K121: a name goes with the event of its last removal, and a copy that is further behind loads anew", () => {
+  const { head, run, state } = registry(
+    claim("a"),
+    register("a", "o", "Old"),
+    deregister("a", "o", "old"),
+  );
+  const cursor = { index: 3, seenIndex: 3, from: undefined };
+  for (let port = 1; head().index < 10_003; port++) run(register("a", "w", "web", { port }));
+  assert.deepEqual([readServiceName(state, "old")?.removalIndex, head().floorIndex], [4, 1]);
+  assert.equal(readFeedPage(state, cursor)?.isFirst, false);
+  run(register("a", "w", "web", { port: 0 }));
+  assert.deepEqual([readServiceName(state, "old"), head().floorIndex], [undefined, 4]);
+  assert.equal(readFeedPage(state, cursor)?.isFirst, true);
+});
+
+test("K122: a restored registry has the same records, under higher indexes", () => {
+  const { head, state } = registry(claim("a"), register("a", "w", "web"));
+  const before = readInstance(state, "a", "w");
+  restoreState(state, { origin: "old", nowMs: 0, revokesTokens: false });
+  const { index, nodes, instances, ...indexes } = head();
+  assert.ok(index > 1e9 && Object.values(indexes).every((each) => each === index));
+  assert.deepEqual([readInstance(state, "a", "w"), nodes, instances], [before, 1, 1]);
+  assert.equal(readRegistryEvent(state, index)?.id, "w");
+  assert.equal(readFeedPage(state, { index: 3, seenIndex: 3, from: undefined })?.isFirst, true);
+  const records = state.scan({ from: encodeUtf8("r"), to: encodeUtf8("s"), limit: 100 });
+  assert.deepEqual(records.map(checkRecord), Array(6).fill("registry"));
+});
+
+test("K123: late claims, marks, reports and removals do nothing", () => {
+  const { head, run, state } = registry(
+    claim("a"),
+    register("a", "w", "web"),
+    claim("a", 2, "", "t"),
+  );
+  run(claim("a", 2));
+  run(claim("a", 0));
+  run({ kind: "mark-node", node: "a", ifVersion: 2, state: "down", downAtMs: 1, silentMs: 0 });
+  run({ kind: "remove-node", node: "a", ifVersion: 2, reason: "" });
+  run({
+    kind: "report-checks",
+    node: "a",
+    reports: [{ id: "w", ifIndex: 2, results: [], removal: "" }],
+  });
+  const node = readRegistryNode(state, "a");
+  assert.deepEqual(
+    [head().index, node?.session, node?.modifyIndex, node?.instances],
+    [4, "t", 2, 1],
+  );
+});
+
+test("K124: pages of a changing state add up to the state of their head", () => {
+  const many = Array.from({ length: 700 }, (_, at) => register("a", `i${at}`, `s${at % 7}`));
+  const { run, state } = registry(claim("a"), ...many);
+  const change = fc.tuple(fc.nat(800), fc.nat(8), fc.boolean());
+  const property = fc.property(
+    fc.array(fc.array(change, { maxLength: 300, size: "max" }), { maxLength: 4 }),
+    (rounds) => {
+      const copy = new Map<string, string>();
+      let cursor: FeedCursor = FEED_START;
+      for (let isWhole = false; !isWhole || rounds.length > 0; ) {
+        for (const [at, of, goes] of rounds.pop() ?? []) {
+          const replaces = readInstance(state, "a", `i${at}`)?.service ?? "";
+          run(
+            goes
+              ? deregister("a", `i${at}`, replaces || "s")
+              : { ...register("a", `i${at}`, `s${of}`), replaces },
+          );
+        }
+        const read = readFeedPage(state, cursor);
+        assert.ok(read !== undefined);
+        const page = FEED_PAGE.decode(FEED_PAGE.encode(read));
+        for (const { key, value } of page.rows) {
+          if (value === undefined) copy.delete(latin1(key));
+          else copy.set(latin1(key), latin1(value));
+        }
+        [cursor, isWhole] = [page.next, page.head !== undefined];
+      }
+      const rows = state.scan({ ...REGISTRY_ROW_BOUNDS, limit: 2_000 });
+      assert.deepEqual(copy, new Map(rows.map(({ key, value }) => [latin1(key), latin1(value)])));
+    },
+  );
+  fc.assert(property, { numRuns: 10 });
+});
+
+test("K124: no cursor leads to keys or tokens, and an older state gives no page", () => {
+  const { secured, state } = registry(claim("a"));
+  secured.apply(ROOT, put("k"));
+  secured.token("t", ["reader"]);
+  for (const from of ["", "a", "d", "v"]) {
+    const { rows = [] } =
+      readFeedPage(state, { index: 2, seenIndex: 2, from: encodeUtf8(from) }) ?? {};
+    assert.deepEqual(
+      rows.map(({ key }) => latin1(key)),
+      from === "v" ? [] : ["r\x02a"],
+    );
+  }
+  assert.equal(readFeedPage(state, { index: 2, seenIndex: 3, from: undefined }), undefined);
+});
+
+test("K125: clients change only their services, and agents only their nodes", () => {
+  const { secured, state } = registry(claim("m", 0, "member"), register("m", "d", "db"));
+  const web = secured.user("web", grant("web", "register"));
+  secured.role("nodes", [], { rights: ["registry:node"] });
+  const [one, two] = [secured.token("one", ["nodes"]), secured.token("two", ["nodes"])];
+  const marked = {
+    kind: "mark-node",
+    ifVersion: 4,
+    state: "down",
+    downAtMs: 1,
+    silentMs: 0,
+  } as const;
+  assert.equal(secured.outcome(one, claim("a", 0, "token:one")), "ok");
+  assert.equal(secured.outcome(web, register("a", "w", "WEB-1")), "ok");
+  const denied = [
+    [web, register("a", "x", "db")],
+    [web, { ...register("m", "d", "web"), replaces: "db" }],
+    [web, deregister("m", "d", "db")],
+    [web, { kind: "set-maintenance", node: "a", id: "", service: "", reason: "" }],
+    [web, { kind: "remove-node", node: "a", ifVersion: 0, reason: "" }],
+    [web, claim("external", 0, "", "")],
+    [web, claim("b", 0, "token:web")],
+    [one, register("a", "x", "web")],
+    [one, claim("b", 0, "token:two")],
+    [one, claim("m", 2, "token:one")],
+    [two, claim("a", 4, "token:two")],
+    [two, { ...marked, node: "a" }],
+    [two, { kind: "remove-node", node: "a", ifVersion: 4, reason: "" }],
+    [
+      two,
+      {
+        kind: "report-checks",
+        node: "a",
+        reports: [{ id: "w", ifIndex: 5, results: [], removal: "" }],
+      },
+    ],
+  ] as const;
+  for (const [user, command] of denied)
+    assert.match(secured.outcome(user, command), /^permission-denied/);
+  assert.match(secured.outcome(web, register("m", "d", "web")), /belongs to another service/);
+  assert.equal(secured.outcome(web, deregister("m", "d", "web")), "ok");
+  assert.equal(readInstance(state, "m", "d")?.service, "db");
+  assert.throws(() => secured.role("r", [grant("Web", "discover")]), /lower case/);
+});
