@@ -86,6 +86,13 @@ export { chosenMetricsSchema, metricsSchema, prometheusSchema } from "./metrics.
 export type { ProblemBody } from "./problem.ts";
 export { PROBLEM_TYPE, problemResponses } from "./problem.ts";
 export {
+  registryCommandSchema,
+  registryFeedSchema,
+  registryGrantsSchema,
+  registryIndexSchema,
+  registryPresenceSchema,
+} from "./registry-feed.ts";
+export {
   caSchema,
   INVITATION_TTL_MS,
   type InvitationBody,

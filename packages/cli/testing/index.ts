@@ -29,5 +29,6 @@ export {
   type ProcessClusterOptions,
   withCluster,
 } from "./process-cluster.ts";
+export { AgentProcess, RegistryCluster } from "./registry-cluster.ts";
 export { SmallDisk, whyNoDisks } from "./small-disk.ts";
 export { haveVoters, votersOf } from "./voters.ts";

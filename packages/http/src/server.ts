@@ -59,6 +59,7 @@ import { registerBackupRoutes } from "./routes/operations/backup.ts";
 import { registerHealthRoutes } from "./routes/operations/health.ts";
 import { registerLogLevelRoutes } from "./routes/operations/log-level.ts";
 import { registerMetricsRoutes } from "./routes/operations/metrics.ts";
+import { registerAgentRoutes } from "./routes/services/agent-routes.ts";
 import { registerSocketRoute } from "./routes/socket/socket.ts";
 import { registerTransactionRoutes } from "./routes/txn/transactions.ts";
 import { registerWatchRoutes } from "./routes/watch/watch.ts";
@@ -136,7 +137,7 @@ export async function createHttpServer(
   const dialects = servedDialects(config);
   await addRequestPath(app, { config, server, connections, health, dialects, measure });
   const forwarder = createForwarder(app, config, server.stopping);
-  const ofAgent = security && forwarder && new AgentGate({ forwarder, refusals, security });
+  const ofAgent = security && forwarder && new AgentGate({ config, forwarder, refusals, security });
   const gate = exceptHealthPort(ofAgent ?? serverGate(server), health);
   const administration = server.service;
   await registerRoutes(
@@ -280,6 +281,7 @@ async function registerRoutes(
   registerLogLevelRoutes(typed, config);
   registerBackupRoutes(typed, config);
   registerQuotaRoutes(typed);
+  registerAgentRoutes(typed, config);
   registerHealthRoutes(typed, context);
   registerMetricsRoutes(typed, context, metricsOfDialects);
   await registerKeyRoutes(typed, context, server.stopping);

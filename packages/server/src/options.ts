@@ -8,6 +8,7 @@ import {
   type NodeMetrics,
   TimeSlices,
 } from "@caucus/node";
+import type { RunningRegistry } from "@caucus/registry";
 import type { JwtVerifier, NodeSecurity } from "@caucus/security";
 import type { Audit } from "./audit/auditor.ts";
 
@@ -31,6 +32,8 @@ export interface ServerOptions {
   readonly access?: AccessControl | undefined;
   /** If absent, the routes for backups answer 503. */
   readonly backups?: Backups | undefined;
+  /** If absent, the routes of the service registry answer 503. */
+  readonly registry?: RunningRegistry | undefined;
   /** If absent, nothing is recorded. */
   readonly audit?: Audit | undefined;
   /** If absent, no JWT is accepted. */

@@ -21,10 +21,11 @@ const ARROWS: ReadonlyMap<string, readonly string[] | "any"> = new Map<
   ["packages/security", []],
   ["packages/rpc", ["raft", "security"]],
   ["packages/node", ["chitchat", "raft", "kv", "storage", "rpc", "security"]],
-  ["packages/server", ["kv", "node", "security"]],
-  ["packages/http", ["api", "node", "server", "security"]],
+  ["packages/registry", ["kv", "node"]],
+  ["packages/server", ["kv", "node", "registry", "security"]],
+  ["packages/http", ["api", "node", "registry", "server", "security"]],
   ["packages/etcd", ["kv", "node", "server", "security"]],
-  ["packages/cli", ["api", "client", "node", "server", "http", "etcd", "security"]],
+  ["packages/cli", ["api", "client", "node", "registry", "server", "http", "etcd", "security"]],
   ["packages/dashboard", ["client"]],
   ["deploy", "any"],
   ["compat", "any"],
@@ -100,7 +101,8 @@ function refusal(path: string, folder: string, specifier: string): string | unde
     return `sim/src/${from} must not import sim/src/${to}`;
   }
   const target = siblingOf(specifier);
-  if (isPure(path) && target !== "base")
+  // The records of the registry are part of the replicated state, and as pure as its rules.
+  if (isPure(path) && target !== "base" && specifier !== "@caucus/kv/registry")
     return "core and wire import only themselves and @caucus/base";
   if (target === undefined || target === nameOf(folder)) return undefined;
   return mayImport(folder, target) ? undefined : `${folder} must not import it`;

@@ -10,6 +10,7 @@ const LAYERS: ReadonlyMap<string, string> = new Map([
   ],
   ["rpc", "server peers calls receipts limits grpc"],
   ["kv", "core wire model"],
+  ["registry", "member probes driver core"],
   ["server", "metrics locks streams auth audit admission"],
   ["etcd", "source transport services calls generated"],
   ["http", "dialects routes auth connections forwarding websockets hooks errors schemas"],

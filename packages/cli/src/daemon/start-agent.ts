@@ -1,8 +1,10 @@
 /** Assembles a node without Raft: its gossip, and the HTTP server on top. */
 import { CaucusError, type Logger } from "@caucus/base";
 import { createAgentService, startGossip } from "@caucus/node";
+import type { RunningRegistry } from "@caucus/registry";
 import { ExitError } from "../framework/command/exit-codes.ts";
 import type { AgentSettings, RunningMember } from "../options/settings.ts";
+import { startAgentRegistry } from "./agent-registry.ts";
 import { openFilesMax } from "./open-files.ts";
 import { startHttp } from "./start-http.ts";
 
@@ -16,7 +18,9 @@ export async function startAgent(settings: AgentSettings, logger: Logger): Promi
       throw gossipFailure(CaucusError.from(thrown));
     },
   );
+  let registry: RunningRegistry | undefined;
   try {
+    registry = startAgentRegistry(settings, gossip.service, logger);
     // The server of `gossip-kv` prints this line.
     logger.info(`Chitchat API server starting on ${addresses.api}`);
     const http = await startHttp({
@@ -26,6 +30,7 @@ export async function startAgent(settings: AgentSettings, logger: Logger): Promi
       filesMax: openFilesMax(),
       service: createAgentService({ ...about, gossip: gossip.service }),
       gossip: gossip.service,
+      registry,
       logger,
     });
     return {
@@ -33,11 +38,13 @@ export async function startAgent(settings: AgentSettings, logger: Logger): Promi
       failed: new Promise<never>(() => {}),
       progress: undefined,
       async stop(): Promise<void> {
+        await registry?.stop();
         await gossip.leave();
         await http.close();
       },
     };
   } catch (thrown) {
+    await registry?.stop();
     await gossip.leave();
     throw thrown;
   }

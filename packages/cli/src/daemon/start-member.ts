@@ -2,6 +2,7 @@
 import { assertNever, CaucusError, type Logger } from "@caucus/base";
 import type { GrpcConnections } from "@caucus/http";
 import { type RunningNode, refuseStrayFiles, startNode } from "@caucus/node";
+import { type RunningRegistry, startRegistry } from "@caucus/registry";
 import { JwtVerifier } from "@caucus/security";
 import { ExitError, exitNameOf, isDiskFull, systemCode } from "../framework/command/exit-codes.ts";
 import { deniedDirectory } from "../framework/denied-directory.ts";
@@ -28,8 +29,10 @@ export async function startMember(
   const node = await startNodeOf(settings, filesMax, logger);
   const isRestart = node.service.status().cluster !== undefined;
   let audit: RunningAudit | undefined;
+  let registry: RunningRegistry | undefined;
   const schedule = settings.backup && new BackupSchedule(settings.backup, node, logger);
   const stopNode = async (): Promise<void> => {
+    await registry?.stop();
     jwt?.close();
     schedule?.stop();
     await audit?.close();
@@ -38,13 +41,17 @@ export async function startMember(
   try {
     audit =
       security && settings.audit && (await startAudit(settings.audit, node, security, logger));
+    const { gossip } = node;
+    registry =
+      gossip &&
+      settings.registry &&
+      startRegistry({ kind: "member", node }, gossip, settings.registry, logger);
     const http = await startHttp({
       ...settings.http,
-      ...{ node, filesMax, logger, jwt, audit },
+      ...{ node, filesMax, logger, jwt, audit, gossip, registry },
       api: settings.addresses.api,
       etcd: settings.etcd && { ...settings.etcd, address: settings.addresses.etcd ?? "" },
       service: node.service,
-      gossip: node.gossip,
       access: node.access,
       backups: node.backups,
       metrics: node.metrics,
@@ -61,6 +68,7 @@ export async function startMember(
         // writes to the leader through the HTTP server, which closes next. Requests in progress are
         // still answered; new ones go elsewhere. On a shared port, closing the server stops the
         // node too.
+        await registry?.stop();
         await node.handOver();
         await http.close();
         await stopNode();

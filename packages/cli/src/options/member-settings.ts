@@ -19,6 +19,7 @@ import type { GossipFlags } from "./gossip-schema.ts";
 import { type HttpFlags, RATE_LIMIT_WINDOW_MS } from "./http-schema.ts";
 import { jwtSettings } from "./jwt-schema.ts";
 import type { NodeFlags } from "./node-schema.ts";
+import { registrySettings } from "./registry-schema.ts";
 import { type Addresses, resolveAddresses } from "./resolve-addresses.ts";
 import type { AgentSettings, HttpSettings, MemberSettings } from "./settings.ts";
 
@@ -56,7 +57,8 @@ export function resolveAgentSettings(flags: NodeFlags, version: string): AgentSe
   etcdSettings(flags);
   const addresses = addressesOf(flags);
   const gossip = gossipOptions(flags, addresses);
-  return { addresses, version, gossip, http: httpSettings(flags, addresses) };
+  const registry = registrySettings(flags);
+  return { addresses, version, gossip, registry, http: httpSettings(flags, addresses) };
 }
 
 /**
@@ -88,11 +90,15 @@ export function resolveMemberSettings(
       "'single' mode cannot be used together with 'join' configuration: --bootstrap (single = true) creates a cluster of one node, and --join joins other nodes; use only one of them",
     );
   }
+  if (flags.agentTokenFile !== undefined) {
+    throw new CaucusError("invalid_argument", "--agent-token-file is for nodes without --id");
+  }
   const { storage } = flags;
   return {
     addresses,
     gossip: gossipOptions(flags, addresses),
     http: httpSettings(flags, addresses),
+    registry: registrySettings(flags),
     etcd: etcdSettings(flags),
     jwt: jwtSettings(flags),
     audit: auditSettings(flags),

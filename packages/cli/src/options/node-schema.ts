@@ -21,6 +21,7 @@ import { ETCD_SCHEMA, type EtcdFlags } from "./etcd-schema.ts";
 import { GOSSIP_SCHEMA, type GossipFlags } from "./gossip-schema.ts";
 import { HTTP_SCHEMA, type HttpFlags } from "./http-schema.ts";
 import { JWT_SCHEMA, type JwtFlags } from "./jwt-schema.ts";
+import { REGISTRY_SCHEMA, type RegistryFlags } from "./registry-schema.ts";
 import { SECURITY_SCHEMA, type SecurityFlags } from "./security-schema.ts";
 
 /** The level and the format of log lines; the same flags for every command that runs nodes. */
@@ -80,6 +81,7 @@ export type NodeFlags = IdentityFlags &
   GossipFlags &
   HttpFlags &
   EtcdFlags &
+  RegistryFlags &
   SecurityFlags &
   JwtFlags &
   AuditFlags &
@@ -276,6 +278,7 @@ export const NODE_SCHEMA: OptionSchema<NodeFlags> = {
   ...GOSSIP_SCHEMA,
   ...HTTP_SCHEMA,
   ...ETCD_SCHEMA,
+  ...REGISTRY_SCHEMA,
   ...SECURITY_SCHEMA,
   ...JWT_SCHEMA,
   ...AUDIT_SCHEMA,
@@ -293,6 +296,7 @@ export const NODE_GROUPS: readonly OptionGroup[] = [
   group("Gossip and services", GOSSIP_SCHEMA),
   group("HTTP", HTTP_SCHEMA),
   group("The etcd API", ETCD_SCHEMA),
+  group("The service registry", REGISTRY_SCHEMA),
   group("Security", SECURITY_SCHEMA),
   group("JSON Web Tokens", JWT_SCHEMA),
   group("Audit log", AUDIT_SCHEMA),

@@ -7,13 +7,21 @@ import type { JwtOptions } from "@caucus/security";
 import type { ExitError } from "../framework/command/exit-codes.ts";
 import type { AuditSettings } from "./audit-schema.ts";
 import type { BackupSettings } from "./backup-schema.ts";
+import type { RegistrySettings } from "./registry-schema.ts";
 import type { Addresses } from "./resolve-addresses.ts";
 
 /** The settings of the node's HTTP server. */
 export type HttpSettings = HttpLimits &
   Omit<
     HttpServerOptions,
-    "service" | "gossip" | "grpc" | "logger" | "listenOption" | "warnings" | keyof HttpLimits
+    | "service"
+    | "gossip"
+    | "registry"
+    | "grpc"
+    | "logger"
+    | "listenOption"
+    | "warnings"
+    | keyof HttpLimits
   >;
 
 /** Everything that a node without Raft needs to start, resolved from its flags. */
@@ -22,6 +30,8 @@ export interface AgentSettings {
   readonly version: string;
   readonly gossip: GossipOptions;
   readonly http: HttpSettings;
+  /** Undefined: the node takes no part in the service registry. */
+  readonly registry?: RegistrySettings | undefined;
 }
 
 /** Everything that one member needs to start, resolved from its flags. */

@@ -1,6 +1,6 @@
 /**
  * The gate of a node that has a secret but no Raft. It knows no tokens or roles, so it asks a member
- * about each request to its own routes, and remembers nothing.
+ * about each request to its own routes. Only the registry remembers the answers.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
@@ -20,8 +20,10 @@ import { identityOf, type NodeSecurity } from "@caucus/security";
 import type { Server } from "@caucus/server";
 import type { FastifyRequest } from "fastify";
 import type { Forwarder } from "../forwarding/forwarder.ts";
+import type { HttpServerOptions } from "../options.ts";
 import { callOf } from "./calls.ts";
 import type { Gate } from "./gate.ts";
+import { registryOf } from "./registry-access.ts";
 
 /** H132: the pause before a member is asked again whether a stream may go on, in ms. */
 const RECHECK_MS = 500;
@@ -33,6 +35,7 @@ const BEARER = /^[\w.~+/-]+=*$/;
 const WITHOUT_KEYS: Caller = uncheckedCaller(REFUSED_WITHOUT_RAFT);
 
 export interface AgentGateParts {
+  readonly config: Pick<HttpServerOptions, "registry">;
   readonly forwarder: Pick<Forwarder, "objection">;
   readonly security: Pick<NodeSecurity, "mode">;
   readonly refusals: Server["refusals"];
@@ -49,6 +52,7 @@ export class AgentGate implements Gate {
   admit(request: FastifyRequest): Caller | Promise<Caller> {
     // The member judges it. All that this node can do with it is say that there is no member.
     if (request.routeOptions.config.isPassedOn === true) return WITHOUT_KEYS;
+    if (request.routeOptions.config.isOfRegistry === true) return this.#admitToRegistry(request);
     const call = callOf(request);
     const caller: Caller = {
       ...WITHOUT_KEYS,
@@ -64,6 +68,15 @@ export class AgentGate implements Gate {
 
   async reveals(request: FastifyRequest, right: Right): Promise<boolean> {
     return (await this.#objectionWithinLimit(request, [toHave(right)])) === undefined;
+  }
+
+  async #admitToRegistry(request: FastifyRequest): Promise<Caller> {
+    const { bearer } = callOf(request).arrival;
+    const user = registryOf(this.#parts.config).userOf({ caller: WITHOUT_KEYS, bearer });
+    await user.rights().catch((thrown: unknown) => {
+      throw this.#noted(request, CaucusError.from(thrown));
+    });
+    return WITHOUT_KEYS;
   }
 
   async #objectionWithinLimit(

@@ -24,7 +24,7 @@ export function callOf(request: FastifyRequest): Call {
 }
 
 /** Empty if the header has another scheme. Browsers can't set it for a WebSocket. */
-function bearerOf({ headers }: FastifyRequest): string | undefined {
+export function bearerOf({ headers }: FastifyRequest): string | undefined {
   const { authorization, "sec-websocket-protocol": protocols } = headers;
   if (authorization !== undefined) return /^bearer +(\S+)$/i.exec(authorization)?.[1] ?? "";
   const offered = protocols?.split(",").map((protocol) => protocol.trim());

@@ -26,6 +26,11 @@ const PROBES: ReadonlySet<string | undefined> = new Set([
   "/metrics/prometheus",
 ]);
 
+const OF_AGENTS: ReadonlySet<string | undefined> = new Set([
+  "/api/registry/feed",
+  "/api/registry/presence",
+]);
+
 export function isProbe({ routeOptions }: FastifyRequest): boolean {
   return PROBES.has(routeOptions.url);
 }
@@ -50,7 +55,8 @@ export async function limitRequests(
     max,
     timeWindow: windowMs,
     cache: CLIENTS_MAX,
-    allowList: isProbe,
+    // The clients of an agent share its address, and must not use up what keeps it present.
+    allowList: (request) => isProbe(request) || OF_AGENTS.has(request.routeOptions.url),
     errorResponseBuilder: (_request, { ttl }) => tooMany(limit, ttl),
   });
 }

@@ -58,6 +58,7 @@ export async function registerOpenApi(
         { name: "access", description: "Tokens, roles, users and quotas" },
         { name: "cluster", description: "Members and their state" },
         { name: "admin", description: "Changing the cluster" },
+        { name: "agents", description: "How agents take part in the registry; not for clients" },
         { name: "health", description: "For supervisors and load balancers" },
         { name: "metrics", description: "For monitoring" },
         ...dialects.map((dialect) => ({

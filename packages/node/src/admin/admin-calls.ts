@@ -57,6 +57,10 @@ export interface AdminCalls {
   /** Leases are sent as text, because JSON numbers lose digits. */
   readonly "renew-leases": Call<{ readonly leases: readonly string[] }, LeaseTimes>;
   readonly "lease-time": Call<{ readonly lease: string }, { readonly remainingMs: number }>;
+  readonly "renew-presences": Call<
+    { readonly nodes: readonly string[] },
+    { readonly index: number }
+  >;
   readonly "compare-history": Call<HashReport, ComparedHashes>;
   /** The only call that any member answers. */
   readonly "digest-keys": Call<DigestRequest, { readonly digest: string }>;
@@ -154,6 +158,7 @@ const FIELDS: {
     result: { ttlsMs: listOf("times", index, RENEWED_LEASES_MAX) },
   },
   "lease-time": { request: { lease }, result: { remainingMs: index } },
+  "renew-presences": { request: { nodes: texts }, result: { index } },
   "digest-keys": {
     request: { cluster: key, revision: index, from: text, to: optional(text) },
     result: { digest: sha256 },

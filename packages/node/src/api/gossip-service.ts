@@ -28,6 +28,8 @@ export interface GossipedNode {
   /** Where it serves the etcd API, if it does. */
   readonly etcdAddress?: string | undefined;
   readonly version: string | undefined;
+  /** What it has given to `tellFailing`, unless that is empty. */
+  readonly failing?: string;
   /** Only nodes with a secret have these two. The secret in use comes first. */
   readonly securityMode?: SecurityMode | undefined;
   readonly secretIds?: readonly string[] | undefined;
@@ -107,6 +109,9 @@ export interface GossipService {
 
   /** Counters since the node started. */
   stats(): ChitchatStats;
+
+  /** Tells the other nodes which of this node's instances in the registry fail. */
+  tellFailing?(failing: string): void;
 
   service(): ServiceInfo;
   updateService(service: ServiceInfo): void;

@@ -29,6 +29,7 @@ export interface ActiveMember extends MemberContext {
   readonly clocks: ClockMonitor;
   readonly leases: LeaseKeeper;
   readonly disk: DiskKeeper;
+  readonly presencesRenewed: (nodes: readonly string[]) => void;
 }
 
 export interface ActiveMemberParts extends Omit<MemberContext, "routing" | "time" | "writes"> {
@@ -38,6 +39,7 @@ export interface ActiveMemberParts extends Omit<MemberContext, "routing" | "time
   readonly stalls: StallMonitor;
   readonly limits: AutopilotLimits;
   readonly yieldTo: YieldTo;
+  readonly presencesRenewed: ActiveMember["presencesRenewed"];
   readonly whyRefused: () => ServiceRefusal | undefined;
 }
 

@@ -3,6 +3,7 @@
  * are sent to the leader.
  */
 import { CaucusError, type Clock } from "@caucus/base";
+import { readRegistryHead } from "@caucus/kv/registry";
 import type { LogIndex } from "@caucus/raft";
 import type { AdminReply, AdminRequest, NodeCalls } from "@caucus/rpc";
 import {
@@ -171,6 +172,10 @@ const RUNNERS: Runners = {
   },
   "lease-time": async (active, { lease }) => {
     return { remainingMs: active.leases.remainingMs(BigInt(lease)) };
+  },
+  "renew-presences": async ({ presencesRenewed, state }, { nodes }) => {
+    presencesRenewed(nodes);
+    return { index: readRegistryHead(state).index };
   },
   "report-disk": async ({ disk }, report) => disk.answer(report),
   "compare-history": async ({ comparison }, report) => comparison.answer(report),

@@ -35,6 +35,7 @@ import { NodeMeter } from "./node-meter.ts";
 import type { NodeConfig } from "./node-options.ts";
 import { createNodeWatches } from "./node-watches.ts";
 import { RaftRunner } from "./raft-runner.ts";
+import { NodeRegistryHost } from "./registry-host.ts";
 import type { NodeEnd, RunningNode } from "./running-node.ts";
 
 /** Time that pending rpc calls get to finish when the node stops, in ms. */
@@ -46,6 +47,7 @@ export class ClusterNode implements RunningNode {
   readonly backups: NodeBackups;
   readonly metrics: NodeMeter;
   readonly slices: TimeSlices;
+  readonly registry: NodeRegistryHost;
   readonly #config: NodeConfig;
   readonly #storage: OpenedStorage;
   readonly #runtime: Runtime;
@@ -87,8 +89,7 @@ export class ClusterNode implements RunningNode {
       ...{ identity, self, logger },
       adopted: (cluster) => this.#raftRunner.adopt(cluster),
     });
-    const promises = this.#promises;
-    const receipts = this.#openReceipts();
+    const [promises, receipts] = [this.#promises, this.#openReceipts()];
     this.#handler = createNodeCallHandler({
       ...{ self, identity, stateLevel, receipts, promises, former, ended, active, clock },
       yieldsTo: () => this.#surrender.yielding?.to,
@@ -96,8 +97,7 @@ export class ClusterNode implements RunningNode {
     });
     const rpc = runtime.openRpc({ handler: this.#handler, receipts, rng, logger, security });
     this.#rpc = rpc;
-    const { calls } = rpc;
-    const { signal } = lifecycle;
+    const [{ calls }, { signal }] = [rpc, lifecycle];
     const context = { self, clock, calls, logger, signal, sleep: lifecycle.sleep };
     this.#context = context;
     const slices = new TimeSlices(clock, (turn) => runtime.defer(turn));
@@ -111,13 +111,15 @@ export class ClusterNode implements RunningNode {
       ...{ identity, storage, state, dataDirectory },
       isEnding: () => lifecycle.whyEnding() !== undefined,
     });
+    const registry = new NodeRegistryHost(lifecycle, () => this.service.administration);
+    this.registry = registry;
     const lastIndex = (): number => active()?.raft.driver.view().lastIndex ?? 0;
     const joiner = new Joiner({ self, stateLevel, calls, lastIndex });
     // The only timer of a node. It starts late: if anything above throws, none must keep running.
     this.#stopTicks = runtime.repeat(config.raftDriver.tickMs, () => this.#tick(stalls));
     this.#raftRunner = new RaftRunner({
       ...{ context, config, storage, runtime, lifecycle, deadlines, stalls, rpc, receipts },
-      ...{ joiner, slices, surrender: this.#surrender, ended, former, views },
+      ...{ joiner, slices, surrender: this.#surrender, ended, former, views, registry },
       gossip: () => this.gossip?.members() ?? [],
       isLinkedTo: (cluster) => this.gossip?.isLinkedTo?.(cluster) === true,
       committed: (latencyMs) => this.metrics.committed(latencyMs),

@@ -119,8 +119,8 @@ export interface MemberServiceParts {
 }
 
 export class MemberService implements KvService {
+  readonly administration: Administration;
   readonly #parts: MemberServiceParts;
-  readonly #administration: Administration;
   readonly #renewals: Renewals;
   readonly #reads: ReadPath;
   readonly #longReads: LongReads;
@@ -129,13 +129,13 @@ export class MemberService implements KvService {
     this.#parts = parts;
     this.#reads = new ReadPath(parts.clock);
     this.#longReads = new LongReads({ ...parts, require: () => this.#require(undefined) });
-    this.#administration = new Administration({
+    this.administration = new Administration({
       ...parts,
       require: () => this.#require("not_applied"),
     });
     this.#renewals = new Renewals({
       ...parts,
-      administration: this.#administration,
+      administration: this.administration,
       require: () => this.#require(undefined),
     });
   }
@@ -247,7 +247,7 @@ export class MemberService implements KvService {
     const { state } = this.#parts;
     const reading = await this.#read(options, "long", () => leaseReading(state, lease, keys));
     const asked = { lease: lease.toString() };
-    const { remainingMs } = await this.#administration.onLeader("lease-time", asked);
+    const { remainingMs } = await this.administration.onLeader("lease-time", asked);
     return { ...reading, remainingMs };
   }
 
@@ -277,23 +277,23 @@ export class MemberService implements KvService {
   }
 
   addLearner(request: LearnerRequest): Promise<MembershipResult> {
-    return this.#administration.onLeader("add-learner", request);
+    return this.administration.onLeader("add-learner", request);
   }
 
   changeMembership(request: MembershipRequest): Promise<MembershipResult> {
-    return this.#administration.onLeader("change-membership", request);
+    return this.administration.onLeader("change-membership", request);
   }
 
   removeMember(request: RemovalRequest): Promise<MembershipResult> {
-    return this.#administration.onLeader("remove-member", request);
+    return this.administration.onLeader("remove-member", request);
   }
 
   async transferLeadership(label: number | undefined): Promise<void> {
-    await this.#administration.onLeader("transfer-leadership", { label });
+    await this.administration.onLeader("transfer-leadership", { label });
   }
 
   setMembershipPolicy(request: PolicyRequest): Promise<MembershipPolicy> {
-    return this.#administration.onLeader("set-membership-policy", request);
+    return this.administration.onLeader("set-membership-policy", request);
   }
 
   async purgeLog(upTo?: LogIndex): Promise<LogIndex> {
@@ -370,7 +370,7 @@ export class MemberService implements KvService {
     const { route } = member.routing;
     if (route.kind !== "other") return member.autopilot.explain(self.key, false);
     const question = { key: self.key };
-    return this.#administration
+    return this.administration
       .askLeader("explain", question, EXPLAIN_TIMEOUT_MS)
       .then((told) => ({
         ...told,
@@ -381,7 +381,7 @@ export class MemberService implements KvService {
 
   /** Handles a request that another member sent because it believes this node leads. */
   answerAdmin(request: AdminRequest): Promise<AdminReply> {
-    return this.#administration.answer(request);
+    return this.administration.answer(request);
   }
 
   #read<T>(options: ReadOptions, of: WorkClass, query: () => T | Promise<T>): Promise<T> {

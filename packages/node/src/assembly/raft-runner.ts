@@ -22,6 +22,7 @@ import { withinRoom } from "../upkeep/disk/within-room.ts";
 import { type ActiveMember, createActiveMember } from "./active-member.ts";
 import type { Lifecycle } from "./lifecycle.ts";
 import type { NodeConfig } from "./node-options.ts";
+import type { NodeRegistryHost } from "./registry-host.ts";
 
 export interface RaftRunnerParts {
   readonly context: NodeContext;
@@ -33,6 +34,7 @@ export interface RaftRunnerParts {
   readonly stalls: StallMonitor;
   readonly slices: TimeSlices;
   readonly views: ListViews;
+  readonly registry: Pick<NodeRegistryHost, "renewed" | "written">;
   readonly rpc: NodeRpc;
   readonly receipts: ReceiptBook;
   readonly joiner: Joiner;
@@ -138,6 +140,7 @@ export class RaftRunner {
       changed: () => this.#changed(),
       mayWrite: (next) => this.#parts.views.preserve(next),
       written: (changes) => active.leases.written(changes),
+      registryWritten: () => this.#parts.registry.written(),
       applied: (index) => {
         applied.reached(index);
         this.#parts.applied();
@@ -152,6 +155,7 @@ export class RaftRunner {
       state: stateStore,
       space: storage.space,
       identify: this.#identify,
+      presencesRenewed: (nodes) => this.#parts.registry.renewed(nodes),
       whyRefused: () => lifecycle.whyRefused(),
       yieldTo: (to, members) => this.#yieldTo(to, members),
     });

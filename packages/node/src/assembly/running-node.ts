@@ -3,6 +3,7 @@ import type { CaucusError } from "@caucus/base";
 import type { GossipService } from "../api/gossip-service.ts";
 import type { KvService } from "../api/kv-service.ts";
 import type { NodeMetrics } from "../api/node-metrics.ts";
+import type { RegistryHost } from "../api/registry-host.ts";
 import type { AccessControl } from "../auth/access-control.ts";
 import type { Backups } from "../backup/node-backups.ts";
 import type { Formation } from "../membership/bootstrap/bootstrap.ts";
@@ -24,6 +25,7 @@ export interface RunningNode {
   readonly access: AccessControl;
   readonly backups: Backups;
   readonly metrics: NodeMetrics;
+  readonly registry: RegistryHost;
   /**
    * gRPC connections: their counts, and the limit on those from strangers. A process that may open
    * only a few files lowers that limit.

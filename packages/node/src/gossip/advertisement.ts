@@ -15,6 +15,10 @@ export const SERVICE_KEY = "service";
 /** The Raft cluster to which a node without Raft passes requests on. */
 export const SERVES_KEY: string = `${RESERVED_PREFIX}serves`;
 
+/** Names instances of the registry whose checks fail. */
+export const FAILING_KEY: string = `${RESERVED_PREFIX}failing`;
+const FAILING_LENGTH_MAX = 1_000;
+
 const KEYS = {
   seeds: `${RESERVED_PREFIX}seeds`,
   apiAddress: `${RESERVED_PREFIX}api_addr`,
@@ -121,6 +125,7 @@ export interface ReadAdvertisement {
   readonly service: ServiceInfo | undefined;
   readonly apiAddress: string | undefined;
   readonly etcdAddress?: string;
+  readonly failing?: string;
   readonly version: string | undefined;
   readonly label: number | undefined;
   readonly key: string | undefined;
@@ -174,7 +179,9 @@ export function readAdvertisement(get: (key: string) => string | undefined): Rea
   };
   const label = Number(text(KEYS.label, /^[1-9]\d{0,15}$/));
   const etcdAddress = address(KEYS.etcdAddress);
+  const failing = get(FAILING_KEY)?.slice(0, FAILING_LENGTH_MAX);
   return {
+    ...(failing ? { failing } : {}),
     ...(etcdAddress === undefined ? {} : { etcdAddress }),
     service: readService(get(SERVICE_KEY)),
     apiAddress: address(KEYS.apiAddress),

@@ -20,6 +20,7 @@ import {
   advertisedCluster,
   advertisedSecurity,
   advertisedYield,
+  FAILING_KEY,
   isReservedKey,
   RESERVED_PREFIX,
   readAdvertisement,
@@ -169,6 +170,10 @@ export class ChitchatGossip implements GossipService {
 
   stats(): ChitchatStats {
     return this.#chitchat.stats();
+  }
+
+  tellFailing(failing: string): void {
+    this.#chitchat.set(FAILING_KEY, failing);
   }
 
   service(): ServiceInfo {

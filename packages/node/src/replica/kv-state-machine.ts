@@ -26,6 +26,7 @@ import {
   writeAppliedPosition,
   writeStoredConfiguration,
 } from "@caucus/kv";
+import { changesRegistry } from "@caucus/kv/registry";
 import type {
   AppliedEntry,
   Entry,
@@ -72,6 +73,8 @@ export interface StateMachineOptions {
   readonly onWritten?: (changes: readonly StateChange[]) => void;
   /** Like `onWritten`, but may leave out what concerns no lease, which spares a large entry much memory. */
   readonly onLeasesWritten?: (changes: Iterable<StateChange>) => void;
+  /** Called after each batch that has changed the service registry. */
+  readonly onRegistryWritten?: () => void;
   /**
    * How much work on one entry a call of `apply` does, in `heldBytes`. It changes no result. Default:
    * all of it.
@@ -181,6 +184,7 @@ export class KvStateMachine implements StateMachine<CommandResult> {
     this.#pendingWrites.push({ number: ++this.#writes, index: last.entry.index });
     this.#options.onWritten?.(pending.changes());
     this.#options.onLeasesWritten?.(changesOfLeases(pending));
+    if (changesRegistry(pending.changeSet())) this.#options.onRegistryWritten?.();
     pending.clear();
     this.#reusable = pending;
     return results;

@@ -42,6 +42,7 @@ export interface RaftMemberParts {
   readonly mayWrite: (next: PointReader) => boolean;
   /** Called with at least the changes of leases, except when a snapshot replaces the state. */
   readonly written: (changes: Iterable<StateChange>) => void;
+  readonly registryWritten: () => void;
   readonly committed: (latencyMs: number) => void;
   readonly poisoned: (error: Error) => void;
 }
@@ -79,6 +80,7 @@ export class RaftMember {
         },
         mayWrite: parts.mayWrite,
         onLeasesWritten: parts.written,
+        onRegistryWritten: parts.registryWritten,
       }),
       transport: parts.transport,
       rng,

@@ -139,6 +139,8 @@ function placeholder(spec: OptionSpec): string {
     case "endpoint-list":
     case "origin-list":
       return "URL";
+    case "pair-list":
+      return "KEY=VALUE";
     case "path":
       return "PATH";
     case "text":

@@ -111,6 +111,11 @@ export interface OriginListOption extends OptionBase {
   readonly type: "origin-list";
 }
 
+/** `KEY=VALUE`; repeatable, or separated by commas. */
+export interface PairListOption extends OptionBase {
+  readonly type: "pair-list";
+}
+
 export type OptionSpec =
   | FlagOption
   | IntegerOption
@@ -123,7 +128,8 @@ export type OptionSpec =
   | EndpointListOption
   | ChoiceListOption
   | HostListOption
-  | OriginListOption;
+  | OriginListOption
+  | PairListOption;
 
 /** The kinds of option that accept several values. */
 export type ListOption =
@@ -131,7 +137,8 @@ export type ListOption =
   | EndpointListOption
   | ChoiceListOption
   | HostListOption
-  | OriginListOption;
+  | OriginListOption
+  | PairListOption;
 
 export type OptionValue = boolean | number | string | readonly string[] | undefined;
 
@@ -167,6 +174,7 @@ type SpecForList<Item extends string> = string extends Item
       | EndpointListOption
       | HostListOption
       | OriginListOption
+      | PairListOption
   : ChoiceListOption & { readonly choices: readonly Item[]; readonly default: readonly Item[] };
 
 /**
@@ -241,6 +249,8 @@ export function allowedText(spec: OptionSpec): string {
       return "a name like db1.example, without a port";
     case "origin-list":
       return "an origin like https://app.example:8443, or * for all";
+    case "pair-list":
+      return "KEY=VALUE, with a key of letters, digits, _ and -";
   }
 }
 
@@ -264,6 +274,7 @@ export function defaultText(spec: OptionSpec): string | undefined {
       return spec.defaultText;
     case "host-list":
     case "origin-list":
+    case "pair-list":
       return undefined;
     case "endpoint-list":
     case "choice-list":
@@ -280,6 +291,7 @@ export function defaultValue(spec: OptionSpec): OptionValue {
       return spec.defaultText === undefined ? [] : undefined;
     case "host-list":
     case "origin-list":
+    case "pair-list":
       return [];
     case "path":
       return undefined;

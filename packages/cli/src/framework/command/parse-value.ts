@@ -82,6 +82,8 @@ function parseOne(spec: OptionSpec, text: string): OptionValue {
       return /^[a-z0-9_]([a-z0-9_.-]*[a-z0-9_])?$/i.test(text) ? text.toLowerCase() : undefined;
     case "origin-list":
       return text === "*" || isOrigin(text) ? text : undefined;
+    case "pair-list":
+      return /^[\w-]+=\P{Cc}*$/u.test(text) ? text : undefined;
   }
 }
 

@@ -46,6 +46,7 @@ export function registerHealthRoutes(
           ? [OPEN_GOSSIP]
           : []),
         ...(config.isInsecure ? ["this node runs with --insecure, which keeps nobody out"] : []),
+        ...(config.registry?.registry.warnings() ?? []),
         ...config.warnings(),
       ],
     });

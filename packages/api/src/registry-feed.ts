@@ -1,0 +1,74 @@
+/** Schemas of the routes through which agents take part in the registry. */
+import { answerOf, bodyOf, optionalInteger } from "./body.ts";
+import { problemResponses } from "./problem.ts";
+
+const tags = ["agents"] as const;
+const text = (description: string) => ({ type: "string", description }) as const;
+const integer = { type: "integer" } as const;
+const index = {
+  description: "An index of the registry.",
+  ...answerOf({ index: integer }),
+} as const;
+const ranges = {
+  type: "array",
+  description: "Pairs of a first name and the end, or null. Each character stands for a byte.",
+  items: { type: "array", items: { type: ["string", "null"] } },
+} as const;
+
+export const registryFeedSchema = {
+  tags,
+  summary: "The next page for a copy of the registry.",
+  querystring: bodyOf([], {
+    cursor: text("That of the last page, in base64url. Default: the beginning."),
+    rights_version: text("A higher version of the rights ends the wait too."),
+    wait: text("How long to wait for something new, such as 5s."),
+  }),
+  response: {
+    200: {
+      description: "A page in base64, as docs/wire/kv.md describes it.",
+      ...answerOf({
+        cluster: { type: "string" },
+        page: { type: "string" },
+        rights_version: integer,
+      }),
+    },
+    ...problemResponses,
+  },
+} as const;
+
+export const registryIndexSchema = {
+  tags,
+  summary: "An index that includes every acknowledged change of the registry.",
+  response: { 200: index, ...problemResponses },
+} as const;
+
+export const registryPresenceSchema = {
+  tags,
+  summary: "Tell the leader that a node lives.",
+  body: bodyOf([], { node: { type: "string", maxLength: 128 } }),
+  response: { 200: index, ...problemResponses },
+} as const;
+
+export const registryCommandSchema = {
+  tags,
+  summary: "Execute a command of the registry.",
+  body: bodyOf(["command"], { command: text("In base64, as docs/wire/kv.md describes it.") }),
+  response: { 200: index, ...problemResponses },
+} as const;
+
+export const registryGrantsSchema = {
+  tags,
+  summary: "Which services the caller may register and discover.",
+  querystring: bodyOf([], { role: text("Ask about this role instead. Takes `registry:node`.") }),
+  response: {
+    200: {
+      description: "The grants.",
+      ...answerOf({
+        user: { type: "string" },
+        ...{ register: ranges, discover: ranges },
+        ...{ expires_in_ms: optionalInteger, rights_version: integer },
+      }),
+    },
+    ...problemResponses,
+  },
+} as const;

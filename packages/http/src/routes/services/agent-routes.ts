@@ -1,0 +1,80 @@
+/** The routes through which agents take part in the registry. Members answer them. */
+import {
+  registryCommandSchema,
+  registryFeedSchema,
+  registryGrantsSchema,
+  registryIndexSchema,
+  registryPresenceSchema,
+} from "@caucus/api";
+import { DecodeError } from "@caucus/base";
+import { toHave } from "@caucus/node";
+import { FEED_CURSOR, FEED_PAGE, FEED_START } from "@caucus/registry";
+import { sourceOf } from "../../auth/registry-access.ts";
+import type { HttpServerConfig } from "../../options.ts";
+import { invalid } from "../../schemas/key-value-input.ts";
+import type { TypedApp } from "../../schemas/schema-types.ts";
+import { waitOf } from "../keys/long-poll.ts";
+
+const COMMAND_BYTES_MAX: number = 512 * 1_024;
+const access = "registry:node";
+
+export function registerAgentRoutes(app: TypedApp, config: HttpServerConfig): void {
+  const encoded = new WeakMap<object, string>();
+  app.get(
+    "/api/registry/feed",
+    { access, schema: registryFeedSchema },
+    async ({ caller, query }) => {
+      const { feed } = sourceOf(config);
+      const known = query.rights_version === undefined ? undefined : Number(query.rights_version);
+      if (Number.isNaN(known)) throw invalid("rights_version must be an integer");
+      const read = await feed.read(cursorIn(query.cursor), waitOf(query)?.waitMs ?? 0, known);
+      // The right may have ended during the wait.
+      await caller.require([toHave(access)]);
+      const page = encoded.get(read) ?? Buffer.from(FEED_PAGE.encode(read)).toString("base64");
+      encoded.set(read, page);
+      return { cluster: feed.cluster(), page, rights_version: feed.rightsVersion };
+    },
+  );
+  app.get("/api/registry/index", { access, schema: registryIndexSchema }, async () => ({
+    index: await sourceOf(config).feed.latestIndex(),
+  }));
+  app.post(
+    "/api/registry/presence",
+    { access, schema: registryPresenceSchema },
+    async ({ body, caller }) => {
+      const { feed, link } = sourceOf(config);
+      feed.cluster();
+      if (body.node !== undefined) await caller.require([{ kind: "node", node: body.node }]);
+      return { index: await link.renew(body.node) };
+    },
+  );
+  app.post(
+    "/api/registry/commands",
+    { access: "credential", schema: registryCommandSchema, bodyLimit: COMMAND_BYTES_MAX },
+    async ({ body, caller }) => {
+      const source = sourceOf(config);
+      const command = source.commandIn(Buffer.from(body.command, "base64"));
+      return { index: await source.userOf(caller).write(command) };
+    },
+  );
+  app.get(
+    "/api/registry/grants",
+    { access: "credential", schema: registryGrantsSchema },
+    async ({ caller, query: { role } }) => {
+      const source = sourceOf(config);
+      await caller.require(role === undefined ? [] : [toHave(access)]);
+      const { expiresInMs = null, grants, user } = source.grantsOf(caller);
+      const { discover, register } = role === undefined ? grants : source.grantsOfRole(role);
+      const rights_version = source.feed.rightsVersion;
+      return { user, register, discover, expires_in_ms: expiresInMs, rights_version };
+    },
+  );
+}
+
+function cursorIn(text: string | undefined): typeof FEED_START {
+  try {
+    return text === undefined ? FEED_START : FEED_CURSOR.decode(Buffer.from(text, "base64url"));
+  } catch (thrown) {
+    throw thrown instanceof DecodeError ? invalid("cursor must be that of a page") : thrown;
+  }
+}

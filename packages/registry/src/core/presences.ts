@@ -1,0 +1,145 @@
+/**
+ * What the leader of one term decides about nodes that fall silent. It is a new object in each term,
+ * so a new leader gives every node its full time (V3).
+ */
+import {
+  hiddenAfterMs,
+  type MarkNode,
+  type RegistryNode,
+  type RemoveNode,
+} from "@caucus/kv/registry";
+import type { Catalog } from "./catalog.ts";
+
+export const RENEW_EVERY_MS = 1_000;
+/** V4: a node is down after this silence if gossip has lost it too, and otherwise after the longer one. */
+const LAPSE_MS = 3_000;
+const SILENCE_MS_MAX = 15_000;
+/** V5: for this long, a node that has announced its stop counts as up. */
+export const GRACE_MS = 30_000;
+/** V6: nodes that fall silent together lapse up to one renewal apart, so the brake counts them earlier. */
+const MISSED_MS: number = LAPSE_MS - 1.25 * RENEW_EVERY_MS;
+const BRAKE_NODES_MIN = 3;
+const BRAKE_MS: number = 5 * 60_000;
+const REMOVE_AFTER_MS: number = 72 * 3_600_000;
+/** If two looks are further apart, the leader itself stood still, and could hear nobody. */
+const STALL_MS = 1_000;
+
+export interface Look {
+  readonly catalog: Pick<Catalog, "instancesOf" | "nodes">;
+  readonly nowMs: number;
+  /** The cluster's date. */
+  readonly dateMs: number;
+  /** Whether gossip shows no live node of this name. */
+  readonly isLost: (gossipName: string) => boolean;
+}
+
+interface Presence {
+  node: RegistryNode;
+  heardMs: number;
+  /** Whether it has renewed since it entered its state. */
+  hasRenewed: boolean;
+  /** While it is down: after what time the next of its instances is hidden. */
+  nextHidingMs: number | undefined;
+}
+
+export class Presences {
+  #known = new Map<string, Presence>();
+  #nodes: readonly RegistryNode[] = [];
+  #lookedMs: number | undefined;
+  #brakedSinceMs: number | undefined;
+  #isBraking = false;
+
+  get isBraking(): boolean {
+    return this.#isBraking;
+  }
+
+  renew(name: string, nowMs: number): void {
+    const presence = this.#known.get(name);
+    if (presence === undefined || presence.node.state === "restarting") return;
+    presence.heardMs = nowMs;
+    presence.hasRenewed = true;
+  }
+
+  /** Call this several times a second. It repeats a command until the catalog shows its effect. */
+  decide(look: Look): (MarkNode | RemoveNode)[] {
+    const { catalog, nowMs } = look;
+    const pauseMs = nowMs - (this.#lookedMs ?? nowMs);
+    this.#lookedMs = nowMs;
+    if (pauseMs > STALL_MS) {
+      for (const each of this.#known.values())
+        each.heardMs = Math.min(nowMs, each.heardMs + pauseMs);
+    }
+    this.#follow(catalog.nodes(), nowMs);
+    this.#brake(nowMs);
+    const commands: (MarkNode | RemoveNode)[] = [];
+    for (const presence of this.#known.values()) {
+      const command =
+        presence.node.state === "down" ? aboutDown(presence, look) : this.#aboutUp(presence, look);
+      if (command !== undefined) commands.push(command);
+    }
+    return commands;
+  }
+
+  #follow(nodes: readonly RegistryNode[], nowMs: number): void {
+    if (nodes === this.#nodes) return;
+    const before = this.#known;
+    [this.#nodes, this.#known] = [nodes, new Map()];
+    for (const node of nodes) {
+      if (node.state === "external") continue;
+      const old = before.get(node.name);
+      const isSame = old?.node.session === node.session && old.node.state === node.state;
+      const { hasRenewed = false, heardMs = nowMs } = isSame ? old : {};
+      this.#known.set(node.name, { node, heardMs, hasRenewed, nextHidingMs: undefined });
+    }
+  }
+
+  #brake(nowMs: number): void {
+    const up = [...this.#known.values()].filter(({ node }) => node.state === "up");
+    const silent = up.filter(({ heardMs }) => nowMs - heardMs >= MISSED_MS).length;
+    const isMass = silent >= BRAKE_NODES_MIN && 2 * silent > up.length;
+    // The others are probably on their way back too.
+    if (this.#isBraking && !isMass) for (const presence of up) presence.heardMs = nowMs;
+    this.#brakedSinceMs = isMass ? (this.#brakedSinceMs ?? nowMs) : undefined;
+    this.#isBraking = this.#brakedSinceMs !== undefined && nowMs - this.#brakedSinceMs < BRAKE_MS;
+  }
+
+  #aboutUp({ heardMs, node }: Presence, { dateMs, isLost, nowMs }: Look): MarkNode | undefined {
+    if (this.#isBraking) return undefined;
+    const silenceMs = nowMs - heardMs;
+    const isDown =
+      node.state === "restarting"
+        ? silenceMs >= GRACE_MS
+        : silenceMs >= SILENCE_MS_MAX || (silenceMs >= LAPSE_MS && isLost(node.gossipName));
+    return isDown ? mark(node, "down", dateMs, 0) : undefined;
+  }
+}
+
+function aboutDown(presence: Presence, look: Look): MarkNode | RemoveNode | undefined {
+  const { hasRenewed, heardMs, node } = presence;
+  const silenceMs = look.nowMs - heardMs;
+  if (hasRenewed && silenceMs < LAPSE_MS) return mark(node, "up", 0, 0);
+  // The date may be far ahead, as after a restore, and the node may be about to speak.
+  if (silenceMs < SILENCE_MS_MAX) return undefined;
+  const downForMs = look.dateMs - node.downAtMs;
+  if (downForMs >= REMOVE_AFTER_MS) {
+    const reason = "its node has been down for 72 hours";
+    return { kind: "remove-node", node: node.name, ifVersion: node.version, reason };
+  }
+  presence.nextHidingMs ??= Math.min(
+    ...[...look.catalog.instancesOf(node.name)]
+      .map(hiddenAfterMs)
+      .filter((ms) => ms > node.silentMs),
+  );
+  return downForMs >= presence.nextHidingMs
+    ? mark(node, "down", node.downAtMs, downForMs)
+    : undefined;
+}
+
+export function mark(
+  { name, version }: RegistryNode,
+  state: MarkNode["state"],
+  downAtMs: number,
+  silentMs: number,
+): MarkNode {
+  return { kind: "mark-node", node: name, ifVersion: version, state, downAtMs, silentMs };
+}

@@ -1,0 +1,66 @@
+import type { Check, CheckResult } from "@caucus/kv/registry";
+import { CheckState } from "../core/check-state.ts";
+import { clipOutput } from "../core/definitions.ts";
+import type { Probe, Timers } from "./ports.ts";
+
+interface RunnerParts {
+  readonly probe: Probe;
+  readonly timers: Timers;
+}
+
+/** Gives one check its time and its probes. The first probe runs at once. */
+export class CheckRunner {
+  readonly state: CheckState;
+  readonly #parts: RunnerParts;
+  readonly #changed: () => void;
+  #cancelProbe: (() => void) | undefined;
+  #cancelDeadline: (() => void) | undefined;
+  #isStopped = false;
+
+  constructor(check: Check, parts: RunnerParts, changed: () => void) {
+    this.state = new CheckState(check, parts.timers.nowMs());
+    this.#parts = parts;
+    this.#changed = changed;
+    this.#arm();
+    if (check.type !== "ttl") void this.#probe(parts.timers.random());
+  }
+
+  heartbeat({ output, status }: CheckResult): void {
+    this.state.heartbeat({ status, output: clipOutput(output) }, this.#parts.timers.nowMs());
+    this.#settle();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancelProbe?.();
+    this.#cancelDeadline?.();
+  }
+
+  /** `share` of the interval follows. The first is random, so that checks that start together part. */
+  async #probe(share: number): Promise<void> {
+    const { probe, timers } = this.#parts;
+    const { check } = this.state;
+    const { output, status } = await probe(check);
+    if (this.#isStopped) return;
+    this.#cancelProbe = timers.after(share * check.intervalMs, () => void this.#probe(1));
+    this.state.probed({ status, output: clipOutput(output) }, timers.nowMs());
+    this.#settle();
+  }
+
+  #settle(): void {
+    this.#arm();
+    this.#changed();
+  }
+
+  #arm(): void {
+    const { timers } = this.#parts;
+    this.#cancelDeadline?.();
+    const nowMs = timers.nowMs();
+    const leftMs = this.state.nextMs(nowMs) - nowMs;
+    if (!Number.isFinite(leftMs)) return;
+    this.#cancelDeadline = timers.after(Math.max(0, Math.ceil(leftMs)), () => {
+      this.state.advance(timers.nowMs());
+      this.#settle();
+    });
+  }
+}

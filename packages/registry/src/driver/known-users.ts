@@ -1,0 +1,143 @@
+/**
+ * V14: what an agent knows about the rights of its clients. A member's answer holds until any right in
+ * the cluster changes, and after that for as long as no member answers.
+ */
+import { createHash } from "node:crypto";
+import { CaucusError, putNewest } from "@caucus/base";
+import type { RegistryCommand } from "@caucus/kv/registry";
+import { allows, type Grants } from "../core/grants.ts";
+import type { ClusterLink, RegistryUser, Timers } from "./ports.ts";
+
+const USERS_MAX = 10_000;
+/** Each takes a connection to a member. */
+const ASKING_MAX = 256;
+/** Some ends of a credential change no right, like the removal of the key that has signed a JWT. */
+const FRESH_MS = 10_000;
+/** After a question that no member has answered, known users are not kept waiting for this long. */
+const REST_MS = 2_000;
+
+export interface GrantsAnswer {
+  readonly grants: Grants;
+  readonly user: string;
+  readonly expiresInMs: number | undefined;
+  readonly rightsVersion: number;
+}
+
+/** How an agent reaches the members, also on behalf of its clients. */
+export interface AgentLink extends ClusterLink {
+  /** The highest that the feed has told, and the cluster that it is of. */
+  readonly rights: { readonly cluster: string | undefined; readonly version: number };
+  grantsOf(bearer: string | undefined): Promise<GrantsAnswer>;
+  grantsOfRole(role: string): Promise<GrantsAnswer>;
+  writeAs(bearer: string | undefined, command: RegistryCommand): Promise<number>;
+  close(): void;
+}
+
+interface Known extends GrantsAnswer {
+  readonly askedMs: number;
+  readonly cluster: string | undefined;
+}
+
+export class KnownUsers {
+  readonly #link: AgentLink;
+  readonly #timers: Timers;
+  readonly #isCutOff: () => boolean;
+  /** By the hashes of credentials. */
+  readonly #known = new Map<string, Known>();
+  readonly #asking = new Map<string, Promise<Known>>();
+  #restUntilMs = 0;
+
+  constructor(link: AgentLink, timers: Timers, isCutOff: () => boolean) {
+    this.#link = link;
+    this.#timers = timers;
+    this.#isCutOff = isCutOff;
+  }
+
+  userOf(bearer: string | undefined): RegistryUser {
+    const key = createHash("sha256")
+      .update(bearer ?? "")
+      .digest("base64");
+    const ask = (): Promise<GrantsAnswer> => this.#link.grantsOf(bearer);
+    return {
+      require: async (verb, name) => {
+        const { grants, user } = await this.#current(key, ask);
+        if (allows(grants, verb, name)) return;
+        const what = name === "" ? "all services" : `the service ${JSON.stringify(name)}`;
+        throw new CaucusError("permission_denied", `${user} may not ${verb} ${what}`, NOT_APPLIED);
+      },
+      rights: async () => {
+        const { grants } = await this.#current(key, ask);
+        return (verb, name) => allows(grants, verb, name);
+      },
+      write: (command) => this.#link.writeAs(bearer, command),
+    };
+  }
+
+  /** Does not wait: what was last heard about the role, if anything. */
+  grantsOfRole(role: string): Grants | undefined {
+    const key = `role ${role}`;
+    const known = this.#known.get(key);
+    if (known === undefined || !this.#isFresh(known)) {
+      const isResting = this.#timers.nowMs() < this.#restUntilMs;
+      if (!isResting) this.#ask(key, () => this.#link.grantsOfRole(role)).catch(() => {});
+    }
+    return known?.grants;
+  }
+
+  async #current(key: string, ask: () => Promise<GrantsAnswer>): Promise<Known> {
+    const nowMs = this.#timers.nowMs();
+    const found = this.#known.get(key);
+    if (
+      found !== undefined &&
+      nowMs >= found.askedMs + (found.expiresInMs ?? Number.POSITIVE_INFINITY)
+    ) {
+      const options = { ...NOT_APPLIED, reason: "credential_expired" } as const;
+      throw new CaucusError("unauthenticated", "the credential has expired", options);
+    }
+    const known = found?.cluster === this.#link.rights.cluster ? found : undefined;
+    if (known === undefined) return await this.#ask(key, ask);
+    if (this.#isFresh(known) || this.#isCutOff() || nowMs < this.#restUntilMs) return known;
+    return await this.#ask(key, ask).catch((thrown: unknown) => {
+      if (isRefusal(thrown)) throw thrown;
+      return known;
+    });
+  }
+
+  #isFresh({ askedMs, cluster, rightsVersion }: Known): boolean {
+    const { rights } = this.#link;
+    const isRecent = this.#timers.nowMs() - askedMs < FRESH_MS;
+    return isRecent && cluster === rights.cluster && rightsVersion >= rights.version;
+  }
+
+  async #ask(key: string, ask: () => Promise<GrantsAnswer>): Promise<Known> {
+    const shared = this.#asking.get(key);
+    if (shared !== undefined) return await shared;
+    if (this.#asking.size >= ASKING_MAX) {
+      throw CaucusError.overloaded(
+        `${ASKING_MAX} credentials wait to be checked by a member`,
+        NOT_APPLIED,
+      );
+    }
+    const [askedMs, { cluster }] = [this.#timers.nowMs(), this.#link.rights];
+    const asking = ask().then((answer): Known => ({ ...answer, askedMs, cluster }));
+    this.#asking.set(key, asking);
+    try {
+      const known = await asking;
+      putNewest(this.#known, key, known, USERS_MAX);
+      return known;
+    } catch (thrown) {
+      if (isRefusal(thrown)) this.#known.delete(key);
+      else this.#restUntilMs = this.#timers.nowMs() + REST_MS;
+      throw thrown;
+    } finally {
+      this.#asking.delete(key);
+    }
+  }
+}
+
+const NOT_APPLIED = { outcome: "not_applied" } as const;
+
+function isRefusal(thrown: unknown): boolean {
+  const { code, reason } = CaucusError.from(thrown);
+  return code === "unauthenticated" || code === "permission_denied" || reason === "invalid_token";
+}

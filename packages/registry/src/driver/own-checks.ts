@@ -1,0 +1,182 @@
+/**
+ * Runs the checks of this node's instances, as its copy defines them. V10: it writes only where the
+ * copy differs from what the checks say, and until it no longer does.
+ */
+import { CaucusError, type Logger } from "@caucus/base";
+import {
+  CHECK_DEFINITION,
+  type Check,
+  type CheckReport,
+  type CheckResult,
+  isSame,
+  REGISTRY_LIMITS,
+} from "@caucus/kv/registry";
+import type { CatalogChange } from "../core/catalog.ts";
+import { failingText } from "../core/suspicions.ts";
+import { CheckRunner } from "./check-runner.ts";
+import type { Follower } from "./follower.ts";
+import type { Pauses } from "./pauses.ts";
+import type { ClusterLink, Probe, Timers, Witness } from "./ports.ts";
+
+const RETRY_MS = 500;
+/** A report ends once its outputs have so many characters. */
+const REPORT_CHARACTERS = 32_768;
+
+export interface OwnChecksParts {
+  readonly name: string;
+  readonly follower: Follower;
+  readonly link: ClusterLink;
+  readonly witness: Witness;
+  readonly probe: Probe;
+  readonly timers: Timers;
+  readonly pauses: Pauses;
+  readonly logger: Logger;
+}
+
+/** An instance, or the node itself, as far as it concerns checks. */
+interface Checked {
+  readonly checks: readonly Check[];
+  readonly createIndex: number;
+  readonly ifIndex: number;
+}
+
+export class OwnChecks {
+  readonly #parts: OwnChecksParts;
+  /** By the ids of instances; that of the node is empty. */
+  readonly #running = new Map<string, { createIndex: number; runners: readonly CheckRunner[] }>();
+  /** Those whose checks may say something else than the copy. */
+  readonly #due = new Set<string>();
+  readonly #failing = new Set<string>();
+  #isOwner = false;
+  #reporting: Promise<void> | undefined;
+
+  constructor(parts: OwnChecksParts) {
+    this.#parts = parts;
+  }
+
+  get count(): number {
+    return [...this.#running.values()].reduce((sum, { runners }) => sum + runners.length, 0);
+  }
+
+  /** Undefined unless this process runs the check. */
+  runner(id: string, checkId: string): CheckRunner | undefined {
+    return this.#running.get(id)?.runners.find(({ state }) => state.check.id === checkId);
+  }
+
+  /** Resolves once what the checks of an instance say now is recorded, or a report has failed. */
+  async recorded(id: string): Promise<void> {
+    // The report that is under way may have left before.
+    for (let round = 0; round < 2 && this.#reportOf(id) !== undefined; round++)
+      await this.#reporting;
+  }
+
+  /** `isOwner`: whether this process speaks for the node. Without a change, everything is looked at. */
+  follow(isOwner: boolean, change?: CatalogChange): void {
+    const { follower, name } = this.#parts;
+    const isAll = change === undefined || change.isReload || isOwner !== this.#isOwner;
+    this.#isOwner = isOwner;
+    const ids = isAll
+      ? [
+          "",
+          ...this.#running.keys(),
+          ...[...follower.catalog.instancesOf(name)].map(({ id }) => id),
+        ]
+      : change.rows.flatMap((row) => {
+          if (row.kind === "instance") return row.node === name ? [row.id] : [];
+          return row.kind === "node" && row.name === name ? [""] : [];
+        });
+    for (const id of new Set(ids)) this.#adopt(id);
+  }
+
+  #checked(id: string): Checked | undefined {
+    if (!this.#isOwner) return undefined;
+    const { follower, name } = this.#parts;
+    const found = id === "" ? follower.catalog.node(name) : follower.catalog.instance(name, id);
+    if (found === undefined) return undefined;
+    const ifIndex = "version" in found ? found.version : found.modifyIndex;
+    return { checks: found.checks, createIndex: found.createIndex, ifIndex };
+  }
+
+  #adopt(id: string): void {
+    const { checks = [], createIndex = 0 } = this.#checked(id) ?? {};
+    const before = this.#running.get(id);
+    const reusable = before?.createIndex === createIndex ? before.runners : [];
+    const runners = checks
+      .filter(({ type }) => type !== "manual")
+      .map(
+        (check) =>
+          reusable.find(({ state }) => isSame(CHECK_DEFINITION, state.check, check)) ??
+          new CheckRunner(check, this.#parts, () => this.#changed(id)),
+      );
+    for (const runner of before?.runners ?? []) if (!runners.includes(runner)) runner.stop();
+    if (runners.length === 0) this.#running.delete(id);
+    else this.#running.set(id, { createIndex, runners });
+    this.#changed(id);
+  }
+
+  #changed(id: string): void {
+    const runners = this.#running.get(id)?.runners ?? [];
+    const fails = runners.some(({ state }) => state.wanted.status === "critical");
+    if (fails !== this.#failing.has(id)) {
+      if (fails) this.#failing.add(id);
+      else this.#failing.delete(id);
+      // A node that stops leaves its last word in gossip.
+      if (!this.#parts.pauses.isStopped) this.#parts.witness.tell(failingText(this.#failing));
+    }
+    if (this.#reportOf(id) === undefined) return;
+    this.#due.add(id);
+    this.#reporting ??= this.#report();
+  }
+
+  #reportOf(id: string): CheckReport | undefined {
+    const checked = this.#checked(id);
+    const runners = this.#running.get(id)?.runners;
+    if (checked === undefined || runners === undefined) return undefined;
+    const nowMs = this.#parts.timers.nowMs();
+    const overdue = runners.find(({ state }) => id !== "" && state.isOverdue(nowMs))?.state.check;
+    const removal =
+      overdue && `check ${overdue.id} was critical for ${overdue.removeAfterMs / 1_000} s`;
+    const results: (CheckResult & { readonly id: string })[] = [];
+    for (const { state } of runners) {
+      const recorded = checked.checks.find((check) => check.id === state.check.id);
+      if (recorded?.status !== state.wanted.status)
+        results.push({ id: state.check.id, ...state.wanted });
+    }
+    if (results.length === 0 && removal === undefined) return undefined;
+    return { id, ifIndex: checked.ifIndex, results, removal };
+  }
+
+  /** Sends one report, and begins the next if more is due. */
+  async #report(): Promise<void> {
+    const { follower, link, logger, name, pauses } = this.#parts;
+    // Changes of one turn go together.
+    await Promise.resolve();
+    const reports = this.#takeDue();
+    let isRecorded = reports.length === 0;
+    try {
+      isRecorded ||= await follower.reach(
+        await link.write({ kind: "report-checks", node: name, reports }),
+      );
+    } catch (thrown) {
+      logger.debug(`the results of checks can't be recorded: ${CaucusError.from(thrown).message}`);
+    }
+    for (const { id } of reports) if (this.#reportOf(id) !== undefined) this.#due.add(id);
+    const next = (): Promise<void> => this.#report();
+    if (this.#due.size === 0 || pauses.isStopped) this.#reporting = undefined;
+    else this.#reporting = isRecorded ? next() : pauses.backOff(RETRY_MS).then(next);
+  }
+
+  #takeDue(): CheckReport[] {
+    const reports: CheckReport[] = [];
+    let characters = 0;
+    for (const id of this.#due) {
+      if (reports.length === REGISTRY_LIMITS.reports || characters >= REPORT_CHARACTERS) break;
+      this.#due.delete(id);
+      const report = this.#reportOf(id);
+      if (report !== undefined) reports.push(report);
+      for (const result of report?.results ?? [])
+        characters += result.id.length + result.output.length;
+    }
+    return reports;
+  }
+}

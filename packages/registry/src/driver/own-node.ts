@@ -1,0 +1,195 @@
+/** This process as a node of the registry: its claim to the name, its presence, and what its settings declare. */
+import { CaucusError, type Logger } from "@caucus/base";
+import type {
+  NodeDefinition,
+  Registration,
+  RegistryCommand,
+  RegistryNode,
+} from "@caucus/kv/registry";
+import { mark, RENEW_EVERY_MS } from "../core/presences.ts";
+import type { Follower } from "./follower.ts";
+import type { Pauses } from "./pauses.ts";
+import type { ClusterLink, Timers } from "./ports.ts";
+import { isRegistered, registering } from "./registry-writes.ts";
+
+/** A node is cut off when it has not been level with its leader for this long. */
+const CONTACT_MS_MAX = 2_500;
+const RETRY_MS = 200;
+/** A refusal lasts until somebody changes something. */
+const REFUSED_RETRY_MS = 5_000;
+const LASTING: ReadonlySet<string> = new Set([
+  ...["unauthenticated", "permission_denied", "invalid_argument", "quota_exceeded"],
+]);
+
+export interface OwnNodeParts {
+  readonly definition: NodeDefinition;
+  /** The same array for as long as nothing changes. */
+  readonly declared: () => readonly Registration[];
+  readonly follower: Follower;
+  readonly link: ClusterLink;
+  readonly timers: Timers;
+  readonly pauses: Pauses;
+  readonly logger: Logger;
+}
+
+export class OwnNode {
+  readonly #parts: OwnNodeParts;
+  /** The origin of the copy in which this process has had the name. */
+  #heldIn: string | undefined;
+  #hasLeft = false;
+  /** What has been registered of the settings, and in which life of the node. */
+  #done: { readonly life: string; readonly registrations: Set<Registration> } | undefined;
+  #tidied: readonly Registration[] | undefined;
+  #contactMs: number | undefined;
+  #refusal: string | undefined;
+  #wake: () => void = () => {};
+
+  constructor(parts: OwnNodeParts) {
+    this.#parts = parts;
+  }
+
+  /** Undefined unless this process speaks for the node. */
+  get record(): RegistryNode | undefined {
+    const { definition, follower } = this.#parts;
+    const node = follower.catalog.node(definition.name);
+    return node?.session === definition.session ? node : undefined;
+  }
+
+  /** Since the copy last had all that the leader had, in ms; undefined if it never had. */
+  get sinceContactMs(): number | undefined {
+    return this.#contactMs === undefined ? undefined : this.#parts.timers.nowMs() - this.#contactMs;
+  }
+
+  get isCutOff(): boolean {
+    return (this.sinceContactMs ?? CONTACT_MS_MAX) >= CONTACT_MS_MAX;
+  }
+
+  get warning(): string | undefined {
+    if (!this.#isDisplaced()) return this.#refusal;
+    return `another process has taken the name ${this.#parts.definition.name} in the registry; give one of them another --node-name`;
+  }
+
+  /** Call this when the copy has changed. */
+  changed(): void {
+    if (this.record !== undefined) this.#heldIn = this.#parts.follower.origin;
+    else this.#wake();
+  }
+
+  /** After a leave, the node is not in the registry until this is called. */
+  set hasLeft(hasLeft: boolean) {
+    this.#hasLeft = hasLeft;
+    this.#wake();
+  }
+
+  /** Resolves when the node stops. */
+  async run(): Promise<void> {
+    await Promise.all([this.#keepRenewing(), this.#keepRecord()]);
+  }
+
+  /** The last command of this process. */
+  farewell(isForGood: boolean): RegistryCommand | undefined {
+    const { record } = this;
+    if (record === undefined) return undefined;
+    if (!isForGood) return mark(record, "restarting", 0, 0);
+    return {
+      kind: "remove-node",
+      node: record.name,
+      ifVersion: record.version,
+      reason: "its node has left",
+    };
+  }
+
+  async #keepRenewing(): Promise<void> {
+    const { follower, link, pauses, timers } = this.#parts;
+    while (!pauses.isStopped) {
+      const beganMs = timers.nowMs();
+      const index = follower.catalog.isLoaded
+        ? await link.renew(this.record?.name).catch(() => undefined)
+        : undefined;
+      if (index === undefined) {
+        await (follower.catalog.isLoaded ? pauses.backOff(2 * RETRY_MS) : follower.reach(1));
+        continue;
+      }
+      void follower.reach(index).then((isLevel) => {
+        if (isLevel) this.#contactMs = Math.max(beganMs, this.#contactMs ?? beganMs);
+      });
+      await pauses.wait(Math.max(0, beganMs + RENEW_EVERY_MS - timers.nowMs()));
+    }
+  }
+
+  async #keepRecord(): Promise<void> {
+    const { logger, pauses } = this.#parts;
+    while (!pauses.isStopped) {
+      const woken = new Promise<void>((resolve) => {
+        this.#wake = resolve;
+      });
+      const error = await this.#mend().catch(CaucusError.from);
+      const isLasting = error !== undefined && LASTING.has(error.code);
+      const refusal = isLasting ? `the registry refuses this node: ${error.message}` : undefined;
+      if (refusal !== undefined && refusal !== this.#refusal) logger.warn(refusal);
+      this.#refusal = refusal;
+      if (error === undefined) await pauses.wait(RENEW_EVERY_MS, woken);
+      else await pauses.backOff(isLasting ? REFUSED_RETRY_MS : 2 * RETRY_MS);
+    }
+  }
+
+  /** V11: of two processes with one name, the later one keeps it for as long as it lives. */
+  #isDisplaced(): boolean {
+    const { definition, follower } = this.#parts;
+    const node = follower.catalog.node(definition.name);
+    if (node === undefined || node.session === definition.session) return false;
+    return node.state === "up" && this.#heldIn === follower.origin;
+  }
+
+  async #mend(): Promise<undefined> {
+    const { definition, follower } = this.#parts;
+    if (!follower.catalog.isLoaded || this.#hasLeft || this.#isDisplaced()) return;
+    if (this.record === undefined) {
+      const ifVersion = follower.catalog.node(definition.name)?.version ?? 0;
+      await this.#write({ kind: "claim-node", definition, ifVersion });
+    }
+    if (this.record !== undefined) await this.#declare(this.record);
+  }
+
+  /** Each is registered once, so that a deregistration lasts until the next start. */
+  async #declare({ createIndex, name }: RegistryNode): Promise<void> {
+    const { catalog, origin } = this.#parts.follower;
+    const declared = this.#parts.declared();
+    const life = `${origin} ${createIndex}`;
+    if (this.#done?.life === life && this.#tidied === declared) return;
+    const before = this.#done?.life === life ? this.#done.registrations : undefined;
+    const registrations = new Set(declared.filter((each) => before?.has(each)));
+    this.#done = { life, registrations };
+    const commands: [RegistryCommand, Registration?][] = [];
+    for (const { id, isDeclared, modifyIndex: ifIndex } of catalog.instancesOf(name)) {
+      if (!isDeclared || declared.some((each) => each.id === id)) continue;
+      const report = {
+        id,
+        ifIndex,
+        results: [],
+        removal: "the settings of its node no longer name it",
+      };
+      commands.push([{ kind: "report-checks", node: name, reports: [report] }]);
+    }
+    for (const registration of declared.filter((each) => !registrations.has(each))) {
+      const command = registering(catalog, name, registration, false);
+      if (isRegistered(catalog, command)) registrations.add(registration);
+      else commands.push([command, registration]);
+    }
+    this.#tidied = commands.length === 0 ? declared : undefined;
+    // One that is refused must not keep out the others.
+    const outcomes = await Promise.allSettled(
+      commands.map(async ([command, registration]) => {
+        await this.#write(command);
+        if (registration !== undefined) registrations.add(registration);
+      }),
+    );
+    const failed = outcomes.find((outcome) => outcome.status === "rejected");
+    if (failed !== undefined) throw failed.reason;
+  }
+
+  async #write(command: RegistryCommand): Promise<void> {
+    const { follower, link } = this.#parts;
+    await follower.reach(await link.write(command));
+  }
+}

@@ -1,0 +1,60 @@
+/** The world around the registry of a node. The simulator has its own. */
+import type {
+  CheckDefinition,
+  CheckResult,
+  FeedCursor,
+  FeedPage,
+  RegistryCommand,
+} from "@caucus/kv/registry";
+import type { ServiceVerb } from "../core/grants.ts";
+import type { Rumour } from "../core/suspicions.ts";
+
+export interface Timers {
+  /** Never goes back. */
+  nowMs(): number;
+  /** Returns the function that cancels it. */
+  after(ms: number, run: () => void): () => void;
+  /** From 0 to 1. */
+  random(): number;
+}
+
+export interface FeedPosition {
+  /** The cluster whose pages were read so far. */
+  readonly cluster: string | undefined;
+  readonly cursor: FeedCursor;
+}
+
+export interface FeedAnswer {
+  readonly cluster: string;
+  readonly page: FeedPage;
+}
+
+/** How a node reaches the replicated state in its own name. Calls end in time, or reject with CaucusError. */
+export interface ClusterLink {
+  /** The next page; for another cluster, the first one. Waits a while if there is nothing new. */
+  read(position: FeedPosition): Promise<FeedAnswer>;
+  /** Resolves with the registry's index after the command. The link fills in the owner of a claim. */
+  write(command: RegistryCommand): Promise<number>;
+  /** Reaches the leader, and tells it that this node lives if a name is given. Resolves with its index. */
+  renew(node: string | undefined): Promise<number>;
+  /** An index that includes every write that was acknowledged before the call. */
+  latestIndex(): Promise<number>;
+}
+
+export interface Witness {
+  rumours(): readonly Rumour[];
+  /** Tells the other nodes which of this node's instances fail. */
+  tell(failing: string): void;
+}
+
+/** Runs an HTTP, TCP or gRPC check once. Never rejects. */
+export type Probe = (check: CheckDefinition) => Promise<CheckResult>;
+
+/** One client. Refusals are CaucusError. An empty name stands for all services. */
+export interface RegistryUser {
+  require(verb: ServiceVerb, service: string): Promise<void>;
+  /** Resolves with its rights as they are now. Ask again after every wait. */
+  rights(): Promise<(verb: ServiceVerb, service: string) => boolean>;
+  /** Like `ClusterLink.write`, in the client's name. */
+  write(command: RegistryCommand): Promise<number>;
+}

@@ -1,0 +1,234 @@
+/** What one client can change. Each call resolves once the change is committed, and visible on this node. */
+import { CaucusError } from "@caucus/base";
+import {
+  type Check,
+  type CheckResult,
+  foldCase,
+  type Instance,
+  isSame,
+  mergeRegistration,
+  type NodeDefinition,
+  REGISTRATION,
+  type Registration,
+  type RegistryCommand,
+  type RegistryNode,
+  registrationProblem,
+} from "@caucus/kv/registry";
+import type { Catalog } from "../core/catalog.ts";
+import type { Follower } from "./follower.ts";
+import type { OwnChecks } from "./own-checks.ts";
+import type { Pauses } from "./pauses.ts";
+import type { RegistryUser } from "./ports.ts";
+
+type Registering = Extract<RegistryCommand, { readonly kind: "register-instance" }>;
+
+/** A heartbeat counts on this node at once, so its client waits no longer for the record of it. */
+const HEARTBEAT_WAIT_MS = 1_000;
+
+export interface RegistryWritesParts {
+  readonly name: string;
+  readonly follower: Follower;
+  readonly checks: OwnChecks;
+  readonly pauses: Pauses;
+  /** @throws CaucusError before the first load */
+  readonly loaded: () => Catalog;
+  readonly isCutOff: () => boolean;
+  /** Resolves once this process speaks for its node, or rejects with the reason why it does not. */
+  readonly claimed: () => Promise<void>;
+  readonly setLeft: (hasLeft: boolean) => void;
+}
+
+/** An instance, or its node if `id` is empty. Without `node`, that which is asked. */
+export interface Target {
+  readonly node?: string | undefined;
+  readonly id: string;
+}
+
+export class RegistryWrites {
+  readonly #parts: RegistryWritesParts;
+  readonly #user: RegistryUser;
+
+  constructor(parts: RegistryWritesParts, user: RegistryUser) {
+    this.#parts = parts;
+    this.#user = user;
+  }
+
+  /** V12: a registration that changes nothing makes no entry, and succeeds without a quorum. */
+  async register(
+    registration: Registration,
+    {
+      keepsChecks = false,
+      node,
+    }: { readonly keepsChecks?: boolean; readonly node?: string | undefined } = {},
+  ): Promise<void> {
+    const { claimed, loaded, name } = this.#parts;
+    const problem = registrationProblem(registration);
+    if (problem !== undefined) throw new CaucusError("invalid_argument", problem, NOT_APPLIED);
+    await this.#user.require("register", registration.service);
+    const owner = foldCase(node ?? name);
+    if (owner === name) await claimed();
+    else await this.#find({ node: owner, id: "" });
+    const command = (): Registering => registering(loaded(), owner, registration, keepsChecks);
+    if (isRegistered(loaded(), command())) {
+      await this.#refresh();
+      if (isRegistered(loaded(), command())) return;
+    }
+    this.#refuseTakenIds(owner, registration.id, registration.checks);
+    await this.#write(command());
+  }
+
+  /** Rejects with `not_found` if there is no such instance, like the other calls with a target. */
+  async deregister(target: Target, reason = "it was deregistered"): Promise<void> {
+    await this.#write({
+      kind: "deregister-instance",
+      ...subjectOf(await this.#find(target)),
+      reason,
+    });
+  }
+
+  /** An undefined reason ends it. */
+  async setMaintenance(target: Target, reason: string | undefined): Promise<void> {
+    await this.#write({ kind: "set-maintenance", ...subjectOf(await this.#find(target)), reason });
+  }
+
+  async setCheck(target: Target, check: Check): Promise<void> {
+    const subject = subjectOf(await this.#find(target));
+    await this.#user.require("register", subject.service);
+    this.#refuseTakenIds(subject.node, subject.id, [check]);
+    await this.#write({ kind: "set-check", ...subject, checkId: check.id, check });
+  }
+
+  async removeCheck(target: Target, checkId: string): Promise<void> {
+    const subject = subjectOf(await this.#find(target));
+    await this.#write({ kind: "set-check", ...subject, checkId, check: undefined });
+  }
+
+  /** Renews a TTL check of this node. It needs no quorum. */
+  async heartbeat(id: string, checkId: string, result: CheckResult): Promise<void> {
+    const { checks, claimed, isCutOff, pauses } = this.#parts;
+    const found = await this.#find({ id });
+    await this.#user.require("register", subjectOf(found).service);
+    const type = found.checks.find((check) => check.id === checkId)?.type;
+    if (type === undefined) throw notFound(`there is no check ${JSON.stringify(checkId)}`);
+    if (type !== "ttl") {
+      const message = `only a TTL check takes heartbeats, but ${JSON.stringify(checkId)} is of type ${type}`;
+      throw new CaucusError("invalid_argument", message, NOT_APPLIED);
+    }
+    await claimed();
+    const runner = checks.runner(id, checkId);
+    if (runner === undefined) throw notFound(`there is no check ${JSON.stringify(checkId)}`);
+    runner.heartbeat(result);
+    if (!isCutOff()) await pauses.wait(HEARTBEAT_WAIT_MS, checks.recorded(id));
+  }
+
+  /** Creates or changes a node that runs no Caucus. */
+  async putExternalNode(node: Pick<NodeDefinition, "address" | "meta" | "name">): Promise<void> {
+    const definition = {
+      ...node,
+      name: foldCase(node.name),
+      gossipName: "",
+      session: "",
+      owner: "",
+    };
+    await this.#write({ kind: "claim-node", definition, ifVersion: 0 });
+  }
+
+  /**
+   * Removes a node with its instances. Another node that runs comes back with what its settings declare.
+   * This one stays out until it restarts, or something is registered on it.
+   */
+  async removeNode(node: string, reason = "its node was removed"): Promise<void> {
+    const { name, setLeft } = this.#parts;
+    await this.#user.require("register", "");
+    const found = subjectOf(await this.#find({ node, id: "" })).node;
+    if (found === name) setLeft(true);
+    await this.#write({ kind: "remove-node", node: found, ifVersion: 0, reason }).catch(
+      (thrown) => {
+        if (found === name) setLeft(false);
+        throw thrown;
+      },
+    );
+  }
+
+  /** Whoever may not see an instance does not learn that it exists. */
+  async #find({ id, node = this.#parts.name }: Target): Promise<Instance | RegistryNode> {
+    const look = (): Instance | RegistryNode | undefined => {
+      const catalog = this.#parts.loaded();
+      return id === "" ? catalog.node(foldCase(node)) : catalog.instance(foldCase(node), id);
+    };
+    if (look() === undefined) await this.#refresh();
+    const may = await this.#user.rights();
+    const found = look();
+    const { service = "" } = found === undefined ? {} : subjectOf(found);
+    if (
+      found !== undefined &&
+      (id === "" || may("discover", service) || may("register", service))
+    ) {
+      return found;
+    }
+    const place = `node ${JSON.stringify(node)}`;
+    throw notFound(
+      id === "" ? `there is no ${place}` : `${place} has no instance ${JSON.stringify(id)}`,
+    );
+  }
+
+  /** Catches up if it can. */
+  async #refresh(): Promise<void> {
+    const { follower, isCutOff, pauses } = this.#parts;
+    if (!isCutOff()) await pauses.wait(HEARTBEAT_WAIT_MS, follower.catchUp());
+  }
+
+  /** Consul's clients name a check by its id alone. */
+  #refuseTakenIds(node: string, id: string, checks: readonly Check[]): void {
+    const catalog = this.#parts.loaded();
+    for (const { id: checkId } of checks) {
+      const holder = holderOfCheck(catalog, node, checkId);
+      if (holder === undefined || holder === id) continue;
+      const message = `the id of a check must be unique on its node, but ${JSON.stringify(checkId)} is taken`;
+      throw new CaucusError("conflict", message, NOT_APPLIED);
+    }
+  }
+
+  async #write(command: RegistryCommand): Promise<void> {
+    await this.#parts.follower.reach(await this.#user.write(command));
+  }
+}
+
+const NOT_APPLIED = { outcome: "not_applied" } as const;
+
+function notFound(message: string): CaucusError {
+  return new CaucusError("not_found", message, NOT_APPLIED);
+}
+
+function subjectOf(found: Instance | RegistryNode): { node: string; id: string; service: string } {
+  if ("id" in found) return { node: found.node, id: found.id, service: found.service };
+  return { node: found.name, id: "", service: "" };
+}
+
+/** The id of the instance that has the check; empty if the node has it. */
+export function holderOfCheck(catalog: Catalog, node: string, checkId: string): string | undefined {
+  const has = (of: Instance | RegistryNode | undefined): boolean =>
+    of?.checks.some(({ id }) => id === checkId) === true;
+  if (has(catalog.node(node))) return "";
+  // Most checks are named after their instance.
+  const usual = catalog.instance(node, checkId.replace(/^service:/, ""));
+  if (has(usual)) return usual?.id;
+  for (const instance of catalog.instancesOf(node)) if (has(instance)) return instance.id;
+  return undefined;
+}
+
+export function registering(
+  catalog: Catalog,
+  node: string,
+  registration: Registration,
+  keepsChecks: boolean,
+): Registering {
+  const { service = "" } = catalog.instance(node, registration.id) ?? {};
+  const replaces = foldCase(service) === foldCase(registration.service) ? "" : service;
+  return { kind: "register-instance", node, registration, replaces, keepsChecks };
+}
+
+export function isRegistered(catalog: Catalog, command: Registering): boolean {
+  const before = catalog.instance(command.node, command.registration.id);
+  return before !== undefined && isSame(REGISTRATION, before, mergeRegistration(before, command));
+}

@@ -1,0 +1,215 @@
+/** The service registry of one node, member or agent: its copy, its checks and its presence. */
+import { CaucusError, type Logger } from "@caucus/base";
+import type { CheckResult, NodeDefinition, Registration } from "@caucus/kv/registry";
+import type { Catalog, CatalogChange } from "../core/catalog.ts";
+import type { ServiceEntry, ServiceView } from "../core/service-view.ts";
+import { Suspicions } from "../core/suspicions.ts";
+import { Follower } from "./follower.ts";
+import { OwnChecks } from "./own-checks.ts";
+import { OwnNode } from "./own-node.ts";
+import { Pauses } from "./pauses.ts";
+import type { ClusterLink, Probe, RegistryUser, Timers, Witness } from "./ports.ts";
+import { type Leadership, PresenceKeeper } from "./presence-keeper.ts";
+import { holderOfCheck, RegistryWrites } from "./registry-writes.ts";
+import { type Topic, Waiters } from "./waiters.ts";
+
+const LOOK_EVERY_MS = 200;
+/** How long a node that stops waits until that is recorded. */
+const FAREWELL_MS_MAX = 500;
+const LEAVE_MS_MAX = 3_000;
+
+export interface RegistryParts {
+  readonly definition: Omit<NodeDefinition, "owner">;
+  /** The instances that the node's settings name: the same array for as long as nothing changes. */
+  readonly declared: () => readonly Registration[];
+  readonly link: ClusterLink;
+  /** Undefined on an agent. */
+  readonly leadership: Leadership | undefined;
+  readonly witness: Witness;
+  readonly probe: Probe;
+  readonly timers: Timers;
+  readonly logger: Logger;
+}
+
+export interface RegistryStats {
+  readonly isLoaded: boolean;
+  readonly isBraking: boolean;
+  /** Those that this process runs. */
+  readonly checks: number;
+  readonly waiters: number;
+}
+
+const EVERYTHING: CatalogChange = { isReload: true, rows: [], services: new Set() };
+
+export class Registry {
+  /** Of this node. */
+  readonly nodeName: string;
+  readonly #parts: RegistryParts;
+  readonly #pauses: Pauses;
+  readonly #follower: Follower;
+  readonly #own: OwnNode;
+  readonly #checks: OwnChecks;
+  readonly #waiters: Waiters;
+  readonly #keeper: PresenceKeeper | undefined;
+  readonly #suspicions = new Suspicions();
+  readonly #listeners = new Set<(change: CatalogChange) => void>();
+  #available = new WeakMap<ServiceView, readonly ServiceEntry[]>();
+
+  /** Begins to follow the cluster. */
+  constructor(parts: RegistryParts) {
+    const { leadership, link, logger, timers } = parts;
+    const { name } = parts.definition;
+    const pauses = new Pauses(timers);
+    const follower = new Follower(link, pauses, logger);
+    const { catalog } = follower;
+    [this.nodeName, this.#parts, this.#pauses, this.#follower] = [name, parts, pauses, follower];
+    const definition = { ...parts.definition, owner: "" };
+    this.#own = new OwnNode({ ...parts, definition, follower, pauses });
+    this.#checks = new OwnChecks({ ...parts, name, follower, pauses });
+    this.#waiters = new Waiters(catalog, timers);
+    this.#keeper = leadership && new PresenceKeeper({ ...parts, leadership, catalog });
+    follower.subscribe((change) => {
+      this.#own.changed();
+      this.#checks.follow(this.#own.record !== undefined, change);
+      this.#waiters.changed(change);
+      this.#tell(change);
+    });
+    void Promise.all([follower.run(), this.#own.run(), this.#keepLooking()]);
+  }
+
+  /**
+   * The committed state, as far as this node has it. It checks no rights.
+   * @throws CaucusError `unavailable` before the first load, because an empty answer would be taken as true
+   */
+  catalog(): Catalog {
+    const { catalog, obstacle = "it is loading" } = this.#follower;
+    if (catalog.isLoaded) return catalog;
+    const message = `this node has no copy of the registry yet: ${obstacle}`;
+    throw new CaucusError("unavailable", message, { retryAfterSeconds: 1 });
+  }
+
+  /** The entries that should get traffic: the same array for as long as they are the same. */
+  available(service: string): readonly ServiceEntry[] {
+    const view = this.catalog().service(service);
+    if (view.entries.length === 0) return view.entries;
+    const entries = this.#available.get(view) ?? this.#suspicions.available(view.entries);
+    this.#available.set(view, entries);
+    return entries;
+  }
+
+  /** Whether the copy may be old, so that gossip has a say in {@link available}. */
+  get isCutOff(): boolean {
+    return this.#own.isCutOff;
+  }
+
+  /** Since the copy last had all that the leader had, in ms; undefined if it never had. */
+  get sinceContactMs(): number | undefined {
+    return this.#own.sinceContactMs;
+  }
+
+  /** Resolves once the copy has every acknowledged write. Rejects with `unavailable` if it can't. */
+  catchUp(): Promise<void> {
+    return this.#follower.catchUp();
+  }
+
+  /**
+   * Resolves once the topic's index is above `index`, after `waitMs`, or when the signal is aborted. A
+   * copy that is behind `index` catches up first, and an index that the cluster never had is not waited for.
+   */
+  async wait(topic: Topic, index: number, waitMs: number, signal: AbortSignal): Promise<void> {
+    if (index > this.catalog().head.index) await this.catchUp();
+    if (index <= this.catalog().head.index) await this.#waiters.wait(topic, index, waitMs, signal);
+  }
+
+  /** `isReload` is also set when gossip changes what is available. Returns the function that ends it. */
+  subscribe(listener: (change: CatalogChange) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** The id of this node's instance that has the check; empty if the node itself has it. */
+  holderOfCheck(checkId: string): string | undefined {
+    return holderOfCheck(this.catalog(), this.nodeName, checkId);
+  }
+
+  /** The latest result of a check that this process runs. The catalog has that of its last change. */
+  liveResult(id: string, checkId: string): CheckResult | undefined {
+    return this.#checks.runner(id, checkId)?.state.live;
+  }
+
+  writes(user: RegistryUser): RegistryWrites {
+    const parts = {
+      ...{
+        name: this.nodeName,
+        follower: this.#follower,
+        checks: this.#checks,
+        pauses: this.#pauses,
+      },
+      loaded: () => this.catalog(),
+      isCutOff: () => this.isCutOff,
+      claimed: () => this.#claimed(),
+      setLeft: (hasLeft: boolean) => {
+        this.#own.hasLeft = hasLeft;
+      },
+    };
+    return new RegistryWrites(parts, user);
+  }
+
+  stats(): RegistryStats {
+    const { isLoaded } = this.#follower.catalog;
+    const isBraking = this.#keeper?.warning !== undefined;
+    return { isLoaded, isBraking, checks: this.#checks.count, waiters: this.#waiters.count };
+  }
+
+  warnings(): readonly string[] {
+    return [this.#own.warning, this.#keeper?.warning].filter((warning) => warning !== undefined);
+  }
+
+  /** Announces a restart, or with `isForGood` removes the node. The copy can still be read afterwards. */
+  async stop(isForGood = false): Promise<void> {
+    if (this.#pauses.isStopped) return;
+    const farewell = this.#own.farewell(isForGood);
+    this.halt();
+    if (farewell === undefined || (this.isCutOff && this.sinceContactMs !== undefined)) return;
+    const limitMs = isForGood ? LEAVE_MS_MAX : FAREWELL_MS_MAX;
+    await new Pauses(this.#parts.timers).wait(limitMs, this.#parts.link.write(farewell));
+  }
+
+  /** Ends all timers, and tells nobody. */
+  halt(): void {
+    this.#pauses.stop();
+    this.#checks.follow(false);
+  }
+
+  async #claimed(): Promise<void> {
+    const isOwner = (): boolean => this.#own.record !== undefined;
+    if (isOwner()) return;
+    this.#own.hasLeft = false;
+    if (this.#own.warning === undefined && (await this.#follower.until(isOwner))) return;
+    const why = this.#own.warning ?? this.#follower.obstacle ?? "its cluster has no leader";
+    const options = { outcome: "not_applied", retryAfterSeconds: 1 } as const;
+    throw new CaucusError("unavailable", `this node is not in the registry: ${why}`, options);
+  }
+
+  async #keepLooking(): Promise<void> {
+    const { timers, witness } = this.#parts;
+    const { catalog } = this.#follower;
+    for (let wasCutOff = false; !this.#pauses.isStopped; await this.#pauses.wait(LOOK_EVERY_MS)) {
+      this.#keeper?.look();
+      const isCutOff = catalog.isLoaded && this.isCutOff;
+      if (!isCutOff && !wasCutOff) continue;
+      const isNews = this.#suspicions.observe(
+        isCutOff ? witness.rumours() : [],
+        catalog,
+        timers.nowMs(),
+      );
+      if (isNews) this.#available = new WeakMap();
+      if (isNews || isCutOff !== wasCutOff) this.#tell(EVERYTHING);
+      wasCutOff = isCutOff;
+    }
+  }
+
+  #tell(change: CatalogChange): void {
+    for (const listener of [...this.#listeners]) listener(change);
+  }
+}

@@ -1,0 +1,150 @@
+/** Gives pages of a member's state to its own copy, and to those of agents. */
+import { CaucusError } from "@caucus/base";
+import { readStateLevel, STATE_LEVEL } from "@caucus/kv";
+import {
+  type FeedCursor,
+  type FeedPage,
+  readFeedPage,
+  readRegistryHead,
+  readRegistryNode,
+} from "@caucus/kv/registry";
+import type { RunningNode } from "@caucus/node";
+
+/** Rights and snapshots change without a signal. */
+const LOOK_EVERY_MS = 250;
+const WAITING_MAX = 10_000;
+const SHARED_PAGES_MAX = 16;
+
+export type FeedingNode = Pick<RunningNode, "access" | "registry" | "service" | "slices">;
+
+export class MemberFeed {
+  readonly #node: FeedingNode;
+  readonly #timer: NodeJS.Timeout;
+  readonly #waiting = new Set<() => void>();
+  /** Agents that are up to date all ask for the same page. */
+  readonly #shared = new Map<number, FeedPage | undefined>();
+  #mark = "";
+  #isTrusted: boolean;
+  #isClosed = false;
+
+  /**
+   * V13: a state that is still being filled must not look like a registry with few services. One that had
+   * this node before it started is good enough, even if no leader answers.
+   */
+  constructor(node: FeedingNode, name: string) {
+    this.#node = node;
+    this.#isTrusted = readRegistryNode(node.access.view().state, name) !== undefined;
+    node.registry.onWritten(() => this.#wake());
+    this.#timer = setInterval(() => this.#look(), LOOK_EVERY_MS).unref();
+  }
+
+  /** Rises whenever any token, role or user changes. */
+  get rightsVersion(): number {
+    return this.#node.access.auth.version;
+  }
+
+  /** @throws CaucusError `unavailable` unless this node serves a cluster with a registry */
+  cluster(): string {
+    const { access, service } = this.#node;
+    const { cluster } = service;
+    if (cluster === undefined || service.isPoisoned || this.#isClosed) {
+      throw unavailable("this member serves no cluster");
+    }
+    const level = readStateLevel(access.view().state);
+    if (level >= STATE_LEVEL.registry) return cluster;
+    throw unavailable(
+      `the cluster is at state level ${level}, and the registry begins at ${STATE_LEVEL.registry}; see caucus upgrade`,
+    );
+  }
+
+  /** Waits up to `waitMs` for something new in the registry, or in the rights after `rightsVersion`. */
+  async read(cursor: FeedCursor, waitMs: number, rightsVersion?: number): Promise<FeedPage> {
+    const { access } = this.#node;
+    this.cluster();
+    if (!this.#isTrusted) await access.catchUp();
+    this.#isTrusted = true;
+    const isQuiet =
+      cursor.from === undefined &&
+      cursor.index >= this.index() &&
+      (rightsVersion ?? this.rightsVersion) >= this.rightsVersion;
+    if (isQuiet) await this.#wait(waitMs);
+    const page = await this.inTurn(() => this.#page(cursor));
+    if (page === undefined) throw unavailable("this member is behind the copy that asks");
+    return page;
+  }
+
+  index(): number {
+    this.cluster();
+    return readRegistryHead(this.#node.access.view().state).index;
+  }
+
+  async latestIndex(): Promise<number> {
+    await this.#node.access.catchUp();
+    return this.index();
+  }
+
+  /** Reads the state within the node's time slices. */
+  inTurn<Result>(read: () => Result): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      this.#node.slices.run("events", (refusal) => {
+        try {
+          if (refusal !== undefined) throw refusal;
+          this.cluster();
+          resolve(read());
+        } catch (thrown) {
+          reject(thrown);
+        }
+      });
+    });
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearInterval(this.#timer);
+    this.#wake();
+  }
+
+  #page(cursor: FeedCursor): FeedPage | undefined {
+    const read = (): FeedPage | undefined => readFeedPage(this.#node.access.view().state, cursor);
+    if (cursor.from !== undefined || cursor.seenIndex !== cursor.index) return read();
+    const known = this.#shared.get(cursor.index);
+    if (known?.next.seenIndex === this.index()) return known;
+    if (this.#shared.size >= SHARED_PAGES_MAX) this.#shared.clear();
+    return this.#shared.set(cursor.index, read()).get(cursor.index);
+  }
+
+  #wait(waitMs: number): Promise<void> {
+    if (this.#waiting.size >= WAITING_MAX) {
+      throw CaucusError.overloaded(`${WAITING_MAX} nodes wait for news of the registry`);
+    }
+    return new Promise((resolve) => {
+      const end = (): void => {
+        clearTimeout(timer);
+        this.#waiting.delete(end);
+        resolve();
+      };
+      const timer = setTimeout(end, waitMs);
+      this.#waiting.add(end);
+    });
+  }
+
+  #look(): void {
+    const before = this.#mark;
+    try {
+      this.#mark = `${this.index()} ${this.rightsVersion}`;
+    } catch {
+      // Those who wait learn the reason when they read.
+      this.#mark = "";
+    }
+    if (this.#mark !== before) this.#wake();
+  }
+
+  #wake(): void {
+    this.#shared.clear();
+    for (const end of this.#waiting) end();
+  }
+}
+
+function unavailable(message: string): CaucusError {
+  return new CaucusError("unavailable", message, { retryAfterSeconds: 1 });
+}

@@ -1,0 +1,146 @@
+/** Nodes around one state, in virtual time. The simulator has several members, and faults at random. */
+import assert from "node:assert/strict";
+import { setImmediate as turn } from "node:timers/promises";
+import { CaucusError, silentLogger } from "@caucus/base";
+import { applyEnvelope, type Command, encodeEnvelope, PendingState } from "@caucus/kv";
+import { type Registration, readFeedPage, readRegistryHead } from "@caucus/kv/registry";
+import type { Rumour } from "../src/core/suspicions.ts";
+import type { ClusterLink, Timers } from "../src/driver/ports.ts";
+import { Registry } from "../src/driver/registry.ts";
+
+export class SmallWorld {
+  readonly state: PendingState = new PendingState({ get: () => undefined, scan: () => [] });
+  readonly rumours: Map<string, Rumour> = new Map();
+  /** The nodes that reach no member. */
+  readonly cutOff: Set<string> = new Set();
+  readonly leader: Registry;
+  readonly timers: Timers;
+  term = 1;
+  entries = 0;
+  #nowMs = 0;
+  #due: { atMs: number; run: () => void }[] = [];
+  #waiting: (() => void)[] = [];
+  #hear: (nodes: readonly string[]) => void = () => {};
+  #sessions = 0;
+
+  constructor() {
+    for (const kind of ["report-state-level", "raise-state-level"] as const) {
+      this.write({ kind, level: 9, members: ["a"] });
+    }
+    this.timers = {
+      nowMs: () => this.#nowMs,
+      random: () => 0.5,
+      after: (ms, run) => {
+        const timer = { atMs: this.#nowMs + ms, run };
+        this.#due.push(timer);
+        return () => {
+          this.#due = this.#due.filter((each) => each !== timer);
+        };
+      },
+    };
+    this.leader = this.start("leader");
+  }
+
+  write(command: Command): number {
+    const outcome = applyEnvelope(this.state, encodeEnvelope({ command, session: undefined }));
+    assert.ok(
+      outcome.kind === "applied" && outcome.result.kind === "done",
+      JSON.stringify(outcome),
+    );
+    this.entries++;
+    for (const wake of this.#waiting.splice(0)) wake();
+    return outcome.result.count;
+  }
+
+  start(name: string, declared: readonly Registration[] = []): Registry {
+    this.rumours.set(name, { name, state: "live", failing: "" });
+    const leadership = {
+      ...{ term: () => this.term, dateMs: () => 1e12 + this.#nowMs },
+      write: async (command: Command) => this.write(command),
+      onRenewals: (hear: (nodes: readonly string[]) => void) => {
+        this.#hear = hear;
+      },
+    };
+    return new Registry({
+      definition: {
+        name,
+        address: "10.0.0.1",
+        meta: [],
+        gossipName: name,
+        session: `${++this.#sessions}`,
+      },
+      ...{
+        declared: () => declared,
+        link: this.#link(name),
+        timers: this.timers,
+        logger: silentLogger,
+      },
+      leadership: name === "leader" ? leadership : undefined,
+      probe: async () => ({ status: "passing", output: "" }),
+      witness: {
+        rumours: () => [...this.rumours.values()],
+        tell: (failing) => this.rumours.set(name, { name, state: "live", failing }),
+      },
+    });
+  }
+
+  /** What a client with all rights can do at the node. */
+  writes(node: Registry): ReturnType<Registry["writes"]> {
+    const { write } = this.#link(node.nodeName);
+    return node.writes({ require: async () => {}, rights: async () => () => true, write });
+  }
+
+  gossip(name: string, state: Rumour["state"]): void {
+    this.rumours.set(name, { name, state, failing: "" });
+  }
+
+  async pass(ms: number): Promise<void> {
+    const endMs = this.#nowMs + ms;
+    for (await turn(); this.#nowMs <= endMs; await turn()) {
+      const atMs = Math.min(...this.#due.map((timer) => timer.atMs));
+      if (atMs > endMs) break;
+      this.#nowMs = Math.max(this.#nowMs, atMs);
+      const due = this.#due.filter((timer) => timer.atMs === atMs);
+      this.#due = this.#due.filter((timer) => timer.atMs !== atMs);
+      for (const { run } of due) run();
+    }
+    this.#nowMs = endMs;
+  }
+
+  /** Time passes, and no timer fires. */
+  stall(ms: number): void {
+    this.#nowMs += ms;
+  }
+
+  /** Lets a little time pass while the call is under way. */
+  async finish<Result>(call: Promise<Result>): Promise<Result> {
+    call.catch(() => {});
+    await this.pass(1);
+    return await call;
+  }
+
+  #link(name: string): ClusterLink {
+    const reach = (): number => {
+      if (this.cutOff.has(name)) throw new CaucusError("unavailable", "no member");
+      return readRegistryHead(this.state).index;
+    };
+    return {
+      read: async ({ cursor }) => {
+        if (cursor.index === reach() && cursor.from === undefined) {
+          await new Promise<void>((resolve) => this.#waiting.push(resolve));
+        }
+        reach();
+        const page = readFeedPage(this.state, cursor);
+        assert.ok(page !== undefined);
+        return { cluster: "c", page };
+      },
+      write: async (command) => reach() && this.write(command),
+      latestIndex: async () => reach(),
+      renew: async (node) => {
+        const index = reach();
+        if (node !== undefined) this.#hear([node]);
+        return index;
+      },
+    };
+  }
+}
