@@ -9,8 +9,8 @@ import {
   type MessageShape,
   toBinary,
 } from "@bufbuild/protobuf";
+import { PREFIX_BYTES, prefixed } from "@caucus/base/grpc-framing";
 import { CODES } from "../calls/status.ts";
-import { PREFIX_BYTES } from "../transport/framings.ts";
 
 export interface ConnectionOptions {
   /** `http://host:port` or `https://host:port`. */
@@ -50,8 +50,7 @@ export class Connection {
     request: MessageInitShape<Request>,
   ): Promise<MessageShape<Answer>> {
     const message = toBinary(input, create(input, request));
-    const frame = Buffer.concat([Buffer.alloc(PREFIX_BYTES), message]);
-    frame.writeUInt32BE(message.length, 1);
+    const frame = Buffer.concat([prefixed(message.length, 0), message]);
     try {
       const answer = await this.#exchange(`/${parent.typeName}/${name}`, frame);
       if (answer.readUInt8(0) !== 0 || answer.readUInt32BE(1) !== answer.length - PREFIX_BYTES)

@@ -7,9 +7,9 @@ import { type Encoded, type Exchange, sizeOf } from "../calls/exchange.ts";
 import type { Method } from "../calls/method.ts";
 import { etcdError, type Status } from "../calls/status.ts";
 import { CloseListeners, writeInPieces } from "./answer-writer.ts";
-import { JsonFraming } from "./framings.ts";
 import { jsonPieces, parse } from "./gateway-json.ts";
 import { bearerIn, REQUEST_SLACK_BYTES } from "./grpc-exchange.ts";
+import { JsonFraming } from "./json-framing.ts";
 import { type RequestLimits, RequestReader } from "./request-reader.ts";
 
 const JSON_TYPE = { "content-type": "application/json" };

@@ -8,11 +8,11 @@ import {
 import type { Socket } from "node:net";
 import { type DescMessage, fromBinary, type MessageShape } from "@bufbuild/protobuf";
 import { CaucusError } from "@caucus/base";
+import { type FramingRules, GrpcFraming, PREFIX_BYTES, prefixed } from "@caucus/base/grpc-framing";
 import { type Encoded, type Exchange, sizeOf } from "../calls/exchange.ts";
 import { etcdError, Status } from "../calls/status.ts";
 import { CloseListeners, writeInPieces } from "./answer-writer.ts";
 import { checkFields } from "./field-count.ts";
-import { GrpcFraming, PREFIX_BYTES } from "./framings.ts";
 import { type RequestLimits, RequestReader } from "./request-reader.ts";
 
 /** Up to this size, the pieces of a message are copied into one write. */
@@ -24,6 +24,18 @@ const LINGER_MS = 5_000;
 
 /** Like etcd, this reads a request that is a little too large, to say so in the usual words. */
 export const REQUEST_SLACK_BYTES: number = 512 * 1_024;
+
+const RULES: FramingRules = {
+  // The reader has taken the announced size from its budget.
+  growthMax: Number.POSITIVE_INFINITY,
+  compressed: () =>
+    new Status("unimplemented", "caucus: compressed messages are not read; turn it off"),
+  tooLarge: (max, length) =>
+    new Status(
+      "resourceExhausted",
+      `grpc: received message larger than max (${length} vs. ${max})`,
+    ),
+};
 
 const HEAD: OutgoingHttpHeaders = { ":status": 200, "content-type": "application/grpc" };
 const KNOWN_FIELDS = { readUnknownFields: false };
@@ -69,7 +81,7 @@ export class GrpcExchange implements Exchange {
     this.timeoutMs = timeoutIn(headers["grpc-timeout"]);
     this.#stream = stream;
     this.#connection = connection;
-    const framing = new GrpcFraming(limits.requestBytesMax + REQUEST_SLACK_BYTES);
+    const framing = new GrpcFraming(limits.requestBytesMax + REQUEST_SLACK_BYTES, RULES);
     this.#reader = new RequestReader(stream, framing, socket, limits);
     stream.on("close", () => {
       this.#reader.close();
@@ -186,10 +198,9 @@ function timeoutIn(header: string | string[] | undefined): number | undefined {
 function framed(message: Encoded): Encoded {
   const length = sizeOf(message);
   const isJoined = length <= JOINED_BYTES_MAX;
-  const first = Buffer.allocUnsafe(PREFIX_BYTES + (isJoined ? length : 0));
-  first[0] = 0;
-  let at = first.writeUInt32BE(length, 1);
+  const first = prefixed(length, isJoined ? length : 0);
   if (!isJoined) return [first, ...message.filter((piece) => piece.length > 0)];
+  let at = PREFIX_BYTES;
   for (const piece of message) {
     first.set(piece, at);
     at += piece.length;

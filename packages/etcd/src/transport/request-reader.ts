@@ -42,10 +42,12 @@ export interface Framing {
   /** The size of the message that is arriving, as far as that is known. */
   readonly expectedBytes: number;
   /**
-   * Takes bytes from the front of `chunk`, up to the end of a message at most.
+   * Takes bytes from the front of `chunk`, up to the end of a message at most. Returns how many.
    * @throws Status
    */
-  push(chunk: Buffer): { readonly taken: number; readonly message: Buffer | undefined };
+  push(chunk: Buffer): number;
+  /** The message that the last `push` has completed, if any. */
+  take(): Buffer | undefined;
 }
 
 /** Reads the messages of one call, only as they are asked for, and within the budget for requests. */
@@ -83,7 +85,8 @@ export class RequestReader {
     while (!this.#isClosed) {
       const chunk = this.#chunks.shift();
       if (chunk !== undefined) {
-        const { message, taken } = this.#framing.push(chunk);
+        const taken = this.#framing.push(chunk);
+        const message = this.#framing.take();
         if (taken < chunk.length) this.#chunks.unshift(chunk.subarray(taken));
         const bytes = message?.length ?? this.#framing.expectedBytes;
         if (!this.#hold(bytes)) await this.#waitForRoom(bytes);

@@ -1,5 +1,4 @@
-/** A gRPC message begins with a flag (1 byte) and its length (4). */
-const PREFIX_BYTES = 5;
+import { PREFIX_BYTES } from "@caucus/base/grpc-framing";
 
 interface Arriving {
   prefix: number;

@@ -1,26 +1,20 @@
-/** Where messages end: in gRPC after their length, in the gateway after their last brace. */
+/** Where the gateway's messages end: after their last brace. */
 import { Status } from "../calls/status.ts";
 import type { Framing } from "./request-reader.ts";
 
-/** A flag for compression, and the length. */
-export const PREFIX_BYTES = 5;
-
 const NOTHING: Buffer = Buffer.alloc(0);
-
-type Pushed = ReturnType<Framing["push"]>;
 
 /** The bytes of a message so far. They are copied, because many tiny pieces would cost far more. */
 class Arrived {
   #buffer = NOTHING;
   length = 0;
 
-  /** `expected`: the size of the whole, if that is known. */
-  add(bytes: Buffer, expected = 0): void {
+  add(bytes: Buffer): void {
     const length = this.length + bytes.length;
-    if (this.length === 0 && length >= expected) this.#buffer = bytes;
+    if (this.length === 0) this.#buffer = bytes;
     else {
       if (length > this.#buffer.length) {
-        const larger = Buffer.allocUnsafe(length <= expected ? expected : 2 * length);
+        const larger = Buffer.allocUnsafe(2 * length);
         this.#buffer.copy(larger, 0, 0, this.length);
         this.#buffer = larger;
       }
@@ -34,50 +28,6 @@ class Arrived {
     this.#buffer = NOTHING;
     this.length = 0;
     return whole;
-  }
-}
-
-export class GrpcFraming implements Framing {
-  readonly #bytesMax: number;
-  readonly #arrived = new Arrived();
-  /** Undefined while the prefix is arriving. */
-  #length: number | undefined;
-
-  constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
-  }
-
-  get expectedBytes(): number {
-    return this.#length ?? this.#arrived.length;
-  }
-
-  push(chunk: Buffer): Pushed {
-    if (this.#length === undefined && this.#arrived.length === 0 && chunk.length >= PREFIX_BYTES) {
-      const end = PREFIX_BYTES + this.#lengthIn(chunk);
-      if (end <= chunk.length) return { taken: end, message: chunk.subarray(PREFIX_BYTES, end) };
-    }
-    const wanted = this.#length ?? PREFIX_BYTES;
-    const taken = Math.min(chunk.length, wanted - this.#arrived.length);
-    this.#arrived.add(chunk.subarray(0, taken), wanted);
-    if (this.#arrived.length < wanted) return { taken, message: undefined };
-    const whole = this.#arrived.take();
-    if (this.#length !== undefined) {
-      this.#length = undefined;
-      return { taken, message: whole };
-    }
-    const length = this.#lengthIn(whole);
-    if (length === 0) return { taken, message: NOTHING };
-    this.#length = length;
-    return { taken, message: undefined };
-  }
-
-  #lengthIn(prefix: Buffer): number {
-    if (prefix[0] !== 0)
-      throw new Status("unimplemented", "caucus: compressed messages are not read; turn it off");
-    const length = prefix.readUInt32BE(1);
-    if (length <= this.#bytesMax) return length;
-    const message = `grpc: received message larger than max (${length} vs. ${this.#bytesMax})`;
-    throw new Status("resourceExhausted", message);
   }
 }
 
@@ -110,9 +60,9 @@ export class JsonFraming implements Framing {
     return length > 0 ? Math.max(length, this.#announced) : 0;
   }
 
-  push(chunk: Buffer): Pushed {
+  push(chunk: Buffer): number {
     const start = this.#depth > 0 ? 0 : chunk.findIndex((byte) => byte > 0x20);
-    if (start < 0) return { taken: chunk.length, message: undefined };
+    if (start < 0) return chunk.length;
     if (this.#depth === 0 && chunk[start] !== OPEN_BRACE) throw invalid("be a JSON object");
     let taken = start;
     do this.#scan(chunk[taken++] as number);
@@ -122,9 +72,13 @@ export class JsonFraming implements Framing {
       const message = `caucus: a request must have at most ${this.#bytesMax} bytes of JSON`;
       throw new Status("resourceExhausted", message);
     }
-    if (this.#depth > 0) return { taken, message: undefined };
+    return taken;
+  }
+
+  take(): Buffer | undefined {
+    if (this.#depth > 0 || this.#arrived.length === 0) return undefined;
     this.#values = 0;
-    return { taken, message: this.#arrived.take() };
+    return this.#arrived.take();
   }
 
   #scan(byte: number): void {
