@@ -1,4 +1,4 @@
-export { gateOf } from "./admission/bulk-reading.ts";
+export { parseInTurns } from "./admission/bulk-reading.ts";
 export { type Access, Call } from "./admission/call.ts";
 export { clientAddress, clientNetwork } from "./admission/client-network.ts";
 export { ClientShares, clientShareOf } from "./admission/client-shares.ts";

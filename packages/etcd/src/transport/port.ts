@@ -5,7 +5,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from "node:n
 import { ConnectionRoom, formatAddress, listenError, type RoomCounts } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
 import { beginsTls, type NodeSecurity } from "@caucus/security";
-import { ClientShares, gateOf, sniff } from "@caucus/server";
+import { ClientShares, parseInTurns, sniff } from "@caucus/server";
 import { createGateway } from "./gateway.ts";
 import { GrpcSessions } from "./grpc-sessions.ts";
 import type { PortParts } from "./port-parts.ts";
@@ -123,12 +123,7 @@ export class Port {
   /** H34: also what is dropped after a refusal is read in turns. In gRPC, the windows see to that. */
   #serveGateway(socket: Socket): void {
     this.#gateway.emit("connection", socket);
-    const mayParse = gateOf(socket, this.#parts.server.config.slices);
-    const [parse] = socket.listeners("data") as [(bytes: Buffer) => void];
-    socket.off("data", parse).on("data", (bytes: Buffer) => {
-      if (mayParse(bytes)) parse(bytes);
-      else socket.pause().unshift(bytes);
-    });
+    parseInTurns(socket, this.#parts.server.config.slices);
     socket.resume();
   }
 

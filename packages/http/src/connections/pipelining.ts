@@ -1,7 +1,7 @@
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import type { TimeSlices } from "@caucus/node";
-import { gateOf } from "@caucus/server";
+import { parseInTurns } from "@caucus/server";
 
 const HEAD_END: Buffer = Buffer.from("\r\n\r\n");
 
@@ -24,28 +24,7 @@ export function limitPipelining(
   openRequests: (socket: Socket) => number,
 ): void {
   server.on("connection", (socket: Socket) => {
-    const mayParse = gateOf(socket, slices);
-    const [parse] = socket.listeners("data") as [(bytes: Buffer) => void];
-    const parsePiece = (bytes: Buffer): void => {
-      if (openRequests(socket) > 1 || !mayParse(bytes)) {
-        socket.pause();
-        socket.unshift(bytes);
-        return;
-      }
-      const end = endOfPiece(bytes);
-      if (end < bytes.length) {
-        socket.pause();
-        socket.unshift(bytes.subarray(end));
-        // Takes effect in a later tick, unless the parser has by then paused the socket or handed
-        // it to a WebSocket.
-        socket.resume();
-      }
-      parse(end === bytes.length ? bytes : bytes.subarray(0, end));
-    };
-    socket.off("data", parse);
-    // On an upgrade, Node calls `off("data", parse)`. That removes `parsePiece` too, because its
-    // `listener` property is `parse`.
-    socket.on("data", Object.assign(parsePiece, { listener: parse }));
+    parseInTurns(socket, slices, () => openRequests(socket) > 1, endOfPiece);
   });
 }
 

@@ -9,6 +9,37 @@ const LARGE_CHUNK_BYTES = 4 * 1024;
  * parse up to 2 MiB of each of them, and as Node accepts only one connection per turn, new clients
  * would wait for seconds.
  *
+ * Call this once Node's HTTP server has the socket. While `isHeld`, nothing is parsed and the socket
+ * is paused. `endOfPiece` says how much of a chunk is parsed at a time.
+ */
+export function parseInTurns(
+  socket: Socket,
+  slices: Pick<TimeSlices, "owe" | "run">,
+  isHeld?: () => boolean,
+  endOfPiece?: (bytes: Buffer) => number,
+): void {
+  const mayParse = gateOf(socket, slices);
+  const [parse] = socket.listeners("data") as [(bytes: Buffer) => void];
+  const parsePiece = (bytes: Buffer): void => {
+    if (isHeld?.() || !mayParse(bytes)) {
+      socket.pause().unshift(bytes);
+      return;
+    }
+    const end = endOfPiece?.(bytes) ?? bytes.length;
+    if (end < bytes.length) {
+      socket.pause().unshift(bytes.subarray(end));
+      // Takes effect in a later tick, unless the parser has by then paused the socket or handed
+      // it to a WebSocket.
+      socket.resume();
+    }
+    parse(end === bytes.length ? bytes : bytes.subarray(0, end));
+  };
+  // On an upgrade, Node calls `off("data", parse)`. That removes `parsePiece` too, because its
+  // `listener` property is `parse`.
+  socket.off("data", parse).on("data", Object.assign(parsePiece, { listener: parse }));
+}
+
+/**
  * Returns the gate of one connection, which tells whether a chunk may be parsed now. If not, the
  * caller must put the chunk back and pause the socket. The socket resumes when its turn comes.
  */
