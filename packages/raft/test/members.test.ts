@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { memberOf } from "../src/core/configuration.ts";
-import type { Appended, ChangeRefused } from "../src/core/raft.ts";
+import type { Appended, ChangeRefused } from "../src/core/requests.ts";
 import { CoreCluster, keyOf, memberWith } from "../testing/core-cluster.ts";
 
 type Addresses = Readonly<Record<"rpcAddress" | "apiAddress", string>>;

@@ -244,7 +244,7 @@ const MEMBERSHIP: readonly Mutant[] = [
   ),
   mutant(
     "second change accepted before the first is committed",
-    raft("core/raft", "if (!isSettled || !hasCommittedInTerm(raft, role))", "if (false)"),
+    raft("core/requests", "if (!isSettled || !hasCommittedInTerm(raft, role))", "if (false)"),
   ),
   mutant(
     "removed key taken back",

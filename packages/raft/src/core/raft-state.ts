@@ -8,13 +8,14 @@
 import { assert, type Rng } from "@caucus/base";
 import { type Configuration, isVoter, type SnapshotMeta } from "./configuration.ts";
 import { Durability } from "./durability.ts";
+import type { HardState, LogReader } from "./entry.ts";
 import type { LogIndex, MemberKey, Term } from "./identity.ts";
-import type { RaftLog } from "./log/raft-log.ts";
-import type { ConfigurationLog } from "./membership/configuration-log.ts";
+import { RaftLog } from "./log/raft-log.ts";
+import { type ConfigurationLog, loadConfigurations } from "./membership/configuration-log.ts";
 import type { Message } from "./message.ts";
 import type { ConfirmedRead } from "./output.ts";
 import type { RaftConfig } from "./raft-config.ts";
-import type { OwnReads } from "./reads/own-reads.ts";
+import { OwnReads } from "./reads/own-reads.ts";
 import { type FullDisks, NO_FULL_DISKS } from "./roles/full-disks.ts";
 import { followerOf, type Role } from "./roles/role.ts";
 
@@ -24,17 +25,26 @@ import { followerOf, type Role } from "./roles/role.ts";
  */
 const VOTES_TIMEOUTS_MAX = 4;
 
-export interface RaftStateStart {
+export interface RaftStart {
   readonly self: MemberKey;
+  readonly startCounter: number;
   readonly config: RaftConfig;
   readonly rng: Rng;
   readonly nowMs: number;
-  readonly term: Term;
-  readonly vote: MemberKey | undefined;
-  readonly log: RaftLog;
-  readonly configurations: ConfigurationLog;
-  readonly ownReads: OwnReads;
-  readonly lingerMs: number;
+  readonly hardState: HardState;
+  readonly compactedIndex: LogIndex;
+  readonly compactedTerm: Term;
+  readonly lastIndex: LogIndex;
+  /** Describes the state that the state machine has durably applied. */
+  readonly applied: SnapshotMeta;
+  readonly reader: LogReader;
+  /** See `StateMachine.canRead`. */
+  readonly canRead: (data: Uint8Array) => boolean;
+  /**
+   * R44, R45: how long a leader may hold back a commit or a small batch. Heed
+   * `outputDueInMs` then. Default 0.
+   */
+  readonly lingerMs?: number;
 }
 
 export class RaftState {
@@ -71,18 +81,24 @@ export class RaftState {
   confirmedReads: ConfirmedRead[] = [];
   snapshotTargets: MemberKey[] = [];
 
-  constructor(start: RaftStateStart) {
+  constructor(start: RaftStart) {
+    const { applied } = start;
+    assert(
+      applied.index >= start.compactedIndex && applied.index <= start.lastIndex,
+      `the state is at ${applied.index}, the log holds ` +
+        `${start.compactedIndex}..${start.lastIndex}`,
+    );
     this.self = start.self;
     this.config = start.config;
     this.rng = start.rng;
     this.nowMs = start.nowMs;
     this.monotonicMs = start.nowMs;
-    this.term = start.term;
-    this.vote = start.vote;
-    this.log = start.log;
-    this.configurations = start.configurations;
-    this.ownReads = start.ownReads;
-    this.lingerMs = start.lingerMs;
+    this.term = start.hardState.term;
+    this.vote = start.hardState.vote;
+    this.log = new RaftLog(start.reader, { ...start, appliedIndex: applied.index });
+    this.configurations = loadConfigurations(this.log, applied);
+    this.ownReads = new OwnReads(start.self, start.startCounter, start.config.readsMax);
+    this.lingerMs = start.lingerMs ?? 0;
     this.resetElectionTimer();
   }
 

@@ -4,115 +4,44 @@
  *
  *     setNow → step* / propose* → tick → takeOutput → (driver works) → persisted → …
  */
-import { assert, type Rng } from "@caucus/base";
-import { decodeConfiguration } from "../wire/configuration-codec.ts";
 import { objectionTo } from "./check-message.ts";
-import type { SnapshotMeta } from "./configuration.ts";
-import { isJoint, isVoter } from "./configuration.ts";
-import type { Entry, HardState, LogReader } from "./entry.ts";
+import type { Entry } from "./entry.ts";
 import type { LogIndex, MemberKey, Term } from "./identity.ts";
-import { RaftLog } from "./log/raft-log.ts";
-import { ConfigurationLog, type LoggedConfiguration } from "./membership/configuration-log.ts";
+import type { LoggedConfiguration } from "./membership/configuration-log.ts";
 import type { MembershipChange } from "./membership/plan-change.ts";
-import { planChange } from "./membership/plan-change.ts";
 import type { Message, SnapshotReceived } from "./message.ts";
 import type { Output, PersistBatch } from "./output.ts";
-import type { RaftConfig } from "./raft-config.ts";
 import { assertInvariants } from "./raft-invariants.ts";
-import { RaftState } from "./raft-state.ts";
+import { type RaftStart, RaftState } from "./raft-state.ts";
 import { type PeerProgress, peersOf, type RaftView, viewOf } from "./raft-view.ts";
-import { OwnReads } from "./reads/own-reads.ts";
+import { isAwaitingCommit, outputDueMs, replicate } from "./replication/replicate.ts";
 import {
-  hasCommittedInTerm,
-  isAwaitingCommit,
-  outputDueMs,
-  replicate,
-} from "./replication/replicate.ts";
+  type Appended,
+  type ChangeRefused,
+  changeMembership,
+  type ProposalRefusal,
+  propose,
+  type TransferStart,
+  transferLeadership,
+} from "./requests.ts";
 import { electionTimeout } from "./roles/election.ts";
 import type { FullDisks } from "./roles/full-disks.ts";
 import {
   answerReads,
-  appendAsLeader,
-  appendConfiguration,
   handleReadIndexRequest,
   leaderPersisted,
   leaderTick,
 } from "./roles/leader.ts";
-import { bestTransferee, leaveLeadership, startTransfer } from "./roles/transfer.ts";
+import { bestTransferee, leaveLeadership } from "./roles/transfer.ts";
 import { step, stepSnapshot } from "./step.ts";
-
-export interface RaftStart {
-  readonly self: MemberKey;
-  readonly startCounter: number;
-  readonly config: RaftConfig;
-  readonly rng: Rng;
-  readonly nowMs: number;
-  readonly hardState: HardState;
-  readonly compactedIndex: LogIndex;
-  readonly compactedTerm: Term;
-  readonly lastIndex: LogIndex;
-  /** Describes the state that the state machine has durably applied. */
-  readonly applied: SnapshotMeta;
-  readonly reader: LogReader;
-  /** See `StateMachine.canRead`. */
-  readonly canRead: (data: Uint8Array) => boolean;
-  /**
-   * R44, R45: how long a leader may hold back a commit or a small batch. Heed
-   * `outputDueInMs` then. Default 0.
-   */
-  readonly lingerMs?: number;
-}
-
-export type ProposalRefusal =
-  | { readonly kind: "not-leader"; readonly leader: MemberKey | undefined }
-  | { readonly kind: "overloaded"; readonly limit: string }
-  | { readonly kind: "transferring" };
-
-export type Appended = { readonly kind: "appended"; readonly index: LogIndex; readonly term: Term };
-
-export type ChangeRefused =
-  | ProposalRefusal
-  | { readonly kind: "change-in-progress"; readonly index: LogIndex }
-  | { readonly kind: "configuration-moved"; readonly index: LogIndex }
-  | { readonly kind: "invalid"; readonly message: string };
-
-export type TransferStart =
-  | { readonly kind: "started"; readonly target: MemberKey }
-  | { readonly kind: "not-leader"; readonly leader: MemberKey | undefined }
-  | { readonly kind: "invalid"; readonly message: string };
-
-const SCAN_BYTES = 4 * 1024 * 1024;
 
 export class Raft {
   readonly #state: RaftState;
   readonly #canRead: RaftStart["canRead"];
 
   constructor(start: RaftStart) {
-    const { applied } = start;
-    assert(
-      applied.index >= start.compactedIndex && applied.index <= start.lastIndex,
-      `the state is at ${applied.index}, the log holds ` +
-        `${start.compactedIndex}..${start.lastIndex}`,
-    );
-    const log = new RaftLog(start.reader, {
-      compactedIndex: start.compactedIndex,
-      compactedTerm: start.compactedTerm,
-      lastIndex: start.lastIndex,
-      appliedIndex: applied.index,
-    });
     this.#canRead = start.canRead;
-    this.#state = new RaftState({
-      self: start.self,
-      config: start.config,
-      rng: start.rng,
-      nowMs: start.nowMs,
-      term: start.hardState.term,
-      vote: start.hardState.vote,
-      log,
-      configurations: loadConfigurations(log, applied),
-      ownReads: new OwnReads(start.self, start.startCounter, start.config.readsMax),
-      lingerMs: start.lingerMs ?? 0,
-    });
+    this.#state = new RaftState(start);
   }
 
   /** Begins a turn. `monotonicMs` is the current monotonic time. */
@@ -189,65 +118,16 @@ export class Raft {
     return objectionTo(message, { self, term, leader, lastIndex, readRound, canRead });
   }
 
-  /** With `isAwaited`, somebody waits on another member until that has applied the entry. */
   propose(data: Uint8Array, isAwaited: boolean = false): Appended | ProposalRefusal {
-    const raft = this.#state;
-    const { role } = raft;
-    if (role.kind !== "leader") return { kind: "not-leader", leader: raft.leader() };
-    if (role.transfer !== undefined) return { kind: "transferring" };
-    const { uncommittedBytesMax } = raft.config;
-    if (role.unsettledBytes + data.length > uncommittedBytesMax && role.unsettledBytes > 0) {
-      return { kind: "overloaded", limit: `${uncommittedBytesMax} uncommitted bytes` };
-    }
-    const index = appendAsLeader(raft, role, "command", data);
-    if (isAwaited) role.pacing.hasten(index);
-    return { kind: "appended", index, term: raft.term };
+    return propose(this.#state, data, isAwaited);
   }
 
-  /**
-   * Begins a membership change. R8: only one at a time, and only after a
-   * commit in the current term.
-   */
   changeMembership(change: MembershipChange): Appended | ChangeRefused {
-    const raft = this.#state;
-    const { role } = raft;
-    if (role.kind !== "leader") return { kind: "not-leader", leader: raft.leader() };
-    if (role.transfer !== undefined) return { kind: "transferring" };
-    const { index, configuration } = raft.configurations.latest();
-    const isSettled = index <= raft.log.commitIndex && !isJoint(configuration);
-    if (!isSettled || !hasCommittedInTerm(raft, role)) return { kind: "change-in-progress", index };
-    const expected = change.expectedConfigurationIndex;
-    if (expected !== undefined && expected !== index) return { kind: "configuration-moved", index };
-    const planned = planChange(configuration, change);
-    if (planned.kind === "invalid") return planned;
-    const appended = appendConfiguration(raft, role, planned.configuration);
-    return { kind: "appended", index: appended, term: raft.term };
+    return changeMembership(this.#state, change);
   }
 
-  /**
-   * Starts transferring leadership to `target`, by default to the available
-   * voter with the longest log.
-   */
   transferLeadership(target: MemberKey | undefined): TransferStart {
-    const raft = this.#state;
-    const { role } = raft;
-    if (role.kind !== "leader") return { kind: "not-leader", leader: raft.leader() };
-    const chosen = target ?? this.successor();
-    if (chosen === undefined) {
-      return { kind: "invalid", message: "no other voter is ready to take over leadership" };
-    }
-    const progress = role.progress.get(chosen);
-    if (progress === undefined || !isVoter(raft.configuration(), chosen)) {
-      return { kind: "invalid", message: `${chosen} is not a voter` };
-    }
-    if (chosen === raft.self)
-      return { kind: "invalid", message: "the target is already the leader" };
-    const { members: full } = raft.fullDisks;
-    if (target !== undefined && full.has(target) && !full.has(raft.self)) {
-      return { kind: "invalid", message: "the disk of the target is full" };
-    }
-    startTransfer(raft, role, progress, "lead-on");
-    return { kind: "started", target: chosen };
+    return transferLeadership(this.#state, target);
   }
 
   /**
@@ -434,22 +314,4 @@ export class Raft {
     log.appliedIndex += entries.length;
     return entries;
   }
-}
-
-/** Loads the configuration of the applied state, and those in later log entries. */
-function loadConfigurations(log: RaftLog, applied: SnapshotMeta): ConfigurationLog {
-  const configurations = new ConfigurationLog({
-    index: applied.configurationIndex,
-    configuration: applied.configuration,
-  });
-  let from = applied.index + 1;
-  while (from <= log.lastIndex) {
-    const entries = log.entries(from, log.lastIndex + 1, SCAN_BYTES);
-    for (const entry of entries) {
-      if (entry.kind !== "configuration") continue;
-      configurations.append({ index: entry.index, configuration: decodeConfiguration(entry.data) });
-    }
-    from += entries.length;
-  }
-  return configurations;
 }

@@ -6,24 +6,57 @@ import type { RaftView } from "../core/raft-view.ts";
 import type { Divergence } from "../core/roles/role.ts";
 import type { MutableCounts } from "./raft-status.ts";
 
-/** Whether the role, term, leader and configuration are the same in both views. */
-export function looksAlike(view: RaftView, seen: RaftView): boolean {
-  return (
-    view.role === seen.role &&
-    view.term === seen.term &&
-    view.leader === seen.leader &&
-    view.configuration.index === seen.configuration.index
-  );
-}
+/**
+ * Minimum time between two log lines, in ms. A peer that sends one impossible
+ * message may send a million.
+ */
+const LOG_EVERY_MS = 10_000;
 
-/** Counts new leaders and new campaigns between one view of the core and the next. */
-export function countChange(
-  counts: MutableCounts,
-  before: RaftView | undefined,
-  now: RaftView,
-): void {
-  if (now.leader !== undefined && now.leader !== before?.leader) counts.leaderChanges += 1;
-  if (asksForVotes(now) && !asksForVotes(before)) counts.campaigns += 1;
+export class DriverLog {
+  readonly #logger: Logger;
+  readonly #counts: MutableCounts;
+  /** The view at the last change. */
+  #seen: RaftView | undefined;
+  #isHanging = false;
+  #nextMs: number = Number.NEGATIVE_INFINITY;
+  #unlogged = 0;
+
+  constructor(logger: Logger, counts: MutableCounts) {
+    this.#logger = logger;
+    this.#counts = counts;
+  }
+
+  /** Logs and counts what is new. Returns whether the role, term, leader or configuration is. */
+  look(view: RaftView): boolean {
+    const { configuration, diskWaitMs, isDiskHanging, leader, role, term } = view;
+    if (isDiskHanging && !this.#isHanging) {
+      const waitedMs = Math.round(diskWaitMs);
+      this.#logger.warn("the disk hangs: a write is still pending", { role, waitedMs });
+    }
+    if (this.#isHanging && !isDiskHanging) this.#logger.info("the disk completes writes again");
+    this.#isHanging = isDiskHanging;
+    const seen = this.#seen;
+    const isAlike = role === seen?.role && term === seen.term && leader === seen.leader;
+    if (isAlike && configuration.index === seen.configuration.index) return false;
+    if (leader !== undefined && leader !== seen?.leader) this.#counts.leaderChanges += 1;
+    if (asksForVotes(view) && !asksForVotes(seen)) this.#counts.campaigns += 1;
+    logChange(this.#logger, seen, view);
+    this.#seen = view;
+    return true;
+  }
+
+  /** R31: `from` is undefined if the sender has not identified itself. */
+  refused(from: MemberKey | undefined, why: string, nowMs: number): void {
+    this.#counts.messagesRefused += 1;
+    if (nowMs < this.#nextMs) {
+      this.#unlogged += 1;
+      return;
+    }
+    const fields = { peer: from ?? "unknown", why, unlogged: this.#unlogged };
+    this.#logger.warn("refused a message from a peer; it had no effect", fields);
+    this.#nextMs = nowMs + LOG_EVERY_MS;
+    this.#unlogged = 0;
+  }
 }
 
 /** Logs every change at level debug and, for operators, changes of leader at level info. */
@@ -48,56 +81,6 @@ function nameOf(view: RaftView | undefined, key: MemberKey | undefined): string 
 
 function asksForVotes(view: RaftView | undefined): boolean {
   return view?.role === "candidate" || view?.role === "pre-candidate";
-}
-
-/** Logs once when the local disk begins to hang, and once when it recovers. */
-export class DiskWatch {
-  readonly #logger: Logger;
-  #isHanging = false;
-
-  constructor(logger: Logger) {
-    this.#logger = logger;
-  }
-
-  look({ diskWaitMs, isDiskHanging, role }: RaftView): void {
-    if (isDiskHanging === this.#isHanging) return;
-    this.#isHanging = isDiskHanging;
-    if (isDiskHanging) {
-      const waitedMs = Math.round(diskWaitMs);
-      this.#logger.warn("the disk hangs: a write is still pending", { role, waitedMs });
-    } else {
-      this.#logger.info("the disk completes writes again");
-    }
-  }
-}
-
-/**
- * Minimum time between two log lines, in ms. A peer that sends one impossible
- * message may send a million.
- */
-const LOG_EVERY_MS = 10_000;
-
-/** R31: logs input from peers that this node has refused. */
-export class RefusalLog {
-  readonly #logger: Logger;
-  #nextMs: number = Number.NEGATIVE_INFINITY;
-  #unlogged = 0;
-
-  constructor(logger: Logger) {
-    this.#logger = logger;
-  }
-
-  /** `from` is undefined if the sender has not identified itself. */
-  add(from: MemberKey | undefined, why: string, nowMs: number): void {
-    if (nowMs < this.#nextMs) {
-      this.#unlogged += 1;
-      return;
-    }
-    const fields = { peer: from ?? "unknown", why, unlogged: this.#unlogged };
-    this.#logger.warn("refused a message from a peer; it had no effect", fields);
-    this.#nextMs = nowMs + LOG_EVERY_MS;
-    this.#unlogged = 0;
-  }
 }
 
 /** R24: the error that stops a node whose committed entries differ from its leader's. */

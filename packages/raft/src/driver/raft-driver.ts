@@ -7,28 +7,22 @@
  * R15: after a failed write or a broken invariant, the driver is poisoned and acknowledges nothing
  * further.
  */
-import { assert, BoundedQueue, type Logger, silentLogger, withDeprecated } from "@caucus/base";
+import { assert, BoundedQueue, type Logger, silentLogger } from "@caucus/base";
 import type { SnapshotMeta } from "../core/configuration.ts";
 import type { Entry } from "../core/entry.ts";
 import type { LogIndex, MemberKey, Term } from "../core/identity.ts";
 import type { MembershipChange } from "../core/membership/plan-change.ts";
 import type { Message } from "../core/message.ts";
 import type { Output, PersistBatch } from "../core/output.ts";
-import { type Appended, Raft } from "../core/raft.ts";
+import { Raft } from "../core/raft.ts";
 import type { RaftView } from "../core/raft-view.ts";
+import type { Appended } from "../core/requests.ts";
 import type { FullDisks } from "../core/roles/full-disks.ts";
 import { currentParts, type OldDriverParts } from "../deprecated.ts";
 import { ApplyTurns } from "./apply-turns.ts";
 import { BatchTimer, type EntryStages } from "./batch-timer.ts";
 import type { RaftDriverParts } from "./driver-config.ts";
-import {
-  countChange,
-  DiskWatch,
-  logChange,
-  looksAlike,
-  lostCommits,
-  RefusalLog,
-} from "./driver-log.ts";
+import { DriverLog, lostCommits } from "./driver-log.ts";
 import { LagMeter } from "./lag-meter.ts";
 import { LogCompactor } from "./log-compactor.ts";
 import type {
@@ -48,8 +42,14 @@ import type {
   SnapshotInstall,
   SnapshotReceiver,
 } from "./ports.ts";
-import type { RaftStatus } from "./raft-status.ts";
-import { copyOf, type DriverCounts, type MutableCounts, newCounts } from "./raft-status.ts";
+import {
+  copyOf,
+  type DriverCounts,
+  type MutableCounts,
+  newCounts,
+  type RaftStatus,
+  statusOf,
+} from "./raft-status.ts";
 import { SnapshotTransfers } from "./snapshot-transfers.ts";
 import { TurnScheduler } from "./turn-scheduler.ts";
 
@@ -72,8 +72,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   readonly #batches: BatchTimer;
   readonly #lag: LagMeter;
   readonly #applying: ApplyTurns<Result>;
-  readonly #disk: DiskWatch;
-  readonly #refusals: RefusalLog;
+  readonly #log: DriverLog;
   readonly #turns: TurnScheduler;
   #nowMs: number;
   /** When the last output was taken. */
@@ -86,8 +85,6 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   #appliedTerm: Term;
   #isStopped: boolean = false;
   #poisoned: Error | undefined;
-  /** The view that the observer was last notified of. */
-  #seen: RaftView | undefined;
 
   constructor(given: RaftDriverParts<Result> | OldDriverParts<Result>) {
     const parts = currentParts(given);
@@ -95,8 +92,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     const logState = parts.logState ?? logStore.opened;
     this.#parts = parts;
     this.#logger = parts.logger ?? silentLogger;
-    this.#disk = new DiskWatch(this.#logger);
-    this.#refusals = new RefusalLog(this.#logger);
+    this.#log = new DriverLog(this.#logger, this.#counts);
     this.#nowMs = parts.nowMs();
     this.#raft = new Raft({
       self: parts.self,
@@ -278,8 +274,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   }
 
   refused(from: MemberKey | undefined, why: string): void {
-    this.#counts.messagesRefused += 1;
-    this.#refusals.add(from, why, this.#parts.nowMs());
+    this.#log.refused(from, why, this.#parts.nowMs());
   }
 
   receiveSnapshot(header: SnapshotHeader): SnapshotReceiver | undefined {
@@ -297,32 +292,14 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   }
 
   status(): RaftStatus {
-    const view = this.#raft.view();
-    const status: RaftStatus = {
-      role: view.role,
-      term: view.term,
-      vote: view.vote,
-      leader: view.leader,
-      commitIndex: view.commitIndex,
+    return statusOf(this.#raft.view(), {
       appliedIndex: this.#appliedIndex,
       appliedTerm: this.#appliedTerm,
-      lastIndex: view.lastIndex,
-      compactedIndex: view.compactedIndex,
-      compactedTerm: view.compactedTerm,
-      configuration: view.configuration.configuration,
-      configurationIndex: view.configuration.index,
-      isConfigurationCommitted: view.configuration.index <= view.commitIndex,
-      hasCommittedInTerm: view.hasCommittedInTerm,
-      isTransferring: view.transferTarget !== undefined,
-      diskWaitMs: view.diskWaitMs,
       peers: this.#raft.peers(),
       lag: this.#lag.lag(this.#nowMs),
       isReceivingSnapshot: this.#snapshots.isReceiving,
       poisoned: this.#poisoned,
-    };
-    const { isConfigurationCommitted: configurationCommitted, isTransferring: transferring } =
-      status;
-    return withDeprecated(status, { configurationCommitted, transferring });
+    });
   }
 
   counts(): DriverCounts {
@@ -499,14 +476,9 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     if (view.divergence !== undefined) throw lostCommits(view, view.divergence);
     this.#lag.observe(view.watermark, this.#appliedIndex);
     this.#admin.settle(view, this.#nowMs);
-    this.#disk.look(view);
     this.#batches.committed(view.commitIndex, view.role === "leader", this.#nowMs);
     if (output.committed.length > 0) this.#batches.applied(this.#appliedIndex, this.#parts.nowMs());
-    if (this.#seen !== undefined && looksAlike(view, this.#seen)) return;
-    countChange(this.#counts, this.#seen, view);
-    logChange(this.#logger, this.#seen, view);
-    this.#seen = view;
-    this.#parts.observer?.changed?.();
+    if (this.#log.look(view)) this.#parts.observer?.changed?.();
   }
 
   #poison(error: Error): void {

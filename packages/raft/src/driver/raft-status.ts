@@ -1,6 +1,7 @@
+import { withDeprecated } from "@caucus/base";
 import type { Configuration } from "../core/configuration.ts";
 import type { LogIndex, MemberKey, Term } from "../core/identity.ts";
-import type { PeerProgress } from "../core/raft-view.ts";
+import type { PeerProgress, RaftView } from "../core/raft-view.ts";
 import type { RoleKind } from "../core/roles/role.ts";
 import type { Lag } from "./lag-meter.ts";
 import type { ProposalOutcome, ReadOutcome } from "./outcome.ts";
@@ -32,6 +33,37 @@ export interface RaftStatus {
   readonly lag: Lag;
   readonly isReceivingSnapshot: boolean;
   readonly poisoned: Error | undefined;
+}
+
+type KnownToDriver =
+  | "appliedIndex"
+  | "appliedTerm"
+  | "peers"
+  | "lag"
+  | "isReceivingSnapshot"
+  | "poisoned";
+
+export function statusOf(view: RaftView, own: Pick<RaftStatus, KnownToDriver>): RaftStatus {
+  const configurationCommitted = view.configuration.index <= view.commitIndex;
+  const transferring = view.transferTarget !== undefined;
+  const status: RaftStatus = {
+    role: view.role,
+    term: view.term,
+    vote: view.vote,
+    leader: view.leader,
+    commitIndex: view.commitIndex,
+    lastIndex: view.lastIndex,
+    compactedIndex: view.compactedIndex,
+    compactedTerm: view.compactedTerm,
+    configuration: view.configuration.configuration,
+    configurationIndex: view.configuration.index,
+    isConfigurationCommitted: configurationCommitted,
+    hasCommittedInTerm: view.hasCommittedInTerm,
+    isTransferring: transferring,
+    diskWaitMs: view.diskWaitMs,
+    ...own,
+  };
+  return withDeprecated(status, { configurationCommitted, transferring });
 }
 
 /** Counts what a driver has done since it was created, and what is waiting in it now. */

@@ -1,6 +1,10 @@
 import { assert } from "@caucus/base";
-import type { Configuration } from "../configuration.ts";
+import { decodeConfiguration } from "../../wire/configuration-codec.ts";
+import type { Configuration, SnapshotMeta } from "../configuration.ts";
 import type { LogIndex } from "../identity.ts";
+import type { RaftLog } from "../log/raft-log.ts";
+
+const SCAN_BYTES = 4 * 1024 * 1024;
 
 export interface LoggedConfiguration {
   readonly index: LogIndex;
@@ -59,4 +63,22 @@ export class ConfigurationLog {
   restore(logged: LoggedConfiguration): void {
     this.#logged = [logged];
   }
+}
+
+/** Loads the configuration of the applied state, and those in later log entries. */
+export function loadConfigurations(log: RaftLog, applied: SnapshotMeta): ConfigurationLog {
+  const configurations = new ConfigurationLog({
+    index: applied.configurationIndex,
+    configuration: applied.configuration,
+  });
+  let from = applied.index + 1;
+  while (from <= log.lastIndex) {
+    const entries = log.entries(from, log.lastIndex + 1, SCAN_BYTES);
+    for (const entry of entries) {
+      if (entry.kind !== "configuration") continue;
+      configurations.append({ index: entry.index, configuration: decodeConfiguration(entry.data) });
+    }
+    from += entries.length;
+  }
+  return configurations;
 }
