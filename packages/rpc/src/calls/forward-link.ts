@@ -13,7 +13,6 @@ import type {
   ForwardedWritesMessage,
 } from "../grpc/proto-types.ts";
 import { nodeCallService } from "../grpc/service-definitions.ts";
-import type { RpcConfig } from "../rpc-config.ts";
 import {
   type ForwardedReply,
   type ForwardedWrite,
@@ -41,7 +40,6 @@ interface ForwardAttempt {
 
 export class ForwardLink {
   readonly #address: string;
-  readonly #config: RpcConfig;
   readonly #context: DialContext;
   #pending: Map<number, Pending> = new Map();
   /** Numbers of the writes that have not been sent yet. Some of them may have expired. */
@@ -55,7 +53,6 @@ export class ForwardLink {
 
   constructor(address: string, context: DialContext) {
     this.#address = address;
-    this.#config = context.config;
     this.#context = context;
   }
 
@@ -93,12 +90,28 @@ export class ForwardLink {
     });
   }
 
-  /**
-   * Closes the stream. Answers all pending writes: `unknown` if they were sent,
-   * otherwise `refused`.
-   */
+  /** Closes the stream. Answers all pending writes: `unknown` if they were sent, otherwise `refused`. */
   close(): void {
-    this.#fail();
+    const attempt = this.#attempt;
+    this.#attempt = undefined;
+    if (attempt !== undefined) {
+      attempt.liftLimit();
+      attempt.call.cancel();
+      attempt.client.close();
+    }
+    this.#retired?.();
+    this.#unsent = [];
+    const pending = [...this.#pending.values()];
+    this.#pending.clear();
+    this.#pendingBytes = 0;
+    this.#stopSweeping();
+    for (const { sent, reply } of pending) {
+      reply(
+        sent
+          ? { kind: "unknown", reason: "connection-lost" }
+          : { kind: "refused", reason: "unreachable" },
+      );
+    }
   }
 
   /** Closes the stream once all pending writes are answered, and then calls `closed`. */
@@ -109,7 +122,7 @@ export class ForwardLink {
 
   /** The limit that another write would exceed, if any. */
   #limitReached(bytes: number): string | undefined {
-    const { forwardsMax, forwardBytesMax } = this.#config;
+    const { forwardsMax, forwardBytesMax } = this.#context.config;
     if (this.#pending.size >= forwardsMax)
       return `${forwardsMax} forwarded writes are already waiting`;
     return this.#pendingBytes + bytes > forwardBytesMax
@@ -120,7 +133,7 @@ export class ForwardLink {
   #connect(): void {
     const client = new Connection({ address: this.#address }, this.#context);
     const lost = (): void => {
-      if (this.#attempt === attempt) this.#fail();
+      if (this.#attempt === attempt) this.close();
     };
     const liftLimit = limitConnecting(this.#address, this.#context, () => {
       probe(this.#address, this.#context);
@@ -149,7 +162,7 @@ export class ForwardLink {
   #flush(): void {
     const attempt = this.#attempt;
     if (attempt === undefined || !attempt.standing) return;
-    const { unsentBytesMax } = this.#config;
+    const { unsentBytesMax } = this.#context.config;
     while (this.#unsent.length > 0 && attempt.leavingBytes < unsentBytesMax) {
       const { bytes, writes } = this.#takeFrame();
       if (writes.length === 0) continue;
@@ -166,7 +179,7 @@ export class ForwardLink {
     const writes: ForwardedWriteMessage[] = [];
     let bytes = 0;
     let taken = 0;
-    while (taken < this.#unsent.length && bytes < this.#config.frameBytesMax) {
+    while (taken < this.#unsent.length && bytes < this.#context.config.frameBytesMax) {
       const number = this.#unsent[taken++] as number;
       const pending = this.#pending.get(number);
       // Expired writes have been refused, or will be by the next sweep.
@@ -206,29 +219,5 @@ export class ForwardLink {
   #stopSweeping(): void {
     clearInterval(this.#sweepTimer);
     this.#sweepTimer = undefined;
-  }
-
-  /** Call when the connection could not be opened or was lost. Answers all pending writes. */
-  #fail(): void {
-    const attempt = this.#attempt;
-    this.#attempt = undefined;
-    if (attempt !== undefined) {
-      attempt.liftLimit();
-      attempt.call.cancel();
-      attempt.client.close();
-    }
-    this.#retired?.();
-    this.#unsent = [];
-    const pending = [...this.#pending.values()];
-    this.#pending.clear();
-    this.#pendingBytes = 0;
-    this.#stopSweeping();
-    for (const { sent, reply } of pending) {
-      reply(
-        sent
-          ? { kind: "unknown", reason: "connection-lost" }
-          : { kind: "refused", reason: "unreachable" },
-      );
-    }
   }
 }

@@ -5,21 +5,11 @@
 import { CaucusError } from "@caucus/base";
 import type { MethodDefinition } from "@grpc/proto-loader";
 import { type Route, route } from "../grpc/grpc-server.ts";
-import type {
-  ForwardedRepliesMessage,
-  ForwardedReplyMessage,
-  ForwardedWriteMessage,
-  ForwardedWritesMessage,
-} from "../grpc/proto-types.ts";
 import { checkIdentity } from "../grpc/protocol.ts";
 import type { ServerCall } from "../grpc/server-call.ts";
 import { nodeCallService } from "../grpc/service-definitions.ts";
 import type { CallGuard } from "./call-guard.ts";
-import {
-  type ForwardedReply,
-  fromForwardedWriteMessage,
-  toForwardedReplyMessage,
-} from "./forwarded-write.ts";
+import { ForwardStream } from "./forward-stream.ts";
 import {
   fromJoinMessage,
   fromPromiseMessage,
@@ -28,7 +18,7 @@ import {
   toJoinReplyMessage,
   toPromiseReplyMessage,
 } from "./node-call-wire.ts";
-import type { CallerProof, NodeCallHandler } from "./node-calls.ts";
+import type { NodeCallHandler } from "./node-calls.ts";
 
 export interface NodeCallServing {
   readonly routes: readonly Route[];
@@ -43,11 +33,20 @@ export function serveNodeCalls(
   refused: (why: string) => void,
 ): NodeCallServing {
   const open = new OpenCalls();
-  const forwards = new ForwardStreams(handler, guard, open);
+  const streams = new Set<ForwardStream>();
+  const forward = route(nodeCallService.Forward, (call) => {
+    const stream = new ForwardStream(call, handler, guard.proofOf(call));
+    streams.add(stream);
+    open.begin();
+    stream.serve(() => {
+      streams.delete(stream);
+      open.end();
+    });
+  });
   return {
-    routes: routesOf(handler, guard, forwards, open, refused),
+    routes: [...unaryRoutes(handler, guard, open, refused), forward],
     drain: () => {
-      forwards.drain();
+      for (const stream of streams) stream.drain();
       return open.ended();
     },
   };
@@ -76,10 +75,9 @@ class OpenCalls {
   }
 }
 
-function routesOf(
+function unaryRoutes(
   handler: NodeCallHandler,
   guard: CallGuard,
-  forwards: ForwardStreams,
   open: OpenCalls,
   refused: (why: string) => void,
 ): readonly Route[] {
@@ -122,7 +120,6 @@ function routesOf(
     unary(nodeCallService.Admin, async (request, call) =>
       toAdminReplyMessage(await handler.admin(request, guard.proofOf(call))),
     ),
-    route(nodeCallService.Forward, (call) => forwards.serve(call)),
   ];
 }
 
@@ -154,81 +151,4 @@ function answerUnary<Request, Reply>(
       },
     });
   };
-}
-
-type ForwardCall = ServerCall<ForwardedWritesMessage, ForwardedRepliesMessage>;
-
-class ForwardStreams {
-  readonly #handler: NodeCallHandler;
-  readonly #guard: CallGuard;
-  readonly #openCalls: OpenCalls;
-  readonly #streams: Set<ForwardStream> = new Set();
-
-  constructor(handler: NodeCallHandler, guard: CallGuard, open: OpenCalls) {
-    this.#guard = guard;
-    this.#handler = handler;
-    this.#openCalls = open;
-  }
-
-  serve(call: ForwardCall): void {
-    const stream = new ForwardStream(call, this.#handler, this.#guard.proofOf(call));
-    this.#streams.add(stream);
-    this.#openCalls.begin();
-    call.listen({
-      message: ({ writes }) => stream.take(writes),
-      ended: () => {
-        call.end();
-        this.#streams.delete(stream);
-        this.#openCalls.end();
-      },
-    });
-    // The caller sends no writes before this.
-    call.open();
-  }
-
-  drain(): void {
-    for (const stream of this.#streams) stream.drain();
-  }
-}
-
-/** Sends all replies of one turn of the event loop as one message. */
-class ForwardStream {
-  readonly #call: ForwardCall;
-  readonly #handler: NodeCallHandler;
-  readonly #caller: CallerProof;
-  #replies: ForwardedReplyMessage[] = [];
-  #unanswered = 0;
-  #isDraining: boolean = false;
-
-  constructor(call: ForwardCall, handler: NodeCallHandler, caller: CallerProof) {
-    this.#caller = caller;
-    this.#call = call;
-    this.#handler = handler;
-  }
-
-  take(writes: readonly ForwardedWriteMessage[]): void {
-    this.#unanswered += writes.length;
-    for (const write of writes) {
-      const answer = (reply: ForwardedReply): void => this.#reply(write.number, reply);
-      this.#handler.forward(fromForwardedWriteMessage(write), answer, this.#caller);
-    }
-  }
-
-  drain(): void {
-    this.#isDraining = true;
-    if (this.#unanswered + this.#replies.length === 0) this.#call.end();
-  }
-
-  #reply(number: number, reply: ForwardedReply): void {
-    this.#unanswered--;
-    this.#replies.push(toForwardedReplyMessage(number, reply));
-    if (this.#replies.length > 1) return;
-    // Raft answers a whole batch in one call, so a microtask is late enough to gather its replies.
-    queueMicrotask(() => {
-      const replies = this.#replies;
-      this.#replies = [];
-      this.#call.write({ replies });
-      if (this.#isDraining && this.#unanswered === 0) this.#call.end();
-    });
-  }
 }

@@ -85,11 +85,11 @@ export class DatabaseWriter implements Journal {
 
   append(write: StorageWrite, durable: JournalCallback, written?: JournalCallback): void {
     const fence = write.kind === "log" ? write.fence : undefined;
-    this.#enqueue(() => this.#encoder.add(write), isSynced(write), fence, durable, written);
+    this.#enqueue(write, isSynced(write), fence, durable, written);
   }
 
   flush(done: JournalCallback): void {
-    this.#enqueue(() => undefined, true, undefined, done, undefined);
+    this.#enqueue(undefined, true, undefined, done, undefined);
   }
 
   /**
@@ -97,7 +97,8 @@ export class DatabaseWriter implements Journal {
    * This write is fsynced.
    */
   begin(fence: FenceStep, done: JournalCallback): void {
-    this.#enqueue(() => this.#encoder.addMeta(), true, fence, done, undefined);
+    this.#encoder.addMeta();
+    this.#enqueue(undefined, true, fence, done, undefined);
   }
 
   receive(reply: WriterReply): void {
@@ -143,7 +144,7 @@ export class DatabaseWriter implements Journal {
   }
 
   #enqueue(
-    encode: () => void,
+    write: StorageWrite | undefined,
     synced: boolean,
     fence: FenceStep | undefined,
     durable: JournalCallback,
@@ -157,19 +158,17 @@ export class DatabaseWriter implements Journal {
       });
       return;
     }
-    const before = this.#encoder.bytes;
-    encode();
-    const bytes = this.#encoder.bytes - before;
+    if (write !== undefined) this.#encoder.add(write);
+    const { bytes } = this.#encoder;
     this.#queuedBytes += bytes;
     assert(
       this.#queuedBytes <= QUEUE_BYTES_MAX,
       `${this.#queuedBytes} bytes are waiting for the disk`,
     );
-    this.#lastNumber += 1;
-    this.#queued.push({ number: this.#lastNumber, bytes, durable, written });
+    const last = ++this.#lastNumber;
+    this.#queued.push({ number: last, bytes, durable, written });
     assert(this.#port !== undefined, "the writer thread is not connected");
     const { cleared, operations } = this.#encoder.take();
-    const last = this.#lastNumber;
     // Transferred, not copied.
     const buffers = operations.map(({ buffer }) => buffer as ArrayBuffer);
     this.#port.post({ kind: "write", last, synced, fence, operations, cleared }, buffers);
