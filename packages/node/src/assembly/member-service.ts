@@ -1,12 +1,11 @@
 /**
- * The KvService of one node. Writes go through `WritePath`, linearizable reads through `ReadPath`,
+ * The KvService of one node. Writes go through `WritePath`, reads through `FreshReads`,
  * and membership changes to the leader.
  */
 import { CaucusError, type Clock } from "@caucus/base";
 import {
   type Command,
   type CommandResult,
-  currentRevision,
   encodeCommand,
   encodePrincipal,
   type KeyRange,
@@ -24,7 +23,6 @@ import {
 } from "@caucus/kv";
 import type { ClusterId, LogIndex } from "@caucus/raft";
 import type { AdminReply, AdminRequest, NodeCalls } from "@caucus/rpc";
-import { PAUSED } from "../api/disk-words.ts";
 import type { KeyWatch, WatchRequest, WatchSink } from "../api/key-watch.ts";
 import {
   type Explanation,
@@ -57,7 +55,7 @@ import type {
 } from "../api/lease-service.ts";
 import { checkLease, leaseListing, leaseReading, unknownLease } from "../leases/lease-reads.ts";
 import { Renewals } from "../leases/renewals.ts";
-import { ownDiskLines } from "../membership/autopilot/explanation.ts";
+import { explainFrom } from "../membership/explain-from.ts";
 import type { ListViews } from "../replica/list-views.ts";
 import { nodeReadiness, nodeStatus, type StatusView } from "../replica/node-status.ts";
 import {
@@ -76,21 +74,18 @@ import {
   readResult,
   transactResult,
 } from "../requests/commands.ts";
+import { FreshReads, REMOVED } from "../requests/fresh-reads.ts";
 import { LongReads } from "../requests/long-reads.ts";
-import { ReadPath } from "../requests/read-path.ts";
 import { arrivalDeadline, refuseLate, requestDeadline } from "../requests/request-deadline.ts";
 import type { Deadlines } from "../runtime/deadlines.ts";
 import { stretchedMs } from "../runtime/deadlines.ts";
 import type { ServiceRefusal } from "../runtime/node-context.ts";
 import type { StallMonitor } from "../runtime/stall-monitor.ts";
-import type { TimeSlices, WorkClass } from "../runtime/time-slices.ts";
+import type { TimeSlices } from "../runtime/time-slices.ts";
 import { checkWatch } from "../watch/watch-events.ts";
 import type { WatchHub } from "../watch/watch-hub.ts";
 import type { ActiveMember } from "./active-member.ts";
 import { Administration } from "./administration.ts";
-
-/** Short, because a person is waiting. If the leader does not respond, the explanation says so. */
-const EXPLAIN_TIMEOUT_MS = 1_500;
 
 /** Shorter than the time that load balancers usually give a health check. */
 const LEADERSHIP_TIMEOUT_MS = 1_000;
@@ -122,12 +117,12 @@ export class MemberService implements KvService {
   readonly administration: Administration;
   readonly #parts: MemberServiceParts;
   readonly #renewals: Renewals;
-  readonly #reads: ReadPath;
+  readonly #reads: FreshReads;
   readonly #longReads: LongReads;
 
   constructor(parts: MemberServiceParts) {
     this.#parts = parts;
-    this.#reads = new ReadPath(parts.clock);
+    this.#reads = new FreshReads({ ...parts, require: () => this.#require(undefined) });
     this.#longReads = new LongReads({ ...parts, require: () => this.#require(undefined) });
     this.administration = new Administration({
       ...parts,
@@ -186,7 +181,7 @@ export class MemberService implements KvService {
       slices.owe(answerBytes(result));
       return result;
     };
-    return this.#read(options, "long", () => {
+    return this.#reads.read(options, "long", () => {
       const read = this.#longReads.read(command, deadlineMs);
       return read instanceof Promise ? read.then(answer) : answer(read);
     });
@@ -195,7 +190,7 @@ export class MemberService implements KvService {
   async get(key: Uint8Array, options: ReadOptions = {}): Promise<KeyReading> {
     checkKey(key);
     const { slices, state } = this.#parts;
-    return await this.#read(options, "ordinary", () => {
+    return await this.#reads.read(options, "ordinary", () => {
       const reading = readKey(state, key, options.revision);
       slices.owe(reading.record?.value.length ?? 0);
       return reading;
@@ -205,7 +200,7 @@ export class MemberService implements KvService {
   async list(range: KeyRange, limit: number, options: ListOptions = {}): Promise<KeyListing> {
     checkList(range, limit);
     const { slices, state } = this.#parts;
-    return this.#read(options, "long", () => {
+    return this.#reads.read(options, "long", () => {
       const listing = readList(state, range, limit, options);
       slices.owe(listing.entries.reduce((bytes, { record }) => bytes + record.value.length, 0));
       return listing;
@@ -218,15 +213,15 @@ export class MemberService implements KvService {
 
   async getLock(lock: Uint8Array, options: ReadOptions = {}): Promise<LockReading> {
     checkKey(lock);
-    return this.#read(options, "ordinary", () => readLock(this.#parts.state, lock));
+    return this.#reads.read(options, "ordinary", () => readLock(this.#parts.state, lock));
   }
 
   async history(options: ReadOptions = {}): Promise<HistoryReading> {
-    return this.#read(options, "ordinary", () => readHistory(this.#parts.state));
+    return this.#reads.read(options, "ordinary", () => readHistory(this.#parts.state));
   }
 
   async quotas(options: ReadOptions = {}): Promise<readonly Quota[]> {
-    return this.#read(options, "ordinary", () => readQuotas(this.#parts.state));
+    return this.#reads.read(options, "ordinary", () => readQuotas(this.#parts.state));
   }
 
   async renewLease(lease: bigint, { timeoutMs }: LeaseOptions = {}): Promise<LeaseRenewal> {
@@ -245,7 +240,7 @@ export class MemberService implements KvService {
     checkLease(lease);
     checkLimit(keys.limit, 0);
     const { state } = this.#parts;
-    const reading = await this.#read(options, "long", () => leaseReading(state, lease, keys));
+    const reading = await this.#reads.read(options, "long", () => leaseReading(state, lease, keys));
     const asked = { lease: lease.toString() };
     const { remainingMs } = await this.administration.onLeader("lease-time", asked);
     return { ...reading, remainingMs };
@@ -259,7 +254,7 @@ export class MemberService implements KvService {
     checkLease(after, 0n);
     checkLimit(limit, 1);
     const { state } = this.#parts;
-    return this.#read(options, "long", () => leaseListing(state, after, limit));
+    return this.#reads.read(options, "long", () => leaseListing(state, after, limit));
   }
 
   watch(request: WatchRequest, sink: WatchSink): KeyWatch {
@@ -331,7 +326,7 @@ export class MemberService implements KvService {
     const electionTimeoutMs = this.#parts.active()?.raft.electionTimeoutMs ?? 0;
     const timeoutMs = stretchedMs(LEADERSHIP_TIMEOUT_MS, electionTimeoutMs);
     // H170: ask again afterwards, because a successor would confirm the read too.
-    return this.#read({ timeoutMs }, "watching", leads).catch(() => false);
+    return this.#reads.read({ timeoutMs }, "watching", leads).catch(() => false);
   }
 
   membership(): MembershipView {
@@ -341,103 +336,18 @@ export class MemberService implements KvService {
   }
 
   async explain(): Promise<Explanation> {
-    const told = await this.#explain();
+    const told = await explainFrom(
+      this.#parts.view(),
+      this.#parts.active(),
+      (question, timeoutMs) => this.administration.askLeader("explain", question, timeoutMs),
+    );
     // Add this node's own warnings: an explanation from the leader does not include them.
     return { ...told, leader: [...told.leader, ...this.#parts.view().warnings] };
-  }
-
-  async #explain(): Promise<Explanation> {
-    const { active, view } = this.#parts;
-    const { self, waitsFor, yields } = view();
-    if (yields !== undefined) {
-      return {
-        leader: [yields],
-        voters: [],
-        departure: ["no cluster would be affected"],
-        upgrade: [],
-      };
-    }
-    const member = active();
-    if (member === undefined) {
-      const none = `node ${self.label} belongs to no cluster: ${waitsFor}`;
-      return {
-        leader: [none],
-        voters: [none],
-        departure: ["no cluster would be affected"],
-        upgrade: [],
-      };
-    }
-    const { route } = member.routing;
-    if (route.kind !== "other") return member.autopilot.explain(self.key, false);
-    const question = { key: self.key };
-    return this.administration
-      .askLeader("explain", question, EXPLAIN_TIMEOUT_MS)
-      .then((told) => ({
-        ...told,
-        leader: [...told.leader, ...ownDiskLines(member.raft.status())],
-      }))
-      .catch(() => member.autopilot.explain(self.key, true));
   }
 
   /** Handles a request that another member sent because it believes this node leads. */
   answerAdmin(request: AdminRequest): Promise<AdminReply> {
     return this.administration.answer(request);
-  }
-
-  #read<T>(options: ReadOptions, of: WorkClass, query: () => T | Promise<T>): Promise<T> {
-    return new Promise((resolve, reject) => {
-      const answer = (refusal?: CaucusError): void => {
-        try {
-          if (refusal !== undefined) throw refusal;
-          // Check again when the turn comes: the node may have stopped in the meantime.
-          this.#require(undefined);
-          resolve(query());
-        } catch (thrown) {
-          reject(CaucusError.from(thrown));
-        }
-      };
-      // Many reads can be confirmed at once, so each then waits for its turn.
-      this.#whenFresh(options, (error) => {
-        if (error === undefined) this.#parts.slices.run(of, answer);
-        else reject(error);
-      });
-    });
-  }
-
-  /** Calls `done` once the local state is as new as the options ask, or can't be. May also throw. */
-  #whenFresh(options: ReadOptions, done: (error?: CaucusError) => void): void {
-    const { consistency = "linearizable", maxStaleMs, revision, timeoutMs, trace } = options;
-    const { clock, state } = this.#parts;
-    // The timeout starts now, not when the request arrived: a late read does no harm.
-    const deadlineMs = requestDeadline(clock.monotonicMs(), timeoutMs);
-    const { disk, raft, joinLoop } = this.#require(undefined);
-    const isFreshEnough = maxStaleMs === undefined || this.#reads.isWithin(maxStaleMs);
-    const isLocal = consistency === "local" && isFreshEnough;
-    if (isLocal && (revision === undefined || revision <= currentRevision(state))) done();
-    else if (joinLoop.isRemoved) done(new CaucusError("unavailable", REMOVED));
-    else if (disk.isPaused) done(new CaucusError("unavailable", PAUSED));
-    else if (!isLocal || revision === undefined) {
-      this.#reads.confirm(raft.driver, deadlineMs, trace, done);
-    } else {
-      // N93: only the leader can tell a revision that is on its way from one that was never made.
-      this.#reads.confirm(raft.driver, deadlineMs, trace, (error) =>
-        done(error && this.#whyBehind(revision, error)),
-      );
-    }
-  }
-
-  /** Undefined if the revision has come although the leader has not answered. */
-  #whyBehind(revision: number, error: CaucusError): CaucusError | undefined {
-    if (error.code !== "timeout" && error.code !== "no_leader") return error;
-    let own: number;
-    try {
-      own = currentRevision(this.#parts.state);
-    } catch (thrown) {
-      return CaucusError.from(thrown);
-    }
-    if (revision <= own) return undefined;
-    const message = `this node is behind: it has revision ${own}, not ${revision}, and could not catch up (${error.code}); try another node`;
-    return new CaucusError("unavailable", message, { retryAfterSeconds: 1 });
   }
 
   /**
@@ -461,9 +371,3 @@ export class MemberService implements KvService {
     );
   }
 }
-
-/**
- * This error is returned immediately. If the client had to wait here for a leader, it might have no
- * time left to try another node.
- */
-const REMOVED = "this node was removed from the cluster; use another one";

@@ -1,0 +1,93 @@
+/** Runs a query once the local state is as new as its options ask, and its turn has come. */
+import { CaucusError, type Clock } from "@caucus/base";
+import { currentRevision, type StateStore } from "@caucus/kv";
+import { PAUSED } from "../api/disk-words.ts";
+import type { ReadOptions } from "../api/kv-service.ts";
+import type { RaftMember } from "../replica/raft-member.ts";
+import type { TimeSlices, WorkClass } from "../runtime/time-slices.ts";
+import { ReadPath } from "./read-path.ts";
+import { requestDeadline } from "./request-deadline.ts";
+
+/**
+ * This error is returned immediately. If the client had to wait here for a leader, it might have no
+ * time left to try another node.
+ */
+export const REMOVED = "this node was removed from the cluster; use another one";
+
+export interface FreshReadsParts {
+  readonly state: StateStore;
+  readonly clock: Clock;
+  readonly slices: TimeSlices;
+  /** Throws if the node can't serve requests now. */
+  readonly require: () => {
+    readonly raft: RaftMember;
+    readonly disk: { readonly isPaused: boolean };
+    readonly joinLoop: { readonly isRemoved: boolean };
+  };
+}
+
+export class FreshReads {
+  readonly #parts: FreshReadsParts;
+  readonly #path: ReadPath;
+
+  constructor(parts: FreshReadsParts) {
+    this.#parts = parts;
+    this.#path = new ReadPath(parts.clock);
+  }
+
+  read<T>(options: ReadOptions, of: WorkClass, query: () => T | Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const answer = (refusal?: CaucusError): void => {
+        try {
+          if (refusal !== undefined) throw refusal;
+          // Check again when the turn comes: the node may have stopped in the meantime.
+          this.#parts.require();
+          resolve(query());
+        } catch (thrown) {
+          reject(CaucusError.from(thrown));
+        }
+      };
+      // Many reads can be confirmed at once, so each then waits for its turn.
+      this.#whenFresh(options, (error) => {
+        if (error === undefined) this.#parts.slices.run(of, answer);
+        else reject(error);
+      });
+    });
+  }
+
+  /** Calls `done` once the local state is as new as the options ask, or can't be. May also throw. */
+  #whenFresh(options: ReadOptions, done: (error?: CaucusError) => void): void {
+    const { consistency = "linearizable", maxStaleMs, revision, timeoutMs, trace } = options;
+    const { clock, state } = this.#parts;
+    // The timeout starts now, not when the request arrived: a late read does no harm.
+    const deadlineMs = requestDeadline(clock.monotonicMs(), timeoutMs);
+    const { disk, raft, joinLoop } = this.#parts.require();
+    const isFreshEnough = maxStaleMs === undefined || this.#path.isWithin(maxStaleMs);
+    const isLocal = consistency === "local" && isFreshEnough;
+    if (isLocal && (revision === undefined || revision <= currentRevision(state))) done();
+    else if (joinLoop.isRemoved) done(new CaucusError("unavailable", REMOVED));
+    else if (disk.isPaused) done(new CaucusError("unavailable", PAUSED));
+    else if (!isLocal || revision === undefined) {
+      this.#path.confirm(raft.driver, deadlineMs, trace, done);
+    } else {
+      // N93: only the leader can tell a revision that is on its way from one that was never made.
+      this.#path.confirm(raft.driver, deadlineMs, trace, (error) =>
+        done(error && this.#whyBehind(revision, error)),
+      );
+    }
+  }
+
+  /** Undefined if the revision has come although the leader has not answered. */
+  #whyBehind(revision: number, error: CaucusError): CaucusError | undefined {
+    if (error.code !== "timeout" && error.code !== "no_leader") return error;
+    let own: number;
+    try {
+      own = currentRevision(this.#parts.state);
+    } catch (thrown) {
+      return CaucusError.from(thrown);
+    }
+    if (revision <= own) return undefined;
+    const message = `this node is behind: it has revision ${own}, not ${revision}, and could not catch up (${error.code}); try another node`;
+    return new CaucusError("unavailable", message, { retryAfterSeconds: 1 });
+  }
+}
