@@ -147,8 +147,12 @@ function instanceAt(service: string, id: string, at: string, meta: Pairs = []): 
 
 function witnessOf(gossip: GossipService): Witness {
   return {
+    // The failure detector gives a young node up to 40 s. A second witness can be quicker.
     rumours: () =>
-      gossip.members().map(({ failing = "", id, state }) => ({ name: id.node_id, state, failing })),
+      gossip.members().map(({ failing = "", id, isOverdue, state }) => ({
+        ...{ name: id.node_id, failing },
+        state: isOverdue ? "dead" : state,
+      })),
     tell: (failing) => gossip.tellFailing?.(failing),
   };
 }

@@ -36,6 +36,10 @@ class SamplingWindow {
     this.#sum = 0;
   }
 
+  get lastMs(): number | undefined {
+    return this.#lastMs;
+  }
+
   phi(nowMs: number, initialIntervalMs: number): number | undefined {
     if (this.#lastMs === undefined || this.#intervals.length === 0) return undefined;
     const weight = this.#intervals.length + PRIOR_WEIGHT;
@@ -87,6 +91,11 @@ export class FailureDetector {
       this.#windows.set(key, window);
     }
     window.report(nowMs, this.#config);
+  }
+
+  /** Since its last heartbeat; 0 if it has had none. */
+  silenceMs(key: string, nowMs: number): number {
+    return nowMs - (this.#windows.get(key)?.lastMs ?? nowMs);
   }
 
   /**

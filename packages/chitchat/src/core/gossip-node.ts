@@ -142,6 +142,12 @@ export class GossipNode {
     return sinceMs !== undefined && nowMs - sinceMs <= this.#options.config.maxIntervalMs;
   }
 
+  /** Whether the node has been silent for as many rounds as the threshold of the failure detector. */
+  isOverdue(key: string, nowMs: number): boolean {
+    const { gossipIntervalMs, phiThreshold } = this.#options.config;
+    return this.detector.silenceMs(key, nowMs) >= phiThreshold * gossipIntervalMs;
+  }
+
   /** Other running processes that use this node's name. */
   namesakes(): readonly ChitchatId[] {
     return this.#namesakes.confirmed;

@@ -183,6 +183,14 @@ export class Chitchat {
     return this.#node.isUndecided(chitchatIdKey(id), this.#nowMs());
   }
 
+  /**
+   * Whether a node has been silent for `phiThreshold` rounds. The failure detector waits much longer
+   * for a node that it has not known for long.
+   */
+  isOverdue(id: ChitchatId): boolean {
+    return this.#node.isOverdue(chitchatIdKey(id), this.#nowMs());
+  }
+
   /** Other processes that use this node's name at other addresses. Lists only confirmed ones. */
   namesakes(): readonly ChitchatId[] {
     return this.#node.namesakes();

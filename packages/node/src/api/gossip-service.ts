@@ -18,6 +18,8 @@ export interface GossipedNode {
   readonly state: GossipState;
   /** Whether `state` is `live`. */
   readonly isLive: boolean;
+  /** Set if it counts as live, but has missed several rounds. */
+  readonly isOverdue?: boolean;
   /** @deprecated Use `isLive`. */
   readonly live?: boolean;
   /** @deprecated Use `state`. */

@@ -97,6 +97,7 @@ export class ChitchatGossip implements GossipService {
         isSelf: isSelf(state.id),
         isLive: isLive(state.id),
         state: this.#stateOf(state, isLive(state.id)),
+        ...(isLive(state.id) && this.#chitchat.isOverdue(state.id) ? { isOverdue: true } : {}),
         ...readAdvertisement((key) => state.get(key)),
       }),
     );
