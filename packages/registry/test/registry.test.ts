@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Check } from "@caucus/kv/registry";
 import { newCheck, newRegistration, type Registry } from "../src/index.ts";
-import { SmallWorld } from "./small-world.ts";
+import { SmallWorld } from "../testing/small-world.ts";
 
 const PASS = { status: "passing", output: "" } as const;
 const FAIL = { status: "critical", output: "broken" } as const;

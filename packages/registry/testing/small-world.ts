@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { setImmediate as turn } from "node:timers/promises";
 import { CaucusError, silentLogger } from "@caucus/base";
 import { applyEnvelope, type Command, encodeEnvelope, PendingState } from "@caucus/kv";
-import { type Registration, readFeedPage, readRegistryHead } from "@caucus/kv/registry";
+import { type Pairs, type Registration, readFeedPage, readRegistryHead } from "@caucus/kv/registry";
 import type { Rumour } from "../src/core/suspicions.ts";
 import type { ClusterLink, Timers } from "../src/driver/ports.ts";
 import { Registry } from "../src/driver/registry.ts";
@@ -52,7 +52,7 @@ export class SmallWorld {
     return outcome.result.count;
   }
 
-  start(name: string, declared: readonly Registration[] = []): Registry {
+  start(name: string, declared: readonly Registration[] = [], meta: Pairs = []): Registry {
     this.rumours.set(name, { name, state: "live", failing: "" });
     const leadership = {
       ...{ term: () => this.term, dateMs: () => 1e12 + this.#nowMs },
@@ -65,7 +65,7 @@ export class SmallWorld {
       definition: {
         name,
         address: "10.0.0.1",
-        meta: [],
+        meta,
         gossipName: name,
         session: `${++this.#sessions}`,
       },

@@ -24,8 +24,12 @@ const ARROWS: ReadonlyMap<string, readonly string[] | "any"> = new Map<
   ["packages/registry", ["kv", "node"]],
   ["packages/server", ["kv", "node", "registry", "security"]],
   ["packages/http", ["api", "node", "registry", "server", "security"]],
+  ["packages/dns", ["registry"]],
   ["packages/etcd", ["kv", "node", "server", "security"]],
-  ["packages/cli", ["api", "client", "node", "registry", "server", "http", "etcd", "security"]],
+  [
+    "packages/cli",
+    ["api", "client", "node", "registry", "server", "http", "etcd", "dns", "security"],
+  ],
   ["packages/dashboard", ["client"]],
   ["deploy", "any"],
   ["compat", "any"],

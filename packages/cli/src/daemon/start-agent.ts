@@ -26,6 +26,7 @@ export async function startAgent(settings: AgentSettings, logger: Logger): Promi
     const http = await startHttp({
       ...settings.http,
       api: addresses.api,
+      dns: settings.dns && { ...settings.dns, address: addresses.dns ?? "" },
       node: undefined,
       filesMax: openFilesMax(),
       service: createAgentService({ ...about, gossip: gossip.service }),

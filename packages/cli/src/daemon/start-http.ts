@@ -1,10 +1,12 @@
 import { type Address, CaucusError, type Logger, parseAddress } from "@caucus/base";
+import type { DnsOptions, DnsServer } from "@caucus/dns";
 import type { EtcdOptions, EtcdServer } from "@caucus/etcd";
 import { createHttpServer, type HttpServerOptions } from "@caucus/http";
 import type { RunningNode } from "@caucus/node";
 import { Server } from "@caucus/server";
 import { engineWarnings } from "./engine-warnings.ts";
 import { OpenFilesWatch } from "./open-files-watch.ts";
+import { startDns } from "./start-dns.ts";
 
 export interface HttpStart extends HttpServerOptions {
   readonly connectionsMax: number;
@@ -13,6 +15,8 @@ export interface HttpStart extends HttpServerOptions {
   readonly api: string;
   /** Undefined unless the node serves the etcd API too. */
   readonly etcd?: (EtcdOptions & { readonly address: string }) | undefined;
+  /** The same for DNS. */
+  readonly dns?: (DnsOptions & { readonly address: string }) | undefined;
   /** Undefined for a node without Raft. */
   readonly node: RunningNode | undefined;
   /** How many files this process may have open; undefined: no limit. */
@@ -21,7 +25,7 @@ export interface HttpStart extends HttpServerOptions {
 
 /** Serves the clients of all protocols, with no more connections than the limit on open files allows. */
 export async function startHttp(start: HttpStart): Promise<{ close(): Promise<void> }> {
-  const { api, etcd: ofEtcd, filesMax, node, ...options } = start;
+  const { api, dns: ofDns, etcd: ofEtcd, filesMax, node, ...options } = start;
   const { connectionsMax: clientsMax, logger } = options;
   const address = addressOf("HTTP", api);
   let files: OpenFilesWatch | undefined;
@@ -41,18 +45,24 @@ export async function startHttp(start: HttpStart): Promise<{ close(): Promise<vo
     files = new OpenFilesWatch({ filesMax, clientsMax, http, etcd, node, logger });
     await files.look();
   }
+  let dns: DnsServer | undefined;
   const close = async (): Promise<void> => {
     files?.stop();
+    await dns?.close();
     // Closing HTTP stops a node that shares its port, and the last calls of etcd need the node.
     if (etcd !== undefined) await etcd.close();
     await http.close();
   };
   await http.listen(address.host, address.port);
-  if (ofEtcd !== undefined) {
-    const { host, port } = addressOf("etcd", ofEtcd.address);
-    await etcd
-      ?.listen(host, port)
-      .catch((thrown: unknown) => close().then(() => Promise.reject(thrown)));
+  try {
+    if (ofDns !== undefined) dns = await startDns(server, addressOf("DNS", ofDns.address), ofDns);
+    if (ofEtcd !== undefined) {
+      const { host, port } = addressOf("etcd", ofEtcd.address);
+      await etcd?.listen(host, port);
+    }
+  } catch (thrown) {
+    await close();
+    throw thrown;
   }
   return { close };
 }

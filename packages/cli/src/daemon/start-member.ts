@@ -51,6 +51,7 @@ export async function startMember(
       ...{ node, filesMax, logger, jwt, audit, gossip, registry },
       api: settings.addresses.api,
       etcd: settings.etcd && { ...settings.etcd, address: settings.addresses.etcd ?? "" },
+      dns: settings.dns && { ...settings.dns, address: settings.addresses.dns ?? "" },
       service: node.service,
       access: node.access,
       backups: node.backups,

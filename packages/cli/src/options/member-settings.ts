@@ -14,6 +14,7 @@ import {
 import { optionName } from "../framework/command/option-schema.ts";
 import { auditSettings } from "./audit-schema.ts";
 import { backupSettings } from "./backup-schema.ts";
+import { dnsSettings } from "./dns-schema.ts";
 import { etcdSettings } from "./etcd-schema.ts";
 import type { GossipFlags } from "./gossip-schema.ts";
 import { type HttpFlags, RATE_LIMIT_WINDOW_MS } from "./http-schema.ts";
@@ -58,7 +59,14 @@ export function resolveAgentSettings(flags: NodeFlags, version: string): AgentSe
   const addresses = addressesOf(flags);
   const gossip = gossipOptions(flags, addresses);
   const registry = registrySettings(flags);
-  return { addresses, version, gossip, registry, http: httpSettings(flags, addresses) };
+  return {
+    addresses,
+    version,
+    gossip,
+    registry,
+    dns: dnsSettings(flags),
+    http: httpSettings(flags, addresses),
+  };
 }
 
 /**
@@ -99,6 +107,7 @@ export function resolveMemberSettings(
     gossip: gossipOptions(flags, addresses),
     http: httpSettings(flags, addresses),
     registry: registrySettings(flags),
+    dns: dnsSettings(flags),
     etcd: etcdSettings(flags),
     jwt: jwtSettings(flags),
     audit: auditSettings(flags),
@@ -146,6 +155,7 @@ function addressesOf(flags: NodeFlags): Addresses {
     rpc: flags.rpcAddr,
     gossip: flags.gossipAddr,
     public: flags.publicAddr,
+    dns: flags.dnsAddr,
     etcd: flags.etcdAddr,
     publicEtcd: flags.etcdPublicAddr,
   });

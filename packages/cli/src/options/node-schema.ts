@@ -17,6 +17,7 @@ import {
 import type { LogFormat } from "../framework/console-logger.ts";
 import { AUDIT_SCHEMA, type AuditFlags } from "./audit-schema.ts";
 import { BACKUP_SCHEMA, type BackupFlags } from "./backup-schema.ts";
+import { DNS_SCHEMA, type DnsFlags } from "./dns-schema.ts";
 import { ETCD_SCHEMA, type EtcdFlags } from "./etcd-schema.ts";
 import { GOSSIP_SCHEMA, type GossipFlags } from "./gossip-schema.ts";
 import { HTTP_SCHEMA, type HttpFlags } from "./http-schema.ts";
@@ -82,6 +83,7 @@ export type NodeFlags = IdentityFlags &
   HttpFlags &
   EtcdFlags &
   RegistryFlags &
+  DnsFlags &
   SecurityFlags &
   JwtFlags &
   AuditFlags &
@@ -279,6 +281,7 @@ export const NODE_SCHEMA: OptionSchema<NodeFlags> = {
   ...HTTP_SCHEMA,
   ...ETCD_SCHEMA,
   ...REGISTRY_SCHEMA,
+  ...DNS_SCHEMA,
   ...SECURITY_SCHEMA,
   ...JWT_SCHEMA,
   ...AUDIT_SCHEMA,
@@ -297,6 +300,7 @@ export const NODE_GROUPS: readonly OptionGroup[] = [
   group("HTTP", HTTP_SCHEMA),
   group("The etcd API", ETCD_SCHEMA),
   group("The service registry", REGISTRY_SCHEMA),
+  group("DNS", DNS_SCHEMA),
   group("Security", SECURITY_SCHEMA),
   group("JSON Web Tokens", JWT_SCHEMA),
   group("Audit log", AUDIT_SCHEMA),

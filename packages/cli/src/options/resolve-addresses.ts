@@ -24,6 +24,7 @@ export interface AddressFlags {
    * host. If gossip has a separate port, it keeps that port.
    */
   readonly public?: string | undefined;
+  readonly dns?: string | undefined;
   readonly etcd?: string | undefined;
   readonly publicEtcd?: string | undefined;
 }
@@ -40,6 +41,8 @@ export interface Addresses {
   readonly publicApi: string;
   readonly publicRpc: string;
   readonly publicGossip: string;
+  /** Absent unless the node answers DNS. */
+  readonly dns?: string;
   /** Both are absent unless the node serves the etcd API. */
   readonly etcd?: string;
   readonly publicEtcd?: string;
@@ -51,8 +54,14 @@ const DEFAULT_GOSSIP = "127.0.0.1:9000";
 
 /** Pure. Throws CaucusError `invalid_argument` if others could not connect to an address. */
 export function resolveAddresses(flags: AddressFlags): Addresses {
-  const own = ownAddresses(flags);
-  const { etcd } = flags;
+  const { dns, etcd } = flags;
+  const own = { ...ownAddresses(flags), ...(dns === undefined ? {} : { dns }) };
+  if (dns !== undefined && [own.api, own.rpc, own.gossip, etcd].includes(dns)) {
+    throw new CaucusError(
+      "invalid_argument",
+      `--dns-addr needs a port of its own, but the node uses ${dns} already`,
+    );
+  }
   if (etcd === undefined) return own;
   if (etcd === own.api || etcd === own.rpc) {
     throw new CaucusError(

@@ -1,4 +1,5 @@
 import type { Logger } from "@caucus/base";
+import type { DnsOptions } from "@caucus/dns";
 import type { EtcdOptions } from "@caucus/etcd";
 import type { HttpServerOptions } from "@caucus/http";
 import type { HttpLimits } from "@caucus/http/defaults";
@@ -30,6 +31,8 @@ export interface AgentSettings {
   readonly version: string;
   readonly gossip: GossipOptions;
   readonly http: HttpSettings;
+  /** Undefined unless the node answers DNS. */
+  readonly dns?: DnsOptions | undefined;
   /** Undefined: the node takes no part in the service registry. */
   readonly registry?: RegistrySettings | undefined;
 }

@@ -88,6 +88,10 @@ export class Registry {
     throw new CaucusError("unavailable", message, { retryAfterSeconds: 1 });
   }
 
+  get isLoaded(): boolean {
+    return this.#follower.catalog.isLoaded;
+  }
+
   /** The entries that should get traffic: the same array for as long as they are the same. */
   available(service: string): readonly ServiceEntry[] {
     const view = this.catalog().service(service);

@@ -34,6 +34,8 @@ export class RegistrySource {
   readonly link: ClusterLink;
   readonly leadership: Leadership;
   readonly #node: FeedingNode;
+  /** DNS asks about one role for each query. */
+  #role: { readonly name: string; readonly version: number; readonly grants: Grants } | undefined;
 
   constructor(node: FeedingNode, name: string) {
     const { access, registry, service } = node;
@@ -114,8 +116,13 @@ export class RegistrySource {
 
   /** A role that does not exist allows nothing. */
   grantsOfRole(name: string): Grants {
-    const { grants = [] } = readRole(this.#node.access.view().state, name) ?? {};
-    return grantsBy((verb) => grants.filter(({ verbs }) => verbs.includes(verb)));
+    const version = this.feed.rightsVersion;
+    if (this.#role?.name !== name || this.#role.version !== version) {
+      const { grants = [] } = readRole(this.#node.access.view().state, name) ?? {};
+      const found = grantsBy((verb) => grants.filter(({ verbs }) => verbs.includes(verb)));
+      this.#role = { name, version, grants: found };
+    }
+    return this.#role.grants;
   }
 
   /**

@@ -229,7 +229,7 @@ function wantedPorts(
   addresses: Addresses,
   flags: NodeFlags,
 ): readonly (WantedPort & { readonly option: string })[] {
-  const { api, etcd, gossip, rpc } = addresses;
+  const { api, dns, etcd, gossip, rpc } = addresses;
   const options = optionsOfAddresses(addresses, flags);
   return [
     { address: api, protocol: "tcp", option: options.api },
@@ -237,6 +237,9 @@ function wantedPorts(
     ...(etcd === undefined
       ? []
       : [{ address: etcd, protocol: "tcp" as const, option: "--etcd-addr" }]),
+    ...(["tcp", "udp"] as const).flatMap((protocol) =>
+      dns === undefined ? [] : { address: dns, protocol, option: "--dns-addr" },
+    ),
     { address: gossip, protocol: "udp", option: options.gossip },
   ];
 }
@@ -268,13 +271,22 @@ function announce(
     ...(storage === undefined ? {} : { storage }),
     gossip: addresses.gossip,
     ...(addresses.etcd === undefined ? {} : { etcd: addresses.etcd }),
+    ...(addresses.dns === undefined ? {} : { dns: addresses.dns }),
     ...(addresses.publicApi === addresses.api ? {} : { publicApi: addresses.publicApi }),
   });
 }
 
 // `[::]` means all addresses of a machine. Where the system has no IPv6, that is `0.0.0.0`.
 
-const LISTENING = ["listen", "apiAddr", "rpcAddr", "gossipAddr", "healthAddr", "etcdAddr"] as const;
+const LISTENING = [
+  "listen",
+  "apiAddr",
+  "rpcAddr",
+  "gossipAddr",
+  "healthAddr",
+  "etcdAddr",
+  "dnsAddr",
+] as const;
 const NO_IPV6 = ["EAFNOSUPPORT", "EPROTONOSUPPORT", "EADDRNOTAVAIL"];
 
 /** Returns the flags with addresses on which this system can listen. */

@@ -1,0 +1,39 @@
+import { type Address, CaucusError } from "@caucus/base";
+import type { DnsOptions, DnsServer } from "@caucus/dns";
+import type { Server } from "@caucus/server";
+
+/** Rejects with CaucusError. Only a node that serves DNS takes the time to load it. */
+export async function startDns(
+  server: Server,
+  address: Address,
+  options: DnsOptions,
+): Promise<DnsServer> {
+  const { logger, registry, security } = server.config;
+  if (registry === undefined)
+    throw invalid("with a secret, --dns-addr on an agent needs --agent-token-file");
+  if (security !== undefined && options.role === undefined) {
+    throw invalid(
+      "with a secret, --dns-addr needs --dns-role ROLE: DNS shows everybody what that role may discover, and the role reader may discover all services",
+    );
+  }
+  if (security === undefined && options.role !== undefined) {
+    throw invalid("--dns-role needs a secret: add --secret-file FILE");
+  }
+  const { startDnsServer } = await import("@caucus/dns");
+  const dns = await startDnsServer(registry, address, options, logger);
+  const series = server.metrics.series("caucus_dns");
+  const { counts } = dns;
+  series.counterBy("answers_total", "Answers of DNS, by response code.", "code", () =>
+    Object.entries(counts.answered),
+  );
+  series.counter(
+    "throttled_total",
+    "Answers over UDP that sent their client to TCP, because its network had had enough.",
+    () => counts.throttled,
+  );
+  return dns;
+}
+
+function invalid(message: string): CaucusError {
+  return new CaucusError("invalid_argument", message);
+}

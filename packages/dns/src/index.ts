@@ -1,0 +1,1 @@
+export { type DnsOptions, type DnsServer, startDnsServer } from "./dns-server.ts";

@@ -1,0 +1,58 @@
+/** Finds who has an address, for queries under in-addr.arpa and ip6.arpa. */
+import { formatIp, parseIp } from "@caucus/base";
+import { type Catalog, foldCase } from "@caucus/registry";
+
+/** Going through all instances takes a while, so the table may be this old. */
+const REBUILD_MS = 1_000;
+
+export type Holder = { readonly node: string } | { readonly service: string };
+
+export class ReverseNames {
+  #holders: ReadonlyMap<string, Holder> = new Map();
+  #index = 0;
+  #builtMs: number = Number.NEGATIVE_INFINITY;
+
+  holderOf(catalog: Catalog, labels: readonly string[]): Holder | undefined {
+    const address = addressIn(labels);
+    if (address === undefined) return undefined;
+    const { servicesIndex } = catalog.head;
+    if (servicesIndex !== this.#index && performance.now() - this.#builtMs >= REBUILD_MS) {
+      [this.#holders, this.#index, this.#builtMs] = [
+        holdersIn(catalog),
+        servicesIndex,
+        performance.now(),
+      ];
+    }
+    return this.#holders.get(address);
+  }
+}
+
+/** The first node with an address has it, and otherwise the first service. */
+function holdersIn(catalog: Catalog): ReadonlyMap<string, Holder> {
+  const holders = new Map<string, Holder>();
+  const add = (address: string, holder: Holder): void => {
+    const octets = address === "" ? undefined : parseIp(address);
+    if (octets !== undefined && !holders.has(formatIp(octets)))
+      holders.set(formatIp(octets), holder);
+  };
+  for (const { address, name } of catalog.nodes()) add(address, { node: name });
+  for (const { name } of catalog.nodes()) {
+    for (const { address, service } of catalog.instancesOf(name)) {
+      if (/^[\w-]{1,63}$/.test(service)) add(address, { service: foldCase(service) });
+    }
+  }
+  return holders;
+}
+
+function addressIn(labels: readonly string[]): string | undefined {
+  const [top, family, ...parts] = [...labels].reverse();
+  if (top !== "arpa") return undefined;
+  const digits = parts.join("");
+  const isIpv6 = family === "ip6" && parts.length === 32 && /^[0-9a-f]{32}$/.test(digits);
+  const octets = isIpv6
+    ? Buffer.from(digits, "hex")
+    : family === "in-addr"
+      ? parseIp(parts.join("."))
+      : undefined;
+  return octets && formatIp(octets);
+}
