@@ -1,13 +1,14 @@
 /** A few seeds of each simulation. simulation.long.test.ts has enough to meet every kind of fault. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { GOSSIP, NODES, RAFT } from "../src/run/kinds.ts";
+import { GOSSIP, NODES, RAFT, REGISTRY } from "../src/run/kinds.ts";
 import { assertRepeats, countsOfCleanSeeds } from "./seed-checks.ts";
 
 test("the same seed gives the same run, with and without a readable trace", async () => {
   await assertRepeats(RAFT, 3, 3_000);
   await assertRepeats(GOSSIP, 4, 1_000);
   await assertRepeats(NODES, 8, 1_000);
+  await assertRepeats(REGISTRY, 2, 5_000);
 });
 
 test("10 seeds of Raft break no property", async () => {
@@ -21,4 +22,8 @@ test("3 seeds of gossip break no property", async () => {
 test("3 seeds of whole nodes break no property", async () => {
   const counts = await countsOfCleanSeeds(NODES, 3, 4_000);
   assert.notEqual(counts["write acknowledged"] ?? 0, 0);
+});
+
+test("3 seeds of the registry break no property", async () => {
+  await countsOfCleanSeeds(REGISTRY, 3, 10_000);
 });

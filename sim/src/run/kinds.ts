@@ -8,6 +8,9 @@ import { simulateNodes } from "../nodes/nodes-simulation.ts";
 import { RAFT_FLOORS } from "../raft/raft-floors.ts";
 import { RAFT_MUTANTS } from "../raft/raft-mutants.ts";
 import { simulateRaft } from "../raft/raft-simulation.ts";
+import { REGISTRY_FLOORS } from "../registry/registry-floors.ts";
+import { REGISTRY_MUTANTS } from "../registry/registry-mutants.ts";
+import { simulateRegistry } from "../registry/registry-simulation.ts";
 
 export const RAFT: SimulationKind = {
   name: "raft",
@@ -30,4 +33,11 @@ export const NODES: SimulationKind = {
   simulate: simulateNodes,
 };
 
-export const KINDS: readonly SimulationKind[] = [RAFT, GOSSIP, NODES];
+export const REGISTRY: SimulationKind = {
+  name: "registry",
+  floors: REGISTRY_FLOORS,
+  mutants: REGISTRY_MUTANTS,
+  simulate: simulateRegistry,
+};
+
+export const KINDS: readonly SimulationKind[] = [RAFT, GOSSIP, NODES, REGISTRY];

@@ -9,7 +9,17 @@ import { fileURLToPath } from "node:url";
 import type { Mutant } from "../kernel/mutant.ts";
 
 const REPOSITORY = fileURLToPath(new URL("../../../../", import.meta.url));
-const PACKAGES = ["base", "raft", "kv", "storage", "node", "rpc", "chitchat", "security"];
+const PACKAGES = [
+  "base",
+  "raft",
+  "kv",
+  "storage",
+  "node",
+  "rpc",
+  "chitchat",
+  "security",
+  "registry",
+];
 /** The folders that a package needs at run time. */
 const FOLDERS = ["dist/src", "dist/testing", "bin", "proto"];
 

@@ -46,6 +46,7 @@ const SIM_ARROWS: ReadonlyMap<string, readonly string[]> = new Map([
   ["raft", ["kernel"]],
   ["gossip", ["kernel"]],
   ["nodes", ["kernel", "raft"]],
+  ["registry", ["kernel"]],
 ]);
 
 const NEVER_IMPORTED: ReadonlySet<string> = new Set(["compat", "deploy", "sim", "bench", "tools"]);

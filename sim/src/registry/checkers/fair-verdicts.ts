@@ -1,0 +1,48 @@
+/** V3 to V6: the leader marks a node down only after its full time, and not amid a mass silence. */
+import type { RegistryNode } from "@caucus/kv/registry";
+import type { Report } from "../../kernel/violation.ts";
+
+/** Times are those of the leader's process, without its stalls. */
+export class FairVerdicts {
+  readonly #report: Report;
+  readonly #nodes = new Map<string, { readonly node: RegistryNode; heardMs: number }>();
+  #term = 0;
+
+  constructor(report: Report) {
+    this.#report = report;
+  }
+
+  /** Call this whenever the leader, or its copy, has changed. */
+  sees(term: number, nodes: readonly RegistryNode[], nowMs: number): void {
+    if (term !== this.#term) this.#nodes.clear();
+    this.#term = term;
+    for (const node of nodes) {
+      const { node: before, heardMs = nowMs } = this.#nodes.get(node.name) ?? {};
+      const isSame = before?.state === node.state && before.session === node.session;
+      this.#nodes.set(node.name, { node, heardMs: isSame ? heardMs : nowMs });
+    }
+  }
+
+  heard(name: string, nowMs: number): void {
+    const known = this.#nodes.get(name);
+    if (known?.node.state === "up") known.heardMs = nowMs;
+  }
+
+  markedDown(name: string, isLostInGossip: boolean, nowMs: number): void {
+    const { heardMs = nowMs, node } = this.#nodes.get(name) ?? {};
+    const neededMs = node?.state === "restarting" ? 30_000 : isLostInGossip ? 3_000 : 15_000;
+    if (nowMs - heardMs < neededMs - 1) {
+      this.#report(
+        `${name} is marked down after ${Math.round(nowMs - heardMs)} ms, not ${neededMs}`,
+      );
+    }
+    const up = [...this.#nodes.values()].filter((each) => each.node.state === "up");
+    const silences = up.map((each) => nowMs - each.heardMs).filter((ms) => ms >= 3_000);
+    const isMass = silences.length >= 3 && 2 * silences.length > up.length;
+    if (isMass && node?.state === "up" && Math.max(...silences) < 300_000) {
+      this.#report(
+        `${name} is marked down while ${silences.length} of ${up.length} nodes are silent`,
+      );
+    }
+  }
+}

@@ -1,0 +1,31 @@
+/** K123: a node's claim or report takes no effect after a later one has. */
+import type { RegistryCommand } from "@caucus/kv/registry";
+import type { Report } from "../../kernel/violation.ts";
+
+export class NoLateEffect {
+  readonly #report: Report;
+  readonly #latest = new Map<string, number>();
+
+  constructor(report: Report) {
+    this.#report = report;
+  }
+
+  /** `isChanged` tells whether the command has changed this instance. Sessions count the lives of a machine. */
+  executed(command: RegistryCommand, isChanged: (node: string, id: string) => boolean): void {
+    if (command.kind === "claim-node")
+      this.#note(command.definition.name, Number(command.definition.session));
+    if (command.kind !== "report-checks") return;
+    for (const { id, ifIndex } of command.reports) {
+      if (isChanged(command.node, id)) this.#note(`${command.node}/${id}`, ifIndex);
+    }
+  }
+
+  #note(subject: string, number: number): void {
+    const latest = this.#latest.get(subject) ?? 0;
+    if (number <= latest)
+      this.#report(
+        `a write about ${subject} as of ${number} took effect after one as of ${latest}`,
+      );
+    this.#latest.set(subject, number);
+  }
+}

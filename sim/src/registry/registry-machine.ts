@@ -1,0 +1,165 @@
+/** A machine with the real registry of a node, and the health of the services that run beside it. */
+import { silentLogger } from "@caucus/base";
+import { newRegistration, type RegistryUser } from "@caucus/registry";
+import { type Leadership, Registry, type Rumour } from "@caucus/registry/simulation";
+import type { ModelLog } from "./model-log.ts";
+import { MEMBERS, type RegistryWorld } from "./registry-world.ts";
+import { virtualLink } from "./virtual-link.ts";
+
+/** After this silence, gossip calls a node dead. */
+const GOSSIP_MS = 4_000;
+const DATE_ORIGIN_MS = 1e12;
+
+export interface Site {
+  readonly log: ModelLog;
+  readonly machines: readonly RegistryMachine[];
+  started(machine: RegistryMachine, process: RegistryProcess): void;
+  /** The leader's process has heard a renewal, or wants to write. */
+  heard(node: string): void;
+  decided(leader: RegistryMachine, command: Parameters<Leadership["write"]>[0]): void;
+}
+
+export interface RegistryProcess {
+  readonly registry: Registry;
+  readonly user: RegistryUser;
+  /** Runs an event in it, unless it has ended by then. */
+  after(ms: number, event: () => void): () => void;
+  hear(nodes: readonly string[]): void;
+}
+
+export class RegistryMachine {
+  readonly number: number;
+  readonly name: string;
+  /** The ids of the instances whose services are broken. */
+  readonly broken: Set<string> = new Set();
+  process: RegistryProcess | undefined;
+  /** Reaches no member, though gossip goes on. */
+  isCutOff = false;
+  /** What gossip says instead of the truth. */
+  falseState: Rumour["state"] | undefined;
+  /** All the time for which its processes stood still. */
+  stalledMs = 0;
+  readonly #world: RegistryWorld;
+  readonly #site: Site;
+  #stalledUntilMs = 0;
+  #end: { readonly atMs: number; readonly isAnnounced: boolean } | undefined;
+  #failing = "";
+  #lives = 0;
+
+  constructor(world: RegistryWorld, site: Site, number: number) {
+    this.#world = world;
+    this.#site = site;
+    this.number = number;
+    this.name = `${number < MEMBERS ? "member" : "agent"}-${number}`;
+  }
+
+  get isStalled(): boolean {
+    return this.#world.scheduler.nowMs < this.#stalledUntilMs;
+  }
+
+  get rumour(): Rumour {
+    const isDead =
+      this.#end !== undefined && this.#world.scheduler.nowMs - this.#end.atMs >= GOSSIP_MS;
+    const state = this.#end?.isAnnounced ? "left" : isDead ? "dead" : "live";
+    return { name: this.name, state: this.falseState ?? state, failing: this.#failing };
+  }
+
+  start(): void {
+    const [world, site, { name, number }] = [this.#world, this.#site, this];
+    const { dice, scheduler } = world;
+    const life = ++this.#lives;
+    const after = this.#eventsOf(life);
+    const member = number < MEMBERS ? number : undefined;
+    const isReachable = (): boolean => !this.isCutOff;
+    const link = virtualLink({
+      world,
+      log: site.log,
+      member,
+      after,
+      isReachable,
+      hear: (node) => this.#tell(node),
+    });
+    let hear: RegistryProcess["hear"] = () => {};
+    const leadership: Leadership = {
+      term: () => (site.log.leader === number ? site.log.term : undefined),
+      dateMs: () => DATE_ORIGIN_MS + Math.floor(scheduler.nowMs),
+      write(command) {
+        site.decided(site.machines[number] as RegistryMachine, command);
+        return link.write(command);
+      },
+      onRenewals(listener) {
+        hear = listener;
+      },
+    };
+    const declared = [
+      newRegistration({ service: "web", id: `declared-${life % 2}`, isDeclared: true }),
+    ];
+    [this.#end, this.#failing, this.#stalledUntilMs] = [undefined, "", 0];
+    world.trace.record("start", number + 1, life, 0);
+    const registry = new Registry({
+      definition: {
+        name,
+        address: `10.0.0.${number + 1}`,
+        meta: [],
+        gossipName: name,
+        session: String(life),
+      },
+      ...{ declared: () => declared, link, logger: silentLogger },
+      leadership: member === undefined ? undefined : leadership,
+      timers: { after, nowMs: () => scheduler.nowMs, random: () => dice.next() },
+      probe: ({ id }) =>
+        new Promise((resolve) => {
+          after(dice.uniform(1, 20), () =>
+            resolve({ status: this.broken.has(id) ? "critical" : "passing", output: "" }),
+          );
+        }),
+      witness: {
+        rumours: () => site.machines.map(({ rumour }) => rumour),
+        tell: (failing) => {
+          this.#failing = failing;
+        },
+      },
+    });
+    const user = { require: async () => {}, rights: async () => () => true, write: link.write };
+    this.process = { registry, user, after, hear: (nodes) => hear(nodes) };
+    site.started(this, this.process);
+  }
+
+  /** `isAnnounced`: by SIGTERM, and not by a crash. */
+  stop(isAnnounced: boolean): void {
+    const { scheduler, trace } = this.#world;
+    trace.record(isAnnounced ? "stop" : "crash", this.number + 1, 0, 0);
+    if (isAnnounced) void this.process?.registry.stop();
+    this.process = undefined;
+    this.#end = { atMs: scheduler.nowMs, isAnnounced };
+  }
+
+  stall(ms: number): void {
+    this.#stalledUntilMs = this.#world.scheduler.nowMs + ms;
+    this.stalledMs += ms;
+  }
+
+  #eventsOf(life: number): RegistryProcess["after"] {
+    const { scheduler } = this.#world;
+    return (ms, event) => {
+      const run = (): void => {
+        if (life !== this.#lives || this.#end !== undefined) return;
+        if (this.isStalled)
+          timer = scheduler.after(this.#stalledUntilMs - scheduler.nowMs + 0.001, run);
+        else event();
+      };
+      let timer = scheduler.after(ms, run);
+      return () => timer.cancel();
+    };
+  }
+
+  #tell(node: string | undefined): boolean {
+    const { log, machines } = this.#site;
+    const leader = machines[log.leader ?? -1];
+    if (leader?.process === undefined || leader.isStalled) return false;
+    if (node === undefined) return true;
+    leader.process.hear([node]);
+    this.#site.heard(node);
+    return true;
+  }
+}
