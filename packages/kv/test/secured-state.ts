@@ -16,13 +16,12 @@ import {
   prefixEnd,
   type RoleRecord,
   type TokenRecord,
-  type Verb,
 } from "../src/index.ts";
 import { MapStateStore } from "./map-state-store.ts";
 
 export const ROOT: Principal = { kind: "root" };
 
-export function grant(prefix: string, ...verbs: Verb[]): KeyGrant {
+export function grant(prefix: string, ...verbs: KeyGrant["verbs"]): KeyGrant {
   return { verbs, from: encodeUtf8(prefix), to: prefixEnd(encodeUtf8(prefix)) };
 }
 

@@ -46,14 +46,15 @@ export function isUserName(text: string): boolean {
  * position in {@link ALL_VERBS} is the number on the wire, so only append to that, and to {@link RIGHTS}.
  */
 export const VERBS = ["read", "write", "delete", "lock"] as const;
+export type Verb = (typeof VERBS)[number];
 
 /** What can be done with services. The bounds of their grants are names in lower case. */
 export const SERVICE_VERBS = ["register", "discover"] as const;
 
-export const ALL_VERBS: readonly Verb[] = [...VERBS, ...SERVICE_VERBS];
-export type Verb = (typeof VERBS)[number] | (typeof SERVICE_VERBS)[number];
+export type GrantVerb = Verb | (typeof SERVICE_VERBS)[number];
+export const ALL_VERBS: readonly GrantVerb[] = [...VERBS, ...SERVICE_VERBS];
 
-export function isServiceVerb(verb: Verb): boolean {
+export function isServiceVerb(verb: GrantVerb): boolean {
   return verb === "register" || verb === "discover";
 }
 
@@ -74,7 +75,7 @@ export const RIGHTS = [
 export type Right = (typeof RIGHTS)[number];
 
 export interface KeyGrant extends KeyRange {
-  readonly verbs: readonly Verb[];
+  readonly verbs: readonly GrantVerb[];
 }
 
 /** Maximum number of grants of one role. */
@@ -120,7 +121,7 @@ export function builtInRole(name: string): RoleRecord | undefined {
   return BUILT_IN_ROLES.find((role) => role.name === name);
 }
 
-function builtIn(name: string, verbs: readonly Verb[], rights: readonly Right[]): RoleRecord {
+function builtIn(name: string, verbs: readonly GrantVerb[], rights: readonly Right[]): RoleRecord {
   const grants = [verbs.filter((verb) => !isServiceVerb(verb)), verbs.filter(isServiceVerb)]
     .filter((some) => some.length > 0)
     .map((some) => ({ verbs: some, from: new Uint8Array(0), to: undefined }));

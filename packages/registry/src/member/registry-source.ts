@@ -106,7 +106,7 @@ export class RegistrySource {
     }
     const { ranges, token, user } = permissions;
     const atMs = "expiresAtMs" in principal ? principal.expiresAtMs : (token?.expiresAtMs ?? 0);
-    const grants = grantsBy((verb) => ranges[verb]);
+    const grants = grantsBy((verb) => ranges[verb] ?? []);
     return {
       grants,
       user,

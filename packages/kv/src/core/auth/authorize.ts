@@ -64,7 +64,7 @@ function meets(
   const { ranges, rights } = permissions;
   switch (permission.kind) {
     case "keys":
-      return covers(ranges[permission.verb], permission.keys);
+      return covers(ranges[permission.verb] ?? [], permission.keys);
     case "right":
       return (
         rights.has(permission.right) ||

@@ -4,6 +4,7 @@
  */
 import type { Steps } from "@caucus/base";
 import { keyAfter } from "../../model/key-range.ts";
+import type { Verb } from "../../model/rights.ts";
 import { heldBytes, type StateReader } from "../../model/state-store.ts";
 import { listLeaseKeys, readLease } from "../leases/lease-records.ts";
 import { claimedLock, claimRange } from "../locks/lock-queue.ts";
@@ -13,7 +14,7 @@ const PAGE_KEYS = 1_000;
 
 /** Whether the key may be named among those of a lease: its user could list it, or attach it. */
 export function mayKnowLeasedKey({ ranges }: Permissions, key: Uint8Array): boolean {
-  const may = (verb: keyof typeof ranges): boolean => covers(ranges[verb], { key });
+  const may = (verb: Verb): boolean => covers(ranges[verb], { key });
   return may("read") || (may("write") && may("delete"));
 }
 

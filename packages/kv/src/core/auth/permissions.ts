@@ -12,6 +12,7 @@ import {
 import {
   ALL_VERBS,
   builtInRole,
+  type GrantVerb,
   limitsBy,
   type Principal,
   type Right,
@@ -29,7 +30,9 @@ export interface Permissions {
   /** Those of its roles that exist. */
   readonly roles: readonly string[];
   /** In order, and with a gap between any two. */
-  readonly ranges: Readonly<Record<Verb, readonly KeyRange[]>>;
+  readonly ranges: Readonly<
+    Record<Verb, readonly KeyRange[]> & Partial<Record<GrantVerb, readonly KeyRange[]>>
+  >;
   readonly rights: ReadonlySet<Right>;
   /** The strictest that any of its roles sets. */
   readonly limits: UserLimits;

@@ -3,11 +3,11 @@
 import type { Holdings } from "../../model/auth-command.ts";
 import type { KeySelection } from "../../model/key-range.ts";
 import type { FencingToken } from "../../model/lock-command.ts";
-import type { Right, Verb } from "../../model/rights.ts";
+import type { GrantVerb, Right } from "../../model/rights.ts";
 import { claimRange } from "../locks/lock-queue.ts";
 
 export type RequiredPermission =
-  | { readonly kind: "keys"; readonly verb: Verb; readonly keys: KeySelection }
+  | { readonly kind: "keys"; readonly verb: GrantVerb; readonly keys: KeySelection }
   | { readonly kind: "right"; readonly right: Right }
   /** To be its owner. What does not exist has none, and fails later for that reason. */
   | { readonly kind: "lease"; readonly lease: bigint }
@@ -22,7 +22,7 @@ export type RequiredPermission =
   /** The same once authentication is required; until then, members may be unable to prove it. */
   | { readonly kind: "member" };
 
-export function onKeys(verb: Verb, keys: KeySelection): RequiredPermission {
+export function onKeys(verb: GrantVerb, keys: KeySelection): RequiredPermission {
   return { kind: "keys", verb, keys };
 }
 
