@@ -1,6 +1,6 @@
 /**
  * Prints a type and a reader for each answer that the client understands, from the schemas of
- * @caucus/api: those about `state`, `cluster` or `auth`, as the argument says. `npm run fix` writes
+ * @caucus/api: those about `state`, `cluster`, `auth` or `service`, as the argument says. `npm run fix` writes
  * them to packages/client/src/answers/.
  */
 import {
@@ -15,22 +15,32 @@ import {
   compactHistorySchema,
   createTokenSchema,
   deleteSchema,
+  deregisterSchema,
   explainSchema,
   grantLeaseSchema,
+  heartbeatSchema,
   listLeasesSchema,
+  listNodesSchema,
   listQuotasSchema,
   listRolesSchema,
   listSchema,
+  listServicesSchema,
   listTokensSchema,
   listUsersSchema,
   membersSchema,
   openSessionSchema,
+  ownNodeSchema,
   readyzSchema,
+  registerSchema,
   retentionSchema,
   revokeLeaseSchema,
   revokeTokenSchema,
+  serviceHistorySchema,
+  serviceMessageSchema,
   showLeaseSchema,
   showLockSchema,
+  showNodeSchema,
+  showServiceSchema,
   txnSchema,
   watchMessageSchema,
   whoamiSchema,
@@ -113,7 +123,33 @@ const AUTH_INTERFACES: Interfaces = [
   ["QuotaView", listQuotasSchema.response[200].properties.quotas.items],
 ];
 
-const TOPICS = { state: STATE_INTERFACES, cluster: CLUSTER_INTERFACES, auth: AUTH_INTERFACES };
+const service = showServiceSchema.response[200];
+const history = serviceHistorySchema.response[200];
+
+const SERVICE_INTERFACES: Interfaces = [
+  ["ServiceCheck", service.properties.instances.items.properties.checks.items],
+  ["ServiceInstance", service.properties.instances.items],
+  ["ServiceSummary", listServicesSchema.response[200].properties.services.items],
+  ["ServicePage", listServicesSchema.response[200]],
+  ["InstancePage", service],
+  ["ServiceMessage", serviceMessageSchema],
+  ["RegistryReceipt", deregisterSchema.response[200]],
+  ["InstanceReceipt", registerSchema.response[200]],
+  ["HeartbeatReceipt", heartbeatSchema.response[200]],
+  ["OwnNode", ownNodeSchema.response[200]],
+  ["ServiceNode", showNodeSchema.response[200].properties.node],
+  ["NodePage", listNodesSchema.response[200]],
+  ["NodeInstancePage", showNodeSchema.response[200]],
+  ["ServiceEvent", history.properties.events.items],
+  ["ServiceEventPage", history],
+];
+
+const TOPICS = {
+  state: STATE_INTERFACES,
+  cluster: CLUSTER_INTERFACES,
+  auth: AUTH_INTERFACES,
+  service: SERVICE_INTERFACES,
+};
 const INTERFACES = TOPICS[process.argv[2] as keyof typeof TOPICS];
 
 const NAMES: ReadonlyMap<Schema, string> = new Map(

@@ -20,6 +20,10 @@ export const SOURCES: Programs = new Map([
   ],
   ["packages/client/src/answers/state-answers.ts", ["tools/dist/src/client-answers.js", "state"]],
   ["packages/client/src/answers/auth-answers.ts", ["tools/dist/src/client-answers.js", "auth"]],
+  [
+    "packages/client/src/answers/service-answers.ts",
+    ["tools/dist/src/client-answers.js", "service"],
+  ],
   ["packages/rpc/src/grpc/proto-types.ts", ["tools/dist/src/proto-types.js"]],
 ]);
 

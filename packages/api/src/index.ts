@@ -102,6 +102,34 @@ export {
   type SecretsBody,
   secretsSchema,
 } from "./secrets.ts";
+export {
+  beginMaintenanceSchema,
+  beginNodeMaintenanceSchema,
+  deregisterSchema,
+  endMaintenanceSchema,
+  endNodeMaintenanceSchema,
+  heartbeatSchema,
+  listNodesSchema,
+  listServicesSchema,
+  ownNodeSchema,
+  prometheusTargetsSchema,
+  registerSchema,
+  removeNodeSchema,
+  SERVICE_PAGE_MAX,
+  SERVICES_NAMED_MAX,
+  serviceHistorySchema,
+  serviceMessageSchema,
+  showNodeSchema,
+  showServiceSchema,
+  watchServicesSchema,
+} from "./services.ts";
+export type {
+  CheckBody,
+  GivenInstanceBody,
+  InstanceBody,
+  RegistryNodeBody,
+  ServiceBody,
+} from "./services-parts.ts";
 export { closeSessionSchema, openSessionSchema } from "./sessions.ts";
 export type {
   RenewedLeaseBody,

@@ -7,8 +7,11 @@ import type { HistoryCalls } from "./keys/history.ts";
 import type { Sessions } from "./keys/session.ts";
 import type { LeaseCalls } from "./leases/lease-calls.ts";
 import type { Locks } from "./locks/locks.ts";
+import type { ServiceCalls } from "./services/service-calls.ts";
 
 interface AllRules {
+  readonly discovery: CallRules<Record<"register" | "discover" | "balancer", unknown>>;
+  readonly services: CallRules<ServiceCalls>;
   readonly locks: CallRules<Locks>;
   readonly history: CallRules<HistoryCalls>;
   readonly cluster: CallRules<ClusterCalls>;
@@ -33,8 +36,28 @@ const QUOTA = {
   names: ["bytesMax", "keysMax"],
   readOnly: ["prefix", "bytes", "keys", "isCounted"],
 };
+const INSTANCE = ["id", "address", "port", "tags", "meta", "weight", "warningWeight", "checks"];
 
 export const CALL_RULES: AllRules = {
+  discovery: {
+    register: ["write", _, options(...INSTANCE, "ttlMs", "removeAfterMs", "onInterrupted")],
+    discover: ["read", _, options("tags", "consistency")],
+    balancer: ["read", _, options("tags", "onChange", "onInterrupted")],
+  },
+  services: {
+    list: ["read", options("prefix", "consistency")],
+    show: ["read", _, options("available", "tags", "consistency")],
+    register: ["write", _, options(...INSTANCE, "node")],
+    deregister: ["write", _, options("reason")],
+    heartbeat: ["write", _, options("status", "output", "check")],
+    setMaintenance: ["write", _, _, CALL],
+    nodes: ["read", options("consistency")],
+    instancesOn: ["read", _, options("consistency")],
+    setNodeMaintenance: ["write", _, _, CALL],
+    removeNode: ["write", _, options("reason")],
+    history: ["read", options("service", "node", "before", "limit", "consistency")],
+    watch: ["immediate", options("services", "instances", "onInterrupted")],
+  },
   locks: {
     lock: ["write", _, _, LOCK],
     elect: ["write", _, _, _, LOCK],

@@ -1,3 +1,4 @@
+import type { ServiceInstance } from "./answers/service-answers.ts";
 import { type AuthCalls, authOf } from "./auth-calls.ts";
 import { type BackupCalls, backupCallsOf } from "./backup-calls.ts";
 import { checked } from "./call-options.ts";
@@ -13,6 +14,15 @@ import { type Lease, type LeaseOptions, openLease } from "./leases/lease.ts";
 import { type LeaseCalls, leasesOf } from "./leases/lease-calls.ts";
 import { type Locks, locksOf } from "./locks/locks.ts";
 import { RequestLoop } from "./requests/request-loop.ts";
+import {
+  type Balancer,
+  type BalancerOptions,
+  type DiscoverOptions,
+  discover,
+  openBalancer,
+} from "./services/balancer.ts";
+import { type RegisterOptions, type Registration, register } from "./services/registration.ts";
+import { type ServiceCalls, servicesOf } from "./services/service-calls.ts";
 
 /**
  * A client of one cluster. Every method rejects with CaucusError; errors of writes have an `outcome`,
@@ -23,6 +33,13 @@ export interface Client extends Keys, Locks, HistoryCalls, ClusterCalls, BackupC
   lease(options: LeaseOptions): Promise<Lease>;
   /** The same keys, with writes that count exactly once. `signal` ends the session. */
   session(options?: CallOptions): Promise<Session>;
+  /** An instance that stays registered until it is disposed. It keeps a process of Node.js alive. */
+  register(service: string, options?: RegisterOptions): Promise<Registration>;
+  /** The instances that should get traffic now. */
+  discover(service: string, options?: DiscoverOptions): Promise<readonly ServiceInstance[]>;
+  /** The same, kept up to date. */
+  balancer(service: string, options?: BalancerOptions): Promise<Balancer>;
+  readonly services: ServiceCalls;
   readonly auth: AuthCalls;
   readonly leases: LeaseCalls;
   readonly sessions: Sessions;
@@ -35,6 +52,11 @@ export function createClient(options: ClientOptions): Client {
     lease: (wanted) => openLease(loop, wanted),
     session: (call) => openSession(loop, call),
   };
+  const discovery: Pick<Client, "register" | "discover" | "balancer"> = {
+    register: (service, wanted) => register(loop, service, wanted),
+    discover: async (service, wanted) => (await discover(loop, service, wanted)).instances,
+    balancer: (service, wanted) => openBalancer(loop, service, wanted),
+  };
   return {
     ...keysOf(loop, plainWriter(loop), TEXT),
     ...checked(locksOf(loop), CALL_RULES.locks),
@@ -42,6 +64,8 @@ export function createClient(options: ClientOptions): Client {
     ...checked(clusterCallsOf(loop), CALL_RULES.cluster),
     ...checked(backupCallsOf(loop), CALL_RULES.backup),
     ...checked(lasting, CALL_RULES.lasting),
+    ...checked(discovery, CALL_RULES.discovery),
+    services: checked(servicesOf(loop), CALL_RULES.services, "services."),
     auth: checked(authOf(loop), CALL_RULES.auth, "auth."),
     leases: checked(leasesOf(loop), CALL_RULES.leases, "leases."),
     sessions: checked(sessionsOf(loop), CALL_RULES.sessions, "sessions."),

@@ -32,6 +32,12 @@ export type {
   Nominee,
 } from "./answers/cluster-answers.ts";
 export type {
+  ServiceEvent,
+  ServiceInstance,
+  ServiceNode,
+  ServiceSummary,
+} from "./answers/service-answers.ts";
+export type {
   Holder,
   LeaseGrant,
   LeasePage,
@@ -70,6 +76,8 @@ export { TTL_RANGE } from "./leases/lease-calls.ts";
 export { LOCK_TTL_MS, type LockOptions } from "./locks/acquisition.ts";
 export type { ElectedLeader, HeldLock } from "./locks/locks.ts";
 export type { LastingOptions } from "./requests/subscription.ts";
+export type { Balancer } from "./services/balancer.ts";
+export type { RegisterOptions, Registration } from "./services/registration.ts";
 export { type NodeTransportOptions, nodeTransport } from "./transport/node-transport.ts";
 export {
   NotConnectedError,

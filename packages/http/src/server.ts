@@ -59,7 +59,7 @@ import { registerBackupRoutes } from "./routes/operations/backup.ts";
 import { registerHealthRoutes } from "./routes/operations/health.ts";
 import { registerLogLevelRoutes } from "./routes/operations/log-level.ts";
 import { registerMetricsRoutes } from "./routes/operations/metrics.ts";
-import { registerAgentRoutes } from "./routes/services/agent-routes.ts";
+import { registerServiceRoutes } from "./routes/services/services.ts";
 import { registerSocketRoute } from "./routes/socket/socket.ts";
 import { registerTransactionRoutes } from "./routes/txn/transactions.ts";
 import { registerWatchRoutes } from "./routes/watch/watch.ts";
@@ -281,7 +281,7 @@ async function registerRoutes(
   registerLogLevelRoutes(typed, config);
   registerBackupRoutes(typed, config);
   registerQuotaRoutes(typed);
-  registerAgentRoutes(typed, config);
+  registerServiceRoutes(typed, context);
   registerHealthRoutes(typed, context);
   registerMetricsRoutes(typed, context, metricsOfDialects);
   await registerKeyRoutes(typed, context, server.stopping);

@@ -34,7 +34,7 @@ function declares({ parameters = [] }: OpenApiOperation, name: string): boolean 
 function urlOf({ parameters = [], path }: OpenApiOperation, ...more: readonly string[]): string {
   const required = parameters.filter((parameter) => parameter.in === "query" && parameter.required);
   const query = [...required.map(({ name }) => `${name}=1`), ...more];
-  return `${path.replace(/\{.*\}/, "1")}?${query.join("&")}`;
+  return `${path.replace(/\{.*?\}/g, "1")}?${query.join("&")}`;
 }
 
 async function checkRoute(api: Api, route: OpenApiOperation): Promise<void> {

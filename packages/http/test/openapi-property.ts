@@ -148,7 +148,9 @@ function isSuccess({ path, responses }: OpenApiOperation, status: number): boole
   const isUpgrade = "101" in responses && status === 426;
   // These need a secret, which this server lacks: their handlers are reached, and say so.
   const lacksSecret = /^\/api\/(ca$|secrets$|auth\/)/.test(path) && [404, 409].includes(status);
-  return status < 300 || isUpgrade || lacksSecret;
+  // The same for a registry: services.test.ts holds their answers against the document.
+  const lacksRegistry = /^\/api\/(services|registry)\b/.test(path) && status === 503;
+  return status < 300 || isUpgrade || lacksSecret || lacksRegistry;
 }
 
 /** Made ten at a time, since most operations need only a few. */

@@ -46,7 +46,24 @@ const GOSSIP_ROUTES = [
   "GET /dialects/service-registry/update_service",
 ];
 
+const INSTANCE = "/api/services/{name}/instances/{id}";
+const REGISTRY_ROUTES = [
+  ...["GET /api/services", "GET /api/services/{name}", `POST ${INSTANCE}/heartbeat`],
+  ...[INSTANCE, `${INSTANCE}/maintenance`, "/api/registry/nodes/{node}/maintenance"].flatMap(
+    (path) => [`PUT ${path}`, `DELETE ${path}`],
+  ),
+  ..."self nodes nodes/{node} history watch prometheus feed index grants"
+    .split(" ")
+    .map((name) => `GET /api/registry/${name}`),
+  ...[
+    "DELETE /api/registry/nodes/{node}",
+    "POST /api/registry/presence",
+    "POST /api/registry/commands",
+  ],
+];
+
 const ROUTES = [
+  ...REGISTRY_ROUTES,
   "GET /",
   "POST /api/auth/invitations",
   "POST /api/auth/invitations/redeem",

@@ -19,6 +19,7 @@ export {
 } from "@caucus/kv/registry";
 export type { Catalog, CatalogChange } from "./core/catalog.ts";
 export { clipOutput, newCheck, newRegistration } from "./core/definitions.ts";
+export { type GivenInstance, registrationOf } from "./core/given-instance.ts";
 export { addressOf, type ServiceEntry, type ServiceView, weightOf } from "./core/service-view.ts";
 export type { AgentLink, GrantsAnswer } from "./driver/known-users.ts";
 export type { FeedAnswer, FeedPosition, RegistryUser } from "./driver/ports.ts";

@@ -54,14 +54,17 @@ export function bearerHeader(token: string | undefined): Readonly<Record<string,
   return token === undefined ? {} : { authorization: `Bearer ${token}` };
 }
 
-/** Parameters that are undefined are left out. */
-export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
+/** Parameters that are undefined are left out, and a list repeats its parameter. */
+export type Query = Readonly<
+  Record<string, string | number | boolean | readonly string[] | undefined>
+>;
 
 /** `path` starts with a slash. */
 export function apiUrl(endpoint: string, path: string, query: Query = {}): string {
   const parameters = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {
-    if (value !== undefined) parameters.set(name, String(value));
+    for (const each of value === undefined ? [] : [value].flat())
+      parameters.append(name, String(each));
   }
   const text = parameters.toString();
   return text === "" ? `${endpoint}${path}` : `${endpoint}${path}?${text}`;

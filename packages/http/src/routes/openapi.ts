@@ -55,6 +55,7 @@ export async function registerOpenApi(
         { name: "leases", description: "Keys that are deleted when their owner is gone" },
         { name: "locks", description: "One holder at a time, with a queue and fencing tokens" },
         { name: "elections", description: "One leader at a time, which others can observe" },
+        { name: "services", description: "Registering instances, and finding healthy ones" },
         { name: "access", description: "Tokens, roles, users and quotas" },
         { name: "cluster", description: "Members and their state" },
         { name: "admin", description: "Changing the cluster" },

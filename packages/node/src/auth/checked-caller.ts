@@ -139,6 +139,11 @@ export class CheckedCaller implements Caller {
     return holds.add(denial, end, () => released?.());
   }
 
+  /** For a stream that has no {@link hold}. Returns the function to call when it ends. */
+  countStream(): (() => void) | undefined {
+    return this.#measure((of) => this.#access.meters.openStream(of));
+  }
+
   countRequest(): void {
     this.#measure((of) => this.#access.meters.spend(of, "requestsPerSecond", () => 1));
   }

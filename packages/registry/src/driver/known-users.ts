@@ -69,6 +69,7 @@ export class KnownUsers {
         const { grants } = await this.#current(key, ask);
         return (verb, name) => allows(grants, verb, name);
       },
+      discoverable: async () => JSON.stringify((await this.#current(key, ask)).grants.discover),
       write: (command) => this.#link.writeAs(bearer, command),
     };
   }

@@ -55,6 +55,8 @@ export interface RegistryUser {
   require(verb: ServiceVerb, service: string): Promise<void>;
   /** Resolves with its rights as they are now. Ask again after every wait. */
   rights(): Promise<(verb: ServiceVerb, service: string) => boolean>;
+  /** A text that changes when it may discover other services than before. Absent if that never happens. */
+  discoverable?(): Promise<string>;
   /** Like `ClusterLink.write`, in the client's name. */
   write(command: RegistryCommand): Promise<number>;
 }

@@ -77,6 +77,7 @@ export class RegistrySource {
         await caller.require([]);
         return may;
       },
+      discoverable: async () => JSON.stringify(this.grantsOf(caller).grants.discover),
       write: (command) =>
         caller.keyValues.write(ownedBy(checked?.permissions?.user ?? "", command)).then(indexAfter),
     };

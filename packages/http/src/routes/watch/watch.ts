@@ -12,7 +12,7 @@ import { openingText, unavailableText } from "./watch-text.ts";
 const RETRY_MS = 5_000;
 
 /** The same if its connection has ended. */
-const RECONNECT_MS = 1_000;
+export const RECONNECT_MS = 1_000;
 
 /** `GET /api/watch`, as Server-Sent Events. */
 export function registerWatchRoutes(app: TypedApp, server: Server): void {
@@ -59,7 +59,7 @@ export function registerWatchRoutes(app: TypedApp, server: Server): void {
  * H52: an error status would keep a browser from ever trying again. So what can change is told
  * within a stream, which then ends. Wrong input still gets its 4xx.
  */
-function answerFailure(
+export function answerFailure(
   thrown: unknown,
   request: FastifyRequest,
   reply: FastifyReply,

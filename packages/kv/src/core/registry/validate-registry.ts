@@ -145,6 +145,7 @@ export function reasonProblem(reason: string | undefined): Problem {
 
 export function nameProblem(field: string, name: string): Problem {
   if (/\p{Cc}/u.test(name)) return `${field} must have no control characters`;
+  if (name === "." || name === "..") return `${field} must not be "${name}", which no URL can name`;
   return textProblem(field, name, LIMITS.nameBytes, 1);
 }
 

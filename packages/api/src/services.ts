@@ -1,0 +1,281 @@
+/**
+ * Schemas of the routes of the service registry. Whatever follows `/api/services/` is the name of a
+ * service, so all else is under `/api/registry/`.
+ */
+import { answerOf, bodyOf } from "./body.ts";
+import { problemResponses } from "./problem.ts";
+import {
+  cutOff,
+  eventAnswer,
+  givenInstance,
+  index,
+  instanceAnswer,
+  listOf,
+  maintenance,
+  more,
+  nodeAnswer,
+  serviceAnswer,
+  status,
+  text,
+} from "./services-parts.ts";
+
+export const SERVICE_PAGE_MAX = 1_000;
+export const SERVICES_NAMED_MAX = 100;
+
+const tags = ["services"] as const;
+const string = { type: "string" } as const;
+const name = { ...text("Of the service; its case does not matter."), examples: ["web"] } as const;
+const id = { ...text("Of the instance, on its node."), examples: ["web-1"] } as const;
+const paramsOf = <const Properties extends object>(properties: Properties) => answerOf(properties);
+const ofInstance = paramsOf({ name, id });
+const ofNode = paramsOf({ node: text("The name of the node.") });
+const onNode = bodyOf([], { node: text("The node that has the instance; default: this one.") });
+const several = (description: string) =>
+  ({ type: ["string", "array"], items: string, description }) as const;
+const answer = <const Properties extends object>(description: string, properties: Properties) =>
+  ({ 200: { description, ...answerOf(properties) }, ...problemResponses }) as const;
+
+const consistency = {
+  type: "string",
+  enum: ["local", "linearizable"],
+  description: "Default local: the node's own copy. Otherwise it catches up with the leader first.",
+} as const;
+const limit = text(`1 to ${SERVICE_PAGE_MAX}, which is the default. A page also ends at 1 MiB.`);
+const waiting = {
+  index: text("That of the last answer. With `wait`, the answer comes once there is a higher one."),
+  wait: text("How long to wait at most, from 1ms to 60s. The answer may also come sooner."),
+} as const;
+const tag = several("Only instances with this tag. Repeat it to ask for all of several.");
+const service = several(`Repeat it for up to ${SERVICES_NAMED_MAX} services. Default: all.`);
+const available = {
+  type: "string",
+  enum: ["true", "false"],
+  description:
+    "Only instances that should get traffic: none that is critical, nor, while the node is cut off, those that gossip says have failed.",
+} as const;
+const compact = {
+  type: "string",
+  enum: ["true", "false"],
+  description: "Leave out the checks of instances.",
+} as const;
+
+const done = answer("It is committed, and this node shows it.", {
+  index: { type: "integer", description: "An index of the registry that includes the change." },
+});
+const reason = bodyOf([], { reason: text("For people; at most 1,024 bytes.") });
+
+export const listServicesSchema = {
+  tags,
+  summary: "List the services that the caller may discover, in order of their names.",
+  querystring: bodyOf([], {
+    prefix: text("Only names that begin with this."),
+    after: text("Only names after this one."),
+    limit,
+    consistency,
+    ...waiting,
+  }),
+  response: answer("One page.", { services: listOf(serviceAnswer), more, index, cut_off: cutOff }),
+} as const;
+
+export const showServiceSchema = {
+  tags,
+  summary: "The instances of a service, in order of nodes and ids.",
+  description: "A service that nobody has registered has none.",
+  params: paramsOf({ name }),
+  querystring: bodyOf([], {
+    available,
+    tag,
+    compact,
+    after: text("Only instances after this one, written as NODE/ID."),
+    limit,
+    consistency,
+    ...waiting,
+  }),
+  response: answer("One page. The counts and tags are those of the whole service.", {
+    ...serviceAnswer.properties,
+    instances: listOf(instanceAnswer),
+    more,
+    cut_off: cutOff,
+  }),
+} as const;
+
+export const registerSchema = {
+  tags,
+  summary: "Register an instance, or replace it. Its node runs its checks.",
+  description: "A check that has not changed keeps its status.",
+  params: ofInstance,
+  querystring: onNode,
+  body: givenInstance,
+  response: answer("It is committed, and this node shows it.", {
+    ...{ service: string, id: string, node: string },
+    address: text("Its own, or else that of its node."),
+    ...done[200].properties,
+  }),
+} as const;
+
+export const deregisterSchema = {
+  tags,
+  summary: "Remove an instance, also one of a node that is down.",
+  params: ofInstance,
+  querystring: bodyOf([], { ...onNode.properties, reason: text("For the history.") }),
+  response: done,
+} as const;
+
+export const heartbeatSchema = {
+  tags,
+  summary:
+    "Renew a TTL check. Only the node that has the instance takes this, even without a quorum.",
+  params: ofInstance,
+  querystring: bodyOf([], { node: text("Refuse with 404 unless this is the node's name.") }),
+  body: bodyOf([], {
+    status: { ...status, description: "Default passing." },
+    output: text("For people. The first 1,024 bytes are kept."),
+    check: text("Its id or name, if the instance has several TTL checks."),
+  }),
+  response: answer("The time to live has begun anew.", { maintenance, cut_off: cutOff }),
+} as const;
+
+export const beginMaintenanceSchema = {
+  tags,
+  summary: "Take an instance out of traffic. It counts as critical.",
+  params: ofInstance,
+  querystring: onNode,
+  body: reason,
+  response: done,
+} as const;
+
+export const endMaintenanceSchema = {
+  tags,
+  summary: "End the maintenance of an instance.",
+  params: ofInstance,
+  querystring: onNode,
+  response: done,
+} as const;
+
+export const ownNodeSchema = {
+  tags,
+  summary: "Under which name the registry knows the node that answers.",
+  querystring: bodyOf([], {}),
+  response: answer("This node.", { name: string, cut_off: cutOff }),
+} as const;
+
+export const listNodesSchema = {
+  tags,
+  summary: "List the nodes of the registry, in order of their names.",
+  description:
+    "Whoever may not discover all services sees only the nodes and instances of the services that they may discover.",
+  querystring: bodyOf([], { after: text("Only names after this one."), limit, consistency }),
+  response: answer("One page.", { nodes: listOf(nodeAnswer), more, cut_off: cutOff }),
+} as const;
+
+export const showNodeSchema = {
+  tags,
+  summary: "A node and its instances, in order of their ids.",
+  params: ofNode,
+  querystring: bodyOf([], { compact, after: text("Only ids after this one."), limit, consistency }),
+  response: answer("One page.", {
+    node: nodeAnswer,
+    instances: listOf(instanceAnswer),
+    more,
+    cut_off: cutOff,
+  }),
+} as const;
+
+export const removeNodeSchema = {
+  tags,
+  summary: "Remove a node with its instances. Takes the right to register all services.",
+  description: "Another node that still runs comes back, with what its settings declare.",
+  params: ofNode,
+  querystring: bodyOf([], { reason: text("For the history.") }),
+  response: done,
+} as const;
+
+export const beginNodeMaintenanceSchema = {
+  tags,
+  summary: "Take a node's instances out of traffic. Takes the right to register all services.",
+  params: ofNode,
+  querystring: bodyOf([], {}),
+  body: reason,
+  response: done,
+} as const;
+
+export const endNodeMaintenanceSchema = {
+  tags,
+  summary: "End the maintenance of a node.",
+  params: ofNode,
+  querystring: bodyOf([], {}),
+  response: done,
+} as const;
+
+export const serviceHistorySchema = {
+  tags,
+  summary: "When and why instances and nodes came, failed and left; newest first.",
+  description: "The latest 10,000 events are kept. An agent passes this on to a member.",
+  querystring: bodyOf([], {
+    service: text("Only events of its instances, and of their nodes."),
+    node: text("Only events on this node."),
+    before: text("Only events with a lower index."),
+    limit: text(`1 to ${SERVICE_PAGE_MAX}; default 100. A page also ends at 1 MiB.`),
+    consistency,
+  }),
+  response: answer("One page.", { events: listOf(eventAnswer), more }),
+} as const;
+
+const watchedService = answerOf({ ...serviceAnswer.properties, more });
+
+export const serviceMessageSchema = {
+  ...watchedService,
+  properties: {
+    ...watchedService.properties,
+    instances: { ...listOf(instanceAnswer), description: "Only if they were asked for." },
+  },
+} as const;
+
+export const watchServicesSchema = {
+  tags,
+  summary: "Watch many services or all, as Server-Sent Events.",
+  description: `Each message without a name is the present state of one service; one without instances is gone. A slow
+client gets fewer messages, and always the latest state. If \`more\` is true, the next message has further
+instances of the same state. Messages with a name:
+
+- \`reset\`: all services follow. Those that have not come by the next \`mark\` are gone. Every stream begins with it.
+- \`mark\`: the client is up to date; \`cut_off\` says whether the node is. One comes at least every ten quiet seconds.
+- \`unavailable\`: this node can't serve the watch now. The stream ends; try again, or use another node.
+- \`error\`: the credential or the right has ended, and so does the stream. The data is a problem, as in an answer.`,
+  querystring: bodyOf([], {
+    service,
+    instances: {
+      type: "string",
+      enum: ["none", "all", "available"],
+      description: "Which instances the messages have; default none.",
+    },
+    compact,
+  }),
+  response: {
+    200: {
+      description: "The stream. The data of messages without a name has this form.",
+      content: { "text/event-stream": { schema: serviceMessageSchema } },
+    },
+    ...problemResponses,
+  },
+} as const;
+
+export const prometheusTargetsSchema = {
+  tags,
+  summary: "The instances that have a port, for Prometheus's http_sd_configs.",
+  description:
+    "The labels begin with `__meta_caucus_`: service, id, node, status, tags (as `,a,b,`), meta_KEY and node_meta_KEY.",
+  querystring: bodyOf([], { service, tag, available }),
+  response: {
+    200: {
+      description: "One group for each instance.",
+      ...listOf(
+        answerOf({
+          targets: listOf(string),
+          labels: { type: "object", additionalProperties: string },
+        }),
+      ),
+    },
+    ...problemResponses,
+  },
+} as const;

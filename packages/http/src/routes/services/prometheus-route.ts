@@ -1,0 +1,68 @@
+import { Readable } from "node:stream";
+import { prometheusTargetsSchema } from "@caucus/api";
+import { formatAddress } from "@caucus/base";
+import { addressOf, foldCase, type ServiceEntry } from "@caucus/registry";
+import type { FastifyReply } from "fastify";
+import { OF_REGISTRY } from "../../auth/registry-access.ts";
+import type { HttpServerConfig } from "../../options.ts";
+import type { TypedApp } from "../../schemas/schema-types.ts";
+import { JSON_TYPE, namesOf, Reading, type Steps, tagFilter } from "./reading.ts";
+
+const PIECE_LENGTH: number = 16 * 1_024;
+const LABEL = "__meta_caucus_";
+
+/** Prometheus knows no pages, so the list is made as it is read. If that fails, it keeps its last one. */
+export function registerPrometheusRoute(app: TypedApp, config: HttpServerConfig): void {
+  const options = { ...OF_REGISTRY, schema: prometheusTargetsSchema };
+  app.get("/api/registry/prometheus", options, async (request, reply) => {
+    const { available, service, tag } = request.query;
+    const [named, hasTags] = [namesOf(service), tagFilter(tag)];
+    const reading = new Reading(request, config, named);
+    await reading.judge();
+    const { registry } = reading;
+    const catalog = registry.catalog();
+    function* steps(): Steps {
+      for (const name of named.length > 0 ? named : catalog.serviceNames()) {
+        yield undefined;
+        if (!reading.sees(name)) continue;
+        const all = available === "true" ? registry.available(name) : catalog.service(name).entries;
+        for (const entry of all) {
+          const isWanted = entry.instance.port > 0 && hasTags(entry) && reading.sees(name);
+          yield isWanted ? groupText(entry) : undefined;
+        }
+      }
+    }
+    const body = Readable.from(pieces(reading, steps()), { highWaterMark: 1 });
+    return (reply as FastifyReply).type(JSON_TYPE).send(body);
+  });
+}
+
+async function* pieces(reading: Reading, steps: Steps): AsyncGenerator<string> {
+  let before = "[";
+  for (let isOver = false; !isOver; ) {
+    const { isDone, texts } = await reading.turn(steps, Number.POSITIVE_INFINITY, PIECE_LENGTH);
+    isOver = isDone;
+    if (texts.length === 0) continue;
+    yield before + texts.join();
+    before = ",";
+  }
+  yield before === "[" ? "[]" : "]";
+}
+
+function groupText(entry: ServiceEntry): string {
+  const { instance, node, status } = entry;
+  const labels: Record<string, string> = {
+    [`${LABEL}service`]: foldCase(instance.service),
+    [`${LABEL}id`]: instance.id,
+    [`${LABEL}node`]: node.name,
+    [`${LABEL}status`]: status,
+    [`${LABEL}tags`]: `,${instance.tags.join()},`,
+  };
+  // The names of labels can't have hyphens.
+  for (const [key, value] of instance.meta)
+    labels[`${LABEL}meta_${key.replaceAll("-", "_")}`] = value;
+  for (const [key, value] of node.meta)
+    labels[`${LABEL}node_meta_${key.replaceAll("-", "_")}`] = value;
+  const target = formatAddress({ host: addressOf(entry), port: instance.port });
+  return JSON.stringify({ targets: [target], labels });
+}

@@ -1,0 +1,140 @@
+/** One client's read of the registry, in turns that leave the event loop to others. */
+import { SERVICE_PAGE_MAX, SERVICES_NAMED_MAX } from "@caucus/api";
+import { compareTexts } from "@caucus/base";
+import type { TimeSlices } from "@caucus/node";
+import { foldCase, type Registry, type RegistryUser, type ServiceEntry } from "@caucus/registry";
+import type { FastifyReply, FastifyRequest } from "fastify";
+import { registryOf, userOf } from "../../auth/registry-access.ts";
+import type { HttpServerConfig } from "../../options.ts";
+import { invalid, quote } from "../../schemas/key-value-input.ts";
+
+const TURN_MS = 4;
+/** A page ends with the item that takes it beyond this many characters. */
+const PAGE_LENGTH: number = 1_024 * 1_024;
+
+export const JSON_TYPE = "application/json; charset=utf-8";
+
+/** Yields texts, and undefined for a step that has found none. No step may take long. */
+export type Steps = Iterator<string | undefined, void>;
+
+export type Several = string | readonly string[] | undefined;
+
+export class Reading {
+  readonly registry: Registry;
+  readonly user: RegistryUser;
+  readonly #slices: TimeSlices;
+  /** The services that the client has named, and so must be allowed to discover. */
+  readonly #named: readonly string[];
+  #may: Awaited<ReturnType<RegistryUser["rights"]>> = () => false;
+  #seesAll = false;
+
+  constructor(request: FastifyRequest, config: HttpServerConfig, named: readonly string[] = []) {
+    if (named.includes("")) throw invalid("the name of a service must not be empty");
+    this.registry = registryOf(config).registry;
+    this.user = userOf(request, config);
+    this.#slices = config.slices;
+    this.#named = named;
+  }
+
+  /** By the rights that {@link judge} has found last. An empty name stands for all services. */
+  sees(service: string): boolean {
+    return this.#seesAll || this.#may("discover", service);
+  }
+
+  /** Call it after every wait. @throws CaucusError if the credential or a needed right has ended */
+  async judge(): Promise<void> {
+    for (const name of this.#named) await this.user.require("discover", name);
+    this.#may = await this.user.rights();
+    this.#seesAll = this.#may("discover", "");
+  }
+
+  async begin({ consistency }: { readonly consistency?: string | undefined }): Promise<void> {
+    await this.judge();
+    if (consistency !== "linearizable") return;
+    await this.registry.catchUp();
+    await this.judge();
+  }
+
+  /** The texts of one turn: at most `count`, and no further one once they have this length. */
+  async turn(
+    steps: Steps,
+    count: number,
+    length: number,
+  ): Promise<{ texts: string[]; isDone: boolean }> {
+    const taken = await this.#slices.call("long", () => {
+      const texts: string[] = [];
+      const endMs = performance.now() + TURN_MS;
+      for (let left = length; left > 0 && texts.length < count; ) {
+        const { done, value } = steps.next();
+        if (done === true) return { texts, isDone: true };
+        if (value !== undefined) texts.push(value);
+        left -= value?.length ?? 0;
+        if (performance.now() > endMs) break;
+      }
+      return { texts, isDone: false };
+    });
+    await this.judge();
+    return taken;
+  }
+
+  /** Answers with one page of JSON texts in `field`, `more`, and the fields of `head`. */
+  async sendPage(
+    reply: FastifyReply,
+    { field, head, limit }: { field: string; head: () => object; limit: number },
+    steps: Steps,
+  ): Promise<FastifyReply> {
+    const items: string[] = [];
+    let [length, hasMore] = [0, false];
+    for (let isDone = false; !isDone && !hasMore && !reply.raw.destroyed; ) {
+      const turn = await this.turn(steps, limit + 1 - items.length, PAGE_LENGTH);
+      for (const text of turn.texts) {
+        hasMore ||= items.length === limit || length >= PAGE_LENGTH;
+        if (!hasMore) items.push(text);
+        length += text.length;
+      }
+      ({ isDone } = turn);
+    }
+    return reply.type(JSON_TYPE).send(withList({ ...head(), more: hasMore }, field, items));
+  }
+}
+
+/** The JSON of an object with at least one field, and a list of JSON texts. */
+export function withList(head: object, field: string, items: readonly string[]): string {
+  return `${JSON.stringify(head).slice(0, -1)},"${field}":[${items.join()}]}`;
+}
+
+/** The items from the first one for which `isReached` holds. It must hold for all later ones too. */
+export function* from<Item>(
+  items: readonly Item[],
+  isReached: (item: Item) => boolean,
+): Generator<Item, void> {
+  let [low, high] = [0, items.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (isReached(items[middle] as Item)) high = middle;
+    else low = middle + 1;
+  }
+  for (; low < items.length; low++) yield items[low] as Item;
+}
+
+export function limitOf(text: string | undefined, usual: number = SERVICE_PAGE_MAX): number {
+  const limit = text === undefined ? usual : /^\d{1,4}$/.test(text) ? Number(text) : 0;
+  if (limit >= 1 && limit <= SERVICE_PAGE_MAX) return limit;
+  throw invalid(`limit must be an integer from 1 to ${SERVICE_PAGE_MAX}, not ${quote(text)}`);
+}
+
+/** In lower case and in order. */
+export function namesOf(service: Several): readonly string[] {
+  return [...new Set(listed("service", service).map(foldCase))].sort(compareTexts);
+}
+
+export function tagFilter(tag: Several): (entry: ServiceEntry) => boolean {
+  const wanted = listed("tag", tag);
+  return ({ instance }) => wanted.every((each) => instance.tags.includes(each));
+}
+
+function listed(field: string, given: Several = []): readonly string[] {
+  const all = [given].flat();
+  if (all.length <= SERVICES_NAMED_MAX) return all;
+  throw invalid(`${field} must be given at most ${SERVICES_NAMED_MAX} times, not ${all.length}`);
+}

@@ -1,0 +1,90 @@
+/** How the API shows what is registered. */
+import type { CheckBody, InstanceBody, RegistryNodeBody, ServiceBody } from "@caucus/api";
+import { compareTexts } from "@caucus/base";
+import {
+  addressOf,
+  type Check,
+  type CheckStatus,
+  type RegistryNode,
+  type ServiceEntry,
+  type ServiceView,
+  weightOf,
+} from "@caucus/registry";
+
+const TAGS_MAX = 64;
+
+const summaries = new WeakMap<ServiceView, ServiceBody>();
+
+export function serviceBody(view: ServiceView): ServiceBody {
+  const known = summaries.get(view);
+  if (known !== undefined) return known;
+  const tags = new Set<string>();
+  for (const { instance } of view.entries) {
+    for (const tag of instance.tags) if (tags.size < TAGS_MAX) tags.add(tag);
+  }
+  const { entries, index, name } = view;
+  const summary = { name, index, ...countsOf(entries), tags: [...tags].sort(compareTexts) };
+  summaries.set(view, summary);
+  return summary;
+}
+
+export function instanceBody(entry: ServiceEntry, isCompact: boolean): InstanceBody {
+  const { instance, node, status } = entry;
+  return {
+    service: instance.service,
+    id: instance.id,
+    node: node.name,
+    address: addressOf(entry),
+    port: instance.port,
+    tags: instance.tags,
+    meta: Object.fromEntries(instance.meta),
+    status,
+    weight: weightOf(entry),
+    maintenance: instance.maintenance ?? null,
+    node_maintenance: node.maintenance ?? null,
+    node_down: node.state === "down",
+    declared: instance.isDeclared,
+    checks: isCompact ? undefined : [...checksOf(node, true), ...checksOf(instance, false)],
+  };
+}
+
+/** `entries`: those that the client may see. */
+export function nodeBody(node: RegistryNode, entries: readonly ServiceEntry[]): RegistryNodeBody {
+  const { address, maintenance = null, meta, name, state } = node;
+  return {
+    ...{ name, address, meta: Object.fromEntries(meta), state, maintenance },
+    ...countsOf(entries),
+    checks: checksOf(node, true),
+  };
+}
+
+function countsOf(entries: readonly ServiceEntry[]): Record<CheckStatus, number> {
+  const counts = { passing: 0, warning: 0, critical: 0 };
+  for (const { status } of entries) counts[status]++;
+  return counts;
+}
+
+function checksOf(
+  { checks }: { readonly checks: readonly Check[] },
+  isOfNode: boolean,
+): CheckBody[] {
+  return checks.map(({ id, intervalMs, name, notes, output, status, target, type }) => ({
+    id,
+    name,
+    notes,
+    type,
+    target: type === "http" ? withoutCredentials(target) : target,
+    interval_ms: intervalMs,
+    status,
+    output,
+    of_node: isOfNode,
+  }));
+}
+
+/** Tokens are often in the query. A password with a raw `/`, `?` or `#` makes the host uncertain. */
+function withoutCredentials(url: string): string {
+  const [, scheme = "", rest = ""] = /^(\w+:\/\/)(.*)$/s.exec(url) ?? [];
+  const at = rest.lastIndexOf("@");
+  if (/[?#]/.test(rest.slice(0, at + 1))) return `${scheme}…`;
+  return scheme + rest.slice(at + 1).replace(/[?#].*/s, "?…");
+}

@@ -1,0 +1,128 @@
+/** The list of services, and the instances of one. Both can wait for a change. */
+import { listServicesSchema, showServiceSchema } from "@caucus/api";
+import { compareTexts } from "@caucus/base";
+import { foldCase, type ServiceEntry, type Topic } from "@caucus/registry";
+import type { FastifyReply } from "fastify";
+import { OF_REGISTRY } from "../../auth/registry-access.ts";
+import type { RouteContext } from "../../route-context.ts";
+import { invalid, quote } from "../../schemas/key-value-input.ts";
+import type { TypedApp } from "../../schemas/schema-types.ts";
+import { waitOf } from "../keys/long-poll.ts";
+import { from, limitOf, Reading, type Steps, tagFilter } from "./reading.ts";
+import { instanceBody, serviceBody } from "./service-bodies.ts";
+
+/** Gossip changes what is available without raising an index, perhaps between two reads. */
+const CUT_OFF_WAIT_MS_MAX = 1_000;
+
+interface WaitQuery {
+  readonly index?: string | undefined;
+  readonly wait?: string | undefined;
+  readonly available?: string | undefined;
+}
+
+type Wait = (
+  reading: Reading,
+  topic: Topic,
+  query: WaitQuery,
+  reply: FastifyReply,
+) => Promise<void>;
+
+export function registerServiceReads(app: TypedApp, context: RouteContext): void {
+  const { config } = context;
+  const wait = longPolls(context);
+  app.get(
+    "/api/services",
+    { ...OF_REGISTRY, schema: listServicesSchema },
+    async (request, reply) => {
+      const { query } = request;
+      const [after, prefix] = [foldCase(query.after ?? ""), foldCase(query.prefix ?? "")];
+      const limit = limitOf(query.limit);
+      const reading = new Reading(request, config);
+      await reading.begin(query);
+      await wait(reading, "health", query, reply);
+      const { registry } = reading;
+      const catalog = registry.catalog();
+      // What changes while the page is made has a higher index, so the next wait ends at once.
+      const head = { index: catalog.head.healthIndex, cut_off: registry.isCutOff };
+      const isReached = (name: string): boolean =>
+        compareTexts(name, after) > 0 && compareTexts(name, prefix) >= 0;
+      function* steps(): Steps {
+        for (const name of from(catalog.serviceNames(), isReached)) {
+          if (!name.startsWith(prefix)) return;
+          const view = reading.sees(name) ? catalog.service(name) : undefined;
+          yield view?.entries.length ? JSON.stringify(serviceBody(view)) : undefined;
+        }
+      }
+      return reading.sendPage(reply, { field: "services", head: () => head, limit }, steps());
+    },
+  );
+
+  app.get(
+    "/api/services/:name",
+    { ...OF_REGISTRY, schema: showServiceSchema },
+    async (request, reply) => {
+      const { params, query } = request;
+      const [limit, hasTags] = [limitOf(query.limit), tagFilter(query.tag)];
+      const isReached = afterInstance(query.after);
+      const reading = new Reading(request, config, [params.name]);
+      await reading.begin(query);
+      await wait(reading, { service: params.name }, query, reply);
+      const { registry } = reading;
+      const view = registry.catalog().service(params.name);
+      const entries = query.available === "true" ? registry.available(params.name) : view.entries;
+      const head = { ...serviceBody(view), cut_off: registry.isCutOff };
+      function* steps(): Steps {
+        for (const entry of from(entries, isReached)) {
+          yield hasTags(entry)
+            ? JSON.stringify(instanceBody(entry, query.compact === "true"))
+            : undefined;
+        }
+      }
+      return reading.sendPage(reply, { field: "instances", head: () => head, limit }, steps());
+    },
+  );
+}
+
+function afterInstance(after: string | undefined): (entry: ServiceEntry) => boolean {
+  if (after === undefined) return () => true;
+  const [, node, id = ""] = /^([^/]+)\/(.+)$/s.exec(after) ?? [];
+  if (node === undefined) throw invalid(`after must be NODE/ID, not ${quote(after)}`);
+  const folded = foldCase(node);
+  return ({ instance }) =>
+    (compareTexts(instance.node, folded) || compareTexts(instance.id, id)) > 0;
+}
+
+/** A wait also ends when the node is cut off or no longer is, when it stops, and when its client goes. */
+function longPolls({ config, server: { stopping } }: RouteContext): Wait {
+  const open = new Set<() => void>();
+  const endAll = (): void => {
+    for (const end of open) end();
+  };
+  const unsubscribe = config.registry?.registry.subscribe(({ isReload }) => isReload && endAll());
+  stopping.addEventListener("abort", () => {
+    unsubscribe?.();
+    endAll();
+  });
+  return async (reading, topic, { available, index, wait }, { raw }) => {
+    if (index === undefined && wait === undefined) return;
+    if (index === undefined) throw invalid("wait needs index, which is that of the last answer");
+    const { waitMs } = waitOf({ wait }) ?? {};
+    if (waitMs === undefined) throw invalid("index needs wait, such as wait=30s");
+    if (!/^\d{1,15}$/.test(index)) throw invalid(`index must be an integer, not ${quote(index)}`);
+    const { registry } = reading;
+    const isShort = available === "true" && registry.isCutOff;
+    const ended = new AbortController();
+    const end = (): void => ended.abort();
+    open.add(end);
+    raw.once("close", end);
+    if (stopping.aborted || raw.destroyed) end();
+    try {
+      const limitMs = isShort ? Math.min(waitMs, CUT_OFF_WAIT_MS_MAX) : waitMs;
+      await registry.wait(topic, Number(index), limitMs, ended.signal);
+    } finally {
+      open.delete(end);
+      raw.off("close", end);
+    }
+    await reading.judge();
+  };
+}

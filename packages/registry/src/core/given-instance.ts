@@ -1,0 +1,99 @@
+/** An instance as the API and the configuration file describe it. */
+import { CaucusError } from "@caucus/base";
+import {
+  type Check,
+  type CheckStatus,
+  type Registration,
+  registrationProblem,
+} from "@caucus/kv/registry";
+import { newCheck, newRegistration } from "./definitions.ts";
+
+type Optional<Fields> = { readonly [Name in keyof Fields]?: Fields[Name] | undefined };
+type Texts = Readonly<Record<string, string>>;
+
+type GivenCheck = Optional<
+  Record<"name" | "notes" | "http" | "tcp" | "grpc" | "method" | "body", string> &
+    Record<"ttl_ms" | "interval_ms" | "timeout_ms" | "remove_after_ms", number> &
+    Record<"successes_to_pass" | "failures_to_warn" | "failures_to_fail", number> &
+    Record<"tls" | "tls_skip_verify", boolean> & {
+      tls_server_name: string;
+      headers: Texts;
+      status: CheckStatus;
+    }
+>;
+
+export type GivenInstance = Optional<{
+  address: string;
+  port: number;
+  tags: readonly string[];
+  meta: Texts;
+  weight: number;
+  warning_weight: number;
+  checks: readonly GivenCheck[];
+}>;
+
+const INTERVAL_MS = 10_000;
+const OF_ALL = ["name", "notes", "remove_after_ms", "status"];
+const OF_PROBES = [
+  ...OF_ALL,
+  ...["interval_ms", "timeout_ms", "tls_skip_verify", "tls_server_name"],
+  ...["successes_to_pass", "failures_to_warn", "failures_to_fail"],
+];
+
+/** By the field that gives a check its type: the other fields that it honours. */
+const FIELDS = {
+  ttl_ms: OF_ALL,
+  http: [...OF_PROBES, "method", "headers", "body"],
+  tcp: [...OF_PROBES, "tls"],
+  grpc: [...OF_PROBES, "tls"],
+} as const;
+
+/** @throws CaucusError `invalid_argument` for what the cluster would refuse, or a check would ignore */
+export function registrationOf(service: string, id: string, given: GivenInstance): Registration {
+  const { address, checks = [], meta = {}, port, tags } = given;
+  const checkId = (at: number): string => `service:${id}${checks.length > 1 ? `:${at + 1}` : ""}`;
+  const registration = {
+    ...newRegistration({
+      ...{ service, address, port, tags, meta: Object.entries(meta) },
+      ...{ passingWeight: given.weight, warningWeight: given.warning_weight },
+      checks: checks.map((check, at) => checkOf(checkId(at), check, `check ${at + 1}`)),
+    }),
+    id,
+  };
+  const problem = registrationProblem(registration);
+  return problem === undefined ? registration : refuse(problem);
+}
+
+function checkOf(id: string, given: GivenCheck, place: string): Check {
+  const named = Object.keys(given).filter((name) => given[name as keyof GivenCheck] !== undefined);
+  const kinds = named.filter((name): name is keyof typeof FIELDS => Object.hasOwn(FIELDS, name));
+  const [kind] = kinds;
+  if (kind === undefined || kinds.length > 1) {
+    const found = kinds.join(" and ") || "none";
+    return refuse(`${place} must have one of ttl_ms, http, tcp and grpc, but has ${found}`);
+  }
+  const foreign = named.find((name) => name !== kind && !FIELDS[kind].includes(name));
+  if (foreign !== undefined) refuse(`${place} has ${kind}, so it can't have ${foreign}`);
+  if (given.timeout_ms === 0) refuse(`${place}: timeout_ms must be at least 1, not 0`);
+  const usesTls = given.tls === true || /^https:/i.test(given.http ?? "");
+  if (!usesTls && (given.tls_skip_verify === true || given.tls_server_name)) {
+    refuse(`${place} has options of TLS, so it needs ${kind === "http" ? "https://" : "tls"}`);
+  }
+  const check = newCheck({
+    ...{ id, name: given.name, notes: given.notes, status: given.status },
+    type: kind === "ttl_ms" ? "ttl" : kind,
+    target: given.http ?? given.tcp ?? given.grpc,
+    intervalMs: given.ttl_ms ?? given.interval_ms ?? INTERVAL_MS,
+    timeoutMs: given.timeout_ms,
+    ...{ method: given.method, headers: Object.entries(given.headers ?? {}), body: given.body },
+    ...{ usesTls: given.tls, skipsVerification: given.tls_skip_verify },
+    ...{ serverName: given.tls_server_name, successesToPass: given.successes_to_pass },
+    ...{ failuresToWarn: given.failures_to_warn, failuresToFail: given.failures_to_fail },
+  });
+  // A time that is too short is refused, where Consul's dialect rounds it up.
+  return { ...check, removeAfterMs: given.remove_after_ms ?? 0 };
+}
+
+function refuse(message: string): never {
+  throw new CaucusError("invalid_argument", message, { outcome: "not_applied" });
+}
