@@ -26,12 +26,29 @@ async function isServed(api: Api, { method, path }: OpenApiOperation): Promise<b
   return !/there is no \/|does not support/.test(reply.text);
 }
 
+/** Consul's routes are not in the OpenAPI document. */
+const DESCRIBED = DIALECTS.filter((name) => name !== "consul");
+
 let operations: readonly OpenApiOperation[] = [];
 await withDialects(DIALECTS, async (api) => {
   operations = operationsOf(await documentOf(api));
 });
 
-for (const dialect of DIALECTS) {
+test("H14: without consul its routes are gone at both places", async () => {
+  for (const [dialects, status] of [
+    [DIALECTS, 200],
+    [DESCRIBED, 404],
+  ] as const) {
+    await withDialects(dialects, async (api) => {
+      for (const prefix of ["", "/dialects/consul"]) {
+        assert.equal((await api.get(`${prefix}/v1/status/leader`)).status, status);
+      }
+    });
+  }
+  assert.ok(operations.every(({ path }) => !path.includes("/v1/")));
+});
+
+for (const dialect of DESCRIBED) {
   test(`H14: without ${dialect} its routes are gone at both places, and nothing else is`, async () => {
     const tag = `dialect ${dialect}`;
     const own = operations.filter(({ tags }) => tags?.includes(tag));

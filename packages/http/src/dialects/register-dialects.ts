@@ -5,12 +5,13 @@ import type { Dialect, RouteContext } from "../route-context.ts";
 import { dialectTag } from "../routes/openapi.ts";
 import { dialectPrefix } from "../schemas/dialect-names.ts";
 import type { SchemaTypes } from "../schemas/schema-types.ts";
+import { consul } from "./consul/consul.ts";
 import { gossipKv } from "./gossip-kv.ts";
 import { raftCluster } from "./raft-cluster.ts";
 import { raftKeyValue } from "./raft-key-value.ts";
 import { serviceRegistry } from "./service-registry.ts";
 
-const ALL: readonly Dialect[] = [gossipKv, serviceRegistry, raftCluster, raftKeyValue];
+const ALL: readonly Dialect[] = [gossipKv, serviceRegistry, raftCluster, raftKeyValue, consul];
 
 /** The enabled dialects. On a node without gossip, those that need gossip are left out. */
 export function servedDialects({ dialects, gossip }: HttpServerConfig): Dialect[] {

@@ -94,7 +94,7 @@ function allowOrigin(reply: FastifyReply, origin: string): void {
   reply.header("access-control-allow-origin", origin).header("vary", "Origin");
   reply.header(
     "access-control-expose-headers",
-    `ETag, Retry-After, ${CLUSTER_HEADER}, ${REVISION_HEADER}`,
+    `ETag, Retry-After, ${CLUSTER_HEADER}, ${REVISION_HEADER}, X-Consul-Index`,
   );
 }
 
@@ -110,7 +110,7 @@ function answerPreflight(reply: FastifyReply): FastifyReply {
     .header("access-control-allow-methods", "GET, HEAD, POST, PUT, DELETE")
     .header(
       "access-control-allow-headers",
-      `Content-Type, Accept, Authorization, If-Match, If-None-Match, Last-Event-ID, traceparent, tracestate, ${CLUSTER_HEADER}`,
+      `Content-Type, Accept, Authorization, If-Match, If-None-Match, Last-Event-ID, traceparent, tracestate, ${CLUSTER_HEADER}, X-Consul-Token`,
     )
     .header("access-control-max-age", "600")
     .send();

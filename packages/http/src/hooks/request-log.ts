@@ -84,5 +84,5 @@ export class RequestLog {
 /** Long polls and streams last as long as their clients like. */
 function isMeantToLast({ query, ws }: FastifyRequest, reply: FastifyReply): boolean {
   const isStream = reply.statusCode === 200 && !reply.hasHeader("content-length");
-  return ws || isStream || "wait" in Object(query);
+  return ws || isStream || "wait" in Object(query) || "index" in Object(query);
 }

@@ -21,6 +21,8 @@ declare module "fastify" {
   interface FastifyContextConfig {
     /** The route takes a body, but may do without, so it has no schema for it. */
     hasOptionalBody?: boolean;
+    /** The route refuses parameters itself, so that its names do not become options of all others. */
+    judgesOwnQuery?: boolean;
   }
 }
 
@@ -92,8 +94,8 @@ function judgeOf(
     for (const { key, name } of conditions) {
       if (headers[key] !== undefined) return conditionRefusal(name, `${method} ${route.url}`);
     }
-    const found =
-      objectionToContent(request) ?? objectionToQuery(query as Record<string, unknown>, declared);
+    const given = route.config?.judgesOwnQuery === true ? {} : (query as Record<string, unknown>);
+    const found = objectionToContent(request) ?? objectionToQuery(given, declared);
     if (found !== undefined || method !== "GET" || !declared.isStrict) return found;
     // Nobody reads the body of a GET, so only its length can tell.
     return Number(headers["content-length"]) > NOTHING_BYTES_MAX

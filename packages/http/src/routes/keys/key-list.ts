@@ -91,7 +91,7 @@ async function streamList(
 }
 
 /** The keys of a range at one revision: that of the first page, unless another one is asked for. */
-class KeyList {
+export class KeyList {
   readonly #keyValues: KeyValues;
   readonly #range: KeyRange;
   readonly #options: ListOptions;

@@ -1,0 +1,120 @@
+/** The query of a request. A parameter that Consul knows is honoured or refused; others are ignored. */
+import type { FastifyRequest } from "fastify";
+import { objectionToQuery, plain } from "../../hooks/declared/given-parameters.ts";
+import { invalid, quote } from "../../schemas/key-value-input.ts";
+import { durationMs } from "./duration.ts";
+import { NO_SCOPES, NO_SESSIONS } from "./refusals.ts";
+
+export const DATACENTER = "dc1";
+
+/** Clients that have these in their settings send them with every request. */
+const OF_ALL = "dc ns partition peer segment token pretty stale consistent cached wait".split(" ");
+export const OF_BLOCKING: readonly string[] = ["index", "max_stale"];
+
+const KNOWN: ReadonlySet<string> = new Set(
+  [
+    "index max_stale leader hash filter near node-meta tag passing connect merge-central-config sg",
+    "recurse keys raw separator cas flags acquire release relay-factor local-only wan prune",
+    "note enable reason format replace-existing-checks",
+  ].flatMap((names) => names.split(" ").map(plain)),
+);
+
+const WAIT_MS = 5 * 60_000;
+export const WAIT_MS_MAX: number = 10 * 60_000;
+
+export interface Blocking {
+  /** 0: the read does not wait. */
+  readonly index: number;
+  /** With a random part, so that clients that began together drift apart. */
+  readonly waitMs: number;
+}
+
+export class Query {
+  readonly #given: Readonly<Record<string, string | readonly string[] | undefined>>;
+
+  /** @throws CaucusError `invalid_argument` for a parameter that asks for more than `honoured` */
+  constructor({ headers, query }: FastifyRequest, honoured: readonly string[]) {
+    this.#given = query as Record<string, string>;
+    if (this.has("acquire") || this.has("release")) throw invalid(NO_SESSIONS);
+    if (this.text("token")) {
+      throw invalid("a token in the URL is not supported; send it as X-Consul-Token");
+    }
+    const declared = [...honoured, ...OF_ALL];
+    const objection = objectionToQuery(this.#given, {
+      isStrict: false,
+      declared,
+      options: [KNOWN],
+    });
+    if (objection !== undefined) throw objection;
+    checkDatacenter("dc", this.text("dc"));
+    const scopes = [
+      ...["ns", "partition", "peer", "segment"].flatMap((name) => this.all(name)),
+      ...[headers["x-consul-namespace"], headers["x-consul-partition"]],
+    ];
+    if (scopes.some((scope) => scope && scope !== "default" && scope !== "_all")) {
+      throw invalid(NO_SCOPES);
+    }
+    const rival = ["stale", "cached", "max_stale"].find((name) => this.has(name));
+    if (rival !== undefined && this.has("consistent")) {
+      throw invalid(`${rival} can't be combined with consistent`);
+    }
+  }
+
+  has(name: string): boolean {
+    return this.#given[name] !== undefined;
+  }
+
+  all(name: string): readonly string[] {
+    const given = this.#given[name] ?? [];
+    return typeof given === "string" ? [given] : given;
+  }
+
+  /** Empty if it is missing. */
+  text(name: string): string {
+    const [first = "", ...more] = this.all(name);
+    if (more.every((other) => other === first)) return first;
+    throw invalid(`${name} must be given only once`);
+  }
+
+  /** True also without a value. */
+  boolean(name: string): boolean {
+    const text = this.text(name);
+    if (/^(|1|t|true)$/i.test(text)) return this.has(name);
+    if (/^(0|f|false)$/i.test(text)) return false;
+    throw invalid(`${name} must be true or false, not ${quote(text)}`);
+  }
+
+  /** Beyond 2^53 it is not exact, but still above every index. */
+  integer(name: string): number | undefined {
+    const text = this.text(name);
+    if (/^\d{1,20}$/.test(text)) return Math.min(Number(text), Number.MAX_SAFE_INTEGER);
+    if (!this.has(name)) return undefined;
+    throw invalid(`${name} must be an integer from 0 to 2^64 - 1, not ${quote(text)}`);
+  }
+
+  /** 0 if it is missing. */
+  durationMs(name: string): number {
+    return durationMs(name, this.text(name));
+  }
+
+  blocking(): Blocking {
+    const waitMs = Math.min(this.durationMs("wait") || WAIT_MS, WAIT_MS_MAX);
+    const index = this.text("index") === "" ? 0 : (this.integer("index") ?? 0);
+    return { index, waitMs: Math.ceil(waitMs * (1 + Math.random() / 16)) };
+  }
+
+  /** The same for all requests that ask for the same answer, however they wait for it. */
+  variant(): string {
+    const shaping = ["filter", "near", "node-meta", "tag", "passing", "pretty"];
+    return JSON.stringify(shaping.map((name) => this.#given[name]));
+  }
+
+  json(value: unknown): string {
+    return JSON.stringify(value, undefined, this.has("pretty") ? 4 : undefined);
+  }
+}
+
+export function checkDatacenter(field: string, name: string): void {
+  if (name === "" || name.toLowerCase() === DATACENTER) return;
+  throw invalid(`${field} must be ${DATACENTER}, the only datacenter, not ${quote(name)}`);
+}

@@ -1,0 +1,30 @@
+/** What Consul has and Caucus leaves out, and what to use in its place. */
+
+export const NO_SESSIONS =
+  "Consul's sessions and locks are not supported; use /api/leases, /api/locks and /api/elections, or `caucus lock`";
+export const NO_CONNECT = "Connect, Consul's service mesh, is not supported";
+export const NO_SCOPES =
+  "namespaces, partitions, segments and peers are not supported; give roles rights to prefixes of names";
+
+const LEFT_OUT: readonly (readonly [path: RegExp, why: string])[] = [
+  [/^session\//, NO_SESSIONS],
+  [/^txn$/, "Consul's txn is not supported; use POST /api/txn"],
+  [/^((agent|catalog|health)\/)?connect\b|^(discovery-chain|health\/ingress)\//, NO_CONNECT],
+  [/^(config\b|catalog\/gateway-services\/)/, "config entries are not supported, nor is Connect"],
+  [/^(acl|agent\/token)\//, "Consul's ACL routes are not supported; use `caucus auth`"],
+  [/^query\b/, "prepared queries are not supported; use /v1/health/service/NAME with a filter"],
+  [/^event\//, "Consul's events are not supported; write a key, and watch it with /api/watch"],
+  [/^coordinate\//, "network coordinates are not supported"],
+  [/^snapshot$/, "Consul's snapshots are not supported; use `caucus backup`"],
+  [/^operator\//, "Consul's operator routes are not supported; use `caucus members`"],
+  [/^(namespace|partition|peering|exported-service)s?\b/, NO_SCOPES],
+  [/^agent\/join\//, "agent/join is not supported; start the node with --seed"],
+  [/^agent\/metrics\b/, "agent/metrics is not supported; use /metrics/prometheus"],
+  [/^agent\/(reload|monitor|host|version)$/, "this route of Consul's agent is not supported"],
+  [/^internal\//, "Consul's internal routes are not supported"],
+];
+
+/** For a path below `/v1/`. Undefined if Consul has no such route either. */
+export function whyLeftOut(path: string): string | undefined {
+  return LEFT_OUT.find(([pattern]) => pattern.test(path))?.[1];
+}

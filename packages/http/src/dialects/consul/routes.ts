@@ -1,0 +1,76 @@
+import type { FastifyInstance, FastifyReply, FastifyRequest, RouteShorthandOptions } from "fastify";
+import { OF_REGISTRY } from "../../auth/registry-access.ts";
+import { refuseBadEncoding } from "../../schemas/key-value-input.ts";
+import { Query } from "./query.ts";
+
+export const TEXT_TYPE = "text/plain; charset=utf-8";
+export const JSON_TYPE = "application/json";
+
+export interface ConsulCall {
+  readonly request: FastifyRequest;
+  readonly reply: FastifyReply;
+  readonly query: Query;
+  /** What stands for `*` in the path: decoded once, with its slashes. */
+  readonly rest: string;
+}
+
+/** Returns what is sent as JSON, undefined for an empty answer, or the reply once that is sent. */
+type Handler = (call: ConsulCall) => Promise<unknown>;
+
+export interface ConsulRoute
+  extends Pick<RouteShorthandOptions, "access" | "bodyLimit" | "config"> {
+  /** The parameters that it honours, besides those of all routes. */
+  readonly takes?: readonly string[];
+}
+
+/** Declares routes below `/v1`. By default, every node answers them from its copy of the registry. */
+export class ConsulRoutes {
+  readonly #app: FastifyInstance;
+  readonly #prefix: string;
+
+  constructor(app: FastifyInstance, prefix: string) {
+    this.#app = app;
+    this.#prefix = prefix;
+  }
+
+  /** `line` is a method and a path, such as `GET health/service/*`. */
+  add(line: string, route: ConsulRoute, handle: Handler): void {
+    const [method, path] = line.split(" ") as ["GET" | "PUT" | "DELETE", string];
+    const {
+      access = OF_REGISTRY.access,
+      bodyLimit,
+      config = OF_REGISTRY.config,
+      takes = [],
+    } = route;
+    this.#app.route({
+      ...{ method, url: `${this.#prefix}/v1/${path}`, access, schema: { hide: true } },
+      ...(bodyLimit === undefined ? {} : { bodyLimit }),
+      config: { ...config, judgesOwnQuery: true, hasOptionalBody: bodyLimit !== undefined },
+      async handler(request, reply) {
+        if (request.url.includes("%")) await refuseBadEncoding(request);
+        const query = new Query(request, takes);
+        const { "*": rest = "" } = request.params as { readonly "*"?: string };
+        // A reply can be awaited, and then gives undefined once it is sent.
+        const answer = await handle({ request, reply, query, rest });
+        if (reply.sent || reply.raw.headersSent || reply.raw.destroyed) return reply;
+        return answer === undefined ? reply.send() : reply.type(JSON_TYPE).send(query.json(answer));
+      },
+    });
+  }
+}
+
+/** `contactMs` is how old the answer may be. */
+export function setIndex(
+  reply: FastifyReply,
+  index: number,
+  hasLeader: boolean,
+  contactMs = 0,
+): void {
+  reply.header("x-consul-index", index).header("x-consul-knownleader", String(hasLeader));
+  reply.header("x-consul-lastcontact", Math.round(contactMs));
+}
+
+/** It does not tell whether anything was left out, which would show what exists. */
+export function setFiltered(reply: FastifyReply): void {
+  reply.header("x-consul-results-filtered-by-acls", "true");
+}
