@@ -138,3 +138,19 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has no recent backup."
           runbook: docs/operating/runbook.md#caucusbackupold
+      - alert: CaucusRegistryCutOff
+        expr: (caucus_registry_cut_off == 1 or caucus_registry_loaded == 0) and on (job) caucus_raft_has_leader == 1 unless on (job, instance) caucus_ready == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has no current copy of the service registry."
+          runbook: docs/operating/runbook.md#caucusregistrycutoff
+      - alert: CaucusRegistryBraking
+        expr: max by (job) (caucus_registry_braking) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Most nodes of {{ $labels.job }} are silent, and their instances still get traffic.
+          runbook: docs/operating/runbook.md#caucusregistrybraking

@@ -3,13 +3,16 @@ import assert from "node:assert/strict";
 import { appendFile, rm, statfs, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { eventually } from "@caucus/base/testing";
+import { eventually, freePorts } from "@caucus/base/testing";
 import {
+  AgentProcess,
   ask,
   FAULTY_MACHINES,
+  metric,
   type NodeProcess,
   type ProcessCluster,
   type ProcessClusterOptions,
+  RegistryCluster,
   readConsistent,
   SmallDisk,
   setFaults,
@@ -276,4 +279,27 @@ test("scheduled backups fail from the start, then work, then fail for long", PRO
       await recording.fires("CaucusBackupFailing", "CaucusBackupOld");
     });
   });
+});
+
+test("an agent finds no member, and then most agents fall silent", PROMTOOL, async () => {
+  await using cluster = await RegistryCluster.start();
+  const member = cluster.members.node(1);
+  const [own, nobody] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+  const lost = new AgentProcess("lost", own ?? "", [`--seed=${nobody}`]);
+  cluster.agents.push(lost);
+  await lost.start();
+  const both = new Recording([member, { label: 0, apiAddress: lost.apiAddress }]);
+  await both.pass(6);
+  await both.fires("CaucusRegistryCutOff");
+
+  const agents = await Promise.all(["a", "b", "c"].map((name) => cluster.addAgent(name)));
+  await eventually(
+    "the agents",
+    async () => (await metric(member, 'caucus_registry_nodes{state="up"}')) === 4,
+  );
+  await Promise.all(agents.map((agent) => agent.kill()));
+  await shows(member, /^caucus_registry_braking 1/m);
+  const recording = new Recording([member]);
+  await recording.pass(2);
+  await recording.fires("CaucusRegistryBraking");
 });

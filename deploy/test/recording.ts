@@ -4,20 +4,22 @@
  */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { ask, type NodeProcess } from "@caucus/cli/testing";
+import { ask, type Endpoint } from "@caucus/cli/testing";
 import { REPOSITORY, run, temporaryFolder } from "./programs.ts";
 
+type Target = Endpoint & { readonly label: number };
+
 /** Rejects if the node does not answer. */
-export async function scrape(node: NodeProcess): Promise<string> {
+export async function scrape(node: Target): Promise<string> {
   return (await ask(node, "/metrics/prometheus")).body as string;
 }
 
 export class Recording {
-  readonly #targets: readonly NodeProcess[];
+  readonly #targets: readonly Target[];
   /** For each minute, the value of each series. */
   readonly #minutes: Map<string, number>[] = [];
 
-  constructor(targets: readonly NodeProcess[]) {
+  constructor(targets: readonly Target[]) {
     this.#targets = targets;
   }
 
@@ -49,7 +51,7 @@ export class Recording {
     await run("promtool", "test", "rules", join(folder.path, "test.yaml"));
   }
 
-  async #samplesOf(node: NodeProcess): Promise<[string, number][]> {
+  async #samplesOf(node: Target): Promise<[string, number][]> {
     const text = await scrape(node).then(
       (metrics) => `up 1\n${metrics}`,
       () => "up 0",

@@ -165,6 +165,22 @@ export const ALERTS: readonly Alert[] = [
     minutes: 60,
     summary: `${CLUSTER} has no recent backup.`,
   },
+  {
+    name: "CaucusRegistryCutOff",
+    severity: "warning",
+    // Other alerts tell of a cluster without a leader, and of a member that is not ready.
+    expression:
+      "(caucus_registry_cut_off == 1 or caucus_registry_loaded == 0) and on (job) caucus_raft_has_leader == 1 unless on (job, instance) caucus_ready == 0",
+    minutes: 5,
+    summary: `${NODE} has no current copy of the service registry.`,
+  },
+  {
+    name: "CaucusRegistryBraking",
+    severity: "critical",
+    expression: "max by (job) (caucus_registry_braking) == 1",
+    minutes: 1,
+    summary: `Most nodes of ${CLUSTER} are silent, and their instances still get traffic.`,
+  },
 ];
 
 export const RULES: object = {

@@ -74,6 +74,17 @@ export const ROWS: Readonly<Record<string, readonly Panel[]>> = {
     lines("Live nodes in gossip", "none", of("caucus_gossip_live_nodes")),
     rate("Refused credentials", of("caucus_auth_failures_total"), "reason"),
   ],
+  Services: [
+    lines("Instances", "none", `max by (status) (${of("caucus_registry_instances")})`, "status"),
+    lines(
+      "Nodes of the registry",
+      "none",
+      `max by (state) (${of("caucus_registry_nodes")})`,
+      "state",
+    ),
+    lines("Cut off from the registry", "none", of("caucus_registry_cut_off")),
+    lines("Reads that wait for a change", "none", of("caucus_registry_reads_waiting")),
+  ],
   Process: [
     lines("Processor", "percentunit", `rate(${of("process_cpu_seconds_total")}[$__rate_interval])`),
     lines("Memory", "bytes", of("process_resident_memory_bytes")),

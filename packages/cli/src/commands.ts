@@ -21,6 +21,7 @@ export const COMMANDS: readonly CommandSource[] = [
   source("lock", () => import("./commands/locks/lock-commands.ts"), "LOCK_COMMAND"),
   source("elect", () => import("./commands/locks/lock-commands.ts"), "ELECT_COMMAND"),
   source("session", () => import("./commands/locks/session-commands.ts"), "SESSION_COMMAND"),
+  source("service", () => import("./commands/services/service-command.ts"), "SERVICE_COMMAND"),
   source("export", () => import("./commands/export/export-command.ts"), "EXPORT_COMMAND"),
   source("import", () => import("./commands/export/import-command.ts"), "IMPORT_COMMAND"),
   source("members", () => import("./commands/cluster/members-command.ts"), "MEMBERS_COMMAND"),

@@ -128,8 +128,12 @@ test("/metrics?format= decides, whatever the client accepts", async () => {
 
 test("H22: docs/operating/metrics.md lists every metric with its type, and no other", async () => {
   const document = await readFile(DOCUMENT, "utf8");
-  // packages/etcd checks its own rows.
-  const rows = [...document.matchAll(/^\| `(?!(?:caucus_)?etcd_)([a-z0-9_]+)` \| (\w+) \|(.*)$/gm)];
+  // The rows of etcd, DNS and the registry are checked by their own tests.
+  const rows = [
+    ...document.matchAll(
+      /^\| `(?!(?:caucus_)?(?:etcd|dns|registry)_)([a-z0-9_]+)` \| (\w+) \|(.*)$/gm,
+    ),
+  ];
   const security = await NodeSecurity.create({ ring: [createSecret()], mode: "mixed" });
   const documented = new Set(rows.map(([, name, type]) => `${name} ${type}`));
   await withGossip(

@@ -21,6 +21,7 @@ export type { Catalog, CatalogChange } from "./core/catalog.ts";
 export { clipOutput, newCheck, newRegistration } from "./core/definitions.ts";
 export { type GivenInstance, registrationOf } from "./core/given-instance.ts";
 export { addressOf, type ServiceEntry, type ServiceView, weightOf } from "./core/service-view.ts";
+export { countStatuses } from "./core/status-counts.ts";
 export type { AgentLink, GrantsAnswer } from "./driver/known-users.ts";
 export type { FeedAnswer, FeedPosition, RegistryUser } from "./driver/ports.ts";
 export type { Registry } from "./driver/registry.ts";

@@ -1,8 +1,10 @@
 import type { RegistryOptions } from "@caucus/registry";
 import type { OptionSchema } from "../framework/command/option-schema.ts";
+import { declaredServices, SERVICES_OPTION } from "./tables/declared-services.ts";
 
 /** The flags of `caucus node` for the service registry. */
 export interface RegistryFlags {
+  readonly services: readonly string[];
   readonly nodeMeta: readonly string[];
   readonly agentTokenFile: string | undefined;
   readonly leaveOnStop: boolean;
@@ -10,6 +12,7 @@ export interface RegistryFlags {
 }
 
 export const REGISTRY_SCHEMA: OptionSchema<RegistryFlags> = {
+  services: SERVICES_OPTION,
   nodeMeta: {
     type: "pair-list",
     doc: "Facts about this node that consumers of the registry can select by, such as rack=r1.",
@@ -41,6 +44,7 @@ export function registrySettings(flags: RegistryFlags): RegistrySettings {
   });
   return {
     nodeMeta: [...new Map(nodeMeta)],
+    services: declaredServices(flags.services),
     tokenFile: flags.agentTokenFile,
     leavesOnStop: flags.leaveOnStop,
     allowsLinkLocal: flags.checkLinkLocal,

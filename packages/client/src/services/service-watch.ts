@@ -1,6 +1,6 @@
 /** A watch of many services, which goes on at another node if its own fails. */
-import { CaucusError } from "@caucus/base";
-import { fieldOf, parseJson } from "../answers/json.ts";
+import { CaucusError, type SentEvent, SentEventReader } from "@caucus/base";
+import { fieldOf } from "../answers/json.ts";
 import { errorOfProblem } from "../answers/problem.ts";
 import {
   readServiceMessage,
@@ -22,11 +22,6 @@ export interface ServiceWatchOptions extends LastingOptions {
 /** The present state of a service. If all its counts are 0, it is gone. */
 export interface ServiceUpdate extends ServiceSummary {
   readonly instances: readonly ServiceInstance[];
-}
-
-interface Message {
-  readonly event: string | undefined;
-  readonly data: unknown;
 }
 
 /** Yields every service, and then each one that changes. A slow loop skips states, but never the last. */
@@ -63,12 +58,12 @@ interface Known {
 
 /** Yields undefined for a mark. Leaves out what `known` has, which a new stream tells again. */
 async function* updatesIn(
-  messages: AsyncIterable<Message>,
+  messages: AsyncIterable<SentEvent>,
   known: Map<string, Known>,
 ): AsyncGenerator<ServiceUpdate | undefined> {
   let missing = new Set<string>();
   let parts: ServiceInstance[] = [];
-  for await (const { data, event } of messages) {
+  for await (const { data, name: event } of messages) {
     if (event === "error") throw errorOfProblem(503, data);
     if (event === "unavailable")
       throw new CaucusError("unavailable", String(fieldOf(data, "reason")));
@@ -82,7 +77,7 @@ async function* updatesIn(
       }
       missing.clear();
     }
-    if (event !== undefined) continue;
+    if (event !== "") continue;
     const { instances = [], more, ...summary } = readServiceMessage(data, "");
     parts = parts.filter(({ service }) => service.toLowerCase() === summary.name.toLowerCase());
     parts.push(...instances);
@@ -107,7 +102,7 @@ async function* messagesOf(
   loop: RequestLoop,
   { instances = "all", services, timeoutMs }: ServiceWatchOptions,
   life: AbortSignal,
-): AsyncGenerator<Message> {
+): AsyncGenerator<SentEvent> {
   const scope = new Scope(life);
   const { signal } = scope;
   const silent = (): CaucusError => new CaucusError("timeout", "the node of the watch is silent");
@@ -118,20 +113,13 @@ async function* messagesOf(
     isDownload: true,
   };
   const decoder = new TextDecoder();
-  let rest = "";
+  const reader = new SentEventReader();
   try {
     const body = await loop.run(request, { signal, timeoutMs });
     scope.endAt(performance.now() + loop.config.silenceMs, silent);
     for await (const bytes of body) {
       scope.endAt(Number.POSITIVE_INFINITY, silent);
-      const blocks = (rest + decoder.decode(bytes, { stream: true })).split("\n\n");
-      rest = blocks.pop() ?? "";
-      for (const lines of blocks.map((block) => block.split("\n"))) {
-        const field = (name: string) =>
-          lines.find((line) => line.startsWith(name))?.slice(name.length);
-        const data = field("data: ");
-        if (data !== undefined) yield { event: field("event: "), data: parseJson(data) };
-      }
+      yield* reader.read(decoder.decode(bytes, { stream: true }));
       scope.endAt(performance.now() + loop.config.silenceMs, silent);
     }
     throw new CaucusError("unavailable", "the node has ended the watch");

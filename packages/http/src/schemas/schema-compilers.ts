@@ -6,6 +6,8 @@ const VALIDATION = {
   coerceTypes: false,
   removeAdditional: false,
   verbose: true,
+  // A query parameter that may be repeated is a string or a list.
+  allowUnionTypes: true,
   // The tests check the schemas. Here, it would hold up the first request that has a body by 50 ms.
   validateSchema: false,
 };

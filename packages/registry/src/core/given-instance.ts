@@ -1,6 +1,7 @@
 /** An instance as the API and the configuration file describe it. */
 import { CaucusError } from "@caucus/base";
 import {
+  CHECK_STATUSES,
   type Check,
   type CheckStatus,
   type Registration,
@@ -74,6 +75,9 @@ function checkOf(id: string, given: GivenCheck, place: string): Check {
   }
   const foreign = named.find((name) => name !== kind && !FIELDS[kind].includes(name));
   if (foreign !== undefined) refuse(`${place} has ${kind}, so it can't have ${foreign}`);
+  if (!CHECK_STATUSES.includes(given.status ?? "critical")) {
+    refuse(`${place}: status must be one of ${CHECK_STATUSES.join(", ")}`);
+  }
   if (given.timeout_ms === 0) refuse(`${place}: timeout_ms must be at least 1, not 0`);
   const usesTls = given.tls === true || /^https:/i.test(given.http ?? "");
   if (!usesTls && (given.tls_skip_verify === true || given.tls_server_name)) {

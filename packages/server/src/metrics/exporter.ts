@@ -11,6 +11,7 @@ import { declareDiskSeries } from "./disk-series.ts";
 import { declareGossipSeries } from "./gossip-series.ts";
 import { processRegistry } from "./process-series.ts";
 import { declareRaftCounts, declareRaftSeries } from "./raft-series.ts";
+import { declareRegistrySeries } from "./registry-series.ts";
 import {
   declareAccessSeries,
   declareAuditSeries,
@@ -62,6 +63,7 @@ export class Exporter {
     }
     if (backups !== undefined) declareBackupSeries(registry, () => backups.status());
     if (gossip !== undefined) declareGossipSeries(registry, gossip);
+    if (config.registry !== undefined) declareRegistrySeries(registry, config.registry);
     declareTlsSeries(registry, config);
     declareAccessSeries(registry, refusals);
     if (config.security !== undefined) {

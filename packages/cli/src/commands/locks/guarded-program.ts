@@ -17,10 +17,19 @@ const VANISH_MS_MAX = 1_000;
 /** The share of the time to live that the grace may take. Until then, renewals can still succeed. */
 const GRACE_SHARE_MAX = 1 / 4;
 
+export const ENDING_SIGNALS: readonly NodeJS.Signals[] = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"];
+/** Ctrl+Z must not stop the renewals while the command runs on. */
+export const OTHER_SIGNALS: readonly NodeJS.Signals[] = [
+  "SIGUSR1",
+  "SIGUSR2",
+  "SIGWINCH",
+  "SIGTSTP",
+];
+
 export interface Guard {
   /** Aborted when the lock is lost. */
   readonly signal: AbortSignal;
-  /** For how long nobody else can get the lock, even if no renewal succeeds. */
+  /** For how long nobody else can get the lock, even if no renewal succeeds. May be infinite. */
   readonly remainingMs: () => number;
   readonly ttlMs: number;
   /** The time between SIGTERM and SIGKILL, as far as the lease lasts. */
@@ -98,6 +107,7 @@ export class GuardedProgram {
 
   /** A renewal moves the end by a third of the time to live. Smaller differences are those of clocks. */
   #moveTimer(remainingMs: number, { ttlMs }: Guard): void {
+    if (remainingMs === Number.POSITIVE_INFINITY) return;
     const atMs = performance.now() + remainingMs;
     if (remainingMs === 0 || Math.abs(atMs - this.#timerAtMs) < ttlMs / 100) return;
     const cancelOld = this.#cancelTimer;

@@ -22,7 +22,7 @@ import { hasTerminal } from "../../framework/stop-signal.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { print, printLines, shownValue } from "../client/output.ts";
 import { aborted, reporter, untilStopped } from "../client/until-stopped.ts";
-import { GuardedProgram } from "./guarded-program.ts";
+import { ENDING_SIGNALS, GuardedProgram, OTHER_SIGNALS } from "./guarded-program.ts";
 
 // The locks within which this process runs, as the `caucus lock` commands around it have told it.
 
@@ -66,10 +66,6 @@ const ABOUT_COMMAND = [
 ];
 
 const NOTICE_AFTER_MS = 1_000;
-
-const ENDING: readonly NodeJS.Signals[] = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"];
-/** Ctrl+Z must not stop the renewals while the command runs on. */
-const OTHERS: readonly NodeJS.Signals[] = ["SIGUSR1", "SIGUSR2", "SIGWINCH", "SIGTSTP"];
 
 interface LockFlags extends ClientFlags {
   readonly ttlMs: number;
@@ -201,7 +197,7 @@ async function holdForProgram(
   let program: GuardedProgram | undefined;
   const passOn = (signal: NodeJS.Signals): void => {
     if (program === undefined) waiting.abort();
-    else if (ENDING.includes(signal)) program.askToEnd(signal);
+    else if (ENDING_SIGNALS.includes(signal)) program.askToEnd(signal);
     else program.signal(signal);
   };
   const notice = setTimeout(() => {
@@ -216,7 +212,7 @@ async function holdForProgram(
       CAUCUS_ENDPOINT: flags.endpoint.join(),
       ...lockVariables(context.environment, name, token),
     });
-    for (const other of OTHERS) process.on(other, passOn);
+    for (const other of OTHER_SIGNALS) process.on(other, passOn);
     return program.finished({ signal, remainingMs, ttlMs: flags.ttlMs, graceMs: flags.graceMs });
   };
   // Under nohup, SIGHUP must end nothing.
@@ -224,7 +220,7 @@ async function holdForProgram(
   const onEnding = (signal: NodeJS.Signals): void => {
     if (signal !== "SIGHUP" || isAttached) passOn(signal);
   };
-  for (const signal of ENDING) process.on(signal, onEnding);
+  for (const signal of ENDING_SIGNALS) process.on(signal, onEnding);
   try {
     const options = {
       ...lockOptions(flags),
@@ -234,6 +230,7 @@ async function holdForProgram(
     return await clientOf(flags).elect(name, value, run, options);
   } finally {
     clearTimeout(notice);
-    for (const signal of [...ENDING, ...OTHERS]) process.off(signal, passOn).off(signal, onEnding);
+    for (const signal of [...ENDING_SIGNALS, ...OTHER_SIGNALS])
+      process.off(signal, passOn).off(signal, onEnding);
   }
 }

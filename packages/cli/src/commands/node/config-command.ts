@@ -19,6 +19,7 @@ import type { Sources } from "../../framework/config/layers.ts";
 import { describeSource } from "../../framework/config/layers.ts";
 import { resolveAgentSettings, resolveMemberSettings } from "../../options/member-settings.ts";
 import { NODE_GROUPS, NODE_SCHEMA, type NodeFlags } from "../../options/node-schema.ts";
+import { declaredServices, describeService } from "../../options/tables/declared-services.ts";
 import { jsonText } from "../client/client-schema.ts";
 import { tableText } from "../client/table-text.ts";
 import { referencePage } from "./reference-page.ts";
@@ -91,9 +92,10 @@ async function runShow(
 /** Throws CaucusError `invalid_argument` if the node would refuse to start with these settings. */
 function settingsOf(flags: ShowFlags, version: string, sources: Sources): readonly Shown[] {
   const derived = derivedValues(flags, version);
+  const services = declaredServices(flags.services).map(describeService);
   return Object.keys(NODE_SCHEMA).map((field) => {
     const source = sources[field] ?? { kind: "default" };
-    const said = flags[field as keyof NodeFlags];
+    const said = field === "services" ? services : flags[field as keyof NodeFlags];
     const value = said ?? derived[field] ?? null;
     const isDerived = said === undefined && value !== null;
     return {
@@ -124,11 +126,11 @@ function derivedValues(flags: NodeFlags, version: string): Readonly<Record<strin
 }
 
 function readableText(shown: readonly Shown[]): string {
-  const rows = shown.map(({ from, key, source, value }) => [
-    key,
-    value === null ? "-" : valueText(value),
-    from ?? source,
-  ]);
+  const rows = shown.flatMap(({ from, key, source, value }) => {
+    const isSeveral = key === "services" && Array.isArray(value) && value.length > 0;
+    const texts: readonly string[] = isSeveral ? value : [value === null ? "-" : valueText(value)];
+    return texts.map((text) => [key, text, from ?? source]);
+  });
   return `${tableText([["KEY", "VALUE", "FROM"], ...rows])}\n`;
 }
 

@@ -67,16 +67,17 @@ export function referencePage(groups: readonly OptionGroup[]): string {
   ].join("\n");
 }
 
+const ONLY: Readonly<Record<string, string>> = {
+  flag: " Only as a flag.",
+  "flag-or-environment": " Not in a configuration file.",
+  file: " Only in a configuration file.",
+};
+
 function optionRow(field: string, spec: OptionSpec): string {
   const names = [optionName(field), ...(spec.aliases ?? [])]
     .map((name) => name.replaceAll("-", "_"))
     .filter((name) => !FURTHER_KEYS.has(name));
-  const only =
-    spec.settableBy === "flag"
-      ? " Only as a flag."
-      : spec.settableBy === "flag-or-environment"
-        ? " Not in a configuration file."
-        : "";
+  const only = ONLY[spec.settableBy ?? ""] ?? "";
   const cells = [
     names.map((name) => `\`${name}\``).join(", "),
     defaultText(spec) ?? "none",

@@ -87,7 +87,9 @@ function rulesOf({ name, schema, subcommands }: CommandHelp): Rules {
       `${name} *--${optionName(field)} `,
       "choices" in spec ? spec.choices : [],
     ]);
-  const fields = Object.keys(schema).filter((field) => schema[field]?.settableBy !== "environment");
+  const fields = Object.keys(schema).filter(
+    (field) => !["environment", "file"].includes(schema[field]?.settableBy ?? ""),
+  );
   const flags = [...fields, "help"].map((field) => `--${optionName(field)}`);
   return [...values, [`${name} *`, flags]];
 }

@@ -21,7 +21,7 @@ export const EXIT_CODES = {
     code: 7,
     doc: "the cluster refused: session gone, label in use, node removed, another change in progress, too few live voters, …",
   },
-  notFound: { code: 8, doc: "the key or lease does not exist" },
+  notFound: { code: 8, doc: "the key, lease or instance does not exist" },
   unknownOutcome: { code: 9, doc: "a write or a change failed, but may have taken effect" },
   diskFull: { code: 10, doc: "a disk is full, here or in the cluster: make room, then try again" },
   conditionFailed: { code: 11, doc: "a condition does not hold, or somebody else holds the lock" },
@@ -29,7 +29,10 @@ export const EXIT_CODES = {
   compacted: { code: 13, doc: "the revision is no longer kept" },
   denied: { code: 14, doc: "the credential is missing or refused, or lacks the right" },
   unhealthy: { code: 15, doc: "caucus doctor has found a problem" },
-  cannotRun: { code: 127, doc: "the command that was to run under a lock can't be started" },
+  cannotRun: {
+    code: 127,
+    doc: "the command that was to run under a lock or as a service can't be started",
+  },
   interrupted: {
     code: 130,
     doc: "ended by a second signal, or by one during a backup or the wait for a lock",

@@ -109,13 +109,18 @@ function optionLines(name: string, spec: OptionSpec): string[] {
   if (spec.settableBy === "environment") {
     return [`  ${variableName(name)} (in the environment)`, ...wrap(spec.doc, INDENT), ""];
   }
+  if (spec.settableBy === "file") {
+    return [`  [[${name}]] (in the configuration file)`, ...wrap(spec.doc, INDENT), ""];
+  }
   const names = [name, ...(spec.aliases ?? [])].map((one) => `--${one}`).join(", ");
   const value = spec.type === "flag" ? "" : ` ${spec.placeholder ?? placeholder(spec)}`;
   const fallback = defaultText(spec);
   const required = "required" in spec && spec.required === true;
   const facts = [
     spec.type === "flag" ? undefined : `Allowed: ${allowedText(spec)}.`,
-    isList(spec) ? "Repeatable, or separated by commas." : undefined,
+    isList(spec)
+      ? `Repeatable${spec.type === "text-list" ? "" : ", or separated by commas"}.`
+      : undefined,
     required ? "Required." : `Default: ${fallback ?? "none"}.`,
   ].filter((fact) => fact !== undefined);
   return [`  ${names}${value}`, ...wrap(`${spec.doc} ${facts.join(" ")}`, INDENT), ""];
@@ -123,6 +128,9 @@ function optionLines(name: string, spec: OptionSpec): string[] {
 
 function placeholder(spec: OptionSpec): string {
   switch (spec.type) {
+    case "text-list":
+    case "tables":
+      return "TEXT";
     case "integer":
       return spec.unit === undefined ? "N" : spec.unit.toUpperCase();
     case "number":

@@ -15,9 +15,9 @@ interface OptionBase {
   readonly placeholder?: string;
   /**
    * Where the option may be set: only by a flag, by a flag or the environment, or (default) also in
-   * a configuration file. Secrets are only for the environment: every user can see arguments.
+   * a configuration file; tables only there. Secrets are only for the environment: every user can see arguments.
    */
-  readonly settableBy?: "flag" | "environment" | "flag-or-environment";
+  readonly settableBy?: "flag" | "environment" | "flag-or-environment" | "file";
 }
 
 /** `--bootstrap`, or `--bootstrap=false`. */
@@ -116,7 +116,34 @@ export interface PairListOption extends OptionBase {
   readonly type: "pair-list";
 }
 
+/** Any texts; repeatable. A comma is part of the text. */
+export interface TextListOption extends OptionBase {
+  readonly type: "text-list";
+}
+
+/** The type of each key of a table. `pairs` is a table of strings, and a list stands for tables. */
+export interface TableKeys {
+  readonly [key: string]:
+    | "string"
+    | "integer"
+    | "boolean"
+    | "strings"
+    | "pairs"
+    | readonly [TableKeys];
+}
+
+/** `[[name]]` in a configuration file. Its value has each table as JSON. */
+export interface TableListOption extends OptionBase {
+  readonly type: "tables";
+  readonly settableBy: "file";
+  readonly keys: TableKeys;
+  /** What is wrong with a table whose keys have the right types. */
+  problemOf(table: object, earlier: readonly object[]): string | undefined;
+}
+
 export type OptionSpec =
+  | TableListOption
+  | TextListOption
   | FlagOption
   | IntegerOption
   | NumberOption
@@ -133,6 +160,7 @@ export type OptionSpec =
 
 /** The kinds of option that accept several values. */
 export type ListOption =
+  | TextListOption
   | AddressListOption
   | EndpointListOption
   | ChoiceListOption
@@ -175,6 +203,8 @@ type SpecForList<Item extends string> = string extends Item
       | HostListOption
       | OriginListOption
       | PairListOption
+      | TextListOption
+      | TableListOption
   : ChoiceListOption & { readonly choices: readonly Item[]; readonly default: readonly Item[] };
 
 /**
@@ -209,10 +239,11 @@ export function optionName(field: string): string {
   return field.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
-/** Maps every name and alias, in kebab-case, to its field. */
+/** Maps every name and alias, in kebab-case, to its field. Tables have no such name. */
 export function namesOf(schema: AnySchema): ReadonlyMap<string, string> {
   const names = new Map<string, string>();
   for (const [field, spec] of Object.entries(schema)) {
+    if (spec.settableBy === "file") continue;
     names.set(optionName(field), field);
     for (const alias of spec.aliases ?? []) names.set(alias, field);
   }
@@ -251,6 +282,10 @@ export function allowedText(spec: OptionSpec): string {
       return "an origin like https://app.example:8443, or * for all";
     case "pair-list":
       return "KEY=VALUE, with a key of letters, digits, _ and -";
+    case "text-list":
+      return "text, and not empty";
+    case "tables":
+      return "tables";
   }
 }
 
@@ -275,6 +310,8 @@ export function defaultText(spec: OptionSpec): string | undefined {
     case "host-list":
     case "origin-list":
     case "pair-list":
+    case "text-list":
+    case "tables":
       return undefined;
     case "endpoint-list":
     case "choice-list":
@@ -292,6 +329,8 @@ export function defaultValue(spec: OptionSpec): OptionValue {
     case "host-list":
     case "origin-list":
     case "pair-list":
+    case "text-list":
+    case "tables":
       return [];
     case "path":
       return undefined;

@@ -16,6 +16,7 @@ export type ParsedValue =
  * Only lists accept more than one text.
  */
 export function parseValue(name: string, spec: OptionSpec, texts: readonly string[]): ParsedValue {
+  if (spec.type === "tables") return { kind: "value", value: texts };
   if (spec.settableBy !== "environment" && texts.some(holdsSecret)) {
     return { kind: "error", message: `${name} must be ${allowedText(spec)}, not a secret` };
   }
@@ -82,6 +83,9 @@ function parseOne(spec: OptionSpec, text: string): OptionValue {
       return /^[a-z0-9_]([a-z0-9_.-]*[a-z0-9_])?$/i.test(text) ? text.toLowerCase() : undefined;
     case "origin-list":
       return text === "*" || isOrigin(text) ? text : undefined;
+    case "text-list":
+    case "tables":
+      return text === "" ? undefined : text;
     case "pair-list":
       return /^[\w-]+=\P{Cc}*$/u.test(text) ? text : undefined;
   }
@@ -92,7 +96,8 @@ function parseList(name: string, spec: ListOption, texts: readonly string[]): Pa
   if (spec.type === "choice-list" && texts.length === 1 && texts[0]?.trim() === "none") {
     return { kind: "value", value: [] };
   }
-  for (const text of texts.flatMap((part) => part.split(",")).map((part) => part.trim())) {
+  const parts = texts.flatMap((part) => part.split(",")).map((part) => part.trim());
+  for (const text of spec.type === "text-list" ? texts : parts) {
     const value = parseOne(spec, text);
     if (typeof value !== "string") return badValue(name, spec, text);
     if (!values.includes(value)) values.push(value);

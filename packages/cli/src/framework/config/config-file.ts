@@ -11,6 +11,7 @@ import {
   defaultValue,
   isList,
   type OptionSpec,
+  type TableListOption,
 } from "../command/option-schema.ts";
 import { readFailureText, readTextFile } from "../text-file.ts";
 import { type InvalidValue, type LayerResult, parseFailure, type RawValue } from "./layers.ts";
@@ -22,6 +23,7 @@ import {
   tomlText,
 } from "./toml-document.ts";
 import { IMPLIED_KEYS, keysOf, REFUSED_KEYS } from "./toml-keys.ts";
+import { TableProblem, tableTexts } from "./toml-tables.ts";
 
 /** Far above any real configuration. Keeps a mistaken path to a huge file from filling memory. */
 export const CONFIG_FILE_BYTES_MAX: number = 64 * 1024;
@@ -51,7 +53,8 @@ export function readConfigText(path: string): FileText {
 
 /** Never throws: an error in the text is returned as a message that names the line. */
 export function readConfigLayer(schema: AnySchema, path: string, text: string): LayerResult {
-  const document = parseTomlDocument(text);
+  const tables = Object.keys(schema).filter((field) => schema[field]?.type === "tables");
+  const document = parseTomlDocument(text, tables);
   if (document.kind === "error") {
     const { column, key, line, reason } = document;
     const where = `column ${column}${key === undefined ? "" : `, key ${key}`}`;
@@ -68,7 +71,7 @@ function layerOf(schema: AnySchema, path: string, document: TomlDocument): Layer
     message: `${parseFailure(path, line)}: ${problem}`,
   });
   for (const { line, name } of document.sections) {
-    const problem = sectionProblem(name, keys);
+    const problem = sectionProblem(name, keys, schema);
     if (problem !== undefined) return at(line, problem);
   }
   for (const { key, line, value } of document.entries) {
@@ -91,6 +94,15 @@ function layerOf(schema: AnySchema, path: string, document: TomlDocument): Layer
   for (const entry of document.entries) {
     const problem = impliedProblem(schema, layer, entry);
     if (problem !== undefined) return at(entry.line, problem);
+  }
+  for (const [key, tree] of document.trees) {
+    try {
+      const texts = tableTexts(key, tree, schema[key] as TableListOption, new Set(keys.keys()));
+      layer.set(key, { source: { kind: "file", path, line: tree.line, key }, texts });
+    } catch (thrown) {
+      if (thrown instanceof TableProblem) return at(thrown.line, thrown.message);
+      throw thrown;
+    }
   }
   return { kind: "layer", layer };
 }
@@ -125,9 +137,17 @@ function typeText(spec: OptionSpec): string {
   return isNumberOrFlag ? allowed : `a string (${allowed})`;
 }
 
-function sectionProblem(name: string, keys: ReadonlyMap<string, string>): string | undefined {
+function sectionProblem(
+  name: string,
+  keys: ReadonlyMap<string, string>,
+  schema: AnySchema,
+): string | undefined {
   const known = new Set([...keys.keys()].filter((key) => key.includes(".")).map(sectionOf));
   if (known.has(name)) return undefined;
+  const tables = Object.keys(schema).filter((field) => schema[field]?.type === "tables");
+  const table = nearestName(name.replace(/^\[|[.\]].*/g, ""), tables);
+  if (table !== undefined)
+    return `unknown section [${shortened(name)}]; did you mean [[${table}]]?`;
   const nearest = nearestName(name, [...known]);
   const hint =
     nearest === undefined

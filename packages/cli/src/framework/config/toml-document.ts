@@ -1,6 +1,7 @@
 /** Parses TOML into a flat list of keys, each with its line, because messages name both. */
 import { printable } from "@caucus/base";
 import { type AST, ParseError, parseTOML } from "toml-eslint-parser";
+import { type TomlTree, treeOf } from "./toml-tables.ts";
 
 /** A value with the type that TOML gives it; the type is never guessed from the text. */
 export type TomlValue =
@@ -25,6 +26,8 @@ export interface TomlDocument {
   readonly entries: readonly TomlEntry[];
   /** The headings `[name]`, including those of empty sections. */
   readonly sections: readonly { readonly name: string; readonly line: number }[];
+  /** The values that were asked for as trees. They are left out of `entries` and `sections`. */
+  readonly trees: ReadonlyMap<string, TomlTree>;
 }
 
 export interface TomlFailure {
@@ -37,9 +40,12 @@ export interface TomlFailure {
   readonly reason: string;
 }
 
-export function parseTomlDocument(text: string): TomlDocument | TomlFailure {
+export function parseTomlDocument(
+  text: string,
+  asTrees: readonly string[] = [],
+): TomlDocument | TomlFailure {
   try {
-    return documentOf(parseTOML(text, { tomlVersion: "1.0" }));
+    return documentOf(parseTOML(text, { tomlVersion: "1.0" }), asTrees);
   } catch (thrown) {
     if (!(thrown instanceof ParseError)) throw thrown;
     return failureAt(text, thrown);
@@ -89,10 +95,11 @@ function keyAt(lines: readonly string[]): string | undefined {
   return /^\s*["'\d\]]/.test(last) ? above?.split("=")[0]?.trim() : undefined;
 }
 
-function documentOf(program: AST.TOMLProgram): TomlDocument {
+function documentOf(program: AST.TOMLProgram, asTrees: readonly string[]): TomlDocument {
   const entries: TomlEntry[] = [];
   const sections: { name: string; line: number }[] = [];
   for (const node of program.body[0].body) {
+    if (asTrees.includes(namesOf(node.key)[0] ?? "")) continue;
     if (node.type === "TOMLKeyValue") {
       entries.push(...entriesOf(node, []));
       continue;
@@ -102,7 +109,8 @@ function documentOf(program: AST.TOMLProgram): TomlDocument {
     sections.push({ name: what, line: node.loc.start.line });
     for (const pair of node.body) entries.push(...entriesOf(pair, names));
   }
-  return { kind: "document", entries, sections };
+  const trees = new Map([...treeOf(program)].filter(([name]) => asTrees.includes(name)));
+  return { kind: "document", entries, sections, trees };
 }
 
 /** Returns several entries for an inline table, which is another way to write a section. */

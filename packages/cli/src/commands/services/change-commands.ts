@@ -1,0 +1,149 @@
+/** The commands of `caucus service` that change the registry once. */
+import { CaucusError, printable } from "@caucus/base";
+import type { CliCommand } from "../../framework/command/command.ts";
+import { ExitError } from "../../framework/command/exit-codes.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { defineChange } from "../client/fence.ts";
+import {
+  FLAG,
+  INSTANCE_SCHEMA,
+  type InstanceFlags,
+  instanceOf,
+  NAME,
+  TEXT,
+} from "./instance-flags.ts";
+import { show } from "./service-text.ts";
+
+interface TargetFlags extends ClientFlags {
+  readonly id: string | undefined;
+  readonly node: string | undefined;
+}
+
+type WithReason = { readonly reason: string | undefined };
+
+const TARGET = {
+  id: { ...TEXT, defaultText: "NAME", doc: "The id of the instance, which is unique on its node." },
+  node: {
+    ...TEXT,
+    placeholder: "NODE",
+    defaultText: "the node that answers",
+    doc: "The node that has the instance.",
+  },
+} as const;
+const REASON = { reason: { ...TEXT, doc: "Why, for the history." } } as const;
+
+const REGISTER = defineChange<TargetFlags & InstanceFlags>({
+  name: "service register",
+  otherWords: ["add", "create"],
+  summary: "registers an instance, which stays until it is deregistered",
+  about: [
+    "Replaces an instance with the same id on that node. With a check, it is critical until that passes.",
+  ],
+  positionals: [NAME],
+  schema: { ...TARGET, ...INSTANCE_SCHEMA, ...CLIENT_SCHEMA },
+  async run(flags, context, [name = ""]) {
+    const options = { ...instanceOf(flags), id: flags.id, node: flags.node };
+    const receipt = await clientOf(flags).services.register(name, options);
+    const { address, id, node } = receipt;
+    show(
+      context,
+      flags,
+      receipt,
+      printable(`${id} is registered on node ${node}, with the address ${address}`),
+    );
+    return "ok";
+  },
+});
+
+const DEREGISTER = defineChange<TargetFlags & WithReason>({
+  name: "service deregister",
+  otherWords: ["remove", "delete"],
+  summary: "removes an instance",
+  about: [
+    "Exits with 8 if the node has no such instance. One that sends heartbeats registers itself again.",
+  ],
+  positionals: [NAME],
+  schema: { ...TARGET, ...REASON, ...CLIENT_SCHEMA },
+  async run(flags, context, [service = ""]) {
+    const { id = service, node, reason } = flags;
+    const receipt = await clientOf(flags)
+      .services.deregister({ service, id, node }, { reason })
+      .catch(withHint);
+    show(context, flags, receipt, printable(`${id} is deregistered`));
+    return "ok";
+  },
+});
+
+const MAINTENANCE = defineChange<
+  TargetFlags & WithReason & Readonly<Record<"end" | "wholeNode", boolean>>
+>({
+  name: "service maintenance",
+  otherWords: ["maint", "drain"],
+  summary: "takes an instance or a node out of traffic, or puts it back",
+  about: ["In maintenance, an instance counts as critical, whatever its checks say."],
+  positionals: [{ ...NAME, optional: true }],
+  schema: {
+    ...TARGET,
+    wholeNode: { ...FLAG, doc: "In place of NAME: all instances of --node." },
+    end: { ...FLAG, doc: "Ends the maintenance." },
+    ...REASON,
+    ...CLIENT_SCHEMA,
+  },
+  async run(flags, context, [service]) {
+    const { end, id = service, node, wholeNode } = flags;
+    if (end && flags.reason !== undefined)
+      throw new ExitError("usage", "--reason has no effect with --end");
+    const reason = end ? undefined : (flags.reason ?? "");
+    const { services } = clientOf(flags);
+    const tell = (subject: string, receipt: object): "ok" => {
+      show(
+        context,
+        flags,
+        receipt,
+        printable(`${subject} is ${end ? "out of" : "in"} maintenance`),
+      );
+      return "ok";
+    };
+    if (wholeNode && node !== undefined && id === undefined) {
+      return tell(`node ${node}`, await services.setNodeMaintenance(node, reason));
+    }
+    if (wholeNode || service === undefined || id === undefined) {
+      throw new ExitError(
+        "usage",
+        "give either NAME, or --whole-node with --node and without --id",
+      );
+    }
+    return tell(id, await services.setMaintenance({ service, id, node }, reason).catch(withHint));
+  },
+});
+
+const REMOVE_NODE = defineChange<ClientFlags & WithReason>({
+  name: "service remove-node",
+  summary: "removes a node from the registry, with its instances",
+  about: [
+    "It is meant for a node that is gone for good. It does not change the members of the cluster.",
+  ],
+  positionals: [{ name: "NODE", doc: "As caucus service nodes lists it." }],
+  schema: { ...REASON, ...CLIENT_SCHEMA },
+  async run(flags, context, [node = ""]) {
+    const receipt = await clientOf(flags).services.removeNode(node, { reason: flags.reason });
+    show(context, flags, receipt, printable(`node ${node} is removed from the registry`));
+    return "ok";
+  },
+});
+
+export const CHANGE_COMMANDS: readonly CliCommand[] = [
+  REGISTER,
+  DEREGISTER,
+  MAINTENANCE,
+  REMOVE_NODE,
+];
+
+function withHint(thrown: unknown): never {
+  const { code, message } = CaucusError.from(thrown);
+  if (code !== "not_found") throw thrown;
+  throw new ExitError(
+    "notFound",
+    `${printable(message)}; caucus service show lists the values for --node and --id`,
+  );
+}

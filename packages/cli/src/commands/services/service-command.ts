@@ -1,0 +1,138 @@
+/** `caucus service`, and those of its commands that only read. */
+import { CaucusError, printable } from "@caucus/base";
+import type { Client, ServiceInstance } from "@caucus/client";
+import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
+import { defineCommandGroup } from "../../framework/command/command-group.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { printLines } from "../client/output.ts";
+import { tableText } from "../client/table-text.ts";
+import { untilStopped } from "../client/until-stopped.ts";
+import { CHANGE_COMMANDS } from "./change-commands.ts";
+import { FLAG, INTEGER, NAME, TAGS, TEXT } from "./instance-flags.ts";
+import { RUN_COMMAND } from "./run-command.ts";
+import { historyText, instanceLine, instancesText, serviceJson, show } from "./service-text.ts";
+
+const COUNTS = ["passing", "warning", "critical"] as const;
+const COUNT_TITLES = COUNTS.map((status) => status.toUpperCase());
+
+const LIST = defineCommand<ClientFlags & { readonly prefix: string | undefined }>({
+  name: "service list",
+  summary: "lists the services, and counts their instances",
+  about: ["Lists the services that you may discover, in order of their names."],
+  schema: { prefix: { ...TEXT, doc: "Only names that begin with this." }, ...CLIENT_SCHEMA },
+  async run(flags, context) {
+    const services = await clientOf(flags).services.list({ prefix: flags.prefix });
+    const rows = services.map((each) => [
+      each.name,
+      ...COUNTS.map((status) => `${each[status]}`),
+      each.tags.join(),
+    ]);
+    show(context, flags, { services }, tableText([["SERVICE", ...COUNT_TITLES, "TAGS"], ...rows]));
+    return "ok";
+  },
+});
+
+interface ShowFlags extends ClientFlags {
+  readonly available: boolean;
+  readonly tag: readonly string[];
+  readonly history: number;
+}
+
+const SHOW = defineCommand<ShowFlags>({
+  name: "service show",
+  otherWords: ["get", "discover", "history"],
+  summary: "shows the instances of a service, and when and why they came, failed and left",
+  about: ["Exits with 8 if it shows no instance. The history needs a member; the rest does not."],
+  positionals: [NAME],
+  schema: {
+    available: { ...FLAG, doc: "Only instances that should get traffic." },
+    tag: { ...TAGS, doc: "Only instances with this tag." },
+    history: { ...INTEGER, min: 0, max: 1_000, default: 10, doc: "How many events to show." },
+    ...CLIENT_SCHEMA,
+  },
+  async run(flags, context, [name = ""]) {
+    const { services } = clientOf(flags);
+    const warn = (text: string): void => void context.stderr.write(`caucus: ${printable(text)}\n`);
+    const found = await services.show(name, { available: flags.available, tags: flags.tag });
+    if (found.cutOff) warn("this node is cut off from its cluster, so its copy may be old");
+    const asked =
+      flags.history > 0 ? services.history({ service: name, limit: flags.history }) : undefined;
+    const history = await asked?.catch((thrown: unknown) => {
+      warn(`the history can't be read: ${CaucusError.from(thrown).message}`);
+      return undefined;
+    });
+    const parts = [
+      found.instances.length > 0 ? instancesText(found.instances) : "no instances",
+      ...(history?.length ? [historyText(history)] : []),
+    ];
+    show(context, flags, { ...found, history }, parts.join("\n\n"));
+    return found.instances.length > 0 ? "ok" : "notFound";
+  },
+});
+
+const NODES = defineCommand<ClientFlags>({
+  name: "service nodes",
+  summary: "lists the nodes of the registry",
+  about: ["Lists members and agents, with their state and the numbers of their instances."],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context) {
+    const nodes = await clientOf(flags).services.nodes();
+    const rows = nodes.map((node) => [
+      ...[node.name, node.address, node.state, ...COUNTS.map((status) => `${node[status]}`)],
+      node.maintenance === "" ? "yes" : (node.maintenance ?? ""),
+    ]);
+    show(
+      context,
+      flags,
+      { nodes },
+      tableText([["NODE", "ADDRESS", "STATE", ...COUNT_TITLES, "MAINTENANCE"], ...rows]),
+    );
+    return "ok";
+  },
+});
+
+const WATCH = defineCommand<ClientFlags>({
+  name: "service watch",
+  summary: "prints the instances, and then each one that changes",
+  about: ["Runs until it is stopped. With --json, each line is a service with all its instances."],
+  positionals: [
+    { name: "NAME", doc: "Up to 100 services. Default: all.", optional: true, isRest: true },
+  ],
+  schema: CLIENT_SCHEMA,
+  run: (flags, context, services) =>
+    untilStopped(context, (lasting) => {
+      const updates = clientOf(flags).services.watch({ ...lasting, services });
+      const plain = { json: false };
+      return flags.json
+        ? printLines(context.stdout, plain, updates, (update) =>
+            JSON.stringify(serviceJson(update)),
+          )
+        : printLines(context.stdout, plain, changedLines(updates), (line) => line);
+    }),
+});
+
+async function* changedLines(
+  updates: ReturnType<Client["services"]["watch"]>,
+): AsyncGenerator<string> {
+  const known = new Map<string, ReadonlyMap<string, ServiceInstance>>();
+  for await (const { instances, name } of updates) {
+    const before = known.get(name);
+    const now = new Map(instances.map((each) => [`${each.node}/${each.id}`, each]));
+    if (now.size > 0) known.set(name, now);
+    else known.delete(name);
+    if (before === undefined && now.size === 0) yield printable(`${name}  has no instances`);
+    for (const [key, instance] of now) {
+      if (JSON.stringify(before?.get(key)) !== JSON.stringify(instance))
+        yield instanceLine(instance);
+    }
+    for (const [key, instance] of before ?? [])
+      if (!now.has(key)) yield instanceLine(instance, "gone");
+  }
+}
+
+export const SERVICE_COMMAND: CliCommand = defineCommandGroup({
+  name: "service",
+  summary: "the service registry: list, show, watch, run, register, maintenance, …",
+  about: ["Services register their instances, and others find those that are healthy."],
+  commands: [LIST, SHOW, WATCH, RUN_COMMAND, ...CHANGE_COMMANDS, NODES],
+});

@@ -1,0 +1,78 @@
+/** What `caucus service` prints. Names, tags and output are users' text, so all of it is made printable. */
+import { apiJson, formatAddress, printable } from "@caucus/base";
+import type { ServiceEvent, ServiceInstance } from "@caucus/client";
+import type { CommandContext } from "../../framework/command/command.ts";
+import { terminalText } from "../../framework/command/terminal-text.ts";
+import { jsonText } from "../client/client-schema.ts";
+import { tableText } from "../client/table-text.ts";
+
+const NOTE_CHARACTERS_MAX = 120;
+
+/** Like `apiJson`, but the keys of `meta` are the user's, and stay as they are. */
+export function serviceJson(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(serviceJson);
+  if (typeof value !== "object" || value === null) return value ?? null;
+  const fields = Object.entries(value).map(([name, field]) => {
+    const [key] = Object.keys(apiJson({ [name]: 0 }) as object);
+    return [key, name === "meta" ? field : serviceJson(field)];
+  });
+  return Object.fromEntries(fields);
+}
+
+export function show(
+  { stdout }: CommandContext,
+  { json }: { readonly json: boolean },
+  result: object,
+  text: string,
+): void {
+  stdout.write(json ? jsonText(serviceJson(result)) : `${terminalText(text)}\n`);
+}
+
+export function instancesText(instances: readonly ServiceInstance[]): string {
+  const rows = instances.map((each) => [
+    ...[each.node, each.id, placeOf(each), each.status, `${each.weight}`],
+    ...[each.tags.join(), noteOn(each)],
+  ]);
+  return tableText([["NODE", "ID", "ADDRESS", "STATUS", "WEIGHT", "TAGS", "NOTE"], ...rows]);
+}
+
+export function instanceLine(instance: ServiceInstance, status: string = instance.status): string {
+  const { id, node, service } = instance;
+  const note = status === instance.status ? noteOn(instance) : "";
+  return printable(
+    [service, `${node}/${id}`, placeOf(instance), status, note].join("  ").trimEnd(),
+  );
+}
+
+export function historyText(events: readonly ServiceEvent[]): string {
+  const rows = events.map(({ atMs, id, node, reason, type }) => [
+    atMs === 0 ? "-" : new Date(atMs).toISOString(),
+    ...[node, id ?? "(the node)", type, shortened(reason)],
+  ]);
+  return tableText([["TIME", "NODE", "ID", "EVENT", "REASON"], ...rows]);
+}
+
+function placeOf({ address, port }: ServiceInstance): string {
+  return port === 0 ? address : formatAddress({ host: address, port });
+}
+
+/** Why it does not pass. */
+function noteOn({ checks = [], maintenance, nodeDown, nodeMaintenance }: ServiceInstance): string {
+  const because = (what: string, why: string | undefined): string[] =>
+    why === undefined ? [] : [why === "" ? what : `${what}: ${why}`];
+  const notes = [
+    ...(nodeDown ? ["its node is down"] : []),
+    ...because("maintenance", maintenance),
+    ...because("maintenance of its node", nodeMaintenance),
+    ...checks.flatMap(({ name, output, status }) =>
+      because(name, status === "passing" ? undefined : output),
+    ),
+  ];
+  return shortened(notes.join("; "));
+}
+
+function shortened(text: string): string {
+  const characters = [...text];
+  if (characters.length <= NOTE_CHARACTERS_MAX) return text;
+  return `${characters.slice(0, NOTE_CHARACTERS_MAX - 1).join("")}…`;
+}

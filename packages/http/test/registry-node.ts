@@ -1,0 +1,44 @@
+/** A real node with its registry in this process, alone in its cluster. */
+
+import { silentLogger } from "@caucus/base";
+import { eventually } from "@caucus/base/testing";
+import { startNode } from "@caucus/node";
+import { type RunningRegistry, startRegistry } from "@caucus/registry";
+import { type Api, createApi } from "./api.ts";
+
+export interface RegistryNode extends AsyncDisposable {
+  readonly api: Api;
+  readonly running: RunningRegistry;
+  readonly port: number;
+}
+
+export async function startRegistryNode(): Promise<RegistryNode> {
+  const node = await startNode({
+    ...{ label: 1, rpcAddress: "127.0.0.1:1", apiAddress: "127.0.0.1:1", storage: "memory" },
+    gossip: { listenAddress: "127.0.0.1:0" },
+  });
+  const { gossip, metrics, service } = node;
+  await service.initialize();
+  const options = { nodeMeta: [["rack-id", "r1"]] } as const;
+  const running = startRegistry(
+    { kind: "member", node },
+    gossip as NonNullable<typeof gossip>,
+    options,
+    silentLogger,
+  );
+  const api = await createApi({ service, gossip, metrics, registry: running });
+  const { port } = await api.server.listen("127.0.0.1", 0);
+  const { registry } = running;
+  await eventually(
+    "the registry",
+    () => registry.available("caucus").length > 0 && !registry.isCutOff,
+  );
+  return {
+    ...{ api, running, port },
+    async [Symbol.asyncDispose]() {
+      await running.stop();
+      await api.server.close();
+      await node.stop();
+    },
+  };
+}
