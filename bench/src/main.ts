@@ -25,6 +25,8 @@ import { fillPage } from "./performance-page.ts";
 import { benchCommit, benchFloor, benchProduct } from "./product/product-bench.ts";
 import { printMedians } from "./product/runs.ts";
 import { benchScale } from "./product/scale-bench.ts";
+import { benchRegistry } from "./registry/registry-bench.ts";
+import { benchRegistryScale } from "./registry/scale-bench.ts";
 import { benchRestart } from "./restart-bench.ts";
 import { benchSecured } from "./secured/secured-bench.ts";
 import { benchApply } from "./state/apply-bench.ts";
@@ -43,6 +45,8 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<voi
   floor: benchFloor,
   medians: printMedians,
   page: fillPage,
+  registry: benchRegistry,
+  "registry-scale": benchRegistryScale,
   restart: benchRestart,
   scale: benchScale,
   secured: benchSecured,

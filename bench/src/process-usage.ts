@@ -29,6 +29,11 @@ export function threadsOf(pid: number): readonly ThreadUsage[] {
   }));
 }
 
+/** CPU time of the living threads of a process, finer than {@link processorMs}. */
+export function processorMicros(pid: number): number {
+  return threadsOf(pid).reduce((sum, thread) => sum + thread.processorMicros, 0);
+}
+
 /** Resident memory in MB; Linux only, NaN elsewhere and once the process has ended. */
 export function residentMegabytes(pid: number): number {
   return megabytesOf(pid, /VmRSS:\s+(\d+) kB/);

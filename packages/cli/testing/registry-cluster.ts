@@ -25,6 +25,10 @@ export class AgentProcess implements Endpoint {
     return this.#run !== undefined && this.#run.end === undefined;
   }
 
+  get pid(): number {
+    return this.#run?.child.pid ?? assert.fail(`agent ${this.name} was never started`);
+  }
+
   /** Of the process that was started last. */
   get output(): string {
     return this.#run?.printed() ?? "";
