@@ -17,6 +17,12 @@ export const TYPES = {
 
 /** The library is given the root as the owner. */
 const OWNER_BYTES = 1;
+const DATA_AT = 10;
+const INTERNET = 1;
+const PRIORITY = 1;
+const DOT = 0x2e;
+/** More than a list has records. */
+const PLACES: number = 2 ** 20;
 
 export interface DnsRecord {
   readonly type: number;
@@ -32,20 +38,69 @@ export interface DnsRecord {
 
 export function recordOf(answer: Answer, identity = ""): DnsRecord {
   const bytes = encode({ answers: [answer] }).subarray(HEADER_BYTES + OWNER_BYTES);
-  return { type: bytes.readUInt16BE(0), bytes, rank: rankOf(identity) };
+  return { type: bytes.readUInt16BE(0), bytes, rank: rankOf(identity), glue: undefined };
 }
 
 /** A or AAAA for an IP address, and CNAME for a host name. */
 export function addressRecord(address: string, ttl: number): DnsRecord {
   const octets = parseIp(address);
-  const type = octets === undefined ? "CNAME" : octets.length === 4 ? "A" : "AAAA";
-  return recordOf({ name: ".", type, ttl, data: address }, address);
+  if (octets === undefined)
+    return recordOf({ name: ".", type: "CNAME", ttl, data: address }, address);
+  const record = blankRecord(
+    octets.length === 4 ? TYPES.A : TYPES.AAAA,
+    ttl,
+    octets.length,
+    address,
+  );
+  record.bytes.set(octets, DATA_AT);
+  return record;
+}
+
+/** `target` is in ASCII, and has no final dot. */
+export function serviceRecord(
+  {
+    port,
+    target,
+    weight,
+  }: { readonly port: number; readonly target: string; readonly weight: number },
+  ttl: number,
+  identity: string,
+): DnsRecord {
+  const record = blankRecord(TYPES.SRV, ttl, 6 + target.length + 2, identity);
+  const { bytes } = record;
+  bytes.writeUInt16BE(PRIORITY, DATA_AT);
+  bytes.writeUInt16BE(weight, DATA_AT + 2);
+  let lengthAt = bytes.writeUInt16BE(port, DATA_AT + 4);
+  bytes.write(`.${target}\0`, lengthAt, "latin1");
+  // Each dot becomes the length of the label after it.
+  for (let at = lengthAt + 1; at < bytes.length; at++) {
+    if (bytes[at] !== DOT && bytes[at] !== 0) continue;
+    bytes[lengthAt] = at - lengthAt - 1;
+    lengthAt = at;
+  }
+  return record;
+}
+
+/** The caller writes all of its data. With the library, a large service would block the node for seconds. */
+function blankRecord(type: number, ttl: number, dataBytes: number, identity: string): DnsRecord {
+  const bytes = Buffer.allocUnsafe(DATA_AT + dataBytes);
+  bytes.writeUInt16BE(type, 0);
+  bytes.writeUInt16BE(INTERNET, 2);
+  bytes.writeUInt32BE(ttl, 4);
+  bytes.writeUInt16BE(dataBytes, 8);
+  return { type, bytes, rank: rankOf(identity), glue: undefined };
 }
 
 /** `target` is the name with which the record's data ends. */
 export function withGlue(record: DnsRecord, target: string, address: DnsRecord): DnsRecord {
   if (address.type === TYPES.CNAME) return record;
-  return { ...record, glue: { name: target, nameBytes: target.length + 2, record: address } };
+  const { bytes, rank, type } = record;
+  return {
+    type,
+    bytes,
+    rank,
+    glue: { name: target, nameBytes: target.length + 2, record: address },
+  };
 }
 
 /** CRC-32 alone would keep names that are alike close together. */
@@ -54,6 +109,8 @@ export function rankOf(text: string): number {
   return Math.imul(mixed ^ (mixed >>> 15), 0x85ebca6b) >>> 0;
 }
 
-export function byRank(records: Iterable<DnsRecord>): readonly DnsRecord[] {
-  return [...records].sort((a, b) => a.rank - b.rank);
+export function byRank(records: readonly DnsRecord[]): readonly DnsRecord[] {
+  // Numbers sort several times faster than objects, so each record becomes its rank and its place.
+  const order = new Float64Array(records.map(({ rank }, place) => rank * PLACES + place)).sort();
+  return records.map((_, at) => records[(order[at] as number) % PLACES] as DnsRecord);
 }

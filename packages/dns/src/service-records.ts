@@ -1,23 +1,40 @@
-/** The records of services. They are made once for each state of a service, and of an instance. */
-import { parseIp } from "@caucus/base";
+/** The records of services. They are made when first asked for, once for each state of a service and of an instance. */
 import { addressOf, foldCase, type Instance, type ServiceEntry, weightOf } from "@caucus/registry";
-import { addressRecord, byRank, type DnsRecord, recordOf, TYPES, withGlue } from "./records.ts";
+import {
+  addressRecord,
+  byRank,
+  type DnsRecord,
+  serviceRecord,
+  TYPES,
+  withGlue,
+} from "./records.ts";
+
+interface Made {
+  readonly record: DnsRecord;
+  /** Its bytes, by which equal records are found. */
+  readonly text: string;
+}
 
 interface OfInstance {
   /** What else they depend on. */
-  readonly basis: string;
-  readonly address: DnsRecord;
-  readonly service: DnsRecord;
+  readonly host: string;
+  readonly weight: number;
+  readonly address: Made;
+  service: Made | undefined;
 }
 
-/** By type. */
-type RecordSets = ReadonlyMap<number, readonly DnsRecord[]>;
+interface Selection {
+  readonly entries: readonly ServiceEntry[];
+  readonly byType: Map<number, readonly DnsRecord[]>;
+}
 
 interface OfService {
-  /** By tag in lower case; undefined stands for all instances. */
-  readonly entries: ReadonlyMap<string | undefined, readonly ServiceEntry[]>;
-  readonly sets: Map<string | undefined, RecordSets>;
+  readonly all: Selection;
+  /** By tag in lower case. */
+  byTag: ReadonlyMap<string, Selection> | undefined;
 }
+
+const KNOWN_TYPES: readonly number[] = [TYPES.A, TYPES.AAAA, TYPES.CNAME, TYPES.SRV];
 
 export class ServiceRecords {
   readonly #suffix: string;
@@ -32,69 +49,88 @@ export class ServiceRecords {
   }
 
   /** Undefined if no entry has the tag. */
-  of(entries: readonly ServiceEntry[], tag: string | undefined): RecordSets | undefined {
-    if (entries.length === 0) return undefined;
-    const service = this.#services.get(entries) ?? { entries: byTag(entries), sets: new Map() };
-    this.#services.set(entries, service);
-    const tagged = service.entries.get(tag);
-    if (tagged !== undefined && !service.sets.has(tag)) service.sets.set(tag, this.#setsOf(tagged));
-    return service.sets.get(tag);
+  of(
+    entries: readonly ServiceEntry[],
+    tag: string | undefined,
+    type: number,
+  ): readonly DnsRecord[] | undefined {
+    const selection = entries.length === 0 ? undefined : this.#select(entries, tag);
+    if (selection === undefined) return undefined;
+    if (!KNOWN_TYPES.includes(type)) return [];
+    const records = selection.byType.get(type) ?? this.#records(selection.entries, type);
+    selection.byType.set(type, records);
+    return records;
   }
 
-  #setsOf(entries: readonly ServiceEntry[]): RecordSets {
-    const addresses = new Map<string, DnsRecord>();
-    const services = new Map<string, DnsRecord>();
-    for (const entry of entries) {
-      const { address, service } = this.#recordsOf(entry);
-      addresses.set(address.bytes.toString("latin1"), address);
-      services.set(service.bytes.toString("latin1"), service);
+  #select(entries: readonly ServiceEntry[], tag: string | undefined): Selection | undefined {
+    let service = this.#services.get(entries);
+    if (service === undefined) {
+      service = { all: { entries, byType: new Map() }, byTag: undefined };
+      this.#services.set(entries, service);
     }
-    const all = byRank(addresses.values());
-    const ofType = (type: number): readonly DnsRecord[] =>
-      all.filter((record) => record.type === type);
+    if (tag === undefined) return service.all;
+    service.byTag ??= byTag(entries);
+    return service.byTag.get(tag);
+  }
+
+  #records(entries: readonly ServiceEntry[], type: number): readonly DnsRecord[] {
+    if (type === TYPES.SRV) return distinct(entries.map((entry) => this.#serviceOf(entry)));
+    const all = distinct(entries.map((entry) => this.#ofInstance(entry).address));
     // A name can have one CNAME, and then no addresses.
-    const alias = all.every(({ type }) => type === TYPES.CNAME) ? all.slice(0, 1) : undefined;
-    return new Map([
-      [TYPES.A, alias ?? ofType(TYPES.A)],
-      [TYPES.AAAA, alias ?? ofType(TYPES.AAAA)],
-      [TYPES.CNAME, alias ?? []],
-      [TYPES.SRV, byRank(services.values())],
-    ]);
+    if (all.every((record) => record.type === TYPES.CNAME)) return all.slice(0, 1);
+    return type === TYPES.CNAME ? [] : all.filter((record) => record.type === type);
   }
 
-  #recordsOf(entry: ServiceEntry): OfInstance {
-    const { instance } = entry;
-    const [host, weight, ttl] = [addressOf(entry), weightOf(entry), this.#ttl];
-    const basis = `${host} ${weight}`;
-    const known = this.#instances.get(instance);
-    if (known?.basis === basis) return known;
-    const address = addressRecord(host, ttl);
-    const target = this.#targetOf(entry);
-    const data = { priority: 1, weight, port: instance.port, target };
-    const service = recordOf(
-      { name: ".", type: "SRV", ttl, data },
-      `${instance.node}/${instance.id}`,
+  #ofInstance(entry: ServiceEntry): OfInstance {
+    const [host, weight] = [addressOf(entry), weightOf(entry)];
+    const known = this.#instances.get(entry.instance);
+    if (known?.host === host && known.weight === weight) return known;
+    const address = made(addressRecord(host, this.#ttl));
+    const fresh = { host, weight, address, service: undefined };
+    this.#instances.set(entry.instance, fresh);
+    return fresh;
+  }
+
+  #serviceOf(entry: ServiceEntry): Made {
+    const known = this.#ofInstance(entry);
+    if (known.service !== undefined) return known.service;
+    const { id, node, port } = entry.instance;
+    const target = this.#targetOf(entry, known.address.record);
+    const record = serviceRecord(
+      { port, target, weight: known.weight },
+      this.#ttl,
+      `${node}/${id}`,
     );
-    const made = { basis, address, service: withGlue(service, target, address) };
-    this.#instances.set(instance, made);
-    return made;
+    known.service = made(withGlue(record, target, known.address.record));
+    return known.service;
   }
 
-  #targetOf(entry: ServiceEntry): string {
-    const octets = parseIp(addressOf(entry));
-    if (octets === undefined) return addressOf(entry);
+  #targetOf(entry: ServiceEntry, { bytes, type }: DnsRecord): string {
+    if (type === TYPES.CNAME) return addressOf(entry).replace(/\.$/, "");
     if (entry.instance.address === "") return `${entry.node.name}.node.${this.#suffix}`;
-    return `${Buffer.from(octets).toString("hex")}.addr.${this.#suffix}`;
+    const octets = type === TYPES.A ? 4 : 16;
+    return `${bytes.toString("hex", bytes.length - octets)}.addr.${this.#suffix}`;
   }
 }
 
-function byTag(entries: readonly ServiceEntry[]): OfService["entries"] {
-  const tagged = new Map<string | undefined, ServiceEntry[]>([[undefined, [...entries]]]);
+function made(record: DnsRecord): Made {
+  return { record, text: record.bytes.toString("latin1") };
+}
+
+/** In the order of their ranks. */
+function distinct(all: readonly Made[]): readonly DnsRecord[] {
+  const records = new Map<string, DnsRecord>();
+  for (const { record, text } of all) records.set(text, record);
+  return byRank([...records.values()]);
+}
+
+function byTag(entries: readonly ServiceEntry[]): ReadonlyMap<string, Selection> {
+  const tagged = new Map<string, Selection & { readonly entries: ServiceEntry[] }>();
   for (const entry of entries) {
-    for (const tag of new Set(entry.instance.tags.map(foldCase))) {
-      const others = tagged.get(tag) ?? [];
-      others.push(entry);
-      tagged.set(tag, others);
+    for (const tag of entry.instance.tags.map(foldCase)) {
+      const others = tagged.get(tag)?.entries;
+      if (others === undefined) tagged.set(tag, { entries: [entry], byType: new Map() });
+      else if (others.at(-1) !== entry) others.push(entry);
     }
   }
   return tagged;

@@ -93,8 +93,7 @@ export class Zone {
 
   #tagged(name: string, tag: string | undefined, type: number): Found {
     const { mayDiscover, registry } = this.#parts;
-    const sets = mayDiscover(name) ? this.#services.of(registry.available(name), tag) : undefined;
-    return sets && (sets.get(type) ?? []);
+    return mayDiscover(name) ? this.#services.of(registry.available(name), tag, type) : undefined;
   }
 
   #node(name: string, type: number): Found {

@@ -100,7 +100,11 @@ export function listOf<T>(
       writer.varint(items.length);
       for (const each of items) item.write(writer, each);
     },
-    read: (reader) => Array.from({ length: readCount(reader) }, () => item.read(reader)),
+    read(reader) {
+      const items = new Array<T>(readCount(reader));
+      for (let at = 0; at < items.length; at++) items[at] = item.read(reader);
+      return items;
+    },
   };
 }
 

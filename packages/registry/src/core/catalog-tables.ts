@@ -1,3 +1,4 @@
+import { compareTexts } from "@caucus/base";
 import {
   foldCase,
   type Instance,
@@ -14,13 +15,14 @@ export class CatalogTables {
   readonly nodes: Map<string, RegistryNode> = new Map();
   readonly names: Map<string, ServiceName> = new Map();
   readonly #byNode = new Map<string, Map<string, Instance>>();
-  readonly #byService = new Map<string, Set<Instance>>();
+  readonly #byService = new Map<string, Instance[]>();
 
   ofNode(node: string): ReadonlyMap<string, Instance> {
     return this.#byNode.get(node) ?? NONE;
   }
 
-  ofService(name: string): Iterable<Instance> {
+  /** In the order of nodes and ids. The next `put` may change the list. */
+  ofService(name: string): readonly Instance[] {
     return this.#byService.get(name) ?? [];
   }
 
@@ -49,7 +51,9 @@ export class CatalogTables {
     const { id, node } = instance;
     const name = foldCase(instance.service);
     this.#byNode.set(node, (this.#byNode.get(node) ?? new Map()).set(id, instance));
-    this.#byService.set(name, (this.#byService.get(name) ?? new Set<Instance>()).add(instance));
+    const ofService = this.#byService.get(name);
+    if (ofService === undefined) this.#byService.set(name, [instance]);
+    else ofService.splice(placeOf(ofService, instance), 0, instance);
   }
 
   #remove(node: string, id: string): void {
@@ -59,10 +63,25 @@ export class CatalogTables {
     const name = foldCase(instance.service);
     const ofService = this.#byService.get(name);
     ofNode.delete(id);
-    ofService?.delete(instance);
+    ofService?.splice(placeOf(ofService, instance), 1);
     if (ofNode.size === 0) this.#byNode.delete(node);
-    if (ofService?.size === 0) this.#byService.delete(name);
+    if (ofService?.length === 0) this.#byService.delete(name);
   }
+}
+
+export function inOrder(a: Instance, b: Instance): number {
+  return compareTexts(a.node, b.node) || compareTexts(a.id, b.id);
+}
+
+/** That of the first one that does not come before the instance. */
+function placeOf(ordered: readonly Instance[], instance: Instance): number {
+  let [low, high] = [0, ordered.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (inOrder(ordered[middle] as Instance, instance) < 0) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
 
 function setOrDelete<Value>(map: Map<string, Value>, key: string, value: Value | undefined): void {

@@ -13,7 +13,7 @@ import {
   type RegistryNode,
   type RegistryRow,
 } from "@caucus/kv/registry";
-import { CatalogTables } from "./catalog-tables.ts";
+import { CatalogTables, inOrder } from "./catalog-tables.ts";
 import { entryOf, isHidden, type ServiceEntry, type ServiceView } from "./service-view.ts";
 
 /** What a copy has taken since it last showed something new. */
@@ -74,12 +74,12 @@ export class Catalog {
     const folded = foldCase(name);
     const known = this.#views.get(folded);
     if (known !== undefined) return known;
-    const instances = [...this.#tables.ofService(folded)];
+    const instances = this.#tables.ofService(folded);
     const { baseIndex, floorIndex } = this.#head;
     const removalIndex = this.#tables.names.get(folded)?.removalIndex ?? 0;
     let index = Math.max(removalIndex, instances.length === 0 ? floorIndex : baseIndex);
     const entries: ServiceEntry[] = [];
-    for (const instance of instances.sort(inOrder)) {
+    for (const instance of instances) {
       const node = this.node(instance.node);
       if (node === undefined) continue;
       index = Math.max(index, instance.modifyIndex, node.modifyIndex);
@@ -169,8 +169,4 @@ export class Catalog {
       row.kind === "node" && row.record?.modifyIndex !== this.node(row.name)?.modifyIndex;
     return isSeen ? this.instancesOf(row.name) : [];
   }
-}
-
-function inOrder(a: Instance, b: Instance): number {
-  return compareTexts(a.node, b.node) || compareTexts(a.id, b.id);
 }

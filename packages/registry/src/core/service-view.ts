@@ -26,7 +26,8 @@ export interface ServiceView {
 
 export function entryOf(node: RegistryNode, instance: Instance): ServiceEntry {
   const isOut = node.state === "down" || (node.maintenance ?? instance.maintenance) !== undefined;
-  const status = isOut ? "critical" : worstOf([...node.checks, ...instance.checks]);
+  const checks = node.checks.length === 0 ? instance.checks : [...node.checks, ...instance.checks];
+  const status = isOut ? "critical" : worstOf(checks);
   return { node, instance, status };
 }
 

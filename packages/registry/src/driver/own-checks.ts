@@ -49,6 +49,7 @@ export class OwnChecks {
   readonly #failing = new Set<string>();
   #isOwner = false;
   #reporting: Promise<void> | undefined;
+  #telling: Promise<void> | undefined;
 
   constructor(parts: OwnChecksParts) {
     this.#parts = parts;
@@ -120,12 +121,19 @@ export class OwnChecks {
     if (fails !== this.#failing.has(id)) {
       if (fails) this.#failing.add(id);
       else this.#failing.delete(id);
-      // A node that stops leaves its last word in gossip.
-      if (!this.#parts.pauses.isStopped) this.#parts.witness.tell(failingText(this.#failing));
+      this.#telling ??= this.#tell();
     }
     if (this.#reportOf(id) === undefined) return;
     this.#due.add(id);
     this.#reporting ??= this.#report();
+  }
+
+  async #tell(): Promise<void> {
+    // Changes of one turn go together.
+    await Promise.resolve();
+    this.#telling = undefined;
+    // A node that stops leaves its last word in gossip.
+    if (!this.#parts.pauses.isStopped) this.#parts.witness.tell(failingText(this.#failing));
   }
 
   #reportOf(id: string): CheckReport | undefined {

@@ -21,7 +21,7 @@ export class MemberFeed {
   readonly #node: FeedingNode;
   readonly #timer: NodeJS.Timeout;
   readonly #waiting = new Set<() => void>();
-  /** Agents that are up to date all ask for the same page. */
+  /** Agents that were up to date all ask for the same pages. */
   readonly #shared = new Map<number, FeedPage | undefined>();
   #mark = "";
   #isTrusted: boolean;
@@ -106,7 +106,7 @@ export class MemberFeed {
 
   #page(cursor: FeedCursor): FeedPage | undefined {
     const read = (): FeedPage | undefined => readFeedPage(this.#node.access.view().state, cursor);
-    if (cursor.from !== undefined || cursor.seenIndex !== cursor.index) return read();
+    if (cursor.from !== undefined || cursor.seenIndex > this.index()) return read();
     const known = this.#shared.get(cursor.index);
     if (known?.next.seenIndex === this.index()) return known;
     if (this.#shared.size >= SHARED_PAGES_MAX) this.#shared.clear();
