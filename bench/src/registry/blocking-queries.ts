@@ -8,7 +8,8 @@ import { processorMicros } from "../process-usage.ts";
 import { call, HOST, put, type RegistrySystem } from "./registry-system.ts";
 
 const QUIET_MS = 100;
-const QUIET_SHARE = 0.1;
+/** Of one core, for all five processes. One that is busy takes a whole core. */
+const QUIET_SHARE = 0.6;
 
 export class BlockingQueries {
   readonly #system: RegistrySystem;
@@ -49,9 +50,10 @@ export class BlockingQueries {
   /** Neither system tells that a query waits, but both fall quiet then. */
   async #quiet(): Promise<void> {
     await eventually(`${this.#system.name} is quiet`, async () => {
-      const before = microsOf(this.#system);
+      const [before, beganMs] = [microsOf(this.#system), performance.now()];
       await sleep(QUIET_MS);
-      return !(microsOf(this.#system) - before > QUIET_SHARE * QUIET_MS * 1_000);
+      const share = (microsOf(this.#system) - before) / (performance.now() - beganMs) / 1_000;
+      return share <= QUIET_SHARE;
     });
   }
 }
