@@ -33,7 +33,8 @@ export class BlockingQueries {
     const query = `/v1/${path}?index=${present.headers.get("x-consul-index")}&wait=1m`;
     const tag = `change-${++this.#changes}`;
     const answers = Promise.all(this.#sockets.map(nextAnswer));
-    for (const socket of this.#sockets) writeRequest(socket, target, { method: "GET", path: query });
+    for (const socket of this.#sockets)
+      writeRequest(socket, target, { method: "GET", path: query });
     await Promise.race([answers, this.#quiet()]);
     const beganMs = performance.now();
     const changed = { ID: `${this.#service}-1`, Name: this.#service, Port: 80, Tags: [tag] };

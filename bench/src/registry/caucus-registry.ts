@@ -21,9 +21,12 @@ export async function startCaucusRegistry(): Promise<RegistrySystem> {
       ...{ name: "Caucus", owner: await add("a1"), asked: await add("a2"), stop },
       pids: () => [...members.running, ...agents].map(({ pid }) => pid),
       async leaveServers(count) {
-        const first = members.running.length === members.nodes.length ? [await members.leader()] : [];
+        const first =
+          members.running.length === members.nodes.length ? [await members.leader()] : [];
         const victims = [...new Set([...first, ...members.running])];
-        await Promise.all(victims.slice(0, victims.length - count).map((node) => node.kill("SIGKILL")));
+        await Promise.all(
+          victims.slice(0, victims.length - count).map((node) => node.kill("SIGKILL")),
+        );
       },
     };
   } catch (error) {

@@ -65,7 +65,10 @@ export async function failHttp(system: RegistrySystem): Promise<Outcome> {
   const server = createServer((_, response) => response.writeHead(status).end());
   await once(server.listen(0, HOST), "listening");
   try {
-    const service = await offer(system, { HTTP: `http://${HOST}:${portOf(server)}/`, Interval: "1s" });
+    const service = await offer(system, {
+      HTTP: `http://${HOST}:${portOf(server)}/`,
+      Interval: "1s",
+    });
     // The first interval of a check is shorter.
     await sleep(1_000 + 1_000 * Math.random());
     const tookMs = await untilGone(system, service, () => {
@@ -104,7 +107,9 @@ export async function loseServers(
   const [checked, plain] = [await offer(system, LONG_TTL), await offer(system)];
   await sleep(SETTLE_MS);
   await system.leaveServers(1);
-  const check = await untilGone(system, checked, () => put(owner, `agent/check/fail/service:${checked}`));
+  const check = await untilGone(system, checked, () =>
+    put(owner, `agent/check/fail/service:${checked}`),
+  );
   const [agent, registration] = await Promise.all([
     untilGone(system, plain, () => owner.kill("SIGKILL")),
     tryRegistration(system),

@@ -70,6 +70,7 @@ export async function runDnsLoad(
   isOver = true;
   for (let waits = 0; waiting > 0 && waits < 2_000; waits++) await sleep(1);
   socket.close();
-  if (wrong + waiting > 0) throw new Error(`DNS gave ${wrong} wrong answers, and left out ${waiting}`);
+  if (wrong + waiting > 0)
+    throw new Error(`DNS gave ${wrong} wrong answers, and left out ${waiting}`);
   return answers;
 }

@@ -61,7 +61,11 @@ const PARTS: Readonly<Record<string, Part>> = {
   servers: async (systems) => {
     const all = await Promise.all(systems.map(departures.loseServers));
     const row = (name: string, what: keyof (typeof all)[number], aim: string): Row =>
-      timesRow(name, all.map((each) => [each[what]]), aim);
+      timesRow(
+        name,
+        all.map((each) => [each[what]]),
+        aim,
+      );
     return [
       row("without quorum: a check fails", "check", "5 s"),
       row("without quorum: `kill -9` of the agent", "agent", "5 s"),
@@ -107,7 +111,12 @@ export async function benchRegistry(args: readonly string[]): Promise<void> {
 async function offerService({ asked, name, owner }: RegistrySystem): Promise<void> {
   await eventually(`${name} gives ${SERVICE}`, async () => {
     for (let at = 1; at <= INSTANCES; at++) {
-      const instance = { ID: `${SERVICE}-${at}`, Name: SERVICE, Address: `127.0.0.${at}`, Port: 80 };
+      const instance = {
+        ID: `${SERVICE}-${at}`,
+        Name: SERVICE,
+        Address: `127.0.0.${at}`,
+        Port: 80,
+      };
       await put(owner, "agent/service/register", instance);
     }
     return (await askDns(asked.dnsPort, SERVICE, 1_000)).records === INSTANCES;

@@ -52,7 +52,10 @@ export async function benchRegistryScale(args: readonly string[]): Promise<void>
 
 function text(figure: number): string {
   const digits = Number.isInteger(figure) || figure >= 100 ? 0 : 1;
-  return figure.toLocaleString("en", { minimumFractionDigits: digits, maximumFractionDigits: digits });
+  return figure.toLocaleString("en", {
+    minimumFractionDigits: digits,
+    maximumFractionDigits: digits,
+  });
 }
 
 async function measure(

@@ -26,28 +26,41 @@ test("a registry at its limits refuses more, writes nothing at rest, and costs n
     assert.equal(await entriesAtRest(fleet), 0);
   });
 
-  await context.test("a node takes 1,000 instances, and an instance 16 checks and 16 kB", async () => {
-    await refuses(registering("keeper-1", extra), "quota_exceeded", /keeper-1 has 1000 instances/);
-    const checks = Array.from({ length: LIMITS.checks + 1 }, (_, at) =>
-      newCheck({ id: `check-${at}`, type: "manual" }),
-    );
-    const having = (fields: object): RegistryCommand =>
-      registering("keeper-2", { ...extra, ...fields });
-    await refuses(having({ checks }), "invalid_argument", /at most 16 checks, not 17/);
-    await fleet.link.write(having({ checks: checks.slice(1), tags: ["x".repeat(15_000)] }));
-    const tags = ["x", "y"].map((letter) => letter.repeat(LIMITS.definitionBytes / 2));
-    await refuses(having({ tags }), "invalid_argument", /at most 16384 bytes/);
-  });
+  await context.test(
+    "a node takes 1,000 instances, and an instance 16 checks and 16 kB",
+    async () => {
+      await refuses(
+        registering("keeper-1", extra),
+        "quota_exceeded",
+        /keeper-1 has 1000 instances/,
+      );
+      const checks = Array.from({ length: LIMITS.checks + 1 }, (_, at) =>
+        newCheck({ id: `check-${at}`, type: "manual" }),
+      );
+      const having = (fields: object): RegistryCommand =>
+        registering("keeper-2", { ...extra, ...fields });
+      await refuses(having({ checks }), "invalid_argument", /at most 16 checks, not 17/);
+      await fleet.link.write(having({ checks: checks.slice(1), tags: ["x".repeat(15_000)] }));
+      const tags = ["x", "y"].map((letter) => letter.repeat(LIMITS.definitionBytes / 2));
+      await refuses(having({ tags }), "invalid_argument", /at most 16384 bytes/);
+    },
+  );
 
-  await context.test("the registry takes 50,000 instances, and a new agent loads them", async () => {
-    await fleet.growTo(LIMITS.instances);
-    await refuses(registering("keeper-3", extra), "quota_exceeded", /50000 instances exist/);
-    const { registry, stop } = await fleet.load("late");
-    const catalog = registry.catalog();
-    const sizes = catalog.serviceNames().map((name) => catalog.service(name).entries.length);
-    await stop();
-    assert.equal(sizes.reduce((sum, size) => sum + size), LIMITS.instances);
-  });
+  await context.test(
+    "the registry takes 50,000 instances, and a new agent loads them",
+    async () => {
+      await fleet.growTo(LIMITS.instances);
+      await refuses(registering("keeper-3", extra), "quota_exceeded", /50000 instances exist/);
+      const { registry, stop } = await fleet.load("late");
+      const catalog = registry.catalog();
+      const sizes = catalog.serviceNames().map((name) => catalog.service(name).entries.length);
+      await stop();
+      assert.equal(
+        sizes.reduce((sum, size) => sum + size),
+        LIMITS.instances,
+      );
+    },
+  );
 
   await context.test("with 50,000 instances, the log gets no entries at rest", async () => {
     assert.equal(await entriesAtRest(fleet), 0);
@@ -55,13 +68,18 @@ test("a registry at its limits refuses more, writes nothing at rest, and costs n
 
   await context.test("all agents learn that a node with 1,000 instances is removed", async () => {
     const node = "keeper-1";
-    await fleet.reach(await fleet.link.write({ kind: "remove-node", node, ifVersion: 0, reason: "" }));
+    await fleet.reach(
+      await fleet.link.write({ kind: "remove-node", node, ifVersion: 0, reason: "" }),
+    );
     for (const keeper of fleet.keepers) {
       assert.deepEqual([...keeper.catalog().instancesOf(node)], []);
       assert.equal(keeper.catalog().head.instances, LIMITS.instances - LIMITS.instancesOfNode);
     }
     // Its process lives, and so claims its name again.
-    await eventually("the node is back", async () => (await fleet.catalog()).node(node) !== undefined);
+    await eventually(
+      "the node is back",
+      async () => (await fleet.catalog()).node(node) !== undefined,
+    );
   });
 
   await context.test("the registry takes 5,000 nodes", async () => {
@@ -76,7 +94,14 @@ test("a registry at its limits refuses more, writes nothing at rest, and costs n
 });
 
 function external(name: string): RegistryCommand {
-  const definition = { name, address: "127.0.0.1", meta: [], gossipName: "", session: "", owner: "" };
+  const definition = {
+    name,
+    address: "127.0.0.1",
+    meta: [],
+    gossipName: "",
+    session: "",
+    owner: "",
+  };
   return { kind: "claim-node", definition, ifVersion: 0 };
 }
 
