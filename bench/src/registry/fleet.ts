@@ -17,7 +17,6 @@ import {
 
 /** The nodes that keep a copy and run their checks, with their numbers of instances. */
 const KEEPERS = { "keeper-1": REGISTRY_LIMITS.instancesOfNode, "keeper-2": 100, "keeper-3": 100 };
-const INSTANCES_OF_LEAN = 100;
 const WRITERS = 64;
 export const PATIENCE_MS = 120_000;
 
@@ -55,7 +54,7 @@ export class Fleet implements AsyncDisposable {
    * Registers instances until the registry has so many. Meanwhile only the keepers read the feed: this
    * process could not take every page once for each agent.
    */
-  async growTo(instances: number): Promise<void> {
+  async growTo(instances: number, perAgent: number): Promise<void> {
     for (const agent of this.lean) agent.unfollow();
     if (this.keepers.length === 0) await this.#addKeepers();
     const homes: string[] = [];
@@ -63,8 +62,8 @@ export class Fleet implements AsyncDisposable {
       const agent = new LeanAgent(`agent-${this.lean.length + 1}`, this.#members);
       this.lean.push(agent);
       await agent.start();
-      homes.push(...Array<string>(Math.min(left, INSTANCES_OF_LEAN)).fill(agent.name));
-      left -= INSTANCES_OF_LEAN;
+      homes.push(...Array<string>(Math.min(left, perAgent)).fill(agent.name));
+      left -= perAgent;
     }
     await this.#register(homes);
     const index = await this.link.latestIndex();

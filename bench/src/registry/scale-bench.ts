@@ -22,21 +22,28 @@ export async function benchRegistryScale(args: readonly string[]): Promise<void>
     args: [...args],
     options: {
       instances: { type: "string", default: "5000" },
+      "per-agent": { type: "string", default: "250" },
       seconds: { type: "string", default: "20" },
     },
   });
-  const [instances, seconds] = [Number(values.instances), Number(values.seconds)];
-  const most = REGISTRY_LIMITS.instances / 10;
-  if (!Number.isInteger(instances) || instances < 2_000 || instances > most) {
-    throw usageError(`--instances must be from 2000 to ${most}, not "${values.instances}"`);
-  }
-  if (!(seconds > 0)) throw usageError(`--seconds must be above 0, not "${values.seconds}"`);
+  const integer = (name: keyof typeof values, min: number, max: number): number => {
+    const value = Number(values[name]);
+    if (Number.isInteger(value) && value >= min && value <= max) return value;
+    throw usageError(`--${name} must be an integer from ${min} to ${max}, not "${values[name]}"`);
+  };
+  const instances = integer("instances", 2_000, REGISTRY_LIMITS.instances / 10);
+  const perAgent = integer("per-agent", 20, REGISTRY_LIMITS.instancesOfNode);
+  const restMs = 1_000 * integer("seconds", 1, 3_600);
   const fleet = await Fleet.start();
   try {
     const agent = await fleet.cluster.addAgent("real", ["--log-level", "warn"]);
     const term = await fleet.highest("caucus_raft_term");
-    const small = await measure(fleet, agent, instances, seconds * 1_000);
-    const large = await measure(fleet, agent, 10 * instances, seconds * 1_000);
+    const at = async (size: number): Promise<Figures> => {
+      console.error(`registering ${size} instances`);
+      await fleet.growTo(size, perAgent);
+      return await measure(fleet, agent, restMs);
+    };
+    const [small, large] = [await at(instances), await at(10 * instances)];
     printTable(
       ["", "small", "large", "ratio"],
       Object.entries(small).map(([name, figure]) => {
@@ -58,14 +65,7 @@ function text(figure: number): string {
   });
 }
 
-async function measure(
-  fleet: Fleet,
-  agent: AgentProcess,
-  instances: number,
-  restMs: number,
-): Promise<Figures> {
-  console.error(`registering ${instances} instances`);
-  await fleet.growTo(instances);
+async function measure(fleet: Fleet, agent: AgentProcess, restMs: number): Promise<Figures> {
   const { head } = await fleet.catalog();
   return {
     instances: head.instances,

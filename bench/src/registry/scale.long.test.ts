@@ -22,7 +22,7 @@ test("a registry at its limits refuses more, writes nothing at rest, and costs n
   const extra = newRegistration({ service: "extra" });
 
   await context.test("with 5,000 instances, the log gets no entries at rest", async () => {
-    await fleet.growTo(LIMITS.instances / 10);
+    await fleet.growTo(LIMITS.instances / 10, LIMITS.instancesOfNode);
     assert.equal(await entriesAtRest(fleet), 0);
   });
 
@@ -49,7 +49,7 @@ test("a registry at its limits refuses more, writes nothing at rest, and costs n
   await context.test(
     "the registry takes 50,000 instances, and a new agent loads them",
     async () => {
-      await fleet.growTo(LIMITS.instances);
+      await fleet.growTo(LIMITS.instances, LIMITS.instancesOfNode);
       await refuses(registering("keeper-3", extra), "quota_exceeded", /50000 instances exist/);
       const { registry, stop } = await fleet.load("late");
       const catalog = registry.catalog();
