@@ -119,7 +119,7 @@ export class RegistryLink implements AgentLink {
         options,
       );
     }
-    let error = unreached("gossip shows no member of its cluster", "not_applied");
+    let error: CaucusError | undefined;
     for (const member of this.#pool.members().slice(0, TRIES_MAX)) {
       if (this.#isClosed) break;
       try {
@@ -133,7 +133,7 @@ export class RegistryLink implements AgentLink {
       if (kind === "feed" || (kind === "write" && error.reason !== "no_member")) break;
       if (kind === "write" && error.outcome !== "not_applied") break;
     }
-    throw error;
+    throw error ?? unreached("gossip shows no member of its cluster", "not_applied");
   }
 
   /** A member that can't reach its leader has no news either. */
