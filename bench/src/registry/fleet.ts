@@ -17,7 +17,7 @@ import {
 
 /** The nodes that keep a copy and run their checks, with their numbers of instances. */
 const KEEPERS = { "keeper-1": REGISTRY_LIMITS.instancesOfNode, "keeper-2": 100, "keeper-3": 100 };
-const WRITERS = 64;
+const WRITERS = 128;
 export const PATIENCE_MS = 120_000;
 
 export class Fleet implements AsyncDisposable {
@@ -118,8 +118,9 @@ export class Fleet implements AsyncDisposable {
 
   /** One instance on each of these nodes. */
   async #register(homes: readonly string[]): Promise<void> {
-    await inParallel(homes, (node) =>
-      this.link.write(registering(node, typicalInstance(this.#numbers++))),
+    const numbered = homes.map((node) => ({ node, number: this.#numbers++ }));
+    await inParallel(numbered, ({ node, number }) =>
+      this.link.write(registering(node, typicalInstance(number))),
     );
   }
 
@@ -130,13 +131,21 @@ export class Fleet implements AsyncDisposable {
   }
 }
 
+/** A write is repeated if it fails, as it can on a busy machine. Repeating it must be harmless. */
 export async function inParallel<Item>(
   items: readonly Item[],
   write: (item: Item) => Promise<unknown>,
 ): Promise<void> {
-  const left = items.values();
+  const left = [...items].reverse();
   const writer = async (): Promise<void> => {
-    for (const item of left) await write(item);
+    for (let item = left.pop(); item !== undefined; item = left.pop()) {
+      const taken = item;
+      await eventually("a write succeeds", () => write(taken));
+    }
   };
-  await Promise.all(Array.from({ length: WRITERS }, writer));
+  try {
+    await Promise.all(Array.from({ length: WRITERS }, writer));
+  } finally {
+    left.length = 0;
+  }
 }
