@@ -17,7 +17,6 @@ import {
   type WriteOptions,
 } from "@caucus/node";
 import { waitForChange } from "@caucus/server";
-import type { FastifyReply } from "fastify";
 import { leaderLabel, type RouteContext } from "../../route-context.ts";
 import { KeyList } from "../../routes/keys/key-list.ts";
 import { invalid, keyBytes, oldKeyBytes, rangeOf } from "../../schemas/key-value-input.ts";
@@ -87,7 +86,7 @@ async function readKey(call: ConsulCall, context: RouteContext): Promise<unknown
     isSame = !(await changes(call, context, { from: key, to: keyAfter(key) }, since));
     ({ record, revision } = await read());
   }
-  tellIndex(reply, context, record?.modRevision ?? (isSame ? index : revision));
+  tellIndex(call, context, record?.modRevision ?? (isSame ? index : revision));
   if (record === undefined) return void reply.code(404);
   if (!query.has("raw")) return [entryOf({ key, record })];
   return reply.type("application/octet-stream").send(bufferOf(record.value));
@@ -117,7 +116,7 @@ async function readList(call: ConsulCall, context: RouteContext): Promise<unknow
     };
     const begun = await readNotBehind(call, read);
     // The store's revision also rises with other keys, which would look like a change.
-    tellIndex(reply, context, isSame ? index : begun.revision);
+    tellIndex(call, context, isSame ? index : begun.revision);
     return begun;
   };
   const itemsOf = query.has("keys") ? namesBelow(rest, query.text("separator")) : entriesOf;
@@ -185,8 +184,10 @@ function bufferOf({ buffer, byteLength, byteOffset }: Uint8Array): Buffer {
   return Buffer.from(buffer, byteOffset, byteLength);
 }
 
-function tellIndex(reply: FastifyReply, { node }: RouteContext, index: number): void {
-  setIndex(reply, Math.max(1, index), leaderLabel(node) !== undefined);
+function tellIndex(call: ConsulCall, { config, node }: RouteContext, index: number): void {
+  const isLocal = readOptionsOf(call).consistency === "local";
+  const contactMs = isLocal ? config.registry?.registry.sinceContactMs : 0;
+  setIndex(call.reply, Math.max(1, index), leaderLabel(node) !== undefined, contactMs);
 }
 
 async function put(call: ConsulCall, context: RouteContext): Promise<boolean> {
