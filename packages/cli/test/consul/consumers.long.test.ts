@@ -7,6 +7,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, type TestContext, test } from "node:test";
+import { compareTexts } from "@caucus/base";
 import { eventually, freePorts } from "@caucus/base/testing";
 import Consul from "consul";
 import {
@@ -82,7 +83,7 @@ async function startTraefik(t: TestContext, ...flags: readonly string[]) {
       const seen = new Set<string>();
       for (let count = 0; count < 8; count++)
         seen.add(await (await fetch(`http://127.0.0.1:${port}/`)).text());
-      assert.deepEqual([...seen].sort(), names, traefik.printed());
+      assert.deepEqual([...seen].sort(compareTexts), names, traefik.printed());
     });
     assert.doesNotMatch(traefik.printed(), /ERR/);
   };
@@ -156,7 +157,7 @@ test("Prometheus discovers both instances, with their labels", needs("prometheus
         .join(" "),
     );
     assert.deepEqual(
-      found.sort(),
+      found.sort(compareTexts),
       ["a1 dc1 passing ,blue, 1", "a2 dc1 passing ,blue, 1"],
       prometheus.printed(),
     );

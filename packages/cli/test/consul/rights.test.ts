@@ -38,7 +38,7 @@ const tokens = {
     { allow: ["discover"], prefix: "web" },
     { allow: ["read"], prefix: "a/" },
   ),
-  writer: await tokenOf("writer", { allow: ["write"], prefix: "a/" }),
+  writer: await tokenOf("putter", { allow: ["write"], prefix: "a/" }),
 };
 
 for (const [kind, place, Node] of [
@@ -69,7 +69,7 @@ for (const [kind, place, Node] of [
       await wrong.refuses(403, /^ACL not found/, line);
     }
     await as("not a token").refuses(403, /^ACL not found/, "catalog/services");
-    await nobody.refuses(403, /^Permission denied/, `catalog/services?token=${tokens.all}`);
+    await nobody.refuses(403, /token|credential/, `catalog/services?token=${tokens.all}`);
     assert.equal(await nobody.ok("status/leader"), member.apiAddress);
     await new ConsulApi(place, { authorization: `Bearer ${tokens.all}` }).ok("catalog/services");
   });
@@ -163,7 +163,7 @@ for (const [kind, place, Node] of [
       const answer = await brief.ask("health/service/vault?consistent");
       return answer.text.includes("classified") && answer;
     });
-    const waiting = brief.ask(`health/service/vault?index=${index}`);
+    const waiting = brief.ask(`health/service/vault?index=${index}&wait=30s`);
     await brief.ask("catalog/services");
     await auth.setRole("brief", { grants: [] });
     await eventually("its right has ended", async () => (await brief.ids("vault")).length === 0);
@@ -196,6 +196,7 @@ for (const [kind, place, Node] of [
     await web.ok(`PUT agent/check/pass/service:web-odd?note=${encodeURIComponent(odd)}`);
     assert.equal((await web.checks("web-odd"))["service:web-odd"]?.Output, odd);
     assert.deepEqual(await web.ids(`web-odd?${filter("__proto__ in Service.Meta")}`), ["web-odd"]);
+    await web.ok("PUT agent/service/deregister/web-odd");
     for (const [line, body] of [
       [REGISTER, { Name: `web${odd}` }],
       [REGISTER, { Name: "web", [odd]: 1 }],

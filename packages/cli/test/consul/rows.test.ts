@@ -479,6 +479,7 @@ test("row 35: the instances of a killed agent turn critical, and stay in the cat
   await a1.ask(`${H}?index=${index}`);
   assert.equal((await a1.checks("web", "web2"))["serfHealth"]?.Status, "critical");
   assert.match((await a1.ask("catalog/service/web")).text, /"ServiceID":"web2"/);
+  assert.match((await a1.ask("health/state/critical")).text, /"Node":"a2","CheckID":"serfHealth"/);
 });
 
 test("row 34: without a quorum, reads go on and say so", async () => {

@@ -1,5 +1,6 @@
 /** `GET /v1/health/…`: instances with their checks, as far as those are committed. */
-import type { RegistryNode, ServiceEntry } from "@caucus/registry";
+import { compareTexts } from "@caucus/base";
+import type { Instance, RegistryNode } from "@caucus/registry";
 import type { RouteContext } from "../../../route-context.ts";
 import { invalid, quote } from "../../../schemas/key-value-input.ts";
 import type { ConsulRoutes } from "../routes.ts";
@@ -19,7 +20,6 @@ import {
   listOf,
   namedNode,
   type Scene,
-  seenEntries,
 } from "./registry-reads.ts";
 
 const STATES: readonly string[] = ["any", "passing", "warning", "critical"];
@@ -40,7 +40,8 @@ export function registerHealthReads(routes: ConsulRoutes, context: RouteContext)
     of: "service",
     takes: ["node-meta", "near"],
     shape: CHECK_SHAPE,
-    write: (scene) => listOf(scene, chosenEntries(scene), checksOf),
+    write: (scene) =>
+      listOf(scene, chosenEntries(scene), ({ instance }) => instanceChecks(instance)),
   });
   addRead(routes, context, "health/node/*", {
     of: "node",
@@ -50,7 +51,7 @@ export function registerHealthReads(routes: ConsulRoutes, context: RouteContext)
     indexOf: indexOfNode,
     write(scene) {
       const node = namedNode(scene);
-      return listOf(scene, node === undefined ? [] : holdersOn(scene, node), checksOf);
+      return listOf(scene, holdersOn(scene, node === undefined ? [] : [node]), checksOf);
     },
   });
   addRead(routes, context, "health/state/*", {
@@ -63,18 +64,32 @@ export function registerHealthReads(routes: ConsulRoutes, context: RouteContext)
       if (!STATES.includes(name)) {
         throw invalid(`the state must be one of ${STATES.join(", ")}, not ${quote(name)}`);
       }
-      const holders = chosenNodes(scene).flatMap((node) => holdersOn(scene, node));
-      return listOf(scene, holders, (holder) =>
+      return listOf(scene, holdersOn(scene, chosenNodes(scene)), (holder) =>
         checksOf(holder).filter(({ Status }) => name === "any" || Status === name),
       );
     },
   });
 }
 
-function holdersOn(scene: Scene, node: RegistryNode): (RegistryNode | ServiceEntry)[] {
-  return [node, ...seenEntries(scene, node)];
+type Holder = RegistryNode | Instance;
+
+/** Each node, and then its instances. Only the copying happens at once, because there may be 50,000. */
+function holdersOn({ catalog, may }: Scene, nodes: readonly RegistryNode[]): Iterable<Holder> {
+  // Only a node that is down can have hidden instances.
+  const shownOn = ({ name, state }: RegistryNode): Instance[] =>
+    state === "down"
+      ? catalog.entriesOf(name).map(({ instance }) => instance)
+      : [...catalog.instancesOf(name)];
+  const copies = nodes.map((node) => [node, shownOn(node)] as const);
+  return (function* () {
+    for (const [node, instances] of copies) {
+      yield node;
+      const seen = instances.filter(({ service }) => may(service));
+      yield* seen.sort((a, b) => compareTexts(a.id, b.id));
+    }
+  })();
 }
 
-function checksOf(holder: RegistryNode | ServiceEntry): CheckBody[] {
-  return "instance" in holder ? instanceChecks(holder.instance) : nodeChecks(holder);
+function checksOf(holder: Holder): CheckBody[] {
+  return "id" in holder ? instanceChecks(holder) : nodeChecks(holder);
 }

@@ -100,9 +100,11 @@ async function waitAsAsked(
   const scene = await sceneNow();
   const { catalog } = scene;
   const topic = topicOf(read, scene);
+  const first = indexOf(read, scene);
+  if (first > index) return;
   await waitWithin(reply, server.stopping, waitMs, async (signal) => {
-    // An index that the cluster never had is not waited for.
-    while (!signal.aborted && index <= catalog.head.index && indexOf(read, scene) <= index) {
+    // An index that the cluster never had is not waited for. One that falls means that a right has ended.
+    while (!signal.aborted && index <= catalog.head.index && indexOf(read, scene) === first) {
       const seen = Math.max(index, indexOfTopic(catalog, topic));
       await registry.wait(topic, seen, BEYOND_WAIT_MS, signal);
     }
