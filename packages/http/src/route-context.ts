@@ -40,8 +40,8 @@ export interface RouteContext {
 /** The API of another program, which this server offers in addition to its own. */
 export interface Dialect {
   readonly name: DialectName;
-  /** A sentence for the OpenAPI document, without the full stop. */
-  readonly summary: string;
+  /** A sentence for the OpenAPI document, without the full stop. Absent if that leaves it out. */
+  readonly summary?: string;
   /**
    * Whether only nodes that gossip serve this dialect. If so, `/` also shows the state of gossip.
    */

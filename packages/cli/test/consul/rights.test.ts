@@ -40,6 +40,8 @@ const tokens = {
   ),
   writer: await tokenOf("putter", { allow: ["write"], prefix: "a/" }),
 };
+for (const place of [member, agent])
+  await new ConsulApi(place, { "x-consul-token": tokens.all }).settled();
 
 for (const [kind, place, Node] of [
   ["a member", member, "node-1"],
@@ -54,7 +56,6 @@ for (const [kind, place, Node] of [
   ];
 
   test(`H151, rows 36 and 37: ${kind} wants a token, in either header`, async () => {
-    await all.settled();
     const [nobody, wrong] = [new ConsulApi(place), as(`${tokens.all.slice(0, -4)}AAAA`)];
     for (const line of [
       "health/service/web",

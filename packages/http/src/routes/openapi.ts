@@ -62,10 +62,12 @@ export async function registerOpenApi(
         { name: "agents", description: "How agents take part in the registry; not for clients" },
         { name: "health", description: "For supervisors and load balancers" },
         { name: "metrics", description: "For monitoring" },
-        ...dialects.map((dialect) => ({
-          name: dialectTag(dialect),
-          description: `${dialect.summary}. Served at the root and under ${dialectPrefix(dialect.name)}.`,
-        })),
+        ...dialects
+          .filter(({ summary }) => summary !== undefined)
+          .map((dialect) => ({
+            name: dialectTag(dialect),
+            description: `${dialect.summary}. Served at the root and under ${dialectPrefix(dialect.name)}.`,
+          })),
       ],
     },
     transformObject: (described) =>

@@ -22,8 +22,6 @@ import { registerCatalogWrites } from "./writes/catalog-writes.ts";
 
 export const consul: Dialect = {
   name: "consul",
-  summary:
-    "Consul's agent, catalog, health, status and kv routes under /v1, as Consul documents them",
   isOfGossip: false,
   register,
   refuse(path, problem, reply) {
