@@ -71,7 +71,8 @@ test("a full registry is read whole by pages, by a watch and by Prometheus", asy
       query = `after=${found.at(-1)}`;
     }
   };
-  await measured("metrics", () => node.api.get("/metrics/prometheus"));
+  const { text: metrics } = await node.api.get("/metrics/prometheus");
+  assert.ok(metrics.includes(`{status="passing"} ${registry.catalog().head.instances}\n`));
   await measured("services", async () =>
     assert.ok((await count("/api/services", "services", ({ name }) => name)) > half),
   );
