@@ -63,6 +63,10 @@ describe("help", () => {
       assert.equal(code, 0);
       for (const [field, spec] of Object.entries(command.schema)) {
         if (spec.settableBy === "environment") continue;
+        if (spec.settableBy === "file") {
+          assert.ok(flat(out).includes(`[[${field}]] (in the configuration file) ${spec.doc}`));
+          continue;
+        }
         const start = out.indexOf(`\n  --${optionName(field)}`);
         assert.notEqual(start, -1, field);
         const next = out.indexOf("\n  --", start + 1);

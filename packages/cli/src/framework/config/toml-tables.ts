@@ -36,20 +36,23 @@ function addPair(table: TomlTree, { key, value }: AST.TOMLKeyValue): void {
 }
 
 /** Returns what is at the path, which becomes `leaf` if there was nothing. The parser has refused conflicts. */
-function descend(tree: TomlTree, [step, ...rest]: Path, leaf: TomlTree): TomlTree {
-  if (step === undefined) return tree;
+function descend(root: TomlTree, path: Path, leaf: TomlTree): TomlTree {
   const { line } = leaf;
-  const between: TomlTree =
-    typeof rest[0] === "number" ? { kind: "list", line, items: [] } : emptyTable(line);
-  let next = rest.length === 0 ? leaf : between;
-  if (tree.kind === "list") {
-    next = tree.items[Number(step)] ?? next;
-    tree.items[Number(step)] = next;
-  } else if (tree.kind === "table") {
-    next = tree.fields.get(String(step)) ?? next;
-    tree.fields.set(String(step), next);
+  let tree = root;
+  for (const [at, step] of path.entries()) {
+    const isList = typeof path[at + 1] === "number";
+    const between: TomlTree = isList ? { kind: "list", line, items: [] } : emptyTable(line);
+    let next = at === path.length - 1 ? leaf : between;
+    if (tree.kind === "list") {
+      next = tree.items[Number(step)] ?? next;
+      tree.items[Number(step)] = next;
+    } else if (tree.kind === "table") {
+      next = tree.fields.get(String(step)) ?? next;
+      tree.fields.set(String(step), next);
+    }
+    tree = next;
   }
-  return descend(next, rest, leaf);
+  return tree;
 }
 
 function valueTree(node: AST.TOMLContentNode): TomlTree {

@@ -1,6 +1,7 @@
 /** `[[services]]` in the configuration file: instances that the node registers itself. */
 import { CaucusError } from "@caucus/base";
-import { type GivenInstance, type Registration, registrationOf } from "@caucus/registry";
+import type { Registration } from "@caucus/registry";
+import { type GivenInstance, registrationOf } from "@caucus/registry/given-instance";
 import type { TableKeys, TableListOption } from "../../framework/command/option-schema.ts";
 
 type Declared = GivenInstance & { readonly name?: string; readonly id?: string };
