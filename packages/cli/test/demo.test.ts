@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
+import { Resolver } from "node:dns/promises";
 import { existsSync } from "node:fs";
 import { describe, it, type TestContext } from "node:test";
 import { promisify } from "node:util";
@@ -22,11 +23,25 @@ async function assertEtcdctlReads(t: TestContext, started: CaucusProcess): Promi
   else assert.equal(await shell(line), "hello\nworld\n");
 }
 
+/** Runs the line that registers, and asks what the line for dig asks. */
+async function assertDnsFinds(started: CaucusProcess, register: string | undefined): Promise<void> {
+  assert.match(await shell(register), /"node":"node-1"/);
+  const [, host, port, name = ""] =
+    /^ {2}dig @(\S+) -p (\d+) \+short (\S+) SRV$/m.exec(started.output().out) ?? [];
+  const resolver = new Resolver();
+  resolver.setServers([`${host}:${port}`]);
+  const found = await eventually("DNS has it", () => resolver.resolveSrv(name));
+  assert.deepEqual(
+    found.map((each) => `${each.name}:${each.port}`),
+    ["node-1.node.dc1.consul:8080"],
+  );
+}
+
 describe("caucus demo", { concurrency: false }, () => {
   it("prints curl lines that work as printed, and leaves nothing after Ctrl+C", async (t) => {
     const demo = await startDemo();
     await using started = demo.started;
-    const [write, consistentRead, read, cluster, ...more] = demo.curlLines;
+    const [write, consistentRead, read, cluster, register, ...more] = demo.curlLines;
     assert.deepEqual(more, []);
     assert.match(await shell(write), /"success":true/);
     assert.match(await shell(consistentRead), /"value":"world"/);
@@ -35,6 +50,7 @@ describe("caucus demo", { concurrency: false }, () => {
     await eventually("world", async () => /"world"/.test(await shell(read)));
     assert.match(await shell(cluster), /"members":\[\{.*"role":"voter"/);
     await assertEtcdctlReads(t, started);
+    await assertDnsFinds(started, register);
     await servesClient(demo.portBase);
     await showsStatus(demo.portBase);
     const revived = await revives(demo);
@@ -50,11 +66,12 @@ describe("caucus demo", { concurrency: false }, () => {
   it("prints lines that work with --secure, but no token", async (t) => {
     const demo = await startDemo("--secure");
     await using started = demo.started;
-    const [write, read, , , anonymous] = demo.curlLines;
+    const [write, read, , , register, anonymous] = demo.curlLines;
     assert.match(await shell(write), /"success":true/);
     assert.match(await shell(read), /"value":"world"/);
     assert.match(await shell(anonymous), /"status":401/);
     await assertEtcdctlReads(t, started);
+    await assertDnsFinds(started, register);
     const [get, list] = started.printed().match(/(?<=npx caucus ).*/g) ?? [];
     assert.match((await runCommand(`${get}`.split(" "))).out, /^world/);
     assert.match((await runCommand(`${list}`.split(" "))).out, / demo +admin /);

@@ -70,7 +70,7 @@ export const DEMO_COMMAND: CliCommand = defineCommand<DemoFlags>({
   name: "demo",
   summary: `runs a cluster of ${DEMO_NODES} nodes on this machine to try out`,
   about: [
-    `Runs ${DEMO_NODES} nodes in separate processes on 127.0.0.1. Once the cluster is ready, prints curl and etcdctl commands to try. All nodes stop on Ctrl+C, or when the program that started the demo ends.`,
+    `Runs ${DEMO_NODES} nodes in separate processes on 127.0.0.1. Once the cluster is ready, prints curl, etcdctl and dig commands to try. All nodes stop on Ctrl+C, or when the program that started the demo ends.`,
   ],
   schema: DEMO_SCHEMA,
   run: runDemo,
@@ -152,6 +152,7 @@ async function watchOver(
       pid,
       endpoint: `${endpoints[index]}`,
       etcd: `${HOST}:${ports.etcd[index]}`,
+      dnsPort: ports.dns[index],
     }));
     if (files !== undefined) await prepareToken(client, files);
     context.stdout.write(welcomeText(nodes, dataDir, files));
@@ -224,6 +225,11 @@ function nodeArguments(
     ...["--id", String(label)],
     ...["--listen", own],
     ...["--etcd-addr", `${HOST}:${ports.etcd[label - 1]}`],
+    ...[
+      "--dns-addr",
+      `${HOST}:${ports.dns[label - 1]}`,
+      ...(flags.secure ? ["--dns-role", "reader"] : []),
+    ],
     ...["--join", others.join(",")],
     ...["--storage", flags.storage],
     ...["--data-dir", join(dataDir, `node-${label}`)],

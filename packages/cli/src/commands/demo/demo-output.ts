@@ -1,5 +1,6 @@
 /** The output of the demo: its own lines, and the log lines of its nodes. */
 import { createLinePrinter, type TextSink, wantsColour } from "../../framework/console-logger.ts";
+import { HOST } from "./demo-ports.ts";
 import type { DemoFiles } from "./demo-security.ts";
 
 /** ANSI colours of the prefixes, one per node, then the demo's own. */
@@ -34,6 +35,7 @@ export interface DemoNodeView {
   readonly endpoint: string;
   /** `host:port` of the etcd API. */
   readonly etcd: string;
+  readonly dnsPort: number | undefined;
   readonly pid: number | undefined;
 }
 
@@ -65,6 +67,11 @@ export function welcomeText(
     "Clients of etcd see the same keys:",
     "",
     `  ${etcdctl(nodes, files)} get hello`,
+    "",
+    "Register a service on one node, and find it by DNS on another:",
+    "",
+    `  ${curl} -X PUT ${at(0)}/api/services/web/instances/web-1 ${json} -d '{"port":8080}'`,
+    `  dig @${HOST} -p ${nodes[1]?.dnsPort} +short web.service.consul SRV`,
     "",
     ...(files === undefined ? [] : securityLines(at(0), files)),
     "See what happens when a node dies: kill -9 its pid, then write and read again.",

@@ -5,9 +5,9 @@ import { choosePorts } from "./demo-ports.ts";
 
 test("the system chooses the ports for etcd of a demo with ports of its own", async () => {
   const portBase = await freePortRow(3);
-  const { api, etcd } = await choosePorts({ portBase, etcdPortBase: undefined });
+  const { api, dns, etcd } = await choosePorts({ portBase, etcdPortBase: undefined });
   assert.deepEqual(api, [portBase, portBase + 1, portBase + 2]);
-  assert.equal(new Set([...api, ...etcd]).size, 6);
+  assert.equal(new Set([...api, ...etcd, ...dns]).size, 9);
 });
 
 test("ports for etcd that a flag names are used or refused, never replaced", async () => {
