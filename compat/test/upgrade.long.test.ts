@@ -3,10 +3,16 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { pathToFileURL } from "node:url";
-import { eventually } from "@caucus/base/testing";
-import { ask, clusterView, type ProcessCluster, withCluster } from "@caucus/cli/testing";
+import { eventually, freePorts } from "@caucus/base/testing";
+import {
+  AgentProcess,
+  ask,
+  clusterView,
+  type ProcessCluster,
+  withCluster,
+} from "@caucus/cli/testing";
 import { type Client, createClient } from "@caucus/client";
 import { KNOWN_STATE_LEVEL } from "@caucus/kv";
 import { programOf, RELEASES, type Release, ROOT, run } from "../src/releases.ts";
@@ -33,6 +39,9 @@ test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
 
   await withCluster({ program: before }, async (cluster) => {
     const endpoints = cluster.nodes.map(({ apiAddress }) => `http://${apiAddress}`);
+    const agent = await startAgent(t, cluster, "new", now);
+    const oldAgent = await startAgent(t, cluster, "old", before);
+    assert.equal((await ask(agent, "/api/services")).status, 503);
     const loads = [oldClient.createClient as typeof createClient, createClient].map(
       (create, number) => new Load(create({ endpoints, timeoutMs: 20_000 }), `load-${number}/`),
     );
@@ -57,6 +66,24 @@ test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
         for (const node of cluster.nodes)
           assert.equal((await clusterView(node)).state_level, KNOWN_STATE_LEVEL);
       });
+      await eventually("the registry has begun, with all members in it", async () => {
+        for (const node of cluster.nodes)
+          assert.equal(Object((await ask(node, "/api/services/caucus")).body).passing, 3);
+      });
+      await eventually(
+        "the agent of this build has joined it, and the old one has not",
+        async () => {
+          const { nodes } = Object((await ask(agent, "/api/registry/nodes")).body);
+          assert.deepEqual(
+            nodes.map(({ name }: { name: string }) => name),
+            ["new", "node-1", "node-2", "node-3"],
+          );
+        },
+      );
+      assert.equal(
+        (await ask(oldAgent, "/api/write", { json: { key: "k", value: "v" } })).status,
+        200,
+      );
       await Promise.all(loads.map((load) => load.goesOn()));
     } finally {
       await Promise.all(loads.map((load) => load.end()));
@@ -72,6 +99,20 @@ test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
     });
   });
 });
+
+async function startAgent(
+  t: TestContext,
+  { nodes }: ProcessCluster,
+  name: string,
+  program: string,
+) {
+  const seeds = nodes.map(({ apiAddress }) => apiAddress).join();
+  const agent = new AgentProcess(name, `127.0.0.1:${await freePorts(1)}`, ["--seed", seeds]);
+  agent.program = program;
+  t.after(() => agent.kill());
+  await agent.start();
+  return agent;
+}
 
 async function replace(cluster: ProcessCluster, label: number, program: string): Promise<void> {
   const node = cluster.node(label);

@@ -13,6 +13,7 @@ export class AgentProcess implements Endpoint {
   readonly apiAddress: string;
   /** May be changed for the next process. */
   flags: readonly string[];
+  program: string = CAUCUS_BIN;
   #run: CaucusProcess | undefined;
 
   constructor(name: string, apiAddress: string, flags: readonly string[]) {
@@ -37,7 +38,7 @@ export class AgentProcess implements Endpoint {
   /** Resolves when it serves HTTP. */
   async start(): Promise<void> {
     const own = ["--node-name", this.name, "--listen", this.apiAddress, "--exit-with-parent"];
-    this.#run = startProgram(process.execPath, [CAUCUS_BIN, "node", ...own, ...this.flags]);
+    this.#run = startProgram(process.execPath, [this.program, "node", ...own, ...this.flags]);
     await eventually(`agent ${this.name} serves`, async () => {
       if (this.isRunning) assert.equal((await ask(this, "/livez", { limitMs: 2_000 })).status, 200);
     });
@@ -87,7 +88,9 @@ export class RegistryCluster implements AsyncDisposable {
     await eventually(`the role ${name}`, () =>
       this.caucus("auth", "role", "set", name, ...permissions),
     );
-    const created = await this.caucus("auth", "token", "create", name, "--role", name);
+    const created = await eventually("a token", () =>
+      this.caucus("auth", "token", "create", name, "--role", name),
+    );
     return /caucus_\S+/.exec(created)?.[0] ?? assert.fail(created);
   }
 
