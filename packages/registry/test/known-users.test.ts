@@ -5,12 +5,12 @@ import { type AgentLink, type GrantsAnswer, KnownUsers } from "../src/driver/kno
 
 function agent(expiresInMs?: number) {
   const member = { asked: 0, nowMs: 0, refusal: undefined as CaucusError | undefined };
-  const rights = { cluster: "c", version: 1 };
+  const rights = { cluster: "c" as string | undefined, version: 1 };
   const grantsOf = async (): Promise<GrantsAnswer> => {
     member.asked++;
     if (member.refusal !== undefined) throw member.refusal;
     const grants = { register: [], discover: [["web", "wec"]] } as const;
-    return { grants, user: "token:u", expiresInMs, rightsVersion: rights.version };
+    return { grants, user: "token:u", expiresInMs, rightsVersion: rights.version, cluster: "c" };
   };
   const timers = { nowMs: () => member.nowMs, after: () => () => {}, random: () => 0 };
   const users = new KnownUsers({ rights, grantsOf } as unknown as AgentLink, timers, () => false);
@@ -43,4 +43,15 @@ test("V14: without a member, a known token lasts until it expires, and no other 
   await assert.rejects(users.userOf("other").rights(), /no member/);
   member.nowMs = 60_000;
   await assert.rejects(user.rights(), /has expired/);
+});
+
+test("V14: a token that was checked before the first load counts in an outage, but in no other cluster", async () => {
+  const { member, rights, user } = agent();
+  rights.cluster = undefined;
+  await user.rights();
+  rights.cluster = "c";
+  member.refusal = new CaucusError("unavailable", "no member");
+  await user.require("discover", "web");
+  rights.cluster = "d";
+  await assert.rejects(user.rights(), /no member/);
 });

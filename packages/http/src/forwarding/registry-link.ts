@@ -95,17 +95,23 @@ export class RegistryLink implements AgentLink {
   }
 
   grantsOf(bearer: string | undefined): Promise<GrantsAnswer> {
-    return this.#ask({ path: "grants", kind: "ask", bearer }).then(grantsIn);
+    return this.#grants("grants", bearer);
   }
 
   grantsOfRole(role: string): Promise<GrantsAnswer> {
-    const path = `grants?role=${encodeURIComponent(role)}`;
-    return this.#ask({ path, kind: "ask", bearer: this.#token() }).then(grantsIn);
+    return this.#grants(`grants?role=${encodeURIComponent(role)}`, this.#token());
   }
 
   close(): void {
     this.#isClosed = true;
     this.#pool.close();
+  }
+
+  async #grants(path: string, bearer: string | undefined): Promise<GrantsAnswer> {
+    const asking = this.#ask({ path, kind: "ask", bearer });
+    // Asking has chosen the cluster, even if the feed has not named one yet.
+    const { cluster } = this.#pool;
+    return { ...grantsIn(await asking), cluster };
   }
 
   /** Tries another member only if that can't execute a write twice. */
@@ -170,7 +176,8 @@ export class RegistryLink implements AgentLink {
     } catch (thrown) {
       // A client that has shown nothing yet may see this, so it names no address.
       const { code = "no answer" } = thrown as NodeJS.ErrnoException;
-      throw unreached(code, code === "ECONNREFUSED" ? "not_applied" : "unknown");
+      const mayHaveWritten = kind === "write" && code !== "ECONNREFUSED";
+      throw unreached(code, mayHaveWritten ? "unknown" : "not_applied");
     } finally {
       clearTimeout(timer);
       if (this.#feeding?.sending === sending) this.#feeding = undefined;
@@ -219,7 +226,7 @@ function grantsIn({
   register,
   rights_version,
   user,
-}: Fields): GrantsAnswer {
+}: Fields): Omit<GrantsAnswer, "cluster"> {
   return {
     grants: { register, discover } as GrantsAnswer["grants"],
     user: String(user),

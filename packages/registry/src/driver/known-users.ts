@@ -21,6 +21,7 @@ export interface GrantsAnswer {
   readonly user: string;
   readonly expiresInMs: number | undefined;
   readonly rightsVersion: number;
+  readonly cluster: string | undefined;
 }
 
 /** How an agent reaches the members, also on behalf of its clients. */
@@ -35,7 +36,6 @@ export interface AgentLink extends ClusterLink {
 
 interface Known extends GrantsAnswer {
   readonly askedMs: number;
-  readonly cluster: string | undefined;
 }
 
 export class KnownUsers {
@@ -119,8 +119,8 @@ export class KnownUsers {
         NOT_APPLIED,
       );
     }
-    const [askedMs, { cluster }] = [this.#timers.nowMs(), this.#link.rights];
-    const asking = ask().then((answer): Known => ({ ...answer, askedMs, cluster }));
+    const askedMs = this.#timers.nowMs();
+    const asking = ask().then((answer): Known => ({ ...answer, askedMs }));
     this.#asking.set(key, asking);
     try {
       const known = await asking;
