@@ -85,6 +85,8 @@ test("no path or name of any command takes a control character", async () => {
   const free = new Set<string>();
   for (const { schema } of withSubcommands(await loadAll(COMMANDS))) {
     for (const [field, spec] of Object.entries(schema)) {
+      // Tables come from a file alone, and have rules of their own.
+      if (spec.type === "tables") continue;
       if (parseValue(field, spec, ["D:\temp\node1"]).kind === "value") free.add(field);
     }
   }

@@ -98,6 +98,8 @@ function parseList(name: string, spec: ListOption, texts: readonly string[]): Pa
   }
   const parts = texts.flatMap((part) => part.split(",")).map((part) => part.trim());
   for (const text of spec.type === "text-list" ? texts : parts) {
+    const control = spec.type === "text-list" ? controlProblem(name, text) : undefined;
+    if (control !== undefined) return { kind: "error", message: control };
     const value = parseOne(spec, text);
     if (typeof value !== "string") return badValue(name, spec, text);
     if (!values.includes(value)) values.push(value);
