@@ -79,22 +79,24 @@ async function measure(fleet: Fleet, agent: AgentProcess, restMs: number): Promi
 async function measureCopy(fleet: Fleet): Promise<Figures> {
   const timesMs: number[] = [];
   const megabytes: number[] = [];
+  // A copy that is freed while the next one loads would hide that one's size.
+  const held: unknown[] = [];
   for (let load = 0; load < LOADS; load++) {
-    const beforeBytes = await liveBytes();
+    const beforeBytes = liveBytes();
     const beganMs = performance.now();
     const { registry, stop } = await fleet.load(`loader-${load}`);
     timesMs.push(performance.now() - beganMs);
     // A copy that is in use also has a view of each service.
     for (const name of registry.catalog().serviceNames()) registry.available(name);
-    megabytes.push(((await liveBytes()) - beforeBytes) / 1e6);
+    megabytes.push((liveBytes() - beforeBytes) / 1e6);
+    held.push(registry);
     await stop();
   }
+  held.length = 0;
   return { "loading a copy, ms": medianOf(timesMs), "heap of a copy, MB": medianOf(megabytes) };
 }
 
-async function liveBytes(): Promise<number> {
-  // A stopped registry is held until its last timer has run.
-  await sleep(200);
+function liveBytes(): number {
   setFlagsFromString("--expose-gc");
   runInNewContext("gc")();
   return process.memoryUsage().heapUsed;
