@@ -1,4 +1,4 @@
-// web.mjs NAME PORT: answers with its name. A POST to /fail or /recover changes what /health says.
+/** web.mjs NAME PORT: answers with its name. A POST to /fail or /recover changes what /health says. */
 import { createServer } from "node:http";
 
 const [name, port] = process.argv.slice(2);

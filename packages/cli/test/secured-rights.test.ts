@@ -50,7 +50,7 @@ test("H100, S0-74, S1-51: every route refuses a stranger and a user without its 
   const open: string[] = [];
   for (const [path, operations] of Object.entries(paths)) {
     for (const [method, { security }] of Object.entries(operations)) {
-      const line = `${method.toUpperCase()} ${path.replace(/{.*}/, "1")}`;
+      const line = `${method.toUpperCase()} ${path.replace(/{.*?}/g, "1")}`;
       if ((await send(leader, undefined, line)).status !== 401) open.push(line);
       const right = security?.[0].bearer[0];
       if (right === undefined) continue;

@@ -2,7 +2,12 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
-import { claimSchema, clusterEventSchema, watchMessageSchema } from "@caucus/api";
+import {
+  claimSchema,
+  clusterEventSchema,
+  serviceMessageSchema,
+  watchMessageSchema,
+} from "@caucus/api";
 import { type Client, createClient, parseClusterEvent, type Transport } from "@caucus/client";
 import { EVERY_CALL } from "./every-call.ts";
 import { withClient } from "./served-client.ts";
@@ -49,6 +54,14 @@ async function futureClient(): Promise<Client> {
     async send({ isDownload, method, url }) {
       const { pathname } = new URL(url);
       const header = (): undefined => undefined;
+      if (pathname === "/api/registry/watch") {
+        const service = JSON.stringify({
+          ...(futureOf(serviceMessageSchema) as object),
+          more: false,
+        });
+        const bytes = new Blob([`event: ${NEW}\ndata: {}\n\ndata: ${service}\n\n`]).stream();
+        return { status: 200, header, text: "", bytes };
+      }
       if (isDownload) return { status: 200, header, text: "", bytes: new Blob(["b"]).stream() };
       const matches = (path: string): boolean =>
         new RegExp(`^${path.replace(/\{.*?\}/g, "[^/]+")}$`).test(pathname);
@@ -117,11 +130,11 @@ const HONOURED: Readonly<Record<string, RegExp>> = {
   lock: /^(write|delete|transaction|bytes|json|session\.write)$/,
   session: /^(write|delete|transaction|bytes|json)$/,
   lease: /^(write|transaction\.put|bytes|json|session\.write)$/,
-  ttlMs: /^(lock|elect|lease|auth\.createToken\.wanted)$/,
+  ttlMs: /^(lock|elect|lease|register|auth\.createToken\.wanted)$/,
   revision: /^(get|readLocal|list|lease|setRetention\.change)$/,
   previous: /^(watch|transaction\.\w+)$/,
-  consistency: /^(list|backup)$/,
-  limit: /^(list|leases\.(show|list))$/,
+  consistency: /^(list|backup|discover|services\.(list|show|nodes|instancesOn|history))$/,
+  limit: /^(list|leases\.(show|list)|services\.history)$/,
   waitMs: /^(lock|elect)$/,
   force: /^(promote|removeMember)$/,
   from: /^watch$/,

@@ -4,6 +4,7 @@ import type { Client } from "@caucus/client";
 export type Call = (client: Client, options: never) => Promise<unknown>;
 
 const ENDPOINT = "http://node";
+const INSTANCE = { service: "s", id: "i" };
 
 async function first(items: AsyncIterable<unknown>): Promise<unknown> {
   for await (const item of items) return item;
@@ -74,6 +75,23 @@ export const EVERY_CALL: Readonly<Record<string, Call>> = {
   "leases.revoke": ({ leases }, options) => leases.revoke("7", options),
   "leases.show": ({ leases }, options) => leases.show("7", options),
   "leases.list": ({ leases }, options) => leases.list(options),
+  register: async (client, options) => (await client.register("s", options)).deregister(),
+  discover: (client, options) => client.discover("s", options),
+  balancer: async (client, options) => (await client.balancer("s", options)).close(),
+  "services.list": ({ services }, options) => services.list(options),
+  "services.show": ({ services }, options) => services.show("s", options),
+  "services.register": ({ services }, options) => services.register("s", options),
+  "services.deregister": ({ services }, options) => services.deregister(INSTANCE, options),
+  "services.heartbeat": ({ services }, options) => services.heartbeat(INSTANCE, options),
+  "services.setMaintenance": ({ services }, options) =>
+    services.setMaintenance(INSTANCE, "r", options),
+  "services.nodes": ({ services }, options) => services.nodes(options),
+  "services.instancesOn": ({ services }, options) => services.instancesOn("n", options),
+  "services.setNodeMaintenance": ({ services }, options) =>
+    services.setNodeMaintenance("n", "r", options),
+  "services.removeNode": ({ services }, options) => services.removeNode("n", options),
+  "services.history": ({ services }, options) => services.history(options),
+  "services.watch": async ({ services }, options) => first(services.watch(options)),
   "sessions.open": ({ sessions }, options) => sessions.open(options),
   "sessions.close": ({ sessions }, options) => sessions.close(1, options),
 };

@@ -74,7 +74,8 @@ describe("what a node tells of itself", () => {
       "\u0000",
       "9".repeat(400),
     ]) {
-      const { version, ...others } = readAdvertisement(() => bad);
+      const { failing = "", version, ...others } = readAdvertisement(() => bad);
+      assert.equal(failing, bad, "only the registry gives it a meaning");
       assert.deepEqual({ ...others, version: undefined }, { ...NOTHING }, JSON.stringify(bad));
       assert.ok(version === undefined || /^[\w.+-]+$/.test(version));
     }
