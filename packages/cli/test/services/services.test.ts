@@ -110,20 +110,16 @@ test("the commands change the registry, and print users' text as text", async ()
     agent.apiAddress,
   ]);
   await watch.saw(/has no instances/);
-  assert.equal(
-    (
-      await service(
-        "register cli\u202e --id c --port 80 --meta a=b=c --node node-1",
-        "--tag",
-        `a,${evil}`,
-      )
-    ).code,
-    0,
-  );
-  assert.deepEqual((await client.discover("cli\u202e"))[0]?.tags, [`a,${evil}`]);
+  const register = "register cli\u202e --id c --port 80 --meta a=b=c --node node-1";
+  assert.match((await service(register, "--tag", evil)).err, /--tag.*control character/);
+  assert.equal((await service(register, "--tag", "a,\u202e")).code, 0);
+  assert.deepEqual((await client.discover("cli\u202e"))[0]?.tags, ["a,\u202e"]);
   assert.match((await service("deregister cli\u202e --id c")).err, /no instance "c".*--node/);
   await service("maintenance cli\u202e --id c --node node-1 --reason disk");
-  await client.services.register("cli\u202e", { checks: [{ ttlMs: 60_000, status: "passing" }] });
+  await client.services.register("cli\u202e", {
+    tags: [evil],
+    checks: [{ ttlMs: 60_000, status: "passing" }],
+  });
   await client.services.heartbeat(
     { service: "cli\u202e", id: "cli\u202e" },
     { status: "warning", output: evil },
