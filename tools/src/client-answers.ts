@@ -20,6 +20,7 @@ import {
   grantLeaseSchema,
   heartbeatSchema,
   listLeasesSchema,
+  listLocksSchema,
   listNodesSchema,
   listQuotasSchema,
   listRolesSchema,
@@ -32,6 +33,7 @@ import {
   ownNodeSchema,
   readyzSchema,
   registerSchema,
+  reportsSchema,
   retentionSchema,
   revokeLeaseSchema,
   revokeTokenSchema,
@@ -88,6 +90,7 @@ const STATE_INTERFACES: Interfaces = [
   ["Claim", claimSchema],
   ["Holder", lock.properties.holder],
   ["LockView", lock],
+  ["LockPage", listLocksSchema.response[200]],
 ];
 
 const CLUSTER_INTERFACES: Interfaces = [
@@ -104,6 +107,7 @@ const CLUSTER_INTERFACES: Interfaces = [
   ["MembersAnswer", members],
   ["MembershipReceipt", addLearnerSchema.response[200]],
   ["Explanation", explainSchema.response[200]],
+  ["MemberReport", reportsSchema.response[200].properties.members.items],
   ["NodeReadiness", readyzSchema.response[200]],
   ["BackupView", backupStatusSchema.response[200]],
 ];

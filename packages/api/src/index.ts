@@ -67,6 +67,7 @@ export {
   grantLeaseSchema,
   keepAliveSchema,
   listLeasesSchema,
+  listLocksSchema,
   revokeLeaseSchema,
   showLeaseSchema,
 } from "./leases.ts";
@@ -92,6 +93,7 @@ export {
   registryIndexSchema,
   registryPresenceSchema,
 } from "./registry-feed.ts";
+export { reportsSchema } from "./reports.ts";
 export {
   caSchema,
   INVITATION_TTL_MS,

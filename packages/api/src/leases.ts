@@ -132,3 +132,32 @@ export const revokeLeaseSchema = {
     ...problemResponses,
   },
 } as const;
+
+export const listLocksSchema = {
+  tags: ["locks"],
+  summary: "List the locks and elections that are held, in order of their names.",
+  description: "Also takes the right to read all keys.",
+  querystring: bodyOf([], {
+    after: { type: "string", description: "`next` of the previous page." },
+    limit: { ...limit, description: `Maximum number of locks. ${limit.description}` },
+    timeout_ms: timeoutMsSchema,
+  }),
+  response: {
+    200: {
+      description: "One page of the list.",
+      ...answerOf({
+        locks: {
+          type: "array",
+          items: answerOf({
+            name: { type: "string" },
+            name_encoding: encoding,
+            lease: { ...id, description: "That of the holder." },
+            waiters: { type: "integer" },
+          }),
+        },
+        next: { type: ["string", "null"], description: "Null on the last page." },
+      }),
+    },
+    ...problemResponses,
+  },
+} as const;

@@ -63,6 +63,7 @@ export const CALL_RULES: AllRules = {
     elect: ["write", _, _, _, LOCK],
     observe: ["immediate", _, options("onInterrupted")],
     showLock: ["read", _, CALL],
+    listLocks: ["read", options("after", "limit")],
   },
   history: {
     retention: ["read", CALL],
@@ -75,6 +76,7 @@ export const CALL_RULES: AllRules = {
     health: ["read", _, CALL],
     members: ["read", CALL],
     explain: ["read", CALL],
+    reports: ["read", CALL],
     addLearner: ["write", _, options("rpcAddress", "wait")],
     promote: ["write", _, options("force")],
     removeMember: ["write", _, options("force")],

@@ -4,15 +4,17 @@ import { type ClusterView, readClusterView, readKnownMembers } from "./answers/a
 import {
   type Explanation,
   type KnownMember,
+  type MemberReport,
   type MembershipPolicy,
   type MembershipReceipt,
   type NodeReadiness,
   readExplanation,
+  readMemberReport,
   readMembershipPolicy,
   readMembershipReceipt,
   readNodeReadiness,
 } from "./answers/cluster-answers.ts";
-import { boolean, fieldOf, type Read } from "./answers/json.ts";
+import { boolean, fieldOf, listOf, type Read } from "./answers/json.ts";
 import { type CallOptions, timeoutOf } from "./client-config.ts";
 import { type ApiRequest, attempt } from "./requests/attempt.ts";
 import { CLUSTER, type RequestLoop } from "./requests/request-loop.ts";
@@ -53,6 +55,8 @@ export interface ClusterCalls {
   members(options?: CallOptions): Promise<readonly KnownMember[]>;
   /** Explains the state of the cluster in words, as one of the nodes sees it. */
   explain(options?: CallOptions): Promise<Explanation>;
+  /** What each member says about itself: its lag, its disk, its counters and its warnings. */
+  reports(options?: CallOptions): Promise<readonly MemberReport[]>;
   /** Makes a running node a learner: it receives the log but has no vote. */
   addLearner(id: number, options?: LearnerOptions): Promise<MembershipReceipt>;
   /** Turns a learner that has caught up into a voter. */
@@ -88,6 +92,7 @@ export function clusterCallsOf(loop: RequestLoop): ClusterCalls {
     cluster: (call) => loop.run({ safety: "read", ...CLUSTER, read: readClusterView }, call),
     members: (call) => loop.run({ safety: "read", ...MEMBERS, read: readKnownMembers }, call),
     explain: (call) => loop.run({ safety: "read", ...EXPLAIN, read: readExplanation }, call),
+    reports: (call) => loop.run({ safety: "read", ...REPORTS, read: readReports }, call),
     status: async (endpoint, call) => readClusterView(await askOnce(endpoint, CLUSTER, call), ""),
     health: async (endpoint, call) => readNodeReadiness(await askOnce(endpoint, READY, call), ""),
     async addLearner(id, { rpcAddress, wait = false, ...call } = {}): Promise<MembershipReceipt> {
@@ -119,5 +124,8 @@ function forced(id: number, force = false): AdminBodies["promote"] {
 
 const MEMBERS: ApiRequest = { method: "GET", path: "/members" };
 const EXPLAIN: ApiRequest = { method: "GET", path: "/api/cluster/explain" };
+const REPORTS: ApiRequest = { method: "GET", path: "/api/cluster/reports" };
+const readReports: Read<readonly MemberReport[]> = (json) =>
+  listOf(readMemberReport)(fieldOf(json, "members"), "members");
 /** A node responds with 503 when it is not ready. */
 const READY: ApiRequest = { method: "GET", path: "/readyz", answers: [503] };

@@ -150,7 +150,9 @@ function isSuccess({ path, responses }: OpenApiOperation, status: number): boole
   const lacksSecret = /^\/api\/(ca$|secrets$|auth\/)/.test(path) && [404, 409].includes(status);
   // The same for a registry: services.test.ts holds their answers against the document.
   const lacksRegistry = /^\/api\/(services|registry)\b/.test(path) && status === 503;
-  return status < 300 || isUpgrade || lacksSecret || lacksRegistry;
+  // And for what only a real member knows: the test with a real node reaches these.
+  const lacksMember = ["/api/cluster/reports", "/api/locks"].includes(path) && status === 503;
+  return status < 300 || isUpgrade || lacksSecret || lacksRegistry || lacksMember;
 }
 
 /** Made ten at a time, since most operations need only a few. */

@@ -85,7 +85,14 @@ export {
   readLease,
 } from "./core/leases/lease-records.ts";
 export { describeUnknownLevel, readLevelReports, readStateLevel } from "./core/level-commands.ts";
-export { claimKey, claimRange, type LockReading, readLock } from "./core/locks/lock-queue.ts";
+export {
+  claimKey,
+  claimRange,
+  type LockListing,
+  type LockReading,
+  listLocks,
+  readLock,
+} from "./core/locks/lock-queue.ts";
 export { PAUSED_LABELS_MAX, readMembershipPolicy } from "./core/membership-commands.ts";
 export { newerContentOf } from "./core/newer-content.ts";
 export { PendingState } from "./core/pending-state.ts";

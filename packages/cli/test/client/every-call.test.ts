@@ -134,7 +134,7 @@ const HONOURED: Readonly<Record<string, RegExp>> = {
   revision: /^(get|readLocal|list|lease|setRetention\.change)$/,
   previous: /^(watch|transaction\.\w+)$/,
   consistency: /^(list|backup|discover|services\.(list|show|nodes|instancesOn|history))$/,
-  limit: /^(list|leases\.(show|list)|services\.history)$/,
+  limit: /^(list|listLocks|leases\.(show|list)|services\.history)$/,
   waitMs: /^(lock|elect)$/,
   force: /^(promote|removeMember)$/,
   from: /^watch$/,

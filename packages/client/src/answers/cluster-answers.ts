@@ -441,6 +441,87 @@ export const readExplanation: Read<Explanation> = objectOf({
   upgrade: ["upgrade", listOf(text)],
 });
 
+export interface MemberReport {
+  readonly id: number;
+  /** Whether it has answered within a second. */
+  readonly answers: boolean;
+  /** Undefined also for a member of 0.2.0. */
+  readonly report:
+    | {
+        /** The last entry that it has applied. */
+        readonly appliedIndex: number;
+        /** The latest one that it has. */
+        readonly revision: number;
+        /** Linearizable reads that it has served. */
+        readonly reads: number;
+        /** Batches that it has committed as the leader. */
+        readonly commits: number;
+        /** The sum of their times, in microseconds. */
+        readonly commitMicros: number;
+        /** Batches that it has written to its disk. */
+        readonly syncs: number;
+        /** The sum of their times, in microseconds. */
+        readonly syncMicros: number;
+        /** Undefined if it stores nothing on a disk. */
+        readonly disk:
+          | {
+              readonly state: "ok" | "low" | "full" | "exhausted";
+              /** Of the file system. */
+              readonly sizeBytes: number;
+              /** Room for the database. */
+              readonly freeBytes: number;
+            }
+          | undefined;
+        /** Its findings, in sentences. */
+        readonly warnings: readonly string[];
+        /** The last 32 elections and changes of members that it has seen, newest last. */
+        readonly events: readonly {
+          /** In ms since 1970. */
+          readonly atMs: number;
+          readonly text: string;
+        }[];
+      }
+    | undefined;
+}
+export const readMemberReport: Read<MemberReport> = objectOf({
+  id: ["id", number],
+  answers: ["answers", boolean],
+  report: [
+    "report",
+    optional(
+      objectOf({
+        appliedIndex: ["applied_index", number],
+        revision: ["revision", number],
+        reads: ["reads", number],
+        commits: ["commits", number],
+        commitMicros: ["commit_micros", number],
+        syncs: ["syncs", number],
+        syncMicros: ["sync_micros", number],
+        disk: [
+          "disk",
+          optional(
+            objectOf({
+              state: ["state", oneOf("ok", "low", "full", "exhausted")],
+              sizeBytes: ["size_bytes", number],
+              freeBytes: ["free_bytes", number],
+            }),
+          ),
+        ],
+        warnings: ["warnings", listOf(text)],
+        events: [
+          "events",
+          listOf(
+            objectOf({
+              atMs: ["at_ms", number],
+              text: ["text", text],
+            }),
+          ),
+        ],
+      }),
+    ),
+  ],
+});
+
 /** Whether the node can serve every request. */
 export interface NodeReadiness {
   readonly ready: boolean;

@@ -388,3 +388,30 @@ export const readLockView: Read<LockView> = objectOf({
   waiters: ["waiters", number],
   revision: ["revision", number],
 });
+
+/** One page of the list. */
+export interface LockPage {
+  readonly locks: readonly {
+    readonly name: string;
+    readonly nameEncoding: "utf-8" | "base64";
+    /** That of the holder. */
+    readonly lease: string;
+    readonly waiters: number;
+  }[];
+  /** Undefined on the last page. */
+  readonly next: string | undefined;
+}
+export const readLockPage: Read<LockPage> = objectOf({
+  locks: [
+    "locks",
+    listOf(
+      objectOf({
+        name: ["name", text],
+        nameEncoding: ["name_encoding", oneOf("utf-8", "base64")],
+        lease: ["lease", text],
+        waiters: ["waiters", number],
+      }),
+    ),
+  ],
+  next: ["next", optional(text)],
+});

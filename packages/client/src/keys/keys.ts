@@ -63,7 +63,11 @@ const RULES: CallRules<Keys> = {
   delete: ["write", _, options("lock", "session")],
   get: ["read", _, options("revision")],
   readLocal: ["read", _, options("revision")],
-  list: ["read", _, options("revision", "limit", "after", "afterEncoding", "consistency")],
+  list: [
+    "read",
+    _,
+    options("revision", "limit", "after", "afterEncoding", "consistency", "keysOnly"),
+  ],
   transaction: ["immediate", _, { names: [] }],
   watch: ["immediate", _, options("from", "until", "only", "previous", "onInterrupted")],
   mirror: ["read", _, options("onChange", "onInterrupted")],

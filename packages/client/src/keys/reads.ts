@@ -31,6 +31,8 @@ export interface ListOptions extends ReadOptions {
   readonly after?: string | undefined;
   /** The `keyEncoding` of that key. Default `utf-8`. */
   readonly afterEncoding?: "utf-8" | "base64" | undefined;
+  /** Leaves the values empty. Only for keys that are read as text or bytes. Default false. */
+  readonly keysOnly?: boolean;
   /** Default `linearizable`; `local` reads what one of the nodes has applied so far. */
   readonly consistency?: "linearizable" | "local";
 }
@@ -51,11 +53,12 @@ export function readPage(
   prefix: string,
   options: ListOptions = {},
 ): Promise<PageAnswer> {
-  const { after, afterEncoding, consistency, limit, revision } = options;
+  const { after, afterEncoding, consistency, keysOnly, limit, revision } = options;
   const query = {
     ...{ prefix, after, consistency },
     // Nodes of 0.1.0 do not know this parameter, and have only keys that are text.
     after_encoding: afterEncoding === "utf-8" ? undefined : afterEncoding,
+    keys_only: keysOnly ? "true" : undefined,
     limit: limit?.toString(),
     revision: revision?.toString(),
   } satisfies ListQuery;

@@ -1,7 +1,13 @@
 /** Runs the work of a program while it holds a lock, or leads. */
 import { CaucusError } from "@caucus/base";
 import { number, objectOf } from "../answers/json.ts";
-import type { Claim, Holder, LockView } from "../answers/state-answers.ts";
+import {
+  type Claim,
+  type Holder,
+  type LockPage,
+  type LockView,
+  readLockPage,
+} from "../answers/state-answers.ts";
 import { options as callOptions, checkFields } from "../call-options.ts";
 import type { CallOptions } from "../client-config.ts";
 import { isPassing } from "../requests/failures.ts";
@@ -57,6 +63,10 @@ export interface Locks {
   observe(name: string, options?: LastingOptions): AsyncIterable<Holder | undefined>;
   /** Who holds a lock or leads now, and how many wait. */
   showLock(name: string, options?: CallOptions): Promise<LockView>;
+  /** One page of the locks that are held. `after` is the `next` of the previous one. */
+  listLocks(
+    options?: CallOptions & { readonly after?: string | undefined; readonly limit?: number },
+  ): Promise<LockPage>;
 }
 
 const readRevision = objectOf({ revision: ["revision", number] });
@@ -83,6 +93,11 @@ export function locksOf(loop: RequestLoop): Locks {
     elect,
     lock: (name, work, options) => elect(name, "", work, options),
     observe: (name, options) => observeHolder(loop, name, options),
+    listLocks: ({ after, limit, ...call } = {}) =>
+      loop.run(
+        stateRequest("read", "GET /api/locks", readLockPage, { query: { after, limit } }),
+        call,
+      ),
     showLock: (name, call) => showLock(loop, name, call),
   };
 }

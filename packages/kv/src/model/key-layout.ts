@@ -126,6 +126,7 @@ export const NODE_BOUNDS: KeyBounds = boundsOf(NODE);
 export const EXPIRY_BOUNDS: KeyBounds = boundsOf(EXPIRY);
 export const LEASE_BOUNDS: KeyBounds = boundsOf(LEASE);
 export const PLACE_BOUNDS: KeyBounds = boundsOf(PLACE);
+export const QUEUE_BOUNDS: KeyBounds = boundsOf(QUEUE);
 const DATA_BOUNDS: KeyBounds = boundsOf(DATA);
 const VERSION_BOUNDS: KeyBounds = boundsOf(VERSION);
 
@@ -277,6 +278,11 @@ export function attachmentsEnd(lease: bigint): Uint8Array {
 
 export function queueKey(lock: Uint8Array): Uint8Array {
   return prefixedKey(QUEUE, lock);
+}
+
+/** Returns the name of the lock within a key from `queueKey`, as a view. */
+export function queueLock(stateKey: Uint8Array): Uint8Array {
+  return stateKey.subarray(1);
 }
 
 export function placeKey(lease: bigint, lock: Uint8Array): Uint8Array {

@@ -21,6 +21,7 @@ import type {
   PolicyRequest,
   RemovalRequest,
 } from "../api/kv-service.ts";
+import type { MemberReport } from "../api/member-report.ts";
 import type {
   ComparedHashes,
   ComparedSpan,
@@ -62,7 +63,8 @@ export interface AdminCalls {
     { readonly index: number }
   >;
   readonly "compare-history": Call<HashReport, ComparedHashes>;
-  /** The only call that any member answers. */
+  /** Any member answers these two. */
+  readonly "report-member": Call<{ readonly key: string }, MemberReport>;
   readonly "digest-keys": Call<DigestRequest, { readonly digest: string }>;
   readonly "report-disk": Call<DiskReport, DiskOrders>;
 }
@@ -96,6 +98,10 @@ const lease: Field = {
 const diskState: Field = {
   allowed: `one of ${DISK_STATES.join(", ")}`,
   accepts: (value) => DISK_STATES.some((state) => state === value),
+};
+const time: Field = {
+  allowed: "a time in ms",
+  accepts: (value) => typeof value === "number" && value >= 0,
 };
 const keys = (countMax: number): Field => listOf("keys", key, countMax);
 const texts: Field = listOf("strings", text, 1_000);
@@ -159,6 +165,15 @@ const FIELDS: {
   },
   "lease-time": { request: { lease }, result: { remainingMs: index } },
   "renew-presences": { request: { nodes: texts }, result: { index } },
+  "report-member": {
+    request: { key },
+    result: {
+      ...{ appliedIndex: index, revision: index, reads: index, warnings: texts },
+      ...{ commits: index, commitMs: time, syncs: index, syncMs: time },
+      disk: optional(objectOf("a disk", { state: diskState, sizeBytes: index, freeBytes: index })),
+      events: listOf("events", objectOf("an event", { atMs: index, text }), 100),
+    },
+  },
   "digest-keys": {
     request: { cluster: key, revision: index, from: text, to: optional(text) },
     result: { digest: sha256 },

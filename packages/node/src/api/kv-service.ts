@@ -18,6 +18,7 @@ import type {
 import type { Configuration, LogIndex, Member, MemberKey, Term } from "@caucus/raft";
 import type { KeyWatch, WatchRequest, WatchSink } from "./key-watch.ts";
 import type { Leases } from "./lease-service.ts";
+import type { MemberSurvey } from "./member-report.ts";
 
 /**
  * `linearizable`: sees every write acknowledged before the call. `local`: sees what this node has
@@ -349,6 +350,8 @@ export interface ClusterAdministration {
   knownNodes(): readonly KnownNode[];
   /** Explains the state of the cluster in sentences. Asks the leader if there is one. */
   explain(): Promise<Explanation>;
+  /** Asks every member about itself. Takes a second at most, and needs no leader. */
+  survey?(): Promise<readonly MemberSurvey[]>;
   /**
    * Deletes log entries up to `upTo`. The default, which is also the maximum, is the last entry
    * that is both applied and durable on this node. Returns the index up to which entries have been

@@ -1,3 +1,5 @@
+import type { LockListing } from "@caucus/kv";
+
 /** What clients can do with leases, apart from the commands `grant-lease` and `end-lease`. */
 export interface Leases {
   /**
@@ -10,6 +12,8 @@ export interface Leases {
   getLease(lease: bigint, keys: LeaseKeys, options?: LeaseOptions): Promise<LeaseReading>;
   /** The first leases with ids above `after`, in ascending order; at most `limit` (1 to 1,000). */
   listLeases(after: bigint, limit: number, options?: LeaseOptions): Promise<LeaseListing>;
+  /** The same for the locks that leases hold, in the order of their names. */
+  listLocks?(after: Uint8Array, limit: number, options?: LeaseOptions): Promise<LockListing>;
 }
 
 export interface LeaseOptions {

@@ -1,9 +1,11 @@
+import type { MemberReport } from "../api/member-report.ts";
 import { LeaseKeeper } from "../leases/lease-keeper.ts";
 import { Autopilot } from "../membership/autopilot/autopilot.ts";
 import type { AutopilotLimits } from "../membership/autopilot/autopilot-options.ts";
 import { AddressScout } from "../membership/join/address-scout.ts";
 import { JoinLoop } from "../membership/join/join-loop.ts";
 import type { Joiner } from "../membership/join/joiner.ts";
+import { MemberEvents } from "../membership/member-reports.ts";
 import { ClusterMonitor } from "../membership/split-brain/cluster-monitor.ts";
 import type { YieldTo } from "../membership/split-brain/ended-clusters.ts";
 import { LeaderRouting } from "../replica/leader-routing.ts";
@@ -29,6 +31,8 @@ export interface ActiveMember extends MemberContext {
   readonly clocks: ClockMonitor;
   readonly leases: LeaseKeeper;
   readonly disk: DiskKeeper;
+  readonly events: MemberEvents;
+  readonly report: () => MemberReport;
   readonly presencesRenewed: (nodes: readonly string[]) => void;
 }
 
@@ -39,6 +43,7 @@ export interface ActiveMemberParts extends Omit<MemberContext, "routing" | "time
   readonly stalls: StallMonitor;
   readonly limits: AutopilotLimits;
   readonly yieldTo: YieldTo;
+  readonly report: () => MemberReport;
   readonly presencesRenewed: ActiveMember["presencesRenewed"];
   readonly whyRefused: () => ServiceRefusal | undefined;
 }
@@ -98,5 +103,17 @@ export function createActiveMember(parts: ActiveMemberParts): ActiveMember {
     level,
     new HistoryKeeper(context),
   ];
-  return { ...context, jobs, autopilot, clocks, comparison, disk, joinLoop, leases, rivals };
+  const events = new MemberEvents();
+  return {
+    ...context,
+    jobs,
+    events,
+    autopilot,
+    clocks,
+    comparison,
+    disk,
+    joinLoop,
+    leases,
+    rivals,
+  };
 }

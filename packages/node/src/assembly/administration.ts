@@ -62,7 +62,10 @@ export class Administration {
       // An explanation changes nothing, so it does no harm if it comes late.
       if (method !== "explain") refuseLate(clock, deadlineMs);
       const active = require();
-      const canAnswer = method === "digest-keys" || active.routing.route.kind === "self";
+      const canAnswer =
+        method === "digest-keys" ||
+        method === "report-member" ||
+        active.routing.route.kind === "self";
       if (!canAnswer) throw replyError({ kind: "not-leader" });
       const result = JSON.stringify(await run(active, method, input, deadlineMs));
       return { kind: "done", result, appliedIndex: active.raft.status().appliedIndex };
@@ -176,6 +179,10 @@ const RUNNERS: Runners = {
   "renew-presences": async ({ presencesRenewed, state }, { nodes }) => {
     presencesRenewed(nodes);
     return { index: readRegistryHead(state).index };
+  },
+  "report-member": async ({ report, self }, { key }) => {
+    if (key !== self.key) throw new CaucusError("not_found", "another node has this address now");
+    return report();
   },
   "report-disk": async ({ disk }, report) => disk.answer(report),
   "compare-history": async ({ comparison }, report) => comparison.answer(report),

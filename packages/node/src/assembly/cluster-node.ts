@@ -122,7 +122,7 @@ export class ClusterNode implements RunningNode {
       ...{ joiner, slices, surrender: this.#surrender, ended, former, views, registry },
       gossip: () => this.gossip?.members() ?? [],
       isLinkedTo: (cluster) => this.gossip?.isLinkedTo?.(cluster) === true,
-      committed: (latencyMs) => this.metrics.committed(latencyMs),
+      ...{ meter: this.metrics, warnings: () => this.service.readiness().reasons },
       applied: () => {
         this.access.changed();
         watches.changed();

@@ -9,7 +9,9 @@ import {
   encodeCommand,
   encodePrincipal,
   type KeyRange,
+  type LockListing,
   type LockReading,
+  listLocks,
   listNodes,
   type MembershipPolicy,
   newerContentOf,
@@ -53,9 +55,11 @@ import type {
   LeaseReading,
   LeaseRenewal,
 } from "../api/lease-service.ts";
+import type { MemberSurvey } from "../api/member-report.ts";
 import { checkLease, leaseListing, leaseReading, unknownLease } from "../leases/lease-reads.ts";
 import { Renewals } from "../leases/renewals.ts";
 import { explainFrom } from "../membership/explain-from.ts";
+import { surveyMembers } from "../membership/member-reports.ts";
 import type { ListViews } from "../replica/list-views.ts";
 import { nodeReadiness, nodeStatus, type StatusView } from "../replica/node-status.ts";
 import {
@@ -257,6 +261,15 @@ export class MemberService implements KvService {
     return this.#reads.read(options, "long", () => leaseListing(state, after, limit));
   }
 
+  async listLocks(
+    after: Uint8Array,
+    limit: number,
+    options: LeaseOptions = {},
+  ): Promise<LockListing> {
+    checkLimit(limit, 1);
+    return this.#reads.read(options, "long", () => listLocks(this.#parts.state, after, limit));
+  }
+
   watch(request: WatchRequest, sink: WatchSink): KeyWatch {
     checkWatch(request);
     return this.#parts.watches.open(request, sink);
@@ -327,6 +340,11 @@ export class MemberService implements KvService {
     const timeoutMs = stretchedMs(LEADERSHIP_TIMEOUT_MS, electionTimeoutMs);
     // H170: ask again afterwards, because a successor would confirm the read too.
     return this.#reads.read({ timeoutMs }, "watching", leads).catch(() => false);
+  }
+
+  async survey(): Promise<readonly MemberSurvey[]> {
+    const active = this.#parts.active();
+    return active === undefined ? [] : await surveyMembers(active);
   }
 
   membership(): MembershipView {

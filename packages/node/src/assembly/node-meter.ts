@@ -1,5 +1,7 @@
+import { currentRevision } from "@caucus/kv";
 import { type EntryStages, type LogIndex, memberOf } from "@caucus/raft";
 import type { OpenedStorage } from "@caucus/storage";
+import type { MemberReport } from "../api/member-report.ts";
 import type { NodeCounts, NodeMetrics, NodeObserver, PeerInflight } from "../api/node-metrics.ts";
 import type { RaftMember } from "../replica/raft-member.ts";
 import type { NodeRpc } from "../runtime/node-rpc.ts";
@@ -12,6 +14,7 @@ export class NodeMeter implements NodeMetrics {
   readonly #active: () => ActiveMember | undefined;
   readonly #rpc: Pick<NodeRpc, "connections" | "connectionsSlowed">;
   readonly #watches: Pick<WatchHub, "counts">;
+  readonly #totals = { commits: 0, commitMs: 0, syncs: 0, syncMs: 0 };
   #observer: NodeObserver | undefined;
 
   /** `active` returns undefined while the node belongs to no cluster. */
@@ -25,6 +28,11 @@ export class NodeMeter implements NodeMetrics {
     this.#active = active;
     this.#rpc = rpc;
     this.#watches = watches;
+    storage.meter?.observe((durationMs) => {
+      this.#totals.syncs++;
+      this.#totals.syncMs += durationMs;
+      this.#observer?.synced(durationMs);
+    });
   }
 
   counts(): NodeCounts {
@@ -55,12 +63,26 @@ export class NodeMeter implements NodeMetrics {
 
   observe(observer: NodeObserver): void {
     this.#observer = observer;
-    this.#storage.meter?.observe((durationMs) => observer.synced(durationMs));
   }
 
   /** Called by the Raft driver. */
   committed(latencyMs: number): void {
+    this.#totals.commits++;
+    this.#totals.commitMs += latencyMs;
     this.#observer?.committed(latencyMs);
+  }
+
+  report({ events, raft, state }: ActiveMember, warnings: readonly string[]): MemberReport {
+    const disk = this.#storage.space?.reading;
+    return {
+      ...{ appliedIndex: raft.driver.view().appliedIndex, revision: currentRevision(state) },
+      ...{ reads: raft.driver.counts().reads.ready, ...this.#totals, warnings, events: events.all },
+      disk: disk && {
+        state: disk.state,
+        sizeBytes: disk.sizeBytes,
+        freeBytes: Math.max(0, disk.free.bytes),
+      },
+    };
   }
 }
 

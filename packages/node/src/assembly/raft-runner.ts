@@ -21,6 +21,7 @@ import type { TimeSlices } from "../runtime/time-slices.ts";
 import { withinRoom } from "../upkeep/disk/within-room.ts";
 import { type ActiveMember, createActiveMember } from "./active-member.ts";
 import type { Lifecycle } from "./lifecycle.ts";
+import type { NodeMeter } from "./node-meter.ts";
 import type { NodeConfig } from "./node-options.ts";
 import type { NodeRegistryHost } from "./registry-host.ts";
 
@@ -44,7 +45,8 @@ export interface RaftRunnerParts {
   readonly gossip: () => readonly GossipedNode[];
   /** See `GossipService.isLinkedTo`. */
   readonly isLinkedTo: (cluster: string) => boolean;
-  readonly committed: (latencyMs: number) => void;
+  readonly meter: Pick<NodeMeter, "committed" | "report">;
+  readonly warnings: () => readonly string[];
   /** Called when the state has changed. */
   readonly applied: () => void;
   /**
@@ -119,7 +121,7 @@ export class RaftRunner {
 
   #activate(cluster: ClusterId): ActiveMember {
     const { config, context, deadlines, gossip, isLinkedTo, joiner, lifecycle } = this.#parts;
-    const { committed, rpc, slices, stalls, storage, runtime } = this.#parts;
+    const { meter, rpc, slices, stalls, storage, runtime } = this.#parts;
     const { logger, self } = context;
     const { autopilot: limits, join, stateLevel } = config;
     const { identity, logStore, stateStore } = storage;
@@ -133,7 +135,8 @@ export class RaftRunner {
     );
     const raft: RaftMember = new RaftMember({
       ...{ self, cluster, startCounter, logStore, stateStore, stateLevel, transport, logger },
-      ...{ committed, runtime },
+      runtime,
+      committed: (latencyMs) => meter.committed(latencyMs),
       logState: this.#logState,
       raftConfig: config.raft,
       driverConfig: config.raftDriver,
@@ -147,7 +150,7 @@ export class RaftRunner {
       },
       poisoned: (error) => this.#raftFailed(error),
     });
-    const active = createActiveMember({
+    const active: ActiveMember = createActiveMember({
       ...context,
       ...{ raft, transport, applied, deadlines, identity, stateLevel, gossip, join, joiner },
       ...{ isLinkedTo, limits, slices, stalls },
@@ -155,6 +158,7 @@ export class RaftRunner {
       state: stateStore,
       space: storage.space,
       identify: this.#identify,
+      report: () => meter.report(active, this.#parts.warnings()),
       presencesRenewed: (nodes) => this.#parts.registry.renewed(nodes),
       whyRefused: () => lifecycle.whyRefused(),
       yieldTo: (to, members) => this.#yieldTo(to, members),
@@ -212,6 +216,12 @@ export class RaftRunner {
     receipts.forget(configuration.removed);
     transport.setPeers(configuration.members);
     lifecycle.background(former.note(configuration));
+    active.events.note(
+      raft.driver.view().term,
+      raft.leader()?.label,
+      configuration,
+      active.clock.wallMs(),
+    );
     autopilot.changed();
     routing.changed();
   }

@@ -5,6 +5,7 @@ import {
   claimRange,
   encodeCommand,
   type KeyRange,
+  type LockListing,
   type LockReading,
   mayKnowLeasedKey,
   onKeys,
@@ -59,6 +60,8 @@ const REFUSED_IN_APPLY: ReadonlySet<ErrorCode> = new Set([
   "permission_denied",
   "quota_exceeded",
 ]);
+
+const NO_LOCKS: LockListing = { locks: [], next: undefined };
 
 /** Implemented, and described, by `CheckedCaller`. */
 interface Authorizer extends Pick<Caller, "hold" | "require"> {
@@ -210,6 +213,18 @@ export class CheckedService implements KeyValues, Leases {
   listLeases(after: bigint, limit: number, options?: LeaseOptions): Promise<LeaseListing> {
     return this.#read([toHave("leases:manage")], () =>
       this.#service.listLeases(after, limit, options),
+    );
+  }
+
+  /** The names of locks are those of keys. */
+  listLocks(after: Uint8Array, limit: number, options?: LeaseOptions): Promise<LockListing> {
+    const demands = [
+      toHave("leases:manage"),
+      onKeys("read", { from: new Uint8Array(0), to: undefined }),
+    ];
+    return this.#read(
+      demands,
+      async () => (await this.#service.listLocks?.(after, limit, options)) ?? NO_LOCKS,
     );
   }
 

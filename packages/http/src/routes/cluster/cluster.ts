@@ -18,7 +18,7 @@ import type {
   NodeStatus,
 } from "@caucus/node";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { SWAGGER_UI_PREFIX } from "../../hooks/browser-guard.ts";
+import { DASHBOARD_PATH, SWAGGER_UI_PREFIX } from "../../hooks/browser-guard.ts";
 import { type RouteContext, raftStatus } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { gossipStateAnswer } from "./gossip-state.ts";
@@ -37,13 +37,14 @@ export function registerClusterRoutes(
   app: TypedApp,
   { administration, config, dialects, node }: RouteContext,
 ): void {
-  const { gossip, slices } = config;
+  const { dashboard, gossip, slices } = config;
+  const links = dashboard === undefined ? LINKS : { dashboard: DASHBOARD_PATH, ...LINKS };
   const state =
     gossip !== undefined && dialects.some(({ isOfGossip }) => isOfGossip)
-      ? gossipStateAnswer(gossip, slices, () => {
-          const { links, ...raft } = summaryBody(node.status(), gossip);
-          return { raft, links };
-        })
+      ? gossipStateAnswer(gossip, slices, () => ({
+          raft: summaryBody(node.status(), gossip),
+          links,
+        }))
       : undefined;
   app.get("/api/cluster", { access: "cluster:view", schema: clusterSchema }, async () =>
     clusterState(node, administration, gossip),
@@ -55,7 +56,7 @@ export function registerClusterRoutes(
     "/",
     { access: "gossip:read", schema: rootSchema, onRequest: redirectBrowsers },
     async (_request, reply) => {
-      if (state === undefined) return summaryBody(node.status(), gossip);
+      if (state === undefined) return { ...summaryBody(node.status(), gossip), links };
       return reply.type("application/json; charset=utf-8").send(await state.get());
     },
   );
@@ -87,16 +88,15 @@ export function clusterState(
 function summaryBody(
   status: NodeStatus | AgentStatus,
   gossip: GossipService | undefined,
-): SummaryBody {
+): Omit<SummaryBody, "links"> {
   if (status.state === "gossip-only") {
-    return { cluster_id: null, node_id: null, leader: null, members: [], links: LINKS };
+    return { cluster_id: null, node_id: null, leader: null, members: [] };
   }
   return {
     cluster_id: status.cluster ?? null,
     node_id: status.label,
     leader: status.leader?.label ?? null,
     members: membersBody(status, gossip),
-    links: LINKS,
   };
 }
 

@@ -4,12 +4,12 @@
  * reads: a scan from the front would have to pass what all earlier holders have left in storage.
  */
 import { DecodeError, encodeUtf8, latin1 } from "@caucus/base";
-import { placeKey, queueKey } from "../../model/key-layout.ts";
-import { type KeyRange, prefixEnd } from "../../model/key-range.ts";
+import { placeKey, QUEUE_BOUNDS, queueKey, queueLock } from "../../model/key-layout.ts";
+import { type KeyRange, keyAfter, prefixEnd } from "../../model/key-range.ts";
 import type { FencingToken } from "../../model/lock-command.ts";
 import type { KeyEntry } from "../../model/record.ts";
 import type { PlaceRecord, QueueRecord } from "../../model/state-records.ts";
-import type { PointReader } from "../../model/state-store.ts";
+import type { PointReader, StateReader } from "../../model/state-store.ts";
 import { PLACE_RECORD, QUEUE_RECORD } from "../../wire/lock-codec.ts";
 import { getRecord } from "../keys/key-records.ts";
 import type { PendingState } from "../pending-state.ts";
@@ -138,4 +138,28 @@ export function readLock(reader: PointReader, lock: Uint8Array): LockReading {
 /** K72: whether exactly this claim holds this lock. Takes two point reads. */
 export function holdsLock(reader: PointReader, { lock, token }: FencingToken): boolean {
   return readPlace(reader, lock, readQueue(reader, lock).first)?.token === token;
+}
+
+export interface LockListing {
+  readonly locks: readonly {
+    readonly lock: Uint8Array;
+    readonly lease: bigint;
+    readonly waiters: number;
+  }[];
+  /** Undefined on the last page; otherwise the `after` of the next one. */
+  readonly next: Uint8Array | undefined;
+}
+
+/** The first locks that are held, of those with names above `after`. */
+export function listLocks(reader: StateReader, after: Uint8Array, limit: number): LockListing {
+  const rows = reader.scan({
+    from: keyAfter(queueKey(after)),
+    to: QUEUE_BOUNDS.to,
+    limit: limit + 1,
+  });
+  const locks = rows.slice(0, limit).map(({ key, value }) => {
+    const { first, length } = QUEUE_RECORD.decode(value);
+    return { lock: queueLock(key), lease: first, waiters: length - 1 };
+  });
+  return { locks, next: rows.length > limit ? locks.at(-1)?.lock : undefined };
 }

@@ -1,0 +1,33 @@
+import { listLocksSchema } from "@caucus/api";
+import { CaucusError } from "@caucus/base";
+import { timeoutOptions } from "../../route-context.ts";
+import { invalid, textOrBase64 } from "../../schemas/key-value-input.ts";
+import type { TypedApp } from "../../schemas/schema-types.ts";
+import { listLimit } from "../keys/json-keys.ts";
+
+export function registerLockList(app: TypedApp): void {
+  app.get(
+    "/api/locks",
+    { access: "leases:manage", schema: listLocksSchema },
+    async ({ caller, query }) => {
+      const { after = "", limit, timeout_ms } = query;
+      if (!/^[\w-]{0,5464}$/.test(after)) throw invalid("after must be the next of a page");
+      const from = Buffer.from(after, "base64url");
+      const listing = await caller.leases.listLocks?.(
+        from,
+        listLimit(limit),
+        timeoutOptions(timeout_ms),
+      );
+      if (listing === undefined)
+        throw new CaucusError("unavailable", "only a member can answer this");
+      const locks = listing.locks.map(({ lease, lock, waiters }) => {
+        const { encoding, value } = textOrBase64(lock);
+        return { name: value, name_encoding: encoding, lease: String(lease), waiters };
+      });
+      return {
+        locks,
+        next: listing.next === undefined ? null : Buffer.from(listing.next).toString("base64url"),
+      };
+    },
+  );
+}
