@@ -7,6 +7,7 @@ import { type BenchRow, printRows } from "./bench-row.ts";
 import { benchFlaps, benchLocks } from "./client-bench.ts";
 import { benchCore } from "./core-bench.ts";
 import { benchCounts } from "./counts/counts-bench.ts";
+import { benchDashboard } from "./dashboard-bench.ts";
 import { benchDeletes } from "./deletes-bench.ts";
 import { benchElections } from "./elections-bench.ts";
 import { benchEngines } from "./engines-bench.ts";
@@ -40,6 +41,7 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<voi
   attacks: benchAttacks,
   compare: benchCommit,
   counts: benchCounts,
+  dashboard: benchDashboard,
   "gossip-burst": benchGossipBurst,
   "grpc-layers": benchGrpcLayers,
   floor: benchFloor,

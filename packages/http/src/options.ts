@@ -36,6 +36,8 @@ export interface HttpServerOptions extends ServerOptions, Partially<HttpLimits> 
    * Where a second port listens that serves only health checks and metrics. Default: there is none.
    */
   readonly healthAddress?: HttpAddress | undefined;
+  /** The folder with the built files of the dashboard. Default: `/ui` is not served. */
+  readonly dashboard?: URL | undefined;
   /** Origins whose pages may call this API; `*` allows all. Default none. */
   readonly corsOrigins?: readonly string[];
   /** Default all of {@link DIALECTS}. */
@@ -56,7 +58,7 @@ export interface HttpServerOptions extends ServerOptions, Partially<HttpLimits> 
 }
 
 /** Options without a default. */
-type Optional = "grpc" | "healthAddress" | "logLevel" | "rateLimit";
+type Optional = "dashboard" | "grpc" | "healthAddress" | "logLevel" | "rateLimit";
 
 /** Those of HTTP alone. */
 type OwnConfig = HttpLimits &

@@ -48,6 +48,7 @@ import { eventMark, eventState } from "./routes/cluster/event-state.ts";
 import { registerEventRoutes } from "./routes/cluster/events.ts";
 import { registerMemberRoutes } from "./routes/cluster/members.ts";
 import { registerReportRoute } from "./routes/cluster/reports.ts";
+import { registerDashboard } from "./routes/dashboard.ts";
 import { registerHistoryRoutes } from "./routes/keys/history.ts";
 import { registerKvRoutes } from "./routes/keys/json-keys.ts";
 import { registerKeyList } from "./routes/keys/key-list.ts";
@@ -277,6 +278,7 @@ async function registerRoutes(
   registerEventRoutes(typed, config, feed);
   registerMemberRoutes(typed, context);
   registerReportRoute(typed, context.administration);
+  registerDashboard(app, config);
   registerAdminRoutes(typed, context);
   registerSecretRoutes(typed, context);
   registerAuthRoutes(typed, config);

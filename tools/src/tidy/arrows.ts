@@ -28,7 +28,7 @@ const ARROWS: ReadonlyMap<string, readonly string[] | "any"> = new Map<
   ["packages/etcd", ["kv", "node", "server", "security"]],
   [
     "packages/cli",
-    ["api", "client", "node", "registry", "server", "http", "etcd", "dns", "security"],
+    ["api", "client", "node", "registry", "server", "http", "etcd", "dns", "dashboard", "security"],
   ],
   ["packages/dashboard", ["client"]],
   ["deploy", "any"],

@@ -12,7 +12,11 @@ export function deadFiles(repository: Repository): Problem[] {
     .filter((path) => workspaceOf(path) !== "" && !path.endsWith(".d.ts"));
   const known = new Set(sources);
   const pending = sources.filter((path) => path.endsWith(".test.ts"));
-  pending.push(...entryPoints(repository).filter((path) => known.has(path)));
+  pending.push(
+    ...entryPoints(repository)
+      .flatMap((path) => [path, `${path}x`])
+      .filter((path) => known.has(path)),
+  );
   const reached = new Set(pending);
   for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
     for (const next of referencesOf(repository, path, known)) {

@@ -13,6 +13,8 @@ const ALLOWED_LICENCES: ReadonlySet<string> = new Set([
   "MIT",
   "MIT OR Apache-2.0",
 ]);
+/** Users never get these, so their licences bind nobody. */
+const ONLY_IN_TESTS: ReadonlyMap<string, string> = new Map([["axe-core", "MPL-2.0"]]);
 
 interface LockedPackage {
   readonly license?: string;
@@ -78,7 +80,7 @@ function checkNotice(repository: Repository, all: ReadonlyMap<string, Manifest>)
     if (!wanted.has(name)) problems.push({ path, message: `no package depends on ${name}` });
   }
   for (const [name, licence] of locked) {
-    if (ALLOWED_LICENCES.has(licence)) continue;
+    if (ALLOWED_LICENCES.has(licence) || ONLY_IN_TESTS.get(name) === licence) continue;
     problems.push({ path: "package-lock.json", message: `${name} has the licence "${licence}"` });
   }
   return problems;

@@ -34,7 +34,7 @@ export interface Manifest {
   readonly workspaces?: readonly string[];
 }
 
-const READ = /\.(ts|mjs|js|md|json|sh|txt|proto|toml|yaml|yml)$|(^|\/)(NOTICE|LICENSE|run)$/;
+const READ = /\.(tsx?|mjs|js|md|json|sh|txt|proto|toml|yaml|yml)$|(^|\/)(NOTICE|LICENSE|run)$/;
 
 /** Files by path (relative, `/`-separated). Built output has a path but no text. */
 export class Repository {
@@ -67,9 +67,9 @@ export class Repository {
     return this.#texts.get(path);
   }
 
-  /** Paths of all text files with this ending. */
+  /** Paths of all text files with this ending. `.ts` stands for `.tsx` too. */
   withEnding(ending: string): string[] {
-    return [...this.#texts.keys()].filter((path) => path.endsWith(ending));
+    return [...this.#texts.keys()].filter((path) => path.replace(/\.tsx$/, ".ts").endsWith(ending));
   }
 
   /** A TypeScript file of the repository. */

@@ -1,4 +1,5 @@
 import { type Address, CaucusError, type Logger, parseAddress } from "@caucus/base";
+import { SITE } from "@caucus/dashboard";
 import type { DnsOptions, DnsServer } from "@caucus/dns";
 import type { EtcdOptions, EtcdServer } from "@caucus/etcd";
 import { createHttpServer, type HttpServerOptions } from "@caucus/http";
@@ -39,7 +40,7 @@ export async function startHttp(start: HttpStart): Promise<{ close(): Promise<vo
     ...(options.audit?.log.warnings() ?? []),
   ];
   const server = new Server(options);
-  const http = await createHttpServer({ ...options, warnings }, server);
+  const http = await createHttpServer({ ...options, warnings, dashboard: SITE }, server);
   const etcd = ofEtcd && (await etcdOn(server, ofEtcd, options));
   if (filesMax !== undefined) {
     files = new OpenFilesWatch({ filesMax, clientsMax, http, etcd, node, logger });

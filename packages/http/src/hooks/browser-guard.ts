@@ -24,7 +24,7 @@ export function guardAgainstBrowsers(
   if (origin !== undefined && isListed(corsOrigins, origin)) {
     allowOrigin(reply, origin);
     if (isPreflight(request)) return answerPreflight(reply);
-  } else if (isForeignPage(request)) {
+  } else if (isForeignPage(request) && !opensDashboard(request)) {
     return sendProblem(reply, problemOf("forbidden", describeRefusal(origin)));
   }
   if (!hasBody(request) || isJson(request)) return undefined;
@@ -64,6 +64,15 @@ function isForeignPage({ headers }: FastifyRequest): boolean {
   const { host, origin, "sec-fetch-site": site } = headers;
   if (origin !== undefined && !isOwnOrigin(origin, host)) return true;
   return site !== undefined && site !== "same-origin" && site !== "none";
+}
+
+/** Any page may link to the dashboard, as that of a failed member does. Nothing in its URL acts. */
+function opensDashboard({ headers, method, url }: FastifyRequest): boolean {
+  const isNavigation =
+    headers["sec-fetch-mode"] === "navigate" && headers["sec-fetch-dest"] === "document";
+  return (
+    method === "GET" && isNavigation && (url === DASHBOARD_PATH || url === `${DASHBOARD_PATH}/`)
+  );
 }
 
 /**
@@ -123,3 +132,4 @@ function describeRefusal(origin: string | undefined): string {
 
 /** The path of Swagger UI; `/` redirects browsers there. */
 export const SWAGGER_UI_PREFIX = "/docs";
+export const DASHBOARD_PATH = "/ui";

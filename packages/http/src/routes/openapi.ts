@@ -44,7 +44,7 @@ export async function registerOpenApi(
         title: "Caucus",
         version,
         description:
-          "A distributed key-value store. Errors are application/problem+json; for a failed write, " +
+          "A distributed key-value store. [The dashboard](/ui/) shows this cluster.\n\nErrors are application/problem+json; for a failed write, " +
           "`outcome` says whether it may have taken effect. Every response names the cluster of its node " +
           `in the header ${CLUSTER_HEADER}. If a request names a cluster there, all others refuse it.` +
           `\n\nIf a \`code\` has several causes, \`reason\` tells them apart:\n\n${describeReasons()}`,

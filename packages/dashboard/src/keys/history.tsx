@@ -1,0 +1,126 @@
+/** The versions of a key, newest first, each with what it has changed. */
+import type { Client } from "@caucus/client";
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+import { Hint, Show } from "../parts/blocks.tsx";
+import { Confirm } from "../parts/confirm.tsx";
+import { useSession } from "../parts/session.ts";
+import { every, useLive } from "../parts/use-live.ts";
+import { number, size } from "../parts/words.ts";
+import { requireReplaced, type Version } from "./guarded-writes.ts";
+import { Difference, Value } from "./value.tsx";
+
+const PAGE_VERSIONS = 8;
+const ONCE_MS = 3_600_000;
+
+interface HistoryProps {
+  readonly name: string;
+  readonly current: Version;
+  readonly mayWrite: boolean;
+}
+
+export function History({ current, mayWrite, name }: HistoryProps): VNode {
+  const { client } = useSession();
+  // It stays where it is while the key changes: nobody could read a list that moves.
+  const [first, setFirst] = useState(current);
+  const live = useLive((signal) => readVersions(client, name, first, signal), every(ONCE_MS), [
+    name,
+    first.modRevision,
+  ]);
+  return (
+    <Show live={live}>
+      {(versions) => (
+        <div class="history">
+          {first.modRevision !== current.modRevision && (
+            <button type="button" onClick={() => setFirst(current)}>
+              Show the newest versions
+            </button>
+          )}
+          {versions.slice(0, PAGE_VERSIONS).map((version, at) => (
+            <article key={version.modRevision}>
+              <header>
+                <h3>Version {number(version.version)}</h3>
+                <span class="faint">
+                  revision {number(version.modRevision)} · {size(version.value.length)}
+                  {version.modRevision === current.modRevision && " · current"}
+                </span>
+                {mayWrite && version.modRevision !== current.modRevision && (
+                  <PutBack name={name} current={current} old={version} onDone={setFirst} />
+                )}
+              </header>
+              <Change version={version} before={versions[at + 1]} />
+            </article>
+          ))}
+          {versions.length > PAGE_VERSIONS ? (
+            <button type="button" onClick={() => setFirst(versions.at(-1) as Version)}>
+              Show older versions
+            </button>
+          ) : (
+            versions.at(-1)?.version !== 1 && (
+              <Hint>
+                Older versions are compacted. The retention of the cluster decides how much is kept.
+              </Hint>
+            )
+          )}
+        </div>
+      )}
+    </Show>
+  );
+}
+
+function Change({
+  before,
+  version,
+}: {
+  readonly version: Version;
+  readonly before: Version | undefined;
+}): VNode {
+  if (before !== undefined) return <Difference before={before.value} after={version.value} />;
+  return <Value label={`Version ${version.version}`} bytes={version.value} />;
+}
+
+interface PutBackProps extends Omit<HistoryProps, "mayWrite"> {
+  readonly old: Version;
+  readonly onDone: (written: Version) => void;
+}
+
+function PutBack({ current, name, old, onDone }: PutBackProps): VNode {
+  const { client } = useSession();
+  const [seen, setSeen] = useState(current);
+  const act = async (): Promise<void> => {
+    await requireReplaced(client, name, seen, old.value);
+    onDone((await client.bytes().get(name)) ?? seen);
+  };
+  return (
+    <Confirm
+      label="Put back"
+      question={`Put version ${old.version} back?`}
+      onOpen={() => setSeen(current)}
+      act={act}
+    >
+      <p>Its value is written as a new version, unless the key changes meanwhile.</p>
+      <Difference before={seen.value} after={old.value} />
+    </Confirm>
+  );
+}
+
+/** One more than a page, which is what the last one is compared with. */
+async function readVersions(
+  client: Client,
+  key: string,
+  first: Version,
+  signal: AbortSignal,
+): Promise<Version[]> {
+  const { oldestRevision } = await client.retention({ signal });
+  const versions = [first];
+  for (
+    let last = first;
+    versions.length <= PAGE_VERSIONS && last.version > 1 && last.modRevision > oldestRevision;
+  ) {
+    const before = await client.bytes().get(key, { revision: last.modRevision - 1, signal });
+    if (before === undefined) break;
+    versions.push(before);
+    last = before;
+  }
+  return versions;
+}

@@ -1,0 +1,120 @@
+/** One key: its value, its history, and what may be done to it. */
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+import { Facts, Hint, Panel, Show } from "../parts/blocks.tsx";
+import { Confirm } from "../parts/confirm.tsx";
+import { go, hrefOf } from "../parts/route.ts";
+import { useSession } from "../parts/session.ts";
+import { onChange, useLive, useMay } from "../parts/use-live.ts";
+import { number, size, visible } from "../parts/words.ts";
+import { Editor } from "./editor.tsx";
+import { requireReplaced, type Version } from "./guarded-writes.ts";
+import { History } from "./history.tsx";
+import { Value } from "./value.tsx";
+import { bestForm, FORMS } from "./value-forms.ts";
+
+interface KeyViewProps {
+  readonly name: string;
+  readonly prefix: string;
+  /** A form, `history` or `edit`. */
+  readonly view: string | null;
+}
+
+export function KeyView({ name: key, prefix, view }: KeyViewProps): VNode {
+  const { client } = useSession();
+  const [mayWrite = false, mayDelete = false] = [
+    useMay({ verb: "write", key }),
+    useMay({ verb: "delete", key }),
+  ];
+  const live = useLive(
+    async (signal) => {
+      // A get does not tell the revision from which to watch.
+      const { revision } = await client.retention({ signal });
+      return { revision, current: await client.bytes().get(key, { signal }) };
+    },
+    onChange(client, { key }),
+    [key],
+  );
+  const { current } = live.value ?? {};
+  const isEditing = view === "edit" && mayWrite;
+  const close = (): void => {
+    live.refresh();
+    go("keys", { prefix, key });
+  };
+  const actions = live.value && !isEditing && (
+    <>
+      {mayWrite && (
+        <a class="button" href={hrefOf("keys", { prefix, key, view: "edit" })}>
+          {current ? "Edit" : "Create"}
+        </a>
+      )}
+      {mayDelete && current && <Delete name={key} current={current} />}
+    </>
+  );
+  return (
+    <Panel title={<span class="code">{visible(key)}</span>} actions={actions}>
+      <Show live={live}>
+        {() => {
+          if (isEditing) return <Editor name={key} seen={current} close={close} />;
+          if (current === undefined)
+            return <Hint>This key does not exist. It appears here when it is written.</Hint>;
+          return <Existing name={key} {...{ current, mayWrite, prefix, view }} />;
+        }}
+      </Show>
+    </Panel>
+  );
+}
+
+function Existing(
+  props: KeyViewProps & { readonly current: Version; readonly mayWrite: boolean },
+): VNode {
+  const { current, mayWrite, name: key, prefix, view } = props;
+  const { createRevision, lease, modRevision, value, version } = current;
+  const form = FORMS.find((each) => each === view) ?? bestForm(value);
+  const chosen = view === "history" ? view : form;
+  const facts = {
+    ...{ Version: number(version), Changed: `revision ${number(modRevision)}` },
+    ...{ Created: `revision ${number(createRevision)}`, Size: size(value.length) },
+    Lease: lease && <a href={hrefOf("leases", { lease })}>{lease}</a>,
+  };
+  return (
+    <>
+      <Facts of={facts} />
+      <nav class="tabs" aria-label="Views of the key">
+        {[...FORMS, "history"].map((each) => (
+          <a
+            key={each}
+            href={hrefOf("keys", { prefix, key, view: each })}
+            aria-current={each === chosen ? "true" : undefined}
+          >
+            {each.charAt(0).toUpperCase() + each.slice(1)}
+          </a>
+        ))}
+      </nav>
+      {view === "history" ? (
+        <History name={key} current={current} mayWrite={mayWrite} />
+      ) : (
+        <Value label="Value" bytes={value} form={form} />
+      )}
+    </>
+  );
+}
+
+function Delete({ current, name }: { readonly name: string; readonly current: Version }): VNode {
+  const { client } = useSession();
+  const [seen, setSeen] = useState(current);
+  return (
+    <Confirm
+      label="Delete"
+      question="Delete this key?"
+      isGrave
+      onOpen={() => setSeen(current)}
+      act={() => requireReplaced(client, name, seen, undefined)}
+    >
+      <p>
+        <code>{visible(name)}</code> is deleted, unless it has changed since revision{" "}
+        {number(seen.modRevision)}.
+      </p>
+    </Confirm>
+  );
+}

@@ -1,0 +1,68 @@
+/** Shows values, and what differs between two. */
+import { diffLines } from "diff";
+import type { VNode } from "preact";
+import { useMemo } from "preact/hooks";
+import { Hint } from "../parts/blocks.tsx";
+import { bestForm, type Form, shownAs } from "./value-forms.ts";
+
+/** A browser takes seconds to lay out much more. */
+const CHARACTERS_MAX = 200_000;
+const DIFFERENCE_MS_MAX = 200;
+const CONTEXT_LINES = 3;
+
+interface ValueProps {
+  readonly label: string;
+  readonly bytes: Uint8Array;
+  readonly form?: Form;
+}
+
+export function Value({ bytes, form = bestForm(bytes), label }: ValueProps): VNode {
+  const text = useMemo(() => shownAs(form, bytes), [form, bytes]);
+  if (bytes.length === 0) return <Hint>The value is empty.</Hint>;
+  if (text === undefined) return <Hint>The value is not {form}. Hex shows any value.</Hint>;
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: The keyboard must scroll it.
+    <section class="value" tabIndex={0} aria-label={label}>
+      <pre>{text.slice(0, CHARACTERS_MAX)}</pre>
+      {text.length > CHARACTERS_MAX && (
+        <Hint>
+          This is the beginning. <code>caucus kv get</code> gives all of it.
+        </Hint>
+      )}
+    </section>
+  );
+}
+
+export function Difference({
+  after,
+  before,
+}: {
+  readonly before: Uint8Array;
+  readonly after: Uint8Array;
+}): VNode {
+  const parts = useMemo(() => {
+    const forms = [bestForm(before), bestForm(after)];
+    const form = forms.includes("hex") ? "hex" : forms.includes("text") ? "text" : "JSON";
+    const [old = "", now = ""] = [before, after].map((bytes) => `${shownAs(form, bytes)}\n`);
+    const isSmall = old.length + now.length <= 2 * CHARACTERS_MAX;
+    return isSmall ? diffLines(old, now, { timeout: DIFFERENCE_MS_MAX }) : undefined;
+  }, [before, after]);
+  if (parts === undefined) return <Hint>These values are too large to compare here.</Hint>;
+  if (parts.every(({ added, removed }) => !added && !removed))
+    return <Hint>The same content as before.</Hint>;
+  const marked = (mark: string, lines: string): string => lines.replace(/^(?=.)/gms, mark);
+  return (
+    <pre class="difference">
+      {parts.map(({ added, removed, value }) => {
+        if (added) return <ins>{marked("+ ", value)}</ins>;
+        return removed ? <del>{marked("− ", value)}</del> : marked("  ", shortened(value));
+      })}
+    </pre>
+  );
+}
+
+function shortened(text: string): string {
+  const lines = text.split("\n");
+  if (lines.length <= 2 * CONTEXT_LINES + 2) return text;
+  return [...lines.slice(0, CONTEXT_LINES), "⋯", ...lines.slice(-CONTEXT_LINES - 1)].join("\n");
+}

@@ -1,0 +1,158 @@
+/** One lock with its queue, and one lease with its keys. */
+import { CaucusError, type LeaseView as Lease, type ListEntry } from "@caucus/client";
+import type { VNode } from "preact";
+import { Badge, Facts, Hint, Panel, Show, Table } from "../parts/blocks.tsx";
+import { LongList } from "../parts/long-list.tsx";
+import { hrefOf } from "../parts/route.ts";
+import { useSession } from "../parts/session.ts";
+import { every, onChange, useLive } from "../parts/use-live.ts";
+import { counted, duration, number, visible } from "../parts/words.ts";
+
+const LEASE_EVERY_MS = 1_000;
+const KEYS_MAX = 1_000;
+const CLAIMS_SHOWN = 50;
+const VALUE_CHARACTERS_MAX = 80;
+
+export function Remaining({ lease: { remainingMs, ttlMs } }: { readonly lease: Lease }): VNode {
+  return (
+    <span class="disk">
+      <span class="bar">
+        <span style={{ width: `${Math.min(100, (100 * remainingMs) / ttlMs)}%` }} />
+      </span>
+      {duration(remainingMs)}
+    </span>
+  );
+}
+
+export function LeaseView({ id }: { readonly id: string }): VNode {
+  const { client } = useSession();
+  const live = useLive(
+    (signal) =>
+      client.leases.show(id, { limit: KEYS_MAX, signal }).catch((thrown: unknown) => {
+        if (CaucusError.from(thrown).code === "not_found") return "ended" as const;
+        throw thrown;
+      }),
+    (signal, lease) => every(lease === "ended" ? 3_600_000 : LEASE_EVERY_MS)(signal, lease),
+    [id],
+  );
+  return (
+    <Panel
+      title={
+        <>
+          Lease <span class="code">{visible(id)}</span>
+        </>
+      }
+    >
+      <Show live={live}>
+        {(lease) =>
+          lease === "ended" ? (
+            <Hint>This lease has ended, or never existed. Its keys are gone.</Hint>
+          ) : (
+            <div class="short">
+              <Facts
+                of={{
+                  Remaining: <Remaining lease={lease} />,
+                  "Time to live": duration(lease.ttlMs),
+                  Keys: number(lease.keyCount),
+                }}
+              />
+              <LongList
+                label="Keys of the lease"
+                items={lease.keys}
+                isWhole={!lease.more}
+                keyOf={(key) => key}
+              >
+                {(key) =>
+                  lease.keyEncoding === "base64" ? (
+                    <span class="row code">in base64: {key}</span>
+                  ) : (
+                    <a
+                      class="row key"
+                      href={hrefOf("keys", { prefix: key.slice(0, key.lastIndexOf("/") + 1), key })}
+                    >
+                      <span class="name code">{visible(key)}</span>
+                    </a>
+                  )
+                }
+              </LongList>
+              {lease.more && <footer>These are the first {number(lease.keys.length)}.</footer>}
+            </div>
+          )
+        }
+      </Show>
+    </Panel>
+  );
+}
+
+/** A claim is a key of a lease, named after the lock and that lease. The oldest one holds the lock. */
+function isClaim(name: string, { key, lease }: ListEntry): boolean {
+  return lease !== undefined && key === `${name}/${BigInt.asIntN(64, BigInt(lease)).toString(16)}`;
+}
+
+export function LockView({
+  name,
+  place,
+}: {
+  readonly name: string;
+  readonly place: Readonly<Record<string, string>>;
+}): VNode {
+  const { client } = useSession();
+  const live = useLive(
+    async (signal) => {
+      const { holder, revision, waiters } = await client.showLock(name, { signal });
+      const { entries } = await client.list(`${name}/`, { limit: KEYS_MAX, revision, signal });
+      const waiting = entries
+        .filter((entry) => isClaim(name, entry) && entry.key !== holder?.key)
+        .map(({ createRevision: token, lease = "", value }) => ({ token, lease, value }))
+        .sort((a, b) => a.token - b.token);
+      return {
+        claims: holder ? [holder, ...waiting.slice(0, CLAIMS_SHOWN)] : [],
+        waiters,
+        revision,
+      };
+    },
+    onChange(client, { prefix: `${name}/` }),
+    [name],
+  );
+  return (
+    <Panel
+      title={
+        <>
+          Lock <span class="code">{visible(name)}</span>
+        </>
+      }
+    >
+      <Show live={live}>
+        {({ claims, waiters }) =>
+          claims.length === 0 ? (
+            <Hint>Nobody holds this lock, and nobody waits for it.</Hint>
+          ) : (
+            <>
+              <Table label="Claims to the lock" columns={["Place", "Lease", "Value", "Token#"]}>
+                {claims.map(({ lease, token, value }, at) => (
+                  <tr key={token}>
+                    <th scope="row">
+                      {at === 0 ? (
+                        <Badge tone="lead">holds</Badge>
+                      ) : (
+                        <Badge tone="quiet">waits</Badge>
+                      )}
+                    </th>
+                    <td class="code">
+                      <a href={hrefOf("leases", { ...place, lease })}>{lease}</a>
+                    </td>
+                    <td class="code">{visible(value.slice(0, VALUE_CHARACTERS_MAX))}</td>
+                    <td class="figure">{number(token)}</td>
+                  </tr>
+                ))}
+              </Table>
+              {waiters >= claims.length && (
+                <footer>{counted(waiters + 1 - claims.length, "more waits", "more wait")}.</footer>
+              )}
+            </>
+          )
+        }
+      </Show>
+    </Panel>
+  );
+}

@@ -1,0 +1,177 @@
+/** The locks with their holders, and the leases with the time that they have left. */
+import type { VNode } from "preact";
+import { Hint, Lacks, Panel, Search, Show, Table } from "../parts/blocks.tsx";
+import { go, hrefOf, type Route } from "../parts/route.ts";
+import { useSession } from "../parts/session.ts";
+import { every, useLive, useMay } from "../parts/use-live.ts";
+import { duration, number, visible } from "../parts/words.ts";
+import { LeaseView, LockView, Remaining } from "./details.tsx";
+
+const EVERY_MS = 2_000;
+/** The remaining time of each lease takes a request of its own. */
+const LEASES_EVERY_MS = 5_000;
+const PAGE_ROWS = 12;
+
+type Place = Readonly<Record<string, string>>;
+
+export function LeasesPage({ query }: Route): VNode {
+  const mayList = useSession().rights.has("leases:manage");
+  const mayRead = useMay({ verb: "read", prefix: "" });
+  const place: Place = Object.fromEntries(query);
+  const { lease = "", lock = "" } = place;
+  return (
+    <div class="halves">
+      <div class="stack">
+        <Panel title="Locks and elections">
+          <Search
+            label="Name of a lock"
+            value={lock}
+            onSearch={(text) => go("leases", { ...place, lock: text })}
+          />
+          {mayList && mayRead && <Locks place={place} />}
+          {(!mayList || mayRead === false) && (
+            <Lacks
+              right="leases:manage"
+              what="You can look up a lock by its name. Besides reading all keys, listing all"
+            />
+          )}
+        </Panel>
+        {lock !== "" && <LockView name={lock} place={place} />}
+      </div>
+      <div class="stack">
+        <Panel title="Leases">
+          <Search
+            label="Id of a lease"
+            value={lease}
+            onSearch={(text) => go("leases", { ...place, lease: text.trim() })}
+          />
+          {mayList ? (
+            <Leases place={place} />
+          ) : (
+            <Lacks right="leases:manage" what="You can look up your own leases. Listing all" />
+          )}
+        </Panel>
+        {lease !== "" && <LeaseView id={lease} />}
+      </div>
+    </div>
+  );
+}
+
+function Locks({ place }: { readonly place: Place }): VNode {
+  const { client } = useSession();
+  const after = place["locks-after"];
+  const live = useLive(
+    (signal) => client.listLocks({ after, limit: PAGE_ROWS, signal }),
+    every(EVERY_MS),
+    [after],
+  );
+  return (
+    <Show live={live}>
+      {({ locks, next }) => (
+        <>
+          {locks.length === 0 ? (
+            <Hint>
+              No lock is held. <code>caucus lock NAME -- COMMAND</code> takes one.
+            </Hint>
+          ) : (
+            <Table
+              label="Locks that are held"
+              columns={["Lock", "Lease of the holder", "Waiting#"]}
+            >
+              {locks.map(({ lease, name, nameEncoding, waiters }) => (
+                <tr key={name}>
+                  <th scope="row" class="code">
+                    {nameEncoding === "base64" ? (
+                      `in base64: ${name}`
+                    ) : (
+                      <a href={hrefOf("leases", { ...place, lock: name })}>{visible(name)}</a>
+                    )}
+                  </th>
+                  <td class="code">
+                    <a href={hrefOf("leases", { ...place, lease })}>{lease}</a>
+                  </td>
+                  <td class="figure">{number(waiters)}</td>
+                </tr>
+              ))}
+            </Table>
+          )}
+          <Pages place={place} name="locks-after" next={next} />
+        </>
+      )}
+    </Show>
+  );
+}
+
+function Leases({ place }: { readonly place: Place }): VNode {
+  const { client } = useSession();
+  const after = place["leases-after"];
+  const live = useLive(
+    async (signal) => {
+      const { leases, more } = await client.leases.list({
+        ...(after && { after }),
+        limit: PAGE_ROWS,
+        signal,
+      });
+      // A lease may have ended since the list was read.
+      const shown = await Promise.all(
+        leases.map(({ id }) => client.leases.show(id, { limit: 1, signal }).catch(() => [])),
+      );
+      return { leases: shown.flat(), next: more ? leases.at(-1)?.id : undefined };
+    },
+    every(LEASES_EVERY_MS),
+    [after],
+  );
+  return (
+    <Show live={live}>
+      {({ leases, next }) => (
+        <>
+          {leases.length === 0 ? (
+            <Hint>
+              There are no leases. A key with a time to live has one, and so has each claim to a
+              lock.
+            </Hint>
+          ) : (
+            <Table
+              label="Leases that live"
+              columns={["Lease", "Time to live#", "Remaining", "Keys#"]}
+            >
+              {leases.map((lease) => (
+                <tr key={lease.id}>
+                  <th scope="row" class="code">
+                    <a href={hrefOf("leases", { ...place, lease: lease.id })}>{lease.id}</a>
+                  </th>
+                  <td class="figure">{duration(lease.ttlMs)}</td>
+                  <td>
+                    <Remaining lease={lease} />
+                  </td>
+                  <td class="figure">{number(lease.keyCount)}</td>
+                </tr>
+              ))}
+            </Table>
+          )}
+          <Pages place={place} name="leases-after" next={next} />
+        </>
+      )}
+    </Show>
+  );
+}
+
+function Pages({
+  name,
+  next,
+  place,
+}: {
+  readonly place: Place;
+  readonly name: string;
+  readonly next: string | undefined;
+}): VNode | null {
+  if (next === undefined && place[name] === undefined) return null;
+  return (
+    <footer>
+      {place[name] !== undefined && (
+        <a href={hrefOf("leases", { ...place, [name]: undefined })}>First page</a>
+      )}
+      {next !== undefined && <a href={hrefOf("leases", { ...place, [name]: next })}>Next page</a>}
+    </footer>
+  );
+}

@@ -1,0 +1,152 @@
+/** The pieces of which all pages are made. */
+import type { CaucusError } from "@caucus/client";
+import type { ComponentChildren, VNode } from "preact";
+import type { Live } from "./use-live.ts";
+import { sentence } from "./words.ts";
+
+export type Tone = "good" | "warn" | "bad" | "quiet" | "lead";
+
+interface Parent {
+  readonly children?: ComponentChildren;
+}
+
+/** The colour only repeats what the text says. */
+export function Badge({ children, tone }: Parent & { readonly tone: Tone }): VNode {
+  return <span class={`badge ${tone}`}>{children}</span>;
+}
+
+interface PanelProps extends Parent {
+  readonly title: ComponentChildren;
+  readonly actions?: ComponentChildren;
+}
+
+export function Panel({ actions, children, title }: PanelProps): VNode {
+  return (
+    <section class="panel">
+      <header>
+        <h2>{title}</h2>
+        {actions && <div class="actions">{actions}</div>}
+      </header>
+      {children}
+    </section>
+  );
+}
+
+export function Hint({ children }: Parent): VNode {
+  return <p class="hint">{children}</p>;
+}
+
+export function Lacks({ right, what }: { readonly right: string; readonly what: string }): VNode {
+  return (
+    <Hint>
+      {what} takes the right <code>{right}</code>. Sign out, and sign in with a token that has it.
+    </Hint>
+  );
+}
+
+export function Failure({ error }: { readonly error: CaucusError }): VNode {
+  const advice =
+    error.code === "permission_denied"
+      ? "Sign in with a token that may do this."
+      : error.code === "wrong_cluster"
+        ? "Reload the page."
+        : error.outcome === "unknown"
+          ? "It may have taken effect: look before you try again."
+          : "";
+  return (
+    <p class="notice bad" role="alert">
+      {sentence(error.message)} {advice}
+    </p>
+  );
+}
+
+interface ShowProps<Value> {
+  readonly live: Live<Value>;
+  readonly children: (value: Value) => ComponentChildren;
+}
+
+/** What has been loaded, or why nothing has. */
+export function Show<Value>({ children, live: { error, value } }: ShowProps<Value>): VNode {
+  if (value === undefined) return error ? <Failure error={error} /> : <Hint>Loading…</Hint>;
+  return (
+    <>
+      {error && (
+        <p class="notice warn own-failure">
+          This is old, and the page keeps trying. {sentence(error.message)}
+        </p>
+      )}
+      {children(value)}
+    </>
+  );
+}
+
+interface TableProps extends Parent {
+  readonly label: string;
+  /** A name that ends with `#` is that of numbers. */
+  readonly columns: readonly string[];
+}
+
+export function Table({ children, columns, label }: TableProps): VNode {
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: On a narrow screen, the keyboard must scroll it.
+    <section class="scrolls" tabIndex={0} aria-label={label}>
+      <table>
+        <thead>
+          <tr>
+            {columns.map((name) => (
+              <th key={name} scope="col" class={name.endsWith("#") ? "figure" : undefined}>
+                {name.replace(/#$/, "")}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>{children}</tbody>
+      </table>
+    </section>
+  );
+}
+
+/** Those without a value are left out. */
+export function Facts({ of }: { readonly of: Readonly<Record<string, ComponentChildren>> }): VNode {
+  const given = Object.entries(of).filter(([, value]) => value !== undefined && value !== "");
+  return (
+    <dl class="facts">
+      {given.map(([name, value]) => (
+        <div key={name}>
+          <dt>{name}</dt>
+          <dd>{value}</dd>
+        </div>
+      ))}
+    </dl>
+  );
+}
+
+interface SearchProps {
+  readonly label: string;
+  readonly value: string;
+  readonly onSearch: (text: string) => void;
+}
+
+export function Search({ label, onSearch, value }: SearchProps): VNode {
+  return (
+    <form
+      class="search"
+      onSubmit={(event) => {
+        event.preventDefault();
+        onSearch(String(new FormData(event.currentTarget).get("text")));
+      }}
+    >
+      <input
+        key={value}
+        name="text"
+        type="search"
+        defaultValue={value}
+        aria-label={label}
+        placeholder={label}
+        autocomplete="off"
+        spellcheck={false}
+      />
+      <button type="submit">Search</button>
+    </form>
+  );
+}

@@ -1,0 +1,37 @@
+/** Each view has a URL. It is all in the fragment, so names of keys reach no log of a proxy. */
+import { useEffect, useState } from "preact/hooks";
+
+export interface Route {
+  readonly page: string;
+  readonly query: URLSearchParams;
+}
+
+type Parameters = Readonly<Record<string, string | undefined>>;
+
+export function hrefOf(page: string, parameters: Parameters = {}): string {
+  const given = Object.entries(parameters).flatMap(([name, value]) =>
+    value ? [[name, value]] : [],
+  );
+  const query = new URLSearchParams(given).toString().replaceAll("%2F", "/");
+  return query === "" ? `#/${page}` : `#/${page}?${query}`;
+}
+
+export function go(page: string, parameters?: Parameters): void {
+  location.hash = hrefOf(page, parameters);
+}
+
+function currentRoute(): Route {
+  const [, page = "", query = ""] = /^#\/([^?]*)\??(.*)$/s.exec(location.hash) ?? [];
+  return { page: page || "cluster", query: new URLSearchParams(query) };
+}
+
+export function useRoute(): Route {
+  const [route, setRoute] = useState(currentRoute);
+  useEffect(() => {
+    const follow = (): void => setRoute(currentRoute());
+    addEventListener("hashchange", follow);
+    follow();
+    return () => removeEventListener("hashchange", follow);
+  }, []);
+  return route;
+}

@@ -1,0 +1,95 @@
+/** Keeps something that a node tells up to date. Through failures, the last answer stays. */
+import { CaucusError, type Client, type KeySelection } from "@caucus/client";
+import { useEffect, useState } from "preact/hooks";
+import { useSession } from "./session.ts";
+
+const RETRY_MS = 2_000;
+/** However busy the keys are, a view reads them again only this often. */
+const CHANGES_EVERY_MS = 500;
+
+export interface Live<Value> {
+  readonly value: Value | undefined;
+  readonly error: CaucusError | undefined;
+  readonly refresh: () => void;
+}
+
+/** Resolves when it is time to load again. */
+export type Trigger<Value> = (signal: AbortSignal, value: Value) => Promise<unknown>;
+
+export function pause(ms: number, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const end = (): void => {
+      clearTimeout(timer);
+      signal.removeEventListener("abort", end);
+      resolve();
+    };
+    const timer = setTimeout(end, signal.aborted ? 0 : ms);
+    signal.addEventListener("abort", end);
+  });
+}
+
+export function every(ms: number): Trigger<unknown> {
+  return (signal) => pause(ms, signal);
+}
+
+/** Only the first change is waited for, so a busy cluster does not send the page all its values. */
+export function onChange(
+  client: Client,
+  keys: KeySelection,
+): Trigger<{ readonly revision: number }> {
+  return async (signal, { revision }) => {
+    await pause(CHANGES_EVERY_MS, signal);
+    for await (const _ of client.watch(keys, { from: revision + 1, signal })) return;
+  };
+}
+
+/** `inputs` say what is loaded: when they change, the last answer is dropped. */
+export function useLive<Value>(
+  load: (signal: AbortSignal, before: Value | undefined) => Promise<Value>,
+  trigger: Trigger<Value>,
+  inputs: readonly unknown[],
+): Live<Value> {
+  const session = useSession();
+  const subject = JSON.stringify(inputs);
+  const [round, setRound] = useState(0);
+  const [state, setState] = useState<{
+    subject: string;
+    value?: Value | undefined;
+    error?: CaucusError;
+  }>();
+  const shown = state?.subject === subject ? state : undefined;
+  useEffect(() => {
+    const stop = new AbortController();
+    const { signal } = stop;
+    const follow = async (): Promise<void> => {
+      for (let value = shown?.value; !signal.aborted; ) {
+        try {
+          value = await load(signal, value);
+          if (signal.aborted) return;
+          setState({ subject, value });
+          await trigger(signal, value).catch(() => pause(RETRY_MS, signal));
+        } catch (thrown) {
+          if (signal.aborted) return;
+          const error = CaucusError.from(thrown);
+          if (error.code === "unauthenticated") return session.end(error.message);
+          // What may no longer be seen does not stay on the screen.
+          if (error.code === "permission_denied") value = undefined;
+          setState({ subject, value, error });
+          await pause(RETRY_MS, signal);
+        }
+      }
+    };
+    void follow();
+    return () => stop.abort();
+  }, [subject, round, session]);
+  return { value: shown?.value, error: shown?.error, refresh: () => setRound((last) => last + 1) };
+}
+
+/** Whether the user may do something; undefined until that is known. */
+export function useMay(question: Parameters<Client["auth"]["can"]>[0]): boolean | undefined {
+  const { client, user } = useSession();
+  const ask = async (signal: AbortSignal): Promise<boolean> =>
+    user === undefined || (await client.auth.can(question, { signal })).allowed;
+  const { value } = useLive(ask, every(30_000), [question]);
+  return user === undefined || value;
+}

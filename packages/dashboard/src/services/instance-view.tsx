@@ -1,0 +1,119 @@
+/** One instance: its checks with their output, and its maintenance. */
+import type { ServiceInstance } from "@caucus/client";
+import type { VNode } from "preact";
+import { Badge, Facts, Hint, Panel } from "../parts/blocks.tsx";
+import { Confirm } from "../parts/confirm.tsx";
+import { useSession } from "../parts/session.ts";
+import { useMay } from "../parts/use-live.ts";
+import { counted, duration, visible } from "../parts/words.ts";
+import { addressText, InstanceBadge, Tags, TONES } from "./status.tsx";
+
+interface InstanceViewProps {
+  readonly instance: ServiceInstance;
+  /** How many other instances of the service get traffic. */
+  readonly others: number;
+  readonly onChange: () => void;
+}
+
+export function InstanceView(props: InstanceViewProps): VNode {
+  const {
+    checks = [],
+    id,
+    maintenance,
+    meta,
+    node,
+    nodeMaintenance,
+    service,
+    tags,
+    weight,
+  } = props.instance;
+  const mayRegister = useMay({
+    verb: "register",
+    key: service.replace(/[A-Z]/g, (letter) => letter.toLowerCase()),
+  });
+  const facts = {
+    ...{
+      Status: <InstanceBadge instance={props.instance} />,
+      Node: node,
+      Address: addressText(props.instance),
+      Weight: weight,
+    },
+    Tags: tags.length > 0 ? <Tags tags={tags} /> : undefined,
+    Meta:
+      Object.keys(meta).length > 0 ? (
+        <Tags tags={Object.entries(meta).map((pair) => pair.join("="))} />
+      ) : undefined,
+    ...{ Maintenance: maintenance, "Maintenance of its node": nodeMaintenance },
+  };
+  return (
+    <Panel
+      title={
+        <>
+          Instance <span class="code">{visible(id)}</span>
+        </>
+      }
+      actions={mayRegister && <Maintenance {...props} />}
+    >
+      <Facts of={facts} />
+      {checks.length === 0 && (
+        <Hint>It has no checks, so it passes for as long as its node is up.</Hint>
+      )}
+      {checks.map(({ id: checkId, intervalMs, name, ofNode, output, status, target, type }) => (
+        <article key={checkId} class="check">
+          <header>
+            <Badge tone={TONES[status]}>{status}</Badge>
+            <h3>{visible(name)}</h3>
+            <span class="faint">
+              {ofNode && "of the node · "}
+              {type === "ttl"
+                ? `needs a heartbeat every ${duration(intervalMs)}`
+                : type === "manual"
+                  ? "set by hand"
+                  : `${type === "http" ? "" : `${type} `}${target}, every ${duration(intervalMs)}`}
+            </span>
+          </header>
+          {output !== "" && <pre>{output}</pre>}
+        </article>
+      ))}
+    </Panel>
+  );
+}
+
+function Maintenance({ instance, onChange, others }: InstanceViewProps): VNode {
+  const { client } = useSession();
+  const { id, maintenance, node, service } = instance;
+  const set = (reason: string | undefined): Promise<void> =>
+    client.services.setMaintenance({ service, id, node }, reason).then(onChange);
+  if (maintenance !== undefined) {
+    return (
+      <Confirm
+        key="end"
+        label="End maintenance"
+        question="End the maintenance?"
+        act={() => set(undefined)}
+      >
+        <p>The instance gets traffic again, if its checks pass.</p>
+      </Confirm>
+    );
+  }
+  return (
+    <Confirm
+      key="begin"
+      label="Begin maintenance"
+      question="Take this instance out of traffic?"
+      isGrave={others === 0}
+      act={(fields) => set(String(fields.get("reason")))}
+    >
+      <p>
+        It counts as critical until the maintenance ends.{" "}
+        {others === 0
+          ? "The service then has no instance that gets traffic."
+          : `The service keeps ${counted(others, "other instance")}.`}
+      </p>
+      <label>
+        Reason
+        <input name="reason" maxLength={250} required />
+      </label>
+    </Confirm>
+  );
+}

@@ -1,0 +1,74 @@
+import type { ServiceEvent } from "@caucus/client";
+import type { VNode } from "preact";
+import { useEffect } from "preact/hooks";
+import { Badge, Hint, Panel, Show, type Tone } from "../parts/blocks.tsx";
+import { hrefOf } from "../parts/route.ts";
+import { useSession } from "../parts/session.ts";
+import { every, useLive } from "../parts/use-live.ts";
+import { moment, visible } from "../parts/words.ts";
+
+const EVERY_MS = 5_000;
+const EVENTS_MAX = 50;
+
+const TONES: Partial<Readonly<Record<ServiceEvent["type"], Tone>>> = {
+  ...{ passing: "good", up: "good", warning: "warn", critical: "bad", down: "bad", hidden: "bad" },
+};
+
+/** Of one service, or of all. `index` changes when there is something new. */
+export function ServiceHistory({
+  index,
+  service,
+}: {
+  readonly service?: string;
+  readonly index?: number | undefined;
+}): VNode {
+  const { client } = useSession();
+  const live = useLive(
+    (signal) => client.services.history({ service, limit: EVENTS_MAX, signal }),
+    every(EVERY_MS),
+    [service],
+  );
+  useEffect(live.refresh, [index]);
+  return (
+    <Panel title={service === undefined ? "What has happened" : "History"}>
+      <Show live={live}>
+        {(events) => (
+          <>
+            {events.length === 0 && (
+              <Hint>
+                Nothing yet. Registrations, failures and removals appear here, each with its reason.
+              </Hint>
+            )}
+            <ol class="events">
+              {events.map((event) => (
+                <li key={event.index}>
+                  <time>{event.atMs === 0 ? "" : moment(event.atMs)}</time>
+                  <span class="kind">
+                    <Badge tone={TONES[event.type] ?? "quiet"}>{event.type}</Badge>
+                  </span>
+                  <span>
+                    {event.id === undefined ? (
+                      `node ${event.node}`
+                    ) : (
+                      <a
+                        href={hrefOf("services", {
+                          service: event.service,
+                          instance: `${event.node}/${event.id}`,
+                        })}
+                      >
+                        {visible(event.id)} on {event.node}
+                      </a>
+                    )}{" "}
+                    {event.reason !== "" && (
+                      <span class="faint">· {visible(event.reason.trimEnd())}</span>
+                    )}
+                  </span>
+                </li>
+              ))}
+            </ol>
+          </>
+        )}
+      </Show>
+    </Panel>
+  );
+}

@@ -1,0 +1,47 @@
+import type { ServiceInstance, ServiceSummary } from "@caucus/client";
+import type { VNode } from "preact";
+import { Badge, type Tone } from "../parts/blocks.tsx";
+import { number, visible } from "../parts/words.ts";
+
+type Status = ServiceInstance["status"];
+
+export const STATUSES: readonly Status[] = ["critical", "warning", "passing"];
+export const TONES: Readonly<Record<Status, Tone>> = {
+  passing: "good",
+  warning: "warn",
+  critical: "bad",
+};
+
+/** Says why it is critical, if no check is the reason. */
+export function InstanceBadge({ instance }: { readonly instance: ServiceInstance }): VNode {
+  if (instance.nodeDown) return <Badge tone="bad">node down</Badge>;
+  if ((instance.maintenance ?? instance.nodeMaintenance) !== undefined)
+    return <Badge tone="quiet">maintenance</Badge>;
+  return <Badge tone={TONES[instance.status]}>{instance.status}</Badge>;
+}
+
+export function Counts({ of }: { readonly of: Pick<ServiceSummary, Status> }): VNode {
+  return (
+    <>
+      {STATUSES.filter((status) => of[status] > 0).map((status) => (
+        <Badge key={status} tone={TONES[status]}>
+          {number(of[status])} {status}
+        </Badge>
+      ))}
+    </>
+  );
+}
+
+export function Tags({ tags }: { readonly tags: readonly string[] }): VNode {
+  return (
+    <span class="tags">
+      {[...new Set(tags)].map((tag) => (
+        <span key={tag}>{visible(tag)}</span>
+      ))}
+    </span>
+  );
+}
+
+export function addressText({ address, port }: ServiceInstance): string {
+  return port === 0 ? address : `${address.includes(":") ? `[${address}]` : address}:${port}`;
+}
