@@ -41,6 +41,7 @@ export {
   foldCase,
   hiddenAfterMs,
   type Instance,
+  isNews,
   type NodeDefinition,
   type Pairs,
   REGISTRY_LIMITS,

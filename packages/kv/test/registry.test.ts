@@ -98,6 +98,7 @@ test("bad registrations are refused with the cause, and change nothing", () => {
   const { head, run } = registry(claim("a"));
   const cases: [Partial<Registration>, RegExp][] = [
     [{ service: "a\nb" }, /control characters/],
+    [{ service: ".." }, /no URL can name/],
     [{ port: 65_536 }, /port must be an integer from 0 to 65535/],
     [{ address: "0.0.0.0" }, /others can reach/],
     [{ address: "10.0.0.1:80" }, /without a port/],

@@ -90,7 +90,7 @@ export const REGISTRY_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "every result of a check is written",
-    registry("driver/own-checks", "recorded?.status !== state.wanted.status", "true"),
+    registry("driver/own-checks", "isNews(state.wanted, recorded)", "true"),
   ),
   mutant(
     "time to live never ends",

@@ -75,6 +75,16 @@ test("a registration outlives its time to live, comes back if it is removed, and
   );
 });
 
+test("a check that fails from its start says why, and later outputs are not written", async () => {
+  const instance = { service: "never", id: "never" };
+  await client.services.register("never", { checks: [{ ttlMs: 60_000 }] });
+  for (const output of ["no database", "still none"]) {
+    await client.services.heartbeat(instance, { status: "critical", output });
+    const { instances } = await client.services.show("never");
+    assert.equal(instances[0]?.checks?.[0]?.output, "no database");
+  }
+});
+
 test("a balancer and a watch follow a service, also by the transport of browsers", async () => {
   const web = createClient({
     endpoints: [`http://${agent.apiAddress}`],

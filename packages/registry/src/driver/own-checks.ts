@@ -8,6 +8,7 @@ import {
   type Check,
   type CheckReport,
   type CheckResult,
+  isNews,
   isSame,
   REGISTRY_LIMITS,
 } from "@caucus/kv/registry";
@@ -147,7 +148,7 @@ export class OwnChecks {
     const results: (CheckResult & { readonly id: string })[] = [];
     for (const { state } of runners) {
       const recorded = checked.checks.find((check) => check.id === state.check.id);
-      if (recorded?.status !== state.wanted.status)
+      if (recorded === undefined || isNews(state.wanted, recorded))
         results.push({ id: state.check.id, ...state.wanted });
     }
     if (results.length === 0 && removal === undefined) return undefined;

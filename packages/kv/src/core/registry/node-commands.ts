@@ -10,6 +10,7 @@ import type {
 } from "../../model/registry/commands.ts";
 import {
   type Instance,
+  isNews,
   REGISTRY_LIMITS as LIMITS,
   type RegistryNode,
   worstOf,
@@ -196,7 +197,7 @@ function takeReport(
   }
   const checks = found.checks.map((check) => {
     const result = results.find(({ id }) => id === check.id);
-    return result === undefined || result.status === check.status ? check : { ...check, ...result };
+    return result !== undefined && isNews(result, check) ? { ...check, ...result } : check;
   });
   const changed = checks.filter((check, at) => check !== found.checks[at]);
   const worst = changed.find(({ status }) => status === worstOf(changed));

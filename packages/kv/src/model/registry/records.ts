@@ -200,6 +200,12 @@ export function worstOf(results: readonly Pick<CheckResult, "status">[]): CheckS
   return results.some(({ status }) => status === "warning") ? "warning" : "passing";
 }
 
+/** V10: a new check is critical before it has run, so the first reason for not passing is news too. */
+export function isNews(result: CheckResult, recorded: CheckResult): boolean {
+  if (result.status !== recorded.status) return true;
+  return result.status !== "passing" && recorded.output === "" && result.output !== "";
+}
+
 const HIDDEN_AFTER_MS: number = 15 * 60_000;
 
 /** For how long an instance is listed, as critical, after its node went down. */
