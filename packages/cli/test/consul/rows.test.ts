@@ -99,6 +99,7 @@ test("rows 8 to 11: what is unknown or malformed is refused in one line", async 
     [{ Name, Check: { TTL: "5s", Method: "GET" } }, /^Method must be empty/],
     [{ Name, Check: { TTL: "5s", CheckID: "serfHealth" } }, /reserved/],
     [{ Name, Connect: { Native: true } }, /service mesh/],
+    [{ Name, Connect: { SidecarService: {} } }, /service mesh/],
     [{ Name, Namespace: "a" }, /namespaces/],
   ] as const) {
     await a1.refuses(400, says, REGISTER, body);

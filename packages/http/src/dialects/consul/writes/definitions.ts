@@ -22,7 +22,11 @@ export function readService(
   service: string,
   of: "agent" | "catalog",
 ): Registration {
-  fields.refuse("Kind Proxy Connect", NO_CONNECT);
+  fields.refuse("Kind Proxy", NO_CONNECT);
+  const connect = fields.object("Connect");
+  // Even an empty one asks for a proxy.
+  if (connect?.take("SidecarService") !== undefined || connect?.isEmpty === false)
+    throw invalid(`Connect must be empty: ${NO_CONNECT}`);
   fields.refuse("SocketPath Locality Ports", "it is not supported");
   refuseScopes(fields);
   const given = fields.object("Weights");
