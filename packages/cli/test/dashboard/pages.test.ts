@@ -62,7 +62,7 @@ async function browsesKeys() {
   await ui.click("link", HOSTILE);
   await ui.shows(/^<img src=x/, ".value");
   assert.equal(await ui.page.locator("main img").count(), 0);
-  await ui.click("link", "bytes");
+  for (const key of ["ArrowDown", "Enter"]) await ui.page.keyboard.press(key);
   await ui.shows(/^00 ff$/, ".value");
   await ui.click("link", "config");
   await ui.shows(/^\{\n {2}"big": 12345678901234567890\n\}$/, ".value");
@@ -80,6 +80,11 @@ async function editsKeys() {
   await ui.click("link", "New key");
   await ui.page.getByLabel("Key", { exact: true }).fill("edit/k");
   await ui.page.getByLabel("Value").fill("one");
+  await ui.page.getByLabel("Edit as hex").click();
+  await ui.click("link", "Services");
+  await ui.shows(/^Services/);
+  await ui.page.goBack();
+  assert.equal(await ui.page.getByLabel("Value").inputValue(), "6f 6e 65");
   await ui.click("button", "Save");
   await ui.click("link", "Edit");
   await ui.page.getByRole("textbox", { name: "Value" }).fill("mine");
@@ -104,6 +109,10 @@ async function editsKeys() {
   await ui.click("button", "Delete");
   await ui.shows(/This key does not exist/);
   assert.equal(await client.get("edit/k"), undefined);
+  await ui.click("button", "Put back…");
+  await ui.click("button", "Put back");
+  await ui.shows(/Version\s+1/, ".facts");
+  assert.equal((await client.get("edit/k"))?.value, "again");
 }
 
 async function showsServices() {
@@ -219,10 +228,26 @@ async function changesMembers() {
   await ui.click("button", "Remove…", "tbody tr:nth-child(4)");
   await ui.click("button", "Remove");
   await eventually("it is gone", async () => (await ui.page.locator("tbody tr").count()) === 3);
+  await using removed = await open("", node);
+  removed.expectFailedRequests();
+  await removed.shows(/This node was removed/);
   await ui.click("link", "Cluster");
   await ui.shows(
     /Node 4 has been removed.*Node 4 has become a voter.*Node 4 has become a learner/s,
   );
+}
+
+async function losesQuorum() {
+  const [survivor, ...others] = cluster.members.nodes;
+  await client.write("left", "behind");
+  await using ui = await open("keys?key=left", survivor);
+  await ui.shows(/^behind$/, ".value");
+  ui.expectFailedRequests();
+  await Promise.all(others.filter(({ isRunning }) => isRunning).map((node) => node.kill()));
+  await ui.click("link", "Cluster");
+  await ui.shows(/No quorum/);
+  await ui.page.goBack();
+  await ui.shows(/from this node's copy, and may be old.*behind/s);
 }
 
 async function servesFiles() {
@@ -290,4 +315,5 @@ describe("the dashboard", NEEDS_CHROMIUM, () => {
   it("hands over leadership and downloads a backup, after saying what that means", operates);
   it("says when its leader is killed, leads to another member, and recovers", outlastsLeader);
   it("promotes and removes a member", changesMembers);
+  it("shows a key from its own copy when the quorum is gone", losesQuorum);
 });

@@ -1,6 +1,7 @@
 import type { KnownMember } from "@caucus/client";
 import type { VNode } from "preact";
 import { Badge, Table, type Tone } from "../parts/blocks.tsx";
+import { hrefAt } from "../parts/route.ts";
 import { number, size } from "../parts/words.ts";
 import type { Member } from "./health.ts";
 
@@ -49,7 +50,11 @@ export function MemberTable({ known, members }: MemberTableProps): VNode {
             <td>
               <RoleBadge member={member} />
             </td>
-            <td class="code">{apiAddress}</td>
+            <td class="code">
+              <a href={hrefAt(apiAddress)} rel="noreferrer">
+                {apiAddress}
+              </a>
+            </td>
             <td class="figure">
               {report ? number(Math.max(0, latest - report.appliedIndex)) : "–"}
             </td>

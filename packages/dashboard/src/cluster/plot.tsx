@@ -78,7 +78,7 @@ function optionsOf(
     ...{
       width: element.clientWidth,
       height: HEIGHT_PX,
-      padding: [8, 12, 0, 0],
+      padding: [8, 24, 0, 0],
       legend: { show: false },
     },
     cursor: { y: false, drag: { x: false, y: false } },

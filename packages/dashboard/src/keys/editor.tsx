@@ -1,13 +1,14 @@
 /** Creates or changes a key. If somebody else was quicker, it shows both versions. */
+import { CaucusError } from "@caucus/client";
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { Failure, Hint } from "../parts/blocks.tsx";
 import { useAction } from "../parts/confirm.tsx";
-import { useSession } from "../parts/session.ts";
+import { type Session, useSession } from "../parts/session.ts";
 import { number } from "../parts/words.ts";
 import { replace, type Version } from "./guarded-writes.ts";
 import { Difference, Value } from "./value.tsx";
-import { bytesOf, editedAs, shownAs } from "./value-forms.ts";
+import { bestForm, bytesOf, editedAs, isJson, shownAs } from "./value-forms.ts";
 
 interface EditorProps {
   readonly name: string;
@@ -25,26 +26,64 @@ interface Conflict {
   readonly yours: Uint8Array;
 }
 
+interface Draft {
+  /** Of the editor in which it was begun. */
+  readonly name: string;
+  readonly key: string;
+  /** The page goes on following the key, but what is saved must answer to what was seen. */
+  readonly seen: Version | undefined;
+  readonly form: "text" | "hex";
+  readonly text: string;
+}
+
 const NOTHING = new Uint8Array(0);
 
+/** The last one that was left without saving or cancelling. */
+const unsaved = new WeakMap<Session, Draft>();
+
+function draftOf(name: string, seen: Version | undefined): Draft {
+  const form = editedAs(seen?.value ?? NOTHING);
+  return { name, key: name, seen, form, text: shownAs(form, seen?.value ?? NOTHING) ?? "" };
+}
+
+/** @throws CaucusError if a text field would not keep these bytes. */
+function inOtherForm({ form, text }: Draft): Pick<Draft, "form" | "text"> {
+  const bytes = bytesOf(form, text);
+  const other = form === "text" ? "hex" : editedAs(bytes);
+  if (other === form) throw new CaucusError("invalid_argument", "only hex can show these bytes");
+  return { form: other, text: shownAs(other, bytes) ?? "" };
+}
+
 export function Editor({ close, isNew, name, seen: given }: EditorProps): VNode {
-  const { client } = useSession();
+  const session = useSession();
   const { error, isBusy, run } = useAction();
-  // The page goes on following the key, but what is saved must answer to what was seen.
-  const [seen] = useState(given);
-  const [key, setKey] = useState(name);
-  const [form, setForm] = useState(() => editedAs(seen?.value ?? NOTHING));
-  const [text, setText] = useState(() => shownAs(form, seen?.value ?? NOTHING) ?? "");
+  const [draft, setDraft] = useState(() => {
+    const left = unsaved.get(session);
+    return left?.name === name ? left : draftOf(name, given);
+  });
+  const { form, key, seen, text } = draft;
+  const change = (part: Partial<Draft>): void => {
+    unsaved.set(session, { ...draft, ...part });
+    setDraft({ ...draft, ...part });
+  };
+  const end = (saved?: string): void => {
+    unsaved.delete(session);
+    close(saved);
+  };
   const [lastConflict, setConflict] = useState<Conflict>();
   const conflict = lastConflict?.key === key ? lastConflict : undefined;
   const save = async (): Promise<void> => {
     const yours = bytesOf(form, text);
-    const outcome = await replace(client, key, conflict ? conflict.theirs : seen, yours);
-    if (outcome.kind === "done") close(key);
+    const outcome = await replace(session.client, key, conflict ? conflict.theirs : seen, yours);
+    if (outcome.kind === "done") end(key);
     else setConflict({ key, theirs: outcome.theirs, yours });
   };
+  const wasJson = useMemo(() => seen !== undefined && bestForm(seen.value) === "JSON", [seen]);
+  const element = useRef<HTMLFormElement>(null);
+  useEffect(() => element.current?.querySelector<HTMLElement>("input, textarea")?.focus(), []);
   return (
     <form
+      ref={element}
       class="editor"
       onSubmit={(event) => {
         event.preventDefault();
@@ -57,7 +96,7 @@ export function Editor({ close, isNew, name, seen: given }: EditorProps): VNode 
           <input
             class="code"
             value={key}
-            onInput={({ currentTarget }) => setKey(currentTarget.value)}
+            onInput={({ currentTarget }) => change({ key: currentTarget.value })}
             required
             spellcheck={false}
           />
@@ -68,22 +107,25 @@ export function Editor({ close, isNew, name, seen: given }: EditorProps): VNode 
         <textarea
           rows={conflict ? 6 : 14}
           value={text}
-          onInput={({ currentTarget }) => setText(currentTarget.value)}
+          onInput={({ currentTarget }) => change({ text: currentTarget.value })}
           spellcheck={false}
         />
       </label>
-      {conflict && <BothVersions {...conflict} />}
+      {wasJson && form === "text" && !isJson(text) && (
+        <p class="notice warn">The value was JSON, and this is not.</p>
+      )}
+      {conflict && <BothVersions {...conflict} isNew={seen === undefined} />}
       {error && <Failure error={error} />}
       <div class="actions">
         <label class="inline">
           <input
             type="checkbox"
             checked={form === "hex"}
-            onChange={({ currentTarget }) => setForm(currentTarget.checked ? "hex" : "text")}
+            onChange={() => void run(async () => change(inOtherForm(draft)))}
           />
-          These are bytes in hex
+          Edit as hex
         </label>
-        <button type="button" onClick={() => close()}>
+        <button type="button" onClick={() => end()}>
           {conflict ? "Keep theirs" : "Cancel"}
         </button>
         <button type="submit" class="primary" disabled={isBusy}>
@@ -94,11 +136,12 @@ export function Editor({ close, isNew, name, seen: given }: EditorProps): VNode 
   );
 }
 
-function BothVersions({ theirs, yours }: Conflict): VNode {
+function BothVersions({ isNew, theirs, yours }: Conflict & { readonly isNew: boolean }): VNode {
+  const other = `somebody else has ${theirs ? "written" : "deleted"} this key`;
   return (
     <div class="conflict">
       <p class="notice warn" role="alert">
-        Nothing was saved: somebody else has {theirs ? "written" : "deleted"} this key.
+        Nothing was saved: {isNew && theirs ? "this key exists already" : other}.
       </p>
       <div class="halves">
         <div>

@@ -15,24 +15,31 @@ const ONCE_MS = 3_600_000;
 
 interface HistoryProps {
   readonly name: string;
-  readonly current: Version;
+  readonly newest: Version;
+  /** Undefined if the key has been deleted. */
+  readonly current: Version | undefined;
   readonly mayWrite: boolean;
 }
 
-export function History({ current, mayWrite, name }: HistoryProps): VNode {
+export function History({ current, mayWrite, name, newest }: HistoryProps): VNode {
   const { client } = useSession();
   // It stays where it is while the key changes: nobody could read a list that moves.
-  const [first, setFirst] = useState(current);
-  const live = useLive((signal) => readVersions(client, name, first, signal), every(ONCE_MS), [
-    name,
-    first.modRevision,
-  ]);
+  const [first, setFirst] = useState<Version>();
+  const live = useLive(
+    async (signal) => {
+      // What the page has seen may be older than what its user has just saved.
+      const from = first ?? (await client.bytes().get(name, { signal })) ?? newest;
+      return await readVersions(client, name, from, signal);
+    },
+    every(ONCE_MS),
+    [name, first?.modRevision],
+  );
   return (
     <Show live={live}>
       {(versions) => (
         <div class="history">
-          {first.modRevision !== current.modRevision && (
-            <button type="button" onClick={() => setFirst(current)}>
+          {(versions[0] as Version).modRevision < newest.modRevision && (
+            <button type="button" onClick={() => setFirst(newest)}>
               Show the newest versions
             </button>
           )}
@@ -42,9 +49,9 @@ export function History({ current, mayWrite, name }: HistoryProps): VNode {
                 <h3>Version {number(version.version)}</h3>
                 <span class="faint">
                   revision {number(version.modRevision)} · {size(version.value.length)}
-                  {version.modRevision === current.modRevision && " · current"}
+                  {version.modRevision === current?.modRevision && " · current"}
                 </span>
-                {mayWrite && version.modRevision !== current.modRevision && (
+                {mayWrite && version.modRevision !== current?.modRevision && (
                   <PutBack name={name} current={current} old={version} onDone={setFirst} />
                 )}
               </header>
@@ -79,7 +86,7 @@ function Change({
   return <Value label={`Version ${version.version}`} bytes={version.value} />;
 }
 
-interface PutBackProps extends Omit<HistoryProps, "mayWrite"> {
+interface PutBackProps extends Pick<HistoryProps, "current" | "name"> {
   readonly old: Version;
   readonly onDone: (written: Version) => void;
 }
@@ -89,7 +96,7 @@ function PutBack({ current, name, old, onDone }: PutBackProps): VNode {
   const [seen, setSeen] = useState(current);
   const act = async (): Promise<void> => {
     await requireReplaced(client, name, seen, old.value);
-    onDone((await client.bytes().get(name)) ?? seen);
+    onDone((await client.bytes().get(name)) ?? old);
   };
   return (
     <Confirm
@@ -99,7 +106,7 @@ function PutBack({ current, name, old, onDone }: PutBackProps): VNode {
       act={act}
     >
       <p>Its value is written as a new version, unless the key changes meanwhile.</p>
-      <Difference before={seen.value} after={old.value} />
+      <Change before={seen} version={old} />
     </Confirm>
   );
 }

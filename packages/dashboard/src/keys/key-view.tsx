@@ -1,15 +1,16 @@
 /** One key: its value, its history, and what may be done to it. */
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { Facts, Hint, Panel, Show } from "../parts/blocks.tsx";
 import { Confirm } from "../parts/confirm.tsx";
 import { go, hrefOf } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
-import { onChange, useLive, useMay } from "../parts/use-live.ts";
+import { useMay } from "../parts/use-live.ts";
 import { number, size, visible } from "../parts/words.ts";
 import { Editor } from "./editor.tsx";
 import { requireReplaced, type Version } from "./guarded-writes.ts";
 import { History } from "./history.tsx";
+import { useKey } from "./use-key.ts";
 import { Value } from "./value.tsx";
 import { bestForm, FORMS } from "./value-forms.ts";
 
@@ -21,22 +22,18 @@ interface KeyViewProps {
 }
 
 export function KeyView({ name: key, prefix, view }: KeyViewProps): VNode {
-  const { client } = useSession();
   const [mayWrite = false, mayDelete = false] = [
     useMay({ verb: "write", key }),
     useMay({ verb: "delete", key }),
   ];
-  const live = useLive(
-    async (signal) => {
-      // A get does not tell the revision from which to watch.
-      const { revision } = await client.retention({ signal });
-      return { revision, current: await client.bytes().get(key, { signal }) };
-    },
-    onChange(client, { key }),
-    [key],
-  );
-  const { current } = live.value ?? {};
+  const live = useKey(key);
+  const { current, isLocal, last } = live.value ?? {};
   const isEditing = view === "edit" && mayWrite;
+  // The editor takes the focus with it, so the link that opened it gets it back.
+  const edit = useRef<HTMLAnchorElement>(null);
+  useEffect(() => {
+    if (!isEditing && document.activeElement === document.body) edit.current?.focus();
+  }, [isEditing]);
   const close = (): void => {
     live.refresh();
     go("keys", { prefix, key });
@@ -44,7 +41,7 @@ export function KeyView({ name: key, prefix, view }: KeyViewProps): VNode {
   const actions = live.value && !isEditing && (
     <>
       {mayWrite && (
-        <a class="button" href={hrefOf("keys", { prefix, key, view: "edit" })}>
+        <a ref={edit} class="button" href={hrefOf("keys", { prefix, key, view: "edit" })}>
           {current ? "Edit" : "Create"}
         </a>
       )}
@@ -52,13 +49,22 @@ export function KeyView({ name: key, prefix, view }: KeyViewProps): VNode {
     </>
   );
   return (
-    <Panel title={<span class="code">{visible(key)}</span>} actions={actions}>
+    <Panel title={<span class="code key-name">{visible(key)}</span>} actions={actions}>
+      {isLocal && (
+        <p class="notice warn own-failure" role="status">
+          The cluster does not confirm this. It is from this node's copy, and may be old.
+        </p>
+      )}
       <Show live={live}>
         {() => {
           if (isEditing) return <Editor name={key} seen={current} close={close} />;
-          if (current === undefined)
-            return <Hint>This key does not exist. It appears here when it is written.</Hint>;
-          return <Existing name={key} {...{ current, mayWrite, prefix, view }} />;
+          if (current) return <Existing name={key} {...{ current, mayWrite, prefix, view }} />;
+          return (
+            <>
+              <Hint>This key does not exist. It appears here when it is written.</Hint>
+              {last && <History name={key} newest={last} current={undefined} mayWrite={mayWrite} />}
+            </>
+          );
         }}
       </Show>
     </Panel>
@@ -92,7 +98,7 @@ function Existing(
         ))}
       </nav>
       {view === "history" ? (
-        <History name={key} current={current} mayWrite={mayWrite} />
+        <History name={key} newest={current} current={current} mayWrite={mayWrite} />
       ) : (
         <Value label="Value" bytes={value} form={form} />
       )}
@@ -113,8 +119,11 @@ function Delete({ current, name }: { readonly name: string; readonly current: Ve
     >
       <p>
         <code>{visible(name)}</code> is deleted, unless it has changed since revision{" "}
-        {number(seen.modRevision)}.
+        {number(seen.modRevision)}. You can put it back until you leave this view.
       </p>
+      {seen.lease !== undefined && (
+        <p class="notice warn">It has a lease. If it stands for a lock, its holder loses that.</p>
+      )}
     </Confirm>
   );
 }

@@ -17,6 +17,7 @@ const MARGIN_ROWS = 100;
 export function KeysPage({ query }: Route): VNode {
   const [prefix, key, view] = [query.get("prefix") ?? "", query.get("key"), query.get("view")];
   const [mayRead, mayWrite] = [useMay({ verb: "read", prefix }), useMay({ verb: "write", prefix })];
+  const { roles } = useSession();
   const create = mayWrite && (
     <a class="button" href={hrefOf("keys", { prefix, view: "new" })}>
       New key
@@ -34,14 +35,14 @@ export function KeysPage({ query }: Route): VNode {
         {mayRead && <Level key={prefix} prefix={prefix} chosen={key} />}
         {mayRead === false && (
           <Hint>
-            This token may not read all keys {prefix && "with this prefix"}. Search for a prefix
-            that it may read.
+            This token may not read all keys{prefix && " with this prefix"}. Search for a prefix
+            that one of its roles may read: {roles.join(", ")}.
           </Hint>
         )}
       </Panel>
       {key !== null ? (
         <KeyView key={key} name={key} prefix={prefix} view={view} />
-      ) : view === "new" ? (
+      ) : view === "new" && mayWrite ? (
         <Panel title="New key">
           <Editor
             name={prefix}

@@ -23,7 +23,7 @@ export function Value({ bytes, form = bestForm(bytes), label }: ValueProps): VNo
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: The keyboard must scroll it.
     <section class="value" tabIndex={0} aria-label={label}>
-      <pre>{text.slice(0, CHARACTERS_MAX)}</pre>
+      <pre class={form}>{text.slice(0, CHARACTERS_MAX)}</pre>
       {text.length > CHARACTERS_MAX && (
         <Hint>
           This is the beginning. <code>caucus kv get</code> gives all of it.

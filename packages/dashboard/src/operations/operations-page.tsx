@@ -145,6 +145,7 @@ function Remove({ member, members, onDone }: Change): VNode {
         It leaves the cluster for good, and serves no more requests: it can come back only with an
         empty data directory.
         {isLeader && " It leads, so the others elect a new leader."}
+        {member.apiAddress === location.host && " It serves this page, so go on at another member."}
       </p>
       <Afterwards members={rest} />
     </Confirm>

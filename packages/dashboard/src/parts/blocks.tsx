@@ -44,18 +44,23 @@ export function Lacks({ right, what }: { readonly right: string; readonly what: 
   );
 }
 
+function causeOf({ code, message }: CaucusError): string {
+  return code === "no_leader"
+    ? "The cluster has no leader; the page Cluster says why."
+    : sentence(message);
+}
+
+function adviceOf({ code, outcome }: CaucusError): string {
+  if (code === "permission_denied") return "Sign in with a token that may do this.";
+  if (code === "wrong_cluster") return "Reload the page.";
+  if (outcome === "unknown") return "It may have taken effect: look before you try again.";
+  return outcome === "not_applied" ? "Nothing was changed." : "";
+}
+
 export function Failure({ error }: { readonly error: CaucusError }): VNode {
-  const advice =
-    error.code === "permission_denied"
-      ? "Sign in with a token that may do this."
-      : error.code === "wrong_cluster"
-        ? "Reload the page."
-        : error.outcome === "unknown"
-          ? "It may have taken effect: look before you try again."
-          : "";
   return (
     <p class="notice bad" role="alert">
-      {sentence(error.message)} {advice}
+      {causeOf(error)} {adviceOf(error)}
     </p>
   );
 }
@@ -72,7 +77,7 @@ export function Show<Value>({ children, live: { error, value } }: ShowProps<Valu
     <>
       {error && (
         <p class="notice warn own-failure">
-          This is old, and the page keeps trying. {sentence(error.message)}
+          This is old, and the page keeps trying. {causeOf(error)}
         </p>
       )}
       {children(value)}

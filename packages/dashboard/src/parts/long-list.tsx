@@ -1,11 +1,13 @@
 /** A list of any length. Only the rows in sight are in the document. */
 import type { ComponentChildren, VNode } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 
 /** As in the style sheet. */
 const ROW_PX = 32;
 /** So many more on each side let the keyboard reach the next row, which scrolls the list. */
 const SPARE_ROWS = 12;
+
+const STEPS: Readonly<Record<string, number>> = { ArrowUp: -1, ArrowDown: 1 };
 
 interface LongListProps<Item> {
   readonly label: string;
@@ -25,6 +27,25 @@ export function LongList<Item>(props: LongListProps<Item>): VNode {
   useEffect(() => onScroll?.(top), [top]);
   const first = Math.max(0, Math.min(top, items.length) - SPARE_ROWS);
   const shown = items.slice(first, top + Math.ceil(screen.height / ROW_PX) + SPARE_ROWS);
+  const list = useRef<HTMLUListElement>(null);
+  const links = (): HTMLAnchorElement[] => [...(list.current?.querySelectorAll("a") ?? [])];
+  // The list is one stop of the Tab key, and the arrows move within it.
+  const leaveOneStop = (): void => {
+    const all = links();
+    const stop =
+      all.find((link) => link === document.activeElement) ??
+      all.find((link) => link.hasAttribute("aria-current")) ??
+      all[top - first] ??
+      all[0];
+    for (const link of all) link.tabIndex = link === stop ? 0 : -1;
+  };
+  useLayoutEffect(leaveOneStop);
+  const move = (event: KeyboardEvent): void => {
+    const [all, step] = [links(), STEPS[event.key]];
+    if (step === undefined) return;
+    event.preventDefault();
+    all[all.indexOf(event.target as HTMLAnchorElement) + step]?.focus();
+  };
   return (
     <div
       class="long-list"
@@ -32,6 +53,9 @@ export function LongList<Item>(props: LongListProps<Item>): VNode {
       onScroll={({ currentTarget }) => setTop(Math.floor(currentTarget.scrollTop / ROW_PX))}
     >
       <ul
+        ref={list}
+        onKeyDown={move}
+        onFocusIn={leaveOneStop}
         aria-label={label}
         style={{ height: `${items.length * ROW_PX}px`, paddingTop: `${first * ROW_PX}px` }}
       >

@@ -2,6 +2,7 @@
 import { useEffect, useState } from "preact/hooks";
 
 export interface Route {
+  /** Empty at the start. */
   readonly page: string;
   readonly query: URLSearchParams;
 }
@@ -16,13 +17,18 @@ export function hrefOf(page: string, parameters: Parameters = {}): string {
   return query === "" ? `#/${page}` : `#/${page}?${query}`;
 }
 
+/** This view, on the dashboard of another node. */
+export function hrefAt(apiAddress: string | undefined): string {
+  return `${location.protocol}//${apiAddress}/ui/${location.hash}`;
+}
+
 export function go(page: string, parameters?: Parameters): void {
   location.hash = hrefOf(page, parameters);
 }
 
 function currentRoute(): Route {
   const [, page = "", query = ""] = /^#\/([^?]*)\??(.*)$/s.exec(location.hash) ?? [];
-  return { page: page || "cluster", query: new URLSearchParams(query) };
+  return { page, query: new URLSearchParams(query) };
 }
 
 export function useRoute(): Route {

@@ -41,8 +41,8 @@ export function ServicesPage({ query }: Route): VNode {
             if (all.length === 0)
               return (
                 <Hint>
-                  There is no service that you may discover.{" "}
-                  <code>caucus service register web --port 8080</code> adds one.
+                  There is no service that you may discover. Whoever may register adds one with{" "}
+                  <code>caucus service register web --port 8080</code>.
                 </Hint>
               );
             if (shown.length === 0) return <Hint>No service has such a name or tag.</Hint>;

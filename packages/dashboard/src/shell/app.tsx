@@ -44,7 +44,8 @@ export function App({ needsToken }: { readonly needsToken: boolean }): VNode | n
 function Frame(): VNode {
   const { end, rights, user } = useSession();
   const [route, node] = [useRoute(), useOwnNode()];
-  const { Page, title = "No such page" } = PAGES.get(route.page) ?? {};
+  const chosen = route.page || (rights.has("cluster:view") ? "cluster" : "keys");
+  const { Page, title = "No such page" } = PAGES.get(chosen) ?? {};
   const mayOperate = rights.has("cluster:operate") || rights.has("backup");
   useEffect(() => {
     document.title = `${title} · Caucus`;
@@ -60,11 +61,7 @@ function Frame(): VNode {
           {[...PAGES]
             .filter(([page]) => page !== "operations" || mayOperate)
             .map(([page, each]) => (
-              <a
-                key={page}
-                href={hrefOf(page)}
-                aria-current={page === route.page ? "page" : undefined}
-              >
+              <a key={page} href={hrefOf(page)} aria-current={page === chosen ? "page" : undefined}>
                 {each.title}
               </a>
             ))}

@@ -1,6 +1,7 @@
 /** Whether the node that has served this page still answers, and where to go if it does not. */
 import type { KnownMember } from "@caucus/client";
 import type { VNode } from "preact";
+import { hrefAt } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
 import { every, useLive } from "../parts/use-live.ts";
 import { moment } from "../parts/words.ts";
@@ -40,7 +41,8 @@ export function useOwnNode(): OwnNode {
   );
   const self = members.find(({ isSelf }) => isSelf);
   return {
-    name: self && `${self.role === undefined ? "agent" : `node ${self.id}`} · ${location.host}`,
+    name:
+      self && `${self.rpcAddress === undefined ? "agent" : `node ${self.id}`} · ${location.host}`,
     isLost: ping.value?.isHeard === false,
     heardAtMs: ping.value?.atMs,
     others: members.filter(
@@ -57,11 +59,7 @@ export function LostNotice({ node: { heardAtMs, others } }: { readonly node: Own
       the node is back.
       {others.length > 0 && " Or open another member:"}
       {others.map(({ apiAddress, id }) => (
-        <a
-          key={id}
-          href={`${location.protocol}//${apiAddress}/ui/${location.hash}`}
-          rel="noreferrer"
-        >
+        <a key={id} href={hrefAt(apiAddress)} rel="noreferrer">
           node {id}
         </a>
       ))}

@@ -37,7 +37,7 @@ export function SignIn({ open, whyEnded }: SignInProps): VNode {
         <p class="aside">
           It stays in the memory of this page, so a reload asks again. Whoever has the secret of the
           cluster makes one with{" "}
-          <code>caucus auth token create NAME --role monitor --role reader</code>.
+          <code>caucus auth token create NAME --roles monitor,reader --secret-file FILE</code>.
         </p>
       </form>
     </main>
