@@ -28,6 +28,8 @@ const LONG_FILE_TIMEOUT_MS = 7_200_000;
  * once, those that depend on real time become unreliable.
  */
 const CONCURRENCY = Math.min(availableParallelism() + 1, 4);
+/** Long tests load their clusters fully, and some count it as a fault if a leader is lost. */
+const LONG_CONCURRENCY = Math.min(Math.ceil(availableParallelism() / 2), 4);
 const SLOWEST_SHOWN = 10;
 
 interface RunResult {
@@ -59,6 +61,7 @@ async function main(): Promise<void> {
     root,
     groups.map((group, place) => entryOf(group, join(folder, `${place}.mjs`))),
     timeoutMs,
+    selection.long ? LONG_CONCURRENCY : CONCURRENCY,
   );
   rmSync(folder, { recursive: true });
   const slowest = [...result.secondsByFile].sort((a, b) => b[1] - a[1]).slice(0, SLOWEST_SHOWN);
@@ -81,6 +84,7 @@ async function runFiles(
   root: string,
   paths: readonly string[],
   timeoutMs: number,
+  concurrency: number,
 ): Promise<RunResult> {
   giveChildrenDeadline(timeoutMs);
   const files = paths.map((path) => resolve(root, path));
@@ -90,7 +94,7 @@ async function runFiles(
   let failed = false;
   const events = run({
     files,
-    concurrency: CONCURRENCY,
+    concurrency,
     timeout: timeoutMs + 5_000, // after the file's own deadline, which reports what is still open
   });
   events.on("test:fail", (event) => {
