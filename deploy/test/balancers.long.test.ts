@@ -1,5 +1,6 @@
 /** The files of deploy/balancers, with nothing changed but their addresses. */
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -15,6 +16,11 @@ import {
 } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { needs, start, temporaryFolder, textOf } from "./programs.ts";
+
+const lacksStream =
+  existsSync("/etc/nginx/modules-enabled") &&
+  !existsSync("/usr/lib/nginx/modules/ngx_stream_module.so");
+const NGINX = lacksStream ? { skip: "needs libnginx-mod-stream" } : needs("nginx");
 
 const BALANCERS = {
   "haproxy.cfg": (file: string): CaucusProcess => start("haproxy", "-db", "-f", file),
@@ -87,7 +93,7 @@ for (const isSecured of [false, true]) {
   ] as const) {
     test(
       `S3-72: ${program}, ${mode}, spreads clients and outlasts the leader`,
-      needs(program),
+      program === "nginx" ? NGINX : needs(program),
       (t) =>
         withBalancer(name, isSecured, async (cluster, front) => {
           await eventually("all nodes", async () => (await reached(front(10_000))).size === 3);

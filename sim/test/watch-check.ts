@@ -71,8 +71,9 @@ export class WatchCheck {
     // What the oldest revision has replaced is no longer kept.
     const canLackPrevious = this.#history.compactions.has(revision);
     const wanted = this.#wanted(revision).map((event, place) => {
-      const isGone = canLackPrevious && events[place]?.previous === null;
-      return this.#filter.prev_kv === undefined || isGone ? { ...event, previous: null } : event;
+      if (this.#filter.prev_kv === undefined) return { ...event, previous: null };
+      const isGone = canLackPrevious && event.previous !== null && events[place]?.previous === null;
+      return isGone ? { ...event, previous: null, previous_compacted: true } : event;
     });
     assert.deepEqual({ revision, events }, { revision, events: wanted });
     assert.notEqual(events.length, 0, `revision ${revision} came without events`);

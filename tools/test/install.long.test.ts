@@ -56,7 +56,8 @@ async function assertWorks(t: TestContext, folder: string, caucus: string, hasCl
       ...flags,
     ]);
     await assertTakesWrite(folder, caucus, address);
-    assert.equal((await fetch(`http://${address}/docs/static/swagger-ui-bundle.js`)).status, 200);
+    for (const path of ["/docs/static/swagger-ui-bundle.js", "/ui/app.js"])
+      assert.equal((await fetch(`http://${address}${path}`)).status, 200, path);
     const source = ["--from-etcd", etcd, "--data-dir", `${storage}-copy`, "--storage", storage];
     assert.match(await run(folder, caucus, "import", ...source), /^keys +1$/m);
     if (hasClient) await assertClientWorks(folder, address);

@@ -12,6 +12,7 @@ test("V7, V13, V14: without any member, agents answer, drop what fails, and agre
     flags: ["--gossip-look-ms=0"],
   });
   const token = await cluster.token("web", "register,discover=web");
+  const watcher = await cluster.token("watcher", "metrics");
   const a1 = await addDnsAgent(cluster, "a1", ["--dns-role", "web"]);
   const a2 = await addDnsAgent(cluster, "a2", ["--dns-role", "reader"]);
   await Promise.all([a1.register(1, token), a2.register(2, token)]);
@@ -19,6 +20,11 @@ test("V7, V13, V14: without any member, agents answer, drop what fails, and agre
   const member = cluster.members.node(1);
   await a2.gives(member.apiAddress.replace(/.*:/, ""), "caucus");
   assert.equal(await a1.ports("caucus"), "ENOTFOUND", "its role may not discover that");
+  await eventually("the metrics of DNS", async () => {
+    const metrics = await (await a1.call("GET", "/metrics/prometheus", undefined, watcher)).text();
+    assert.match(metrics, /^caucus_dns_answers_total\{code="NXDOMAIN"\} [1-9]/m);
+    assert.match(metrics, /^caucus_dns_throttled_total 0$/m);
+  });
 
   await member.kill();
   await a2.tell(2, "critical", token);
