@@ -22,7 +22,7 @@ import { addressOf, CLUSTER_ID, labelOf, nameOf } from "./addresses.ts";
 import type { Cause, ObservedProcess, SentContent } from "./checkers/gossip-checker.ts";
 import type { GossipRules } from "./gossip-options.ts";
 import type { GossipWorld } from "./gossip-world.ts";
-import { type KnownState, viewOf } from "./known-state.ts";
+import { isAhead, type KnownState, viewOf } from "./known-state.ts";
 import type { Sealed } from "./sealing.ts";
 
 const LARGE_BYTES = 32 * 1024;
@@ -163,6 +163,8 @@ export class GossipProcess implements ObservedProcess {
     this.enter("datagram", () => {
       this.#world.trace.record("deliver", this.label, labelOf(from), datagram.length);
       this.#world.suite.received(this, datagram, from);
+      const theirs = this.#world.viewAt(labelOf(from), this.idKey);
+      if (isAhead(theirs, this.#views.get(this.idKey))) this.#world.owners.told(this.idKey);
       this.#handler(datagram, from);
     });
   }

@@ -97,6 +97,7 @@ class GossipSimulation {
         this.#eavesdropper.overhear({ datagram, from, to });
       },
       strayed: (datagram, to) => reflector.hear(datagram, to),
+      viewAt: (label, id) => this.#machines[label - 1]?.process?.views.get(id),
       isOver: () => this.#nemesis.isOver,
     };
     for (let label = 1; label <= options.nodes; label++) {
@@ -149,7 +150,9 @@ class GossipSimulation {
       const stalled = this.#machines.find(
         ({ stalledUntilMs }) => stalledUntilMs > this.#scheduler.nowMs,
       );
-      const missing = stalled === undefined ? unrest(this.#processes()) : "a stall is not over";
+      const mayDiffer = (id: string): boolean => this.#world.owners.isReusedUnawares(id);
+      const missing =
+        stalled === undefined ? unrest(this.#processes(), mayDiffer) : "a stall is not over";
       if (missing === undefined) restMs ??= sinceHealedMs();
       else if (restMs !== undefined) {
         // If the rules of the run are out of bounds, a live node may briefly be declared dead.

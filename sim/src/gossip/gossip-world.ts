@@ -4,6 +4,7 @@ import type { World } from "../kernel/world.ts";
 import type { GossipSuite } from "./checkers/gossip-suite.ts";
 import type { GossipCounterName } from "./gossip-floors.ts";
 import type { GossipSwarmOptions } from "./gossip-options.ts";
+import type { KnownState } from "./known-state.ts";
 import type { Owners } from "./owners.ts";
 import type { PromiseBarrier } from "./promise-barrier.ts";
 import type { QuietTime } from "./quiet-time.ts";
@@ -20,6 +21,8 @@ export interface GossipWorld extends World {
   readonly barrier: PromiseBarrier;
   /** Delivers a datagram to the process on this machine, if one is running. */
   deliver(label: number, datagram: Uint8Array, from: SocketAddress): void;
+  /** What the process on this machine knows about an id, if one is running. */
+  viewAt(label: number, id: string): KnownState | undefined;
   /** Called for every datagram sent to a machine, so that an adversary can listen. */
   overheard(datagram: Uint8Array, from: SocketAddress, to: SocketAddress): void;
   /** Called for every datagram sent to an address without a machine. */

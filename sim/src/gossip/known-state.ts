@@ -39,6 +39,11 @@ function hasSameEntries(state: ReadonlyNodeState, { entries }: KnownState): bool
   return count === entries.size;
 }
 
+export function isAhead(copy: KnownState | undefined, original: KnownState | undefined): boolean {
+  if (copy === undefined || original === undefined) return false;
+  return copy.heartbeat > original.heartbeat || copy.maxVersion > original.maxVersion;
+}
+
 /** The visible value of `key`. */
 export function visible(view: KnownState | undefined, key: string): string | undefined {
   const entry = view?.entries.get(key);

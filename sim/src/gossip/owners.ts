@@ -12,6 +12,8 @@ class Life {
   maxVersion = 0n;
   starts = 0;
   isForged = false;
+  /** Whether its latest process has heard from a node that was ahead of it. */
+  isTold = false;
 }
 
 /** What the owner of each id wrote, regardless of what other nodes hold for that id now. */
@@ -21,6 +23,17 @@ export class Owners {
   /** A process has started under this id, which an earlier process may already have used. */
   started(id: string): void {
     this.#life(id).starts++;
+    this.#life(id).isTold = false;
+  }
+
+  told(id: string): void {
+    this.#life(id).isTold = true;
+  }
+
+  /** G7: a process that overtakes an earlier one before it hears of it has no way to notice that. */
+  isReusedUnawares(id: string): boolean {
+    const life = this.#lives.get(id);
+    return life !== undefined && life.starts > 1 && !life.isTold;
   }
 
   wrote(id: string, version: bigint, entry: WrittenEntry): void {

@@ -4,9 +4,12 @@ import { nameOf, type ObservedProcess } from "./gossip-checker.ts";
 /**
  * Describes what still keeps the running nodes from agreeing; undefined once they agree. Each node
  * must count exactly the running nodes as live, hold the same keys and max version for each of them
- * as that node itself (G11), and have forgotten all other nodes (G5).
+ * as that node itself (G11), and have forgotten all other nodes (G5). Copies of an id that `mayDiffer` are not compared.
  */
-export function unrest(processes: readonly ObservedProcess[]): string | undefined {
+export function unrest(
+  processes: readonly ObservedProcess[],
+  mayDiffer: (id: string) => boolean = () => false,
+): string | undefined {
   const ids = new Set(processes.map(({ idKey }) => idKey));
   for (const process of processes) {
     const who = `node ${process.label}`;
@@ -19,7 +22,7 @@ export function unrest(processes: readonly ObservedProcess[]): string | undefine
       if (copy === undefined || original === undefined) {
         return `${who} does not know ${nameOf(owner.idKey)}`;
       }
-      const different = difference(copy, original);
+      const different = mayDiffer(owner.idKey) ? undefined : difference(copy, original);
       if (different !== undefined) return `${who} differs on ${nameOf(owner.idKey)}: ${different}`;
     }
     for (const id of process.views.keys()) {
