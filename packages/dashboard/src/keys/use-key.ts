@@ -35,16 +35,7 @@ export function useKey(key: string): Live<KeyState> {
       return stateOf(revision, await client.bytes().get(key, { signal }), false);
     } catch (thrown) {
       if (!WITHOUT_QUORUM.includes(CaucusError.from(thrown).code)) throw thrown;
-      const local = { consistency: "local", limit: 1, signal } as const;
-      const { entries } = await client
-        .bytes()
-        .list(key, local)
-        .catch(() => Promise.reject(thrown));
-      return stateOf(
-        0,
-        entries.find((entry) => entry.key === key),
-        true,
-      );
+      return stateOf(0, await client.bytes().readLocal(key, { signal }), true);
     }
   };
   const changed = onChange(client, { key });
