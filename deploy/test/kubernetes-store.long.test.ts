@@ -183,7 +183,9 @@ test(
         Math.max(...(await Promise.all(cluster.nodes.map((node) => metric(node, name))))) / 2 ** 20;
       const minutes = Array.from({ length: 10 }, () => ({ disk: 0, memory: 0 }));
       for (const minute of minutes) {
-        for (const endMs = performance.now() + 60_000; performance.now() < endMs; ) {
+        // The disk is freed by the amount written, so a slow machine needs longer minutes.
+        const [endMs, enough] = [performance.now() + 60_000, users.answers() + 10_000];
+        while (performance.now() < endMs || users.answers() < enough) {
           await users.progress(200);
           minute.disk = Math.max(minute.disk, await largest("caucus_storage_disk_bytes"));
           minute.memory = Math.max(minute.memory, await largest("process_resident_memory_bytes"));

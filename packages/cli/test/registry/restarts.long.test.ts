@@ -127,6 +127,7 @@ test("K122: a restored cluster has the registry of its backup, and the agents go
     dataDirectory,
     flags: [],
   });
+  await member.start();
   await Promise.all([a1.gives("1,2"), a2.gives("1,2")]);
   assert.ok((await eventually("the index", () => indexAt(member))) > index);
   await eventually("a2 runs its checks", () => a2.tell(2, "critical"));

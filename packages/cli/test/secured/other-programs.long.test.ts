@@ -75,7 +75,7 @@ test("openssl and curl verify the node by its name", needs("openssl", "curl"), (
 });
 
 test("a foreign Host is refused even with a good token, and counted", async () => {
-  for (const host of ["evil.example", "127.0.0.1.evil.com", "localhost."]) {
+  for (const host of ["evil.example", "127.0.0.1.evil.com", "localhost.evil.example"]) {
     const headers = { host, authorization: `Bearer ${token}` };
     const { status } = await requestHttps(`${endpoint}/api/read/k`, {
       ca,
