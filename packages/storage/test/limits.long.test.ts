@@ -30,7 +30,7 @@ for (const engine of ENGINES) {
     });
   });
 
-  test(`${engine} commits batches at the limit as one write`, async () => {
+  test(`${engine} commits each batch at the limit as one write`, async () => {
     const data = new Uint8Array(COMMAND_BYTES_MAX).fill(7);
     const entries = [1, 2].map((index) => ({ index, term: 1, kind: "command", data }) as const);
     const state = [
@@ -38,11 +38,14 @@ for (const engine of ENGINES) {
       ...records(3 * OPERATIONS_MAX, 9, 2).slice(4),
     ];
     await inDirectory(async (directory) => {
-      await whileOpen(engine, directory, async ({ logStore, meter, stateStore }) => {
+      await whileOpen(engine, directory, async (storage) => {
+        const { logStore, meter, stateStore } = storage;
         const before = Number(meter?.counts().groups);
         stateStore.write(state);
-        await settled((done) => logStore.write(batch({ entries }), done));
+        await flush(storage);
         assert.equal(meter?.counts().groups, before + 1);
+        await settled((done) => logStore.write(batch({ entries }), done));
+        assert.equal(meter?.counts().groups, before + 2);
       });
       await whileOpen(engine, directory, ({ logStore, stateStore }) => {
         assert.deepEqual(logStore.entries(1, 3, 2 ** 30), entries);
