@@ -65,6 +65,6 @@ test("a TCP check passes if it connects, and a gRPC check only for SERVING", asy
   assert.equal(await run("grpc", `${target}/unknown`), "critical gRPC status 5");
   assert.match(await run("tcp", target), /^passing/);
   assert.match(await run("grpc", await serve(t, createServer())), /^critical/);
-  await once(server.close(), "close");
+  await new Promise((resolve) => server.close(resolve));
   assert.match(await run("tcp", target), /^critical .*ECONNREFUSED/);
 });
