@@ -1,7 +1,5 @@
-/** examples.long.test.ts runs those of the older releases. */
+/** examples.long.test.ts also runs them. */
 import { RELEASES } from "../src/releases.ts";
 import { testExamples } from "./release-examples.ts";
 
-for (const release of RELEASES) {
-  testExamples(release.version, release === RELEASES.at(-1) ? "compile and run" : "compile");
-}
+for (const { version } of RELEASES) testExamples(version, "compile");
