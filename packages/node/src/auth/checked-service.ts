@@ -61,8 +61,6 @@ const REFUSED_IN_APPLY: ReadonlySet<ErrorCode> = new Set([
   "quota_exceeded",
 ]);
 
-const NO_LOCKS: LockListing = { locks: [], next: undefined };
-
 /** Implemented, and described, by `CheckedCaller`. */
 interface Authorizer extends Pick<Caller, "hold" | "require"> {
   readonly principal: Principal | undefined;
@@ -222,10 +220,11 @@ export class CheckedService implements KeyValues, Leases {
       toHave("leases:manage"),
       onKeys("read", { from: new Uint8Array(0), to: undefined }),
     ];
-    return this.#read(
-      demands,
-      async () => (await this.#service.listLocks?.(after, limit, options)) ?? NO_LOCKS,
-    );
+    return this.#read(demands, () => {
+      const listing = this.#service.listLocks?.(after, limit, options);
+      if (listing !== undefined) return listing;
+      throw new CaucusError("unavailable", "only a member can answer this");
+    });
   }
 
   /** The read may bring this node up to date, so the second look is the one that counts. */

@@ -1,6 +1,6 @@
 /** What each member says about itself, for those who want to see them all at once. */
 import { CaucusError } from "@caucus/base";
-import type { Configuration } from "@caucus/raft";
+import { type Configuration, EMPTY_CONFIGURATION } from "@caucus/raft";
 import { askMember } from "../admin/ask-member.ts";
 import type { MemberEvent, MemberReport, MemberSurvey } from "../api/member-report.ts";
 import type { MemberContext } from "../upkeep/member-job.ts";
@@ -13,7 +13,7 @@ const ANSWER_MS_MAX = 1_000;
 export class MemberEvents {
   #events: readonly MemberEvent[] = [];
   #term = 0;
-  #roles: ReadonlyMap<number, string> | undefined;
+  #configuration: Configuration = EMPTY_CONFIGURATION;
 
   /** Newest last. */
   get all(): readonly MemberEvent[] {
@@ -26,24 +26,33 @@ export class MemberEvents {
       this.#term = term;
       texts.push(`node ${leader} leads in term ${term}`);
     }
-    const { members, voters } = configuration;
-    const roles = new Map(
-      members.map(({ key, label }) => [label, voters.includes(key) ? "voter" : "learner"]),
-    );
+    const before = this.#configuration;
+    this.#configuration = configuration;
     // A node that joins learns of the others, which is no change of the cluster.
-    const before = this.#roles?.size ? this.#roles : roles;
-    for (const [label, role] of roles) {
-      if (before.get(label) !== role) texts.push(`node ${label} has become a ${role}`);
+    if (before !== configuration && before.members.length > 0) {
+      texts.push(...changesOf(rolesOf(before), rolesOf(configuration)));
     }
-    for (const label of before.keys())
-      if (!roles.has(label)) texts.push(`node ${label} has been removed`);
-    this.#roles = roles;
     if (texts.length === 0) return;
     this.#events = [
       ...this.#events,
       ...texts.map((text) => ({ atMs: Math.floor(atMs), text })),
     ].slice(-EVENTS_MAX);
   }
+}
+
+type Roles = ReadonlyMap<number, string>;
+
+function rolesOf({ members, voters }: Configuration): Roles {
+  return new Map(
+    members.map(({ key, label }) => [label, voters.includes(key) ? "voter" : "learner"]),
+  );
+}
+
+function* changesOf(before: Roles, after: Roles): Generator<string> {
+  for (const [label, role] of after) {
+    if (before.get(label) !== role) yield `node ${label} has become a ${role}`;
+  }
+  for (const label of before.keys()) if (!after.has(label)) yield `node ${label} has been removed`;
 }
 
 type Surveyor = Pick<MemberContext, "calls" | "raft" | "self"> & {
@@ -59,12 +68,9 @@ export function surveyMembers({ calls, raft, report, self }: Surveyor): Promise<
       const { result } = await askMember(calls, member, "report-member", { key }, limits);
       return { label, answers: true, report: result };
     } catch (thrown) {
-      // That is how a release without reports answers.
-      return {
-        label,
-        answers: /method must be one of/.test(CaucusError.from(thrown).message),
-        report: undefined,
-      };
+      // A release without reports refuses the method.
+      const answers = CaucusError.from(thrown).code === "invalid_argument";
+      return { label, answers, report: undefined };
     }
   });
   return Promise.all(surveys);
