@@ -1,6 +1,6 @@
 import type { KnownMember } from "@caucus/client";
 import type { VNode } from "preact";
-import { Badge, Table, type Tone } from "../parts/blocks.tsx";
+import { Badge, Gauge, Table, type Tone } from "../parts/blocks.tsx";
 import { hrefAt } from "../parts/route.ts";
 import { number, size } from "../parts/words.ts";
 import type { Member } from "./health.ts";
@@ -74,11 +74,8 @@ function Disk({ disk }: { readonly disk: NonNullable<Member["report"]>["disk"] }
   if (disk === undefined) return <>in memory</>;
   const { freeBytes, sizeBytes, state } = disk;
   return (
-    <span class="disk">
-      <span class={state === "ok" ? "bar" : "bar bad"}>
-        <span style={{ width: `${Math.max(0, 100 - (100 * freeBytes) / sizeBytes)}%` }} />
-      </span>
+    <Gauge share={1 - freeBytes / sizeBytes} isBad={state !== "ok"}>
       {size(freeBytes)} free {state !== "ok" && <Badge tone="bad">{state}</Badge>}
-    </span>
+    </Gauge>
   );
 }

@@ -1,7 +1,7 @@
 /** One lock with its queue, and one lease with its keys. */
 import { CaucusError, type LeaseView as Lease, type ListEntry } from "@caucus/client";
 import type { VNode } from "preact";
-import { Badge, Facts, Hint, Panel, Show, Table } from "../parts/blocks.tsx";
+import { Badge, Facts, Gauge, Hint, Panel, Show, Table } from "../parts/blocks.tsx";
 import { LongList } from "../parts/long-list.tsx";
 import { hrefOf } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
@@ -14,14 +14,7 @@ const CLAIMS_SHOWN = 50;
 const VALUE_CHARACTERS_MAX = 80;
 
 export function Remaining({ lease: { remainingMs, ttlMs } }: { readonly lease: Lease }): VNode {
-  return (
-    <span class="disk">
-      <span class="bar">
-        <span style={{ width: `${Math.min(100, (100 * remainingMs) / ttlMs)}%` }} />
-      </span>
-      {duration(remainingMs)}
-    </span>
-  );
+  return <Gauge share={remainingMs / ttlMs}>{duration(remainingMs)}</Gauge>;
 }
 
 export function LeaseView({ id }: { readonly id: string }): VNode {

@@ -36,6 +36,26 @@ export function Hint({ children }: Parent): VNode {
   return <p class="hint">{children}</p>;
 }
 
+/** A bar that is filled to `share`, from 0 to 1, with its words beside it. */
+export function Gauge({
+  children,
+  isBad = false,
+  share,
+}: {
+  readonly share: number;
+  readonly isBad?: boolean;
+  readonly children: ComponentChildren;
+}): VNode {
+  return (
+    <span class="gauge">
+      <span class={isBad ? "bar bad" : "bar"}>
+        <span style={{ width: `${100 * Math.max(0, Math.min(1, share))}%` }} />
+      </span>
+      {children}
+    </span>
+  );
+}
+
 export function Lacks({ right, what }: { readonly right: string; readonly what: string }): VNode {
   return (
     <Hint>

@@ -1,6 +1,6 @@
 import type { ServiceEvent } from "@caucus/client";
 import type { VNode } from "preact";
-import { useEffect } from "preact/hooks";
+import { useEffect, useRef } from "preact/hooks";
 import { Badge, Hint, Panel, Show, type Tone } from "../parts/blocks.tsx";
 import { hrefOf } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
@@ -28,7 +28,11 @@ export function ServiceHistory({
     every(EVERY_MS),
     [service],
   );
-  useEffect(live.refresh, [index]);
+  const seen = useRef(index);
+  useEffect(() => {
+    if (seen.current !== undefined && seen.current !== index) live.refresh();
+    seen.current = index;
+  }, [index]);
   return (
     <Panel title={service === undefined ? "What has happened" : "History"}>
       <Show live={live}>
