@@ -112,6 +112,7 @@ function withPageOf(origin: string, body: (opened: BrowserPage) => Promise<void>
 test("Swagger UI works over HTTPS once it is given a token", BROWSER, () =>
   withPageOf(FRIEND, async ({ page }) => {
     await page.goto(`${named}/`);
+    await page.getByPlaceholder("Filter by tag").fill("access");
     await page.locator('[data-path="/api/auth/whoami"]').click();
     await page.locator(".try-out__btn:not(.cancel), .execute").first().click();
     await execute(page, "unauthenticated");

@@ -87,7 +87,8 @@ export async function registerOpenApi(
     routePrefix: SWAGGER_UI_PREFIX,
     ...SWAGGER_LOOK,
     staticCSP: CONTENT_POLICY,
-    uiConfig: { url: "/spec", tryItOutEnabled: true },
+    // With this many routes, only those in view are in the page, so a browser's search misses the rest.
+    uiConfig: { url: "/spec", tryItOutEnabled: true, filter: true },
   });
 }
 
