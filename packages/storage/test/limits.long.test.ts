@@ -1,6 +1,7 @@
 /** Both engines at the limits of what a node asks of them. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { eventually } from "@caucus/base/testing";
 import {
   COMMAND_BYTES_MAX,
   keyAfter,
@@ -38,11 +39,11 @@ for (const engine of ENGINES) {
       ...records(3 * OPERATIONS_MAX, 9, 2).slice(4),
     ];
     await inDirectory(async (directory) => {
-      await whileOpen(engine, directory, async (storage) => {
-        const { logStore, meter, stateStore } = storage;
+      await whileOpen(engine, directory, async ({ logStore, meter, stateStore }) => {
         const before = Number(meter?.counts().groups);
         stateStore.write(state);
-        await flush(storage);
+        // A flush would be a second write, unless the thread happens to take both at once.
+        await eventually("the state is written", () => meter?.counts().bytesWaiting === 0);
         assert.equal(meter?.counts().groups, before + 1);
         await settled((done) => logStore.write(batch({ entries }), done));
         assert.equal(meter?.counts().groups, before + 2);
