@@ -47,7 +47,7 @@ export class ExampleProject {
     const path = join(this.#folder, `${name}.js`);
     const code = readFileSync(path, "utf8")
       .replace(/\b1000([1-4])\b/g, (_, place) => String(all[place - 1]))
-      .replace(/\b8001\b/g, String(all.at(-1)))
+      .replace(/\b(8001|8600|2379)\b/g, String(all.at(-1)))
       .replace("listen(8000 + label", `listen(label === 1 ? ${all.at(-1)} : 0, "127.0.0.1"`);
     writeFileSync(path, code);
     const cwd = mkdtempSync(join(this.#folder, name));

@@ -25,7 +25,9 @@ for (const [surface, offer] of await surfacesOf(root)) {
 for (const engine of values["no-data"] === true ? [] : ["rocksdb", "lmdb"]) {
   const folder = mkdtempSync(join(tmpdir(), "caucus-sample-"));
   await writeSample(programOf(root), engine, folder);
-  await run("tar", ["-czf", join(target, `${engine}.tar.gz`), "-C", folder, "."]);
+  // The disk reserve is megabytes of random filler, which a node makes again if it is missing.
+  const archive = join(target, `${engine}.tar.gz`);
+  await run("tar", ["-czf", archive, "--exclude=reserve*", "-C", folder, "."]);
   rmSync(folder, { recursive: true });
 }
 process.stdout.write(`Recorded ${version} in ${target}\n`);

@@ -4,6 +4,7 @@ import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ask, type NodeProcess, type ProcessCluster, withCluster } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
+import { requestHttps } from "@caucus/security/testing";
 import { run } from "./releases.ts";
 
 /** What `sample.json` says about the files beside it. */
@@ -59,6 +60,7 @@ export async function writeSample(program: string, engine: string, folder: strin
     const path = `/api/txn?session=${session}&sequence=1`;
     const json = { success: [{ op: "put", key: "jobs/2", value: "once" }] };
     const sessionWrite = { path, json, answer: await answerOf(node, path, json) };
+    await registerServices(cluster);
     await caucus(cluster, "backup", join(folder, "backup"));
     writeFileSync(join(folder, "export.ndjson"), await caucus(cluster, "export"));
     const answers = await answersOf(node, lease);
@@ -92,9 +94,27 @@ async function writeKeys(node: NodeProcess): Promise<void> {
     { key: "large", value: "0123456789".repeat(500) },
     { key: "jobs/1", value: "resize" },
     { key: "deleted", value: "soon" },
+    { key: "very-large", value: "0123456789".repeat(110_000) },
   ];
   for (const put of puts) await answerOf(node, "/api/write", put);
   await answerOf(node, "/api/delete", { key: "deleted" });
+}
+
+async function registerServices(cluster: ProcessCluster): Promise<void> {
+  await caucus(cluster, "auth", "role", "set", "shop", "register=web", "discover=db*");
+  const web = ["web", "--id", "web-1", "--port", "8080", "--tag", "v2", "--meta", "team=shop"];
+  await caucus(cluster, "service", "register", ...web);
+  await caucus(cluster, "service", "maintenance", "web", "--id", "web-1");
+  const node = cluster.node(1);
+  const json = {
+    Node: "hosted",
+    Address: "192.0.2.7",
+    Service: { Service: "db", Port: 5432 },
+    Check: { CheckID: "db-up", Name: "up", ServiceID: "db", Status: "warning" },
+  };
+  const url = `https://${node.apiAddress}/v1/catalog/register`;
+  const { status, text } = await requestHttps(url, { ...node.tls, method: "PUT", json });
+  assert.equal(status, 200, text);
 }
 
 async function answersOf(node: NodeProcess, lease: string): Promise<Sample["answers"]> {
@@ -106,6 +126,7 @@ async function answersOf(node: NodeProcess, lease: string): Promise<Sample["answ
     "/api/locks/nightly",
     ...["roles", "users", "tokens"].map((name) => `/api/auth/${name}`),
     "/api/quotas",
+    ...["web", "db"].map((name) => `/api/services/${name}?consistency=linearizable`),
   ];
   const answers: Record<string, unknown> = {};
   for (const path of paths) answers[path] = await answerOf(node, path);

@@ -48,9 +48,9 @@ for (const { version } of RELEASES) {
       const restore = ["restore", join(folder, "backup"), "--data-dir", restored, "--id", "1"];
       await run(process.execPath, [programOf(ROOT), ...restore]);
       await withSample(sample, restored, async (cluster) => {
-        // A restore begins a new history, at a higher revision.
+        // A restore begins a new history, at a higher revision and index of the registry.
         const present = Object.keys(sample.answers).filter((path) => !path.includes("?revision="));
-        await assertAnswers(cluster.node(1), sample, present, ["revision"]);
+        await assertAnswers(cluster.node(1), sample, present, ["revision", "index"]);
         await assertRulesHold(cluster.node(1), sample);
       });
     });
