@@ -190,7 +190,7 @@ test("N85 N160 N161: a renewal, a backup and a count meet a deletion midway", ()
     await isReady(node);
     const { service } = node;
     await until(
-      () => service.status().stateLevel === 9,
+      () => service.status().stateLevel >= 9,
       () => "level 9",
     );
     const kept = { kind: "grant-lease", lease: 8n, ttlMs: 3_600_000 } as const;

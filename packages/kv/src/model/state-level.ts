@@ -32,7 +32,9 @@ export const STATE_LEVEL = {
   leasedKeys: 9,
   /** Also 0.3.0: the service registry. */
   registry: 9,
+  /** 0.4.0: the ids of checks are unique on their node, and members' client addresses are stored. */
+  clientAddresses: 10,
 } as const;
 
 /** The newest state level that this build knows. */
-export const KNOWN_STATE_LEVEL = 9;
+export const KNOWN_STATE_LEVEL = 10;
