@@ -106,7 +106,9 @@ export class Connection {
   #open(): ClientHttp2Session {
     if (this.#session?.closed === false && !this.#session.destroyed) return this.#session;
     const { tls, url } = this.#options;
-    const session = connect(url, { ...tls, settings: { initialWindowSize: WINDOW_BYTES } });
+    // A pushed stream has no listener, so its failure would end the process.
+    const settings = { initialWindowSize: WINDOW_BYTES, enablePush: false };
+    const session = connect(url, { ...tls, settings });
     // Its streams are told as well.
     session.on("error", () => {});
     session.once("connect", () => session.destroyed || session.setLocalWindowSize(WINDOW_BYTES));
