@@ -73,11 +73,11 @@ test("a disk is low long before it is full, and needs some more room to recover"
   const reserve = { bytes: 100, inodes: 100 };
   for (const scarce of ["bytes", "inodes"]) {
     let state: DiskState = "ok";
-    const states = [300, 299, 150, 149, 74, 75, 224, 225, 359, 361].map((left) => {
+    const states = [300, 299, 150, 149, 75, 74, 75, 124, 125, 224, 225, 359, 361].map((left) => {
       state = nextDiskState(state, { bytes: 900, inodes: 900, [scarce]: left }, reserve, 1_000);
       return state;
     });
-    assert.equal(states.join(" "), "ok low low full exhausted full full low low ok");
+    assert.equal(states.join(" "), "ok low low full full exhausted exhausted exhausted full full low low ok");
   }
   assert.equal(nextDiskState("ok", { bytes: 1_999, inodes: 900 }, reserve, 10_000), "low");
   const reserves = [32, 100, 800, Infinity].map((size) => defaultReserveBytes(size * MIB) / MIB);

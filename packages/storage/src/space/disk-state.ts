@@ -19,6 +19,8 @@ const MIB = 1024 * 1024;
 const LOW_RESERVES = 3;
 const FULL_RESERVES = 1.5;
 const EXHAUSTED_RESERVES = 0.75;
+/** A node that pauses frees its write buffers, which it would fill again as soon as it follows. */
+const EXHAUSTED_UNTIL_RESERVES = 1.25;
 /** A full disk stays full up to here, because each flush and compaction moves the room. */
 export const RECOVERED_RESERVES = 2.25;
 /** For the same reason, a warning ends only with so many times the room at which it began. */
@@ -45,7 +47,7 @@ export function nextDiskState(
   sizeBytes: number,
 ): DiskState {
   const reserves = Math.min(room.bytes / reserve.bytes, room.inodes / reserve.inodes);
-  if (reserves < EXHAUSTED_RESERVES) return "exhausted";
+  if (reserves < (before === "exhausted" ? EXHAUSTED_UNTIL_RESERVES : EXHAUSTED_RESERVES)) return "exhausted";
   if (reserves < (isShortOfRoom(before) ? RECOVERED_RESERVES : FULL_RESERVES)) return "full";
   const lowBytes = Math.min(sizeBytes / 5, LOW_BYTES_MAX);
   const plenty = Math.min(reserves / LOW_RESERVES, room.bytes / lowBytes);
