@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import { CaucusError } from "@caucus/base";
+import { CaucusError, decodeText } from "@caucus/base";
 import type { ClusterId, ReceiptTable } from "@caucus/raft";
 import { replaceFile } from "./atomic-file.ts";
 import {
@@ -17,20 +17,29 @@ import {
  * CaucusError that names it.
  */
 export async function readIdentityFile(path: string): Promise<StoredIdentity | undefined> {
-  let text: string;
+  let bytes: Uint8Array;
   try {
-    text = await readFile(path, "utf8");
+    bytes = await readFile(path);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     throw error;
   }
   try {
-    return decodeIdentity(text);
+    return decodeIdentity(textOf(bytes));
   } catch (thrown) {
     const error = CaucusError.from(thrown);
     throw new CaucusError(error.code, `the identity file ${path} can't be used: ${error.message}`, {
       cause: thrown,
     });
+  }
+}
+
+/** An editor may have added a byte order mark. What is no text at all is damaged like any other. */
+function textOf(bytes: Uint8Array): string {
+  try {
+    return decodeText(bytes);
+  } catch {
+    return "";
   }
 }
 

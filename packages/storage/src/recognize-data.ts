@@ -1,9 +1,10 @@
-import { closeSync, openSync, readSync, statSync } from "node:fs";
+import { closeSync, existsSync, openSync, readSync, statSync } from "node:fs";
 import { readdir } from "node:fs/promises";
-import { basename, relative, resolve, sep } from "node:path";
+import { basename, join, relative, resolve, sep } from "node:path";
 import { CaucusError } from "@caucus/base";
 import { dataDirectory } from "./data-directory.ts";
 import { FENCE_FILE_BYTES, FenceSlots } from "./fence/fence-slots.ts";
+import { refuseInterrupted } from "./interrupted-staging.ts";
 
 /** The start of every identity file, whatever its format. */
 const IDENTITY_BEGINS = /^\{"format":\d+,"memberKey":"/;
@@ -33,6 +34,20 @@ function beginningOf(path: string): Uint8Array {
   }
 }
 
+/** @throws CaucusError `conflict` for the data directory of etcd or Consul, which must be kept */
+export function refuseOtherStore(root: string): void {
+  const has = (...paths: string[]): boolean => paths.some((path) => existsSync(join(root, path)));
+  const refusal = (store: string, how: string): CaucusError =>
+    new CaucusError(
+      "conflict",
+      `${root} has the data of ${store}, which Caucus can't open. Leave it as it is, choose another directory, and copy the keys of the running ${store} with ${how}`,
+    );
+  if (has("member/wal", "member/snap", "snap/db"))
+    throw refusal("etcd", "caucus import --from-etcd URL");
+  if (has("raft/raft.db", "raft/wal", "serf/local.snapshot"))
+    throw refusal("Consul", "consul kv export and caucus import");
+}
+
 /** What a new file system has in its root, apart from hidden files such as `.snapshot`. */
 const OF_FILE_SYSTEMS = ["lost+found", "System Volume Information", "$RECYCLE.BIN"];
 const NAMED_MAX = 5;
@@ -48,9 +63,11 @@ export async function refuseStrayFiles(
   expected: readonly string[] = [],
 ): Promise<void> {
   const { root, ...own } = dataDirectory(resolve(path));
+  refuseInterrupted(root);
   // If the directory can't be read, opening it says why.
   const names = await readdir(root).catch((): string[] => []);
   if (names.includes(basename(own.identity)) || names.includes(basename(own.fence))) return;
+  refuseOtherStore(root);
   // A first start that was interrupted leaves some of these.
   const ours = Object.values(own).flatMap((file) => [basename(file), `${basename(file)}.new`]);
   const beginnings = expected.map((file) => relative(root, file).split(sep)[0] || ".");

@@ -1,7 +1,7 @@
 /**
  * Builds the storage of a member apart, and moves it into its data directory once it is complete. It
  * is built within that directory, which may be the only writable one. No node starts from what a
- * crash leaves: without an identity, it is either a stray file or a database that nobody owns.
+ * crash leaves, because the identity is the first part to leave and the last to arrive.
  */
 import { existsSync } from "node:fs";
 import { mkdir, rename, rm, rmdir } from "node:fs/promises";
@@ -11,17 +11,21 @@ import { makeDirectory, syncDirectory } from "./atomic-file.ts";
 import { dataDirectory } from "./data-directory.ts";
 import { openStorage, type StorageOptions } from "./database/open-storage.ts";
 import { readIdentityFile } from "./identity-file.ts";
+import {
+  PARTS,
+  type Part,
+  partsIn,
+  refuseInterrupted,
+  STAGE,
+  setAsideIn,
+} from "./interrupted-staging.ts";
 import type { OpenedStorage } from "./ports.ts";
-import { refuseStrayFiles } from "./recognize-data.ts";
+import { refuseOtherStore, refuseStrayFiles } from "./recognize-data.ts";
 
 export type StagingOptions = Pick<StorageOptions, "directory" | "engine" | "label">;
 
 /** Must make durable what it writes. */
 type Fill<Result> = (storage: OpenedStorage) => Promise<Result>;
-
-const STAGE = "restore.part";
-/** In the order in which they arrive. They leave in the opposite one. */
-const PARTS = ["database", "fence", "identity"] as const;
 
 /**
  * Fills an empty directory. If that fails, the directory is as it was.
@@ -32,7 +36,8 @@ export async function createStorage<Result>(
   fill: Fill<Result>,
 ): Promise<Result> {
   const { directory } = options;
-  const old = PARTS.map((part) => dataDirectory(directory)[part]).filter(existsSync);
+  refuseInterrupted(directory);
+  const old = partsIn(directory).map((part) => dataDirectory(directory)[part]);
   if (old.length > 0) {
     throw new CaucusError(
       "conflict",
@@ -51,10 +56,16 @@ export async function createStorage<Result>(
   return result;
 }
 
-/** Opens the storage in a directory, whichever node it belongs to. Rejects like `openStorage`. */
+/**
+ * Opens the storage in a directory, whichever node it belongs to, after undoing a `replaceStorage`
+ * that was interrupted. Rejects like `openStorage`.
+ */
 export async function openExistingStorage(directory: string): Promise<OpenedStorage> {
+  await putBack(directory);
   const identity = await readIdentityFile(dataDirectory(directory).identity);
   if (identity !== undefined) return openStorage({ directory, label: identity.label });
+  refuseInterrupted(directory);
+  refuseOtherStore(directory);
   throw new CaucusError(
     "conflict",
     `${directory} is not the data directory of a node: it has no identity file`,
@@ -67,10 +78,17 @@ export async function replaceStorage<Result>(
   { directory, keptIn }: { readonly directory: string; readonly keptIn: string },
   fill: Fill<Result>,
 ): Promise<Result> {
-  refuseExisting(keptIn);
+  if (partsIn(keptIn).length > 0) {
+    throw new CaucusError(
+      "conflict",
+      `${keptIn} has data from an earlier attempt: keep it in another place, and try again`,
+    );
+  }
+  // Since `old` is locked and whole, a stage can only be the copy of an attempt that was killed.
+  await rm(join(directory, STAGE), { recursive: true, force: true });
   const engine = old.kind === "memory" ? "auto" : old.kind;
   const result = await stage({ directory, engine, label: old.identity.current.label }, fill);
-  await mkdir(keptIn);
+  await mkdir(keptIn, { recursive: true });
   await old.close();
   await move(PARTS.toReversed(), directory, keptIn);
   await unstage(directory);
@@ -79,7 +97,6 @@ export async function replaceStorage<Result>(
 
 async function stage<Result>(options: StagingOptions, fill: Fill<Result>): Promise<Result> {
   const directory = join(options.directory, STAGE);
-  refuseExisting(directory);
   await mkdir(directory);
   try {
     const storage = await openStorage({ ...options, directory });
@@ -90,9 +107,14 @@ async function stage<Result>(options: StagingOptions, fill: Fill<Result>): Promi
   }
 }
 
-function refuseExisting(path: string): void {
-  if (existsSync(path))
-    throw new CaucusError("conflict", `an earlier attempt has left ${path}: move that away`);
+/** Takes the steps of `replaceStorage` backwards, so that it can be interrupted too. */
+async function putBack(directory: string): Promise<void> {
+  const keptIn = setAsideIn(directory);
+  if (keptIn === undefined) return;
+  const kept = partsIn(keptIn);
+  const arrived = partsIn(directory).filter((part) => kept.includes(part));
+  await move(arrived.toReversed(), directory, join(directory, STAGE));
+  await move(kept, keptIn, directory);
 }
 
 async function unstage(directory: string): Promise<void> {
@@ -101,7 +123,7 @@ async function unstage(directory: string): Promise<void> {
 }
 
 async function move(
-  parts: readonly (typeof PARTS)[number][],
+  parts: readonly Part[],
   from: string,
   to: string,
 ): Promise<void> {

@@ -7,6 +7,7 @@ import { dataDirectory } from "../data-directory.ts";
 import { newFence } from "../fence/fence.ts";
 import { FenceSlots } from "../fence/fence-slots.ts";
 import { encodeIdentity, newIdentity, type StoredIdentity } from "../identity.ts";
+import { refuseInterrupted } from "../interrupted-staging.ts";
 import { readIdentityFile } from "../identity-file.ts";
 import { chooseEngine, openDatabase } from "./engines.ts";
 
@@ -27,6 +28,7 @@ export async function discardStorage(
   if (!(await stat(directory.root).catch(() => undefined))?.isDirectory()) {
     throw new CaucusError("not_found", `the data directory ${directory.root} does not exist`);
   }
+  refuseInterrupted(directory.root);
   await refuseWhileRunning(directory.root);
   const identity = await readIdentityFile(directory.identity).catch(() => undefined);
   await rm(directory.database, { recursive: true, force: true });

@@ -3,6 +3,7 @@ import { CaucusError } from "@caucus/base";
 import { readStateLevel } from "@caucus/kv";
 import { type DataDirectory, damagedDatabase, dataDirectory, unusable } from "../data-directory.ts";
 import type { StoredIdentity } from "../identity.ts";
+import { refuseInterrupted } from "../interrupted-staging.ts";
 import { readIdentityFile } from "../identity-file.ts";
 import type { EngineName } from "../ports.ts";
 import type { Database } from "./engine.ts";
@@ -34,6 +35,7 @@ export function identityIn(root: string): Promise<StoredIdentity | undefined> {
  */
 export async function examineStorage(root: string): Promise<ExaminedStorage | undefined> {
   const directory = dataDirectory(root);
+  refuseInterrupted(directory.root);
   if (engineOf(root) === undefined) {
     if (!existsSync(directory.identity)) return undefined;
     throw unusable(directory, `the database ${directory.database} is missing`);

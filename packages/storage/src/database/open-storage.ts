@@ -6,6 +6,7 @@
 import { randomBytes } from "node:crypto";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
+import { refuseInterrupted } from "../interrupted-staging.ts";
 import { CaucusError } from "@caucus/base";
 import { denialIn } from "@caucus/base/denied-access";
 import type { MemberKey } from "@caucus/raft";
@@ -69,6 +70,7 @@ type PlannedOptions = StorageOptions & { readonly plan: SpacePlan };
  */
 export async function openStorage(options: StorageOptions): Promise<OpenedStorage> {
   const directory = dataDirectory(resolve(options.directory));
+  refuseInterrupted(directory.root);
   const engine = await chooseEngine(directory.root, options.engine ?? "auto");
   await makeDirectory(directory.root);
   await refuseTooManyFiles(directory, options);
