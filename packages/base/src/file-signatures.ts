@@ -1,9 +1,11 @@
-/** Recognizes, by their first bytes, the files that people give in place of text. */
+/** Recognizes, by their first bytes, the files that people give in place of the one that is needed. */
 
 /** Enough for every signature below; that of tar comes last. */
 export const SIGNATURE_BYTES = 264;
 
 const RESAVE = "save it as UTF-8";
+
+const OF_CONSUL = "restore it there, and give what consul kv export prints to caucus import";
 
 const packed = (tool: string): string =>
   `it is compressed with ${tool}; unpack it first, as with ${tool} -dc`;
@@ -16,18 +18,24 @@ const SIGNATURES: readonly (readonly [RegExp, string])[] = [
     /^((?!00).. 00 ){2}|^(00 (?!00).. ){2}/,
     `it looks like UTF-16 without a byte order mark; ${RESAVE}`,
   ],
+  // The gzip of Go, with neither a name nor a date.
+  [/^1f 8b 08 (00 ){6}ff /, `${packed("gzip")}. If it is a snapshot of Consul, ${OF_CONSUL}`],
   [/^1f 8b /, packed("gzip")],
   [/^28 b5 2f fd /, packed("zstd")],
   [/^fd 37 7a 58 5a 00 /, packed("xz")],
   [/^42 5a 68 3. 31 41 59 26 /, packed("bzip2")],
-  [/^50 4b (03 04|05 06) /, "it is a zip archive, or an Office document; text is needed"],
+  [/^50 4b (03 04|05 06) /, "it is a zip archive, or an Office document"],
   [/^37 7a bc af 27 1c /, "it is a 7z archive; unpack it first"],
+  [startingWith("meta.json\0"), `it is a snapshot of Consul; ${OF_CONSUL}`],
   [/^(.. ){257}75 73 74 61 72 (00|20 20 00) /, "it is a tar archive; unpack it first"],
   [startingWith("caucus-backup-"), "it is a Caucus backup, which caucus restore reads"],
   [
     /^(.. ){16}ed da 0c ed /,
-    "it is a database or snapshot of etcd; caucus import reads what etcdctl get -w json prints",
+    "it is a database or snapshot of etcd; start an etcd from it with etcdctl snapshot restore, and copy that with caucus import --from-etcd URL",
   ],
+  [startingWith("age-encryption.org/"), "it is encrypted with age; decrypt it first"],
+  [startingWith("Salted__"), "it is encrypted with openssl enc; decrypt it first"],
+  [/^(8c 0d 04|84 5e 03|85 0[12] 0c 03) /, "it is encrypted with gpg; decrypt it first"],
   [
     /^30 (80|82 .. ..|83 .. .. ..) 02 01 03 /,
     "it is PKCS#12 (.pfx, .p12); convert it to PEM with openssl pkcs12 -nodes",
@@ -37,18 +45,47 @@ const SIGNATURES: readonly (readonly [RegExp, string])[] = [
     "it is a certificate or key in DER; convert it to PEM with openssl x509 -inform der, or openssl pkey -inform der",
   ],
   [/^fe ed fe ed /, "it is a Java key store; export its content as PEM"],
-  [startingWith("SQLite format 3\0"), "it is an SQLite database; text is needed"],
-  [startingWith("%PDF-"), "it is a PDF document; plain text is needed"],
+  [startingWith("SQLite format 3\0"), "it is an SQLite database"],
+  [startingWith("%PDF-"), "it is a PDF document"],
   [startingWith("{\\rtf"), "it is rich text (RTF); save it as plain text"],
   [startingWith("```"), "it begins with the ``` of Markdown; remove that line and the last one"],
-  [/^d0 cf 11 e0 /, "it is an Office document; plain text is needed"],
-  [/^7f 45 4c 46 /, "it is a program; text is needed"],
+  [/^d0 cf 11 e0 /, "it is an Office document"],
+  [/^7f 45 4c 46 /, "it is a program"],
 ];
 
 /** Says what the input is and what to do about it, if it is well known and not text that we read. */
 export function otherThanText(head: Uint8Array): string | undefined {
   const bytes = hexOf(head.subarray(0, SIGNATURE_BYTES));
   return SIGNATURES.find(([pattern]) => pattern.test(bytes))?.[1];
+}
+
+/** Patterns of the text that people give in place of a backup. The first match counts. */
+const TEXTS: readonly (readonly [RegExp, string])[] = [
+  [
+    /^caucus-backup-/,
+    "it is a backup that was damaged by being saved as text, as with > in PowerShell, or in another way; make one with caucus backup FILE",
+  ],
+  [/^\{\s*"header"/, "it is a dump of etcd, which caucus import reads"],
+  [
+    /^\[\s*\{\s*"(key|Key|LockIndex|CreateIndex)"/,
+    "it is a dump of Consul, which caucus import reads",
+  ],
+  [/^\{\s*"(key|value)"/, "it is an export, which caucus import reads"],
+  [/^\{.*"(status|error|code)"/s, "it looks like the error that a server has answered; read it"],
+  [/^<(!doctype|html)/i, "it is a web page, such as the error of a proxy"],
+  [/^-----BEGIN (AGE|PGP) /, "it is encrypted; decrypt it first"],
+  [/^-----BEGIN /, "it is a certificate or key in PEM"],
+  [/^caucus-(secret|agent)-/, "it is a secret of Caucus"],
+];
+
+/** The same for a reader of a binary format, once it has seen that the input is not its own. */
+export function otherThanBinary(head: Uint8Array): string | undefined {
+  // Without its mark and its zeros, ASCII is the same in every encoding.
+  const text = String.fromCharCode(...head.subarray(0, SIGNATURE_BYTES))
+    .replace(/^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)(.*)/s, (_, __, rest) => rest.replaceAll("\0", ""))
+    .trimStart();
+  const other = TEXTS.find(([pattern]) => pattern.test(text))?.[1] ?? otherThanText(head);
+  return other?.endsWith(RESAVE) ? undefined : other;
 }
 
 function startingWith(text: string): RegExp {

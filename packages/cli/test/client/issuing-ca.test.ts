@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:https";
 import { test } from "node:test";
@@ -16,10 +17,16 @@ test("a client trusts an issuing CA without its root, and not its siblings", asy
   await once(server.listen(0, "127.0.0.1"), "listening");
   t.after(() => server.close());
   const endpoint = `https://127.0.0.1:${portOf(server)}`;
-  const ask = (ca: string): Promise<unknown> => {
+  const ask = (ca: string | Uint8Array): Promise<unknown> => {
     const transport = nodeTransport({ ca, servername: "db" });
     return createClient({ endpoints: [endpoint], transport }).health(endpoint);
   };
   await ask(a.cert);
+  const windows = `\uFEFF${a.cert.replaceAll("\n", "\r\n")}`;
+  for (const ca of [windows, Buffer.from(windows), Buffer.from(windows, "utf16le")]) await ask(ca);
+  assert.throws(() => ask(new X509Certificate(a.cert).raw), /the CA: .* in DER/);
+  assert.throws(() => ask(Buffer.from(windows, "utf16le").toString()), /pass the bytes/);
+  const token = Buffer.from("\uFEFFtoken", "utf16le").toString();
+  await assert.rejects(createClient({ endpoints: [endpoint], token }).get("k"), /UTF-16/);
   await assert.rejects(ask(b.cert), { reason: "tls" });
 });

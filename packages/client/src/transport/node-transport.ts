@@ -1,6 +1,6 @@
 /** The transport of Node.js: `node:http` or `node:https`, with Server-Sent Events for subscriptions. */
 import type { IncomingMessage, RequestOptions } from "node:http";
-import { CaucusError, HostCache, SentEventReader } from "@caucus/base";
+import { CaucusError, decodeText, HostCache, SentEventReader } from "@caucus/base";
 import { parseJson } from "../answers/json.ts";
 import { errorOfProblem } from "../answers/problem.ts";
 import {
@@ -36,11 +36,22 @@ export interface NodeTransportOptions {
 
 /** @throws CaucusError `invalid_argument` for a CA, certificate or key that can't be used */
 export function nodeTransport(options: NodeTransportOptions = {}): Transport {
-  checkPems(options);
+  const pems = {
+    ca: pemOf("the CA", options.ca),
+    cert: pemOf("the client certificate", options.cert),
+    key: pemOf("the private key", options.key),
+  };
+  checkPems(pems);
   // Whoever names an issuing CA must not need its root, which would vouch for its siblings too.
   const trust = options.ca === undefined ? {} : { allowPartialTrustChain: true };
   const { lookup } = new HostCache();
-  const settings = { lookup, autoSelectFamilyAttemptTimeout: ADDRESS_MS_MAX, ...trust, ...options };
+  const settings = {
+    lookup,
+    autoSelectFamilyAttemptTimeout: ADDRESS_MS_MAX,
+    ...trust,
+    ...options,
+    ...pems,
+  };
   return {
     async send(request) {
       const response = await begin(request, settings);
@@ -65,6 +76,19 @@ export function nodeTransport(options: NodeTransportOptions = {}): Transport {
       }
     },
   };
+}
+
+/** The content of a file as it was saved, which OpenSSL reads only as UTF-8. */
+function pemOf<Given>(what: string, given: Given): Given | string {
+  if (!(given instanceof Uint8Array) && typeof given !== "string") return given;
+  try {
+    if (given instanceof Uint8Array) return decodeText(given);
+    if (!given.includes("\uFFFD") || given.includes("-----BEGIN "))
+      return given.replace(/^\uFEFF+/, "");
+    throw new Error("it was read as UTF-8, but is UTF-16 or DER; pass the bytes of the file");
+  } catch (thrown) {
+    throw new CaucusError("invalid_argument", `${what}: ${CaucusError.from(thrown).message}`);
+  }
 }
 
 function checkPems({ ca, cert, key }: NodeTransportOptions): void {

@@ -87,6 +87,12 @@ class Tokens {
     }
     // Files end with a line break.
     const token = typeof given === "string" ? given.trim() : "";
+    if (token.includes("\0")) {
+      const message = "the token looks like UTF-16 that was read as UTF-8; save its file as UTF-8";
+      throw new CaucusError("invalid_argument", message);
+    }
+    if (token.startsWith("-----BEGIN "))
+      throw new CaucusError("invalid_argument", "that is a certificate or key, not a token");
     if (!/^[\w.~+/=-]+$/.test(token)) {
       throw new CaucusError("invalid_argument", "the token must be one word: a token or a JWT");
     }

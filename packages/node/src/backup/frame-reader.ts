@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { DecodeError } from "@caucus/base";
+import { otherThanBinary, SIGNATURE_BYTES } from "@caucus/base/internal";
 import { NewerFormatError, SNAPSHOT_CHUNK_BYTES_MAX } from "@caucus/kv";
 import {
   CHECKSUM_BYTES,
@@ -13,8 +14,6 @@ import {
 /** `etcdctl snapshot save` adds zeros up to a whole block, and then the SHA-256 of all that. */
 const BLOCK_BYTES = 512;
 const SHA256_BYTES = 32;
-/** A database of etcd has this number behind 16 bytes, which is as long as our magic. */
-const BBOLT_MAGIC = 0xed0c_daed;
 
 /** Takes the frames of a backup from pieces of any size. Throws DecodeError about `offset`. */
 export class FrameReader {
@@ -39,16 +38,18 @@ export class FrameReader {
   }
 
   async begin(): Promise<void> {
-    const magic = await this.#take(MAGIC.length);
-    if (magic.equals(MAGIC)) return;
+    await this.#has(MAGIC.length);
+    const magic = this.#rest.subarray(0, MAGIC.length);
+    // A part of the magic is a backup that is cut off.
+    if (magic.equals(MAGIC.subarray(0, magic.length))) {
+      await this.#take(MAGIC.length);
+      return;
+    }
     const format = Number(/^caucus-backup-(\d+)/.exec(magic.toString("latin1"))?.[1]);
     if (format > 1) throw new NewerFormatError("it", format, 1);
-    if ((await this.#has(4)) && this.#rest.readUInt32LE(0) === BBOLT_MAGIC) {
-      throw new DecodeError(
-        "it is a snapshot of etcd, not a backup of Caucus; start an etcd from it with etcdctl snapshot restore, and copy that with caucus import --from-etcd URL",
-      );
-    }
-    throw new DecodeError("it does not begin like a backup of Caucus");
+    await this.#has(SIGNATURE_BYTES);
+    const other = otherThanBinary(this.#rest);
+    throw new DecodeError(`it does not begin like a backup of Caucus${other ? `: ${other}` : ""}`);
   }
 
   /** Returns the payload of the next frame, which must be of this kind. */

@@ -75,6 +75,16 @@ test("H142: a line that is removed, altered or added is named, and so is a cut e
     assert.equal(await problemsOf(file, head), "log: seq 1 to 5 are missing at the end");
   }));
 
+test("a copy that Windows has saved is intact", () =>
+  withFile(async (file) => {
+    const head = await run({ file });
+    const text = `\uFEFF${(await readFile(file, "utf8")).replaceAll("\n", "\r\n")}`;
+    for (const encoding of ["utf8", "utf16le"] as const) {
+      await writeFile(file, text, encoding);
+      assert.equal(await problemsOf(file, head), "");
+    }
+  }));
+
 test("a torn last line is no tampering, before a restart or after it", () =>
   withFile(async (file) => {
     let head = await run({ file }, 0);

@@ -8,6 +8,8 @@ import { type ParsedLine, parseLine } from "./audit-line.ts";
 
 /** Far more than any line that a node writes. */
 const LINE_BYTES_MAX = 1_024 * 1_024;
+/** By the byte order mark. */
+const ENCODINGS: Readonly<Record<string, string>> = { fffe: "utf-16le", feff: "utf-16be" };
 
 /** `path` and its rotated forms, such as `path.1` and `path-20260101.gz`; oldest first. */
 export async function auditFilesOf(path: string): Promise<readonly string[]> {
@@ -45,12 +47,16 @@ export async function* linesOf(file: string, start = 0): AsyncGenerator<string> 
   const bytes = createReadStream(file, { start });
   const stream = isCompressed(file) ? pipeline(bytes, createGunzip(), () => {}) : bytes;
   let rest = "";
+  // Unlike `decodeLines`, this goes on after damage. It reads a copy that Windows has saved, too.
+  let decoder: InstanceType<typeof TextDecoder> | undefined;
   try {
-    for await (const chunk of stream.setEncoding("utf8")) {
-      const lines = `${rest}${chunk}`.split("\n");
+    for await (const chunk of stream) {
+      decoder ??= new TextDecoder(ENCODINGS[chunk.toString("hex", 0, 2)] ?? "utf-8");
+      const lines = `${rest}${decoder.decode(chunk, { stream: true })}`.split(/\r?\n/);
       rest = (lines.pop() ?? "").slice(0, LINE_BYTES_MAX);
       yield* lines;
     }
+    rest += decoder?.decode() ?? "";
   } catch (thrown) {
     if (!(thrown as NodeJS.ErrnoException).code?.startsWith("Z_")) throw thrown;
     rest = "damaged";

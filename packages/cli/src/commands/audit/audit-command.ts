@@ -1,5 +1,8 @@
 /** `caucus audit verify`. */
+import { createReadStream } from "node:fs";
+import { buffer } from "node:stream/consumers";
 import { CaucusError, printable } from "@caucus/base";
+import { otherThanText, SIGNATURE_BYTES } from "@caucus/base/internal";
 import type { StoredAuditHead } from "@caucus/client";
 import { lastAuditLine, verifyAudit } from "@caucus/security";
 import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
@@ -49,6 +52,7 @@ const VERIFY = defineCommand<VerifyFlags>({
         "--id can't be checked with --offline: only the cluster knows whose log this is",
       );
     }
+    await refuseOtherFile(file);
     // The head comes first: the file of a running node only grows.
     const head = flags.offline ? undefined : await headOf(file, flags);
     const report = await verifyAudit(file, { head, from: flags.from }).catch(unreadable);
@@ -63,6 +67,15 @@ const VERIFY = defineCommand<VerifyFlags>({
     return problems.length === 0 ? "ok" : "failure";
   },
 });
+
+/** Otherwise, the wrong file would be reported as a log that somebody has altered. */
+async function refuseOtherFile(file: string): Promise<void> {
+  if (file.endsWith(".gz")) return;
+  // After a rotation, only the rotated forms may exist.
+  const head = await buffer(createReadStream(file, { end: SIGNATURE_BYTES })).catch(() => {});
+  const other = head && otherThanText(head);
+  if (other) throw new ExitError("failure", `${file} is no audit log: ${other}`);
+}
 
 async function headOf(file: string, flags: VerifyFlags): Promise<StoredAuditHead> {
   const { id } = flags;

@@ -1,7 +1,7 @@
 /** `caucus recover --unsafe`: says what may be lost, and goes on only if that is typed. */
 import { connect } from "node:net";
 import { resolve } from "node:path";
-import { parseAddress, printable } from "@caucus/base";
+import { decodeText, parseAddress, printable } from "@caucus/base";
 import { type Member, recoverCluster, type Survivor } from "@caucus/node";
 import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
 import { ExitError } from "../../framework/command/exit-codes.ts";
@@ -105,10 +105,14 @@ async function isListening(text: string): Promise<boolean> {
 }
 
 async function firstLine(source: AsyncIterable<Uint8Array>): Promise<string | undefined> {
-  let text = "";
+  let read = Buffer.alloc(0);
   for await (const bytes of source) {
-    text += Buffer.from(bytes).toString();
-    if (text.includes("\n") || text.length > LINE_LENGTH_MAX) break;
+    read = Buffer.concat([read, bytes]);
+    if (read.includes("\n") || read.length > LINE_LENGTH_MAX) break;
   }
-  return text.split("\n")[0]?.trim();
+  try {
+    return decodeText(read).split("\n")[0]?.trim();
+  } catch {
+    return undefined;
+  }
 }

@@ -1,0 +1,2 @@
+/** What other packages of Caucus need. It is not offered to users, and may change. */
+export { otherThanBinary, otherThanText, SIGNATURE_BYTES } from "./file-signatures.ts";
