@@ -36,6 +36,13 @@ const CONSUL = `[
 \t{"key": "app/ü", "flags": 18446744073709551615, "value": "Ymx1ZQ=="}
 ]`;
 
+const CONSUL_API = [
+  { LockIndex: 0, Key: "app/", Flags: 0, Value: null, CreateIndex: 1, ModifyIndex: 1 },
+  { LockIndex: 1, Key: "app/c", Flags: 0, Value: "Ymx1ZQ==", Session: "s", ModifyIndex: 2 },
+];
+const asLines = (entries: readonly object[]): string =>
+  entries.map((one) => JSON.stringify(one)).join("\n");
+
 const SAMPLES: readonly (readonly [
   file: string,
   text: string,
@@ -45,6 +52,9 @@ const SAMPLES: readonly (readonly [
   ["named.yaml", '\n{"version":1,"key":"a","value":"1"}\n', { a: "1" }, /^$/],
   ["-", ETCD, { "/a": "blue", "/b": "" }, /only 3 of its 9 keys.*\n.*lease are left out.*"\/c"$/],
   ["-", '{"header":{"revision":1}}', {}, /^$/],
+  ["-", JSON.stringify(CONSUL_API), { "app/": "", "app/c": "blue" }, /not locked: "app\/c"$/],
+  ["a.json", JSON.stringify(CONSUL_API, null, 2), { "app/": "", "app/c": "blue" }, /not locked/],
+  ["-", '{"key":"L2E=","value":"1","encoding":"utf-8","mod_revision":2}', { "L2E=": "1" }, /^$/],
   ["-", CONSUL, { "app/": "", "app/ü": "blue" }, /no flags.*"app\/ü"$/],
   [
     "a.json",
@@ -118,6 +128,14 @@ test("what is uncertain or damaged is refused with its place, and without its va
     (_, at) => `a${at + 1}: &a${at + 1} [${`*a${at},`.repeat(9)}]`,
   );
   for (const [file, content, message] of [
+    ["-", "", /it is empty/],
+    [".env", "\uFEFF\r\n", /it is empty/],
+    ["-", asLines(CONSUL_API), /from Consul; import the whole/],
+    ["a.yaml", '[{"Key":"a","Value":"Ymx1ZQ=="}]', /from Consul; import the whole/],
+    ["-", asLines(JSON.parse(ETCD).kvs), /line 1: this entry is from etcd/],
+    ["a.json", JSON.stringify(JSON.parse(ETCD).kvs), /from etcd; import the whole/],
+    ["-", '{"key":"L2E=","value":"Ymx1ZQ=="}', /in base64, like those of etcd/],
+    ["a.json", '{"action":"get","node":{"dir":true}}', /v2 API/],
     ["a.txt", "A=hidden", /not certain: it looks like env; give --format/],
     ["-", '{"a":"hidden"}', /not certain: it looks like json/],
     ["a.json", '[{"Key":"a","Value":"hidden"}]', /not certain: it looks like keys and values/],
@@ -180,4 +198,13 @@ test("--dry-run shows what --format and --prefix make, and ends as the import wo
       /^0 imported 2 keys\ncaucus: note: variables/,
     );
     assert.equal((await client.get("app/B"))?.value, "$C");
+  }));
+
+test("a dump without keys, and values that are still base64, are pointed out", () =>
+  withClient(async (_, endpoint) => {
+    const errOf = async (text: string): Promise<string> =>
+      (await runCommand(["import", "-", "--endpoint", endpoint], { stdin: Buffer.from(text) })).err;
+    assert.match(await errOf("[]"), /the input has no keys/);
+    assert.match(await errOf('{"key":"a","value":"Ymx1ZQ=="}'), /look like base64/);
+    assert.equal(await errOf('{"key":"b","value":"blue"}'), "");
   }));

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { promisify } from "node:util";
+import { gzipSync } from "node:zlib";
 import { COMMANDS, loadAll } from "../src/commands.ts";
 import { withSubcommands } from "../src/framework/command/command-words.ts";
 import { parseValue } from "../src/framework/command/parse-value.ts";
@@ -33,7 +34,7 @@ test("a value that is missing or looks like an option replaces nothing", () =>
     const empty = { stdin: Buffer.alloc(0) };
     assert.match(await run("kv put k", { stdin: Buffer.from("piped") }), /^0 /);
     assert.match(await run("kv put k", empty), /^2 .*standard input is empty/);
-    for (const line of ["k -V", "k -h", "k --version", "-V 1"]) {
+    for (const line of ["k -V", "k -h", "k --version", "-V 1", "k --x", "k ---", "-file k"]) {
       assert.match(await run(`kv put ${line}`), /^2 .*put -- before it/);
     }
     assert.equal((await client.get("k"))?.value, "piped");
@@ -46,6 +47,11 @@ test("a value that is missing or looks like an option replaces nothing", () =>
       await run(`kv put k ${line}`, empty);
       assert.equal((await client.get("k"))?.value, value);
     }
+    assert.match(await run("kv list --after --x"), /^2 .*write --after=VALUE/);
+    assert.match(await run("kv put k -5"), /^0 /);
+    assert.match(await run(`kv put k @${CAUCUS_BIN}`), /^0 .*--file stores a file/s);
+    for (const line of ["web.hcl", "web.JSON --tag a"])
+      assert.match(await run(`service register ${line}`), /^2 .*consul services register/);
     assert.match(await run("kv put -h"), /^0 Usage/);
     for (const word of ["list", "statu"]) {
       assert.match(await run(`backup ${word}`), /^2 .*verify, show, status/);
@@ -217,4 +223,46 @@ test("an observer refuses the options of a holder", async () => {
       assert.equal(`${code} ${err.split(" has no effect with --observe")[0]}`, `2 caucus: ${flag}`);
     }
   }
+});
+
+test("a comma separates pairs only where it can't belong to a value", () => {
+  for (const [text, ...pairs] of [
+    ["a=1, b=2", "a=1", "b=2"],
+    ["a=YQ==,b=2", "a=YQ==", "b=2"],
+    ["hosts=a,b,c=1", "hosts=a,b", "c=1"],
+    ["env=x,url=http://x/?a=1,b=2,c=3", "env=x", "url=http://x/?a=1,b=2,c=3"],
+  ]) {
+    const parsed = parseValue("--meta", { type: "pair-list", doc: "" }, [text ?? ""]);
+    assert.deepEqual(parsed, { kind: "value", value: pairs });
+  }
+});
+
+test("the readers of backups and audit logs name what they were given instead", async (t) => {
+  const file = join(scratch(t), "file");
+  const windows = (text: string): Buffer => Buffer.from(`\uFEFF${text}`, "utf16le");
+  for (const [content, named] of [
+    [gzipSync("a"), /compressed with gzip/],
+    [gzipSync("a").fill(0xff, 9, 10), /snapshot of Consul/],
+    ["meta.json\0", /snapshot of Consul/],
+    [Buffer.from(`${"00".repeat(16)}edda0ced`, "hex"), /snapshot of etcd.*--from-etcd/],
+    ["age-encryption.org/v1\n", /encrypted with age/],
+    ['{"key":"a"}', /an export, which caucus import/],
+    [windows('{"key":"a"}'), /an export/],
+    ['\uFEFF[\n\t{\n\t\t"key": "a"', /dump of Consul/],
+    ['{"header":{}}', /dump of etcd/],
+    [windows("caucus-backup-1\n"), /PowerShell/],
+  ] as const) {
+    writeFileSync(file, content);
+    for (const command of [
+      ["backup", "verify"],
+      ["backup", "show"],
+    ])
+      assert.match((await runCommand([...command, file])).err, named);
+  }
+  assert.match((await runCommand(["restore", file, "--data-dir", `${file}.d`])).err, /PowerShell/);
+  writeFileSync(file, gzipSync("a"));
+  assert.match(
+    (await runCommand(["audit", "verify", file, "--offline"])).err,
+    /no audit log.*gzip/,
+  );
 });

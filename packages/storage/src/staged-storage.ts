@@ -122,11 +122,7 @@ async function unstage(directory: string): Promise<void> {
   await rm(join(directory, STAGE), { recursive: true });
 }
 
-async function move(
-  parts: readonly Part[],
-  from: string,
-  to: string,
-): Promise<void> {
+async function move(parts: readonly Part[], from: string, to: string): Promise<void> {
   for (const part of parts) {
     await rename(dataDirectory(from)[part], dataDirectory(to)[part]);
     await syncDirectory(to);

@@ -77,7 +77,10 @@ test("a disk is low long before it is full, and needs some more room to recover"
       state = nextDiskState(state, { bytes: 900, inodes: 900, [scarce]: left }, reserve, 1_000);
       return state;
     });
-    assert.equal(states.join(" "), "ok low low full full exhausted exhausted exhausted full full low low ok");
+    assert.equal(
+      states.join(" "),
+      "ok low low full full exhausted exhausted exhausted full full low low ok",
+    );
   }
   assert.equal(nextDiskState("ok", { bytes: 1_999, inodes: 900 }, reserve, 10_000), "low");
   const reserves = [32, 100, 800, Infinity].map((size) => defaultReserveBytes(size * MIB) / MIB);

@@ -7,8 +7,8 @@ import { dataDirectory } from "../data-directory.ts";
 import { newFence } from "../fence/fence.ts";
 import { FenceSlots } from "../fence/fence-slots.ts";
 import { encodeIdentity, newIdentity, type StoredIdentity } from "../identity.ts";
-import { refuseInterrupted } from "../interrupted-staging.ts";
 import { readIdentityFile } from "../identity-file.ts";
+import { refuseInterrupted } from "../interrupted-staging.ts";
 import { chooseEngine, openDatabase } from "./engines.ts";
 
 /**

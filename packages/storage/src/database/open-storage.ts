@@ -6,7 +6,6 @@
 import { randomBytes } from "node:crypto";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { refuseInterrupted } from "../interrupted-staging.ts";
 import { CaucusError } from "@caucus/base";
 import { denialIn } from "@caucus/base/denied-access";
 import type { MemberKey } from "@caucus/raft";
@@ -17,6 +16,7 @@ import { FenceSlots } from "../fence/fence-slots.ts";
 import { Generations } from "../generation-install.ts";
 import { encodeIdentity, newIdentity, type StoredIdentity } from "../identity.ts";
 import { IdentityFile, readIdentityFile } from "../identity-file.ts";
+import { refuseInterrupted } from "../interrupted-staging.ts";
 import type { LogTail } from "../log/log-tail.ts";
 import { FIRST_GENERATION } from "../memory/storage-image.ts";
 import type { EngineChoice, OpenedStorage } from "../ports.ts";

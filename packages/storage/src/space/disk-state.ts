@@ -47,7 +47,8 @@ export function nextDiskState(
   sizeBytes: number,
 ): DiskState {
   const reserves = Math.min(room.bytes / reserve.bytes, room.inodes / reserve.inodes);
-  if (reserves < (before === "exhausted" ? EXHAUSTED_UNTIL_RESERVES : EXHAUSTED_RESERVES)) return "exhausted";
+  if (reserves < (before === "exhausted" ? EXHAUSTED_UNTIL_RESERVES : EXHAUSTED_RESERVES))
+    return "exhausted";
   if (reserves < (isShortOfRoom(before) ? RECOVERED_RESERVES : FULL_RESERVES)) return "full";
   const lowBytes = Math.min(sizeBytes / 5, LOW_BYTES_MAX);
   const plenty = Math.min(reserves / LOW_RESERVES, room.bytes / lowBytes);

@@ -2,6 +2,7 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { resolve } from "node:path";
 import { CaucusError, formatAddress, parseAddress } from "@caucus/base";
+import { type NodeTransportOptions, nodeTransport } from "@caucus/client";
 import { EtcdSource } from "@caucus/etcd/source";
 import { type Imported, importStore } from "@caucus/node";
 import type { CommandContext } from "../../framework/command/command.ts";
@@ -14,6 +15,7 @@ import { directoryFailed } from "../backup/restore-command.ts";
 import { print } from "../client/output.ts";
 import { tableText } from "../client/table-text.ts";
 import type { FromEtcdFlags } from "./from-etcd-schema.ts";
+import { isObject, jsonOf } from "./imported-keys.ts";
 import { keysText } from "./key-lines.ts";
 
 interface Flags extends FromEtcdFlags {
@@ -21,6 +23,10 @@ interface Flags extends FromEtcdFlags {
   readonly json: boolean;
   readonly timeoutMs: number;
 }
+
+const V2_TIMEOUT_MS = 3_000;
+/** What the v2 API answers if its own authentication is on. */
+const V2_UNAUTHORIZED = 110;
 
 const ADVICE: Readonly<Record<string, string>> = {
   unavailable:
@@ -56,11 +62,31 @@ export async function importFromEtcd(flags: Flags, context: CommandContext): Pro
     throw new CaucusError(code, `${message}. ${advice}Nothing was saved, so you can try again`);
   });
   print(context, flags, imported, importedText(imported, url, directory));
+  const warning = await v2Warning(url, access.tls);
+  if (warning !== undefined) context.stderr.write(`caucus: warning: ${warning}\n`);
   if (!imported.isOutdated || dryRun) return "ok";
   throw new ExitError(
     "conditionFailed",
     `etcd was written to meanwhile: it is at revision ${imported.latestRevision}, and the copy lacks what came after ${imported.sourceRevision}. That will do for a trial. To move, stop the clients of etcd, empty ${directory}, and import again`,
   );
+}
+
+/** The v3 API does not show the keys of v2, and neither does an etcd without `--enable-v2`. */
+async function v2Warning(url: string, tls: NodeTransportOptions): Promise<string | undefined> {
+  const signal = AbortSignal.timeout(V2_TIMEOUT_MS);
+  const response = await nodeTransport(tls)
+    .send({ method: "GET", url: `${url}/v2/keys/`, headers: {}, body: undefined, signal })
+    .catch(() => undefined);
+  const answer = jsonOf(response?.text ?? "");
+  if (!isObject(answer)) return undefined;
+  const { errorCode, node } = answer;
+  const lost = "keys of v2 are not copied, and Caucus does not serve /v2/keys";
+  if (errorCode === V2_UNAUTHORIZED)
+    return `etcd also has a v2 store, which needs a password: ${lost}`;
+  const hasKeys = isObject(node) && Array.isArray(node["nodes"]) && node["nodes"].length > 0;
+  return hasKeys
+    ? `etcd also has keys in its v2 store, which ETCDCTL_API=2 etcdctl ls -r lists: ${lost}`
+    : undefined;
 }
 
 function importedText(imported: Imported, url: string, directory: string): string {

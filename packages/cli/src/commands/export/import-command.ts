@@ -28,6 +28,7 @@ import {
   writeBatch,
 } from "./key-batches.ts";
 import { keysText } from "./key-lines.ts";
+import { AS_PRINTED, isEncodedText } from "./store-dumps.ts";
 
 interface ImportFlags extends ClientFlags, FenceFlags, FromEtcdFlags {
   readonly format: Format | "auto";
@@ -45,7 +46,7 @@ export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
   otherWords: ["load"],
   summary: "writes the keys of an export of Caucus, etcd or Consul, or of .env, JSON or YAML",
   about: [
-    'Reads lines such as {"key":"a","value":"1"} (ndjson), the output of etcdctl get -w json or consul kv export, or a file of settings. Nested names are joined with /, and values are stored as they are written.',
+    'Reads lines such as {"key":"a","value":"1"} (ndjson), the output of etcdctl get -w json, consul kv export or /v1/kv/?recurse, or a file of settings. Nested names are joined with /, and values are stored as they are written.',
     "Everything is checked before anything is written; only ndjson from a pipe is checked as it is read.",
     `Up to ${BATCH_KEYS_MAX} keys are written at once, so others can see an import that is half done. If it fails, it says how far it came, and can be repeated with --existing keep.`,
     "With --from-etcd, it moves a whole store instead: it makes --data-dir the first node of a new cluster, which the others join. Keys keep their revisions and versions, and leases their ids. If anything fails, the directory stays as it was, and the command can be repeated. It exits with 11 if etcd was written to meanwhile.",
@@ -93,9 +94,15 @@ export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
     try {
       const { input, keys, total } = await checkedInput(file, flags, context, bar);
       bar.end();
-      for (const note of input.notes.lines)
-        context.stderr.write(`caucus: note: ${printable(note)}\n`);
-      const job = { keys, total, bar, lock, existing: flags.existing, unit: input.unit };
+      const note = (text: string): void => {
+        bar.end();
+        context.stderr.write(`caucus: note: ${printable(text)}\n`);
+      };
+      for (const line of input.notes.lines) note(line);
+      if (total === 0)
+        note("the input has no keys; check the address and the prefix that it was read from");
+      const watched = input.kind === "stream" ? noticingBase64(keys, note) : keys;
+      const job = { keys: watched, total, bar, lock, existing: flags.existing, unit: input.unit };
       await (flags.dryRun ? rehearse : write)(job, flags, context);
       return "ok";
     } finally {
@@ -103,6 +110,20 @@ export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
     }
   },
 });
+
+/** A dump that was cut down to keys and values looks like an export whose values are base64. */
+async function* noticingBase64(keys: Job["keys"], note: (text: string) => void): Job["keys"] {
+  const counts = { filled: 0, encoded: 0 };
+  for await (const one of keys) {
+    if (one.value.length > 0) counts.filled += 1;
+    if (isEncodedText(one.value.toString("latin1"))) counts.encoded += 1;
+    yield one;
+  }
+  if (2 * counts.encoded <= counts.filled) return;
+  note(
+    `most values look like base64, and are not decoded. If they come from etcd or Consul, ${AS_PRINTED}`,
+  );
+}
 
 /** Variables and profiles are meant for other commands too, so only flags are refused. */
 function refuseOtherForm(isFromEtcd: boolean, file: string | undefined, sources: Sources): void {

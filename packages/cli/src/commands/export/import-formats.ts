@@ -2,10 +2,25 @@
 import { basename } from "node:path";
 import { decodeLines } from "@caucus/base";
 import { ExitError } from "../../framework/command/exit-codes.ts";
-import { type ImportedKey, isObject, jsonOf, Notes, type Unit } from "./imported-keys.ts";
+import {
+  exactBytes,
+  type ImportedKey,
+  isObject,
+  jsonOf,
+  Notes,
+  type Unit,
+} from "./imported-keys.ts";
 import { readKeyLines } from "./key-lines.ts";
 import { keysOfTree } from "./settings-tree.ts";
-import { consulKeys, etcdKeys, isConsulDump, isEtcdDump } from "./store-dumps.ts";
+import {
+  AS_PRINTED,
+  consulKeys,
+  etcdKeys,
+  isConsulDump,
+  isEncodedText,
+  isEtcdDump,
+  reshapedProblem,
+} from "./store-dumps.ts";
 
 export const FORMATS = ["ndjson", "etcd", "consul", "env", "json", "yaml"] as const;
 export type Format = (typeof FORMATS)[number];
@@ -30,13 +45,20 @@ export async function readInput(
   let blanks = 0;
   let next = await rest.next();
   for (; !next.done && next.value.trim() === ""; next = await rest.next()) blanks += 1;
-  const first = next.done ? "" : next.value;
+  if (next.done) {
+    throw new ExitError(
+      "usage",
+      "it is empty, so nothing was imported; the command that wrote it has failed, or found no keys",
+    );
+  }
+  const first = next.value;
   async function* lines(): AsyncGenerator<string> {
     for (let count = 0; count < blanks; count++) yield "";
     yield first;
     yield* rest;
   }
   if (given === "ndjson" || (given === "auto" && isKeyLine(first))) {
+    if (given === "auto") refuseEncodedKey(jsonOf(first));
     return { kind: "stream", unit: "line", notes, keys: readKeyLines(lines()) };
   }
   const text = await wholeText(lines());
@@ -48,9 +70,21 @@ export async function readInput(
   return { kind: "whole", unit: "line", notes, keys: await settingsKeys(format, text, notes) };
 }
 
+/** Nothing else is left of a dump of etcd after `jq '.kvs[] | {key, value}'`. */
+function refuseEncodedKey(entry: unknown): void {
+  if (!isObject(entry) || "encoding" in entry || "key_encoding" in entry) return;
+  const { key, value } = entry;
+  if (!isEncodedText(key) || reshapedProblem(entry) !== undefined) return;
+  if (typeof value === "string" && exactBytes(value, "base64") === undefined) return;
+  throw new ExitError(
+    "usage",
+    `its first key and value are in base64, like those of etcd; ${AS_PRINTED}. Keys that really have such names need --format ndjson`,
+  );
+}
+
 /** Also true for a damaged line of that kind, so that it is refused as one. */
 function isKeyLine(line: string): boolean {
-  if (line === "" || /^\s*\{\s*"(key|value)"\s*:/.test(line)) return true;
+  if (/^\s*\{\s*"(key|value)"\s*:/.test(line)) return true;
   const fields = /^\s*\{"header"/.test(line) ? undefined : jsonOf(line);
   return isObject(fields) && ("key" in fields || "value" in fields);
 }
@@ -84,7 +118,12 @@ function formatOf(text: string, file: string): Exclude<Format, "ndjson"> {
   if (isEtcdDump(document)) return "etcd";
   if (isConsulDump(document)) return "consul";
   // Anything like a list of keys and values was hardly meant as settings named 0/key and 0/value.
-  const [record] = [document].flat();
+  const [record] = [document ?? jsonOf(text.trimStart().split("\n", 1)[0] ?? "")].flat();
+  const reshaped = reshapedProblem(record);
+  if (reshaped !== undefined)
+    throw new ExitError("usage", `it is only a part of a dump: ${reshaped}`);
+  if (isObject(record) && record["action"] === "get" && isObject(record["node"]))
+    throw new ExitError("usage", "it is an answer of etcd's v2 API, which can't be imported");
   const isLikeKeys =
     isObject(record) && Object.keys(record).some((name) => /^(key|kvs)$/i.test(name));
   const name = basename(file).toLowerCase();
@@ -97,9 +136,10 @@ function formatOf(text: string, file: string): Exclude<Format, "ndjson"> {
   if (/\.ya?ml$/.test(name)) return "yaml";
   if (/\.env$|^\.env\./.test(name)) return "env";
   const others = `give --format with one of ${FORMATS.join(", ")}`;
+  const dumps = `if it comes from etcd or Consul, ${AS_PRINTED}`;
   const hint = isLikeKeys
-    ? `it looks like keys and values, which must be one {"key":"a","value":"1"} on each line, as jq -c prints them; or else ${others}`
-    : `${guess(text)}${others}`;
+    ? `it looks like keys and values; ${dumps}. Otherwise, write plain text as one {"key":"a","value":"1"} on each line, or ${others}`
+    : `${guess(text)}${/"(key|kvs)"\s*:/i.test(text) ? `${dumps}. Otherwise, ` : ""}${others}`;
   throw new ExitError("usage", `its format is not certain: ${hint}`);
 }
 

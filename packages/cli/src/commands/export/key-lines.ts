@@ -1,6 +1,7 @@
 /** The lines that `caucus export` writes and `caucus import` reads. Their fields are those of the API. */
 import type { ListEntry } from "@caucus/client";
 import { exactBytes, type ImportedKey, invalid, isObject, jsonOf } from "./imported-keys.ts";
+import { reshapedProblem } from "./store-dumps.ts";
 
 const FIELDS = ["key", "key_encoding", "value", "encoding"];
 
@@ -32,12 +33,8 @@ function parseLine(number: number, text: string): ImportedKey {
     const comma = text.endsWith(",") ? ", with no comma after it" : "";
     throw invalid(number, `it must be a JSON object such as {"key":"a","value":"1"}${comma}`);
   }
-  if ("flags" in fields) {
-    throw invalid(
-      number,
-      'an entry with "flags" is from Consul, and its value is in base64; import what consul kv export prints as it is',
-    );
-  }
+  const reshaped = reshapedProblem(fields);
+  if (reshaped !== undefined) throw invalid(number, reshaped);
   const unknown = Object.keys(fields).find(
     (name) => !FIELDS.includes(name) && !IGNORED_FIELDS.includes(name),
   );

@@ -1,4 +1,5 @@
-/** What `etcdctl get -w json` and `consul kv export` print. */
+/** What `etcdctl get -w json` and `consul kv export` print, and what `/v1/kv/?recurse` answers. */
+import { isUtf8 } from "node:buffer";
 import { ExitError } from "../../framework/command/exit-codes.ts";
 import {
   exactBytes,
@@ -13,6 +14,10 @@ type Fields = Readonly<Record<string, unknown>>;
 
 const ETCD_FIELDS = ["key", "value", "lease", "create_revision", "mod_revision", "version"];
 const CONSUL_FIELDS = ["key", "value", "flags", "namespace", "partition"];
+const CONSUL_API_FIELDS = [
+  ...["Key", "Value", "Flags", "Namespace", "Partition"],
+  ...["Session", "LockIndex", "CreateIndex", "ModifyIndex"],
+];
 
 export function isEtcdDump(document: unknown): document is Fields {
   if (!isObject(document)) return false;
@@ -26,7 +31,22 @@ export function isEtcdDump(document: unknown): document is Fields {
 export function isConsulDump(document: unknown): boolean {
   return (
     Array.isArray(document) &&
-    document.every((one) => isObject(one) && "key" in one && "flags" in one)
+    document.every(
+      (one) => isObject(one) && (("key" in one && "flags" in one) || isOfConsulApi(one)),
+    )
+  );
+}
+
+function isOfConsulApi(entry: unknown): boolean {
+  return isObject(entry) && "Key" in entry && "Flags" in entry && "ModifyIndex" in entry;
+}
+
+/** The API has the fields of an export, with capitals. */
+function consulEntries(document: unknown): readonly Fields[] {
+  if (!Array.isArray(document) || !isOfConsulApi(document[0]))
+    return entriesOf(document, CONSUL_FIELDS, "consul kv export");
+  return entriesOf(document, CONSUL_API_FIELDS, "/v1/kv/?recurse").map((entry) =>
+    Object.fromEntries(Object.entries(entry).map(([name, value]) => [name.toLowerCase(), value])),
   );
 }
 
@@ -56,7 +76,7 @@ export function* etcdKeys(document: unknown, notes: Notes): Generator<ImportedKe
 }
 
 export function* consulKeys(document: unknown, notes: Notes): Generator<ImportedKey> {
-  for (const [at, entry] of entriesOf(document, CONSUL_FIELDS, "consul kv export").entries()) {
+  for (const [at, entry] of consulEntries(document).entries()) {
     const key = bytesOf(at + 1, "key", entry["key"], "utf-8");
     if (Number(entry["flags"] ?? 0) !== 0) {
       notes.add("Caucus has no flags, so these keys lose theirs", key.toString());
@@ -67,6 +87,8 @@ export function* consulKeys(document: unknown, notes: Notes): Generator<Imported
         key.toString(),
       );
     }
+    if (entry["session"])
+      notes.add("sessions are not copied, so these keys are not locked", key.toString());
     const given = entry["value"] === null ? "" : entry["value"];
     yield { number: at + 1, key, value: bytesOf(at + 1, "value", given, "base64") };
   }
@@ -97,4 +119,30 @@ function bytesOf(
   if (bytes === undefined)
     throw invalid(number, `${name} must be a string in ${encoding}`, "entry");
   return bytes;
+}
+
+/** A part can't be decoded safely: `blue` is valid base64, so it may have been decoded already. */
+export const AS_PRINTED =
+  "import the whole output of consul kv export, /v1/kv/?recurse or etcdctl get -w json as it is, which decodes its base64";
+
+const CONSUL_ONLY = ["flags", "Flags", "LockIndex", "CreateIndex", "ModifyIndex"];
+
+/** Says why this entry can't be imported by itself, if it is one of a dump. */
+export function reshapedProblem(entry: unknown): string | undefined {
+  if (!isObject(entry)) return undefined;
+  const { key, Key, Value } = entry;
+  if (typeof (key ?? Key) !== "string") return undefined;
+  if (CONSUL_ONLY.some((name) => name in entry) || isEncodedText(Value))
+    return `this entry is from Consul; ${AS_PRINTED}`;
+  // Our own API says `encoding` wherever it gives revisions.
+  const hasRevisions = "mod_revision" in entry || "create_revision" in entry;
+  const isOfEtcd = hasRevisions && !("encoding" in entry) && isEncodedText(key);
+  return isOfEtcd ? `this entry is from etcd; ${AS_PRINTED}` : undefined;
+}
+
+/** Whether this is the base64 of readable text. Short words are that by chance, unless padded. */
+export function isEncodedText(given: unknown): boolean {
+  if (typeof given !== "string" || (given.length < 8 && !given.endsWith("="))) return false;
+  const bytes = exactBytes(given, "base64");
+  return bytes !== undefined && isUtf8(bytes) && !/[^\P{Cc}\t\r\n]/u.test(bytes.toString());
 }

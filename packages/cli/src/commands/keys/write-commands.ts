@@ -1,5 +1,6 @@
 /** The commands of `caucus kv` that change keys. */
 
+import { existsSync } from "node:fs";
 import type { WriteBody } from "@caucus/api";
 import { CaucusError, decodeText, printable } from "@caucus/base";
 import type { BranchResult, Transport, WriteOptions, WriteReceipt } from "@caucus/client";
@@ -116,6 +117,11 @@ export const PUT: CliCommand = defineCommand<PutFlags>({
     const write = writerOf(flags);
     const receipt = await write(key, await givenValue("VALUE", flags.file, value, context.stdin));
     print(context, flags, { key, ...receipt }, `revision ${receipt.revision}`);
+    // That is how consul kv put and curl name a file.
+    if (value?.startsWith("@") && value.length > 1 && existsSync(value.slice(1)))
+      context.stderr.write(
+        "caucus: warning: the value is this text, with its @; --file stores a file\n",
+      );
     return "ok";
   },
 });

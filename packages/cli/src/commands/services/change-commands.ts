@@ -1,4 +1,5 @@
 /** The commands of `caucus service` that change the registry once. */
+import { existsSync } from "node:fs";
 import { CaucusError, printable } from "@caucus/base";
 import type { CliCommand } from "../../framework/command/command.ts";
 import { ExitError } from "../../framework/command/exit-codes.ts";
@@ -42,6 +43,7 @@ const REGISTER = defineChange<TargetFlags & InstanceFlags>({
   positionals: [NAME],
   schema: { ...TARGET, ...INSTANCE_SCHEMA, ...CLIENT_SCHEMA },
   async run(flags, context, [name = ""]) {
+    refuseDefinitionFile(name, flags);
     const options = { ...instanceOf(flags), id: flags.id, node: flags.node };
     const receipt = await clientOf(flags).services.register(name, options);
     const { address, id, node } = receipt;
@@ -54,6 +56,16 @@ const REGISTER = defineChange<TargetFlags & InstanceFlags>({
     return "ok";
   },
 });
+
+/** `consul services register` takes a file here. Names may have dots, so the ending is no proof. */
+function refuseDefinitionFile(name: string, { address, port }: InstanceFlags): void {
+  if (!/\.(hcl|json|toml|ya?ml)$/i.test(name)) return;
+  if ((port ?? address) !== undefined && !existsSync(name)) return;
+  throw new ExitError(
+    "usage",
+    `NAME is the name of a service, but ${JSON.stringify(name)} looks like a file. For a definition of Consul, run "consul services register -http-addr HOST:PORT FILE" with the address of a node; [[services]] belongs in a node's --conf. A service that really has this name needs --port or --address, and no such file here`,
+  );
+}
 
 const DEREGISTER = defineChange<TargetFlags & WithReason>({
   name: "service deregister",

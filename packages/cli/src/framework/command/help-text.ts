@@ -119,7 +119,7 @@ function optionLines(name: string, spec: OptionSpec): string[] {
   const facts = [
     spec.type === "flag" ? undefined : `Allowed: ${allowedText(spec)}.`,
     isList(spec)
-      ? `Repeatable${spec.type === "text-list" ? "" : ", or separated by commas"}.`
+      ? `Repeatable${spec.type === "text-list" ? "" : ", or separated by commas"}.${spec.type === "pair-list" ? " A comma is part of the value if no KEY= follows it, or if the value has a = of its own." : ""}`
       : undefined,
     required ? "Required." : `Default: ${fallback ?? "none"}.`,
   ].filter((fact) => fact !== undefined);

@@ -119,6 +119,8 @@ function collect(
   const names = namesOf(schema);
   const layer = new Map<string, RawValue>();
   const positionals: string[] = [];
+  const fieldOf = (name: string): string | undefined =>
+    name.startsWith("--") ? names.get(name.slice(2).replaceAll("_", "-")) : undefined;
   for (let at = 0; at < argv.length; at++) {
     const argument = argv[at] ?? "";
     if (["-h", "--help", "-V", "--version"].includes(argument)) {
@@ -128,15 +130,21 @@ function collect(
       const all = [...positionals, ...argv.slice(at + 1)];
       return { kind: "collected", layer, positionals: all, dashesAt: positionals.length };
     }
+    const equals = argument.indexOf("=");
+    const name = equals < 0 ? argument : argument.slice(0, equals);
+    const place = allowed[positionals.length] ?? allowed.find(({ isRest }) => isRest);
+    const asValue = `if it is meant as ${place?.name}, put -- before it`;
     if (!argument.startsWith("--")) {
+      // Programs in Go take options with one dash. As a key or a file, one would pass unnoticed.
+      if (place !== undefined && !place.isRest && fieldOf(`-${name}`) !== undefined)
+        return { kind: "error", message: `${name} needs two dashes to be an option; ${asValue}` };
       positionals.push(argument);
       continue;
     }
-    const equals = argument.indexOf("=");
-    const name = equals < 0 ? argument : argument.slice(0, equals);
-    const field = names.get(name.slice(2).replaceAll("_", "-"));
+    const field = fieldOf(name);
     if (field === undefined) {
-      return { kind: "error", message: unknownOption(name, names) };
+      const message = unknownOption(name, names);
+      return { kind: "error", message: place === undefined ? message : `${message} (${asValue})` };
     }
     if (schema[field]?.settableBy === "environment") {
       const message = `${name} is refused, because every user of this machine can see arguments; use ${name}-file or ${variableName(field)}`;
@@ -147,7 +155,9 @@ function collect(
     if (text === undefined) {
       text = argv[at + 1];
       if (text === undefined || text.startsWith("--")) {
-        return { kind: "error", message: `${name} needs a value` };
+        const isOption = text === undefined || fieldOf(text.split("=")[0] ?? "") !== undefined;
+        const hint = isOption ? "" : `; write ${name}=VALUE for one that begins with --`;
+        return { kind: "error", message: `${name} needs a value${hint}` };
       }
       at += 1;
     }
@@ -161,5 +171,6 @@ function unknownOption(written: string, names: ReadonlyMap<string, string>): str
   const plain = written.slice(2).replaceAll("_", "-");
   const nearest = nearestName(plain, [...names.keys()]);
   const hint = nearest === undefined ? "see --help" : `did you mean --${nearest}?`;
-  return `unknown option ${written}; ${hint}`;
+  // What follows a space may be a secret, such as a key in PEM.
+  return `unknown option ${written.replace(/\s.*/s, " …")}; ${hint}`;
 }

@@ -96,7 +96,9 @@ function parseList(name: string, spec: ListOption, texts: readonly string[]): Pa
   if (spec.type === "choice-list" && texts.length === 1 && texts[0]?.trim() === "none") {
     return { kind: "value", value: [] };
   }
-  const parts = texts.flatMap((part) => part.split(",")).map((part) => part.trim());
+  const parts = texts
+    .flatMap((part) => (spec.type === "pair-list" ? pairsIn(part) : part.split(",")))
+    .map((part) => part.trim());
   for (const text of spec.type === "text-list" ? texts : parts) {
     const control = spec.type === "text-list" ? controlProblem(name, text) : undefined;
     if (control !== undefined) return { kind: "error", message: control };
@@ -105,6 +107,19 @@ function parseList(name: string, spec: ListOption, texts: readonly string[]): Pa
     if (!values.includes(value)) values.push(value);
   }
   return { kind: "value", value: values };
+}
+
+/**
+ * A comma separates pairs only before `KEY=`, and not within a value that has pairs of its own, as
+ * the query of a URL does. The padding of base64 is no such pair.
+ */
+function pairsIn(text: string): readonly string[] {
+  const pairs: string[] = [];
+  for (const part of text.split(/,(?=\s*[\w-]+=)/)) {
+    const isInValue = /^[^=]*=[^=]*=+[^=\s]/.test(pairs.at(-1) ?? "");
+    pairs.push(isInValue ? `${pairs.pop()},${part}` : part);
+  }
+  return pairs;
 }
 
 /** Accepts only the exact form that browsers send, since origins are compared as text. */
