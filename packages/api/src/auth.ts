@@ -85,6 +85,11 @@ export const whoamiSchema = {
         roles,
         token_id: optionalString,
         expires_at_ms: date("When the credential expires"),
+        readable: {
+          type: ["array", "null"],
+          items: bodyOf([], keys),
+          description: "The keys that its roles may read, in order; null without a credential.",
+        },
       }),
     },
     ...problemResponses,

@@ -2,7 +2,7 @@ import { answerOf, optionalInteger, optionalString } from "./body.ts";
 import type { FromSchema } from "./from-schema.ts";
 import { problemResponses } from "./problem.ts";
 
-const member = {
+const memberFields = {
   description: "A node known through Raft, gossip or both.",
   ...answerOf({
     id: {
@@ -43,6 +43,17 @@ const member = {
       description: "The ids of its secrets, the one in use first.",
     },
   }),
+} as const;
+
+const member = {
+  ...memberFields,
+  properties: {
+    ...memberFields.properties,
+    registry_name: {
+      ...optionalString,
+      description: "Its name in the service registry. Absent before 0.4.0.",
+    },
+  },
 } as const;
 
 export type KnownMemberBody = FromSchema<typeof member>;

@@ -9,12 +9,38 @@ export interface Identity {
   readonly tokenId: string | undefined;
   /** When the credential expires, in ms since 1970; undefined: never. */
   readonly expiresAtMs: number | undefined;
+  /** The keys that its roles may read, in order; undefined without a credential. */
+  readonly readable:
+    | readonly {
+        /** This key. */
+        readonly key: string | undefined;
+        /** The keys that begin with this. Empty: all keys. */
+        readonly prefix: string | undefined;
+        /** The keys from this one on, up to `to`. */
+        readonly from: string | undefined;
+        /** The first key after the range; default: the end of the key space. */
+        readonly to: string | undefined;
+      }[]
+    | undefined;
 }
 export const readIdentity: Read<Identity> = objectOf({
   user: ["user", optional(text)],
   roles: ["roles", listOf(text)],
   tokenId: ["token_id", optional(text)],
   expiresAtMs: ["expires_at_ms", optional(number)],
+  readable: [
+    "readable",
+    optional(
+      listOf(
+        objectOf({
+          key: ["key", optional(text)],
+          prefix: ["prefix", optional(text)],
+          from: ["from", optional(text)],
+          to: ["to", optional(text)],
+        }),
+      ),
+    ),
+  ],
 });
 
 /** The decision. */

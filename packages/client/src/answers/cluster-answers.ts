@@ -380,6 +380,8 @@ export interface KnownMember {
   readonly securityMode: "mixed" | "required" | undefined;
   /** The ids of its secrets, the one in use first. */
   readonly secretIds: readonly string[] | undefined;
+  /** Its name in the service registry. Absent before 0.4.0. */
+  readonly registryName: string | undefined;
 }
 export const readKnownMember: Read<KnownMember> = objectOf({
   id: ["id", text],
@@ -398,6 +400,7 @@ export const readKnownMember: Read<KnownMember> = objectOf({
   version: ["version", optional(text)],
   securityMode: ["security_mode", optional(oneOf("mixed", "required"))],
   secretIds: ["secret_ids", optional(listOf(text))],
+  registryName: ["registry_name", optional(text)],
 });
 
 export interface MembersAnswer {

@@ -58,11 +58,15 @@ export function roleBody(role: RoleRecord): RoleBody {
 }
 
 function grantBody({ verbs: allow, ...range }: KeyGrant): GrantBody {
+  return { allow, ...rangeBody(range) };
+}
+
+export function rangeBody(range: KeyRange): Omit<GrantBody, "allow"> {
   const keys = simplify(range);
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
-  if ("key" in keys) return { allow, key: text(keys.key) };
-  if ("prefix" in keys) return { allow, prefix: text(keys.prefix) };
-  return { allow, from: text(keys.from) || undefined, to: keys.to && text(keys.to) };
+  if ("key" in keys) return { key: text(keys.key) };
+  if ("prefix" in keys) return { prefix: text(keys.prefix) };
+  return { from: text(keys.from) || undefined, to: keys.to && text(keys.to) };
 }
 
 export function tokenBody(token: TokenRecord): TokenBody {

@@ -34,7 +34,7 @@ import { timeoutOptions } from "../../route-context.ts";
 import { invalid, quote } from "../../schemas/key-value-input.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { listLimit } from "../keys/json-keys.ts";
-import { namedRange, roleBody, roleRecord, tokenBody } from "./auth-bodies.ts";
+import { namedRange, rangeBody, roleBody, roleRecord, tokenBody } from "./auth-bodies.ts";
 
 const TOKEN_TTL_MS: number = 90 * 86_400_000;
 
@@ -52,7 +52,7 @@ export function registerAuthRoutes(app: TypedApp, config: HttpServerConfig): voi
 function registerQuestions(app: TypedApp): void {
   const access = "credential";
   app.get("/api/auth/whoami", { access, schema: whoamiSchema }, async ({ caller }) => {
-    const nobody = { user: null, roles: [], token_id: null, expires_at_ms: null };
+    const nobody = { user: null, roles: [], token_id: null, expires_at_ms: null, readable: null };
     if (!(caller instanceof CheckedCaller)) return nobody;
     await caller.checkAnew([]);
     const { permissions, principal } = caller;
@@ -63,6 +63,7 @@ function registerQuestions(app: TypedApp): void {
       roles,
       token_id: token?.name ?? null,
       expires_at_ms: expiryOf(principal, permissions) || null,
+      readable: permissions.ranges.read.map(rangeBody),
     };
   });
   app.post("/api/auth/can", { access, schema: canSchema }, async ({ body, caller }) => {

@@ -7,6 +7,7 @@ import type {
   NodeStatus,
   PeerStatus,
 } from "@caucus/node";
+import { nodeNameOf } from "@caucus/registry/internal";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
@@ -72,6 +73,7 @@ function memberBody(
     shard: service?.shard ?? null,
     gossip_node_id: node?.id.node_id ?? null,
     gossip_addr: node?.id.gossip_advertise_addr ?? null,
+    registry_name: node ? nodeNameOf(node.id.node_id, node.id.gossip_advertise_addr) : null,
     version: node?.version ?? null,
     security_mode: node?.securityMode ?? null,
     secret_ids: node?.secretIds ?? null,
