@@ -6,7 +6,7 @@ import { gzipSync } from "node:zlib";
 import { eventually } from "@caucus/base/testing";
 import { type Client, createClient } from "@caucus/client";
 import type { Browser } from "playwright-core";
-import { type AgentProcess, RegistryCluster } from "../../testing/index.ts";
+import { type AgentProcess, ask, RegistryCluster } from "../../testing/index.ts";
 import { runCommand } from "../run-command.ts";
 import { launchBrowser, NEEDS_CHROMIUM, visit } from "./visit.ts";
 
@@ -144,6 +144,108 @@ async function showsServices() {
   await ui.shows(/Maintenance\s+new disk/);
   assert.deepEqual(await local.discover("web"), []);
   await ui.isAccessible();
+}
+
+async function searchesServices() {
+  const local = createClient({ endpoints: [`http://${agent.apiAddress}`] });
+  // More tags than the list of services has for one service.
+  await Promise.all(
+    [0, 1, 2].map((place) => {
+      const tags = Array.from({ length: 30 }, (_, at) => `customer=c${89 - 30 * place - at}`);
+      return local.services.register("site", { id: `site-${place}`, port: 8_000 + place, tags });
+    }),
+  );
+  await using ui = await open("services");
+  const search = async (label: string, text: string) => {
+    await ui.page.getByLabel(label).fill(text);
+    await ui.page.keyboard.press("Enter");
+  };
+  await search("Name or tag", "customer=c8");
+  await ui.shows(/1 service.*2 of 3 instances.*Instance site-2/s);
+  await search("Name or tag", "CUSTOMER=c0");
+  await ui.shows(/1 service.*1 of 3 instances.*Instance site-2/s);
+  await search("Id, node, address or tag", ":8001");
+  await ui.shows(/1 of 3 instances.*Instance site-1/s);
+  await ui.click("button", "Begin maintenance…");
+  await ui.shows(/Instance site-1 on the node edge .* keeps 2 other instances/, "dialog");
+  await ui.click("button", "Cancel");
+  await search("Id, node, address or tag", "");
+  await ui.shows(/^site-0.*site-1.*site-2/s, "[aria-label=Instances]");
+  await search("Name or tag", "customer=c90");
+  await ui.shows(/No service has such a name or tag/);
+}
+
+async function datesOutputs() {
+  const local = createClient({ endpoints: [`http://${agent.apiAddress}`] });
+  await local.services.register("db", { checks: [{ ttlMs: 600_000, status: "passing" }] });
+  await local.services.heartbeat(
+    { service: "db", id: "db" },
+    { status: "critical", output: "disk is full" },
+  );
+  await using ui = await open("services?service=db");
+  await ui.shows(/Output from .*\d\d:\d\d:\d\d, when it became critical.*disk is full/s, ".check");
+}
+
+async function marksUnseen() {
+  const odd = (text: string) => `${text}\u200b${text}`;
+  const local = createClient({ endpoints: [`http://${agent.apiAddress}`] });
+  await local.services.register("odd", {
+    id: odd("id"),
+    tags: [odd("tag")],
+    meta: { name: odd("meta") },
+    checks: [{ name: odd("check"), ttlMs: 600_000, status: "passing" }],
+  });
+  const instance = { service: "odd", id: odd("id") };
+  await local.services.heartbeat(instance, { status: "critical", output: odd("output") });
+  await local.services.setMaintenance(instance, odd("reason"));
+  for (const key of ["odd/port", "odd/port ", `odd/${odd("key")}`])
+    await client.write(key, odd("old"));
+  await client.write("odd/port", odd("new"));
+  await using ui = await open("services?service=odd");
+  /** Without its marks, the page must have no such character left. */
+  const marks = async (...words: readonly string[]) => {
+    for (const word of words) await ui.shows(new RegExp(`${word}\\s*\u200b\\s*${word}`));
+    const rest = await ui.page.evaluate(`{
+      const copy = document.body.cloneNode(true);
+      for (const mark of copy.querySelectorAll(".mark")) mark.remove();
+      copy.textContent;
+    }`);
+    assert.doesNotMatch(String(rest), /\u200b/);
+  };
+  await marks("id", "tag", "meta", "check", "output", "reason");
+  await ui.page.evaluate('location.hash = "#/keys?prefix=odd/&key=odd/port"');
+  await marks("key", "new");
+  assert.equal(await ui.page.locator(".value pre").textContent(), odd("new"));
+  await ui.click("link", "History");
+  await marks("old", "new");
+  await ui.isAccessible();
+  await ui.click("link", /^port ?SP$/);
+  await ui.page.waitForURL(/key=odd\/port\+$/);
+}
+
+async function keepsLineEnds() {
+  await client.write("win", "a=1\r\nb=2\r\n");
+  await using ui = await open("keys?key=win&view=edit");
+  const field = ui.page.getByRole("textbox", { name: "Value" });
+  assert.equal(await field.inputValue(), "a=1\nb=2\n");
+  await field.fill("a=1\nb=2\nc=3\n");
+  await ui.click("button", "Save");
+  await ui.shows(/Version\s+2/, ".facts");
+  assert.equal((await client.get("win"))?.value, "a=1\r\nb=2\r\nc=3\r\n");
+}
+
+async function namesAgents() {
+  // This name is no DNS label, so the registry makes one from the agent's address.
+  const other = await cluster.addAgent("rack:7");
+  const name = await eventually("its name", async () => {
+    const answer = await ask(other, "/api/registry/self");
+    assert.equal(answer.status, 200);
+    return Object(answer.body).name;
+  });
+  await using ui = await open("cluster", other);
+  await ui.shows(new RegExp(`${name}\\s+rack:7`), "[aria-label=Agents]");
+  assert.doesNotMatch(await ui.page.locator("[aria-label=Agents]").innerText(), /node-\d/);
+  await ui.shows(new RegExp(`^agent ${name} `), ".who");
 }
 
 async function showsLocks() {
@@ -311,6 +413,11 @@ describe("the dashboard", NEEDS_CHROMIUM, () => {
   it("shows keys as a tree and as text, live, and goes back", browsesKeys);
   it("creates, edits, restores and deletes only what its user has seen", editsKeys);
   it("shows a failing service, why an instance left, and maintenance", showsServices);
+  it("finds every tag, narrows the instances, and names the one to maintain", searchesServices);
+  it("says from when the output of a check is", datesOutputs);
+  it("marks what can't be seen in keys, values and all texts of an instance", marksUnseen);
+  it("edits a text with CRLF as text, and keeps its line ends", keepsLineEnds);
+  it("shows an agent under its name in the registry", namesAgents);
   it("shows who holds a lock, who waits, and their leases", showsLocks);
   it("hands over leadership and downloads a backup, after saying what that means", operates);
   it("says when its leader is killed, leads to another member, and recovers", outlastsLeader);

@@ -14,7 +14,12 @@ test(
     });
     const browser = await launchBrowser();
     t.after(() => browser.close());
-    const token = await cluster.token("reader-of-app", "read=app/*", "discover=caucus");
+    const token = await cluster.token(
+      "reader-of-app",
+      "read=app/*",
+      "read=motd",
+      "discover=caucus",
+    );
     await cluster.caucus("kv", "put", "app/colour", "green");
     await using ui = await visit(
       browser,
@@ -45,6 +50,10 @@ test(
     );
     await ui.click("link", "All keys");
     await ui.shows(/may not read all keys/);
+    await ui.click("link", "motd this key");
+    await ui.shows(/This key does not exist/);
+    await ui.click("link", "app/ prefix");
+    await ui.shows(/^colour$/, ".long-list");
     await ui.click("link", "Cluster");
     await ui.shows(/takes the right cluster:view/);
     await ui.click("link", "Leases and locks");

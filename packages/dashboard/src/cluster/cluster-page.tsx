@@ -3,9 +3,11 @@ import type { KnownMember } from "@caucus/client";
 import type { VNode } from "preact";
 import { Facts, Hint, Lacks, Panel, Show } from "../parts/blocks.tsx";
 import { LongList } from "../parts/long-list.tsx";
+import { markedText } from "../parts/marks.ts";
 import { useSession } from "../parts/session.ts";
 import { every, useLive } from "../parts/use-live.ts";
-import { moment, number, sentence, visible } from "../parts/words.ts";
+import { visible } from "../parts/visible.tsx";
+import { moment, number, sentence } from "../parts/words.ts";
 import { findingsOf, type Member, toleranceText, verdictOf } from "./health.ts";
 import { GossipBadge, MemberTable } from "./member-table.tsx";
 import { Picture } from "./picture.tsx";
@@ -34,8 +36,10 @@ function Overview(): VNode {
     every(CLUSTER_EVERY_MS),
     [],
   );
+  // An agent that has just started does not know yet who has a role.
+  const memberIds = new Set(live.value?.members.map(({ id }) => String(id)));
   const agents = known
-    .filter(({ role }) => role === undefined)
+    .filter(({ id, role }) => role === undefined && !memberIds.has(id))
     .sort((a, b) => Number(a.state === "live") - Number(b.state === "live"));
   // An agent explains at length that it is one.
   const own = reasons.filter(
@@ -106,7 +110,7 @@ function Summary({
       {findings.length > 0 && (
         <ul class="findings" aria-label="Warnings">
           {findings.map((text) => (
-            <li key={text}>{sentence(text)}</li>
+            <li key={text}>{visible(sentence(text))}</li>
           ))}
         </ul>
       )}
@@ -126,7 +130,7 @@ function Events({ members }: { readonly members: readonly Member[] }): VNode {
       <ol class="events">
         {events.slice(0, EVENTS_SHOWN).map(({ atMs, text }) => (
           <li key={text}>
-            <time>{moment(atMs)}</time> <span>{sentence(text)}</span>
+            <time>{moment(atMs)}</time> <span>{visible(sentence(text))}</span>
           </li>
         ))}
       </ol>
@@ -149,11 +153,16 @@ function Agents({ agents }: { readonly agents: readonly KnownMember[] }): VNode 
       ) : (
         <div class="short">
           <LongList label="Agents" items={agents} keyOf={({ id }) => id} isPlain>
-            {({ apiAddress, id, state, version }) => (
+            {({ apiAddress = "", id, registryName = id, state, version = "" }) => (
               <div class="row">
-                <span class="name">{visible(id)}</span>
-                <span class="code faint">{apiAddress}</span>
-                <span class="faint">{version}</span>
+                <span class="name">{visible(registryName)}</span>
+                {registryName !== id && (
+                  <span class="faint gossip-name" title={`In gossip: ${markedText(id)}`}>
+                    {visible(id)}
+                  </span>
+                )}
+                <span class="code faint">{visible(apiAddress)}</span>
+                <span class="faint">{visible(version)}</span>
                 <GossipBadge state={state} />
               </div>
             )}

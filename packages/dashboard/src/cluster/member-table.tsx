@@ -2,6 +2,7 @@ import type { KnownMember } from "@caucus/client";
 import type { VNode } from "preact";
 import { Badge, Gauge, Table, type Tone } from "../parts/blocks.tsx";
 import { hrefAt } from "../parts/route.ts";
+import { visible } from "../parts/visible.tsx";
 import { number, size } from "../parts/words.ts";
 import type { Member } from "./health.ts";
 
@@ -59,7 +60,7 @@ export function MemberTable({ known, members }: MemberTableProps): VNode {
               {report ? number(Math.max(0, latest - report.appliedIndex)) : "–"}
             </td>
             <td>{report ? <Disk disk={report.disk} /> : "–"}</td>
-            <td>{version}</td>
+            <td>{visible(version)}</td>
             <td>
               <GossipBadge state={state} />
             </td>

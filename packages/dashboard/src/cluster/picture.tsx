@@ -1,6 +1,7 @@
 /** The members on a ring, with lines from the leader, and the agents around them. */
 import type { KnownMember } from "@caucus/client";
 import type { VNode } from "preact";
+import { markedText } from "../parts/marks.ts";
 import { counted } from "../parts/words.ts";
 import type { Member } from "./health.ts";
 
@@ -34,11 +35,11 @@ export function Picture({ agents, members }: PictureProps): VNode {
       aria-label={`${counted(members.length, "member")} and ${counted(agents.length, "agent")}; ${led}`}
     >
       {drawn.length > 0 && <circle class="orbit" cx={WIDTH / 2} cy={HEIGHT / 2} r="104" />}
-      {drawn.map(({ id, state }, at) => {
+      {drawn.map(({ id, registryName = id, state }, at) => {
         const { x, y } = placeOf(at, drawn.length, 104, 0.5);
         return (
           <circle key={id} class={`agent ${state}`} cx={x} cy={y} r="4">
-            <title>{`${id}: ${state}`}</title>
+            <title>{`${markedText(registryName)}: ${state}`}</title>
           </circle>
         );
       })}

@@ -8,7 +8,14 @@ import { type Session, useSession } from "../parts/session.ts";
 import { number } from "../parts/words.ts";
 import { replace, type Version } from "./guarded-writes.ts";
 import { Difference, Value } from "./value.tsx";
-import { bestForm, bytesOf, editedAs, isJson, shownAs } from "./value-forms.ts";
+import {
+  bestForm,
+  bytesOf,
+  type EditedForm,
+  editedAs,
+  fieldTextOf,
+  isJson,
+} from "./value-forms.ts";
 
 interface EditorProps {
   readonly name: string;
@@ -32,7 +39,7 @@ interface Draft {
   readonly key: string;
   /** The page goes on following the key, but what is saved must answer to what was seen. */
   readonly seen: Version | undefined;
-  readonly form: "text" | "hex";
+  readonly form: EditedForm;
   readonly text: string;
 }
 
@@ -43,15 +50,15 @@ const unsaved = new WeakMap<Session, Draft>();
 
 function draftOf(name: string, seen: Version | undefined): Draft {
   const form = editedAs(seen?.value ?? NOTHING);
-  return { name, key: name, seen, form, text: shownAs(form, seen?.value ?? NOTHING) ?? "" };
+  return { name, key: name, seen, form, text: fieldTextOf(form, seen?.value ?? NOTHING) };
 }
 
 /** @throws CaucusError if a text field would not keep these bytes. */
 function inOtherForm({ form, text }: Draft): Pick<Draft, "form" | "text"> {
   const bytes = bytesOf(form, text);
-  const other = form === "text" ? "hex" : editedAs(bytes);
+  const other = form === "hex" ? editedAs(bytes) : "hex";
   if (other === form) throw new CaucusError("invalid_argument", "only hex can show these bytes");
-  return { form: other, text: shownAs(other, bytes) ?? "" };
+  return { form: other, text: fieldTextOf(other, bytes) };
 }
 
 export function Editor({ close, isNew, name, seen: given }: EditorProps): VNode {
@@ -111,7 +118,8 @@ export function Editor({ close, isNew, name, seen: given }: EditorProps): VNode 
           spellcheck={false}
         />
       </label>
-      {wasJson && form === "text" && !isJson(text) && (
+      {form === "crlf" && <p class="faint">Lines end in CRLF, and are saved so.</p>}
+      {wasJson && form !== "hex" && !isJson(text) && (
         <p class="notice warn">The value was JSON, and this is not.</p>
       )}
       {conflict && <BothVersions {...conflict} isNew={seen === undefined} />}

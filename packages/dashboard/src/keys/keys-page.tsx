@@ -6,10 +6,12 @@ import { LongList } from "../parts/long-list.tsx";
 import { go, hrefOf, type Route } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
 import { onChange, useLive, useMay } from "../parts/use-live.ts";
-import { counted, visible } from "../parts/words.ts";
+import { visible } from "../parts/visible.tsx";
+import { counted } from "../parts/words.ts";
 import { Editor } from "./editor.tsx";
 import { type KeyRow, type KeyRows, readRows, WINDOW_ROWS } from "./key-rows.ts";
 import { KeyView } from "./key-view.tsx";
+import { ReadableKeys } from "./readable-keys.tsx";
 
 /** Rows are read anew before those in sight come this near to the edge of what was read. */
 const MARGIN_ROWS = 100;
@@ -17,7 +19,6 @@ const MARGIN_ROWS = 100;
 export function KeysPage({ query }: Route): VNode {
   const [prefix, key, view] = [query.get("prefix") ?? "", query.get("key"), query.get("view")];
   const [mayRead, mayWrite] = [useMay({ verb: "read", prefix }), useMay({ verb: "write", prefix })];
-  const { roles } = useSession();
   const create = mayWrite && (
     <a class="button" href={hrefOf("keys", { prefix, view: "new" })}>
       New key
@@ -33,12 +34,7 @@ export function KeysPage({ query }: Route): VNode {
         />
         <Crumbs prefix={prefix} />
         {mayRead && <Level key={prefix} prefix={prefix} chosen={key} />}
-        {mayRead === false && (
-          <Hint>
-            This token may not read all keys{prefix && " with this prefix"}. Search for a prefix
-            that one of its roles may read: {roles.join(", ")}.
-          </Hint>
-        )}
+        {mayRead === false && <ReadableKeys prefix={prefix} />}
       </Panel>
       {key !== null ? (
         <KeyView key={key} name={key} prefix={prefix} view={view} />

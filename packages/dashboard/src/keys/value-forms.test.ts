@@ -1,13 +1,22 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytesOf, editedAs, shownAs } from "./value-forms.ts";
+import { bytesOf, editedAs, fieldTextOf, shownAs } from "./value-forms.ts";
 
 test("editing keeps every byte of a value", () => {
-  for (const value of ["", "é\n", "\ufeffa", "a\r\nb", "\u0000", Uint8Array.of(0xff, 1)]) {
+  for (const value of [
+    "",
+    "é\n",
+    "\ufeffa",
+    "a\r\nb",
+    "a\r\nb\n",
+    "a\r",
+    "\u0000",
+    Uint8Array.of(0xff, 1),
+  ]) {
     const bytes = Uint8Array.from(Buffer.from(value));
     const form = editedAs(bytes);
     // As a text field does.
-    const edited = `${shownAs(form, bytes)}`.replaceAll("\r", "");
+    const edited = fieldTextOf(form, bytes).replaceAll("\r", "");
     assert.deepEqual(bytesOf(form, edited), bytes);
   }
   assert.throws(() => bytesOf("hex", "0g"), /pairs of the digits/);

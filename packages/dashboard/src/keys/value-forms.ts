@@ -37,14 +37,24 @@ export function bestForm(bytes: Uint8Array): Form {
   return /^\s*[[{]/.test(text) && isJson(text) ? "JSON" : "text";
 }
 
-/** Only hex keeps every byte: a text field drops carriage returns. */
-export function editedAs(bytes: Uint8Array): Exclude<Form, "JSON"> {
-  return bestForm(bytes) === "hex" || bytes.includes(0x0d) ? "hex" : "text";
+/** A text field has only line feeds, so `crlf` is text whose lines get their carriage returns back. */
+export type EditedForm = "text" | "crlf" | "hex";
+
+/** The form in which a text field keeps every byte. For mixed line ends, that is hex. */
+export function editedAs(bytes: Uint8Array): EditedForm {
+  if (bestForm(bytes) === "hex") return "hex";
+  if (!bytes.includes(0x0d)) return "text";
+  return /\r(?!\n)|(?<!\r)\n/.test(textOf(bytes) ?? "") ? "hex" : "crlf";
+}
+
+export function fieldTextOf(form: EditedForm, bytes: Uint8Array): string {
+  return form === "hex" ? hexOf(bytes) : (textOf(bytes) ?? "").replaceAll("\r\n", "\n");
 }
 
 /** @throws CaucusError `invalid_argument` */
-export function bytesOf(form: Exclude<Form, "JSON">, text: string): Uint8Array {
-  if (form === "text") return new TextEncoder().encode(text);
+export function bytesOf(form: EditedForm, text: string): Uint8Array {
+  if (form !== "hex")
+    return new TextEncoder().encode(form === "crlf" ? text.replaceAll("\n", "\r\n") : text);
   const digits = text.replace(/\s/g, "");
   if (/[^0-9a-f]/i.test(digits) || digits.length % 2 === 1) {
     throw new CaucusError("invalid_argument", "hex must be pairs of the digits 0 to 9 and a to f");

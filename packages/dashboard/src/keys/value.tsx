@@ -1,8 +1,9 @@
 /** Shows values, and what differs between two. */
 import { diffLines } from "diff";
-import type { VNode } from "preact";
+import type { ComponentChildren, VNode } from "preact";
 import { useMemo } from "preact/hooks";
 import { Hint } from "../parts/blocks.tsx";
+import { visible } from "../parts/visible.tsx";
 import { bestForm, type Form, shownAs } from "./value-forms.ts";
 
 /** A browser takes seconds to lay out much more. */
@@ -23,7 +24,9 @@ export function Value({ bytes, form = bestForm(bytes), label }: ValueProps): VNo
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: The keyboard must scroll it.
     <section class="value" tabIndex={0} aria-label={label}>
-      <pre class={form}>{text.slice(0, CHARACTERS_MAX)}</pre>
+      <pre class={form}>
+        {visible(text.slice(0, CHARACTERS_MAX), text.includes("\n") ? "block" : "line")}
+      </pre>
       {text.length > CHARACTERS_MAX && (
         <Hint>
           This is the beginning. <code>caucus kv get</code> gives all of it.
@@ -50,7 +53,11 @@ export function Difference({
   if (parts === undefined) return <Hint>These values are too large to compare here.</Hint>;
   if (parts.every(({ added, removed }) => !added && !removed))
     return <Hint>The same content as before.</Hint>;
-  const marked = (mark: string, lines: string): string => lines.replace(/^(?=.)/gms, mark);
+  const marked = (sign: string, lines: string): ComponentChildren =>
+    lines
+      .split("\n")
+      .slice(0, -1)
+      .map((line) => [sign, visible(line, "block"), "\n"]);
   return (
     <pre class="difference">
       {parts.map(({ added, removed, value }) => {

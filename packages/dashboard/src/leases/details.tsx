@@ -6,7 +6,8 @@ import { LongList } from "../parts/long-list.tsx";
 import { hrefOf } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
 import { every, onChange, useLive } from "../parts/use-live.ts";
-import { counted, duration, number, visible } from "../parts/words.ts";
+import { visible } from "../parts/visible.tsx";
+import { counted, duration, number } from "../parts/words.ts";
 
 const LEASE_EVERY_MS = 1_000;
 const KEYS_MAX = 1_000;

@@ -4,7 +4,8 @@ import { Hint, Lacks, Panel, Search, Show, Table } from "../parts/blocks.tsx";
 import { go, hrefOf, type Route } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
 import { every, useLive, useMay } from "../parts/use-live.ts";
-import { duration, number, visible } from "../parts/words.ts";
+import { visible } from "../parts/visible.tsx";
+import { duration, number } from "../parts/words.ts";
 import { LeaseView, LockView, Remaining } from "./details.tsx";
 
 const EVERY_MS = 2_000;

@@ -4,6 +4,7 @@ import { Facts, Show } from "../parts/blocks.tsx";
 import { Confirm } from "../parts/confirm.tsx";
 import { useSession } from "../parts/session.ts";
 import { every, useLive } from "../parts/use-live.ts";
+import { visible } from "../parts/visible.tsx";
 import { duration, moment, sentence, size } from "../parts/words.ts";
 
 const EVERY_MS = 10_000;
@@ -36,7 +37,7 @@ export function Backups(): VNode {
               />
               {status.error && (
                 <p class="notice bad">
-                  The last scheduled backup has failed. {sentence(status.error)}
+                  The last scheduled backup has failed. {visible(sentence(status.error))}
                 </p>
               )}
             </>

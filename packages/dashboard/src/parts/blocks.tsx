@@ -2,6 +2,7 @@
 import type { CaucusError } from "@caucus/client";
 import type { ComponentChildren, VNode } from "preact";
 import type { Live } from "./use-live.ts";
+import { visible } from "./visible.tsx";
 import { sentence } from "./words.ts";
 
 export type Tone = "good" | "warn" | "bad" | "quiet" | "lead";
@@ -80,7 +81,7 @@ function adviceOf({ code, outcome }: CaucusError): string {
 export function Failure({ error }: { readonly error: CaucusError }): VNode {
   return (
     <p class="notice bad" role="alert">
-      {causeOf(error)} {adviceOf(error)}
+      {visible(causeOf(error))} {adviceOf(error)}
     </p>
   );
 }
@@ -97,7 +98,7 @@ export function Show<Value>({ children, live: { error, value } }: ShowProps<Valu
     <>
       {error && (
         <p class="notice warn own-failure">
-          This is old, and the page keeps trying. {causeOf(error)}
+          This is old, and the page keeps trying. {visible(causeOf(error))}
         </p>
       )}
       {children(value)}
@@ -139,7 +140,7 @@ export function Facts({ of }: { readonly of: Readonly<Record<string, ComponentCh
       {given.map(([name, value]) => (
         <div key={name}>
           <dt>{name}</dt>
-          <dd>{value}</dd>
+          <dd>{typeof value === "string" ? visible(value) : value}</dd>
         </div>
       ))}
     </dl>

@@ -17,7 +17,6 @@ export interface Session {
   readonly client: Client;
   /** Undefined without a token. */
   readonly user: string | undefined;
-  readonly roles: readonly string[];
   readonly rights: ReadonlySet<Right>;
   /** Called when the cluster no longer takes the token. */
   readonly end: (why: string) => void;
@@ -41,14 +40,12 @@ export async function openSession(
     retryPauseMs: 500,
     timeoutMs: 3_000,
   });
-  if (token === undefined)
-    return { client, user: undefined, roles: [], rights: new Set(RIGHTS), end };
-  const { roles, user } = await client.auth.whoami();
+  if (token === undefined) return { client, user: undefined, rights: new Set(RIGHTS), end };
+  const { user } = await client.auth.whoami();
   const answers = await Promise.all(RIGHTS.map((right) => client.auth.can({ right })));
   return {
     client,
     user,
-    roles,
     rights: new Set(RIGHTS.filter((_, at) => answers[at]?.allowed)),
     end,
   };

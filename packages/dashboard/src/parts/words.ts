@@ -38,13 +38,3 @@ export function moment(atMs: number): string {
 export function sentence(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}${/[.?]$/.test(text) ? "" : "."}`;
 }
-
-/** Shows the characters that have no picture, or that would turn the text around them. */
-export function visible(text: string): string {
-  return text.replace(/[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu, (character) => {
-    const code = character.charCodeAt(0);
-    return code < 0x20
-      ? String.fromCharCode(0x2400 + code)
-      : `\\u${code.toString(16).padStart(4, "0")}`;
-  });
-}

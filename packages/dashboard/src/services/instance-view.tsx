@@ -1,17 +1,20 @@
 /** One instance: its checks with their output, and its maintenance. */
-import type { ServiceInstance } from "@caucus/client";
+import type { ServiceEvent, ServiceInstance } from "@caucus/client";
 import type { VNode } from "preact";
 import { Badge, Facts, Hint, Panel } from "../parts/blocks.tsx";
 import { Confirm } from "../parts/confirm.tsx";
 import { useSession } from "../parts/session.ts";
 import { useMay } from "../parts/use-live.ts";
-import { counted, duration, visible } from "../parts/words.ts";
+import { visible } from "../parts/visible.tsx";
+import { counted, duration, moment } from "../parts/words.ts";
 import { addressText, InstanceBadge, Tags, TONES } from "./status.tsx";
 
 interface InstanceViewProps {
   readonly instance: ServiceInstance;
   /** How many other instances of the service get traffic. */
   readonly others: number;
+  /** The latest of the service, newest first. */
+  readonly events: readonly ServiceEvent[];
   readonly onChange: () => void;
 }
 
@@ -58,24 +61,51 @@ export function InstanceView(props: InstanceViewProps): VNode {
       {checks.length === 0 && (
         <Hint>It has no checks, so it passes for as long as its node is up.</Hint>
       )}
-      {checks.map(({ id: checkId, intervalMs, name, ofNode, output, status, target, type }) => (
-        <article key={checkId} class="check">
-          <header>
-            <Badge tone={TONES[status]}>{status}</Badge>
-            <h3>{visible(name)}</h3>
-            <span class="faint">
-              {ofNode && "of the node · "}
-              {type === "ttl"
-                ? `needs a heartbeat every ${duration(intervalMs)}`
-                : type === "manual"
-                  ? "set by hand"
-                  : `${type === "http" ? "" : `${type} `}${target}, every ${duration(intervalMs)}`}
-            </span>
-          </header>
-          {output !== "" && <pre>{output}</pre>}
-        </article>
+      {checks.map((check) => (
+        <Check key={check.id} check={check} instance={props.instance} events={props.events} />
       ))}
     </Panel>
+  );
+}
+
+interface CheckProps extends Pick<InstanceViewProps, "events" | "instance"> {
+  readonly check: NonNullable<ServiceInstance["checks"]>[number];
+}
+
+function Check({ check, events, instance }: CheckProps): VNode {
+  const { id, intervalMs, name, ofNode, output, status, target, type } = check;
+  // The registry keeps no date with an output, but the event that recorded it quotes it.
+  const { atMs = 0 } =
+    events.find(
+      (event) =>
+        event.node === instance.node &&
+        event.id === (ofNode ? undefined : instance.id) &&
+        event.reason === `check ${id} is ${status}: ${output}`,
+    ) ?? {};
+  return (
+    <article class="check">
+      <header>
+        <Badge tone={TONES[status]}>{status}</Badge>
+        <h3>{visible(name)}</h3>
+        <span class="faint">
+          {ofNode && "of the node · "}
+          {type === "ttl"
+            ? `needs a heartbeat every ${duration(intervalMs)}`
+            : type === "manual"
+              ? "set by hand"
+              : visible(
+                  `${type === "http" ? "" : `${type} `}${target}, every ${duration(intervalMs)}`,
+                )}
+        </span>
+      </header>
+      {output !== "" && type !== "manual" && (
+        <p class="faint">
+          Output from {atMs > 0 && `${moment(atMs)}, `}when it became {status}. For the latest, ask{" "}
+          {visible(instance.node)} for <code>/v1/agent/checks</code>.
+        </p>
+      )}
+      {output !== "" && <pre>{visible(output, "block")}</pre>}
+    </article>
   );
 }
 
@@ -84,6 +114,11 @@ function Maintenance({ instance, onChange, others }: InstanceViewProps): VNode {
   const { id, maintenance, node, service } = instance;
   const set = (reason: string | undefined): Promise<void> =>
     client.services.setMaintenance({ service, id, node }, reason).then(onChange);
+  const named = (
+    <>
+      Instance <code>{visible(id)}</code> on the node <code>{visible(node)}</code>
+    </>
+  );
   if (maintenance !== undefined) {
     return (
       <Confirm
@@ -92,7 +127,7 @@ function Maintenance({ instance, onChange, others }: InstanceViewProps): VNode {
         question="End the maintenance?"
         act={() => set(undefined)}
       >
-        <p>The instance gets traffic again, if its checks pass.</p>
+        <p>{named} gets traffic again, if its checks pass.</p>
       </Confirm>
     );
   }
@@ -105,7 +140,7 @@ function Maintenance({ instance, onChange, others }: InstanceViewProps): VNode {
       act={(fields) => set(String(fields.get("reason")))}
     >
       <p>
-        It counts as critical until the maintenance ends.{" "}
+        {named} counts as critical until the maintenance ends.{" "}
         {others === 0
           ? "The service then has no instance that gets traffic."
           : `The service keeps ${counted(others, "other instance")}.`}

@@ -4,8 +4,9 @@ import { useEffect, useRef } from "preact/hooks";
 import { Badge, Hint, Panel, Show, type Tone } from "../parts/blocks.tsx";
 import { hrefOf } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
-import { every, useLive } from "../parts/use-live.ts";
-import { moment, visible } from "../parts/words.ts";
+import { every, type Live, useLive } from "../parts/use-live.ts";
+import { visible } from "../parts/visible.tsx";
+import { moment } from "../parts/words.ts";
 
 const EVERY_MS = 5_000;
 const EVENTS_MAX = 50;
@@ -15,13 +16,7 @@ const TONES: Partial<Readonly<Record<ServiceEvent["type"], Tone>>> = {
 };
 
 /** Of one service, or of all. `index` changes when there is something new. */
-export function ServiceHistory({
-  index,
-  service,
-}: {
-  readonly service?: string;
-  readonly index?: number | undefined;
-}): VNode {
+export function useHistory(service?: string, index?: number): Live<readonly ServiceEvent[]> {
   const { client } = useSession();
   const live = useLive(
     (signal) => client.services.history({ service, limit: EVENTS_MAX, signal }),
@@ -33,8 +28,17 @@ export function ServiceHistory({
     if (seen.current !== undefined && seen.current !== index) live.refresh();
     seen.current = index;
   }, [index]);
+  return live;
+}
+
+interface ServiceHistoryProps {
+  readonly title: string;
+  readonly live: Live<readonly ServiceEvent[]>;
+}
+
+export function ServiceHistory({ live, title }: ServiceHistoryProps): VNode {
   return (
-    <Panel title={service === undefined ? "What has happened" : "History"}>
+    <Panel title={title}>
       <Show live={live}>
         {(events) => (
           <>
@@ -52,7 +56,7 @@ export function ServiceHistory({
                   </span>
                   <span>
                     {event.id === undefined ? (
-                      `node ${event.node}`
+                      visible(`node ${event.node}`)
                     ) : (
                       <a
                         href={hrefOf("services", {
@@ -60,7 +64,7 @@ export function ServiceHistory({
                           instance: `${event.node}/${event.id}`,
                         })}
                       >
-                        {visible(event.id)} on {event.node}
+                        {visible(event.id)} on {visible(event.node)}
                       </a>
                     )}{" "}
                     {event.reason !== "" && (

@@ -1,15 +1,17 @@
 /** The services, beside the instances and the history of the one that is chosen. */
-import type { ServiceInstance, ServiceSummary } from "@caucus/client";
+import type { Client, ServiceInstance, ServiceSummary } from "@caucus/client";
 import type { VNode } from "preact";
 import { useMemo, useRef } from "preact/hooks";
 import { Hint, Panel, Search, Show } from "../parts/blocks.tsx";
 import { LongList } from "../parts/long-list.tsx";
 import { go, hrefOf, type Route } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
-import { every, pause, useLive } from "../parts/use-live.ts";
-import { counted, visible } from "../parts/words.ts";
+import { every, type Live, pause, useLive } from "../parts/use-live.ts";
+import { visible } from "../parts/visible.tsx";
+import { counted, number } from "../parts/words.ts";
 import { InstanceView } from "./instance-view.tsx";
-import { ServiceHistory } from "./service-history.tsx";
+import { hasText, matching, withAllTags } from "./search.ts";
+import { ServiceHistory, useHistory } from "./service-history.tsx";
 import { addressText, Counts, InstanceBadge, STATUSES, Tags } from "./status.tsx";
 
 const EVERY_MS = 2_000;
@@ -18,10 +20,22 @@ const INSTANCES_EVERY_MS = 30_000;
 
 export function ServicesPage({ query }: Route): VNode {
   const { client } = useSession();
-  const [find, service] = [query.get("find") ?? "", query.get("service")];
-  const live = useLive((signal) => client.services.list({ signal }), every(EVERY_MS), []);
-  const matches = ({ name, tags }: ServiceSummary): boolean =>
-    [name, ...tags].some((text) => text.toLowerCase().includes(find.toLowerCase()));
+  const find = query.get("find") ?? "";
+  const live = useLive<readonly ServiceSummary[]>(
+    async (signal, before) => {
+      const listed = await client.services.list({ signal });
+      return find === "" ? listed : await withAllTags(client, listed, before, signal);
+    },
+    every(EVERY_MS),
+    [find === ""],
+  );
+  const shown = (live.value ?? [])
+    .filter(({ name, tags }) => hasText([name, ...tags], find))
+    .sort((a, b) => Number(b.critical > 0) - Number(a.critical > 0));
+  // A service that was found by a tag opens with the instances that have it.
+  const matchIn = (name: string): string => (hasText([name], find) ? "" : find);
+  const service = query.get("service") ?? (find === "" ? undefined : shown[0]?.name);
+  const match = query.has("service") ? (query.get("match") ?? "") : matchIn(service ?? "");
   const isChosen = ({ name }: ServiceSummary): boolean =>
     name.toLowerCase() === service?.toLowerCase();
   const { index } = live.value?.find(isChosen) ?? {};
@@ -31,13 +45,10 @@ export function ServicesPage({ query }: Route): VNode {
         <Search
           label="Name or tag"
           value={find}
-          onSearch={(text) => go("services", { find: text, service: service ?? "" })}
+          onSearch={(text) => go("services", text === "" ? { service } : { find: text })}
         />
         <Show live={live}>
           {(all) => {
-            const shown = all
-              .filter(matches)
-              .sort((a, b) => Number(b.critical > 0) - Number(a.critical > 0));
             if (all.length === 0)
               return (
                 <Hint>
@@ -52,7 +63,11 @@ export function ServicesPage({ query }: Route): VNode {
                   {(each) => (
                     <a
                       class="row"
-                      href={hrefOf("services", { find, service: each.name })}
+                      href={hrefOf("services", {
+                        find,
+                        service: each.name,
+                        match: matchIn(each.name),
+                      })}
                       aria-current={isChosen(each) ? "true" : undefined}
                     >
                       <span class="name">{visible(each.name)}</span>
@@ -67,14 +82,15 @@ export function ServicesPage({ query }: Route): VNode {
         </Show>
       </Panel>
       <div class="stack">
-        {service === null ? (
-          <ServiceHistory />
+        {service === undefined ? (
+          <WholeHistory />
         ) : (
           <Service
             key={service}
             name={service}
             index={index}
             find={find}
+            match={match}
             chosen={query.get("instance")}
           />
         )}
@@ -83,10 +99,16 @@ export function ServicesPage({ query }: Route): VNode {
   );
 }
 
+function WholeHistory(): VNode {
+  return <ServiceHistory title="What has happened" live={useHistory()} />;
+}
+
 interface ServiceProps {
   readonly name: string;
   readonly index: number | undefined;
   readonly find: string;
+  /** Only instances with this text are listed. */
+  readonly match: string;
   readonly chosen: string | null;
 }
 
@@ -94,11 +116,14 @@ function pathOf({ id, node }: ServiceInstance): string {
   return `${node}/${id}`;
 }
 
-function Service({ chosen, find, index, name: service }: ServiceProps): VNode {
+function useInstances(
+  service: string,
+  index: number | undefined,
+): Live<Awaited<ReturnType<Client["services"]["show"]>>> {
   const { client } = useSession();
   const listed = useRef(index);
   listed.current = index;
-  const live = useLive(
+  return useLive(
     (signal) => client.services.show(service, { signal }),
     async (signal, shown) => {
       const isNews = (): boolean =>
@@ -109,18 +134,28 @@ function Service({ chosen, find, index, name: service }: ServiceProps): VNode {
     },
     [service],
   );
+}
+
+function Service({ chosen, find, index, match, name: service }: ServiceProps): VNode {
+  const live = useInstances(service, index);
   const { value } = live;
+  const history = useHistory(service, value?.index);
   const instances = useMemo(
     () =>
       STATUSES.flatMap((status) => value?.instances.filter((each) => each.status === status) ?? []),
     [value],
   );
-  const instance =
-    chosen === null ? instances[0] : instances.find((each) => pathOf(each) === chosen);
+  const shown = useMemo(() => matching(instances, match), [instances, match]);
+  const instance = chosen === null ? shown[0] : instances.find((each) => pathOf(each) === chosen);
   const others = instances.filter((each) => each !== instance && each.status !== "critical").length;
   return (
     <>
       <Panel title={visible(service)} actions={value && <Counts of={value} />}>
+        <Search
+          label="Id, node, address or tag"
+          value={match}
+          onSearch={(text) => go("services", { find, service, match: text })}
+        />
         <Show live={live}>
           {({ cutOff }) => (
             <div class="short">
@@ -132,21 +167,26 @@ function Service({ chosen, find, index, name: service }: ServiceProps): VNode {
               {instances.length === 0 && (
                 <Hint>It has no instances. The history says why the last one left.</Hint>
               )}
-              <LongList label="Instances" items={instances} keyOf={pathOf}>
+              <LongList key={match} label="Instances" items={shown} keyOf={pathOf}>
                 {(each) => (
                   <a
                     class="row instance"
-                    href={hrefOf("services", { find, service, instance: pathOf(each) })}
+                    href={hrefOf("services", { find, service, match, instance: pathOf(each) })}
                     aria-current={each === instance ? "true" : undefined}
                   >
                     <span class="name">{visible(each.id)}</span>
-                    <span class="faint">{each.node}</span>
-                    <span class="code faint">{addressText(each)}</span>
+                    <span class="faint">{visible(each.node)}</span>
+                    <span class="code faint">{visible(addressText(each))}</span>
                     <Tags tags={each.tags} />
                     <InstanceBadge instance={each} />
                   </a>
                 )}
               </LongList>
+              {match !== "" && (
+                <footer>
+                  {number(shown.length)} of {counted(instances.length, "instance")}
+                </footer>
+              )}
             </div>
           )}
         </Show>
@@ -156,10 +196,11 @@ function Service({ chosen, find, index, name: service }: ServiceProps): VNode {
           key={pathOf(instance)}
           instance={instance}
           others={others}
+          events={history.value ?? []}
           onChange={live.refresh}
         />
       )}
-      <ServiceHistory service={service} index={value?.index} />
+      <ServiceHistory title="History" live={history} />
     </>
   );
 }

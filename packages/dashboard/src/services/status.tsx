@@ -1,7 +1,8 @@
 import type { ServiceInstance, ServiceSummary } from "@caucus/client";
 import type { VNode } from "preact";
 import { Badge, type Tone } from "../parts/blocks.tsx";
-import { number, visible } from "../parts/words.ts";
+import { visible } from "../parts/visible.tsx";
+import { number } from "../parts/words.ts";
 
 type Status = ServiceInstance["status"];
 

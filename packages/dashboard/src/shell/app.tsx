@@ -8,6 +8,7 @@ import { OperationsPage } from "../operations/operations-page.tsx";
 import { Hint } from "../parts/blocks.tsx";
 import { hrefOf, type Route, useRoute } from "../parts/route.ts";
 import { openSession, SESSION, type Session, useSession } from "../parts/session.ts";
+import { visible } from "../parts/visible.tsx";
 import { ServicesPage } from "../services/services-page.tsx";
 import { LostNotice, useOwnNode } from "./own-node.tsx";
 import { SignIn } from "./sign-in.tsx";
@@ -71,7 +72,7 @@ function Frame(): VNode {
           <a href="/docs/">API</a>
           {user !== undefined && (
             <button type="button" onClick={() => end("")}>
-              Sign out {user}
+              Sign out {visible(user)}
             </button>
           )}
         </div>

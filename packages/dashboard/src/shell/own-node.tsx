@@ -42,7 +42,8 @@ export function useOwnNode(): OwnNode {
   const self = members.find(({ isSelf }) => isSelf);
   return {
     name:
-      self && `${self.rpcAddress === undefined ? "agent" : `node ${self.id}`} · ${location.host}`,
+      self &&
+      `${self.rpcAddress === undefined ? `agent ${self.registryName ?? ""}` : `node ${self.id}`} · ${location.host}`,
     isLost: ping.value?.isHeard === false,
     heardAtMs: ping.value?.atMs,
     others: members.filter(

@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 import { Failure } from "../parts/blocks.tsx";
 import { useAction } from "../parts/confirm.tsx";
+import { visible } from "../parts/visible.tsx";
 import { sentence } from "../parts/words.ts";
 
 interface SignInProps {
@@ -25,7 +26,7 @@ export function SignIn({ open, whyEnded }: SignInProps): VNode {
           <img src="icon.svg" alt="" width="28" height="28" />
           Sign in to Caucus
         </h1>
-        {whyEnded && !error && <p class="notice warn">{sentence(whyEnded)}</p>}
+        {whyEnded && !error && <p class="notice warn">{visible(sentence(whyEnded))}</p>}
         <label>
           Token or JWT
           <input name="token" type="password" autocomplete="off" required autofocus />
