@@ -6,6 +6,7 @@ import { abortError, Scope } from "./requests/scope.ts";
 
 /** Twice the time after which a node that still runs gives up and says why. */
 const SILENCE_MS_MAX = 60_000;
+const ASK_WHY_MS = 2_000;
 
 export interface BackupOptions extends CallOptions {
   /** `local` works without a leader, but may lack the latest writes. Default `linearizable`. */
@@ -57,8 +58,31 @@ async function* download(
     }
   } catch (thrown) {
     if (signal.aborted) throw abortError(signal);
-    throw thrown instanceof CaucusError ? thrown : cut("the connection broke");
+    if (thrown instanceof CaucusError) throw thrown;
+    throw (await refusalNow(loop, signal, offset)) ?? cut("the connection broke");
   } finally {
     scope.end();
   }
+}
+
+/** A node says why in its last frame, but a slow reader loses that with the connection. */
+function refusalNow(
+  loop: RequestLoop,
+  signal: AbortSignal,
+  offset: number,
+): Promise<CaucusError | undefined> {
+  const request = {
+    safety: "read",
+    method: "GET",
+    path: "/api/auth/whoami",
+    read: () => undefined,
+  } as const;
+  return loop.run(request, { signal, timeoutMs: ASK_WHY_MS }).catch((cause: unknown) => {
+    const { code, message, reason } = CaucusError.from(cause);
+    if (code !== "unauthenticated") return undefined;
+    return new CaucusError(code, `the backup was cut off at offset ${offset}: ${message}`, {
+      cause,
+      reason,
+    });
+  });
 }
