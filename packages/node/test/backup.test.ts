@@ -68,6 +68,8 @@ describe("a backup", CONCURRENTLY, () => {
         storage.stateStore.write([{ key, value }]);
         await put(bad, "a", "after the damage");
         await assert.rejects(summaryOf(bad), /keys of node 3 .* differ from those of node . and ./);
+        assert.ok(bad.node.metrics.counts().isDataSuspect);
+        await saysWhy(bad, /the data of nodes? .*3.* differs/);
         assert.equal((await summaryOf(good)).comparedWith.at(-1), 2);
       }
     }));

@@ -183,7 +183,12 @@ const FIELDS: {
     result: { mustFollow: flag, neededAfter: index },
   },
   "compare-history": {
-    request: { key, span: optional(objectOf("a span of revisions", span)), hash: optional(hash) },
+    request: {
+      key,
+      span: optional(objectOf("a span of revisions", span)),
+      hash: optional(hash),
+      isOutdated: optional(flag),
+    },
     result: {
       span: optional(objectOf("a span of revisions", span)),
       hashes: listOf("hashes", objectOf("a hash", memberHash), MEMBERS_MAX),

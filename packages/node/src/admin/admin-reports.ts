@@ -42,6 +42,8 @@ export interface HashReport {
   readonly key: MemberKey;
   readonly span?: ComparedSpan | undefined;
   readonly hash?: number | undefined;
+  /** Asks for the next comparison now. A leader of 0.3.0 passes over this. */
+  readonly isOutdated?: boolean | undefined;
 }
 
 /** The span that the leader wants to be hashed, if any, and the hashes that it knows. */

@@ -142,7 +142,7 @@ export class ClusterNode implements RunningNode {
     const agreedDateMs = (): number => active()?.clocks.dateMs() ?? 0;
     this.access = new AccessControl({ ...context, state, service: this.service, agreedDateMs });
     const { access, service } = this;
-    this.backups = new NodeBackups({ ...context, access, service, slices, state });
+    this.backups = new NodeBackups({ ...context, access, active, service, slices, state });
   }
 
   /**

@@ -14,7 +14,7 @@ import type { AccessControl } from "../auth/access-control.ts";
 import { PinnedSnapshot } from "../replica/pinned-snapshot.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { BackupManifest } from "./backup-format.ts";
-import { Witnesses } from "./witnesses.ts";
+import { Witnesses, type WitnessParts } from "./witnesses.ts";
 import { readPages, type Turns, writeBackup } from "./write-backup.ts";
 
 /** Enough for a scheduled backup and one of an operator. */
@@ -33,7 +33,7 @@ export interface OpenBackup {
 /** Returns the fields to change, or undefined to leave the status as it is. */
 export type StatusChange = (status: BackupStatus) => Partial<BackupStatus> | undefined;
 
-export interface NodeBackupsParts extends NodeContext, Turns {
+export interface NodeBackupsParts extends NodeContext, Turns, Pick<WitnessParts, "active"> {
   readonly state: StateStore;
   readonly service: Pick<KvService, "history" | "status">;
   readonly access: Pick<AccessControl, "catchUp" | "dateMs" | "writeAsMember">;

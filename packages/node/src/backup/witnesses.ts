@@ -1,9 +1,10 @@
 import { createHash, type Hash } from "node:crypto";
 import { CaucusError } from "@caucus/base";
-import type { Member } from "@caucus/raft";
+import type { Member, MemberKey } from "@caucus/raft";
 import type { DigestRequest } from "../admin/admin-reports.ts";
 import { askMember } from "../admin/ask-member.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
+import type { HistoryComparison } from "../upkeep/history/history-comparison.ts";
 import type { BackupManifest, BackupTrailer } from "./backup-format.ts";
 import { DIGEST_MS_MAX } from "./key-digest.ts";
 
@@ -14,23 +15,23 @@ const CALLS_MAX = 4;
 const RANGE_PAGES = 10;
 const RANGE_BYTES: number = 2 * 1_024 * 1_024;
 
+export interface WitnessParts extends Pick<NodeContext, "calls" | "logger" | "self"> {
+  readonly active: () => { readonly comparison: Pick<HistoryComparison, "differed"> } | undefined;
+}
+
 /**
  * Compares the keys of a backup with those of a second member, range by range. One that fails or
  * differs goes to the end of the line. The comparison ends at a range for which nobody answers.
  */
 export class Witnesses {
-  readonly #context: Pick<NodeContext, "calls" | "logger">;
+  readonly #context: WitnessParts;
   readonly #manifest: BackupManifest;
   readonly #agreed = new Set<number>();
   #line: readonly Member[];
   #notCompared: string | undefined;
   #range = newRange("");
 
-  constructor(
-    context: Pick<NodeContext, "calls" | "logger">,
-    manifest: BackupManifest,
-    others: readonly Member[],
-  ) {
+  constructor(context: WitnessParts, manifest: BackupManifest, others: readonly Member[]) {
     this.#context = context;
     this.#manifest = manifest;
     this.#line = others;
@@ -58,9 +59,12 @@ export class Witnesses {
     const { label, revision } = this.#manifest;
     const differing = new Set<number>();
     const problems = new Set<string>();
+    const digests = new Map([[this.#context.self.key, own]]);
     for (const witness of [...this.#line, ...this.#line].slice(0, CALLS_MAX)) {
       const answer = await this.#ask(witness, request);
+      if (typeof answer === "string") digests.set(witness.key, answer);
       if (answer === own) {
+        if (differing.size > 0) this.#tell(digests);
         this.#agreed.add(witness.label);
         return;
       }
@@ -72,6 +76,7 @@ export class Witnesses {
     }
     this.#notCompared = [...problems].join("; ") || "there is no other member";
     if (differing.size === 0) return;
+    this.#tell(digests);
     throw new CaucusError(
       "internal",
       `the keys of node ${label} at revision ${revision} differ from those of node ${[...differing].join(" and ")}: one of them is damaged. Take the backup from another node`,
@@ -80,6 +85,12 @@ export class Witnesses {
 
   verdict(): Pick<BackupTrailer, "comparedWith" | "notCompared"> {
     return { comparedWith: [...this.#agreed], notCompared: this.#notCompared };
+  }
+
+  #tell(digests: ReadonlyMap<MemberKey, string>): void {
+    const all = [...digests.values()];
+    const hashes = [...digests].map(([key, digest]) => ({ key, hash: all.indexOf(digest) }));
+    this.#context.active()?.comparison.differed(this.#manifest.revision, hashes);
   }
 
   #ask(witness: Member, request: DigestRequest): Promise<string | CaucusError> {

@@ -264,3 +264,24 @@ test("N91: a member that can't read its data says so, and goes on", async () => 
     assert.equal(second.comparison.warning, undefined);
   });
 });
+
+test("what a backup has found is told at once, and reaches the other members early", async () => {
+  await withCluster({}, async (cluster) => {
+    const [, second, third] = cluster.all as [TestMember, TestMember, TestMember];
+    cluster.apply(put(0, 0));
+    cluster.run();
+    await cluster.pass(MINUTE_MS);
+    third.state = cluster.freshState();
+    apply(third.state, put(1, 7));
+    const revision = cluster.apply(put(2, 0));
+    const hashes = cluster.all.map((one) => ({ key: one.member.key, hash: Number(one === third) }));
+    second.comparison.differed(revision, hashes);
+    assert.match(second.comparison.warning ?? "", /the data of node 3 differs/);
+    await cluster.pass(MINUTE_MS);
+    assert.deepEqual(
+      cluster.all.map(({ comparison }) => comparison.isSuspect),
+      [false, false, true],
+    );
+    assert.doesNotMatch(second.log.join(), /the same again/);
+  });
+});

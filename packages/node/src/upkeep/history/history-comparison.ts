@@ -49,6 +49,8 @@ interface Round {
   readonly hashes: Map<MemberKey, number>;
   /** When this member had its hash, or found that it can't compute it; undefined until then. */
   endedMs: number | undefined;
+  /** Whether a backup has found a difference since. Then this round proves nothing any more. */
+  isOutdated?: boolean;
 }
 
 /** Every member runs one. A new leader continues with the round that it knows. */
@@ -91,13 +93,28 @@ export class HistoryComparison {
     }
   }
 
+  /**
+   * Raises the alarm for what a backup has found. The other members learn of it from the next
+   * comparison, which begins early.
+   */
+  differed(revision: number, hashes: readonly MemberHash[]): void {
+    const { logger, raft } = this.#parts;
+    // Backups that fail again and again must not keep a long comparison from ending.
+    if (this.#difference !== undefined) return;
+    const span = { oldest: revision, latest: revision };
+    this.#difference = findDifference(span, hashes, raft.configuration());
+    if (this.#difference !== undefined) logger.warn(this.#difference.message);
+    if (this.#round !== undefined) this.#round.isOutdated = true;
+  }
+
   /** Answers a member that believes this node leads. */
-  answer({ hash, key, span }: HashReport): ComparedHashes {
+  answer({ hash, isOutdated, key, span }: HashReport): ComparedHashes {
     const round = this.#round;
     if (round === undefined) return { hashes: [] };
     const isMember = memberOf(this.#parts.raft.configuration(), key) !== undefined;
     const isCurrent = span !== undefined && isSame(span, round.span);
     if (hash !== undefined && isMember && isCurrent) round.hashes.set(key, hash);
+    if (isOutdated === true && isMember && isCurrent) round.isOutdated = true;
     return { span: round.span, hashes: this.#hashesOf(round) };
   }
 
@@ -108,7 +125,7 @@ export class HistoryComparison {
     const route = raft.route();
     if (route.kind === "self") this.#beginIfDue();
     else if (route.kind === "other") await this.#ask(route.leader);
-    if (this.#round !== undefined) this.#judge(this.#round);
+    if (this.#round !== undefined && !this.#round.isOutdated) this.#judge(this.#round);
   }
 
   #beginIfDue(): void {
@@ -116,6 +133,7 @@ export class HistoryComparison {
     const last = this.#round;
     const isOpen =
       last !== undefined &&
+      !last.isOutdated &&
       (last.endedMs === undefined || clock.monotonicMs() < last.endedMs + COMPARE_EVERY_MS);
     if (isOpen || raft.configuration().members.length < 2) return;
     const counters = readCounters(state);
@@ -128,7 +146,13 @@ export class HistoryComparison {
     const { calls, self } = this.#parts;
     const { key } = self;
     const limits = { beginWithinMs: ANSWER_TIMEOUT_MS, timeoutMs: ANSWER_TIMEOUT_MS };
-    const report = { key, span: this.#round?.span, hash: this.#round?.hashes.get(key) };
+    const own = this.#round;
+    const report = {
+      key,
+      span: own?.span,
+      hash: own?.hashes.get(key),
+      isOutdated: own?.isOutdated,
+    };
     const answer = await askMember(calls, leader, "compare-history", report, limits).catch(
       () => undefined,
     );
