@@ -21,6 +21,8 @@ export interface PeerInflight {
 
 export interface NodeCounts {
   readonly watches: WatchCounts;
+  /** Leases of the cluster that have not ended, as far as this node has applied. */
+  readonly leases?: number;
   /** Undefined while the node belongs to no cluster. */
   readonly raft: (DriverCounts & { readonly inflight: readonly PeerInflight[] }) | undefined;
   /** gRPC connections, on any port. */

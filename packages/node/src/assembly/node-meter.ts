@@ -1,4 +1,4 @@
-import { currentRevision } from "@caucus/kv";
+import { currentRevision, readCounters } from "@caucus/kv";
 import { type EntryStages, type LogIndex, memberOf } from "@caucus/raft";
 import type { OpenedStorage } from "@caucus/storage";
 import type { MemberReport } from "../api/member-report.ts";
@@ -40,6 +40,7 @@ export class NodeMeter implements NodeMetrics {
     const raft = active?.raft;
     return {
       watches: this.#watches.counts(),
+      leases: active === undefined ? 0 : readCounters(active.state).leases.count,
       raft: raft && { ...raft.driver.counts(), inflight: inflightOf(raft) },
       connections: this.#rpc.connections.counts(),
       clockErrorMs: active?.clocks.errorMs ?? 0,

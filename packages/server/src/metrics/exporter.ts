@@ -20,7 +20,7 @@ import {
 } from "./security-series.ts";
 import { type Labelled, Series } from "./series.ts";
 import {
-  declareComparisonSeries,
+  declareKvCounts,
   declareKvSeries,
   declareStorageSeries,
   declareWatchSeries,
@@ -58,7 +58,7 @@ export class Exporter {
       const committed = declareRaftCounts(registry, () => metrics.counts());
       declareWatchSeries(registry, metrics);
       declareDiskSeries(registry, metrics);
-      declareComparisonSeries(registry, metrics);
+      declareKvCounts(registry, metrics);
       metrics.observe({ committed, synced: declareStorageSeries(registry, metrics) });
     }
     if (backups !== undefined) declareBackupSeries(registry, () => backups.status());

@@ -63,9 +63,10 @@ export function declareKvSeries(registry: Registry, status: () => NodeStatus): v
   );
 }
 
-/** Declares what the members have found out by comparing their data. */
-export function declareComparisonSeries(registry: Registry, metrics: NodeMetrics): void {
+/** Declares the number of leases, and what the members have found out by comparing their data. */
+export function declareKvCounts(registry: Registry, metrics: NodeMetrics): void {
   const series = new Series(registry, "caucus_kv");
+  series.gauge("leases", "Leases that have not ended.", () => metrics.counts().leases ?? 0);
   series.gauge(
     "differs",
     "1 if the data of this node is not that of most members; 0 otherwise.",
