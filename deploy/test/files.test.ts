@@ -8,6 +8,10 @@ test("the generated files are current", () => {
   for (const [path, text] of FILES) assert.ok(textOf(path) === text, `npm run fix writes ${path}`);
 });
 
+test("the image follows the current Node.js 24", () => {
+  assert.match(textOf("Dockerfile"), /docker build --pull.*^ARG BASE=\S+\/node:24-/ms);
+});
+
 test("systemd does not restart a node whose configuration is wrong", async () => {
   const unit = textOf("deploy/systemd/caucus.service");
   const codes = /^RestartPreventExitStatus=(.*)$/m.exec(unit)?.[1]?.split(" ");

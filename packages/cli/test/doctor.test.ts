@@ -15,6 +15,7 @@ import { after, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { createSecret } from "@caucus/security";
 import { requestHttps } from "@caucus/security/testing";
+import { runtimeWarnings } from "../src/daemon/engine-warnings.ts";
 import { type NodeProcess, ProcessCluster } from "../testing/index.ts";
 import { doctor, finds, traced } from "./doctor.ts";
 import { runCommand } from "./run-command.ts";
@@ -69,6 +70,20 @@ test("doctor finds no problem in a healthy cluster, but misses a backup until th
     await doctor(["--data-dir", first.dataDirectory]),
     /warning restart: .*a node is using it/,
   );
+});
+
+test("the log and doctor tell once of a Node.js without security fixes", async () => {
+  const count = runtimeWarnings(process.version).length;
+  for (const text of [first.output, await doctor(at(first))])
+    assert.equal(text.split("lacks security fixes").length - 1, count);
+});
+
+test("a metric counts the leases", async () => {
+  const ask = (path: string, method = "GET") =>
+    requestHttps(`https://${first.apiAddress}${path}`, { ...first.tls, method });
+  assert.match((await ask("/metrics/prometheus")).text, /^caucus_kv_leases 0$/m);
+  await ask("/api/kv/short?ttl_ms=600000", "PUT");
+  assert.match((await ask("/metrics/prometheus")).text, /^caucus_kv_leases 1$/m);
 });
 
 test("doctor finds a secret file with which a node would not start again", async () => {

@@ -8,6 +8,7 @@ import { CaucusError, type Logger, parseAddress } from "@caucus/base";
 import { startStandbyServer } from "@caucus/http";
 import { diskRefusal, isDataDirectory, makeWritable } from "@caucus/node";
 import { ExitError, exitNameOf } from "../framework/command/exit-codes.ts";
+import { inodesText, withInodes } from "../framework/inodes.ts";
 import type { MemberSettings, RunningMember, StartMember } from "../options/settings.ts";
 
 /** Pause before each try, in ms. It doubles with every start that fails for lack of room. */
@@ -22,7 +23,8 @@ export function supervisingDisk(start: StartMember): StartMember {
     const attempt = (): Promise<RunningMember | Error> =>
       start(settings, logger).catch((error: Error) => {
         // At a first start, somebody is watching, and has probably chosen the wrong directory.
-        if (diskRefusal(error) === undefined || !isDataDirectory(dataDirectory)) throw error;
+        if (diskRefusal(error) === undefined || !isDataDirectory(dataDirectory))
+          throw withInodes(dataDirectory, error);
         return error;
       });
     return new DiskSupervisor({ attempt, dataDirectory, logger, settings }, await attempt());
@@ -99,7 +101,7 @@ class DiskSupervisor implements RunningMember {
     const { dataDirectory, logger, settings } = this.#parts;
     const { healthAddress, security } = settings.http;
     const { signal } = this.#stopping;
-    const reason = `the disk of this node is ${diskRefusal(cause)}: the node serves nothing, and starts again by itself once it can write`;
+    const reason = `the disk of this node is ${diskRefusal(cause)}${inodesText(dataDirectory)}: the node serves nothing, and starts again by itself once it can write`;
     logger.error(reason, { dataDir: dataDirectory, error: cause.message });
     const servers = [];
     try {

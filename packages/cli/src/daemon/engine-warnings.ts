@@ -13,3 +13,19 @@ export function engineWarnings(engine: string | undefined): readonly EngineWarni
     },
   ];
 }
+
+/** The first version of each maintained line with the fixes for HTTP/2, which every member serves. */
+const FIXED_SINCE = ["22.23.2", "24.18.1", "26.5.1"] as const;
+
+/** What is wrong with a version of Node.js, such as `v20.20.2`. Later lines pass. */
+export function runtimeWarnings(version: string): readonly EngineWarning[] {
+  const own = version.replace(/^v/, "");
+  const line = FIXED_SINCE.find((fixed) => Number.parseInt(fixed, 10) === Number.parseInt(own, 10));
+  if (own.localeCompare(line ?? FIXED_SINCE[2], "en", { numeric: true }) >= 0) return [];
+  return [
+    {
+      text: `Node.js ${own} lacks security fixes for HTTP/2`,
+      advice: `use ${FIXED_SINCE.join(", ")}, or a later version of one of these lines`,
+    },
+  ];
+}

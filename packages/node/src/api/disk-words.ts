@@ -18,7 +18,7 @@ export function diskWarning({ free, lacks, state }: DiskReading): string | undef
     quota: "a quota is reached",
   }[lacks];
   const how = state === "low" ? "is getting full" : "is full, and the node works from its reserve";
-  return `the disk of this node ${how} (${left}): ${MAKE_ROOM}`;
+  return `the disk of this node ${how} (${left}): ${lacks === "inodes" ? "delete files on its file system" : MAKE_ROOM}`;
 }
 
 /** What a leader says about the disk of another member. */

@@ -4,6 +4,7 @@ import { restoreBackup } from "@caucus/node";
 import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
 import { ExitError, isDiskFull, systemCode } from "../../framework/command/exit-codes.ts";
 import { deniedDirectory } from "../../framework/denied-directory.ts";
+import { withInodes } from "../../framework/inodes.ts";
 import { CLIENT_SCHEMA } from "../client/client-schema.ts";
 import { print } from "../client/output.ts";
 import { BACKUP_FILE } from "./backup-commands.ts";
@@ -68,6 +69,6 @@ export function directoryFailed(directory: string, thrown: unknown): never {
   const denied = deniedDirectory(directory, thrown);
   if (denied !== undefined) throw denied;
   if (code === "conflict") throw new ExitError("storage", message, thrown);
-  if (systemCode(thrown) === undefined || isDiskFull(thrown)) throw thrown;
+  if (systemCode(thrown) === undefined || isDiskFull(thrown)) throw withInodes(directory, thrown);
   throw new ExitError("storage", `the data directory can't be used: ${message}`, thrown);
 }

@@ -15,6 +15,7 @@ import {
   checkHealth,
   checkOpenFiles,
   checkRestart,
+  checkRuntime,
   checkSpace,
 } from "./node-checks.ts";
 import type { Survey, SurveyedNode } from "./survey.ts";
@@ -32,6 +33,7 @@ export function judgeCluster(survey: Survey): readonly Finding[] {
     health: [...each(checkHealth), ...checkAnswers(survey)],
     quorum: checkQuorum(survey),
     versions: checkVersions(survey),
+    runtime: each(checkRuntime),
     settings: checkSettings(survey),
     certificates: each(checkCertificates),
     clock: each(checkClock),

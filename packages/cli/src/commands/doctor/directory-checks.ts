@@ -11,7 +11,7 @@ import {
   refuseStrayFiles,
   timeFsync,
 } from "@caucus/node";
-import { engineWarnings } from "../../daemon/engine-warnings.ts";
+import { engineWarnings, runtimeWarnings } from "../../daemon/engine-warnings.ts";
 import { MEMBER_FILES, openFilesMax } from "../../daemon/open-files.ts";
 import { ExitError, systemCode } from "../../framework/command/exit-codes.ts";
 import { deniedDirectory } from "../../framework/denied-directory.ts";
@@ -39,6 +39,7 @@ export async function judgeDirectory(root: string): Promise<readonly Finding[]> 
   return findingsOf({
     identity: [await checkIdentity(root)],
     ...(await checkDatabase(root)),
+    runtime: runtimeWarnings(process.version).map(({ advice, text }) => warning(text, advice)),
     "file-system": [...checkMode(root, mode), ...(await checkFileSystem(root))],
     fsync: [await checkFsync(root)],
     "disk-space": [judgeSpace(state, free.bytes, free.inodes)],

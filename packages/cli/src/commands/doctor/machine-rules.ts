@@ -8,6 +8,10 @@ const SLOW_FSYNC_SECONDS = 0.025;
 /** Enough for the default number of clients, the database and the other members. */
 const FILES_WANTED = 8_192;
 
+/** A disk is low with fewer inodes than this. They are the scarcer thing if each has so many bytes. */
+const FEW_INODES = 256;
+const BYTES_PER_INODE = 256 * 1_024;
+
 export const FASTER_DISK =
   "writes wait for this: give the node a local SSD that no busy program shares";
 
@@ -32,8 +36,15 @@ export function judgeSpace(
 ): Verdict {
   const inodes = Number.isFinite(freeInodes) ? ` and ${freeInodes} inodes` : "";
   const free = `${Math.floor(freeBytes / 2 ** 20)} MiB${inodes} are free`;
-  const advice = 'free or add disk space, or delete keys and run "caucus kv compact"';
   if (state === "ok") return ok(free);
+  if (freeInodes < FEW_INODES && freeBytes > freeInodes * BYTES_PER_INODE) {
+    const text = `the disk is ${state === "low" ? "running " : ""}out of inodes: ${free}`;
+    return (state === "low" ? warning : problem)(
+      text,
+      "delete files on that file system; df -i counts them",
+    );
+  }
+  const advice = 'free or add disk space, or delete keys and run "caucus kv compact"';
   return state === "low"
     ? warning(`the disk is getting full: ${free}`, advice)
     : problem(`the disk is full: ${free}`, advice);

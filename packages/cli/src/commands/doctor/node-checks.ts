@@ -1,4 +1,5 @@
 /** What can be said about one running node. A check says nothing if the node lacks its metrics. */
+import { runtimeWarnings } from "../../daemon/engine-warnings.ts";
 import { durationText, ok, problem, type Verdict, warning } from "./finding.ts";
 import { FASTER_DISK, judgeFsync, judgeOpenFiles, judgeSpace } from "./machine-rules.ts";
 import type { Survey, SurveyedNode } from "./survey.ts";
@@ -113,6 +114,11 @@ export function checkSpace({ metrics }: SurveyedNode): Verdict[] {
   const freeBytes = metrics.value("caucus_disk_free_bytes");
   if (state === undefined || freeBytes === undefined) return [];
   return [judgeSpace(state, freeBytes, metrics.value("caucus_disk_free_inodes"))];
+}
+
+export function checkRuntime({ metrics: { nodejsVersion } }: SurveyedNode): Verdict[] {
+  if (nodejsVersion === undefined) return [];
+  return runtimeWarnings(nodejsVersion).map(({ advice, text }) => warning(text, advice));
 }
 
 export function checkOpenFiles({ metrics }: SurveyedNode): Verdict[] {

@@ -82,9 +82,11 @@ async function visit(
 /** The metrics of one node. A node of another version may lack any of them. */
 export class Scrape {
   readonly #samples: readonly (readonly [name: string, label: string, value: number])[];
+  readonly nodejsVersion: string | undefined;
 
   /** `text` is in the format of Prometheus. Only series with at most one label are kept. */
   constructor(text: string) {
+    this.nodejsVersion = /^nodejs_version_info\{version="(v[\d.]+)/m.exec(text)?.[1];
     this.#samples = [...text.matchAll(/^(\w+)(?:\{\w+="([^"\n]*)"\})? (\S+)$/gm)].map(
       ([, name = "", label = "", value]) => [name, label, Number(value)],
     );

@@ -3,6 +3,7 @@
 import { resolve } from "node:path";
 import { formatAddress, type Logger, parseAddress } from "@caucus/base";
 import { AGENT_NOTICE } from "@caucus/node";
+import { runtimeWarnings } from "../../daemon/engine-warnings.ts";
 import { type Protection, startSecurity } from "../../daemon/start-security.ts";
 import { createStartupMessages, type StartupMessages } from "../../daemon/startup-messages.ts";
 import {
@@ -110,6 +111,8 @@ async function runNode(
     plan.messages?.begin(url);
     const member = await plan.start(protection);
     announce(url, plan, member, logger);
+    for (const { advice, text } of runtimeWarnings(process.version))
+      logger.warn(`${text}; ${advice}`);
     if (flags.id === undefined) logger.info(AGENT_NOTICE);
     return await runUntilStopped(member, stop.requested, plan.messages, logger);
   } finally {

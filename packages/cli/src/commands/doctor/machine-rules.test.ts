@@ -1,0 +1,17 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { runtimeWarnings } from "../../daemon/engine-warnings.ts";
+import { judgeSpace } from "./machine-rules.ts";
+
+test("versions of Node.js without the fixes are told from those with them", () => {
+  for (const version of ["20.20.2", "22.23.1", "23.11.0", "24.9.0", "24.18.0", "25.9.0", "26.5.0"])
+    assert.equal(runtimeWarnings(`v${version}`).length, 1, version);
+  for (const version of ["22.23.2", "24.18.1", "24.100.0", "26.5.1", "27.0.0"])
+    assert.deepEqual(runtimeWarnings(`v${version}`), [], version);
+});
+
+test("a disk that lacks inodes is told from one that lacks bytes", () => {
+  assert.match(judgeSpace("full", 2 ** 30, 3).text, /is out of inodes/);
+  assert.match(judgeSpace("low", 2 ** 30, 100).advice ?? "", /delete files/);
+  assert.match(judgeSpace("full", 1_000, 100).text, /is full/);
+});
