@@ -48,6 +48,10 @@ export class DurableMemory {
     return this.#identity;
   }
 
+  changeIdentity(change: Partial<StoredIdentity>): void {
+    this.#identity = { ...this.#identity, ...change };
+  }
+
   /** Makes the disk hang: until `resume` is called, no write fails and none becomes durable. */
   hang(): void {
     this.#hanging ??= [];
@@ -80,6 +84,7 @@ export class DurableMemory {
         joinCluster: (cluster) => store.joinCluster(cluster).then(keep),
         changePromise: (change) => store.changePromise(change).then(keep),
         setReceipts: (receipts) => store.setReceipts(receipts).then(keep),
+        setReadableIndex: (index) => store.setReadableIndex(index).then(keep),
       },
       logStore: storage.logStore,
       stateStore: storage.stateStore,

@@ -73,6 +73,10 @@ export class IdentityFile implements IdentityStore {
     return this.#change((identity) => ({ ...identity, receipts }));
   }
 
+  setReadableIndex(readableIndex: number): Promise<void> {
+    return this.#change((identity) => ({ ...identity, readableIndex }));
+  }
+
   /**
    * Refuses further changes, because another process may own the file soon. Resolves once
    * no change is in progress.

@@ -15,6 +15,11 @@ export interface StoredIdentity {
   readonly promise: string | undefined;
   /** The receipts that this member and its peers hold from each other (docs/design/membership.md). */
   readonly receipts: ReceiptTable;
+  /**
+   * The applied index from which the state may answer local reads. Absent in a directory that had its
+   * state when this build first opened it: one that was restored, or that an earlier release has filled.
+   */
+  readonly readableIndex?: number | undefined;
 }
 
 /**
@@ -35,6 +40,8 @@ export interface IdentityStore {
   changePromise(change: PromiseChange): Promise<void>;
   /** Replaces the receipts. Resolves once the change is on disk. */
   setReceipts(receipts: ReceiptTable): Promise<void>;
+  /** Resolves once the change is on disk. Without this method, only the process remembers the index. */
+  setReadableIndex?(index: number): Promise<void>;
 }
 
 export type PromiseChange = (identity: StoredIdentity) => string | undefined;
@@ -121,7 +128,9 @@ export function decodeIdentity(text: string): StoredIdentity {
     );
   }
   const { memberKey, label, startCounter, cluster, promise, receipts = {} } = fields;
-  return { memberKey, label, startCounter, cluster, promise, receipts };
+  const identity = { memberKey, label, startCounter, cluster, promise, receipts };
+  const { readableIndex } = fields;
+  return readableIndex === undefined ? identity : { ...identity, readableIndex };
 }
 
 function checksumOf(json: string): string {

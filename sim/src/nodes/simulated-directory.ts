@@ -125,7 +125,8 @@ export class SimulatedDirectory {
       this.#next = undefined;
       this.#identity = next;
       current = next;
-      if (before.receipts === next.receipts) owner.bound(before, next);
+      if (before.receipts === next.receipts && before.readableIndex === next.readableIndex)
+        owner.bound(before, next);
     };
     const queued = (change: (store: MemoryIdentityStore) => Promise<void>): Promise<void> => {
       const result = last.then(() => write(change));
@@ -139,6 +140,7 @@ export class SimulatedDirectory {
       joinCluster: (cluster) => queued((store) => store.joinCluster(cluster)),
       changePromise: (change) => queued((store) => store.changePromise(change)),
       setReceipts: (receipts) => queued((store) => store.setReceipts(receipts)),
+      setReadableIndex: (index) => queued((store) => store.setReadableIndex(index)),
     };
   }
 

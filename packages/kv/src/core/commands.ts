@@ -16,6 +16,7 @@ import { TOKEN } from "../wire/lock-codec.ts";
 import { AUTH_COMMANDS } from "./auth/auth-commands.ts";
 import { onKeys, type RequiredPermission } from "./auth/required-permission.ts";
 import { BACKUP_COMMANDS } from "./backup/backup-status.ts";
+import { CLIENT_ADDRESS_COMMANDS } from "./client-addresses.ts";
 import {
   type CommandFamily,
   type CommandFormat,
@@ -74,6 +75,7 @@ const TYPES: CommandFamily<Command> = {
   ...MEMBERSHIP_COMMANDS,
   ...LEVEL_COMMANDS,
   ...BACKUP_COMMANDS,
+  ...CLIENT_ADDRESS_COMMANDS,
   ...INSTANCE_COMMANDS,
   ...NODE_COMMANDS,
   ...LEGACY_COMMANDS,

@@ -30,6 +30,7 @@ export type Command =
   | SweepHistory
   | SetRetention
   | SetBackupStatus
+  | SetClientAddress
   | LeaseCommand
   | LockCommand
   | AuthCommand
@@ -273,4 +274,11 @@ export interface CommandEnvelope extends Partial<LeaderStamps> {
   readonly principal?: Principal | undefined;
   readonly session: SessionTag | undefined;
   readonly command: Command;
+}
+
+/** Records where the member with this key serves the etcd API. An empty address removes the record. */
+export interface SetClientAddress {
+  readonly kind: "set-client-address";
+  readonly member: string;
+  readonly address: string;
 }

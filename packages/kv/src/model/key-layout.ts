@@ -13,7 +13,7 @@
  * | `h` | the name of a user | Holdings |
  * | `k` | lease, 8 bytes big-endian, and the user's key | empty: the key is attached to the lease |
  * | `l` | lease, 8 bytes big-endian | LeaseRecord |
- * | `m` | a name | applied position, configuration, counters, membership policy, level reports, quotas, backups, origins |
+ * | `m` | a name | applied position, configuration, counters, membership policy, level reports, quotas, backups, origins, client addresses |
  * | `n` | label, 8 bytes big-endian | address of a node |
  * | `p` | lease, 8 bytes big-endian, and the name of a lock | PlaceRecord |
  * | `q` | the name of a lock | QueueRecord |
@@ -95,6 +95,7 @@ const ID_VIEW = new DataView(ID_BYTES.buffer);
 
 export const APPLIED_KEY: Uint8Array = metaKey("applied");
 export const BACKUPS_KEY: Uint8Array = metaKey("backups");
+export const CLIENT_ADDRESSES_KEY: Uint8Array = metaKey("client-addresses");
 export const CONFIGURATION_KEY: Uint8Array = metaKey("configuration");
 export const COUNTERS_KEY: Uint8Array = metaKey("counters");
 export const LEVELS_KEY: Uint8Array = metaKey("levels");

@@ -32,7 +32,7 @@ export const STATE_LEVEL = {
   leasedKeys: 9,
   /** Also 0.3.0: the service registry. */
   registry: 9,
-  /** 0.4.0: the ids of checks are unique on their node, and members' client addresses are stored. */
+  /** 0.4.0: the state has the addresses at which members serve the etcd API. */
   clientAddresses: 10,
 } as const;
 

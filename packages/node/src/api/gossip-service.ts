@@ -115,6 +115,8 @@ export interface GossipService {
   /** Tells the other nodes which of this node's instances in the registry fail. */
   tellFailing?(failing: string): void;
 
+  /** False while `service` is the default one, which nobody has named. */
+  readonly isServiceChosen?: boolean;
   service(): ServiceInfo;
   updateService(service: ServiceInfo): void;
 }

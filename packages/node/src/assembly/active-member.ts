@@ -13,7 +13,9 @@ import { WritePath } from "../requests/write-path.ts";
 import type { Deadlines } from "../runtime/deadlines.ts";
 import type { ServiceRefusal } from "../runtime/node-context.ts";
 import type { StallMonitor } from "../runtime/stall-monitor.ts";
+import { ClientAddressKeeper } from "../upkeep/client-address-keeper.ts";
 import { DiskKeeper } from "../upkeep/disk/disk-keeper.ts";
+import { FirstCatchUp } from "../upkeep/first-catch-up.ts";
 import { HistoryComparison } from "../upkeep/history/history-comparison.ts";
 import { HistoryKeeper } from "../upkeep/history/history-keeper.ts";
 import type { MemberContext, MemberJob } from "../upkeep/member-job.ts";
@@ -31,6 +33,7 @@ export interface ActiveMember extends MemberContext {
   readonly clocks: ClockMonitor;
   readonly leases: LeaseKeeper;
   readonly disk: DiskKeeper;
+  readonly firstCatchUp: FirstCatchUp;
   readonly events: MemberEvents;
   readonly report: () => MemberReport;
   readonly presencesRenewed: (nodes: readonly string[]) => void;
@@ -91,6 +94,7 @@ export function createActiveMember(parts: ActiveMemberParts): ActiveMember {
     neededLevel: () => level.needed,
     diskLines: (asker) => disk.leader.explain(asker),
   });
+  const firstCatchUp = new FirstCatchUp(context);
   // Jobs start in this order, and their warnings are shown in it.
   const jobs: readonly MemberJob[] = [
     clocks,
@@ -102,6 +106,8 @@ export function createActiveMember(parts: ActiveMemberParts): ActiveMember {
     autopilot,
     level,
     new HistoryKeeper(context),
+    firstCatchUp,
+    new ClientAddressKeeper(context),
   ];
   const events = new MemberEvents();
   return {
@@ -112,6 +118,7 @@ export function createActiveMember(parts: ActiveMemberParts): ActiveMember {
     clocks,
     comparison,
     disk,
+    firstCatchUp,
     joinLoop,
     leases,
     rivals,

@@ -27,6 +27,7 @@ import type { NodeConnections, NodeRpc } from "../runtime/node-rpc.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { StallMonitor } from "../runtime/stall-monitor.ts";
 import { TimeSlices } from "../runtime/time-slices.ts";
+import { markIfEmpty } from "../upkeep/first-catch-up.ts";
 import type { ActiveMember } from "./active-member.ts";
 import { keepSecurityFloor, Lifecycle } from "./lifecycle.ts";
 import { MemberService } from "./member-service.ts";
@@ -166,6 +167,7 @@ export class ClusterNode implements RunningNode {
       startCounter,
       cluster,
     });
+    await markIfEmpty(identity, this.#storage.stateStore);
     if (cluster !== undefined) this.#raftRunner.comeBack(cluster);
     else await this.#finishCreation();
     if (rpcListenAddress !== undefined) await this.#rpc.listen(rpcListenAddress, "--rpc-addr");

@@ -43,6 +43,7 @@ export class ChitchatGossip implements GossipService {
   readonly #chitchat: Chitchat;
   readonly #seal: SealOptions | undefined;
   readonly #seeds: SeedWatch;
+  isServiceChosen = true;
   #service: ServiceInfo;
   #membershipEvents = 0;
 
@@ -184,6 +185,7 @@ export class ChitchatGossip implements GossipService {
   updateService(service: ServiceInfo): void {
     this.#chitchat.set(SERVICE_KEY, serviceText(service));
     this.#service = service;
+    this.isServiceChosen = true;
   }
 
   /** Announces that this node now belongs to the Raft cluster `cluster`. */

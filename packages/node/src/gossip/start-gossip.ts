@@ -99,6 +99,7 @@ export async function startGossip(
     ...runtime,
   });
   const gossip = new ChitchatGossip(chitchat, service, seal, logger);
+  gossip.isServiceChosen = options.service !== undefined;
   logger.info("starting gossip", {
     node: gossip.self.node_id,
     cluster: gossip.clusterId,

@@ -14,6 +14,11 @@ import { requestDeadline } from "./request-deadline.ts";
  */
 export const REMOVED = "this node was removed from the cluster; use another one";
 
+const FILLING = "this node is new, and has not caught up with its cluster yet; try another node";
+
+/** N170: how long a local read waits for a new member, which in a small cluster needs only a moment. */
+const FIRST_CATCH_UP_WAIT_MS = 500;
+
 export interface FreshReadsParts {
   readonly state: StateStore;
   readonly clock: Clock;
@@ -22,6 +27,7 @@ export interface FreshReadsParts {
   readonly require: () => {
     readonly raft: RaftMember;
     readonly disk: { readonly isPaused: boolean };
+    readonly firstCatchUp: { readonly isDone: boolean };
     readonly joinLoop: { readonly isRemoved: boolean };
   };
 }
@@ -61,13 +67,19 @@ export class FreshReads {
     const { clock, state } = this.#parts;
     // The timeout starts now, not when the request arrived: a late read does no harm.
     const deadlineMs = requestDeadline(clock.monotonicMs(), timeoutMs);
-    const { disk, raft, joinLoop } = this.#parts.require();
+    const { disk, firstCatchUp, raft, joinLoop } = this.#parts.require();
     const isFreshEnough = maxStaleMs === undefined || this.#path.isWithin(maxStaleMs);
     const isLocal = consistency === "local" && isFreshEnough;
-    if (isLocal && (revision === undefined || revision <= currentRevision(state))) done();
+    const hasRevision = revision === undefined || revision <= currentRevision(state);
+    if (isLocal && hasRevision && firstCatchUp.isDone) done();
     else if (joinLoop.isRemoved) done(new CaucusError("unavailable", REMOVED));
     else if (disk.isPaused) done(new CaucusError("unavailable", PAUSED));
-    else if (!isLocal || revision === undefined) {
+    else if (isLocal && !firstCatchUp.isDone) {
+      const soonMs = Math.min(deadlineMs, clock.monotonicMs() + FIRST_CATCH_UP_WAIT_MS);
+      this.#path.confirm(raft.driver, soonMs, trace, (error) =>
+        done(error && new CaucusError("unavailable", FILLING, { retryAfterSeconds: 1 })),
+      );
+    } else if (!isLocal || revision === undefined) {
       this.#path.confirm(raft.driver, deadlineMs, trace, done);
     } else {
       // N93: only the leader can tell a revision that is on its way from one that was never made.

@@ -66,6 +66,10 @@ export class MemoryIdentityStore implements IdentityStore {
   async setReceipts(receipts: ReceiptTable): Promise<void> {
     this.#current = { ...this.#current, receipts };
   }
+
+  async setReadableIndex(readableIndex: number): Promise<void> {
+    this.#current = { ...this.#current, readableIndex };
+  }
 }
 
 /**

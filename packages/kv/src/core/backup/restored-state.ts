@@ -3,6 +3,7 @@
 import { AUTH_RECORDS_MAX } from "../../model/auth-command.ts";
 import {
   BACKUPS_KEY,
+  CLIENT_ADDRESSES_KEY,
   EXPIRY_BOUNDS,
   LEVELS_KEY,
   MEMBERSHIP_KEY,
@@ -77,6 +78,7 @@ function forgetMembers(state: PendingState): void {
   );
   state.delete(LEVELS_KEY);
   state.delete(BACKUPS_KEY);
+  state.delete(CLIENT_ADDRESSES_KEY);
 }
 
 /** A session that lacks its latest writes can't promise to execute each of them once. */
