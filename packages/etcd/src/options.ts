@@ -6,22 +6,33 @@ export interface EtcdOptions extends Partially<EtcdLimits> {
   readonly version?: string | undefined;
   /** Whether a follower forwards writes. Default true. */
   readonly forwardWrites?: boolean | undefined;
+  /** With a secret: whether strangers may list the members' client addresses. Default false. */
+  readonly isMemberListOpen?: boolean | undefined;
   /** Limits the calls of each client. Default: no limit. */
   readonly rateLimit?: { readonly max: number; readonly windowMs: number } | undefined;
 }
 
 export type EtcdConfig = EtcdLimits &
-  Pick<EtcdOptions, "rateLimit"> & { readonly version: string; readonly forwardWrites: boolean };
+  Pick<EtcdOptions, "rateLimit"> & {
+    readonly version: string;
+    readonly forwardWrites: boolean;
+    readonly isMemberListOpen: boolean;
+  };
 
 /** @throws CaucusError `invalid_argument` */
 export function resolveEtcdConfig(options: EtcdOptions): EtcdConfig {
-  const { forwardWrites = true, rateLimit, version = ETCD_VERSION } = options;
+  const {
+    forwardWrites = true,
+    isMemberListOpen = false,
+    rateLimit,
+    version = ETCD_VERSION,
+  } = options;
   const problems = new OptionProblems();
   if (!ETCD_VERSION_PATTERN.test(version))
     problems.add("version", version, `three numbers, such as ${ETCD_VERSION}`);
   const limits = problems.numbers(ETCD_OPTIONS, pickDeclared(ETCD_OPTIONS, options));
   problems.refuse();
-  return { ...limits, forwardWrites, rateLimit, version };
+  return { ...limits, forwardWrites, isMemberListOpen, rateLimit, version };
 }
 
 /** The version of the cluster and of its storage, which etcd gives without the patch level. */

@@ -185,3 +185,17 @@ test("a full disk is an alarm that can't be disarmed", async (t) => {
     [503, 200, 200],
   );
 });
+
+test("the list of members has the client address of one that gossip does not know", async () => {
+  const gossip = { listenAddress: "127.0.0.1:0", etcdAddress: "127.0.0.1:2379" };
+  const node = { gossip, gossipLookMs: 0 };
+  await using alone = await startMember({ node, server: () => ({ gossip: undefined }) });
+  const client = alone.connect();
+  await eventually("the address is in the state", async () => {
+    const [listed] = (await must(client, "MemberList"))["members"] as Message[];
+    assert.deepEqual(listed?.["clientURLs"], ["http://127.0.0.1:2379"]);
+  });
+  // CoreDNS takes these bits for a time to live.
+  const { ID = 0 } = await must(client, "LeaseGrant", { TTL: 60 });
+  assert.ok(BigInt.asIntN(32, BigInt(ID)) > 2 ** 29);
+});

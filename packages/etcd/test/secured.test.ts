@@ -196,6 +196,65 @@ for (const by of TRANSPORTS) {
   });
 }
 
+test("the right to lock is enough to unlock and to resign, but not for the claim of another", async () => {
+  const grants = [
+    { from: Buffer.from("L/"), to: Buffer.from("L0"), verbs: ["read", "lock"] as const },
+  ];
+  const [own, other] = (await Promise.all(
+    ["holder", "rival"].map(async (name) => {
+      const { text } = await user(name);
+      await put({ kind: "role", name, grants, rights: [], limits: NO_LIMITS });
+      return withToken("grpc", text);
+    }),
+  )) as [EtcdClient, EtcdClient];
+  const { key } = await must(own, "Lock", { name: "L" });
+  assert.equal((await ask(other, "Unlock", { key })).end, DENIED);
+  await must(own, "Unlock", { key });
+  await must(own, "Unlock", { key });
+  const { leader } = await must(other, "Campaign", { name: "L" });
+  await must(other, "Resign", { leader: { ...Object(leader), rev: 1 } });
+  await must(own, "Leader", { name: "L" });
+  await must(other, "Resign", { leader });
+  assert.equal((await ask(own, "Leader", { name: "L" })).end, "(9) election: no leader");
+});
+
+test("E10: a stream beyond its user's rate is slowed down, and a new one gets the code that clients repeat", async () => {
+  const { text } = await user("hasty");
+  const grants = [{ from: Buffer.from("p/"), to: Buffer.from("p0"), verbs: ["read"] as const }];
+  const limits = { ...NO_LIMITS, requestsPerSecond: 10 };
+  await put({ kind: "role", name: "hasty", grants, rights: [], limits });
+  const client = withToken("grpc", text);
+  const watch = client.open("Watch");
+  for (let count = 0; count < 14; count++) watch.send({ create_request: { key: "p/h" } });
+  for (let count = 0; count < 14; count++) assert.equal((await watch.next()).created, true);
+  const others = Array.from({ length: 30 }, () => client.open("Watch"));
+  for (const other of others) other.send({ create_request: { key: "p/h" } });
+  assert.match(`${(await Promise.any(others.map(ending))).end}`, /^\(14\) .*limit of 10/);
+  for (const each of [watch, ...others]) each.cancel();
+  await member.isIdle();
+});
+
+async function ending(stream: ReturnType<EtcdClient["open"]>) {
+  for (;;) {
+    const message = await stream.next();
+    if (message.end !== undefined) return message;
+  }
+}
+
+test("an open list of members shows strangers the client addresses, and nothing else is open", async () => {
+  const security = await NodeSecurity.create({ ring });
+  const gossip = { listenAddress: "127.0.0.1:0", etcdAddress: "127.0.0.1:2379" };
+  const node = { security, gossip, gossipLookMs: 0 };
+  await using open = await startMember({ node, etcd: { isMemberListOpen: true } });
+  const list = async (options: object) =>
+    Object((await ask(open.connect("grpc", options), "MemberList"))["members"])[0];
+  const seen = await list({ tls: { ca } });
+  assert.deepEqual([seen.clientURLs, seen.peerURLs], [["https://127.0.0.1:2379"], undefined]);
+  assert.equal((await list({ tls: await rootCredentials(ring) })).peerURLs.length, 1);
+  assert.equal(await list({ tls: { ca }, metadata: { token: "wrong" } }), undefined);
+  assert.match(`${(await ask(open.connect("grpc", { tls: { ca } }), "Status")).end}`, /^\(3\)/);
+});
+
 test("E5: a member with a secret records writes, refusals and administration, without values and tokens", async () => {
   const { text } = await user("eve");
   const client = withToken("grpc", text);

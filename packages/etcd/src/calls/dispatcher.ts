@@ -1,13 +1,14 @@
 /** Takes each call through what all protocols share: its turn, rights, audit, budgets and metrics. */
 import { toJson } from "@bufbuild/protobuf";
 import { CaucusError, TokenBuckets } from "@caucus/base";
-import { type Caller, REFUSED_WITHOUT_RAFT, uncheckedCaller } from "@caucus/node";
+import type { Caller } from "@caucus/node";
+import { identityOf } from "@caucus/security";
 import { Call, clientNetwork, clientShareOf, type Server } from "@caucus/server";
 import type { EtcdConfig } from "../options.ts";
 import { type Exchange, sizeOf } from "./exchange.ts";
 import type { MemberView } from "./member-view.ts";
-import { type Answer, type CallContext, encode, type Method } from "./method.ts";
-import { etcdError, Status, statusOf } from "./status.ts";
+import { type Answer, type CallContext, encode, type Method, NOBODY } from "./method.ts";
+import { asTransient, etcdError, Status, statusOf } from "./status.ts";
 
 /** As in etcd, a call waits this long for the cluster, unless its client has less patience. */
 const TIMEOUT_MS_MAX = 7_000;
@@ -22,7 +23,6 @@ const CLIENT_CALLS_MAX: number = clientShareOf(CALLS_MAX);
 export const SMALL_BYTES: number = 4 * 1_024;
 
 const RATE_CLIENTS_MAX = 10_000;
-const NOBODY: Caller = uncheckedCaller(REFUSED_WITHOUT_RAFT);
 
 export class Dispatcher {
   readonly #server: Server;
@@ -64,7 +64,10 @@ export class Dispatcher {
     }
   }
 
-  #end({ route }: Method, exchange: Exchange, startedMs: number, status: Status | undefined): void {
+  #end(method: Method, exchange: Exchange, startedMs: number, failure: Status | undefined): void {
+    const { about, isWrite, route } = method;
+    const isStream = about.methodKind !== "unary";
+    const status = failure && !isWrite ? asTransient(failure, isStream) : failure;
     exchange.end(status);
     const seconds = (performance.now() - startedMs) / 1_000;
     this.#answers.add(route, exchange.transport, status?.httpStatus ?? 200, seconds);
@@ -176,7 +179,8 @@ export class Dispatcher {
   }
 }
 
-function callOf({ access, route }: Method, { bearer, socket }: Exchange): Call | undefined {
+function callOf({ access, isOpen, route }: Method, { bearer, socket }: Exchange): Call | undefined {
   if (access === "public") return undefined;
+  if (isOpen && bearer === undefined && identityOf(socket).kind === "none") return undefined;
   return new Call({ socket, bearer, access, describe: () => ({ action: `etcd ${route}` }) });
 }

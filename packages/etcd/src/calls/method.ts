@@ -1,4 +1,5 @@
 /** How a call of the API is declared: its messages, paths and access, and what answers it. */
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   create,
   type DescMessage,
@@ -7,13 +8,25 @@ import {
   type MessageShape,
   toBinary,
 } from "@bufbuild/protobuf";
-import type { Caller, WriteOptions } from "@caucus/node";
-import type { Access } from "@caucus/server";
+import { CaucusError } from "@caucus/base";
+import {
+  type Caller,
+  REFUSED_WITHOUT_RAFT,
+  uncheckedCaller,
+  type WriteOptions,
+} from "@caucus/node";
+import type { Access, Server } from "@caucus/server";
 import type { Encoded, Exchange } from "./exchange.ts";
+
+/** How long a stream that is beyond a limit waits before it tries again. */
+const PACE_MS = 250;
+
+/** The caller of a client that has shown no credential. It refuses everything. */
+export const NOBODY: Caller = uncheckedCaller(REFUSED_WITHOUT_RAFT);
 
 /** What a method gets besides its messages. */
 export interface CallContext {
-  /** Of a public method: one that refuses everything. */
+  /** {@link NOBODY} for a public method. */
   readonly caller: Caller;
   readonly exchange: Exchange;
   /** For all that it asks of the node. */
@@ -26,6 +39,8 @@ export interface MethodOptions<Request> {
   /** Its paths in the gateway, below `/v3/`. */
   readonly paths: readonly string[];
   readonly access: Access | "public";
+  /** Whether a client that shows no credential at all may call it too. Default false. */
+  readonly isOpen?: boolean;
   /** Whether it may change something. Its answer is then never withheld. Default false. */
   readonly isWrite?: boolean | ((request: Request) => boolean);
   /** Whether it can delete so many keys that it may take up to a minute. Default false. */
@@ -89,11 +104,11 @@ export function duplex(
 
 function methodOf<Request>(
   about: DescMethod,
-  { access, isWrite = false, mayTakeLong = false, paths }: MethodOptions<Request>,
+  { access, isOpen = false, isWrite = false, mayTakeLong = false, paths }: MethodOptions<Request>,
   run: (request: Request, call: CallContext) => Promise<unknown>,
 ): Method {
   const route = `${about.parent.name}/${about.name}`;
-  return { about, route, paths, access, isWrite, mayTakeLong, run } as Method;
+  return { about, route, paths, access, isOpen, isWrite, mayTakeLong, run } as Method;
 }
 
 /** Resolves when the client can take more. */
@@ -107,6 +122,22 @@ export function sent<Schema extends DescMessage>(
     exchange.send(schema, [encode(schema, message)], isBusy ? resolve : undefined);
     if (!isBusy) resolve();
   });
+}
+
+/**
+ * Counts a further request of a stream, once its turn has come. Beyond a limit, the stream is slowed
+ * down and not ended: that would end all of the client's watches or leases with it.
+ */
+export async function pace({ config }: Server, { caller, exchange }: CallContext): Promise<void> {
+  while (exchange.isOpen) {
+    try {
+      return await config.slices.call("ordinary", () => caller.countRequest());
+    } catch (thrown) {
+      const { code } = CaucusError.from(thrown);
+      if (code !== "rate_limited" && code !== "overloaded") throw thrown;
+      await sleep(PACE_MS, undefined, { ref: false });
+    }
+  }
 }
 
 /** Aborted when the call is over. */

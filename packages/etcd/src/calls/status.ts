@@ -34,8 +34,9 @@ const HTTP_STATUSES: Readonly<Record<CodeName, number>> = {
 export class Status extends Error {
   readonly kind: CodeName;
 
-  constructor(kind: CodeName, message: string) {
-    super(message);
+  /** `cause` is the code of the CaucusError that the status stands for, if any. */
+  constructor(kind: CodeName, message: string, cause?: ErrorCode) {
+    super(message, { cause });
     this.kind = kind;
   }
 
@@ -125,11 +126,24 @@ const BY_CODE: Readonly<Partial<Record<ErrorCode, CodeName>>> = {
   poisoned: "unavailable",
 };
 
+const BUSY = "etcdserver: too many requests";
+
+/**
+ * etcd gives code 8 only to writes. Its clients repeat a read, and resume their watches, only after
+ * code 14, and with a text that they do not know as that of code 8.
+ */
+export function asTransient(status: Status, isStream: boolean): Status {
+  if (status.message === BUSY) return new Status("unavailable", "caucus: too many requests");
+  return isStream && status.cause === "rate_limited"
+    ? new Status("unavailable", status.message)
+    : status;
+}
+
 export function statusOf(thrown: unknown): Status {
   if (thrown instanceof Status) return thrown;
   const { code, message, reason = code } = CaucusError.from(thrown);
   const known = BY_CAUSE[reason] ?? BY_CAUSE[code];
   return known === undefined
-    ? new Status(BY_CODE[code] ?? "internal", `caucus: ${message}`)
+    ? new Status(BY_CODE[code] ?? "internal", `caucus: ${message}`, code)
     : etcdError(known);
 }

@@ -1,8 +1,9 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { CaucusError } from "@caucus/base";
+import { readClientAddress } from "@caucus/kv/internal";
 import type { NodeStatus } from "@caucus/node";
 import { shortId } from "../calls/member-view.ts";
-import { type Method, unary } from "../calls/method.ts";
+import { type Method, NOBODY, unary } from "../calls/method.ts";
 import { etcdError } from "../calls/status.ts";
 import { Cluster, type MembersResponseSchema } from "../generated/rpc_pb.ts";
 import type { ServiceParts } from "./service-parts.ts";
@@ -11,17 +12,20 @@ type Configuration = NodeStatus["configuration"];
 type Member = Configuration["members"][number];
 
 export function clusterMethods(parts: ServiceParts): Method[] {
-  const { member, server } = parts;
+  const { config, member, server } = parts;
   const { memberList, memberPromote, memberRemove } = Cluster.method;
   const change = (name: string) =>
     ({ paths: [`cluster/member/${name}`], access: "cluster:operate", isWrite: true }) as const;
   return [
     unary(
       memberList,
-      { paths: ["cluster/member/list"], access: "credential" },
-      async (request, call) => {
-        if (request.linearizable) await call.caller.keyValues.history(call.options);
-        return membersOf(parts, member.status().configuration);
+      { paths: ["cluster/member/list"], access: "credential", isOpen: config.isMemberListOpen },
+      async (request, { caller, options }) => {
+        const isStranger = caller === NOBODY;
+        // The list of a member that is still being filled may lack most of the others.
+        const consistency = request.linearizable ? "linearizable" : "local";
+        await server.service.history({ ...options, consistency });
+        return membersOf(parts, member.status().configuration, isStranger);
       },
     ),
     unary(memberRemove, change("remove"), async ({ ID }) => {
@@ -58,23 +62,26 @@ function find({ members }: Configuration, id: bigint): Member {
   return found;
 }
 
-/** Members tell each other by gossip where they serve this API. */
+/** Gossip has the latest client address of a member, and the state that of one which is down. */
 function membersOf(
   { member, server }: ServiceParts,
   { learners, members }: Configuration,
+  isForStranger = false,
 ): MessageInitShape<typeof MembersResponseSchema> {
-  const { gossip, security } = server.config;
+  const { access, gossip, security } = server.config;
   const scheme = security === undefined ? "http" : "https";
   const gossiped = gossip?.members() ?? [];
   return {
     header: member.header(0),
     members: members.map(({ key, label, rpcAddress }) => {
-      const address = gossiped.find((node) => node.key === key)?.etcdAddress;
+      const address =
+        gossiped.find((node) => node.key === key)?.etcdAddress ??
+        (access && readClientAddress(access.view().state, key));
       return {
         ID: shortId(key),
         name: String(label),
-        peerURLs: [`${scheme}://${rpcAddress}`],
-        clientURLs: address === undefined ? [] : [`${scheme}://${address}`],
+        peerURLs: isForStranger ? [] : [`${scheme}://${rpcAddress}`],
+        clientURLs: address ? [`${scheme}://${address}`] : [],
         isLearner: learners.includes(key),
       };
     }),

@@ -1,7 +1,8 @@
 /** The service Lease. */
+import { randomInt } from "node:crypto";
 import { assert, CaucusError } from "@caucus/base";
 import { LEASE_TTL_MAX_MS } from "@caucus/kv";
-import { type CallContext, duplex, type Method, sent, unary } from "../calls/method.ts";
+import { type CallContext, duplex, type Method, pace, sent, unary } from "../calls/method.ts";
 import { etcdError, statusOf } from "../calls/status.ts";
 import { Lease, LeaseRequestSchema, LeaseResponseSchema } from "../generated/rpc_pb.ts";
 import { idOf, leaseOf } from "./keys.ts";
@@ -57,11 +58,24 @@ export function leaseMethods(parts: ServiceParts): Method[] {
   ];
 }
 
+/** The low half of an id lies from 2^30 to 2^31, because CoreDNS takes it for a time to live. */
+const LOW_IDS: number = 2 ** 30;
+const ID_BASE: number = randomInt(2 ** 20, 2 ** 21) * 2 ** 32 + LOW_IDS;
+let lastId: number = randomInt(LOW_IDS);
+
+/** As in etcd, the member chooses the id. With 50 random bits, no two processes choose the same. */
+function newId(): bigint {
+  lastId = (lastId + 1) % LOW_IDS;
+  return BigInt(ID_BASE + lastId);
+}
+
+/** `wanted` is 0 for any id. */
 export async function grant(
-  lease: bigint,
+  wanted: bigint,
   ttlMs: number,
   { caller, options }: CallContext,
 ): Promise<{ readonly lease: bigint; readonly revision: number }> {
+  const lease = wanted || newId();
   const { result } = await caller.keyValues.write({ kind: "grant-lease", lease, ttlMs }, options);
   assert(result.kind === "lease", "a grant must return a lease");
   return result;
@@ -108,7 +122,7 @@ async function keepAlive({ member, server }: ServiceParts, call: CallContext): P
   };
   const underWay: Promise<void>[] = [];
   for (let asked = await exchange.read(LeaseRequestSchema); asked !== undefined; ) {
-    await server.config.slices.call("ordinary", () => caller.countRequest());
+    await pace(server, call);
     const renewal = renew(asked.ID, underWay.at(-1));
     renewal.catch((thrown: unknown) => exchange.end(statusOf(thrown)));
     if (underWay.push(renewal) >= RENEWALS_MAX) await underWay.shift();

@@ -7,8 +7,9 @@ import {
   compareBytes,
   type KeyRange,
   rangeOf,
+  toLock,
 } from "@caucus/kv";
-import { deleteKeys, onKeys, type RevisionMessage } from "@caucus/node";
+import { type Caller, CheckedCaller, deleteKeys, onKeys, type RevisionMessage } from "@caucus/node";
 import type { Header } from "../calls/member-view.ts";
 import {
   answerStream,
@@ -28,6 +29,7 @@ import type { ServiceParts } from "./service-parts.ts";
 const DEFAULT_TTL_MS = 60_000;
 
 const NOTHING: Uint8Array = new Uint8Array(0);
+const SLASH = 0x2f;
 const access = "credential";
 
 function write(path: string): { paths: string[]; access: typeof access; isWrite: true } {
@@ -41,8 +43,10 @@ export function lockMethods(parts: ServiceParts): Method[] {
       const { key, revision } = await acquire(parts, { ...request, value: NOTHING }, call);
       return { header: member.header(revision), key };
     }),
-    unary(Lock.method.unlock, write("lock/unlock"), async ({ key }, { caller, options }) => {
+    unary(Lock.method.unlock, write("lock/unlock"), async ({ key }, call) => {
+      const { caller, options } = call;
       if (key.length === 0) throw etcdError("key is not provided");
+      if (!mayDelete(caller, key)) return { header: member.header(await release(key, call)) };
       const { result } = await caller.keyValues.write({ kind: "delete", key }, options);
       return { header: member.header(result.revision) };
     }),
@@ -79,6 +83,8 @@ export function electionMethods(parts: ServiceParts): Method[] {
       const { key, rev } = leaderOf(request);
       const keys = { key };
       const operand = Math.max(0, numberOf(rev));
+      if (!mayDelete(call.caller, key))
+        return { header: member.header(await release(key, call, operand)) };
       const conditions = [{ keys, field: "createRevision", comparison: "equal", operand }] as const;
       const { revision } = await deleteKeys(
         call.caller.keyValues,
@@ -105,6 +111,35 @@ async function acquire(
     queued: () => {},
   });
   return { ...claim, key: claimKey(lock, lease), lease };
+}
+
+function mayDelete(caller: Caller, key: Uint8Array): boolean {
+  return !(caller instanceof CheckedCaller && caller.denial([onKeys("delete", { key })]));
+}
+
+/**
+ * Gives up the caller's own claim with the right `lock` alone. Resolves with the revision. As with a
+ * deletion, it is no error if the claim is gone, or has another token than `token`.
+ */
+async function release(key: Uint8Array, call: CallContext, token?: number): Promise<number> {
+  const { caller, options } = call;
+  const lock = key.subarray(0, Math.max(0, key.lastIndexOf(SLASH)));
+  await caller.require(lock.length === 0 ? [onKeys("delete", { key })] : toLock(lock));
+  const { record, revision } = await caller.keyValues.get(key, options);
+  if (record === undefined || (token ?? record.createRevision) !== record.createRevision)
+    return revision;
+  const { createRevision, lease } = record;
+  const isClaim = lease !== 0n && compareBytes(key, claimKey(lock, lease)) === 0;
+  try {
+    const command = isClaim
+      ? ({ kind: "release-lock", lock, lease, token: createRevision } as const)
+      : ({ kind: "delete", key } as const);
+    return (await caller.keyValues.write(command, options)).result.revision;
+  } catch (thrown) {
+    const isGone = ["not_found", "conflict", "lock_lost"].includes(CaucusError.from(thrown).code);
+    if (isGone) return revision;
+    throw thrown;
+  }
 }
 
 function leaderOf({ leader }: { readonly leader?: LeaderKey | undefined }): LeaderKey {

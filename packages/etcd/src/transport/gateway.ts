@@ -70,6 +70,7 @@ async function pageOf(
   query: string,
 ): Promise<Page> {
   const { config, server } = parts;
+  if (url.startsWith("/v2/")) return failure(404, 5, "caucus: etcd's v2 API is not served; use v3");
   if (!["/version", "/health", "/livez", "/readyz", "/metrics"].includes(url))
     return failure(404, 5, "Not Found");
   if (request.method !== "GET" && request.method !== "HEAD")

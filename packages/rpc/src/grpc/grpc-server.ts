@@ -80,9 +80,15 @@ export class GrpcServer {
     const found = this.#routes.get(headers[":path"] ?? "");
     const refusal =
       found === undefined
-        ? new CaucusError("unsupported", "this node does not support the call")
+        ? new CaucusError("unsupported", whyUnknown(headers[":path"] ?? ""))
         : this.#gate(arrival, found.path);
     if (refusal === undefined) found?.serve(arrival);
     else endStream(stream, refusal);
   }
+}
+
+function whyUnknown(path: string): string {
+  return /^\/(etcdserver|v3lock|v3election)pb\./.test(path)
+    ? "this port does not serve the etcd API; use the port of --etcd-addr"
+    : "this node does not support the call";
 }

@@ -2,7 +2,7 @@
 import { compareBytes, rangeOf } from "@caucus/kv";
 import { onKeys, type WatchEnd, type WatchMessage, type WatchRequest } from "@caucus/node";
 import type { WatchOutlet } from "@caucus/server";
-import { type CallContext, duplex, type Method } from "../../calls/method.ts";
+import { type CallContext, duplex, type Method, pace } from "../../calls/method.ts";
 import { etcdError, Status, statusOf } from "../../calls/status.ts";
 import {
   Watch,
@@ -66,7 +66,7 @@ class Watches {
     for (;;) {
       const request = (await exchange.read(WatchRequestSchema))?.requestUnion;
       if (request === undefined) break;
-      await this.#parts.server.config.slices.call("ordinary", () => caller.countRequest());
+      await pace(this.#parts.server, this.#call);
       if (request.case === "createRequest") await this.#create(request.value);
       else if (request.case === "cancelRequest") this.#cancel(request.value.watchId);
       else if (request.case === "progressRequest") this.#progress.ask();
