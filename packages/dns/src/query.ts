@@ -25,7 +25,9 @@ export interface Query {
   readonly type: number;
   /** The size that the client offers by EDNS; undefined without that. */
   readonly ednsBytes: number | undefined;
-  /** Set if it must be answered with this, whatever it asks. */
+  /** The DO bit of EDNS, which the answer must echo (RFC 3225). */
+  readonly wantsDnssec: boolean;
+  /** The error code for a query that is malformed or unsupported; its question is then not looked up. */
   readonly refusal: Code | undefined;
 }
 
@@ -34,7 +36,7 @@ export function readQuery(bytes: Buffer): Query | undefined {
   if (bytes.length < HEADER_BYTES || bytes.readUInt8(2) >= 0x80) return undefined;
   const refused = (refusal: Code): Query => {
     const head = bytes.subarray(0, HEADER_BYTES);
-    return { head, labels: [], type: 0, ednsBytes: undefined, refusal };
+    return { head, labels: [], type: 0, ednsBytes: undefined, wantsDnssec: false, refusal };
   };
   if ((bytes.readUInt8(2) & 0x78) !== 0) return refused("NOTIMP");
   // The counts are judged first, because they decide how much work decoding is.
@@ -56,15 +58,17 @@ export function readQuery(bytes: Buffer): Query | undefined {
   const isOfInternet = CLASSES.includes(bytes.readUInt16BE(at + 3));
   const refusal = edns.version > 0 ? "BADVERS" : isOfInternet ? undefined : "REFUSED";
   const head = bytes.subarray(0, at + 5);
-  return { head, labels, type: bytes.readUInt16BE(at + 1), ednsBytes: edns.bytes, refusal };
+  const { bytes: ednsBytes, wantsDnssec } = edns;
+  return { head, labels, type: bytes.readUInt16BE(at + 1), ednsBytes, wantsDnssec, refusal };
 }
 
 interface Edns {
   readonly bytes: number | undefined;
   readonly version: number;
+  readonly wantsDnssec: boolean;
 }
 
-const NO_EDNS: Edns = { bytes: undefined, version: 0 };
+const NO_EDNS: Edns = { bytes: undefined, version: 0, wantsDnssec: false };
 
 function ednsOf(bytes: Buffer): Edns | undefined {
   try {
@@ -74,7 +78,7 @@ function ednsOf(bytes: Buffer): Edns | undefined {
     if (option === undefined) return NO_EDNS;
     return more.length > 0
       ? undefined
-      : { bytes: option.udpPayloadSize, version: option.ednsVersion };
+      : { bytes: option.udpPayloadSize, version: option.ednsVersion, wantsDnssec: option.flag_do };
   } catch {
     return undefined;
   }

@@ -17,7 +17,7 @@ export const TYPES = {
 
 /** The library is given the root as the owner. */
 const OWNER_BYTES = 1;
-const DATA_AT = 10;
+export const DATA_AT = 10;
 const INTERNET = 1;
 const PRIORITY = 1;
 const DOT = 0x2e;
@@ -30,6 +30,8 @@ export interface DnsRecord {
   readonly bytes: Buffer;
   /** Its place among the others, when they don't all fit. */
   readonly rank: number;
+  /** For CNAME, and for SRV of an instance at a host name: that name. */
+  readonly host?: string | undefined;
   /** For SRV and NS: the address of the name with which the data ends. */
   readonly glue?:
     | { readonly name: string; readonly nameBytes: number; readonly record: DnsRecord }
@@ -38,7 +40,8 @@ export interface DnsRecord {
 
 export function recordOf(answer: Answer, identity = ""): DnsRecord {
   const bytes = encode({ answers: [answer] }).subarray(HEADER_BYTES + OWNER_BYTES);
-  return { type: bytes.readUInt16BE(0), bytes, rank: rankOf(identity), glue: undefined };
+  const host = answer.type === "CNAME" ? answer.data : undefined;
+  return { type: bytes.readUInt16BE(0), bytes, rank: rankOf(identity), host, glue: undefined };
 }
 
 /** A or AAAA for an IP address, and CNAME for a host name. */
@@ -88,19 +91,18 @@ function blankRecord(type: number, ttl: number, dataBytes: number, identity: str
   bytes.writeUInt16BE(INTERNET, 2);
   bytes.writeUInt32BE(ttl, 4);
   bytes.writeUInt16BE(dataBytes, 8);
-  return { type, bytes, rank: rankOf(identity), glue: undefined };
+  return { type, bytes, rank: rankOf(identity), host: undefined, glue: undefined };
 }
 
 /** `target` is the name with which the record's data ends. */
 export function withGlue(record: DnsRecord, target: string, address: DnsRecord): DnsRecord {
-  if (address.type === TYPES.CNAME) return record;
   const { bytes, rank, type } = record;
-  return {
-    type,
-    bytes,
-    rank,
-    glue: { name: target, nameBytes: target.length + 2, record: address },
-  };
+  const { host } = address;
+  const glue =
+    host === undefined
+      ? { name: target, nameBytes: target.length + 2, record: address }
+      : undefined;
+  return { type, bytes, rank, host, glue };
 }
 
 /** CRC-32 alone would keep names that are alike close together. */

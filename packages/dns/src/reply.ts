@@ -1,6 +1,6 @@
 /** Writes an answer. Only owners are compressed: Go refuses a compressed target of SRV. */
 import { CODES, type Code, HEADER_BYTES, type Query } from "./query.ts";
-import type { DnsRecord } from "./records.ts";
+import { DATA_AT, type DnsRecord } from "./records.ts";
 
 export const UDP_BYTES_MIN = 512;
 export const UDP_BYTES_MAX = 8_192;
@@ -14,6 +14,8 @@ const OPTION: Buffer = Buffer.of(0, 0, 41, UDP_BYTES_MAX >> 8, 0, 0, 0, 0, 0, 0,
 
 export interface Finding {
   readonly code: Code;
+  /** CNAMEs that lead from the question to the name of `answers`, in that order. */
+  readonly aliases?: readonly DnsRecord[];
   /** In the order of their ranks. */
   readonly answers: readonly DnsRecord[];
   /** For an answer without records: the zone's SOA, and by how many labels its name is shorter. */
@@ -32,17 +34,24 @@ export function writeReply(
   bytesMax: number,
   clientRank: () => number,
 ): Buffer {
-  const { answers: all, authority, code } = finding;
+  const { aliases = [], answers: all, authority, code } = finding;
   const { ednsBytes, head } = query;
   const end = bytesMax - (ednsBytes === undefined ? 0 : OPTION.length);
-  const answers = shuffled(fitting(all, end - head.length, clientRank));
   let at = head.copy(scratch);
   const add = (owner: number, { bytes }: DnsRecord): void => {
     at = scratch.writeUInt16BE(POINTER | owner, at);
     at += bytes.copy(scratch, at);
   };
+  let [name, followed] = [HEADER_BYTES, 0];
+  for (const alias of aliases) {
+    if (at + POINTER_BYTES + alias.bytes.length > end) break;
+    const target = at + POINTER_BYTES + DATA_AT;
+    add(name, alias);
+    [name, followed] = [target, followed + 1];
+  }
+  const answers = followed < aliases.length ? [] : shuffled(fitting(all, end - at, clientRank));
   const ends = answers.map((record) => {
-    add(HEADER_BYTES, record);
+    add(name, record);
     return at;
   });
   const hasAuthority =
@@ -59,6 +68,7 @@ export function writeReply(
   if (ednsBytes !== undefined) {
     OPTION.copy(scratch, at);
     scratch[at + 5] = CODES[code] >> 4;
+    scratch[at + 7] = query.wantsDnssec ? 0x80 : 0;
     at += OPTION.length;
   }
   const isAuthoritative = code === "NOERROR" || code === "NXDOMAIN";
@@ -68,7 +78,7 @@ export function writeReply(
     0x80 | (head.readUInt8(2) & 0x79) | (isAuthoritative ? 0x04 : 0) | (isCut ? 0x02 : 0);
   scratch[3] = CODES[code] & 0x0f;
   scratch.writeUInt16BE(head.length > HEADER_BYTES ? 1 : 0, 4);
-  scratch.writeUInt16BE(answers.length, 6);
+  scratch.writeUInt16BE(followed + answers.length, 6);
   scratch.writeUInt16BE(hasAuthority ? 1 : 0, 8);
   scratch.writeUInt16BE(glued.size + (ednsBytes === undefined ? 0 : 1), 10);
   return Buffer.from(scratch.subarray(0, at));

@@ -12,9 +12,7 @@ export class ReverseNames {
   #index = 0;
   #builtMs: number = Number.NEGATIVE_INFINITY;
 
-  holderOf(catalog: Catalog, labels: readonly string[]): Holder | undefined {
-    const address = addressIn(labels);
-    if (address === undefined) return undefined;
+  holderOf(catalog: Catalog, address: string): Holder | undefined {
     const { servicesIndex } = catalog.head;
     if (servicesIndex !== this.#index && performance.now() - this.#builtMs >= REBUILD_MS) {
       [this.#holders, this.#index, this.#builtMs] = [
@@ -44,7 +42,8 @@ function holdersIn(catalog: Catalog): ReadonlyMap<string, Holder> {
   return holders;
 }
 
-function addressIn(labels: readonly string[]): string | undefined {
+/** Undefined unless the labels spell a whole address in reverse. */
+export function addressIn(labels: readonly string[]): string | undefined {
   const [top, family, ...parts] = [...labels].reverse();
   if (top !== "arpa") return undefined;
   const digits = parts.join("");

@@ -1,5 +1,7 @@
 /** The records of services. They are made when first asked for, once for each state of a service and of an instance. */
 import { addressOf, foldCase, type Instance, type ServiceEntry, weightOf } from "@caucus/registry";
+import { isImplicit } from "@caucus/registry/internal";
+import { parentsOf } from "./dotted-names.ts";
 import {
   addressRecord,
   byRank,
@@ -20,6 +22,8 @@ interface OfInstance {
   readonly host: string;
   readonly weight: number;
   readonly address: Made;
+  /** With `address`: those in the other family of IP that the instance has as tagged addresses. */
+  readonly addresses: readonly Made[];
   service: Made | undefined;
 }
 
@@ -34,6 +38,7 @@ interface OfService {
   byTag: ReadonlyMap<string, Selection> | undefined;
 }
 
+const LAN_TAGS: readonly string[] = ["lan_ipv4", "lan_ipv6"];
 const KNOWN_TYPES: readonly number[] = [TYPES.A, TYPES.AAAA, TYPES.CNAME, TYPES.SRV];
 
 export class ServiceRecords {
@@ -56,7 +61,7 @@ export class ServiceRecords {
   ): readonly DnsRecord[] | undefined {
     const selection = entries.length === 0 ? undefined : this.#select(entries, tag);
     if (selection === undefined) return undefined;
-    if (!KNOWN_TYPES.includes(type)) return [];
+    if (!KNOWN_TYPES.includes(type) || selection.entries.length === 0) return [];
     const records = selection.byType.get(type) ?? this.#records(selection.entries, type);
     selection.byType.set(type, records);
     return records;
@@ -65,17 +70,18 @@ export class ServiceRecords {
   #select(entries: readonly ServiceEntry[], tag: string | undefined): Selection | undefined {
     let service = this.#services.get(entries);
     if (service === undefined) {
-      service = { all: { entries, byType: new Map() }, byTag: undefined };
+      const shown = entries.filter(({ instance }) => !isImplicit(instance));
+      service = { all: { entries: shown, byType: new Map() }, byTag: undefined };
       this.#services.set(entries, service);
     }
-    if (tag === undefined) return service.all;
+    if (tag === undefined) return service.all.entries.length > 0 ? service.all : undefined;
     service.byTag ??= byTag(entries);
     return service.byTag.get(tag);
   }
 
   #records(entries: readonly ServiceEntry[], type: number): readonly DnsRecord[] {
     if (type === TYPES.SRV) return distinct(entries.map((entry) => this.#serviceOf(entry)));
-    const all = distinct(entries.map((entry) => this.#ofInstance(entry).address));
+    const all = distinct(entries.flatMap((entry) => this.#ofInstance(entry).addresses));
     // A name can have one CNAME, and then no addresses.
     if (all.every((record) => record.type === TYPES.CNAME)) return all.slice(0, 1);
     return type === TYPES.CNAME ? [] : all.filter((record) => record.type === type);
@@ -86,7 +92,12 @@ export class ServiceRecords {
     const known = this.#instances.get(entry.instance);
     if (known?.host === host && known.weight === weight) return known;
     const address = made(addressRecord(host, this.#ttl));
-    const fresh = { host, weight, address, service: undefined };
+    const others = entry.instance.taggedAddresses
+      .filter((tagged) => LAN_TAGS.includes(tagged.tag) && tagged.address !== "")
+      .map((tagged) => made(addressRecord(tagged.address, this.#ttl)))
+      .filter(({ record }) => record.type !== address.record.type && record.host === undefined);
+    const addresses = address.record.host === undefined ? [address, ...others] : [address];
+    const fresh = { host, weight, address, addresses, service: undefined };
     this.#instances.set(entry.instance, fresh);
     return fresh;
   }
@@ -132,6 +143,10 @@ function byTag(entries: readonly ServiceEntry[]): ReadonlyMap<string, Selection>
       if (others === undefined) tagged.set(tag, { entries: [entry], byType: new Map() });
       else if (others.at(-1) !== entry) others.push(entry);
     }
+  }
+  // The names above one that exists must exist too, without records (RFC 8020).
+  for (const parent of [...tagged.keys()].flatMap(parentsOf)) {
+    if (!tagged.has(parent)) tagged.set(parent, { entries: [], byType: new Map() });
   }
   return tagged;
 }

@@ -1,19 +1,22 @@
 /** What the names of the registry mean. It asks nobody else: other names are refused. */
 import { formatIp } from "@caucus/base";
-import type { Catalog, Registry, RegistryNode } from "@caucus/registry";
+import { type Catalog, foldCase, type Registry, type RegistryNode } from "@caucus/registry";
+import { below } from "./dotted-names.ts";
 import type { Query } from "./query.ts";
 import { addressRecord, byRank, type DnsRecord, recordOf, TYPES, withGlue } from "./records.ts";
 import type { Finding } from "./reply.ts";
-import { ReverseNames } from "./reverse-names.ts";
+import { addressIn, ReverseNames } from "./reverse-names.ts";
 import { ServiceRecords } from "./service-records.ts";
 
-const DATACENTER = "dc1";
 /** The service as which members register. */
 const MEMBERS = "caucus";
 const TRANSFERS: readonly number[] = [251, 252];
 const TEXT_BYTES_MAX = 255;
+/** The longest chain of CNAMEs that is followed. A loop ends here too. */
+const ALIASES_MAX = 4;
 
 const REFUSED: Finding = { code: "REFUSED", answers: [] };
+const UNKNOWN: Finding = { code: "NXDOMAIN", answers: [] };
 const FAILED: Finding = { code: "SERVFAIL", answers: [] };
 
 /** The records of a name; undefined if the name does not exist. */
@@ -24,6 +27,7 @@ export interface ZoneParts {
   /** An empty name stands for all services. Undefined while that is not known. */
   readonly mayDiscover: (service: string) => boolean | undefined;
   readonly domain: string;
+  readonly datacenter: string;
   readonly ttlSeconds: number;
 }
 
@@ -33,38 +37,83 @@ export class Zone {
   readonly #suffix: string;
   readonly #services: ServiceRecords;
   readonly #reverse = new ReverseNames();
+  /** Whether any of the SRV records in a list has a host name of this zone as its target. */
+  readonly #hasOwnHost = new WeakMap<readonly DnsRecord[], boolean>();
   #start: { readonly serial: number; readonly record: DnsRecord } | undefined;
 
   constructor(parts: ZoneParts) {
     this.#parts = parts;
     this.#domain = parts.domain.split(".");
-    this.#suffix = `${DATACENTER}.${parts.domain}`;
+    this.#suffix = `${parts.datacenter}.${parts.domain}`;
     this.#services = new ServiceRecords(this.#suffix, parts.ttlSeconds);
   }
 
   find({ labels, refusal, type: asked }: Query): Finding {
     if (refusal !== undefined) return { code: refusal, answers: [] };
-    const labelsBefore = labels.length - this.#domain.length;
-    const isOurs = this.#domain.every((label, at) => labels[labelsBefore + at] === label);
+    const own = this.#within(labels);
     const isReverse = asked === TYPES.PTR && labels.at(-1) === "arpa";
-    if (!(isOurs || isReverse) || TRANSFERS.includes(asked)) return REFUSED;
+    if (!(own || isReverse) || TRANSFERS.includes(asked)) return REFUSED;
     const { mayDiscover, registry } = this.#parts;
     // A resolver would take NXDOMAIN as the truth.
     if (!registry.isLoaded || mayDiscover("") === undefined) return FAILED;
-    if (!isOurs) return this.#pointer(registry.catalog(), labels);
+    if (own === undefined) return this.#pointer(registry.catalog(), labels);
     // RFC 8482 lets one type stand for all.
-    const found = this.#records(
-      labels.slice(0, labelsBefore),
-      asked === TYPES.ANY ? TYPES.A : asked,
-    );
-    if (found !== undefined && found.length > 0) return { code: "NOERROR", answers: found };
-    const authority = { record: this.#startOfAuthority(), labelsBefore };
-    return { code: found === undefined ? "NXDOMAIN" : "NOERROR", answers: [], authority };
+    let type = asked === TYPES.ANY ? TYPES.A : asked;
+    if (asked === TYPES.ANY && this.#records(own, type)?.length === 0) type = TYPES.AAAA;
+    const found = this.#records(own, type);
+    if (found === undefined || found.length === 0) {
+      const authority = { record: this.#startOfAuthority(), labelsBefore: own.length };
+      return { code: found === undefined ? "NXDOMAIN" : "NOERROR", answers: [], authority };
+    }
+    if (type === TYPES.SRV) return { code: "NOERROR", answers: this.#withOwnHosts(found) };
+    const isAddress = type === TYPES.A || type === TYPES.AAAA;
+    return isAddress ? this.#follow(found, type) : { code: "NOERROR", answers: found };
+  }
+
+  /** The labels before the domain; undefined for a name of another zone. */
+  #within(labels: readonly string[]): readonly string[] | undefined {
+    const before = labels.length - this.#domain.length;
+    const isOurs = this.#domain.every((label, at) => labels[before + at] === label);
+    return isOurs ? labels.slice(0, before) : undefined;
+  }
+
+  #hostWithin({ host }: DnsRecord): readonly string[] | undefined {
+    return host ? this.#within(foldCase(host).replace(/\.$/, "").split(".")) : undefined;
+  }
+
+  /** Follows CNAMEs within this zone, because neither dnsmasq nor glibc asks for a target again. */
+  #follow(first: readonly DnsRecord[], type: number): Finding {
+    const aliases: DnsRecord[] = [];
+    let answers = first;
+    while (aliases.length < ALIASES_MAX) {
+      const [alias] = answers;
+      const target = alias && this.#hostWithin(alias);
+      const next = target && this.#records(target, type);
+      if (alias === undefined || !next?.length) break;
+      if ([...aliases, alias].some(({ host }) => host === next[0]?.host)) break;
+      aliases.push(alias);
+      answers = next;
+    }
+    return { code: "NOERROR", aliases, answers };
+  }
+
+  /** Adds an address to each SRV record whose target is a name of this zone. */
+  #withOwnHosts(records: readonly DnsRecord[]): readonly DnsRecord[] {
+    const hasAny = this.#hasOwnHost.get(records) ?? records.some((one) => this.#hostWithin(one));
+    this.#hasOwnHost.set(records, hasAny);
+    if (!hasAny) return records;
+    return records.map((record) => {
+      const target = this.#hostWithin(record);
+      const of = (type: number): DnsRecord | undefined =>
+        target && this.#follow(this.#records(target, type) ?? [], type).answers[0];
+      const address = [of(TYPES.A), of(TYPES.AAAA)].find((one) => one && one.host === undefined);
+      return address ? withGlue(record, record.host?.replace(/\.$/, "") ?? "", address) : record;
+    });
   }
 
   #records(own: readonly string[], type: number): Found {
     if (own.length === 0) return this.#apex(type);
-    const labels = own.at(-1) === DATACENTER ? own.slice(0, -1) : own;
+    const labels = own.at(-1) === this.#parts.datacenter ? own.slice(0, -1) : own;
     const [kind, rest] = [labels.at(-1), labels.slice(0, -1)];
     // Resolvers that ask label by label stop at a name that does not exist.
     if (kind === undefined) return [];
@@ -83,12 +132,14 @@ export class Zone {
     if (last.startsWith("_") && first.startsWith("_") && labels.length === 2) {
       return this.#tagged(first.slice(1), last === "_tcp" ? undefined : last.slice(1), type);
     }
-    if (labels.length === 1) return this.#tagged(last, undefined, type);
     // Both a tag and a name may have dots.
-    return (
-      this.#tagged(last, labels.slice(0, -1).join("."), type) ??
-      this.#tagged(labels.join("."), undefined, type)
-    );
+    const name = labels.join(".");
+    const tagged =
+      labels.length === 1 ? undefined : this.#tagged(last, labels.slice(0, -1).join("."), type);
+    const found = tagged?.length ? tagged : (this.#tagged(name, undefined, type) ?? tagged);
+    if (found !== undefined) return found;
+    const longer = below(this.#parts.registry.catalog().serviceNames(), String, name);
+    return longer.some((each) => this.#tagged(each, undefined, type)) ? [] : undefined;
   }
 
   #tagged(name: string, tag: string | undefined, type: number): Found {
@@ -99,7 +150,10 @@ export class Zone {
   #node(name: string, type: number): Found {
     const { registry, ttlSeconds: ttl } = this.#parts;
     const node = registry.catalog().node(name);
-    if (node === undefined || !this.#isShown(node)) return undefined;
+    if (node === undefined || !this.#isShown(node)) {
+      const longer = below(registry.catalog().nodes(), (each) => each.name, name);
+      return longer.some((each) => this.#isShown(each)) ? [] : undefined;
+    }
     if (type !== TYPES.TXT) return matching(addressRecord(node.address, ttl), type);
     const texts = node.meta.map(([key, value]) => `${key}=${value}`);
     return byRank(
@@ -132,11 +186,14 @@ export class Zone {
 
   #pointer(catalog: Catalog, labels: readonly string[]): Finding {
     const { mayDiscover, ttlSeconds: ttl } = this.#parts;
-    const holder = this.#reverse.holderOf(catalog, labels);
-    if (holder === undefined) return REFUSED;
+    const address = addressIn(labels);
+    if (address === undefined) return REFUSED;
+    const holder = this.#reverse.holderOf(catalog, address);
+    // A resolver that passes its reverse zones on would turn REFUSED into SERVFAIL.
+    if (holder === undefined) return UNKNOWN;
     const isShown =
       "node" in holder ? this.#isShown(catalog.node(holder.node)) : mayDiscover(holder.service);
-    if (!isShown) return REFUSED;
+    if (!isShown) return UNKNOWN;
     const data = `${"node" in holder ? `${holder.node}.node` : `${holder.service}.service`}.${this.#suffix}`;
     return { code: "NOERROR", answers: [recordOf({ name: ".", type: "PTR", ttl, data })] };
   }

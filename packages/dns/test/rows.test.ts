@@ -6,12 +6,14 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { after, before, test } from "node:test";
 import { silentLogger } from "@caucus/base";
+import { eventually, freePorts } from "@caucus/base/testing";
 import { newCheck, newRegistration, type Registry } from "@caucus/registry";
 import { SmallWorld } from "@caucus/registry/testing";
 import { type DecodedPacket, decode, encode, type RecordType } from "dns-packet";
 import fc from "fast-check";
 import { type DnsOptions, type DnsServer, startDnsServer } from "../src/index.ts";
 import { Responder } from "../src/responder.ts";
+import { UdpSockets } from "../src/udp-sockets.ts";
 import { Zone } from "../src/zone.ts";
 
 const world = new SmallWorld();
@@ -26,6 +28,14 @@ const [a1, a2] = [
   ),
   world.start("a2"),
 ];
+const ALIASES = {
+  main: "Slow.service.consul",
+  far: "main.service.dc1.consul.",
+  host: "a2.node.consul",
+  ping: "pong.service.consul",
+  pong: "ping.service.consul",
+  lost: "none.service.consul",
+};
 let server: DnsServer;
 
 function serve(registry: Registry, options: DnsOptions = {}): Promise<DnsServer> {
@@ -60,6 +70,12 @@ before(async () => {
   await register(a1, { service: "six", port: 1, address: "2001:db8::1" });
   await register(a1, { service: "db", port: 1, address: "db.example.test" });
   await register(a2, { service: "caucus", port: 1 });
+  for (const [service, address] of Object.entries(ALIASES))
+    await register(a1, { service, address, port: 1 });
+  const taggedAddresses = [{ tag: "lan_ipv6", address: "2001:db8::7", port: 80 }];
+  await register(a1, { service: "dual", address: "192.0.2.7", taggedAddresses });
+  await register(a1, { service: "shop.eu", address: "192.0.2.8" });
+  await register(a1, { service: "api_gateway", id: "caucus-announced" });
   for (let at = 1; at <= 60; at++)
     await register(a1, { service: "many", id: `m${at}`, address: `10.1.0.${at}`, port: 80 });
   server = await serve(a1);
@@ -242,7 +258,13 @@ test("60, V15: what does not fit is cut with TC, the same way each time, and TCP
 });
 
 function responder(clock = { nowMs: 0 }): Responder {
-  const zone = new Zone({ registry: a1, mayDiscover: () => true, domain: "consul", ttlSeconds: 0 });
+  const zone = new Zone({
+    registry: a1,
+    mayDiscover: () => true,
+    domain: "consul",
+    datacenter: "dc1",
+    ttlSeconds: 0,
+  });
   return new Responder({
     zone,
     nodeName: "a1",
@@ -250,6 +272,71 @@ function responder(clock = { nowMs: 0 }): Responder {
     nowMs: () => clock.nowMs,
   });
 }
+
+test("an alias within the zone is followed to its addresses, and a loop ends", async () => {
+  const { answers = [] } = decode(await overUdp(query("far.service.consul", "A")));
+  assert.deepEqual(
+    answers.map((record) => `${record.name} ${lines([record])}`),
+    [
+      "far.service.consul CNAME main.service.dc1.consul",
+      "main.service.dc1.consul CNAME Slow.service.consul",
+      "Slow.service.consul A 10.0.0.1",
+    ],
+  );
+  assert.equal(await ask("host.service.consul"), "NOERROR, A 10.0.0.1, CNAME a2.node.consul");
+  assert.equal(await ask("main.service.consul", "AAAA"), "NOERROR, CNAME Slow.service.consul");
+  assert.equal(await ask("lost.service.consul"), "NOERROR, CNAME none.service.consul");
+  assert.match(await ask("ping.service.consul"), /^NOERROR(, CNAME p[io]ng.service.consul){2}$/);
+  const { additionals = [] } = decode(await overUdp(query("far.service.consul", "SRV")));
+  assert.deepEqual(
+    additionals.map((record) => `${record.name} ${lines([record])}`),
+    ["main.service.dc1.consul A 10.0.0.1"],
+  );
+});
+
+test("tagged addresses, ANY, names on the way, unknown addresses and DO are as resolvers expect", async () => {
+  assert.equal(await ask("dual.service.consul", "AAAA"), "NOERROR, AAAA 2001:db8::7");
+  assert.equal(await ask("dual.service.consul"), "NOERROR, A 192.0.2.7");
+  assert.equal(await ask("six.service.consul", "ANY"), "NOERROR, AAAA 2001:db8::1");
+  for (const name of ["b.web", "eu"])
+    assert.equal(await ask(`${name}.service.consul`), "NOERROR, SOA");
+  assert.equal(await ask("shop.eu.service.consul"), "NOERROR, A 192.0.2.8");
+  assert.equal(await ask("api_gateway.service.consul"), "NXDOMAIN, SOA");
+  assert.equal(await ask("9.9.9.10.in-addr.arpa", "PTR"), "NXDOMAIN");
+  for (const flags of [0, 0x80]) {
+    const asked = query("web.service.consul", "A", 1_232);
+    asked[asked.length - 4] = flags;
+    assert.equal(Object(decode(await overUdp(asked)).additionals?.[0]).flag_do, flags > 0);
+  }
+});
+
+test("the datacenter can have another name", async (t) => {
+  const west = await serve(a1, { datacenter: "eu-west" });
+  t.after(() => west.close());
+  const found = await ask("slow.service.eu-west.consul", "SRV", west);
+  assert.equal(found, "NOERROR, 1 2 0 a1.node.eu-west.consul");
+  assert.equal(await ask("slow.service.dc1.consul", "A", west), "NXDOMAIN, SOA");
+});
+
+test("a wildcard address answers from the address that was asked, also from one that comes later", async (t) => {
+  const addresses = ["127.0.0.1", "127.0.0.2"];
+  const interfaces = () => ({ lo: addresses.map((address) => ({ address, family: "IPv4" })) });
+  const udp = new UdpSockets((bytes) => bytes, interfaces as never);
+  const [port = 0] = await freePorts(1);
+  await udp.listen("0.0.0.0", port, silentLogger);
+  const client = createSocket("udp4");
+  t.after(() => udp.close().then(() => void client.close()));
+  const sources = new Set<string>();
+  client.on("message", (bytes, { address }) => sources.add(`${bytes} from ${address}`));
+  addresses.push("127.0.0.3");
+  await eventually("each address answers", () => {
+    for (const address of addresses) client.send(address, port, address);
+    assert.deepEqual(
+      [...sources].sort(),
+      addresses.map((each) => `${each} from ${each}`),
+    );
+  });
+});
 
 test("V15: many clients together get every instance", () => {
   const [asked, seen] = [query("many.service.consul", "SRV"), new Set<string>()];
@@ -263,7 +350,7 @@ test("V16: other names, transfers and answers get nothing, and a network gets a 
   for (const [name = "", type] of [
     ["example.test", "A"],
     ["consul", "AXFR"],
-    ["9.9.9.10.in-addr.arpa", "PTR"],
+    ["9.10.in-addr.arpa", "PTR"],
     [".", "NS"],
   ]) {
     assert.equal(await ask(name, type), "REFUSED");
@@ -320,7 +407,7 @@ test("V13: a role sees only its services and their nodes, and a node that does n
   for (const name of ["web.service", "a2.node"])
     assert.equal(await ask(`${name}.sd.test`, "A", limited), "NXDOMAIN, SOA");
   assert.equal(await ask("sd.test", "NS", limited), "NOERROR, SOA");
-  assert.equal(await ask("5.0.1.10.in-addr.arpa", "PTR", limited), "REFUSED");
+  assert.equal(await ask("5.0.1.10.in-addr.arpa", "PTR", limited), "NXDOMAIN");
   for (const each of [unknown, empty])
     assert.equal(await ask("web.service.consul", "A", each), "SERVFAIL");
 });

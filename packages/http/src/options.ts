@@ -12,6 +12,7 @@ import {
 import type { Server, ServerOptions } from "@caucus/server";
 import { HTTP_OPTIONS, type HttpLimits } from "./defaults.ts";
 import type { RateLimit } from "./hooks/rate-limit.ts";
+import { CONSUL_DEFAULTS, type ConsulOptions, consulProblem } from "./schemas/consul-options.ts";
 import { DIALECTS, type DialectName } from "./schemas/dialect-names.ts";
 
 /** Takes over connections that turn out to be gRPC (HTTP/2). The rpc server implements this. */
@@ -42,6 +43,7 @@ export interface HttpServerOptions extends ServerOptions, Partially<HttpLimits> 
   readonly corsOrigins?: readonly string[];
   /** Default all of {@link DIALECTS}. */
   readonly dialects?: readonly DialectName[];
+  readonly consul?: ConsulOptions;
   /**
    * Whether a follower forwards writes. If not, they fail with `not_leader`, as with
    * `?forward=false`. Default true.
@@ -63,7 +65,7 @@ type Optional = "dashboard" | "grpc" | "healthAddress" | "logLevel" | "rateLimit
 /** Those of HTTP alone. */
 type OwnConfig = HttpLimits &
   Required<Omit<HttpServerOptions, keyof HttpLimits | keyof ServerOptions | Optional>> &
-  Pick<HttpServerOptions, Optional>;
+  Pick<HttpServerOptions, Optional> & { readonly consul: Required<ConsulOptions> };
 
 export type HttpServerConfig = OwnConfig & Server["config"];
 
@@ -79,6 +81,9 @@ export function resolveHttpServerConfig(options: HttpServerOptions): OwnConfig {
   for (const [name, value] of Object.entries(rateLimit ?? {})) {
     if (!isInRange({}, value)) problems.add(`rateLimit.${name}`, value, rangeText({}));
   }
+  const consul = { ...CONSUL_DEFAULTS, ...options.consul };
+  const wrong = consulProblem(consul);
+  if (wrong) problems.add(`consul.${wrong.option}`, consul[wrong.option], wrong.allowed);
   const limits = problems.numbers(HTTP_OPTIONS, pickDeclared(HTTP_OPTIONS, options));
   problems.refuse();
   return {
@@ -89,5 +94,6 @@ export function resolveHttpServerConfig(options: HttpServerOptions): OwnConfig {
     listenOption: "--listen",
     ...options,
     ...limits,
+    consul,
   };
 }

@@ -3,10 +3,12 @@ import type { Server } from "@caucus/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { HealthPort } from "./connections/health-port.ts";
 import type { HttpConnections } from "./connections/http-connections.ts";
+import { problemOf, sendProblem } from "./errors/problem.ts";
 import { guardAgainstBrowsers } from "./hooks/browser-guard.ts";
 import { nameCluster } from "./hooks/cluster-header.ts";
 import { objectionToTransfer } from "./hooks/declared/given-headers.ts";
 import { refuseForeignHost } from "./hooks/host-guard.ts";
+import { beginsRenewal, isProbe } from "./hooks/rate-limit.ts";
 import { RouteTable } from "./hooks/route-table.ts";
 import { Turns } from "./hooks/turns.ts";
 import type { HttpServerConfig } from "./options.ts";
@@ -46,9 +48,22 @@ export async function addRequestPath(app: FastifyInstance, parts: RequestPathPar
       nameCluster(config.service, request, reply) ??
       guardAgainstBrowsers(config.corsOrigins, request, reply) ??
       refuseForeignHost(server.hostNames, request, reply) ??
+      keepExtraPlaceFree(connections, request, reply) ??
       turns.refuseLate(request, reply) ??
       routes.refuseUnknown(request, reply);
     // An agent that passed the request on would hide its codings from the member.
     if (answered === undefined) done(objectionToTransfer(request));
   });
+}
+
+/** H35: a client that reused such a connection for a blocking query would keep heartbeats out again. */
+function keepExtraPlaceFree(
+  connections: HttpConnections,
+  request: FastifyRequest,
+  reply: FastifyReply,
+): FastifyReply | undefined {
+  if (!connections.isExtra(request.raw.socket) || isProbe(request)) return undefined;
+  reply.header("connection", "close");
+  if (beginsRenewal(`${request.method} ${request.url} `)) return undefined;
+  return sendProblem(reply, problemOf("overloaded", "all client connections are in use"));
 }

@@ -256,6 +256,19 @@ test("H35: a client in the middle of a request is not cut for another", async ()
     });
     // Health checks must work even when all places for clients are taken.
     assert.match(await say(address, [GET_HEALTH]), /^HTTP\/1\.1 200 /);
+    // So must heartbeats, which reach their route here. No other request may keep such a place.
+    const kept = (line: string) => KEPT_ALIVE.replace("GET /livez", line);
+    for (const line of [
+      "PUT /v1/agent/check/pass/service:web?note=x",
+      "POST /api/services/web/instances/1/heartbeat",
+      "POST /api/leases/7/keep-alive",
+    ]) {
+      const said = await say(address, [kept(line)]);
+      assert.match(said, /^HTTP\/1\.1 .*connection: close/is);
+      assert.doesNotMatch(said, /connections are in use/);
+    }
+    const reused = await say(address, [KEPT_ALIVE + kept("GET /v1/kv/a?index=9")]);
+    assert.match(reused, /^HTTP\/1\.1 200 .*HTTP\/1\.1 503 .*connections are in use/s);
     answer();
     assert.match(await busy, /^HTTP\/1\.1 200 /);
     assert.match(await say(address, [GET_HEALTH]), /^HTTP\/1\.1 200 /);

@@ -2,17 +2,19 @@
 
 import { silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
-import { startNode } from "@caucus/node";
+import { type RunningNode, startNode } from "@caucus/node";
 import { type RunningRegistry, startRegistry } from "@caucus/registry";
+import type { ConsulOptions } from "../src/internal.ts";
 import { type Api, createApi } from "./api.ts";
 
 export interface RegistryNode extends AsyncDisposable {
   readonly api: Api;
   readonly running: RunningRegistry;
   readonly port: number;
+  readonly node: RunningNode;
 }
 
-export async function startRegistryNode(): Promise<RegistryNode> {
+export async function startRegistryNode(consul: ConsulOptions = {}): Promise<RegistryNode> {
   const node = await startNode({
     ...{ label: 1, rpcAddress: "127.0.0.1:1", apiAddress: "127.0.0.1:1", storage: "memory" },
     gossip: { listenAddress: "127.0.0.1:0" },
@@ -26,7 +28,7 @@ export async function startRegistryNode(): Promise<RegistryNode> {
     options,
     silentLogger,
   );
-  const api = await createApi({ service, gossip, metrics, registry: running });
+  const api = await createApi({ service, gossip, metrics, registry: running, consul });
   const { port } = await api.server.listen("127.0.0.1", 0);
   const { registry } = running;
   await eventually(
@@ -34,7 +36,10 @@ export async function startRegistryNode(): Promise<RegistryNode> {
     () => registry.available("caucus").length > 0 && !registry.isCutOff,
   );
   return {
-    ...{ api, running, port },
+    api,
+    running,
+    port,
+    node,
     async [Symbol.asyncDispose]() {
       await running.stop();
       await api.server.close();

@@ -8,6 +8,7 @@ import {
   registrationProblem,
 } from "@caucus/kv/registry";
 import type { Caller, GossipService, ServiceInfo } from "@caucus/node";
+import { ANNOUNCED_ID, announcedMeta } from "./core/announced.ts";
 import { newRegistration, nodeNameOf } from "./core/definitions.ts";
 import { allows } from "./core/grants.ts";
 import { type AgentLink, KnownUsers } from "./driver/known-users.ts";
@@ -48,8 +49,6 @@ export interface RunningRegistry {
 
 /** The name under which members register their HTTP API. */
 const MEMBERS = "caucus";
-/** The id of the instance that `--service` and `/update_service` announce. */
-const ANNOUNCED = "caucus-announced";
 
 /** @throws CaucusError `invalid_argument` for options that the cluster would refuse */
 export function startRegistry(
@@ -74,7 +73,7 @@ export function startRegistry(
   ];
   const problem = problems.find((each) => each !== undefined);
   if (problem !== undefined) throw new CaucusError("invalid_argument", problem);
-  const source = home.kind === "member" ? new RegistrySource(home.node, name) : undefined;
+  const source = home.kind === "member" ? new RegistrySource(home.node) : undefined;
   const link: ClusterLink = home.kind === "agent" ? home.link : (source as RegistrySource).link;
   const own =
     home.kind === "member"
@@ -133,7 +132,8 @@ function declaredBy(
     if (gossip.service() === announced) return all;
     announced = gossip.service();
     const { host, shard, type } = announced;
-    all = [...fixed, ...instanceAt(type, ANNOUNCED, host, [["shard", String(shard)]])];
+    const meta = announcedMeta(type, shard, gossip.isServiceChosen ?? true);
+    all = [...fixed, ...instanceAt(type, ANNOUNCED_ID, host, meta)];
     return all;
   };
 }

@@ -56,7 +56,10 @@ export async function startHttp(start: HttpStart): Promise<{ close(): Promise<vo
   };
   await http.listen(address.host, address.port);
   try {
-    if (ofDns !== undefined) dns = await startDns(server, addressOf("DNS", ofDns.address), ofDns);
+    if (ofDns !== undefined) {
+      const { datacenter } = options.consul ?? {};
+      dns = await startDns(server, addressOf("DNS", ofDns.address), { datacenter, ...ofDns });
+    }
     if (ofEtcd !== undefined) {
       const { host, port } = addressOf("etcd", ofEtcd.address);
       await etcd?.listen(host, port);

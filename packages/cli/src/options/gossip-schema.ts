@@ -18,7 +18,7 @@ export interface GossipFlags {
   readonly phiThreshold: number;
   readonly deadNodeGraceMs: number;
   readonly markedForDeletionGraceMs: number;
-  readonly service: ServiceType;
+  readonly service: ServiceType | undefined;
   readonly shard: number;
   readonly demo: boolean;
 }
@@ -73,8 +73,8 @@ export const GOSSIP_SCHEMA: OptionSchema<GossipFlags> = {
   service: {
     type: "choice",
     choices: SERVICE_TYPES,
-    default: "api_gateway",
-    doc: "The service that this node announces.",
+    defaultText: "api_gateway",
+    doc: "The service that this node announces. Consul's API and DNS show it only if this option names it.",
   },
   shard: {
     type: "integer",

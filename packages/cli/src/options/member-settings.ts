@@ -14,12 +14,13 @@ import {
 import { optionName } from "../framework/command/option-schema.ts";
 import { auditSettings } from "./audit-schema.ts";
 import { backupSettings } from "./backup-schema.ts";
-import { dnsSettings } from "./dns-schema.ts";
-import { etcdSettings } from "./etcd-schema.ts";
 import type { GossipFlags } from "./gossip-schema.ts";
-import { type HttpFlags, RATE_LIMIT_WINDOW_MS } from "./http-schema.ts";
 import { jwtSettings } from "./jwt-schema.ts";
 import type { NodeFlags } from "./node-schema.ts";
+import { type ConsulFlags, consulSettings } from "./protocols/consul-schema.ts";
+import { dnsSettings } from "./protocols/dns-schema.ts";
+import { etcdSettings } from "./protocols/etcd-schema.ts";
+import { type HttpFlags, RATE_LIMIT_WINDOW_MS } from "./protocols/http-schema.ts";
 import { registrySettings } from "./registry-schema.ts";
 import { type Addresses, resolveAddresses } from "./resolve-addresses.ts";
 import type { AgentSettings, HttpSettings, MemberSettings } from "./settings.ts";
@@ -166,6 +167,7 @@ function gossipOptions(flags: NodeFlags, addresses: Addresses): GossipOptions {
   // If everything shares one port, the address of a member is also its gossip address.
   const isOnePort = api === rpc && api === gossip;
   const fallback = isOnePort ? (flags.join ?? []) : [];
+  const service = checkServiceInfo(flags.service ?? "api_gateway", publicApi, flags.shard);
   return {
     ...gossipRules(flags),
     listenAddress: gossip,
@@ -174,7 +176,7 @@ function gossipOptions(flags: NodeFlags, addresses: Addresses): GossipOptions {
     nodeName: flags.nodeName,
     sealMode: flags.gossipSeal,
     seeds: flags.seed.length > 0 ? flags.seed : fallback,
-    service: checkServiceInfo(flags.service, publicApi, flags.shard),
+    service: flags.service && service,
   };
 }
 
@@ -187,10 +189,11 @@ export function gossipRules(flags: GossipFlags): Partial<GossipOptions> {
 }
 
 /** The settings of the HTTP server. Also used by the gossip demo. */
-export function httpSettings(flags: HttpFlags, addresses: Addresses): HttpSettings {
+export function httpSettings(flags: HttpFlags & ConsulFlags, addresses: Addresses): HttpSettings {
   return {
     ...pickDeclared(HTTP_OPTIONS, flags),
     dialects: flags.dialects,
+    consul: consulSettings(flags),
     forwardWrites: flags.forwardWrites,
     healthAddress: parseAddress(flags.healthAddr ?? ""),
     hosts: [...flags.httpHosts, ...ownHosts({ ...addresses, health: flags.healthAddr ?? "" })],

@@ -17,11 +17,12 @@ import {
 import type { LogFormat } from "../framework/console-logger.ts";
 import { AUDIT_SCHEMA, type AuditFlags } from "./audit-schema.ts";
 import { BACKUP_SCHEMA, type BackupFlags } from "./backup-schema.ts";
-import { DNS_SCHEMA, type DnsFlags } from "./dns-schema.ts";
-import { ETCD_SCHEMA, type EtcdFlags } from "./etcd-schema.ts";
 import { GOSSIP_SCHEMA, type GossipFlags } from "./gossip-schema.ts";
-import { HTTP_SCHEMA, type HttpFlags } from "./http-schema.ts";
 import { JWT_SCHEMA, type JwtFlags } from "./jwt-schema.ts";
+import { CONSUL_SCHEMA, type ConsulFlags } from "./protocols/consul-schema.ts";
+import { DNS_SCHEMA, type DnsFlags } from "./protocols/dns-schema.ts";
+import { ETCD_SCHEMA, type EtcdFlags } from "./protocols/etcd-schema.ts";
+import { HTTP_SCHEMA, type HttpFlags } from "./protocols/http-schema.ts";
 import { REGISTRY_SCHEMA, type RegistryFlags } from "./registry-schema.ts";
 import { SECURITY_SCHEMA, type SecurityFlags } from "./security-schema.ts";
 
@@ -82,6 +83,7 @@ export type NodeFlags = IdentityFlags &
   GossipFlags &
   HttpFlags &
   EtcdFlags &
+  ConsulFlags &
   RegistryFlags &
   DnsFlags &
   SecurityFlags &
@@ -280,6 +282,7 @@ export const NODE_SCHEMA: OptionSchema<NodeFlags> = {
   ...GOSSIP_SCHEMA,
   ...HTTP_SCHEMA,
   ...ETCD_SCHEMA,
+  ...CONSUL_SCHEMA,
   ...REGISTRY_SCHEMA,
   ...DNS_SCHEMA,
   ...SECURITY_SCHEMA,
@@ -299,6 +302,7 @@ export const NODE_GROUPS: readonly OptionGroup[] = [
   group("Gossip and services", GOSSIP_SCHEMA),
   group("HTTP", HTTP_SCHEMA),
   group("The etcd API", ETCD_SCHEMA),
+  group("Consul's API", CONSUL_SCHEMA),
   group("The service registry", REGISTRY_SCHEMA),
   group("DNS", DNS_SCHEMA),
   group("Security", SECURITY_SCHEMA),
@@ -306,7 +310,7 @@ export const NODE_GROUPS: readonly OptionGroup[] = [
   group("Audit log", AUDIT_SCHEMA),
   group("Scheduled backups", BACKUP_SCHEMA),
   group("Consensus", { ...TIMING_SCHEMA, ...RAFT_LIMIT_SCHEMA }),
-  group("Log and process", { ...LOG_SCHEMA, ...PROCESS_SCHEMA }),
+  group<LogFlags & ProcessFlags>("Log and process", { ...LOG_SCHEMA, ...PROCESS_SCHEMA }),
 ];
 
 function group<Values>(title: string, schema: OptionSchema<Values>): OptionGroup {

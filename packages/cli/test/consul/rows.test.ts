@@ -243,8 +243,6 @@ test("rows 20 to 27: lists, their parameters and their filters", async () => {
     ["wait=5", /^wait must be a duration/],
     ["ns=a", /^namespaces/],
     ["peer=a", /^namespaces/],
-    ["token=a", /X-Consul-Token/],
-    ["merge-central-config", /unknown query parameter/],
     ["tag=%ff", /percent-encoded/],
     [filter("Bogus == 1"), /unknown field "Bogus"/],
     [filter("Service.Port =="), /must go on with a value/],
@@ -265,7 +263,7 @@ test("the lists of nodes, checks and members", async () => {
   assert.deepEqual(await column("health/state/critical", "CheckID"), ["service:m"]);
   assert.deepEqual(await column("health/node/a2", "CheckID"), ["serfHealth"]);
   const { Services } = await a1.ok<{ Services: object }>("catalog/node/a2");
-  assert.deepEqual(Object.keys(Services), ["caucus-announced", "web2"]);
+  assert.deepEqual(Object.keys(Services), ["web2"]);
   assert.deepEqual(Object.keys(await a1.ok(`agent/services?${filter("Port == 37090")}`)), ["web1"]);
   assert.equal(await a1.ok("catalog/node/none"), null);
   assert.deepEqual(await a1.ok("catalog/datacenters"), ["dc1"]);

@@ -20,7 +20,7 @@ const NEWCOMERS_MAX = 1_024;
  */
 export const QUIET_MS = 500;
 
-/** Extra places for health checks and metrics when clients have taken all others. */
+/** Extra places for health checks, metrics and heartbeats when clients have taken all others. */
 const WATCHING_MAX = 16;
 
 /** Places for connections to the port for health checks. */
@@ -125,8 +125,8 @@ export class HttpConnections {
    * H35: turns a newcomer into a client. If there is no room, returns the reason. The connection then
    * stays a newcomer, and the caller must close it.
    */
-  admit(socket: Socket, isProbe: boolean): string | undefined {
-    if (this.#shares.enter(socket) || (isProbe && this.#watching.enter(socket))) {
+  admit(socket: Socket, isVital: boolean): string | undefined {
+    if (this.#shares.enter(socket) || (isVital && this.#watching.enter(socket))) {
       this.#newcomers.leave(socket);
       return undefined;
     }
@@ -134,6 +134,11 @@ export class HttpConnections {
     return this.#shares.hasShare(socket)
       ? `this client already has ${this.#shares.countOf(socket)} connections, all in use; the rest of the ${max} that ${this.#limits.limit} allows is reserved for others`
       : `all ${max} client connections are in use; the maximum is set by ${this.#limits.limit}`;
+  }
+
+  /** Whether the connection has one of the extra places, which no other request may keep busy. */
+  isExtra(socket: Socket): boolean {
+    return this.#watching.has(socket);
   }
 
   /** Requests without a complete answer; more than one when the client pipelines. */
@@ -169,7 +174,7 @@ export type HttpConnectionCounts = {
   /** Newcomers, whose protocol is not known yet. */
   readonly undecided: RoomCounts;
   readonly http: RoomCounts;
-  /** Connections for health checks and metrics that found no place among the clients. */
+  /** Connections for health checks, metrics and heartbeats that found no place among the clients. */
   readonly watching: RoomCounts;
   /** Connections to the port for health checks. */
   readonly health: RoomCounts;

@@ -11,9 +11,12 @@ import type { TimeSlices } from "@caucus/node";
 import { beginsTls, type NodeSecurity } from "@caucus/security";
 import { type ProbeLane, sniff } from "@caucus/server";
 import { refuseConnection, refusePlaintext } from "../errors/client-error.ts";
-import { beginsProbe } from "../hooks/rate-limit.ts";
+import { beginsProbe, beginsRenewal } from "../hooks/rate-limit.ts";
 import type { GrpcConnections } from "../options.ts";
 import type { HttpConnections } from "./http-connections.ts";
+
+/** Enough for the path of a heartbeat, whose names may be percent-encoded. */
+const REQUEST_LINE_BYTES = 2_048;
 
 export interface SnifferOptions {
   /** Undefined: every connection is treated as HTTP/1.1. */
@@ -61,7 +64,10 @@ export function installSniffer(server: Server, options: SnifferOptions): (socket
           connections.handedOver(socket);
           grpc.injectConnection(socket);
         } else if (security?.admitPlain(socket) === false) refusePlaintext(socket);
-        else admit(socket, bytes, busy?.message ?? connections.admit(socket, isProbe));
+        else {
+          const isVital = isProbe || beginsRenewal(bytes.toString("latin1", 0, REQUEST_LINE_BYTES));
+          admit(socket, bytes, busy?.message ?? connections.admit(socket, isVital));
+        }
       });
     });
   };

@@ -41,6 +41,15 @@ export function beginsProbe(bytes: Buffer): boolean {
   return PROBES.has(path);
 }
 
+/** The requests by which instances, leases and agents stay alive. */
+const RENEWAL =
+  /^(PUT (\/dialects\/consul)?\/v1\/agent\/check\/(pass|warn|fail|update)\/|POST \/api\/(services\/[^ ?]+\/heartbeat|leases\/\w+\/keep-alive|registry\/presence)[ ?])/;
+
+/** Judges by the first bytes of a request: its method, a space, its URL and a space. */
+export function beginsRenewal(head: string): boolean {
+  return RENEWAL.test(head);
+}
+
 /**
  * Call this before the routes are registered. Requests for unknown paths are refused without being
  * counted.

@@ -23,7 +23,11 @@ export class RouteTable {
     const allowed = methodsAt(this.#methods, path);
     const shown = path.slice(0, 100);
     if (allowed.length === 0) {
-      const detail = `there is no ${shown}; GET /spec lists the API`;
+      const isOfEtcd = /^\/v3(beta|alpha)?\//.test(path);
+      const hint = isOfEtcd
+        ? "etcd's API is on the port of --etcd-addr"
+        : "GET /spec lists the API";
+      const detail = `there is no ${shown}; ${hint}`;
       return this.#refuse(reply, path, problemOf("not_found", detail));
     }
     const list = allowed.join(", ");

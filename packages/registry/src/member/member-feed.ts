@@ -6,7 +6,6 @@ import {
   type FeedPage,
   readFeedPage,
   readRegistryHead,
-  readRegistryNode,
 } from "@caucus/kv/registry";
 import type { RunningNode } from "@caucus/node";
 
@@ -24,16 +23,11 @@ export class MemberFeed {
   /** Agents that were up to date all ask for the same pages. */
   readonly #shared = new Map<number, FeedPage | undefined>();
   #mark = "";
-  #isTrusted: boolean;
+  #isTrusted = false;
   #isClosed = false;
 
-  /**
-   * V13: a state that is still being filled must not look like a registry with few services. One that had
-   * this node before it started is good enough, even if no leader answers.
-   */
-  constructor(node: FeedingNode, name: string) {
+  constructor(node: FeedingNode) {
     this.#node = node;
-    this.#isTrusted = readRegistryNode(node.access.view().state, name) !== undefined;
     node.registry.onWritten(() => this.#wake());
     this.#timer = setInterval(() => this.#look(), LOOK_EVERY_MS).unref();
   }
@@ -59,9 +53,9 @@ export class MemberFeed {
 
   /** Waits up to `waitMs` for something new in the registry, or in the rights after `rightsVersion`. */
   async read(cursor: FeedCursor, waitMs: number, rightsVersion?: number): Promise<FeedPage> {
-    const { access } = this.#node;
     this.cluster();
-    if (!this.#isTrusted) await access.catchUp();
+    // V13: a state that is still being filled must not look like a registry with few services.
+    if (!this.#isTrusted) await this.#node.service.history({ consistency: "local" });
     this.#isTrusted = true;
     const isQuiet =
       cursor.from === undefined &&

@@ -37,9 +37,9 @@ export class RegistrySource {
   /** DNS asks about one role for each query. */
   #role: { readonly name: string; readonly version: number; readonly grants: Grants } | undefined;
 
-  constructor(node: FeedingNode, name: string) {
+  constructor(node: FeedingNode) {
     const { access, registry, service } = node;
-    const feed = new MemberFeed(node, name);
+    const feed = new MemberFeed(node);
     const renewals = new RenewalBatches((nodes) => registry.renewOnLeader(nodes));
     this.#node = node;
     this.feed = feed;

@@ -188,7 +188,7 @@ function firstAddress(text: string, option: string): { host: string; port: numbe
 function refuseOthers(flags: NodeFlags): void {
   const given = REFUSED.find((field) => flags[field] !== undefined) as string | undefined;
   const lists = (["join", "seed"] as const).find((field) => (flags[field] ?? []).length > 0);
-  const isOther = flags.service !== "api_gateway" || flags.shard !== 0;
+  const isOther = (flags.service ?? "api_gateway") !== "api_gateway" || flags.shard !== 0;
   const field =
     given ?? lists ?? (flags.bootstrap ? "bootstrap" : isOther ? "service and --shard" : undefined);
   if (field === undefined) return;

@@ -49,7 +49,9 @@ export interface NumberOption extends OptionBase, NumberRange {
 export interface ChoiceOption extends OptionBase {
   readonly type: "choice";
   readonly choices: readonly string[];
-  readonly default: string;
+  /** Without it, the command can tell that the option was not given; `defaultText` then says what holds. */
+  readonly default?: string;
+  readonly defaultText?: string;
 }
 
 /** Free text, not empty. */
@@ -194,7 +196,11 @@ type SpecFor<Value> = [Value] extends [boolean]
                     | ((TextOption | AddressOption) & { readonly default: string })
                     | ((TextOption | PathOption) & { readonly required: true })
                 : ChoiceOption & { readonly choices: readonly Value[]; readonly default: Value }
-              : TextOption | PathOption | AddressOption;
+              :
+                  | TextOption
+                  | PathOption
+                  | AddressOption
+                  | (ChoiceOption & { readonly default?: never });
 
 type SpecForList<Item extends string> = string extends Item
   ?
@@ -300,7 +306,6 @@ export function defaultText(spec: OptionSpec): string | undefined {
     case "number":
       return String(spec.default);
     case "choice":
-      return spec.default;
     case "text":
     case "address":
       return spec.defaultText ?? spec.default;

@@ -7,7 +7,6 @@ import {
   deleteKeys,
   type KeyCondition,
   type KeyEntry,
-  type KeyRange,
   keyAfter,
   type ListOptions,
   onKeys,
@@ -16,31 +15,51 @@ import {
   VALUE_BYTES_MAX,
   type WriteOptions,
 } from "@caucus/node";
-import { waitForChange } from "@caucus/server";
 import { leaderLabel, type RouteContext } from "../../route-context.ts";
 import { KeyList } from "../../routes/keys/key-list.ts";
 import { invalid, keyBytes, oldKeyBytes, rangeOf } from "../../schemas/key-value-input.ts";
+import { KeyWaits } from "./key-waits.ts";
 import { OF_BLOCKING } from "./query.ts";
+import { NO_SESSIONS } from "./refusals.ts";
 import { type ConsulCall, type ConsulRoutes, JSON_TYPE, setIndex } from "./routes.ts";
-import { BEYOND_WAIT_MS, waitWithin } from "./waiting.ts";
 
 export function registerKeys(routes: ConsulRoutes, context: RouteContext): void {
   const config = {};
   const bodyLimit = Math.min(VALUE_BYTES_MAX, context.config.bodyLimitBytes);
-  const takes = [...OF_BLOCKING, "recurse", "keys", "separator", "raw"];
-  routes.add("GET kv/*", { config, takes }, (call) => {
-    const { query } = call;
-    const isList = query.has("recurse") || query.has("keys");
-    if (isList && query.has("raw")) throw invalid("raw can't be combined with recurse or keys");
-    if (query.text("separator") && !query.has("keys")) throw invalid("separator needs keys");
-    return isList ? readList(call, context) : readKey(call, context);
+  const waits = new KeyWaits(context.server.stopping);
+  // Consul also takes this misspelling, which its first versions had.
+  const takes = [...OF_BLOCKING, "recurse", "keys", "separator", "seperator", "raw"];
+  routes.add("GET kv/*", { config, takes }, async (call) => {
+    const isList = call.query.has("recurse") || call.query.has("keys");
+    const cleaned = /^\/|\/\//.test(call.rest) ? await cleanedUrl(call, isList) : undefined;
+    if (cleaned !== undefined) return call.reply.redirect(cleaned, 301);
+    return isList ? readList(call, context, waits) : readKey(call, context, waits);
   });
-  routes.add("PUT kv/*", { config, bodyLimit, takes: ["cas", "flags"] }, (call) =>
+  const refuses = { acquire: NO_SESSIONS, release: NO_SESSIONS };
+  routes.add("PUT kv/*", { config, bodyLimit, refuses, takes: ["cas", "flags"] }, (call) =>
     put(call, context),
   );
-  routes.add("DELETE kv/*", { config, takes: ["cas", "flags", "recurse"] }, (call) =>
-    remove(call, context),
-  );
+  routes.add("DELETE kv/*", { config, takes: ["cas", "recurse"] }, (call) => remove(call, context));
+}
+
+/**
+ * Consul redirects a path with two slashes in a row to the one with a single slash. The keys of Caucus
+ * may have such slashes, so a read is redirected only if that turns nothing into something.
+ */
+async function cleanedUrl(call: ConsulCall, isList: boolean): Promise<string | undefined> {
+  const { request, rest } = call;
+  const exists = async (path: string): Promise<boolean> => {
+    const { from, to } = rangeOf(path, undefined);
+    const range = { from, to: isList ? to : keyAfter(from) };
+    const options = { ...readOptionsOf(call), keysOnly: true };
+    return (await request.caller.keyValues.list(range, 1, options)).entries.length > 0;
+  };
+  const single = (path: string): string => path.replace(/\/{2,}/g, "/");
+  const cleaned = single(`/${rest}`).slice(1);
+  const isMeant =
+    !(await exists(rest).catch(() => false)) && (await exists(cleaned).catch(() => false));
+  const url = request.url.replace(/^[^?]*/, single);
+  return isMeant && url !== request.url ? url : undefined;
 }
 
 function readOptionsOf({ query, request }: ConsulCall): ReadOptions {
@@ -61,38 +80,34 @@ async function readNotBehind<Reading extends { readonly revision: number }>(
   return isBehind ? await read({ trace: call.request }) : reading;
 }
 
-/** Resolves with false if no key of the range is known to have changed after `revision`. */
-function changes(
-  { query, reply, request }: ConsulCall,
-  { server }: RouteContext,
-  range: KeyRange,
-  revision: number,
-): Promise<boolean> {
-  return waitWithin(reply, server.stopping, query.blocking().waitMs, (signal) =>
-    waitForChange(request.caller.keyValues, range, { revision, signal, waitMs: BEYOND_WAIT_MS }),
-  );
-}
-
-async function readKey(call: ConsulCall, context: RouteContext): Promise<unknown> {
+async function readKey(call: ConsulCall, context: RouteContext, waits: KeyWaits): Promise<unknown> {
   const { query, reply, request, rest } = call;
   const key = oldKeyBytes(rest);
+  const range = { from: key, to: keyAfter(key) };
   const { index } = query.blocking();
   const read = () => readNotBehind(call, (options) => request.caller.keyValues.get(key, options));
   let { record, revision } = await read();
   let isSame = false;
   if (index > 0 && index <= revision && (record?.modRevision ?? 0) <= index) {
-    // The history may not reach back to the last write of a key that is still there.
-    const since = record === undefined ? index : revision;
-    isSame = !(await changes(call, context, { from: key, to: keyAfter(key) }, since));
+    // Any other index may be from before a restore, which has taken the value back.
+    const isCurrent = record?.modRevision === index;
+    isSame = !(await (isCurrent
+      ? waits.changesAfter(call, range, revision)
+      : waits.changes(call, range, index)));
     ({ record, revision } = await read());
   }
   tellIndex(call, context, record?.modRevision ?? (isSame ? index : revision));
+  if (record === undefined && !isSame) waits.answered(range, revision, 0);
   if (record === undefined) return void reply.code(404);
   if (!query.has("raw")) return [entryOf({ key, record })];
   return reply.type("application/octet-stream").send(bufferOf(record.value));
 }
 
-async function readList(call: ConsulCall, context: RouteContext): Promise<unknown> {
+async function readList(
+  call: ConsulCall,
+  context: RouteContext,
+  waits: KeyWaits,
+): Promise<unknown> {
   const { query, reply, request, rest } = call;
   const { keyValues } = request.caller;
   const range = rangeOf(rest, undefined);
@@ -102,7 +117,7 @@ async function readList(call: ConsulCall, context: RouteContext): Promise<unknow
     const { revision } = await readNotBehind(call, (options) =>
       keyValues.list(range, 1, { ...options, keysOnly: true }),
     );
-    isSame = index <= revision && !(await changes(call, context, range, index));
+    isSame = index <= revision && !(await waits.changes(call, range, index));
   }
   const begin = async (more: ListOptions) => {
     const read = async (options: ReadOptions) => {
@@ -119,16 +134,23 @@ async function readList(call: ConsulCall, context: RouteContext): Promise<unknow
     tellIndex(call, context, isSame ? index : begun.revision);
     return begun;
   };
-  const itemsOf = query.has("keys") ? namesBelow(rest, query.text("separator")) : entriesOf;
-  const { first } = await begin({});
+  const separator = query.text("separator") || query.text("seperator");
+  const itemsOf = query.has("keys") ? namesBelow(rest, separator) : entriesOf;
+  const { first, revision } = await begin({});
+  if (first.next === undefined && !isSame) waits.answered(range, revision, first.entries.length);
   if (first.entries.length === 0) return void reply.code(404);
   if (first.next === undefined) return itemsOf(first.entries);
   // A stream holds a page that no budget counts, so it takes one of the few views.
   const view = await keyValues.openView(range);
   try {
     const begun = await begin({ view });
-    const pieces = piecesOf(begun.list.pages(begun.first), (page) => query.json(itemsOf(page)));
+    let count = 0;
+    const pieces = piecesOf(begun.list.pages(begun.first), (page) => {
+      count += page.length;
+      return query.json(itemsOf(page));
+    });
     const body = Readable.from(pieces, { objectMode: false, highWaterMark: 1 });
+    if (!isSame) body.once("end", () => waits.answered(range, begun.revision, count));
     return reply.type(JSON_TYPE).send(body.once("close", () => view.close()));
   } catch (thrown) {
     view.close();

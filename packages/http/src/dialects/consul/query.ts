@@ -1,23 +1,15 @@
-/** The query of a request. A parameter that Consul knows is honoured or refused; others are ignored. */
+/**
+ * The query of a request. As in Consul, a parameter that has no effect on a route is passed over. One
+ * that Consul would honour, and Caucus can't, is refused.
+ */
 import type { FastifyRequest } from "fastify";
-import { objectionToQuery, plain } from "../../hooks/declared/given-parameters.ts";
 import { invalid, quote } from "../../schemas/key-value-input.ts";
 import { durationMs } from "./duration.ts";
-import { NO_SCOPES, NO_SESSIONS } from "./refusals.ts";
-
-export const DATACENTER = "dc1";
+import { NO_SCOPES } from "./refusals.ts";
 
 /** Clients that have these in their settings send them with every request. */
-const OF_ALL = "dc ns partition peer segment token pretty stale consistent cached wait".split(" ");
-export const OF_BLOCKING: readonly string[] = ["index", "max_stale"];
-
-const KNOWN: ReadonlySet<string> = new Set(
-  [
-    "index max_stale leader hash filter near node-meta tag passing connect merge-central-config sg",
-    "recurse keys raw separator cas flags acquire release relay-factor local-only wan prune",
-    "note enable reason format replace-existing-checks",
-  ].flatMap((names) => names.split(" ").map(plain)),
-);
+const OF_ALL = "dc ns partition peer segment sg pretty stale consistent cached wait".split(" ");
+export const OF_BLOCKING: readonly string[] = ["index", "max_stale", "leader"];
 
 const WAIT_MS = 5 * 60_000;
 export const WAIT_MS_MAX: number = 10 * 60_000;
@@ -30,25 +22,21 @@ export interface Blocking {
 }
 
 export class Query {
-  readonly #given: Readonly<Record<string, string | readonly string[] | undefined>>;
+  readonly datacenter: string;
+  readonly #given: Record<string, string | readonly string[] | undefined> = {};
 
-  /** @throws CaucusError `invalid_argument` for a parameter that asks for more than `honoured` */
-  constructor({ headers, query }: FastifyRequest, honoured: readonly string[]) {
-    this.#given = query as Record<string, string>;
-    if (this.has("acquire") || this.has("release")) throw invalid(NO_SESSIONS);
-    if (this.text("token")) {
-      throw invalid("a token in the URL is not supported; send it as X-Consul-Token");
+  /**
+   * Only the `honoured` parameters, and those of all routes, can be read afterwards.
+   * @throws CaucusError `invalid_argument` for another datacenter or scope
+   */
+  constructor({ headers, query }: FastifyRequest, honoured: readonly string[], datacenter: string) {
+    this.datacenter = datacenter;
+    for (const [name, value] of Object.entries(query as Record<string, string>)) {
+      if (honoured.includes(name) || OF_ALL.includes(name)) this.#given[name] = value;
     }
-    const declared = [...honoured, ...OF_ALL];
-    const objection = objectionToQuery(this.#given, {
-      isStrict: false,
-      declared,
-      options: [KNOWN],
-    });
-    if (objection !== undefined) throw objection;
-    checkDatacenter("dc", this.text("dc"));
+    this.checkDatacenter("dc", this.text("dc"));
     const scopes = [
-      ...["ns", "partition", "peer", "segment"].flatMap((name) => this.all(name)),
+      ...["ns", "partition", "peer", "segment", "sg"].flatMap((name) => this.all(name)),
       ...[headers["x-consul-namespace"], headers["x-consul-partition"]],
     ];
     if (scopes.some((scope) => scope && scope !== "default" && scope !== "_all")) {
@@ -69,11 +57,17 @@ export class Query {
     return typeof given === "string" ? [given] : given;
   }
 
-  /** Empty if it is missing. */
+  /** The first value, as Consul takes it. Empty if the parameter is missing. */
   text(name: string): string {
-    const [first = "", ...more] = this.all(name);
-    if (more.every((other) => other === first)) return first;
-    throw invalid(`${name} must be given only once`);
+    return this.all(name)[0] ?? "";
+  }
+
+  /** @throws CaucusError `invalid_argument` unless `name` is empty or names this datacenter */
+  checkDatacenter(field: string, name: string): void {
+    if (name === "" || name.toLowerCase() === this.datacenter) return;
+    throw invalid(
+      `${field} must be ${this.datacenter}, the only datacenter, not ${quote(name)}; --datacenter changes its name`,
+    );
   }
 
   /** True also without a value. */
@@ -112,9 +106,4 @@ export class Query {
   json(value: unknown): string {
     return JSON.stringify(value, undefined, this.has("pretty") ? 4 : undefined);
   }
-}
-
-export function checkDatacenter(field: string, name: string): void {
-  if (name === "" || name.toLowerCase() === DATACENTER) return;
-  throw invalid(`${field} must be ${DATACENTER}, the only datacenter, not ${quote(name)}`);
 }

@@ -2,6 +2,8 @@
 
 export const NO_SESSIONS =
   "Consul's sessions and locks are not supported; use /api/leases, /api/locks and /api/elections, or `caucus lock`";
+export const NO_TOKEN_IN_URL =
+  "a token in the URL is accepted only by a node with --consul-token-in-url; send it as X-Consul-Token";
 export const NO_CONNECT = "Connect, Consul's service mesh, is not supported";
 export const NO_SCOPES =
   "namespaces, partitions, segments and peers are not supported; give roles rights to prefixes of names";

@@ -1,7 +1,8 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest, RouteShorthandOptions } from "fastify";
 import { OF_REGISTRY } from "../../auth/registry-access.ts";
-import { refuseBadEncoding } from "../../schemas/key-value-input.ts";
+import { invalid, refuseBadEncoding } from "../../schemas/key-value-input.ts";
 import { Query } from "./query.ts";
+import { NO_TOKEN_IN_URL } from "./refusals.ts";
 
 export const TEXT_TYPE = "text/plain; charset=utf-8";
 export const JSON_TYPE = "application/json";
@@ -21,14 +22,18 @@ export interface ConsulRoute
   extends Pick<RouteShorthandOptions, "access" | "bodyLimit" | "config"> {
   /** The parameters that it honours, besides those of all routes. */
   readonly takes?: readonly string[];
+  /** The parameters that Consul honours on this route and Caucus does not, each with the reason. */
+  readonly refuses?: Readonly<Record<string, string>>;
 }
 
 /** Declares routes below `/v1`. By default, every node answers them from its copy of the registry. */
 export class ConsulRoutes {
   readonly #app: FastifyInstance;
   readonly #prefix: string;
+  readonly #datacenter: string;
 
-  constructor(app: FastifyInstance, prefix: string) {
+  constructor(app: FastifyInstance, prefix: string, datacenter: string) {
+    this.#datacenter = datacenter;
     this.#app = app;
     this.#prefix = prefix;
   }
@@ -40,15 +45,20 @@ export class ConsulRoutes {
       access = OF_REGISTRY.access,
       bodyLimit,
       config = OF_REGISTRY.config,
+      refuses = {},
       takes = [],
     } = route;
+    const datacenter = this.#datacenter;
     this.#app.route({
       ...{ method, url: `${this.#prefix}/v1/${path}`, access, schema: { hide: true } },
       ...(bodyLimit === undefined ? {} : { bodyLimit }),
       config: { ...config, judgesOwnQuery: true, hasOptionalBody: bodyLimit !== undefined },
       async handler(request, reply) {
         if (request.url.includes("%")) await refuseBadEncoding(request);
-        const query = new Query(request, takes);
+        const given = request.query as Readonly<Record<string, unknown>>;
+        if (given["token"]) throw invalid(NO_TOKEN_IN_URL);
+        for (const name in refuses) if (name in given) throw invalid(refuses[name] as string);
+        const query = new Query(request, takes, datacenter);
         const { "*": rest = "" } = request.params as { readonly "*"?: string };
         // A reply can be awaited, and then gives undefined once it is sent.
         const answer = await handle({ request, reply, query, rest });

@@ -1,6 +1,7 @@
 /** `GET /v1/agent/…`: the instances of the node that is asked, with the latest results of their checks. */
 import { CaucusError } from "@caucus/base";
 import { foldCase, type Instance, type Registry, worstOf } from "@caucus/registry";
+import { isImplicit } from "@caucus/registry/internal";
 import { registryOf, userOf } from "../../../auth/registry-access.ts";
 import type { HttpServerConfig } from "../../../options.ts";
 import { prefers, type RouteContext } from "../../../route-context.ts";
@@ -23,6 +24,7 @@ import {
   serviceBody,
 } from "./records.ts";
 
+const NO_HASH = "hash is not supported; wait with index on health/service/NAME";
 const STATUS_CODES = { passing: 200, warning: 429, critical: 503, maintenance: 503 } as const;
 
 export function registerAgentReads(routes: ConsulRoutes, { config }: RouteContext): void {
@@ -32,7 +34,7 @@ export function registerAgentReads(routes: ConsulRoutes, { config }: RouteContex
       call,
       config,
       SERVICE_SHAPE,
-      instances.map((each) => [each.id, serviceBody(each)]),
+      instances.filter((each) => !isImplicit(each)).map((each) => [each.id, serviceBody(each)]),
     );
   });
   routes.add("GET agent/checks", { takes: ["filter"] }, async (call) => {
@@ -45,7 +47,7 @@ export function registerAgentReads(routes: ConsulRoutes, { config }: RouteContex
       checks.map((check) => [check.CheckID, check]),
     );
   });
-  routes.add("GET agent/service/*", {}, async (call) => {
+  routes.add("GET agent/service/*", { refuses: { hash: NO_HASH } }, async (call) => {
     const found = (await ownOf(call, config)).instances.find(({ id }) => id === call.rest);
     return found === undefined ? notHere(call) : serviceBody(found);
   });

@@ -1,7 +1,7 @@
 /** `GET /v1/catalog/…`: what is registered, whatever its health. */
 import type { ServiceEntry } from "@caucus/registry";
+import { isImplicit } from "@caucus/registry/internal";
 import type { RouteContext } from "../../../route-context.ts";
-import { DATACENTER } from "../query.ts";
 import type { ConsulRoutes } from "../routes.ts";
 import {
   FLAT_SHAPE,
@@ -24,7 +24,7 @@ import {
 } from "./registry-reads.ts";
 
 export function registerCatalogReads(routes: ConsulRoutes, context: RouteContext): void {
-  routes.add("GET catalog/datacenters", {}, async () => [DATACENTER]);
+  routes.add("GET catalog/datacenters", {}, async ({ query }) => [query.datacenter]);
   // `ModifyIndex` also rises with health, which does not concern this list.
   const { ModifyIndex: _, ...ofServices } = FLAT_SHAPE as Record<string, string>;
   addRead(routes, context, "catalog/services", {
@@ -44,7 +44,8 @@ export function registerCatalogReads(routes: ConsulRoutes, context: RouteContext
     of: "service",
     takes: ["tag", "node-meta", "near"],
     shape: FLAT_SHAPE,
-    write: (scene) => listOf(scene, chosenEntries(scene), (entry) => [flatBody(entry)]),
+    write: (scene) =>
+      listOf(scene, chosenEntries(scene), (entry) => [flatBody(entry, scene.query.datacenter)]),
   });
   addRead(routes, context, "catalog/nodes", {
     takes: ["node-meta", "near"],
@@ -58,7 +59,8 @@ export function registerCatalogReads(routes: ConsulRoutes, context: RouteContext
           (index, { modifyIndex }) => Math.max(index, modifyIndex),
           may("") ? catalog.head.nodesIndex : catalog.head.servicesIndex,
         ),
-    write: (scene) => listOf(scene, chosenNodes(scene), (node) => [nodeBody(node)]),
+    write: (scene) =>
+      listOf(scene, chosenNodes(scene), (node) => [nodeBody(node, scene.query.datacenter)]),
   });
   for (const [path, servicesOf] of [
     ["node", servicesById],
@@ -73,7 +75,7 @@ export function registerCatalogReads(routes: ConsulRoutes, context: RouteContext
       write(scene) {
         const node = namedNode(scene);
         if (node === undefined) return ["null"];
-        const head = `{"Node":${scene.query.json(nodeBody(node))},"Services":`;
+        const head = `{"Node":${scene.query.json(nodeBody(node, scene.query.datacenter))},"Services":`;
         return between(head, servicesOf(scene, seenEntries(scene, node)), "}");
       },
     });
@@ -117,7 +119,8 @@ function* tagsOf(
     let name: string | undefined;
     for (const entry of entries) {
       yield "";
-      if (!hasMeta(entry.node) || (isFiltered && !filter(flatBody(entry)))) continue;
+      if (isImplicit(entry.instance) || !hasMeta(entry.node)) continue;
+      if (isFiltered && !filter(flatBody(entry, query.datacenter))) continue;
       name ??= entry.instance.service;
       for (const tag of entry.instance.tags) tags.add(tag);
     }

@@ -32,7 +32,7 @@ export function registerHealthReads(routes: ConsulRoutes, context: RouteContext)
     write(scene) {
       const isChoosy = scene.query.boolean("passing");
       return listOf(scene, chosenEntries(scene), (entry) =>
-        isChoosy && entry.status !== "passing" ? [] : [healthBody(entry)],
+        isChoosy && entry.status !== "passing" ? [] : [healthBody(entry, scene.query.datacenter)],
       );
     },
   });

@@ -5,7 +5,6 @@
 import { createHash } from "node:crypto";
 import type { Check, Instance, RegistryNode, ServiceEntry } from "@caucus/registry";
 import type { Shape } from "../filter/compile-filter.ts";
-import { DATACENTER } from "../query.ts";
 
 export const PRESENCE_CHECK = "serfHealth";
 export const NODE_MAINTENANCE = "_node_maintenance";
@@ -51,12 +50,12 @@ function idOf(node: RegistryNode): string {
   return id;
 }
 
-export function nodeBody(node: RegistryNode): object {
+export function nodeBody(node: RegistryNode, datacenter: string): object {
   return {
     ID: idOf(node),
     Node: node.name,
     Address: node.address,
-    Datacenter: DATACENTER,
+    Datacenter: datacenter,
     TaggedAddresses: { lan: node.address, wan: node.address },
     Meta: Object.fromEntries(node.meta),
     CreateIndex: node.createIndex,
@@ -82,12 +81,12 @@ export function serviceBody(instance: Instance): object {
 }
 
 /** An entry of `catalog/service`. */
-export function flatBody({ instance, node }: ServiceEntry): object {
+export function flatBody({ instance, node }: ServiceEntry, datacenter: string): object {
   return {
     ID: idOf(node),
     Node: node.name,
     Address: node.address,
-    Datacenter: DATACENTER,
+    Datacenter: datacenter,
     TaggedAddresses: { lan: node.address, wan: node.address },
     NodeMeta: Object.fromEntries(node.meta),
     ServiceKind: "",
@@ -105,9 +104,9 @@ export function flatBody({ instance, node }: ServiceEntry): object {
   };
 }
 
-export function healthBody({ instance, node }: ServiceEntry): object {
+export function healthBody({ instance, node }: ServiceEntry, datacenter: string): object {
   const checks = [...nodeChecks(node), ...instanceChecks(instance)];
-  return { Node: nodeBody(node), Service: serviceBody(instance), Checks: checks };
+  return { Node: nodeBody(node, datacenter), Service: serviceBody(instance), Checks: checks };
 }
 
 function addressesOf({ taggedAddresses }: Instance): object {

@@ -8,6 +8,7 @@ import {
   type ServiceEntry,
   type Topic,
 } from "@caucus/registry";
+import { isImplicit } from "@caucus/registry/internal";
 import { registryOf, userOf } from "../../../auth/registry-access.ts";
 import type { RouteContext } from "../../../route-context.ts";
 import { invalid } from "../../../schemas/key-value-input.ts";
@@ -115,7 +116,8 @@ function mustCatchUp(registry: Registry, query: Query, index: number): boolean {
   const staleMsMax = query.durationMs("max_stale");
   const isTooOld =
     staleMsMax > 0 && (registry.sinceContactMs ?? Number.POSITIVE_INFINITY) > staleMsMax;
-  return index > registry.catalog().head.index || isTooOld || query.has("consistent");
+  const wantsLeader = query.has("consistent") || query.has("leader");
+  return index > registry.catalog().head.index || isTooOld || wantsLeader;
 }
 
 function topicOf({ topic }: RegistryRead, scene: Scene): Topic {
@@ -151,7 +153,9 @@ export function chosenEntries(scene: Scene): readonly ServiceEntry[] {
     .service(serviceOf(scene))
     .entries.filter(
       ({ instance, node }) =>
-        hasMeta(node) && tags.every((tag) => instance.tags.some((own) => foldCase(own) === tag)),
+        !isImplicit(instance) &&
+        hasMeta(node) &&
+        tags.every((tag) => instance.tags.some((own) => foldCase(own) === tag)),
     );
   return nearFirst(scene, chosen, ({ node }) => node);
 }
@@ -181,7 +185,9 @@ export function indexOfNode(scene: Scene): number {
 }
 
 export function seenEntries({ catalog, may }: Scene, node: RegistryNode): readonly ServiceEntry[] {
-  return catalog.entriesOf(node.name).filter(({ instance }) => may(instance.service));
+  return catalog
+    .entriesOf(node.name)
+    .filter(({ instance }) => may(instance.service) && !isImplicit(instance));
 }
 
 /** A node is shown to whoever may discover one of its instances. */

@@ -13,7 +13,6 @@ import { registryOf, userOf } from "../../../auth/registry-access.ts";
 import type { HttpServerConfig } from "../../../options.ts";
 import type { RouteContext } from "../../../route-context.ts";
 import { invalid, quote } from "../../../schemas/key-value-input.ts";
-import { checkDatacenter } from "../query.ts";
 import { nodeIdOf } from "../reads/records.ts";
 import type { ConsulCall, ConsulRoutes } from "../routes.ts";
 import { writesOf } from "./agent-writes.ts";
@@ -54,7 +53,7 @@ interface Entry {
 
 /** The node, the instance and further checks are one write each, so all is judged before the first. */
 async function register(call: ConsulCall, config: HttpServerConfig): Promise<boolean> {
-  const { checks, keepsNode, node, service } = entryIn(call.request.body);
+  const { checks, keepsNode, node, service } = entryIn(call);
   const { registry } = registryOf(config);
   const [user, writes] = [userOf(call.request, config), writesOf(call, config)];
   if (service !== undefined) await user.require("register", service.service);
@@ -79,9 +78,9 @@ async function register(call: ConsulCall, config: HttpServerConfig): Promise<boo
   return true;
 }
 
-function entryIn(body: unknown): Entry {
-  const fields = new Fields("the body", body);
-  const name = nodeIn(fields);
+function entryIn(call: ConsulCall): Entry {
+  const fields = new Fields("the body", call.request.body);
+  const name = nodeIn(fields, call);
   const node = { name, address: fields.text("Address"), meta: fields.pairs("NodeMeta") };
   if (!["", nodeIdOf(name)].includes(fields.text("ID"))) {
     throw invalid("ID must be empty: the id of a node follows from its name");
@@ -93,7 +92,7 @@ function entryIn(body: unknown): Entry {
   }
   fields.refuse("Locality", "it is not supported");
   const keepsNode = fields.boolean("SkipNodeUpdate");
-  const bare = serviceIn(fields.object("Service"));
+  const bare = serviceIn(fields.object("Service"), call);
   const all = checksIn(fields).map((check) => checkIn(check, name));
   fields.finish();
   const own = all.filter(([id]) => id === bare?.id).map(([, check]) => check);
@@ -103,17 +102,17 @@ function entryIn(body: unknown): Entry {
   return { node, keepsNode, service, checks: all.filter(([id]) => id !== bare?.id) };
 }
 
-function nodeIn(fields: Fields): string {
-  checkDatacenter("Datacenter", fields.text("Datacenter"));
+function nodeIn(fields: Fields, call: ConsulCall): string {
+  call.query.checkDatacenter("Datacenter", fields.text("Datacenter"));
   refuseScopes(fields);
   fields.refuse("WriteRequest", "send a token as X-Consul-Token");
   return foldCase(required(fields, "Node"));
 }
 
-function serviceIn(fields: Fields | undefined): Registration | undefined {
+function serviceIn(fields: Fields | undefined, call: ConsulCall): Registration | undefined {
   if (fields === undefined) return undefined;
   const service = readService(fields, required(fields, "Service"), "catalog");
-  checkDatacenter("Datacenter", fields.text("Datacenter"));
+  call.query.checkDatacenter("Datacenter", fields.text("Datacenter"));
   for (const name of SHOWN_ONLY) fields.take(name);
   fields.finish();
   return service;
@@ -139,7 +138,11 @@ function checkIn(fields: Fields, node: string): readonly [id: string, check: Che
 
 async function deregister(call: ConsulCall, config: HttpServerConfig): Promise<boolean> {
   const fields = new Fields("the body", call.request.body);
-  const [node, id, checkId] = [nodeIn(fields), fields.text("ServiceID"), fields.text("CheckID")];
+  const [node, id, checkId] = [
+    nodeIn(fields, call),
+    fields.text("ServiceID"),
+    fields.text("CheckID"),
+  ];
   // Consul has always taken it, but goes by the name.
   fields.text("Address");
   fields.finish();

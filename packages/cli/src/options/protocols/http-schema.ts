@@ -1,5 +1,5 @@
 import { DIALECTS, type DialectName, HTTP_OPTIONS, type HttpLimits } from "@caucus/http/defaults";
-import { declared, type OptionSchema } from "../framework/command/option-schema.ts";
+import { declared, type OptionSchema } from "../../framework/command/option-schema.ts";
 
 /** The flags of `caucus node` for its HTTP server. */
 export interface HttpFlags extends HttpLimits {

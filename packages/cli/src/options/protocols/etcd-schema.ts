@@ -1,13 +1,14 @@
 import { CaucusError, defaultsOf } from "@caucus/base";
 import type { EtcdOptions } from "@caucus/etcd";
 import { ETCD_OPTIONS, ETCD_VERSION, ETCD_VERSION_PATTERN } from "@caucus/etcd/defaults";
-import { declared, type OptionSchema, optionName } from "../framework/command/option-schema.ts";
+import { declared, type OptionSchema, optionName } from "../../framework/command/option-schema.ts";
 
 /** The flags of `caucus node` for the etcd API. */
 export interface EtcdFlags {
   readonly etcdAddr: string | undefined;
   readonly etcdPublicAddr: string | undefined;
   readonly etcdVersion: string;
+  readonly etcdOpenMemberList: boolean;
   readonly etcdRequestBytesMax: number;
   readonly etcdTxnOperationsMax: number;
 }
@@ -28,6 +29,11 @@ export const ETCD_SCHEMA: OptionSchema<EtcdFlags> = {
     placeholder: "3.N.N",
     default: ETCD_VERSION,
     doc: "The version of etcd that clients are told. They choose their features by it.",
+  },
+  etcdOpenMemberList: {
+    type: "flag",
+    default: false,
+    doc: "With a secret, tells the members' client addresses to clients without a credential. etcdctl 3.4 needs that for --user with --cluster.",
   },
   etcdRequestBytesMax: declared(
     ETCD_OPTIONS.requestBytesMax,
@@ -56,6 +62,7 @@ export function etcdSettings(
     const { cutOffMs } = defaultsOf(ETCD_OPTIONS);
     return {
       version: flags.etcdVersion,
+      isMemberListOpen: flags.etcdOpenMemberList,
       requestBytesMax: flags.etcdRequestBytesMax,
       txnOperationsMax: flags.etcdTxnOperationsMax,
       cutOffMs: Math.max(cutOffMs, CUT_OFF_TIMEOUTS * flags.electionTimeoutMs),

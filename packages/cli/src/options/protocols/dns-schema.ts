@@ -1,7 +1,7 @@
 import { CaucusError } from "@caucus/base";
 import type { DnsOptions } from "@caucus/dns";
 import { DNS_DOMAIN, DNS_OPTIONS, isDomain } from "@caucus/dns/defaults";
-import { declared, type OptionSchema, optionName } from "../framework/command/option-schema.ts";
+import { declared, type OptionSchema, optionName } from "../../framework/command/option-schema.ts";
 
 /** The flags of `caucus node` for DNS. */
 export interface DnsFlags {

@@ -1,0 +1,29 @@
+/** The options of Consul's API, with their defaults and checks. */
+
+export interface ConsulOptions {
+  /** The name of the one datacenter, in lower case. Default `dc1`. */
+  readonly datacenter?: string;
+  /** The version of Consul that clients are told. Default 1.21.0. */
+  readonly version?: string;
+  /** Whether a node with a secret accepts `?token=`. Default false. */
+  readonly allowsTokenInUrl?: boolean;
+}
+
+export const CONSUL_DEFAULTS: Required<ConsulOptions> = {
+  datacenter: "dc1",
+  version: "1.21.0",
+  allowsTokenInUrl: false,
+};
+
+interface OptionProblem {
+  readonly option: "datacenter" | "version";
+  readonly allowed: string;
+}
+
+export function consulProblem(options: Required<ConsulOptions>): OptionProblem | undefined {
+  if (!/^[a-z0-9_-]{1,63}$/.test(options.datacenter))
+    return { option: "datacenter", allowed: "1 to 63 lower-case letters, digits, - and _" };
+  if (!/^\d{1,4}\.\d{1,4}\.\d{1,4}$/.test(options.version))
+    return { option: "version", allowed: `three numbers, such as ${CONSUL_DEFAULTS.version}` };
+  return undefined;
+}

@@ -1,0 +1,118 @@
+/** What existing clients of Consul send and expect, beyond the routes themselves. */
+import assert from "node:assert/strict";
+import { after, before, test } from "node:test";
+import { eventually } from "@caucus/base/testing";
+import { type RegistryNode, startRegistryNode } from "./registry-node.ts";
+
+let one: RegistryNode;
+before(async () => {
+  one = await startRegistryNode({ datacenter: "eu-west", version: "1.9.2" });
+});
+after(() => one[Symbol.asyncDispose]());
+
+async function ask(line: string, body?: string) {
+  const [path, method = "GET"] = line.split(" ").reverse();
+  const url = `http://127.0.0.1:${one.port}/v1/${path}`;
+  const answer = await fetch(url, { method, redirect: "manual", body: body ?? null });
+  const { headers, status } = answer;
+  return {
+    status,
+    headers,
+    text: await answer.text(),
+    index: Number(headers.get("x-consul-index")),
+  };
+}
+
+async function json(line: string, body?: string) {
+  const { status, text } = await ask(line, body);
+  assert.equal(status, 200, `${line}: ${text}`);
+  return JSON.parse(text);
+}
+
+async function compactAll(): Promise<void> {
+  await json("PUT kv/other", String(one.node.service.status().revision));
+  const { revision } = one.node.service.status();
+  await one.node.service.write({ kind: "compact", revision });
+}
+
+/** Whether a blocking query says that something has changed since `index`. */
+async function wakes(path: string, index: number): Promise<boolean> {
+  return (await ask(`${path}&index=${index}&wait=20ms`)).index !== index;
+}
+
+test("the datacenter and the version are those of the options", async () => {
+  const { Config, Member, Stats } = await json("agent/self");
+  assert.deepEqual(
+    [Config.Version, Config.Datacenter, Member.Tags.dc],
+    ["1.9.2", "eu-west", "eu-west"],
+  );
+  assert.equal(Stats.raft.state, "Leader");
+  assert.deepEqual(await json("catalog/datacenters"), ["eu-west"]);
+  const [entry] = await json("health/service/caucus?dc=EU-west");
+  assert.equal(entry.Node.Datacenter, "eu-west");
+  const refused = await ask("catalog/nodes?dc=dc1");
+  assert.match(`${refused.status} ${refused.text}`, /^400 dc must be eu-west.*--datacenter/);
+});
+
+test("what has no effect in Consul is passed over, and what would have one is refused", async () => {
+  await json("PUT kv/a/b?recurse&token=old", "1");
+  for (const query of [
+    "recurse&raw",
+    "recurse&separator=/",
+    "recurse&cas=1&flags=x&dc=eu-west&dc=x",
+  ])
+    assert.equal((await json(`kv/a?${query}`))[0].Key, "a/b");
+  assert.deepEqual(await json("kv/?keys&seperator=/"), ["a/"]);
+  for (const query of ["merge-central-config", "token=old", "Tag=none", "keys", "leader"])
+    assert.equal((await json(`health/service/caucus?${query}`)).length, 1);
+  assert.equal((await json("catalog/service/caucus?passing=x")).length, 1);
+  for (const line of ["PUT kv/a?acquire=s", "agent/service/caucus?hash=1", "catalog/nodes?sg=x"])
+    assert.equal((await ask(line)).status, 400, line);
+});
+
+test("a doubled slash is redirected, unless a key has it", async () => {
+  await json("PUT kv/s/t", "1");
+  const { headers, status } = await ask("kv//s//t?raw");
+  assert.deepEqual([status, headers.get("location")], [301, "/v1/kv/s/t?raw"]);
+  await json("PUT kv//s/t", "2");
+  assert.equal((await ask("kv//s/t?raw")).text, "2");
+  assert.equal((await ask("kv//none")).status, 404);
+});
+
+test("H152: a compaction wakes no query whose keys are unchanged, and hides no change", async () => {
+  for (const key of ["p/1", "p/2", "q/1"]) await json(`PUT kv/${key}`, "1");
+  const paths = ["kv/p/?recurse", "kv/q/?keys", "kv/p/2?", "kv/none?", "kv/none/?recurse"];
+  const indexes = await Promise.all(paths.map(async (path) => (await ask(path)).index));
+  const woken = () => Promise.all(paths.map((path, at) => wakes(path, indexes[at] as number)));
+  await compactAll();
+  assert.deepEqual(await woken(), [false, false, false, false, false]);
+  await json("DELETE kv/p/1");
+  await json("PUT kv/q/1", "2");
+  await compactAll();
+  assert.deepEqual(await woken(), [true, true, false, false, false]);
+});
+
+test("H152: an index that is newer than its key and not in the history, as after a restore, is answered at once", async () => {
+  await json("PUT kv/restored", "old");
+  await json("PUT kv/later", "1");
+  const { index } = await ask("kv/later");
+  await compactAll();
+  const answer = await ask(`kv/restored?raw&index=${index}&wait=10m`);
+  assert.deepEqual([answer.text, answer.index], ["old", index - 1]);
+});
+
+test("the service that a node announces is listed only once somebody has chosen it", async () => {
+  const { registry } = one.running;
+  await eventually("it is registered", () => registry.available("api_gateway").length > 0);
+  const node = await json(`catalog/node/${registry.nodeName}`);
+  for (const listed of [
+    await json("catalog/services"),
+    await json("agent/services"),
+    node.Services,
+  ])
+    assert.deepEqual(Object.keys(listed), ["caucus"]);
+  assert.deepEqual(await json("health/service/api_gateway"), []);
+  const { gossip } = one.node;
+  gossip?.updateService({ ...gossip.service() });
+  await eventually("it is listed", async () => "api_gateway" in (await json("catalog/services")));
+});
