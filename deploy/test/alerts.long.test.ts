@@ -20,10 +20,10 @@ import {
   withCluster,
   write,
 } from "@caucus/cli/testing";
+import { needs, needsRoot, start, temporaryFolder } from "@caucus/e2e/testing";
 import { createSecret } from "@caucus/security";
 import { certificateFor } from "@caucus/security/testing";
 import { openStorage } from "@caucus/storage";
-import { needs, needsRoot, start, temporaryFolder } from "./programs.ts";
 import { Recording, scrape } from "./recording.ts";
 
 const PROMTOOL = needs("promtool");

@@ -2,7 +2,7 @@ import { generateKeyPairSync, randomUUID } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { eventually, freePorts } from "@caucus/base/testing";
-import { run, start } from "./programs.ts";
+import { run, start } from "@caucus/e2e/testing";
 
 export type Kubectl = (...argv: readonly string[]) => Promise<string>;
 

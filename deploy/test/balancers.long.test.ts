@@ -14,8 +14,8 @@ import {
   withCluster,
   write,
 } from "@caucus/cli/testing";
+import { needs, start, temporaryFolder, textOf } from "@caucus/e2e/testing";
 import { createSecret } from "@caucus/security";
-import { needs, start, temporaryFolder, textOf } from "./programs.ts";
 
 const lacksStream =
   existsSync("/etc/nginx/modules-enabled") &&

@@ -9,7 +9,7 @@ import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { type CaucusProcess, startProgram } from "@caucus/cli/testing";
-import { REPOSITORY } from "./programs.ts";
+import { REPOSITORY } from "@caucus/e2e/testing";
 
 export const KUBERNETES: readonly string[] = [
   ...["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl", "openssl"],

@@ -1,60 +1,13 @@
-/** Load balancers that find services by DNS, with the settings that they would have for Consul. */
+/** nginx finds services by DNS, with the settings that it would have for Consul. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { test } from "node:test";
-import { eventually, freePortRow, freePorts } from "@caucus/base/testing";
-import { RegistryCluster, startProgram } from "@caucus/cli/testing";
-import { needs, REPOSITORY, run, start, temporaryFolder } from "./programs.ts";
-
-/** Resolves once twenty requests in a row have reached exactly these servers. */
-function routesTo(port: number, ...names: string[]) {
-  return eventually(`traffic goes to ${names}`, async () => {
-    const seen = new Set();
-    for (let count = 0; count < 20; count++)
-      seen.add((await (await fetch(`http://127.0.0.1:${port}/`)).text()).trim());
-    assert.deepEqual([...seen].sort(), names);
-  });
-}
-
-test(
-  "HAProxy follows the checks in the example, also without any member",
-  needs("haproxy", "curl"),
-  async () => {
-    const base = await freePortRow(11);
-    await using example = startProgram(join(REPOSITORY, "examples/service-discovery/run.sh"), [], {
-      PORT_BASE: `${base}`,
-    });
-    try {
-      await eventually(
-        "the example is ready",
-        () => example.printed().includes("--endpoint"),
-        120_000,
-      );
-      const [ask = "", fail = "", recover = "", show = ""] =
-        example.output().out.match(/^ {2}\S.*$/gm) ?? [];
-      const shell = (line: string) => run("bash", "-ec", `cd "${REPOSITORY}"\n${line}`);
-      assert.match(await shell(show), /web-2/);
-      for (const hasMembers of [true, false]) {
-        const members = hasMembers
-          ? []
-          : example.output().out.matchAll(/node \d has the process id (\d+)/g);
-        for (const [, pid] of members) process.kill(Number(pid), "SIGKILL");
-        await routesTo(base + 8, "web-1", "web-2");
-        await shell(fail);
-        await routesTo(base + 8, "web-2");
-        assert.equal(await shell(ask), "web-2\n".repeat(4));
-        await shell(recover);
-        await routesTo(base + 8, "web-1", "web-2");
-      }
-    } finally {
-      example.child.kill();
-      await example.ended;
-    }
-  },
-);
+import { eventually, freePorts } from "@caucus/base/testing";
+import { RegistryCluster } from "@caucus/cli/testing";
+import { needs, routesTo, run, start, temporaryFolder } from "@caucus/e2e/testing";
 
 test("nginx follows the checks, and dig agrees", needs("nginx", "dig"), async (t) => {
   const [dns, front = 0, port] = await freePorts(3);

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { REPOSITORY, start, textOf } from "@caucus/e2e/testing";
 import { FILES } from "../src/files.ts";
 import { ALERTS } from "../src/grafana/alerts.ts";
-import { REPOSITORY, start, textOf } from "./programs.ts";
 
 test("the generated files are current", () => {
   for (const [path, text] of FILES) assert.ok(textOf(path) === text, `npm run fix writes ${path}`);

@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { needsRoot, outputOf, REPOSITORY, run, temporaryFolder, textOf } from "@caucus/e2e/testing";
 import { createSecret } from "@caucus/security";
 import type { Container as ContainerSpec } from "kubernetes-types/core/v1.js";
 import { parse, parseAllDocuments } from "yaml";
 import { buildImage, type Image } from "./image.ts";
-import { needsRoot, outputOf, REPOSITORY, run, temporaryFolder, textOf } from "./programs.ts";
 import { type Container, Sandbox } from "./sandbox.ts";
 
 const ENGINE = ["buildah", "bwrap", "curl", "ip", "setpriv"];

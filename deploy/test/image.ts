@@ -5,7 +5,7 @@
 import { chmod, cp, mkdir, realpath, symlink } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { installed } from "@caucus/cli/testing";
-import { REPOSITORY, run } from "./programs.ts";
+import { REPOSITORY, run } from "@caucus/e2e/testing";
 
 export interface Image {
   /** The folder with its files. */

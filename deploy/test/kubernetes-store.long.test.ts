@@ -3,8 +3,9 @@ import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { eventually, freePortRow, freePorts } from "@caucus/base/testing";
-import { metric, type ProcessCluster, startProgram } from "@caucus/cli/testing";
+import { eventually, freePorts } from "@caucus/base/testing";
+import { metric, type ProcessCluster } from "@caucus/cli/testing";
+import { needs, REPOSITORY, run, start, temporaryFolder, textOf } from "@caucus/e2e/testing";
 import { createSecret } from "@caucus/security";
 import {
   ControlPlane,
@@ -15,7 +16,6 @@ import {
   within,
 } from "./control-plane.ts";
 import { restartInTurn, withEtcdApi } from "./etcd-cluster.ts";
-import { needs, REPOSITORY, run, start, temporaryFolder, textOf } from "./programs.ts";
 
 const CAUCUS = join(REPOSITORY, "bin/caucus.js");
 const HAS_KUBERNETES = needs(...KUBERNETES);
@@ -204,35 +204,5 @@ test(
       assert.doesNotMatch(text, /^apiserver_storage_consistency_checks_total\{.*status="failure"/m);
       assert.deepEqual(growing, []);
     });
-  },
-);
-
-test(
-  "the example starts with one command, and its lines work",
-  needs("curl", ...KUBERNETES),
-  async () => {
-    const environment = { PORT_BASE: String(await freePortRow(7)) };
-    await using example = startProgram(
-      join(REPOSITORY, "examples/kubernetes/run.sh"),
-      [],
-      environment,
-    );
-    try {
-      await eventually(
-        "the example is ready",
-        () => example.printed().includes("--endpoint"),
-        180_000,
-      );
-      const lines = example.output().out.match(/^ {2}\S.*$/gm) ?? [];
-      const shell = (script: string) => run("bash", "-ec", `cd "${REPOSITORY}"\n${script}`);
-      await shell(lines.join("\n"));
-      await eventually(
-        "three pods",
-        async () => (await shell(`${lines.at(-1)}`)).match(/web-/g)?.length === 3,
-      );
-    } finally {
-      example.child.kill();
-      await example.ended;
-    }
   },
 );

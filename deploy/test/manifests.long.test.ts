@@ -4,8 +4,8 @@ import { randomUUID } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
+import { needs, REPOSITORY, run, temporaryFolder, textOf } from "@caucus/e2e/testing";
 import { withApiServer } from "./api-server.ts";
-import { needs, REPOSITORY, run, temporaryFolder, textOf } from "./programs.ts";
 
 test(
   "S1-55: an API server takes all manifests, under the policy restricted",

@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { eventually, freePortRow, freePorts } from "@caucus/base/testing";
+import { eventually, freePorts } from "@caucus/base/testing";
 import { ask, type CaucusProcess, startProgram } from "@caucus/cli/testing";
+import { needs, REPOSITORY, run, temporaryFolder } from "@caucus/e2e/testing";
 import { restartInTurn, withEtcdApi } from "./etcd-cluster.ts";
-import { needs, REPOSITORY, run, temporaryFolder } from "./programs.ts";
 
 const PATIENT_MS = 180_000;
 const HAS_PATRONI = needs("patroni", "psql", "openssl", "curl");
@@ -85,31 +85,4 @@ test("faults of Caucus demote nobody, and a dead primary is replaced", HAS_PATRO
     );
     assert.equal(await second.sql("select sum(n) from kept"), "15");
   });
-});
-
-test("the example starts with one command, and its lines work", HAS_PATRONI, async () => {
-  const environment = { PORT_BASE: String(await freePortRow(10)) };
-  const example = startProgram(join(REPOSITORY, "examples/patroni/run.sh"), [], environment);
-  try {
-    await eventually(
-      "the example is ready",
-      () => example.printed().includes("--endpoint"),
-      PATIENT_MS,
-    );
-    const [list, switchover, leader] = example.output().out.match(/^ {2}\S.*$/gm) ?? [];
-    const shell = (line = "") => run("bash", "-ec", `cd "${REPOSITORY}"\n${line}`);
-    await eventually(
-      "both are listed",
-      async () => /pg2 .* Replica +\| running/.test(await shell(list)),
-      PATIENT_MS,
-    );
-    await shell(switchover);
-    await eventually(
-      "the other one leads",
-      async () => (await shell(leader)).trim() === "pg2",
-      PATIENT_MS,
-    );
-  } finally {
-    await stop(example);
-  }
 });

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { ask, type Endpoint, readConsistent, withCluster, write } from "@caucus/cli/testing";
+import { needs, REPOSITORY, start, temporaryFolder } from "@caucus/e2e/testing";
 import { createSecret } from "@caucus/security";
 import { ROWS } from "../src/grafana/panels.ts";
-import { needs, REPOSITORY, start, temporaryFolder } from "./programs.ts";
 
 async function assertPanelsHaveData(prometheus: Endpoint): Promise<void> {
   for (const { by, expression, title } of Object.values(ROWS).flat()) {

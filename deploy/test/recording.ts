@@ -5,7 +5,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { ask, type Endpoint } from "@caucus/cli/testing";
-import { REPOSITORY, run, temporaryFolder } from "./programs.ts";
+import { REPOSITORY, run, temporaryFolder } from "@caucus/e2e/testing";
 
 type Target = Endpoint & { readonly label: number };
 

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { needs, REPOSITORY, start, temporaryFolder } from "@caucus/e2e/testing";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { type Kubectl, withApiServer } from "./api-server.ts";
-import { needs, REPOSITORY, start, temporaryFolder } from "./programs.ts";
 
 const MANIFESTS = join(REPOSITORY, "deploy/kubernetes");
 const LIMIT_MS = 60_000;

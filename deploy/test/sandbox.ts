@@ -4,8 +4,8 @@ import { chown, mkdir, rename, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { formatAddress } from "@caucus/base";
 import type { CaucusProcess, ProcessEnd } from "@caucus/cli/testing";
+import { run, start } from "@caucus/e2e/testing";
 import type { Image } from "./image.ts";
-import { run, start } from "./programs.ts";
 
 export interface ContainerOptions {
   /** In 10.0.0.0/24 or fd00::/64, and never used before. */

@@ -9,6 +9,7 @@ import { join, relative, resolve } from "node:path";
 import { run } from "node:test";
 import { spec } from "node:test/reporters";
 import { pathToFileURL } from "node:url";
+import { runWithOnlyLoopback } from "./only-loopback.ts";
 import { withSourcePositions } from "./source-positions.ts";
 import { listFiles } from "./source-tree.ts";
 import {
@@ -28,9 +29,11 @@ const LONG_FILE_TIMEOUT_MS = 7_200_000;
  * once, those that depend on real time become unreliable.
  */
 const CONCURRENCY = Math.min(availableParallelism() + 1, 4);
-/** Long tests load their clusters fully, and some count it as a fault if a leader is lost. */
+/** Long tests and other programs load a machine fully, and some count a lost leader as a fault. */
 const LONG_CONCURRENCY = Math.min(Math.ceil(availableParallelism() / 2), 4);
 const SLOWEST_SHOWN = 10;
+/** Is set once the runner has started itself again in namespaces of its own. */
+const ISOLATED = "TESTS_ARE_ISOLATED";
 
 interface RunResult {
   readonly failed: boolean;
@@ -42,26 +45,33 @@ interface RunResult {
 async function main(): Promise<void> {
   const root = process.cwd();
   const selection = parseTestArguments(process.argv.slice(2));
+  if (selection.suite === "programs" && process.env[ISOLATED] === undefined) {
+    process.env[ISOLATED] = "true";
+    process.exitCode = runWithOnlyLoopback(process.argv);
+    return;
+  }
   const { selected, stale } = selectTestFiles(listFiles(root), selection);
   for (const path of stale) console.log(`not run, its source is gone (npm run fix): ${path}`);
   if (selected.length === 0) throw new Error("no test file matches");
 
-  if (!selection.long) {
+  const { suite } = selection;
+  if (suite !== "long") {
     preload("optimize-later.js");
     // Only long tests ask a registry, and reading these would double what a process costs to start.
     delete process.env["NODE_EXTRA_CA_CERTS"];
   }
-  const timeoutMs = selection.long ? LONG_FILE_TIMEOUT_MS : FILE_TIMEOUT_MS;
+  const timeoutMs = suite === "long" ? LONG_FILE_TIMEOUT_MS : FILE_TIMEOUT_MS;
   const ordered = longestFirst(selected, workspacesOf(root));
-  const groups = selection.long
-    ? ordered.map((path) => [path])
-    : groupFiles(ordered, (path) => readFileSync(path, "utf8"));
+  const groups =
+    suite !== "short"
+      ? ordered.map((path) => [path])
+      : groupFiles(ordered, (path) => readFileSync(path, "utf8"));
   const folder = mkdtempSync(join(tmpdir(), "caucus-tests-"));
   const result = await runFiles(
     root,
     groups.map((group, place) => entryOf(group, join(folder, `${place}.mjs`))),
     timeoutMs,
-    selection.long ? LONG_CONCURRENCY : CONCURRENCY,
+    suite === "short" ? CONCURRENCY : LONG_CONCURRENCY,
   );
   rmSync(folder, { recursive: true });
   const slowest = [...result.secondsByFile].sort((a, b) => b[1] - a[1]).slice(0, SLOWEST_SHOWN);

@@ -9,6 +9,8 @@ import {
 } from "./test-files.ts";
 
 const PATHS = [
+  "e2e/dist/programs/vault.test.js",
+  "e2e/programs/vault.test.ts",
   "packages/kv/dist/src/core/apply.js",
   "packages/kv/dist/src/core/apply.test.js",
   "packages/kv/src/core/apply.test.ts",
@@ -20,15 +22,21 @@ const PATHS = [
 ];
 
 test("all compiled tests run, except long ones and those whose source is gone", () => {
-  assert.deepEqual(selectTestFiles(PATHS, { long: false, pathParts: [] }), {
+  assert.deepEqual(selectTestFiles(PATHS, { suite: "short", pathParts: [] }), {
     selected: ["packages/kv/dist/src/core/apply.test.js", "packages/raft/dist/test/paper.test.js"],
     stale: ["packages/raft/dist/src/renamed.test.js"],
   });
 });
 
 test("long tests run when asked for, alone", () => {
-  const { selected } = selectTestFiles(PATHS, { long: true, pathParts: [] });
+  const { selected } = selectTestFiles(PATHS, { suite: "long", pathParts: [] });
   assert.deepEqual(selected, ["packages/raft/dist/test/soak.long.test.js"]);
+});
+
+test("tests of other programs run when asked for, alone", () => {
+  const { selected } = selectTestFiles(PATHS, parseTestArguments(["--programs"]));
+  assert.deepEqual(selected, ["e2e/dist/programs/vault.test.js"]);
+  assert.throws(() => parseTestArguments(["--programs", "--long"]), /second option --long/);
 });
 
 for (const part of ["packages/kv", "./packages/kv/src/core/apply.test.ts", "core/apply"]) {

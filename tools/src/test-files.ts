@@ -1,7 +1,14 @@
+/** `long` has the `*.long.test.ts` files, `programs` the others of `e2e/programs`, `short` the rest. */
+export type Suite = "short" | "long" | "programs";
+
+const SUITE_OPTIONS: ReadonlyMap<string, Suite> = new Map([
+  ["--long", "long"],
+  ["--programs", "programs"],
+]);
+
 /** The command-line arguments of `npm test`. */
 export interface TestSelection {
-  /** Whether to run the `*.long.test.ts` files instead of the others. */
-  readonly long: boolean;
+  readonly suite: Suite;
   /** Keep files whose source path contains one of these; empty keeps all. */
   readonly pathParts: readonly string[];
 }
@@ -18,6 +25,11 @@ export function sourceOf(compiled: string): string {
   return compiled.replace(/(^|\/)dist\//, "$1").replace(/\.js$/, ".ts");
 }
 
+function suiteOf(source: string): Suite {
+  if (source.endsWith(".long.test.ts")) return "long";
+  return source.startsWith("e2e/programs/") ? "programs" : "short";
+}
+
 /**
  * Selects the test files to run from `paths`, which are all files of the repository, `/`-separated.
  */
@@ -32,7 +44,7 @@ export function selectTestFiles(paths: readonly string[], selection: TestSelecti
       stale.push(path);
       continue;
     }
-    if (path.endsWith(".long.test.js") !== selection.long) continue;
+    if (suiteOf(source) !== selection.suite) continue;
     const { pathParts } = selection;
     if (pathParts.length > 0 && !pathParts.some((part) => source.includes(part))) continue;
     selected.push(path);
@@ -42,15 +54,17 @@ export function selectTestFiles(paths: readonly string[], selection: TestSelecti
 
 /** Reads the arguments of `npm test`. Throws for an unknown option and names the allowed ones. */
 export function parseTestArguments(args: readonly string[]): TestSelection {
-  const unknown = args.find((arg) => arg.startsWith("-") && arg !== "--long");
-  if (unknown !== undefined) {
-    throw new Error(`unknown option ${unknown}; use --long or parts of paths`);
+  const [option, second] = new Set(args.filter((arg) => arg.startsWith("-")));
+  const suite = option === undefined ? "short" : SUITE_OPTIONS.get(option);
+  if (suite === undefined || second !== undefined) {
+    const problem = suite === undefined ? `unknown option ${option}` : `second option ${second}`;
+    throw new Error(`${problem}; use --long or --programs, and parts of paths`);
   }
   return {
-    long: args.includes("--long"),
+    suite,
     // Accept a compiled path, or one that starts with ./, in place of the source path.
     pathParts: args
-      .filter((arg) => arg !== "--long")
+      .filter((arg) => arg !== option)
       .map((arg) => sourceOf(arg.replace(/^\.\//, ""))),
   };
 }

@@ -6,7 +6,7 @@ import { importsOf } from "./masked-source.ts";
 import { resolveRelative } from "./relative-path.ts";
 import { isPure, type Problem, type Repository, workspaceOf } from "./repository.ts";
 
-/** What each folder may import besides @caucus/base. "any" means every package under packages/. */
+/** What each folder may import besides @caucus/base. "any" means e2e and all of packages/. */
 const ARROWS: ReadonlyMap<string, readonly string[] | "any"> = new Map<
   string,
   readonly string[] | "any"
@@ -31,6 +31,7 @@ const ARROWS: ReadonlyMap<string, readonly string[] | "any"> = new Map<
     ["api", "client", "node", "registry", "server", "http", "etcd", "dns", "dashboard", "security"],
   ],
   ["packages/dashboard", ["client"]],
+  ["e2e", "any"],
   ["deploy", "any"],
   ["compat", "any"],
   ["sim", "any"],

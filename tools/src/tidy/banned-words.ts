@@ -41,12 +41,12 @@ const BANS: readonly Ban[] = [
   {
     words: /\bconsole\./g,
     isBannedIn: (path) =>
-      !/^(packages\/cli|tools|sim|bench|examples)\//.test(path) && path !== WARNS_IN_BROWSERS,
+      !/^(packages\/cli|tools|sim|bench|e2e|examples)\//.test(path) && path !== WARNS_IN_BROWSERS,
     reason: "libraries write to the Logger they are given",
   },
   {
     words: /\bprocess\.env\b/g,
-    isBannedIn: (path) => !/^(packages\/cli|tools)\//.test(path),
+    isBannedIn: (path) => !/^(packages\/cli|tools|e2e)\//.test(path),
     reason: "only packages/cli reads the environment",
   },
   {

@@ -95,7 +95,7 @@ export class Repository {
 
 /** The workspace a path belongs to (`packages/raft`, `sim`), or "" for files of the root. */
 export function workspaceOf(path: string): string {
-  return /^(packages\/[^/]+|compat|deploy|sim|bench|tools)\//.exec(path)?.[1] ?? "";
+  return /^(packages\/[^/]+|compat|deploy|e2e|sim|bench|tools)\//.exec(path)?.[1] ?? "";
 }
 
 /** `core/` and `wire/` of a protocol package decide and encode; they do no input or output. */

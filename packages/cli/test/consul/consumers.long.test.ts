@@ -1,14 +1,10 @@
 /** Programs that were written for Consul, unchanged, against an agent of a real cluster. */
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, type TestContext, test } from "node:test";
-import { compareTexts } from "@caucus/base";
-import { eventually, freePorts } from "@caucus/base/testing";
+import { after, test } from "node:test";
+import { eventually } from "@caucus/base/testing";
 import Consul from "consul";
 import {
   type CaucusProcess,
@@ -41,128 +37,6 @@ const longWaits = Promise.all(
 function needs(program: string): { skip: string | false } {
   return { skip: installed(program) === undefined && `needs ${program}` };
 }
-
-/** A server that answers with its name, or with 500 on `/health` while it is ill. */
-async function backend(t: TestContext, name: string): Promise<{ port: number; isIll: boolean }> {
-  const state = { port: 0, isIll: false };
-  const server = createServer(({ url }, answer) => {
-    answer.writeHead(state.isIll && url === "/health" ? 500 : 200).end(name);
-  });
-  t.after(() => server.close().closeAllConnections());
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  state.port = (server.address() as AddressInfo).port;
-  return state;
-}
-
-/** Registers the instances `one` and `two`, each on an agent of its own. Returns the second. */
-async function twoInstances(t: TestContext, Name: string, Tags: readonly string[]) {
-  const [one, two] = [await backend(t, "one"), await backend(t, "two")];
-  for (const [api, { port }] of [
-    [a1, one],
-    [a2, two],
-  ] as const) {
-    const Check = { HTTP: `http://127.0.0.1:${port}/health`, Interval: "200ms" };
-    await api.register({ Name, Tags, Port: port, Meta: { ver: "1" }, Check });
-  }
-  return two;
-}
-
-async function startTraefik(t: TestContext, ...flags: readonly string[]) {
-  const [port] = await freePorts(1);
-  const traefik = startProgram(installed("traefik") ?? "", [
-    ...["--global.checknewversion=false", "--global.sendanonymoususage=false"],
-    ...[
-      `--entrypoints.web.address=127.0.0.1:${port}`,
-      "--providers.providersthrottleduration=100ms",
-    ],
-    ...flags,
-  ]);
-  t.after(() => traefik[Symbol.asyncDispose]());
-  return async (...names: readonly string[]): Promise<void> => {
-    await eventually(`traffic goes to ${names.join(" and ")}`, async () => {
-      const seen = new Set<string>();
-      for (let count = 0; count < 8; count++)
-        seen.add(await (await fetch(`http://127.0.0.1:${port}/`)).text());
-      assert.deepEqual([...seen].sort(compareTexts), names, traefik.printed());
-    });
-    assert.doesNotMatch(traefik.printed(), /ERR/);
-  };
-}
-
-test(
-  "Traefik routes to two instances, leaves the one that fails, and returns to it",
-  needs("traefik"),
-  async (t) => {
-    const two = await twoInstances(t, "web", [
-      "traefik.enable=true",
-      "traefik.http.routers.web.rule=PathPrefix(`/`)",
-    ]);
-    const settings = [
-      `endpoint.address=${agent.apiAddress}`,
-      "exposedbydefault=false",
-      "watch=true",
-    ];
-    const routesTo = await startTraefik(
-      t,
-      ...settings.map((each) => `--providers.consulcatalog.${each}`),
-    );
-    await routesTo("one", "two");
-    two.isIll = true;
-    await routesTo("one");
-    two.isIll = false;
-    await routesTo("one", "two");
-  },
-);
-
-test("Traefik follows its configuration in keys", needs("traefik"), async (t) => {
-  const serve = async (name: string): Promise<unknown> =>
-    a2.ok(
-      "PUT kv/traefik/http/services/s/loadbalancer/servers/0/url",
-      `http://127.0.0.1:${(await backend(t, name)).port}`,
-    );
-  await serve("one");
-  await a2.ok("PUT kv/traefik/http/routers/r/rule", "PathPrefix(`/`)");
-  await a2.ok("PUT kv/traefik/http/routers/r/service", "s");
-  const routesTo = await startTraefik(t, `--providers.consul.endpoints=${agent.apiAddress}`);
-  await routesTo("one");
-  await serve("two");
-  await routesTo("two");
-});
-
-test("Prometheus discovers both instances, with their labels", needs("prometheus"), async (t) => {
-  await twoInstances(t, "scraped", ["blue"]);
-  const [[port], file] = [await freePorts(1), join(folder, "prometheus.yml")];
-  const discovery = {
-    server: agent.apiAddress,
-    services: ["scraped"],
-    tags: ["blue"],
-    refresh_interval: "1s",
-  };
-  await writeFile(
-    file,
-    JSON.stringify({ scrape_configs: [{ job_name: "j", consul_sd_configs: [discovery] }] }),
-  );
-  await using prometheus = startProgram(installed("prometheus") ?? "", [
-    ...[`--config.file=${file}`, `--web.listen-address=127.0.0.1:${port}`],
-    `--storage.tsdb.path=${join(folder, "tsdb")}`,
-  ]);
-  type Targets = { data: { activeTargets: { discoveredLabels: Record<string, string> }[] } };
-  await eventually("two targets", async () => {
-    const { data } = (await (
-      await fetch(`http://127.0.0.1:${port}/api/v1/targets`)
-    ).json()) as Targets;
-    const found = data.activeTargets.map(({ discoveredLabels: labels }) =>
-      ["node", "dc", "health", "tags", "service_metadata_ver"]
-        .map((name) => labels[`__meta_consul_${name}`])
-        .join(" "),
-    );
-    assert.deepEqual(
-      found.sort(compareTexts),
-      ["a1 dc1 passing ,blue, 1", "a2 dc1 passing ,blue, 1"],
-      prometheus.printed(),
-    );
-  });
-});
 
 function startConsul(line: string): CaucusProcess {
   const environment = { CONSUL_HTTP_ADDR: agent.apiAddress, CHECKPOINT_DISABLE: "1" };

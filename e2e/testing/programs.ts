@@ -40,6 +40,6 @@ export function run(program: string, ...argv: readonly string[]): Promise<string
 }
 
 export async function temporaryFolder(): Promise<AsyncDisposable & { readonly path: string }> {
-  const path = await mkdtemp(join(tmpdir(), "caucus-deploy-"));
+  const path = await mkdtemp(join(tmpdir(), "caucus-programs-"));
   return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true, force: true }) };
 }

@@ -1,0 +1,106 @@
+import assert from "node:assert/strict";
+import { chown } from "node:fs/promises";
+import { test } from "node:test";
+import { eventually, freePorts } from "@caucus/base/testing";
+import { installed } from "@caucus/cli/testing";
+import { call, START_MS_MAX, type Stage, withPrograms } from "./stage.ts";
+
+const NOBODY = 65_534;
+
+async function startNomad(stage: Stage, consul: string): Promise<string> {
+  const [http, rpc, serf] = await freePorts(3);
+  const config = await stage.write(
+    "nomad.hcl",
+    `bind_addr = "127.0.0.1"
+    data_dir = "${stage.folder}/data"
+    disable_update_check = true
+    ports { http = ${http} rpc = ${rpc} serf = ${serf} }
+    advertise { http = "127.0.0.1" rpc = "127.0.0.1" serf = "127.0.0.1" }
+    server { enabled = true bootstrap_expect = 1 }
+    client {
+      enabled = true
+      network_interface = "lo"
+      cpu_total_compute = 2000
+      options {
+        "driver.allowlist" = "raw_exec"
+        "fingerprint.denylist" = "env_aws,env_gce,env_azure,env_digitalocean,vault,cni,bridge"
+      }
+    }
+    plugin "raw_exec" { config { enabled = true } }
+    consul { address = "${consul}" }`,
+  );
+  // Without -dev, a client that starts faster than its server waits up to 30 s before it tries again.
+  const argv = ["agent", "-dev", "-log-level=info", "-config", config];
+  if (process.getuid?.() === 0) {
+    // As root, Nomad would make control groups and mounts on the machine.
+    for (const path of [stage.folder, config]) await chown(path, NOBODY, NOBODY);
+    const user = [`--reuid=${NOBODY}`, `--regid=${NOBODY}`, "--clear-groups"];
+    stage.start("setpriv", [...user, `${installed("nomad")}`, ...argv]);
+  } else stage.start("nomad", argv);
+  const api = `127.0.0.1:${http}/v1`;
+  await eventually(
+    "Nomad's client is ready",
+    async () => (await call<{ Status: string }[]>(`GET ${api}/nodes`))[0]?.Status === "ready",
+    START_MS_MAX,
+  );
+  return api;
+}
+
+test(
+  "Nomad deploys a job with a service and a check, and removes them with it",
+  withPrograms(["nomad"], async (stage) => {
+    const { http } = await stage.startCaucus();
+    // The task only sleeps. This server stands at its port, and answers its check.
+    const { port } = await stage.startBackend("web");
+    const nomad = await startNomad(stage, http);
+    const job = await call(`POST ${nomad}/jobs/parse`, {
+      JobHCL: `job "web" {
+      group "web" {
+        update { min_healthy_time = "1s" }
+        network {
+          port "http" { static = ${port} }
+        }
+        service {
+          name = "web"
+          port = "http"
+          check {
+            type = "http"
+            path = "/health"
+            interval = "1s"
+            timeout = "10s"
+          }
+        }
+        task "web" {
+          driver = "raw_exec"
+          config {
+            command = "/bin/sleep"
+            args = ["600"]
+          }
+        }
+      }
+    }`,
+    });
+    await call(`POST ${nomad}/jobs`, { Job: job });
+    // A deployment succeeds only when Nomad has read from Caucus that the check passes.
+    await eventually(
+      "the deployment succeeds",
+      async () =>
+        assert.equal(
+          (await call<{ Status: string }>(`GET ${nomad}/job/web/deployment`)).Status,
+          "successful",
+        ),
+      START_MS_MAX,
+    );
+    const instances = async () => {
+      type Instance = { port: number; checks: { type: string; status: string }[] };
+      const web = await call<{ instances: Instance[] }>(`GET ${http}/api/services/web`);
+      return web.instances.map((each) => [
+        each.port,
+        ...each.checks.map(({ status, type }) => `${type} ${status}`),
+      ]);
+    };
+    assert.deepEqual(await instances(), [[port, "http passing"]]);
+    await call(`DELETE ${nomad}/job/web`);
+    await eventually("the instance is gone", async () => (await instances()).length === 0);
+  }),
+);
