@@ -94,6 +94,46 @@ test("the registry needs level 9, and so does a role that names it", () => {
   assert.throws(() => secured.role("r", [grant("web", "discover")]), /state-level/);
 });
 
+test("V18: from level 10 on, the id of a check has one holder on its node", () => {
+  const checks = [ttl("c")];
+  const ofNode = { kind: "set-check", node: "a", id: "", service: "" } as const;
+  for (const [level, expected] of [
+    [9, /^ok/],
+    [10, /"[cn]" is taken/],
+  ] as const) {
+    const secured = new SecuredState(level);
+    const run = (command: RegistryCommand) => secured.outcome(ROOT, command);
+    for (const command of [
+      claim("a"),
+      claim("b"),
+      ...Array.from({ length: 40 }, (_, at) => register("a", `i${at}`, "c")),
+      register("a", "w", "web", { checks }),
+      register("a", "w", "web", { checks, port: 81 }),
+      { ...register("a", "w", "db", { checks }), replaces: "web" },
+      register("b", "x", "web", { checks }),
+      { ...ofNode, checkId: "n", check: ttl("n") },
+    ]) {
+      assert.equal(run(command), "ok");
+    }
+    assert.match(run(register("a", "x", "web", { checks })), expected);
+    assert.match(run(register("a", "y", "web", { checks: [ttl("n")] })), expected);
+    assert.match(run({ ...ofNode, checkId: "c", check: ttl("c") }), expected);
+  }
+});
+
+test("a node with an underscore needs level 10", () => {
+  const external = claim("rds_prod", 0, "", "");
+  assert.match(new SecuredState(9).outcome(ROOT, external), /^state-level/);
+  assert.equal(new SecuredState(10).outcome(ROOT, external), "ok");
+});
+
+test("a check that follows redirects is stored at level 9, and others stay without", () => {
+  const http = { type: "http", target: "http://web/", method: "GET", timeoutMs: 1 } as const;
+  const checks = [ttl("a", { ...http, followsRedirects: true }), ttl("b", http)];
+  const { state } = registry(claim("a"), register("a", "w", "web", { checks }));
+  assert.deepEqual(readInstance(state, "a", "w")?.checks, checks);
+});
+
 test("bad registrations are refused with the cause, and change nothing", () => {
   const { head, run } = registry(claim("a"));
   const cases: [Partial<Registration>, RegExp][] = [

@@ -22,6 +22,10 @@ const REGISTRY_ROLE: NewerContent = {
   what: "a role with rights to the service registry",
   level: STATE_LEVEL.registry,
 };
+const UNDERSCORED_NODE: NewerContent = {
+  what: "a node with an underscore in its name",
+  level: STATE_LEVEL.underscoredNodes,
+};
 
 /** K115: such a command gets the format of that level, so that no older build tries to decode it. */
 export function newerContentOf(command: Command): NewerContent | undefined {
@@ -35,7 +39,25 @@ export function newerContentOf(command: Command): NewerContent | undefined {
       record.grants.some(({ verbs }) => verbs.some(isServiceVerb));
     return isOfRegistry ? REGISTRY_ROLE : undefined;
   }
+  if (registryNodeOf(command)?.includes("_")) return UNDERSCORED_NODE;
   return hasLargeValue(command) ? LARGE_VALUE : undefined;
+}
+
+function registryNodeOf(command: Command): string | undefined {
+  switch (command.kind) {
+    case "claim-node":
+      return command.definition.name;
+    case "register-instance":
+    case "deregister-instance":
+    case "set-maintenance":
+    case "set-check":
+    case "mark-node":
+    case "remove-node":
+    case "report-checks":
+      return command.node;
+    default:
+      return undefined;
+  }
 }
 
 function hasLargeValue(part: Command | KeyOperation): boolean {

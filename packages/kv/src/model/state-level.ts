@@ -34,6 +34,9 @@ export const STATE_LEVEL = {
   registry: 9,
   /** 0.4.0: the state has the addresses at which members serve the etcd API. */
   clientAddresses: 10,
+  /** Also 0.4.0: ids of checks are decided at apply (V18), and names of nodes may have underscores. */
+  uniqueCheckIds: 10,
+  underscoredNodes: 10,
 } as const;
 
 /** The newest state level that this build knows. */

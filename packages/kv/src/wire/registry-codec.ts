@@ -56,7 +56,9 @@ const PAIRS: Field<Pairs> = shortList<Pairs[number]>({
   read: (reader) => [reader.string(), reader.string()],
 });
 
-const DEFINITION: Fields<CheckDefinition> = {
+type Stored<Whole> = Omit<Whole, "followsRedirects">;
+
+const DEFINITION: Fields<Stored<CheckDefinition>> = {
   ...{ id: TEXT, name: TEXT, notes: TEXT, type: oneOf("type", CHECK_TYPES), target: TEXT },
   ...{ intervalMs: VARINT, timeoutMs: VARINT, method: TEXT, headers: PAIRS, body: TEXT },
   ...{ usesTls: BOOLEAN, skipsVerification: BOOLEAN, serverName: TEXT },
@@ -65,8 +67,28 @@ const DEFINITION: Fields<CheckDefinition> = {
 };
 const RESULT: Fields<CheckResult> = { status: oneOf("status", CHECK_STATUSES), output: TEXT };
 
-export const CHECK_DEFINITION: Field<CheckDefinition> = struct(DEFINITION);
-export const CHECK: Field<Check> = struct<Check>({ ...DEFINITION, ...RESULT });
+/**
+ * An HTTP check has its TLS in the URL, so that byte says whether it follows redirects. Nodes of 0.3.0
+ * keep the byte and pass over it, so they can read such a check at any state level.
+ */
+function withRedirects<Whole extends CheckDefinition>(stored: Field<Stored<Whole>>): Field<Whole> {
+  return {
+    write(writer, check) {
+      const usesTls = check.type === "http" ? check.followsRedirects === true : check.usesTls;
+      stored.write(writer, usesTls === check.usesTls ? check : { ...check, usesTls });
+    },
+    read(reader) {
+      const check = stored.read(reader) as Whole;
+      if (check.type !== "http" || !check.usesTls) return check;
+      return { ...check, usesTls: false, followsRedirects: true };
+    },
+  };
+}
+
+export const CHECK_DEFINITION: Field<CheckDefinition> = withRedirects(struct(DEFINITION));
+export const CHECK: Field<Check> = withRedirects<Check>(
+  struct<Stored<Check>>({ ...DEFINITION, ...RESULT }),
+);
 export const CHECKS: Field<readonly Check[]> = shortList(CHECK);
 
 const OF_REGISTRATION: Fields<Registration> = {

@@ -1,5 +1,5 @@
 /** The commands of clients: on instances, and on the checks and the maintenance of instances and nodes. */
-import { encodeUtf8 } from "@caucus/base";
+import { encodeUtf8, type Steps } from "@caucus/base";
 import type {
   DeregisterInstance,
   RegisterInstance,
@@ -30,6 +30,7 @@ import {
 import { onKeys, type RequiredPermission } from "../auth/required-permission.ts";
 import { type CommandFamily, type Executed, refused } from "../command-type.ts";
 import type { PendingState } from "../pending-state.ts";
+import { takenIdProblem } from "./check-ids.ts";
 import { type Happening, RegistryChanges } from "./registry-changes.ts";
 import { isSame, readInstance, readRegistryNode } from "./registry-records.ts";
 import {
@@ -140,11 +141,11 @@ function mergeChecks(
   return [...kept, ...given.filter(({ id }) => !before.some((old) => old.id === id))];
 }
 
-function register(
+function* register(
   state: PendingState,
   counters: StateCounters,
   command: RegisterInstance,
-): Executed {
+): Steps<Executed> {
   const { node, registration, replaces } = command;
   const { id, service } = registration;
   const owner = readRegistryNode(state, node);
@@ -155,7 +156,9 @@ function register(
     return refused(counters, "invalid", `the id ${quoted(id)} belongs to another service`);
   }
   const merged = mergeRegistration(before, command);
-  const problem = registrationProblem(merged);
+  const problem =
+    registrationProblem(merged) ??
+    (yield* takenIdProblem(state, counters, node, found?.checks ?? [], merged.checks));
   if (problem !== undefined) return refused(counters, "invalid", problem);
   const changes = new RegistryChanges(state, counters);
   if (before !== undefined && isSame(REGISTRATION, before, merged)) return changes.finish();
@@ -177,7 +180,11 @@ function register(
   return changes.finish();
 }
 
-function setCheck(state: PendingState, counters: StateCounters, command: SetCheck): Executed {
+function* setCheck(
+  state: PendingState,
+  counters: StateCounters,
+  command: SetCheck,
+): Steps<Executed> {
   const { check, checkId } = command;
   const changes = new RegistryChanges(state, counters);
   const found = readSubject(state, command);
@@ -187,7 +194,9 @@ function setCheck(state: PendingState, counters: StateCounters, command: SetChec
       ? found.checks.filter(({ id }) => id !== checkId)
       : mergeChecks(found.checks, [check], true);
   if (isSame(CHECKS, checks, found.checks)) return changes.finish();
-  const problem = "id" in found ? registrationProblem({ ...found, checks }) : checksProblem(checks);
+  const problem =
+    ("id" in found ? registrationProblem({ ...found, checks }) : checksProblem(checks)) ??
+    (yield* takenIdProblem(state, counters, command.node, found.checks, checks));
   if (problem !== undefined) return refused(counters, "invalid", problem);
   const reason = `check ${checkId} was ${check === undefined ? "removed" : "set"}`;
   put(changes, { ...found, checks }, { type: "changed", reason, reach: "health" });

@@ -1,6 +1,5 @@
 /** The commands of nodes, and of the leader about them. K123: each holds only for what its author saw. */
 import type { Steps } from "@caucus/base";
-import { keyAfter, prefixEnd } from "../../model/key-range.ts";
 import type {
   CheckReport,
   ClaimNode,
@@ -31,7 +30,7 @@ import type { PendingState } from "../pending-state.ts";
 import { firstOf, numberProblem } from "../validate-fields.ts";
 import { onService, put } from "./instance-commands.ts";
 import { type Happening, RegistryChanges } from "./registry-changes.ts";
-import { instanceKey, isSame, readInstance, readRegistryNode } from "./registry-records.ts";
+import { instanceRowsOf, isSame, readInstance, readRegistryNode } from "./registry-records.ts";
 import {
   nodeNameProblem,
   nodeProblem,
@@ -40,7 +39,6 @@ import {
 } from "./validate-registry.ts";
 
 const OF_NODE = { level: STATE_LEVEL.registry, isStandalone: true, needsDiskSpace: false } as const;
-const SCANNED_MAX = 32;
 
 export const NODE_COMMANDS: CommandFamily<ClaimNode | MarkNode | RemoveNode | ReportChecks> = {
   "claim-node": {
@@ -172,15 +170,9 @@ function* remove(
   const changes = new RegistryChanges(state, counters);
   const version = readRegistryNode(state, node)?.version;
   if (version === undefined || (ifVersion !== 0 && version !== ifVersion)) return changes.finish();
-  const to = prefixEnd(instanceKey(node, ""));
-  for (let from: Uint8Array | undefined = instanceKey(node, ""); from !== undefined; ) {
-    const rows = state.scan({ from, to, limit: SCANNED_MAX });
-    for (const { key, value } of rows) {
-      changes.removeInstance(INSTANCE_RECORD.decode(value), reason);
-      yield 8 * heldBytes(key, value);
-    }
-    const last = rows[SCANNED_MAX - 1];
-    from = last && keyAfter(last.key);
+  for (const { key, value } of instanceRowsOf(state, node)) {
+    changes.removeInstance(INSTANCE_RECORD.decode(value), reason);
+    yield 8 * heldBytes(key, value);
   }
   changes.removeNode(node, reason);
   return changes.finish();

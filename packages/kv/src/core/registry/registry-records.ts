@@ -1,7 +1,7 @@
 /** Reads the records of the registry. Every function throws DecodeError for a damaged one. */
 import { ByteWriter, DecodeError, latin1, utf8At } from "@caucus/base";
 import { parseRegistryKey, registryKey } from "../../model/key-layout.ts";
-import { compareBytes } from "../../model/key-range.ts";
+import { compareBytes, keyAfter, prefixEnd } from "../../model/key-range.ts";
 import {
   EMPTY_REGISTRY,
   type Instance,
@@ -20,6 +20,9 @@ import {
   NAME_RECORD,
   REGISTRY_NODE_RECORD,
 } from "../../wire/registry-codec.ts";
+import type { PendingState } from "../pending-state.ts";
+
+const SCANNED_MAX = 32;
 
 export const HEAD_KEY: Uint8Array = registryKey("head", "");
 const HEAD_TEXT: string = latin1(HEAD_KEY);
@@ -51,6 +54,20 @@ export function readRegistryNode(reader: PointReader, name: string): RegistryNod
 export function readInstance(reader: PointReader, node: string, id: string): Instance | undefined {
   const bytes = reader.get(instanceKey(node, id));
   return bytes && INSTANCE_RECORD.decode(bytes);
+}
+
+/** The encoded instances of a node. They are read a few at a time, and may be deleted meanwhile. */
+export function* instanceRowsOf(
+  state: PendingState,
+  node: string,
+): Generator<{ readonly key: Uint8Array; readonly value: Uint8Array }> {
+  const to = prefixEnd(instanceKey(node, ""));
+  for (let from: Uint8Array | undefined = instanceKey(node, ""); from !== undefined; ) {
+    const rows = state.scan({ from, to, limit: SCANNED_MAX });
+    yield* rows;
+    const last = rows[SCANNED_MAX - 1];
+    from = last && keyAfter(last.key);
+  }
 }
 
 export function readServiceName(reader: PointReader, name: string): ServiceName | undefined {

@@ -14,18 +14,18 @@ import { bytesOf } from "./registry-records.ts";
 
 type Problem = string | undefined;
 
-const INTERVAL_MS_MIN = 100;
+export const INTERVAL_MS_MIN = 100;
 /** A timer can't wait for much longer. */
-const TIME_MS_MAX: number = 14 * 24 * 3_600_000;
+export const TIME_MS_MAX: number = 14 * 24 * 3_600_000;
 const REMOVE_AFTER_MS_MIN = 60_000;
-const LABEL = "[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?";
+const LABEL = "[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?";
 const NODE_NAME = new RegExp(`^${LABEL}(?:\\.${LABEL})*$`);
 const HOST_NAME = /^[\w-]{1,63}(\.[\w-]{1,63})*\.?$/;
 const HTTP_TOKEN = /^[\w!#$%&'*+.^`|~-]+$/;
 
 export function nodeNameProblem(name: string): Problem {
   if (name.length <= 128 && NODE_NAME.test(name)) return undefined;
-  return `the name of a node must be up to 128 characters of DNS labels: lower-case letters, digits and inner hyphens, not ${quoted(name)}`;
+  return `the name of a node must be up to 128 characters of DNS labels: lower-case letters, digits, underscores and inner hyphens, not ${quoted(name)}`;
 }
 
 export function subjectProblem({ id, node, service }: Subject): Problem {

@@ -47,6 +47,8 @@ export interface CheckDefinition {
   readonly body: string;
   /** For `tcp` and `grpc`. */
   readonly usesTls: boolean;
+  /** For `http`. Absent means false. */
+  readonly followsRedirects?: boolean;
   readonly skipsVerification: boolean;
   readonly serverName: string;
   /** So many results in a row change the status. 0 counts as 1. */
