@@ -8,6 +8,7 @@ import {
   registrationProblem,
 } from "@caucus/kv/registry";
 import type { Caller, GossipService, ServiceInfo } from "@caucus/node";
+import { addressRule } from "./core/address-rule.ts";
 import { ANNOUNCED_ID, announcedMeta } from "./core/announced.ts";
 import { newRegistration, nodeNameOf } from "./core/definitions.ts";
 import { allows } from "./core/grants.ts";
@@ -17,6 +18,8 @@ import type { ClusterLink, RegistryUser, Witness } from "./driver/ports.ts";
 import { Registry } from "./driver/registry.ts";
 import type { FeedingNode } from "./member/member-feed.ts";
 import { RegistrySource } from "./member/registry-source.ts";
+import type { AuthorityPaths } from "./probes/authorities.ts";
+import { Dialer } from "./probes/dialer.ts";
 import { createProbe } from "./probes/probe.ts";
 
 export interface RegistryOptions {
@@ -24,7 +27,11 @@ export interface RegistryOptions {
   readonly nodeMeta?: Pairs | undefined;
   /** Instances of this node. Default none. */
   readonly services?: readonly Registration[] | undefined;
-  /** Whether checks may go to link-local addresses. Default false. */
+  /** The only IP addresses and networks, such as `10.0.0.0/8`, to which checks may go. Default all. */
+  readonly checkNetworks?: readonly string[] | undefined;
+  /** Where checks find certificate authorities. Default the usual places of the system. */
+  readonly authorityPaths?: AuthorityPaths | undefined;
+  /** Whether checks may go to link-local addresses and metadata services. Default false. */
   readonly allowsLinkLocal?: boolean | undefined;
   /** Whether `stop` removes the node with its instances. Default false: it announces a restart. */
   readonly leavesOnStop?: boolean | undefined;
@@ -73,13 +80,13 @@ export function startRegistry(
   ];
   const problem = problems.find((each) => each !== undefined);
   if (problem !== undefined) throw new CaucusError("invalid_argument", problem);
+  const rule = addressRule(options.checkNetworks ?? [], allowsLinkLocal);
   const source = home.kind === "member" ? new RegistrySource(home.node) : undefined;
   const link: ClusterLink = home.kind === "agent" ? home.link : (source as RegistrySource).link;
   const own =
     home.kind === "member"
       ? instanceAt(MEMBERS, MEMBERS, home.node.service.status().apiAddress)
       : [];
-  const ended = new AbortController();
   const registry = new Registry({
     ...{ definition, link, logger, leadership: source?.leadership, timers: SYSTEM_TIMERS },
     declared: declaredBy(gossip, [
@@ -87,7 +94,7 @@ export function startRegistry(
       ...services.map((each) => ({ ...each, isDeclared: true })),
     ]),
     witness: witnessOf(gossip),
-    probe: createProbe({ allowsLinkLocal, signal: ended.signal }),
+    probe: createProbe(new Dialer(rule, options.authorityPaths ?? {})),
   });
   const users =
     home.kind === "agent"
@@ -105,9 +112,7 @@ export function startRegistry(
       return grants && allows(grants, "discover", service);
     },
     async stop() {
-      const stopped = registry.stop(leavesOnStop);
-      ended.abort();
-      await stopped;
+      await registry.stop(leavesOnStop);
       source?.feed.close();
       if (home.kind === "agent") home.link.close();
     },

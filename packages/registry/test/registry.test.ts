@@ -210,7 +210,7 @@ test("V7: without a member, gossip takes failed and dead instances out, but not 
   assert.equal(available(a1), "a1,a2,a3,a4");
 });
 
-test("V11: the later of two namesakes keeps the name for as long as it lives", async () => {
+test("V11: the later of two namesakes at one address keeps the name for as long as it lives", async () => {
   const { a1, world } = await withAgents(1);
   const later = world.start("a1");
   await world.pass(1_000);
@@ -224,6 +224,68 @@ test("V11: the later of two namesakes keeps the name for as long as it lives", a
   later.halt();
   await world.pass(17_000);
   await world.finish(world.writes(a1).heartbeat("web", "c", PASS));
+});
+
+test("V11: a namesake elsewhere says why it waits, changes nothing, and gets the name of a holder that is down", async () => {
+  const world = new SmallWorld();
+  const declared = [newRegistration({ service: "db", isDeclared: true })];
+  const holder = world.start("a1", declared);
+  await world.pass(1_000);
+  const before = world.entries;
+  const clone = world.start("a1", [], [], "10.0.0.2");
+  await world.pass(20_000);
+  const why = /the node at 10.0.0.1 has the name a1 .* this one at 10.0.0.2 waits/;
+  assert.match(clone.warnings().join(), why);
+  assert.deepEqual(world.warned, clone.warnings());
+  const writes = world.writes(clone);
+  await assert.rejects(writes.register(web()), why);
+  await assert.rejects(writes.deregister({ node: "a1", id: "db" }), why);
+  await assert.rejects(writes.removeNode("a1"), why);
+  assert.equal(world.entries, before);
+  const where = () => [
+    world.leader.catalog().node("a1")?.address,
+    world.leader.catalog().serviceNames(),
+  ];
+  await world.finish(holder.stop());
+  await world.pass(25_000);
+  const again = world.start("a1", declared);
+  await world.pass(10_000);
+  assert.deepEqual(where(), ["10.0.0.1", ["db"]]);
+  again.halt();
+  await world.pass(17_000);
+  assert.deepEqual([where(), clone.warnings()], [["10.0.0.2", []], []]);
+});
+
+test("V18: of two registrations at once with one id of a check, one gets a conflict", async () => {
+  const { a1, world } = await withAgents(1);
+  const { checks } = web({ id: "same" });
+  const both = ["x", "y"].map((service) =>
+    world.writes(a1).register(newRegistration({ service, checks })),
+  );
+  const outcomes = await world.finish(Promise.allSettled(both));
+  assert.deepEqual(
+    outcomes.map((each) => (each.status === "rejected" ? each.reason.code : "ok")),
+    ["ok", "conflict"],
+  );
+});
+
+test("V17: an overdue check is counted and logged, and the probe of a removed one is ended", async () => {
+  const { a1, world } = await withAgents(1);
+  const signals: (AbortSignal | undefined)[] = [];
+  world.probe = (_check, signal) => new Promise(() => signals.push(signal));
+  await world.finish(
+    world.writes(a1).register(web({ type: "tcp", target: "db:1", timeoutMs: 5_000 })),
+  );
+  await world.pass(6_000);
+  assert.deepEqual([a1.stats().overdueChecks, world.warned], [0, []]);
+  await world.pass(20_000);
+  assert.deepEqual(
+    [a1.stats().overdueChecks, world.warned.length, signals[0]?.aborted],
+    [1, 1, false],
+  );
+  assert.match(world.warned.join(), /checks are overdue.*"c"/);
+  await world.finish(world.writes(a1).deregister({ id: "web" }));
+  assert.deepEqual([a1.stats().overdueChecks, signals[0]?.aborted], [0, true]);
 });
 
 test("V13: a node without a copy refuses reads, and registers what it declares once it has one", async () => {

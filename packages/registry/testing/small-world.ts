@@ -5,7 +5,7 @@ import { CaucusError, silentLogger } from "@caucus/base";
 import { applyEnvelope, type Command, encodeEnvelope, PendingState } from "@caucus/kv";
 import { type Pairs, type Registration, readFeedPage, readRegistryHead } from "@caucus/kv/registry";
 import type { Rumour } from "../src/core/suspicions.ts";
-import type { ClusterLink, Timers } from "../src/driver/ports.ts";
+import type { ClusterLink, Probe, Timers } from "../src/driver/ports.ts";
 import { Registry } from "../src/driver/registry.ts";
 
 export class SmallWorld {
@@ -15,6 +15,9 @@ export class SmallWorld {
   readonly cutOff: Set<string> = new Set();
   readonly leader: Registry;
   readonly timers: Timers;
+  /** What the nodes have logged as warnings. */
+  readonly warned: string[] = [];
+  probe: Probe = async () => ({ status: "passing", output: "" });
   term = 1;
   entries = 0;
   #nowMs = 0;
@@ -25,7 +28,7 @@ export class SmallWorld {
 
   constructor() {
     for (const kind of ["report-state-level", "raise-state-level"] as const) {
-      this.write({ kind, level: 9, members: ["a"] });
+      this.write({ kind, level: 10, members: ["a"] });
     }
     this.timers = {
       nowMs: () => this.#nowMs,
@@ -43,6 +46,8 @@ export class SmallWorld {
 
   write(command: Command): number {
     const outcome = applyEnvelope(this.state, encodeEnvelope({ command, session: undefined }));
+    if (outcome.kind === "applied" && outcome.result.kind === "refused")
+      throw new CaucusError("invalid_argument", outcome.result.message);
     assert.ok(
       outcome.kind === "applied" && outcome.result.kind === "done",
       JSON.stringify(outcome),
@@ -52,7 +57,12 @@ export class SmallWorld {
     return outcome.result.count;
   }
 
-  start(name: string, declared: readonly Registration[] = [], meta: Pairs = []): Registry {
+  start(
+    name: string,
+    declared: readonly Registration[] = [],
+    meta: Pairs = [],
+    address = "10.0.0.1",
+  ): Registry {
     this.rumours.set(name, { name, state: "live", failing: "" });
     const leadership = {
       ...{ term: () => this.term, dateMs: () => 1e12 + this.#nowMs },
@@ -64,7 +74,7 @@ export class SmallWorld {
     return new Registry({
       definition: {
         name,
-        address: "10.0.0.1",
+        address,
         meta,
         gossipName: name,
         session: `${++this.#sessions}`,
@@ -73,10 +83,10 @@ export class SmallWorld {
         declared: () => declared,
         link: this.#link(name),
         timers: this.timers,
-        logger: silentLogger,
+        logger: { ...silentLogger, warn: (message) => void this.warned.push(message) },
       },
       leadership: name === "leader" ? leadership : undefined,
-      probe: async () => ({ status: "passing", output: "" }),
+      probe: (check, signal) => this.probe(check, signal),
       witness: {
         rumours: () => [...this.rumours.values()],
         tell: (failing) => this.rumours.set(name, { name, state: "live", failing }),

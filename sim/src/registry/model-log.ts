@@ -15,8 +15,8 @@ export class Replica {
   #waiting: (() => void)[] = [];
 
   constructor() {
-    this.apply({ kind: "report-state-level", level: 9, members: ["a"] });
-    this.apply({ kind: "raise-state-level", level: 9, members: ["a"] });
+    this.apply({ kind: "report-state-level", level: 10, members: ["a"] });
+    this.apply({ kind: "raise-state-level", level: 10, members: ["a"] });
   }
 
   get index(): number {

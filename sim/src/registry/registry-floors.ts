@@ -8,6 +8,7 @@ export const REGISTRY_FLOORS = {
   "leader changed": 100,
   "lagging member": 100,
   "false gossip": 100,
+  namesake: 20,
   "mass silence": 20,
   "late write": 100,
   "lost answer": 100,

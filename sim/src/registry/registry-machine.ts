@@ -1,14 +1,15 @@
 /** A machine with the real registry of a node, and the health of the services that run beside it. */
 import { silentLogger } from "@caucus/base";
-import { newRegistration, type RegistryUser } from "@caucus/registry";
+import { newRegistration, type Registration, type RegistryUser } from "@caucus/registry";
 import { type Leadership, Registry, type Rumour } from "@caucus/registry/simulation";
 import type { ModelLog } from "./model-log.ts";
-import { MEMBERS, type RegistryWorld } from "./registry-world.ts";
+import { MEMBERS, NAMESAKE, type RegistryWorld } from "./registry-world.ts";
 import { virtualLink } from "./virtual-link.ts";
 
 /** After this silence, gossip calls a node dead. */
 const GOSSIP_MS = 4_000;
 const DATE_ORIGIN_MS = 1e12;
+const NOTHING: readonly Registration[] = [];
 
 export interface Site {
   readonly log: ModelLog;
@@ -45,6 +46,7 @@ export class RegistryMachine {
   #end: { readonly atMs: number; readonly isAnnounced: boolean } | undefined;
   #failing = "";
   #lives = 0;
+  #namesakes = 0;
 
   constructor(world: RegistryWorld, site: Site, number: number) {
     this.#world = world;
@@ -123,6 +125,44 @@ export class RegistryMachine {
     const user = { require: async () => {}, rights: async () => () => true, write: link.write };
     this.process = { registry, user, after, hear: (nodes) => hear(nodes) };
     site.started(this, this.process);
+  }
+
+  /** Starts a process with this name at another address. Returns what kills it. */
+  startNamesake(): () => void {
+    const [world, { name }] = [this.#world, this];
+    const { dice, scheduler } = world;
+    let isKilled = false;
+    const after: RegistryProcess["after"] = (ms, event) => {
+      const timer = scheduler.after(ms, () => isKilled || event());
+      return () => timer.cancel();
+    };
+    const count = ++this.#namesakes;
+    new Registry({
+      definition: {
+        name,
+        address: `10.1.${count}.1`,
+        meta: [],
+        gossipName: name,
+        session: `${NAMESAKE}${count}`,
+      },
+      declared: () => NOTHING,
+      link: virtualLink({
+        world,
+        log: this.#site.log,
+        member: undefined,
+        after,
+        isReachable: () => true,
+        hear: (node) => this.#tell(node),
+      }),
+      logger: silentLogger,
+      leadership: undefined,
+      timers: { after, nowMs: () => scheduler.nowMs, random: () => dice.next() },
+      probe: async () => ({ status: "passing", output: "" }),
+      witness: { rumours: () => [], tell: () => {} },
+    });
+    return () => {
+      isKilled = true;
+    };
   }
 
   /** `isAnnounced`: by SIGTERM, and not by a crash. */

@@ -107,6 +107,10 @@ export const REGISTRY_MUTANTS: readonly Mutant[] = [
     registry("driver/own-node", "!isDeclared || declared", "true || declared"),
   ),
   mutant(
+    "namesake elsewhere takes the name at once",
+    registry("driver/own-node", "node.address !== address &&", "false &&"),
+  ),
+  mutant(
     "gossip takes out the last instances",
     registry("core/suspicions", "trusted.length === 0 ? healthy : trusted", "trusted"),
   ),

@@ -68,6 +68,7 @@ export class RegistryNemesis {
         return () => {};
       },
       "cut off": (machine) => (machine.number < MEMBERS ? undefined : cutting([machine])),
+      namesake: (machine) => (machine.number < MEMBERS ? undefined : machine.startNamesake()),
       "mass silence": () => cutting(machines.slice(MEMBERS)),
       "quorum lost": (_machine, forMs) => {
         if (forMs > 40_000) return undefined;

@@ -3,7 +3,7 @@
  * outage of all members. Nodes use promises, so a turn of the real event loop follows each event.
  */
 import { setImmediate } from "node:timers/promises";
-import { type RegistryCommand, readRegistryEvent } from "@caucus/kv/registry";
+import { type RegistryCommand, readRegistryEvent, readRegistryNode } from "@caucus/kv/registry";
 import { Counters } from "../kernel/counters.ts";
 import { Dice } from "../kernel/dice.ts";
 import { Scheduler } from "../kernel/scheduler.ts";
@@ -13,6 +13,7 @@ import type { Report, Violation } from "../kernel/violation.ts";
 import { CopiesAreStates } from "./checkers/copies-are-states.ts";
 import { FairVerdicts } from "./checkers/fair-verdicts.ts";
 import { checkGossipOnlyTakes } from "./checkers/gossip-only-takes.ts";
+import { NamesStay } from "./checkers/names-stay.ts";
 import { NoLateEffect } from "./checkers/no-late-effect.ts";
 import { ModelLog } from "./model-log.ts";
 import { PROBE_EVERY_MS, RegistryClients } from "./registry-clients.ts";
@@ -40,6 +41,7 @@ class RegistrySimulation implements Site {
   readonly #copies = new CopiesAreStates(this.#reportOf("copies are states"));
   readonly #verdicts = new FairVerdicts(this.#reportOf("fair verdicts"));
   readonly #late = new NoLateEffect(this.#reportOf("no late effect"));
+  readonly #names = new NamesStay(this.#reportOf("names stay"));
   #violation: Violation | undefined;
   #index = 1;
 
@@ -142,6 +144,8 @@ class RegistrySimulation implements Site {
     );
     this.#index = index;
     this.#copies.committed(state);
+    const name = command.kind === "claim-node" ? command.definition.name : command.node;
+    this.#names.committed(name, readRegistryNode(state, name));
     this.#late.executed(command, (node, id) =>
       events.some((event) => event?.node === node && event.id === id),
     );

@@ -7,6 +7,8 @@ import type { RegistryCount } from "./registry-floors.ts";
 export const SERVICES: readonly string[] = ["web", "db", "cache"];
 /** The first machines are the members. */
 export const MEMBERS = 3;
+/** Begins the session of a process that has the name of a machine, but another address. */
+export const NAMESAKE = "namesake-";
 
 /** What all parts of one run share. */
 export interface RegistryWorld {

@@ -23,7 +23,8 @@ export function startAgentRegistry(
     );
   }
   if (security !== undefined && tokenFile === undefined) {
-    const isAsked = Object.values(options).some((value) =>
+    // The authorities come from the environment, so they ask for nothing.
+    const isAsked = Object.values({ ...options, authorityPaths: undefined }).some((value) =>
       Array.isArray(value) ? value.length > 0 : value,
     );
     if (!isAsked) return undefined;

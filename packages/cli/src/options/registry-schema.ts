@@ -9,6 +9,7 @@ export interface RegistryFlags {
   readonly agentTokenFile: string | undefined;
   readonly leaveOnStop: boolean;
   readonly checkLinkLocal: boolean;
+  readonly checkNetworks: readonly string[];
 }
 
 export const REGISTRY_SCHEMA: OptionSchema<RegistryFlags> = {
@@ -29,7 +30,12 @@ export const REGISTRY_SCHEMA: OptionSchema<RegistryFlags> = {
   },
   checkLinkLocal: {
     type: "flag",
-    doc: "Let checks go to link-local addresses. The metadata services of clouds have those, and whoever registers a check can read its output.",
+    doc: "Let checks go to link-local addresses, and to the known metadata services of clouds. Whoever registers a check can send requests to its target.",
+  },
+  checkNetworks: {
+    type: "text-list",
+    placeholder: "NETWORK",
+    doc: "The only IP addresses and networks to which this node's checks may connect, such as 10.0.0.0/8,127.0.0.1. Without it, all are allowed.",
   },
 };
 
@@ -42,11 +48,16 @@ export function registrySettings(flags: RegistryFlags): RegistrySettings {
     const [key = "", ...value] = text.split("=");
     return [key, value.join("=")] as const;
   });
+  const { NODE_EXTRA_CA_CERTS, SSL_CERT_DIR, SSL_CERT_FILE } = process.env;
   return {
     nodeMeta: [...new Map(nodeMeta)],
     services: declaredServices(flags.services),
     tokenFile: flags.agentTokenFile,
     leavesOnStop: flags.leaveOnStop,
     allowsLinkLocal: flags.checkLinkLocal,
+    checkNetworks: flags.checkNetworks.flatMap((text) =>
+      text.split(",").map((each) => each.trim()),
+    ),
+    authorityPaths: { NODE_EXTRA_CA_CERTS, SSL_CERT_DIR, SSL_CERT_FILE },
   };
 }

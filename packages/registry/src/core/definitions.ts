@@ -1,5 +1,5 @@
 /** The defaults of registrations and checks, which all surfaces share. */
-import { encodeUtf8, parseIp } from "@caucus/base";
+import { encodeUtf8 } from "@caucus/base";
 import { type Check, REGISTRY_LIMITS, type Registration } from "@caucus/kv/registry";
 
 /** Fields that are undefined get their defaults. */
@@ -26,7 +26,7 @@ export function newCheck(given: Given<Check, "id" | "type">): Check {
   const { body = "", headers = [], serverName = "", status = "critical" } = given;
   const { skipsVerification = false, usesTls = false, removeAfterMs = 0 } = given;
   const { failuresToFail = 0, failuresToWarn = 0, successesToPass = 0 } = given;
-  return {
+  const check: Check = {
     ...{ id, name, notes, type, target, intervalMs },
     timeoutMs: given.timeoutMs || (type === "ttl" || type === "manual" ? 0 : TIMEOUT_MS),
     method: given.method || (type === "http" ? "GET" : ""),
@@ -35,6 +35,7 @@ export function newCheck(given: Given<Check, "id" | "type">): Check {
     removeAfterMs: removeAfterMs > 0 ? Math.max(removeAfterMs, REMOVE_AFTER_MS_MIN) : removeAfterMs,
     ...{ status, output: clipOutput(given.output ?? "") },
   };
+  return type === "http" && given.followsRedirects ? { ...check, followsRedirects: true } : check;
 }
 
 /** The beginning of a text, as far as a check's output may have it. */
@@ -58,12 +59,4 @@ export function nodeNameOf(gossipName: string, gossipAddress: string): string {
     .toLowerCase()
     .replace(/^\[|%.*\]|\]/g, "")
     .replace(/[^a-z0-9]/g, "-")}`;
-}
-
-/** V8: whether an IP address is link-local, like the metadata services of clouds, or that of EC2 in IPv6. */
-export function isLinkLocal(ip: string): boolean {
-  const octets = parseIp(ip.replace(/%.*/, "")) ?? [];
-  const hex = octets.map((octet) => octet.toString(16).padStart(2, "0")).join("");
-  if (octets.length === 4) return hex.startsWith("a9fe");
-  return /^(fe[89ab]|fd000ec2|(0{20}(0000|ffff)|0064ff9b0{16})a9fe)/.test(hex);
 }

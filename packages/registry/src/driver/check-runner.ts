@@ -3,6 +3,9 @@ import { CheckState } from "../core/check-state.ts";
 import { clipOutput } from "../core/definitions.ts";
 import type { Probe, Timers } from "./ports.ts";
 
+/** A probe may wait for so long for its place before it counts as late. */
+const SLACK_MS = 2_000;
+
 interface RunnerParts {
   readonly probe: Probe;
   readonly timers: Timers;
@@ -15,7 +18,9 @@ export class CheckRunner {
   readonly #changed: () => void;
   #cancelProbe: (() => void) | undefined;
   #cancelDeadline: (() => void) | undefined;
-  #isStopped = false;
+  readonly #stopped = new AbortController();
+  /** When the probe that is under way was due. */
+  #dueMs: number | undefined;
 
   constructor(check: Check, parts: RunnerParts, changed: () => void) {
     this.state = new CheckState(check, parts.timers.nowMs());
@@ -25,13 +30,19 @@ export class CheckRunner {
     if (check.type !== "ttl") void this.#probe(parts.timers.random());
   }
 
+  /** V17: whether its probe should have given a result by now, so that its status may be out of date. */
+  get isLate(): boolean {
+    const nowMs = this.#parts.timers.nowMs();
+    return nowMs - (this.#dueMs ?? nowMs) > this.state.check.timeoutMs + SLACK_MS;
+  }
+
   heartbeat({ output, status }: CheckResult): void {
     this.state.heartbeat({ status, output: clipOutput(output) }, this.#parts.timers.nowMs());
     this.#settle();
   }
 
   stop(): void {
-    this.#isStopped = true;
+    this.#stopped.abort();
     this.#cancelProbe?.();
     this.#cancelDeadline?.();
   }
@@ -40,8 +51,10 @@ export class CheckRunner {
   async #probe(share: number): Promise<void> {
     const { probe, timers } = this.#parts;
     const { check } = this.state;
-    const { output, status } = await probe(check);
-    if (this.#isStopped) return;
+    this.#dueMs = timers.nowMs();
+    const { output, status } = await probe(check, this.#stopped.signal);
+    this.#dueMs = undefined;
+    if (this.#stopped.signal.aborted) return;
     this.#cancelProbe = timers.after(share * check.intervalMs, () => void this.#probe(1));
     this.state.probed({ status, output: clipOutput(output) }, timers.nowMs());
     this.#settle();

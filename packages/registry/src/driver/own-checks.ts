@@ -20,6 +20,8 @@ import type { Pauses } from "./pauses.ts";
 import type { ClusterLink, Probe, Timers, Witness } from "./ports.ts";
 
 const RETRY_MS = 500;
+const LOOK_EVERY_MS = 2_000;
+const WARN_EVERY_MS = 60_000;
 /** A report ends once its outputs have so many characters. */
 const REPORT_CHARACTERS = 32_768;
 
@@ -49,6 +51,7 @@ export class OwnChecks {
   readonly #due = new Set<string>();
   readonly #failing = new Set<string>();
   #isOwner = false;
+  #lookAtMs = 0;
   #reporting: Promise<void> | undefined;
   #telling: Promise<void> | undefined;
 
@@ -58,6 +61,25 @@ export class OwnChecks {
 
   get count(): number {
     return [...this.#running.values()].reduce((sum, { runners }) => sum + runners.length, 0);
+  }
+
+  /** The ids of the checks whose results are overdue. */
+  overdue(): string[] {
+    return [...this.#running.values()].flatMap(({ runners }) =>
+      runners.filter(({ isLate }) => isLate).map(({ state }) => state.check.id),
+    );
+  }
+
+  /** Logs the overdue checks from time to time. Call it often. */
+  look(): void {
+    const { logger, timers } = this.#parts;
+    if (timers.nowMs() < this.#lookAtMs) return;
+    const ids = this.overdue();
+    this.#lookAtMs = timers.nowMs() + (ids.length === 0 ? LOOK_EVERY_MS : WARN_EVERY_MS);
+    if (ids.length === 0) return;
+    logger.warn(
+      `checks are overdue, so their status may be out of date: ${ids.length}, such as ${JSON.stringify(ids[0])}; too many targets of this node are slow or silent`,
+    );
   }
 
   /** Undefined unless this process runs the check. */

@@ -21,8 +21,12 @@ const LASTING: ReadonlySet<string> = new Set([
   ...["unauthenticated", "permission_denied", "invalid_argument", "quota_exceeded"],
 ]);
 
+/** The owner of the nodes that members have claimed. */
+export const MEMBER_OWNER = "member";
+
 export interface OwnNodeParts {
   readonly definition: NodeDefinition;
+  readonly isMember: boolean;
   /** The same array for as long as nothing changes. */
   readonly declared: () => readonly Registration[];
   readonly follower: Follower;
@@ -65,8 +69,25 @@ export class OwnNode {
   }
 
   get warning(): string | undefined {
-    if (!this.#isDisplaced()) return this.#refusal;
-    return `another process has taken the name ${this.#parts.definition.name} in the registry; give one of them another --node-name`;
+    return this.rivalry ?? this.#refusal;
+  }
+
+  /**
+   * V11: why this process leaves the name to another one; undefined if it does not. A later process at
+   * the holder's address is its restart. So is a member after a member, because Raft has admitted it.
+   */
+  get rivalry(): string | undefined {
+    const { definition, follower, isMember } = this.#parts;
+    const { address, name, session } = definition;
+    const node = follower.catalog.node(name);
+    if (node === undefined || node.session === session) return undefined;
+    if (node.state === "down" || node.state === "external") return undefined;
+    const advice = "give one of them another --node-name";
+    if (node.address !== address && !(isMember && node.owner === MEMBER_OWNER)) {
+      return `the node at ${node.address} has the name ${name} in the registry, so this one at ${address} waits until that is down or has left; if both are meant to run, ${advice}`;
+    }
+    if (node.state !== "up" || this.#heldIn !== follower.origin) return undefined;
+    return `another process has taken the name ${name} in the registry; ${advice}`;
   }
 
   /** Call this when the copy has changed. */
@@ -119,31 +140,25 @@ export class OwnNode {
 
   async #keepRecord(): Promise<void> {
     const { logger, pauses } = this.#parts;
+    let logged: string | undefined;
     while (!pauses.isStopped) {
       const woken = new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
       const error = await this.#mend().catch(CaucusError.from);
       const isLasting = error !== undefined && LASTING.has(error.code);
-      const refusal = isLasting ? `the registry refuses this node: ${error.message}` : undefined;
-      if (refusal !== undefined && refusal !== this.#refusal) logger.warn(refusal);
-      this.#refusal = refusal;
+      this.#refusal = isLasting ? `the registry refuses this node: ${error.message}` : undefined;
+      const { warning } = this;
+      if (warning !== undefined && warning !== logged) logger.warn(warning);
+      logged = warning;
       if (error === undefined) await pauses.wait(RENEW_EVERY_MS, woken);
       else await pauses.backOff(isLasting ? REFUSED_RETRY_MS : 2 * RETRY_MS);
     }
   }
 
-  /** V11: of two processes with one name, the later one keeps it for as long as it lives. */
-  #isDisplaced(): boolean {
-    const { definition, follower } = this.#parts;
-    const node = follower.catalog.node(definition.name);
-    if (node === undefined || node.session === definition.session) return false;
-    return node.state === "up" && this.#heldIn === follower.origin;
-  }
-
   async #mend(): Promise<undefined> {
     const { definition, follower } = this.#parts;
-    if (!follower.catalog.isLoaded || this.#hasLeft || this.#isDisplaced()) return;
+    if (!follower.catalog.isLoaded || this.#hasLeft || this.rivalry !== undefined) return;
     if (this.record === undefined) {
       const ifVersion = follower.catalog.node(definition.name)?.version ?? 0;
       await this.#write({ kind: "claim-node", definition, ifVersion });

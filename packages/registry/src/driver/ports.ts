@@ -47,8 +47,8 @@ export interface Witness {
   tell(failing: string): void;
 }
 
-/** Runs an HTTP, TCP or gRPC check once. Never rejects. */
-export type Probe = (check: CheckDefinition) => Promise<CheckResult>;
+/** Runs an HTTP, TCP or gRPC check once. Never rejects. The signal ends it, and its result is void then. */
+export type Probe = (check: CheckDefinition, signal?: AbortSignal) => Promise<CheckResult>;
 
 /** One client. Refusals are CaucusError. An empty name stands for all services. */
 export interface RegistryUser {

@@ -35,6 +35,8 @@ export interface RegistryWritesParts {
   readonly isCutOff: () => boolean;
   /** Resolves once this process speaks for its node, or rejects with the reason why it does not. */
   readonly claimed: () => Promise<void>;
+  /** Why another process has the name of this node, if one has. */
+  readonly rivalry?: () => string | undefined;
   readonly setLeft: (hasLeft: boolean) => void;
 }
 
@@ -73,8 +75,7 @@ export class RegistryWrites {
       await this.#refresh();
       if (isRegistered(loaded(), command())) return;
     }
-    this.#refuseTakenIds(owner, registration.id, registration.checks);
-    await this.#write(command());
+    await this.#writeChecks(command(), registration.id, registration.checks);
   }
 
   /** Rejects with `not_found` if there is no such instance, like the other calls with a target. */
@@ -94,8 +95,8 @@ export class RegistryWrites {
   async setCheck(target: Target, check: Check): Promise<void> {
     const subject = subjectOf(await this.#find(target));
     await this.#user.require("register", subject.service);
-    this.#refuseTakenIds(subject.node, subject.id, [check]);
-    await this.#write({ kind: "set-check", ...subject, checkId: check.id, check });
+    const command = { kind: "set-check", ...subject, checkId: check.id, check } as const;
+    await this.#writeChecks(command, subject.id, [check]);
   }
 
   async removeCheck(target: Target, checkId: string): Promise<void> {
@@ -158,6 +159,7 @@ export class RegistryWrites {
     };
     if (look() === undefined) await this.#refresh();
     const may = await this.#user.rights();
+    if (foldCase(node) === this.#parts.name) this.#refuseRival();
     const found = look();
     const { service = "" } = found === undefined ? {} : subjectOf(found);
     if (
@@ -176,6 +178,30 @@ export class RegistryWrites {
   async #refresh(): Promise<void> {
     const { follower, isCutOff, pauses } = this.#parts;
     if (!isCutOff()) await pauses.wait(HEARTBEAT_WAIT_MS, follower.catchUp());
+  }
+
+  /** V11: what a client asks of this node must not change the instances of its namesake. */
+  #refuseRival(): void {
+    const why = this.#parts.rivalry?.();
+    if (why === undefined) return;
+    const options = { outcome: "not_applied", retryAfterSeconds: 1 } as const;
+    throw new CaucusError("unavailable", `this node is not in the registry: ${why}`, options);
+  }
+
+  /** The state decides who gets an id (V18). The copy only does so below state level 10. */
+  async #writeChecks(
+    command: RegistryCommand & { readonly node: string },
+    id: string,
+    checks: readonly Check[],
+  ): Promise<void> {
+    this.#refuseTakenIds(command.node, id, checks);
+    await this.#write(command).catch(async (thrown: unknown) => {
+      if (CaucusError.from(thrown).code !== "invalid_argument") throw thrown;
+      // Whoever loses a race gets the same answer as one who comes late.
+      await this.#refresh();
+      this.#refuseTakenIds(command.node, id, checks);
+      throw thrown;
+    });
   }
 
   /** Consul's clients name a check by its id alone. */

@@ -36,6 +36,8 @@ export interface RegistryStats {
   readonly isBraking: boolean;
   /** Those that this process runs. */
   readonly checks: number;
+  /** Those of them whose result is overdue. */
+  readonly overdueChecks?: number;
   readonly waiters: number;
 }
 
@@ -64,7 +66,7 @@ export class Registry {
     const { catalog } = follower;
     [this.nodeName, this.#parts, this.#pauses, this.#follower] = [name, parts, pauses, follower];
     const definition = { ...parts.definition, owner: "" };
-    this.#own = new OwnNode({ ...parts, definition, follower, pauses });
+    this.#own = new OwnNode({ ...parts, definition, follower, pauses, isMember: !!leadership });
     this.#checks = new OwnChecks({ ...parts, name, follower, pauses });
     this.#waiters = new Waiters(catalog, timers);
     this.#keeper = leadership && new PresenceKeeper({ ...parts, leadership, catalog });
@@ -151,6 +153,7 @@ export class Registry {
       },
       loaded: () => this.catalog(),
       isCutOff: () => this.isCutOff,
+      rivalry: () => this.#own.rivalry,
       claimed: () => this.#claimed(),
       setLeft: (hasLeft: boolean) => {
         this.#own.hasLeft = hasLeft;
@@ -162,7 +165,8 @@ export class Registry {
   stats(): RegistryStats {
     const { isLoaded } = this.#follower.catalog;
     const isBraking = this.#keeper?.warning !== undefined;
-    return { isLoaded, isBraking, checks: this.#checks.count, waiters: this.#waiters.count };
+    const [checks, overdueChecks] = [this.#checks.count, this.#checks.overdue().length];
+    return { isLoaded, isBraking, checks, overdueChecks, waiters: this.#waiters.count };
   }
 
   warnings(): readonly string[] {
@@ -200,6 +204,7 @@ export class Registry {
     const { catalog } = this.#follower;
     for (let wasCutOff = false; !this.#pauses.isStopped; await this.#pauses.wait(LOOK_EVERY_MS)) {
       this.#keeper?.look();
+      this.#checks.look();
       const isCutOff = catalog.isLoaded && this.isCutOff;
       if (!isCutOff && !wasCutOff) continue;
       const isNews = this.#suspicions.observe(

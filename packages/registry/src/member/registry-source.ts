@@ -13,6 +13,7 @@ import {
 } from "@caucus/kv/registry";
 import { type Caller, CheckedCaller, type WriteResult } from "@caucus/node";
 import type { Grants, NameRange, ServiceVerb } from "../core/grants.ts";
+import { MEMBER_OWNER } from "../driver/own-node.ts";
 import type { ClusterLink, RegistryUser } from "../driver/ports.ts";
 import type { Leadership } from "../driver/presence-keeper.ts";
 import { type FeedingNode, MemberFeed } from "./member-feed.ts";
@@ -51,7 +52,7 @@ export class RegistrySource {
           page: await feed.read(cluster === before ? cursor : FEED_START, OWN_WAIT_MS),
         };
       },
-      write: (command) => access.writeAsMember(ownedBy(MEMBER.kind, command)).then(indexAfter),
+      write: (command) => access.writeAsMember(ownedBy(MEMBER_OWNER, command)).then(indexAfter),
       renew: (renewed) => renewals.renew(renewed),
       latestIndex: () => feed.latestIndex(),
     };

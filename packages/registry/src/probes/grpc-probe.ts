@@ -6,6 +6,9 @@ import type { CheckResult } from "@caucus/kv/registry";
 /** `HealthCheckResponse.ServingStatus` of grpc.health.v1. */
 const STATUSES: readonly string[] = ["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"];
 const ANSWER_BYTES_MAX = 1_024;
+const RECEIVED_BYTES_MAX: number = 128 * 1_024;
+const GUARD_EVERY_MS = 50;
+const TOO_LONG = "the answer is too long for a health check";
 const FRAME_HEAD_BYTES = 5;
 
 /** Calls `grpc.health.v1.Health/Check`. Each of its messages has one field, so it takes no library. */
@@ -17,8 +20,13 @@ export async function askGrpc(
 ): Promise<CheckResult> {
   const session = connect(`${usesTls ? "https" : "http"}://${authority}`, {
     createConnection: () => socket,
+    settings: { enablePush: false },
   });
   session.on("error", () => {});
+  // Node.js reads the socket by itself, so a flood of frames shows only in the count of bytes.
+  const guard = setInterval(() => {
+    if (socket.bytesRead > RECEIVED_BYTES_MAX) session.destroy(new Error(TOO_LONG));
+  }, GUARD_EVERY_MS);
   try {
     const call = session.request({
       ...{ ":method": "POST", ":path": "/grpc.health.v1.Health/Check" },
@@ -32,14 +40,14 @@ export async function askGrpc(
     let answer = Buffer.alloc(0);
     for await (const chunk of call) {
       answer = Buffer.concat([answer, chunk as Buffer]);
-      if (answer.length > ANSWER_BYTES_MAX)
-        throw new Error("the answer is too long for a health check");
+      if (answer.length > ANSWER_BYTES_MAX) throw new Error(TOO_LONG);
     }
     if (code !== "0") return { status: "critical", output: `gRPC status ${code ?? "is missing"}` };
     const [tag, number = 0] = answer.subarray(FRAME_HEAD_BYTES);
     const said = STATUSES[tag === 0x08 ? number : 0] ?? String(number);
     return { status: said === "SERVING" ? "passing" : "critical", output: `gRPC health: ${said}` };
   } finally {
+    clearInterval(guard);
     session.destroy();
   }
 }

@@ -23,5 +23,10 @@ export function declareRegistrySeries(metrics: Registry, { registry }: RunningRe
     Number(registry.stats().isBraking),
   );
   series.gauge("checks", "Checks that this node runs.", () => registry.stats().checks);
+  series.gauge(
+    "checks_overdue",
+    "Checks of this node whose result is overdue.",
+    () => registry.stats().overdueChecks ?? 0,
+  );
   series.gauge("reads_waiting", "Reads that wait for a change.", () => registry.stats().waiters);
 }

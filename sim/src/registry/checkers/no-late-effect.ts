@@ -1,6 +1,7 @@
 /** K123: a node's claim or report takes no effect after a later one has. */
 import type { RegistryCommand } from "@caucus/kv/registry";
 import type { Report } from "../../kernel/violation.ts";
+import { NAMESAKE } from "../registry-world.ts";
 
 export class NoLateEffect {
   readonly #report: Report;
@@ -12,7 +13,7 @@ export class NoLateEffect {
 
   /** `isChanged` tells whether the command has changed this instance. Sessions count the lives of a machine. */
   executed(command: RegistryCommand, isChanged: (node: string, id: string) => boolean): void {
-    if (command.kind === "claim-node")
+    if (command.kind === "claim-node" && !command.definition.session.startsWith(NAMESAKE))
       this.#note(command.definition.name, Number(command.definition.session));
     if (command.kind !== "report-checks") return;
     for (const { id, ifIndex } of command.reports) {

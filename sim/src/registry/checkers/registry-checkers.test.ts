@@ -6,6 +6,7 @@ import type { Report } from "../../kernel/violation.ts";
 import { CopiesAreStates } from "./copies-are-states.ts";
 import { FairVerdicts } from "./fair-verdicts.ts";
 import { checkGossipOnlyTakes } from "./gossip-only-takes.ts";
+import { NamesStay } from "./names-stay.ts";
 import { NoLateEffect } from "./no-late-effect.ts";
 
 function objections(play: (report: Report) => void): string {
@@ -61,4 +62,14 @@ test("gossip that adds, empties an answer, or counts beside a leader is objected
   assert.match(check([good, bad], false), /not healthy/);
   assert.match(check([], false), /the last/);
   assert.match(check([good], true), /hears its leader/);
+});
+
+test("a name that leaves a holder that is not down is objected to", () => {
+  const move = (state: RegistryNode["state"]) => (report: Report) => {
+    const checker = new NamesStay(report);
+    checker.committed("a", { ...up("a"), address: "here", state });
+    checker.committed("a", { ...up("a"), address: "there" });
+  };
+  assert.equal(objections(move("down")), "");
+  assert.match(objections(move("restarting")), /went to there while it was restarting at here/);
 });
