@@ -38,6 +38,7 @@ const tokens = {
     { allow: ["discover"], prefix: "web" },
     { allow: ["read"], prefix: "a/" },
   ),
+  blind: await tokenOf("blind", { allow: ["register"], prefix: "web" }),
   writer: await tokenOf("putter", { allow: ["write"], prefix: "a/" }),
 };
 for (const place of [member, agent])
@@ -156,6 +157,20 @@ for (const [kind, place, Node] of [
       [await writer.ok("catalog/nodes"), await writer.ok(`catalog/node/${Node}`)],
       [[], null],
     );
+  });
+
+  test(`H151: on ${kind}, the output of a check takes the right to discover`, async () => {
+    const blind = as(tokens.blind);
+    await blind.ok("PUT agent/check/warn/service:web?note=answered");
+    for (const path of [
+      "agent/checks",
+      "agent/health/service/id/web",
+      "agent/health/service/name/web",
+    ]) {
+      assert.match((await looker.ask(path)).text, /"Output":"answered"/);
+      assert.match((await blind.ask(path)).text, /"Status":"warning","Notes":"","Output":""/);
+    }
+    assert.deepEqual(await blind.ok(`agent/checks?${filter("Output == answered")}`), {});
   });
 
   test(`H151: on ${kind}, a right that ends during a wait is of no use afterwards`, async () => {

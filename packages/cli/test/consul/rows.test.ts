@@ -96,7 +96,7 @@ test("rows 8 to 11: what is unknown or malformed is refused in one line", async 
     [{ Name, Check: { HTTP: "http://127.0.0.1:1/" } }, /must have an Interval/],
     [{ Name, Check: { TTL: "5" } }, /^TTL must be a duration/],
     [{ Name, Check: { Args: ["true"], Interval: "1s" } }, /run commands/],
-    [{ Name, Check: { TTL: "5s", Method: "GET" } }, /^Method must be empty/],
+    [{ Name, Check: { TTL: "5s", TCP: ":1" } }, /either TTL, or one of/],
     [{ Name, Check: { TTL: "5s", CheckID: "serfHealth" } }, /reserved/],
     [{ Name, Connect: { Native: true } }, /service mesh/],
     [{ Name, Connect: { SidecarService: {} } }, /service mesh/],
@@ -162,7 +162,14 @@ test("rows 14 and 15: the results of probes, whose headers no read shows", async
     [byHttp(429), "warning"],
     [byHttp(404), "critical"],
     [{ ...byHttp(0), Timeout: "100ms" }, "critical"],
-    [byHttp(302), "critical"],
+    [byHttp(302), "passing"],
+    [{ ...byHttp(302), DisableRedirects: true }, "critical"],
+    [
+      { ...byHttp(204), HTTP: `http://${at.replace(/.*:/, ":")}/204`, TCP: `:${closed}` },
+      "passing",
+    ],
+    [{ TCP: at.replace(/.*:/, ":"), Method: "GET", Header: { A: ["b"] }, Shell: "sh" }, "passing"],
+    [{ GRPC: grpcAt.replace(/.*:/, ":"), Interval: "10ms", Timeout: "9000h" }, "passing"],
     [{ TCP: at }, "passing"],
     [{ TCP: `127.0.0.1:${closed}` }, "critical"],
     [{ GRPC: grpcAt }, "passing"],
@@ -187,6 +194,34 @@ test("rows 14 and 15: the results of probes, whose headers no read shows", async
     assert.doesNotMatch((await a1.ask(path)).text, /classified/);
   }
   await a1.ok("PUT agent/service/deregister/probed");
+});
+
+test("what has no effect in Consul is passed over", async () => {
+  const lan_ipv6 = { Address: "2001:db8::7", Port: 80 };
+  const Check = { CheckID: "twice", TTL: "10m", OutputMaxSize: 4_096, ServiceID: "x" };
+  await a1.register({
+    Name: "lax",
+    Kind: "typical",
+    Token: "x",
+    TaggedAddresses: { lan_ipv6, wan: { Address: "", Port: 0 } },
+    Checks: [Check, { ...Check, Status: "passing", SuccessBeforePassing: -1 }],
+  });
+  const { TaggedAddresses } = await a1.ok<{ TaggedAddresses: object }>("agent/service/lax");
+  assert.deepEqual([TaggedAddresses, await a1.ids("lax?passing")], [{ lan_ipv6 }, ["lax"]]);
+  await a1.ok("PUT agent/service/deregister/lax");
+  const node = { Node: "rds_prod", Address: "192.0.2.20" };
+  const Definition = { TCP: "127.0.0.1:1", Interval: "10s" };
+  await a1.refuses(400, /^ID must be a UUID/, "PUT catalog/register", { ...node, ID: "x" });
+  await a1.ok("PUT catalog/register", {
+    ...node,
+    ID: "40e4a748-2192-161a-0510-9bf59fe950b5",
+    Service: { Service: "billing" },
+    Check: { Name: "port", Status: "passing", ServiceID: "billing", Definition },
+  });
+  assert.deepEqual(statuses(await a1.checks("billing")), { port: "passing" });
+  await a1.ok("PUT catalog/deregister", { ...node, ServiceID: "billing", CheckID: "port" });
+  assert.deepEqual(await a1.ids("billing"), []);
+  await a1.ok("PUT catalog/deregister", node);
 });
 
 test("rows 16 to 19: maintenance, and checks of the node", async () => {

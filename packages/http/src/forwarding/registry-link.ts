@@ -17,11 +17,14 @@ import {
 import type { NodeSecurity } from "@caucus/security";
 import { forwardedHeaders } from "./forwarded-headers.ts";
 import { MemberPool, type PooledMember } from "./member-pool.ts";
+import { SilentMembers } from "./silent-members.ts";
 
 const FEED_WAIT_S = 5;
 /** How long each kind of call may take, in ms. A write has five seconds at its member. */
 const LIMITS_MS = { feed: 8_000, renew: 1_000, ask: 2_000, write: 6_000 } as const;
 const TRIES_MAX = 3;
+/** For this long, the answer to a renewal shows that a member can be reached. */
+const ANSWERED_MS = 3_000;
 /** A page ends within 50 rows after 256 KiB. */
 const ANSWER_BYTES_MAX: number = 4 * 1_024 * 1_024;
 /** What a header can carry. */
@@ -43,11 +46,13 @@ interface Question {
 
 export class RegistryLink implements AgentLink {
   rights: AgentLink["rights"] = { cluster: undefined, version: 0 };
+  readonly #gossip: SilentMembers;
   readonly #pool: MemberPool;
   readonly #token: () => string | undefined;
   /** The read that waits at a member. */
   #feeding: { readonly member: PooledMember; readonly sending: ClientRequest } | undefined;
   #isClosed = false;
+  #renewedMs: number = Number.NEGATIVE_INFINITY;
 
   /** `token` gives the agent's own. */
   constructor(
@@ -55,7 +60,8 @@ export class RegistryLink implements AgentLink {
     security: NodeSecurity | undefined,
     token: () => string | undefined,
   ) {
-    this.#pool = new MemberPool(gossip, security);
+    this.#gossip = new SilentMembers(gossip);
+    this.#pool = new MemberPool(this.#gossip, security);
     this.#token = token;
   }
 
@@ -126,7 +132,7 @@ export class RegistryLink implements AgentLink {
       );
     }
     let error: CaucusError | undefined;
-    for (const member of this.#pool.members().slice(0, TRIES_MAX)) {
+    for (const member of this.#membersFor(kind)) {
       if (this.#isClosed) break;
       try {
         return await this.#askMember(member, question);
@@ -140,6 +146,14 @@ export class RegistryLink implements AgentLink {
       if (kind === "write" && error.outcome !== "not_applied") break;
     }
     throw error ?? unreached("gossip shows no member of its cluster", "not_applied");
+  }
+
+  /** A client waits for a member that gossip has lost only while renewals show that one answers. */
+  #membersFor(kind: Question["kind"]): readonly PooledMember[] {
+    const isInDoubt =
+      this.#gossip.areAllSilent && performance.now() - this.#renewedMs > ANSWERED_MS;
+    if (isInDoubt && (kind === "write" || kind === "ask")) return [];
+    return this.#pool.members().slice(0, TRIES_MAX);
   }
 
   /** A member that can't reach its leader has no news either. */
@@ -182,6 +196,7 @@ export class RegistryLink implements AgentLink {
       clearTimeout(timer);
       if (this.#feeding?.sending === sending) this.#feeding = undefined;
     }
+    if (kind === "renew") this.#renewedMs = performance.now();
     if (answer.statusCode === 200) return fields;
     throw errorIn(answer, fields);
   }

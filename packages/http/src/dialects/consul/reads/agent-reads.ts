@@ -96,17 +96,26 @@ async function ownOf(
   if (!may("")) setFiltered(reply);
   const isSeen = node !== undefined && (may("") || instances.length > 0);
   const ofNode = isSeen ? nodeChecks(node).filter(({ CheckID }) => CheckID !== PRESENCE_CHECK) : [];
+  const discovers = (service: string): boolean => rights("discover", service);
+  const showsNode = discovers("") || instances.some(({ service }) => discovers(service));
   return {
     instances,
-    ofNode: withLiveResults(registry, ofNode),
-    checksOf: (instance) => withLiveResults(registry, instanceChecks(instance)),
+    ofNode: withLiveResults(registry, ofNode, showsNode),
+    checksOf: (instance) =>
+      withLiveResults(registry, instanceChecks(instance), discovers(instance.service)),
   };
 }
 
-function withLiveResults(registry: Registry, checks: readonly CheckBody[]): CheckBody[] {
+/** An output has the start of a target's answer, and reading that takes `discover`. */
+function withLiveResults(
+  registry: Registry,
+  checks: readonly CheckBody[],
+  showsOutput: boolean,
+): CheckBody[] {
   return checks.map((check) => {
     const live = registry.liveResult(check.ServiceID, check.CheckID);
-    return live === undefined ? check : { ...check, Status: live.status, Output: live.output };
+    const { output = check.Output, status = check.Status } = live ?? {};
+    return { ...check, Status: status, Output: showsOutput ? output : "" };
   });
 }
 

@@ -113,7 +113,8 @@ function registrationIn(body: unknown): Registration {
     return readCheck(check, checkId, check.text("Name") || `Service '${service}' check`);
   });
   fields.finish();
-  return { ...registration, checks };
+  // Of two checks with one id, Consul keeps the later.
+  return { ...registration, checks: [...new Map(checks.map((each) => [each.id, each])).values()] };
 }
 
 /** An empty id would mean the node. */

@@ -13,7 +13,6 @@ import { registryOf, userOf } from "../../../auth/registry-access.ts";
 import type { HttpServerConfig } from "../../../options.ts";
 import type { RouteContext } from "../../../route-context.ts";
 import { invalid, quote } from "../../../schemas/key-value-input.ts";
-import { nodeIdOf } from "../reads/records.ts";
 import type { ConsulCall, ConsulRoutes } from "../routes.ts";
 import { writesOf } from "./agent-writes.ts";
 import {
@@ -28,14 +27,8 @@ import {
 import { Fields } from "./fields.ts";
 
 /** Clients send back what they have read. */
-const SHOWN_ONLY = [
-  "CreateIndex",
-  "ModifyIndex",
-  "ContentHash",
-  "ServiceName",
-  "ServiceTags",
-  "Type",
-];
+const SHOWN_ONLY = "CreateIndex ModifyIndex ContentHash ServiceName ServiceTags Type";
+const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
 
 export function registerCatalogWrites(routes: ConsulRoutes, { config }: RouteContext): void {
   const bodyLimit = Math.min(DEFINITION_BYTES_MAX, config.bodyLimitBytes);
@@ -82,15 +75,15 @@ function entryIn(call: ConsulCall): Entry {
   const fields = new Fields("the body", call.request.body);
   const name = nodeIn(fields, call);
   const node = { name, address: fields.text("Address"), meta: fields.pairs("NodeMeta") };
-  if (!["", nodeIdOf(name)].includes(fields.text("ID"))) {
-    throw invalid("ID must be empty: the id of a node follows from its name");
-  }
+  // The id that a node shows follows from its name.
+  const id = fields.text("ID");
+  if (id !== "" && !UUID.test(id)) throw invalid(`ID must be a UUID, not ${quote(id)}`);
   if (fields.pairs("TaggedAddresses").some(([, address]) => address !== node.address)) {
     throw invalid(
       "TaggedAddresses must be empty: a node has one address, but a service can have more",
     );
   }
-  fields.refuse("Locality", "it is not supported");
+  fields.passOver("Locality");
   const keepsNode = fields.boolean("SkipNodeUpdate");
   const bare = serviceIn(fields.object("Service"), call);
   const all = checksIn(fields).map((check) => checkIn(check, name));
@@ -113,7 +106,7 @@ function serviceIn(fields: Fields | undefined, call: ConsulCall): Registration |
   if (fields === undefined) return undefined;
   const service = readService(fields, required(fields, "Service"), "catalog");
   call.query.checkDatacenter("Datacenter", fields.text("Datacenter"));
-  for (const name of SHOWN_ONLY) fields.take(name);
+  fields.passOver(SHOWN_ONLY);
   fields.finish();
   return service;
 }
@@ -122,7 +115,8 @@ function checkIn(fields: Fields, node: string): readonly [id: string, check: Che
   if (!["", node].includes(foldCase(fields.text("Node")))) {
     throw invalid(`the Node of a check must be ${quote(node)}`);
   }
-  fields.refuse("Definition ExposedPort", "nobody runs this check; use /v1/agent/check/register");
+  // Consul does not run the checks of its catalog either.
+  fields.passOver("Definition ExposedPort Interval Timeout");
   refuseScopes(fields);
   const name = fields.text("Name");
   const check = newCheck({
@@ -131,7 +125,7 @@ function checkIn(fields: Fields, node: string): readonly [id: string, check: Che
   });
   if (check.id === "") throw invalid("a check must have a CheckID or a Name");
   const id = fields.text("ServiceID");
-  for (const shown of SHOWN_ONLY) fields.take(shown);
+  fields.passOver(SHOWN_ONLY);
   fields.finish();
   return [id, check];
 }
@@ -146,7 +140,6 @@ async function deregister(call: ConsulCall, config: HttpServerConfig): Promise<b
   // Consul has always taken it, but goes by the name.
   fields.text("Address");
   fields.finish();
-  if (id !== "" && checkId !== "") throw invalid("ServiceID can't be combined with CheckID");
   const { registry } = registryOf(config);
   const writes = writesOf(call, config);
   try {

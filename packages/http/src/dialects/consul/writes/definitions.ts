@@ -1,4 +1,5 @@
 /** Reads Consul's definitions of services and checks. The registry judges their values. */
+
 import {
   type Check,
   type CheckStatus,
@@ -6,6 +7,7 @@ import {
   newRegistration,
   type Registration,
 } from "@caucus/registry";
+import { INTERVAL_MS_MIN, TIME_MS_MAX } from "@caucus/registry/internal";
 import { invalid, quote } from "../../../schemas/key-value-input.ts";
 import { NODE_MAINTENANCE, PRESENCE_CHECK, SERVICE_MAINTENANCE } from "../reads/records.ts";
 import { NO_CONNECT, NO_SCOPES } from "../refusals.ts";
@@ -22,12 +24,16 @@ export function readService(
   service: string,
   of: "agent" | "catalog",
 ): Registration {
-  fields.refuse("Kind Proxy", NO_CONNECT);
+  if (!["", "typical"].includes(fields.text("Kind")))
+    throw invalid(`Kind must be empty: ${NO_CONNECT}`);
+  fields.refuse("Proxy", NO_CONNECT);
   const connect = fields.object("Connect");
   // Even an empty one asks for a proxy.
   if (connect?.take("SidecarService") !== undefined || connect?.isEmpty === false)
     throw invalid(`Connect must be empty: ${NO_CONNECT}`);
-  fields.refuse("SocketPath Locality Ports", "it is not supported");
+  fields.refuse("SocketPath Ports", "it is not supported");
+  // Only a service mesh goes by it.
+  fields.passOver("Locality");
   refuseScopes(fields);
   const given = fields.object("Weights");
   const weights = of === "catalog" && given?.isEmpty === true ? undefined : given;
@@ -37,11 +43,11 @@ export function readService(
     passingWeight: weights?.number("Passing"),
     warningWeight: weights?.number("Warning"),
     allowsTagOverride: fields.boolean("EnableTagOverride"),
-    taggedAddresses: fields.entries("TaggedAddresses").map(([tag, value]) => {
+    taggedAddresses: fields.entries("TaggedAddresses").flatMap(([tag, value]) => {
       const place = new Fields("a tagged address", value);
       const tagged = { tag, address: place.text("Address"), port: place.number("Port") };
       place.finish();
-      return tagged;
+      return tagged.address === "" ? [] : [tagged];
     }),
   });
   weights?.finish();
@@ -53,7 +59,8 @@ export function refuseScopes(fields: Fields): void {
     if (!["", "default"].includes(fields.text(name)))
       throw invalid(`${name} must be empty: ${NO_SCOPES}`);
   }
-  fields.refuse("Token", "send it as X-Consul-Token");
+  // Consul, too, goes only by the token of the request.
+  fields.passOver("Token");
 }
 
 /** `Check` and `Checks` together, without the empty ones. */
@@ -66,24 +73,24 @@ export function checksIn(fields: Fields): Fields[] {
 /** A check that the node runs. Takes all the other fields. */
 export function readCheck(fields: Fields, id: string, name: string): Check {
   fields.refuse(
-    "Args ScriptArgs Script Shell DockerContainerID",
+    "Args ScriptArgs Script DockerContainerID",
     "checks that run commands are not supported; let the command send heartbeats to a TTL check",
   );
   fields.refuse(
-    "UDP H2PING H2PingUseTLS OSService AliasNode AliasService",
+    "UDP H2PING OSService AliasNode AliasService",
     "only TTL, HTTP, TCP and GRPC checks are supported",
   );
-  fields.refuse("OutputMaxSize", "the limit of a check's output is fixed");
+  fields.passOver("Shell H2PingUseTLS OutputMaxSize ServiceID");
   refuseScopes(fields);
-  // No check follows redirects.
-  fields.boolean("DisableRedirects");
+  const count = (field: string): number => Math.max(0, fields.number(field));
   const check = newCheck({
     ...{ id: checkedId(id), name, notes: fields.text("Notes"), status: statusIn(fields) },
     ...readProbe(fields),
+    followsRedirects: !fields.boolean("DisableRedirects"),
     removeAfterMs: fields.durationMs("DeregisterCriticalServiceAfter"),
-    successesToPass: fields.number("SuccessBeforePassing"),
-    failuresToWarn: fields.number("FailuresBeforeWarning"),
-    failuresToFail: fields.number("FailuresBeforeCritical"),
+    successesToPass: count("SuccessBeforePassing"),
+    failuresToWarn: count("FailuresBeforeWarning"),
+    failuresToFail: count("FailuresBeforeCritical"),
   });
   fields.finish();
   return check;
@@ -94,27 +101,40 @@ function readProbe(fields: Fields): Pick<Check, "type"> & Partial<Check> {
   const targets = (["http", "tcp", "grpc"] as const)
     .map((type) => ({ type, target: fields.text(type.toUpperCase()) }))
     .filter(({ target }) => target !== "");
+  // Of several targets, Consul runs the first in this order.
   const [probe] = targets;
-  if (targets.length + (ttlMs > 0 ? 1 : 0) !== 1) {
-    throw invalid("a check must have exactly one of TTL, HTTP, TCP and GRPC");
+  if ((probe === undefined) === (ttlMs === 0)) {
+    throw invalid("a check must have either TTL, or one of HTTP, TCP and GRPC");
   }
   if ((probe === undefined) !== (intervalMs === 0)) {
     throw invalid("a check must have an Interval with HTTP, TCP or GRPC, and none with TTL");
   }
   const type: Check["type"] = probe?.type ?? "ttl";
   const given = {
-    ...{ type, target: probe?.target ?? "", intervalMs: ttlMs + intervalMs },
+    type,
+    target: probe === undefined ? "" : targetOf(probe.target, type),
+    intervalMs: ttlMs || clamped(intervalMs),
     skipsVerification: fields.boolean("TLSSkipVerify"),
     serverName: fields.text("TLSServerName"),
     usesTls: (type === "tcp" || type === "grpc") && fields.boolean(`${type.toUpperCase()}UseTLS`),
   } as const;
-  const timeoutMs = fields.durationMs("Timeout");
+  const timeoutMs = Math.min(fields.durationMs("Timeout"), TIME_MS_MAX);
   const request = type === "http" ? readRequest(fields) : {};
-  fields.refuse(
-    "TCPUseTLS GRPCUseTLS Method Header Body",
-    `it does not concern a check by ${type}`,
-  );
+  fields.passOver("TCPUseTLS GRPCUseTLS Method Header Body");
   return { ...given, ...request, timeoutMs: type === "ttl" ? 0 : timeoutMs };
+}
+
+/** As in Go, a target without a host means this one, and the path of a URL may have spaces. */
+function targetOf(given: string, type: Check["type"]): string {
+  if (type !== "http") return given.replace(/^:(?=\d)/, "localhost:");
+  return given
+    .replace(/^(https?:\/\/):(?=\d+(?:[/?#]|$))/i, "$1localhost:")
+    .replace(/(?<=[^/]\/)[^/].*/s, (path) => path.replaceAll(" ", "%20"));
+}
+
+/** Consul raises an interval that is too short to a second. One that is too long only adds probes. */
+function clamped(intervalMs: number): number {
+  return intervalMs < INTERVAL_MS_MIN ? 1_000 : Math.min(intervalMs, TIME_MS_MAX);
 }
 
 function readRequest(fields: Fields): Pick<Check, "body" | "headers" | "method"> {

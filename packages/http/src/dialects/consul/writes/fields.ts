@@ -74,6 +74,11 @@ export class Fields {
     if (given.length > 0) throw invalid(`${given[0]} must be empty: ${why}`);
   }
 
+  /** For fields that have no effect. `names` are separated by spaces. */
+  passOver(names: string): void {
+    for (const name of names.split(" ")) this.take(name);
+  }
+
   /** Refuses what nobody has taken. */
   finish(): void {
     for (const [name] of this.#left.values()) {
