@@ -61,5 +61,6 @@ test("V8: checks trust the authorities that the environment names, and keep to -
     const outputs = (await api.ok<CheckBody[]>("health/checks/web")).map(({ Output }) => Output);
     assert.match(outputs.join(), /^(HTTP 200 OK,){3}[^,]*certificate[^,]*,127.0.0.2 is outside/);
   });
-  assert.match((await api.ask("/metrics")).text, /^caucus_registry_checks_overdue 0$/m);
+  const metrics = await new ConsulApi({ apiAddress }, { accept: "text/plain" }).ask("/metrics");
+  assert.match(metrics.text, /^caucus_registry_checks_overdue 0$/m);
 });
