@@ -10,6 +10,7 @@ import {
   AgentProcess,
   ask,
   clusterView,
+  type Endpoint,
   type ProcessCluster,
   withCluster,
 } from "@caucus/cli/testing";
@@ -27,11 +28,7 @@ const skip = !isKnown && `git does not have the commit ${commit} here`;
 test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
   skip,
 }, async (t) => {
-  const old = mkdtempSync(join(tmpdir(), "caucus-release-"));
-  t.after(() => rmSync(old, { recursive: true, force: true }));
-  await run("git", ["clone", "--no-checkout", ROOT, old]);
-  await run("git", ["checkout", commit], { cwd: old });
-  await run("npm", ["run", "build"], { cwd: old });
+  const old = process.env["RELEASE_CHECKOUT"] ?? (await buildRelease(t));
   const oldClient = await import(
     pathToFileURL(join(old, "packages/client/dist/src/index.js")).href
   );
@@ -41,7 +38,7 @@ test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
     const endpoints = cluster.nodes.map(({ apiAddress }) => `http://${apiAddress}`);
     const agent = await startAgent(t, cluster, "new", now);
     const oldAgent = await startAgent(t, cluster, "old", before);
-    assert.equal((await ask(agent, "/api/services")).status, 503);
+    for (const each of [agent, oldAgent]) await registerChecked(each);
     const loads = [oldClient.createClient as typeof createClient, createClient].map(
       (create, number) => new Load(create({ endpoints, timeoutMs: 20_000 }), `load-${number}/`),
     );
@@ -60,26 +57,15 @@ test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
         // So that each build leads the other one, too.
         await ask(cluster.node(label), "/api/transfer-leadership", { json: { node_id: label } });
         assert.equal((await cluster.leader()).label, label);
+        await assertRegistryIsWhole([agent, oldAgent]);
         await Promise.all(loads.map((load) => load.goesOn()));
       }
       await eventually("the state level has risen", async () => {
         for (const node of cluster.nodes)
           assert.equal((await clusterView(node)).state_level, KNOWN_STATE_LEVEL);
       });
-      await eventually("the registry has begun, with all members in it", async () => {
-        for (const node of cluster.nodes)
-          assert.equal(Object((await ask(node, "/api/services/caucus")).body).passing, 3);
-      });
-      await eventually(
-        "the agent of this build has joined it, and the old one has not",
-        async () => {
-          const { nodes } = Object((await ask(agent, "/api/registry/nodes")).body);
-          assert.deepEqual(
-            nodes.map(({ name }: { name: string }) => name),
-            ["new", "node-1", "node-2", "node-3"],
-          );
-        },
-      );
+      for (const each of [agent, oldAgent]) await registerChecked(each, "later");
+      await assertRegistryIsWhole([agent, oldAgent, ...cluster.nodes], "later");
       assert.equal(
         (await ask(oldAgent, "/api/write", { json: { key: "k", value: "v" } })).status,
         200,
@@ -99,6 +85,35 @@ test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
     });
   });
 });
+
+async function buildRelease(t: TestContext): Promise<string> {
+  const folder = mkdtempSync(join(tmpdir(), "caucus-release-"));
+  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  await run("git", ["clone", "--no-checkout", ROOT, folder]);
+  await run("git", ["checkout", commit], { cwd: folder });
+  await run("npm", ["run", "build"], { cwd: folder });
+  return folder;
+}
+
+/** Registers an instance through Consul's API, with an HTTP check of the agent itself. */
+async function registerChecked({ apiAddress }: Endpoint, Name = "web"): Promise<void> {
+  const Check = { HTTP: `http://${apiAddress}/livez`, Interval: "1s" };
+  const request = { method: "PUT", body: JSON.stringify({ Name, Port: 80, Check }) };
+  await eventually(`${Name} is registered`, async () => {
+    const answer = await fetch(`http://${apiAddress}/v1/agent/service/register`, request);
+    assert.equal(answer.status, 200, await answer.text());
+  });
+}
+
+async function assertRegistryIsWhole(nodes: readonly Endpoint[], name = "web"): Promise<void> {
+  for (const node of nodes) {
+    await eventually(`${node.apiAddress} has all members, and ${name} on both agents`, async () => {
+      const asked = ["caucus", name].map((each) => ask(node, `/api/services/${each}`));
+      const passing = (await Promise.all(asked)).map(({ body }) => Object(body).passing);
+      assert.deepEqual(passing, [3, 2]);
+    });
+  }
+}
 
 async function startAgent(
   t: TestContext,
