@@ -73,7 +73,10 @@ export class NodeMeter implements NodeMetrics {
     this.#observer?.committed(latencyMs);
   }
 
-  report({ events, raft, state }: ActiveMember, warnings: readonly string[]): MemberReport {
+  report(
+    { events, raft, state }: Pick<ActiveMember, "events" | "raft" | "state">,
+    warnings: readonly string[],
+  ): MemberReport {
     const disk = this.#storage.space?.reading;
     return {
       ...{ appliedIndex: raft.driver.view().appliedIndex, revision: currentRevision(state) },
