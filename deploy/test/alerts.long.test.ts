@@ -1,6 +1,8 @@
 /** Brings real nodes into the state of each alert. Each check also says that no other alert fires. */
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { appendFile, rm, statfs, writeFile } from "node:fs/promises";
+import { createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
@@ -302,4 +304,23 @@ test("an agent finds no member, and then most agents fall silent", PROMTOOL, asy
   const recording = new Recording([member]);
   await recording.pass(2);
   await recording.fires("CaucusRegistryBraking");
+});
+
+test("more targets are silent than a node has places for", PROMTOOL, async (t) => {
+  const silent = createServer((socket) => socket.on("error", () => {}).resume());
+  await once(silent.listen(0, "127.0.0.1"), "listening");
+  t.after(() => silent.close());
+  const HTTP = `http://127.0.0.1:${Object(silent.address()).port}/`;
+  await withRecording({ size: 1 }, async (recording, cluster) => {
+    const node = cluster.node(1);
+    const Checks = Array.from({ length: 16 }, () => ({ HTTP, Interval: "1s", Timeout: "9s" }));
+    for (let at = 0; at < 40; at++) {
+      const request = { method: "PUT", body: JSON.stringify({ Name: `s${at}`, Checks }) };
+      const url = `http://${node.apiAddress}/v1/agent/service/register`;
+      await eventually("it is registered", async () => (await fetch(url, request)).ok);
+    }
+    await shows(node, /^caucus_registry_checks_overdue [1-9]\d\d/m);
+    await recording.pass(6);
+    await recording.fires("CaucusChecksOverdue");
+  });
 });

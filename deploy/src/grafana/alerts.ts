@@ -181,6 +181,13 @@ export const ALERTS: readonly Alert[] = [
     minutes: 1,
     summary: `Most nodes of ${CLUSTER} are silent, and their instances still get traffic.`,
   },
+  {
+    name: "CaucusChecksOverdue",
+    severity: "warning",
+    expression: "caucus_registry_checks_overdue > 0",
+    minutes: 5,
+    summary: `${NODE} runs health checks too late, so their status may be old.`,
+  },
 ];
 
 export const RULES: object = {

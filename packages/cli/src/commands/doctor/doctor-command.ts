@@ -30,7 +30,11 @@ export const DOCTOR_COMMAND: CliCommand = defineCommand<DoctorFlags>({
       settableBy: "flag",
       doc: "Checks this data directory, and no cluster.",
     },
-    strict: { type: "flag", settableBy: "flag", doc: "Exits with 15 for warnings too." },
+    strict: {
+      type: "flag",
+      settableBy: "flag",
+      doc: "Exits with 15 for warnings too, except that about the version of Node.js.",
+    },
     ...STATUS_SCHEMA,
     timeoutMs: { ...STATUS_SCHEMA.timeoutMs, default: 5_000 },
   },
@@ -40,7 +44,11 @@ export const DOCTOR_COMMAND: CliCommand = defineCommand<DoctorFlags>({
     const warnings = findings.filter(({ severity }) => severity === "warning").length;
     const lines = [...findingLines(findings), "", `problems: ${problems}, warnings: ${warnings}`];
     print(context, flags, { problems, warnings, findings }, lines.join("\n"));
-    return problems > 0 || (flags.strict && warnings > 0) ? "unhealthy" : "ok";
+    // A version of Node.js that Caucus supports must not fail a script.
+    const isWarned = findings.some(
+      ({ check, severity }) => severity === "warning" && check !== "runtime",
+    );
+    return problems > 0 || (flags.strict && isWarned) ? "unhealthy" : "ok";
   },
 });
 
