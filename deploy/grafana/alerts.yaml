@@ -154,3 +154,11 @@ groups:
         annotations:
           summary: Most nodes of {{ $labels.job }} are silent, and their instances still get traffic.
           runbook: docs/operating/runbook.md#caucusregistrybraking
+      - alert: CaucusChecksOverdue
+        expr: caucus_registry_checks_overdue > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} runs health checks too late, so their status may be old."
+          runbook: docs/operating/runbook.md#caucuschecksoverdue
