@@ -28,7 +28,7 @@ const skip = !isKnown && `git does not have the commit ${commit} here`;
 test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
   skip,
 }, async (t) => {
-  const old = process.env["RELEASE_CHECKOUT"] ?? (await buildRelease(t));
+  const old = await buildRelease(t);
   const oldClient = await import(
     pathToFileURL(join(old, "packages/client/dist/src/index.js")).href
   );
