@@ -20,6 +20,7 @@ export async function startExample(stage: Stage, name: string): Promise<Example>
   const portBase = await freePortRow(PORTS_MAX);
   const script = stage.start(join(REPOSITORY, "examples", name, "run.sh"), [], {
     PORT_BASE: String(portBase),
+    WORK_DIR: stage.folder,
   });
   await eventually(
     "the example is ready",

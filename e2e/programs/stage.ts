@@ -1,6 +1,7 @@
 /** What the test of a program starts. All of it is stopped at the end, and quoted if the test fails. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { readdirSync, readFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { networkInterfaces } from "node:os";
@@ -11,7 +12,7 @@ import { type CaucusProcess, installed, RegistryCluster, startProgram } from "@c
 import { needs, temporaryFolder } from "../testing/programs.ts";
 
 /** Large programs start slowly on a busy machine. Only a failing test waits this long. */
-export const START_MS_MAX = 180_000;
+export const START_MS_MAX = 300_000;
 const STOP_MS_MAX = 30_000;
 const REQUEST_MS_MAX = 30_000;
 const QUOTED_LINES = 40;
@@ -92,7 +93,10 @@ export class Stage {
   }
 
   quote(): string {
-    return this.#outputs
+    const logs = readdirSync(this.folder)
+      .filter((name) => name.endsWith(".log"))
+      .map((name) => [name, () => readFileSync(join(this.folder, name), "utf8")] as const);
+    return [...this.#outputs, ...logs]
       .flatMap(([name, read]) => [`--- ${name}`, ...read().split("\n").slice(-QUOTED_LINES)])
       .join("\n");
   }
