@@ -65,8 +65,10 @@ export const registryGrantsSchema = {
       description: "The grants.",
       ...answerOf({
         user: { type: "string" },
-        ...{ register: ranges, discover: ranges },
-        ...{ expires_in_ms: optionalInteger, rights_version: integer },
+        register: ranges,
+        discover: ranges,
+        expires_in_ms: optionalInteger,
+        rights_version: integer,
       }),
     },
     ...problemResponses,

@@ -107,7 +107,9 @@ export const registerSchema = {
   querystring: onNode,
   body: givenInstance,
   response: answer("It is committed, and this node shows it.", {
-    ...{ service: string, id: string, node: string },
+    service: string,
+    id: string,
+    node: string,
     address: text("Its own, or else that of its node."),
     ...done[200].properties,
   }),

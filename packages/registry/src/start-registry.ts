@@ -88,7 +88,11 @@ export function startRegistry(
       ? instanceAt(MEMBERS, MEMBERS, home.node.service.status().apiAddress)
       : [];
   const registry = new Registry({
-    ...{ definition, link, logger, leadership: source?.leadership, timers: SYSTEM_TIMERS },
+    definition,
+    link,
+    logger,
+    leadership: source?.leadership,
+    timers: SYSTEM_TIMERS,
     declared: declaredBy(gossip, [
       ...own,
       ...services.map((each) => ({ ...each, isDeclared: true })),
@@ -155,7 +159,8 @@ function witnessOf(gossip: GossipService): Witness {
     // The failure detector gives a young node up to 40 s. A second witness can be quicker.
     rumours: () =>
       gossip.members().map(({ failing = "", id, isOverdue, state }) => ({
-        ...{ name: id.node_id, failing },
+        name: id.node_id,
+        failing,
         state: isOverdue ? "dead" : state,
       })),
     tell: (failing) => gossip.tellFailing?.(failing),

@@ -119,8 +119,21 @@ export function resolveChitchatOptions(options: ChitchatOptions): ChitchatSetup 
   const found = new Seeds(seeds, resolve, logger, problems);
   problems.refuse();
   return {
-    ...{ nodeId, clusterId, generationId, keyValues, livenessFilter, seal, crypto },
-    ...{ listen, advertise, seeds: found, config, logger, rng, transport, timers },
+    nodeId,
+    clusterId,
+    generationId,
+    keyValues,
+    livenessFilter,
+    seal,
+    crypto,
+    listen,
+    advertise,
+    seeds: found,
+    config,
+    logger,
+    rng,
+    transport,
+    timers,
   };
 }
 

@@ -48,7 +48,13 @@ export async function startMember(
       startRegistry({ kind: "member", node }, gossip, settings.registry, logger);
     const http = await startHttp({
       ...settings.http,
-      ...{ node, filesMax, logger, jwt, audit, gossip, registry },
+      node,
+      filesMax,
+      logger,
+      jwt,
+      audit,
+      gossip,
+      registry,
       api: settings.addresses.api,
       etcd: settings.etcd && { ...settings.etcd, address: settings.addresses.etcd ?? "" },
       dns: settings.dns && { ...settings.dns, address: settings.addresses.dns ?? "" },

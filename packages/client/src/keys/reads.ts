@@ -55,7 +55,9 @@ export function readPage(
 ): Promise<PageAnswer> {
   const { after, afterEncoding, consistency, keysOnly, limit, revision } = options;
   const query = {
-    ...{ prefix, after, consistency },
+    prefix,
+    after,
+    consistency,
     // Nodes of 0.1.0 do not know this parameter, and have only keys that are text.
     after_encoding: afterEncoding === "utf-8" ? undefined : afterEncoding,
     keys_only: keysOnly ? "true" : undefined,

@@ -90,7 +90,10 @@ export function keepLease(
     return revoked;
   };
   const lease: Lease = {
-    ...{ id, ttlMs, signal, revoke },
+    id,
+    ttlMs,
+    signal,
+    revoke,
     get isAlive() {
       if (remainingMs() === 0) life.end(lost());
       return !signal.aborted;

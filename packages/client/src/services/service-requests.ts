@@ -73,7 +73,12 @@ export function registering(
 ): LoopRequest<InstanceReceipt> {
   const { address, checks, meta, port, tags, warningWeight, weight } = options;
   const body = {
-    ...{ address, port, tags, meta, weight, warning_weight: warningWeight },
+    address,
+    port,
+    tags,
+    meta,
+    weight,
+    warning_weight: warningWeight,
     checks: Array.isArray(checks) ? checks.map(inSnakeCase) : checks,
   };
   return registryRequest("PUT", pathOf(name), readInstanceReceipt, {

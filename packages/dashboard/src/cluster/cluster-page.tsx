@@ -92,11 +92,9 @@ function Summary({
   const voters = members.filter(({ role }) => role === "voter");
   const facts = {
     Voters: `${voters.filter(({ answers }) => answers).length} of ${voters.length}`,
-    ...{
-      Term: number(cluster.term),
-      Revision: number(cluster.revision),
-      "State level": cluster.stateLevel,
-    },
+    Term: number(cluster.term),
+    Revision: number(cluster.revision),
+    "State level": cluster.stateLevel,
   };
   return (
     <section class={`panel verdict ${tone}`}>

@@ -75,12 +75,10 @@ function optionsOf(
     ticks: { show: false },
   };
   return {
-    ...{
-      width: element.clientWidth,
-      height: HEIGHT_PX,
-      padding: [8, 24, 0, 0],
-      legend: { show: false },
-    },
+    width: element.clientWidth,
+    height: HEIGHT_PX,
+    padding: [8, 24, 0, 0],
+    legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false } },
     hooks: { setCursor: [({ cursor }) => point(cursor.idx ?? undefined)] },
     scales: {

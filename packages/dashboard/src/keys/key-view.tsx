@@ -59,7 +59,16 @@ export function KeyView({ name: key, prefix, view }: KeyViewProps): VNode {
       <Show live={live}>
         {() => {
           if (isEditing) return <Editor name={key} seen={current} close={close} />;
-          if (current) return <Existing name={key} {...{ current, mayWrite, prefix, view }} />;
+          if (current)
+            return (
+              <Existing
+                name={key}
+                current={current}
+                mayWrite={mayWrite}
+                prefix={prefix}
+                view={view}
+              />
+            );
           return (
             <>
               <Hint>This key does not exist. It appears here when it is written.</Hint>
@@ -80,8 +89,10 @@ function Existing(
   const form = FORMS.find((each) => each === view) ?? bestForm(value);
   const chosen = view === "history" ? view : form;
   const facts = {
-    ...{ Version: number(version), Changed: `revision ${number(modRevision)}` },
-    ...{ Created: `revision ${number(createRevision)}`, Size: size(value.length) },
+    Version: number(version),
+    Changed: `revision ${number(modRevision)}`,
+    Created: `revision ${number(createRevision)}`,
+    Size: size(value.length),
     Lease: lease && <a href={hrefOf("leases", { lease })}>{lease}</a>,
   };
   return (

@@ -35,18 +35,17 @@ export function InstanceView(props: InstanceViewProps): VNode {
     key: service.replace(/[A-Z]/g, (letter) => letter.toLowerCase()),
   });
   const facts = {
-    ...{
-      Status: <InstanceBadge instance={props.instance} />,
-      Node: node,
-      Address: addressText(props.instance),
-      Weight: weight,
-    },
+    Status: <InstanceBadge instance={props.instance} />,
+    Node: node,
+    Address: addressText(props.instance),
+    Weight: weight,
     Tags: tags.length > 0 ? <Tags tags={tags} /> : undefined,
     Meta:
       Object.keys(meta).length > 0 ? (
         <Tags tags={Object.entries(meta).map((pair) => pair.join("="))} />
       ) : undefined,
-    ...{ Maintenance: maintenance, "Maintenance of its node": nodeMaintenance },
+    Maintenance: maintenance,
+    "Maintenance of its node": nodeMaintenance,
   };
   return (
     <Panel

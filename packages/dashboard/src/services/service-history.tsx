@@ -12,7 +12,12 @@ const EVERY_MS = 5_000;
 const EVENTS_MAX = 50;
 
 const TONES: Partial<Readonly<Record<ServiceEvent["type"], Tone>>> = {
-  ...{ passing: "good", up: "good", warning: "warn", critical: "bad", down: "bad", hidden: "bad" },
+  passing: "good",
+  up: "good",
+  warning: "warn",
+  critical: "bad",
+  down: "bad",
+  hidden: "bad",
 };
 
 /** Of one service, or of all. `index` changes when there is something new. */

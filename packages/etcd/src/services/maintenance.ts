@@ -33,8 +33,11 @@ export function maintenanceMethods(parts: ServiceParts): Method[] {
       const errors = alarmsOf(parts).map((name) => `memberID:${shortId(key)} alarm:${name} `);
       return {
         header: member.header(revision),
-        ...{ version: config.version, storageVersion: clusterVersion(config) },
-        ...{ dbSize, dbSizeInUse: dbSize, isLearner: role === "learner" },
+        version: config.version,
+        storageVersion: clusterVersion(config),
+        dbSize,
+        dbSizeInUse: dbSize,
+        isLearner: role === "learner",
         leader: leader === undefined ? 0n : shortId(leader.key),
         raftIndex: BigInt(commitIndex),
         raftAppliedIndex: BigInt(appliedIndex),

@@ -70,7 +70,10 @@ export class Connection {
   #exchange(path: string, frame: Buffer): Promise<Buffer> {
     const { signal, timeoutMs } = this.#options;
     const headers = {
-      ...{ ":method": "POST", ":path": path, "content-type": "application/grpc", te: "trailers" },
+      ":method": "POST",
+      ":path": path,
+      "content-type": "application/grpc",
+      te: "trailers",
       ...(this.token !== undefined && { token: this.token }),
     };
     const stream = this.#open().request(headers, { signal });

@@ -71,7 +71,8 @@ export async function startStandbyServer({
 
 async function answers(reason: string): Promise<RequestListener> {
   const json = (status: number, body: object, type = "application/json") => ({
-    ...{ status, type },
+    status,
+    type,
     text: JSON.stringify(body),
   });
   const metrics = { status: 200, type: PROMETHEUS_TYPE, text: await standbyMetrics() };

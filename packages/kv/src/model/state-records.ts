@@ -267,7 +267,18 @@ export interface SetBackupStatus {
 export const BACKUP_TEXT_LENGTH_MAX = 1_024;
 
 export const NO_BACKUPS: BackupStatus = {
-  ...{ version: 0, everyMs: 0, attemptedAtMs: 0, attemptedBy: 0 },
-  ...{ succeededAtMs: 0, label: 0, file: "", revision: 0, bytes: 0 },
-  ...{ verifiedAtMs: 0, downloadedAtMs: 0, failedAtMs: 0, failures: 0, error: "" },
+  version: 0,
+  everyMs: 0,
+  attemptedAtMs: 0,
+  attemptedBy: 0,
+  succeededAtMs: 0,
+  label: 0,
+  file: "",
+  revision: 0,
+  bytes: 0,
+  verifiedAtMs: 0,
+  downloadedAtMs: 0,
+  failedAtMs: 0,
+  failures: 0,
+  error: "",
 };

@@ -59,10 +59,22 @@ const PAIRS: Field<Pairs> = shortList<Pairs[number]>({
 type Stored<Whole> = Omit<Whole, "followsRedirects">;
 
 const DEFINITION: Fields<Stored<CheckDefinition>> = {
-  ...{ id: TEXT, name: TEXT, notes: TEXT, type: oneOf("type", CHECK_TYPES), target: TEXT },
-  ...{ intervalMs: VARINT, timeoutMs: VARINT, method: TEXT, headers: PAIRS, body: TEXT },
-  ...{ usesTls: BOOLEAN, skipsVerification: BOOLEAN, serverName: TEXT },
-  ...{ successesToPass: VARINT, failuresToWarn: VARINT, failuresToFail: VARINT },
+  id: TEXT,
+  name: TEXT,
+  notes: TEXT,
+  type: oneOf("type", CHECK_TYPES),
+  target: TEXT,
+  intervalMs: VARINT,
+  timeoutMs: VARINT,
+  method: TEXT,
+  headers: PAIRS,
+  body: TEXT,
+  usesTls: BOOLEAN,
+  skipsVerification: BOOLEAN,
+  serverName: TEXT,
+  successesToPass: VARINT,
+  failuresToWarn: VARINT,
+  failuresToFail: VARINT,
   removeAfterMs: VARINT,
 };
 const RESULT: Fields<CheckResult> = { status: oneOf("status", CHECK_STATUSES), output: TEXT };
@@ -92,16 +104,28 @@ export const CHECK: Field<Check> = withRedirects<Check>(
 export const CHECKS: Field<readonly Check[]> = shortList(CHECK);
 
 const OF_REGISTRATION: Fields<Registration> = {
-  ...{ id: TEXT, service: TEXT, address: TEXT, port: VARINT, tags: shortList(TEXT), meta: PAIRS },
+  id: TEXT,
+  service: TEXT,
+  address: TEXT,
+  port: VARINT,
+  tags: shortList(TEXT),
+  meta: PAIRS,
   taggedAddresses: shortList(struct<TaggedAddress>({ tag: TEXT, address: TEXT, port: VARINT })),
-  ...{ passingWeight: VARINT, warningWeight: VARINT },
-  ...{ allowsTagOverride: BOOLEAN, isDeclared: BOOLEAN, checks: CHECKS },
+  passingWeight: VARINT,
+  warningWeight: VARINT,
+  allowsTagOverride: BOOLEAN,
+  isDeclared: BOOLEAN,
+  checks: CHECKS,
 };
 export const REGISTRATION: Field<Registration> = struct(OF_REGISTRATION);
 
 const OF_NODE: Fields<NodeDefinition> = {
-  ...{ name: TEXT, address: TEXT, meta: PAIRS },
-  ...{ gossipName: TEXT, session: TEXT, owner: TEXT },
+  name: TEXT,
+  address: TEXT,
+  meta: PAIRS,
+  gossipName: TEXT,
+  session: TEXT,
+  owner: TEXT,
 };
 export const NODE_DEFINITION: Field<NodeDefinition> = struct(OF_NODE);
 
@@ -109,7 +133,8 @@ export const SUBJECT: Fields<Subject> = { node: TEXT, id: TEXT, service: TEXT };
 
 export const REPORTS: Field<readonly CheckReport[]> = shortList(
   struct<CheckReport>({
-    ...{ id: TEXT, ifIndex: VARINT },
+    id: TEXT,
+    ifIndex: VARINT,
     results: shortList(struct<CheckReport["results"][number]>({ id: TEXT, ...RESULT })),
     removal: optional(TEXT),
   }),
@@ -119,7 +144,10 @@ export const INSTANCE_RECORD: RecordCodec<Instance> = recordCodec(
   'state record "instance"',
   struct<Instance>({
     ...OF_REGISTRATION,
-    ...{ node: TEXT, maintenance: optional(TEXT), createIndex: VARINT, modifyIndex: VARINT },
+    node: TEXT,
+    maintenance: optional(TEXT),
+    createIndex: VARINT,
+    modifyIndex: VARINT,
   }),
 );
 
@@ -127,9 +155,15 @@ export const REGISTRY_NODE_RECORD: RecordCodec<RegistryNode> = recordCodec(
   'state record "node of the registry"',
   struct<RegistryNode>({
     ...OF_NODE,
-    ...{ state: oneOf("state", NODE_STATES), downAtMs: VARINT, silentMs: VARINT },
-    ...{ checks: CHECKS, maintenance: optional(TEXT), instances: VARINT },
-    ...{ createIndex: VARINT, modifyIndex: VARINT, version: VARINT },
+    state: oneOf("state", NODE_STATES),
+    downAtMs: VARINT,
+    silentMs: VARINT,
+    checks: CHECKS,
+    maintenance: optional(TEXT),
+    instances: VARINT,
+    createIndex: VARINT,
+    modifyIndex: VARINT,
+    version: VARINT,
   }),
 );
 
@@ -139,16 +173,24 @@ export const NAME_RECORD: RecordCodec<ServiceName> = recordCodec(
 );
 
 export const HEAD: Field<RegistryHead> = struct<RegistryHead>({
-  ...{ index: VARINT, baseIndex: VARINT, floorIndex: VARINT },
-  ...{ servicesIndex: VARINT, nodesIndex: VARINT, healthIndex: VARINT },
-  ...{ nodes: VARINT, instances: VARINT },
+  index: VARINT,
+  baseIndex: VARINT,
+  floorIndex: VARINT,
+  servicesIndex: VARINT,
+  nodesIndex: VARINT,
+  healthIndex: VARINT,
+  nodes: VARINT,
+  instances: VARINT,
 });
 export const HEAD_RECORD: RecordCodec<RegistryHead> = recordCodec('state record "registry"', HEAD);
 
 export const EVENT_RECORD: RecordCodec<RegistryEvent> = recordCodec(
   'state record "event of the registry"',
   struct<RegistryEvent>({
-    ...{ index: VARINT, atMs: VARINT, type: oneOf("type", EVENT_TYPES) },
-    ...{ ...SUBJECT, reason: TEXT },
+    index: VARINT,
+    atMs: VARINT,
+    type: oneOf("type", EVENT_TYPES),
+    ...SUBJECT,
+    reason: TEXT,
   }),
 );

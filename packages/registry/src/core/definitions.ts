@@ -16,8 +16,18 @@ export function newRegistration(given: Given<Registration, "service">): Registra
   const { allowsTagOverride = false, isDeclared = false, taggedAddresses = [] } = given;
   const { passingWeight = 1, warningWeight = 1 } = given;
   return {
-    ...{ id: given.id || service, service, address, port, tags, meta, taggedAddresses },
-    ...{ passingWeight, warningWeight, allowsTagOverride, isDeclared, checks },
+    id: given.id || service,
+    service,
+    address,
+    port,
+    tags,
+    meta,
+    taggedAddresses,
+    passingWeight,
+    warningWeight,
+    allowsTagOverride,
+    isDeclared,
+    checks,
   };
 }
 
@@ -27,13 +37,25 @@ export function newCheck(given: Given<Check, "id" | "type">): Check {
   const { skipsVerification = false, usesTls = false, removeAfterMs = 0 } = given;
   const { failuresToFail = 0, failuresToWarn = 0, successesToPass = 0 } = given;
   const check: Check = {
-    ...{ id, name, notes, type, target, intervalMs },
+    id,
+    name,
+    notes,
+    type,
+    target,
+    intervalMs,
     timeoutMs: given.timeoutMs || (type === "ttl" || type === "manual" ? 0 : TIMEOUT_MS),
     method: given.method || (type === "http" ? "GET" : ""),
-    ...{ headers, body, usesTls, skipsVerification, serverName },
-    ...{ successesToPass, failuresToWarn, failuresToFail },
+    headers,
+    body,
+    usesTls,
+    skipsVerification,
+    serverName,
+    successesToPass,
+    failuresToWarn,
+    failuresToFail,
     removeAfterMs: removeAfterMs > 0 ? Math.max(removeAfterMs, REMOVE_AFTER_MS_MIN) : removeAfterMs,
-    ...{ status, output: clipOutput(given.output ?? "") },
+    status,
+    output: clipOutput(given.output ?? ""),
   };
   return type === "http" && given.followsRedirects ? { ...check, followsRedirects: true } : check;
 }

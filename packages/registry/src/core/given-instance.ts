@@ -55,8 +55,13 @@ export function registrationOf(service: string, id: string, given: GivenInstance
   const checkId = (at: number): string => `service:${id}${checks.length > 1 ? `:${at + 1}` : ""}`;
   const registration = {
     ...newRegistration({
-      ...{ service, address, port, tags, meta: Object.entries(meta) },
-      ...{ passingWeight: given.weight, warningWeight: given.warning_weight },
+      service,
+      address,
+      port,
+      tags,
+      meta: Object.entries(meta),
+      passingWeight: given.weight,
+      warningWeight: given.warning_weight,
       checks: checks.map((check, at) => checkOf(checkId(at), check, `check ${at + 1}`)),
     }),
     id,
@@ -84,15 +89,23 @@ function checkOf(id: string, given: GivenCheck, place: string): Check {
     refuse(`${place} has options of TLS, so it needs ${kind === "http" ? "https://" : "tls"}`);
   }
   const check = newCheck({
-    ...{ id, name: given.name, notes: given.notes, status: given.status },
+    id,
+    name: given.name,
+    notes: given.notes,
+    status: given.status,
     type: kind === "ttl_ms" ? "ttl" : kind,
     target: given.http ?? given.tcp ?? given.grpc,
     intervalMs: given.ttl_ms ?? given.interval_ms ?? INTERVAL_MS,
     timeoutMs: given.timeout_ms,
-    ...{ method: given.method, headers: Object.entries(given.headers ?? {}), body: given.body },
-    ...{ usesTls: given.tls, skipsVerification: given.tls_skip_verify },
-    ...{ serverName: given.tls_server_name, successesToPass: given.successes_to_pass },
-    ...{ failuresToWarn: given.failures_to_warn, failuresToFail: given.failures_to_fail },
+    method: given.method,
+    headers: Object.entries(given.headers ?? {}),
+    body: given.body,
+    usesTls: given.tls,
+    skipsVerification: given.tls_skip_verify,
+    serverName: given.tls_server_name,
+    successesToPass: given.successes_to_pass,
+    failuresToWarn: given.failures_to_warn,
+    failuresToFail: given.failures_to_fail,
   });
   // A time that is too short is refused, where Consul's dialect rounds it up.
   return { ...check, removeAfterMs: given.remove_after_ms ?? 0 };

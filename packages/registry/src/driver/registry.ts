@@ -145,12 +145,10 @@ export class Registry {
 
   writes(user: RegistryUser): RegistryWrites {
     const parts = {
-      ...{
-        name: this.nodeName,
-        follower: this.#follower,
-        checks: this.#checks,
-        pauses: this.#pauses,
-      },
+      name: this.nodeName,
+      follower: this.#follower,
+      checks: this.#checks,
+      pauses: this.#pauses,
       loaded: () => this.catalog(),
       isCutOff: () => this.isCutOff,
       rivalry: () => this.#own.rivalry,

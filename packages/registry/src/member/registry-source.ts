@@ -25,8 +25,13 @@ const MEMBER = { kind: "member" } as const;
 const EVERYTHING: Grants = { register: [["", null]], discover: [["", null]] };
 
 const KINDS: Readonly<Record<RegistryCommand["kind"], true>> = {
-  ...{ "register-instance": true, "deregister-instance": true, "set-maintenance": true },
-  ...{ "set-check": true, "claim-node": true, "mark-node": true, "remove-node": true },
+  "register-instance": true,
+  "deregister-instance": true,
+  "set-maintenance": true,
+  "set-check": true,
+  "claim-node": true,
+  "mark-node": true,
+  "remove-node": true,
   "report-checks": true,
 };
 

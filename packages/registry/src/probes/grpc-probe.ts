@@ -29,8 +29,10 @@ export async function askGrpc(
   }, GUARD_EVERY_MS);
   try {
     const call = session.request({
-      ...{ ":method": "POST", ":path": "/grpc.health.v1.Health/Check" },
-      ...{ "content-type": "application/grpc", te: "trailers" },
+      ":method": "POST",
+      ":path": "/grpc.health.v1.Health/Check",
+      "content-type": "application/grpc",
+      te: "trailers",
     });
     let code: unknown;
     const note = (headers: IncomingHttpHeaders): void => {

@@ -105,7 +105,8 @@ async function deriveCertificate(
     ...new Set(["localhost", "127.0.0.1", "::1", ...hosts]),
   ] as const;
   return await issueCertificate(secret, {
-    ...{ nowMs, lifetimeMs: LIFETIME_MS },
+    nowMs,
+    lifetimeMs: LIFETIME_MS,
     names: memberKey === undefined ? names : [MEMBER_URI + memberKey, ...names],
     usages: memberKey === undefined ? ["serverAuth"] : ["serverAuth", "clientAuth"],
   });

@@ -111,8 +111,13 @@ type RaftCounts = NonNullable<NodeCounts["raft"]>;
 
 /** The counts of a node that has no cluster yet. */
 const NO_PROPOSALS: RaftCounts["proposals"] = {
-  ...{ applied: 0, superseded: 0, unknown: 0, "not-leader": 0 },
-  ...{ overloaded: 0, transferring: 0, stopped: 0 },
+  applied: 0,
+  superseded: 0,
+  unknown: 0,
+  "not-leader": 0,
+  overloaded: 0,
+  transferring: 0,
+  stopped: 0,
 };
 const NO_READS: RaftCounts["reads"] = {
   ready: 0,

@@ -94,8 +94,13 @@ function emptyUntil(
   gte: Uint8Array,
 ): Uint8Array {
   const iterator = binding.iterator_init(database, {
-    ...{ column, gte, lt: STATE_TO, highWaterMarkBytes: 1 },
-    ...{ keys: true, keyEncoding: "buffer", valueEncoding: "buffer" },
+    column,
+    gte,
+    lt: STATE_TO,
+    highWaterMarkBytes: 1,
+    keys: true,
+    keyEncoding: "buffer",
+    valueEncoding: "buffer",
   });
   try {
     const { finished, rows } = binding.iterator_nextv_sync(iterator, 1);

@@ -55,8 +55,13 @@ export class DirectorySpace implements DiskSpace {
     this.#target = { bytes: parts.reserveBytes, inodes: RESERVE_INODES };
     this.#isUrgent = parts.isUrgent;
     this.reading = {
-      ...{ state: "ok", isNearlyFull: false, lacks: "space", sizeBytes: Infinity, free: UNLIMITED },
-      ...{ reserveBytes: 0, reserveTargetBytes: parts.reserveBytes },
+      state: "ok",
+      isNearlyFull: false,
+      lacks: "space",
+      sizeBytes: Infinity,
+      free: UNLIMITED,
+      reserveBytes: 0,
+      reserveTargetBytes: parts.reserveBytes,
     };
   }
 
@@ -139,7 +144,9 @@ export class DirectorySpace implements DiskSpace {
     const state = nextDiskState(this.reading.state, room, target, sizeBytes);
     const scarce = room.inodes / target.inodes < room.bytes / target.bytes ? "inodes" : "space";
     this.reading = {
-      ...{ state, sizeBytes, free: usable },
+      state,
+      sizeBytes,
+      free: usable,
       isNearlyFull: isTight || isShortOfRoom(state) || room.bytes < 2 * target.bytes + NEAR_BYTES,
       lacks: this.#quota === UNLIMITED ? scarce : "quota",
       reserveBytes: held.bytes,

@@ -77,7 +77,9 @@ async function runRegistered(
   try {
     await using instance = await clientOf(flags).register(name, {
       ...instanceOf(flags),
-      ...{ id: flags.id, ttlMs: flags.ttlMs, signal: starting.signal },
+      id: flags.id,
+      ttlMs: flags.ttlMs,
+      signal: starting.signal,
       onInterrupted: reporter(context),
     });
     instance.signal.addEventListener("abort", () => {

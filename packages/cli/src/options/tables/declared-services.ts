@@ -8,17 +8,36 @@ type Declared = GivenInstance & { readonly name?: string; readonly id?: string }
 type CheckKeys = keyof NonNullable<GivenInstance["checks"]>[number];
 
 const CHECK_KEYS: Readonly<Record<CheckKeys, TableKeys[string]>> = {
-  ...{ name: "string", notes: "string", status: "string" },
-  ...{ ttl_ms: "integer", http: "string", tcp: "string", grpc: "string" },
-  ...{ interval_ms: "integer", timeout_ms: "integer", remove_after_ms: "integer" },
-  ...{ method: "string", headers: "pairs", body: "string" },
-  ...{ tls: "boolean", tls_skip_verify: "boolean", tls_server_name: "string" },
-  ...{ successes_to_pass: "integer", failures_to_warn: "integer", failures_to_fail: "integer" },
+  name: "string",
+  notes: "string",
+  status: "string",
+  ttl_ms: "integer",
+  http: "string",
+  tcp: "string",
+  grpc: "string",
+  interval_ms: "integer",
+  timeout_ms: "integer",
+  remove_after_ms: "integer",
+  method: "string",
+  headers: "pairs",
+  body: "string",
+  tls: "boolean",
+  tls_skip_verify: "boolean",
+  tls_server_name: "string",
+  successes_to_pass: "integer",
+  failures_to_warn: "integer",
+  failures_to_fail: "integer",
 };
 
 const KEYS: Readonly<Record<keyof Declared, TableKeys[string]>> = {
-  ...{ name: "string", id: "string", address: "string", port: "integer" },
-  ...{ tags: "strings", meta: "pairs", weight: "integer", warning_weight: "integer" },
+  name: "string",
+  id: "string",
+  address: "string",
+  port: "integer",
+  tags: "strings",
+  meta: "pairs",
+  weight: "integer",
+  warning_weight: "integer",
   checks: [CHECK_KEYS],
 };
 
@@ -64,7 +83,10 @@ export function describeService({
   tags,
 }: Registration): string {
   const facts = {
-    ...{ id, address, port: port || "", tags: tags.join("+") },
+    id,
+    address,
+    port: port || "",
+    tags: tags.join("+"),
     checks: checks.map(({ type }) => type).join("+"),
   };
   const given = Object.entries(facts).filter(([, value]) => value !== "");

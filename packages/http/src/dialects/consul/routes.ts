@@ -50,7 +50,10 @@ export class ConsulRoutes {
     } = route;
     const datacenter = this.#datacenter;
     this.#app.route({
-      ...{ method, url: `${this.#prefix}/v1/${path}`, access, schema: { hide: true } },
+      method,
+      url: `${this.#prefix}/v1/${path}`,
+      access,
+      schema: { hide: true },
       ...(bodyLimit === undefined ? {} : { bodyLimit }),
       config: { ...config, judgesOwnQuery: true, hasOptionalBody: bodyLimit !== undefined },
       async handler(request, reply) {

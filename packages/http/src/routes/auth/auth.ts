@@ -90,8 +90,15 @@ function registerTokens(app: TypedApp, tables: AuthTables): void {
     const { hash, id, text } = createToken();
     const createdAtMs = tables.control().dateMs();
     const record: TokenRecord = {
-      ...{ kind: "token", name: id, label, hash, roles, isInvitation: false },
-      ...{ createdAtMs, expiresAtMs: ttlMs === null ? 0 : createdAtMs + ttlMs, usedAtMs: 0 },
+      kind: "token",
+      name: id,
+      label,
+      hash,
+      roles,
+      isInvitation: false,
+      createdAtMs,
+      expiresAtMs: ttlMs === null ? 0 : createdAtMs + ttlMs,
+      usedAtMs: 0,
     };
     await tables.put(request, record);
     reply.header("cache-control", "no-store");

@@ -32,8 +32,15 @@ export function registerInvitationRoutes(app: TypedApp, context: RouteContext): 
       const createdAtMs = access.dateMs();
       const expiresAtMs = createdAtMs + (body.ttl_ms ?? INVITATION_TTL_MS.default);
       const record: TokenRecord = {
-        ...{ kind: "token", name: id, label: "invitation", hash: hash("sha256", text) },
-        ...{ roles: [], isInvitation: true, createdAtMs, expiresAtMs, usedAtMs: 0 },
+        kind: "token",
+        name: id,
+        label: "invitation",
+        hash: hash("sha256", text),
+        roles: [],
+        isInvitation: true,
+        createdAtMs,
+        expiresAtMs,
+        usedAtMs: 0,
       };
       await caller.keyValues.write({ kind: "put-auth-record", record });
       reply.header("cache-control", "no-store");

@@ -28,13 +28,14 @@ async function reportsOf(administration: ClusterAdministration): Promise<Reports
     if (report === undefined) return { id, answers, report: null };
     const { commits, disk, reads, revision, syncs, warnings } = report;
     const body = {
-      ...{ applied_index: report.appliedIndex, revision, reads, warnings },
-      ...{
-        commits,
-        commit_micros: Math.round(1_000 * report.commitMs),
-        syncs,
-        sync_micros: Math.round(1_000 * report.syncMs),
-      },
+      applied_index: report.appliedIndex,
+      revision,
+      reads,
+      warnings,
+      commits,
+      commit_micros: Math.round(1_000 * report.commitMs),
+      syncs,
+      sync_micros: Math.round(1_000 * report.syncMs),
       disk:
         disk === undefined
           ? null

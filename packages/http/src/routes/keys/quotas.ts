@@ -33,7 +33,10 @@ function quotasBody(quotas: readonly Quota[]): FromSchema<(typeof listQuotasSche
   return {
     quotas: quotas.map(({ bytes, bytesMax, keys, keysMax, prefix, uncountedFrom }) => ({
       prefix: Buffer.from(prefix).toString(),
-      ...{ bytes_max: bytesMax, keys_max: keysMax, bytes, keys },
+      bytes_max: bytesMax,
+      keys_max: keysMax,
+      bytes,
+      keys,
       is_counted: uncountedFrom === undefined,
     })),
   };

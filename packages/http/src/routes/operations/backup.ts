@@ -49,7 +49,11 @@ export function registerBackupRoutes(app: TypedApp, { backups, logger }: HttpSer
         node_id: status.label,
         verified_at_ms: status.verifiedAtMs,
         downloaded_at_ms: status.downloadedAtMs,
-        ...{ file, revision, bytes, failures, error },
+        file,
+        revision,
+        bytes,
+        failures,
+        error,
       };
     },
   );

@@ -52,7 +52,11 @@ export function instanceBody(entry: ServiceEntry, isCompact: boolean): InstanceB
 export function nodeBody(node: RegistryNode, entries: readonly ServiceEntry[]): RegistryNodeBody {
   const { address, maintenance = null, meta, name, state } = node;
   return {
-    ...{ name, address, meta: Object.fromEntries(meta), state, maintenance },
+    name,
+    address,
+    meta: Object.fromEntries(meta),
+    state,
+    maintenance,
     ...countsOf(entries),
     checks: checksOf(node, true),
   };

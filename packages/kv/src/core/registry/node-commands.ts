@@ -56,9 +56,11 @@ export const NODE_COMMANDS: CommandFamily<ClaimNode | MarkNode | RemoveNode | Re
     ...OF_NODE,
     number: 41,
     fields: {
-      ...{ node: TEXT, ifVersion: VARINT },
+      node: TEXT,
+      ifVersion: VARINT,
       state: oneOf("state", ["up", "restarting", "down"] as const),
-      ...{ downAtMs: VARINT, silentMs: VARINT },
+      downAtMs: VARINT,
+      silentMs: VARINT,
     },
     problem: (command) =>
       firstOf([
@@ -102,8 +104,12 @@ export const NODE_COMMANDS: CommandFamily<ClaimNode | MarkNode | RemoveNode | Re
 };
 
 const NEW_NODE = {
-  ...{ checks: [], maintenance: undefined, instances: 0 },
-  ...{ createIndex: 0, modifyIndex: 0, version: 0 },
+  checks: [],
+  maintenance: undefined,
+  instances: 0,
+  createIndex: 0,
+  modifyIndex: 0,
+  version: 0,
 } as const;
 
 function claim(state: PendingState, counters: StateCounters, command: ClaimNode): Executed {
@@ -121,7 +127,9 @@ function claim(state: PendingState, counters: StateCounters, command: ClaimNode)
   const node: RegistryNode = {
     ...(before ?? NEW_NODE),
     ...definition,
-    ...{ state: session === "" ? "external" : "up", downAtMs: 0, silentMs: 0 },
+    state: session === "" ? "external" : "up",
+    downAtMs: 0,
+    silentMs: 0,
   };
   const looksSame =
     before !== undefined &&

@@ -65,7 +65,9 @@ export class RegistryChanges {
     const modifyIndex = happening.reach === "none" ? node.modifyIndex : index;
     this.#writeNode({
       ...node,
-      ...{ createIndex: node.createIndex || index, modifyIndex, version: index },
+      createIndex: node.createIndex || index,
+      modifyIndex,
+      version: index,
     });
   }
 
@@ -104,8 +106,12 @@ export class RegistryChanges {
     if (reach === "catalog") head.servicesIndex = index;
     this.#forget(readRegistryEvent(this.#state, index));
     const event: RegistryEvent = {
-      ...{ index, atMs: this.#counters.dateMs, type, node },
-      ...{ id: of?.id ?? "", service: of?.service ?? "" },
+      index,
+      atMs: this.#counters.dateMs,
+      type,
+      node,
+      id: of?.id ?? "",
+      service: of?.service ?? "",
       reason: [...reason].slice(0, REASON_CHARACTERS_MAX).join(""),
     };
     this.#state.put(eventKey(index), EVENT_RECORD.encode(event));
@@ -144,8 +150,13 @@ export function raiseRegistryIndexes(state: PendingState, least: (last: number) 
   const { events } = REGISTRY_LIMITS;
   const index = head.index + events * Math.ceil((least(head.index) - head.index) / events);
   const raised = {
-    ...{ ...head, index, baseIndex: index, floorIndex: index },
-    ...{ servicesIndex: index, nodesIndex: index, healthIndex: index },
+    ...head,
+    index,
+    baseIndex: index,
+    floorIndex: index,
+    servicesIndex: index,
+    nodesIndex: index,
+    healthIndex: index,
   };
   state.put(HEAD_KEY, HEAD_RECORD.encode(raised));
 }

@@ -47,7 +47,8 @@ export interface FeedPage {
 }
 
 const CURSOR = struct<FeedCursor>({
-  ...{ index: VARINT, seenIndex: VARINT },
+  index: VARINT,
+  seenIndex: VARINT,
   from: optional(bytesField(1_024)),
 });
 export const FEED_CURSOR: RecordCodec<FeedCursor> = recordCodec("the cursor of a feed", CURSOR);
@@ -58,7 +59,8 @@ export const FEED_PAGE: RecordCodec<FeedPage> = recordCodec(
     rows: listOf(
       struct<FeedPage["rows"][number]>({ key: bytesField(), value: optional(bytesField()) }),
     ),
-    ...{ next: CURSOR, head: optional(HEAD) },
+    next: CURSOR,
+    head: optional(HEAD),
   }),
 );
 

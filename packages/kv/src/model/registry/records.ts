@@ -161,8 +161,14 @@ export interface RegistryHead {
 }
 
 export const EMPTY_REGISTRY: RegistryHead = {
-  ...{ index: 1, baseIndex: 1, floorIndex: 1, servicesIndex: 1, nodesIndex: 1, healthIndex: 1 },
-  ...{ nodes: 0, instances: 0 },
+  index: 1,
+  baseIndex: 1,
+  floorIndex: 1,
+  servicesIndex: 1,
+  nodesIndex: 1,
+  healthIndex: 1,
+  nodes: 0,
+  instances: 0,
 };
 
 export const EVENT_TYPES = [

@@ -79,7 +79,10 @@ function memberBody(
   const { host = "", port = 0 } = parseAddress(id.gossip_advertise_addr) ?? {};
   const role = label === undefined ? "node" : "consul";
   return {
-    ...{ Name: name, Addr: host, Port: port, Status: STATUS_NUMBERS[state] },
+    Name: name,
+    Addr: host,
+    Port: port,
+    Status: STATUS_NUMBERS[state],
     Tags: { role, dc, segment: "", id: nodeIdOf(name), build: version, vsn: "2" },
   };
 }

@@ -18,12 +18,30 @@ const PLACE = { ID: "", Node: "", Address: "", Datacenter: "", TaggedAddresses: 
 
 export const NODE_SHAPE: Shape = { ...PLACE, Meta: TEXTS, ...INDEXES };
 export const SERVICE_SHAPE: Shape = {
-  ...{ Kind: "", ID: "", Service: "", Tags: [""], Address: "", TaggedAddresses: ADDRESSES },
-  ...{ Meta: TEXTS, Port: 0, Weights: WEIGHTS, EnableTagOverride: false, ...INDEXES },
+  Kind: "",
+  ID: "",
+  Service: "",
+  Tags: [""],
+  Address: "",
+  TaggedAddresses: ADDRESSES,
+  Meta: TEXTS,
+  Port: 0,
+  Weights: WEIGHTS,
+  EnableTagOverride: false,
+  ...INDEXES,
 };
 export const CHECK_SHAPE: Shape = {
-  ...{ Node: "", CheckID: "", Name: "", Status: "", Notes: "", Output: "" },
-  ...{ ServiceID: "", ServiceName: "", ServiceTags: [""], Type: "", ...INDEXES },
+  Node: "",
+  CheckID: "",
+  Name: "",
+  Status: "",
+  Notes: "",
+  Output: "",
+  ServiceID: "",
+  ServiceName: "",
+  ServiceTags: [""],
+  Type: "",
+  ...INDEXES,
 };
 export const HEALTH_SHAPE: Shape = {
   Node: NODE_SHAPE,
@@ -31,9 +49,19 @@ export const HEALTH_SHAPE: Shape = {
   Checks: [CHECK_SHAPE],
 };
 export const FLAT_SHAPE: Shape = {
-  ...{ ...PLACE, NodeMeta: TEXTS, ServiceKind: "", ServiceID: "", ServiceName: "" },
-  ...{ ServiceTags: [""], ServiceAddress: "", ServiceTaggedAddresses: ADDRESSES, ServicePort: 0 },
-  ...{ ServiceWeights: WEIGHTS, ServiceMeta: TEXTS, ServiceEnableTagOverride: false, ...INDEXES },
+  ...PLACE,
+  NodeMeta: TEXTS,
+  ServiceKind: "",
+  ServiceID: "",
+  ServiceName: "",
+  ServiceTags: [""],
+  ServiceAddress: "",
+  ServiceTaggedAddresses: ADDRESSES,
+  ServicePort: 0,
+  ServiceWeights: WEIGHTS,
+  ServiceMeta: TEXTS,
+  ServiceEnableTagOverride: false,
+  ...INDEXES,
 };
 
 /** A UUID of version 8, from the name. */
@@ -128,7 +156,10 @@ type Shown = Pick<Check, "id" | "name" | "notes" | "output" | "status"> & { read
 export function nodeChecks(node: RegistryNode): CheckBody[] {
   const isDown = node.state === "down";
   const presence: Shown = {
-    ...{ id: PRESENCE_CHECK, name: "Serf Health Status", notes: "", type: "" },
+    id: PRESENCE_CHECK,
+    name: "Serf Health Status",
+    notes: "",
+    type: "",
     status: isDown ? "critical" : "passing",
     output: isDown ? "Agent not live or unreachable" : "Agent alive and reachable",
   };

@@ -120,8 +120,12 @@ function checkIn(fields: Fields, node: string): readonly [id: string, check: Che
   refuseScopes(fields);
   const name = fields.text("Name");
   const check = newCheck({
-    ...{ id: checkedId(fields.text("CheckID") || name), name, type: "manual" },
-    ...{ notes: fields.text("Notes"), status: statusIn(fields), output: fields.text("Output") },
+    id: checkedId(fields.text("CheckID") || name),
+    name,
+    type: "manual",
+    notes: fields.text("Notes"),
+    status: statusIn(fields),
+    output: fields.text("Output"),
   });
   if (check.id === "") throw invalid("a check must have a CheckID or a Name");
   const id = fields.text("ServiceID");

@@ -38,8 +38,12 @@ export function readService(
   const given = fields.object("Weights");
   const weights = of === "catalog" && given?.isEmpty === true ? undefined : given;
   const registration = newRegistration({
-    ...{ service, id: fields.text("ID"), address: fields.text("Address") },
-    ...{ port: fields.number("Port"), tags: fields.texts("Tags"), meta: fields.pairs("Meta") },
+    service,
+    id: fields.text("ID"),
+    address: fields.text("Address"),
+    port: fields.number("Port"),
+    tags: fields.texts("Tags"),
+    meta: fields.pairs("Meta"),
     passingWeight: weights?.number("Passing"),
     warningWeight: weights?.number("Warning"),
     allowsTagOverride: fields.boolean("EnableTagOverride"),
@@ -84,7 +88,10 @@ export function readCheck(fields: Fields, id: string, name: string): Check {
   refuseScopes(fields);
   const count = (field: string): number => Math.max(0, fields.number(field));
   const check = newCheck({
-    ...{ id: checkedId(id), name, notes: fields.text("Notes"), status: statusIn(fields) },
+    id: checkedId(id),
+    name,
+    notes: fields.text("Notes"),
+    status: statusIn(fields),
     ...readProbe(fields),
     followsRedirects: !fields.boolean("DisableRedirects"),
     removeAfterMs: fields.durationMs("DeregisterCriticalServiceAfter"),
