@@ -4,7 +4,7 @@ import { after, before, describe, it } from "node:test";
 import { createHttpServer, type HttpServer } from "@caucus/http";
 import { createFakeKvService, type FakeKvService } from "@caucus/http/testing";
 import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
-import { type Ran, runCommand } from "./run-command.ts";
+import { type Ran, runCommand } from "../testing/run-command.ts";
 
 let service: FakeKvService;
 let server: HttpServer;

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { after, describe, it } from "node:test";
 import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
 import { NODE_SCHEMA } from "../src/options/node-schema.ts";
-import { runCommand } from "./run-command.ts";
+import { runCommand } from "../testing/run-command.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "caucus-test-"));
 const file = join(directory, "n.toml");

@@ -10,8 +10,8 @@ import { createClient } from "@caucus/client";
 import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
 import { type CaucusProcess, isAlive, startCaucus } from "../testing/caucus-process.ts";
 import { installed } from "../testing/installed.ts";
+import { runCommand } from "../testing/run-command.ts";
 import { type Demo, startDemo } from "./demo-process.ts";
-import { runCommand } from "./run-command.ts";
 
 const run = promisify(execFile);
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { createSecret } from "@caucus/security";
 import { CAUCUS_BIN, type CaucusProcess, startProgram } from "../testing/caucus-process.ts";
-import { scratchFolder, singleNode } from "./scratch-node.ts";
+import { scratchFolder, singleNode } from "../testing/scratch-node.ts";
 
 const USER = 65_532;
 const AS_USER = [

@@ -17,8 +17,8 @@ import { createSecret } from "@caucus/security";
 import { requestHttps } from "@caucus/security/testing";
 import { runtimeWarnings } from "../src/daemon/engine-warnings.ts";
 import { type NodeProcess, ProcessCluster } from "../testing/index.ts";
+import { runCommand } from "../testing/run-command.ts";
 import { doctor, finds, traced } from "./doctor.ts";
-import { runCommand } from "./run-command.ts";
 
 const secret = createSecret();
 const cluster = await ProcessCluster.start({ size: 1, secret });

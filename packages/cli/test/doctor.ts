@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { eventually } from "@caucus/base/testing";
 import type { Finding } from "../src/commands/doctor/finding.ts";
 import type { NodeProcess } from "../testing/index.ts";
-import { runCommand } from "./run-command.ts";
+import { runCommand } from "../testing/run-command.ts";
 
 /** The findings of `caucus doctor` as lines such as `problem clock 2: …`. Checks exit code and advice. */
 export async function doctor(flags: readonly string[]): Promise<string> {

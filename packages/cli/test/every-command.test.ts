@@ -10,8 +10,8 @@ import { COMMANDS, loadAll } from "../src/commands.ts";
 import { withSubcommands } from "../src/framework/command/command-words.ts";
 import type { CommandHelp } from "../src/framework/command/help-text.ts";
 import { type OptionSpec, optionName } from "../src/framework/command/option-schema.ts";
-import { withClient } from "./client/served-client.ts";
-import { type Ran, runCommand } from "./run-command.ts";
+import { type Ran, runCommand } from "../testing/run-command.ts";
+import { withClient } from "../testing/served-client.ts";
 
 /** Arguments with which a command does its work; each form is tried. A new command fails without an entry. */
 const FORMS: Readonly<Record<string, readonly string[]>> = {

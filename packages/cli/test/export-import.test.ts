@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { COMMANDS } from "../src/commands.ts";
 import { runCaucus } from "../src/run-caucus.ts";
-import { withClient } from "./client/served-client.ts";
-import { type Ran, runCommand } from "./run-command.ts";
+import { type Ran, runCommand } from "../testing/run-command.ts";
+import { withClient } from "../testing/served-client.ts";
 
 const line = (key: string, value: unknown = "1", more: object = {}): string =>
   `${JSON.stringify({ key, value, ...more })}\n`;

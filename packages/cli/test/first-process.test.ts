@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { CAUCUS_BIN, type CaucusProcess, startProgram } from "../testing/caucus-process.ts";
-import { scratchFolder, singleNode } from "./scratch-node.ts";
+import { scratchFolder, singleNode } from "../testing/scratch-node.ts";
 
 const UNSHARE = ["--map-root-user", "--pid", "--kill-child", "--mount-proc"];
 const OPTIONS = {

@@ -8,8 +8,8 @@ import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { type Format, readInput } from "../src/commands/export/import-formats.ts";
 import { checkedKeys } from "../src/commands/export/imported-keys.ts";
-import { withClient } from "./client/served-client.ts";
-import { runCommand } from "./run-command.ts";
+import { runCommand } from "../testing/run-command.ts";
+import { withClient } from "../testing/served-client.ts";
 
 async function read(
   file: string,

@@ -10,7 +10,7 @@ import { createHttpServer, type HttpServer } from "@caucus/http";
 import { createFakeKvService, type FakeKvService } from "@caucus/http/testing";
 import * as node from "@caucus/node";
 import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
-import { type Ran, type RunOptions, runCommand } from "./run-command.ts";
+import { type Ran, type RunOptions, runCommand } from "../testing/run-command.ts";
 
 let service: FakeKvService;
 let server: HttpServer;

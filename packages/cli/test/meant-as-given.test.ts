@@ -11,8 +11,8 @@ import { COMMANDS, loadAll } from "../src/commands.ts";
 import { withSubcommands } from "../src/framework/command/command-words.ts";
 import { parseValue } from "../src/framework/command/parse-value.ts";
 import { CAUCUS_BIN } from "../testing/caucus-process.ts";
-import { withClient } from "./client/served-client.ts";
-import { type RunOptions, runCommand } from "./run-command.ts";
+import { type RunOptions, runCommand } from "../testing/run-command.ts";
+import { withClient } from "../testing/served-client.ts";
 
 function shellAt(endpoint: string): (line: string, options?: RunOptions) => Promise<string> {
   return async (line, options) => {

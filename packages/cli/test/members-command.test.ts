@@ -4,7 +4,7 @@ import { freePorts } from "@caucus/base/testing";
 import { createHttpServer } from "@caucus/http";
 import { createFakeKvService } from "@caucus/http/testing";
 import { startCaucus } from "../testing/caucus-process.ts";
-import { runCommand } from "./run-command.ts";
+import { runCommand } from "../testing/run-command.ts";
 
 test("caucus members shows the members by consensus, as a table and as JSON", async () => {
   const server = await createHttpServer({ service: createFakeKvService() });

@@ -14,8 +14,8 @@ import {
   startProgram,
 } from "../testing/caucus-process.ts";
 import { installed } from "../testing/installed.ts";
-import { runCommand } from "./run-command.ts";
-import { scratchFolder, singleNode } from "./scratch-node.ts";
+import { runCommand } from "../testing/run-command.ts";
+import { scratchFolder, singleNode } from "../testing/scratch-node.ts";
 
 const OPTIONS = {
   skip:

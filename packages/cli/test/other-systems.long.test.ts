@@ -7,8 +7,8 @@ import { eventually } from "@caucus/base/testing";
 import { createSecret } from "@caucus/security";
 import { CAUCUS_BIN, type CaucusProcess, startProgram } from "../testing/caucus-process.ts";
 import { ask } from "../testing/node-api.ts";
-import { runCommand } from "./run-command.ts";
-import { scratchFolder, singleNode } from "./scratch-node.ts";
+import { runCommand } from "../testing/run-command.ts";
+import { scratchFolder, singleNode } from "../testing/scratch-node.ts";
 
 /** The engines are loaded first, so that they are those of this machine. */
 const MACOS = `

@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { startProgram } from "../testing/caucus-process.ts";
-import { scratchFolder, singleNode } from "./scratch-node.ts";
+import { scratchFolder, singleNode } from "../testing/scratch-node.ts";
 
 const main = fileURLToPath(new URL("../src/main.js", import.meta.url));
 

@@ -6,7 +6,7 @@ import { after, test } from "node:test";
 import { silentLogger } from "@caucus/base";
 import { type CertifiedKey, createSecret, NodeSecurity } from "@caucus/security";
 import { certificateFor } from "@caucus/security/testing";
-import { runCommand } from "../../test/run-command.ts";
+import { runCommand } from "../../testing/run-command.ts";
 import { parseOptions } from "../framework/command/option-parser.ts";
 import type { Environment } from "../framework/config/read-environment.ts";
 import { type AddressFlags, resolveAddresses } from "../options/resolve-addresses.ts";

@@ -1,0 +1,169 @@
+/** What holds for every call of the client, against a node that is made up from the schemas of the API. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { test } from "node:test";
+import {
+  claimSchema,
+  clusterEventSchema,
+  serviceMessageSchema,
+  watchMessageSchema,
+} from "@caucus/api";
+import { withClient } from "@caucus/cli/internal";
+import { type Client, createClient, parseClusterEvent, type Transport } from "@caucus/client";
+import { EVERY_CALL } from "./every-call.ts";
+
+interface Schema {
+  readonly type?: string | readonly string[];
+  readonly enum?: readonly unknown[];
+  readonly items?: Schema;
+  readonly properties?: Readonly<Record<string, Schema>>;
+  readonly additionalProperties?: Schema | boolean;
+}
+
+type Responses = Record<string, { readonly content?: Record<string, { readonly schema: Schema }> }>;
+type Paths = Record<string, Record<string, { readonly responses: Responses }>>;
+
+const NEW = "from-the-future";
+
+/** Has every field of the schema and one more, and in each enum a value that no release knows. */
+function futureOf(schema: Schema): unknown {
+  const { additionalProperties: others, items, properties, type } = schema;
+  if (schema.enum !== undefined) return NEW;
+  if (items !== undefined) return [futureOf(items)];
+  if (typeof others === "object") return { a: futureOf(others) };
+  if (properties === undefined)
+    return { string: "7", integer: 60_000, boolean: false }[[type].flat()[0] ?? ""];
+  const fields = Object.entries(properties).map(([name, field]) => [name, futureOf(field)]);
+  return { ...Object.fromEntries(fields), [NEW]: { deep: [1] } };
+}
+
+let document: Promise<Paths> | undefined;
+
+async function readPaths(): Promise<Paths> {
+  let paths: Paths = {};
+  await withClient(async (_, endpoint) => {
+    ({ paths } = (await (await fetch(`${endpoint}/spec`)).json()) as { paths: Paths });
+  });
+  return paths;
+}
+
+async function futureClient(): Promise<Client> {
+  document ??= readPaths();
+  const paths = await document;
+  const transport: Transport = {
+    async send({ isDownload, method, url }) {
+      const { pathname } = new URL(url);
+      const header = (): undefined => undefined;
+      if (pathname === "/api/registry/watch") {
+        const service = JSON.stringify({
+          ...(futureOf(serviceMessageSchema) as object),
+          more: false,
+        });
+        const bytes = new Blob([`event: ${NEW}\ndata: {}\n\ndata: ${service}\n\n`]).stream();
+        return { status: 200, header, text: "", bytes };
+      }
+      if (isDownload) return { status: 200, header, text: "", bytes: new Blob(["b"]).stream() };
+      const matches = (path: string): boolean =>
+        new RegExp(`^${path.replace(/\{.*?\}/g, "[^/]+")}$`).test(pathname);
+      const route = paths[pathname] ?? paths[Object.keys(paths).find(matches) ?? ""];
+      const answer = route?.[method.toLowerCase()]?.responses["200"]?.content?.["application/json"];
+      assert.ok(answer, `no schema of ${method} ${pathname}`);
+      return { status: 200, header, text: JSON.stringify(futureOf(answer.schema)) };
+    },
+    async *subscribe(_, subscription, signal) {
+      yield { kind: NEW };
+      if (subscription.kind === "acquire")
+        yield { ...(futureOf(claimSchema) as object), kind: "acquired" };
+      // The watch of a lock's holder stays quiet.
+      else if (subscription.key === undefined)
+        yield { ...(futureOf(watchMessageSchema) as object), kind: "events" };
+      if (!signal.aborted) await once(signal, "abort");
+    },
+  };
+  return createClient({ endpoints: ["http://node"], transport });
+}
+
+test("the list of calls is complete", async () => {
+  const paths = Object.entries(await futureClient()).flatMap(([name, member]) =>
+    typeof member === "function" ? name : Object.keys(member).map((call) => `${name}.${call}`),
+  );
+  assert.deepEqual(
+    paths.filter((path) => !(path in EVERY_CALL)),
+    [],
+  );
+});
+
+test("every call takes fields, values of enums and kinds of messages that it does not know", async (t) => {
+  const warnings = t.mock.method(process, "emitWarning", () => {});
+  const client = await futureClient();
+  for (const [name, call] of Object.entries(EVERY_CALL))
+    await assert.doesNotReject(call(client, {} as never), name);
+  assert.equal((await client.cluster()).node.storage, NEW);
+  assert.equal(parseClusterEvent(JSON.stringify(futureOf(clusterEventSchema))).kind, NEW);
+  for (const keys of [client.bytes(), client.json()])
+    await assert.rejects(keys.get("k"), { code: "invalid_value", message: /newer client/ });
+  assert.equal(warnings.mock.callCount(), 0);
+});
+
+test("every call warns once of an unknown option, and goes on", async (t) => {
+  const warnings = t.mock.method(process, "emitWarning", () => {});
+  const client = await futureClient();
+  for (const [place, [name, call]] of Object.entries(EVERY_CALL).entries()) {
+    const options = { [`colour${place}`]: "blue", ttl: undefined } as never;
+    await call(client, options);
+    await call(client, options);
+    assert.equal(warnings.mock.callCount(), place + 1, name);
+    assert.match(
+      `${warnings.mock.calls[place]?.arguments[0]}`,
+      /ignores the unknown option "colour/,
+    );
+  }
+});
+
+const GUARDS =
+  `ttl ttl_ms TTL expiresIn expireAt maxAge EX NX cas ifRevision ifMatch If-None-Match ifNotExists
+  modRevision prevValue expectedVersion version etag fence fencingToken lockToken token leaseId sequence
+  idempotencyKey overwrite dryRun cluster`.split(/\s+/);
+
+/** Options of some calls, with the calls that honour them. */
+const HONOURED: Readonly<Record<string, RegExp>> = {
+  lock: /^(write|delete|transaction|bytes|json|session\.write)$/,
+  session: /^(write|delete|transaction|bytes|json)$/,
+  lease: /^(write|transaction\.put|bytes|json|session\.write)$/,
+  ttlMs: /^(lock|elect|lease|register|auth\.createToken\.wanted)$/,
+  revision: /^(get|readLocal|list|lease|setRetention\.change)$/,
+  previous: /^(watch|transaction\.\w+)$/,
+  consistency: /^(list|backup|discover|services\.(list|show|nodes|instancesOn|history))$/,
+  limit: /^(list|listLocks|leases\.(show|list)|services\.history)$/,
+  waitMs: /^(lock|elect)$/,
+  force: /^(promote|removeMember)$/,
+  from: /^watch$/,
+};
+
+test("every call refuses a guard, an expiry or another call's option that it can't honour", async () => {
+  const client = await futureClient();
+  for (const [name, call] of Object.entries(EVERY_CALL)) {
+    const others = Object.keys(HONOURED).filter((option) => !HONOURED[option]?.test(name));
+    for (const option of [...GUARDS, ...others]) {
+      const refusal = {
+        code: "invalid_argument",
+        message: new RegExp(`honour the option "${option}"`),
+      };
+      await assert.rejects(call(client, { [option]: 1 } as never), refusal, `${name} ${option}`);
+    }
+  }
+  await assert.rejects(client.lease({ id: "7", ttlMs: 1_000 }), /keeps its 60000 ms/);
+  assert.throws(() => client.watch({ key: "k", revision: 1 } as never), /"revision"/);
+});
+
+test("a refused option leaves the key as it was, and an answer can be handed back", (t) =>
+  withClient(async (client) => {
+    const warnings = t.mock.method(process, "emitWarning", () => {});
+    for (const options of [{ ttlMs: 1_000 }, { ifRevision: 1 }, 1_000])
+      await assert.rejects(client.write("k", "v", options as never), { outcome: "not_applied" });
+    assert.equal(await client.get("k"), undefined);
+    await client.setRetention({ ...(await client.retention()), revisionsMax: 5_000 });
+    const { id } = await client.leases.grant(60_000);
+    await (await client.lease(await client.leases.show(id))).revoke();
+    assert.equal(warnings.mock.callCount(), 0);
+  }));

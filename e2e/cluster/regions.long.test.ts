@@ -1,0 +1,164 @@
+/** Members in regions that are 300 ms apart each way, set up as docs/operating/connections.md says. */
+import assert from "node:assert/strict";
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, it, type TestContext } from "node:test";
+import { eventually, freePorts, type SlowLink, startSlowLink } from "@caucus/base/testing";
+import { ask, clusterView, metric, NodeProcess, readConsistent, write } from "@caucus/cli/testing";
+import { createClient, nodeTransport } from "@caucus/client";
+import { createSecret, rootCredentials } from "@caucus/security";
+
+const DELAY_MS = 300;
+const HOST = "127.0.0.1";
+const FLAGS = [
+  ...["--election-timeout-ms", "3000"],
+  ...["--compaction-entries", "10", "--compaction-keep-entries", "2"],
+];
+
+interface Region {
+  readonly node: NodeProcess;
+  /** Leads to the node. Its port is the node's public one. */
+  readonly link: SlowLink;
+}
+
+/** Four regions, whose nodes are not started yet. The first three are listed in `--join`. */
+async function regionsOf(t: TestContext, isSecured: boolean): Promise<Region[]> {
+  const directory = await mkdtemp(join(tmpdir(), "caucus-regions-"));
+  const [secret, secretFile] = [createSecret(), join(directory, "secret")];
+  await writeFile(secretFile, secret.reveal(), { mode: 0o600 });
+  const tls = isSecured ? await rootCredentials([secret]) : undefined;
+  const [own, open] = [await freePorts(4), await freePorts(4)];
+  const listed = open.slice(0, 3).map((port) => `${HOST}:${port}`);
+  const regions: Region[] = [];
+  for (const [at, port] of own.entries()) {
+    const link = await startSlowLink(port, DELAY_MS, open[at]);
+    const node = new NodeProcess({
+      ...{ label: at + 1, apiAddress: `${HOST}:${port}`, rpcAddress: `${HOST}:${port}`, tls },
+      dataDirectory: join(directory, `data-${at}`),
+      flags: [
+        ...["--public-addr", `${HOST}:${link.port}`, "--join", listed.join(), ...FLAGS],
+        ...(isSecured ? ["--secret-file", secretFile] : []),
+      ],
+    });
+    regions.push({ node, link });
+  }
+  await delayGossip(t, own, open);
+  t.after(async () => {
+    for (const { link, node } of regions) {
+      if (node.isRunning) await node.kill();
+      link.close();
+    }
+    await rm(directory, { recursive: true, force: true });
+  });
+  return regions;
+}
+
+/** A datagram for a public port arrives late at the node, and comes from the sender's public port. */
+async function delayGossip(t: TestContext, own: number[], open: number[]): Promise<void> {
+  const sockets = open.map((port) => createSocket("udp4").bind(port, HOST));
+  await Promise.all(sockets.map((socket) => once(socket, "listening")));
+  for (const [at, socket] of sockets.entries()) {
+    socket.on("message", (bytes, { port }) => {
+      setTimeout(() => sockets[own.indexOf(port)]?.send(bytes, own[at], HOST), DELAY_MS);
+    });
+  }
+  t.after(() => {
+    for (const socket of sockets.splice(0)) socket.close();
+  });
+}
+
+/** Resolves with the leader, once all are ready and know it. */
+function settled(nodes: readonly NodeProcess[]): Promise<NodeProcess> {
+  const look = async (): Promise<NodeProcess | false> => {
+    for (const node of nodes) {
+      const { body, status } = await ask(node, "/readyz");
+      assert.equal(status, 200, `node ${node.label}: ${JSON.stringify(body)}`);
+    }
+    const views = await Promise.all(nodes.map(clusterView));
+    return nodes.find(({ label }) => views.every(({ leader }) => leader?.id === label)) ?? false;
+  };
+  return eventually("all are ready, with one leader", look, 90_000);
+}
+
+/** Each node takes a write, which the next one then reads. */
+async function assertAllServe(nodes: readonly NodeProcess[], value: string): Promise<void> {
+  const through = async (node: NodeProcess, at: number): Promise<void> => {
+    await write(node, `key-${at}`, value);
+    const next = nodes[(at + 1) % nodes.length] as NodeProcess;
+    assert.equal((await readConsistent(next, `key-${at}`)).value, value);
+  };
+  await Promise.all(nodes.map(through));
+}
+
+async function goThroughFaults(t: TestContext, regions: readonly Region[]): Promise<void> {
+  const nodes = regions.slice(0, 3).map(({ node }) => node);
+  const serve = async (among: readonly NodeProcess[], when: string): Promise<NodeProcess> => {
+    const begunMs = performance.now();
+    const leader = await settled(among);
+    await assertAllServe(among, when);
+    t.diagnostic(`${when}: all served after ${Math.round(performance.now() - begunMs)} ms`);
+    return leader;
+  };
+  await Promise.all(nodes.map((node) => node.start()));
+  await serve(nodes, "formed");
+
+  for (const { link } of regions) link.cut();
+  const first = await serve(nodes, "reconnected");
+
+  const follower = nodes.find((node) => node !== first) as NodeProcess;
+  await follower.kill();
+  await follower.start();
+  await serve(nodes, "a follower restarted");
+
+  const { apiAddress, tls } = follower;
+  const client = createClient({
+    endpoints: [`${tls === undefined ? "http" : "https"}://${apiAddress}`],
+    transport: nodeTransport(tls),
+    timeoutMs: 10_000,
+  });
+  const lease = await client.lease({ ttlMs: 10_000 });
+  const fourth = (regions[3] as Region).node;
+  const grantedMs = performance.now();
+  await fourth.start();
+  const all = [...nodes, fourth];
+  await serve(all, "a fourth joined");
+  assert.ok((await metric(fourth, "caucus_raft_snapshots_installed_total")) > 0);
+  while (performance.now() - grantedMs < 2.5 * lease.ttlMs) await assertAllServe(all, "leased");
+  assert.ok(lease.isAlive, String(lease.signal.reason));
+  await lease.revoke();
+
+  // The second waits in the queue for longer than its lease, which the follower must renew.
+  const turns: string[] = [];
+  const hold = async (): Promise<void> => {
+    const untilMs = performance.now() + (turns.push("in") === 1 ? 12_000 : 0);
+    while (performance.now() < untilMs) await assertAllServe(all, "locked");
+    turns.push("out");
+  };
+  await Promise.all([client.lock("job", hold), client.lock("job", hold)]);
+  assert.deepEqual(turns, ["in", "out", "in", "out"]);
+
+  const leader = await settled(all);
+  assert.equal((await ask(leader, "/leader")).status, 200);
+  await leader.kill();
+  await serve(
+    all.filter((node) => node !== leader),
+    "the leader was lost",
+  );
+}
+
+describe("regions that are 300 ms apart", { concurrency: 2 }, () => {
+  for (const isSecured of [false, true]) {
+    it(`T34: form a cluster that outlasts faults, ${isSecured ? "with a secret" : "plain"}`, async (t) => {
+      const regions = await regionsOf(t, isSecured);
+      try {
+        await goThroughFaults(t, regions);
+      } catch (error) {
+        for (const { node } of regions) console.error(`--- node ${node.label}\n${node.output}`);
+        throw error;
+      }
+    });
+  }
+});

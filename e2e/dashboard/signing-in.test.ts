@@ -1,0 +1,77 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { RegistryCluster } from "@caucus/cli/testing";
+import { createSecret } from "@caucus/security";
+import { launchBrowser, NEEDS_CHROMIUM, visit } from "./visit.ts";
+
+test(
+  "the dashboard offers a reader only reading, keeps the token nowhere, and notices its end",
+  NEEDS_CHROMIUM,
+  async (t) => {
+    await using cluster = await RegistryCluster.start({
+      secret: createSecret(),
+      flags: ["--gossip-look-ms=0"],
+    });
+    const browser = await launchBrowser();
+    t.after(() => browser.close());
+    const token = await cluster.token(
+      "reader-of-app",
+      "read=app/*",
+      "read=motd",
+      "discover=caucus",
+    );
+    await cluster.caucus("kv", "put", "app/colour", "green");
+    await using ui = await visit(
+      browser,
+      `https://${cluster.members.node(1).apiAddress}/ui/#/keys?prefix=app/&key=app/colour`,
+    );
+    const urls: string[] = [];
+    ui.page
+      .on("request", (request) => urls.push(request.url()))
+      .on("websocket", (socket) => urls.push(socket.url()));
+    const signIn = async (text: string) => {
+      await ui.page.getByLabel("Token or JWT").fill(text);
+      await ui.page.keyboard.press("Enter");
+    };
+    await ui.shows(/Sign in to Caucus/);
+    await ui.isAccessible();
+    assert.deepEqual(ui.errors, []);
+    await signIn("wrong");
+    await ui.shows(/The credential is not valid/);
+    assert.match(ui.errors.splice(0).join(), /401/);
+
+    await signIn(token);
+    await ui.shows(/^green$/, ".value");
+    await cluster.caucus("kv", "put", "app/colour", "blue");
+    await ui.shows(/^blue$/, ".value");
+    assert.doesNotMatch(
+      await ui.page.locator("body").innerText(),
+      /Edit|Delete|New key|Operations/,
+    );
+    await ui.click("link", "All keys");
+    await ui.shows(/may not read all keys/);
+    await ui.click("link", "motd this key");
+    await ui.shows(/This key does not exist/);
+    await ui.click("link", "app/ prefix");
+    await ui.shows(/^colour$/, ".long-list");
+    await ui.click("link", "Cluster");
+    await ui.shows(/takes the right cluster:view/);
+    await ui.click("link", "Leases and locks");
+    await ui.shows(/takes the right leases:manage/);
+    await ui.click("link", "Services");
+    await ui.click("link", "caucus 1 passing");
+    await ui.shows(/Instance caucus/);
+    assert.doesNotMatch(await ui.page.locator("main").innerText(), /api_gateway|maintenance/);
+    const kept = await ui.page.evaluate(
+      "JSON.stringify([localStorage, sessionStorage, document.cookie, location.href])",
+    );
+    assert.deepEqual(
+      [[...urls, `${kept}`].filter((text) => text.includes(token.slice(-20))), ui.errors],
+      [[], []],
+    );
+
+    await cluster.caucus("auth", "token", "revoke", token.split("_")[1] ?? "");
+    await ui.shows(/Sign in to Caucus\s+The credential is not valid/);
+    assert.match(ui.errors.splice(0).join(), /401/);
+  },
+);

@@ -1,0 +1,89 @@
+/** The dashboard in a real Chromium. */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { eventually } from "@caucus/base/testing";
+import { installed } from "@caucus/cli/testing";
+import type { Browser, BrowserContextOptions, Page } from "playwright-core";
+
+export const NEEDS_CHROMIUM: { readonly skip: string | false } = {
+  skip: installed("chromium") === undefined && "chromium is not installed",
+};
+
+export async function launchBrowser(): Promise<Browser> {
+  const { chromium } = await import("playwright-core");
+  return await chromium.launch({
+    executablePath: installed("chromium") ?? "",
+    args: ["--no-proxy-server"],
+  });
+}
+
+export interface Visit extends AsyncDisposable {
+  readonly page: Page;
+  /** What the console has shown as errors, and uncaught ones. The visit fails unless it ends empty. */
+  readonly errors: string[];
+  /** Browsers log each request that fails, whatever the page does about it. From now on, that is no error. */
+  expectFailedRequests(): void;
+  /** Resolves once the text of the element matches. */
+  shows(pattern: RegExp, selector?: string): Promise<unknown>;
+  click(role: "button" | "link", name: string | RegExp, within?: string): Promise<void>;
+  /** Fails for what axe-core finds serious, in the light and in the dark. */
+  isAccessible(): Promise<void>;
+}
+
+export async function visit(
+  browser: Browser,
+  url: string,
+  options: BrowserContextOptions = {},
+): Promise<Visit> {
+  const context = await browser.newContext({
+    ignoreHTTPSErrors: true,
+    viewport: { width: 1_280, height: 800 },
+    ...options,
+  });
+  const page = await context.newPage();
+  const errors: string[] = [];
+  page.on("pageerror", (error) => errors.push(String(error)));
+  let mayFail = false;
+  page.on("console", (message) => {
+    if (message.type() !== "error" || (mayFail && /^Failed to load resource/.test(message.text())))
+      return;
+    errors.push(`${message.text()} ${message.location().url}`);
+  });
+  await page.goto(url);
+  return {
+    page,
+    errors,
+    expectFailedRequests() {
+      mayFail = true;
+    },
+    shows: (pattern, selector = "main") =>
+      eventually(`${selector} shows ${pattern}`, async () =>
+        assert.match(await page.locator(selector).first().innerText(), pattern),
+      ),
+    click: (role, name, within = "body") =>
+      page.locator(within).getByRole(role, { name, exact: true }).first().click(),
+    async isAccessible() {
+      if (await page.evaluate("typeof axe === 'undefined'")) {
+        await page.evaluate(
+          readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8"),
+        );
+      }
+      for (const [colorScheme, rules] of [
+        ["dark", '{ runOnly: ["color-contrast"], preload: false }'],
+        ["light", "{ preload: false }"],
+      ] as const) {
+        await page.emulateMedia({ colorScheme });
+        const found = await page.evaluate(`axe.run(${rules}).then(({ violations }) => violations
+          .filter(({ impact }) => impact === "serious" || impact === "critical")
+          .map(({ id, nodes }) => id + ": " + nodes[0].html + " " + nodes[0].failureSummary))`);
+        assert.deepEqual(found, [], colorScheme);
+      }
+    },
+    async [Symbol.asyncDispose]() {
+      const seen = [...errors];
+      await context.close();
+      assert.deepEqual(seen, []);
+    },
+  };
+}

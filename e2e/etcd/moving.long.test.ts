@@ -1,0 +1,186 @@
+/** `caucus import --from-etcd` with a real etcd. */
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { existsSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { promisify } from "node:util";
+import { eventually } from "@caucus/base/testing";
+import { runCommand, scratchFolder } from "@caucus/cli/internal";
+import { installed, startProgram } from "@caucus/cli/testing";
+import { createSecret } from "@caucus/security";
+import {
+  assertFailsCleanly,
+  assertMoves,
+  assertNoticesChanges,
+  base64,
+  fill,
+  freeAddress,
+  importFrom,
+  must,
+  put,
+  startServing,
+} from "./moving.ts";
+
+const run = promisify(execFile);
+const missing = ["etcd", "etcdctl", "openssl"].find((name) => installed(name) === undefined);
+const skip = missing !== undefined && `${missing} is not installed`;
+
+async function startEtcd(
+  folder: string,
+  scheme: string = "http",
+  flags: readonly string[] = [],
+): Promise<{ readonly address: string } & AsyncDisposable> {
+  const address = await freeAddress();
+  const [url, peer] = [`${scheme}://${address}`, `http://${await freeAddress()}`];
+  const etcd = startProgram("etcd", [
+    ...["--data-dir", join(folder, "etcd"), "--initial-cluster", `default=${peer}`],
+    ...["--listen-client-urls", url, "--advertise-client-urls", url],
+    ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, ...flags],
+  ]);
+  await eventually("etcd serves", () => /serving (insecure )?client/.test(etcd.printed()));
+  return { address, [Symbol.asyncDispose]: () => Promise.resolve(etcd[Symbol.asyncDispose]()) };
+}
+
+test("a store moves from etcd, and changes and failures meanwhile are told", {
+  skip,
+}, async (t) => {
+  const folder = scratchFolder(t);
+  let count = 0;
+  const directory = (): string => join(folder, `${++count}`);
+  await using etcd = await startEtcd(folder);
+  assert.match((await importFrom(etcd.address, "--data-dir", directory())).out, /keys +0\n/);
+  await fill(etcd.address);
+  await assertMoves(etcd.address, directory());
+  await assertNoticesChanges(etcd.address, directory);
+  await assertFailsCleanly(etcd.address, directory());
+});
+
+test("keys in the v2 store give a warning", { skip }, async (t) => {
+  await using etcd = await startEtcd(scratchFolder(t), "http", ["--enable-v2"]);
+  assert.equal((await importFrom(etcd.address, "--dry-run")).err, "");
+  await fetch(`http://${etcd.address}/v2/keys/a?value=1`, { method: "PUT" });
+  assert.match((await importFrom(etcd.address, "--dry-run")).err, /keys of v2 are not copied/);
+});
+
+test("large values after many small ones move, and other nodes join", { skip }, async (t) => {
+  const folder = scratchFolder(t);
+  await using etcd = await startEtcd(folder);
+  for (let batch = 0; batch < 10; batch++) await putMany(etcd.address, `a/${batch}/`, 100);
+  for (let at = 0; at < 50; at++) await put(etcd.address, `b/${at}`, "x".repeat(1_500_000));
+  const directory = join(folder, "1");
+  const { code, err, out } = await importFrom(etcd.address, "--data-dir", directory, "--json");
+  assert.equal(code, 0, err);
+  await using first = await startServing({ dataDirectories: [directory], secret: createSecret() });
+  const { cluster } = first;
+  const second = await cluster.add({ label: 2, flags: ["--join", cluster.node(1).apiAddress] });
+  await second.start();
+  const access = ["--endpoint", second.apiAddress, "--secret-file", cluster.secretFile];
+  const save = ["backup", join(folder, "backup"), "--json", "--timeout-ms=60000", ...access];
+  const backup = await eventually(
+    "a backup of the second node",
+    async () => {
+      const ran = await runCommand(save);
+      assert.equal(ran.code, 0, ran.err + second.output);
+      return JSON.parse(ran.out);
+    },
+    180_000,
+  );
+  assert.deepEqual([backup.keys, backup.digest], [1_050, JSON.parse(out).digest]);
+});
+
+test("what etcdctl saves of Caucus is restored, and of etcd is explained", { skip }, async (t) => {
+  const folder = scratchFolder(t);
+  const save = async (address: string, name: string): Promise<string> => {
+    await put(address, "hello", "world");
+    await run("etcdctl", ["--endpoints", address, "snapshot", "save", join(folder, name)]);
+    return join(folder, name);
+  };
+  await using etcd = await startEtcd(folder);
+  await using caucus = await startServing();
+  const [theirs, ours] = [await save(etcd.address, "theirs"), await save(caucus.etcd, "ours")];
+  const directory = join(folder, "1");
+  const commands = [
+    ["backup", "show"],
+    ["backup", "verify", "--deep"],
+    ["restore", "--data-dir", directory],
+  ];
+  for (const command of commands) {
+    assert.match((await runCommand([...command, theirs])).err, /snapshot of etcd.*--from-etcd/);
+    const { code, err } = await runCommand([...command, ours]);
+    assert.equal(code, 0, err);
+  }
+  await using restored = await startServing({ dataDirectories: [directory] });
+  const { kvs } = await must(restored.etcd, "kv/range", { key: base64("hello") });
+  assert.equal(kvs?.[0]?.["value"], base64("world"));
+});
+
+function putMany(address: string, prefix: string, count: number, lease = "0"): Promise<unknown> {
+  const success = Array.from({ length: count }, (_, at) => ({
+    request_put: { key: base64(prefix + at), lease },
+  }));
+  return must(address, "kv/txn", { success });
+}
+
+test("all that does not fit is named, and nothing is saved", { skip }, async (t) => {
+  const folder = scratchFolder(t);
+  const limits = ["--max-request-bytes=3000000", "--max-txn-ops=1000"];
+  await using etcd = await startEtcd(folder, "http", limits);
+  await put(etcd.address, "\u001b".padEnd(5_000, "k"));
+  await put(etcd.address, "huge", "x".repeat(2_000_000));
+  await must(etcd.address, "lease/grant", { ID: "255", TTL: 600 });
+  for (let batch = 0; batch < 51; batch++) await putMany(etcd.address, `${batch}/`, 1_000, "255");
+  const { code, err } = await importFrom(etcd.address, "--data-dir", join(folder, "1"));
+  assert.equal(code, 2);
+  assert.match(err, /the key "\\u001bk+"…: key must have 1 to 3900 bytes, not 5000/);
+  assert.match(err, /the key "huge": value must have at most \d+ bytes, not 2000000/);
+  assert.match(err, /the lease ff: it must have at most 50000 keys, not 51000/);
+  assert.ok(!existsSync(join(folder, "1")));
+});
+
+test("etcd is read with TLS, a client certificate or a password", { skip }, async (t) => {
+  const folder = scratchFolder(t);
+  const at = (name: string): string => join(folder, name);
+  const issue = (name: string, ...more: readonly string[]): Promise<unknown> =>
+    run("openssl", [
+      ...["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", `/CN=${name}`],
+      ...["-keyout", at(`${name}.key`), "-out", at(`${name}.pem`), ...more],
+    ]);
+  await issue("ca");
+  const signed = ["-CA", at("ca.pem"), "-CAkey", at("ca.key")];
+  await issue("server", ...signed, "-addext", "subjectAltName=IP:127.0.0.1");
+  for (const name of ["root", "nobody"]) await issue(name, ...signed);
+  await using etcd = await startEtcd(folder, "https", [
+    ...["--cert-file", at("server.pem"), "--key-file", at("server.key")],
+    ...["--client-cert-auth", "--trusted-ca-file", at("ca.pem")],
+  ]);
+  const url = `https://${etcd.address}`;
+  const asRoot = ["--cacert", at("ca.pem"), "--cert", at("root.pem"), "--key", at("root.key")];
+  for (const line of ["put a 1", "user add root:pässword", "auth enable"])
+    await run("etcdctl", ["--endpoints", url, ...asRoot, ...line.split(" ")]);
+
+  const trust = ["--etcd-ca-file", at("ca.pem")];
+  const as = (name: string, key = name): string[] => [
+    ...[...trust, "--etcd-cert-file", at(`${name}.pem`), "--etcd-key-file", at(`${key}.key`)],
+  ];
+  writeFileSync(at("password"), "pässword\r\n");
+  const user = [...as("nobody"), "--etcd-user", "root"];
+  const cases: readonly (readonly [readonly string[], string, number, RegExp])[] = [
+    [as("root"), "", 0, /keys +1\n/],
+    [[...user, "--etcd-password-file", at("password")], "", 0, /keys +1\n/],
+    [user, "pässword", 0, /keys +1\n/],
+    [user, "wrong", 14, /invalid user ID or password/],
+    [as("nobody"), "", 14, /permission denied.*may read all keys/],
+    [as("root", "nobody"), "", 2, /is not the key of/],
+    [trust, "", 6, /--etcd-cert-file/],
+    [[], "", 6, /certificate.*--etcd-ca-file/],
+  ];
+  for (const [place, [flags, password, expected, text]] of cases.entries()) {
+    const { code, err, out } = await runCommand(
+      ["import", "--from-etcd", url, "--data-dir", at(`${place}`), ...flags],
+      { environment: { CAUCUS_ETCD_PASSWORD: password } },
+    );
+    assert.match(out + err, text);
+    assert.equal(code, expected, err);
+  }
+});
