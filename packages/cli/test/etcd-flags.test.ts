@@ -35,7 +35,13 @@ test("the flags of the etcd API reach it, and it is off without an address", () 
   assert.deepEqual(
     settingsOf(`--etcd-addr=127.0.0.1:7 --etcd-version=3.5.1 ${limits} --election-timeout-ms=900`)
       .etcd,
-    { version: "3.5.1", requestBytesMax: 2_048, txnOperationsMax: 5, cutOffMs: 2_700 },
+    {
+      version: "3.5.1",
+      requestBytesMax: 2_048,
+      txnOperationsMax: 5,
+      cutOffMs: 2_700,
+      isMemberListOpen: false,
+    },
   );
 });
 
