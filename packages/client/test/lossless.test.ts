@@ -33,14 +33,25 @@ test("a value that JSON would change is refused, with the place of the loss", as
 });
 
 test("what JSON keeps is written", async (t) => {
-  const { client } = scriptedCluster(t, { answer: () => WRITTEN });
+  const { bodies, client } = scriptedCluster(t, { answer: () => WRITTEN });
   const shared = { a: 1 };
   const instance = new (class {
     readonly x = 1;
   })();
-  const kept = [null, "\ud800", { a: undefined }, new Date(0), new URL("a:b"), [shared, shared]];
-  for (const value of [...kept, instance, Object.create(null)])
+  const kept = [
+    [null, "null"],
+    ["\ud800", '"\\ud800"'],
+    [{ a: undefined }, "{}"],
+    [new Date(0), '"1970-01-01T00:00:00.000Z"'],
+    [new URL("a:b"), '"a:b"'],
+    [[shared, shared], '[{"a":1},{"a":1}]'],
+    [instance, '{"x":1}'],
+    [Object.create(null), "{}"],
+  ];
+  for (const [value, text] of kept) {
     await client.json().write("k", value);
+    assert.equal(JSON.parse(bodies.at(-1) ?? "").value, text);
+  }
 });
 
 test("no request is sent with half a character, or with a number that would become null", async (t) => {

@@ -25,6 +25,8 @@ export interface Script {
 export interface ScriptedCluster {
   readonly client: Client;
   readonly requests: readonly URL[];
+  /** The body of each request. */
+  readonly bodies: readonly (string | undefined)[];
   readonly subscriptions: readonly (Subscription & { readonly endpoint: string })[];
   /** Lets virtual time pass, in a thousand steps. */
   pass(durationMs: number): Promise<void>;
@@ -56,9 +58,11 @@ export function scriptedCluster(
     return timer;
   });
   const requests: URL[] = [];
+  const bodies: (string | undefined)[] = [];
   const subscriptions: (Subscription & { readonly endpoint: string })[] = [];
   const transport: Transport = {
-    async send({ headers, signal, url }) {
+    async send({ body: sent, headers, signal, url }) {
+      bodies.push(sent);
       requests.push(new URL(url));
       const body = (await answer?.(new URL(url), headers["authorization"])) ?? retentionAt(10);
       if (body === "cut") throw new Error("cut");
@@ -90,7 +94,7 @@ export function scriptedCluster(
   const suspend = (durationMs: number): void => {
     suspendedMs += durationMs;
   };
-  return { client, requests, subscriptions, pass, suspend };
+  return { client, requests, bodies, subscriptions, pass, suspend };
 }
 
 function hang(signal: AbortSignal): Promise<never> {

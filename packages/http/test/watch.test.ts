@@ -181,21 +181,31 @@ test("a server that stops ends its watches at once", async () => {
   assert.ok(performance.now() - beganMs < 30_000);
 });
 
-test("waitForChange ends with the next change, also if that was long ago, or when time is up", async () => {
+test("waitForChange ends with a change, also a past one, or when time is up, and no sooner", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
   const service = createFakeKvService();
-  const { signal } = new AbortController();
-  const key = Buffer.from("a");
-  const put = (): void => service.putBytes(key, key);
-  put();
-  const waitMs = 60_000;
-  const range = { from: key, to: Buffer.from("b") };
-  await waitForChange(service, range, { revision: 1, waitMs, signal });
-  const waiting = waitForChange(service, range, { revision: 2, waitMs, signal });
-  service.putBytes(Buffer.from("b"), key);
-  put();
-  await waiting;
-  await waitForChange(service, range, { revision: 4, waitMs: 1, signal });
-  await waitForChange(service, range, { revision: 4, waitMs, signal: AbortSignal.abort() });
+  const put = (key: string) => service.putBytes(Buffer.from(key), Buffer.from("x"));
+  const ended: string[] = [];
+  const wait = async (key: string, revision: number, signal = new AbortController().signal) => {
+    const range = { from: Buffer.from(key), to: Buffer.from(`${key}\0`) };
+    await waitForChange(service, range, { revision, waitMs: 1_000, signal });
+    ended.push(key);
+  };
+  put("past");
+  const client = new AbortController();
+  const [changed, aborted, quiet] = [wait("a", 2), wait("b", 2, client.signal), wait("past", 2)];
+  await wait("past", 1);
+  assert.deepEqual(ended.splice(0), ["past"]);
+  put("a");
+  await changed;
+  assert.deepEqual(ended.splice(0), ["a"]);
+  t.mock.timers.tick(999);
+  client.abort();
+  await aborted;
+  await wait("c", 3, AbortSignal.abort());
+  assert.deepEqual(ended.splice(0), ["b", "c"]);
+  t.mock.timers.tick(1);
+  await quiet;
 });
 
 test("an event whose previous record is compacted does not look like a creation", async () => {
