@@ -1,11 +1,11 @@
 /**
- * H74: corner cases of lists, compactions and leases whose answers were looked up in etcd. Those
- * marked "unlike etcd" are listed with their reasons in docs/guides/transactions.md.
+ * H74: how HTTP names the parameters, results and errors of lists, compactions and leases. The tests
+ * of packages/etcd compare their meaning with etcd; docs/guides/transactions.md lists the differences.
  */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { createApi } from "./api.ts";
-import { compact, grant, put, type Request, send, sendAll, txn } from "./etcd/requests.ts";
+import { compact, grant, put, type Request, send, sendAll, txn } from "./request-rows.ts";
 
 /** Requests, of which all but the last must succeed, and the status and some fields of its answer. */
 type Row = readonly [name: string, requests: readonly Request[], status: number, fields?: object];
@@ -62,42 +62,20 @@ rows(
   ],
 );
 
-const DELETE_ALL = write({ op: "delete", prefix: "" });
-
 rows(
-  "compactions, after a was written at 2 to 6, b lived at 7, c at 9, and d was written at 11",
+  "the past, after a was written at 2 to 4",
+  [put("a"), put("a"), put("a")],
   [
-    ...[put("a"), put("a"), put("a"), put("a"), put("a")],
-    ...[put("b"), txn("delete b"), put("c"), txn("delete c"), put("d")],
-  ],
-  [
-    ["one makes no revision", [compact(4)], 200, { revision: 11 }],
-    ...[1, 2, 3].map((at): Row => [`${at} is gone`, [get("a", at)], 410, COMPACTED]),
-    ...[4, 5, 6].map(
-      (at): Row => [`${at} is kept`, [get("a", at)], 200, { version: at - 1, create_revision: 2 }],
-    ),
-    ["a key that the oldest revision deleted", [compact(8), get("b", 8)], 404],
-    ["the same key before that", [get("b", 7)], 410, COMPACTED],
-    ["a key that is older than the oldest revision", [get("a", 8)], 200, { mod_revision: 6 }],
-    ["a key that was deleted later", [get("c", 9)], 200, { mod_revision: 9 }],
-    ["the same key after that", [get("c", 10)], 404],
-    ["the same compaction again", [compact(8)], 410, COMPACTED],
-    ["an earlier one", [compact(3)], 410, COMPACTED],
-    ["one at the latest revision", [compact(11), list("revision=11")], 200, { keys: ["a", "d"] }],
-    ["the revision before it", [list("revision=10")], 410, COMPACTED],
-    ["a key goes on counting", [put("a"), get("a", 12)], 200, { version: 6, create_revision: 2 }],
-    [
-      "a deleted key begins anew",
-      [put("b"), get("b", 13)],
-      200,
-      { version: 1, create_revision: 13 },
-    ],
-    ["nothing is left", [DELETE_ALL, compact(14), list("")], 200, { keys: [], revision: 14 }],
+    ["a compaction makes no revision", [compact(3)], 200, { revision: 4 }],
+    ["an earlier record is gone", [get("a", 2)], 410, COMPACTED],
+    ["so is an earlier list", [list("revision=2")], 410, COMPACTED],
+    ["the oldest record is kept", [get("a", 3)], 200, { version: 2, create_revision: 2 }],
+    ["a deleted key is not found", [txn("delete a"), get("a", 5)], 404],
+    ["but is listed before that", [list("revision=4")], 200, { keys: ["a"] }],
   ],
 );
 
 const RENEW: Request = ["POST /api/leases/8/keep-alive"];
-const KEEP_VALUE = write({ op: "put", key: "a", keep_value: true });
 
 rows(
   "leases",
@@ -111,14 +89,5 @@ rows(
     ["unlike etcd, a negative time", [grant("3", -5_000)], 400],
     ["each renewal answers the granted time", [grant("8"), RENEW, RENEW], 200, { ttl_ms: 10_000 }],
     ["a put attaches its key", [grant("7"), put("a", "?lease=7"), show("7")], 200, { keys: ["a"] }],
-    ["one that keeps only the value detaches it", [KEEP_VALUE, show("7")], 200, { keys: [] }],
-    [
-      "another lease takes the key away",
-      [put("a", "?lease=7"), put("a", "?lease=8"), show("7")],
-      200,
-      { keys: [] },
-    ],
-    ["and then has it", [show("8")], 200, { keys: ["a"] }],
-    ["a deletion detaches it", [txn("delete a"), show("8")], 200, { keys: [] }],
   ],
 );

@@ -1,6 +1,6 @@
 /** Requests as data, for tables of cases. */
 import assert from "node:assert/strict";
-import type { Api } from "../api.ts";
+import type { Api } from "./api.ts";
 
 /** A method with a path, and a JSON body. */
 export type Request = readonly [string, object?];

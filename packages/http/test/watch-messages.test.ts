@@ -1,13 +1,13 @@
 /**
- * H74: corner cases of watches whose answers were looked up in etcd. Those marked "unlike etcd" are
- * listed with their reasons in docs/guides/transactions.md.
+ * H74: the messages in which HTTP sends a watch. The tests of packages/etcd compare the events with
+ * those of etcd; docs/guides/transactions.md lists the differences.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { compact, grant, put, type Request, sendAll, txn } from "./etcd/requests.ts";
 import { withServer } from "./listening-server.ts";
 import { converse } from "./raw-client.ts";
+import { compact, grant, put, type Request, sendAll, txn } from "./request-rows.ts";
 import type { Message } from "./socket-client.ts";
 
 /** Revisions 2 to 9. */
@@ -82,11 +82,6 @@ const WATCHES: Readonly<Record<string, WatchCase>> = {
     watch: { key: "a", revision: 10 },
     told: ["10: delete a"],
   },
-  "a key that was last written before the oldest revision is no event": {
-    before: [put("x"), put("y"), put("z"), compact(11)],
-    watch: { revision: 11 },
-    told: ["11: put y1", "12: put z1"],
-  },
   "unlike etcd, a large revision comes in parts without being asked to": {
     before: [largePuts("p", "q", "r")],
     watch: { revision: 10 },
@@ -98,12 +93,6 @@ const WATCHES: Readonly<Record<string, WatchCase>> = {
     watch: { prev_kv: true },
     after: [["DELETE /api/leases/50"]],
     told: ["13: revoked la <11, revoked lm <12, revoked lz <10"],
-  },
-  "a key that was written without its lease stays": {
-    before: [grant("70"), put("t1", "?lease=70"), put("t2", "?lease=70"), put("t1")],
-    watch: {},
-    after: [["DELETE /api/leases/70"]],
-    told: ["13: revoked t2"],
   },
 };
 
