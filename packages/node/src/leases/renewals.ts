@@ -14,8 +14,8 @@ const WAITING_MAX = 20_000;
  * repeated without harm.
  */
 const ATTEMPT_MS = 1_000;
-/** Renewals wait for those before them at most this long. */
-const PATIENCE_MS = 200;
+/** The next batch of renewals is sent after this time, even if the last one has no answer yet. */
+const BATCH_TIMEOUT_MS = 200;
 
 export interface RenewalsParts {
   readonly clock: Clock;
@@ -101,9 +101,9 @@ export class Renewals {
       const batch = lane.waiting.splice(0, RENEWED_LEASES_MAX).filter(({ isOver }) => !isOver);
       if (batch.length === 0) continue;
       await new Promise<void>((resolve) => {
-        const patience = deadlines.add(clock.monotonicMs() + PATIENCE_MS, resolve);
+        const timeout = deadlines.add(clock.monotonicMs() + BATCH_TIMEOUT_MS, resolve);
         void this.#send(batch).then(() => {
-          deadlines.drop(patience);
+          deadlines.drop(timeout);
           resolve();
         });
       });

@@ -38,7 +38,10 @@ export interface OwnNodeParts {
 
 export class OwnNode {
   readonly #parts: OwnNodeParts;
-  /** The origin of the copy in which this process has had the name. */
+  /**
+   * Identifies the cluster whose registry last listed this process under its node name. A restored
+   * cluster counts as another one.
+   */
   #heldIn: string | undefined;
   #hasLeft = false;
   /** What has been registered of the settings, and in which life of the node. */
