@@ -1,8 +1,8 @@
 /**
  * `npm run bench -- page FILE [NAME…]`: runs the benches that the Markdown file names in a comment like
  * `<!-- npm run bench core -->`, and puts what each prints between that line and `<!-- end -->`. Names
- * select benches, and `default` is the one without a name. Files of `--json` stand for that one too, and
- * their medians are taken instead of a new run.
+ * select benches, and `default` is the one without a name. Files of `--json` stand for the marks
+ * `default` and `counts`, which then get their medians instead of a new run.
  */
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -12,19 +12,25 @@ import { usageError } from "./product/product-options.ts";
 const SECTION = /(<!-- npm run bench([^\n]*) -->\n).*?(<!-- end -->)/gs;
 const MAIN = fileURLToPath(new URL("main.js", import.meta.url));
 const DEFAULT = "default";
+/** The command that fills a mark from the files of `--json`. */
+const FROM_RUNS: ReadonlyMap<string, readonly string[]> = new Map([
+  [DEFAULT, ["medians"]],
+  ["counts", ["medians", "--counts"]],
+]);
 
 export async function fillPage([file, ...chosen]: readonly string[]): Promise<void> {
   if (file === undefined) throw usageError("name the Markdown file to fill");
   const runs = chosen.filter((word) => word.endsWith(".json"));
-  const names = chosen.map((word) => (runs.includes(word) ? DEFAULT : word));
   const marks = [...readFileSync(file, "utf8").matchAll(SECTION)].map((found) => found[2] ?? "");
+  const ofRuns = marks.map(nameOf).find((name) => FROM_RUNS.has(name)) ?? DEFAULT;
+  const names = chosen.map((word) => (runs.includes(word) ? ofRuns : word));
   const unknown = names.find((name) => !marks.map(nameOf).includes(name));
   if (unknown !== undefined) {
     throw usageError(`the bench must be one of ${marks.map(nameOf).join(", ")}, not ${unknown}`);
   }
   for (const mark of marks.filter((each) => names.length === 0 || names.includes(nameOf(each)))) {
-    const hasRuns = runs.length > 0 && nameOf(mark) === DEFAULT;
-    const output = outputOf(hasRuns ? ["medians", ...runs] : wordsOf(mark));
+    const medians = runs.length > 0 ? FROM_RUNS.get(nameOf(mark)) : undefined;
+    const output = outputOf(medians === undefined ? wordsOf(mark) : [...medians, ...runs]);
     // A bench takes minutes, in which the page may have been edited.
     const filled = readFileSync(file, "utf8").replaceAll(SECTION, (old, begin, args, end) =>
       args === mark ? `${begin}\n${output}\n\n${end}` : old,

@@ -1,5 +1,6 @@
-/** `npm run bench -- medians RUN.json…`: the tables of several runs as one. */
+/** `npm run bench -- medians [--counts] RUN.json…`: the tables of several runs as one. */
 import { readFileSync } from "node:fs";
+import { parseArgs } from "node:util";
 import { type CountsTable, mapped, printCounts } from "../counts/counts-bench.ts";
 import { medianOf } from "../median.ts";
 import { median, pairedRatios } from "./figures.ts";
@@ -14,19 +15,41 @@ export interface Run {
   readonly counts: readonly CountsTable[];
 }
 
-export async function printMedians(files: readonly string[]): Promise<void> {
+type Runs = readonly [Run, ...Run[]];
+
+/** The rates and latencies. With `--counts`, the counts instead, which belong on another page. */
+export async function printMedians(args: readonly string[]): Promise<void> {
+  const { positionals, values } = parseArgs({
+    args: [...args],
+    options: { counts: { type: "boolean" } },
+    allowPositionals: true,
+  });
+  const runs = readRuns(positionals);
+  if (values.counts) printMedianCounts(runs);
+  else printMedianRates(runs);
+}
+
+function readRuns(files: readonly string[]): Runs {
   const runs = files.map((file) => JSON.parse(readFileSync(file, "utf8")) as Run);
-  const [first] = runs;
+  const [first, ...others] = runs;
   if (first === undefined) throw usageError("name the files that --json has written");
   const other = runs.findIndex((run) => shapeOf(run) !== shapeOf(first));
   if (other !== -1) throw usageError(`${files[other]} has other rows or systems than ${files[0]}`);
+  return [first, ...others];
+}
+
+function printMedianRates(runs: Runs): void {
+  const [first] = runs;
   for (const [name, text] of Object.entries(first.surroundings)) console.log(`- ${name}: ${text}`);
   console.log(`- runs: ${runs.length}; their medians, with each run's ratio in brackets`);
   console.log(`\n${tableHead("run")}`);
   for (const row of first.results.keys()) {
     console.log(linesOfMedians(runs.map(({ results }) => results[row] as CaseResult)));
   }
-  for (const [place, table] of first.counts.entries()) {
+}
+
+function printMedianCounts(runs: Runs): void {
+  for (const [place, table] of runs[0].counts.entries()) {
     const columns = table.columns.map(({ counts, title }, column) => {
       const all = runs.map((run) => run.counts[place]?.columns[column]?.counts);
       return { title, counts: mapped(counts, (row) => medianOf(all.map((of) => of?.[row] ?? 0))) };

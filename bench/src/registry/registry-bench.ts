@@ -20,7 +20,7 @@ const ROUND_MS = 1_000;
 const STAY_MS = 5_000;
 
 type Systems = readonly RegistrySystem[];
-/** What is measured, a cell for each system, and the aim. */
+/** What is measured, and a cell for each system. */
 type Row = readonly string[];
 /** `runs` is that of a quick row. */
 type Part = (systems: Systems, runs: number) => Promise<readonly Row[]>;
@@ -33,44 +33,39 @@ const PARTS: Readonly<Record<string, Part>> = {
   ],
   blocking: blockingRows,
   checks: async (systems, runs) => [
-    timesRow("TTL check set to fail", await inTurns(systems, runs, departures.failTtl), "50 ms"),
+    timesRow("TTL check set to fail", await inTurns(systems, runs, departures.failTtl)),
     timesRow(
       "HTTP check of 1 s begins to fail",
       await together(systems, runs, departures.failHttp),
-      "1.05 s",
     ),
     timesRow(
       "TTL of 2 s, from the last heartbeat",
       await together(systems, runs / 2, departures.lapseTtl),
-      "2.05 s",
     ),
   ],
   agents: async (systems, runs) => [
     timesRow(
       "`kill -9` of the agent",
       await together(systems, runs / 2, (system) => departures.endAgent(system, "SIGKILL")),
-      "5 s",
     ),
     timesRow(
       "SIGTERM of the agent",
       await together(systems, 1, (system) => departures.endAgent(system, "SIGTERM", STAY_MS)),
-      "stays",
       STAY_MS,
     ),
   ],
   servers: async (systems) => {
     const all = await Promise.all(systems.map(departures.loseServers));
-    const row = (name: string, what: keyof (typeof all)[number], aim: string): Row =>
+    const row = (name: string, what: keyof (typeof all)[number]): Row =>
       timesRow(
         name,
         all.map((each) => [each[what]]),
-        aim,
       );
     return [
-      row("without quorum: a check fails", "check", "5 s"),
-      row("without quorum: `kill -9` of the agent", "agent", "5 s"),
-      row("without quorum: a registration", "registration", "503"),
-      row("no server left: DNS", "answer", "answers"),
+      row("without quorum: a check fails", "check"),
+      row("without quorum: `kill -9` of the agent", "agent"),
+      row("without quorum: a registration", "registration"),
+      row("no server left: DNS", "answer"),
     ];
   },
 };
@@ -103,7 +98,7 @@ export async function benchRegistry(args: readonly string[]): Promise<void> {
     }
   } finally {
     await Promise.all(systems.map((system) => system.stop()));
-    if (rows.length > 0) printTable(["", ...systems.map(({ name }) => name), "aim"], rows);
+    if (rows.length > 0) printTable(["", ...systems.map(({ name }) => name)], rows);
   }
   if (consul === undefined) console.log("\nConsul is left out: there is no `consul` on the PATH.");
 }
@@ -148,7 +143,6 @@ async function together<Result>(
 function timesRow(
   name: string,
   outcomes: readonly (readonly departures.Outcome[])[],
-  aim: string,
   limitMs: number = departures.LIMIT_MS,
 ): Row {
   const text = (ms: number): string => {
@@ -161,17 +155,16 @@ function timesRow(
     const range = ` (${text(Math.min(...times))} to ${text(Math.max(...times))})`;
     return text(medianOf(times)) + (times.length > 1 ? range : "");
   });
-  return [name, ...cells, aim];
+  return [name, ...cells];
 }
 
 function mediansRow<Round>(
   name: string,
   rounds: readonly (readonly Round[])[],
   figureOf: (round: Round) => number,
-  aim = "",
 ): Row {
   const medians = rounds.map((all) => Math.round(medianOf(all.map(figureOf))));
-  return [name, ...medians.map((median) => median.toLocaleString("en")), aim];
+  return [name, ...medians.map((median) => median.toLocaleString("en"))];
 }
 
 async function dnsRows(systems: Systems, type: RecordType, runs: number): Promise<Row[]> {
@@ -191,7 +184,7 @@ async function dnsRows(systems: Systems, type: RecordType, runs: number): Promis
   await inTurns(systems, 2, round);
   const rounds = await inTurns(systems, runs, round);
   return [
-    mediansRow(`DNS, ${type}: answers a second`, rounds, (each) => each.perSecond, "Consul's"),
+    mediansRow(`DNS, ${type}: answers a second`, rounds, (each) => each.perSecond),
     mediansRow(`DNS, ${type}: CPU µs of an answer`, rounds, (each) => each.micros),
     mediansRow(`DNS, ${type}: generator, % of a core`, rounds, (each) => each.ownShare),
   ];
@@ -209,7 +202,7 @@ async function blockingRows(systems: Systems, runs: number): Promise<Row[]> {
     const rounds = await inTurns(systems, runs, round);
     const times = rounds.map((each) => each.map(({ ms }) => ms));
     return [
-      timesRow("a change wakes 1,000 blocking queries", times, "Consul's"),
+      timesRow("a change wakes 1,000 blocking queries", times),
       mediansRow("CPU µs of a blocking query", rounds, (each) => each.micros),
     ];
   } finally {
