@@ -27,7 +27,7 @@ export class Reach {
 
   /**
    * T34: what is added to each time limit for this address, in ms. Only a connection that succeeds
-   * changes it, so an address that never answers gets no longer timeouts.
+   * changes it, so an address that never answers keeps the default timeouts.
    */
   allowanceMs(address: string): number {
     return Math.floor(ALLOWANCE_FACTOR * (this.#answerMs.get(address) ?? 0));
