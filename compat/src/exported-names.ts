@@ -46,7 +46,7 @@ function entryPoints(root: string): ReadonlyMap<string, string> {
     const folder = join(root, "packages", name);
     const manifest = JSON.parse(readFileSync(join(folder, "package.json"), "utf8")) as Manifest;
     for (const [path, { types }] of Object.entries(manifest.exports ?? {})) {
-      if (path !== INTERNAL) entries.set(name + path.slice(1), join(folder, types));
+      if (!path.startsWith(INTERNAL)) entries.set(name + path.slice(1), join(folder, types));
     }
   }
   return entries;

@@ -33,10 +33,7 @@ export function createEtcdServer(server: Server, options: EtcdOptions = {}): Etc
   const port = new Port({ ...parts, methods, dispatcher: new Dispatcher(server, member, config) });
   let closed: Promise<void> | undefined;
   return {
-    async listen(host, wanted) {
-      const { address, port: given } = await port.listen(host, wanted);
-      return { host: address, port: given };
-    },
+    listen: (host, wanted) => port.listen({ host, port: wanted }),
     connections: port,
     close() {
       // GOAWAY comes first, so that clients do not resume their streams here.

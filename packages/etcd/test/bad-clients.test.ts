@@ -177,11 +177,14 @@ test("E6: a call whose request does not come ends, and so does a connection afte
 });
 
 test("a client beyond the rate limit is told so, whichever way it calls", async () => {
-  await using member = await startMember({ etcd: { rateLimit: { max: 1, windowMs: 3_600_000 } } });
+  const rateLimit = { max: 2, windowMs: 3_600_000 };
+  await using member = await startMember({ etcd: { rateLimit } });
   await must(member.connect(), "Status");
+  // H23: this is how a request on the HTTP port counts.
+  assert.equal(member.server.rates.count("127.0.0.1", rateLimit).remaining, 0);
   for (const by of TRANSPORTS)
     assert.match(
       `${(await ask(member.connect(by), "Status")).end}`,
-      /^\(8\) caucus: .* more than 1 /,
+      /^\(8\) caucus: .* more than 2 /,
     );
 });

@@ -9,10 +9,14 @@ import {
   pickDeclared,
   rangeText,
 } from "@caucus/base";
+import {
+  CONSUL_DEFAULTS,
+  type ConsulOptions,
+  consulProblem,
+} from "@caucus/consul/internal/options";
 import type { Server, ServerOptions } from "@caucus/server";
+import type { RateLimit } from "@caucus/server/internal";
 import { HTTP_OPTIONS, type HttpLimits } from "./defaults.ts";
-import type { RateLimit } from "./hooks/rate-limit.ts";
-import { CONSUL_DEFAULTS, type ConsulOptions, consulProblem } from "./schemas/consul-options.ts";
 import { DIALECTS, type DialectName } from "./schemas/dialect-names.ts";
 
 /** Takes over connections that turn out to be gRPC (HTTP/2). The rpc server implements this. */

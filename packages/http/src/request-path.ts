@@ -1,16 +1,16 @@
 /** What every request passes before and after its route, in order. */
 import type { Server } from "@caucus/server";
+import type { Connections } from "@caucus/server/internal";
+import { problemOf, sendProblem } from "@caucus/server/internal/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { HealthPort } from "./connections/health-port.ts";
-import type { HttpConnections } from "./connections/http-connections.ts";
-import { problemOf, sendProblem } from "./errors/problem.ts";
 import { guardAgainstBrowsers } from "./hooks/browser-guard.ts";
 import { nameCluster } from "./hooks/cluster-header.ts";
 import { objectionToTransfer } from "./hooks/declared/given-headers.ts";
 import { refuseForeignHost } from "./hooks/host-guard.ts";
-import { beginsRenewal, isProbe } from "./hooks/rate-limit.ts";
 import { RouteTable } from "./hooks/route-table.ts";
 import { Turns } from "./hooks/turns.ts";
+import { isProbe, isRenewal } from "./hooks/urgent-requests.ts";
 import type { HttpServerConfig } from "./options.ts";
 import type { Dialect } from "./route-context.ts";
 import { acceptWebSockets } from "./websockets/accept-websockets.ts";
@@ -18,7 +18,7 @@ import { acceptWebSockets } from "./websockets/accept-websockets.ts";
 export interface RequestPathParts {
   readonly config: HttpServerConfig;
   readonly server: Server;
-  readonly connections: HttpConnections;
+  readonly connections: Connections;
   readonly health: HealthPort;
   readonly dialects: readonly Dialect[];
   /** Counts and logs an answer that has been sent. */
@@ -36,6 +36,8 @@ export async function addRequestPath(app: FastifyInstance, parts: RequestPathPar
   app.addHook("onResponse", (request, reply, done) => {
     const { socket } = request.raw;
     const open = connections.end(socket);
+    // H27: the next pipelined requests may have waited for this one to end.
+    if (open === 1) socket.resume();
     measure(request, reply);
     if (open > 0) turns.passOn(socket);
     done();
@@ -58,12 +60,12 @@ export async function addRequestPath(app: FastifyInstance, parts: RequestPathPar
 
 /** H35: a client that reused such a connection for a blocking query would keep heartbeats out again. */
 function keepExtraPlaceFree(
-  connections: HttpConnections,
+  connections: Connections,
   request: FastifyRequest,
   reply: FastifyReply,
 ): FastifyReply | undefined {
   if (!connections.isExtra(request.raw.socket) || isProbe(request)) return undefined;
   reply.header("connection", "close");
-  if (beginsRenewal(`${request.method} ${request.url} `)) return undefined;
+  if (isRenewal(request)) return undefined;
   return sendProblem(reply, problemOf("overloaded", "all client connections are in use"));
 }

@@ -3,6 +3,14 @@
 import { formatAddress, listenError } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
 import { hasRaft, Server } from "@caucus/server";
+import { BACKLOG, Connections } from "@caucus/server/internal";
+import {
+  acceptJsonBodies,
+  addErrorHook,
+  limitBodies,
+  SMALL_BODY_BYTES,
+  sendThrown,
+} from "@caucus/server/internal/http";
 import { type FastifyInstance, fastify } from "fastify";
 import { AgentGate } from "./auth/agent-gate.ts";
 import { auditRequests } from "./auth/audit-requests.ts";
@@ -10,25 +18,21 @@ import { exceptHealthPort, guardRoutes, serverGate } from "./auth/gate.ts";
 import { ConnectionDrain } from "./connections/connection-drain.ts";
 import { allowHalfClose } from "./connections/half-close.ts";
 import { HealthPort } from "./connections/health-port.ts";
-import { HttpConnections } from "./connections/http-connections.ts";
 import { keepIdleTimers } from "./connections/idle-timer.ts";
 import { limitPipelining } from "./connections/pipelining.ts";
 import { installSniffer } from "./connections/sniffer.ts";
 import { metricsOfDialects } from "./dialects/raft-metrics.ts";
 import { registerDialects, servedDialects } from "./dialects/register-dialects.ts";
 import { answerClientError } from "./errors/client-error.ts";
-import { addErrorHook, sendThrown } from "./errors/problem.ts";
 import { formatSchemaErrors } from "./errors/schema-error.ts";
 import { followSecurityMode } from "./forwarding/follow-security-mode.ts";
 import { forwardRoutes } from "./forwarding/forward-routes.ts";
 import { Forwarder } from "./forwarding/forwarder.ts";
 import { limitAnswers } from "./hooks/answers.ts";
-import { limitBodies, SMALL_BODY_BYTES } from "./hooks/bodies/body-limits.ts";
-import { acceptJsonBodies } from "./hooks/bodies/json-body.ts";
 import { SWAGGER_UI_PREFIX } from "./hooks/browser-guard.ts";
 import { holdToDeclarations } from "./hooks/declared/hold-to-declarations.ts";
 import { declareHttpSeries } from "./hooks/http-series.ts";
-import { limitMessages, limitRequests } from "./hooks/rate-limit.ts";
+import { limitRequests } from "./hooks/rate-limit.ts";
 import { RequestLog } from "./hooks/request-log.ts";
 import {
   type HttpAddress,
@@ -81,7 +85,7 @@ export interface HttpServer {
   readonly address: HttpAddress | undefined;
   /** The same for `healthAddress`. */
   readonly healthAddress: HttpAddress | undefined;
-  readonly connections: Pick<HttpConnections, "counts" | "cut" | "setMax">;
+  readonly connections: Pick<Connections, "counts" | "cut" | "setMax">;
   /** Answers a request without a socket; for tests. */
   readonly inject: FastifyInstance["inject"];
   /**
@@ -100,13 +104,6 @@ export interface HttpServer {
 const HEAD_BYTES_MAX = 32 * 1024;
 
 /**
- * Maximum number of connections that the operating system queues until Node accepts them. The
- * system may set a lower limit. Node accepts one per event-loop turn. When the queue is full,
- * clients get no reply and retry after a second.
- */
-const BACKLOG = 4_096;
-
-/**
  * How much may be buffered for an event client before states are skipped, and how long a client may
  * stay above that limit before it is closed.
  */
@@ -122,9 +119,9 @@ export async function createHttpServer(
   const server = shared ?? new Server(options);
   const config: HttpServerConfig = { ...server.config, ...own };
   const { auditor, budgets, lane, refusals } = server;
-  const { grpc, security, service: node, slices, sniffTimeoutMs: timeoutMs } = config;
+  const { grpc, security, service: node, slices, sniffTimeoutMs } = config;
   const app = createFastify(config);
-  const connections = new HttpConnections(config.connectionsMax);
+  const connections = new Connections(config.connectionsMax);
   const drain = new ConnectionDrain(app, connections);
   let closed: Promise<void> | undefined;
   const feed = createFeed(config);
@@ -152,14 +149,8 @@ export async function createHttpServer(
   limitPipelining(app.server, slices, (socket) => connections.openRequests(socket));
   allowHalfClose(app.server);
   keepIdleTimers(app.server);
-  const serve = installSniffer(app.server, {
-    grpc,
-    connections,
-    lane,
-    security,
-    slices,
-    timeoutMs,
-  });
+  const door = { connections, lane, security, slices, sniffTimeoutMs };
+  const serve = installSniffer(app.server, door, grpc);
   return {
     async listen(host, port) {
       if (config.healthAddress !== undefined) await health.listen(config.healthAddress, serve);
@@ -263,7 +254,7 @@ async function registerRoutes(
   acceptJsonBodies(app, config.slices);
   addErrorHook(app, config.logger);
   app.setErrorHandler((thrown, request, reply) => sendThrown(request, reply, thrown));
-  await limitRequests(app, config.rateLimit);
+  if (config.rateLimit !== undefined) limitRequests(app, server, config.rateLimit);
   forwardRoutes(app, context.forwarder, (url) => url.startsWith("/api/"));
   guardRoutes(app, context.gate, SWAGGER_UI_PREFIX);
   holdToDeclarations(app, SWAGGER_UI_PREFIX);
@@ -294,8 +285,7 @@ async function registerRoutes(
   registerLockRoutes(typed, server);
   registerLockList(typed);
   registerWatchRoutes(typed, server);
-  const limit = limitMessages(app, config.rateLimit);
-  registerSocketRoute(typed, { server, limit, pingMs: config.eventPingMs });
+  registerSocketRoute(typed, { server, limit: config.rateLimit, pingMs: config.eventPingMs });
 }
 
 async function listen(

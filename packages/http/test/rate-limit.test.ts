@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { eventually } from "@caucus/base/testing";
 import { createHttpServer } from "../src/index.ts";
 import { createFakeKvService } from "../testing/index.ts";
 import { createApi } from "./api.ts";
@@ -25,11 +24,20 @@ test("H23: a client that asks too often gets 429 with a reason and Retry-After",
   assert.equal(api.service.status().revision, 1, "nothing was written");
 });
 
-test("H23: after the window the client is served again", async () => {
-  const api = await createApi({ rateLimit: { max: 1, windowMs: 50 } });
-  await api.get("/api/read?key=a");
-  const isServed = async (): Promise<boolean> => (await api.get("/api/read?key=a")).status === 200;
-  await eventually("served again", isServed);
+test("H23: after the window the client is served again, and each answer says what is left", async (t) => {
+  let nowMs = performance.now();
+  t.mock.method(performance, "now", () => nowMs);
+  const api = await createApi({ rateLimit: { max: 2, windowMs: 5_000 } });
+  const ask = async (afterMs: number): Promise<string> => {
+    nowMs += afterMs;
+    const { headers, status } = await api.get("/api/read?key=a");
+    return [
+      status,
+      ...["limit", "remaining", "reset"].map((name) => headers[`x-ratelimit-${name}`]),
+    ].join();
+  };
+  const answers = [await ask(0), await ask(1_500), await ask(3_000), await ask(600)];
+  assert.deepEqual(answers, ["200,2,1,5", "200,2,0,4", "429,2,0,1", "200,2,1,5"]);
 });
 
 test("H23: each dialect refuses in its own shape", async () => {

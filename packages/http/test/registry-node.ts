@@ -2,9 +2,9 @@
 
 import { silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
+import type { ConsulOptions } from "@caucus/consul/internal/options";
 import { type RunningNode, startNode } from "@caucus/node";
 import { type RunningRegistry, startRegistry } from "@caucus/registry";
-import type { ConsulOptions } from "../src/internal.ts";
 import { type Api, createApi } from "./api.ts";
 
 export interface RegistryNode extends AsyncDisposable {

@@ -12,6 +12,7 @@ import { type Budgets, createBudgets } from "./admission/budgets.ts";
 import type { Call } from "./admission/call.ts";
 import { HostNames } from "./admission/host-names.ts";
 import { ProbeLane } from "./admission/probe-lane.ts";
+import { RateLimiter } from "./admission/rate-limiter.ts";
 import { Auditor } from "./audit/auditor.ts";
 import { AccessRefusals } from "./auth/access-refusals.ts";
 import { Authenticator } from "./auth/authenticator.ts";
@@ -34,6 +35,7 @@ export class Server {
   readonly budgets: Budgets;
   /** Every request waits here for its turn. */
   readonly lane: ProbeLane;
+  readonly rates: RateLimiter = new RateLimiter();
   /** Undefined without an audit log. */
   readonly auditor: Auditor | undefined;
   readonly refusals: AccessRefusals;

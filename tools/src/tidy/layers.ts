@@ -2,7 +2,10 @@ import { importsOf } from "./masked-source.ts";
 import { resolveRelative } from "./relative-path.ts";
 import type { Problem, Repository } from "./repository.ts";
 
-/** The folders in the `src` of a package, from the top. Each may import only those after it. */
+/**
+ * The folders in the `src` of a package, from the top. Each may import only those after it. If a list
+ * names any file beside the folders, it must name them all; otherwise those files are exempt.
+ */
 const LAYERS: ReadonlyMap<string, string> = new Map([
   [
     "node",
@@ -11,9 +14,13 @@ const LAYERS: ReadonlyMap<string, string> = new Map([
   ["rpc", "server peers calls receipts limits grpc"],
   ["kv", "core wire model"],
   ["registry", "member probes driver core"],
-  ["server", "metrics locks streams auth audit admission"],
+  ["server", "metrics locks streams http auth audit admission"],
   ["etcd", "source transport services calls generated"],
-  ["http", "dialects routes auth connections forwarding websockets hooks errors schemas"],
+  ["consul", "internal.ts writes reads keys filter calls options.ts"],
+  [
+    "http",
+    "index.ts deprecated.ts server.ts request-path.ts dialects routes route-context.ts auth connections forwarding websockets hooks errors options.ts defaults.ts schemas",
+  ],
   ["cli", "commands daemon options framework"],
 ]);
 
@@ -33,7 +40,7 @@ export function layers(repository: Repository): Problem[] {
     if (counts.get(parent) === FILES_MAX + 1) {
       problems.push({ path, message: `${parent} has more than ${FILES_MAX} files` });
     }
-    if (folder === "") continue;
+    if (folder.endsWith(".ts") && !order.some((each) => each.endsWith(".ts"))) continue;
     if (!order.includes(folder)) {
       problems.push({ path, message: `${folder} is not in the table of tools/src/tidy/layers.ts` });
       continue;
@@ -52,8 +59,8 @@ export function layers(repository: Repository): Problem[] {
   return problems;
 }
 
-/** The package and the folder in its `src`; empty where there is none. */
+/** The package, and the folder or file in its `src`; empty where there is none. */
 function placeOf(path: string): readonly [string, string] {
-  const [, name = "", folder = ""] = /^packages\/([^/]+)\/src\/(?:([^/]+)\/)?/.exec(path) ?? [];
+  const [, name = "", folder = ""] = /^packages\/([^/]+)\/src\/([^/]+)/.exec(path) ?? [];
   return [name, folder];
 }

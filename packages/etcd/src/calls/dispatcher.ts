@@ -1,6 +1,5 @@
 /** Takes each call through what all protocols share: its turn, rights, audit, budgets and metrics. */
 import { toJson } from "@bufbuild/protobuf";
-import { CaucusError, TokenBuckets } from "@caucus/base";
 import type { Caller } from "@caucus/node";
 import { identityOf } from "@caucus/security";
 import { Call, clientNetwork, clientShareOf, type Server } from "@caucus/server";
@@ -22,14 +21,11 @@ const CLIENT_CALLS_MAX: number = clientShareOf(CALLS_MAX);
 /** Smaller messages are not counted in the budgets: the number of calls bounds their total. */
 export const SMALL_BYTES: number = 4 * 1_024;
 
-const RATE_CLIENTS_MAX = 10_000;
-
 export class Dispatcher {
   readonly #server: Server;
   readonly #member: MemberView;
   readonly #config: EtcdConfig;
   readonly #answers: ReturnType<Server["metrics"]["answers"]>;
-  readonly #rates = new TokenBuckets(RATE_CLIENTS_MAX, () => performance.now());
   readonly #ofClient = new Map<string, number>();
   readonly #streams = new Set<Exchange>();
   #open = 0;
@@ -74,16 +70,11 @@ export class Dispatcher {
   }
 
   #admit(exchange: Exchange): Status | undefined {
-    const client = clientNetwork(exchange.socket.remoteAddress);
+    const { remoteAddress } = exchange.socket;
+    const client = clientNetwork(remoteAddress);
     const { rateLimit } = this.#config;
-    if (rateLimit !== undefined) {
-      const { max, windowMs } = rateLimit;
-      const allowance = { perSecond: (1_000 * max) / windowMs, burst: max };
-      if (!this.#rates.spendIfCovered(client, allowance, 1)) {
-        const message = `this client sent more than ${max} requests within ${windowMs} ms`;
-        return statusOf(new CaucusError("rate_limited", message));
-      }
-    }
+    const limited = rateLimit && this.#server.rates.count(remoteAddress, rateLimit).refusal;
+    if (limited !== undefined) return statusOf(limited);
     if (this.#open >= CALLS_MAX || (this.#ofClient.get(client) ?? 0) >= CLIENT_CALLS_MAX) {
       return etcdError("too many requests");
     }

@@ -140,9 +140,13 @@ export async function pace({ config }: Server, { caller, exchange }: CallContext
   }
 }
 
-/** Aborted when the call is over. */
-export function closedSignal(exchange: Exchange): AbortSignal {
+/** Aborted when the call is over, or after `timeoutMs`. */
+export function closedSignal(exchange: Exchange, timeoutMs?: number): AbortSignal {
   const closed = new AbortController();
-  exchange.onClose(() => closed.abort());
+  const timer = timeoutMs === undefined ? undefined : setTimeout(() => closed.abort(), timeoutMs);
+  exchange.onClose(() => {
+    clearTimeout(timer);
+    closed.abort();
+  });
   return closed.signal;
 }

@@ -7,7 +7,7 @@ import {
   type ServerHttp2Stream,
 } from "node:http2";
 import type { Socket } from "node:net";
-import type { ConnectionRoom } from "@caucus/base";
+import type { Connections } from "@caucus/server/internal";
 import type { Method } from "../calls/method.ts";
 import { Status } from "../calls/status.ts";
 import { unserved } from "../services/methods.ts";
@@ -31,14 +31,14 @@ const NO_CHOICE_MS = 50;
 
 export class GrpcSessions {
   readonly #parts: PortParts;
-  readonly #clients: ConnectionRoom<Socket>;
+  readonly #clients: Connections;
   readonly #limits: RequestLimits;
   readonly #http2: Http2Server;
   readonly #byPath: ReadonlyMap<string, Method>;
   readonly #sessions = new Set<ServerHttp2Session>();
   #isDraining = false;
 
-  constructor(parts: PortParts, clients: ConnectionRoom<Socket>) {
+  constructor(parts: PortParts, clients: Connections) {
     this.#parts = parts;
     this.#clients = clients;
     this.#limits = requestLimits(parts);

@@ -1,6 +1,5 @@
 import type { Socket } from "node:net";
 import type { Readable } from "node:stream";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { TimeSlices } from "@caucus/node";
 import type { MemoryBudget } from "@caucus/server";
 import { SMALL_BYTES } from "../calls/dispatcher.ts";
@@ -9,7 +8,6 @@ import type { ServiceParts } from "../services/service-parts.ts";
 
 /** Requests of one transport that wait for memory. Each keeps what its client has sent unasked. */
 const WAITING_MAX = 256;
-const MEMORY_RETRY_MS = 20;
 /** A larger message is decoded in its turn: many that began together also end together. */
 const AT_ONCE_BYTES_MAX: number = 128 * 1_024;
 
@@ -155,8 +153,11 @@ export class RequestReader {
     if (this.#held > 0 || limits.waiting >= WAITING_MAX) throw etcdError("too many requests");
     this.#limitTime();
     limits.waiting++;
-    do await sleep(MEMORY_RETRY_MS);
-    while (!(this.#isLate || this.#hold(bytes)));
+    do {
+      const woken = new AbortController();
+      this.#wake = () => woken.abort();
+      await limits.budget.waitForRoom(this.#socket, bytes, woken.signal);
+    } while (!(this.#isLate || this.#hold(bytes)));
     limits.waiting--;
     if (this.#isLate) throw etcdError("too many requests");
   }

@@ -18,12 +18,12 @@ import {
 } from "@caucus/node";
 import { identityOf, type NodeSecurity } from "@caucus/security";
 import type { Server } from "@caucus/server";
+import { registryOf } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
 import type { Forwarder } from "../forwarding/forwarder.ts";
 import type { HttpServerOptions } from "../options.ts";
 import { callOf } from "./calls.ts";
 import type { Gate } from "./gate.ts";
-import { registryOf } from "./registry-access.ts";
 
 /** H132: the pause before a member is asked again whether a stream may go on, in ms. */
 const RECHECK_MS = 500;

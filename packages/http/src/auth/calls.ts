@@ -1,8 +1,7 @@
 import { Call } from "@caucus/server";
+import { bearerOf, traceFields } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
-import { traceFields } from "../errors/trace-context.ts";
-import { isProbe } from "../hooks/rate-limit.ts";
-import { BEARER_PROTOCOL } from "../websockets/accept-websockets.ts";
+import { isProbe } from "../hooks/urgent-requests.ts";
 
 /** The request as the server knows it. Without a secret, nothing asks for this. */
 export function callOf(request: FastifyRequest): Call {
@@ -21,13 +20,4 @@ export function callOf(request: FastifyRequest): Call {
     }),
   });
   return request.call;
-}
-
-/** Empty if the header has another scheme. Browsers can't set it for a WebSocket. */
-export function bearerOf({ headers }: FastifyRequest): string | undefined {
-  const { authorization, "sec-websocket-protocol": protocols } = headers;
-  if (authorization !== undefined) return /^bearer +(\S+)$/i.exec(authorization)?.[1] ?? "";
-  const offered = protocols?.split(",").map((protocol) => protocol.trim());
-  const encoded = offered?.find((protocol) => protocol.startsWith(BEARER_PROTOCOL));
-  return encoded && Buffer.from(encoded.slice(BEARER_PROTOCOL.length), "base64url").toString();
 }

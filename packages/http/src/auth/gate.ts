@@ -1,6 +1,7 @@
 import { assert } from "@caucus/base";
 import { type Caller, type Right, toHave } from "@caucus/node";
-import type { Access, Call, Server } from "@caucus/server";
+import type { Server } from "@caucus/server";
+import { hasBody } from "@caucus/server/internal/http";
 import type {
   FastifyInstance,
   FastifyRequest,
@@ -8,27 +9,7 @@ import type {
   preHandlerHookHandler,
 } from "fastify";
 import type { HealthPort } from "../connections/health-port.ts";
-import { hasBody } from "../hooks/bodies/body-limits.ts";
 import { callOf } from "./calls.ts";
-
-export type RouteAccess = "public" | Access;
-
-declare module "fastify" {
-  interface RouteShorthandOptions {
-    /** The server does not start if a route lacks this. */
-    access?: RouteAccess;
-  }
-  interface FastifyContextConfig {
-    /** A copy of the route's own, for hooks. */
-    access?: RouteAccess;
-  }
-  interface FastifyRequest {
-    /** The only way to keys and leases. Public routes have none. */
-    caller: Caller;
-    /** Use `callOf`. */
-    call: Call | undefined;
-  }
-}
 
 /** Finds out who sends a request, before its body is read. */
 export interface Gate {

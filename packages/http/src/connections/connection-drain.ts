@@ -6,8 +6,8 @@
  */
 import { Server as TcpServer } from "node:net";
 import { setImmediate as endOfTurn, setTimeout as sleep } from "node:timers/promises";
+import { type Connections, QUIET_MS } from "@caucus/server/internal";
 import type { FastifyInstance } from "fastify";
-import { type HttpConnections, QUIET_MS } from "./http-connections.ts";
 
 /** How often a stopping server checks its connections, in ms. */
 const LOOK_MS = 10;
@@ -20,11 +20,11 @@ const LISTEN_MS_MAX = 100;
 
 export class ConnectionDrain {
   readonly #app: FastifyInstance;
-  readonly #connections: HttpConnections;
+  readonly #connections: Connections;
   /** Set when the server begins to stop; resolves when it no longer listens. */
   #listeningEnds: Promise<void> | undefined;
 
-  constructor(app: FastifyInstance, connections: HttpConnections) {
+  constructor(app: FastifyInstance, connections: Connections) {
     this.#app = app;
     this.#connections = connections;
     app.addHook("onSend", (request, reply, _payload, done) => {

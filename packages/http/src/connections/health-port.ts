@@ -1,13 +1,11 @@
-import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
-import { formatAddress, listenError } from "@caucus/base";
-import { resolveHost } from "@caucus/base/resolve-host";
 import type { ProbeLane } from "@caucus/server";
+import type { Connections } from "@caucus/server/internal";
+import { listenOn } from "@caucus/server/internal";
+import { problemOf, sendProblem } from "@caucus/server/internal/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { problemOf, sendProblem } from "../errors/problem.ts";
-import { isProbe } from "../hooks/rate-limit.ts";
+import { isProbe } from "../hooks/urgent-requests.ts";
 import type { HttpAddress } from "../options.ts";
-import type { HttpConnections } from "./http-connections.ts";
 
 const NOT_SERVED = "this port serves only health checks and metrics";
 
@@ -18,7 +16,7 @@ const NOT_SERVED = "this port serves only health checks and metrics";
  * only.
  */
 export class HealthPort {
-  readonly #connections: Pick<HttpConnections, "arrivedForHealth">;
+  readonly #connections: Pick<Connections, "arrivedForHealth">;
   readonly #lane: Pick<ProbeLane, "exempt">;
   readonly #sockets = new WeakSet<Socket>();
   readonly #lost: (error: Error) => void;
@@ -26,7 +24,7 @@ export class HealthPort {
 
   /** `lost` is called when a connection could not be accepted. */
   constructor(
-    connections: Pick<HttpConnections, "arrivedForHealth">,
+    connections: Pick<Connections, "arrivedForHealth">,
     lane: Pick<ProbeLane, "exempt">,
     lost: (error: Error) => void,
   ) {
@@ -55,7 +53,7 @@ export class HealthPort {
   }
 
   /** `serve` treats a socket like a new connection of the HTTP server. */
-  async listen({ host, port }: HttpAddress, serve: (socket: Socket) => void): Promise<void> {
+  async listen(address: HttpAddress, serve: (socket: Socket) => void): Promise<void> {
     // With the options that the HTTP server gives its own sockets.
     this.#server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
       if (!this.#connections.arrivedForHealth(socket)) {
@@ -66,13 +64,7 @@ export class HealthPort {
       this.#lane.exempt(socket);
       serve(socket);
     });
-    try {
-      this.#server.listen({ host: (await resolveHost(host))[0], port });
-      await once(this.#server, "listening");
-    } catch (thrown) {
-      throw listenError(thrown, formatAddress({ host, port }), "--health-addr");
-    }
-    this.#server.on("error", this.#lost);
+    await listenOn(this.#server, address, "--health-addr", this.#lost);
   }
 
   /** Accepts no further connections. */

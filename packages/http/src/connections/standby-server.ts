@@ -2,15 +2,13 @@
  * Answers on the ports of a member that its disk has stopped. The data directory is closed then, so
  * there are no rights to check: nothing is told but the state of the disk.
  */
-import { once } from "node:events";
 import { createServer as createHttpServer, type RequestListener } from "node:http";
 import { createServer, type Socket } from "node:net";
 import { PROBLEM_TYPE } from "@caucus/api";
-import { formatAddress, listenError } from "@caucus/base";
-import { resolveHost } from "@caucus/base/resolve-host";
 import { beginsTls, type NodeSecurity } from "@caucus/security";
 import { PROMETHEUS_TYPE, sniff, standbyMetrics } from "@caucus/server";
-import { problemOf } from "../errors/problem.ts";
+import { listenOn } from "@caucus/server/internal";
+import { problemOf } from "@caucus/server/internal/http";
 import type { HttpAddress } from "../options.ts";
 import { allowHalfClose } from "./half-close.ts";
 
@@ -53,14 +51,8 @@ export async function startStandbyServer({
     receive(socket, security);
   });
   server.maxConnections = CONNECTIONS_MAX;
-  try {
-    server.listen({ host: (await resolveHost(address.host))[0], port: address.port });
-    await once(server, "listening");
-  } catch (thrown) {
-    throw listenError(thrown, formatAddress(address), "--listen");
-  }
-  // Whoever could not be accepted tries again.
-  server.on("error", () => {});
+  // A client that could not be accepted tries again.
+  await listenOn(server, address, "--listen", () => {});
   return {
     async close() {
       for (const socket of sockets) socket.destroy();

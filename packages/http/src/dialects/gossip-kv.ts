@@ -4,12 +4,11 @@
  * the writing routes do not accept it.
  */
 import { deleteKeySchema, setKeySchema } from "@caucus/api/dialects/gossip-kv";
-import { sendProblem } from "../errors/problem.ts";
+import { invalid, refuseBadEncoding, sendProblem } from "@caucus/server/internal/http";
 import { refuseUnprovenPages } from "../hooks/browser-guard.ts";
 import type { Dialect, RouteContext } from "../route-context.ts";
 import { registerGossipState } from "../routes/cluster/gossip-state.ts";
 import { dialectPrefix } from "../schemas/dialect-names.ts";
-import { invalid, refuseBadEncoding } from "../schemas/key-value-input.ts";
 import type { TypedApp } from "../schemas/schema-types.ts";
 
 const PREFIX: string = dialectPrefix("gossip-kv");

@@ -14,11 +14,10 @@ import {
 } from "@caucus/api/dialects/raft-cluster-admin";
 import { CaucusError } from "@caucus/base";
 import type { ClusterAdministration } from "@caucus/node";
-import { ABOUT_NODE } from "../forwarding/forward-routes.ts";
-import { type RouteContext, raftStatus } from "../route-context.ts";
+import { ABOUT_NODE, checkAddress, checkLabel, raftStatus } from "@caucus/server/internal/http";
+import type { RouteContext } from "../route-context.ts";
 import { voterLabels } from "../routes/cluster/admin.ts";
 import { sendHealth } from "../routes/operations/health.ts";
-import { checkAddress, checkLabel } from "../schemas/key-value-input.ts";
 import type { TypedApp } from "../schemas/schema-types.ts";
 import { raftClusterMetrics } from "./raft-metrics.ts";
 

@@ -5,16 +5,20 @@
  */
 import { CaucusError } from "@caucus/base";
 import type { NodeInspection } from "@caucus/node";
+import {
+  fastifyErrorCode,
+  leaderLabel,
+  type Problem,
+  problemOfThrown,
+  statusOf,
+} from "@caucus/server/internal/http";
 import type {
   FastifyInstance,
   FastifyReply,
   FastifyRequest,
   FastifySchemaValidationError,
 } from "fastify";
-import { fastifyErrorCode, statusOf } from "../errors/error-to-status.ts";
-import { type Problem, problemOfThrown } from "../errors/problem.ts";
 import { formatSchemaErrors } from "../errors/schema-error.ts";
-import { leaderLabel } from "../route-context.ts";
 import { dialectPrefix } from "../schemas/dialect-names.ts";
 
 /** The error texts of `raft-cluster`, by the last segment of the route. */

@@ -4,7 +4,7 @@ import type {
   TransactionBody,
 } from "@caucus/api/dialects/raft-cluster";
 import type { Command, Condition, Operation } from "@caucus/node";
-import { invalid, keyBytes, oldKeyBytes, valueBytes } from "../schemas/key-value-input.ts";
+import { invalid, keyBytes, oldKeyBytes, valueBytes } from "@caucus/server/internal/http";
 
 const CONDITIONS = {
   exists: "exists",

@@ -15,8 +15,6 @@ import {
 } from "@caucus/api/dialects/raft-cluster";
 import { assert } from "@caucus/base";
 import { LIST_BYTES_MAX } from "@caucus/node";
-import { type Dialect, type RouteContext, writeOptions } from "../route-context.ts";
-import { listLimit } from "../routes/keys/json-keys.ts";
 import {
   invalid,
   keyBytes,
@@ -26,7 +24,10 @@ import {
   type TextOrBase64,
   textOrBase64,
   valueBytes,
-} from "../schemas/key-value-input.ts";
+} from "@caucus/server/internal/http";
+import type { Dialect, RouteContext } from "../route-context.ts";
+import { listLimit } from "../routes/keys/json-keys.ts";
+import { writeOptions } from "../schemas/request-options.ts";
 import type { TypedApp } from "../schemas/schema-types.ts";
 import { registerRaftClusterAdmin } from "./raft-cluster-admin.ts";
 import { formatErrors, refuseRaftClusterPath } from "./raft-cluster-error.ts";

@@ -7,7 +7,7 @@
 import type { CaucusError } from "@caucus/base";
 import type { AgentStatus, NodeStatus } from "@caucus/node";
 import { memberWithLabel } from "@caucus/node";
-import { statusOf } from "../errors/error-to-status.ts";
+import { statusOf } from "@caucus/server/internal/http";
 
 export interface ErrorAnswer {
   readonly status: number;

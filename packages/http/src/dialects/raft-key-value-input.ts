@@ -1,6 +1,5 @@
 /** Parses the request bodies of `raft-key-value`, several of which can take more than one form. */
 import type { Command, LearnerRequest } from "@caucus/node";
-import { checkVoters } from "../routes/cluster/admin.ts";
 import {
   checkAddress,
   checkLabel,
@@ -9,7 +8,8 @@ import {
   nameType,
   quote,
   valueBytes,
-} from "../schemas/key-value-input.ts";
+} from "@caucus/server/internal/http";
+import { checkVoters } from "../routes/cluster/admin.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 

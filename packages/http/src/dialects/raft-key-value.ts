@@ -17,19 +17,18 @@ import {
 } from "@caucus/api/dialects/raft-key-value";
 import { CaucusError } from "@caucus/base";
 import type { MembershipResult } from "@caucus/node";
-import type { FastifyReply, FastifyRequest } from "fastify";
-import { fastifyErrorCode } from "../errors/error-to-status.ts";
-import { problemOfThrown } from "../errors/problem.ts";
-import { ABOUT_NODE } from "../forwarding/forward-routes.ts";
-import { acceptAnyBodyAsJson } from "../hooks/bodies/json-body.ts";
 import {
-  type Dialect,
-  type RouteContext,
+  ABOUT_NODE,
+  acceptAnyBodyAsJson,
+  fastifyErrorCode,
+  oldKeyBytes,
+  problemOfThrown,
   raftStatus,
-  readOptions,
-  writeOptions,
-} from "../route-context.ts";
-import { oldKeyBytes, textOrBase64 } from "../schemas/key-value-input.ts";
+  textOrBase64,
+} from "@caucus/server/internal/http";
+import type { FastifyReply, FastifyRequest } from "fastify";
+import type { Dialect, RouteContext } from "../route-context.ts";
+import { readOptions, writeOptions } from "../schemas/request-options.ts";
 import type { TypedApp } from "../schemas/schema-types.ts";
 import { errorAnswer } from "./raft-key-value-error.ts";
 import {

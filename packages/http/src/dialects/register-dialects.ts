@@ -1,3 +1,4 @@
+import { refuseAsConsul, registerConsul } from "@caucus/consul/internal";
 import type { FastifyInstance } from "fastify";
 import { forwardRoutes } from "../forwarding/forward-routes.ts";
 import type { HttpServerConfig } from "../options.ts";
@@ -5,12 +6,17 @@ import type { Dialect, RouteContext } from "../route-context.ts";
 import { dialectTag } from "../routes/openapi.ts";
 import { dialectPrefix } from "../schemas/dialect-names.ts";
 import type { SchemaTypes } from "../schemas/schema-types.ts";
-import { consul } from "./consul/consul.ts";
 import { gossipKv } from "./gossip-kv.ts";
 import { raftCluster } from "./raft-cluster.ts";
 import { raftKeyValue } from "./raft-key-value.ts";
 import { serviceRegistry } from "./service-registry.ts";
 
+const consul: Dialect = {
+  name: "consul",
+  isOfGossip: false,
+  register: registerConsul,
+  refuse: refuseAsConsul,
+};
 const ALL: readonly Dialect[] = [gossipKv, serviceRegistry, raftCluster, raftKeyValue, consul];
 
 /** The enabled dialects. On a node without gossip, those that need gossip are left out. */
@@ -28,7 +34,8 @@ export async function registerDialects(app: FastifyInstance, context: RouteConte
       // formats.
       await app.register(async (scope) => {
         scope.addHook("onRoute", (route) => {
-          route.schema = { ...route.schema, tags: [dialectTag(dialect)] };
+          const listing = dialect.summary === undefined ? { hide: true } : {};
+          route.schema = { ...route.schema, ...listing, tags: [dialectTag(dialect)] };
         });
         if (!dialect.isOfGossip) forwardRoutes(scope, context.forwarder);
         dialect.register(scope.withTypeProvider<SchemaTypes>(), context, prefix);

@@ -5,12 +5,11 @@
  */
 import { membersSchema, updateServiceSchema } from "@caucus/api/dialects/service-registry";
 import { checkServiceInfo, SERVICE_KINDS, serviceObject } from "@caucus/node";
+import { invalid, problemOfThrown, quote, refuseBadEncoding } from "@caucus/server/internal/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { problemOfThrown } from "../errors/problem.ts";
 import { refuseUnprovenPages } from "../hooks/browser-guard.ts";
 import type { Dialect, RouteContext } from "../route-context.ts";
 import { registerGossipState } from "../routes/cluster/gossip-state.ts";
-import { invalid, quote, refuseBadEncoding } from "../schemas/key-value-input.ts";
 import type { TypedApp } from "../schemas/schema-types.ts";
 
 export const serviceRegistry: Dialect = {

@@ -1,8 +1,8 @@
 import { STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 import { PROBLEM_TYPE } from "@caucus/api";
-import type { HttpErrorCode } from "./error-to-status.ts";
-import { type Problem, problemOf } from "./problem.ts";
+import type { HttpErrorCode } from "@caucus/server/internal/http";
+import { type Problem, problemOf } from "@caucus/server/internal/http";
 
 /**
  * Answers input that is not a complete request: garbage, an oversized head, or a request that timed

@@ -1,5 +1,5 @@
+import { nameType, quote } from "@caucus/server/internal/http";
 import type { FastifySchemaValidationError } from "fastify";
-import { nameType, quote } from "../schemas/key-value-input.ts";
 
 interface DetailedError extends FastifySchemaValidationError {
   /** The value that was checked. Ajv includes it because it runs with `verbose`. */

@@ -1,18 +1,6 @@
 import type { FastifyInstance, FastifyRequest, onRequestHookHandler } from "fastify";
 import type { Forwarder } from "./forwarder.ts";
 
-declare module "fastify" {
-  interface FastifyContextConfig {
-    /** Whether a route concerns only the node that is asked, so that another can't answer it. */
-    isAboutNode?: boolean;
-    /** Set by {@link forwardRoutes}. */
-    isPassedOn?: boolean;
-  }
-}
-
-/** The `config` of routes that concern only the node that is asked. */
-export const ABOUT_NODE = { isAboutNode: true } as const;
-
 /**
  * Why a WebSocket could not be passed on. A browser does not show its page the answer to a failed
  * handshake, so the route must complete the handshake, tell the client and close.

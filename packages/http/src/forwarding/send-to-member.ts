@@ -1,6 +1,6 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { hasBody } from "../hooks/bodies/body-limits.ts";
+import { hasBody } from "@caucus/server/internal/http";
 import type { PooledMember } from "./member-pool.ts";
 import { whenConnected } from "./when-connected.ts";
 

@@ -4,9 +4,9 @@
  * plain GETs. `Sec-Fetch-Site` is missing over plain HTTP, except to loopback. `Referer` can be
  * suppressed by the page.
  */
+
+import { hasBody, problemOf, sendProblem } from "@caucus/server/internal/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { problemOf, sendProblem } from "../errors/problem.ts";
-import { hasBody } from "./bodies/body-limits.ts";
 import { CLUSTER_HEADER, REVISION_HEADER } from "./cluster-header.ts";
 
 /**

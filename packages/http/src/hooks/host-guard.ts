@@ -1,6 +1,6 @@
 import type { Server } from "@caucus/server";
+import { problemOf, sendProblem } from "@caucus/server/internal/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { problemOf, sendProblem } from "../errors/problem.ts";
 
 /** H26: refuses requests whose `Host` is not a name of this node. */
 export function refuseForeignHost(

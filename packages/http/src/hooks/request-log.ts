@@ -1,17 +1,9 @@
 import { type LogFields, TokenBucket } from "@caucus/base";
-import { type RequestTrace, UNFINISHED } from "@caucus/node";
+import { UNFINISHED } from "@caucus/node";
 import { clientAddress } from "@caucus/server";
+import { traceFields } from "@caucus/server/internal/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { traceFields } from "../errors/trace-context.ts";
 import type { HttpServerConfig } from "../options.ts";
-
-declare module "fastify" {
-  /** The request is its own trace, so that a fast one allocates nothing for it. */
-  interface FastifyRequest extends RequestTrace {
-    /** How long it waited for its turn. */
-    turnMs: number;
-  }
-}
 
 /** An overloaded node has thousands of slow requests, and must not spend its time on logging them. */
 const SLOW_LINES = { perSecond: 2, burst: 20 };

@@ -1,6 +1,10 @@
+import { type Problem, problemOf, sendProblem } from "@caucus/server/internal/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { type Problem, problemOf, sendProblem } from "../errors/problem.ts";
-import type { Dialect } from "../route-context.ts";
+
+/** A dialect, as far as it refuses unknown paths in its own format. */
+interface Dialect {
+  refuse?(path: string, problem: Problem, reply: FastifyReply): FastifyReply | undefined;
+}
 
 /** The methods of all routes that are registered later. */
 export class RouteTable {

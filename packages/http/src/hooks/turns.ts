@@ -3,7 +3,7 @@ import type { CaucusError } from "@caucus/base";
 import type { TimeSlices } from "@caucus/node";
 import type { ProbeLane } from "@caucus/server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { isProbe } from "./rate-limit.ts";
+import { isProbe } from "./urgent-requests.ts";
 
 declare module "fastify" {
   interface FastifyRequest {

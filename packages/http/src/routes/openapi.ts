@@ -2,11 +2,11 @@
 
 import { problemResponses } from "@caucus/api";
 import { ERROR_REASONS } from "@caucus/base";
+import type { RouteAccess } from "@caucus/server/internal/http";
 import swagger from "@fastify/swagger";
 import type { FastifySwaggerUiOptions } from "@fastify/swagger-ui";
 import swaggerUi from "@fastify/swagger-ui";
 import type { FastifyInstance, FastifySchema } from "fastify";
-import type { RouteAccess } from "../auth/gate.ts";
 import { SWAGGER_UI_PREFIX } from "../hooks/browser-guard.ts";
 import { CLUSTER_HEADER, describeClusterHeader } from "../hooks/cluster-header.ts";
 import type { Dialect } from "../route-context.ts";

@@ -1,6 +1,6 @@
+import { BEARER_PROTOCOL, problemOf, sendProblem } from "@caucus/server/internal/http";
 import websocket from "@fastify/websocket";
 import type { FastifyReply } from "fastify";
-import { problemOf, sendProblem } from "../errors/problem.ts";
 import type { TypedApp } from "../schemas/schema-types.ts";
 
 export type WebSocket = Parameters<websocket.WebsocketHandler>[0];
@@ -22,9 +22,6 @@ export async function acceptWebSockets(app: TypedApp, handshakeMs: number): Prom
     errorHandler: () => {},
   });
 }
-
-/** A browser sends its credential as a subprotocol: this, followed by the credential in base64url. */
-export const BEARER_PROTOCOL = "caucus.bearer.";
 
 /** The answer never repeats a credential. */
 function chooseProtocol(offered: ReadonlySet<string>): string | false {

@@ -1,5 +1,5 @@
 import { IncomingMessage } from "node:http";
-import { hasBody } from "../hooks/bodies/body-limits.ts";
+import { hasBody } from "@caucus/server/internal/http";
 
 export const EVENTS_PATH = "/api/cluster/events";
 export const SOCKET_PATH = "/api/socket";

@@ -24,6 +24,12 @@ export interface MemoryBudgetOptions {
   readonly nowMs: () => number;
 }
 
+interface Waiter {
+  readonly socket: Socket;
+  readonly bytes: number;
+  wake(): void;
+}
+
 interface Limit {
   /** Undefined for the limit of all clients together. */
   readonly client: string | undefined;
@@ -41,6 +47,8 @@ export class MemoryBudget {
   /** The client of each connection that is open and has asked for memory. */
   readonly #clientOf = new Map<Socket, string>();
   readonly #clients = new Map<string, number>();
+  readonly #waiters = new Set<Waiter>();
+  #nextLook: NodeJS.Timeout | undefined;
   #refused = 0;
   #ended = 0;
   #nextLogMs: number = Number.NEGATIVE_INFINITY;
@@ -74,20 +82,64 @@ export class MemoryBudget {
 
   /** Returns the limit that `bytes` more would exceed. Use `take` to reserve them. */
   limitFor(socket: Socket, bytes: number): string | undefined {
-    // The connection is closed: nothing would free the memory.
-    if (socket.destroyed) return undefined;
-    const client = this.#clientOf.get(socket) ?? this.#admit(socket);
-    let limit = this.#limitReached(client, bytes);
-    while (limit !== undefined && this.#endIdlest(limit)) limit = this.#limitReached(client, bytes);
+    const limit = this.#makeRoom(socket, bytes);
     if (limit === undefined) return undefined;
     this.#refused += 1;
+    const client = this.#clientOf.get(socket) ?? "";
     this.#warn(`there is no room for ${this.#options.of}`, client, limit.text);
     return limit.text;
+  }
+
+  /**
+   * Resolves when `bytes` fit, the connection has closed, or the signal is aborted. It reserves nothing,
+   * so another waiter may be quicker. The callers limit how many wait.
+   */
+  waitForRoom(socket: Socket, bytes: number, signal?: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        this.#waiters.delete(waiter);
+        signal?.removeEventListener("abort", wake);
+        resolve();
+      };
+      const waiter = { socket, bytes, wake };
+      if (signal?.aborted || this.#makeRoom(socket, bytes) === undefined) return resolve();
+      this.#waiters.add(waiter);
+      signal?.addEventListener("abort", wake);
+      this.#lookLater();
+    });
   }
 
   /** Frees `bytes`. Does nothing once the connection has closed, because that frees everything. */
   giveBack(socket: Socket, bytes: number): void {
     this.#add(socket, -bytes);
+    if (bytes > 0) this.#wakeWaiters();
+  }
+
+  /** Closes idle connections if that helps. Returns the limit that `bytes` more would still exceed. */
+  #makeRoom(socket: Socket, bytes: number): Limit | undefined {
+    // The connection is closed: nothing would free the memory.
+    if (socket.destroyed) return undefined;
+    const client = this.#clientOf.get(socket) ?? this.#admit(socket);
+    let limit = this.#limitReached(client, bytes);
+    while (limit !== undefined && this.#endIdlest(limit)) limit = this.#limitReached(client, bytes);
+    return limit;
+  }
+
+  #wakeWaiters(): void {
+    for (const { bytes, socket, wake } of this.#waiters) {
+      if (this.#makeRoom(socket, bytes) === undefined) wake();
+    }
+  }
+
+  /** No event says that a connection has become idle, so a timer runs while somebody needs its memory. */
+  #lookLater(): void {
+    const { idleMsMax } = this.#options;
+    if (idleMsMax === undefined || this.#waiters.size === 0) return;
+    this.#nextLook ??= setTimeout(() => {
+      this.#nextLook = undefined;
+      this.#wakeWaiters();
+      this.#lookLater();
+    }, idleMsMax / 4).unref();
   }
 
   #limitReached(client: string, bytes: number): Limit | undefined {
@@ -120,7 +172,10 @@ export class MemoryBudget {
   #admit(socket: Socket): string {
     const client = clientNetwork(socket.remoteAddress);
     this.#clientOf.set(socket, client);
-    socket.once("close", () => this.#forget(socket));
+    socket.once("close", () => {
+      this.#forget(socket);
+      this.#wakeWaiters();
+    });
     return client;
   }
 

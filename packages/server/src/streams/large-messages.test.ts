@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { Socket } from "node:net";
 import { type TestContext, test } from "node:test";
+import { setImmediate as turn } from "node:timers/promises";
 import { silentLogger } from "@caucus/base";
 import { createBudgets } from "../admission/budgets.ts";
-import { LargeMessages, RETRY_MS } from "./large-messages.ts";
+import { LargeMessages } from "./large-messages.ts";
 
 const MIB = 1_024 * 1_024;
 
@@ -31,16 +32,17 @@ test("H55: one large message at a time, in the order in which the watches asked"
   assert.ok(large.begin(a, MIB));
 });
 
-test("H55: a watch for whose message there is no memory keeps its turn, and tries again", (t) => {
+test("H55: a watch for whose message there is no memory keeps its turn, and is woken when there is", async (t) => {
   const { a, b, large, resumed, room } = bench(t);
   const other = new Socket();
   room.take(other, 64 * MIB);
   assert.ok(!large.begin(a, MIB) && !large.begin(b, MIB));
-  t.mock.timers.tick(RETRY_MS);
-  assert.deepEqual(resumed, ["a"]);
+  room.giveBack(other, 1);
+  await turn();
+  assert.deepEqual(resumed, []);
   assert.ok(!large.begin(a, MIB));
-  room.giveBack(other, 64 * MIB);
-  t.mock.timers.tick(RETRY_MS);
-  assert.deepEqual(resumed, ["a", "a"]);
+  room.giveBack(other, MIB);
+  await turn();
+  assert.deepEqual(resumed, ["a"]);
   assert.ok(!large.begin(b, MIB) && large.begin(a, MIB));
 });

@@ -1,9 +1,6 @@
 import type { Socket } from "node:net";
 import type { MemoryBudget } from "../admission/memory-budget.ts";
 
-/** How long a large message waits before it looks for memory again. */
-export const RETRY_MS = 100;
-
 /** A watch that waits to send a large message. */
 export interface WaitingWatch {
   /** It then tries again, unless it has ended. */
@@ -21,7 +18,7 @@ export class LargeMessages {
   /** In the order of their turns. */
   readonly #waiting = new Set<WaitingWatch>();
   #isSending = false;
-  #retry: NodeJS.Timeout | undefined;
+  #wait: AbortController | undefined;
 
   constructor(connection: Socket, budget: MemoryBudget) {
     this.#connection = connection;
@@ -37,8 +34,11 @@ export class LargeMessages {
     const [first] = this.#waiting;
     if (this.#isSending || first !== watch) return false;
     if (this.#budget.take(this.#connection, bytes) !== undefined) {
-      clearTimeout(this.#retry);
-      this.#retry = setTimeout(() => this.#callNext(), RETRY_MS);
+      this.#wait?.abort();
+      this.#wait = new AbortController();
+      const { signal } = this.#wait;
+      const room = this.#budget.waitForRoom(this.#connection, bytes, signal);
+      void room.then(() => signal.aborted || this.#callNext());
       return false;
     }
     this.#waiting.delete(watch);

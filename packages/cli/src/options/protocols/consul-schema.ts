@@ -1,5 +1,9 @@
 import { CaucusError } from "@caucus/base";
-import { CONSUL_DEFAULTS, type ConsulOptions, consulProblem } from "@caucus/http/internal";
+import {
+  CONSUL_DEFAULTS,
+  type ConsulOptions,
+  consulProblem,
+} from "@caucus/consul/internal/options";
 import { type OptionSchema, optionName } from "../../framework/command/option-schema.ts";
 
 /** The flags of `caucus node` for Consul's API. */

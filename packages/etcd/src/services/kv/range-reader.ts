@@ -1,11 +1,10 @@
 /** Reads a range of any size: page by page, each in its turn, and all at one revision. */
-import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, latin1, putNewest } from "@caucus/base";
 import { type KeyEntry, type KeyRange, keyAfter, rangeOf } from "@caucus/kv";
 import { type KeyListing, OneAtATime, type ReadOptions } from "@caucus/node";
 import { SMALL_BYTES } from "../../calls/dispatcher.ts";
 import { type Encoded, sizeOf } from "../../calls/exchange.ts";
-import { type CallContext, encode } from "../../calls/method.ts";
+import { type CallContext, closedSignal, encode } from "../../calls/method.ts";
 import { etcdError, Status } from "../../calls/status.ts";
 import { type RangeRequest, RangeResponseSchema } from "../../generated/rpc_pb.ts";
 import type { ServiceParts } from "../service-parts.ts";
@@ -18,7 +17,6 @@ const ANSWER_BYTES_MAX: number = 256 * 1_024 * 1_024;
 /** Sorting blocks the node, so an answer that is sorted or filtered has at most this many keys. */
 const CHOSEN_KEYS_MAX = 100_000;
 const WAITING_MAX = 1_000;
-const BUDGET_RETRY_MS = 50;
 const BUDGET_WAIT_MS_MAX = 30_000;
 
 /** How many counts are remembered. Each belongs to a list that a client is paging through. */
@@ -86,10 +84,14 @@ export class RangeReader {
   async #readLarge(query: RangeQuery, options: ReadOptions, call: CallContext): Promise<Encoded> {
     const page = await firstPage(query, options, call);
     const answer = await this.#answer(readingOf(query, page, call), page);
-    for (let waitedMs = 0; !this.#fits(answer, call); waitedMs += BUDGET_RETRY_MS) {
-      if (waitedMs >= BUDGET_WAIT_MS_MAX) throw etcdError("too many requests");
-      await sleep(BUDGET_RETRY_MS);
-    }
+    if (this.#fits(answer, call)) return answer;
+    // If the time runs out, the dispatcher finds no room either, and refuses the call.
+    const over = closedSignal(call.exchange, BUDGET_WAIT_MS_MAX);
+    await this.#parts.server.budgets.answers.waitForRoom(
+      call.exchange.socket,
+      sizeOf(answer),
+      over,
+    );
     return answer;
   }
 

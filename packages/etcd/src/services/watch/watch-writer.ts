@@ -15,8 +15,6 @@ import { Turns } from "./turns.ts";
  */
 export const JOINED_BYTES_MAX: number = 24 * 1_024 * 1_024;
 
-const MEMORY_RETRY_MS = 100;
-
 export interface OpenWatch {
   readonly id: bigint;
   readonly takesFragments: boolean;
@@ -75,9 +73,10 @@ export class WatchWriter {
     if (this.#unread > 0) this.#afterUnread = resume;
     if (this.#unread > 0 || !this.#joining.take(watch, resume)) return true;
     const bytes = 2 * encodeEvents(message).length;
-    const limit = this.#parts.server.budgets.events.limitFor(this.#exchange.socket, bytes);
-    if (limit !== undefined) setTimeout(resume, MEMORY_RETRY_MS).unref();
-    return limit !== undefined;
+    const [{ events }, { socket }] = [this.#parts.server.budgets, this.#exchange];
+    const mustWait = events.limitFor(socket, bytes) !== undefined;
+    if (mustWait) void events.waitForRoom(socket, bytes).then(resume);
+    return mustWait;
   }
 
   send(answer: MessageInitShape<typeof WatchResponseSchema>): void {

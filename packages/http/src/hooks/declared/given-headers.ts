@@ -1,9 +1,7 @@
 /** The headers that change what a request means, and when a route can do without honouring them. */
 import type { IncomingHttpHeaders } from "node:http";
+import { hasBody, invalid, quote, unsupportedEncoding } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
-import { unsupportedEncoding } from "../../errors/error-to-status.ts";
-import { invalid, quote } from "../../schemas/key-value-input.ts";
-import { hasBody } from "../bodies/body-limits.ts";
 
 /** With these, a cache asks whether its copy is still good. The whole answer is never wrong. */
 const OF_CACHES = ["If-None-Match", "If-Modified-Since", "If-Range"];

@@ -3,6 +3,7 @@
  * asks for a condition or an option is refused here, so that no route can overlook it.
  */
 import { CaucusError } from "@caucus/base";
+import { invalid, nameType } from "@caucus/server/internal/http";
 import type {
   FastifyInstance,
   FastifyRequest,
@@ -11,20 +12,10 @@ import type {
   RouteHandlerMethod,
   RouteOptions,
 } from "fastify";
-import { timeoutOf } from "../../route-context.ts";
-import { invalid, nameType } from "../../schemas/key-value-input.ts";
+import { timeoutOf } from "../../schemas/request-options.ts";
 import { isRead } from "../answers.ts";
 import { conditionRefusal, objectionToContent, refusedConditions } from "./given-headers.ts";
 import { type DeclaredQuery, objectionToQuery, plain } from "./given-parameters.ts";
-
-declare module "fastify" {
-  interface FastifyContextConfig {
-    /** The route takes a body, but may do without, so it has no schema for it. */
-    hasOptionalBody?: boolean;
-    /** The route refuses parameters itself, so that its names do not become options of all others. */
-    judgesOwnQuery?: boolean;
-  }
-}
 
 /** The part of a schema that says which names a query, the headers or a body may have. */
 interface Fields {

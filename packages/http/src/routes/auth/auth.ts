@@ -28,10 +28,10 @@ import {
   toHave,
 } from "@caucus/node";
 import { createToken } from "@caucus/security";
+import { invalid, quote } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
 import type { HttpServerConfig } from "../../options.ts";
-import { timeoutOptions } from "../../route-context.ts";
-import { invalid, quote } from "../../schemas/key-value-input.ts";
+import { timeoutOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { listLimit } from "../keys/json-keys.ts";
 import { namedRange, rangeBody, roleBody, roleRecord, tokenBody } from "./auth-bodies.ts";

@@ -10,9 +10,9 @@ import {
   type SecretRing,
   verifyInvitationCode,
 } from "@caucus/security";
+import { ABOUT_NODE, raftStatus } from "@caucus/server/internal/http";
 import { type RecordStep, stepRecorder } from "../../auth/audit-requests.ts";
-import { ABOUT_NODE } from "../../forwarding/forward-routes.ts";
-import { type RouteContext, raftStatus } from "../../route-context.ts";
+import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
 /** Enough to find one that runs, and few enough to keep the line short. */

@@ -13,9 +13,14 @@ import {
 import { CaucusError } from "@caucus/base";
 import type { MembershipResult } from "@caucus/node";
 import { memberOf } from "@caucus/node";
-import { ABOUT_NODE } from "../../forwarding/forward-routes.ts";
-import { type RouteContext, raftStatus } from "../../route-context.ts";
-import { checkAddress, checkLabel, invalid } from "../../schemas/key-value-input.ts";
+import {
+  ABOUT_NODE,
+  checkAddress,
+  checkLabel,
+  invalid,
+  raftStatus,
+} from "@caucus/server/internal/http";
+import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
 /**

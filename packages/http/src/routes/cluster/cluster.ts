@@ -17,9 +17,10 @@ import type {
   NodeInspection,
   NodeStatus,
 } from "@caucus/node";
+import { raftStatus } from "@caucus/server/internal/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { DASHBOARD_PATH, SWAGGER_UI_PREFIX } from "../../hooks/browser-guard.ts";
-import { type RouteContext, raftStatus } from "../../route-context.ts";
+import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { gossipStateAnswer } from "./gossip-state.ts";
 

@@ -1,8 +1,8 @@
 import { eventsSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
 import { toHave } from "@caucus/node";
+import { ABOUT_NODE } from "@caucus/server/internal/http";
 import { holdSocket } from "../../auth/hold-socket.ts";
-import { ABOUT_NODE } from "../../forwarding/forward-routes.ts";
 import type { HttpServerConfig } from "../../options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { askForUpgrade, CLOSE_CODES, type WebSocket } from "../../websockets/accept-websockets.ts";

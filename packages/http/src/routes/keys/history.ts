@@ -6,7 +6,8 @@ import {
   setRetentionSchema,
 } from "@caucus/api";
 import type { HistoryReading } from "@caucus/node";
-import { type RouteContext, readOptions, writeOptions } from "../../route-context.ts";
+import type { RouteContext } from "../../route-context.ts";
+import { readOptions, writeOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
 export function registerHistoryRoutes(app: TypedApp, { config }: RouteContext): void {

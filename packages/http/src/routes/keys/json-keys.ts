@@ -13,8 +13,6 @@ import {
   writeSchema,
 } from "@caucus/api";
 import { type Caller, deleteKeys, type KeyRecord, putKey, type ReadOptions } from "@caucus/node";
-import type { FastifyRequest } from "fastify";
-import { type RouteContext, timeoutOf, writeOptions } from "../../route-context.ts";
 import {
   encodedValueBytes,
   invalid,
@@ -24,7 +22,10 @@ import {
   quote,
   revisionOf,
   textOrBase64,
-} from "../../schemas/key-value-input.ts";
+} from "@caucus/server/internal/http";
+import type { FastifyRequest } from "fastify";
+import type { RouteContext } from "../../route-context.ts";
+import { timeoutOf, writeOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
 /** The key routes of `gossip-and-raft`, and variants of its reads for keys that do not fit in a path. */

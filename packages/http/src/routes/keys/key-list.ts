@@ -6,26 +6,20 @@ import {
   type ListQuery,
   listSchema,
 } from "@caucus/api";
-import {
-  compareBytes,
-  type KeyEntry,
-  type KeyListing,
-  type KeyRange,
-  type KeyValues,
-  type ListOptions,
-  onKeys,
-} from "@caucus/node";
-import type { FastifyReply } from "fastify";
-import { REVISION_HEADER } from "../../hooks/cluster-header.ts";
-import { chosenReadOptions, prefers } from "../../route-context.ts";
+import { compareBytes, type KeyEntry, type KeyRange, type ListOptions, onKeys } from "@caucus/node";
+import { KeyList } from "@caucus/server/internal";
 import {
   firstAfter,
   invalid,
   oldKeyBytes,
+  prefers,
   rangeOf,
   revisionOf,
   textOrBase64,
-} from "../../schemas/key-value-input.ts";
+} from "@caucus/server/internal/http";
+import type { FastifyReply } from "fastify";
+import { REVISION_HEADER } from "../../hooks/cluster-header.ts";
+import { chosenReadOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { listLimit, storedBody } from "./json-keys.ts";
 import { NDJSON_TYPE, streamOfPages } from "./list-stream.ts";
@@ -87,67 +81,6 @@ async function streamList(
   } catch (thrown) {
     view.close();
     throw thrown;
-  }
-}
-
-/** The keys of a range at one revision: that of the first page, unless another one is asked for. */
-export class KeyList {
-  readonly #keyValues: KeyValues;
-  readonly #range: KeyRange;
-  readonly #options: ListOptions;
-  #revision: number | undefined;
-  #latest = 0;
-
-  constructor(keyValues: KeyValues, range: KeyRange, options: ListOptions) {
-    this.#keyValues = keyValues;
-    this.#range = range;
-    this.#options = options;
-    this.#revision = options.revision;
-  }
-
-  /** Only known once the first page has been read. */
-  get revision(): number {
-    return this.#revision ?? 0;
-  }
-
-  /** Latest revision of the store when the first page was read. */
-  get latest(): number {
-    return this.#latest;
-  }
-
-  /** Returns the first page. It has records, unless there are none at all. */
-  async first(limit: number): Promise<KeyListing> {
-    const page = await this.#keyValues.list(this.#range, limit, this.#options);
-    this.#latest = page.revision;
-    this.#revision ??= page.revision;
-    // Some keys did not exist at this revision, but finding that out takes time too.
-    return this.#filled(page, limit);
-  }
-
-  /** Returns the records of all pages. */
-  async *pages(first: KeyListing): AsyncGenerator<readonly KeyEntry[]> {
-    let page = first;
-    yield page.entries;
-    while (page.next !== undefined) {
-      page = await this.#page(page.next, LIST_LIMIT_MAX);
-      yield page.entries;
-    }
-  }
-
-  async #filled(first: KeyListing, limit: number): Promise<KeyListing> {
-    let page = first;
-    while (page.entries.length === 0 && page.next !== undefined) {
-      page = await this.#page(page.next, limit);
-    }
-    return page;
-  }
-
-  /** This node has the revision already, so no other node needs to be asked. */
-  #page(from: Uint8Array, limit: number): Promise<KeyListing> {
-    const { revision } = this;
-    const local = { consistency: "local", maxStaleMs: undefined } as const;
-    const options: ListOptions = { ...this.#options, ...local, revision };
-    return this.#keyValues.list({ from, to: this.#range.to }, limit, options);
   }
 }
 

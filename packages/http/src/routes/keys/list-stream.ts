@@ -1,7 +1,7 @@
 import { Readable } from "node:stream";
 import type { ListEntryBody } from "@caucus/api";
 import type { KeyEntry } from "@caucus/node";
-import { problemOfThrown } from "../../errors/problem.ts";
+import { problemOfThrown } from "@caucus/server/internal/http";
 
 export const NDJSON_TYPE = "application/x-ndjson";
 

@@ -1,7 +1,7 @@
 import type { ServerResponse } from "node:http";
 import { type Caller, type KeyRange, onKeys } from "@caucus/node";
 import { waitForChange } from "@caucus/server";
-import { invalid, quote, revisionOf } from "../../schemas/key-value-input.ts";
+import { invalid, quote, revisionOf } from "@caucus/server/internal/http";
 
 /** Shorter than the idle timeout of a connection. */
 const WAIT_MS_MAX = 60_000;

@@ -1,8 +1,8 @@
 /** The routes for the quotas of prefixes. They need no secret. */
 import { type FromSchema, listQuotasSchema, setQuotaSchema } from "@caucus/api";
 import type { Quota } from "@caucus/node";
-import { timeoutOptions } from "../../route-context.ts";
-import { rangeOf } from "../../schemas/key-value-input.ts";
+import { rangeOf } from "@caucus/server/internal/http";
+import { timeoutOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
 export function registerQuotaRoutes(app: TypedApp): void {

@@ -21,23 +21,21 @@ import {
   VALUE_BYTES_MAX,
   type WriteOptions,
 } from "@caucus/node";
-import type { FastifyReply, FastifyRequest } from "fastify";
-import { problemOf, sendProblem } from "../../errors/problem.ts";
-import { acceptAnyBytes } from "../../hooks/bodies/receive-body.ts";
-import { REVISION_HEADER } from "../../hooks/cluster-header.ts";
 import {
-  chosenReadOptions,
-  prefers,
-  type RouteContext,
-  writeOptions,
-} from "../../route-context.ts";
-import {
+  acceptAnyBytes,
   invalid,
   keyBytes,
   leaseId,
   oldKeyBytes,
+  prefers,
+  problemOf,
   revisionOf,
-} from "../../schemas/key-value-input.ts";
+  sendProblem,
+} from "@caucus/server/internal/http";
+import type { FastifyReply, FastifyRequest } from "fastify";
+import { REVISION_HEADER } from "../../hooks/cluster-header.ts";
+import type { RouteContext } from "../../route-context.ts";
+import { chosenReadOptions, writeOptions } from "../../schemas/request-options.ts";
 import type { SchemaTypes, TypedApp } from "../../schemas/schema-types.ts";
 import { checkTtl } from "../locks/leases.ts";
 import { keyOf, storedBody } from "./json-keys.ts";

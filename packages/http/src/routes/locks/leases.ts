@@ -8,8 +8,9 @@ import {
   showLeaseSchema,
 } from "@caucus/api";
 import { LEASE_TTL_MAX_MS, LEASE_TTL_MIN_MS } from "@caucus/node";
-import { type RouteContext, timeoutOptions, writeOptions } from "../../route-context.ts";
-import { firstAfter, invalid, leaseId, quote } from "../../schemas/key-value-input.ts";
+import { firstAfter, invalid, leaseId, quote } from "@caucus/server/internal/http";
+import type { RouteContext } from "../../route-context.ts";
+import { timeoutOptions, writeOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { listLimit } from "../keys/json-keys.ts";
 

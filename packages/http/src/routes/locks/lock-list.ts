@@ -1,7 +1,7 @@
 import { listLocksSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
-import { timeoutOptions } from "../../route-context.ts";
-import { invalid, textOrBase64 } from "../../schemas/key-value-input.ts";
+import { invalid, textOrBase64 } from "@caucus/server/internal/http";
+import { timeoutOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { listLimit } from "../keys/json-keys.ts";
 

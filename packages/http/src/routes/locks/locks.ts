@@ -8,16 +8,17 @@ import {
 } from "@caucus/api";
 import { claimRange } from "@caucus/node";
 import type { LockRequest, Server } from "@caucus/server";
-import type { FastifyReply, FastifyRequest } from "fastify";
-import { problemOfThrown } from "../../errors/problem.ts";
-import { prefers, timeoutOptions } from "../../route-context.ts";
 import {
   invalid,
   leaseId,
   lockBytes,
   positiveInteger,
+  prefers,
+  problemOfThrown,
   textOrBase64,
-} from "../../schemas/key-value-input.ts";
+} from "@caucus/server/internal/http";
+import type { FastifyReply, FastifyRequest } from "fastify";
+import { timeoutOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { longPoll, waitOf } from "../keys/long-poll.ts";
 import { beginStream } from "../watch/event-stream.ts";

@@ -4,7 +4,7 @@ import { backupSchema, backupStatusSchema } from "@caucus/api";
 import { CaucusError, type Logger } from "@caucus/base";
 import { type Backups, type OpenBackup, toHave } from "@caucus/node";
 import type { HttpServerConfig } from "../../options.ts";
-import { readOptions } from "../../route-context.ts";
+import { readOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
 /** Cutting a connection drops what is unread, so the client gets this long to read why. */

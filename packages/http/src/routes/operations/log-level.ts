@@ -1,6 +1,6 @@
 import { type LogLevelBody, logLevelSchema, setLogLevelSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
-import { ABOUT_NODE } from "../../forwarding/forward-routes.ts";
+import { ABOUT_NODE } from "@caucus/server/internal/http";
 import type { HttpServerConfig } from "../../options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 

@@ -6,9 +6,9 @@ import {
 } from "@caucus/api";
 import type { NodeStatus } from "@caucus/node";
 import { PROMETHEUS_TYPE } from "@caucus/server";
+import { ABOUT_NODE, prefers, raftStatus } from "@caucus/server/internal/http";
 import type { FastifyReply } from "fastify";
-import { ABOUT_NODE } from "../../forwarding/forward-routes.ts";
-import { prefers, type RouteContext, raftStatus } from "../../route-context.ts";
+import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { SharedAnswer } from "../cluster/shared-answer.ts";
 import { OPEN_METRICS, OPEN_METRICS_TYPE, openMetricsOf } from "./open-metrics.ts";

@@ -9,9 +9,8 @@ import {
 import { DecodeError } from "@caucus/base";
 import { toHave } from "@caucus/node";
 import { FEED_CURSOR, FEED_PAGE, FEED_START } from "@caucus/registry";
-import { sourceOf } from "../../auth/registry-access.ts";
+import { invalid, sourceOf } from "@caucus/server/internal/http";
 import type { HttpServerConfig } from "../../options.ts";
-import { invalid } from "../../schemas/key-value-input.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { waitOf } from "../keys/long-poll.ts";
 

@@ -1,8 +1,7 @@
 import { serviceHistorySchema } from "@caucus/api";
 import { foldCase, type RegistryEvent } from "@caucus/registry";
-import { sourceOf } from "../../auth/registry-access.ts";
+import { positiveInteger, sourceOf } from "@caucus/server/internal/http";
 import type { HttpServerConfig } from "../../options.ts";
-import { positiveInteger } from "../../schemas/key-value-input.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { visibleOn } from "./node-routes.ts";
 import { limitOf, Reading, type Steps } from "./reading.ts";

@@ -15,10 +15,9 @@ import {
   type RegistryWrites,
   registrationOf,
 } from "@caucus/registry";
+import { invalid, OF_REGISTRY, quote, registryOf, userOf } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
-import { OF_REGISTRY, registryOf, userOf } from "../../auth/registry-access.ts";
 import type { HttpServerConfig } from "../../options.ts";
-import { invalid, quote } from "../../schemas/key-value-input.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
 const PATH = "/api/services/:name/instances/:id";

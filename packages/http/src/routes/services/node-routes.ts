@@ -9,10 +9,9 @@ import {
 } from "@caucus/api";
 import { CaucusError, compareTexts } from "@caucus/base";
 import { foldCase, type RegistryWrites, type ServiceEntry } from "@caucus/registry";
+import { OF_REGISTRY, quote, registryOf, userOf } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
-import { OF_REGISTRY, registryOf, userOf } from "../../auth/registry-access.ts";
 import type { HttpServerConfig } from "../../options.ts";
-import { quote } from "../../schemas/key-value-input.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { BODY_IS_OPTIONAL, indexOf } from "./instance-routes.ts";
 import { from, limitOf, Reading, type Steps } from "./reading.ts";

@@ -3,10 +3,9 @@ import { SERVICE_PAGE_MAX, SERVICES_NAMED_MAX } from "@caucus/api";
 import { compareTexts } from "@caucus/base";
 import type { TimeSlices } from "@caucus/node";
 import { foldCase, type Registry, type RegistryUser, type ServiceEntry } from "@caucus/registry";
+import { invalid, quote, registryOf, userOf } from "@caucus/server/internal/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { registryOf, userOf } from "../../auth/registry-access.ts";
 import type { HttpServerConfig } from "../../options.ts";
-import { invalid, quote } from "../../schemas/key-value-input.ts";
 
 const TURN_MS = 4;
 /** A page ends with the item that takes it beyond this many characters. */

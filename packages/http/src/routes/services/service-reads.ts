@@ -2,10 +2,9 @@
 import { listServicesSchema, showServiceSchema } from "@caucus/api";
 import { compareTexts } from "@caucus/base";
 import { foldCase, type ServiceEntry, type Topic } from "@caucus/registry";
+import { invalid, OF_REGISTRY, quote } from "@caucus/server/internal/http";
 import type { FastifyReply } from "fastify";
-import { OF_REGISTRY } from "../../auth/registry-access.ts";
 import type { RouteContext } from "../../route-context.ts";
-import { invalid, quote } from "../../schemas/key-value-input.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { waitOf } from "../keys/long-poll.ts";
 import { from, limitOf, Reading, type Steps, tagFilter } from "./reading.ts";

@@ -1,7 +1,7 @@
 import { watchServicesSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
 import { CheckedCaller } from "@caucus/node";
-import { OF_REGISTRY } from "../../auth/registry-access.ts";
+import { OF_REGISTRY } from "@caucus/server/internal/http";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { beginStream } from "../watch/event-stream.ts";

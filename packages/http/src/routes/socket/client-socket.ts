@@ -8,12 +8,11 @@ import {
   type WatchOutlet,
   type WatchStream,
 } from "@caucus/server";
+import type { RateLimit } from "@caucus/server/internal";
+import { problemOfThrown, quote } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
 import { holdSocket } from "../../auth/hold-socket.ts";
-import { problemOfThrown } from "../../errors/problem.ts";
 import { requireCluster } from "../../hooks/cluster-header.ts";
-import type { MessageLimit } from "../../hooks/rate-limit.ts";
-import { quote } from "../../schemas/key-value-input.ts";
 import type { WebSocket } from "../../websockets/accept-websockets.ts";
 import { CLOSE_CODES } from "../../websockets/accept-websockets.ts";
 import { Heartbeat } from "../../websockets/heartbeat.ts";
@@ -38,7 +37,7 @@ const REFUSED_IN_A_ROW_MAX = 100;
 
 export interface ClientSocketServices {
   readonly server: Server;
-  readonly limit: MessageLimit;
+  readonly limit: RateLimit | undefined;
   /** Interval between pings. */
   readonly pingMs: number;
 }
@@ -122,7 +121,10 @@ export class ClientSocket {
     if (!this.#isOpen) return;
     let message: unknown;
     try {
-      await this.#services.limit(this.#upgrade);
+      const { limit, server } = this.#services;
+      // H23: a message counts like a request.
+      const refusal = limit && server.rates.count(this.#upgrade.ip, limit).refusal;
+      if (refusal !== undefined) throw refusal;
       await this.#services.server.config.slices.call("ordinary", () => {
         // A watch that is opened now would never be closed.
         if (!this.#isOpen) return;

@@ -1,7 +1,7 @@
 import type { RenewedLeaseBody } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
 import type { Leases } from "@caucus/node";
-import { leaseId } from "../../schemas/key-value-input.ts";
+import { leaseId } from "@caucus/server/internal/http";
 
 /** The most leases that one client can be renewing at a time. */
 const UNDER_WAY_MAX = 5_000;

@@ -5,9 +5,9 @@ import {
   type SocketRequest,
   socketRequestSchemas,
 } from "@caucus/api";
+import { invalid, nameType, quote } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
 import { formatSchemaErrors } from "../../errors/schema-error.ts";
-import { invalid, nameType, quote } from "../../schemas/key-value-input.ts";
 
 const KINDS = Object.keys(socketRequestSchemas);
 

@@ -11,8 +11,8 @@ import {
   prefixEnd,
   type Txn,
 } from "@caucus/node";
+import { encodedValueBytes, invalid, quote } from "@caucus/server/internal/http";
 import { formatSchemaErrors } from "../../errors/schema-error.ts";
-import { encodedValueBytes, invalid, quote } from "../../schemas/key-value-input.ts";
 
 /** Checks transactions within others against the schema of the body. */
 export interface BodyCheck {

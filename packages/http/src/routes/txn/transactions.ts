@@ -2,8 +2,9 @@
 import { closeSessionSchema, openSessionSchema, type TxnBody, txnSchema } from "@caucus/api";
 import { assert } from "@caucus/base";
 import { SESSION_TTL_MS, SESSION_WINDOW } from "@caucus/node";
-import { type RouteContext, writeOptions } from "../../route-context.ts";
-import { positiveInteger } from "../../schemas/key-value-input.ts";
+import { positiveInteger } from "@caucus/server/internal/http";
+import type { RouteContext } from "../../route-context.ts";
+import { writeOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { toTransact } from "./transaction-input.ts";
 import { answerOfTransact } from "./transaction-output.ts";

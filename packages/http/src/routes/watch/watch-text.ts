@@ -1,8 +1,7 @@
 /** Encodes what a watch is told, for Server-Sent Events and for WebSockets. */
 import type { WatchEventBody, WatchMessageBody } from "@caucus/api";
 import type { KeyRecord, RevisionMessage, WatchEnd, WatchEvent, WatchMessage } from "@caucus/node";
-import { problemOfThrown } from "../../errors/problem.ts";
-import { textOrBase64 } from "../../schemas/key-value-input.ts";
+import { problemOfThrown, textOrBase64 } from "@caucus/server/internal/http";
 import { metadataOf } from "../keys/json-keys.ts";
 import { COMPACTED_ID } from "./watch-input.ts";
 

@@ -1,8 +1,8 @@
 import { watchSchema } from "@caucus/api";
 import { onKeys } from "@caucus/node";
 import type { Server } from "@caucus/server";
+import { problemOfThrown, sendProblem } from "@caucus/server/internal/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { problemOfThrown, sendProblem } from "../../errors/problem.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { beginStream, eventOutlet, STREAM_HEADERS } from "./event-stream.ts";
 import { COMPACTED_ID, watchOfQuery } from "./watch-input.ts";

@@ -1,0 +1,22 @@
+import { invalid, quote } from "@caucus/server/internal/http";
+
+const UNIT_MS = { ns: 1e-6, us: 1e-3, µs: 1e-3, μs: 1e-3, ms: 1, s: 1e3, m: 6e4, h: 36e5 } as const;
+const PART = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h)/g;
+const LENGTH_MAX = 64;
+
+/** Reads a duration as Go writes it, or a number of nanoseconds. Rounds up to whole ms. */
+export function durationMs(field: string, given: unknown): number {
+  if (typeof given === "number" && given >= 0) return Math.ceil(given / 1e6);
+  if (given === "0" || given === "") return 0;
+  if (typeof given !== "string" || given.length > LENGTH_MAX || given.replace(PART, "") !== "") {
+    throw invalid(
+      `${field} must be a duration with a unit, such as 10s or 1m30s, not ${quote(given)}`,
+    );
+  }
+  let totalMs = 0;
+  for (const [, number, unit] of given.matchAll(PART)) {
+    totalMs += Number(number) * UNIT_MS[unit as keyof typeof UNIT_MS];
+  }
+  // As a float, 1.1 s is a little more than 1,100 ms.
+  return Math.ceil(Number(totalMs.toPrecision(15)));
+}

@@ -1,0 +1,103 @@
+/**
+ * The part of Consul's HTTP API that registers and discovers services, and its keys
+ * (docs/guides/coming-from-consul.md). Errors are one line of text.
+ */
+import { unescape as unescapeQuery } from "node:querystring";
+import { printable } from "@caucus/base";
+import {
+  acceptAnyBodyAsJson,
+  acceptAnyBytes,
+  type Problem,
+  problemOf,
+  problemOfThrown,
+} from "@caucus/server/internal/http";
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { NO_TOKEN_IN_URL, whyLeftOut } from "./calls/refusals.ts";
+import type { ConsulContext } from "./calls/routes.ts";
+import { ConsulRoutes, TEXT_TYPE } from "./calls/routes.ts";
+import { outlastIdleTimeout } from "./calls/waiting.ts";
+import { registerKeys } from "./keys/keys.ts";
+import { registerAgentReads } from "./reads/agent-reads.ts";
+import { registerCatalogReads } from "./reads/catalog-reads.ts";
+import { registerClusterReads } from "./reads/cluster-reads.ts";
+import { registerHealthReads } from "./reads/health-reads.ts";
+import { registerAgentWrites } from "./writes/agent-writes.ts";
+import { registerCatalogWrites } from "./writes/catalog-writes.ts";
+
+/** Refuses a wrong method or an unknown path in Consul's format. Undefined for a path outside of `/v1`. */
+export function refuseAsConsul(
+  path: string,
+  problem: Problem,
+  reply: FastifyReply,
+): FastifyReply | undefined {
+  const [, rest] = /^(?:\/dialects\/consul)?\/v1\/(.*)/.exec(path) ?? [];
+  if (rest === undefined) return undefined;
+  if (problem.code !== "not_found") return sendLine(reply, problem);
+  const why = whyLeftOut(rest);
+  const unknown = `there is no ${path.slice(0, 100)}; Caucus serves Consul's agent, catalog, health, status and kv routes`;
+  return sendLine(
+    reply,
+    problemOf(why === undefined ? "not_found" : "unsupported", why ?? unknown),
+  );
+}
+
+/** Adds all routes below `PREFIX/v1` to a scope of their own. */
+export function registerConsul(app: FastifyInstance, context: ConsulContext, prefix: string): void {
+  const { connectionTimeoutMs, consul: options, security, slices } = context.config;
+  const { allowsTokenInUrl, datacenter } = options;
+  app.setErrorHandler((thrown, request, reply) =>
+    sendLine(reply, problemOfThrown(thrown, request.routeOptions.bodyLimit)),
+  );
+  // This runs before the gate, and before an agent passes the request on.
+  app.addHook("onRequest", (request, _reply, done) => {
+    const { headers } = request;
+    // Without a secret, a token has no effect, so it is only kept from going further.
+    const inUrl = allowsTokenInUrl || security === undefined ? takeToken(request) : undefined;
+    const token = (security && inUrl) || headers["x-consul-token"];
+    if (token) headers.authorization = `Bearer ${token}`;
+    // Fastify refuses a malformed type, and here none has a meaning.
+    if (headers["content-type"] !== undefined) headers["content-type"] = "application/octet-stream";
+    done();
+  });
+  outlastIdleTimeout(app, connectionTimeoutMs);
+  acceptAnyBodyAsJson(app, slices);
+  const routes = new ConsulRoutes(app, prefix, datacenter);
+  registerAgentReads(routes, context);
+  registerCatalogReads(routes, context);
+  registerHealthReads(routes, context);
+  registerClusterReads(routes, context);
+  registerAgentWrites(routes, context);
+  registerCatalogWrites(routes, context);
+  app.register(async (scope) => {
+    acceptAnyBytes(scope, slices);
+    registerKeys(new ConsulRoutes(scope, prefix, datacenter), context);
+  });
+}
+
+/** Removes `?token=` from the request, so that no log or other node sees it in the URL. */
+function takeToken({ query, raw }: FastifyRequest): string | undefined {
+  const given = query as { token?: string | string[] };
+  if (given.token === undefined) return undefined;
+  const [token] = [given.token].flat();
+  delete given.token;
+  const { url = "" } = raw;
+  const queryAt = url.indexOf("?") + 1;
+  const pairs = url.slice(queryAt).split("&");
+  raw.url =
+    url.slice(0, queryAt) +
+    pairs.filter((pair) => unescapeQuery(pair).split("=")[0] !== "token").join("&");
+  // Whatever is not printable ASCII can't be a token, nor be sent in a header.
+  return token?.replace(/[^!-~]/g, "?");
+}
+
+/** Consul's clients tell refusals apart by these words. */
+function sendLine(reply: FastifyReply, { code, detail, reason, status }: Problem): FastifyReply {
+  const isDenied = code === "permission_denied" || code === "unauthenticated";
+  const isUnknown = code === "unauthenticated" && reason !== "no_credential";
+  const words = isUnknown ? "ACL not found: " : isDenied ? "Permission denied: " : "";
+  const hint = isDenied && Object(reply.request.query).token ? `; ${NO_TOKEN_IN_URL}` : "";
+  return reply
+    .code(isDenied ? 403 : status)
+    .type(TEXT_TYPE)
+    .send(printable(words + detail + hint));
+}

@@ -1,0 +1,161 @@
+/** `GET /v1/agent/…`: the instances of the node that is asked, with the latest results of their checks. */
+import { CaucusError } from "@caucus/base";
+import { foldCase, type Instance, type Registry, worstOf } from "@caucus/registry";
+import { isImplicit } from "@caucus/registry/internal";
+import { invalid, prefers, quote, registryOf, userOf } from "@caucus/server/internal/http";
+import type { ConsulConfig, ConsulContext } from "../calls/routes.ts";
+import {
+  type ConsulCall,
+  type ConsulRoutes,
+  JSON_TYPE,
+  setFiltered,
+  TEXT_TYPE,
+} from "../calls/routes.ts";
+import { compileFilter, type Shape } from "../filter/compile-filter.ts";
+import {
+  CHECK_SHAPE,
+  type CheckBody,
+  instanceChecks,
+  nodeChecks,
+  PRESENCE_CHECK,
+  SERVICE_SHAPE,
+  serviceBody,
+} from "./records.ts";
+
+const NO_HASH = "hash is not supported; wait with index on health/service/NAME";
+const STATUS_CODES = { passing: 200, warning: 429, critical: 503, maintenance: 503 } as const;
+
+export function registerAgentReads(routes: ConsulRoutes, { config }: ConsulContext): void {
+  routes.add("GET agent/services", { takes: ["filter"] }, async (call) => {
+    const { instances } = await ownOf(call, config);
+    return mapOf(
+      call,
+      config,
+      SERVICE_SHAPE,
+      instances.filter((each) => !isImplicit(each)).map((each) => [each.id, serviceBody(each)]),
+    );
+  });
+  routes.add("GET agent/checks", { takes: ["filter"] }, async (call) => {
+    const { checksOf, instances, ofNode } = await ownOf(call, config);
+    const checks = [...ofNode, ...instances.flatMap(checksOf)];
+    return mapOf(
+      call,
+      config,
+      CHECK_SHAPE,
+      checks.map((check) => [check.CheckID, check]),
+    );
+  });
+  routes.add("GET agent/service/*", { refuses: { hash: NO_HASH } }, async (call) => {
+    const found = (await ownOf(call, config)).instances.find(({ id }) => id === call.rest);
+    return found === undefined ? notHere(call) : serviceBody(found);
+  });
+  routes.add("GET agent/health/service/id/*", { takes: ["format"] }, async (call) => {
+    const own = await ownOf(call, config);
+    return sendHealth(
+      call,
+      own,
+      ({ id }) => id === call.rest,
+      ([only]) => only,
+    );
+  });
+  routes.add("GET agent/health/service/name/*", { takes: ["format"] }, async (call) => {
+    const [own, name] = [await ownOf(call, config), foldCase(call.rest)];
+    return sendHealth(
+      call,
+      own,
+      ({ service }) => foldCase(service) === name,
+      (all) => all,
+    );
+  });
+}
+
+interface Own {
+  /** Those that the client may discover or register. */
+  readonly instances: readonly Instance[];
+  readonly ofNode: readonly CheckBody[];
+  checksOf(instance: Instance): readonly CheckBody[];
+}
+
+async function ownOf({ query, reply, request }: ConsulCall, config: ConsulConfig): Promise<Own> {
+  const { registry } = registryOf(config);
+  if (query.has("consistent")) await registry.catchUp();
+  const rights = await userOf(request, config).rights();
+  const may = (service: string): boolean =>
+    rights("discover", service) || rights("register", service);
+  const catalog = registry.catalog();
+  const node = catalog.node(registry.nodeName);
+  const instances = catalog
+    .entriesOf(registry.nodeName)
+    .map(({ instance }) => instance)
+    .filter(({ service }) => may(service));
+  if (!may("")) setFiltered(reply);
+  const isSeen = node !== undefined && (may("") || instances.length > 0);
+  const ofNode = isSeen ? nodeChecks(node).filter(({ CheckID }) => CheckID !== PRESENCE_CHECK) : [];
+  const discovers = (service: string): boolean => rights("discover", service);
+  const showsNode = discovers("") || instances.some(({ service }) => discovers(service));
+  return {
+    instances,
+    ofNode: withLiveResults(registry, ofNode, showsNode),
+    checksOf: (instance) =>
+      withLiveResults(registry, instanceChecks(instance), discovers(instance.service)),
+  };
+}
+
+/** An output has the start of a target's answer, and reading that takes `discover`. */
+function withLiveResults(
+  registry: Registry,
+  checks: readonly CheckBody[],
+  showsOutput: boolean,
+): CheckBody[] {
+  return checks.map((check) => {
+    const live = registry.liveResult(check.ServiceID, check.CheckID);
+    const { output = check.Output, status = check.Status } = live ?? {};
+    return { ...check, Status: status, Output: showsOutput ? output : "" };
+  });
+}
+
+/** A filter can take long, so it runs in slices of time. */
+async function mapOf(
+  { query }: ConsulCall,
+  { slices }: ConsulConfig,
+  shape: Shape,
+  bodies: readonly (readonly [id: string, body: object])[],
+): Promise<object> {
+  if (!query.has("filter")) return Object.fromEntries(bodies);
+  const filter = await compileFilter(query.text("filter"), shape);
+  const kept: (typeof bodies)[number][] = [];
+  for (const pair of bodies) if (await slices.call("long", () => filter(pair[1]))) kept.push(pair);
+  return Object.fromEntries(kept);
+}
+
+function sendHealth(
+  call: ConsulCall,
+  { checksOf, instances, ofNode }: Own,
+  isMeant: (instance: Instance) => boolean,
+  bodyOf: (all: readonly object[]) => unknown,
+): unknown {
+  const { query, reply, request } = call;
+  const format = query.text("format");
+  if (!["", "text", "json"].includes(format)) {
+    throw invalid(`format must be text or json, not ${quote(format)}`);
+  }
+  const all = instances.filter(isMeant).map((instance) => {
+    const checks = [...checksOf(instance), ...ofNode];
+    return { AggregatedStatus: statusOf(checks), Service: serviceBody(instance), Checks: checks };
+  });
+  if (all.length === 0) notHere(call);
+  const status = statusOf(all.flatMap(({ Checks }) => Checks));
+  reply.code(STATUS_CODES[status]);
+  const isText =
+    format === "" ? prefers(request.headers.accept, "text/plain", JSON_TYPE) : format === "text";
+  return isText ? reply.type(TEXT_TYPE).send(status) : bodyOf(all);
+}
+
+function statusOf(checks: readonly CheckBody[]): keyof typeof STATUS_CODES {
+  if (checks.some((check) => check["Type"] === "maintenance")) return "maintenance";
+  return worstOf(checks.map(({ Status: status }) => ({ status })));
+}
+
+function notHere({ rest }: ConsulCall): never {
+  throw new CaucusError("not_found", `this node has no service ${quote(rest)}`);
+}

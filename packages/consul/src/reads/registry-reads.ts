@@ -1,0 +1,238 @@
+/** How a read of the catalog or of health is answered: rights, waiting, headers and the shared body. */
+import {
+  type Catalog,
+  foldCase,
+  indexOfTopic,
+  type Registry,
+  type RegistryNode,
+  type ServiceEntry,
+  type Topic,
+} from "@caucus/registry";
+import { isImplicit } from "@caucus/registry/internal";
+import { invalid, registryOf, userOf } from "@caucus/server/internal/http";
+import { OF_BLOCKING, type Query } from "../calls/query.ts";
+import type { ConsulContext } from "../calls/routes.ts";
+import {
+  type ConsulCall,
+  type ConsulRoutes,
+  JSON_TYPE,
+  setFiltered,
+  setIndex,
+} from "../calls/routes.ts";
+import { BEYOND_WAIT_MS, waitWithin } from "../calls/waiting.ts";
+import { compileFilter, type Filter, type Shape } from "../filter/compile-filter.ts";
+import { SharedBodies } from "./shared-bodies.ts";
+
+/** An empty name stands for all services. */
+export type MayDiscover = (service: string) => boolean;
+
+/** One request, at one moment. */
+export interface Scene {
+  readonly catalog: Catalog;
+  readonly may: MayDiscover;
+  readonly query: Query;
+  readonly filter: Filter;
+  /** The rest of the path. */
+  readonly name: string;
+  /** The node whose entries come first; empty for none. */
+  readonly near: string;
+}
+
+export interface RegistryRead {
+  /** What the rest of the path names, if the route has one. */
+  readonly of?: "service" | "node" | "state";
+  readonly takes: readonly string[];
+  /** Of what `filter` looks at. */
+  readonly shape: Shape;
+  /** Every change of the answer raises its index. Default: that of the service in the path. */
+  readonly topic?: Topic;
+  /** For an answer that changes less often than its topic. */
+  indexOf?(scene: Scene): number;
+  /** Takes from the catalog what it needs before it returns, because the parts are taken later. */
+  write(scene: Scene): Iterable<string>;
+}
+
+const bodiesOfServer = new WeakMap<object, SharedBodies>();
+
+export function addRead(
+  routes: ConsulRoutes,
+  context: ConsulContext,
+  path: string,
+  read: RegistryRead,
+): void {
+  const { config, server } = context;
+  const bodies =
+    bodiesOfServer.get(server) ?? new SharedBodies(config.slices, server.budgets.answers);
+  bodiesOfServer.set(server, bodies);
+  const takes = [...OF_BLOCKING, "filter", ...read.takes];
+  routes.add(`GET ${path}`, { takes }, async (call) => {
+    const { query, reply, request, rest: name } = call;
+    if (read.of !== undefined && name === "") throw invalid(`the path must end with a ${read.of}`);
+    const { registry } = registryOf(config);
+    const user = userOf(request, config);
+    const filter = await compileFilter(query.text("filter"), read.shape);
+    const near = query.text("near") === "_agent" ? registry.nodeName : foldCase(query.text("near"));
+    const sceneNow = async (): Promise<Scene> => {
+      const rights = await user.rights();
+      const may: MayDiscover = (service) => rights("discover", service);
+      return { catalog: registry.catalog(), may, query, filter, name, near };
+    };
+    await waitAsAsked(call, context, read, sceneNow);
+    const scene = await sceneNow();
+    const { made } = await config.slices.call("ordinary", () => {
+      setIndex(reply, indexOf(read, scene), !registry.isCutOff, registry.sinceContactMs);
+      const isWhole = scene.may(read.of === "service" ? name : "");
+      if (!isWhole) setFiltered(reply);
+      const key = isWhole
+        ? `${stampOf(read, scene)} ${path} ${query.variant()} ${near}/${name}`
+        : undefined;
+      return { made: bodies.get(key, () => read.write(scene)) };
+    });
+    const body = await made;
+    return bodies.send(reply.type(JSON_TYPE), body);
+  });
+}
+
+async function waitAsAsked(
+  { query, reply }: ConsulCall,
+  { config, server }: ConsulContext,
+  read: RegistryRead,
+  sceneNow: () => Promise<Scene>,
+): Promise<void> {
+  const { registry } = registryOf(config);
+  const { index, waitMs } = query.blocking();
+  if (mustCatchUp(registry, query, index)) await registry.catchUp();
+  if (index === 0) return;
+  const scene = await sceneNow();
+  const { catalog } = scene;
+  const topic = topicOf(read, scene);
+  const first = indexOf(read, scene);
+  if (first > index) return;
+  await waitWithin(reply, server.stopping, waitMs, async (signal) => {
+    // An index that the cluster never had is not waited for. One that falls means that a right has ended.
+    while (!signal.aborted && index <= catalog.head.index && indexOf(read, scene) === first) {
+      const seen = Math.max(index, indexOfTopic(catalog, topic));
+      await registry.wait(topic, seen, BEYOND_WAIT_MS, signal);
+    }
+  });
+}
+
+function mustCatchUp(registry: Registry, query: Query, index: number): boolean {
+  const staleMsMax = query.durationMs("max_stale");
+  const isTooOld =
+    staleMsMax > 0 && (registry.sinceContactMs ?? Number.POSITIVE_INFINITY) > staleMsMax;
+  const wantsLeader = query.has("consistent") || query.has("leader");
+  return index > registry.catalog().head.index || isTooOld || wantsLeader;
+}
+
+function topicOf({ topic }: RegistryRead, scene: Scene): Topic {
+  return topic ?? { service: serviceOf(scene) };
+}
+
+/** To whoever may not discover it, a service is like one that never existed, also in its index. */
+function serviceOf({ may, name }: Scene): string {
+  return may(name) ? name : "";
+}
+
+function indexOf(read: RegistryRead, scene: Scene): number {
+  return read.indexOf?.(scene) ?? indexOfTopic(scene.catalog, topicOf(read, scene));
+}
+
+const stamps = new WeakMap<object, number>();
+let lastStamp = 0;
+
+/** Names the state that an answer comes from. An index would not: a node can move to another cluster. */
+function stampOf({ topic }: RegistryRead, { catalog, name }: Scene): number {
+  const view = topic === undefined ? catalog.service(name) : undefined;
+  if (view?.entries.length === 0) return 0;
+  const state = view ?? catalog.head;
+  if (!stamps.has(state)) stamps.set(state, ++lastStamp);
+  return stamps.get(state) ?? 0;
+}
+
+/** The entries of the service in the path that `tag` and `node-meta` choose. */
+export function chosenEntries(scene: Scene): readonly ServiceEntry[] {
+  const tags = scene.query.all("tag").map(foldCase);
+  const hasMeta = metaTest(scene.query);
+  const chosen = scene.catalog
+    .service(serviceOf(scene))
+    .entries.filter(
+      ({ instance, node }) =>
+        !isImplicit(instance) &&
+        hasMeta(node) &&
+        tags.every((tag) => instance.tags.some((own) => foldCase(own) === tag)),
+    );
+  return nearFirst(scene, chosen, ({ node }) => node);
+}
+
+/** The nodes that `node-meta` chooses, of those that the client may see. */
+export function chosenNodes(scene: Scene): readonly RegistryNode[] {
+  const hasMeta = metaTest(scene.query);
+  const chosen = scene.catalog.nodes().filter((node) => hasMeta(node) && isSeen(scene, node));
+  return nearFirst(scene, chosen, (node) => node);
+}
+
+/** The node in the path, if the client may see it. */
+export function namedNode(scene: Scene): RegistryNode | undefined {
+  const node = scene.catalog.node(foldCase(scene.name));
+  return node && isSeen(scene, node) ? node : undefined;
+}
+
+/** `servicesIndex` stands for instances that have left the node. */
+export function indexOfNode(scene: Scene): number {
+  const { catalog } = scene;
+  const node = namedNode(scene);
+  let index = Math.max(catalog.head.servicesIndex, node?.modifyIndex ?? 0);
+  for (const { modifyIndex, service } of catalog.instancesOf(node?.name ?? "")) {
+    if (modifyIndex > index && scene.may(service)) index = modifyIndex;
+  }
+  return index;
+}
+
+export function seenEntries({ catalog, may }: Scene, node: RegistryNode): readonly ServiceEntry[] {
+  return catalog
+    .entriesOf(node.name)
+    .filter(({ instance }) => may(instance.service) && !isImplicit(instance));
+}
+
+/** A node is shown to whoever may discover one of its instances. */
+function isSeen({ catalog, may }: Scene, { name }: RegistryNode): boolean {
+  if (may("")) return true;
+  for (const { service } of catalog.instancesOf(name)) if (may(service)) return true;
+  return false;
+}
+
+export function metaTest(query: Query): (node: RegistryNode) => boolean {
+  const wanted = query.all("node-meta").map((pair) => /^([^:]*):?(.*)$/s.exec(pair) ?? []);
+  return ({ meta }) =>
+    wanted.every(([, key, value]) => meta.some((own) => own[0] === key && own[1] === value));
+}
+
+/** Caucus measures no distances, so only a node itself is near. */
+function nearFirst<Item>(
+  { near }: Scene,
+  items: readonly Item[],
+  nodeOf: (item: Item) => RegistryNode,
+): readonly Item[] {
+  if (near === "") return items;
+  const isNear = (item: Item): boolean => nodeOf(item).name === near;
+  return [...items.filter(isNear), ...items.filter((item) => !isNear(item))];
+}
+
+/** The JSON array of those bodies that pass the filter. */
+export function* listOf<Item>(
+  { filter, query }: Scene,
+  items: Iterable<Item>,
+  bodiesOf: (item: Item) => readonly object[],
+): Generator<string> {
+  let before = "[";
+  for (const item of items) {
+    for (const body of bodiesOf(item)) {
+      const isKept = filter(body);
+      yield isKept ? before + query.json(body) : "";
+      if (isKept) before = ",";
+    }
+    yield "";
+  }
+  yield before === "[" ? "[]" : "]";
+}

@@ -1,0 +1,122 @@
+/** `PUT /v1/agent/…`: the instances and checks of the node that is asked. */
+import { CaucusError } from "@caucus/base";
+import {
+  type CheckResult,
+  clipOutput,
+  type Registration,
+  type RegistryWrites,
+} from "@caucus/registry";
+import { invalid, quote, registryOf, userOf } from "@caucus/server/internal/http";
+import type { ConsulCall, ConsulConfig, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
+import {
+  checksIn,
+  DEFINITION_BYTES_MAX,
+  readCheck,
+  readService,
+  required,
+  statusIn,
+} from "./definitions.ts";
+import { Fields } from "./fields.ts";
+
+const HEARTBEATS = { pass: "passing", warn: "warning", fail: "critical" } as const;
+
+export function writesOf({ request }: ConsulCall, config: ConsulConfig): RegistryWrites {
+  return registryOf(config).registry.writes(userOf(request, config));
+}
+
+export function registerAgentWrites(routes: ConsulRoutes, { config }: ConsulContext): void {
+  const bodyLimit = Math.min(DEFINITION_BYTES_MAX, config.bodyLimitBytes);
+  const replacing = "replace-existing-checks";
+  routes.add("PUT agent/service/register", { bodyLimit, takes: [replacing] }, (call) => {
+    const keepsChecks = !call.query.boolean(replacing);
+    return writesOf(call, config).register(registrationIn(call.request.body), { keepsChecks });
+  });
+  routes.add("PUT agent/service/deregister/*", {}, (call) =>
+    writesOf(call, config).deregister({ id: nameIn(call, "the id of a service") }),
+  );
+  const takes = ["enable", "reason"];
+  routes.add("PUT agent/service/maintenance/*", { takes }, (call) =>
+    writesOf(call, config).setMaintenance(
+      { id: nameIn(call, "the id of a service") },
+      reasonIn(call),
+    ),
+  );
+  routes.add("PUT agent/maintenance", { takes }, (call) =>
+    writesOf(call, config).setMaintenance({ id: "" }, reasonIn(call)),
+  );
+  routes.add("PUT agent/leave", {}, (call) =>
+    writesOf(call, config).removeNode(registryOf(config).registry.nodeName, "its node has left"),
+  );
+  // A removed node leaves no record, so `prune` always holds.
+  routes.add("PUT agent/force-leave/*", { takes: ["prune"] }, (call) =>
+    writesOf(call, config).removeNode(nameIn(call, "a node")),
+  );
+  registerCheckWrites(routes, config, bodyLimit);
+}
+
+function registerCheckWrites(routes: ConsulRoutes, config: ConsulConfig, bodyLimit: number): void {
+  routes.add("PUT agent/check/register", { bodyLimit }, (call) => {
+    const fields = new Fields("the body", call.request.body);
+    const [name, id] = [required(fields, "Name"), fields.text("ServiceID")];
+    const checkId = [fields.text("ID"), fields.text("CheckID")].find((each) => each !== "") ?? name;
+    return writesOf(call, config).setCheck({ id }, readCheck(fields, checkId, name));
+  });
+  routes.add("PUT agent/check/deregister/*", {}, (call) =>
+    onCheck(call, config, (writes, id) => writes.removeCheck({ id }, call.rest)),
+  );
+  const beat = (call: ConsulCall, { output, status }: CheckResult): Promise<void> =>
+    onCheck(call, config, (writes, id) =>
+      writes.heartbeat(id, call.rest, { status, output: clipOutput(output) }),
+    );
+  for (const [word, status] of Object.entries(HEARTBEATS)) {
+    routes.add(`PUT agent/check/${word}/*`, { takes: ["note"] }, (call) =>
+      beat(call, { status, output: call.query.text("note") }),
+    );
+  }
+  routes.add("PUT agent/check/update/*", { bodyLimit }, (call) => {
+    const fields = new Fields("the body", call.request.body);
+    const result = { status: statusIn(fields, ""), output: fields.text("Output") };
+    fields.finish();
+    return beat(call, result);
+  });
+}
+
+/** A check that the client may not see is refused in the same words as one that does not exist. */
+async function onCheck(
+  call: ConsulCall,
+  config: ConsulConfig,
+  write: (writes: RegistryWrites, id: string) => Promise<void>,
+): Promise<void> {
+  const id = registryOf(config).registry.holderOfCheck(nameIn(call, "the id of a check"));
+  try {
+    if (id !== undefined) return await write(writesOf(call, config), id);
+  } catch (thrown) {
+    if (CaucusError.from(thrown).code !== "not_found") throw thrown;
+  }
+  throw new CaucusError("not_found", `Unknown check ID ${quote(call.rest)}`);
+}
+
+function registrationIn(body: unknown): Registration {
+  const fields = new Fields("the body", body);
+  const registration = readService(fields, required(fields, "Name"), "agent");
+  const { id, service } = registration;
+  const checks = checksIn(fields).map((check, at, all) => {
+    const usualId = all.length === 1 ? `service:${id}` : `service:${id}:${at + 1}`;
+    const checkId = check.text("CheckID") || usualId;
+    return readCheck(check, checkId, check.text("Name") || `Service '${service}' check`);
+  });
+  fields.finish();
+  // Of two checks with one id, Consul keeps the later.
+  return { ...registration, checks: [...new Map(checks.map((each) => [each.id, each])).values()] };
+}
+
+/** An empty id would mean the node. */
+function nameIn({ rest }: ConsulCall, what: string): string {
+  if (rest === "") throw invalid(`the path must end with ${what}`);
+  return rest;
+}
+
+function reasonIn({ query }: ConsulCall): string | undefined {
+  if (query.text("enable") === "") throw invalid("enable must be true or false, but is missing");
+  return query.boolean("enable") ? query.text("reason") || "no reason was given" : undefined;
+}

@@ -1,0 +1,35 @@
+/** The requests that must work especially when a node is overloaded. */
+import type { FastifyRequest } from "fastify";
+
+/** Enough for the path of a heartbeat, whose names may be percent-encoded. */
+const REQUEST_LINE_BYTES = 2_048;
+
+/** Routes for health checks and metrics. */
+const PROBES: ReadonlySet<string | undefined> = new Set([
+  "/livez",
+  "/healthz",
+  "/readyz",
+  "/leader",
+  "/health",
+  "/metrics",
+  "/metrics/prometheus",
+]);
+
+/** The requests by which instances, leases and agents stay alive. */
+const RENEWAL =
+  /^(PUT (\/dialects\/consul)?\/v1\/agent\/check\/(pass|warn|fail|update)\/|POST \/api\/(services\/[^ ?]+\/heartbeat|leases\/\w+\/keep-alive|registry\/presence)[ ?])/;
+
+export function isProbe({ routeOptions }: FastifyRequest): boolean {
+  return PROBES.has(routeOptions.url);
+}
+
+export function isRenewal({ method, url }: FastifyRequest): boolean {
+  return RENEWAL.test(`${method} ${url} `);
+}
+
+/** Like `isProbe` and `isRenewal`, but judges by the first bytes of a connection. */
+export function urgencyOf(bytes: Buffer): "probe" | "renewal" | undefined {
+  const line = bytes.toString("latin1", 0, REQUEST_LINE_BYTES);
+  if (PROBES.has(/^(?:GET|HEAD) ([^ ?]+)[ ?]/.exec(line)?.[1])) return "probe";
+  return RENEWAL.test(line) ? "renewal" : undefined;
+}

@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import { EventEmitter } from "node:events";
+import type { Socket } from "node:net";
+import { test } from "node:test";
+import { Connections } from "./connections.ts";
+
+/** The part of a socket that these tests need. */
+class FakeSocket extends EventEmitter {
+  readonly remoteAddress: string;
+
+  constructor(remoteAddress: string) {
+    super();
+    this.remoteAddress = remoteAddress;
+  }
+
+  destroy(): void {
+    this.emit("close");
+  }
+}
+
+test("H36: one client can't hold all connections, however busy they are", () => {
+  let nowMs = 0;
+  const connections = new Connections(16, () => nowMs);
+  const connect = (address: string): string | undefined => {
+    const socket = new FakeSocket(address) as unknown as Socket;
+    connections.arrived(socket);
+    return connections.admit(socket, false);
+  };
+  // None of these connections has been idle for long enough to be replaced.
+  const greedy = Array.from({ length: 20 }, () => connect("192.0.2.1"));
+  assert.deepEqual(greedy.filter((refusal) => refusal === undefined).length, 14);
+  assert.match(
+    greedy.at(-1) ?? "",
+    /^this client already has 14 connections, all in use; the rest/,
+  );
+  assert.deepEqual([connect("192.0.2.2"), connect("192.0.2.3")], [undefined, undefined]);
+  assert.match(
+    connect("192.0.2.4") ?? "",
+    /^all 16 client connections are in use; .* set by connections_max$/,
+  );
+  // A client replaces its own idle connections, not those of others.
+  nowMs += 500;
+  assert.equal(connect("192.0.2.1"), undefined);
+  assert.deepEqual(connections.counts().http, { open: 16, max: 16, evicted: 1, refused: 7 });
+});

@@ -1,0 +1,181 @@
+/**
+ * Limits the connections of one port. A connection is a newcomer until its first bytes show its
+ * protocol, and then becomes a client. No kind of connection can crowd out another.
+ */
+
+import type { Socket } from "node:net";
+import { ConnectionRoom, type RoomCounts } from "@caucus/base";
+import { ClientShares } from "./client-shares.ts";
+
+/**
+ * Maximum number of newcomers. A client that sends data immediately is a newcomer only until its
+ * turn comes (H28), so these places are mostly for slow networks and silent connections.
+ */
+const NEWCOMERS_MAX = 1_024;
+
+/**
+ * A client connection may be cut after it has been idle for this long, in ms. A busy client sends
+ * its next request sooner, and a less busy one is unlikely to be sending at that very moment.
+ */
+export const QUIET_MS = 500;
+
+/** Extra places for health checks, metrics and heartbeats when clients have taken all others. */
+const WATCHING_MAX = 16;
+
+/** Places for connections to the port for health checks. */
+const HEALTH_MAX = 32;
+
+/** Warns when clients use at least this share of their places. */
+const NEARLY_FULL = 0.9;
+
+export interface ConnectionLimits {
+  readonly clients: number;
+  /** Places for newcomers, in addition to those that clients leave free; at most 1,024. */
+  readonly newcomers: number;
+  /** The limit to raise for more clients, as named in messages. */
+  readonly limit: string;
+}
+
+export class Connections {
+  readonly #newcomers: ConnectionRoom<Socket>;
+  readonly #clients: ConnectionRoom<Socket>;
+  readonly #watching: ConnectionRoom<Socket>;
+  readonly #health: ConnectionRoom<Socket>;
+  readonly #shares: ClientShares;
+  #limits: ConnectionLimits;
+
+  constructor(clientsMax: number, nowMs: () => number = () => performance.now()) {
+    this.#limits = { clients: clientsMax, newcomers: NEWCOMERS_MAX, limit: "connections_max" };
+    this.#newcomers = new ConnectionRoom({ max: NEWCOMERS_MAX, quietMs: 0, nowMs });
+    this.#clients = new ConnectionRoom({ max: clientsMax, quietMs: QUIET_MS, nowMs });
+    this.#shares = new ClientShares(this.#clients);
+    this.#watching = new ConnectionRoom({ max: WATCHING_MAX, quietMs: 0, nowMs });
+    this.#health = new ConnectionRoom({ max: HEALTH_MAX, quietMs: 0, nowMs });
+  }
+
+  /** A request begins. Returns the {@link openRequests} of its connection. */
+  begin(socket: Socket): number {
+    const room = this.#roomOf(socket);
+    room.begin(socket);
+    return room.openOn(socket);
+  }
+
+  /** An answer has been sent. Returns the {@link openRequests} that are left. */
+  end(socket: Socket): number {
+    const room = this.#roomOf(socket);
+    room.end(socket);
+    return room.openOn(socket);
+  }
+
+  counts(): ConnectionCounts {
+    return {
+      undecided: this.#newcomers.counts(),
+      http: this.#clients.counts(),
+      watching: this.#watching.counts(),
+      health: this.#health.counts(),
+    };
+  }
+
+  setMax(limits: ConnectionLimits): void {
+    this.#limits = { ...limits, newcomers: Math.min(limits.newcomers, NEWCOMERS_MAX) };
+    this.#clients.setMax(limits.clients);
+    this.#makeRoomForNewcomers();
+  }
+
+  /** Cuts `count` clients, idle ones first. */
+  cut(count: number): void {
+    this.#clients.cut(count);
+  }
+
+  cutNewcomers(): void {
+    this.#newcomers.cut(this.#newcomers.size);
+  }
+
+  /** Returns a warning when the places for clients are nearly all taken. */
+  warnings(): readonly string[] {
+    const { max, open } = this.#clients.counts();
+    if (open < NEARLY_FULL * max) return [];
+    const what = `${open} of ${max} client connections are open`;
+    return [
+      `${what}: new ones replace idle ones, or are refused. The maximum is set by ${this.#limits.limit}`,
+    ];
+  }
+
+  arrived(socket: Socket): void {
+    this.#makeRoomForNewcomers();
+    this.#newcomers.enter(socket);
+    socket.once("close", () => {
+      this.#newcomers.leave(socket);
+      this.#watching.leave(socket);
+    });
+  }
+
+  /** Returns false if all places for health checks are in use. */
+  arrivedForHealth(socket: Socket): boolean {
+    socket.once("close", () => this.#health.leave(socket));
+    return this.#health.enter(socket);
+  }
+
+  /** The rpc server owns the connection from now on, or the TLS connection on top of it does. */
+  handedOver(socket: Socket): void {
+    this.#newcomers.leave(socket);
+  }
+
+  /**
+   * H35: turns a newcomer into a client. If there is no room, returns the reason. The connection then
+   * stays a newcomer, and the caller must close it.
+   */
+  admit(socket: Socket, isVital: boolean): string | undefined {
+    if (this.#shares.enter(socket) || (isVital && this.#watching.enter(socket))) {
+      this.#newcomers.leave(socket);
+      return undefined;
+    }
+    const { max } = this.#clients.counts();
+    return this.#shares.hasShare(socket)
+      ? `this client already has ${this.#shares.countOf(socket)} connections, all in use; the rest of the ${max} that ${this.#limits.limit} allows is reserved for others`
+      : `all ${max} client connections are in use; the maximum is set by ${this.#limits.limit}`;
+  }
+
+  /** Whether the connection has one of the extra places, which no other request may keep busy. */
+  isExtra(socket: Socket): boolean {
+    return this.#watching.has(socket);
+  }
+
+  /** Requests without a complete answer; more than one when the client pipelines. */
+  openRequests(socket: Socket): number {
+    return this.#roomOf(socket).openOn(socket);
+  }
+
+  /** Whether no request is open and most likely none is on its way. */
+  isQuiet(socket: Socket): boolean {
+    const rooms = [this.#newcomers, this.#clients, this.#watching, this.#health];
+    return rooms.every((room) => room.silentMs(socket) >= QUIET_MS);
+  }
+
+  all(): readonly Socket[] {
+    return [...this.#newcomers, ...this.#clients, ...this.#watching, ...this.#health];
+  }
+
+  #roomOf(socket: Socket): ConnectionRoom<Socket> {
+    if (this.#clients.has(socket)) return this.#clients;
+    return this.#watching.has(socket) ? this.#watching : this.#health;
+  }
+
+  /**
+   * Newcomers may also use the places that clients leave free, so that many can connect at once.
+   */
+  #makeRoomForNewcomers(): void {
+    const { clients, newcomers } = this.#limits;
+    this.#newcomers.setMax(newcomers + Math.max(0, clients - this.#clients.size));
+  }
+}
+
+export type ConnectionCounts = {
+  /** Newcomers, whose protocol is not known yet. */
+  readonly undecided: RoomCounts;
+  readonly http: RoomCounts;
+  /** Connections for health checks, metrics and heartbeats that found no place among the clients. */
+  readonly watching: RoomCounts;
+  /** Connections to the port for health checks. */
+  readonly health: RoomCounts;
+};

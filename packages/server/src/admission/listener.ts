@@ -1,0 +1,118 @@
+/**
+ * The front door of a port: takes a new connection through TLS and the limits, and finds its protocol.
+ * After a handshake, the decrypted connection arrives like a new one, so all limits apply to it too.
+ */
+import { once } from "node:events";
+import type { AddressInfo, Socket, Server as TcpServer } from "node:net";
+import { type Address, formatAddress, listenError } from "@caucus/base";
+import { resolveHost } from "@caucus/base/resolve-host";
+import type { TimeSlices } from "@caucus/node";
+import { beginsTls, type NodeSecurity } from "@caucus/security";
+import type { Connections } from "./connections.ts";
+import type { ProbeLane } from "./probe-lane.ts";
+import { sniff } from "./sniff.ts";
+
+/**
+ * How many connections the system queues until Node.js accepts them, which it does at one per turn of
+ * the event loop. When the queue is full, clients get no reply and retry after a second.
+ */
+export const BACKLOG = 4_096;
+
+/** A connection whose protocol is known. Its first bytes have been put back, and it is paused. */
+export interface Newcomer {
+  readonly socket: Socket;
+  readonly firstBytes: Buffer;
+  readonly isHttp2: boolean;
+}
+
+/** What an adapter does with the connections of its port. */
+export interface PortProtocols {
+  serve(newcomer: Newcomer): void;
+  /** `reason` is undefined for a connection that lacks TLS; otherwise it names the limit. */
+  refuse(newcomer: Newcomer, reason: string | undefined): void;
+  /** Takes all of HTTP/2, with limits and checks of its own, as the server for members does. */
+  readonly http2?: ((socket: Socket) => void) | undefined;
+  /** A probe overtakes other connections. Both kinds get an extra place when the port is full. */
+  urgencyOf?(firstBytes: Buffer): "probe" | "renewal" | undefined;
+}
+
+export interface ListenerParts {
+  readonly connections: Connections;
+  readonly lane: ProbeLane;
+  readonly slices: Pick<TimeSlices, "connectionCame">;
+  readonly security: NodeSecurity | undefined;
+  /** A connection whose protocol is still unknown after this time is cut. */
+  readonly sniffTimeoutMs: number;
+}
+
+export class Listener {
+  readonly #parts: ListenerParts;
+  readonly #protocols: PortProtocols;
+
+  constructor(parts: ListenerParts, protocols: PortProtocols) {
+    this.#parts = parts;
+    this.#protocols = protocols;
+  }
+
+  accept(socket: Socket): void {
+    this.#parts.slices.connectionCame();
+    this.#receive(socket, this.#parts.security);
+  }
+
+  /** `security` is undefined inside of TLS, and on a node without a secret. */
+  #receive(socket: Socket, security: NodeSecurity | undefined): void {
+    const { connections, lane, sniffTimeoutMs } = this.#parts;
+    const protocols = this.#protocols;
+    // H36: a connection that was reset has no address, and would not count as its client's. Node.js
+    // remembers an address that was read once.
+    if (socket.remoteAddress === undefined) {
+      socket.destroy();
+      return;
+    }
+    connections.arrived(socket);
+    sniff(socket, sniffTimeoutMs, (isHttp2, firstBytes, handOver) => {
+      const newcomer = { socket, firstBytes, isHttp2 };
+      const urgency = isHttp2 ? undefined : protocols.urgencyOf?.(firstBytes);
+      lane.run(socket, urgency === "probe" ? "watching" : "connecting", (busy) => {
+        if (!handOver()) return;
+        if (security !== undefined && beginsTls(firstBytes)) {
+          // Even a busy node shakes hands: the caller may be a member, and others must be told.
+          security.accept(socket, (secured) => {
+            connections.handedOver(socket);
+            this.#receive(secured, undefined);
+          });
+        } else if (isHttp2 && protocols.http2 !== undefined) {
+          connections.handedOver(socket);
+          protocols.http2(socket);
+        } else if (security?.admitPlain(socket) === false) protocols.refuse(newcomer, undefined);
+        else {
+          const refusal = busy?.message ?? connections.admit(socket, urgency !== undefined);
+          if (refusal === undefined) protocols.serve(newcomer);
+          else protocols.refuse(newcomer, refusal);
+        }
+      });
+    });
+  }
+}
+
+/**
+ * Port 0 lets the system choose. `lost` is told of each connection that can't be accepted later, most
+ * likely for lack of file descriptors.
+ * @throws CaucusError that names the address, and the `option` that changes it
+ */
+export async function listenOn(
+  server: TcpServer,
+  { host, port }: Address,
+  option: string,
+  lost: (error: Error) => void,
+): Promise<Address> {
+  try {
+    server.listen({ host: (await resolveHost(host))[0], port, backlog: BACKLOG });
+    await once(server, "listening");
+  } catch (thrown) {
+    throw listenError(thrown, formatAddress({ host, port }), option);
+  }
+  server.on("error", lost);
+  const bound = server.address() as AddressInfo;
+  return { host: bound.address, port: bound.port };
+}

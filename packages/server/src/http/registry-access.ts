@@ -1,0 +1,36 @@
+/** How routes reach the service registry. */
+import { CaucusError } from "@caucus/base";
+import type { RegistryUser, RunningRegistry } from "@caucus/registry";
+import type { FastifyRequest } from "fastify";
+import type { ServerConfig } from "../options.ts";
+import { bearerOf } from "./route-options.ts";
+
+/**
+ * The options of a route that every node answers from its own copy. Its handler judges rights through
+ * {@link userOf}; the gate has only made sure that the credential is valid.
+ */
+export const OF_REGISTRY = {
+  access: "credential",
+  config: { isAboutNode: true, isOfRegistry: true },
+} as const;
+
+type Config = Pick<ServerConfig, "registry">;
+
+/** @throws CaucusError `unavailable` on a node that takes no part in the registry */
+export function registryOf({ registry }: Config): RunningRegistry {
+  if (registry !== undefined) return registry;
+  const message =
+    "this node takes no part in the service registry; in a secured cluster, an agent needs --agent-token-file for that";
+  throw new CaucusError("unavailable", message, { outcome: "not_applied" });
+}
+
+export function userOf(request: FastifyRequest, config: Config): RegistryUser {
+  return registryOf(config).userOf({ caller: request.caller, bearer: bearerOf(request) });
+}
+
+/** For routes that an agent passes on. */
+export function sourceOf(config: Config): NonNullable<RunningRegistry["source"]> {
+  const { source } = registryOf(config);
+  if (source === undefined) throw new CaucusError("unavailable", "only a member can answer this");
+  return source;
+}

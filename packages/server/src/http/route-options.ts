@@ -1,0 +1,51 @@
+/** What a route declares about itself, and what the hooks of `@caucus/http` give its requests. */
+import type { Caller, RequestTrace } from "@caucus/node";
+import type { FastifyRequest } from "fastify";
+import type { Access, Call } from "../admission/call.ts";
+
+export type RouteAccess = "public" | Access;
+
+declare module "fastify" {
+  interface RouteShorthandOptions {
+    /** The server does not start if a route lacks this. */
+    access?: RouteAccess;
+  }
+  interface FastifyContextConfig {
+    /** A copy of the route's `access`, for hooks. */
+    access?: RouteAccess;
+    /** Whether the route concerns only the node that is asked, so that another can't answer it. */
+    isAboutNode?: boolean;
+    /** Whether every node answers the route from its copy of the registry. */
+    isOfRegistry?: boolean;
+    /** Set on an agent for the routes whose requests it passes on. */
+    isPassedOn?: boolean;
+    /** The route takes a body, but may do without, so it has no schema for it. */
+    hasOptionalBody?: boolean;
+    /** The route refuses parameters itself, so that its names do not become options of all others. */
+    judgesOwnQuery?: boolean;
+  }
+  /** The request is its own trace, so that a fast one allocates nothing for it. */
+  interface FastifyRequest extends RequestTrace {
+    /** The only way to keys and leases. Public routes have none. */
+    caller: Caller;
+    /** Use `callOf`. */
+    call: Call | undefined;
+    /** How long the request waited for its turn. */
+    turnMs: number;
+  }
+}
+
+/** The `config` of routes that concern only the node that is asked. */
+export const ABOUT_NODE = { isAboutNode: true } as const;
+
+/** A browser sends its credential as a subprotocol: this, followed by the credential in base64url. */
+export const BEARER_PROTOCOL = "caucus.bearer.";
+
+/** Empty if the header has another scheme. Browsers can't set it for a WebSocket. */
+export function bearerOf({ headers }: FastifyRequest): string | undefined {
+  const { authorization, "sec-websocket-protocol": protocols } = headers;
+  if (authorization !== undefined) return /^bearer +(\S+)$/i.exec(authorization)?.[1] ?? "";
+  const offered = protocols?.split(",").map((protocol) => protocol.trim());
+  const encoded = offered?.find((protocol) => protocol.startsWith(BEARER_PROTOCOL));
+  return encoded && Buffer.from(encoded.slice(BEARER_PROTOCOL.length), "base64url").toString();
+}

@@ -1,0 +1,45 @@
+/** What the adapters on Fastify, `@caucus/http` and `@caucus/consul`, share. It is not offered. */
+export { prefers } from "./http/accept.ts";
+export { hasBody, limitBodies, SMALL_BODY_BYTES } from "./http/bodies/body-limits.ts";
+export { acceptAnyBodyAsJson, acceptJsonBodies } from "./http/bodies/json-body.ts";
+export { acceptAnyBytes } from "./http/bodies/receive-body.ts";
+export {
+  ERROR_TO_STATUS,
+  fastifyErrorCode,
+  type HttpErrorCode,
+  statusOf,
+  unsupportedEncoding,
+} from "./http/error-to-status.ts";
+export {
+  checkAddress,
+  checkLabel,
+  encodedValueBytes,
+  firstAfter,
+  invalid,
+  keyBytes,
+  leaseId,
+  lockBytes,
+  nameType,
+  oldKeyBytes,
+  positiveInteger,
+  quote,
+  rangeOf,
+  refuseBadEncoding,
+  revisionOf,
+  type TextOrBase64,
+  textBytes,
+  textOrBase64,
+  valueBytes,
+} from "./http/key-value-input.ts";
+export { leaderLabel, raftStatus } from "./http/node-status.ts";
+export {
+  addErrorHook,
+  type Problem,
+  problemOf,
+  problemOfThrown,
+  sendProblem,
+  sendThrown,
+} from "./http/problem.ts";
+export { OF_REGISTRY, registryOf, sourceOf, userOf } from "./http/registry-access.ts";
+export { ABOUT_NODE, BEARER_PROTOCOL, bearerOf, type RouteAccess } from "./http/route-options.ts";
+export { traceFields } from "./http/trace-context.ts";
