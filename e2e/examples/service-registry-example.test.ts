@@ -69,7 +69,8 @@ describe("caucus node without --id", { concurrency: false }, () => {
     assert.equal(addresses.gossip, "127.0.0.1:10000");
     assert.equal(gossip.gossipIntervalMs, 500);
     assert.deepEqual(gossip.seeds, []);
-    assert.deepEqual(gossip.service, { type: "api_gateway", host: "127.0.0.1:10000", shard: 0 });
+    // Gossip then announces its default, an API gateway at the node's own address.
+    assert.equal(gossip.service, undefined);
   });
 
   it("S1-21, S1-23, S1-24, S1-25, S1-30, S1-31: a searcher and a storage find each other", async () => {

@@ -30,6 +30,11 @@ function suiteOf(source: string): Suite {
   return source.startsWith("e2e/programs/") ? "programs" : "short";
 }
 
+export function isSelected(source: string, { pathParts, suite }: TestSelection): boolean {
+  const isWanted = pathParts.length === 0 || pathParts.some((part) => source.includes(part));
+  return isWanted && suiteOf(source) === suite;
+}
+
 /**
  * Selects the test files to run from `paths`, which are all files of the repository, `/`-separated.
  */
@@ -44,10 +49,7 @@ export function selectTestFiles(paths: readonly string[], selection: TestSelecti
       stale.push(path);
       continue;
     }
-    if (suiteOf(source) !== selection.suite) continue;
-    const { pathParts } = selection;
-    if (pathParts.length > 0 && !pathParts.some((part) => source.includes(part))) continue;
-    selected.push(path);
+    if (isSelected(source, selection)) selected.push(path);
   }
   return { selected, stale };
 }

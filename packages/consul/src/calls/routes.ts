@@ -1,3 +1,4 @@
+/** How a route of Consul's API is declared, and what its handler gets. */
 import type { NodeInspection } from "@caucus/node";
 import type { Server } from "@caucus/server";
 import { invalid, OF_REGISTRY, refuseBadEncoding } from "@caucus/server/internal/http";
