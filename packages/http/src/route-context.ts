@@ -1,10 +1,10 @@
+import type { Forwarder } from "@caucus/agent/internal";
 import type { ClusterAdministration, NodeInspection } from "@caucus/node";
 import type { Server } from "@caucus/server";
 import type { Connections } from "@caucus/server/internal";
 import type { Problem } from "@caucus/server/internal/http";
 import type { FastifyReply } from "fastify";
 import type { Gate } from "./auth/gate.ts";
-import type { Forwarder } from "./forwarding/forwarder.ts";
 import type { HttpServerConfig } from "./options.ts";
 import type { DialectName } from "./schemas/dialect-names.ts";
 import type { TypedApp } from "./schemas/schema-types.ts";

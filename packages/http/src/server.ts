@@ -1,5 +1,6 @@
 /** Creates the HTTP server: combines its routes, hooks, limits and WebSockets. */
 
+import { type Agent, type AgentOption, createAgent } from "@caucus/agent/internal";
 import { formatAddress, listenError } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
 import { hasRaft, Server } from "@caucus/server";
@@ -12,7 +13,7 @@ import {
   sendThrown,
 } from "@caucus/server/internal/http";
 import { type FastifyInstance, fastify } from "fastify";
-import { AgentGate } from "./auth/agent-gate.ts";
+import { agentGate } from "./auth/agent-gate.ts";
 import { auditRequests } from "./auth/audit-requests.ts";
 import { exceptHealthPort, guardRoutes, serverGate } from "./auth/gate.ts";
 import { ConnectionDrain } from "./connections/connection-drain.ts";
@@ -25,9 +26,7 @@ import { metricsOfDialects } from "./dialects/raft-metrics.ts";
 import { registerDialects, servedDialects } from "./dialects/register-dialects.ts";
 import { answerClientError } from "./errors/client-error.ts";
 import { formatSchemaErrors } from "./errors/schema-error.ts";
-import { followSecurityMode } from "./forwarding/follow-security-mode.ts";
 import { forwardRoutes } from "./forwarding/forward-routes.ts";
-import { Forwarder } from "./forwarding/forwarder.ts";
 import { limitAnswers } from "./hooks/answers.ts";
 import { SWAGGER_UI_PREFIX } from "./hooks/browser-guard.ts";
 import { holdToDeclarations } from "./hooks/declared/hold-to-declarations.ts";
@@ -136,8 +135,9 @@ export async function createHttpServer(
   limitAnswers(app, budgets.answers);
   const dialects = servedDialects(config);
   await addRequestPath(app, { config, server, connections, health, dialects, measure });
-  const forwarder = createForwarder(app, config, server.stopping);
-  const ofAgent = security && forwarder && new AgentGate({ config, forwarder, refusals, security });
+  const agent = agentOf(app, config, server.stopping);
+  const forwarder = agent?.forwarder;
+  const ofAgent = security && agent && agentGate(agent, server);
   const gate = exceptHealthPort(ofAgent ?? serverGate(server), health);
   const administration = server.service;
   await registerRoutes(
@@ -210,17 +210,16 @@ function createFastify(config: HttpServerConfig): FastifyInstance {
 }
 
 /** Undefined on a node with Raft, which answers everything itself. */
-function createForwarder(
+function agentOf(
   app: FastifyInstance,
-  config: HttpServerConfig,
+  config: HttpServerConfig & AgentOption,
   stopping: AbortSignal,
-): Forwarder | undefined {
-  const { gossip, security } = config;
-  if (hasRaft(config.service) || gossip === undefined) return undefined;
-  const forwarder = new Forwarder(gossip, config);
-  if (security !== undefined) void followSecurityMode(security, forwarder, stopping);
-  app.addHook("onClose", async () => forwarder.close());
-  return forwarder;
+): Agent | undefined {
+  if (hasRaft(config.service) || config.gossip === undefined) return undefined;
+  const agent = config.agent ?? createAgent(config.gossip, config.security, config.logger);
+  void agent.rights.followSecurityMode(stopping);
+  app.addHook("onClose", async () => agent.pool.close());
+  return agent;
 }
 
 function createFeed({

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { TestContext } from "node:test";
+import type { AgentOption } from "@caucus/agent/internal";
 import { eventually } from "@caucus/base/testing";
 import { createAgentService, type GossipedNode, type GossipService } from "@caucus/node";
 import { createHttpServer, type HttpServer } from "../src/index.ts";
@@ -33,7 +34,10 @@ export interface TestAgent {
 }
 
 /** A node without Raft, to which gossip shows these nodes. */
-export async function startAgent(nodes: readonly GossipedNode[]): Promise<TestAgent> {
+export async function startAgent(
+  nodes: readonly GossipedNode[],
+  option: AgentOption = {},
+): Promise<TestAgent> {
   let shown = nodes;
   let told: SeedCluster = { kind: "open", cluster: undefined };
   // The routes under test need nothing else.
@@ -47,6 +51,7 @@ export async function startAgent(nodes: readonly GossipedNode[]): Promise<TestAg
     service: createAgentService({ ...about, gossip: gossip as GossipService }),
     gossip: gossip as GossipService,
     closeGraceMs: 2_000,
+    ...option,
   });
   const { port } = await server.listen("127.0.0.1", 0);
   return {

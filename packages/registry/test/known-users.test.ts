@@ -55,3 +55,13 @@ test("V14: a token that was checked before the first load counts in an outage, b
   rights.cluster = "d";
   await assert.rejects(user.rights(), /no member/);
 });
+
+test("V14: a revoked token does not outlast a flood of questions", async () => {
+  const { member, rights, user, users } = agent();
+  await user.rights();
+  member.refusal = CaucusError.overloaded("too many credentials wait");
+  await assert.rejects(users.userOf("other").rights(), { code: "overloaded" });
+  rights.version++;
+  member.refusal = new CaucusError("unauthenticated", "revoked");
+  await assert.rejects(user.rights(), /revoked/);
+});

@@ -24,12 +24,14 @@ const ARROWS: ReadonlyMap<string, readonly string[] | "any"> = new Map<
   ["packages/registry", ["kv", "node"]],
   ["packages/server", ["api", "kv", "node", "registry", "security"]],
   ["packages/consul", ["api", "node", "registry", "server"]],
-  ["packages/http", ["api", "consul", "node", "registry", "server", "security"]],
+  ["packages/agent", ["node", "registry", "security"]],
+  ["packages/http", ["agent", "api", "consul", "node", "registry", "server", "security"]],
   ["packages/dns", ["registry"]],
   ["packages/etcd", ["kv", "node", "server", "security"]],
   [
     "packages/cli",
     [
+      "agent",
       "api",
       "client",
       "node",

@@ -14,12 +14,13 @@ const LAYERS: ReadonlyMap<string, string> = new Map([
   ["rpc", "server peers calls receipts limits grpc"],
   ["kv", "core wire model"],
   ["registry", "member probes driver core"],
+  ["agent", "internal.ts registry-link.ts agent.ts rights.ts forwarding members"],
   ["server", "metrics locks streams http auth audit admission"],
   ["etcd", "source transport services calls generated"],
   ["consul", "internal.ts writes reads keys filter calls options.ts"],
   [
     "http",
-    "index.ts deprecated.ts server.ts request-path.ts dialects routes route-context.ts auth connections forwarding websockets hooks errors options.ts defaults.ts schemas",
+    "index.ts registry-link.ts deprecated.ts server.ts request-path.ts dialects routes route-context.ts auth connections forwarding websockets hooks errors options.ts defaults.ts schemas",
   ],
   ["cli", "commands daemon options framework"],
 ]);

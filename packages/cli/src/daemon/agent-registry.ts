@@ -1,6 +1,7 @@
 /** The service registry of a node without Raft. */
+
+import { type Agent, RegistryLink } from "@caucus/agent/internal";
 import { CaucusError, type Logger } from "@caucus/base";
-import { RegistryLink } from "@caucus/http/registry-link";
 import type { GossipService } from "@caucus/node";
 import { type RunningRegistry, startRegistry } from "@caucus/registry";
 import { readFailureText, readTextFile } from "../framework/text-file.ts";
@@ -11,6 +12,7 @@ const READ_AGAIN_MS = 5_000;
 /** Undefined for a secured agent without a token. Throws CaucusError `invalid_argument`. */
 export function startAgentRegistry(
   { http: { security }, registry: settings }: AgentSettings,
+  agent: Agent,
   gossip: GossipService,
   logger: Logger,
 ): RunningRegistry | undefined {
@@ -32,17 +34,10 @@ export function startAgentRegistry(
       "with a secret, an agent's services and options of the registry need --agent-token-file";
     throw new CaucusError("invalid_argument", message);
   }
-  const link = new RegistryLink(
-    gossip,
-    security,
-    tokenFile === undefined ? () => undefined : tokenIn(tokenFile),
-  );
-  return startRegistry(
-    { kind: "agent", link, isSecured: security !== undefined },
-    gossip,
-    options,
-    logger,
-  );
+  const token = tokenFile === undefined ? (): undefined => undefined : tokenIn(tokenFile);
+  const link = new RegistryLink(agent, token);
+  const isSecured = security !== undefined;
+  return startRegistry({ kind: "agent", link, isSecured }, gossip, options, logger);
 }
 
 /** The last good token stays while the file is being replaced. */

@@ -1,4 +1,5 @@
 /** Assembles a node without Raft: its gossip, and the HTTP server on top. */
+import { createAgent } from "@caucus/agent/internal";
 import { CaucusError, type Logger } from "@caucus/base";
 import { createAgentService, startGossip } from "@caucus/node";
 import type { RunningRegistry } from "@caucus/registry";
@@ -18,9 +19,10 @@ export async function startAgent(settings: AgentSettings, logger: Logger): Promi
       throw gossipFailure(CaucusError.from(thrown));
     },
   );
+  const agent = createAgent(gossip.service, options.security, logger);
   let registry: RunningRegistry | undefined;
   try {
-    registry = startAgentRegistry(settings, gossip.service, logger);
+    registry = startAgentRegistry(settings, agent, gossip.service, logger);
     // The server of `gossip-kv` prints this line.
     logger.info(`Chitchat API server starting on ${addresses.api}`);
     const http = await startHttp({
@@ -31,6 +33,7 @@ export async function startAgent(settings: AgentSettings, logger: Logger): Promi
       filesMax: openFilesMax(),
       service: createAgentService({ ...about, gossip: gossip.service }),
       gossip: gossip.service,
+      agent,
       registry,
       logger,
     });
@@ -46,6 +49,7 @@ export async function startAgent(settings: AgentSettings, logger: Logger): Promi
     };
   } catch (thrown) {
     await registry?.stop();
+    agent.pool.close();
     await gossip.leave();
     throw thrown;
   }

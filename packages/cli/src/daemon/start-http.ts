@@ -1,3 +1,4 @@
+import type { AgentOption } from "@caucus/agent/internal";
 import { type Address, CaucusError, type Logger, parseAddress } from "@caucus/base";
 import { SITE } from "@caucus/dashboard";
 import type { DnsOptions, DnsServer } from "@caucus/dns";
@@ -9,7 +10,7 @@ import { engineWarnings } from "./engine-warnings.ts";
 import { OpenFilesWatch } from "./open-files-watch.ts";
 import { startDns } from "./start-dns.ts";
 
-export interface HttpStart extends HttpServerOptions {
+export interface HttpStart extends HttpServerOptions, AgentOption {
   readonly connectionsMax: number;
   readonly logger: Logger;
   /** Where to listen. */

@@ -1,5 +1,7 @@
+import type { Forwarder } from "@caucus/agent/internal";
+import { hasBody } from "@caucus/server/internal/http";
 import type { FastifyInstance, FastifyRequest, onRequestHookHandler } from "fastify";
-import type { Forwarder } from "./forwarder.ts";
+import { isRead } from "../hooks/answers.ts";
 
 /**
  * Why a WebSocket could not be passed on. A browser does not show its page the answer to a failed
@@ -22,14 +24,23 @@ export function forwardRoutes(
 ): void {
   if (forwarder === undefined) return;
   const forward: onRequestHookHandler = (request, reply, done) => {
-    forwarder.forward(request, reply).catch((thrown: Error) => {
-      if (!request.ws) {
-        done(thrown);
-        return;
-      }
-      unserved.set(request, thrown);
-      done();
-    });
+    forwarder
+      .forward({
+        raw: request.raw,
+        response: reply.raw,
+        isRead: isRead(request),
+        hasBody: hasBody(request),
+        isWebSocket: request.ws,
+        vary: reply.getHeader("vary")?.toString(),
+      })
+      .then((answer) => {
+        if (answer === undefined) reply.hijack();
+        else reply.code(answer.status).headers(answer.headers).send(answer.body);
+      })
+      .catch((thrown: Error) => {
+        if (request.ws) unserved.set(request, thrown);
+        done(request.ws ? undefined : thrown);
+      });
   };
   app.addHook("onRoute", (route) => {
     if (route.config?.isAboutNode === true || !concerns(route.url)) return;

@@ -9,8 +9,6 @@ import { allows, type Grants } from "../core/grants.ts";
 import type { ClusterLink, RegistryUser, Timers } from "./ports.ts";
 
 const USERS_MAX = 10_000;
-/** Each takes a connection to a member. */
-const ASKING_MAX = 256;
 /** Some ends of a credential change no right, like the removal of the key that has signed a JWT. */
 const FRESH_MS = 10_000;
 /** After a question that no member has answered, known users are not kept waiting for this long. */
@@ -42,8 +40,9 @@ export class KnownUsers {
   readonly #link: AgentLink;
   readonly #timers: Timers;
   readonly #isCutOff: () => boolean;
-  /** By the hashes of credentials. */
+  /** The last answers, by the hashes of their credentials. */
   readonly #known = new Map<string, Known>();
+  /** The open questions, whose number the link limits. */
   readonly #asking = new Map<string, Promise<Known>>();
   #restUntilMs = 0;
 
@@ -113,12 +112,6 @@ export class KnownUsers {
   async #ask(key: string, ask: () => Promise<GrantsAnswer>): Promise<Known> {
     const shared = this.#asking.get(key);
     if (shared !== undefined) return await shared;
-    if (this.#asking.size >= ASKING_MAX) {
-      throw CaucusError.overloaded(
-        `${ASKING_MAX} credentials wait to be checked by a member`,
-        NOT_APPLIED,
-      );
-    }
     const askedMs = this.#timers.nowMs();
     const asking = ask().then((answer): Known => ({ ...answer, askedMs }));
     this.#asking.set(key, asking);
@@ -128,7 +121,10 @@ export class KnownUsers {
       return known;
     } catch (thrown) {
       if (isRefusal(thrown)) this.#known.delete(key);
-      else this.#restUntilMs = this.#timers.nowMs() + REST_MS;
+      // A flood of questions must not keep old answers in force after it has ended.
+      else if (CaucusError.from(thrown).code !== "overloaded") {
+        this.#restUntilMs = this.#timers.nowMs() + REST_MS;
+      }
       throw thrown;
     } finally {
       this.#asking.delete(key);

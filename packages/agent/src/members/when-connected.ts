@@ -1,6 +1,6 @@
 import type { ClientRequest } from "node:http";
 
-/** For each step of connecting, in ms: the lookup, TCP and TLS. */
+/** The timeout of each step of connecting: the lookup, TCP and TLS. */
 const STEP_MS_MAX = 2_000;
 
 /** Calls `begin` once the request has a connection. Ends the request if a step takes too long. */

@@ -4,16 +4,16 @@ import type { GossipedNode, GossipService } from "@caucus/node";
 
 export interface MemberInSight {
   readonly label: number;
-  /** Of its HTTP server. */
+  /** The address of the member's HTTP server. */
   readonly address: Address;
   /** False for a member that has only just come into sight: it may be long gone. */
   readonly isLive: boolean;
 }
 
 export interface ClusterInSight {
-  /** Undefined if it is not known which one is meant. */
+  /** The id of the cluster; undefined if it is not known which one is meant. */
   readonly cluster: string | undefined;
-  /** Those that are not silent; may be empty. */
+  /** The members that are not silent; may be empty. */
   readonly members: readonly MemberInSight[];
   /** What gossip shows, in words. */
   readonly summary: string;
@@ -48,7 +48,8 @@ export function clusterInSight(
   return membersOf(cluster, nodes);
 }
 
-function membersOf(cluster: string, nodes: readonly GossipedNode[]): ClusterInSight {
+/** The members of this cluster among `nodes`. */
+export function membersOf(cluster: string, nodes: readonly GossipedNode[]): ClusterInSight {
   const known = nodes.filter((node) => node.cluster === cluster);
   const members = known.flatMap(({ apiAddress = "", isLive, label, state }): MemberInSight[] => {
     const address = parseAddress(apiAddress);

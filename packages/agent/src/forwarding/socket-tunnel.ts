@@ -1,7 +1,8 @@
 import type { Socket } from "node:net";
-import { CLOSE_CODES } from "../websockets/accept-websockets.ts";
-import { closingFrame, FrameProgress } from "../websockets/frame-progress.ts";
+import { closingFrame, FrameProgress } from "./frame-progress.ts";
 
+/** The closing code of a server that goes away (RFC 6455, section 7.4.1). */
+const GOING_AWAY = 1_001;
 /** How long a client has for what it must still read before it is cut off, in ms. */
 const CLOSING_MS_MAX = 5_000;
 
@@ -30,15 +31,15 @@ export class SocketTunnel {
     client.once("close", () => member.destroy());
     member.on("data", (bytes: Buffer) => this.#pass(bytes));
     member.once("close", () => {
-      this.close(CLOSE_CODES.goingAway, "the member behind this node is gone");
+      this.close("the member behind this node is gone");
       this.#end();
     });
   }
 
   /** Closes the client's side, after the frame that is on its way. */
-  close(code: number, reason: string): void {
+  close(reason: string): void {
     if (this.#farewell !== undefined || this.#client.destroyed) return;
-    this.#farewell = closingFrame(code, reason);
+    this.#farewell = closingFrame(GOING_AWAY, reason);
     const timer = setTimeout(() => this.#client.destroy(), CLOSING_MS_MAX);
     this.#client.once("close", () => clearTimeout(timer));
     if (this.#mayEnd) this.#end();

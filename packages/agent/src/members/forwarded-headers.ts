@@ -1,6 +1,7 @@
 /** The headers of requests and answers that are passed on. */
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
-import { CLUSTER_HEADER } from "../hooks/cluster-header.ts";
+
+const CLUSTER_HEADER = "caucus-cluster";
 
 /** Headers of one connection, not of the request (RFC 9110, section 7.6.1). */
 const OF_CONNECTION: readonly string[] = [
@@ -30,9 +31,6 @@ const ANSWERED_HERE: readonly string[] = [
   "sec-fetch-user",
 ];
 
-/** Of a WebSocket handshake, in addition to {@link forwardedHeaders}. */
-export const UPGRADE_HEADERS = { connection: "upgrade", upgrade: "websocket" } as const;
-
 /** How a node that passes requests on names itself in `Via`. */
 const PSEUDONYM = "caucus-agent";
 
@@ -51,7 +49,7 @@ export function forwardedHeaders(
 ): OutgoingHttpHeaders {
   const { "content-length": length, "transfer-encoding": encoding, via } = headers;
   return {
-    ...(cluster === undefined ? {} : { [CLUSTER_HEADER.toLowerCase()]: cluster }),
+    ...(cluster === undefined ? {} : { [CLUSTER_HEADER]: cluster }),
     ...without(headers, [...OF_CONNECTION, ...ANSWERED_HERE]),
     // Whatever `Connection` names, the member must know where the body ends. Otherwise it would take
     // the body for the next request.
@@ -66,7 +64,7 @@ export function foreignCluster(
   headers: IncomingHttpHeaders,
   meant: string | undefined,
 ): string | undefined {
-  const found = headers[CLUSTER_HEADER.toLowerCase()];
+  const found = headers[CLUSTER_HEADER];
   return found === undefined || found === meant ? undefined : String(found).slice(0, 40);
 }
 

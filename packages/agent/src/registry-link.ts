@@ -1,0 +1,72 @@
+/** How the registry of an agent reaches the members, at their routes below `/api/registry`. */
+import {
+  type AgentLink,
+  encodeCommand,
+  FEED_CURSOR,
+  FEED_PAGE,
+  FEED_START,
+  type FeedAnswer,
+  type FeedPosition,
+  type GrantsAnswer,
+  type RegistryCommand,
+} from "@caucus/registry";
+import type { Agent } from "./agent.ts";
+
+const FEED_WAIT_S = 5;
+
+export class RegistryLink implements AgentLink {
+  rights: AgentLink["rights"] = { cluster: undefined, version: 0 };
+  readonly #agent: Agent;
+  readonly #token: () => string | undefined;
+
+  /** `token` returns the agent's own token. */
+  constructor(agent: Agent, token: () => string | undefined) {
+    this.#agent = agent;
+    this.#token = token;
+  }
+
+  async read({ cluster: before, cursor }: FeedPosition): Promise<FeedAnswer> {
+    const { calls } = this.#agent;
+    const from = Buffer.from(FEED_CURSOR.encode(before === calls.cluster ? cursor : FEED_START));
+    const path = `/api/registry/feed?cursor=${from.toString("base64url")}&rights_version=${this.rights.version}&wait=${FEED_WAIT_S}s`;
+    const answer = await calls.ask({ kind: "feed", path, bearer: this.#token() });
+    const cluster = String(answer["cluster"]);
+    const known = cluster === this.rights.cluster ? this.rights.version : 0;
+    this.rights = { cluster, version: Math.max(known, Number(answer["rights_version"]) || 0) };
+    return { cluster, page: FEED_PAGE.decode(Buffer.from(String(answer["page"]), "base64")) };
+  }
+
+  write(command: RegistryCommand): Promise<number> {
+    return this.writeAs(this.#token(), command);
+  }
+
+  writeAs(bearer: string | undefined, command: RegistryCommand): Promise<number> {
+    const body = { command: Buffer.from(encodeCommand(command)).toString("base64") };
+    return this.#index({ kind: "write", path: "/api/registry/commands", bearer, body });
+  }
+
+  renew(node: string | undefined): Promise<number> {
+    const path = "/api/registry/presence";
+    return this.#index({ kind: "renew", path, bearer: this.#token(), body: { node } });
+  }
+
+  latestIndex(): Promise<number> {
+    return this.#index({ kind: "read", path: "/api/registry/index", bearer: this.#token() });
+  }
+
+  grantsOf(bearer: string | undefined): Promise<GrantsAnswer> {
+    return this.#agent.rights.grants(bearer);
+  }
+
+  grantsOfRole(role: string): Promise<GrantsAnswer> {
+    return this.#agent.rights.grants(this.#token(), role);
+  }
+
+  close(): void {
+    this.#agent.calls.endRegistry();
+  }
+
+  async #index(question: Parameters<Agent["calls"]["ask"]>[0]): Promise<number> {
+    return Number((await this.#agent.calls.ask(question))["index"]);
+  }
+}

@@ -1,0 +1,1 @@
+export { RegistryLink } from "./deprecated.ts";
