@@ -14,11 +14,10 @@ import { decodeEvents, decodeRecord, encodeRecord } from "../src/wire/record-cod
 import { decodeResult, encodeResult } from "../src/wire/result-codec.ts";
 import { decodeSession, encodeSession } from "../src/wire/session-codec.ts";
 import {
+  CONFIGURATION_RECORD,
   decodeCounters,
-  decodeLevelReports,
-  decodeStoredConfiguration,
   encodeCounters,
-  encodeLevelReports,
+  LEVELS_RECORD,
   MEMBERSHIP_RECORD,
   NODE_RECORD,
   POSITION_RECORD,
@@ -71,11 +70,11 @@ const DECODERS: Readonly<Record<string, (bytes: Uint8Array) => unknown>> = {
   record: decodeRecord,
   counters: decodeCounters,
   position: POSITION_RECORD.decode,
-  configuration: decodeStoredConfiguration,
+  configuration: CONFIGURATION_RECORD.decode,
   session: decodeSession,
   node: NODE_RECORD.decode,
   membership: MEMBERSHIP_RECORD.decode,
-  levels: decodeLevelReports,
+  levels: LEVELS_RECORD.decode,
   retention: RETENTION_RECORD.decode,
   events: decodeEvents,
   lease: decodeLease,
@@ -162,7 +161,7 @@ test("K1: results, records and sessions come back as they were", () => {
       const policy = { automatic: true, paused: [2, 9, 2 ** 40] };
       assert.deepEqual(MEMBERSHIP_RECORD.decode(MEMBERSHIP_RECORD.encode(policy)), policy);
       const reports = new Map([["ab", 2]]);
-      assert.deepEqual(decodeLevelReports(encodeLevelReports(reports)), reports);
+      assert.deepEqual(LEVELS_RECORD.decode(LEVELS_RECORD.encode(reports)), reports);
       const lease = { ttlMs: 2 ** 40, remainingMs: 3, grant: 200, keys: 0, owner: "é" };
       for (const jwtRoles of [[], ["a", "b"]]) {
         for (const onlyKey of [undefined, Uint8Array.of(0, 7)]) {

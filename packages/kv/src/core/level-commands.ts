@@ -12,7 +12,7 @@ import { STATE_LEVEL } from "../model/state-level.ts";
 import type { LevelReports, StateCounters } from "../model/state-records.ts";
 import type { PointReader } from "../model/state-store.ts";
 import { listOf, textField, VARINT } from "../wire/field-codec.ts";
-import { decodeLevelReports, encodeLevelReports } from "../wire/state-codec.ts";
+import { LEVELS_RECORD } from "../wire/state-codec.ts";
 import { TO_BE_MEMBER } from "./auth/required-permission.ts";
 import { type CommandFamily, done, type Executed, refused } from "./command-type.ts";
 import { newHistory } from "./history/compaction.ts";
@@ -58,7 +58,7 @@ export function readStateLevel(reader: PointReader): number {
  */
 export function readLevelReports(reader: PointReader): LevelReports {
   const bytes = reader.get(LEVELS_KEY);
-  return bytes === undefined ? new Map() : decodeLevelReports(bytes);
+  return bytes === undefined ? new Map() : LEVELS_RECORD.decode(bytes);
 }
 
 /** Explains why a build that knows levels up to `known` can't continue with a state of `level`. */
@@ -77,7 +77,7 @@ function reportStateLevel(state: PendingState, command: ReportStateLevel): boole
   }
   const surplus = Math.max(0, reports.size - LEVEL_REPORTS_MAX);
   for (const member of [...reports.keys()].slice(0, surplus)) reports.delete(member);
-  state.put(LEVELS_KEY, encodeLevelReports(reports));
+  state.put(LEVELS_KEY, LEVELS_RECORD.encode(reports));
   return true;
 }
 
@@ -110,7 +110,7 @@ function raiseStateLevel(
   if (command.level <= counters.level) return done(counters, 0);
   const reports = [...readLevelReports(state)];
   const kept = new Map(reports.filter(([member]) => command.members.includes(member)));
-  state.put(LEVELS_KEY, encodeLevelReports(kept));
+  state.put(LEVELS_KEY, LEVELS_RECORD.encode(kept));
   const raised = { ...counters, level: command.level };
   const beginsHistory = counters.level < STATE_LEVEL.history && raised.level >= STATE_LEVEL.history;
   return done(beginsHistory ? beginHistory(raised) : raised, raised.level - counters.level);

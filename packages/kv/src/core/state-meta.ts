@@ -6,12 +6,7 @@ import {
   type StoredConfiguration,
 } from "../model/state-records.ts";
 import type { PointReader } from "../model/state-store.ts";
-import {
-  decodeCounters,
-  decodeStoredConfiguration,
-  encodeStoredConfiguration,
-  POSITION_RECORD,
-} from "../wire/state-codec.ts";
+import { CONFIGURATION_RECORD, decodeCounters, POSITION_RECORD } from "../wire/state-codec.ts";
 import { PendingState } from "./pending-state.ts";
 
 const NO_POSITION: AppliedPosition = { index: 0, term: 0 };
@@ -38,12 +33,12 @@ export function writeAppliedPosition(state: PendingState, position: AppliedPosit
 
 export function readStoredConfiguration(reader: PointReader): StoredConfiguration {
   const bytes = reader.get(CONFIGURATION_KEY);
-  return bytes === undefined ? NO_CONFIGURATION : decodeStoredConfiguration(bytes);
+  return bytes === undefined ? NO_CONFIGURATION : CONFIGURATION_RECORD.decode(bytes);
 }
 
 export function writeStoredConfiguration(
   state: PendingState,
   configuration: StoredConfiguration,
 ): void {
-  state.put(CONFIGURATION_KEY, encodeStoredConfiguration(configuration));
+  state.put(CONFIGURATION_KEY, CONFIGURATION_RECORD.encode(configuration));
 }

@@ -25,10 +25,10 @@ import {
   bytesField,
   type Field,
   listOf,
+  oneOf,
   optional,
   type RecordCodec,
   readListCount,
-  readName,
   recordCodec,
   struct,
   VARINT,
@@ -77,10 +77,7 @@ const TABLES: Readonly<Record<AuthTable, Field<AuthRecord>>> = {
   ),
 };
 
-export const AUTH_TABLE: Field<AuthTable> = {
-  write: (writer, table) => writer.u8(AUTH_TABLES.indexOf(table)),
-  read: (reader) => readName(reader, "table", AUTH_TABLES),
-};
+export const AUTH_TABLE: Field<AuthTable> = oneOf("table", AUTH_TABLES);
 
 export const AUTH_FIELDS: Field<AuthRecord> = {
   write(writer, record) {

@@ -1,7 +1,8 @@
 /** The parts of which formats are made: the version byte, and fields that write and read themselves. */
 
-import { ByteReader, ByteWriter, DecodeError } from "@caucus/base";
+import { assert, ByteReader, ByteWriter, DecodeError } from "@caucus/base";
 import { OLD_KEY_BYTES_MAX, OPERATIONS_MAX, VALUE_BYTES_MAX } from "../model/command.ts";
+import { TRANSACT_DEPTH_MAX } from "../model/txn.ts";
 
 /**
  * Thrown for bytes that a newer version of this program wrote. If they are committed, they can't be
@@ -30,13 +31,18 @@ export function readFormatVersion(reader: ByteReader, format: string, newest: nu
   return found;
 }
 
-export function readName<T>(reader: ByteReader, what: string, names: readonly T[]): T {
-  const number = reader.u8();
-  const name = names[number];
-  if (name === undefined) {
-    throw new DecodeError(`${what} must be 0 to ${names.length - 1}, not ${number}`);
-  }
-  return name;
+/** The number of each name is its position in `names`, counted from `first`. */
+export function oneOf<Name>(what: string, names: readonly Name[], first = 0): Field<Name> {
+  const last = first + names.length - 1;
+  return {
+    write: (writer, name) => writer.u8(first + names.indexOf(name)),
+    read(reader) {
+      const number = reader.u8();
+      const name = names[number - first];
+      if (name !== undefined) return name;
+      throw new DecodeError(`${what} must be ${first} to ${last}, not ${number}`);
+    },
+  };
 }
 
 /** Each item has at least three bytes, so a false count can't reserve much memory. */
@@ -90,6 +96,11 @@ export function optional<T>(field: Field<T>): Field<T | undefined> {
   };
 }
 
+/** A field that takes no bytes, because the format alone tells its value. */
+export function implied<T>(value: T): Field<T> {
+  return { write: () => undefined, read: () => value };
+}
+
 /** `readCount` refuses a false count, which could reserve much memory. */
 export function listOf<T>(
   item: Field<T>,
@@ -104,6 +115,30 @@ export function listOf<T>(
       const items = new Array<T>(readCount(reader));
       for (let at = 0; at < items.length; at++) items[at] = item.read(reader);
       return items;
+    },
+  };
+}
+
+/** A key that is read twice is refused with the message `duplicate`; without it, the last one counts. */
+export function mapOf<Key, Value>(
+  keys: Field<Key>,
+  values: Field<Value>,
+  duplicate?: string,
+): Field<ReadonlyMap<Key, Value>> {
+  return {
+    write(writer, map) {
+      writer.varint(map.size);
+      for (const [key, value] of map) {
+        keys.write(writer, key);
+        values.write(writer, value);
+      }
+    },
+    read(reader) {
+      const map = new Map<Key, Value>();
+      const count = reader.count(2);
+      for (let at = 0; at < count; at++) map.set(keys.read(reader), values.read(reader));
+      if (duplicate !== undefined && map.size !== count) throw new DecodeError(duplicate);
+      return map;
     },
   };
 }
@@ -136,25 +171,76 @@ export function struct<T>(fields: Fields<T>, kind?: string): Field<T> {
   };
 }
 
-/** A record of the state that has only ever had format 1. */
+/**
+ * A union as the number of its kind, followed by the fields of that kind. Never reuse a number.
+ * `rule` says which numbers are allowed, for the error about any other.
+ */
+export function variants<T extends { readonly kind: string }>(
+  rule: string,
+  kinds: { readonly [Kind in T["kind"]]: readonly [number, Fields<T & { kind: Kind }>] },
+): Field<T> {
+  const all = Object.entries<readonly [number, unknown]>(kinds).map(([kind, [number, fields]]) => {
+    return { kind, number, field: struct(fields as Fields<T>, kind) };
+  });
+  const byKind = new Map(all.map((variant) => [variant.kind, variant]));
+  const byNumber = new Map(all.map(({ field, number }) => [number, field]));
+  return {
+    write(writer, value) {
+      const variant = byKind.get(value.kind);
+      assert(variant !== undefined, "every kind has a number");
+      writer.u8(variant.number);
+      variant.field.write(writer, value);
+    },
+    read(reader) {
+      const number = reader.u8();
+      const field = byNumber.get(number);
+      if (field === undefined) throw new DecodeError(`${rule}, not ${number}`);
+      return field.read(reader);
+    },
+  };
+}
+
+/** Ends the nesting of transactions: it writes as `outermost` does, and refuses to read. */
+export function tooDeep<T>(what: string, outermost: () => Field<T>): Field<T> {
+  return {
+    write: (writer, value) => outermost().write(writer, value),
+    read() {
+      throw new DecodeError(`${what} must be at most ${TRANSACT_DEPTH_MAX} deep`);
+    },
+  };
+}
+
+/** A record that begins with the version of its format. */
 export interface RecordCodec<T> {
-  encode(value: T): Uint8Array;
+  /** `format` is 1 by default. */
+  encode(value: T, format?: number): Uint8Array;
   /** @throws DecodeError, or its subclass NewerFormatError */
   decode(bytes: Uint8Array): T;
 }
 
+/** A record that has only ever had format 1. */
 export function recordCodec<T>(name: string, field: Field<T>): RecordCodec<T> {
+  return versionedCodec(name, 1, () => field);
+}
+
+/** A record with the formats 1 to `newest`. `fieldOf` is called once for each format in use. */
+export function versionedCodec<T>(
+  name: string,
+  newest: number,
+  fieldOf: (format: number) => Field<T>,
+): RecordCodec<T> {
+  const fields: Field<T>[] = [];
+  const cached = (format: number): Field<T> => (fields[format] ??= fieldOf(format));
   return {
-    encode(value) {
+    encode(value, format = 1) {
       const writer = new ByteWriter(64);
-      writer.u8(1);
-      field.write(writer, value);
+      writer.u8(format);
+      cached(format).write(writer, value);
       return writer.finish();
     },
     decode(bytes) {
       const reader = new ByteReader(bytes);
-      readFormatVersion(reader, name, 1);
-      const value = field.read(reader);
+      const value = cached(readFormatVersion(reader, name, newest)).read(reader);
       reader.end();
       return value;
     },

@@ -1,34 +1,39 @@
 /** Encodes and decodes leases (see docs/wire/kv.md). */
-import { ByteReader, ByteWriter } from "@caucus/base";
 import { ONLY_KEY_BYTES_MAX } from "../model/lease-command.ts";
-import { NAME_BYTES_MAX } from "../model/rights.ts";
 import type { LeaseRecord } from "../model/state-records.ts";
-import { readFormatVersion } from "./field-codec.ts";
-import { ROLE_NAMES } from "./principal-codec.ts";
+import {
+  bytesField,
+  type Fields,
+  implied,
+  optional,
+  struct,
+  VARINT,
+  versionedCodec,
+} from "./field-codec.ts";
+import { NAME, ROLE_NAMES } from "./principal-codec.ts";
 
 /**
  * Format 2 exists since state level 5, and adds roles and `onlyKey`. Format 3, since level 7, adds
  * `keyBytes`. Format 4, since level 9, is format 3 for a disposable lease. A lease has the lowest
  * format that holds it.
  */
-const LEASE_FORMAT = 4;
+const LEASE = versionedCodec<LeaseRecord>("lease", 4, (format) => {
+  const fields: Fields<Omit<LeaseRecord, "isDisposable">> = {
+    ttlMs: VARINT,
+    remainingMs: VARINT,
+    grant: VARINT,
+    keys: VARINT,
+    owner: NAME,
+    jwtRoles: format >= 2 ? ROLE_NAMES : implied([]),
+    onlyKey: format >= 2 ? optional(bytesField(ONLY_KEY_BYTES_MAX)) : implied(undefined),
+    keyBytes: format >= 3 ? VARINT : implied(0),
+  };
+  if (format < 4) return struct(fields);
+  return struct<LeaseRecord>({ ...fields, isDisposable: implied(true) });
+});
 
 export function encodeLease(record: LeaseRecord): Uint8Array {
-  const writer = new ByteWriter();
-  const { jwtRoles, keyBytes, onlyKey } = record;
-  const format = formatOf(record);
-  writer.u8(format);
-  writer.varint(record.ttlMs);
-  writer.varint(record.remainingMs);
-  writer.varint(record.grant);
-  writer.varint(record.keys);
-  writer.string(record.owner);
-  if (format === 1) return writer.finish();
-  ROLE_NAMES.write(writer, jwtRoles);
-  writer.boolean(onlyKey !== undefined);
-  if (onlyKey !== undefined) writer.bytes(onlyKey);
-  if (format > 2) writer.varint(keyBytes);
-  return writer.finish();
+  return LEASE.encode(record, formatOf(record));
 }
 
 function formatOf({ isDisposable, jwtRoles, keyBytes, onlyKey }: LeaseRecord): number {
@@ -39,18 +44,5 @@ function formatOf({ isDisposable, jwtRoles, keyBytes, onlyKey }: LeaseRecord): n
 
 /** @throws DecodeError, or its subclass NewerFormatError */
 export function decodeLease(bytes: Uint8Array): LeaseRecord {
-  const reader = new ByteReader(bytes);
-  const format = readFormatVersion(reader, "lease", LEASE_FORMAT);
-  const record: LeaseRecord = {
-    ttlMs: reader.varint(),
-    remainingMs: reader.varint(),
-    grant: reader.varint(),
-    keys: reader.varint(),
-    owner: reader.string(NAME_BYTES_MAX),
-    jwtRoles: format === 1 ? [] : ROLE_NAMES.read(reader),
-    onlyKey: format > 1 && reader.boolean() ? reader.bytes(ONLY_KEY_BYTES_MAX) : undefined,
-    keyBytes: format > 2 ? reader.varint() : 0,
-  };
-  reader.end();
-  return format === 4 ? Object.assign(record, { isDisposable: true }) : record;
+  return LEASE.decode(bytes);
 }

@@ -7,23 +7,22 @@ import {
   ROLES_MAX,
   USER_PREFIXES,
 } from "../model/rights.ts";
-import { atMost, type Field, listOf, readName, textField } from "./field-codec.ts";
-
-/** The number of each kind is its position in the list. */
-const KINDS: readonly Principal["kind"][] = ["root", "member", "token", "certificate", "jwt"];
+import { atMost, type Field, listOf, textField, VARINT, variants } from "./field-codec.ts";
 
 export const NAME: Field<string> = textField(NAME_BYTES_MAX);
 export const ROLE_NAMES: Field<readonly string[]> = listOf(NAME, atMost(ROLES_MAX, "roles", 1));
 
+const PRINCIPAL = variants<Principal>("principal must be 0 to 4", {
+  root: [0, {}],
+  member: [1, {}],
+  token: [2, { id: NAME }],
+  certificate: [3, { name: userName(USER_PREFIXES.certificate), expiresAtMs: VARINT }],
+  jwt: [4, { name: userName(USER_PREFIXES.jwt), expiresAtMs: VARINT, roles: ROLE_NAMES }],
+});
+
 export function encodePrincipal(principal: Principal): Uint8Array {
   const writer = ByteWriter.pooled(32);
-  writer.u8(KINDS.indexOf(principal.kind));
-  if (principal.kind === "token") writer.string(principal.id);
-  if ("name" in principal) {
-    writer.string(principal.name);
-    writer.varint(principal.expiresAtMs);
-  }
-  if (principal.kind === "jwt") ROLE_NAMES.write(writer, principal.roles);
+  PRINCIPAL.write(writer, principal);
   return writer.finish();
 }
 
@@ -33,20 +32,19 @@ export const AS_MEMBER: Uint8Array = encodePrincipal({ kind: "member" });
 /** @throws DecodeError */
 export function decodePrincipal(bytes: Uint8Array): Principal {
   const reader = new ByteReader(bytes);
-  const principal = readPrincipal(reader);
+  const principal = PRINCIPAL.read(reader);
   reader.end();
   return principal;
 }
 
-function readPrincipal(reader: ByteReader): Principal {
-  const kind = readName(reader, "principal", KINDS);
-  if (kind === "root" || kind === "member") return { kind };
-  const name = reader.string(NAME_BYTES_MAX);
-  if (kind === "token") return { kind, id: name };
-  // The name may become the owner of a record, which must be readable afterwards.
-  if (!isUserName(USER_PREFIXES[kind] + name))
-    throw new DecodeError("a principal has no valid name");
-  const expiresAtMs = reader.varint();
-  if (kind === "certificate") return { kind, name, expiresAtMs };
-  return { kind, name, expiresAtMs, roles: ROLE_NAMES.read(reader) };
+/** The name of a principal may become the owner of a record, which must be readable afterwards. */
+function userName(prefix: string): Field<string> {
+  return {
+    write: NAME.write,
+    read(reader) {
+      const name = NAME.read(reader);
+      if (isUserName(prefix + name)) return name;
+      throw new DecodeError("a principal has no valid name");
+    },
+  };
 }

@@ -25,9 +25,9 @@ import {
   type Field,
   type Fields,
   listOf,
+  oneOf,
   optional,
   type RecordCodec,
-  readName,
   recordCodec,
   struct,
   textField,
@@ -35,13 +35,6 @@ import {
 } from "./field-codec.ts";
 
 export const TEXT: Field<string> = textField();
-
-export function oneOf<Name>(what: string, names: readonly Name[]): Field<Name> {
-  return {
-    write: (writer, name) => writer.u8(names.indexOf(name)),
-    read: (reader) => readName(reader, what, names),
-  };
-}
 
 /** No valid definition has a longer list, because each item takes a byte of its size. */
 function shortList<Item>(item: Field<Item>): Field<readonly Item[]> {

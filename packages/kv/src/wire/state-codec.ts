@@ -26,6 +26,7 @@ import {
   BOOLEAN,
   type Field,
   listOf,
+  mapOf,
   type RecordCodec,
   readFormatVersion,
   recordCodec,
@@ -34,11 +35,10 @@ import {
   VARINT,
 } from "./field-codec.ts";
 
-export const STATE_FORMAT = 1;
-
 /**
  * The version byte of the counters is always the state level, so any build can
- * read the level of any state.
+ * read the level of any state. The counters are coded by hand: every read of a key decodes them,
+ * and `struct` would be too slow for that.
  */
 export function encodeCounters(counters: StateCounters): Uint8Array {
   const writer = new ByteWriter(64);
@@ -116,47 +116,20 @@ export function decodeCounters(bytes: Uint8Array): StateCounters {
   return counters;
 }
 
-export function encodeStoredConfiguration(configuration: StoredConfiguration): Uint8Array {
-  const writer = new ByteWriter(16 + configuration.data.length);
-  writer.u8(STATE_FORMAT);
-  writer.varint(configuration.index);
-  writer.raw(configuration.data);
-  return writer.finish();
-}
-
-export function decodeStoredConfiguration(bytes: Uint8Array): StoredConfiguration {
-  const reader = open(bytes, "configuration");
-  return { index: reader.varint(), data: reader.raw(reader.remaining) };
-}
-
-export function encodeLevelReports(reports: LevelReports): Uint8Array {
-  const writer = new ByteWriter(256);
-  writer.u8(STATE_FORMAT);
-  writer.varint(reports.size);
-  for (const [member, level] of reports) {
-    writer.string(member);
-    writer.varint(level);
-  }
-  return writer.finish();
-}
-
-export function decodeLevelReports(bytes: Uint8Array): LevelReports {
-  const reader = open(bytes, "levels");
-  const reports = new Map<string, number>();
-  const count = reader.count(2);
-  for (let i = 0; i < count; i++) {
-    reports.set(reader.string(MEMBER_KEY_BYTES_MAX), reader.varint());
-  }
-  reader.end();
-  return reports;
-}
-
-function open(bytes: Uint8Array, name: string): ByteReader {
-  const reader = new ByteReader(bytes);
-  readFormatVersion(reader, `state record "${name}"`, STATE_FORMAT);
-  return reader;
-}
-
+export const CONFIGURATION_RECORD: RecordCodec<StoredConfiguration> = recordCodec(
+  'state record "configuration"',
+  struct<StoredConfiguration>({
+    index: VARINT,
+    data: {
+      write: (writer, data) => writer.raw(data),
+      read: (reader) => reader.raw(reader.remaining),
+    },
+  }),
+);
+export const LEVELS_RECORD: RecordCodec<LevelReports> = recordCodec(
+  'state record "levels"',
+  mapOf(textField(MEMBER_KEY_BYTES_MAX), VARINT),
+);
 export const POSITION_RECORD: RecordCodec<AppliedPosition> = recordCodec(
   'state record "applied position"',
   struct<AppliedPosition>({ index: VARINT, term: VARINT }),

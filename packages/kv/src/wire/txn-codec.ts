@@ -1,5 +1,5 @@
 /** Encodes and decodes the command `transact` (see docs/wire/kv.md). */
-import { assertNever, type ByteReader, type ByteWriter, DecodeError } from "@caucus/base";
+import { type ByteReader, type ByteWriter, DecodeError } from "@caucus/base";
 import { OLD_KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../model/command.ts";
 import type { KeySelection } from "../model/key-range.ts";
 import {
@@ -7,7 +7,6 @@ import {
   type GetKeys,
   type KeyCondition,
   type KeyOperation,
-  type PutKey,
   TRANSACT_DEPTH_MAX,
 } from "../model/txn.ts";
 import {
@@ -15,32 +14,40 @@ import {
   type Field,
   KEY,
   listOf,
+  oneOf,
   optional,
   readListCount,
-  readName,
-  struct,
+  tooDeep,
   U64,
   VALUE,
+  VARINT,
+  variants,
 } from "./field-codec.ts";
 
 /** The number of each name is its position in the list, so only append to the lists. */
-const COMPARISONS: readonly Comparison[] = [
+const COMPARISON = oneOf<Comparison>("comparison", [
   "equal",
   "not-equal",
   "greater",
   "less",
   "greater-equal",
   "less-equal",
-];
-const FIELDS: readonly KeyCondition["field"][] = [
+]);
+const FIELD = oneOf<KeyCondition["field"]>("condition field", [
   "value",
   "version",
   "createRevision",
   "modRevision",
   "lease",
-];
-const KINDS: readonly KeyOperation["kind"][] = ["get", "put", "delete", "transact"];
-const RETURNS: readonly GetKeys["returns"][] = ["records", "keys", "count"];
+]);
+const RETURNS = oneOf<GetKeys["returns"]>("returns", ["records", "keys", "count"]);
+
+const KEYS: Field<KeySelection> = { write: writeKeys, read: readKeys };
+/** The current revision is written as 0. */
+const REVISION: Field<number | undefined> = {
+  write: (writer, revision) => writer.varint(revision ?? 0),
+  read: (reader) => reader.varint() || undefined,
+};
 
 export const KEY_CONDITIONS: Field<readonly KeyCondition[]> = listOf(
   { write: writeCondition, read: readCondition },
@@ -49,19 +56,23 @@ export const KEY_CONDITIONS: Field<readonly KeyCondition[]> = listOf(
 /** `success` or `failure` of the outermost transaction. */
 export const BRANCH: Field<readonly KeyOperation[]> = branchAt(1);
 
-const PUT_KEY = struct<PutKey>(
-  { key: KEY, value: optional(VALUE), lease: optional(U64), returnPrevious: BOOLEAN },
-  "put",
-);
-
+/** The operations of a branch. Only reading limits the depth of the transactions among them. */
 function branchAt(depth: number): Field<readonly KeyOperation[]> {
-  const read = (reader: ByteReader): KeyOperation => readOperation(reader, depth);
-  return listOf({ write: writeOperation, read }, readListCount);
+  const isDeepest = depth === TRANSACT_DEPTH_MAX;
+  const conditions = isDeepest ? tooDeep("transactions", () => KEY_CONDITIONS) : KEY_CONDITIONS;
+  const branch = isDeepest ? tooDeep("transactions", () => BRANCH) : branchAt(depth + 1);
+  const operation = variants<KeyOperation>("operation kind must be 0 to 3", {
+    get: [0, { keys: KEYS, revision: REVISION, returns: RETURNS, limit: VARINT }],
+    put: [1, { key: KEY, value: optional(VALUE), lease: optional(U64), returnPrevious: BOOLEAN }],
+    delete: [2, { keys: KEYS, returnPrevious: BOOLEAN }],
+    transact: [3, { conditions, success: branch, failure: branch }],
+  });
+  return listOf(operation, readListCount);
 }
 
 function writeCondition(writer: ByteWriter, condition: KeyCondition): void {
-  writer.u8(FIELDS.indexOf(condition.field));
-  writer.u8(COMPARISONS.indexOf(condition.comparison));
+  FIELD.write(writer, condition.field);
+  COMPARISON.write(writer, condition.comparison);
   writeKeys(writer, condition.keys);
   if (condition.field === "value") writer.bytes(condition.operand);
   else if (condition.field === "lease") writer.u64BigInt(condition.operand);
@@ -69,67 +80,14 @@ function writeCondition(writer: ByteWriter, condition: KeyCondition): void {
 }
 
 function readCondition(reader: ByteReader): KeyCondition {
-  const field = readName(reader, "condition field", FIELDS);
-  const comparison = readName(reader, "comparison", COMPARISONS);
+  const field = FIELD.read(reader);
+  const comparison = COMPARISON.read(reader);
   const keys = readKeys(reader);
   if (field === "value") {
     return { field, comparison, keys, operand: reader.bytes(VALUE_BYTES_MAX) };
   }
   if (field === "lease") return { field, comparison, keys, operand: reader.u64BigInt() };
   return { field, comparison, keys, operand: reader.varint() };
-}
-
-function writeOperation(writer: ByteWriter, operation: KeyOperation): void {
-  writer.u8(KINDS.indexOf(operation.kind));
-  switch (operation.kind) {
-    case "get":
-      writeKeys(writer, operation.keys);
-      writer.varint(operation.revision ?? 0);
-      writer.u8(RETURNS.indexOf(operation.returns));
-      writer.varint(operation.limit);
-      return;
-    case "put":
-      PUT_KEY.write(writer, operation);
-      return;
-    case "delete":
-      writeKeys(writer, operation.keys);
-      writer.boolean(operation.returnPrevious);
-      return;
-    case "transact":
-      KEY_CONDITIONS.write(writer, operation.conditions);
-      BRANCH.write(writer, operation.success);
-      BRANCH.write(writer, operation.failure);
-      return;
-    default:
-      assertNever(operation);
-  }
-}
-
-function readOperation(reader: ByteReader, depth: number): KeyOperation {
-  const kind = readName(reader, "operation kind", KINDS);
-  switch (kind) {
-    case "get": {
-      const keys = readKeys(reader);
-      const revision = reader.varint();
-      const returns = readName(reader, "returns", RETURNS);
-      const limit = reader.varint();
-      return { kind, keys, revision: revision === 0 ? undefined : revision, returns, limit };
-    }
-    case "put":
-      return PUT_KEY.read(reader);
-    case "delete":
-      return { kind, keys: readKeys(reader), returnPrevious: reader.boolean() };
-    case "transact": {
-      if (depth === TRANSACT_DEPTH_MAX) {
-        throw new DecodeError(`transactions must be at most ${TRANSACT_DEPTH_MAX} deep`);
-      }
-      const conditions = KEY_CONDITIONS.read(reader);
-      const branch = branchAt(depth + 1);
-      return { kind, conditions, success: branch.read(reader), failure: branch.read(reader) };
-    }
-    default:
-      return assertNever(kind);
-  }
 }
 
 /** What follows the first key. */

@@ -17,6 +17,7 @@ import type { StateCounters } from "../../model/state-records.ts";
 import { guardedBy } from "../../model/txn.ts";
 import {
   atMost,
+  implied,
   KEY,
   listOf,
   optional,
@@ -82,7 +83,7 @@ export const LEASE_COMMANDS: CommandFamily<LeaseCommand> = {
   "leased-put": {
     number: 19,
     level: STATE_LEVEL.history,
-    fields: { ...LEASED_PUT, conditions: { write: () => undefined, read: () => [] } },
+    fields: { ...LEASED_PUT, conditions: implied([]) },
     variant: {
       isFor: ({ conditions }) => conditions.length > 0,
       number: 28,

@@ -1,4 +1,5 @@
 /** The commands of nodes, and of the leader about them. K123: each holds only for what its author saw. */
+
 import type { Steps } from "@caucus/base";
 import type {
   CheckReport,
@@ -17,14 +18,8 @@ import {
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import { heldBytes } from "../../model/state-store.ts";
-import { VARINT } from "../../wire/field-codec.ts";
-import {
-  INSTANCE_RECORD,
-  NODE_DEFINITION,
-  oneOf,
-  REPORTS,
-  TEXT,
-} from "../../wire/registry-codec.ts";
+import { oneOf, VARINT } from "../../wire/field-codec.ts";
+import { INSTANCE_RECORD, NODE_DEFINITION, REPORTS, TEXT } from "../../wire/registry-codec.ts";
 import { type CommandFamily, type Executed, refused } from "../command-type.ts";
 import type { PendingState } from "../pending-state.ts";
 import { firstOf, numberProblem } from "../validate-fields.ts";
