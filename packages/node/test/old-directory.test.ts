@@ -61,8 +61,11 @@ test("a node that can't read its data directory lets go of it", async () => {
     await storage.identity.changePromise(() => '{"format":99}');
     await storage.close();
     const starting = startNode({
-      ...{ label: 1, storage: "rocksdb", dataDirectory: directory },
-      ...{ rpcAddress: "127.0.0.1:1", apiAddress: "127.0.0.1:1" },
+      label: 1,
+      storage: "rocksdb",
+      dataDirectory: directory,
+      rpcAddress: "127.0.0.1:1",
+      apiAddress: "127.0.0.1:1",
     });
     await assert.rejects(starting, /has format 99/);
     await (await open()).close();

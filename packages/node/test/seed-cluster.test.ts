@@ -59,7 +59,8 @@ class World {
         logger: { ...silentLogger, warn },
       },
       {
-        ...{ apiAddress: "127.0.0.1:10000", version: "1.2.3" },
+        apiAddress: "127.0.0.1:10000",
+        version: "1.2.3",
         raft: cluster === undefined ? undefined : { ...raft, cluster: cluster ?? undefined },
       },
       runtime,
@@ -198,7 +199,9 @@ test("N159: an agent of 0.2.0 as a seed stands for the only cluster in sight, an
   world.virtual.network.heal();
   const service = { type: "api_gateway", host: at(1), shard: 0 } as const;
   await world.virtual.start(0, {
-    ...{ listenAddress: at(3), seeds: [at(2)], clusterId: GOSSIP_CLUSTER },
+    listenAddress: at(3),
+    seeds: [at(2)],
+    clusterId: GOSSIP_CLUSTER,
     keyValues: advertisedKeys({ apiAddress: at(3), version: "0.2.0", raft: undefined, service }),
   });
   assert.deepEqual(await world.choices(await world.start(4, { seeds: [3] }), 5_000), [

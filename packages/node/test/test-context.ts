@@ -1,16 +1,29 @@
 import { silentLogger } from "@caucus/base";
+import { KNOWN_STATE_LEVEL } from "@caucus/kv";
 import type { Member } from "@caucus/raft";
 import type { Identity, NodeCalls } from "@caucus/rpc";
+import { openMemoryStorage } from "@caucus/storage";
+import { Deadlines } from "../src/runtime/deadlines.ts";
 import type { NodeContext } from "../src/runtime/node-context.ts";
+import { StallMonitor } from "../src/runtime/stall-monitor.ts";
+import { TimeSlices } from "../src/runtime/time-slices.ts";
 import { FIVE_MEMBERS } from "./autopilot-states.ts";
 
 /**
  * The context for a part that is tested alone: time stands still, and no other node can be called.
  */
 export function testContext(given: Partial<NodeContext> = {}): NodeContext {
+  const { clock = { monotonicMs: () => 0, wallMs: () => 0 } } = given;
+  const { identity, stateStore } = openMemoryStorage({ label: 1 });
   return {
     self: FIVE_MEMBERS[0],
-    clock: { monotonicMs: () => 0, wallMs: () => 0 },
+    clock,
+    identity,
+    state: stateStore,
+    stateLevel: KNOWN_STATE_LEVEL,
+    deadlines: new Deadlines(0),
+    stalls: new StallMonitor({ monotonicMs: () => 0, wallMs: () => 0 }),
+    slices: new TimeSlices(clock, setImmediate),
     calls: {} as NodeCalls,
     logger: silentLogger,
     signal: new AbortController().signal,

@@ -53,7 +53,8 @@ test("N64: a result is checked too, down to the members", () => {
   assert.deepEqual(checkAdminResult("transfer-leadership", {}), {});
   for (const bad of [result([{ ...member, label: "1" }]), { index: 7, term: 1 }, null]) {
     assert.throws(() => checkAdminResult("remove-member", bad), {
-      ...{ code: "unsupported", outcome: "unknown" },
+      code: "unsupported",
+      outcome: "unknown",
       message: /^the leader sent an unexpected response: /,
     });
   }

@@ -168,8 +168,14 @@ const FIELDS: {
   "report-member": {
     request: { key },
     result: {
-      ...{ appliedIndex: index, revision: index, reads: index, warnings: texts },
-      ...{ commits: index, commitMs: time, syncs: index, syncMs: time },
+      appliedIndex: index,
+      revision: index,
+      reads: index,
+      warnings: texts,
+      commits: index,
+      commitMs: time,
+      syncs: index,
+      syncMs: time,
       disk: optional(objectOf("a disk", { state: diskState, sizeBytes: index, freeBytes: index })),
       events: listOf("events", objectOf("an event", { atMs: index, text }), 100),
     },

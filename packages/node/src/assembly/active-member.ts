@@ -5,14 +5,12 @@ import type { AutopilotLimits } from "../membership/autopilot/autopilot-options.
 import { AddressScout } from "../membership/join/address-scout.ts";
 import { JoinLoop } from "../membership/join/join-loop.ts";
 import type { Joiner } from "../membership/join/joiner.ts";
-import { MemberEvents } from "../membership/member-reports.ts";
+import type { MemberEvents } from "../membership/member-reports.ts";
 import { ClusterMonitor } from "../membership/split-brain/cluster-monitor.ts";
 import type { YieldTo } from "../membership/split-brain/ended-clusters.ts";
 import { LeaderRouting } from "../replica/leader-routing.ts";
 import { WritePath } from "../requests/write-path.ts";
-import type { Deadlines } from "../runtime/deadlines.ts";
 import type { ServiceRefusal } from "../runtime/node-context.ts";
-import type { StallMonitor } from "../runtime/stall-monitor.ts";
 import { ClientAddressKeeper } from "../upkeep/client-address-keeper.ts";
 import { DiskKeeper } from "../upkeep/disk/disk-keeper.ts";
 import { FirstCatchUp } from "../upkeep/first-catch-up.ts";
@@ -23,37 +21,40 @@ import { LevelKeeper } from "../upkeep/state-level/level-keeper.ts";
 import { ClockMonitor } from "../upkeep/time/clock-monitor.ts";
 import { LeaderTime } from "../upkeep/time/leader-time.ts";
 
+/** What a member is built from, once its Raft exists. */
+export interface ActiveMemberParts extends Omit<MemberContext, "routing" | "time" | "writes"> {
+  readonly joiner: Joiner;
+  /** See `GossipService.isLinkedTo`. */
+  readonly isLinkedTo: (cluster: string) => boolean;
+  readonly limits: AutopilotLimits;
+  readonly yieldTo: YieldTo;
+  readonly events: MemberEvents;
+  readonly report: () => MemberReport;
+  readonly presencesRenewed: (nodes: readonly string[]) => void;
+  readonly whyRefused: () => ServiceRefusal | undefined;
+}
+
 /** The parts of a node that exist only once it belongs to a cluster. */
-export interface ActiveMember extends MemberContext {
+export interface ActiveMember extends ActiveMemberParts {
+  readonly routing: LeaderRouting;
+  readonly time: LeaderTime;
+  readonly writes: WritePath;
   readonly jobs: readonly MemberJob[];
   readonly autopilot: Autopilot;
   readonly joinLoop: JoinLoop;
-  readonly rivals: ClusterMonitor;
+  readonly clusterMonitor: ClusterMonitor;
   readonly comparison: HistoryComparison;
   readonly clocks: ClockMonitor;
   readonly leases: LeaseKeeper;
   readonly disk: DiskKeeper;
   readonly firstCatchUp: FirstCatchUp;
-  readonly events: MemberEvents;
-  readonly report: () => MemberReport;
-  readonly presencesRenewed: (nodes: readonly string[]) => void;
-}
-
-export interface ActiveMemberParts extends Omit<MemberContext, "routing" | "time" | "writes"> {
-  readonly joiner: Joiner;
-  readonly isLinkedTo: (cluster: string) => boolean;
-  readonly deadlines: Deadlines;
-  readonly stalls: StallMonitor;
-  readonly limits: AutopilotLimits;
-  readonly yieldTo: YieldTo;
-  readonly report: () => MemberReport;
-  readonly presencesRenewed: ActiveMember["presencesRenewed"];
-  readonly whyRefused: () => ServiceRefusal | undefined;
 }
 
 export function createActiveMember(parts: ActiveMemberParts): ActiveMember {
-  const { applied, calls, clock, deadlines, raft, stalls, state, stateLevel, whyRefused } = parts;
+  const { clock, raft, state } = parts;
   const routing = new LeaderRouting(() => raft.route());
+  const clocks = new ClockMonitor(parts);
+  const disk = new DiskKeeper(parts);
   const time = new LeaderTime({
     clock,
     state,
@@ -63,8 +64,19 @@ export function createActiveMember(parts: ActiveMemberParts): ActiveMember {
     },
     dateMs: () => clocks.dateMs(),
   });
+  const leases = new LeaseKeeper({
+    clock,
+    state,
+    view: () => raft.driver.view(),
+    isApplyingLongEntry: () => raft.driver.isApplyingLongEntry(),
+    stamps: () => time.stamps(),
+    propose: (data, deadlineMs, done) => raft.driver.propose(data, deadlineMs, done),
+    read: (deadlineMs, done, until) => raft.driver.read(deadlineMs, done, until),
+  });
+  const lastIndex = (): number => raft.driver.view().lastIndex;
   const writes = new WritePath({
-    ...{ applied, calls, clock, deadlines, routing, stalls, stateLevel, whyRefused },
+    ...parts,
+    routing,
     stamps: () => time.stamps(),
     whyNoRoom: (data) => disk.leader.refusalOf(data),
     refused: (why) => raft.driver.refused(undefined, why),
@@ -73,21 +85,17 @@ export function createActiveMember(parts: ActiveMemberParts): ActiveMember {
       leases.proposed(data, lastIndex);
     },
   });
-  const lastIndex = (): number => raft.driver.view().lastIndex;
-  const leases: LeaseKeeper = new LeaseKeeper({
-    ...{ clock, state },
-    view: () => raft.driver.view(),
-    isApplyingLongEntry: () => raft.driver.isApplyingLongEntry(),
-    stamps: () => time.stamps(),
-    propose: (data, deadlineMs, done) => raft.driver.propose(data, deadlineMs, done),
-    read: (deadlineMs, done, until) => raft.driver.read(deadlineMs, done, until),
-  });
-  const context = { ...parts, routing, time, writes };
-  const clocks: ClockMonitor = new ClockMonitor(context);
+  return withJobs({ ...parts, routing, time, writes, clocks, disk, leases });
+}
+
+function withJobs(
+  context: ActiveMemberParts &
+    Pick<ActiveMember, "clocks" | "disk" | "leases" | "routing" | "time" | "writes">,
+): ActiveMember {
+  const { clocks, disk } = context;
   const comparison = new HistoryComparison(context);
-  const disk: DiskKeeper = new DiskKeeper(context);
   const joinLoop = new JoinLoop(context);
-  const rivals = new ClusterMonitor(context);
+  const clusterMonitor = new ClusterMonitor(context);
   const level = new LevelKeeper(context);
   const autopilot = new Autopilot({
     ...context,
@@ -101,7 +109,7 @@ export function createActiveMember(parts: ActiveMemberParts): ActiveMember {
     comparison,
     disk,
     joinLoop,
-    rivals,
+    clusterMonitor,
     new AddressScout(context),
     autopilot,
     level,
@@ -109,18 +117,5 @@ export function createActiveMember(parts: ActiveMemberParts): ActiveMember {
     firstCatchUp,
     new ClientAddressKeeper(context),
   ];
-  const events = new MemberEvents();
-  return {
-    ...context,
-    jobs,
-    events,
-    autopilot,
-    clocks,
-    comparison,
-    disk,
-    firstCatchUp,
-    joinLoop,
-    leases,
-    rivals,
-  };
+  return { ...context, jobs, autopilot, clusterMonitor, comparison, firstCatchUp, joinLoop };
 }

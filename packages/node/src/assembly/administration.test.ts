@@ -40,7 +40,9 @@ function harness(route: Route) {
         return { kind: "done", result: JSON.stringify(CHANGED), appliedIndex: 7 };
       },
     },
-    ...{ deadlines, clock, stalls: new StallMonitor(clock) },
+    deadlines,
+    clock,
+    stalls: new StallMonitor(clock),
     slices: new TimeSlices(clock, setImmediate),
     require: () => {
       if (serving.ends) throw new CaucusError("unavailable", "stops", { outcome: "not_applied" });

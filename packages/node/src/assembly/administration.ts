@@ -2,7 +2,8 @@
  * Operations that only the leader can perform. They run here when this node leads; otherwise they
  * are sent to the leader.
  */
-import { CaucusError, type Clock } from "@caucus/base";
+
+import { CaucusError } from "@caucus/base";
 import { readRegistryHead } from "@caucus/kv/registry";
 import type { LogIndex } from "@caucus/raft";
 import type { AdminReply, AdminRequest, NodeCalls } from "@caucus/rpc";
@@ -21,9 +22,7 @@ import { CHANGE_TIMEOUT_MS } from "../membership/autopilot/membership-changes.ts
 import { CATCH_UP_TIMEOUT_MS } from "../membership/autopilot/operator-changes.ts";
 import { WAITING_MAX } from "../replica/leader-routing.ts";
 import { arrivalDeadline, refuseLate, waitForRetry } from "../requests/request-deadline.ts";
-import type { Deadlines } from "../runtime/deadlines.ts";
-import type { StallMonitor } from "../runtime/stall-monitor.ts";
-import type { TimeSlices } from "../runtime/time-slices.ts";
+import type { NodeContext } from "../runtime/node-context.ts";
 import type { ActiveMember } from "./active-member.ts";
 
 /** Longer than the leader's own timeouts, so that the leader's reply arrives first. */
@@ -32,12 +31,9 @@ const CALL_TIMEOUT_MS: number = CATCH_UP_TIMEOUT_MS + 2 * CHANGE_TIMEOUT_MS;
 /** Short, because a node that was just removed may never apply its own removal. */
 const SEEN_TIMEOUT_MS = 1_000;
 
-export interface AdministrationParts {
+export interface AdministrationParts
+  extends Pick<NodeContext, "clock" | "deadlines" | "slices" | "stalls"> {
   readonly calls: Pick<NodeCalls, "admin">;
-  readonly deadlines: Deadlines;
-  readonly clock: Clock;
-  readonly stalls: StallMonitor;
-  readonly slices: TimeSlices;
   /** @throws CaucusError while the node belongs to no cluster */
   readonly require: () => ActiveMember;
 }

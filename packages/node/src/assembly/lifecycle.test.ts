@@ -14,7 +14,6 @@ function openLifecycle(): Lifecycle {
     deadlines: new Deadlines(0),
     clock: { monotonicMs: () => 0, wallMs: () => 0 },
     logger: silentLogger,
-    whyYielding: () => "the cluster yields",
   });
 }
 
@@ -34,7 +33,7 @@ test("a life only moves forward", () => {
 test("requests are refused and loops end once the cluster yields, storage fails or the node stops", () => {
   const yields = openLifecycle();
   assert.deepEqual([yields.whyRefused(), yields.signal.aborted], [undefined, false]);
-  yields.serveNothing();
+  yields.serveNothing("the cluster yields");
   assert.deepEqual(
     [yields.whyRefused()?.message, yields.signal.aborted],
     ["the cluster yields", true],

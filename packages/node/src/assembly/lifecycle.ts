@@ -1,9 +1,8 @@
-import { CaucusError, type Clock, type Logger } from "@caucus/base";
+import { CaucusError } from "@caucus/base";
 import type { NodeSecurity } from "@caucus/security";
 import type { NodeStatus } from "../api/kv-service.ts";
 import type { AccessControl } from "../auth/access-control.ts";
-import type { Deadlines } from "../runtime/deadlines.ts";
-import type { ServiceRefusal } from "../runtime/node-context.ts";
+import type { NodeContext, ServiceRefusal } from "../runtime/node-context.ts";
 import type { ActiveMember } from "./active-member.ts";
 import type { NodeEnd } from "./running-node.ts";
 
@@ -40,13 +39,7 @@ const STAGES: readonly Life["kind"][] = [
   "stopping",
 ];
 
-export interface LifecycleParts {
-  readonly deadlines: Deadlines;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  /** Why the node's cluster no longer serves anything; nearly always undefined. */
-  readonly whyYielding: () => string | undefined;
-}
+type LifecycleParts = Pick<NodeContext, "clock" | "deadlines" | "logger">;
 
 /** Tracks the stage that a node has reached, and the reason why it ends. */
 export class Lifecycle {
@@ -59,6 +52,7 @@ export class Lifecycle {
   readonly #parts: LifecycleParts;
   readonly #service = new AbortController();
   #life: Life = { kind: "waiting" };
+  #cause: string | undefined;
   #end: (end: NodeEnd) => void = () => {};
 
   constructor(parts: LifecycleParts) {
@@ -112,18 +106,16 @@ export class Lifecycle {
     if (life.kind === "poisoned" || life.kind === "stopping") this.serveNothing();
   }
 
-  /** Ends all background loops. From now on, requests are refused. */
-  serveNothing(): void {
+  /** Ends all background loops. From now on, requests are refused, with the message `cause`. */
+  serveNothing(cause?: string): void {
+    this.#cause ??= cause;
     this.#service.abort();
   }
 
   /** Why requests are refused; nearly always undefined. */
   whyRefused(): ServiceRefusal | undefined {
     if (!this.signal.aborted) return undefined;
-    return (
-      this.whyEnding() ??
-      unavailable(this.#parts.whyYielding() ?? "the node is not serving requests")
-    );
+    return this.whyEnding() ?? unavailable(this.#cause ?? "the node is not serving requests");
   }
 
   whyEnding(): ServiceRefusal | undefined {

@@ -2,7 +2,8 @@
  * The KvService of one node. Writes go through `WritePath`, reads through `FreshReads`,
  * and membership changes to the leader.
  */
-import { CaucusError, type Clock } from "@caucus/base";
+
+import { CaucusError } from "@caucus/base";
 import {
   type Command,
   type CommandResult,
@@ -19,12 +20,11 @@ import {
   readLock,
   readMembershipPolicy,
   readQuotas,
-  type StateStore,
   type TransactResult,
   type Txn,
 } from "@caucus/kv";
-import type { ClusterId, LogIndex } from "@caucus/raft";
-import type { AdminReply, AdminRequest, NodeCalls } from "@caucus/rpc";
+import type { LogIndex } from "@caucus/raft";
+import type { AdminReply, AdminRequest } from "@caucus/rpc";
 import type { KeyWatch, WatchRequest, WatchSink } from "../api/key-watch.ts";
 import {
   type Explanation,
@@ -58,6 +58,7 @@ import type {
 import type { MemberSurvey } from "../api/member-report.ts";
 import { checkLease, leaseListing, leaseReading, unknownLease } from "../leases/lease-reads.ts";
 import { Renewals } from "../leases/renewals.ts";
+import type { Bootstrap } from "../membership/bootstrap/bootstrap.ts";
 import { explainFrom } from "../membership/explain-from.ts";
 import { surveyMembers } from "../membership/member-reports.ts";
 import type { ListViews } from "../replica/list-views.ts";
@@ -81,15 +82,12 @@ import {
 import { FreshReads, REMOVED } from "../requests/fresh-reads.ts";
 import { LongReads } from "../requests/long-reads.ts";
 import { arrivalDeadline, refuseLate, requestDeadline } from "../requests/request-deadline.ts";
-import type { Deadlines } from "../runtime/deadlines.ts";
 import { stretchedMs } from "../runtime/deadlines.ts";
-import type { ServiceRefusal } from "../runtime/node-context.ts";
-import type { StallMonitor } from "../runtime/stall-monitor.ts";
-import type { TimeSlices } from "../runtime/time-slices.ts";
 import { checkWatch } from "../watch/watch-events.ts";
 import type { WatchHub } from "../watch/watch-hub.ts";
 import type { ActiveMember } from "./active-member.ts";
 import { Administration } from "./administration.ts";
+import type { ConnectedNode } from "./phases/connected-node.ts";
 
 /** Shorter than the time that load balancers usually give a health check. */
 const LEADERSHIP_TIMEOUT_MS = 1_000;
@@ -97,24 +95,10 @@ const LEADERSHIP_TIMEOUT_MS = 1_000;
 /** How long purging the log waits until the state of its entries is durable, in ms. */
 const PURGE_WAIT_MS = 1_000;
 
-export interface MemberServiceParts {
-  readonly state: StateStore;
-  readonly calls: Pick<NodeCalls, "admin">;
-  readonly deadlines: Deadlines;
-  readonly clock: Clock;
-  readonly cluster: () => ClusterId | undefined;
-  readonly stalls: StallMonitor;
-  readonly slices: TimeSlices;
+export interface MemberServiceParts extends ConnectedNode {
+  readonly bootstrap: Bootstrap;
   readonly views: ListViews;
   readonly watches: WatchHub;
-  /** Undefined while the node belongs to no cluster. */
-  readonly active: () => ActiveMember | undefined;
-  /** Why requests are refused; nearly always undefined. Called on every request. */
-  readonly refusal: () => ServiceRefusal | undefined;
-  readonly isPoisoned: () => boolean;
-  readonly view: () => StatusView;
-  readonly changeMark: () => string;
-  readonly initialize: (force: boolean) => Promise<void>;
 }
 
 export class MemberService implements KvService {
@@ -140,11 +124,12 @@ export class MemberService implements KvService {
   }
 
   get cluster(): string | undefined {
-    return this.#parts.cluster();
+    const { promises, shutdown } = this.#parts;
+    return shutdown.yielding === undefined ? promises.cluster : undefined;
   }
 
   get isPoisoned(): boolean {
-    return this.#parts.isPoisoned();
+    return this.#parts.lifecycle.state === "poisoned";
   }
 
   write(command: Command, options: CheckedWriteOptions = {}): Promise<WriteResult> {
@@ -281,7 +266,7 @@ export class MemberService implements KvService {
 
   async initialize(options: { readonly force?: boolean } = {}): Promise<void> {
     refuseLate(this.#parts.clock, arrivalDeadline(this.#parts));
-    return this.#parts.initialize(options.force ?? false);
+    return this.#parts.bootstrap.createAlone(options.force ?? false);
   }
 
   addLearner(request: LearnerRequest): Promise<MembershipResult> {
@@ -322,45 +307,51 @@ export class MemberService implements KvService {
   }
 
   status(): NodeStatus {
-    return nodeStatus(this.#parts.view());
+    return nodeStatus(statusView(this.#parts));
   }
 
   changeMark(): string {
-    return this.#parts.changeMark();
+    const { gossip, lifecycle, promises } = this.#parts;
+    const own = `${lifecycle.state} ${promises.cluster} ${gossip.service?.changeMark?.()}`;
+    if (lifecycle.active === undefined) return own;
+    const { autopilot, raft } = lifecycle.active;
+    const { configuration, leader, role, term } = raft.driver.view();
+    const ofRaft = [role, term, leader, raft.leader()?.rpcAddress, configuration.index];
+    return [own, ofRaft, autopilot.changeMark()].join(" ");
   }
 
   readiness(): Readiness {
-    return nodeReadiness(this.#parts.view());
+    return nodeReadiness(statusView(this.#parts));
   }
 
   async confirmLeadership(): Promise<boolean> {
-    const leads = (): boolean => this.#parts.active()?.raft.status().role === "leader";
+    const leads = (): boolean => this.#parts.lifecycle.active?.raft.status().role === "leader";
     if (!leads()) return false;
-    const electionTimeoutMs = this.#parts.active()?.raft.electionTimeoutMs ?? 0;
+    const electionTimeoutMs = this.#parts.lifecycle.active?.raft.electionTimeoutMs ?? 0;
     const timeoutMs = stretchedMs(LEADERSHIP_TIMEOUT_MS, electionTimeoutMs);
     // H170: ask again afterwards, because a successor would confirm the read too.
     return this.#reads.read({ timeoutMs }, "watching", leads).catch(() => false);
   }
 
   async survey(): Promise<readonly MemberSurvey[]> {
-    const active = this.#parts.active();
+    const active = this.#parts.lifecycle.active;
     return active === undefined ? [] : await surveyMembers(active);
   }
 
   membership(): MembershipView {
-    const { active, state } = this.#parts;
+    const { lifecycle, state } = this.#parts;
     const none = { policy: readMembershipPolicy(state), decisions: [], discovered: [] };
-    return active()?.autopilot.view() ?? none;
+    return lifecycle.active?.autopilot.view() ?? none;
   }
 
   async explain(): Promise<Explanation> {
     const told = await explainFrom(
-      this.#parts.view(),
-      this.#parts.active(),
+      statusView(this.#parts),
+      this.#parts.lifecycle.active,
       (question, timeoutMs) => this.administration.askLeader("explain", question, timeoutMs),
     );
     // Add this node's own warnings: an explanation from the leader does not include them.
-    return { ...told, leader: [...told.leader, ...this.#parts.view().warnings] };
+    return { ...told, leader: [...told.leader, ...statusView(this.#parts).warnings] };
   }
 
   /** Handles a request that another member sent because it believes this node leads. */
@@ -373,19 +364,45 @@ export class MemberService implements KvService {
    * @throws CaucusError `poisoned` or `unavailable`
    */
   #require(outcome: "not_applied" | undefined): ActiveMember {
-    const { active, refusal, view } = this.#parts;
+    const { bootstrap, lifecycle } = this.#parts;
     const options = outcome === undefined ? {} : { outcome };
-    const refused = refusal();
+    const refused = lifecycle.whyRefused();
     if (refused !== undefined) throw new CaucusError(refused.code, refused.message, options);
-    const member = active();
+    const member = lifecycle.active;
     if (outcome !== undefined && member?.joinLoop.isRemoved === true) {
       throw new CaucusError("unavailable", REMOVED, options);
     }
     if (member !== undefined) return member;
     throw new CaucusError(
       "unavailable",
-      `this node belongs to no cluster yet: ${view().waitsFor}`,
+      `this node belongs to no cluster yet: ${bootstrap.waitsFor}`,
       options,
     );
   }
+}
+
+function statusView(parts: MemberServiceParts): StatusView {
+  const { bootstrap, config, gossip, lifecycle, promises, self, shutdown, storage } = parts;
+  const { active, poison, refusal, state } = lifecycle;
+  return {
+    poison,
+    state,
+    storage: storage.kind,
+    version: config.version,
+    self,
+    cluster: promises.cluster,
+    raft: active?.raft.status(),
+    leader: active?.raft.leader(),
+    reader: storage.stateStore,
+    waitsFor: bootstrap.waitsFor,
+    openRequest: refusal?.message ?? active?.joinLoop.open,
+    isRemoved: active?.joinLoop.isRemoved === true,
+    isPaused: active?.disk.isPaused === true,
+    otherCluster: active?.clusterMonitor.otherCluster,
+    yields: shutdown.advice,
+    warnings: [
+      ...(gossip.service?.warnings() ?? []),
+      ...(active?.jobs.flatMap(({ warning }) => warning ?? []) ?? []),
+    ],
+  };
 }

@@ -1,60 +1,37 @@
-import type { Clock } from "@caucus/base";
-import type { ClusterId, Member } from "@caucus/raft";
 import type {
-  AdminReply,
-  AdminRequest,
   BootstrapPromise,
   Identity,
   JoinReply,
   JoinRequest,
   NodeCallHandler,
   PromiseReply,
-  ReceiptBook,
 } from "@caucus/rpc";
-import type { IdentityStore } from "@caucus/storage";
-import type { BootstrapPromises } from "../membership/bootstrap/promises.ts";
-import type { EndedClusters } from "../membership/split-brain/ended-clusters.ts";
-import type { FormerMembers } from "../membership/split-brain/former-members.ts";
 import type { ActiveMember } from "./active-member.ts";
-
-export interface NodeCallHandlerParts {
-  readonly self: Member;
-  readonly identity: IdentityStore;
-  /** The newest state level that this node accepts. */
-  readonly stateLevel: number;
-  readonly promises: BootstrapPromises;
-  readonly receipts: Pick<ReceiptBook, "table">;
-  readonly former: Pick<FormerMembers, "all">;
-  readonly ended: Pick<EndedClusters, "all">;
-  readonly active: () => ActiveMember | undefined;
-  /**
-   * The cluster that this node's own cluster has yielded to, if any. The node then admits no
-   * members and accepts no writes.
-   */
-  readonly yieldsTo: () => ClusterId | undefined;
-  readonly clock: Clock;
-  readonly admin: (request: AdminRequest) => Promise<AdminReply>;
-}
+import type { LocalNode } from "./phases/local-node.ts";
 
 /** Creates the handler for all calls from other nodes, except Raft messages. */
-export function createNodeCallHandler(parts: NodeCallHandlerParts): NodeCallHandler {
-  const { active, admin, clock, ended, former, identity, promises, receipts, self } = parts;
-  const { stateLevel, yieldsTo } = parts;
-  const serving = (): ActiveMember | undefined => (yieldsTo() === undefined ? active() : undefined);
+export function createNodeCallHandler(
+  node: LocalNode,
+  admin: NodeCallHandler["admin"],
+): NodeCallHandler {
+  const { clock, ended, former, identity, lifecycle, promises, receipts, self, shutdown } = node;
+  // A node whose cluster has yielded admits no members and accepts no writes.
+  const serving = (): ActiveMember | undefined =>
+    shutdown.yielding === undefined ? lifecycle.active : undefined;
   return {
     identify(): Identity {
       const { cluster, startCounter } = identity.current;
-      const raft = active()?.raft;
+      const raft = lifecycle.active?.raft;
       const leader = raft?.leader();
       const lastIndex = raft?.driver.view().lastIndex ?? 0;
       const members = raft === undefined ? [] : former.all(raft.configuration());
       const who = {
         member: self,
         cluster,
-        stateLevel,
-        yieldsTo: yieldsTo(),
+        stateLevel: node.stateLevel,
+        yieldsTo: shutdown.yielding?.to,
         ended: ended.all,
-        origins: active()?.rivals.origins ?? [],
+        origins: lifecycle.active?.clusterMonitor.origins ?? [],
         wallMs: clock.wallMs(),
       };
       return { ...who, startCounter, lastIndex, leader, members, receipts: receipts.table };

@@ -1,34 +1,23 @@
 import { currentRevision, readCounters } from "@caucus/kv";
 import { type EntryStages, type LogIndex, memberOf } from "@caucus/raft";
-import type { OpenedStorage } from "@caucus/storage";
 import type { MemberReport } from "../api/member-report.ts";
 import type { NodeCounts, NodeMetrics, NodeObserver, PeerInflight } from "../api/node-metrics.ts";
 import type { RaftMember } from "../replica/raft-member.ts";
-import type { NodeRpc } from "../runtime/node-rpc.ts";
 import type { WatchHub } from "../watch/watch-hub.ts";
 import type { ActiveMember } from "./active-member.ts";
+import type { ConnectedNode } from "./phases/connected-node.ts";
 
 /** Gathers the counters of Raft, rpc and storage. */
 export class NodeMeter implements NodeMetrics {
-  readonly #storage: Pick<OpenedStorage, "meter" | "space">;
-  readonly #active: () => ActiveMember | undefined;
-  readonly #rpc: Pick<NodeRpc, "connections" | "connectionsSlowed">;
+  readonly #node: ConnectedNode;
   readonly #watches: Pick<WatchHub, "counts">;
   readonly #totals = { commits: 0, commitMs: 0, syncs: 0, syncMs: 0 };
   #observer: NodeObserver | undefined;
 
-  /** `active` returns undefined while the node belongs to no cluster. */
-  constructor(
-    storage: Pick<OpenedStorage, "meter" | "space">,
-    active: () => ActiveMember | undefined,
-    rpc: Pick<NodeRpc, "connections" | "connectionsSlowed">,
-    watches: Pick<WatchHub, "counts">,
-  ) {
-    this.#storage = storage;
-    this.#active = active;
-    this.#rpc = rpc;
+  constructor(node: ConnectedNode, watches: Pick<WatchHub, "counts">) {
+    this.#node = node;
     this.#watches = watches;
-    storage.meter?.observe((durationMs) => {
+    node.storage.meter?.observe((durationMs) => {
       this.#totals.syncs++;
       this.#totals.syncMs += durationMs;
       this.#observer?.synced(durationMs);
@@ -36,30 +25,31 @@ export class NodeMeter implements NodeMetrics {
   }
 
   counts(): NodeCounts {
-    const active = this.#active();
+    const { lifecycle, rpc, storage } = this.#node;
+    const { active } = lifecycle;
     const raft = active?.raft;
     return {
       watches: this.#watches.counts(),
       leases: active === undefined ? 0 : readCounters(active.state).leases.count,
       raft: raft && { ...raft.driver.counts(), inflight: inflightOf(raft) },
-      connections: this.#rpc.connections.counts(),
+      connections: rpc.connections.counts(),
       clockErrorMs: active?.clocks.errorMs ?? 0,
       isDataSuspect: active?.comparison.isSuspect === true,
       comparedRevision: active?.comparison.comparedRevision ?? 0,
-      disk: this.#storage.space?.reading,
+      disk: storage.space?.reading,
       isRefusingPuts: active?.disk.leader.isRefusing === true,
       putsRefused: active?.disk.leader.refusedCount ?? 0,
-      connectionsSlowed: this.#rpc.connectionsSlowed,
-      storage: this.#storage.meter?.counts(),
+      connectionsSlowed: rpc.connectionsSlowed,
+      storage: storage.meter?.counts(),
     };
   }
 
   async diskBytes(): Promise<number> {
-    return (await this.#storage.meter?.diskBytes()) ?? 0;
+    return (await this.#node.storage.meter?.diskBytes()) ?? 0;
   }
 
   stages(index: LogIndex | undefined, ageMsMax: number): EntryStages | undefined {
-    return this.#active()?.raft.driver.stages(index, ageMsMax);
+    return this.#node.lifecycle.active?.raft.driver.stages(index, ageMsMax);
   }
 
   observe(observer: NodeObserver): void {
@@ -77,10 +67,14 @@ export class NodeMeter implements NodeMetrics {
     { events, raft, state }: Pick<ActiveMember, "events" | "raft" | "state">,
     warnings: readonly string[],
   ): MemberReport {
-    const disk = this.#storage.space?.reading;
+    const disk = this.#node.storage.space?.reading;
     return {
-      ...{ appliedIndex: raft.driver.view().appliedIndex, revision: currentRevision(state) },
-      ...{ reads: raft.driver.counts().reads.ready, ...this.#totals, warnings, events: events.all },
+      appliedIndex: raft.driver.view().appliedIndex,
+      revision: currentRevision(state),
+      reads: raft.driver.counts().reads.ready,
+      ...this.#totals,
+      warnings,
+      events: events.all,
       disk: disk && {
         state: disk.state,
         sizeBytes: disk.sizeBytes,

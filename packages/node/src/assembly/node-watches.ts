@@ -1,10 +1,8 @@
-import { CaucusError, type Clock } from "@caucus/base";
+import { CaucusError } from "@caucus/base";
 import { readStateLevel, STATE_LEVEL, type StateReader } from "@caucus/kv";
-import type { Runtime } from "../runtime/runtime.ts";
-import type { TimeSlices } from "../runtime/time-slices.ts";
 import { WatchHub } from "../watch/watch-hub.ts";
 import type { ActiveMember } from "./active-member.ts";
-import type { Lifecycle } from "./lifecycle.ts";
+import type { LocalNode } from "./phases/local-node.ts";
 
 /** How often watches are looked after, in ms. */
 const BEAT_MS = 1_000;
@@ -13,22 +11,14 @@ const BEAT_MS = 1_000;
  * For this long, in ms, watches are not told that a node has lost its cluster: an election is over
  * sooner. Noticing the loss takes up to two election timeouts before that.
  */
-const PATIENCE_MS = 5_000;
-
-export interface NodeWatchesParts {
-  readonly state: StateReader;
-  readonly clock: Clock;
-  readonly slices: TimeSlices;
-  readonly runtime: Pick<Runtime, "defer">;
-  readonly lifecycle: Lifecycle;
-  readonly watchesMax: number;
-}
+const NO_NEWS_TIMEOUT_MS = 5_000;
 
 /** Creates the watches of a node. They end when the node no longer serves anything. */
-export function createNodeWatches(parts: NodeWatchesParts): WatchHub {
-  const { clock, lifecycle, runtime, slices, state, watchesMax } = parts;
+export function createNodeWatches(node: LocalNode): WatchHub {
+  const { clock, config, lifecycle, runtime, slices, state } = node;
   const hub = new WatchHub({
-    ...{ state, watchesMax },
+    state,
+    watchesMax: config.watchesMax,
     nowMs: () => clock.monotonicMs(),
     // The node calls the hub while it applies entries, and that must not take longer.
     turn: (work) => runtime.defer(() => slices.run("events", () => work())),
@@ -37,21 +27,18 @@ export function createNodeWatches(parts: NodeWatchesParts): WatchHub {
     const refusal = lifecycle.whyRefused();
     hub.stop(new CaucusError(refusal?.code ?? "unavailable", refusal?.message ?? "stopping"));
   });
-  lifecycle.background(lookAfter(hub, parts));
+  lifecycle.background(lookAfter(hub, node));
   return hub;
 }
 
-async function lookAfter(
-  hub: WatchHub,
-  { clock, lifecycle, state }: NodeWatchesParts,
-): Promise<void> {
+async function lookAfter(hub: WatchHub, { clock, lifecycle, state }: LocalNode): Promise<void> {
   let sinceMs: number | undefined;
   while (!lifecycle.signal.aborted) {
     await lifecycle.sleep(BEAT_MS);
     const obstacle = whyWithoutNews(lifecycle.active, state);
     const nowMs = clock.monotonicMs();
     sinceMs = obstacle === undefined ? undefined : (sinceMs ?? nowMs);
-    hub.beat(sinceMs === undefined || nowMs < sinceMs + PATIENCE_MS ? undefined : obstacle);
+    hub.beat(sinceMs === undefined || nowMs < sinceMs + NO_NEWS_TIMEOUT_MS ? undefined : obstacle);
   }
 }
 

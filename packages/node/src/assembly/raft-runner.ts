@@ -1,66 +1,39 @@
 import { assert, CaucusError } from "@caucus/base";
-import type { ClusterId, LogState, Member } from "@caucus/raft";
-import type { NodeCalls, ReceiptBook } from "@caucus/rpc";
-import { divergedAdvice, type OpenedStorage } from "@caucus/storage";
-import type { GossipedNode } from "../api/gossip-service.ts";
+import type { StateChange } from "@caucus/kv";
+import type { ClusterId, LogState, Member, MemberKey } from "@caucus/raft";
+import type { NodeCalls } from "@caucus/rpc";
+import { divergedAdvice } from "@caucus/storage";
+import type { KvService } from "../api/kv-service.ts";
+import type { AccessControl } from "../auth/access-control.ts";
 import { bootstrapLog, type InitialSettings } from "../membership/bootstrap/bootstrap-log.ts";
 import { introduce } from "../membership/introduction.ts";
-import type { Joiner } from "../membership/join/joiner.ts";
-import type { ClusterShutdown } from "../membership/split-brain/cluster-shutdown.ts";
-import type { EndedClusters } from "../membership/split-brain/ended-clusters.ts";
-import type { FormerMembers } from "../membership/split-brain/former-members.ts";
+import { MemberEvents } from "../membership/member-reports.ts";
 import type { ListViews } from "../replica/list-views.ts";
 import { RaftMember } from "../replica/raft-member.ts";
 import { AppliedWaits } from "../requests/applied-waits.ts";
-import type { Deadlines } from "../runtime/deadlines.ts";
-import type { NodeContext } from "../runtime/node-context.ts";
-import type { NodeRpc } from "../runtime/node-rpc.ts";
-import type { Runtime } from "../runtime/runtime.ts";
-import type { StallMonitor } from "../runtime/stall-monitor.ts";
-import type { TimeSlices } from "../runtime/time-slices.ts";
+import { LateCall } from "../runtime/late-call.ts";
 import { withinRoom } from "../upkeep/disk/within-room.ts";
+import type { WatchHub } from "../watch/watch-hub.ts";
 import { type ActiveMember, createActiveMember } from "./active-member.ts";
-import type { Lifecycle } from "./lifecycle.ts";
 import type { NodeMeter } from "./node-meter.ts";
-import type { NodeConfig } from "./node-options.ts";
+import type { ConnectedNode } from "./phases/connected-node.ts";
 import type { NodeRegistryHost } from "./registry-host.ts";
 
-export interface RaftRunnerParts {
-  readonly context: NodeContext;
-  readonly config: NodeConfig;
-  readonly storage: OpenedStorage;
-  readonly runtime: Runtime;
-  readonly lifecycle: Lifecycle;
-  readonly deadlines: Deadlines;
-  readonly stalls: StallMonitor;
-  readonly slices: TimeSlices;
+/** The services that Raft reports to. They are built after the runner, and before Raft starts. */
+export interface NodeServices {
+  readonly service: Pick<KvService, "readiness">;
+  readonly access: Pick<AccessControl, "changed">;
+  readonly watches: Pick<WatchHub, "changed">;
   readonly views: ListViews;
-  readonly registry: Pick<NodeRegistryHost, "renewed" | "written">;
-  readonly rpc: NodeRpc;
-  readonly receipts: ReceiptBook;
-  readonly joiner: Joiner;
-  readonly surrender: ClusterShutdown;
-  readonly ended: EndedClusters;
-  readonly former: FormerMembers;
-  readonly gossip: () => readonly GossipedNode[];
-  /** See `GossipService.isLinkedTo`. */
-  readonly isLinkedTo: (cluster: string) => boolean;
-  readonly meter: Pick<NodeMeter, "committed" | "report">;
-  readonly warnings: () => readonly string[];
-  /** Called when the state has changed. */
-  readonly applied: () => void;
-  /**
-   * Called when the node has joined a cluster, or when its cluster has yielded, so that
-   * gossip can announce the change.
-   */
-  readonly clusterChanged: () => void;
+  readonly metrics: NodeMeter;
+  readonly registry: NodeRegistryHost;
 }
 
 /**
  * A node's participation in its cluster, from joining it until the cluster yields to another one.
  */
 export class RaftRunner {
-  readonly #parts: RaftRunnerParts;
+  readonly #node: ConnectedNode;
   /**
    * N74: an `identify` call that also notices if an answer says that this node's cluster has ended.
    */
@@ -73,41 +46,36 @@ export class RaftRunner {
   /** Undefined until Raft starts. */
   #running: ActiveMember | undefined;
 
-  constructor(parts: RaftRunnerParts) {
-    this.#parts = parts;
-    this.#logState = parts.storage.logStore.opened;
-    this.#identify = parts.ended.identify(parts.context.calls, (to, members) =>
-      this.#yieldTo(to, members),
-    );
-    // The node had already yielded before it was restarted.
-    if (parts.surrender.yielding !== undefined) parts.lifecycle.serveNothing();
+  constructor(node: ConnectedNode) {
+    this.#node = node;
+    this.#logState = node.storage.logStore.opened;
+    this.#identify = node.ended.identify(node.calls, (to, members) => this.#yieldTo(to, members));
   }
 
   /** Writes the first entries of a new cluster. Resolves once they are durable. */
   async createLog(members: readonly Member[], settings: InitialSettings): Promise<void> {
-    this.#logState = await bootstrapLog(this.#parts.storage.logStore, members, settings);
+    this.#logState = await bootstrapLog(this.#node.storage.logStore, members, settings);
   }
 
   /** Call once the node has joined the cluster and this is recorded durably. */
-  adopt(cluster: ClusterId): void {
-    const { kind } = this.#parts.lifecycle.life;
+  adopt(cluster: ClusterId, services: NodeServices): void {
+    const { kind } = this.#node.lifecycle.life;
     if (kind === "refused" || kind === "poisoned" || kind === "stopping") return;
     assert(kind === "waiting", "N16: a node joins only one cluster, and only once");
-    this.#beginRaft(this.#activate(cluster));
+    this.#beginRaft(this.#activate(cluster, services));
   }
 
   /** N42: a restarted member takes part again only after asking the others what they know. */
-  comeBack(cluster: ClusterId): void {
-    const { config, context, lifecycle, receipts } = this.#parts;
-    const active = this.#activate(cluster);
+  comeBack(cluster: ClusterId, services: NodeServices): void {
+    const { config, lifecycle, self } = this.#node;
+    const active = this.#activate(cluster, services);
     const { members } = active.raft.configuration();
     const introduced = introduce({
-      ...context,
+      ...this.#node,
       cluster,
-      members: members.filter(({ key }) => key !== context.self.key),
+      members: members.filter(({ key }) => key !== self.key),
       limitMs: config.raft.electionTimeoutMs,
       identify: this.#identify,
-      receipts,
     });
     lifecycle.background(introduced.then(() => this.#beginRaft(active)));
   }
@@ -119,58 +87,69 @@ export class RaftRunner {
     this.#running?.leases.tick();
   }
 
-  #activate(cluster: ClusterId): ActiveMember {
-    const { config, context, deadlines, gossip, isLinkedTo, joiner, lifecycle } = this.#parts;
-    const { meter, rpc, slices, stalls, storage, runtime } = this.#parts;
-    const { logger, self } = context;
-    const { autopilot: limits, join, stateLevel } = config;
-    const { identity, logStore, stateStore } = storage;
-    const { startCounter } = identity.current;
-    const transport = rpc.openTransport({ member: self, cluster, startCounter }, (key) =>
-      raft.driver.reportDown(key),
+  #activate(cluster: ClusterId, services: NodeServices): ActiveMember {
+    const node = this.#node;
+    const { config, gossip, lifecycle, self, state, storage } = node;
+    const { access, metrics, registry, service, views, watches } = services;
+    const peerDown = new LateCall<[MemberKey]>();
+    const isStuck = new LateCall<[], boolean>();
+    const leasesWritten = new LateCall<[Iterable<StateChange>]>();
+    const { startCounter } = node.identity.current;
+    const transport = node.rpc.openTransport(
+      { member: self, cluster, startCounter },
+      peerDown.call,
     );
-    const applied = new AppliedWaits(
-      deadlines,
-      (): boolean => raft.isDiskHanging() || active.disk.isPaused,
-    );
-    const raft: RaftMember = new RaftMember({
-      ...{ self, cluster, startCounter, logStore, stateStore, stateLevel, transport, logger },
-      runtime,
-      committed: (latencyMs) => meter.committed(latencyMs),
+    const applied = new AppliedWaits(node.deadlines, isStuck.call);
+    const raft = new RaftMember({
+      ...node,
+      cluster,
+      transport,
+      logStore: storage.logStore,
       logState: this.#logState,
       raftConfig: config.raft,
       driverConfig: config.raftDriver,
+      committed: (latencyMs) => metrics.committed(latencyMs),
       changed: () => this.#changed(),
-      mayWrite: (next) => this.#parts.views.preserve(next),
-      written: (changes) => active.leases.written(changes),
-      registryWritten: () => this.#parts.registry.written(),
+      mayWrite: (next) => views.preserve(next),
+      written: leasesWritten.call,
+      registryWritten: () => registry.written(),
       applied: (index) => {
         applied.reached(index);
-        this.#parts.applied();
+        access.changed();
+        watches.changed();
       },
       poisoned: (error) => this.#raftFailed(error),
     });
-    const active: ActiveMember = createActiveMember({
-      ...context,
-      ...{ raft, transport, applied, deadlines, identity, stateLevel, gossip, join, joiner },
-      ...{ isLinkedTo, limits, slices, stalls },
-      reachableMs: limits.reachableMs,
-      state: stateStore,
+    const events = new MemberEvents();
+    const active = createActiveMember({
+      ...node,
+      raft,
+      transport,
+      applied,
+      events,
+      join: config.join,
+      limits: config.autopilot,
+      reachableMs: config.autopilot.reachableMs,
       space: storage.space,
       identify: this.#identify,
-      report: () => meter.report(active, this.#parts.warnings()),
-      presencesRenewed: (nodes) => this.#parts.registry.renewed(nodes),
+      gossip: () => gossip.service?.members() ?? [],
+      isLinkedTo: (other) => gossip.service?.isLinkedTo?.(other) === true,
+      report: () => metrics.report({ events, raft, state }, service.readiness().reasons),
+      presencesRenewed: (nodes) => registry.renewed(nodes),
       whyRefused: () => lifecycle.whyRefused(),
       yieldTo: (to, members) => this.#yieldTo(to, members),
     });
+    peerDown.connect((key) => raft.driver.reportDown(key));
+    isStuck.connect(() => raft.isDiskHanging() || active.disk.isPaused);
+    leasesWritten.connect((changes) => active.leases.written(changes));
     lifecycle.enter({ kind: "returning", active });
-    this.#parts.clusterChanged();
+    gossip.announceCluster();
     return active;
   }
 
   /** N16: Raft starts here and nowhere else. */
   #beginRaft(active: ActiveMember): void {
-    const { context, lifecycle, rpc, storage, surrender } = this.#parts;
+    const { clock, lifecycle, rpc, storage, shutdown } = this.#node;
     if (lifecycle.life.kind !== "returning") return;
     lifecycle.enter({ kind: "member", active });
     this.#changed();
@@ -178,21 +157,23 @@ export class RaftRunner {
     if (active.raft.configuration().voters.length === 1) active.raft.driver.campaignNow();
     this.#running = active;
     const { driver } = active.raft;
-    rpc.setPeerHandler(storage.space ? withinRoom(driver, storage.space, context.clock) : driver);
-    if (surrender.yielding !== undefined) this.#yield(active);
+    rpc.setPeerHandler(storage.space ? withinRoom(driver, storage.space, clock) : driver);
+    if (shutdown.yielding !== undefined) this.#yield(active);
     for (const job of active.jobs) lifecycle.background(job.run());
   }
 
   /** N44: makes this node yield to the cluster `to`. From now on, it serves nothing. */
   #yieldTo(to: ClusterId, members: readonly Member[]): void {
-    const { context, gossip, lifecycle, surrender } = this.#parts;
-    if (context.signal.aborted) return;
-    const live = gossip().filter((member) => member.isLive && member.cluster === to);
+    const { gossip, lifecycle, self, shutdown, signal } = this.#node;
+    if (signal.aborted) return;
+    const live = (gossip.service?.members() ?? []).filter(
+      (member) => member.isLive && member.cluster === to,
+    );
     // If gossip shows no live member of that cluster, use the addresses of all known members.
     const known = (live.length > 0 ? live : members).flatMap(({ rpcAddress }) => rpcAddress ?? []);
-    const addresses = known.filter((address) => address !== context.self.rpcAddress);
-    surrender.begin({ to, addresses });
-    lifecycle.serveNothing();
+    const addresses = known.filter((address) => address !== self.rpcAddress);
+    shutdown.begin({ to, addresses });
+    lifecycle.serveNothing(shutdown.cause);
     const { life } = lifecycle;
     // If the node is still starting, `#beginRaft` does this later. Raft then runs only to apply the
     // log.
@@ -200,15 +181,15 @@ export class RaftRunner {
   }
 
   #yield(active: ActiveMember): void {
-    const { clusterChanged, lifecycle, surrender } = this.#parts;
+    const { gossip, lifecycle, shutdown } = this.#node;
     lifecycle.enter({ kind: "yielding", active });
-    clusterChanged();
+    gossip.announceCluster();
     active.routing.wake();
-    lifecycle.background(surrender.finish(active.raft));
+    lifecycle.background(shutdown.finish(active.raft));
   }
 
   #changed(): void {
-    const { former, lifecycle, receipts } = this.#parts;
+    const { former, lifecycle, receipts } = this.#node;
     const { active, life } = lifecycle;
     if (active === undefined || life.kind === "returning") return;
     const { autopilot, raft, routing, transport } = active;
@@ -231,7 +212,7 @@ export class RaftRunner {
    * error is a fault of the node itself.
    */
   #raftFailed(error: Error): void {
-    const { config, lifecycle } = this.#parts;
+    const { config, lifecycle } = this.#node;
     if (error instanceof CaucusError && error.reason === "log_diverged") {
       const advice = divergedAdvice(config.dataDirectory ?? "DIR");
       const reason = "refused_by_cluster";

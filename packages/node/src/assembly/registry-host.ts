@@ -8,11 +8,11 @@ const RENEW_TIMEOUT_MS = 800;
 /** Hands the registry, which is outside of the node, what it needs of it. */
 export class NodeRegistryHost implements RegistryHost {
   readonly #lifecycle: Lifecycle;
-  readonly #administration: () => Administration;
+  readonly #administration: Administration;
   written: () => void = () => {};
   renewed: (nodes: readonly string[]) => void = () => {};
 
-  constructor(lifecycle: Lifecycle, administration: () => Administration) {
+  constructor(lifecycle: Lifecycle, administration: Administration) {
     this.#lifecycle = lifecycle;
     this.#administration = administration;
   }
@@ -24,10 +24,9 @@ export class NodeRegistryHost implements RegistryHost {
   }
 
   async renewOnLeader(nodes: readonly string[]): Promise<number> {
-    const administration = this.#administration();
     const { index } = await (this.leadingTerm() === undefined
-      ? administration.askLeader("renew-presences", { nodes }, RENEW_TIMEOUT_MS)
-      : administration.onLeader("renew-presences", { nodes }));
+      ? this.#administration.askLeader("renew-presences", { nodes }, RENEW_TIMEOUT_MS)
+      : this.#administration.onLeader("renew-presences", { nodes }));
     return index;
   }
 

@@ -55,15 +55,16 @@ export interface BackupTrailer {
 }
 
 export const MANIFEST_FIELDS: Fields<BackupManifest> = {
-  ...{
-    cluster: key,
-    label,
-    version: text,
-    createdAtMs: date,
-    isLocal: flag,
-    completeUntilMs: date,
-  },
-  ...{ revision: index, index: label, term: label, stateLevel: label },
+  cluster: key,
+  label,
+  version: text,
+  createdAtMs: date,
+  isLocal: flag,
+  completeUntilMs: date,
+  revision: index,
+  index: label,
+  term: label,
+  stateLevel: label,
 };
 
 export const TRAILER_FIELDS: Fields<BackupTrailer> = {

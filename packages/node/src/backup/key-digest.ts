@@ -2,22 +2,13 @@
 
 import { createHash } from "node:crypto";
 import { CaucusError } from "@caucus/base";
-import {
-  BACKUP_PAGE_RECORDS,
-  currentRevision,
-  digestedBytes,
-  LIST_BYTES_MAX,
-  type StateReader,
-} from "@caucus/kv";
+import { BACKUP_PAGE_RECORDS, currentRevision, digestedBytes, LIST_BYTES_MAX } from "@caucus/kv";
 import type { DigestRequest } from "../admin/admin-reports.ts";
 import { readList } from "../replica/state-reads.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
-import type { TimeSlices } from "../runtime/time-slices.ts";
 
-export interface KeyDigestParts extends Pick<NodeContext, "clock" | "signal" | "sleep"> {
+export interface KeyDigestParts extends NodeContext {
   readonly cluster: string;
-  readonly state: StateReader;
-  readonly slices: Pick<TimeSlices, "call">;
 }
 
 /** How long a member tries to catch up and to answer, in ms. */

@@ -7,7 +7,6 @@ import {
   readBackupStatus,
   readCounters,
   type StateSnapshot,
-  type StateStore,
 } from "@caucus/kv";
 import type { KvService, ReadOptions } from "../api/kv-service.ts";
 import type { AccessControl } from "../auth/access-control.ts";
@@ -15,7 +14,7 @@ import { PinnedSnapshot } from "../replica/pinned-snapshot.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { BackupManifest } from "./backup-format.ts";
 import { Witnesses, type WitnessParts } from "./witnesses.ts";
-import { readPages, type Turns, writeBackup } from "./write-backup.ts";
+import { readPages, writeBackup } from "./write-backup.ts";
 
 /** Enough for a scheduled backup and one of an operator. */
 const OPEN_MAX = 2;
@@ -33,8 +32,7 @@ export interface OpenBackup {
 /** Returns the fields to change, or undefined to leave the status as it is. */
 export type StatusChange = (status: BackupStatus) => Partial<BackupStatus> | undefined;
 
-export interface NodeBackupsParts extends NodeContext, Turns, Pick<WitnessParts, "active"> {
-  readonly state: StateStore;
+export interface NodeBackupsParts extends NodeContext, Pick<WitnessParts, "active"> {
   readonly service: Pick<KvService, "history" | "status">;
   readonly access: Pick<AccessControl, "catchUp" | "dateMs" | "writeAsMember">;
 }
@@ -63,9 +61,15 @@ export class NodeBackups {
     const { dateMs, level: stateLevel, revision } = readCounters(snapshot);
     const isLocal = options.consistency === "local";
     const manifest: BackupManifest = {
-      ...{ cluster, label: self.label, version, createdAtMs, isLocal },
+      cluster,
+      label: self.label,
+      version,
+      createdAtMs,
+      isLocal,
       completeUntilMs: isLocal ? dateMs : createdAtMs,
-      ...{ revision, ...readAppliedPosition(snapshot), stateLevel },
+      revision,
+      ...readAppliedPosition(snapshot),
+      stateLevel,
     };
     // The leader comes first, because it has just answered and is never behind.
     const others = configuration.members

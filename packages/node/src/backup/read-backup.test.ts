@@ -20,8 +20,16 @@ import { restoreInto } from "./restore-backup.ts";
 import { writeBackup } from "./write-backup.ts";
 
 const MANIFEST: BackupManifest = {
-  ...{ cluster: "c".repeat(32), label: 1, version: "1.2.3", createdAtMs: 1, isLocal: false },
-  ...{ completeUntilMs: 1, revision: 1, index: 1, term: 1, stateLevel: 1 },
+  cluster: "c".repeat(32),
+  label: 1,
+  version: "1.2.3",
+  createdAtMs: 1,
+  isLocal: false,
+  completeUntilMs: 1,
+  revision: 1,
+  index: 1,
+  term: 1,
+  stateLevel: 1,
 };
 
 /** One key, the position and the counters, each on a page of its own. The digest covers `digested`. */
@@ -87,7 +95,7 @@ test("N142: right checksums do not make a wrong backup pass", async () => {
 
 test("a backup is read in the wrapping of etcdctl, of which every byte counts", async () => {
   const withFiller = (length: number): Promise<Buffer> =>
-    backupOf({ ...MANIFEST, ...{ filler: "x".repeat(length) } });
+    backupOf({ ...MANIFEST, filler: "x".repeat(length) } as BackupManifest);
   const toBlock = 512 - ((await withFiller(0)).length % 512);
   for (const backup of [await withFiller(toBlock), await withFiller(toBlock + 1)]) {
     const padded = Buffer.concat([backup], Math.ceil(backup.length / 512) * 512);

@@ -105,7 +105,11 @@ function survivorOf({ identity, logStore, stateStore }: OpenedStorage): Survivor
   }
   const { dateMs, revision } = readCounters(stateStore);
   return {
-    ...{ cluster, label, revision, dateMs, index },
+    cluster,
+    label,
+    revision,
+    dateMs,
+    index,
     term: index === applied.index ? applied.term : logStore.term(index),
     others: applied.configuration.members.filter(({ key }) => key !== memberKey),
     openEntries: index - applied.index,

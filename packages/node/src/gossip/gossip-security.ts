@@ -40,7 +40,7 @@ export function sealOf(
 /** A few examples are enough to see what is wrong. */
 const SHOWN_MAX = 3;
 /** Rounds after which a seed that runs, and has this node's key, would have answered. */
-const PATIENCE_ROUNDS = 6;
+const SEED_TIMEOUT_ROUNDS = 6;
 
 /** Why sealed gossip with other nodes fails, as sentences for `/readyz`. */
 export function sealWarnings(chitchat: Chitchat, seal: SealOptions | undefined): readonly string[] {
@@ -68,5 +68,5 @@ function isUnanswered(chitchat: Chitchat): boolean {
   const own = formatSocketAddress(chitchat.id.gossipAdvertiseAddress);
   const { rounds, seal } = chitchat.stats();
   const hasSeeds = chitchat.seedAddresses().some((seed) => seed !== own);
-  return hasSeeds && rounds > PATIENCE_ROUNDS && seal?.messagesOpened === 0;
+  return hasSeeds && rounds > SEED_TIMEOUT_ROUNDS && seal?.messagesOpened === 0;
 }

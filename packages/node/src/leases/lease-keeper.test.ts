@@ -24,7 +24,9 @@ interface Proposed {
 /** A leader whose clock, log and rounds of heartbeats the test moves. */
 class Harness {
   readonly view: { nowMs: number; role: "leader" | "follower"; term: number } = {
-    ...{ nowMs: 0, role: "leader", term: 1 },
+    nowMs: 0,
+    role: "leader",
+    term: 1,
   };
   readonly state = openMemoryStorage({ label: 1 }).stateStore;
   readonly keeper = new LeaseKeeper({

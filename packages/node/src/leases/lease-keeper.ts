@@ -3,7 +3,8 @@
  * others have left. Only a committed entry ends a lease, so a leader that has been deposed without
  * knowing it ends none.
  */
-import { assertNever, CaucusError, type Clock } from "@caucus/base";
+
+import { assertNever, CaucusError } from "@caucus/base";
 import {
   AS_MEMBER,
   CHECKPOINT_LEASES_MAX,
@@ -22,13 +23,13 @@ import {
   readLease,
   STATE_LEVEL,
   type StateChange,
-  type StateReader,
   wrapCommand,
 } from "@caucus/kv";
 import type { LogIndex, ProposalOutcome, RaftView, ReadOutcome, Term } from "@caucus/raft";
 import { replyError } from "../api/refusals.ts";
 import { readConfirmed } from "../requests/read-path.ts";
 import { replyOfProposal } from "../requests/write-reply.ts";
+import type { NodeContext } from "../runtime/node-context.ts";
 import { EndingPace, LAST_CALL_MS, LeaseClock } from "./lease-clock.ts";
 
 /** Looking at all leases takes 1 to 2 ms per 100,000 of them. */
@@ -41,9 +42,7 @@ const PROPOSAL_TIMEOUT_MS = 5_000;
 
 type Outcome = ProposalOutcome<CommandResult>;
 
-export interface LeaseKeeperParts {
-  readonly clock: Clock;
-  readonly state: StateReader;
+export interface LeaseKeeperParts extends Pick<NodeContext, "clock" | "state"> {
   readonly view: () => Pick<RaftView, "nowMs" | "role" | "term">;
   readonly isApplyingLongEntry?: () => boolean;
   readonly stamps: () => LeaderStamps;
@@ -365,7 +364,13 @@ export class LeaseKeeper {
 
 function newReign(term: Term, sinceMs: number, lastGrant: number): Reign {
   return {
-    ...{ term, sinceMs, clock: new LeaseClock(lastGrant, term), loaded: 0n, ending: undefined },
-    ...{ pace: new EndingPace(), restoring: undefined, isCheckpointing: false },
+    term,
+    sinceMs,
+    clock: new LeaseClock(lastGrant, term),
+    loaded: 0n,
+    ending: undefined,
+    pace: new EndingPace(),
+    restoring: undefined,
+    isCheckpointing: false,
   };
 }

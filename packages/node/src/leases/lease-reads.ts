@@ -34,7 +34,9 @@ export function leaseReading(
     if (isShown(key) && keys.push(key) > limit) break;
   }
   return {
-    ...{ lease, ttlMs: record.ttlMs, keyCount: record.keys },
+    lease,
+    ttlMs: record.ttlMs,
+    keyCount: record.keys,
     keys: keys.slice(0, limit),
     nextKey: keys[limit],
     revision: currentRevision(state),

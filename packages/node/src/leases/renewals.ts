@@ -1,10 +1,11 @@
-import { CaucusError, type Clock } from "@caucus/base";
+import { CaucusError } from "@caucus/base";
 import { type AskLeader, RENEWED_LEASES_MAX } from "../admin/admin-calls.ts";
 import type { LeaderRouting } from "../replica/leader-routing.ts";
 import type { RaftMember } from "../replica/raft-member.ts";
 import { waitForRetry } from "../requests/request-deadline.ts";
-import type { Deadline, Deadlines } from "../runtime/deadlines.ts";
+import type { Deadline } from "../runtime/deadlines.ts";
 import { stretchedMs } from "../runtime/deadlines.ts";
+import type { NodeContext } from "../runtime/node-context.ts";
 import type { LeaseKeeper } from "./lease-keeper.ts";
 
 /** Maximum number of renewals that wait on this node. */
@@ -17,9 +18,7 @@ const ATTEMPT_MS = 1_000;
 /** The next batch of renewals is sent after this time, even if the last one has no answer yet. */
 const BATCH_TIMEOUT_MS = 200;
 
-export interface RenewalsParts {
-  readonly clock: Clock;
-  readonly deadlines: Deadlines;
+export interface RenewalsParts extends Pick<NodeContext, "clock" | "deadlines"> {
   readonly administration: { readonly askLeader: AskLeader };
   /** @throws CaucusError while the node serves nothing */
   readonly require: () => ActiveMember;

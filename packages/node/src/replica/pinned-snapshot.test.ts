@@ -13,7 +13,9 @@ for (const [pauseMs, closedAtMs, reason] of [
     let isClosed = false;
     const clock = { monotonicMs: () => nowMs, wallMs: () => 0 };
     const pinned = new PinnedSnapshot(testContext({ clock, sleep: () => nextTurn() }), {
-      ...{ get: () => undefined, scan: () => [], next: () => [] },
+      get: () => undefined,
+      scan: () => [],
+      next: () => [],
       close() {
         isClosed = true;
       },

@@ -1,5 +1,4 @@
-import type { Logger } from "@caucus/base";
-import type { CommandResult, PointReader, StateChange, StateStore } from "@caucus/kv";
+import type { CommandResult, PointReader, StateChange } from "@caucus/kv";
 import {
   type ClusterId,
   type Configuration,
@@ -13,6 +12,7 @@ import {
   type RaftDriverConfig,
   type RaftStatus,
 } from "@caucus/raft";
+import type { NodeContext } from "../runtime/node-context.ts";
 import type { NodeTransport } from "../runtime/node-rpc.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { KvStateMachine } from "./kv-state-machine.ts";
@@ -22,20 +22,15 @@ import { HANGING_DISK_MS } from "./node-status.ts";
 /** N160: a millisecond or two. On a busy node, the driver makes several such calls in a turn. */
 const TURN_WORK_BYTES: number = 64 * 1024;
 
-export interface RaftMemberParts {
-  readonly self: Member;
+export interface RaftMemberParts
+  extends Pick<NodeContext, "identity" | "logger" | "self" | "state" | "stateLevel"> {
   readonly cluster: ClusterId;
-  readonly startCounter: number;
   readonly logStore: LogStore;
   readonly logState: LogState;
-  readonly stateStore: StateStore;
-  /** The newest state level that this node accepts. */
-  readonly stateLevel: number;
   readonly raftConfig: RaftConfig;
   readonly driverConfig: RaftDriverConfig;
   readonly transport: NodeTransport;
   readonly runtime: Pick<Runtime, "clock" | "defer" | "repeat" | "rng">;
-  readonly logger: Logger;
   readonly changed: () => void;
   readonly applied: (index: LogIndex) => void;
   /** Asked before each batch of entries changes the state. */
@@ -66,12 +61,12 @@ export class RaftMember {
     this.driver = new RaftDriver({
       self: self.key,
       cluster,
-      startCounter: parts.startCounter,
+      startCounter: parts.identity.current.startCounter,
       raftConfig: parts.raftConfig,
       driverConfig: parts.driverConfig,
       logStore,
       logState,
-      stateMachine: new KvStateMachine(parts.stateStore, {
+      stateMachine: new KvStateMachine(parts.state, {
         knownLevel: parts.stateLevel,
         turnWorkBytes: TURN_WORK_BYTES,
         onUnknownLevel: (error) => {

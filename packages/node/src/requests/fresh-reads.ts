@@ -1,10 +1,12 @@
 /** Runs a query once the local state is as new as its options ask, and its turn has come. */
-import { CaucusError, type Clock } from "@caucus/base";
-import { currentRevision, type StateStore } from "@caucus/kv";
+
+import { CaucusError } from "@caucus/base";
+import { currentRevision } from "@caucus/kv";
 import { PAUSED } from "../api/disk-words.ts";
 import type { ReadOptions } from "../api/kv-service.ts";
 import type { RaftMember } from "../replica/raft-member.ts";
-import type { TimeSlices, WorkClass } from "../runtime/time-slices.ts";
+import type { NodeContext } from "../runtime/node-context.ts";
+import type { WorkClass } from "../runtime/time-slices.ts";
 import { ReadPath } from "./read-path.ts";
 import { requestDeadline } from "./request-deadline.ts";
 
@@ -19,10 +21,7 @@ const FILLING = "this node is new, and has not caught up with its cluster yet; t
 /** N170: how long a local read waits for a new member, which in a small cluster needs only a moment. */
 const FIRST_CATCH_UP_WAIT_MS = 500;
 
-export interface FreshReadsParts {
-  readonly state: StateStore;
-  readonly clock: Clock;
-  readonly slices: TimeSlices;
+export interface FreshReadsParts extends Pick<NodeContext, "clock" | "slices" | "state"> {
   /** Throws if the node can't serve requests now. */
   readonly require: () => {
     readonly raft: RaftMember;

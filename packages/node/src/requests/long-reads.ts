@@ -2,28 +2,24 @@
  * N161: a transaction that only reads, but more than fits into a turn, is read from a snapshot in
  * many turns. One such read runs at a time, because snapshots cost the engines something.
  */
-import { CaucusError, type Clock, takeSteps } from "@caucus/base";
+
+import { CaucusError, takeSteps } from "@caucus/base";
 import {
   type CommandResult,
   readAppliedPosition,
   readInSteps,
   type StateSnapshot,
-  type StateStore,
   type Txn,
 } from "@caucus/kv";
-import type { Deadlines } from "../runtime/deadlines.ts";
+import type { NodeContext } from "../runtime/node-context.ts";
 import { OneAtATime } from "../runtime/one-at-a-time.ts";
-import type { TimeSlices } from "../runtime/time-slices.ts";
 
 /** In `heldBytes`: a few thousand small records. */
 const TURN_WORK_BYTES: number = 1024 * 1024;
 const WAITING_MAX = 1_000;
 
-export interface LongReadsParts {
-  readonly state: StateStore;
-  readonly clock: Clock;
-  readonly deadlines: Deadlines;
-  readonly slices: Pick<TimeSlices, "call">;
+export interface LongReadsParts
+  extends Pick<NodeContext, "clock" | "deadlines" | "slices" | "state"> {
   /** Throws if the node has stopped serving: its store may be closed then. */
   readonly require: () => void;
 }

@@ -2,8 +2,7 @@ import type { Clock } from "@caucus/base";
 import { CaucusError } from "@caucus/base";
 import type { LeaderRouting } from "../replica/leader-routing.ts";
 import type { Deadlines } from "../runtime/deadlines.ts";
-import type { StallMonitor } from "../runtime/stall-monitor.ts";
-import type { TimeSlices } from "../runtime/time-slices.ts";
+import type { NodeContext } from "../runtime/node-context.ts";
 
 export const TIMEOUT_DEFAULT_MS = 5_000;
 export const TIMEOUT_MAX_MS = 60_000;
@@ -30,7 +29,7 @@ export function requestDeadline(arrivedMs: number, timeoutMs: number = TIMEOUT_D
 
 /** The deadline of the request that is being served now. @throws CaucusError `invalid_argument` */
 export function arrivalDeadline(
-  { slices, stalls }: { readonly slices: TimeSlices; readonly stalls: StallMonitor },
+  { slices, stalls }: Pick<NodeContext, "slices" | "stalls">,
   timeoutMs?: number,
 ): number {
   return requestDeadline(stalls.arrivedMs() - slices.waitedMs, timeoutMs);

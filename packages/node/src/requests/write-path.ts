@@ -7,7 +7,7 @@
  * N50: after another node has applied a write, the client gets its reply once this node has applied
  * it too.
  */
-import { assertNever, CaucusError, type Clock, type ErrorCode } from "@caucus/base";
+import { assertNever, CaucusError, type ErrorCode } from "@caucus/base";
 import {
   type CommandResult,
   encodedCommandProblem,
@@ -17,9 +17,7 @@ import {
 import type { Member, ProposalOutcome } from "@caucus/raft";
 import type { ForwardedReply, ForwardedWrite, NodeCalls, WriteRefusal } from "@caucus/rpc";
 import { type LeaderRouting, WAITING_MAX } from "../replica/leader-routing.ts";
-import type { Deadlines } from "../runtime/deadlines.ts";
-import type { ServiceRefusal } from "../runtime/node-context.ts";
-import type { StallMonitor } from "../runtime/stall-monitor.ts";
+import type { NodeContext, ServiceRefusal } from "../runtime/node-context.ts";
 import type { AppliedWaits } from "./applied-waits.ts";
 import {
   LargeWrites,
@@ -48,15 +46,14 @@ export interface WriteRequest extends Proposal {
   readonly forward: boolean;
 }
 
-export interface WritePathParts {
+export interface WritePathParts
+  extends Pick<NodeContext, "clock" | "deadlines" | "stalls" | "stateLevel"> {
   readonly propose: (
     data: Uint8Array,
     deadlineMs: number,
     done: (outcome: ProposalOutcome<CommandResult>) => void,
     isForwarded: boolean,
   ) => void;
-  /** The newest state level that this node accepts. */
-  readonly stateLevel: number;
   /** Counts and logs something that another member should not have sent. */
   readonly refused: (why: string) => void;
   /** N150: why the disks have no room for this command; nearly always undefined. */
@@ -66,9 +63,6 @@ export interface WritePathParts {
   readonly routing: LeaderRouting;
   readonly calls: Pick<NodeCalls, "forward">;
   readonly applied: AppliedWaits;
-  readonly deadlines: Deadlines;
-  readonly clock: Clock;
-  readonly stalls: StallMonitor;
   /** Why the node accepts no requests; nearly always undefined. */
   readonly whyRefused: () => ServiceRefusal | undefined;
 }

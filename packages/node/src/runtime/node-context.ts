@@ -1,6 +1,11 @@
 import type { Clock, Logger } from "@caucus/base";
+import type { StateStore } from "@caucus/kv";
 import type { Member } from "@caucus/raft";
 import type { NodeCalls } from "@caucus/rpc";
+import type { IdentityStore } from "@caucus/storage";
+import type { Deadlines } from "./deadlines.ts";
+import type { StallMonitor } from "./stall-monitor.ts";
+import type { TimeSlices } from "./time-slices.ts";
 
 /** What nearly every part of a node needs. Each node creates one and shares it among its parts. */
 export interface NodeContext {
@@ -9,6 +14,13 @@ export interface NodeContext {
   /** Calls to other nodes. */
   readonly calls: NodeCalls;
   readonly logger: Logger;
+  readonly identity: IdentityStore;
+  readonly state: StateStore;
+  /** The newest state level that this node accepts. */
+  readonly stateLevel: number;
+  readonly deadlines: Deadlines;
+  readonly stalls: StallMonitor;
+  readonly slices: TimeSlices;
   /**
    * Aborted once the node no longer serves anything, because it is stopping, its storage has failed
    * or its cluster has yielded to another one. All background loops then end.

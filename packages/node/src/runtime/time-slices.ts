@@ -10,8 +10,8 @@ export type WorkClass = "watching" | "connecting" | "reading" | "ordinary" | "lo
 
 /**
  * Time that each class gets per turn of the event loop, in ms. Work that has begun always finishes.
- * All writes proposed in one turn form one batch for Raft. With only 5 ms for ordinary requests,
- * batches on a busy machine were half as large, and a write cost up to twice as much CPU time.
+ * All writes proposed in one turn form one batch for Raft. Ordinary requests get the longest slice,
+ * because a write costs less CPU time in a larger batch.
  */
 const SLICE_MS: Readonly<Record<WorkClass, number>> = {
   watching: 5,

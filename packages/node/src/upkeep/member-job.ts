@@ -1,7 +1,6 @@
-import type { Clock } from "@caucus/base";
-import { AS_MEMBER, type Command, encodeCommand, type StateStore } from "@caucus/kv";
+import { AS_MEMBER, type Command, encodeCommand } from "@caucus/kv";
 import type { NodeCalls } from "@caucus/rpc";
-import type { DiskSpace, IdentityStore } from "@caucus/storage";
+import type { DiskSpace } from "@caucus/storage";
 import type { GossipedNode } from "../api/gossip-service.ts";
 import type { LeaderRouting } from "../replica/leader-routing.ts";
 import type { RaftMember } from "../replica/raft-member.ts";
@@ -10,7 +9,6 @@ import type { WritePath } from "../requests/write-path.ts";
 import type { WriteOutcome } from "../requests/write-reply.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { NodeTransport } from "../runtime/node-rpc.ts";
-import type { TimeSlices } from "../runtime/time-slices.ts";
 import type { LeaderTime } from "./time/leader-time.ts";
 
 const WRITE_TIMEOUT_MS = 5_000;
@@ -29,13 +27,8 @@ export interface MemberContext extends NodeContext {
   readonly transport: NodeTransport;
   readonly routing: LeaderRouting;
   readonly applied: AppliedWaits;
-  readonly writes: WritePath;
-  readonly time: LeaderTime;
-  readonly slices: TimeSlices;
-  readonly state: StateStore;
-  /** The newest state level that this node accepts. */
-  readonly stateLevel: number;
-  readonly identity: IdentityStore;
+  readonly writes: Pick<WritePath, "submit">;
+  readonly time: Pick<LeaderTime, "stamps">;
   /** Undefined if this node stores nothing on a disk. It may still lead others that do. */
   readonly space: DiskSpace | undefined;
   /** A member heard from within this time counts as reachable, in ms. */
@@ -50,7 +43,7 @@ export interface MemberContext extends NodeContext {
 
 /** Writes in the member's own name. Without `forward`, it fails unless this node leads. */
 export function submitAsMember(
-  { clock, writes }: { readonly clock: Clock; readonly writes: Pick<WritePath, "submit"> },
+  { clock, writes }: Pick<MemberContext, "clock" | "writes">,
   command: Command,
   forward = false,
 ): Promise<WriteOutcome> {

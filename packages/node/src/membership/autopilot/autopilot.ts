@@ -41,18 +41,16 @@ export class Autopilot {
   readonly #observer: LeaderObserver;
 
   constructor(parts: AutopilotParts) {
-    const { clock, gossip, limits, logger, neededLevel, raft, self, state, transport, writes } =
-      parts;
+    const { clock, logger, raft, self, state } = parts;
     this.#parts = parts;
     const history = new JoinHistory(clock);
     const decisions = new DecisionLog(clock, logger);
-    const policy = new PolicyStore({ clock, state, writes });
+    const policy = new PolicyStore(parts);
     const observer = new LeaderObserver({
-      ...{ clock, gossip, history, raft, transport },
+      ...parts,
+      history,
       self: self.key,
-      reachableMs: limits.reachableMs,
       policy: () => policy.current,
-      stateLevel: neededLevel,
     });
     this.#history = history;
     this.#decisions = decisions;
@@ -63,7 +61,6 @@ export class Autopilot {
       ...parts,
       observer,
       policy,
-      stateLevel: neededLevel,
       addressOf: (label) =>
         listNodes(state).find((node) => node.label === label)?.address ??
         raft.configuration().members.find((member) => member.label === label)?.rpcAddress ??

@@ -2,8 +2,7 @@ import { assertNever } from "@caucus/base";
 import { type Member, type MemberKey, memberOf } from "@caucus/raft";
 import type { JoinReply, JoinRequest } from "@caucus/rpc";
 import { changeError } from "../../api/refusals.ts";
-import type { RaftMember } from "../../replica/raft-member.ts";
-import type { NodeContext } from "../../runtime/node-context.ts";
+import type { MemberContext } from "../../upkeep/member-job.ts";
 import type { JoinLimits } from "./autopilot-options.ts";
 import type { AutopilotState } from "./autopilot-state.ts";
 import type { JoinHistory } from "./join-history.ts";
@@ -14,8 +13,7 @@ import { commitDecision, type DecidedChange, describeMember } from "./membership
 
 const IDENTIFY_TIMEOUT_MS = 1_000;
 
-export interface JoinHandlerParts extends NodeContext {
-  readonly raft: RaftMember;
+export interface JoinHandlerParts extends MemberContext {
   readonly observer: Pick<LeaderObserver, "observe">;
   readonly history: JoinHistory;
   readonly decisions: DecisionLog;
@@ -77,8 +75,8 @@ export class JoinHandler {
         }
         const isDisplaced = found.every((other) => other === key);
         if (
-          decision.patience === "needed" ||
-          (decision.patience === "if-displaced" && !isDisplaced)
+          decision.timeout === "needed" ||
+          (decision.timeout === "if-displaced" && !isDisplaced)
         ) {
           return { kind: "wait", message: decision.wait };
         }

@@ -109,11 +109,11 @@ describe("a node with a new key", () => {
     const state = stateOf([ONE, TWO, THREE]);
     const after = (silentMs: number): JoinDecision =>
       decide(silenced(state, TWO, silentMs), requestOf(NEW_TWO, { lastIndex: 0 }));
-    const patience = [999, 1_000, 9_999, 10_000].map((silentMs) => {
+    const timeout = [999, 1_000, 9_999, 10_000].map((silentMs) => {
       const decision = after(silentMs);
-      return decision.kind === "ask-holders" ? decision.patience : decision.kind;
+      return decision.kind === "ask-holders" ? decision.timeout : decision.kind;
     });
-    assert.deepEqual(patience, ["needed", "if-displaced", "if-displaced", "over"]);
+    assert.deepEqual(timeout, ["needed", "if-displaced", "if-displaced", "over"]);
     const late = after(10_000);
     assert.ok(late.kind === "ask-holders");
     assert.match(

@@ -39,7 +39,7 @@ export type JoinDecision =
        * gone.
        * `needed`: no; the newcomer gets `wait` as its answer.
        */
-      readonly patience: "over" | "if-displaced" | "needed";
+      readonly timeout: "over" | "if-displaced" | "needed";
       readonly wait: string;
     }
   | ({ readonly kind: "change" } & DecidedChange);
@@ -139,7 +139,7 @@ function decideNewcomer(
     kind: "ask-holders",
     holders,
     takeOver: change,
-    patience: patienceWith(silentMs, limits),
+    timeout: timeoutAfter(silentMs, limits),
     // The text omits the elapsed time, because the waiting node logs every new message.
     wait:
       `label ${member.label} belongs to ${holders.map(describeMember).join(" and ")}; ` +
@@ -147,7 +147,7 @@ function decideNewcomer(
   };
 }
 
-function patienceWith(
+function timeoutAfter(
   silentMs: number,
   { reachableMs, replaceAfterMs }: JoinLimits,
 ): "over" | "if-displaced" | "needed" {

@@ -55,7 +55,7 @@ function openObserver(): {
     reachableMs: 1_000,
     gossip: () => world.live.map((key) => ({ key, isLive: true }) as GossipedNode),
     policy: () => ({ automatic: world.automatic, paused: world.paused }),
-    stateLevel: () => 2,
+    neededLevel: () => 2,
     history: { recentRequests: () => world.asking },
     clock: { monotonicMs: () => world.nowMs, wallMs: () => 0 },
   });

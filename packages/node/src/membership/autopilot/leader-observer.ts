@@ -1,9 +1,7 @@
-import type { Clock } from "@caucus/base";
 import type { MembershipPolicy } from "@caucus/kv";
 import type { Configuration, LogIndex, MemberKey, PeerProgress, RaftStatus } from "@caucus/raft";
-import type { GossipedNode } from "../../api/gossip-service.ts";
-import type { RaftMember } from "../../replica/raft-member.ts";
 import type { NodeTransport } from "../../runtime/node-rpc.ts";
+import type { MemberContext } from "../../upkeep/member-job.ts";
 import type { AutopilotState } from "./autopilot-state.ts";
 import type { JoinHistory } from "./join-history.ts";
 
@@ -24,17 +22,13 @@ const READ_GOSSIP_EVERY_MS = 500;
  */
 const UNWATCHED_MS_MAX = 1_000;
 
-export interface LeaderObserverParts {
+export interface LeaderObserverParts
+  extends Pick<MemberContext, "clock" | "gossip" | "raft" | "reachableMs"> {
   readonly self: MemberKey;
-  readonly raft: RaftMember;
   readonly transport: Pick<NodeTransport, "silentMs">;
-  /** A member heard from within this time counts as reachable, in ms. */
-  readonly reachableMs: number;
-  readonly gossip: () => readonly GossipedNode[];
   readonly policy: () => MembershipPolicy;
-  readonly stateLevel: () => number;
+  readonly neededLevel: () => number;
   readonly history: Pick<JoinHistory, "recentRequests">;
-  readonly clock: Clock;
 }
 
 /**
@@ -94,7 +88,7 @@ export class LeaderObserver {
       })),
       candidates: candidatesOf(configuration, policy, history.recentRequests()),
       policy,
-      stateLevel: this.#parts.stateLevel(),
+      stateLevel: this.#parts.neededLevel(),
     };
   }
 

@@ -1,6 +1,7 @@
 /**
  * Builds the changes of membership that autopilot and operators make, and commits them through Raft.
  */
+
 import type { Clock, Logger } from "@caucus/base";
 import {
   type ChangeOutcome,
@@ -13,7 +14,7 @@ import {
 } from "@caucus/raft";
 import type { MembershipDecision } from "../../api/kv-service.ts";
 import { changeError } from "../../api/refusals.ts";
-import type { RaftMember } from "../../replica/raft-member.ts";
+import type { MemberContext } from "../../upkeep/member-job.ts";
 
 /** Timeout of a membership change, in ms. */
 export const CHANGE_TIMEOUT_MS = 10_000;
@@ -26,10 +27,7 @@ export interface DecidedChange {
   readonly reason: string;
 }
 
-interface CommitParts {
-  readonly clock: Clock;
-  readonly raft: RaftMember;
-}
+type CommitParts = Pick<MemberContext, "clock" | "raft">;
 
 /** Commits one change. Resolves within `CHANGE_TIMEOUT_MS`. */
 export function commitChange(

@@ -8,6 +8,7 @@
  * N34: voters change only while majorities of both the old and the new voters are responding,
  * unless the change is forced.
  */
+
 import { CaucusError, type ErrorReason } from "@caucus/base";
 import {
   type ClusterId,
@@ -30,7 +31,7 @@ import type {
 } from "../../api/kv-service.ts";
 import { changeError, replyError, transferError } from "../../api/refusals.ts";
 import type { RaftMember } from "../../replica/raft-member.ts";
-import type { NodeContext } from "../../runtime/node-context.ts";
+import type { MemberContext } from "../../upkeep/member-job.ts";
 import type { JoinLimits } from "./autopilot-options.ts";
 import { objectionToVoters } from "./autopilot-state.ts";
 import { objectionToBuild } from "./join-rules.ts";
@@ -48,13 +49,12 @@ const FIRST_CONTACT_MS = 8_000;
 const REFUSED_MS = 900;
 const CATCH_UP_POLL_MS = 20;
 
-export interface OperatorChangesParts extends NodeContext {
-  readonly raft: RaftMember;
+export interface OperatorChangesParts extends MemberContext {
   readonly observer: Pick<LeaderObserver, "observe">;
   readonly limits: JoinLimits;
   readonly policy: Pick<PolicyStore, "pausing">;
   /** The state level that every new member must know. */
-  readonly stateLevel: () => number;
+  readonly neededLevel: () => number;
   /** Address of a label: as recorded with `set-node`, in the configuration, or shown by gossip. */
   readonly addressOf: (label: number) => string | undefined;
 }
@@ -231,7 +231,7 @@ export class OperatorChanges {
     if (identity.cluster !== undefined && identity.cluster !== cluster) {
       throw wrongCluster(`node ${label} at ${address}`, identity.cluster, cluster);
     }
-    const objection = objectionToBuild(identity.stateLevel, this.#parts.stateLevel());
+    const objection = objectionToBuild(identity.stateLevel, this.#parts.neededLevel());
     if (objection !== undefined) {
       throw conflict("state_level", `node ${label} was not added: ${objection}`);
     }

@@ -1,19 +1,13 @@
-import { CaucusError, type Clock } from "@caucus/base";
+import { CaucusError } from "@caucus/base";
 import {
   type MembershipPolicy,
-  type PointReader,
   readMembershipPolicy,
   type SetMembershipPolicy,
   validateCommand,
 } from "@caucus/kv";
-import type { WritePath } from "../../requests/write-path.ts";
-import { submitAsMember } from "../../upkeep/member-job.ts";
+import { type MemberContext, submitAsMember } from "../../upkeep/member-job.ts";
 
-export interface PolicyStoreParts {
-  readonly state: PointReader;
-  readonly writes: Pick<WritePath, "submit">;
-  readonly clock: Clock;
-}
+export type PolicyStoreParts = Pick<MemberContext, "clock" | "state" | "writes">;
 
 /** Reads and changes the policy for automatic membership, which is part of the replicated state. */
 export class PolicyStore {

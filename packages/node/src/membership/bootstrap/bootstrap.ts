@@ -45,8 +45,6 @@ export interface BootstrapParts extends NodeContext, BootstrapObserverParts {
   readonly rng: Rng;
   /** Generates the id of a new cluster. */
   readonly newIdentity: () => ClusterId;
-  /** The newest state level that this node knows. */
-  readonly stateLevel: number;
   /** Writes the first entries of a new cluster. Resolves once they are durable. */
   readonly createLog: (members: readonly Member[], settings: InitialSettings) => Promise<void>;
   /** Starts an election without waiting for an election timeout. */

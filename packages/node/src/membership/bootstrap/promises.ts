@@ -8,10 +8,11 @@
  * N16: a node belongs to a cluster only after promising itself to it, or after the cluster's leader
  * has added it.
  */
-import { CaucusError, type Logger } from "@caucus/base";
-import { type ClusterId, MEMBERS_MAX, type Member, type MemberKey } from "@caucus/raft";
+
+import { CaucusError } from "@caucus/base";
+import { type ClusterId, MEMBERS_MAX, type MemberKey } from "@caucus/raft";
 import type { BootstrapPromise, PromiseReply } from "@caucus/rpc";
-import type { IdentityStore } from "@caucus/storage";
+import type { NodeContext } from "../../runtime/node-context.ts";
 import { describeMember } from "../autopilot/membership-changes.ts";
 import {
   type Intention,
@@ -23,10 +24,7 @@ import {
   writeMemory,
 } from "../join/intention.ts";
 
-export interface BootstrapPromisesParts {
-  readonly identity: IdentityStore;
-  readonly self: Member;
-  readonly logger: Logger;
+export interface BootstrapPromisesParts extends Pick<NodeContext, "identity" | "logger" | "self"> {
   /** Called once the node durably belongs to the cluster, to start Raft in it. */
   readonly adopted: (cluster: ClusterId) => void;
 }

@@ -125,8 +125,10 @@ export function memoryOfDiscarded(current: StoredIdentity): string | undefined {
     const { addresses, to } = intention;
     const own = cluster === undefined ? [] : [cluster];
     return encode(undefined, {
-      ...{ peers: addresses, returnsTo: to },
-      ...{ former: [], ended: [...own, ...ended] },
+      peers: addresses,
+      returnsTo: to,
+      former: [],
+      ended: [...own, ...ended],
     });
   }
   return encode(undefined, { peers, returnsTo: cluster ?? returnsTo, former: [], ended });
@@ -171,8 +173,10 @@ function encode(intention: Intention | undefined, memory: Remembered): string | 
   if (intention === undefined && isEmpty) return undefined;
   // An intention read from disk still carries the old remembered fields: overwrite all of them.
   const remembered = {
-    ...{ peers: orNothing(peers), returnsTo },
-    ...{ former: orNothing(former), ended: orNothing(ended) },
+    peers: orNothing(peers),
+    returnsTo,
+    former: orNothing(former),
+    ended: orNothing(ended),
   };
   return JSON.stringify({ format: FORMAT, ...intention, ...remembered });
 }

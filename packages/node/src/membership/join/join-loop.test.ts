@@ -17,8 +17,12 @@ async function looksAt(
 ): Promise<{ asked: number; wantsVote: boolean; request: JoinLoop }> {
   const { key, label } = TWO;
   const identity = new MemoryIdentityStore({
-    ...{ memberKey: key, label, startCounter: 1 },
-    ...{ cluster: CLUSTER, promise: undefined, receipts: {} },
+    memberKey: key,
+    label,
+    startCounter: 1,
+    cluster: CLUSTER,
+    promise: undefined,
+    receipts: {},
   });
   await writeIntention(identity, { kind: "joining" });
   let asked = 0;

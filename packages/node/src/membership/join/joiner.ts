@@ -1,6 +1,7 @@
 import { assertNever, CaucusError } from "@caucus/base";
-import type { ClusterId, Member } from "@caucus/raft";
-import type { JoinReply, JoinRequest, NodeCalls } from "@caucus/rpc";
+import type { ClusterId } from "@caucus/raft";
+import type { JoinReply, JoinRequest } from "@caucus/rpc";
+import type { NodeContext } from "../../runtime/node-context.ts";
 
 /** Longer than `CHANGE_TIMEOUT_MS`, which the leader may need for the membership change, in ms. */
 const JOIN_TIMEOUT_MS = 12_000;
@@ -15,11 +16,7 @@ export type JoinAnswer =
   /** No member decided, and at least one runs a version with which this node can't communicate. */
   | { readonly kind: "other-version"; readonly message: string };
 
-export interface JoinerParts {
-  readonly self: Member;
-  /** The newest state level that this node knows. */
-  readonly stateLevel: number;
-  readonly calls: NodeCalls;
+export interface JoinerParts extends Pick<NodeContext, "calls" | "self" | "stateLevel"> {
   /** The last index of this node's log; 0 if it is empty. */
   readonly lastIndex: () => number;
 }

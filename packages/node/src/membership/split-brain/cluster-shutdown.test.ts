@@ -12,7 +12,7 @@ test("N44: a node that stops before its log is applied leaves the file to its ne
   let isEnding = true;
   const kept: string[] = [];
   const identity = { current: { cluster: "a" }, changePromise: async () => {} };
-  const surrender = new ClusterShutdown({
+  const shutdown = new ClusterShutdown({
     ...testContext({ clock: { monotonicMs: () => (nowMs += 100), wallMs: () => 0 } }),
     identity: identity as unknown as IdentityStore,
     storage: {
@@ -30,11 +30,11 @@ test("N44: a node that stops before its log is applied leaves the file to its ne
     status: () => ({ appliedIndex: applied, lastIndex: 9 }),
     driver: { stop: () => {}, view: () => ({ durableIndex: 0 }) },
   };
-  surrender.begin({ to: "b", addresses: [] });
-  await surrender.finish(raft as unknown as RaftMember);
+  shutdown.begin({ to: "b", addresses: [] });
+  await shutdown.finish(raft as unknown as RaftMember);
   assert.deepEqual([kept, nowMs < 1_000], [[], true]);
   applied = 9;
   isEnding = false;
-  await surrender.finish(raft as unknown as RaftMember);
+  await shutdown.finish(raft as unknown as RaftMember);
   assert.deepEqual(kept, ["writes-of-cluster-a.jsonl"]);
 });

@@ -2,9 +2,8 @@
  * Ends the service of a node whose cluster was created by mistake, and saves what was written to
  * it.
  */
-import type { StateStore } from "@caucus/kv";
 import type { LogIndex } from "@caucus/raft";
-import type { IdentityStore, OpenedStorage } from "@caucus/storage";
+import type { OpenedStorage } from "@caucus/storage";
 import type { RaftMember } from "../../replica/raft-member.ts";
 import type { NodeContext } from "../../runtime/node-context.ts";
 import { readIntention, writeIntention, type Yielding } from "../join/intention.ts";
@@ -14,10 +13,9 @@ import { stateWithLog, writeLines } from "./kept-writes.ts";
 const SETTLE_MS_MAX = 10_000;
 const SETTLE_POLL_MS = 20;
 
-export interface ClusterShutdownParts extends NodeContext {
-  readonly identity: IdentityStore;
+export interface ClusterShutdownParts
+  extends Pick<NodeContext, "clock" | "identity" | "logger" | "sleep" | "state"> {
   readonly storage: Pick<OpenedStorage, "keepFile" | "logStore">;
-  readonly state: StateStore;
   /** Undefined with memory storage. */
   readonly dataDirectory: string | undefined;
   /** Whether the node is stopping or poisoned. */

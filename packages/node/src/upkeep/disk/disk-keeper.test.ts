@@ -38,11 +38,16 @@ async function reopensAtMs(removalMs: "before the start" | number): Promise<numb
   let nowMs = 0;
   let reopenedMs: number | undefined;
   const driver = {
-    ...{ compact: () => 0, setFullDisks() {}, view: () => ({ role: "follower" }) },
+    compact: () => 0,
+    setFullDisks() {},
+    view: () => ({ role: "follower" }),
     status: () => ({ configuration: EMPTY_CONFIGURATION, peers: [] }),
   };
   const parts = {
-    ...{ state, self: { key: "a" }, logger: silentLogger, signal: stopping.signal },
+    state,
+    self: { key: "a" },
+    logger: silentLogger,
+    signal: stopping.signal,
     clock: { monotonicMs: () => nowMs },
     raft: { driver, configuration: () => EMPTY_CONFIGURATION, route: () => ({ kind: "none" }) },
     applied: { giveUp() {} },

@@ -19,19 +19,21 @@ const OVERDUE_PAUSE_MS = 4_000;
 
 const NO_ORDERS: DiskOrders = { mustFollow: false, neededAfter: 0 };
 
+type DiskKeeperParts = Omit<MemberContext, "routing" | "time" | "writes">;
+
 /**
  * Watches the room on this member's disk, and tells Raft and the leader about it. While the disk is
  * low or full, frees what is no longer needed. See docs/design/storage.md.
  */
 export class DiskKeeper {
   readonly leader: LeaderDisks;
-  readonly #parts: MemberContext;
+  readonly #parts: DiskKeeperParts;
   #orders = NO_ORDERS;
   #logged: DiskState = "ok";
   #reported: DiskState = "ok";
   #isReporting = false;
 
-  constructor(parts: MemberContext) {
+  constructor(parts: DiskKeeperParts) {
     this.#parts = parts;
     this.leader = new LeaderDisks(parts);
   }

@@ -1,11 +1,10 @@
-import { decodeCommand, isSwept, needsDiskSpace, readCounters, type StateReader } from "@caucus/kv";
+import { decodeCommand, isSwept, needsDiskSpace, readCounters } from "@caucus/kv";
 import { type LogIndex, type MemberKey, memberOf } from "@caucus/raft";
 import type { WriteRefusal } from "@caucus/rpc";
 import { type DiskState, isShortOfRoom } from "@caucus/storage";
 import type { DiskOrders, DiskReport } from "../../admin/admin-reports.ts";
 import { MEMBER_DISKS, PUTS_REFUSED } from "../../api/disk-words.ts";
-import type { RaftMember } from "../../replica/raft-member.ts";
-import type { NodeContext } from "../../runtime/node-context.ts";
+import type { MemberContext } from "../member-job.ts";
 import { type ClusterDisks, lacksRoom, ordersFor } from "./disk-rules.ts";
 
 /** A member that has not reported for so long, in ms, has room again or is gone. */
@@ -15,11 +14,10 @@ const HEARD_ALL_MS = 500;
 /** Pause after a hand-over has failed, in ms. No write is taken during an attempt. */
 const HAND_OVER_EVERY_MS = 5_000;
 
-export interface LeaderDisksParts extends Pick<NodeContext, "clock" | "logger" | "self"> {
-  readonly raft: Pick<RaftMember, "configuration" | "driver">;
-  readonly state: StateReader;
-  readonly reachableMs: number;
-}
+export type LeaderDisksParts = Pick<
+  MemberContext,
+  "clock" | "logger" | "raft" | "reachableMs" | "self" | "state"
+>;
 
 /**
  * What a leader does about full disks: it refuses puts, hands over, and tells exhausted members

@@ -100,7 +100,8 @@ class TestCluster {
     });
     const members = (): readonly Member[] => this.all.map((one) => one.member);
     const created: TestMember = {
-      ...{ member, log },
+      member,
+      log,
       state: this.freshState(),
       isAway: false,
       comparison: new HistoryComparison({

@@ -37,7 +37,9 @@ const ANSWER_TIMEOUT_MS = 5_000;
  */
 const VERDICT_WAIT_MS = 60_000;
 
-export interface HistoryComparisonParts extends NodeContext, HashSpanParts {
+export interface HistoryComparisonParts
+  extends Pick<NodeContext, "calls" | "logger" | "self">,
+    HashSpanParts {
   readonly raft: Pick<RaftMember, "configuration" | "route">;
 }
 

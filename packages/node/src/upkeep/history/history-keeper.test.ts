@@ -48,7 +48,9 @@ async function keep(role: "leader" | "follower", looks: number, putsPerPause = 0
         log.push(`${ms} ms`);
       },
     }),
-    ...{ raft, state, writes: { submit } },
+    raft,
+    state: state as unknown as HistoryKeeperParts["state"],
+    writes: { submit },
     time: { stamps: () => ({ leaderTimeMs: 0, dateMs: 0, elapsedMs: HOUR_MS }) },
   });
   await keeper.run();

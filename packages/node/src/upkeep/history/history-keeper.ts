@@ -1,16 +1,5 @@
-import {
-  type Command,
-  isSwept,
-  planCompaction,
-  readCounters,
-  STATE_LEVEL,
-  type StateReader,
-} from "@caucus/kv";
-import type { RaftMember } from "../../replica/raft-member.ts";
-import type { WritePath } from "../../requests/write-path.ts";
-import type { NodeContext } from "../../runtime/node-context.ts";
-import { submitAsMember } from "../member-job.ts";
-import type { LeaderTime } from "../time/leader-time.ts";
+import { type Command, isSwept, planCompaction, readCounters, STATE_LEVEL } from "@caucus/kv";
+import { type MemberContext, submitAsMember } from "../member-job.ts";
 
 const LOOK_EVERY_MS = 500;
 /**
@@ -22,12 +11,10 @@ const PAUSE_MS = 10;
 const REVISIONS_PER_SWEEP = 128;
 const SWEEPS_MAX = 16;
 
-export interface HistoryKeeperParts extends NodeContext {
-  readonly raft: Pick<RaftMember, "driver">;
-  readonly state: StateReader;
-  readonly time: Pick<LeaderTime, "stamps">;
-  readonly writes: Pick<WritePath, "submit">;
-}
+export type HistoryKeeperParts = Pick<
+  MemberContext,
+  "clock" | "logger" | "raft" | "signal" | "sleep" | "state" | "time" | "writes"
+>;
 
 /**
  * N90: while this node leads, compacts the history as the retention policy demands, and removes what

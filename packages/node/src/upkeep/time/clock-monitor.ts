@@ -1,7 +1,5 @@
 import { memberOf } from "@caucus/raft";
-import type { NodeCalls } from "@caucus/rpc";
-import type { RaftMember } from "../../replica/raft-member.ts";
-import type { NodeContext } from "../../runtime/node-context.ts";
+import type { MemberContext } from "../member-job.ts";
 import { type ClockReading, clockErrorMs, VoterClocks } from "./voter-clocks.ts";
 
 const ASK_EVERY_MS = 5_000;
@@ -12,10 +10,10 @@ const ANSWER_TIMEOUT_MS = 1_000;
  */
 const HAND_OVER_EVERY_MS = 60_000;
 
-export interface ClockMonitorParts extends NodeContext {
-  readonly raft: Pick<RaftMember, "addressOf" | "configuration" | "driver">;
-  readonly identify: NodeCalls["identify"];
-}
+export type ClockMonitorParts = Pick<
+  MemberContext,
+  "clock" | "identify" | "logger" | "raft" | "self" | "signal" | "sleep"
+>;
 
 /** Compares the wall clocks of the voters. */
 export class ClockMonitor {
