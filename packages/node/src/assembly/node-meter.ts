@@ -7,6 +7,10 @@ import type { WatchHub } from "../watch/watch-hub.ts";
 import type { ActiveMember } from "./active-member.ts";
 import type { ConnectedNode } from "./phases/connected-node.ts";
 
+/** A report needs three parts of a member. Release 0.3.0 took a whole one, which stays allowed. */
+type ReportedMember = Pick<ActiveMember, "events" | "raft" | "state"> &
+  Partial<ActiveMember & { readonly rivals: ActiveMember["clusterMonitor"] }>;
+
 /** Gathers the counters of Raft, rpc and storage. */
 export class NodeMeter implements NodeMetrics {
   readonly #node: ConnectedNode;
@@ -63,10 +67,7 @@ export class NodeMeter implements NodeMetrics {
     this.#observer?.committed(latencyMs);
   }
 
-  report(
-    { events, raft, state }: Pick<ActiveMember, "events" | "raft" | "state">,
-    warnings: readonly string[],
-  ): MemberReport {
+  report({ events, raft, state }: ReportedMember, warnings: readonly string[]): MemberReport {
     const disk = this.#node.storage.space?.reading;
     return {
       appliedIndex: raft.driver.view().appliedIndex,
