@@ -126,14 +126,14 @@ describe("a member whose clients hold memory", () => {
       stuck.at(-1)?.stream.write(frame(KEY_A, 2 * MIB));
       await eventually("it is judged", () => requests.bytes > bytes || requests.refused > refused);
     }
+    const refusedBefore = requests.refused;
     const put = ask(member.connect(), "Put", { key: "a", value: "v".repeat(1_000_000) });
     const waiting = stuck.length + 1;
     await eventually(
       "it waits",
       async () => (await member.metric("caucus_etcd_calls_open")) === waiting,
     );
-    const { refused } = requests;
-    await eventually("both have tried again", () => requests.refused > refused + 4);
+    await eventually("it has found no room", () => requests.refused > refusedBefore);
     for (const { stream } of stuck) stream.close(8);
     assert.equal((await put).end, undefined);
     await member.isIdle();

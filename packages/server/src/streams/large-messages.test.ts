@@ -41,7 +41,7 @@ test("H55: a watch for whose message there is no memory keeps its turn, and is w
   await turn();
   assert.deepEqual(resumed, []);
   assert.ok(!large.begin(a, MIB));
-  room.giveBack(other, MIB);
+  room.giveBack(other, 64 * MIB - 1);
   await turn();
   assert.deepEqual(resumed, ["a"]);
   assert.ok(!large.begin(b, MIB) && large.begin(a, MIB));
