@@ -56,6 +56,11 @@ const BANS: readonly Ban[] = [
     reason: "read bytes, and give them to decodeText or decodeLines of @caucus/base",
   },
   {
+    words: /\.\.\.\{(?=\s)/g,
+    isBannedIn: (path) => /^packages\/[^/]+\/src\//.test(path) && !path.endsWith(".test.ts"),
+    reason: "write the fields of an object one after another, without spreading a literal",
+  },
+  {
     // Comparisons with 0 and 1 check the range of a number.
     words: /[lL]evel(\([\w.]*\))? ([<>]=?|[=!]==) ([2-9]|\d\d)\b/g,
     isBannedIn: (path) => !path.endsWith(".test.ts"),
