@@ -12,7 +12,8 @@ export interface TestNeeds {
 }
 
 /** Tests beside their source run in their own process, and so do those of the other packages. */
-const STARTS_NODES = /^(packages\/cli\/test|e2e|compat\/test|deploy\/test|tools\/test|bench)\//;
+const STARTS_NODES =
+  /^(packages\/cli\/test|e2e|sim\/test|compat\/test|deploy\/test|tools\/test|bench)\//;
 
 /** `paths` are all files of the repository. Throws if no test matches. */
 export function needsOf(
