@@ -14,7 +14,7 @@ interface Invariant {
 }
 
 /** The prefix letters of docs/spec: one per package that holds invariants. */
-const ID = "[RGKSTNHEV]\\d+";
+const ID = "[RGKSTNHEVF]\\d+";
 /** Tests, conformance suites, the simulator, and the assertions that it runs. */
 const CHECKS = /^(?!tools\/)(sim\/|.*\/test(ing)?\/|.*(\.test|-invariants)\.ts$)/;
 

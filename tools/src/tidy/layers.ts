@@ -12,6 +12,7 @@ const LAYERS: ReadonlyMap<string, string> = new Map([
     "assembly gossip leases backup membership auth watch upkeep admin requests replica api runtime",
   ],
   ["rpc", "server peers calls receipts limits grpc"],
+  ["grpc", "driver core wire"],
   ["kv", "core wire model"],
   ["registry", "member probes driver core"],
   ["agent", "internal.ts registry-link.ts agent.ts rights.ts forwarding members"],

@@ -1,10 +1,10 @@
 import { CaucusError } from "@caucus/base";
 import type { ClusterId, MemberKey } from "@caucus/raft";
 import { type NodeSecurity, type TlsIdentity, whyNotMember } from "@caucus/security";
-import type { MethodDefinition } from "@grpc/proto-loader";
 import { limitConnecting, probe } from "../grpc/connect-limit.ts";
 import { Connection } from "../grpc/connection.ts";
 import type { DialContext } from "../grpc/dial.ts";
+import type { MethodDefinition } from "../grpc/method-definition.ts";
 import { Reach } from "../grpc/reach.ts";
 import { nodeCallService } from "../grpc/service-definitions.ts";
 import { RPC_DEFAULTS, type RpcConfig } from "../rpc-config.ts";

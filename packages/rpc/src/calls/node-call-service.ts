@@ -3,8 +3,8 @@
  */
 
 import { CaucusError } from "@caucus/base";
-import type { MethodDefinition } from "@grpc/proto-loader";
 import { type Route, route } from "../grpc/grpc-server.ts";
+import type { MethodDefinition } from "../grpc/method-definition.ts";
 import { checkIdentity } from "../grpc/protocol.ts";
 import type { ServerCall } from "../grpc/server-call.ts";
 import { nodeCallService } from "../grpc/service-definitions.ts";

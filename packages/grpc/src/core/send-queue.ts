@@ -1,0 +1,82 @@
+import { FIRST_WINDOW_BYTES, type FrameWriter, putU32 } from "../wire/frames.ts";
+import { PREFIX_BYTES } from "./message-reader.ts";
+
+/** Progress is told in steps of this size, so that a window which opens by bytes does not look like it. */
+const PROGRESS_BYTES: number = FIRST_WINDOW_BYTES;
+
+export interface SendHooks {
+  /** Called once, and never within `send`: with true when the socket has the whole message. */
+  readonly taken?: ((isSent: boolean) => void) | undefined;
+  /** Called with the number of bytes whenever the socket has taken a good part, or the rest. */
+  readonly moved?: ((bytes: number) => void) | undefined;
+}
+
+interface Queued {
+  readonly hooks: SendHooks;
+  /** Positions in all the data of the stream: how far `moved` was told, and the end of the message. */
+  told: number;
+  readonly end: number;
+}
+
+/** The messages of one stream that wait for its window or for the socket. */
+export class SendQueue {
+  #pieces: Uint8Array[] = [];
+  #place = 0;
+  readonly #hooked: Queued[] = [];
+  #queued = 0;
+  #sent = 0;
+
+  /** The number of bytes that wait. */
+  get bytes(): number {
+    return this.#queued - this.#sent;
+  }
+
+  /** The pieces are not copied, so they must not change. */
+  add(message: readonly Uint8Array[], hooks: SendHooks | undefined): void {
+    const prefix = new Uint8Array(PREFIX_BYTES);
+    let length = 0;
+    this.#pieces.push(prefix);
+    for (const piece of message) {
+      length += piece.length;
+      if (piece.length > 0) this.#pieces.push(piece);
+    }
+    putU32(prefix, 1, length);
+    const told = this.#queued + PREFIX_BYTES;
+    this.#queued = told + length;
+    if (hooks !== undefined) this.#hooked.push({ hooks, told, end: this.#queued });
+  }
+
+  /** Moves `length` bytes into the writer. The hooks that this makes due are added to `due`. */
+  write(writer: FrameWriter, length: number, due: (() => void)[]): void {
+    for (let left = length; left > 0; ) {
+      const piece = this.#pieces[this.#place] as Uint8Array;
+      if (piece.length <= left) this.#place++;
+      else this.#pieces[this.#place] = piece.subarray(left);
+      writer.put(piece.length <= left ? piece : piece.subarray(0, left));
+      left -= piece.length;
+    }
+    if (2 * this.#place >= this.#pieces.length) {
+      this.#pieces = this.#pieces.slice(this.#place);
+      this.#place = 0;
+    }
+    this.#sent += length;
+    for (let first = this.#hooked[0]; first !== undefined; first = this.#hooked[0]) {
+      const { moved, taken } = first.hooks;
+      const isWhole = this.#sent >= first.end;
+      const bytes = Math.min(this.#sent, first.end) - first.told;
+      if (!isWhole && bytes < PROGRESS_BYTES) break;
+      first.told += bytes;
+      if (moved !== undefined) due.push(() => moved(bytes));
+      if (!isWhole) break;
+      this.#hooked.shift();
+      if (taken !== undefined) due.push(() => taken(true));
+    }
+  }
+
+  drop(due: (() => void)[]): void {
+    this.#pieces = [];
+    this.#place = 0;
+    this.#sent = this.#queued;
+    for (const { hooks } of this.#hooked.splice(0)) due.push(() => hooks.taken?.(false));
+  }
+}

@@ -1,0 +1,16 @@
+/** What other packages of Caucus need from this one. It is not offered, and may change. */
+export type { Work } from "./core/session.ts";
+export type { CallStream, StreamListener } from "./core/stream.ts";
+export { GrpcConnection, type GrpcConnectionOptions } from "./driver/grpc-connection.ts";
+export { type Pacer, TurnPacer } from "./driver/turn-pacer.ts";
+export { CallError, unaryCall } from "./driver/unary-call.ts";
+export { ERRORS, refusalOfConnection } from "./wire/frames.ts";
+export type { Headers } from "./wire/hpack.ts";
+export {
+  type CallStatus,
+  requestHead,
+  STATUS_CODES,
+  statusIn,
+  timeoutIn,
+  trailersOf,
+} from "./wire/metadata.ts";

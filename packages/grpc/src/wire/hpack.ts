@@ -1,0 +1,180 @@
+/** The compression of headers (RFC 7541). */
+import { latin1 } from "@caucus/base";
+import { ConnectionError, ERRORS } from "./frames.ts";
+import { decodeHuffman } from "./huffman.ts";
+
+/** By lower-case name. Of a repeated field, the first value counts. */
+export type Headers = ReadonlyMap<string, string>;
+
+/** The most bytes of one block, and of its fields as HPACK counts them. */
+export const HEADER_BYTES_MAX: number = 64 * 1_024;
+/** The size of the dynamic table, which is the default and is never changed. */
+const TABLE_BYTES_MAX = 4_096;
+const FIELD_OVERHEAD_BYTES = 32;
+
+interface Field {
+  readonly name: string;
+  readonly value: string;
+  readonly isValid: boolean;
+}
+
+const STATIC_TABLE: readonly Field[] = [
+  ":authority|:method=GET|:method=POST|:path=/|:path=/index.html|:scheme=http|:scheme=https",
+  ":status=200|:status=204|:status=206|:status=304|:status=400|:status=404|:status=500",
+  "accept-charset|accept-encoding=gzip, deflate|accept-language|accept-ranges|accept",
+  "access-control-allow-origin|age|allow|authorization|cache-control|content-disposition",
+  "content-encoding|content-language|content-length|content-location|content-range|content-type",
+  "cookie|date|etag|expect|expires|from|host|if-match|if-modified-since|if-none-match|if-range",
+  "if-unmodified-since|last-modified|link|location|max-forwards|proxy-authenticate",
+  "proxy-authorization|range|referer|refresh|retry-after|server|set-cookie",
+  "strict-transport-security|transfer-encoding|user-agent|vary|via|www-authenticate",
+]
+  .flatMap((line) => line.split("|"))
+  .map((entry) => entry.split("="))
+  .map(([name = "", value = ""]) => fieldOf(name, value));
+
+/** Validity is that of RFC 9113 §8.2.1. It is judged once for a field that stays in the table. */
+function fieldOf(name: string, value: string): Field {
+  const isValid = /^:?[!-9;-@[-~]+$/.test(name) && !/[\0\r\n]/.test(value);
+  return { name, value, isValid };
+}
+
+function sizeOf({ name, value }: Field): number {
+  return name.length + value.length + FIELD_OVERHEAD_BYTES;
+}
+
+/** Decodes the blocks of one connection. It must see all of them, also those of refused streams. */
+export class HeaderDecoder {
+  /** The newest entry comes last. */
+  readonly #table: Field[] = [];
+  #tableBytes = 0;
+  #tableBytesMax = TABLE_BYTES_MAX;
+  #bytes: Uint8Array = new Uint8Array(0);
+  #at = 0;
+
+  /** A text says why only this block's stream must be refused. @throws ConnectionError */
+  decode(block: Uint8Array): Headers | "malformed" | "too large" {
+    const headers = new Map<string, string>();
+    let size = 0;
+    let isValid = true;
+    let hasRegular = false;
+    this.#bytes = block;
+    for (this.#at = 0; this.#at < block.length; ) {
+      const field = this.#field(size === 0);
+      if (field === undefined) continue;
+      size += sizeOf(field);
+      if (size > HEADER_BYTES_MAX) continue;
+      const isPseudo = field.name.charCodeAt(0) === 0x3a;
+      const isRepeated = headers.has(field.name);
+      if (!field.isValid || (isPseudo && (hasRegular || isRepeated))) isValid = false;
+      hasRegular ||= !isPseudo;
+      if (!isRepeated) headers.set(field.name, field.value);
+    }
+    if (size > HEADER_BYTES_MAX) return "too large";
+    return isValid && !headers.has("connection") ? headers : "malformed";
+  }
+
+  /** Undefined for a change of the table's size, which may only precede the fields. */
+  #field(isFirst: boolean): Field | undefined {
+    const kind = this.#bytes[this.#at] as number;
+    if (kind >= 0x80) return this.#entry(this.#integer(0x7f));
+    if ((kind & 0xe0) === 0x20) {
+      this.#tableBytesMax = this.#integer(0x1f);
+      if (!isFirst || this.#tableBytesMax > TABLE_BYTES_MAX) throw broken("the table's size");
+      this.#evict();
+      return undefined;
+    }
+    const isKept = kind >= 0x40;
+    const index = this.#integer(isKept ? 0x3f : 0x0f);
+    const field = fieldOf(index === 0 ? this.#text() : this.#entry(index).name, this.#text());
+    if (isKept) {
+      this.#table.push(field);
+      this.#tableBytes += sizeOf(field);
+      this.#evict();
+    }
+    return field;
+  }
+
+  #entry(index: number): Field {
+    const entry =
+      index <= STATIC_TABLE.length
+        ? STATIC_TABLE[index - 1]
+        : this.#table[this.#table.length + STATIC_TABLE.length - index];
+    if (entry === undefined) throw broken("an index");
+    return entry;
+  }
+
+  #evict(): void {
+    while (this.#tableBytes > this.#tableBytesMax)
+      this.#tableBytes -= sizeOf(this.#table.shift() as Field);
+  }
+
+  #integer(mask: number): number {
+    let value = this.#byte() & mask;
+    if (value < mask) return value;
+    for (let shift = 0; shift <= 21; shift += 7) {
+      const byte = this.#byte();
+      value += (byte & 0x7f) << shift;
+      if (byte < 0x80) return value;
+    }
+    throw broken("an integer");
+  }
+
+  #byte(): number {
+    if (this.#at >= this.#bytes.length) throw broken("the end");
+    return this.#bytes[this.#at++] as number;
+  }
+
+  #text(): string {
+    const isHuffman = (this.#bytes[this.#at] ?? 0) >= 0x80;
+    const length = this.#integer(0x7f);
+    const start = this.#at;
+    const end = start + length;
+    if (end > this.#bytes.length) throw broken("the end");
+    this.#at = end;
+    if (isHuffman) return decodeHuffman(this.#bytes, start, end);
+    let text = "";
+    for (let at = start; at < end; at += 8_192)
+      text += latin1(this.#bytes.subarray(at, Math.min(end, at + 8_192)));
+    return text;
+  }
+}
+
+function broken(what: string): ConnectionError {
+  return new ConnectionError(ERRORS.compression, `${what} is wrong in a block of headers`);
+}
+
+/** Says that the encoder's dynamic table is empty and stays so. */
+export const EMPTY_TABLE: Uint8Array = Uint8Array.of(0x20);
+
+/**
+ * Encodes fields whose characters are bytes. It uses only the static table, so a block depends on no
+ * other, and can be made once for all calls.
+ */
+export function encodeHeaders(fields: Readonly<Record<string, string | undefined>>): Uint8Array {
+  const bytes: number[] = [];
+  const integer = (flags: number, mask: number, value: number): void => {
+    bytes.push(flags | Math.min(value, mask));
+    if (value < mask) return;
+    let rest = value - mask;
+    for (; rest >= 0x80; rest >>= 7) bytes.push(0x80 | (rest & 0x7f));
+    bytes.push(rest);
+  };
+  const text = (letters: string): void => {
+    integer(0, 0x7f, letters.length);
+    for (let at = 0; at < letters.length; at++) bytes.push(letters.charCodeAt(at));
+  };
+  for (const [name, value] of Object.entries(fields)) {
+    if (value === undefined) continue;
+    const whole = STATIC_TABLE.findIndex((each) => each.name === name && each.value === value);
+    if (whole >= 0) {
+      integer(0x80, 0x7f, whole + 1);
+      continue;
+    }
+    const named = STATIC_TABLE.findIndex((each) => each.name === name);
+    integer(0, 0x0f, named + 1);
+    if (named < 0) text(name);
+    text(value);
+  }
+  return Uint8Array.from(bytes);
+}

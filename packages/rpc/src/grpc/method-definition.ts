@@ -1,0 +1,1 @@
+export type { MethodDefinition } from "@grpc/proto-loader";
