@@ -1,5 +1,5 @@
 /**
- * Prints packages/rpc/src/grpc/proto-types.ts: a type for each message and service of its .proto files,
+ * Prints packages/rpc/src/messages/proto-types.ts: a type for each message and service of its .proto files,
  * as proto-loader reads and writes them with the options of @caucus/rpc. `npm run fix` writes the
  * file.
  */
@@ -31,7 +31,7 @@ const source = `
 
   ${declarations.nestedArray.map(declarationOf).join("\n\n")}
 `;
-process.stdout.write(formatted("packages/rpc/src/grpc/proto-types.ts", source));
+process.stdout.write(formatted("packages/rpc/src/messages/proto-types.ts", source));
 
 function declarationOf(declaration: protobuf.ReflectionObject): string {
   if (declaration instanceof protobuf.Service) return serviceOf(declaration);

@@ -21,7 +21,7 @@ import { CallGuard } from "../src/calls/call-guard.ts";
 import type { ForwardedReply } from "../src/calls/forwarded-write.ts";
 import { GrpcNodeCalls } from "../src/calls/grpc-node-calls.ts";
 import { Connection } from "../src/grpc/connection.ts";
-import { nodeCallService, peerService } from "../src/grpc/service-definitions.ts";
+import { nodeCallService, peerService } from "../src/messages/service-definitions.ts";
 import { RPC_DEFAULTS } from "../src/rpc-config.ts";
 import { MemoryLogger } from "./memory-logger.ts";
 import {

@@ -13,13 +13,13 @@ import {
 import { hostileMessage } from "@caucus/raft/testing";
 import { Client, credentials } from "@grpc/grpc-js";
 import type { Identity } from "../src/calls/node-calls.ts";
+import { PEER_PROTOCOL } from "../src/grpc/protocol.ts";
 import type {
   AdminRequestMessage,
   PeerAnswerMessage,
   PeerMessage,
-} from "../src/grpc/proto-types.ts";
-import { PEER_PROTOCOL } from "../src/grpc/protocol.ts";
-import { nodeCallService, peerService } from "../src/grpc/service-definitions.ts";
+} from "../src/messages/proto-types.ts";
+import { nodeCallService, peerService } from "../src/messages/service-definitions.ts";
 import { JunkValues } from "./junk-values.ts";
 
 /** Number of messages per stream, unless the server ends it earlier. */

@@ -11,7 +11,7 @@ const LAYERS: ReadonlyMap<string, string> = new Map([
     "node",
     "assembly gossip leases backup membership auth watch upkeep admin requests replica api runtime",
   ],
-  ["rpc", "server peers calls receipts limits grpc"],
+  ["rpc", "server peers calls receipts limits grpc messages"],
   ["grpc", "driver core wire"],
   ["kv", "core wire model"],
   ["registry", "member probes driver core"],

@@ -11,8 +11,8 @@ import type {
   ForwardedRepliesMessage,
   ForwardedWriteMessage,
   ForwardedWritesMessage,
-} from "../grpc/proto-types.ts";
-import { nodeCallService } from "../grpc/service-definitions.ts";
+} from "../messages/proto-types.ts";
+import { nodeCallService } from "../messages/service-definitions.ts";
 import {
   type ForwardedReply,
   type ForwardedWrite,

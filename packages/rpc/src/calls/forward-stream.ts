@@ -1,10 +1,10 @@
+import type { ServerCall } from "../grpc/server-call.ts";
 import type {
   ForwardedRepliesMessage,
   ForwardedReplyMessage,
   ForwardedWriteMessage,
   ForwardedWritesMessage,
-} from "../grpc/proto-types.ts";
-import type { ServerCall } from "../grpc/server-call.ts";
+} from "../messages/proto-types.ts";
 import {
   type ForwardedReply,
   fromForwardedWriteMessage,

@@ -8,7 +8,7 @@ import type {
   ForwardedReplyMessage,
   ForwardedReplyRefusal,
   ForwardedWriteMessage,
-} from "../grpc/proto-types.ts";
+} from "../messages/proto-types.ts";
 
 export interface ForwardedWrite {
   /** Command and session tag in kv's wire format. */

@@ -4,9 +4,9 @@ import { type NodeSecurity, type TlsIdentity, whyNotMember } from "@caucus/secur
 import { limitConnecting, probe } from "../grpc/connect-limit.ts";
 import { Connection } from "../grpc/connection.ts";
 import type { DialContext } from "../grpc/dial.ts";
-import type { MethodDefinition } from "../grpc/method-definition.ts";
 import { Reach } from "../grpc/reach.ts";
-import { nodeCallService } from "../grpc/service-definitions.ts";
+import type { MethodDefinition } from "../messages/method-definition.ts";
+import { nodeCallService } from "../messages/service-definitions.ts";
 import { RPC_DEFAULTS, type RpcConfig } from "../rpc-config.ts";
 import { ForwardLink } from "./forward-link.ts";
 import type { ForwardedReply, ForwardedWrite } from "./forwarded-write.ts";

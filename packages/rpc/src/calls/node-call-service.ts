@@ -4,10 +4,10 @@
 
 import { CaucusError } from "@caucus/base";
 import { type Route, route } from "../grpc/grpc-server.ts";
-import type { MethodDefinition } from "../grpc/method-definition.ts";
 import { checkIdentity } from "../grpc/protocol.ts";
 import type { ServerCall } from "../grpc/server-call.ts";
-import { nodeCallService } from "../grpc/service-definitions.ts";
+import type { MethodDefinition } from "../messages/method-definition.ts";
+import { nodeCallService } from "../messages/service-definitions.ts";
 import type { CallGuard } from "./call-guard.ts";
 import { ForwardStream } from "./forward-stream.ts";
 import {

@@ -4,6 +4,7 @@
  */
 import { CaucusError, isErrorCode, isErrorReason } from "@caucus/base";
 import { MEMBERS_MAX, type Member } from "@caucus/raft";
+import { checkCounter, checkIdentity, checkMember } from "../grpc/protocol.ts";
 import type {
   AdminReplyMessage,
   BootstrapPromiseMessage,
@@ -12,8 +13,7 @@ import type {
   JoinReplyMessage,
   JoinRequestMessage,
   PromiseReplyMessage,
-} from "../grpc/proto-types.ts";
-import { checkCounter, checkIdentity, checkMember } from "../grpc/protocol.ts";
+} from "../messages/proto-types.ts";
 import { fromReceiptTableMessage, toReceiptTableMessage } from "../receipts/receipt-wire.ts";
 import type {
   AdminReply,

@@ -5,9 +5,9 @@ import {
   type IncomingHttpHeaders,
 } from "node:http2";
 import { CaucusError } from "@caucus/base";
+import type { MethodDefinition } from "../messages/method-definition.ts";
 import { framed, isTooLarge, MessageReader, tooLarge } from "./framing.ts";
 import { connectionBroke, errorInTrailers, GRPC_TYPE, notANode } from "./grpc-status.ts";
-import type { MethodDefinition } from "./method-definition.ts";
 
 /** None of these is called within a method of the call. */
 export interface ReplyListener<Reply> {

@@ -1,9 +1,9 @@
 /** The time limit for connecting, and how a slow address is told from a dead one. */
 import { parseAddress } from "@caucus/base";
+import { nodeCallService } from "../messages/service-definitions.ts";
 import { Connection } from "./connection.ts";
 import type { DialContext } from "./dial.ts";
 import { CONNECT_MS_MAX } from "./reach.ts";
-import { nodeCallService } from "./service-definitions.ts";
 
 const PROBES_MAX = 16;
 

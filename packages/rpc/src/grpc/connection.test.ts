@@ -4,10 +4,10 @@ import { createServer, type ServerHttp2Stream } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { type TestContext, test } from "node:test";
 import type { CaucusError } from "@caucus/base";
+import { nodeCallService } from "../messages/service-definitions.ts";
 import { RPC_DEFAULTS } from "../rpc-config.ts";
 import { Connection } from "./connection.ts";
 import { Reach } from "./reach.ts";
-import { nodeCallService } from "./service-definitions.ts";
 
 /** Makes one call to `host`, which stands for a server on loopback, and resolves to its error. */
 async function errorOfCall(

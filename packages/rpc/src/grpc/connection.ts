@@ -1,10 +1,10 @@
 import { type ClientHttp2Session, connect } from "node:http2";
 import type { Socket } from "node:net";
 import { CaucusError } from "@caucus/base";
+import type { MethodDefinition } from "../messages/method-definition.ts";
 import { ClientCall, type ReplyListener } from "./client-call.ts";
 import { type Callee, type DialContext, type Dialling, dial } from "./dial.ts";
 import { connectionBroke, notANode } from "./grpc-status.ts";
-import type { MethodDefinition } from "./method-definition.ts";
 import { keepAlive, sessionOptions } from "./sessions.ts";
 
 type OpenCall = Pick<ClientCall<unknown, unknown>, "begin" | "fail">;

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { PassThrough } from "node:stream";
 import { test } from "node:test";
+import { frameHead, peerService } from "../messages/service-definitions.ts";
 import { framed, MessageReader } from "./framing.ts";
-import { frameMessage, peerService } from "./service-definitions.ts";
 
 /** Every message pauses the stream for a turn. Returns the messages, and then the error's code. */
 async function read(bytes: Buffer, pieceBytes: number): Promise<readonly string[]> {
@@ -53,7 +53,7 @@ test("a frame is written as protobuf's library writes it, and read back", () => 
   for (const length of [1, 127, 128, 16_383, 16_384, 2_097_152]) {
     const frame = new Uint8Array(length).fill(7);
     const usual = requestSerialize({ frame });
-    assert.ok(frameMessage(frame).equals(framed(usual)));
+    assert.ok(framed(frame, frameHead(frame)).equals(framed(usual)));
     assert.equal(Buffer.compare(requestDeserialize(usual).frame ?? Buffer.of(), frame), 0);
     assert.throws(() => requestDeserialize(usual.subarray(0, -1)));
   }

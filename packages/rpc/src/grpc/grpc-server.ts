@@ -5,9 +5,9 @@ import {
 } from "node:http2";
 import type { Duplex } from "node:stream";
 import { CaucusError } from "@caucus/base";
+import type { MethodDefinition } from "../messages/method-definition.ts";
 import type { RpcConfig } from "../rpc-config.ts";
 import { GRPC_TYPE } from "./grpc-status.ts";
-import type { MethodDefinition } from "./method-definition.ts";
 import { type Arrival, endStream, ServerCall } from "./server-call.ts";
 import { keepAlive, sessionOptions } from "./sessions.ts";
 

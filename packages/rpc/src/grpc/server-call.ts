@@ -1,9 +1,9 @@
 import type { ServerHttp2Stream } from "node:http2";
 import type { Duplex } from "node:stream";
 import type { CaucusError } from "@caucus/base";
+import type { MethodDefinition } from "../messages/method-definition.ts";
 import { framed, isTooLarge, MessageReader, tooLarge } from "./framing.ts";
 import { GRPC_TYPE, trailersOf } from "./grpc-status.ts";
-import type { MethodDefinition } from "./method-definition.ts";
 
 /** While more than this waits to be sent, no further request of the call is read. */
 const UNSENT_BYTES_MAX: number = 1024 * 1024;

@@ -9,15 +9,15 @@
 import { CaucusError, DecodeError } from "@caucus/base";
 import { decodeMessages, type FrameHeader, isIdentity, type MemberKey } from "@caucus/raft";
 import type { Identity } from "../calls/node-calls.ts";
+import { checkMember, OLD_COPY, PEER_PROTOCOL } from "../grpc/protocol.ts";
+import type { ServerCall } from "../grpc/server-call.ts";
 import type {
   HelloMessage,
   NotedMessage,
   PeerAnswerMessage,
   PeerMessage,
   RefusalReason,
-} from "../grpc/proto-types.ts";
-import { checkMember, OLD_COPY, PEER_PROTOCOL } from "../grpc/protocol.ts";
-import type { ServerCall } from "../grpc/server-call.ts";
+} from "../messages/proto-types.ts";
 import { DiskInquiry } from "../receipts/disk-inquiry.ts";
 import { checkReceipts, toReceiptTableMessage } from "../receipts/receipt-wire.ts";
 import { COMPANY_MS, mayBelong, mayHoldReceipt } from "./holder-witness.ts";

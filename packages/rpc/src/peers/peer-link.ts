@@ -14,16 +14,17 @@ import type { ClientCall } from "../grpc/client-call.ts";
 import { limitConnecting, probe } from "../grpc/connect-limit.ts";
 import { Connection } from "../grpc/connection.ts";
 import type { DialContext } from "../grpc/dial.ts";
+import { framed } from "../grpc/framing.ts";
 import { isNobodyListening } from "../grpc/grpc-status.ts";
+import { type LocalPeer, PEER_PROTOCOL } from "../grpc/protocol.ts";
 import type {
   PeerAnswerMessage,
   PeerMessage,
   ReceiptMessage,
   RefusalMessage,
   WelcomeMessage,
-} from "../grpc/proto-types.ts";
-import { type LocalPeer, PEER_PROTOCOL } from "../grpc/protocol.ts";
-import { frameMessage, peerService } from "../grpc/service-definitions.ts";
+} from "../messages/proto-types.ts";
+import { frameHead, peerService } from "../messages/service-definitions.ts";
 import type { PeerRegistry } from "../receipts/peer-registry.ts";
 import { fromReceiptTableMessage } from "../receipts/receipt-wire.ts";
 import { FrameQueue } from "./frame-queue.ts";
@@ -314,7 +315,7 @@ export class PeerLink {
     while (this.#queue.length > 0 && this.#unsentBytes < unsentBytesMax) {
       const frame = encodeMessages(this.#frameHeader, this.#queue.takeFrame(frameBytesMax));
       this.#unsentBytes += frame.length;
-      attempt.call.writeFramed(frameMessage(frame), () => {
+      attempt.call.writeFramed(framed(frame, frameHead(frame)), () => {
         this.#unsentBytes -= frame.length;
         this.#flush();
       });

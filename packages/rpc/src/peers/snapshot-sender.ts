@@ -5,8 +5,8 @@ import {
   type SnapshotSource,
 } from "@caucus/raft";
 import { Connection } from "../grpc/connection.ts";
-import type { SnapshotPartMessage } from "../grpc/proto-types.ts";
-import { peerService } from "../grpc/service-definitions.ts";
+import type { SnapshotPartMessage } from "../messages/proto-types.ts";
+import { peerService } from "../messages/service-definitions.ts";
 import type { LinkContext } from "./peer-link.ts";
 
 /** The receiver may take this many times the stall limit to verify a complete snapshot. */

@@ -4,8 +4,8 @@
  */
 import { CaucusError, DecodeError } from "@caucus/base";
 import { decodeSnapshotHeader, type SnapshotHeader, type SnapshotReceiver } from "@caucus/raft";
-import type { SnapshotAnswerMessage, SnapshotPartMessage } from "../grpc/proto-types.ts";
 import type { ServerCall } from "../grpc/server-call.ts";
+import type { SnapshotAnswerMessage, SnapshotPartMessage } from "../messages/proto-types.ts";
 import type { ServedPeer, ServerContext } from "./server-context.ts";
 
 type SnapshotStream = ServerCall<SnapshotPartMessage, SnapshotAnswerMessage>;

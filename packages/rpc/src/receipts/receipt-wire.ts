@@ -1,7 +1,7 @@
 import { CaucusError } from "@caucus/base";
 import type { Receipts, ReceiptTable } from "@caucus/raft";
-import type { ReceiptMessage } from "../grpc/proto-types.ts";
 import { checkCounter, checkIdentity } from "../grpc/protocol.ts";
+import type { ReceiptMessage } from "../messages/proto-types.ts";
 import { HOLDERS_MAX, RECEIPTS_MAX } from "./receipt-book.ts";
 
 /** The receipts on each disk, by the key of the holder. */

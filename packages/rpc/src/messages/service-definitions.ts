@@ -1,10 +1,9 @@
 import { fileURLToPath } from "node:url";
 import { ByteWriter } from "@caucus/base";
 import { loadSync } from "@grpc/proto-loader";
-import { framed } from "./framing.ts";
 import type { ClusterService, PeerMessage, PeerService } from "./proto-types.ts";
 
-// This module runs from dist/src/grpc. The .proto files are next to dist.
+// This module runs from dist/src/messages. The .proto files are next to dist.
 const PROTO_FOLDER: string = fileURLToPath(new URL("../../../proto", import.meta.url));
 
 const definitions = loadSync(["peer.proto", "cluster.proto"], {
@@ -32,15 +31,15 @@ export const nodeCallService: ClusterService = definitions[
 /** The tag of `PeerMessage.frame`. Nearly every message has that field alone, and needs no library. */
 const FRAME_TAG = 0x12;
 
-/** `{ frame }`, ready to be written. */
-export function frameMessage(frame: Uint8Array): Buffer {
+/** What precedes `frame` in the message `{ frame }`. */
+export function frameHead(frame: Uint8Array): Uint8Array {
   const head = new ByteWriter();
   head.u8(FRAME_TAG);
   head.varint(frame.length);
-  return framed(frame, head.finish());
+  return head.finish();
 }
 
-/** Undefined unless the message is exactly what `frameMessage` makes. */
+/** Undefined unless the message is exactly a `frameHead` and its frame. */
 function frameIn(bytes: Uint8Array): PeerMessage | undefined {
   if (bytes[0] !== FRAME_TAG) return undefined;
   let length = 0;
