@@ -4,6 +4,7 @@ import { connect, createServer, type Socket } from "node:net";
 import { after, before, describe, it, test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { close, eventually, portOf } from "@caucus/base/testing";
+import { GrpcConnection, requestHead, unaryCall } from "@caucus/grpc/internal";
 import { ask, must, TRANSPORTS } from "./client.ts";
 import { type Member, startMember } from "./member.ts";
 import { connectRaw, frame, type RawCall, type RawConnection } from "./raw-grpc.ts";
@@ -35,7 +36,7 @@ const BROKEN: readonly (readonly [method: string, body: Buffer, status: RegExp])
   ["Range", frame(Buffer.of(0x0a, 9, 1)), /^\(13\) grpc: error unmarshalling request/],
   ["Put", frame(Buffer.of(0x08, 1, 0x61)), /^\(13\) .*wrong wireType = 0 for field key/],
   ["LeaseKeepAlive", frame(Buffer.alloc(5_000, 0xff)), /^\(13\) grpc: error unmarshalling/],
-  ["Range", frame(gzipSync(KEY_A), undefined, 1), /^\(12\) caucus: compressed messages/],
+  ["Range", frame(gzipSync(KEY_A), undefined, 1), /^\(13\) grpc: compressed flag set with id/],
   [
     "Put",
     frame(KEY_A, 2 ** 32 - 1),
@@ -114,6 +115,56 @@ describe("a member with bad clients", () => {
   }
 });
 
+describe("a member with unusual clients", () => {
+  shareMember();
+
+  it("E6: reads gzip, and inflates no more than a message announces or may have", async () => {
+    const bomb = gzipSync(Buffer.alloc(64 * MIB));
+    const liar = Buffer.concat([bomb.subarray(0, -4), Buffer.of(3, 0, 0, 0)]);
+    const padded = Buffer.concat([
+      Buffer.of(0x0a, 1, 0x61, 0x7a, 0x80, 0x80, 0x40),
+      Buffer.alloc(MIB),
+    ]);
+    for (const [encoding, message, status] of [
+      ["gzip", gzipSync(KEY_A), /^\(0\)$/],
+      ["gzip", gzipSync(padded), /^\(0\)$/],
+      ["gzip", bomb, /^\(8\) grpc: received message after decompression larger than max/],
+      ["gzip", liar, /^\(13\) grpc: failed to decompress/],
+      ["gzip", KEY_A, /^\(13\) grpc: failed to decompress/],
+      ["zstd", KEY_A, /^\(12\) .* not installed for grpc-encoding "zstd"; use gzip/],
+    ] as const) {
+      const call = raw.open("Range", { "grpc-encoding": encoding });
+      call.stream.end(frame(message, undefined, 1));
+      assert.match(await call.status(), status);
+    }
+    await member.isIdle();
+  });
+
+  it("takes any authority, as the Go clients send them", async () => {
+    for (const authority of ["http://127.0.0.1:2379", "#initially=[a:1;b:2]"]) {
+      const socket = connect(member.port, "127.0.0.1");
+      const connection = new GrpcConnection(socket, {});
+      const head = requestHead({ authority, usesTls: false }, "/etcdserverpb.KV/Range");
+      assert.ok((await unaryCall(connection, head, KEY_A, { answerBytesMax: 1_000 })).length > 0);
+      connection.destroy();
+    }
+  });
+
+  it("E6: has room for more than 1,000 streams of watches, and ends those that are abandoned", async () => {
+    const calls = Array.from({ length: 1_100 }, () => raw.open("Watch"));
+    await eventually(
+      "all are open",
+      async () => (await member.metric("caucus_etcd_calls_open")) === calls.length,
+    );
+    for (const { stream } of calls) stream.end();
+    assert.deepEqual(
+      new Set(await Promise.all(calls.map((call) => call.status()))),
+      new Set(["(0)"]),
+    );
+    await member.isIdle();
+  });
+});
+
 describe("a member whose clients hold memory", () => {
   shareMember();
 
@@ -155,6 +206,7 @@ test("E6: a call whose request does not come ends, and so does a connection afte
   let upstream: Socket | undefined;
   const relay = createServer((client) => {
     upstream = connect(member.port, "127.0.0.1").on("error", () => {});
+    upstream.on("close", () => client.resume());
     client
       .on("error", () => {})
       .pipe(upstream)

@@ -8,8 +8,8 @@ import type { Method } from "../calls/method.ts";
 import { etcdError, type Status } from "../calls/status.ts";
 import { CloseListeners, writeInPieces } from "./answer-writer.ts";
 import { jsonPieces, parse } from "./gateway-json.ts";
+import { GatewayMessages } from "./gateway-messages.ts";
 import { bearerIn, REQUEST_SLACK_BYTES } from "./grpc-exchange.ts";
-import { JsonFraming } from "./json-framing.ts";
 import { type RequestLimits, RequestReader } from "./request-reader.ts";
 
 const JSON_TYPE = { "content-type": "application/json" };
@@ -51,8 +51,9 @@ export class GatewayExchange implements Exchange {
     this.#slices = limits.slices;
     this.#isStream = about.methodKind !== "unary";
     const bytesMax = 2 * (limits.requestBytesMax + REQUEST_SLACK_BYTES);
-    const framing = new JsonFraming(bytesMax, Number(headers["content-length"] ?? 0));
-    this.#reader = new RequestReader(request, framing, socket, limits);
+    const announced = Number(headers["content-length"] ?? 0);
+    const messages = new GatewayMessages(request, bytesMax, announced, () => this.#reader.wake());
+    this.#reader = new RequestReader(messages, socket, limits);
     response.on("close", () => {
       this.#isOpen = false;
       this.#reader.close();

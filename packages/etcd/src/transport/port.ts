@@ -2,6 +2,7 @@
 import type { Server as Http } from "node:http";
 import { createServer, type Server } from "node:net";
 import type { Address, RoomCounts } from "@caucus/base";
+import { refusalOfConnection } from "@caucus/grpc/internal";
 import { parseInTurns } from "@caucus/server";
 import { Connections, Listener, listenOn, type Newcomer } from "@caucus/server/internal";
 import { createGateway } from "./gateway.ts";
@@ -81,31 +82,21 @@ export class Port {
     if (isHttp2) this.#grpc.accept(socket);
     else {
       this.#gateway.emit("connection", socket);
-      // H34: also what is dropped after a refusal is read in turns. In gRPC, the windows see to that.
+      // H34: also what is dropped after a refusal is read in turns.
       parseInTurns(socket, this.#parts.server.config.slices);
       socket.resume();
     }
   }
 }
 
-/** An empty SETTINGS frame, which must come before GOAWAY. */
-const SETTINGS = Buffer.from("000000040000000000", "hex");
-const GOAWAY = 7;
-const REFUSED_STREAM = 7;
-
 /** Says why, in the protocol of the client. */
 function refuse({ isHttp2, socket }: Newcomer, limit: string | undefined): void {
   const status = limit === undefined ? "400 Bad Request" : "503 Service Unavailable";
   const text = `caucus: ${limit === undefined ? "this node requires TLS; use https://" : "all connections are in use"}`;
-  const goAway = Buffer.alloc(17);
-  goAway.writeUIntBE(8 + text.length, 0, 3);
-  goAway[3] = GOAWAY;
-  goAway[16] = REFUSED_STREAM;
   const head = `HTTP/1.1 ${status}\r\nconnection: close\r\ncontent-length: ${text.length}\r\n\r\n`;
-  socket.write(isHttp2 ? Buffer.concat([SETTINGS, goAway]) : head);
   socket
     .on("error", () => {})
-    .end(text)
+    .end(isHttp2 ? Buffer.concat(refusalOfConnection(text)) : head + text)
     .resume();
   setTimeout(() => socket.destroy(), SNIFF_TIMEOUT_MS).unref();
 }

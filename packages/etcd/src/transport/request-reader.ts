@@ -1,5 +1,4 @@
 import type { Socket } from "node:net";
-import type { Readable } from "node:stream";
 import type { TimeSlices } from "@caucus/node";
 import type { MemoryBudget } from "@caucus/server";
 import { SMALL_BYTES } from "../calls/dispatcher.ts";
@@ -35,43 +34,43 @@ export function requestLimits({ config, server }: ServiceParts): RequestLimits {
   };
 }
 
-/** Finds the messages in the bytes of a call. */
-export interface Framing {
-  /** The size of the message that is arriving, as far as that is known. */
+/** The messages of one call, as its transport receives them. */
+export interface MessageSource {
+  /** The size of the message that is arriving, as far as that is known; 0 between messages. */
   readonly expectedBytes: number;
+  /** Whether the client has sent everything. */
+  readonly isOver: boolean;
   /**
-   * Takes bytes from the front of `chunk`, up to the end of a message at most. Returns how many.
+   * The next message, if all of it has come.
    * @throws Status
    */
-  push(chunk: Buffer): number;
-  /** The message that the last `push` has completed, if any. */
   take(): Buffer | undefined;
+  /**
+   * Reads on, now that there is memory for `expectedBytes`. Returns false if nothing more has come.
+   * @throws Status
+   */
+  advance(): boolean;
+  /** Drops whatever the client still sends. */
+  close(): void;
 }
 
 /** Reads the messages of one call, only as they are asked for, and within the budget for requests. */
 export class RequestReader {
-  readonly #source: Readable;
-  readonly #framing: Framing;
+  readonly #source: MessageSource;
   readonly #socket: Socket;
   readonly #limits: RequestLimits;
-  /** What has arrived and is not read yet. While there is more than one, the source is paused. */
-  readonly #chunks: Buffer[] = [];
-  #isPaused = false;
   #held = 0;
   #isClosed = false;
-  #isOver = false;
   #isExpecting = false;
   #isLate = false;
   #timer: NodeJS.Timeout | undefined;
   #wake: (() => void) | undefined;
 
-  constructor(source: Readable, framing: Framing, socket: Socket, limits: RequestLimits) {
+  /** The source must call `wake` whenever something has come. */
+  constructor(source: MessageSource, socket: Socket, limits: RequestLimits) {
     this.#source = source;
-    this.#framing = framing;
     this.#socket = socket;
     this.#limits = limits;
-    source.on("data", (chunk: Buffer) => this.#add(chunk));
-    source.on("end", () => this.#end());
   }
 
   /**
@@ -79,30 +78,24 @@ export class RequestReader {
    * @throws Status
    */
   async read(isDue = false): Promise<Buffer | undefined> {
+    const source = this.#source;
     this.#hold(0);
     while (!this.#isClosed) {
-      const chunk = this.#chunks.shift();
-      if (chunk !== undefined) {
-        const taken = this.#framing.push(chunk);
-        const message = this.#framing.take();
-        if (taken < chunk.length) this.#chunks.unshift(chunk.subarray(taken));
-        const bytes = message?.length ?? this.#framing.expectedBytes;
-        if (!this.#hold(bytes)) await this.#waitForRoom(bytes);
-        if (message === undefined) continue;
-        clearTimeout(this.#timer);
-        this.#timer = undefined;
-        const { slices } = this.#limits;
-        if (bytes > AT_ONCE_BYTES_MAX) await slices.call("long", () => slices.owe(bytes));
+      const message = source.take();
+      if (message !== undefined) {
+        if (message.length > SMALL_BYTES) await this.makeRoom(message.length);
+        this.#stopTimer();
         return message;
       }
-      const isPartial = this.#framing.expectedBytes > 0;
-      if (this.#isOver && !isPartial) return undefined;
-      if (this.#isOver)
+      const bytes = source.expectedBytes;
+      if (!this.#hold(bytes)) await this.#waitForRoom(bytes);
+      if (this.#isClosed || source.advance()) continue;
+      if (source.isOver && bytes === 0) return undefined;
+      if (source.isOver)
         throw new Status("invalidArgument", "caucus: the request ends within a message");
       if (this.#isLate) throw etcdError("request timed out");
-      this.#isExpecting = isPartial || isDue;
+      this.#isExpecting = bytes > 0 || isDue;
       if (this.#isExpecting) this.#limitTimeSoon();
-      this.#resume();
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
@@ -112,28 +105,28 @@ export class RequestReader {
     return undefined;
   }
 
-  /** Frees the memory, and drops whatever the client still sends. */
-  close(): void {
-    clearTimeout(this.#timer);
-    this.#isClosed = true;
-    this.#hold(0);
-    this.#chunks.length = 0;
-    this.#resume();
-    this.#end();
+  /**
+   * Resolves when a message of this size has its memory, and its turn to be decoded.
+   * @throws Status
+   */
+  async makeRoom(bytes: number): Promise<void> {
+    if (!this.#hold(bytes)) await this.#waitForRoom(bytes);
+    this.#stopTimer();
+    const { slices } = this.#limits;
+    if (bytes > AT_ONCE_BYTES_MAX) await slices.call("long", () => slices.owe(bytes));
   }
 
-  #add(chunk: Buffer): void {
-    if (this.#isClosed) return;
-    if (this.#chunks.push(chunk) > 1) {
-      this.#isPaused = true;
-      this.#source.pause();
-    }
+  wake(): void {
     this.#wake?.();
   }
 
-  #resume(): void {
-    if (this.#isPaused) this.#source.resume();
-    this.#isPaused = false;
+  /** Frees the memory, and drops whatever the client still sends. */
+  close(): void {
+    this.#stopTimer();
+    this.#isClosed = true;
+    this.#hold(0);
+    this.#source.close();
+    this.wake();
   }
 
   /** Returns false if there is no room. */
@@ -178,8 +171,8 @@ export class RequestReader {
     }, this.#limits.patienceMs);
   }
 
-  #end(): void {
-    this.#isOver = true;
-    this.#wake?.();
+  #stopTimer(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
   }
 }

@@ -130,11 +130,12 @@ class Watches {
     this.#progress.strike(watch);
   }
 
-  /** Patroni overlooks that its watch is canceled, but not that the answer ends. */
+  /**
+   * jetcd leaves one such stream behind for each closed watcher. Patroni overlooks that its watch is
+   * canceled, but not that the answer ends.
+   */
   #endIfUseless(): void {
-    const { exchange } = this.#call;
-    const isUseless = this.#hasLastRequest && this.#watches.size === 0;
-    if (isUseless && exchange.transport === "gateway") exchange.end();
+    if (this.#hasLastRequest && this.#watches.size === 0) this.#call.exchange.end();
   }
 
   #outletOf(watch: OpenWatch): WatchOutlet {

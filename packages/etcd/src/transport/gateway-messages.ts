@@ -1,6 +1,7 @@
 /** Where the gateway's messages end: after their last brace. */
+import type { Readable } from "node:stream";
 import { Status } from "../calls/status.ts";
-import type { Framing } from "./request-reader.ts";
+import type { MessageSource } from "./request-reader.ts";
 
 const NOTHING: Buffer = Buffer.alloc(0);
 
@@ -40,7 +41,11 @@ const [QUOTE, BACKSLASH, COMMA] = [0x22, 0x5c, 0x2c];
 const [OPEN_BRACE, CLOSE_BRACE, OPEN_BRACKET, CLOSE_BRACKET] = [0x7b, 0x7d, 0x5b, 0x5d];
 
 /** JSON objects, one after the other. Whether one is well-formed is for the parser to say. */
-export class JsonFraming implements Framing {
+export class GatewayMessages implements MessageSource {
+  isOver = false;
+  readonly #body: Readable;
+  /** What has arrived and is not read yet. While there is more than one, the body is paused. */
+  readonly #chunks: Buffer[] = [];
   readonly #bytesMax: number;
   readonly #announced: number;
   readonly #arrived = new Arrived();
@@ -48,11 +53,22 @@ export class JsonFraming implements Framing {
   #values = 0;
   #isInString = false;
   #isEscaped = false;
+  #isClosed = false;
 
   /** `announced`: the length of the body, or 0. */
-  constructor(bytesMax: number, announced: number) {
+  constructor(body: Readable, bytesMax: number, announced: number, wake: () => void) {
+    this.#body = body;
     this.#bytesMax = bytesMax;
     this.#announced = Math.min(announced, bytesMax);
+    body.on("data", (chunk: Buffer) => {
+      if (this.#isClosed) return;
+      if (this.#chunks.push(chunk) > 1) body.pause();
+      wake();
+    });
+    body.on("end", () => {
+      this.isOver = true;
+      wake();
+    });
   }
 
   get expectedBytes(): number {
@@ -60,7 +76,25 @@ export class JsonFraming implements Framing {
     return length > 0 ? Math.max(length, this.#announced) : 0;
   }
 
-  push(chunk: Buffer): number {
+  advance(): boolean {
+    const chunk = this.#chunks.shift();
+    if (chunk === undefined) {
+      this.#body.resume();
+      return false;
+    }
+    const taken = this.#push(chunk);
+    if (taken < chunk.length) this.#chunks.unshift(chunk.subarray(taken));
+    return true;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#chunks.length = 0;
+    this.#body.resume();
+  }
+
+  /** Takes bytes from the front of `chunk`, up to the end of a message at most. Returns how many. */
+  #push(chunk: Buffer): number {
     const start = this.#depth > 0 ? 0 : chunk.findIndex((byte) => byte > 0x20);
     if (start < 0) return chunk.length;
     if (this.#depth === 0 && chunk[start] !== OPEN_BRACE) throw invalid("be a JSON object");
