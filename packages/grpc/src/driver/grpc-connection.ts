@@ -10,8 +10,10 @@ export interface GrpcConnectionOptions extends SessionOptions {
   readonly keepAlive?: KeepAliveOptions | undefined;
   /** Default: one that all connections without a pacer share. */
   readonly pacer?: Pacer | undefined;
-  /** A peer that takes no byte of a write for this long is cut off. Default 60,000. */
+  /** A peer that needs longer than this to take one write is cut off. Default 60,000. */
   readonly stallMs?: number | undefined;
+  /** About how much data one write has, and so one turn of the event loop. Default 256 KiB. */
+  readonly writeBytes?: number | undefined;
   /** Called once, after all streams are closed. */
   readonly closed?: (() => void) | undefined;
 }
@@ -56,6 +58,8 @@ export class GrpcConnection {
     this.#pacer = options.pacer ?? SHARED_PACER;
     this.#session = new Session(options, () => this.#wake());
     this.#keepAlive = options.keepAlive && new KeepAlive(options.keepAlive, performance.now());
+    // Otherwise the peer's end would close the socket while its last frames still wait for their turn.
+    socket.allowHalfOpen = true;
     socket.on("data", (chunk: Uint8Array) => this.#read(chunk));
     socket.on("error", ({ message }) => this.destroy(message));
     socket.on("end", () => {
@@ -86,6 +90,16 @@ export class GrpcConnection {
   /** Sends GOAWAY, and closes the socket once the open calls have ended. */
   drain(): void {
     this.#session.drain();
+  }
+
+  /**
+   * Writes now what would wait for the end of this turn, for a user that has made its own batch. No
+   * listener is called within this call.
+   */
+  flush(): void {
+    const session = this.#session;
+    if (this.#isWriting || !this.#socket.writable || !session.hasOutput) return;
+    this.#write(session.takeOutput(this.#options.writeBytes ?? WRITE_BYTES));
   }
 
   destroy(failure?: string): void {
@@ -125,8 +139,7 @@ export class GrpcConnection {
 
   #flush(): void {
     const session = this.#session;
-    const canWrite = !this.#isWriting && this.#socket.writable;
-    if (canWrite && session.hasOutput) this.#write(session.takeOutput(WRITE_BYTES));
+    this.flush();
     this.#isAwake = false;
     session.tell();
     if (this.#waitsFor === "peer" && !session.isBacklogged) this.#readOn();
