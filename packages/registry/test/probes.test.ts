@@ -79,12 +79,14 @@ test("a TCP check passes if it connects, and a gRPC check only for SERVING", asy
     stream
       .on("error", () => {})
       .on("wantTrailers", () => stream.sendTrailers({ "grpc-status": code }));
-    stream.end(Buffer.of(0, 0, 0, 0, 2, 8, service === "" ? 1 : 2));
+    if (service === "long") stream.end(Buffer.of(0, 0, 0, 4, 1));
+    else stream.end(Buffer.of(0, 0, 0, 0, 2, 8, service === "" ? 1 : 2));
   });
   const target = await serve(t, server);
   assert.equal(await run("grpc", target), "passing gRPC health: SERVING");
   assert.equal(await run("grpc", `${target}/a.B`), "critical gRPC health: NOT_SERVING");
   assert.equal(await run("grpc", `${target}/unknown`), "critical gRPC status 5");
+  assert.match(await run("grpc", `${target}/long`), /^critical .*more than 1024 bytes$/);
   assert.match(await run("tcp", target), /^passing/);
   assert.match(await run("grpc", await serve(t, createServer())), /^critical/);
   await new Promise((resolve) => server.close(resolve));

@@ -1,4 +1,3 @@
-import { setMaxListeners } from "node:events";
 import type {
   DescMessage,
   DescMethodUnary,
@@ -6,13 +5,14 @@ import type {
   MessageShape,
 } from "@bufbuild/protobuf";
 import { CaucusError, printable } from "@caucus/base";
+import { CallError } from "@caucus/grpc/internal";
 import { type KeyEntry, keyAfter } from "@caucus/kv";
 import type { ImportSource } from "@caucus/node";
 import { CODES } from "../calls/status.ts";
 import type { KeyValue } from "../generated/mvcc_pb.ts";
 import { Auth, KV, Lease, type RangeResponse } from "../generated/rpc_pb.ts";
 import { idOf, leaseOf } from "../services/keys.ts";
-import { CallError, Connection, type ConnectionOptions } from "./connection.ts";
+import { Connection, type ConnectionOptions } from "./connection.ts";
 
 interface EtcdSourceOptions extends ConnectionOptions {
   readonly user: { readonly name: string; readonly password: string } | undefined;
@@ -39,7 +39,6 @@ export class EtcdSource implements ImportSource {
   constructor(options: EtcdSourceOptions) {
     this.#options = options;
     this.#connection = new Connection(options);
-    setMaxListeners(2 * CALLS_AT_ONCE, options.signal);
   }
 
   async head(): ReturnType<ImportSource["head"]> {
