@@ -24,7 +24,6 @@ export const SOURCES: Programs = new Map([
     "packages/client/src/answers/service-answers.ts",
     ["tools/dist/src/client-answers.js", "service"],
   ],
-  ["packages/rpc/src/messages/proto-types.ts", ["tools/dist/src/proto-types.js"]],
 ]);
 
 const DEPLOYMENT = [

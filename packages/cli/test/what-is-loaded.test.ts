@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { freePorts } from "@caucus/base/testing";
 import { startProgram } from "../testing/caucus-process.ts";
 import { scratchFolder, singleNode } from "../testing/scratch-node.ts";
 
@@ -66,17 +67,27 @@ test("a command that runs nodes in other processes loads no server itself", asyn
   }
 });
 
-test("a node without --etcd-addr loads neither the etcd API nor its protobuf", async (t) => {
-  const { argv } = await singleNode(scratchFolder(t));
-  const loaded = await packagesLoadedIn(async (env) => {
-    await using node = startProgram(process.execPath, [main, ...argv], env);
+async function packagesOfNode(folder: string, ...flags: string[]): Promise<ReadonlySet<string>> {
+  const { argv } = await singleNode(folder);
+  return await packagesLoadedIn(async (env) => {
+    await using node = startProgram(process.execPath, [main, ...argv, ...flags], env);
     await node.saw(/listening on/);
     node.child.kill("SIGTERM");
     await node.ended;
   });
+}
+
+test("a node without --etcd-addr does not load the etcd API", async (t) => {
+  const loaded = await packagesOfNode(scratchFolder(t));
   assert.ok(loaded.has("server"), "this test sees nothing");
+  assert.ok(!loaded.has("etcd"));
+});
+
+test("a node loads one library for protobuf, and none for gRPC", async (t) => {
+  const [port] = await freePorts(1);
+  const loaded = await packagesOfNode(scratchFolder(t), `--etcd-addr=127.0.0.1:${port}`);
   assert.deepEqual(
-    ["etcd", "@bufbuild"].filter((name) => loaded.has(name)),
-    [],
+    ["etcd", "@bufbuild", "@grpc", "protobufjs", "@protobufjs"].filter((name) => loaded.has(name)),
+    ["etcd", "@bufbuild"],
   );
 });

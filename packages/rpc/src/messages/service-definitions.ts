@@ -1,34 +1,32 @@
-import { fileURLToPath } from "node:url";
+import type { DescService } from "@bufbuild/protobuf";
 import { ByteWriter } from "@caucus/base";
-import { loadSync } from "@grpc/proto-loader";
-import type { ClusterService, PeerMessage, PeerService } from "./proto-types.ts";
+import { Cluster } from "./generated/cluster_pb.ts";
+import { Peer } from "./generated/peer_pb.ts";
+import { codecOf } from "./message-codec.ts";
+import type { MethodDefinition } from "./method-definition.ts";
+import type { ClusterService, PeerService } from "./proto-types.ts";
 
-// This module runs from dist/src/messages. The .proto files are next to dist.
-const PROTO_FOLDER: string = fileURLToPath(new URL("../../../proto", import.meta.url));
+export const peerService: PeerService = methodsOf(Peer) as PeerService;
+export const nodeCallService: ClusterService = methodsOf(Cluster) as ClusterService;
 
-const definitions = loadSync(["peer.proto", "cluster.proto"], {
-  includeDirs: [PROTO_FOLDER],
-  // Bytes stay Buffers: views into what gRPC has received, without copying.
-  longs: Number,
-  enums: String,
-  defaults: true,
-});
+function methodsOf({ methods, typeName }: DescService): object {
+  const found: Record<string, MethodDefinition<object, object>> = {};
+  for (const { input, methodKind, name, output } of methods) {
+    const [request, reply] = [codecOf(input), codecOf(output)];
+    found[name] = {
+      path: `/${typeName}/${name}`,
+      requestStream: methodKind === "client_streaming" || methodKind === "bidi_streaming",
+      responseStream: methodKind === "server_streaming" || methodKind === "bidi_streaming",
+      requestSerialize: request.encode,
+      requestDeserialize: request.decode,
+      responseSerialize: reply.encode,
+      responseDeserialize: reply.decode,
+    };
+  }
+  return found;
+}
 
-const { Messages, Snapshot } = definitions["caucus.v1.Peer"] as unknown as PeerService;
-
-export const peerService: PeerService = {
-  Messages: {
-    ...Messages,
-    requestDeserialize: (bytes) => frameIn(bytes) ?? Messages.requestDeserialize(bytes),
-  },
-  Snapshot,
-};
-
-export const nodeCallService: ClusterService = definitions[
-  "caucus.v1.Cluster"
-] as unknown as ClusterService;
-
-/** The tag of `PeerMessage.frame`. Nearly every message has that field alone, and needs no library. */
+/** The tag of `PeerMessage.frame`. Nearly every message has that field alone, and is sent without a copy. */
 const FRAME_TAG = 0x12;
 
 /** What precedes `frame` in the message `{ frame }`. */
@@ -37,18 +35,4 @@ export function frameHead(frame: Uint8Array): Uint8Array {
   head.u8(FRAME_TAG);
   head.varint(frame.length);
   return head.finish();
-}
-
-/** Undefined unless the message is exactly a `frameHead` and its frame. */
-function frameIn(bytes: Uint8Array): PeerMessage | undefined {
-  if (bytes[0] !== FRAME_TAG) return undefined;
-  let length = 0;
-  for (let at = 1; at <= 4 && at < bytes.length; at++) {
-    const byte = bytes[at] as number;
-    length |= (byte & 0x7f) << (7 * (at - 1));
-    if (byte > 0x7f) continue;
-    if (at + 1 + length !== bytes.length) return undefined;
-    return { frame: new Uint8Array(bytes.buffer, bytes.byteOffset + at + 1, length) };
-  }
-  return undefined;
 }
