@@ -64,6 +64,8 @@ export class MessageReader {
     const at = this.#read(backlog, this.#backlogStart, this.#backlogEnd);
     if (backlog === this.#backlog && at < this.#backlogEnd) this.#backlogStart = at;
     else this.#dropBacklog();
+    // The limit of the session counts only unread bytes, so a few of them must not keep a large buffer.
+    if (4 * this.backlogBytes < this.#backlog.length) this.#moveBacklog(this.backlogBytes);
   }
 
   /** Drops all that is buffered. The sink hears nothing more. */
@@ -81,15 +83,18 @@ export class MessageReader {
     const at = this.#isPaused ? start : this.#read(bytes, start, end);
     const isStopped = hadSink && this.#sink === undefined;
     if (at === end || isStopped) return;
-    if (this.#backlogEnd + end - at > this.#backlog.length) {
-      const larger = new Uint8Array(2 * this.backlogBytes + end - at);
-      larger.set(this.#backlog.subarray(this.#backlogStart, this.#backlogEnd));
-      this.#backlogEnd = this.backlogBytes;
-      this.#backlogStart = 0;
-      this.#backlog = larger;
-    }
+    if (this.#backlogEnd + end - at > this.#backlog.length)
+      this.#moveBacklog(2 * this.backlogBytes + end - at);
     this.#backlog.set(bytes.subarray(at, end), this.#backlogEnd);
     this.#backlogEnd += end - at;
+  }
+
+  #moveBacklog(capacityBytes: number): void {
+    const moved = new Uint8Array(capacityBytes);
+    moved.set(this.#backlog.subarray(this.#backlogStart, this.#backlogEnd));
+    this.#backlogEnd = this.backlogBytes;
+    this.#backlogStart = 0;
+    this.#backlog = moved;
   }
 
   #dropBacklog(): void {

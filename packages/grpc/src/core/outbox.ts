@@ -7,11 +7,12 @@ import {
   HEADERS,
   PAYLOAD_BYTES_MAX,
   PREFACE,
+  WINDOW_UPDATE,
 } from "../wire/frames.ts";
 import { EMPTY_TABLE } from "../wire/hpack.ts";
 
-/** While more frames than this wait outside of streams, nothing further should be read. */
-const FRAMES_MAX = 4_096;
+/** While more frames than this wait that the peer has asked for, nothing further should be read. */
+const REPLIES_MAX = 4_096;
 
 /** A stream that has data to send, and window for it. */
 export interface Sender {
@@ -39,10 +40,13 @@ export class Outbox {
   readonly wake: () => void;
   #frames: QueuedFrame[] = [];
   readonly #senders = new Set<Sender>();
+  #replies = 0;
+  readonly #isClient: boolean;
   #needsPreface: boolean;
 
   /** `wake` is called whenever there may be something new to take. */
   constructor(isClient: boolean, wake: () => void) {
+    this.#isClient = isClient;
     this.#needsPreface = isClient;
     this.wake = wake;
   }
@@ -52,11 +56,14 @@ export class Outbox {
   }
 
   get isBacklogged(): boolean {
-    return this.#frames.length > FRAMES_MAX;
+    return this.#replies > REPLIES_MAX;
   }
 
   queue(type: number, flags: number, id: number, payload: Uint8Array, written?: () => void): void {
     this.#frames.push({ type, flags, id, payload, written });
+    // If a client stopped reading because of its own calls, both ends could wait for each other.
+    const isOwnCall = this.#isClient && id !== 0 && type !== WINDOW_UPDATE;
+    if (!isOwnCall) this.#replies++;
     this.wake();
   }
 
@@ -94,6 +101,7 @@ export class Outbox {
       written?.();
     }
     this.#frames = [];
+    this.#replies = 0;
   }
 
   #writeHeaders(writer: FrameWriter, flags: number, id: number, fields: Uint8Array): void {

@@ -270,7 +270,7 @@ export class Session {
       const code = u32At(payloadOf(frame, 4), 0);
       const stream = this.#streamOf(id);
       // A reset after the trailers only tells a client to stop sending.
-      if (!(this.#home.isClient && stream?.hasPeerEnded)) stream?.close(code);
+      if (!(this.#home.isClient && stream?.hasPeerEnded)) stream?.closeByPeer(code);
     } else if (type === H2.PING) {
       const payload = payloadOf(frame, PING_BYTES);
       if (!(flags & H2.ACK)) this.#outbox.queue(H2.PING, H2.ACK, 0, new Uint8Array(payload));
@@ -310,7 +310,7 @@ export class Session {
     if (!this.#home.isClient) return;
     work.calls += this.streamCount / STREAMS_PER_CALL;
     for (const stream of this.#home.streams.values())
-      if (stream.id > lastId) stream.close(ERRORS.refusedStream);
+      if (stream.id > lastId) stream.closeByPeer(ERRORS.refusedStream);
   }
 }
 

@@ -160,6 +160,12 @@ export class Stream implements CallStream, Sender {
     this.close(code);
   }
 
+  /** A server that has begun to answer has acted on the call, whatever it says afterwards. */
+  closeByPeer(code: number): void {
+    const isAnswered = this.#home.isClient && (this.hasPeerHead || this.hasPeerEnded);
+    this.close(code === ERRORS.refusedStream && isAnswered ? ERRORS.protocol : code);
+  }
+
   /** Ends the stream without a frame. */
   close(code: number | undefined): void {
     if (this.#isClosed) return;

@@ -15,6 +15,7 @@ const FIELD_OVERHEAD_BYTES = 32;
 interface Field {
   readonly name: string;
   readonly value: string;
+  readonly isNameValid: boolean;
   readonly isValid: boolean;
 }
 
@@ -31,12 +32,11 @@ const STATIC_TABLE: readonly Field[] = [
 ]
   .flatMap((line) => line.split("|"))
   .map((entry) => entry.split("="))
-  .map(([name = "", value = ""]) => fieldOf(name, value));
+  .map(([name = "", value = ""]) => fieldOf(name, true, value));
 
-/** Validity is that of RFC 9113 §8.2.1. It is judged once for a field that stays in the table. */
-function fieldOf(name: string, value: string): Field {
-  const isValid = /^:?[!-9;-@[-~]+$/.test(name) && !/[\0\r\n]/.test(value);
-  return { name, value, isValid };
+/** Validity (RFC 9113 §8.2.1) is judged once for each text, because one byte can repeat 4 KiB of the table. */
+function fieldOf(name: string, isNameValid: boolean, value: string): Field {
+  return { name, value, isNameValid, isValid: isNameValid && !/[\0\r\n]/.test(value) };
 }
 
 function sizeOf({ name, value }: Field): number {
@@ -86,7 +86,9 @@ export class HeaderDecoder {
     }
     const isKept = kind >= 0x40;
     const index = this.#integer(isKept ? 0x3f : 0x0f);
-    const field = fieldOf(index === 0 ? this.#text() : this.#entry(index).name, this.#text());
+    const named = index === 0 ? undefined : this.#entry(index);
+    const name = named?.name ?? this.#text();
+    const field = fieldOf(name, named?.isNameValid ?? /^:?[!-9;-@[-~]+$/.test(name), this.#text());
     if (isKept) {
       this.#table.push(field);
       this.#tableBytes += sizeOf(field);
