@@ -2,7 +2,7 @@
 import { answerOf, bodyOf, optionalInteger, optionalString } from "./body.ts";
 import type { FromSchema } from "./from-schema.ts";
 import { LIST_LIMIT_DEFAULT, LIST_LIMIT_MAX, timeoutMsSchema } from "./kv.ts";
-import { problemResponses } from "./problem.ts";
+import { answerOrProblem, problemResponses } from "./problem.ts";
 
 const text = (description: string) => ({ type: "string", description }) as const;
 const limit = (what: string) =>
@@ -74,26 +74,23 @@ const keys = {
 export const whoamiSchema = {
   tags,
   summary: "Whom the cluster takes you for.",
-  response: {
-    200: {
-      description: "The user of your credential.",
-      ...answerOf({
-        user: {
-          ...optionalString,
-          description: "root, token:NAME, jwt:SUBJECT or cert:NAME; null without a credential.",
-        },
-        roles,
-        token_id: optionalString,
-        expires_at_ms: date("When the credential expires"),
-        readable: {
-          type: ["array", "null"],
-          items: bodyOf([], keys),
-          description: "The keys that its roles may read, in order; null without a credential.",
-        },
-      }),
-    },
-    ...problemResponses,
-  },
+  response: answerOrProblem(
+    "The user of your credential.",
+    answerOf({
+      user: {
+        ...optionalString,
+        description: "root, token:NAME, jwt:SUBJECT or cert:NAME; null without a credential.",
+      },
+      roles,
+      token_id: optionalString,
+      expires_at_ms: date("When the credential expires"),
+      readable: {
+        type: ["array", "null"],
+        items: bodyOf([], keys),
+        description: "The keys that its roles may read, in order; null without a credential.",
+      },
+    }),
+  ),
 } as const;
 
 export const canSchema = {
@@ -101,16 +98,13 @@ export const canSchema = {
   summary: "Whether you may do something, without doing it.",
   description: "Name either a `right`, or a `verb` with `key`, `prefix` or `from`.",
   body: { ...bodyOf([], { right, verb, ...keys }), examples: [{ verb: "read", prefix: "jobs/" }] },
-  response: {
-    200: {
-      description: "The decision.",
-      ...answerOf({
-        allowed: { type: "boolean" },
-        reason: { ...optionalString, description: "Why not." },
-      }),
-    },
-    ...problemResponses,
-  },
+  response: answerOrProblem(
+    "The decision.",
+    answerOf({
+      allowed: { type: "boolean" },
+      reason: { ...optionalString, description: "Why not." },
+    }),
+  ),
 } as const;
 
 const token = {
@@ -137,13 +131,10 @@ export const createTokenSchema = {
       description: "Time until it expires. Default 90 days; null: never.",
     },
   }),
-  response: {
-    200: {
-      description: "The token. Only its hash is stored, so it can't be shown again.",
-      ...answerOf({ token: text("Send it as `Authorization: Bearer TOKEN`."), ...token }),
-    },
-    ...problemResponses,
-  },
+  response: answerOrProblem(
+    "The token. Only its hash is stored, so it can't be shown again.",
+    answerOf({ token: text("Send it as `Authorization: Bearer TOKEN`."), ...token }),
+  ),
 } as const;
 
 const listedToken = answerOf(token);
@@ -153,13 +144,10 @@ export const listTokensSchema = {
   tags,
   summary: "List the tokens, in order of their ids. Expired ones are kept for a week.",
   querystring: page,
-  response: {
-    200: {
-      description: "One page.",
-      ...answerOf({ tokens: { type: "array", items: listedToken }, more }),
-    },
-    ...problemResponses,
-  },
+  response: answerOrProblem(
+    "One page.",
+    answerOf({ tokens: { type: "array", items: listedToken }, more }),
+  ),
 } as const;
 
 export const revokeTokenSchema = {
@@ -209,13 +197,10 @@ export const listRolesSchema = {
   tags,
   summary: "List the roles, in order of their names.",
   querystring: page,
-  response: {
-    200: {
-      description: "One page.",
-      ...answerOf({ roles: { type: "array", items: listedRole }, more }),
-    },
-    ...problemResponses,
-  },
+  response: answerOrProblem(
+    "One page.",
+    answerOf({ roles: { type: "array", items: listedRole }, more }),
+  ),
 } as const;
 
 export const deleteRoleSchema = {
@@ -245,16 +230,13 @@ export const listUsersSchema = {
   tags,
   summary: "List the users that were given roles or locked out, in order of their names.",
   querystring: page,
-  response: {
-    200: {
-      description: "One page.",
-      ...answerOf({
-        users: { type: "array", items: answerOf({ ...userName.properties, ...user }) },
-        more,
-      }),
-    },
-    ...problemResponses,
-  },
+  response: answerOrProblem(
+    "One page.",
+    answerOf({
+      users: { type: "array", items: answerOf({ ...userName.properties, ...user }) },
+      more,
+    }),
+  ),
 } as const;
 
 export const deleteUserSchema = {

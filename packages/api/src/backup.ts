@@ -1,6 +1,6 @@
 import { answerOf, bodyOf } from "./body.ts";
 import { timeoutMsSchema } from "./kv.ts";
-import { problemResponses } from "./problem.ts";
+import { answerOrProblem, problemResponses } from "./problem.ts";
 
 export const backupSchema = {
   tags: ["cluster"],
@@ -28,31 +28,28 @@ export const backupSchema = {
 export const backupStatusSchema = {
   tags: ["cluster"],
   summary: "When the last backups were made, as far as this node knows.",
-  response: {
-    200: {
-      description: "The latest backups. Dates are in ms since the epoch; 0 means never.",
-      ...answerOf({
-        every_ms: {
-          type: "integer",
-          description: "Interval of scheduled backups; 0 if there never were any.",
-        },
-        succeeded_at_ms: { type: "integer", description: "When the last good one began." },
-        node_id: { type: "integer", description: "The node that has its file." },
-        file: { type: "string" },
-        revision: { type: "integer" },
-        bytes: { type: "integer" },
-        verified_at_ms: { type: "integer", description: "When one was last read back intact." },
-        downloaded_at_ms: {
-          type: "integer",
-          description: "When a client was last sent a whole backup that is not local.",
-        },
-        failures: { type: "integer", description: "How often making or reading back has failed." },
-        error: {
-          type: "string",
-          description: "The last failure; empty if a backup has succeeded since.",
-        },
-      }),
-    },
-    ...problemResponses,
-  },
+  response: answerOrProblem(
+    "The latest backups. Dates are in ms since the epoch; 0 means never.",
+    answerOf({
+      every_ms: {
+        type: "integer",
+        description: "Interval of scheduled backups; 0 if there never were any.",
+      },
+      succeeded_at_ms: { type: "integer", description: "When the last good one began." },
+      node_id: { type: "integer", description: "The node that has its file." },
+      file: { type: "string" },
+      revision: { type: "integer" },
+      bytes: { type: "integer" },
+      verified_at_ms: { type: "integer", description: "When one was last read back intact." },
+      downloaded_at_ms: {
+        type: "integer",
+        description: "When a client was last sent a whole backup that is not local.",
+      },
+      failures: { type: "integer", description: "How often making or reading back has failed." },
+      error: {
+        type: "string",
+        description: "The last failure; empty if a backup has succeeded since.",
+      },
+    }),
+  ),
 } as const;

@@ -2,7 +2,7 @@
 import { answerOf, optionalInteger, optionalString } from "./body.ts";
 import type { FromSchema } from "./from-schema.ts";
 import { gossipStateProperties } from "./gossip-state.ts";
-import { problemResponses } from "./problem.ts";
+import { answerOrProblem, problemResponses } from "./problem.ts";
 
 export const labelSchema = {
   type: "integer",
@@ -173,21 +173,18 @@ const sentences = { type: "array", items: { type: "string" } } as const;
 export const explainSchema = {
   tags: ["cluster"],
   summary: "The state of the cluster in plain sentences, from the leader if there is one.",
-  response: {
-    200: {
-      description: "Sentences that explain the state of the cluster.",
-      ...answerOf({
-        leader: { ...sentences, description: "Which node leads, or why none does." },
-        voters: { ...sentences, description: "Why each non-voter does not vote." },
-        departure: { ...sentences, description: "What would happen if this node left now." },
-        upgrade: {
-          ...sentences,
-          description: "The cluster's state level, and which nodes hold it back.",
-        },
-      }),
-    },
-    ...problemResponses,
-  },
+  response: answerOrProblem(
+    "Sentences that explain the state of the cluster.",
+    answerOf({
+      leader: { ...sentences, description: "Which node leads, or why none does." },
+      voters: { ...sentences, description: "Why each non-voter does not vote." },
+      departure: { ...sentences, description: "What would happen if this node left now." },
+      upgrade: {
+        ...sentences,
+        description: "The cluster's state level, and which nodes hold it back.",
+      },
+    }),
+  ),
 } as const;
 
 const raftSummary = {

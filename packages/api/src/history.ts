@@ -2,7 +2,7 @@
 import { answerOf, bodyOf } from "./body.ts";
 import type { FromSchema } from "./from-schema.ts";
 import { timeoutMsSchema, writeQuery } from "./kv.ts";
-import { problemResponses } from "./problem.ts";
+import { answerOrProblem, problemResponses } from "./problem.ts";
 
 const policy = {
   revisions_max: {
@@ -60,14 +60,11 @@ export const compactHistorySchema = {
   body: bodyOf(["revision"], {
     revision: { type: "integer", minimum: 1, description: "The oldest revision to keep." },
   }),
-  response: {
-    200: {
-      description: "The compaction is in force.",
-      ...answerOf({
-        revision: { type: "integer", description: "Latest revision." },
-        oldest_revision: { type: "integer", description: "Oldest revision that can be read." },
-      }),
-    },
-    ...problemResponses,
-  },
+  response: answerOrProblem(
+    "The compaction is in force.",
+    answerOf({
+      revision: { type: "integer", description: "Latest revision." },
+      oldest_revision: { type: "integer", description: "Oldest revision that can be read." },
+    }),
+  ),
 } as const;

@@ -8,7 +8,7 @@ import {
   timeoutMsSchema,
   writeQueryProperties,
 } from "./kv.ts";
-import { problemResponses } from "./problem.ts";
+import { answerOrProblem, problemResponses } from "./problem.ts";
 
 const key = {
   type: "string",
@@ -144,14 +144,11 @@ export const deleteKeySchema = {
   params,
   headers: conditions,
   querystring: bodyOf([], { key, ...writeQueryProperties }),
-  response: {
-    200: {
-      description: "The delete is committed and applied.",
-      ...answerOf({
-        ...written.properties,
-        deleted: { type: "integer", description: "1, or 0 if the key did not exist." },
-      }),
-    },
-    ...problemResponses,
-  },
+  response: answerOrProblem(
+    "The delete is committed and applied.",
+    answerOf({
+      ...written.properties,
+      deleted: { type: "integer", description: "1, or 0 if the key did not exist." },
+    }),
+  ),
 } as const;

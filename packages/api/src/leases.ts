@@ -1,7 +1,7 @@
 /** Schemas of the routes for leases. */
 import { answerOf, bodyOf, encoding } from "./body.ts";
 import { LIST_LIMIT_DEFAULT, LIST_LIMIT_MAX, timeoutMsSchema } from "./kv.ts";
-import { problemResponses } from "./problem.ts";
+import { answerOrProblem, problemResponses } from "./problem.ts";
 
 const id = {
   type: "string",
@@ -63,32 +63,29 @@ export const showLeaseSchema = {
     limit: { ...limit, description: `Maximum number of keys. ${limit.description}` },
     timeout_ms: timeoutMsSchema,
   }),
-  response: {
-    200: {
-      description: "The lease and one page of its keys.",
-      ...answerOf({
-        id,
-        ttl_ms: ttlMs,
-        remaining_ms: {
-          type: "integer",
-          description: "How long the lease still lives unless it is renewed, in milliseconds.",
-        },
-        key_count: { type: "integer", description: "Number of all keys." },
-        keys: {
-          type: "array",
-          items: { type: "string" },
-          description: "Those that the caller may read, or write and delete; in byte order.",
-        },
-        key_encoding: {
-          ...encoding,
-          description: "Encoding of `keys`: base64 only if one of them is not valid UTF-8.",
-        },
-        more: { type: "boolean", description: "Whether there are more keys after this page." },
-        revision,
-      }),
-    },
-    ...problemResponses,
-  },
+  response: answerOrProblem(
+    "The lease and one page of its keys.",
+    answerOf({
+      id,
+      ttl_ms: ttlMs,
+      remaining_ms: {
+        type: "integer",
+        description: "How long the lease still lives unless it is renewed, in milliseconds.",
+      },
+      key_count: { type: "integer", description: "Number of all keys." },
+      keys: {
+        type: "array",
+        items: { type: "string" },
+        description: "Those that the caller may read, or write and delete; in byte order.",
+      },
+      key_encoding: {
+        ...encoding,
+        description: "Encoding of `keys`: base64 only if one of them is not valid UTF-8.",
+      },
+      more: { type: "boolean", description: "Whether there are more keys after this page." },
+      revision,
+    }),
+  ),
 } as const;
 
 export const listLeasesSchema = {
@@ -99,20 +96,17 @@ export const listLeasesSchema = {
     limit: { ...limit, description: `Maximum number of leases. ${limit.description}` },
     timeout_ms: timeoutMsSchema,
   }),
-  response: {
-    200: {
-      description: "One page of the list.",
-      ...answerOf({
-        leases: {
-          type: "array",
-          items: answerOf({ id, ttl_ms: ttlMs, key_count: { type: "integer" } }),
-        },
-        more: { type: "boolean", description: "Whether there are more leases after this page." },
-        revision,
-      }),
-    },
-    ...problemResponses,
-  },
+  response: answerOrProblem(
+    "One page of the list.",
+    answerOf({
+      leases: {
+        type: "array",
+        items: answerOf({ id, ttl_ms: ttlMs, key_count: { type: "integer" } }),
+      },
+      more: { type: "boolean", description: "Whether there are more leases after this page." },
+      revision,
+    }),
+  ),
 } as const;
 
 export const revokeLeaseSchema = {
@@ -121,16 +115,13 @@ export const revokeLeaseSchema = {
   description: "Takes the right to delete each of the keys, or `leases:manage`.",
   params,
   querystring: timeout,
-  response: {
-    200: {
-      description: "The lease has ended.",
-      ...answerOf({
-        deleted: { type: "integer", description: "Number of keys deleted." },
-        revision,
-      }),
-    },
-    ...problemResponses,
-  },
+  response: answerOrProblem(
+    "The lease has ended.",
+    answerOf({
+      deleted: { type: "integer", description: "Number of keys deleted." },
+      revision,
+    }),
+  ),
 } as const;
 
 export const listLocksSchema = {
@@ -142,22 +133,19 @@ export const listLocksSchema = {
     limit: { ...limit, description: `Maximum number of locks. ${limit.description}` },
     timeout_ms: timeoutMsSchema,
   }),
-  response: {
-    200: {
-      description: "One page of the list.",
-      ...answerOf({
-        locks: {
-          type: "array",
-          items: answerOf({
-            name: { type: "string" },
-            name_encoding: encoding,
-            lease: { ...id, description: "That of the holder." },
-            waiters: { type: "integer" },
-          }),
-        },
-        next: { type: ["string", "null"], description: "Null on the last page." },
-      }),
-    },
-    ...problemResponses,
-  },
+  response: answerOrProblem(
+    "One page of the list.",
+    answerOf({
+      locks: {
+        type: "array",
+        items: answerOf({
+          name: { type: "string" },
+          name_encoding: encoding,
+          lease: { ...id, description: "That of the holder." },
+          waiters: { type: "integer" },
+        }),
+      },
+      next: { type: ["string", "null"], description: "Null on the last page." },
+    }),
+  ),
 } as const;

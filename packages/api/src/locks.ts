@@ -2,7 +2,7 @@
 import { answerOf, bodyOf, encoding } from "./body.ts";
 import type { FromSchema } from "./from-schema.ts";
 import { timeoutMsSchema } from "./kv.ts";
-import { problemResponses } from "./problem.ts";
+import { answerOrProblem, problemResponses } from "./problem.ts";
 
 export type LockKind = "locks" | "elections";
 
@@ -96,27 +96,24 @@ export function showLockSchema(kind: LockKind) {
       },
       timeout_ms: timeoutMsSchema,
     }),
-    response: {
-      200: {
-        description: "The holder, and how many wait behind it.",
-        ...answerOf({
-          holder: {
-            ...answerOf({
-              key: claimSchema.properties.key,
-              lease,
-              token,
-              value,
-              encoding: { ...encoding, description: "base64 only if `value` is not valid UTF-8." },
-            }),
-            type: ["object", "null"],
-            description: "The holder, or null if there is none.",
-          },
-          waiters: { type: "integer" },
-          revision,
-        }),
-      },
-      ...problemResponses,
-    },
+    response: answerOrProblem(
+      "The holder, and how many wait behind it.",
+      answerOf({
+        holder: {
+          ...answerOf({
+            key: claimSchema.properties.key,
+            lease,
+            token,
+            value,
+            encoding: { ...encoding, description: "base64 only if `value` is not valid UTF-8." },
+          }),
+          type: ["object", "null"],
+          description: "The holder, or null if there is none.",
+        },
+        waiters: { type: "integer" },
+        revision,
+      }),
+    ),
   } as const;
 }
 
@@ -132,10 +129,7 @@ export function releaseSchema(kind: LockKind) {
       token: tokenText,
       timeout_ms: timeoutMsSchema,
     }),
-    response: {
-      200: { description: "The lease has given up its place.", ...answerOf({ revision }) },
-      ...problemResponses,
-    },
+    response: answerOrProblem("The lease has given up its place.", answerOf({ revision })),
   } as const;
 }
 
@@ -146,8 +140,5 @@ export const proclaimSchema = {
   params,
   querystring: bodyOf(["token"], { token: tokenText, timeout_ms: timeoutMsSchema }),
   body: bodyOf(["value"], { value }),
-  response: {
-    200: { description: "Observers see the new value.", ...answerOf({ revision }) },
-    ...problemResponses,
-  },
+  response: answerOrProblem("Observers see the new value.", answerOf({ revision })),
 } as const;

@@ -42,3 +42,11 @@ export const problemResponses = {
   "4xx": { description: "Bad input", content: { [PROBLEM_TYPE]: { schema: problem } } },
   "5xx": { description: "Failure", content: { [PROBLEM_TYPE]: { schema: problem } } },
 } as const;
+
+/** The responses of a route that answers with status 200, or with a problem. */
+export function answerOrProblem<const Description extends string, const Answer extends object>(
+  description: Description,
+  answer: Answer,
+): { readonly 200: { readonly description: Description } & Answer } & typeof problemResponses {
+  return { 200: { description, ...answer }, ...problemResponses };
+}

@@ -1,6 +1,6 @@
 /** Schemas of the routes through which agents take part in the registry. */
 import { answerOf, bodyOf, optionalInteger } from "./body.ts";
-import { problemResponses } from "./problem.ts";
+import { answerOrProblem, problemResponses } from "./problem.ts";
 
 const tags = ["agents"] as const;
 const text = (description: string) => ({ type: "string", description }) as const;
@@ -23,17 +23,14 @@ export const registryFeedSchema = {
     rights_version: text("A higher version of the rights ends the wait too."),
     wait: text("How long to wait for something new, such as 5s."),
   }),
-  response: {
-    200: {
-      description: "A page in base64, as docs/wire/kv.md describes it.",
-      ...answerOf({
-        cluster: { type: "string" },
-        page: { type: "string" },
-        rights_version: integer,
-      }),
-    },
-    ...problemResponses,
-  },
+  response: answerOrProblem(
+    "A page in base64, as docs/wire/kv.md describes it.",
+    answerOf({
+      cluster: { type: "string" },
+      page: { type: "string" },
+      rights_version: integer,
+    }),
+  ),
 } as const;
 
 export const registryIndexSchema = {
@@ -60,17 +57,14 @@ export const registryGrantsSchema = {
   tags,
   summary: "Which services the caller may register and discover.",
   querystring: bodyOf([], { role: text("Ask about this role instead. Takes `registry:node`.") }),
-  response: {
-    200: {
-      description: "The grants.",
-      ...answerOf({
-        user: { type: "string" },
-        register: ranges,
-        discover: ranges,
-        expires_in_ms: optionalInteger,
-        rights_version: integer,
-      }),
-    },
-    ...problemResponses,
-  },
+  response: answerOrProblem(
+    "The grants.",
+    answerOf({
+      user: { type: "string" },
+      register: ranges,
+      discover: ranges,
+      expires_in_ms: optionalInteger,
+      rights_version: integer,
+    }),
+  ),
 } as const;

@@ -1,6 +1,6 @@
 /** The schema of what all members say about themselves. */
 import { answerOf, bodyOf } from "./body.ts";
-import { problemResponses } from "./problem.ts";
+import { answerOrProblem } from "./problem.ts";
 
 const integer = (description: string) => ({ type: "integer", description }) as const;
 const sum = integer("The sum of their times, in microseconds.");
@@ -37,25 +37,21 @@ export const reportsSchema = {
   summary:
     "What each member says about itself. The node that answers asks them all, also without a leader.",
   querystring: bodyOf([], {}),
-  response: {
-    200: {
-      description:
-        "At most half a second old. Counters and events begin when a member's process starts.",
-      ...answerOf({
-        members: {
-          type: "array",
-          items: answerOf({
-            id: { type: "integer" },
-            answers: { type: "boolean", description: "Whether it has answered within a second." },
-            report: {
-              ...report,
-              type: ["object", "null"],
-              description: "Null also for a member of 0.2.0.",
-            },
-          }),
-        },
-      }),
-    },
-    ...problemResponses,
-  },
+  response: answerOrProblem(
+    "At most half a second old. Counters and events begin when a member's process starts.",
+    answerOf({
+      members: {
+        type: "array",
+        items: answerOf({
+          id: { type: "integer" },
+          answers: { type: "boolean", description: "Whether it has answered within a second." },
+          report: {
+            ...report,
+            type: ["object", "null"],
+            description: "Null also for a member of 0.2.0.",
+          },
+        }),
+      },
+    }),
+  ),
 } as const;

@@ -3,7 +3,7 @@
  * service, so all else is under `/api/registry/`.
  */
 import { answerOf, bodyOf } from "./body.ts";
-import { problemResponses } from "./problem.ts";
+import { answerOrProblem, problemResponses } from "./problem.ts";
 import {
   cutOff,
   eventAnswer,
@@ -268,16 +268,13 @@ export const prometheusTargetsSchema = {
   description:
     "The labels begin with `__meta_caucus_`: service, id, node, status, tags (as `,a,b,`), meta_KEY and node_meta_KEY.",
   querystring: bodyOf([], { service, tag, available }),
-  response: {
-    200: {
-      description: "One group for each instance.",
-      ...listOf(
-        answerOf({
-          targets: listOf(string),
-          labels: { type: "object", additionalProperties: string },
-        }),
-      ),
-    },
-    ...problemResponses,
-  },
+  response: answerOrProblem(
+    "One group for each instance.",
+    listOf(
+      answerOf({
+        targets: listOf(string),
+        labels: { type: "object", additionalProperties: string },
+      }),
+    ),
+  ),
 } as const;

@@ -1,7 +1,7 @@
 /** Schemas of the routes that open and close sessions, which make retried writes count once. */
 import { answerOf, bodyOf } from "./body.ts";
 import { timeoutMsSchema } from "./kv.ts";
-import { problemResponses } from "./problem.ts";
+import { answerOrProblem } from "./problem.ts";
 
 const querystring = bodyOf([], { timeout_ms: timeoutMsSchema });
 
@@ -9,23 +9,20 @@ export const openSessionSchema = {
   tags: ["keys"],
   summary: "Open a session, within which a retried write is executed only once.",
   querystring,
-  response: {
-    200: {
-      description: "The session is open.",
-      ...answerOf({
-        session: { type: "integer", description: "For `?session=` of the writes." },
-        ttl_ms: {
-          type: "integer",
-          description: "The session ends after this time without a write.",
-        },
-        window: {
-          type: "integer",
-          description: "How far `sequence` may be ahead of `lowest_unanswered`, plus one.",
-        },
-      }),
-    },
-    ...problemResponses,
-  },
+  response: answerOrProblem(
+    "The session is open.",
+    answerOf({
+      session: { type: "integer", description: "For `?session=` of the writes." },
+      ttl_ms: {
+        type: "integer",
+        description: "The session ends after this time without a write.",
+      },
+      window: {
+        type: "integer",
+        description: "How far `sequence` may be ahead of `lowest_unanswered`, plus one.",
+      },
+    }),
+  ),
 } as const;
 
 export const closeSessionSchema = {
@@ -37,13 +34,10 @@ export const closeSessionSchema = {
     properties: { session: { type: "string", examples: ["1"] } },
   },
   querystring,
-  response: {
-    200: {
-      description: "The session is closed.",
-      ...answerOf({
-        closed: { type: "boolean", description: "False if there was no such session." },
-      }),
-    },
-    ...problemResponses,
-  },
+  response: answerOrProblem(
+    "The session is closed.",
+    answerOf({
+      closed: { type: "boolean", description: "False if there was no such session." },
+    }),
+  ),
 } as const;

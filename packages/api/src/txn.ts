@@ -2,7 +2,7 @@
 import { answerOf, bodyOf, encoding } from "./body.ts";
 import type { FromSchema } from "./from-schema.ts";
 import { writeQuery } from "./kv.ts";
-import { problemResponses } from "./problem.ts";
+import { answerOrProblem } from "./problem.ts";
 
 /** Either `key`, or `prefix`, or `from` with or without `to`. */
 const keys = {
@@ -116,25 +116,22 @@ export const txnSchema = {
       },
     ],
   },
-  response: {
-    200: {
-      description: "The transaction was executed.",
-      ...answerOf({
-        succeeded: { type: "boolean", description: "Whether the conditions held." },
-        revision: {
-          type: "integer",
-          description: "The revision that it made or, if it changed nothing, the latest one.",
-        },
-        complete: {
-          type: "boolean",
-          description:
-            "False if this answers a retry within a session, which no longer has the records.",
-        },
-        results: { type: "array", items: result, description: "One for each operation that ran." },
-      }),
-    },
-    ...problemResponses,
-  },
+  response: answerOrProblem(
+    "The transaction was executed.",
+    answerOf({
+      succeeded: { type: "boolean", description: "Whether the conditions held." },
+      revision: {
+        type: "integer",
+        description: "The revision that it made or, if it changed nothing, the latest one.",
+      },
+      complete: {
+        type: "boolean",
+        description:
+          "False if this answers a retry within a session, which no longer has the records.",
+      },
+      results: { type: "array", items: result, description: "One for each operation that ran." },
+    }),
+  ),
 } as const;
 
 export type TxnBody = FromSchema<typeof txnSchema.body>;
