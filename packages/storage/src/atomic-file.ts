@@ -1,12 +1,15 @@
-import { mkdir, open, rename, stat } from "node:fs/promises";
+import { mkdir, open, rename, stat, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 
 /** Replaces a file atomically: after a crash, it has either the old content or the new. */
-export async function replaceFile(path: string, content: string | Uint8Array): Promise<void> {
+export async function replaceFile(
+  path: string,
+  content: Iterable<string> | Uint8Array,
+): Promise<void> {
   const temporary = `${path}.new`;
   const file = await open(temporary, "w", 0o600);
   try {
-    await file.writeFile(content);
+    await writeFile(file, content);
     await file.sync();
   } finally {
     await file.close();
@@ -20,17 +23,7 @@ export async function replaceFile(path: string, content: string | Uint8Array): P
  * existing file stays unchanged. Not safe if several processes write to the same path.
  */
 export async function keepFile(path: string, chunks: Iterable<string>): Promise<void> {
-  if (await isThere(path)) return;
-  const temporary = `${path}.new`;
-  const file = await open(temporary, "w", 0o600);
-  try {
-    for (const chunk of chunks) await file.appendFile(chunk);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-  await rename(temporary, path);
-  await syncDirectory(dirname(path));
+  if (!(await isThere(path))) await replaceFile(path, chunks);
 }
 
 function isThere(path: string): Promise<boolean> {

@@ -7,6 +7,7 @@ import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-sche
 import { defineChange } from "../client/fence.ts";
 import { print } from "../client/output.ts";
 import { tableText } from "../client/table-text.ts";
+import { UNITS_MS } from "../locks/lease-arguments.ts";
 import { dateText, namesIn, namesText } from "./auth-text.ts";
 
 interface CreateFlags extends ClientFlags {
@@ -55,13 +56,6 @@ const CREATE = defineChange<CreateFlags>({
     return "ok";
   },
 });
-
-const UNITS_MS: Readonly<Record<string, number>> = {
-  s: 1_000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-};
 
 function ttlOf(text: string | undefined): number | "never" | undefined {
   if (text === undefined || text === "never") return text;

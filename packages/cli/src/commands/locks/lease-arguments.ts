@@ -2,7 +2,7 @@
 import { CaucusError } from "@caucus/base";
 import { ExitError } from "../../framework/command/exit-codes.ts";
 
-const UNITS_MS: Readonly<Record<string, number>> = {
+export const UNITS_MS: Readonly<Record<string, number>> = {
   ms: 1,
   s: 1_000,
   m: 60_000,
