@@ -1,4 +1,4 @@
-/** What a unary call costs a server that does nothing else: with grpc-js, and on bare streams. */
+/** What a unary call costs a server that does nothing else: with grpc-js, `node:http2` and our own frames. */
 import { fileURLToPath } from "node:url";
 import { freePorts } from "@caucus/base/testing";
 import { startProgram } from "@caucus/cli/testing";
@@ -10,10 +10,11 @@ const SERVER = fileURLToPath(new URL("./grpc-layers-process.js", import.meta.url
 const ROUNDS = 7;
 
 export async function benchGrpcLayers(): Promise<void> {
-  const ports = await freePorts(2);
+  const ports = await freePorts(3);
   await using library = startProgram(process.execPath, [SERVER, "grpc-js", `${ports[0]}`]);
   await using bare = startProgram(process.execPath, [SERVER, "node:http2", `${ports[1]}`]);
-  const servers = [library, bare].map((server) => ({ server, micros: [] as number[] }));
+  await using own = startProgram(process.execPath, [SERVER, "caucus", `${ports[2]}`]);
+  const servers = [library, bare, own].map((server) => ({ server, micros: [] as number[] }));
   const request = Buffer.alloc(100);
   for (let round = 0; round < ROUNDS; round++) {
     for (const [place, { micros, server }] of servers.entries()) {

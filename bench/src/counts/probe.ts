@@ -5,16 +5,17 @@
  */
 import { readlinkSync } from "node:fs";
 import { connect } from "node:http2";
-import { createServer } from "node:net";
+import { createServer, Socket } from "node:net";
 import { basename, join } from "node:path";
 import { Duplex } from "node:stream";
 import { GCProfiler, getHeapStatistics } from "node:v8";
 import { isMainThread, Worker } from "node:worker_threads";
+import { MessageCounter } from "./message-counter.ts";
 
 /** Totals of one thread. */
 export interface Probed {
   allocatedBytes: number;
-  /** Writes to streams of HTTP/2. gRPC makes one for each message. */
+  /** Messages of gRPC. */
   frames: number;
   frameBytes: number;
   handOvers: number;
@@ -37,7 +38,8 @@ let lastSequence = (): number => 0;
 let collections = new GCProfiler();
 let freedBytes = 0;
 
-function countFrames(): void {
+/** Builds up to 0.3.0 write each message to a stream of `node:http2`. */
+function countStreamWrites(): void {
   // The class of the streams is not exported, so a session that leads nowhere makes one.
   const createConnection = (): Duplex => new Duplex({ read() {}, write() {} });
   const session = connect("http://127.0.0.1", { createConnection });
@@ -48,6 +50,18 @@ function countFrames(): void {
   streams.write = function (this: Duplex, ...args: [Uint8Array]): boolean {
     totals.frames++;
     totals.frameBytes += args[0].length;
+    return write.apply(this, args as never);
+  };
+}
+
+/** Later builds write their own frames to sockets. The probe reads a copy, as the peer would. */
+function countSocketWrites(): void {
+  const counters = new WeakMap<Socket, MessageCounter | undefined>();
+  const { write } = Socket.prototype;
+  Socket.prototype.write = function (this: Socket, ...args: [Uint8Array | string]): boolean {
+    const [bytes] = args;
+    if (!counters.has(this)) counters.set(this, MessageCounter.for(bytes, totals));
+    counters.get(this)?.add(bytes as Uint8Array);
     return write.apply(this, args as never);
   };
 }
@@ -91,7 +105,8 @@ function allocatedBytes(): number {
 
 collections.start();
 if (isMainThread) {
-  countFrames();
+  countStreamWrites();
+  countSocketWrites();
   countHandOvers();
   countRecords();
 }
