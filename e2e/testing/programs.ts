@@ -1,9 +1,9 @@
 /** What the tests need to hand files of this repository to other programs. */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { isAbsolute, join, resolve } from "node:path";
 import { type CaucusProcess, installed, startProgram } from "@caucus/cli/testing";
 
 export const REPOSITORY: string = resolve(import.meta.dirname, "../../..");
@@ -13,9 +13,11 @@ export function textOf(path: string): string {
   return readFileSync(join(REPOSITORY, path), "utf8");
 }
 
-/** The options of a test that is skipped unless these programs are installed. */
+/** The options of a test that is skipped unless these programs, or absolute paths, are installed. */
 export function needs(...programs: readonly string[]): { readonly skip: string | false } {
-  const missing = programs.filter((name) => installed(name) === undefined);
+  const missing = programs.filter((name) =>
+    isAbsolute(name) ? !existsSync(name) : installed(name) === undefined,
+  );
   return { skip: missing.length > 0 && `needs ${missing.join(", ")}` };
 }
 
