@@ -8,8 +8,9 @@ export interface RpcConfig {
   readonly receiptTimeoutMs: number;
   /** How often an open stream gets a new receipt, in ms. This exposes older copies of a disk. */
   readonly receiptEveryMs: number;
-  /** A ping is sent after this much silence, in ms. If it is not answered, the connection ends. */
+  /** A ping is sent once nothing has come, or nothing has gone, for this long, in ms. */
   readonly keepAliveMs: number;
+  /** A connection ends if no byte at all arrives for this long after a ping, in ms. */
   readonly keepAliveTimeoutMs: number;
   /** Delay before the second attempt to reach a peer, in ms. Doubles up to `reconnectMaxMs`. */
   readonly reconnectMinMs: number;

@@ -6,7 +6,7 @@ import { setImmediate as endOfTurn } from "node:timers/promises";
 import type { Allowance } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { numbered, RecordingHandler } from "@caucus/raft/testing";
-import { OWN_CALLS, SHARED_CALLS } from "../src/limits/connection-pacer.ts";
+import { CALLS_AT_ONCE, OWN_CALLS, SHARED_CALLS } from "../src/limits/connection-pacer.ts";
 import { MemoryLogger } from "./memory-logger.ts";
 import { connect, startNode, type TestNode, type TestNodeOptions } from "./test-node.ts";
 
@@ -65,7 +65,8 @@ test("T23: a flood of calls waits for its turn, while members go on and new ones
   }
   await eventually("all of both arrives", () => handler.messages.length === 1_000);
   const seconds = (performance.now() - began) / 1_000;
-  const mostOf = ({ burst, perSecond }: Allowance): number => burst + seconds * perSecond + 1;
+  const mostOf = ({ burst, perSecond }: Allowance): number =>
+    burst + seconds * perSecond + CALLS_AT_ONCE;
   const most = CONNECTIONS * mostOf(OWN_CALLS) + mostOf(SHARED_CALLS);
   assert.ok(answers <= most, `${answers} answers in ${seconds} s, expected at most ${most}`);
   assert.equal(logger.count(/slowing down a gRPC connection/), 1);

@@ -34,8 +34,6 @@ interface ForwardAttempt {
   readonly call: ClientCall<ForwardedWritesMessage, ForwardedRepliesMessage>;
   readonly liftLimit: () => void;
   standing: boolean;
-  /** Bytes handed to gRPC that the socket has not taken yet. */
-  leavingBytes: number;
 }
 
 export class ForwardLink {
@@ -151,7 +149,7 @@ export class ForwardLink {
       },
       ended: lost,
     });
-    const attempt: ForwardAttempt = { client, call, liftLimit, standing: false, leavingBytes: 0 };
+    const attempt: ForwardAttempt = { client, call, liftLimit, standing: false };
     this.#attempt = attempt;
   }
 
@@ -163,18 +161,15 @@ export class ForwardLink {
     const attempt = this.#attempt;
     if (attempt === undefined || !attempt.standing) return;
     const { unsentBytesMax } = this.#context.config;
-    while (this.#unsent.length > 0 && attempt.leavingBytes < unsentBytesMax) {
-      const { bytes, writes } = this.#takeFrame();
-      if (writes.length === 0) continue;
-      attempt.leavingBytes += bytes;
-      attempt.call.write({ writes }, () => {
-        attempt.leavingBytes -= bytes;
-        if (this.#attempt === attempt) this.#flush();
-      });
+    const { call } = attempt;
+    while (this.#unsent.length > 0 && call.unsentBytes < unsentBytesMax) {
+      const writes = this.#takeFrame();
+      if (writes.length > 0) call.write({ writes }, () => this.#flush());
     }
+    call.flush();
   }
 
-  #takeFrame(): { readonly bytes: number; readonly writes: ForwardedWriteMessage[] } {
+  #takeFrame(): ForwardedWriteMessage[] {
     const nowMs = performance.now();
     const writes: ForwardedWriteMessage[] = [];
     let bytes = 0;
@@ -192,7 +187,7 @@ export class ForwardLink {
       bytes += data.length + (principal?.length ?? 0);
     }
     this.#unsent = this.#unsent.slice(taken);
-    return { bytes, writes };
+    return writes;
   }
 
   #answer(number: number, reply: ForwardedReply): void {

@@ -64,6 +64,7 @@ export class ForwardStream {
       this.#replies = [];
       this.#call.write({ replies });
       if (this.#isDraining && this.#unanswered === 0) this.#call.end();
+      this.#call.flush();
     });
   }
 }

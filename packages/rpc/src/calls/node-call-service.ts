@@ -22,8 +22,8 @@ import type { NodeCallHandler } from "./node-calls.ts";
 
 export interface NodeCallServing {
   readonly routes: readonly Route[];
-  /** Ends each forward stream once all its writes are answered. Resolves when no call is open. */
-  drain(): Promise<void>;
+  /** Ends each forward stream once all its writes are answered. */
+  drain(): void;
 }
 
 /** `refused` is called for invalid requests, which no real member sends. */
@@ -32,59 +32,29 @@ export function serveNodeCalls(
   guard: CallGuard,
   refused: (why: string) => void,
 ): NodeCallServing {
-  const open = new OpenCalls();
   const streams = new Set<ForwardStream>();
   const forward = route(nodeCallService.Forward, (call) => {
     const stream = new ForwardStream(call, handler, guard.proofOf(call));
     streams.add(stream);
-    open.begin();
-    stream.serve(() => {
-      streams.delete(stream);
-      open.end();
-    });
+    stream.serve(() => streams.delete(stream));
   });
   return {
-    routes: [...unaryRoutes(handler, guard, open, refused), forward],
+    routes: [...unaryRoutes(handler, guard, refused), forward],
     drain: () => {
       for (const stream of streams) stream.drain();
-      return open.ended();
     },
   };
-}
-
-/** Counts open calls, because Node 24 closes sessions without waiting for them. */
-class OpenCalls {
-  #count = 0;
-  #waiting: (() => void)[] = [];
-
-  begin(): void {
-    this.#count++;
-  }
-
-  end(): void {
-    this.#count--;
-    if (this.#count > 0) return;
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const resolve of waiting) resolve();
-  }
-
-  ended(): Promise<void> {
-    if (this.#count === 0) return Promise.resolve();
-    return new Promise((resolve) => this.#waiting.push(resolve));
-  }
 }
 
 function unaryRoutes(
   handler: NodeCallHandler,
   guard: CallGuard,
-  open: OpenCalls,
   refused: (why: string) => void,
 ): readonly Route[] {
   const unary = <Request, Reply>(
     method: MethodDefinition<Request, Reply>,
     answer: (request: Request, call: object) => Promise<Reply>,
-  ): Route => route(method, answerUnary(answer, open, refused));
+  ): Route => route(method, answerUnary(answer, refused));
   /** Returns `key` if the caller may speak in the name of that member. */
   const own = (call: object, what: string, key: string): string => {
     const refusal = guard.refusal(call, what, key);
@@ -125,11 +95,9 @@ function unaryRoutes(
 
 function answerUnary<Request, Reply>(
   method: (request: Request, call: object) => Promise<Reply>,
-  open: OpenCalls,
   refused: (why: string) => void,
 ): (call: ServerCall<Request, Reply>) => void {
   const answer = async (call: ServerCall<Request, Reply>, request: Request): Promise<void> => {
-    open.begin();
     try {
       call.write(await method(request, call));
       call.end();
@@ -138,7 +106,6 @@ function answerUnary<Request, Reply>(
       if (error.code === "invalid_argument") refused(`an invalid request: ${error.message}`);
       call.end(error);
     }
-    open.end();
   };
   return (call) => {
     let requests = 0;

@@ -1,13 +1,8 @@
-import {
-  type ClientHttp2Session,
-  type ClientHttp2Stream,
-  constants,
-  type IncomingHttpHeaders,
-} from "node:http2";
 import { CaucusError } from "@caucus/base";
+import type { CallStream, GrpcConnection } from "@caucus/grpc/internal";
 import type { MethodDefinition } from "../messages/method-definition.ts";
-import { framed, isTooLarge, MessageReader, tooLarge } from "./framing.ts";
-import { connectionBroke, errorInTrailers, GRPC_TYPE, notANode } from "./grpc-status.ts";
+import { connectionBroke, errorInTrailers, notANode } from "./grpc-status.ts";
+import { decodeMessage, tooLarge } from "./wire-rules.ts";
 
 /** None of these is called within a method of the call. */
 export interface ReplyListener<Reply> {
@@ -29,40 +24,55 @@ export interface ClientCallParts<Request, Reply> {
 
 /** A call to another node. It may be written to while its connection is being made. */
 export class ClientCall<Request, Reply> {
+  readonly path: string;
   readonly #parts: ClientCallParts<Request, Reply>;
-  #stream: ClientHttp2Stream | undefined;
-  #reader: MessageReader<Reply> | undefined;
+  #connection: GrpcConnection | undefined;
+  #stream: CallStream | undefined;
   /** What was written before there was a stream: a first message, and perhaps the end. */
-  #early: ((stream: ClientHttp2Stream) => void)[] = [];
+  #early: (() => void)[] = [];
   #isOver: boolean = false;
   #isCancelled: boolean = false;
 
   constructor(parts: ClientCallParts<Request, Reply>) {
+    this.path = parts.method.path;
     this.#parts = parts;
+  }
+
+  /** The bytes of messages that the socket has not taken yet. Infinite while none can be sent. */
+  get unsentBytes(): number {
+    return this.#stream?.unsentBytes ?? Number.POSITIVE_INFINITY;
   }
 
   /** `taken` is called once the socket has the message, unless the call fails first. */
   write(request: Request, taken?: () => void): void {
-    this.writeFramed(framed(this.#parts.method.requestSerialize(request)), taken);
+    this.writeEncoded([this.#parts.method.requestSerialize(request)], taken);
   }
 
-  /** The same for a message that is encoded already. */
-  writeFramed(message: Buffer, taken?: () => void): void {
+  /** The same for the pieces of an encoded message. They are not copied, so they must not change. */
+  writeEncoded(pieces: readonly Uint8Array[], taken?: () => void): void {
     if (this.#isOver) return;
     const { address, messageBytesMax } = this.#parts;
-    if (isTooLarge(message, messageBytesMax)) this.fail(at(address, tooLarge(messageBytesMax)));
-    else if (this.#stream === undefined) this.#early.push(() => this.writeFramed(message, taken));
+    if (pieces.reduce((bytes, { length }) => bytes + length, 0) > messageBytesMax) {
+      this.fail(at(address, tooLarge(messageBytesMax)));
+    } else if (this.#stream === undefined) this.#early.push(() => this.writeEncoded(pieces, taken));
     else {
-      this.#stream.write(message, (error) => {
-        if (!error && !this.#isOver) taken?.();
+      this.#stream.send(pieces, {
+        taken: (isSent) => {
+          if (isSent && !this.#isOver) taken?.();
+        },
       });
     }
   }
 
+  /** Call after a batch, which then does not wait for another turn of the event loop. */
+  flush(): void {
+    this.#connection?.flush();
+  }
+
   /** Says that no further message follows. */
   end(): void {
-    if (this.#stream === undefined) this.#early.push((stream) => stream.end());
-    else this.#stream.end();
+    if (this.#stream === undefined) this.#early.push(() => this.end());
+    else this.#stream.finish();
   }
 
   cancel(): void {
@@ -78,30 +88,34 @@ export class ClientCall<Request, Reply> {
   }
 
   /** For the connection, once it stands. */
-  begin(session: ClientHttp2Session): void {
+  begin(connection: GrpcConnection, stream: CallStream): void {
     const { address, listener, messageBytesMax, method } = this.#parts;
-    const headers = { ":method": "POST", ":path": method.path, "content-type": GRPC_TYPE };
-    const stream = session.request({ ...headers, te: "trailers" });
+    this.#connection = connection;
     this.#stream = stream;
-    let trailers: IncomingHttpHeaders | undefined;
-    stream.on("response", (head) => {
-      if (head["grpc-status"] !== undefined) this.#finish(errorInTrailers(head, address));
-      else if (head[":status"] !== 200) this.#finish(notANode(address));
-      else if (!this.#isOver) listener.opened?.();
+    stream.listen({
+      opened: (head) => {
+        if (head.get(":status") === "200") listener.opened?.();
+        else this.#finish(notANode(address));
+      },
+      reserve: (bytes) => {
+        if (bytes > messageBytesMax) this.#finish(at(address, tooLarge(messageBytesMax)));
+        return !this.#isOver;
+      },
+      message: (bytes, isCompressed) => {
+        const reply = decodeMessage(method.responseDeserialize, bytes, isCompressed);
+        if (reply instanceof CaucusError) this.#finish(notANode(address));
+        else listener.message(reply);
+      },
+      ended: (trailers) => {
+        // The stream needs no reset, and a node of 0.3.0 would count one against the connection.
+        this.#stream = undefined;
+        this.#finish(trailers ? errorInTrailers(trailers, address) : connectionBroke(address));
+      },
+      closed: () => {
+        if (!this.#isOver) this.#finish(connectionBroke(address, connection.failure));
+      },
     });
-    stream.on("trailers", (received) => {
-      trailers = received;
-    });
-    const ended = (): void =>
-      this.#finish(trailers ? errorInTrailers(trailers, address) : connectionBroke(address));
-    stream.on("end", ended).on("error", ended).on("close", ended);
-    this.#reader = new MessageReader(stream, messageBytesMax, {
-      decode: method.responseDeserialize,
-      take: (reply) => listener.message(reply),
-      fail: (error) =>
-        this.#finish(error.code === "overloaded" ? at(address, error) : notANode(address)),
-    });
-    for (const write of this.#early.splice(0)) write(stream);
+    for (const write of this.#early.splice(0)) write();
   }
 
   #finish(error: CaucusError | undefined): void {
@@ -118,10 +132,10 @@ export class ClientCall<Request, Reply> {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#early = [];
-    this.#reader?.stop();
-    // Not within a callback of the stream, where nghttp2 may be about to free it.
-    const stream = this.#stream;
-    if (stream !== undefined) setImmediate(() => stream.close(constants.NGHTTP2_CANCEL));
+    // A reset drops what is unsent, such as the last messages of a node that stops.
+    if (this.#stream?.unsentBytes) this.flush();
+    this.#stream?.reset();
+    this.#stream = undefined;
     this.#parts.released();
   }
 }

@@ -1,13 +1,14 @@
-import { type ClientHttp2Session, connect } from "node:http2";
 import type { Socket } from "node:net";
+import { TLSSocket } from "node:tls";
 import { CaucusError } from "@caucus/base";
+import { GrpcConnection, requestHead } from "@caucus/grpc/internal";
 import type { MethodDefinition } from "../messages/method-definition.ts";
 import { ClientCall, type ReplyListener } from "./client-call.ts";
 import { type Callee, type DialContext, type Dialling, dial } from "./dial.ts";
 import { connectionBroke, notANode } from "./grpc-status.ts";
-import { keepAlive, sessionOptions } from "./sessions.ts";
+import { connectionOptions } from "./wire-rules.ts";
 
-type OpenCall = Pick<ClientCall<unknown, unknown>, "begin" | "fail">;
+type OpenCall = Pick<ClientCall<unknown, unknown>, "begin" | "fail" | "path">;
 
 /** Exactly one of the two is given. */
 export type Answered<Reply> = (error: CaucusError | undefined, reply?: Reply) => void;
@@ -23,17 +24,18 @@ export class Connection {
   readonly #calls: Set<OpenCall> = new Set();
   readonly #dialling: Dialling;
   #socket: Socket | undefined;
-  #session: ClientHttp2Session | undefined;
+  #grpc: GrpcConnection | undefined;
   #hasConnected: boolean = false;
   #isMeasured: boolean = false;
   #failure: CaucusError | undefined;
 
-  constructor(callee: Callee, context: DialContext) {
+  /** `firstStreamId` is for tests of running out of ids. */
+  constructor(callee: Callee, context: DialContext, firstStreamId?: number) {
     this.#address = callee.address;
     this.#context = context;
     this.#dialling = dial(callee, context);
     this.#dialling.socket.then(
-      (socket) => this.#greet(socket),
+      (socket) => this.#greet(socket, firstStreamId),
       (thrown: unknown) => this.#end(CaucusError.from(thrown)),
     );
   }
@@ -45,9 +47,7 @@ export class Connection {
 
   /** Whether it can carry a new call now. */
   get isConnected(): boolean {
-    const session = this.#session;
-    const isUsable = session !== undefined && !session.closed && !session.destroyed;
-    return this.#hasConnected && this.#failure === undefined && isUsable;
+    return this.#hasConnected && this.#failure === undefined && this.#grpc?.isDraining === false;
   }
 
   /** Call on an answer that the callee gives at once. The first one measures the address (T34). */
@@ -118,32 +118,39 @@ export class Connection {
     this.#end(why ?? new CaucusError("unavailable", message));
   }
 
-  #greet(socket: Socket): void {
+  #greet(socket: Socket, firstStreamId: number | undefined): void {
     if (this.#failure !== undefined || socket.destroyed) {
       socket.destroy();
       this.#end(connectionBroke(this.#address));
       return;
     }
     const { config, reach } = this.#context;
-    const options = { ...sessionOptions(config), createConnection: () => socket };
-    const session = connect(originOf(this.#address), options);
     this.#socket = socket;
-    this.#session = session;
-    const broke = (error?: Error): void => this.#end(connectionBroke(this.#address, error));
-    session.on("error", broke).on("close", broke);
-    session.once("remoteSettings", () => {
-      if (this.#failure !== undefined) return;
-      this.#hasConnected = true;
-      keepAlive(session, config);
-      reach.connected(this.#address, this.#tookMs());
-      for (const call of this.#calls) this.#begin(call);
+    socket.on("error", (error) => this.#end(connectionBroke(this.#address, error)));
+    this.#grpc = new GrpcConnection(socket, {
+      ...connectionOptions(config),
+      firstStreamId,
+      greeted: () => {
+        if (this.#failure !== undefined) return;
+        this.#hasConnected = true;
+        reach.connected(this.#address, this.#tookMs());
+        for (const call of this.#calls) this.#begin(call);
+      },
+      closed: () => {
+        if (this.#failure !== undefined) return;
+        this.#end(connectionBroke(this.#address, this.#grpc?.failure));
+      },
     });
   }
 
   #begin(call: OpenCall): void {
+    const grpc = this.#grpc;
+    const usesTls = this.#socket instanceof TLSSocket;
+    const head = requestHead({ authority: authorityOf(this.#address), usesTls }, call.path);
+    const stream = grpc?.open(head);
     this.#socket?.ref();
-    if (this.isConnected) call.begin(this.#session as ClientHttp2Session);
-    else call.fail(connectionBroke(this.#address));
+    if (grpc !== undefined && stream !== undefined) call.begin(grpc, stream);
+    else call.fail(connectionBroke(this.#address, grpc?.failure));
   }
 
   #tookMs(): number {
@@ -155,17 +162,17 @@ export class Connection {
     this.#failure = why;
     this.#dialling.abort();
     for (const call of this.#calls) call.fail(why);
-    const [session, socket] = [this.#session, this.#socket];
-    if (session === undefined || socket === undefined) return;
-    // After the calls have been reset. A socket that stayed would hold up the rotation of a secret.
-    setImmediate(() => session.close());
+    const socket = this.#socket;
+    if (socket === undefined) return;
+    this.#grpc?.drain();
+    // A socket that stayed would hold up the rotation of a secret.
     const lingerMs = this.#hasConnected ? this.#context.config.handshakeTimeoutMs : 0;
     setTimeout(() => socket.destroy(), lingerMs).unref();
   }
 }
 
-/** Only proxies read it. A URL has no IPv6 zone, and no name that ends in a number, as `caucus.1` does. */
-function originOf(address: string): string {
-  const origin = `http://${address.replace(/%.*\]/, "]")}`;
-  return URL.canParse(origin) ? origin : "http://caucus.invalid";
+/** Only proxies read it, but a node of 0.3.0 resets a call in which it has an unusual character. */
+function authorityOf(address: string): string {
+  const authority = address.replace(/%.*\]/, "]");
+  return /^[\w.:[\]-]+$/.test(authority) ? authority : "caucus.invalid";
 }

@@ -1,15 +1,11 @@
-import {
-  type IncomingHttpHeaders,
-  performServerHandshake,
-  type ServerHttp2Session,
-} from "node:http2";
 import type { Duplex } from "node:stream";
 import { CaucusError } from "@caucus/base";
+import { GrpcConnection, type Pacer } from "@caucus/grpc/internal";
 import type { MethodDefinition } from "../messages/method-definition.ts";
 import type { RpcConfig } from "../rpc-config.ts";
-import { GRPC_TYPE } from "./grpc-status.ts";
-import { type Arrival, endStream, ServerCall } from "./server-call.ts";
-import { keepAlive, sessionOptions } from "./sessions.ts";
+import { trailersOfError } from "./grpc-status.ts";
+import { type Arrival, type MessageMemory, ServerCall } from "./server-call.ts";
+import { connectionOptions } from "./wire-rules.ts";
 
 export interface Route {
   readonly path: string;
@@ -26,12 +22,13 @@ export function route<Request, Reply>(
 /** Why a caller may not call `path`, if it may not. It is asked before any message is read. */
 export type Gate = (arrival: Arrival, path: string) => CaucusError | undefined;
 
-/** gRPC on the connections that it is given, on bare sessions of `node:http2`. */
+/** Passes the calls on the connections that it is given to their routes. */
 export class GrpcServer {
   readonly #config: RpcConfig;
   readonly #routes: ReadonlyMap<string, Route>;
   readonly #gate: Gate;
-  readonly #sessions: Set<ServerHttp2Session> = new Set();
+  readonly #connections: Set<GrpcConnection> = new Set();
+  #drained: (() => void) | undefined;
 
   constructor(config: RpcConfig, routes: readonly Route[], gate: Gate) {
     this.#config = config;
@@ -39,51 +36,40 @@ export class GrpcServer {
     this.#gate = gate;
   }
 
-  serve(connection: Duplex): void {
-    if (connection.destroyed) return;
-    const session = performServerHandshake(connection, sessionOptions(this.#config));
+  serve(connection: Duplex, pacer: Pacer & MessageMemory): void {
     const { grpcMessageBytesMax: messageBytesMax } = this.#config;
-    this.#sessions.add(session);
-    // The calls of a session hear of its failure by their end.
-    session.on("error", () => {}).on("close", () => this.#sessions.delete(session));
-    session.on("stream", (stream, headers) => {
-      stream.on("error", () => {});
-      this.#dispatch({ stream, connection, messageBytesMax }, headers);
+    const output: GrpcConnection = new GrpcConnection(connection, {
+      ...connectionOptions(this.#config),
+      pacer,
+      accept: (stream, headers) => {
+        const arrival = { stream, connection, output, memory: pacer, messageBytesMax };
+        this.#dispatch(arrival, headers.get(":path") ?? "");
+      },
+      closed: () => {
+        this.#connections.delete(output);
+        if (this.#connections.size === 0) this.#drained?.();
+      },
     });
-    keepAlive(session, this.#config);
+    this.#connections.add(output);
   }
 
-  /** Takes no new calls. Resolves once the open ones have ended. */
-  drain(): Promise<unknown> {
-    const closing = [...this.#sessions].map(
-      (session) => new Promise((resolve) => session.once("close", resolve).close()),
-    );
-    return Promise.all(closing);
+  /** Takes no new calls. Resolves once the open ones have ended, and all connections are closed. */
+  drain(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#drained = resolve;
+      if (this.#connections.size === 0) resolve();
+      for (const connection of this.#connections) connection.drain();
+    });
   }
 
-  destroy(): void {
-    for (const session of this.#sessions) session.destroy();
-  }
-
-  #dispatch(arrival: Arrival, headers: IncomingHttpHeaders): void {
-    const { stream } = arrival;
-    // A reset or a broken frame came together with the headers.
-    if (stream.closed || stream.destroyed) {
-      stream.resume();
-      return;
-    }
-    if (headers[":method"] !== "POST" || !headers["content-type"]?.startsWith(GRPC_TYPE)) {
-      stream.respond({ ":status": 415 }, { endStream: true });
-      endStream(stream, undefined);
-      return;
-    }
-    const found = this.#routes.get(headers[":path"] ?? "");
+  #dispatch(arrival: Arrival, path: string): void {
+    const found = this.#routes.get(path);
     const refusal =
       found === undefined
-        ? new CaucusError("unsupported", whyUnknown(headers[":path"] ?? ""))
-        : this.#gate(arrival, found.path);
+        ? new CaucusError("unsupported", whyUnknown(path))
+        : this.#gate(arrival, path);
     if (refusal === undefined) found?.serve(arrival);
-    else endStream(stream, refusal);
+    else arrival.stream.finish(trailersOfError(refusal));
   }
 }
 

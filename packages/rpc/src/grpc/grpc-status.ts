@@ -1,59 +1,37 @@
 /** Converts errors to the statuses of gRPC, and back. */
-import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http2";
 import { CaucusError, type ErrorCode, isErrorCode, isErrorReason } from "@caucus/base";
-
-export const GRPC_TYPE = "application/grpc";
-
-const status = {
-  OK: 0,
-  CANCELLED: 1,
-  UNKNOWN: 2,
-  INVALID_ARGUMENT: 3,
-  DEADLINE_EXCEEDED: 4,
-  NOT_FOUND: 5,
-  ALREADY_EXISTS: 6,
-  PERMISSION_DENIED: 7,
-  RESOURCE_EXHAUSTED: 8,
-  FAILED_PRECONDITION: 9,
-  ABORTED: 10,
-  OUT_OF_RANGE: 11,
-  UNIMPLEMENTED: 12,
-  INTERNAL: 13,
-  UNAVAILABLE: 14,
-  DATA_LOSS: 15,
-  UNAUTHENTICATED: 16,
-} as const;
+import { type Headers, STATUS_CODES as status, statusIn, trailersOf } from "@caucus/grpc/internal";
 
 type Status = (typeof status)[keyof typeof status];
 
 /** The only mapping from error codes to gRPC's status codes. */
 const STATUS_OF_CODE: Readonly<Record<ErrorCode, Status>> = {
-  invalid_argument: status.INVALID_ARGUMENT,
-  not_found: status.NOT_FOUND,
-  unauthenticated: status.UNAUTHENTICATED,
-  permission_denied: status.PERMISSION_DENIED,
-  rate_limited: status.RESOURCE_EXHAUSTED,
-  disk_full: status.RESOURCE_EXHAUSTED,
-  quota_exceeded: status.RESOURCE_EXHAUSTED,
-  conflict: status.ABORTED,
-  unsafe_change: status.FAILED_PRECONDITION,
-  not_leader: status.FAILED_PRECONDITION,
-  no_leader: status.UNAVAILABLE,
-  overloaded: status.RESOURCE_EXHAUSTED,
-  unavailable: status.UNAVAILABLE,
-  timeout: status.DEADLINE_EXCEEDED,
-  session_expired: status.FAILED_PRECONDITION,
-  lock_held: status.ABORTED,
-  lock_lost: status.FAILED_PRECONDITION,
-  lease_lost: status.FAILED_PRECONDITION,
-  invalid_value: status.INVALID_ARGUMENT,
-  aborted: status.CANCELLED,
-  compacted: status.OUT_OF_RANGE,
-  future_revision: status.OUT_OF_RANGE,
-  wrong_cluster: status.PERMISSION_DENIED,
-  poisoned: status.DATA_LOSS,
-  unsupported: status.UNIMPLEMENTED,
-  internal: status.INTERNAL,
+  invalid_argument: status.invalidArgument,
+  not_found: status.notFound,
+  unauthenticated: status.unauthenticated,
+  permission_denied: status.permissionDenied,
+  rate_limited: status.resourceExhausted,
+  disk_full: status.resourceExhausted,
+  quota_exceeded: status.resourceExhausted,
+  conflict: status.aborted,
+  unsafe_change: status.failedPrecondition,
+  not_leader: status.failedPrecondition,
+  no_leader: status.unavailable,
+  overloaded: status.resourceExhausted,
+  unavailable: status.unavailable,
+  timeout: status.deadlineExceeded,
+  session_expired: status.failedPrecondition,
+  lock_held: status.aborted,
+  lock_lost: status.failedPrecondition,
+  lease_lost: status.failedPrecondition,
+  invalid_value: status.invalidArgument,
+  aborted: status.canceled,
+  compacted: status.outOfRange,
+  future_revision: status.outOfRange,
+  wrong_cluster: status.permissionDenied,
+  poisoned: status.dataLoss,
+  unsupported: status.unimplemented,
+  internal: status.internal,
 };
 
 /** Several codes share a status, so the code itself is sent in the trailers. */
@@ -64,47 +42,35 @@ export function grpcStatusOf(code: ErrorCode): Status {
   return STATUS_OF_CODE[code];
 }
 
-/** HTTP/2 limits the size of headers. */
-const MESSAGE_LENGTH_MAX = 4_000;
-
-/** The trailers with which a server ends a call. */
-export function trailersOf(error: CaucusError | undefined): OutgoingHttpHeaders {
-  if (error === undefined) return { "grpc-status": status.OK };
-  const wellFormed = Buffer.from(error.message.slice(0, MESSAGE_LENGTH_MAX)).toString();
-  return {
-    "grpc-status": STATUS_OF_CODE[error.code],
-    "grpc-message": encodeURI(wellFormed),
-    [CODE_TRAILER]: error.code,
-    [REASON_TRAILER]: error.reason,
-  };
+/** The trailers with which a server ends a call that has failed. */
+export function trailersOfError({ code, message, reason }: CaucusError): Uint8Array {
+  const metadata = { [CODE_TRAILER]: code, [REASON_TRAILER]: reason };
+  return trailersOf({ code: STATUS_OF_CODE[code], message }, metadata);
 }
 
 /**
  * The error with which `address` has ended a call; undefined if it succeeded. It has the words of another
  * node, but not those of a gRPC library or a proxy.
  */
-export function errorInTrailers(
-  trailers: IncomingHttpHeaders,
-  address: string,
-): CaucusError | undefined {
-  const { "grpc-status": given, [CODE_TRAILER]: code, [REASON_TRAILER]: reason } = trailers;
-  if (given === String(status.OK)) return undefined;
-  const said = decoded(String(trailers["grpc-message"] ?? ""));
+export function errorInTrailers(trailers: Headers, address: string): CaucusError | undefined {
+  const { code: given, message: said = "" } = statusIn(trailers) ?? {};
+  if (given === status.ok) return undefined;
+  const [code, reason] = [trailers.get(CODE_TRAILER), trailers.get(REASON_TRAILER)];
   if (isErrorCode(code) && said !== "") {
     const options = { reason: isErrorReason(reason) ? reason : undefined };
     return new CaucusError(code, `${address}: ${said}`, options);
   }
-  switch (Number(given)) {
-    case status.DEADLINE_EXCEEDED:
+  switch (given) {
+    case status.deadlineExceeded:
       return new CaucusError("timeout", `${address} did not answer in time`);
-    case status.UNAVAILABLE:
-    case status.CANCELLED:
+    case status.unavailable:
+    case status.canceled:
       return connectionBroke(address);
-    case status.UNIMPLEMENTED: {
+    case status.unimplemented: {
       const message = `${address} does not support this call, because it runs another version`;
       return new CaucusError("unsupported", message);
     }
-    case status.RESOURCE_EXHAUSTED:
+    case status.resourceExhausted:
       return new CaucusError(
         "overloaded",
         `a message to or from ${address} exceeds the size limit`,
@@ -114,12 +80,13 @@ export function errorInTrailers(
   }
 }
 
-/** Names the system's error code, such as ECONNREFUSED, if `cause` has one. */
+/** Names the system's error code, such as ECONNREFUSED, if `cause` has one, or else a cause that is text. */
 export function connectionBroke(address: string, cause?: unknown): CaucusError {
   const code = systemCodeOf(cause);
+  const why = typeof cause === "string" ? `: ${cause}` : "";
   const message =
     code === undefined
-      ? `the connection to ${address} broke`
+      ? `the connection to ${address} broke${why}`
       : `${address} can't be reached (${code})`;
   return new CaucusError("unavailable", message, { cause });
 }
@@ -135,12 +102,4 @@ export function notANode(address: string): CaucusError {
 function systemCodeOf(cause: unknown): string | undefined {
   const code = (cause as NodeJS.ErrnoException | undefined)?.code;
   return /^E[A-Z]+$/.test(code ?? "") ? code : undefined;
-}
-
-function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }

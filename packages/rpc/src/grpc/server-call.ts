@@ -1,17 +1,12 @@
-import type { ServerHttp2Stream } from "node:http2";
 import type { Duplex } from "node:stream";
-import type { CaucusError } from "@caucus/base";
+import { CaucusError } from "@caucus/base";
+import type { CallStream, GrpcConnection } from "@caucus/grpc/internal";
 import type { MethodDefinition } from "../messages/method-definition.ts";
-import { framed, isTooLarge, MessageReader, tooLarge } from "./framing.ts";
-import { GRPC_TYPE, trailersOf } from "./grpc-status.ts";
+import { trailersOfError } from "./grpc-status.ts";
+import { decodeMessage, tooLarge } from "./wire-rules.ts";
 
 /** While more than this waits to be sent, no further request of the call is read. */
 const UNSENT_BYTES_MAX: number = 1024 * 1024;
-
-/** After this long, in ms, a call that has ended is cut if its caller has not closed it. */
-const LINGER_MS = 5_000;
-
-const HEAD = { ":status": 200, "content-type": GRPC_TYPE };
 
 export interface RequestListener<Request> {
   message(request: Request): void;
@@ -19,11 +14,20 @@ export interface RequestListener<Request> {
   ended(): void;
 }
 
+/** The memory for the messages that are arriving on one connection. */
+export interface MessageMemory {
+  /** After false, `retry` is called when it is worth asking again. */
+  reserve(bytes: number, retry: () => void): boolean;
+  release(bytes: number): void;
+}
+
 /** Where a call has arrived. */
 export interface Arrival {
-  readonly stream: ServerHttp2Stream;
+  readonly stream: CallStream;
   /** What the server was given to serve. */
   readonly connection: Duplex;
+  readonly output: Pick<GrpcConnection, "flush">;
+  readonly memory: MessageMemory;
   readonly messageBytesMax: number;
 }
 
@@ -31,85 +35,91 @@ export interface Arrival {
 export class ServerCall<Request, Reply> {
   readonly connection: Duplex;
   readonly #method: MethodDefinition<Request, Reply>;
-  readonly #stream: ServerHttp2Stream;
-  readonly #messageBytesMax: number;
-  #reader: MessageReader<Request> | undefined;
+  readonly #arrival: Arrival;
   #listener: RequestListener<Request> | undefined;
-  #error: CaucusError | undefined;
-  #hasEnded: boolean = false;
+  /** The memory of the request that is arriving. */
+  #reservedBytes = 0;
+  #isPaused: boolean = false;
 
   constructor(method: MethodDefinition<Request, Reply>, arrival: Arrival) {
     this.connection = arrival.connection;
     this.#method = method;
-    this.#stream = arrival.stream;
-    this.#messageBytesMax = arrival.messageBytesMax;
+    this.#arrival = arrival;
   }
 
   listen(listener: RequestListener<Request>): void {
     this.#listener = listener;
-    this.#reader = new MessageReader(this.#stream, this.#messageBytesMax, {
-      decode: this.#method.requestDeserialize,
-      take: (request) => listener.message(request),
-      fail: (error) => this.end(error),
-    });
     const stop = (): void => this.#stopReading();
-    this.#stream.on("end", stop).on("close", stop);
+    this.#arrival.stream.listen({
+      reserve: (bytes, isWhole) => this.#reserve(bytes, isWhole),
+      message: (bytes, isCompressed) => {
+        this.#release();
+        const request = decodeMessage(this.#method.requestDeserialize, bytes, isCompressed);
+        if (request instanceof CaucusError) this.end(request);
+        else listener.message(request);
+      },
+      ended: stop,
+      closed: stop,
+    });
   }
 
   pause(): void {
-    this.#stream.pause();
+    this.#isPaused = true;
+    this.#arrival.stream.pause();
   }
 
+  /** No request is passed on within this call. */
   resume(): void {
-    this.#stream.resume();
+    if (this.#isPaused) queueMicrotask(this.#readOn);
+    this.#isPaused = false;
   }
 
   /** Tells the caller that the call is accepted. The first message does so too. */
   open(): void {
-    const stream = this.#stream;
-    if (!this.#isOpen() || stream.headersSent) return;
-    stream.respond(HEAD, { waitForTrailers: true });
-    stream.once("wantTrailers", () => stream.sendTrailers(trailersOf(this.#error)));
+    this.#arrival.stream.open();
   }
 
   write(reply: Reply): void {
-    if (!this.#isOpen()) return;
-    const message = framed(this.#method.responseSerialize(reply));
-    if (isTooLarge(message, this.#messageBytesMax)) {
-      this.end(tooLarge(this.#messageBytesMax));
-      return;
-    }
-    this.open();
-    const stream = this.#stream;
-    stream.write(message);
-    if (stream.writableLength <= UNSENT_BYTES_MAX || stream.isPaused()) return;
-    stream.pause().once("drain", () => stream.resume());
+    const { messageBytesMax, stream } = this.#arrival;
+    if (!stream.isOpen) return;
+    const message = this.#method.responseSerialize(reply);
+    if (message.length > messageBytesMax) this.end(tooLarge(messageBytesMax));
+    else stream.send([message], { taken: this.#readOn });
+  }
+
+  /** Call after a batch, which then does not wait for another turn of the event loop. */
+  flush(): void {
+    this.#arrival.output.flush();
   }
 
   end(error?: CaucusError): void {
-    if (!this.#isOpen()) return;
-    this.#hasEnded = true;
-    this.#error = error;
-    endStream(this.#stream, error);
+    this.#arrival.stream.finish(error && trailersOfError(error));
     this.#stopReading();
   }
 
-  #isOpen(): boolean {
-    return !(this.#hasEnded || this.#stream.closed || this.#stream.destroyed);
+  readonly #readOn = (): void => {
+    if (!this.#isPaused) this.#arrival.stream.resume();
+  };
+
+  #reserve(bytes: number, isWhole: boolean): boolean {
+    const { memory, messageBytesMax, stream } = this.#arrival;
+    if (bytes > messageBytesMax) this.end(tooLarge(messageBytesMax));
+    if (!stream.isOpen || stream.unsentBytes > UNSENT_BYTES_MAX) return false;
+    if (isWhole) return true;
+    if (!memory.reserve(bytes, this.#readOn)) return false;
+    this.#reservedBytes = bytes;
+    return true;
+  }
+
+  #release(): void {
+    if (this.#reservedBytes > 0) this.#arrival.memory.release(this.#reservedBytes);
+    this.#reservedBytes = 0;
   }
 
   #stopReading(): void {
     const listener = this.#listener;
     this.#listener = undefined;
-    this.#reader?.stop();
+    this.#release();
     listener?.ended();
   }
-}
-
-/** Ends an open stream, and drops what the caller still sends. */
-export function endStream(stream: ServerHttp2Stream, error: CaucusError | undefined): void {
-  if (stream.headersSent) stream.end();
-  else stream.respond({ ...HEAD, ...trailersOf(error) }, { endStream: true });
-  const linger = setTimeout(() => stream.destroy(), LINGER_MS).unref();
-  stream.resume().once("close", () => clearTimeout(linger));
 }

@@ -1,5 +1,4 @@
 import { ByteBudget } from "@caucus/base";
-import type { ArrivingMessages } from "./arriving-messages.ts";
 
 /**
  * Limit on bytes of incomplete messages, for all connections together. It leaves room for several
@@ -7,54 +6,87 @@ import type { ArrivingMessages } from "./arriving-messages.ts";
  */
 export const ARRIVING_BYTES_MAX: number = 64 * 1024 * 1024;
 
-/**
- * Each connection may have this many incomplete bytes even if the limit above is reached. That is
- * enough for a normal request, or for a part of a snapshot.
- */
-export const OWN_BYTES_MAX: number = 256 * 1024;
+/** While others wait for memory, a connection is cut if it completes no message for this long, in ms. */
+export const STALL_MS = 1_000;
 
-/**
- * When the limit is reached, connections whose message has been incomplete for longer
- * than this, in ms, are closed.
- */
-export const PATIENCE_MS = 1_000;
+/** A connection on which messages arrive. */
+export interface Sender {
+  /** It may have this many incomplete bytes even if the limit is reached. */
+  readonly ownBytes: number;
+  /** Called once the memory for which it has waited is free. It must ask again. */
+  retry(): void;
+  cut(): void;
+}
 
-/**
- * Limits the memory that incomplete messages take up. If they exceed the limit, connections with
- * large messages are no longer read, and those whose message has been incomplete for longest are
- * closed. Members are safe, because their messages are complete within moments.
- */
-export class ArrivalBudget<Connection extends object> {
-  readonly #cut: (connection: Connection) => void;
-  readonly #arriving: ByteBudget<Connection>;
-  /** How many messages each connection had completed when it was last noted. */
-  readonly #finished = new WeakMap<Connection, number>();
+/** T26: limits the memory of incomplete messages. Each is counted in full from its length prefix on. */
+export class ArrivalBudget {
+  readonly #arriving: ByteBudget<Sender>;
+  /** The size of the message for which each connection waits. */
+  readonly #waiting: Map<Sender, number> = new Map();
+  #stallTimer: NodeJS.Timeout | undefined;
+  #isServeQueued: boolean = false;
 
-  constructor(cut: (connection: Connection) => void, nowMs: () => number) {
-    this.#cut = cut;
+  constructor(nowMs: () => number) {
     this.#arriving = new ByteBudget(nowMs);
   }
 
-  /** Returns false while the connection must not be read. */
-  admits(connection: Connection): boolean {
-    const arriving = this.#arriving;
-    if (arriving.bytesOf(connection) < OWN_BYTES_MAX) return true;
-    for (const late of arriving.stalled(PATIENCE_MS)) {
-      if (arriving.bytes < ARRIVING_BYTES_MAX) break;
-      this.forget(late);
-      this.#cut(late);
+  /** After false, the sender is told when to `retry`. */
+  reserve(sender: Sender, bytes: number): boolean {
+    if (this.#fits(sender, bytes)) {
+      this.#arriving.set(sender, this.#arriving.bytesOf(sender) + bytes, false);
+      return true;
     }
-    return arriving.bytes < ARRIVING_BYTES_MAX;
+    this.#waiting.set(sender, bytes);
+    this.#serveSoon();
+    return false;
   }
 
-  /** Call when something has arrived on a connection. */
-  note(connection: Connection, { bytes, finished }: ArrivingMessages): void {
-    this.#arriving.set(connection, bytes, this.#finished.get(connection) !== finished);
-    if (bytes > 0) this.#finished.set(connection, finished);
+  release(sender: Sender, bytes: number): void {
+    this.#arriving.set(sender, Math.max(0, this.#arriving.bytesOf(sender) - bytes), true);
+    this.#serveSoon();
   }
 
   /** Call when the connection is closed. */
-  forget(connection: Connection): void {
-    this.#arriving.set(connection, 0, true);
+  forget(sender: Sender): void {
+    this.#waiting.delete(sender);
+    this.release(sender, this.#arriving.bytesOf(sender));
+  }
+
+  #fits(sender: Sender, bytes: number): boolean {
+    if (this.#arriving.bytesOf(sender) + bytes <= sender.ownBytes) return true;
+    return this.#arriving.bytes + Math.min(bytes, ARRIVING_BYTES_MAX) <= ARRIVING_BYTES_MAX;
+  }
+
+  #serveSoon(): void {
+    if (this.#isServeQueued || this.#waiting.size === 0) return;
+    this.#isServeQueued = true;
+    setImmediate(() => {
+      this.#isServeQueued = false;
+      this.#serve();
+    });
+  }
+
+  /** The smallest go first, because a length prefix costs a stranger only five bytes. */
+  #serve(): void {
+    for (const [sender, bytes] of [...this.#waiting].sort(([, a], [, b]) => a - b)) {
+      if (!this.#waiting.has(sender)) continue;
+      if (!this.#makeRoom(sender, bytes)) break;
+      if (this.#waiting.delete(sender)) sender.retry();
+    }
+    if (this.#waiting.size === 0) return;
+    this.#stallTimer ??= setTimeout(() => {
+      this.#stallTimer = undefined;
+      this.#serveSoon();
+    }, STALL_MS).unref();
+  }
+
+  #makeRoom(sender: Sender, bytes: number): boolean {
+    for (const late of this.#arriving.stalled(STALL_MS)) {
+      if (this.#fits(sender, bytes)) break;
+      if (this.#arriving.bytesOf(late) <= late.ownBytes) continue;
+      this.forget(late);
+      late.cut();
+    }
+    return this.#fits(sender, bytes);
   }
 }

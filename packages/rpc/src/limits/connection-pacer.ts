@@ -1,19 +1,17 @@
 /**
  * Limits how fast connections are read. Calls, headers, resets and pings cost a node far more than
- * their sender, and Node's HTTP/2 module processes everything that it reads. So each connection
- * gets a small allowance, which is enough for a member, and all connections share another one. A
- * connection that exceeds both is not refused, but read more slowly. Messages on a stream (Raft,
- * snapshots and forwarded writes) are free, and so are the calls of a member that TLS has proved.
+ * their sender. So each connection gets a small allowance, which is enough for a member, and all
+ * connections share another one. A connection that exceeds both is not refused, but read more slowly.
+ * Messages on a stream (Raft, snapshots and forwarded writes) are free, and so are the calls of a member
+ * that TLS has proved.
  */
 import type { Socket } from "node:net";
-import { Duplex } from "node:stream";
-import type { Logger } from "@caucus/base";
-import { type Allowance, TokenBucket } from "@caucus/base";
+import type { Duplex } from "node:stream";
+import { type Allowance, type Logger, TokenBucket } from "@caucus/base";
+import { type Pacer, TurnPacer, type Work } from "@caucus/grpc/internal";
 import { identityOf } from "@caucus/security";
-import { ArrivalBudget } from "./arrival-budget.ts";
-import type { ArrivingMessages } from "./arriving-messages.ts";
-import { FrameScanner } from "./frame-scanner.ts";
-import { TurnBudget } from "./turn-budget.ts";
+import type { MessageMemory } from "../grpc/server-call.ts";
+import { ArrivalBudget, type Sender } from "./arrival-budget.ts";
 
 /** Calls that each connection may always make. A member makes few, and pings now and then. */
 export const OWN_CALLS: Allowance = { perSecond: 1, burst: 5 };
@@ -21,44 +19,34 @@ export const OWN_CALLS: Allowance = { perSecond: 1, burst: 5 };
 /** Allowance for further calls, shared by all connections. */
 export const SHARED_CALLS: Allowance = { perSecond: 100, burst: 20 };
 
-/** Limit on frames that one connection may pass on per turn of the event loop. */
-const FRAMES_PER_TURN_MAX = 256;
+/** What a stranger may do before it pays. One call with its greeting needs no second turn. */
+export const CALLS_AT_ONCE = 2;
 
-/** A call takes about as much time as receiving this many bytes. */
-const BYTES_PER_CALL = 128 * 1024;
+/** The incomplete bytes that a stranger may always have. That is enough for a normal request. */
+const OWN_BYTES: number = 256 * 1024;
 
-/** How often to check a slowed connection, in ms. */
-const LOOK_MS = 100;
+/** How long a connection rests once both allowances are spent, in ms. */
+const REST_MS = 100;
 
 /** Minimum time between two log lines about slowed connections, in ms. */
 const LOG_EVERY_MS = 10_000;
 
 type Connection = Duplex & Partial<Pick<Socket, "remoteAddress">>;
 
+/** What all connections of a server share. */
 export class ConnectionPacer {
+  readonly calls: TokenBucket = new TokenBucket(SHARED_CALLS, now);
+  readonly turn: Pacer = new TurnPacer();
+  readonly arrivals: ArrivalBudget = new ArrivalBudget(now);
+  /** The incomplete bytes that a connection may always have if it is a member's; otherwise undefined. */
+  readonly memberBytesOf: (connection: Duplex) => number | undefined;
   readonly #logger: Logger;
-  readonly #shared: TokenBucket = new TokenBucket(SHARED_CALLS, now);
-  readonly #turn: TurnBudget = new TurnBudget();
-  readonly #arrivals: ArrivalBudget<Connection>;
   #slowed = 0;
   #nextLogMs: number = Number.NEGATIVE_INFINITY;
 
-  /**
-   * Whether a connection belongs to a member. Members' messages are read even when too many bytes
-   * of incomplete messages are in memory.
-   */
-  readonly #isPeer: (connection: Duplex) => boolean;
-
-  constructor(logger: Logger, isPeer: (connection: Duplex) => boolean) {
-    this.#isPeer = isPeer;
+  constructor(logger: Logger, memberBytesOf: (connection: Duplex) => number | undefined) {
+    this.memberBytesOf = memberBytesOf;
     this.#logger = logger;
-    this.#arrivals = new ArrivalBudget((connection) => {
-      this.#note(
-        connection,
-        "closed a gRPC connection with an unfinished message, because there are too many of them",
-      );
-      connection.destroy();
-    }, now);
   }
 
   /** Number of connections that were slowed down or cut. */
@@ -66,26 +54,7 @@ export class ConnectionPacer {
     return this.#slowed;
   }
 
-  /** Returns the stream to serve in place of `socket`. Both end together. */
-  pace(socket: Connection): Duplex {
-    const own = new TokenBucket(OWN_CALLS, now);
-    const isProved = identityOf(socket).kind === "member";
-    let isSlowed = false;
-    const spend = (cost: number): boolean => {
-      if (isProved || own.spend(cost) || this.#shared.spend(cost)) return true;
-      if (!isSlowed) {
-        this.#note(socket, "slowing down a gRPC connection that sends too many calls");
-      }
-      isSlowed = true;
-      return false;
-    };
-    socket.once("close", () => this.#arrivals.forget(socket));
-    const arrived = (messages: ArrivingMessages): void => this.#arrivals.note(socket, messages);
-    const admits = (): boolean => this.#isPeer(socket) || this.#arrivals.admits(socket);
-    return new PacedConnection(socket, { spend, admits, arrived, turn: this.#turn }).stream;
-  }
-
-  #note(socket: Connection, message: string): void {
+  note(socket: Connection, message: string): void {
     this.#slowed++;
     if (now() < this.#nextLogMs) return;
     this.#nextLogMs = now() + LOG_EVERY_MS;
@@ -93,80 +62,86 @@ export class ConnectionPacer {
   }
 }
 
-interface Limits {
-  /** Whether a frame with this cost, in calls, may be passed on. */
-  readonly spend: (cost: number) => boolean;
-  /** Whether there is room for more message data from this connection. */
-  readonly admits: () => boolean;
-  readonly arrived: (messages: ArrivingMessages) => void;
-  readonly turn: TurnBudget;
-}
+export class PacedConnection implements Pacer, MessageMemory, Sender {
+  readonly #socket: Connection;
+  readonly #shared: ConnectionPacer;
+  /** Undefined for a member that TLS has proved. */
+  readonly #calls: TokenBucket | undefined;
+  /**
+   * The calls that wait for memory. Meanwhile the connection is not read: the window of a stream is wide
+   * enough for a distant member, and so too wide to be buffered for each stranger.
+   */
+  readonly #waiting: Set<() => void> = new Set();
+  #readOn: (() => void) | undefined;
+  #isSlowed: boolean = false;
 
-class PacedConnection {
-  readonly stream: Duplex;
-  readonly #socket: Duplex;
-  readonly #limits: Limits;
-  readonly #scanner = new FrameScanner();
-  /** Set while bytes that were read are waiting to be passed on. */
-  #timer: NodeJS.Timeout | NodeJS.Immediate | undefined;
-  #framesLeft = 0;
-
-  constructor(socket: Duplex, limits: Limits) {
+  constructor(socket: Connection, shared: ConnectionPacer) {
     this.#socket = socket;
-    this.#limits = limits;
-    this.stream = new Duplex({
-      read: () => this.#readOn(),
-      write: (chunk, _encoding, done) => void socket.write(chunk, done),
-      writev: (chunks, done) => {
-        socket.cork();
-        for (const [at, { chunk }] of chunks.entries()) {
-          socket.write(chunk, at === chunks.length - 1 ? done : undefined);
-        }
-        socket.uncork();
-      },
-      final: (done) => void socket.end(done),
-      destroy: (error, done) => {
-        socket.destroy();
-        done(error);
-      },
-    });
-    socket.on("data", (bytes: Buffer) => this.#take(bytes));
-    socket.on("end", () => this.stream.push(null));
-    socket.on("close", () => this.stream.destroy());
+    this.#shared = shared;
+    const isProved = identityOf(socket).kind === "member";
+    this.#calls = isProved ? undefined : new TokenBucket(OWN_CALLS, now);
+    socket.once("close", () => shared.arrivals.forget(this));
   }
 
-  #readOn(): void {
-    if (this.#timer === undefined) this.#socket.resume();
+  get ownBytes(): number {
+    return this.#shared.memberBytesOf(this.#socket) ?? OWN_BYTES;
   }
 
-  #take(bytes: Buffer): void {
-    this.#timer = undefined;
-    if (this.stream.destroyed) return;
-    const hasRoom = this.#limits.admits();
-    if (!hasRoom || !this.#limits.turn.takes(bytes.length)) {
-      this.#socket.pause();
-      const again = (): void => this.#take(bytes);
-      this.#timer = hasRoom ? setImmediate(again) : setTimeout(again, LOOK_MS);
-      return;
+  allowance(): number {
+    if (this.#waiting.size > 0 || !this.#spend(0)) return 0;
+    const allowance = this.#shared.turn.allowance();
+    return this.#calls === undefined ? allowance : Math.min(allowance, CALLS_AT_ONCE);
+  }
+
+  spent(work: Work): void {
+    this.#shared.turn.spent(work);
+    if (work.calls > 0) this.#spend(work.calls);
+  }
+
+  wait(resume: () => void): void {
+    const { turn } = this.#shared;
+    if (this.#socket.destroyed) turn.wait(resume);
+    else if (this.#waiting.size > 0) this.#readOn = resume;
+    else if (this.#spend(0)) turn.wait(resume);
+    else {
+      if (!this.#isSlowed) this.#note("slowing down a gRPC connection that sends too many calls");
+      this.#isSlowed = true;
+      setTimeout(resume, REST_MS).unref();
     }
-    this.#framesLeft = FRAMES_PER_TURN_MAX;
-    const length = this.#scanner.scan(bytes, (cost) => this.#mayPass(cost));
-    this.#limits.arrived(this.#scanner.messages);
-    if (this.stream.destroyed || this.#socket.destroyed) return;
-    const wantsMore = length === 0 || this.stream.push(bytes.subarray(0, length));
-    if (this.#scanner.isWaiting) {
-      this.#socket.pause();
-      const goOn = (): void => this.#take(bytes.subarray(length));
-      this.#timer = this.#framesLeft === 0 ? setImmediate(goOn) : setTimeout(goOn, LOOK_MS);
-    } else if (wantsMore) this.#readOn();
-    else this.#socket.pause();
   }
 
-  #mayPass(cost: number): boolean {
-    if (!this.#limits.turn.takes(cost * BYTES_PER_CALL)) this.#framesLeft = 0;
-    if (this.#framesLeft === 0 || (cost > 0 && !this.#limits.spend(cost))) return false;
-    this.#framesLeft--;
-    return true;
+  reserve(bytes: number, retry: () => void): boolean {
+    if (this.#shared.arrivals.reserve(this, bytes)) return true;
+    this.#waiting.add(retry);
+    return false;
+  }
+
+  release(bytes: number): void {
+    this.#shared.arrivals.release(this, bytes);
+  }
+
+  retry(): void {
+    const [waiting, readOn] = [[...this.#waiting], this.#readOn];
+    this.#waiting.clear();
+    this.#readOn = undefined;
+    for (const retry of waiting) retry();
+    if (readOn !== undefined) this.wait(readOn);
+  }
+
+  cut(): void {
+    this.#note(
+      "closed a gRPC connection with an unfinished message, because there are too many of them",
+    );
+    this.#socket.destroy();
+  }
+
+  /** Returns false if both allowances are spent. */
+  #spend(calls: number): boolean {
+    return this.#calls === undefined || this.#calls.spend(calls) || this.#shared.calls.spend(calls);
+  }
+
+  #note(message: string): void {
+    this.#shared.note(this.#socket, message);
   }
 }
 

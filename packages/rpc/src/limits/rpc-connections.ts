@@ -38,8 +38,6 @@ export interface RpcConnectionCounts {
 export class RpcConnections {
   readonly #strangers: ConnectionRoom<Connection>;
   readonly #peers: ConnectionRoom<Connection>;
-  /** The connection behind each stream that was passed to gRPC. */
-  readonly #byServed: WeakMap<Duplex, Connection> = new WeakMap();
   readonly #welcomed: WeakSet<Duplex> = new WeakSet();
   readonly #bytesRead: WeakMap<Connection, number> = new WeakMap();
   readonly #timer: NodeJS.Timeout;
@@ -80,10 +78,8 @@ export class RpcConnections {
     this.#strangers.leave(connection);
   }
 
-  /** `served` is the stream that gRPC reads and writes in place of `connection`. */
-  serve(connection: Connection, served: Duplex): void {
-    this.#byServed.set(served, connection);
-  }
+  /** @deprecated There is nothing to register, because gRPC reads the connection itself. */
+  serve(_connection: Connection, _served: Duplex): void {}
 
   isPeer(connection: Duplex): boolean {
     return this.#welcomed.has(connection) || identityOf(connection).kind === "member";
@@ -112,10 +108,9 @@ export class RpcConnections {
     clearInterval(this.#timer);
   }
 
-  /** The connection on which a call arrived; undefined once it is closed. */
+  /** The connection on which a call arrived. */
   of(call: object): Connection | undefined {
-    const served = (call as { readonly connection?: Duplex }).connection;
-    return served && this.#byServed.get(served);
+    return (call as { readonly connection?: Duplex }).connection;
   }
 
   #listen(): void {

@@ -14,7 +14,6 @@ import type { ClientCall } from "../grpc/client-call.ts";
 import { limitConnecting, probe } from "../grpc/connect-limit.ts";
 import { Connection } from "../grpc/connection.ts";
 import type { DialContext } from "../grpc/dial.ts";
-import { framed } from "../grpc/framing.ts";
 import { isNobodyListening } from "../grpc/grpc-status.ts";
 import { type LocalPeer, PEER_PROTOCOL } from "../grpc/protocol.ts";
 import type {
@@ -64,7 +63,6 @@ export class PeerLink {
   #attempt: LinkAttempt | undefined;
   #retryTimer: NodeJS.Timeout | undefined;
   #failures = 0;
-  #unsentBytes = 0;
   #isFlushQueued: boolean = false;
   #refusal: string | undefined;
   #dropped = 0;
@@ -298,7 +296,6 @@ export class PeerLink {
     this.#attempt = undefined;
     if (this.#state === "open") this.#stoodMs = performance.now();
     this.#state = "waiting";
-    this.#unsentBytes = 0;
     this.#dropped += this.#queue.length;
     this.#queue.clear();
     if (attempt === undefined) return;
@@ -312,13 +309,11 @@ export class PeerLink {
     const attempt = this.#attempt;
     const { unsentBytesMax, frameBytesMax } = this.#context.config;
     if (attempt === undefined || this.#state !== "open") return;
-    while (this.#queue.length > 0 && this.#unsentBytes < unsentBytesMax) {
+    const { call } = attempt;
+    while (this.#queue.length > 0 && call.unsentBytes < unsentBytesMax) {
       const frame = encodeMessages(this.#frameHeader, this.#queue.takeFrame(frameBytesMax));
-      this.#unsentBytes += frame.length;
-      attempt.call.writeFramed(framed(frame, frameHead(frame)), () => {
-        this.#unsentBytes -= frame.length;
-        this.#flush();
-      });
+      call.writeEncoded([frameHead(frame), frame], () => this.#flush());
     }
+    call.flush();
   }
 }

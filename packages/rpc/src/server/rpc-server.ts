@@ -19,7 +19,7 @@ import { type NodeCallServing, serveNodeCalls } from "../calls/node-call-service
 import type { NodeCallHandler } from "../calls/node-calls.ts";
 import { type GrpcServer, route } from "../grpc/grpc-server.ts";
 import type { ServerCall } from "../grpc/server-call.ts";
-import { ConnectionPacer } from "../limits/connection-pacer.ts";
+import { ConnectionPacer, PacedConnection } from "../limits/connection-pacer.ts";
 import { RpcConnections } from "../limits/rpc-connections.ts";
 import type { PeerAnswerMessage, PeerMessage } from "../messages/proto-types.ts";
 import { peerService } from "../messages/service-definitions.ts";
@@ -35,7 +35,7 @@ import { RPC_DEFAULTS, type RpcConfig } from "../rpc-config.ts";
  */
 const BACKLOG = 4_096;
 
-/** Time limit for the last replies to leave the sockets, in ms. */
+/** However short the grace is, the last replies have this long to leave the sockets, in ms. */
 const FLUSH_MS = 100;
 
 /** A caller that is not a member keeps its connection just long enough to be told so, in ms. */
@@ -80,7 +80,6 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 class NodeServer implements RpcServer {
   readonly #logger: Logger;
   readonly #security: NodeSecurity | undefined;
-  readonly #lingerMs: number;
   readonly #server: GrpcServer;
   readonly #pacer: ConnectionPacer;
   /** For calling a member back, to check that a call in its name really came from it. */
@@ -95,7 +94,6 @@ class NodeServer implements RpcServer {
   constructor(options: RpcServerOptions) {
     const { handler, registry, security, config = RPC_DEFAULTS, logger = silentLogger } = options;
     this.#logger = logger;
-    this.#lingerMs = config.keepAliveTimeoutMs;
     this.#calls = new GrpcNodeCalls(config, security, registry.reach);
     this.#security = security;
     const guard = new CallGuard(security, this.connections);
@@ -109,7 +107,9 @@ class NodeServer implements RpcServer {
       identify: () => handler.identify(),
       peerHandler: () => this.#peerHandler,
     };
-    this.#pacer = new ConnectionPacer(logger, (socket) => this.connections.isPeer(socket));
+    this.#pacer = new ConnectionPacer(logger, (socket) =>
+      this.connections.isPeer(socket) ? config.grpcMessageBytesMax : undefined,
+    );
     this.#streams = new PeerStreams(context);
     this.#serving = serveNodeCalls(handler, guard, (why) =>
       this.#peerHandler?.refused?.(undefined, why),
@@ -175,11 +175,7 @@ class NodeServer implements RpcServer {
   }
 
   #serve(socket: Duplex): void {
-    const paced = this.#pacer.pace(socket);
-    // After a GOAWAY, Node ends its own side, and would wait for ever for the caller to end the other.
-    paced.once("finish", () => closeAfter(this.#lingerMs, socket).unref());
-    this.connections.serve(socket, paced);
-    this.#server.serve(paced);
+    this.#server.serve(socket, new PacedConnection(socket, this.#pacer));
   }
 
   close(graceMs = 1_000): Promise<void> {
@@ -193,29 +189,11 @@ class NodeServer implements RpcServer {
     const released = [...this.#listeners].map(
       (listener) => new Promise((resolve) => listener.close(resolve)),
     );
-    const endMs = performance.now() + graceMs;
-    await within(graceMs, this.#serving.drain());
-    await within(Math.max(0, endMs - performance.now()), this.#server.drain());
-    // Every socket must be closed here, because a closed session can leave its peer with a
-    // half-open connection. End the sockets before destroying them: a session that closed early
-    // (Node 24) may still have replies to send.
-    await within(FLUSH_MS, this.#endSockets());
-    this.#server.destroy();
+    this.#serving.drain();
+    await within(Math.max(graceMs, FLUSH_MS), this.#server.drain());
     for (const socket of this.connections.all()) socket.destroy();
     this.connections.close();
     await Promise.all(released);
-  }
-
-  #endSockets(): Promise<unknown> {
-    return Promise.all(
-      this.connections.all().map(
-        (socket) =>
-          new Promise((resolve) => {
-            socket.once("close", resolve);
-            socket.end();
-          }),
-      ),
-    );
   }
 }
 
