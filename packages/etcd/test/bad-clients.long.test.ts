@@ -148,7 +148,7 @@ test("E7: 100 puts of a megabyte at once are made, or refused as too many", (t) 
         numbered(`${by}/`, 100).map((key) => ask(client, "Put", { key, value })),
       );
       const ends = answers.flatMap(({ end }) => end ?? []);
-      for (const end of ends) assert.equal(end, "(14) caucus: too many requests");
+      for (const end of ends) assert.equal(end, "(8) etcdserver: too many requests");
       const { count } = await must(client, "Range", { ...under(`${by}/`), count_only: true });
       assert.equal(count, 100 - ends.length);
       t.diagnostic(`${count} by ${by}`);
