@@ -5,10 +5,15 @@ interface Ban {
   readonly words: RegExp;
   readonly isBannedIn: (path: string) => boolean;
   readonly reason: string;
+  /** Whether the words are also looked for in strings. */
+  readonly isInStrings?: boolean;
 }
 
 const isSimulation = (path: string): boolean =>
   path.startsWith("sim/src/") && !/(^|\/)main\.ts$/.test(path);
+
+const isProduct = (path: string): boolean =>
+  /^packages\/[^/]+\/src\//.test(path) && !path.endsWith(".test.ts");
 
 /** These read only what programs have written: logs, pid files, /proc, the package's manifest. */
 const READERS_OF_OWN_FILES =
@@ -57,8 +62,14 @@ const BANS: readonly Ban[] = [
   },
   {
     words: /\.\.\.\{(?=\s)/g,
-    isBannedIn: (path) => /^packages\/[^/]+\/src\//.test(path) && !path.endsWith(".test.ts"),
+    isBannedIn: isProduct,
     reason: "write the fields of an object one after another, without spreading a literal",
+  },
+  {
+    words: /(?<=")((node:)?http2(?=")|@grpc\/[\w-]+)/g,
+    isBannedIn: isProduct,
+    reason: "gRPC runs on @caucus/grpc; other implementations are its peers in tests",
+    isInStrings: true,
   },
   {
     // Comparisons with 0 and 1 check the range of a number.
@@ -76,9 +87,9 @@ export function bannedWords(repository: Repository): Problem[] {
   const problems: Problem[] = [];
   for (const path of repository.withEnding(".ts")) {
     const { text, code, uncommented } = repository.source(path);
-    for (const { words, isBannedIn, reason } of BANS) {
+    for (const { words, isBannedIn, isInStrings, reason } of BANS) {
       if (!isBannedIn(path)) continue;
-      for (const match of code.matchAll(words)) {
+      for (const match of (isInStrings ? uncommented : code).matchAll(words)) {
         const line = lineAt(text, match.index);
         problems.push({ path, line, message: `${match[0]} is not allowed here: ${reason}` });
       }
