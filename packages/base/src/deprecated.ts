@@ -1,4 +1,7 @@
-/** gRPC's messages on a stream of HTTP/2: a flag for compression, the length, the bytes. */
+/**
+ * The released subpath `./grpc-framing`, which Caucus itself does not use: gRPC's messages on a stream
+ * of HTTP/2, each with a flag for compression, the length, and the bytes.
+ */
 
 export const PREFIX_BYTES = 5;
 const NOTHING: Buffer = Buffer.alloc(0);
