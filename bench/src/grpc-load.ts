@@ -67,7 +67,8 @@ export async function runGrpcLoad(load: GrpcLoad): Promise<LoadResult> {
   }
 }
 
-class Connection {
+/** Makes one call at a time, always to the same method. */
+export class Connection {
   readonly socket: Socket;
   /** To the last call. A call that ends without one has failed. */
   answer: Buffer | undefined;

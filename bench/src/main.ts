@@ -11,6 +11,8 @@ import { benchDashboard } from "./dashboard-bench.ts";
 import { benchDeletes } from "./deletes-bench.ts";
 import { benchElections } from "./elections-bench.ts";
 import { benchEngines } from "./engines-bench.ts";
+import { benchLists } from "./everyday/lists-bench.ts";
+import { benchRest } from "./everyday/rest-bench.ts";
 import { benchFailover, printFailovers } from "./failover-bench.ts";
 import { benchGossipBurst } from "./gossip-burst.ts";
 import { benchGossipClusters } from "./gossip-clusters.ts";
@@ -45,10 +47,12 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<voi
   "gossip-burst": benchGossipBurst,
   "grpc-layers": benchGrpcLayers,
   floor: benchFloor,
+  lists: benchLists,
   medians: printMedians,
   page: fillPage,
   registry: benchRegistry,
   "registry-scale": benchRegistryScale,
+  rest: benchRest,
   restart: benchRestart,
   scale: benchScale,
   secured: benchSecured,

@@ -1,6 +1,6 @@
 /** Caucus as a system to measure: this build or another, plain or secured. */
 import { spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -28,21 +28,28 @@ export const CAUCUS_REQUESTS: Requests = {
   localRead: (key) => ({ method: "GET", path: `/api/read/${key}` }),
 };
 
+export function ownName(): string {
+  const manifest = new URL("../../../package.json", import.meta.url);
+  return `caucus ${(JSON.parse(readFileSync(manifest, "utf8")) as { version: string }).version}`;
+}
+
 /** `checkout` is another built checkout to run the nodes from. Default: this one. */
 export async function startCaucus(
   name: string,
   checkout?: string,
   nodeOptions: readonly string[] = [],
+  size = 3,
 ): Promise<System> {
   const build =
     checkout === undefined
-      ? { nodeOptions }
-      : { nodeOptions, program: join(checkout, "packages/cli/bin/caucus.js") };
+      ? { nodeOptions, size }
+      : { nodeOptions, size, program: join(checkout, "packages/cli/bin/caucus.js") };
   const hasEtcd = checkout === undefined || existsSync(join(checkout, "packages/etcd"));
   if (!hasEtcd) return startCaucusWith(name, build);
-  const ports = await freePorts(3);
+  const ports = await freePorts(size);
   const formedBy = (addresses: readonly string[], place: number): string[] => [
-    ...["--join", addresses.join(), "--etcd-addr", `127.0.0.1:${ports[place]}`],
+    ...(size === 1 ? ["--bootstrap"] : ["--join", addresses.join()]),
+    ...["--etcd-addr", `127.0.0.1:${ports[place]}`],
   ];
   return startCaucusWith(name, { ...build, formedBy }, ports);
 }
@@ -91,9 +98,18 @@ export async function startCaucusWith(
     nodes: nodes.map((node) => ({
       ...targetOf(node),
       ...access,
-      pid: node.pid,
+      get pid(): number {
+        return node.pid;
+      },
       etcdPort: etcdPorts[node.label - 1],
     })),
+    async restart(): Promise<number> {
+      await Promise.all(nodes.map((node) => node.kill("SIGTERM")));
+      const endedMs = performance.now();
+      await Promise.all(nodes.map((node) => node.start()));
+      await cluster.ready();
+      return performance.now() - endedMs;
+    },
     stop: () => cluster.stop(),
   };
 }

@@ -46,19 +46,23 @@ export function grpcCalls(
   };
 }
 
-/** A message whose fields 1, 2 and so on have these bytes. */
-function message(...fields: readonly (string | Uint8Array | undefined)[]): Uint8Array {
-  const lengthOf = (field: string | Uint8Array = ""): number => Buffer.byteLength(field);
-  const bytes = Buffer.allocUnsafe(fields.reduce((sum, field) => sum + 3 + lengthOf(field), 0));
+/** A message whose fields 1, 2 and so on have these bytes, or these numbers as varints. */
+export function message(...fields: readonly (string | Uint8Array | number | undefined)[]): Buffer {
+  const lengthOf = (field: (typeof fields)[number] = 0): number =>
+    typeof field === "number" ? 0 : Buffer.byteLength(field);
+  const bytes = Buffer.allocUnsafe(
+    fields.reduce<number>((sum, field) => sum + 6 + lengthOf(field), 0),
+  );
   let at = 0;
   for (const [place, field] of fields.entries()) {
     if (field === undefined) continue;
-    const length = lengthOf(field);
-    bytes[at++] = ((place + 1) << 3) | WireType.LengthDelimited;
-    if (length >= 128) bytes[at++] = (length & 127) | 128;
-    bytes[at++] = length >= 128 ? length >> 7 : length;
+    const [isNumber, length] = [typeof field === "number", lengthOf(field)];
+    bytes[at++] = ((place + 1) << 3) | (isNumber ? WireType.Varint : WireType.LengthDelimited);
+    let varint = isNumber ? (field as number) : length;
+    for (; varint >= 128; varint >>>= 7) bytes[at++] = (varint & 127) | 128;
+    bytes[at++] = varint;
     if (typeof field === "string") bytes.write(field, at);
-    else bytes.set(field, at);
+    else if (typeof field !== "number") bytes.set(field, at);
     at += length;
   }
   return bytes.subarray(0, at);

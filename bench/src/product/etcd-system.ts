@@ -9,6 +9,8 @@ import { KEYS_PER_REQUEST } from "../write-keys.ts";
 import type { Requests, System } from "./system.ts";
 
 const HOST = "127.0.0.1";
+/** The largest that etcd recommends. */
+const QUOTA_BYTES: number = 8 * 1_024 ** 3;
 
 export const base64 = (text: string): string => Buffer.from(text).toString("base64");
 
@@ -29,41 +31,52 @@ export function post(path: string, body: object): ReturnType<Requests["write"]> 
   return { method: "POST", path, body: JSON.stringify(body) };
 }
 
-export async function startEtcd(name: string): Promise<System> {
+export async function startEtcd(name: string, size = 3): Promise<System> {
   const beganMs = performance.now();
   const directory = await mkdtemp(join(tmpdir(), "caucus-bench-"));
-  const ports = await freePorts(6);
-  const clients = ports.slice(0, 3).map((port) => `http://${HOST}:${port}`);
-  const peers = ports.slice(3).map((port) => `http://${HOST}:${port}`);
+  const ports = await freePorts(2 * size);
+  const clients = ports.slice(0, size).map((port) => `http://${HOST}:${port}`);
+  const peers = ports.slice(size).map((port) => `http://${HOST}:${port}`);
   const initial = peers.map((peer, place) => `n${place}=${peer}`).join(",");
-  const children = peers.map((peer, place) => {
+  const launch = (peer: string, place: number): ChildProcess => {
     const client = clients[place] as string;
     const options = [
       ...["--name", `n${place}`, "--data-dir", join(directory, `${place}`)],
       ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer],
       ...["--listen-client-urls", client, "--advertise-client-urls", client],
       ...["--initial-cluster", initial, "--initial-cluster-state", "new"],
-      ...["--max-txn-ops", `${KEYS_PER_REQUEST}`],
+      ...["--max-txn-ops", `${KEYS_PER_REQUEST}`, "--quota-backend-bytes", `${QUOTA_BYTES}`],
     ];
     // The log of etcd is long and contains nothing that belongs in the results.
     return spawn("etcd", options, { stdio: "ignore" });
-  });
+  };
+  let children = peers.map(launch);
+  const serving = async (sinceMs: number): Promise<number> => {
+    for (const client of clients) await eventually(`${client} serves`, () => isHealthy(client));
+    return performance.now() - sinceMs;
+  };
+  const restart = async (): Promise<number> => {
+    await Promise.all(children.map((child) => end(child, "SIGTERM")));
+    children = peers.map(launch);
+    return serving(performance.now());
+  };
   const stop = async (): Promise<void> => {
-    await Promise.all(children.map(end));
+    await Promise.all(children.map((child) => end(child, "SIGKILL")));
     await rm(directory, { recursive: true, force: true });
   };
   try {
-    for (const client of clients) await eventually(`${client} serves`, () => isHealthy(client));
-    const startMs = performance.now() - beganMs;
+    const startMs = await serving(beganMs);
     const leader = await leaderAmong(clients);
-    const places = [leader, ...[0, 1, 2].filter((place) => place !== leader)];
+    const places = [leader, ...[...peers.keys()].filter((place) => place !== leader)];
     const nodes = places.map((place) => ({
       host: HOST,
       port: ports[place] as number,
       etcdPort: ports[place],
-      pid: children[place]?.pid as number,
+      get pid(): number {
+        return children[place]?.pid as number;
+      },
     }));
-    return { name, startMs, isCompiled: true, requests: REQUESTS, nodes, stop };
+    return { name, startMs, isCompiled: true, requests: REQUESTS, nodes, restart, stop };
   } catch (error) {
     await stop();
     throw error;
@@ -84,9 +97,9 @@ async function leaderAmong(clients: readonly string[]): Promise<number> {
   throw new Error("no member of etcd says that it leads");
 }
 
-async function end(child: ChildProcess): Promise<void> {
+async function end(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
   const exited = once(child, "exit");
-  child.kill("SIGKILL");
+  child.kill(signal);
   await exited;
 }

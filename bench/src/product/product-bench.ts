@@ -3,12 +3,14 @@
  * [[BUILD] BUILD]` compares two builds instead, each a commit or the folder of a built checkout. The
  * first is this one by default, and the second the last release.
  */
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { availableParallelism, cpus } from "node:os";
 import { etcdVersion } from "@caucus/base/testing";
 import { type CountsTable, countBuild, printCounts } from "../counts/counts-bench.ts";
+import { benchLists, FIRST_ROWS } from "../everyday/lists-bench.ts";
+import { benchRest } from "../everyday/rest-bench.ts";
 import { startBare } from "./bare-system.ts";
-import { startCaucus } from "./caucus-system.ts";
+import { ownName, startCaucus } from "./caucus-system.ts";
 import { startEtcd } from "./etcd-system.ts";
 import { htmlPage } from "./html-page.ts";
 import { lastRelease, withBuild } from "./other-build.ts";
@@ -19,9 +21,13 @@ import type { System } from "./system.ts";
 import { tableHead, tableLines } from "./table.ts";
 
 export async function benchProduct(args: readonly string[]): Promise<void> {
-  const options = readProductOptions(args);
+  const options = readProductOptions(args.filter((word) => word !== "--hot"));
   if (options.builds.length > 0) throw new Error(`unexpected argument ${options.builds[0]}`);
-  const name = `caucus ${ownVersion()}`;
+  if (options.hasAllRows && !args.includes("--hot")) {
+    await benchLists(["--rows", FIRST_ROWS.join()]);
+    await benchRest([]);
+  }
+  const name = ownName();
   const start = async (): Promise<System[]> => [
     await startCaucus(name),
     ...(await startEtcdIfInstalled()),
@@ -114,9 +120,4 @@ function surroundings({ durationMs, rounds }: RoundsOptions): Map<string, string
       `${rounds} of ${durationMs / 1_000} s each, the systems in turn, after a warm-up; medians`,
     ],
   ]);
-}
-
-function ownVersion(): string {
-  const manifest = new URL("../../../package.json", import.meta.url);
-  return (JSON.parse(readFileSync(manifest, "utf8")) as { version: string }).version;
 }

@@ -47,7 +47,7 @@ export function readProductOptions(args: readonly string[]): ProductOptions {
   };
 }
 
-function readCount(flag: string, given: string | number, max: number): number {
+export function readCount(flag: string, given: string | number, max: number): number {
   const count = Number(given);
   if (Number.isInteger(count) && count >= 1 && count <= max) return count;
   throw usageError(`${flag} must be an integer from 1 to ${max}, not "${given}"`);

@@ -62,7 +62,7 @@ export async function measureCase(
 }
 
 /** Waits for what a system does after its round, such as compacting, which would slow the next one. */
-async function quiet({ nodes }: System): Promise<void> {
+export async function quiet({ nodes }: System): Promise<void> {
   const usedMs = (): number =>
     nodes
       .flatMap(({ pid }) => threadsOf(pid))
@@ -215,7 +215,7 @@ function requestOf(
 const values = new Map<number, string>();
 
 /** Text that compresses badly; the same for all systems. */
-function textOf(bytes: number): string {
+export function textOf(bytes: number): string {
   const value = values.get(bytes) ?? randomBytes(bytes).toString("base64").slice(0, bytes);
   values.set(bytes, value);
   return value;

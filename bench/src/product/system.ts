@@ -1,17 +1,20 @@
 import type { HttpRequest, HttpTarget } from "../http-load.ts";
 
 /**
- * Three processes on this machine that serve keys over HTTP and sync every confirmed write to disk.
+ * Processes on this machine, usually three, that serve keys over HTTP and sync every confirmed write
+ * to disk.
  */
 export interface System {
   readonly name: string;
   /** The leader comes first. */
   readonly nodes: readonly SystemNode[];
   readonly requests: Requests;
-  /** Time from starting the processes until all three serve. */
+  /** Time from starting the processes until all of them serve. */
   readonly startMs: number;
   /** Whether it needs no warm-up, because its code is compiled before it runs. */
   readonly isCompiled?: boolean;
+  /** Ends all nodes with SIGTERM and starts them again. Resolves with the ms that the start took. */
+  restart?(): Promise<number>;
   stop(): Promise<void>;
 }
 

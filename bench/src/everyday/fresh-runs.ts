@@ -1,0 +1,128 @@
+/** Measures fresh processes of two systems in turn, and prints the medians of their runs. */
+import { etcdVersion } from "@caucus/base/testing";
+import { medianOf } from "../median.ts";
+import { printTable } from "../print-table.ts";
+import { processorMicros } from "../process-usage.ts";
+import { ownName, startCaucus } from "../product/caucus-system.ts";
+import { startEtcd } from "../product/etcd-system.ts";
+import { withBuild } from "../product/other-build.ts";
+import { readCount, usageError } from "../product/product-options.ts";
+import type { System } from "../product/system.ts";
+
+/** The options of `parseArgs` that all these benches have. */
+export const RUN_OPTIONS = {
+  runs: { type: "string", default: "3" },
+  build: { type: "string" },
+  "no-etcd": { type: "boolean" },
+} as const;
+
+interface RunOptions {
+  readonly runs: string;
+  readonly build?: string | undefined;
+  readonly "no-etcd"?: boolean | undefined;
+}
+
+type Start = (size: number) => Promise<System>;
+
+interface Figure {
+  readonly value: number;
+  /** Processor time while the value was measured: of all nodes, and of this process. */
+  readonly nodesMs?: number;
+  readonly clientMs?: number;
+}
+
+/** One run of one system. */
+export class Turn {
+  /** By the title of their row. */
+  readonly figures: Map<string, Figure> = new Map();
+  readonly #start: Start;
+
+  constructor(start: Start) {
+    this.#start = start;
+  }
+
+  async withSystem(size: number, body: (system: System) => Promise<void>): Promise<void> {
+    const system = await this.#start(size);
+    try {
+      await body(system);
+    } finally {
+      await system.stop();
+    }
+  }
+
+  /** The figure is the number that `body` gives, or else its duration in ms. */
+  async measure(system: System, title: string, body: () => Promise<unknown>): Promise<void> {
+    const [nodesBeforeMs, ownBefore] = [processorMsOf(system), process.cpuUsage()];
+    const beganMs = performance.now();
+    const given = await body();
+    const value = typeof given === "number" ? given : performance.now() - beganMs;
+    const own = process.cpuUsage(ownBefore);
+    const nodesMs = processorMsOf(system) - nodesBeforeMs;
+    this.figures.set(title, { value, nodesMs, clientMs: (own.user + own.system) / 1_000 });
+  }
+
+  note(title: string, value: number): void {
+    this.figures.set(title, { value });
+  }
+}
+
+export function processorMsOf({ nodes }: System): number {
+  return nodes.reduce((sum, { pid }) => sum + processorMicros(pid), 0) / 1_000;
+}
+
+/** The rows that `--rows` names, or all. */
+export function readRows<Row extends string>(all: readonly Row[], given?: string): readonly Row[] {
+  const names = given?.split(",") ?? all;
+  const unknown = names.find((name) => !all.some((row) => row === name));
+  if (unknown === undefined) return all.filter((row) => names.includes(row));
+  throw usageError(`--rows must be some of ${all.join(",")}, not "${unknown}"`);
+}
+
+export async function compareFresh(
+  title: string,
+  options: RunOptions,
+  run: (turn: Turn) => Promise<void>,
+): Promise<void> {
+  const runs = readCount("--runs", options.runs, 100);
+  const compare = async (...others: readonly (readonly [string, Start])[]): Promise<void> => {
+    const own: Start = (size) => startCaucus(ownName(), undefined, [], size);
+    const sides = [[ownName(), own] as const, ...others].map(([name, start]) => ({
+      name,
+      turns: Array.from({ length: runs }, () => new Turn(start)),
+    }));
+    for (let at = 0; at < runs; at++) {
+      for (const { turns } of at % 2 === 0 ? sides : sides.toReversed())
+        await run(turns[at] as Turn);
+    }
+    printSides(title, sides);
+  };
+  const { build } = options;
+  if (build !== undefined) {
+    return withBuild(build, (checkout) =>
+      compare([build, (size) => startCaucus(build, checkout, [], size)]),
+    );
+  }
+  const version = options["no-etcd"] === true ? undefined : await etcdVersion();
+  if (version === undefined) return compare();
+  return compare([`etcd ${version}`, (size) => startEtcd("etcd", size)]);
+}
+
+function printSides(title: string, sides: readonly { name: string; turns: Turn[] }[]): void {
+  const short = (value: number): string => value.toFixed(value < 10 ? 2 : value < 100 ? 1 : 0);
+  const rows = [...(sides[0]?.turns[0]?.figures.keys() ?? [])].map((row) => {
+    const all = (field: keyof Figure): number[][] =>
+      sides.map(({ turns }) => turns.map(({ figures }) => figures.get(row)?.[field] ?? Number.NaN));
+    const [own = [], other] = all("value");
+    const ratios = own.map((value, at) => value / (other?.[at] ?? Number.NaN));
+    const used = [all("nodesMs"), all("clientMs")].map((each) => each.map(medianOf));
+    return [
+      row,
+      ...all("value").map((values) => short(medianOf(values))),
+      other === undefined ? "" : `${short(medianOf(ratios))} (${ratios.map(short).join(", ")})`,
+      ...used.map((ms) => (ms.some(Number.isNaN) ? "" : ms.map(Math.round).join("; "))),
+    ];
+  });
+  const names = sides.map(({ name }) => name);
+  printTable([title, ...names, "ratio (each run)", "CPU ms of nodes", "of the client"], rows);
+  console.log();
+}

@@ -1,0 +1,140 @@
+/** The keys of the bench `lists`, and what a store must answer about them. */
+import { randomBytes } from "node:crypto";
+import { assert } from "@caucus/base";
+import { message } from "../product/etcd-calls.ts";
+import { Fields, revisionOf } from "./fields.ts";
+import { type KvClient, transactionOf } from "./kv-client.ts";
+
+export const PREFIX = "/registry/pods/";
+export const PREFIX_END = "/registry/pods0";
+export const NAMESPACES = 200;
+const PUTS_PER_TRANSACTION = 100;
+const VALUE_BYTES = 1_000;
+/** The rest of a value is zeros. */
+const RANDOM_BYTES = 333;
+/** The contents of one value in this many are compared. */
+const SAMPLE = 97;
+const KEY_BYTES: number = keyOf(0).length;
+
+export function keyOf(pod: number): string {
+  const namespace = String(pod % NAMESPACES).padStart(3, "0");
+  return `${PREFIX}ns-${namespace}/pod-${String(pod).padStart(7, "0")}`;
+}
+
+/** The same bytes for every system. Each key is written at most twice, as versions 1 and 2. */
+export class Pods {
+  readonly count: number;
+  readonly keys: Buffer;
+  readonly #random: Buffer;
+  readonly #transactions: Buffer[][] = [];
+
+  /** `count` is a multiple of `NAMESPACES`. */
+  constructor(count: number) {
+    this.count = count;
+    this.keys = Buffer.from(Array.from({ length: count }, (_, pod) => keyOf(pod)).join(""));
+    this.#random = randomBytes(count * RANDOM_BYTES);
+  }
+
+  value(pod: number, version: number): Buffer {
+    const start = ((pod + (version * this.count) / 2) % this.count) * RANDOM_BYTES;
+    return Buffer.concat([this.#random.subarray(start, start + RANDOM_BYTES)], VALUE_BYTES);
+  }
+
+  transactions(version: number): readonly Buffer[] {
+    this.#transactions[version] ??= Array.from(
+      { length: this.count / PUTS_PER_TRANSACTION },
+      (_, place) => {
+        const pods = Array.from(
+          { length: PUTS_PER_TRANSACTION },
+          (_, at) => place * PUTS_PER_TRANSACTION + at,
+        );
+        return transactionOf(pods.map((pod) => message(keyOf(pod), this.value(pod, version))));
+      },
+    );
+    return this.#transactions[version];
+  }
+}
+
+/** The pods in one store. Every method checks the answers that it gets. */
+export class StoredPods {
+  readonly #pods: Pods;
+  readonly #record = new Fields();
+  /** For each version so far, the revision of its first transaction. */
+  readonly #firstRevisions: number[] = [];
+
+  constructor(pods: Pods) {
+    this.#pods = pods;
+  }
+
+  /** Writes the next version of all keys, one transaction after the other. */
+  async write(client: KvClient, transactions: readonly Buffer[]): Promise<void> {
+    let first: number | undefined;
+    for (const [place, transaction] of transactions.entries()) {
+      const answer = await client.ask("Txn", transaction);
+      first ??= revisionOf(answer);
+      assert(answer.number(2) === 1, "a transaction has failed");
+      assert(revisionOf(answer) === first + place, "a transaction has a wrong revision");
+    }
+    this.#firstRevisions.push(first ?? 0);
+  }
+
+  /** Reads pages as Kubernetes does. A limit of 0 asks for all keys at once. */
+  async list(client: KvClient, limit: number): Promise<void> {
+    const { count } = this.#pods;
+    const [page, perNamespace] = [new Fields(), count / NAMESPACES];
+    const podAt = (place: number): number =>
+      (place % perNamespace) * NAMESPACES + Math.floor(place / perNamespace);
+    let listed = 0;
+    const take = (field: number): void => {
+      if (field === 2) this.#check(page, 2, podAt(listed++), this.#firstRevisions.length);
+    };
+    for (let revision = 0; listed < count; revision ||= revisionOf(page)) {
+      const [before, from] = [listed, listed === 0 ? PREFIX : `${keyOf(podAt(listed - 1))}\0`];
+      page.read(await client.call("Range", message(from, PREFIX_END, limit, revision)), take);
+      assert(listed === Math.min(count, before + (limit || count)), "a page has a wrong length");
+      assert(page.number(3) === Number(listed < count), "a page is wrong about further keys");
+      assert(page.number(4) === count - before, "a page has a wrong count");
+    }
+  }
+
+  /** Watches from the first revision, until the events of both versions have come. */
+  replay(client: KvClient): Promise<void> {
+    const { count } = this.#pods;
+    const [answer, event] = [new Fields(), new Fields()];
+    const [first, second = 0] = this.#firstRevisions;
+    let events = 0;
+    const take = (field: number): void => {
+      if (field !== 11) return;
+      event.within(answer, 11);
+      // The row of counts has written further keys between the two versions.
+      if (events === count && this.#record.within(event, 2).number(3) < second) return;
+      assert(event.number(1) === 0, "an event is not a put");
+      this.#check(event, 2, events % count, events < count ? 1 : 2);
+      if (events < count) assert(event.number(3) === 0, "a new key has a previous value");
+      else this.#check(event, 3, events % count, 1);
+      events++;
+    };
+    return client.watch(message(PREFIX, PREFIX_END, first, undefined, undefined, 1), (bytes) => {
+      assert(answer.read(bytes, take).number(4) === 0, "the watch was canceled");
+      return events === 2 * count;
+    });
+  }
+
+  #check(outer: Fields, field: number, pod: number, version: number): void {
+    const record = this.#record.within(outer, field);
+    const place = Math.floor(pod / PUTS_PER_TRANSACTION);
+    assert(record.equals(1, this.#pods.keys, pod * KEY_BYTES, KEY_BYTES), "a key is out of place");
+    assert(
+      record.number(2) - place === this.#firstRevisions[0] &&
+        record.number(3) - place === this.#firstRevisions[version - 1] &&
+        record.number(4) === version,
+      "a key has wrong revisions",
+    );
+    assert(
+      pod % SAMPLE === 0
+        ? record.equals(5, this.#pods.value(pod, version), 0, VALUE_BYTES)
+        : record.number(5) === VALUE_BYTES,
+      "a key has a wrong value",
+    );
+  }
+}

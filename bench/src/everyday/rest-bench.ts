@@ -1,0 +1,73 @@
+/** `npm run bench rest`: what three new nodes cost while they do nothing, or little. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { assert } from "@caucus/base";
+import { Connection } from "../grpc-load.ts";
+import { residentMegabytes } from "../process-usage.ts";
+import { message } from "../product/etcd-calls.ts";
+import { readCount } from "../product/product-options.ts";
+import { textOf } from "../product/rounds.ts";
+import type { System, SystemNode } from "../product/system.ts";
+import { Fields, revisionOf } from "./fields.ts";
+import { compareFresh, processorMsOf, RUN_OPTIONS, readRows } from "./fresh-runs.ts";
+
+const REST_MS = 5_000;
+const FIRST_PUTS = 1_500;
+const LOAD = { puts: 30_000, connections: 64 } as const;
+
+export async function benchRest(args: readonly string[]): Promise<void> {
+  const { values } = parseArgs({
+    args: [...args],
+    options: {
+      settle: { type: "string", default: "10" },
+      rows: { type: "string" },
+      ...RUN_OPTIONS,
+    },
+  });
+  const rows = readRows(["rest", "puts", "load"], values.rows);
+  const settleMs = 1_000 * readCount("--settle", values.settle, 3_600);
+  await compareFresh("three nodes", values, (turn) =>
+    turn.withSystem(3, async (system) => {
+      if (rows.includes("rest")) {
+        await sleep(system.isCompiled === true ? settleMs / 5 : settleMs);
+        const [beforeMs, beganMs] = [processorMsOf(system), performance.now()];
+        await sleep(REST_MS);
+        const share = (processorMsOf(system) - beforeMs) / (performance.now() - beganMs);
+        turn.note("processor time at rest, ms a second", 1_000 * share);
+        turn.note("memory of the largest node at rest, MB", megabytesOf(system));
+      }
+      if (rows.includes("puts")) {
+        await turn.measure(system, "one client's first 1,500 puts, ms each", () =>
+          put(system, FIRST_PUTS, 1),
+        );
+      }
+      if (rows.includes("load")) {
+        await put(system, LOAD.puts, LOAD.connections);
+        turn.note("memory of the largest node under load, MB", megabytesOf(system));
+      }
+    }),
+  );
+}
+
+/** The first connection is to the leader. Returns the whole time divided by the puts, in ms. */
+async function put({ nodes }: System, puts: number, connections: number): Promise<number> {
+  const [value, answer, revisions] = [textOf(100), new Fields(), new Set<number>()];
+  let next = 0;
+  const loop = async (_: unknown, place: number): Promise<void> => {
+    const { etcdPort = 0, host } = nodes[place % nodes.length] as SystemNode;
+    const connection = new Connection({ host, port: etcdPort }, "/etcdserverpb.KV/Put");
+    while (next < puts) {
+      await connection.call(message(`key-${next++ % 1_000}`, value));
+      revisions.add(revisionOf(answer.read(connection.answer as Buffer)));
+    }
+    connection.socket.destroy();
+  };
+  const beganMs = performance.now();
+  await Promise.all(Array.from({ length: connections }, loop));
+  assert(revisions.size === puts, "two puts have the same revision");
+  return (performance.now() - beganMs) / puts;
+}
+
+function megabytesOf({ nodes }: System): number {
+  return Math.max(...nodes.map(({ pid }) => residentMegabytes(pid)));
+}
