@@ -11,6 +11,7 @@ import { benchDashboard } from "./dashboard-bench.ts";
 import { benchDeletes } from "./deletes-bench.ts";
 import { benchElections } from "./elections-bench.ts";
 import { benchEngines } from "./engines-bench.ts";
+import { benchKubernetes } from "./everyday/kubernetes-bench.ts";
 import { benchLists } from "./everyday/lists-bench.ts";
 import { benchRest } from "./everyday/rest-bench.ts";
 import { benchFailover, printFailovers } from "./failover-bench.ts";
@@ -47,6 +48,7 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<voi
   "gossip-burst": benchGossipBurst,
   "grpc-layers": benchGrpcLayers,
   floor: benchFloor,
+  kubernetes: benchKubernetes,
   lists: benchLists,
   medians: printMedians,
   page: fillPage,

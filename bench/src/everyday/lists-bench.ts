@@ -18,6 +18,7 @@ export const FIRST_ROWS = [
   "fill",
   "counts",
   "pages",
+  "small-pages",
   "whole",
   "overwrite",
   "replay",
@@ -77,10 +78,11 @@ async function firstRows(
     });
     for (const key of added) await client.call("DeleteRange", message(key));
   }
-  for (const limit of rows.includes("pages") ? [10_000, 500] : [])
-    await time(`list in pages of ${grouped(limit)}`, () => stored.list(client, limit));
-  if (rows.includes("whole"))
-    await time("the whole range in one call", () => stored.list(client, 0));
+  const list = (title: string, limit: number): Promise<void> =>
+    time(title, () => stored.list(client, limit));
+  if (rows.includes("pages")) await list("list in pages of 10,000", 10_000);
+  if (rows.includes("small-pages")) await list("list in pages of 500", 500);
+  if (rows.includes("whole")) await list("the whole range in one call", 0);
   if (rows.includes("overwrite") || rows.includes("replay"))
     await write("overwrite it", pods.transactions(2));
   if (rows.includes("replay")) {
