@@ -7,14 +7,9 @@ import {
   userKey,
   versionBounds,
   versionKey,
+  versionsEnd,
 } from "../../model/key-layout.ts";
-import {
-  compareBytes,
-  type KeyRange,
-  type KeySelection,
-  keyAfter,
-  rangeOf,
-} from "../../model/key-range.ts";
+import { compareBytes, type KeyRange, type KeySelection, rangeOf } from "../../model/key-range.ts";
 import type { StoredRecord } from "../../model/record.ts";
 import type { StateReader, StateRecord } from "../../model/state-store.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
@@ -36,16 +31,27 @@ export function* findKeys(
   { from, to }: KeyRange,
   revision?: number,
 ): Generator<FoundKey, undefined> {
-  const data = new RowCursor(reader, dataBounds(from, to).to);
-  const versions = new RowCursor(reader, versionBounds(from, to).to);
-  let next = from;
-  for (;;) {
-    const found =
-      revision === undefined ? findCurrent(data, next) : findAt(data, versions, next, revision);
-    if (found === undefined) return undefined;
-    yield found;
-    next = keyAfter(found.key);
+  const bounds = dataBounds(from, to);
+  const data = new RowCursor(reader, bounds.to);
+  let row = data.seek(bounds.from);
+  if (revision !== undefined) {
+    // Keys that exist and keys with a history are in two tables, both in the order of the keys.
+    const history = versionBounds(from, to);
+    const versions = new RowCursor(reader, history.to);
+    for (let past = versions.seek(history.from); past !== undefined; ) {
+      const { key } = parseVersionKey(past.key);
+      for (; row !== undefined && compareBytes(userKey(row.key), key) < 0; row = data.next()) {
+        yield foundIn(row, revision);
+      }
+      const current = row && compareBytes(userKey(row.key), key) === 0 ? row : undefined;
+      const found = current && foundIn(current, revision);
+      yield found?.stored === undefined ? findPast(versions, key, revision) : found;
+      if (current !== undefined) row = data.next();
+      past = versions.seek(versionsEnd(key));
+    }
   }
+  for (; row !== undefined; row = data.next()) yield foundIn(row, revision);
+  return undefined;
 }
 
 /** Finds the selected keys like {@link findKeys}. */
@@ -68,44 +74,18 @@ export function* findRows(
 ): Generator<StateRecord, undefined> {
   const bounds = dataBounds(from, to);
   const cursor = new RowCursor(reader, bounds.to);
-  let row = cursor.seek(bounds.from);
-  while (row !== undefined) {
-    yield row;
-    row = cursor.seek(keyAfter(row.key));
-  }
+  for (let row = cursor.seek(bounds.from); row !== undefined; row = cursor.next()) yield row;
   return undefined;
 }
 
-function findCurrent(data: RowCursor, from: Uint8Array): FoundKey | undefined {
-  const row = data.seek(dataKey(from));
-  if (row === undefined) return undefined;
-  return { key: userKey(row.key), stored: decodeStoredRecord(row.value) };
+/** The key of a current row, with its record if that was written by `revision`. */
+function foundIn({ key, value }: StateRecord, revision = Number.POSITIVE_INFINITY): FoundKey {
+  return { key: userKey(key), stored: writtenBy(value, revision) };
 }
 
-/**
- * Finds the first key from `from` on that exists now, or that has a history. Those are stored in two
- * tables, both in the order of the keys.
- */
-function findAt(
-  data: RowCursor,
-  versions: RowCursor,
-  from: Uint8Array,
-  revision: number,
-): FoundKey | undefined {
-  const current = findCurrent(data, from);
-  const row = versions.seek(versionKey(from, 0));
-  const past = row === undefined ? undefined : parseVersionKey(row.key).key;
-  const order =
-    current === undefined || past === undefined
-      ? Number(current === undefined) - Number(past === undefined)
-      : compareBytes(current.key, past);
-  if (current?.stored !== undefined && order <= 0 && current.stored.modRevision <= revision) {
-    return current;
-  }
-  if (past === undefined || order < 0) {
-    return current === undefined ? undefined : { key: current.key, stored: undefined };
-  }
-  const ended = versions.seek(versionKey(past, revision + 1));
-  const isSameKey = ended !== undefined && compareBytes(parseVersionKey(ended.key).key, past) === 0;
-  return { key: past, stored: isSameKey ? writtenBy(ended.value, revision) : undefined };
+/** Finds the record that a key had at `revision` among those that have been replaced or deleted. */
+function findPast(versions: RowCursor, key: Uint8Array, revision: number): FoundKey {
+  const ended = versions.seek(versionKey(key, revision + 1));
+  const isSameKey = ended !== undefined && compareBytes(parseVersionKey(ended.key).key, key) === 0;
+  return { key, stored: isSameKey ? writtenBy(ended.value, revision) : undefined };
 }

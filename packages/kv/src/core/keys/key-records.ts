@@ -3,10 +3,10 @@
  * one is stored apart, under the revision that wrote it: overwriting or deleting the key then moves
  * only the small part into the history (docs/design/state.md).
  */
-import { DecodeError } from "@caucus/base";
+import { DecodeError, latin1 } from "@caucus/base";
 import { dataKey, largeValueKey } from "../../model/key-layout.ts";
-import type { KeyRecord, StoredRecord } from "../../model/record.ts";
-import type { PointReader } from "../../model/state-store.ts";
+import type { KeyEntry, KeyRecord, StoredRecord } from "../../model/record.ts";
+import type { PointReader, StateReader } from "../../model/state-store.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 
 /**
@@ -36,4 +36,21 @@ export function completeRecord(
     throw new DecodeError(`the value of a key at revision ${modRevision} is missing or damaged`);
   }
   return { value: large, createRevision, modRevision, version, lease };
+}
+
+/** A key and its record as it is stored. */
+export interface StoredEntry {
+  readonly key: Uint8Array;
+  readonly stored: StoredRecord;
+}
+
+/** Like {@link completeRecord} for each, but all values that are stored apart are one read. */
+export function completeRecords(reader: StateReader, found: readonly StoredEntry[]): KeyEntry[] {
+  const keys = found
+    .filter(({ stored }) => stored.value === undefined)
+    .map(({ key, stored }) => largeValueKey(stored.modRevision, key));
+  const values = reader.getMany?.(keys, keys.map(latin1));
+  let at = 0;
+  const source: PointReader = values === undefined ? reader : { get: () => values[at++] };
+  return found.map(({ key, stored }) => ({ key, record: completeRecord(source, key, stored) }));
 }

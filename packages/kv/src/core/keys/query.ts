@@ -7,7 +7,7 @@ import type { PointReader, StateReader } from "../../model/state-store.ts";
 import { NODE_RECORD } from "../../wire/state-codec.ts";
 import { readCounters } from "../state-meta.ts";
 import { findKeys } from "./find-keys.ts";
-import { completeRecord } from "./key-records.ts";
+import { completeRecords, type StoredEntry } from "./key-records.ts";
 
 /** A node that a set-node command recorded. */
 export interface NodeAddress {
@@ -53,19 +53,29 @@ const LOOKS_MAX = 2_000;
  * those of the first 2,000 keys.
  */
 export function listRecords(reader: StateReader, query: ListQuery): KeyPage {
-  const entries: KeyEntry[] = [];
+  const { keysOnly = false, limit } = query;
+  const found: StoredEntry[] = [];
+  let next: Uint8Array | undefined;
   let bytes = 0;
   let looks = 0;
-  for (const { key, stored } of findKeys(reader, query, query.revision)) {
-    if (looks++ === LOOKS_MAX) return { entries, next: key };
-    if (stored === undefined) continue;
-    if (entries.length === query.limit) return { entries, next: key };
-    const kept = query.keysOnly === true ? { ...stored, value: NOTHING, valueBytes: 0 } : stored;
-    bytes += key.length + kept.valueBytes;
-    if (bytes > LIST_BYTES_MAX) return { entries, next: key };
-    entries.push({ key, record: completeRecord(reader, key, kept) });
+  // The latest revision needs no look into the history.
+  const isPast = query.revision !== undefined && query.revision !== currentRevision(reader);
+  const revision = isPast ? query.revision : undefined;
+  for (const { key, stored } of findKeys(reader, query, revision)) {
+    if (stored !== undefined) bytes += key.length + (keysOnly ? 0 : stored.valueBytes);
+    const isFull = stored !== undefined && (found.length === limit || bytes > LIST_BYTES_MAX);
+    if (looks++ === LOOKS_MAX || isFull) {
+      next = key;
+      break;
+    }
+    if (stored !== undefined) found.push({ key, stored });
   }
-  return { entries, next: undefined };
+  return { entries: keysOnly ? found.map(withoutValue) : completeRecords(reader, found), next };
+}
+
+function withoutValue({ key, stored }: StoredEntry): KeyEntry {
+  const { createRevision, modRevision, version, lease } = stored;
+  return { key, record: { value: NOTHING, createRevision, modRevision, version, lease } };
 }
 
 /** Returns the nodes that set-node commands recorded, in ascending order of label. */

@@ -1,4 +1,4 @@
-import { compareBytes } from "../../model/key-range.ts";
+import { compareBytes, keyAfter } from "../../model/key-range.ts";
 import type { StateReader, StateRecord } from "../../model/state-store.ts";
 
 /** Number of records on the first page, and on each page after a jump. */
@@ -43,5 +43,14 @@ export class RowCursor {
     this.#at = 0;
     this.#used = 1;
     return this.#page[0];
+  }
+
+  /** Returns the record after the one that was returned last. */
+  next(): StateRecord | undefined {
+    const last = this.#page[this.#at];
+    if (last === undefined) return undefined;
+    if (++this.#at === this.#page.length) return this.seek(keyAfter(last.key));
+    this.#used++;
+    return this.#page[this.#at];
   }
 }
