@@ -46,6 +46,14 @@ export interface StateReader {
     texts: readonly string[],
   ): readonly (Uint8Array | undefined)[];
   scan(range: StateRange): readonly StateRecord[];
+  /** Counts what `scan` would return. Undefined if the store has no faster way for this range. */
+  tally?(range: StateRange): Tally | undefined;
+}
+
+/** How many records a scan finds, and the key of the last one. */
+export interface Tally {
+  readonly count: number;
+  readonly last: Uint8Array | undefined;
 }
 
 /**

@@ -79,6 +79,11 @@ export interface ListOptions extends ReadOptions {
   readonly keysOnly?: boolean;
   /** See {@link KeyValues.openView}. */
   readonly view?: ListView | undefined;
+  /**
+   * Asks for {@link KeyListing.count} too. A count can take many turns, and fails with `unavailable`
+   * once `isWanted` returns false. No view keeps its revision from being compacted.
+   */
+  readonly count?: { readonly isWanted: () => boolean } | undefined;
 }
 
 /** What a key has, and the revision of the state in which that was read. */
@@ -91,6 +96,8 @@ export interface KeyListing {
   readonly entries: readonly KeyEntry[];
   /** Where the next page begins; undefined if this is the last one. */
   readonly next: Uint8Array | undefined;
+  /** The number of keys in the whole range, if that was asked for. */
+  readonly count?: number;
   /** Pass it to the request for the next page to get the whole list of one moment. */
   readonly revision: number;
 }

@@ -189,11 +189,17 @@ export class MemberService implements KvService {
   async list(range: KeyRange, limit: number, options: ListOptions = {}): Promise<KeyListing> {
     checkList(range, limit);
     const { slices, state } = this.#parts;
-    return this.#reads.read(options, "long", () => {
-      const listing = readList(state, range, limit, options);
-      slices.owe(listing.entries.reduce((bytes, { record }) => bytes + record.value.length, 0));
-      return listing;
+    const listing = await this.#reads.read(options, "long", () => {
+      const read = readList(state, range, limit, options);
+      slices.owe(read.entries.reduce((bytes, { record }) => bytes + record.value.length, 0));
+      return read;
     });
+    if (options.count === undefined) return listing;
+    const { entries, next, revision } = listing;
+    const rest = next && { from: next, to: range.to };
+    const at = options.revision ?? revision;
+    const count = rest ? await this.#longReads.count(rest, at, options.count.isWanted) : 0;
+    return { entries, next, revision, count: entries.length + count };
   }
 
   async openView(): Promise<ListView> {

@@ -99,7 +99,8 @@ export function readHistory(state: PointReader): HistoryReading {
   return { ...historyStatus(state), revision, policy: readRetention(state) };
 }
 
-function checkRevision(state: StateReader, revision: number | undefined): void {
+/** @throws CaucusError `compacted` or `future_revision` */
+export function checkRevision(state: StateReader, revision: number | undefined): void {
   const problem = revision === undefined ? undefined : revisionProblem(state, revision);
   if (problem !== undefined) throw revisionError(problem, revision as number);
 }

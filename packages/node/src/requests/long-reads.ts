@@ -1,16 +1,19 @@
 /**
- * N161: a transaction that only reads, but more than fits into a turn, is read from a snapshot in
- * many turns. One such read runs at a time, because snapshots cost the engines something.
+ * Reads that take many turns: counts, and large transactions that only read. N161: such a transaction
+ * is read from a snapshot, one at a time, because snapshots cost the engines something.
  */
 
 import { CaucusError, takeSteps } from "@caucus/base";
 import {
   type CommandResult,
+  type KeyRange,
   readAppliedPosition,
   readInSteps,
   type StateSnapshot,
   type Txn,
 } from "@caucus/kv";
+import { KeyCounts } from "@caucus/kv/internal";
+import { checkRevision } from "../replica/state-reads.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import { OneAtATime } from "../runtime/one-at-a-time.ts";
 
@@ -20,13 +23,15 @@ const WAITING_MAX = 1_000;
 
 export interface LongReadsParts
   extends Pick<NodeContext, "clock" | "deadlines" | "slices" | "state"> {
-  /** Throws if the node has stopped serving: its store may be closed then. */
-  readonly require: () => void;
+  /** Throws if the node has stopped serving: its store may be closed then. Returns the member. */
+  readonly require: () => object;
 }
 
 export class LongReads {
   readonly #parts: LongReadsParts;
   readonly #reads = new OneAtATime();
+  /** For each member that this node has been: one of another cluster has another history. */
+  readonly #counts = new WeakMap<object, KeyCounts>();
 
   constructor(parts: LongReadsParts) {
     this.#parts = parts;
@@ -45,6 +50,25 @@ export class LongReads {
     }
     const { index } = readAppliedPosition(state);
     return this.#reads.run(() => this.#readSnapshot(command, index, deadlineMs));
+  }
+
+  /** @throws CaucusError `compacted`, `overloaded` or `unavailable` */
+  async count(range: KeyRange, revision: number, isWanted: () => boolean): Promise<number> {
+    const { require, slices, state } = this.#parts;
+    const member = require();
+    const counts = this.#counts.get(member) ?? new KeyCounts(state);
+    this.#counts.set(member, counts);
+    const steps = counts.count(range, revision);
+    for (;;) {
+      const step = await slices.call("long", () => {
+        if (require() !== member || !isWanted()) {
+          throw new CaucusError("unavailable", "the count was given up");
+        }
+        checkRevision(state, revision);
+        return steps.next();
+      });
+      if (step.done === true) return step.value;
+    }
   }
 
   async #readSnapshot(command: Txn, index: number, deadlineMs: number): Promise<CommandResult> {

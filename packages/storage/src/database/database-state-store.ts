@@ -3,6 +3,7 @@ import {
   type ChangeSet,
   compareBytes,
   heldBytes,
+  keyAfter,
   type StateChange,
   type StateInstall,
   type StateRange,
@@ -10,6 +11,7 @@ import {
   type StateSnapshot,
   type StateStore,
 } from "@caucus/kv";
+import type { Tally } from "@caucus/kv/internal";
 import { bytesToText, textToBytes } from "../bytes-text.ts";
 import { GenerationInstall, type Generations } from "../generation-install.ts";
 import { type Journal, partsOf, type StorageWrite } from "../storage-write.ts";
@@ -117,6 +119,21 @@ export class DatabaseStateStore implements StateStore {
       if (isLast || records.length >= range.limit) return records;
       from = textToBytes(empty.to);
     }
+  }
+
+  /** Only the database counts, so the keys must not be touched by the overlay or an empty range. */
+  tally({ from, limit, to }: StateRange): Tally | undefined {
+    const generation = this.#generation();
+    const empty = this.#empty.next(bytesToText(from));
+    const isCut = empty !== undefined && (to === undefined || empty.from < bytesToText(to));
+    const end = isCut ? textToBytes(empty.from) : to;
+    if (end === undefined || compareBytes(from, end) >= 0) return undefined;
+    const bounds = [stateKey(generation, from), stateKey(generation, end)] as const;
+    const stored = this.#database.tally?.("state", ...bounds, limit);
+    if (stored === undefined || (isCut && stored.count < limit)) return undefined;
+    const last = stored.last?.subarray(GENERATION_PREFIX_BYTES);
+    const counted = { from, to: last && stored.count === limit ? keyAfter(last) : end };
+    return this.#overlay.touches(counted) ? undefined : { count: stored.count, last };
   }
 
   #scanStored(generation: number, { from, limit, to }: StateRange): readonly StateRecord[] {

@@ -3,6 +3,7 @@
  * them atomically. Stores, formats, fence and recovery are built on this, once for all engines.
  */
 import type { StateStore } from "@caucus/kv";
+import type { Tally } from "@caucus/kv/internal";
 import type { DataDirectory } from "../data-directory.ts";
 import type { Generations } from "../generation-install.ts";
 import type { EngineName, StorageCounts } from "../ports.ts";
@@ -39,6 +40,8 @@ export interface Database {
   getMany?(column: ColumnName, keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[];
   /** Returns an iterator over [from, to). The caller must close it. */
   iterate(column: ColumnName, from: Uint8Array, to: Uint8Array, pageBytes: number): RowIterator;
+  /** Counts up to `limit` records of [from, to). Undefined if that is no faster than reading them. */
+  tally?(column: ColumnName, from: Uint8Array, to: Uint8Array, limit: number): Tally | undefined;
   /**
    * Calls `page` with the values of [from, to) in key order, about `pageBytes` at a time. Stops
    * when `page` returns false or no values are left.

@@ -1,6 +1,7 @@
 import {
   ChangeMap,
   type ChangeSet,
+  type KeyRange,
   type StateChange,
   type StateRange,
   type StateRecord,
@@ -55,6 +56,11 @@ export class UnwrittenChanges {
       change = (this.#layers[place] as Layer).changes.get(key, text);
     }
     return change;
+  }
+
+  touches(range: KeyRange): boolean {
+    const all = [this.#gathered, ...this.#layers.map(({ changes }) => changes)];
+    return all.some((changes) => changes.between(range).next().done !== true);
   }
 
   scan(

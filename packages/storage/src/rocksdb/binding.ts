@@ -19,11 +19,12 @@ export interface IteratorOptions {
   readonly column: Column;
   readonly gte: Uint8Array;
   readonly lt: Uint8Array;
-  readonly highWaterMarkBytes: number;
+  readonly highWaterMarkBytes?: number;
   /** If false, the rows contain no keys, which halves the number of buffers. */
-  readonly keys: boolean;
+  readonly keys?: boolean;
+  readonly values?: boolean;
   /** Always set both encodings: the binding reads uninitialized memory if they are missing. */
-  readonly keyEncoding: "buffer";
+  readonly keyEncoding: "buffer" | "utf8";
   readonly valueEncoding: "buffer";
 }
 
@@ -65,10 +66,10 @@ export interface RocksBinding {
    * Returns keys (or undefined) and values alternately. The row that exceeds
    * `highWaterMarkBytes` is the last one.
    */
-  iterator_nextv_sync(
+  iterator_nextv_sync<Row extends Uint8Array | string = Uint8Array>(
     iterator: IteratorContext,
     count: number,
-  ): { readonly rows: readonly (Uint8Array | undefined)[]; readonly finished: boolean };
+  ): { readonly rows: readonly (Row | undefined)[]; readonly finished: boolean };
   iterator_close(iterator: IteratorContext): void;
   batch_init(): BatchContext;
   batch_put(

@@ -1,4 +1,5 @@
 import { assert } from "@caucus/base";
+import type { Tally } from "@caucus/kv/internal";
 import { DatabaseStateStore } from "../database/database-state-store.ts";
 import {
   BUFFER_BYTES_MAX,
@@ -111,6 +112,28 @@ export class RocksDatabase implements Database {
   iterate(column: ColumnName, from: Uint8Array, to: Uint8Array, pageBytes: number): RowIterator {
     const context = this.#iterator(column, from, to, pageBytes, true);
     return new RocksIterator(this.#binding, context, () => this.#isClosed);
+  }
+
+  /** The binding can't skip rows, but it makes a key into text at a fraction of a buffer's cost. */
+  tally(column: ColumnName, gte: Uint8Array, lt: Uint8Array, limit: number): Tally | undefined {
+    this.#assertOpen();
+    const context = this.#binding.iterator_init(this.#context, {
+      column: this.#columns[column],
+      gte,
+      lt,
+      values: false,
+      keyEncoding: "utf8",
+      valueEncoding: "buffer",
+    });
+    try {
+      const { rows } = this.#binding.iterator_nextv_sync<string>(context, limit);
+      const last = rows.at(-2);
+      // This character stands for any bytes that are not UTF-8.
+      if (last?.includes("\ufffd")) return undefined;
+      return { count: rows.length / 2, last: last === undefined ? last : Buffer.from(last) };
+    } finally {
+      this.#binding.iterator_close(context);
+    }
   }
 
   readValues(

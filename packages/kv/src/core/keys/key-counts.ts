@@ -1,0 +1,186 @@
+/**
+ * K126: counts the keys of a range without visiting them again. A count remembers how many keys it has
+ * met in each segment, and the next one brings those numbers up to date from the events in between. So
+ * neither a start nor a write does anything for it (docs/design/state.md).
+ */
+import { latin1, lowerBound, type Steps } from "@caucus/base";
+import { dataBounds, userKey } from "../../model/key-layout.ts";
+import { compareBytes, type KeyRange, keyAfter } from "../../model/key-range.ts";
+import type { KeyEvent } from "../../model/record.ts";
+import type { StateRange, StateReader, Tally } from "../../model/state-store.ts";
+import { readEvents, revisionProblem } from "../history/history.ts";
+import { KeySegments } from "./key-segments.ts";
+import { currentRevision, listRecords } from "./query.ts";
+
+/** Records that were written below state level 3 have up to 1 MiB, so scans read few at once. */
+const SCAN_ROWS = 64;
+/** A row has up to 1,000 events, so only so many are read before the work is looked at. */
+const EVENT_ROWS = 32;
+
+/** Where the events go on. */
+interface EventPlace {
+  readonly revision: number;
+  readonly part: number;
+}
+
+/** The keys from `from` up to the next of these were counted as they were at `revision`. */
+interface CountedPart {
+  readonly from: string;
+  readonly revision: number;
+}
+
+export class KeyCounts {
+  readonly #state: StateReader;
+  readonly #stepKeys: number;
+  #segments = new KeySegments();
+  /** The segments include all events before this place. */
+  #followed: EventPlace = { revision: 0, part: 0 };
+
+  /**
+   * `state` may change in any way that continues its history. `stepKeys` is the size of a new segment,
+   * and about the number of keys or events that a step looks at.
+   */
+  constructor(state: StateReader, stepKeys = 512) {
+    this.#state = state;
+    this.#stepKeys = stepKeys;
+  }
+
+  /** The state may change between the steps. Check `revisionProblem` before each one. */
+  *count(range: KeyRange, revision: number): Steps<number> {
+    const parts: CountedPart[] = [];
+    let count = 0;
+    for (let from: Uint8Array | undefined = range.from; from !== undefined; ) {
+      const now = currentRevision(this.#state);
+      if (parts.at(-1)?.revision !== now) parts.push({ from: latin1(from), revision: now });
+      const step = this.#countFrom(from, range.to, this.#follow(now));
+      count += step.count;
+      from = step.next;
+      if (from !== undefined) yield 1;
+    }
+    // Reading the events of a revision costs a third of listing a key as it was.
+    const revisions = (parts.at(-1) as CountedPart).revision - revision;
+    if (revisions > 3 * count + this.#stepKeys) return yield* this.#list(range, revision);
+    return count - (yield* this.#growthSince(revision, parts, range.to));
+  }
+
+  /** Adds up known segments, and then scans once. */
+  #countFrom(
+    start: Uint8Array,
+    end: Uint8Array | undefined,
+    areSegmentsCurrent: boolean,
+  ): { readonly count: number; readonly next: Uint8Array | undefined } {
+    let count = 0;
+    let from: Uint8Array | undefined = start;
+    while (from !== undefined && isBefore(from, end)) {
+      const segment = this.#segments.around(from);
+      const endsInside = !isBefore(end, segment.to);
+      const isWhole = endsInside && compareBytes(segment.from, from) === 0;
+      if (isWhole && areSegmentsCurrent && segment.count !== undefined) {
+        count += segment.count;
+        from = segment.to;
+        continue;
+      }
+      const limit = this.#stepKeys;
+      const to = endsInside ? segment.to : end;
+      const bounds = dataBounds(from, to);
+      const found = tally(this.#state, { from: bounds.from, to: bounds.to, limit });
+      const isFull = found.count === limit;
+      const next = isFull ? keyAfter(userKey(found.last as Uint8Array)) : to;
+      if (areSegmentsCurrent && (isFull || isWhole))
+        this.#segments.set({ from, to: next }, found.count);
+      return { count: count + found.count, next: isBefore(next, end) ? next : undefined };
+    }
+    return { count, next: undefined };
+  }
+
+  /** Takes the segments one step towards the latest revision, and says whether they have reached it. */
+  #follow(now: number): boolean {
+    const behind = now + 1 - this.#followed.revision;
+    if (behind === 0) return true;
+    const isLost = revisionProblem(this.#state, this.#followed.revision - 1) !== undefined;
+    // From far behind, scanning anew is faster than reading all events.
+    if (isLost || (behind > this.#stepKeys && 2 * behind > this.#segments.counted)) {
+      this.#segments = new KeySegments();
+      this.#followed = { revision: now + 1, part: 0 };
+      return true;
+    }
+    this.#followed = this.#readGrowth(this.#followed, now, (key, by) =>
+      this.#segments.change(key, by),
+    );
+    return this.#followed.revision > now;
+  }
+
+  /** How many more keys the parts had when they were counted than at `since`. */
+  *#growthSince(since: number, parts: readonly CountedPart[], to: KeyRange["to"]): Steps<number> {
+    const starts = parts.map(({ from }) => from);
+    const last = (parts.at(-1) as CountedPart).revision;
+    let growth = 0;
+    for (let place = { revision: since + 1, part: 0 }; place.revision <= last; ) {
+      yield 1;
+      place = this.#readGrowth(place, last, (key, by, revision) => {
+        const part = parts[lowerBound(starts, `${latin1(key)}\0`) - 1];
+        if (part !== undefined && revision <= part.revision && isBefore(key, to)) growth += by;
+      });
+    }
+    return growth;
+  }
+
+  /** Tells of the creations and deletions of one step, up to revision `last`. Returns where to go on. */
+  #readGrowth(
+    from: EventPlace,
+    last: number,
+    changed: (key: Uint8Array, by: number, revision: number) => void,
+  ): EventPlace {
+    let place = from;
+    for (let work = 0; ; ) {
+      const rows = readEvents(this.#state, place, EVENT_ROWS);
+      for (const { events, part, revision } of rows) {
+        if (revision > last) return { revision: last + 1, part: 0 };
+        if (work >= this.#stepKeys) return { revision, part };
+        for (const event of events) {
+          const by = growthOf(event);
+          if (by !== 0) changed(event.key, by, revision);
+        }
+        work += 1 + events.length / 4;
+        place = { revision, part: part + 1 };
+      }
+      if (rows.length < EVENT_ROWS) return { revision: last + 1, part: 0 };
+    }
+  }
+
+  *#list({ from: start, to }: KeyRange, revision: number): Steps<number> {
+    const limit = this.#stepKeys;
+    let count = 0;
+    for (let from: Uint8Array | undefined = start; from !== undefined; ) {
+      yield 1;
+      const page = listRecords(this.#state, { from, to, limit, revision, keysOnly: true });
+      count += page.entries.length;
+      from = page.next;
+    }
+    return count;
+  }
+}
+
+function growthOf({ kind, previousRevision }: KeyEvent): number {
+  return Number(kind === "put") - Number(previousRevision !== 0);
+}
+
+/** Undefined is the end of the key space. */
+function isBefore(a: Uint8Array | undefined, b: Uint8Array | undefined): boolean {
+  return a !== undefined && (b === undefined || compareBytes(a, b) < 0);
+}
+
+function tally(state: StateReader, range: StateRange): Tally {
+  const quick = state.tally?.(range);
+  if (quick !== undefined) return quick;
+  let count = 0;
+  let last: Uint8Array | undefined;
+  for (let isAtEnd = false; !isAtEnd && count < range.limit; ) {
+    const limit = Math.min(SCAN_ROWS, range.limit - count);
+    const rows = state.scan({ from: last ? keyAfter(last) : range.from, to: range.to, limit });
+    count += rows.length;
+    last = rows.at(-1)?.key ?? last;
+    isAtEnd = rows.length < limit;
+  }
+  return { count, last };
+}

@@ -1,0 +1,143 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { finishSteps } from "@caucus/base";
+import * as kv from "@caucus/kv";
+import { KeyCounts } from "@caucus/kv/internal";
+import { type EngineName, openMemoryStorage, openStorage } from "@caucus/storage";
+import fc from "fast-check";
+import { ENGINES, settled, stateStoreAccess } from "./harness.ts";
+import { inDirectory } from "./with-storage.ts";
+
+const NOTHING = new Uint8Array(0);
+const EVERYTHING = { from: NOTHING, to: undefined };
+
+/** Most keys are UTF-8, which RocksDB counts by itself. */
+const anyKey = fc
+  .array(fc.constantFrom("a", "b", "c", "d", "\0", "\xc3\xa9", "\xff"), {
+    minLength: 1,
+    maxLength: 3,
+  })
+  .map((parts) => new Uint8Array(Buffer.from(parts.join(""), "latin1")));
+const anyRange = fc.record({
+  from: fc.option(anyKey, { nil: NOTHING, freq: 3 }),
+  to: fc.option(anyKey, { nil: undefined, freq: 3 }),
+});
+const named = <Kind extends string>(kind: Kind) => fc.constant(kind);
+const anyAction = fc.oneof(
+  { weight: 12, arbitrary: fc.record({ kind: named("put"), keys: fc.array(anyKey) }) },
+  { weight: 4, arbitrary: fc.record({ kind: named("delete"), keys: fc.array(anyKey) }) },
+  { weight: 1, arbitrary: fc.record({ kind: named("clear"), range: anyRange }) },
+  { weight: 1, arbitrary: fc.record({ kind: named("compact"), back: fc.nat(9) }) },
+  { weight: 9, arbitrary: fc.record({ kind: named("count"), range: anyRange, back: fc.nat(12) }) },
+  { weight: 12, arbitrary: fc.record({ kind: named("step"), times: fc.nat(12) }) },
+  { weight: 4, arbitrary: fc.record({ kind: named("flush") }) },
+  { weight: 1, arbitrary: fc.record({ kind: fc.constantFrom("snapshot", "snapshot", "restart") }) },
+);
+
+function apply(store: kv.StateStore, command: kv.Command): void {
+  const pending = new kv.PendingState(store);
+  kv.applyEnvelope(pending, kv.encodeEnvelope({ command, session: undefined, elapsedMs: 1 }));
+  store.write(pending.changes());
+}
+
+function raise(store: kv.StateStore): void {
+  const common = { level: kv.KNOWN_STATE_LEVEL, members: ["a"] };
+  apply(store, { kind: "report-state-level", ...common });
+  apply(store, { kind: "raise-state-level", ...common });
+}
+
+function putAll(store: kv.StateStore, keys: readonly Uint8Array[]): void {
+  const operations = keys.map((key) => ({ kind: "put" as const, key, value: NOTHING }));
+  apply(store, { kind: "batch", operations });
+}
+
+async function check(engine: EngineName, directory: string): Promise<void> {
+  const open = () => openStorage({ directory, engine, label: 1 });
+  let storage = await open();
+  let access = stateStoreAccess(storage);
+  let compared = 0;
+  const install = async (records: readonly kv.StateRecord[]): Promise<void> => {
+    const generation = access.store.beginInstall();
+    await settled((done) => generation.put(records, done));
+    await settled((done) => generation.seal(done));
+    await access.flip(generation);
+  };
+  const actions = fc.array(anyAction, { minLength: 80, maxLength: 120 });
+  const property = fc.asyncProperty(fc.integer({ min: 1, max: 5 }), actions, async (size, all) => {
+    await install([]);
+    raise(access.store);
+    let counts = new KeyCounts(access.store, size);
+    const begun = new Set<{ steps: Generator<number, number>; revision: number; found: number }>();
+    const step = (times: number): void => {
+      for (const count of begun) {
+        if (kv.revisionProblem(access.store, count.revision) !== undefined) begun.delete(count);
+        for (let left = times; left > 0 && begun.has(count); left--) {
+          const { done, value } = count.steps.next();
+          if (done !== true) continue;
+          assert.equal(value, count.found);
+          begun.delete(count);
+          compared++;
+        }
+      }
+    };
+    for (const action of all) {
+      const { store } = access;
+      const now = kv.currentRevision(store);
+      if (action.kind === "put") putAll(store, action.keys);
+      else if (action.kind === "delete") {
+        const operations = action.keys.map((key) => ({ kind: "delete" as const, key }));
+        apply(store, { kind: "batch", operations });
+      } else if (action.kind === "clear") apply(store, { kind: "delete-range", ...action.range });
+      else if (action.kind === "compact") {
+        apply(store, { kind: "compact", revision: Math.max(1, now - action.back) });
+        apply(store, { kind: "sweep-history" });
+      } else if (action.kind === "count") {
+        const revision = now - Math.max(0, action.back - 4);
+        if (kv.revisionProblem(store, revision) !== undefined) continue;
+        const found = kv.listRecords(store, { ...action.range, limit: 999, revision }).entries
+          .length;
+        begun.add({ steps: counts.count(action.range, revision), revision, found });
+      } else if (action.kind === "step") step(action.times);
+      else if (action.kind === "flush") await access.flush();
+      else if (action.kind === "snapshot") await install(store.scan({ ...EVERYTHING, limit: 1e6 }));
+      else {
+        await access.flush();
+        await storage.close();
+        storage = await open();
+        access = stateStoreAccess(storage);
+        counts = new KeyCounts(access.store, size);
+        begun.clear();
+      }
+    }
+    step(Number.POSITIVE_INFINITY);
+  });
+  try {
+    await fc.assert(property, { numRuns: 12 });
+  } finally {
+    await storage.close();
+  }
+  assert.ok(compared > 50, `${compared} counts were compared`);
+}
+
+for (const engine of ENGINES) {
+  test(`K126: on ${engine}, counts agree with a scan, whatever happens between their steps`, () =>
+    inDirectory((directory) => check(engine, directory)));
+}
+
+test("K126: a count after a write reads only its edges, even with more segments than are kept", (t) => {
+  const store = openMemoryStorage({ label: 1 }).stateStore;
+  const keyOf = (number: number) => new Uint8Array(Buffer.from(`${100_000 + number}`));
+  raise(store);
+  for (let first = 0; first < 17_000; first += 1_000)
+    putAll(
+      store,
+      Array.from({ length: 1_000 }, (_, at) => keyOf(first + at)),
+    );
+  const counts = new KeyCounts(store, 1);
+  const count = (range: kv.KeyRange) => finishSteps(counts.count(range, kv.currentRevision(store)));
+  assert.equal(count(EVERYTHING), 17_000);
+  apply(store, { kind: "delete", key: keyOf(5_000) });
+  const scan = t.mock.method(store, "scan");
+  assert.equal(count({ from: keyOf(7), to: keyOf(16_501) }), 16_493);
+  assert.ok(scan.mock.callCount() < 10, `${scan.mock.callCount()} scans`);
+});
