@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
+import { eventually } from "@caucus/base/testing";
 import { ask, type EtcdClient, must, TRANSPORTS } from "./client.ts";
 import { type Member, startMember } from "./member.ts";
-import type { Message } from "./message.ts";
+import type { KeyValue, Message } from "./message.ts";
+import { connectRaw } from "./raw-grpc.ts";
 import { fill, numbered, putAll, under } from "./writes.ts";
 
 const KEYS = 3_000;
@@ -116,6 +118,76 @@ describe("a range", () => {
       async () => keysOf(await must(grpc, "Range", under("l/"))).length,
     );
     assert.deepEqual(await Promise.all(counts), Array(8).fill(6));
+    await member.isIdle();
+  });
+});
+
+/** All messages of a RangeStream, and how it has ended. */
+async function streamed(request: Message): Promise<{ chunks: Message[]; end: string }> {
+  const call = grpc.open("RangeStream");
+  call.send(request);
+  call.halfClose();
+  for (const chunks: Message[] = []; ; ) {
+    const { end, range_response } = await call.next();
+    if (end !== undefined) return { chunks, end };
+    chunks.push(range_response as Message);
+  }
+}
+
+describe("a stream of a range", () => {
+  shareMember();
+  before(async () => {
+    await fill(member, "m/", 2_400, 1_000);
+    await fill(member, "v/", 7, 1_000_000);
+  });
+
+  it("E11: has chunks of about 1 MiB that merge to the answer of Range", async () => {
+    for (const [request, count] of [
+      [{ key: "k/000007" }, 1],
+      [{ key: "none" }, 1],
+      [under("k/"), 1],
+      [{ ...under("k/"), revision: 2, sort_order: "ASCEND" }, 1],
+      [under("m/"), 2],
+      [{ ...under("m/"), limit: 1_500 }, 1],
+      [{ ...under("m/"), limit: 1_501 }, 2],
+      [{ ...under("m/"), count_only: true }, 1],
+      [{ ...under("v/"), keys_only: true }, 1],
+      [under("v/"), 4],
+      [{ ...under("v/"), limit: 3 }, 2],
+    ] as const) {
+      const { chunks, end } = await streamed(request);
+      assert.deepEqual([end, chunks.length], ["OK", count], JSON.stringify(request));
+      for (const chunk of chunks.slice(0, -1)) assert.deepEqual(Object.keys(chunk), ["kvs"]);
+      const merged = { ...chunks.at(-1), kvs: chunks.flatMap(({ kvs = [] }) => kvs) };
+      assert.deepEqual(merged, { kvs: [], ...(await must(grpc, "Range", request)) });
+    }
+    await member.isIdle();
+  });
+
+  it("E11: refuses to sort and to filter, as etcd does", async () => {
+    const sorted = await streamed({ ...under("k/"), sort_order: "DESCEND" });
+    assert.equal(sorted.end, "(12) RangeStream does not support custom sort orders");
+    const filtered = await streamed({ ...under("k/"), min_mod_revision: 2 });
+    assert.equal(filtered.end, "(12) RangeStream does not support revision filters");
+  });
+
+  it("E11: follows its client's pace at one revision, until a compaction overtakes it", async () => {
+    await using raw = await connectRaw(member.port);
+    const { answers } = member.server.budgets;
+    const calls = [raw.open("RangeStream"), raw.open("RangeStream"), raw.open("RangeStream")];
+    for (const call of calls) call.send(under("v/"));
+    await eventually("each holds one chunk", () => Math.floor(answers.bytes / 2e6) === 3);
+    const revision = await putAll(member, ["v/000006", "v/new"]);
+    const kvs: KeyValue[] = [];
+    for await (const { range_response } of calls[0]?.answers() ?? [])
+      kvs.push(...((range_response as Message).kvs ?? []));
+    assert.deepEqual(
+      kvs.map(({ value }) => value?.length),
+      Array(7).fill(1_000_000),
+    );
+    await member.node.service.write({ kind: "compact", revision });
+    assert.match(`${await calls[1]?.status()}`, /^\(11\) .* revision has been compacted$/);
+    calls[2]?.stream.close(8);
     await member.isIdle();
   });
 });

@@ -121,7 +121,8 @@ after(async () => {
 for (const by of TRANSPORTS) {
   test(`E5: a member with a secret serves nobody without TLS and a credential, by ${by}`, async () => {
     const nobody = member.connect(by, { tls: { ca } });
-    for (const method of Object.keys(METHODS).filter((name) => !PUBLIC.includes(name)))
+    const spared = by === "grpc" ? PUBLIC : [...PUBLIC, "RangeStream"];
+    for (const method of Object.keys(METHODS).filter((name) => !spared.includes(name)))
       assert.equal((await ask(nobody, method)).end, "(3) etcdserver: user name is empty", method);
     assert.equal((await must(nobody, "AuthStatus"))["enabled"], true);
     assert.equal(

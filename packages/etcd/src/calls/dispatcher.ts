@@ -1,10 +1,11 @@
 /** Takes each call through what all protocols share: its turn, rights, audit, budgets and metrics. */
-import { toJson } from "@bufbuild/protobuf";
+import { type DescMessage, toJson } from "@bufbuild/protobuf";
 import type { Caller } from "@caucus/node";
 import { identityOf } from "@caucus/security";
 import { Call, clientNetwork, clientShareOf, type Server } from "@caucus/server";
 import type { EtcdConfig } from "../options.ts";
-import { type Exchange, sizeOf } from "./exchange.ts";
+import type { Exchange } from "./exchange.ts";
+import { HeldAnswer } from "./held-answer.ts";
 import type { MemberView } from "./member-view.ts";
 import { type Answer, type CallContext, encode, type Method, NOBODY } from "./method.ts";
 import { asTransient, etcdError, Status, statusOf } from "./status.ts";
@@ -17,9 +18,6 @@ const LONG_TIMEOUT_MS_MAX = 60_000;
 /** Open calls and streams. */
 const CALLS_MAX = 16_384;
 const CLIENT_CALLS_MAX: number = clientShareOf(CALLS_MAX);
-
-/** Smaller messages are not counted in the budgets: the number of calls bounds their total. */
-export const SMALL_BYTES: number = 4 * 1_024;
 
 export class Dispatcher {
   readonly #server: Server;
@@ -141,25 +139,23 @@ export class Dispatcher {
     }
   }
 
-  /** H29: a large answer holds its share of the budget until the client has read it. */
-  #answer({ about }: Method, exchange: Exchange, result: Answer, isWrite: boolean): void {
-    const answer = Array.isArray(result)
+  #answer(
+    { about: { output } }: Method,
+    exchange: Exchange,
+    result: Answer,
+    isWrite: boolean,
+  ): void {
+    if (result instanceof HeldAnswer) {
+      sendHeld(output, exchange, result);
+      return;
+    }
+    const message = Array.isArray(result)
       ? result
-      : [encode(about.output, result as Record<string, unknown>)];
-    const { answers } = this.#server.budgets;
-    const { socket } = exchange;
-    let held = sizeOf(answer);
-    const isLarge = held > SMALL_BYTES && exchange.isOpen;
-    if (isLarge && answers.take(socket, held) === undefined) {
-      const giveBack = (bytes: number): void => {
-        const freed = Math.min(bytes, held);
-        held -= freed;
-        answers.giveBack(socket, freed);
-      };
-      exchange.onClose(() => giveBack(held));
-      exchange.answer(about.output, answer, giveBack);
-    } else if (isLarge && !isWrite) throw etcdError("too many requests");
-    else exchange.answer(about.output, answer);
+      : [encode(output, result as Record<string, unknown>)];
+    const held = HeldAnswer.take(message, this.#server.budgets.answers, exchange);
+    if (held !== undefined) sendHeld(output, exchange, held);
+    else if (isWrite) exchange.answer(output, message);
+    else throw etcdError("too many requests");
   }
 
   #contextOf({ mayTakeLong }: Method, exchange: Exchange, caller: Caller): CallContext {
@@ -167,6 +163,14 @@ export class Dispatcher {
     const timeoutMs = Math.max(1, Math.min(exchange.timeoutMs ?? limitMs, limitMs));
     const forward = this.#config.forwardWrites;
     return { caller, exchange, options: { timeoutMs, forward, isWanted: () => exchange.isOpen } };
+  }
+}
+
+function sendHeld(schema: DescMessage, exchange: Exchange, held: HeldAnswer): void {
+  if (held.bytes === 0) exchange.answer(schema, held.message);
+  else {
+    exchange.onClose(() => held.giveBack());
+    exchange.answer(schema, held.message, (bytes) => held.giveBack(bytes));
   }
 }
 

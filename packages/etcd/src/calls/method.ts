@@ -17,6 +17,7 @@ import {
 } from "@caucus/node";
 import type { Access, Server } from "@caucus/server";
 import type { Encoded, Exchange } from "./exchange.ts";
+import type { HeldAnswer } from "./held-answer.ts";
 
 /** How long a stream that is beyond a limit waits before it tries again. */
 const PACE_MS = 250;
@@ -47,7 +48,7 @@ export interface MethodOptions<Request> {
   readonly mayTakeLong?: boolean;
 }
 
-export type Answer = MessageInitShape<DescMessage> | Encoded;
+export type Answer = MessageInitShape<DescMessage> | Encoded | HeldAnswer;
 
 export interface Method extends MethodOptions<unknown> {
   readonly about: DescMethod;
@@ -70,7 +71,7 @@ export function unary<Input extends DescMessage, Output extends DescMessage>(
   answer: (
     request: MessageShape<Input>,
     call: CallContext,
-  ) => Promise<MessageInitShape<Output> | Encoded>,
+  ) => Promise<MessageInitShape<Output> | Encoded | HeldAnswer>,
 ): Method {
   return methodOf(about, options, answer);
 }

@@ -73,7 +73,6 @@ const INSTEAD: readonly (readonly [RegExp, string])[] = [
     /\.Maintenance\/Downgrade$|^maintenance\/downgrade$/,
     "to go back to an older version of Caucus, restore a backup that it has made",
   ],
-  [/\.KV\/RangeStream$/, "RangeStream is not served; use Range with a limit"],
 ];
 
 /** Undefined if etcd has no such call either. */

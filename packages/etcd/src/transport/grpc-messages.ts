@@ -1,7 +1,7 @@
 /** The requests of one gRPC call. A large one is let in only once it has its memory. */
 import { gunzipSync } from "node:zlib";
 import type { CallStream, Headers, StreamListener } from "@caucus/grpc/internal";
-import { SMALL_BYTES } from "../calls/dispatcher.ts";
+import { SMALL_BYTES } from "../calls/held-answer.ts";
 import { Status } from "../calls/status.ts";
 import type { MessageSource } from "./request-reader.ts";
 

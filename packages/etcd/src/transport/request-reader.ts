@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { TimeSlices } from "@caucus/node";
 import type { MemoryBudget } from "@caucus/server";
-import { SMALL_BYTES } from "../calls/dispatcher.ts";
+import { SMALL_BYTES } from "../calls/held-answer.ts";
 import { etcdError, Status } from "../calls/status.ts";
 import type { ServiceParts } from "../services/service-parts.ts";
 

@@ -5,7 +5,7 @@ import {
   RangeRequest_SortOrder,
   RangeRequest_SortTarget,
 } from "../../generated/rpc_pb.ts";
-import { type KeyValueInit, keyValueOf, positive, selectionOf } from "../keys.ts";
+import { positive, selectionOf } from "../keys.ts";
 
 type Order = (a: KeyEntry, b: KeyEntry) => number;
 
@@ -28,6 +28,8 @@ export class RangeQuery {
   readonly limit: number;
   readonly isCountOnly: boolean;
   readonly needsValues: boolean;
+  readonly isSorted: boolean;
+  readonly isFiltered: boolean;
   /** Whether the answer is simply the first keys of the range. */
   readonly isPlain: boolean;
   readonly #request: RangeRequest;
@@ -50,6 +52,8 @@ export class RangeQuery {
     this.limit = countOnly ? 0 : (positive(request.limit) ?? Number.POSITIVE_INFINITY);
     this.isCountOnly = countOnly;
     this.needsValues = !countOnly && (!keysOnly || sortTarget === RangeRequest_SortTarget.VALUE);
+    this.isSorted = isSorted;
+    this.isFiltered = isFiltered;
     this.isPlain = countOnly || !(isSorted || isFiltered);
     this.#request = request;
     this.#order = isSorted ? order : undefined;
@@ -70,18 +74,22 @@ export class RangeQuery {
   answerOf(
     entries: readonly KeyEntry[],
     count: number,
-  ): { readonly kvs: KeyValueInit[]; readonly count: bigint; readonly more: boolean } {
+  ): { readonly entries: readonly KeyEntry[]; readonly count: bigint; readonly more: boolean } {
     const chosen = this.isPlain ? entries : this.choose(entries);
     const more = !this.isCountOnly && (this.isPlain ? count : chosen.length) > this.limit;
     const taken = chosen.length > this.limit ? chosen.slice(0, this.limit) : chosen;
-    return { kvs: this.keyValuesOf(taken), count: BigInt(count), more };
+    return { entries: this.shown(taken), count: BigInt(count), more };
   }
 
-  keyValuesOf(entries: readonly KeyEntry[]): KeyValueInit[] {
-    const all = entries.map(keyValueOf);
-    if (this.#request.keysOnly) for (const keyValue of all) keyValue.value = NOTHING;
-    return all;
+  /** The entries as the answer shows them: values may have been read only to sort by them. */
+  shown(entries: readonly KeyEntry[]): readonly KeyEntry[] {
+    return this.#request.keysOnly ? entries.map(withoutValue) : entries;
   }
+}
+
+function withoutValue({ key, record }: KeyEntry): KeyEntry {
+  const { createRevision, lease, modRevision, version } = record;
+  return { key, record: { value: NOTHING, createRevision, modRevision, version, lease } };
 }
 
 /** A bound of 0 is none. */

@@ -1,22 +1,33 @@
 /** Reads a range of any size: page by page, each in its turn, and all at one revision. */
+import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { CaucusError, latin1, putNewest } from "@caucus/base";
 import { type KeyEntry, type KeyRange, keyAfter, rangeOf } from "@caucus/kv";
-import { type KeyListing, OneAtATime, type ReadOptions } from "@caucus/node";
-import { SMALL_BYTES } from "../../calls/dispatcher.ts";
+import type { KeyListing, ListOptions, ReadOptions } from "@caucus/node";
 import { type Encoded, sizeOf } from "../../calls/exchange.ts";
+import { HeldAnswer } from "../../calls/held-answer.ts";
 import { type CallContext, closedSignal, encode } from "../../calls/method.ts";
 import { etcdError, Status } from "../../calls/status.ts";
 import { type RangeRequest, RangeResponseSchema } from "../../generated/rpc_pb.ts";
+import { encodeKeyValues, writeField } from "../key-value-writer.ts";
 import type { ServiceParts } from "../service-parts.ts";
+import { AnswerBuilds, type RoomForPage } from "./answer-builds.ts";
 import { RangeQuery } from "./range-query.ts";
 
 const PAGE_KEYS = 500;
 
-/** Of one answer. Only one of more than a page is built at a time. */
+/** Of a RangeResponse: the number of the field `kvs`, and the first bytes of `more` and `count`. */
+const KVS = 2;
+const MORE_TAG = 0x18;
+const COUNT_TAG = 0x20;
+
+/** Of one answer. */
 const ANSWER_BYTES_MAX: number = 256 * 1_024 * 1_024;
+/** With the largest value at its end, a chunk stays below the 4 MiB that clients of gRPC take by default. */
+const CHUNK_BYTES: number = 1_024 * 1_024;
 /** Sorting blocks the node, so an answer that is sorted or filtered has at most this many keys. */
 const CHOSEN_KEYS_MAX = 100_000;
-const WAITING_MAX = 1_000;
+/** While fewer answers are being built, a further one keeps its first page as it waits for its turn. */
+const KEPT_PAGES_MAX = 4;
 const BUDGET_WAIT_MS_MAX = 30_000;
 
 /** How many counts are remembered. Each belongs to a list that a client is paging through. */
@@ -25,8 +36,11 @@ const COUNTS_MAX = 1_000;
 /** One range, from its first page on. */
 interface Reading {
   readonly query: RangeQuery;
+  /** What is left to read, and the most records that may still be answered. */
   readonly range: KeyRange;
+  readonly limit: number;
   readonly call: CallContext;
+  readonly roomForPage?: RoomForPage | undefined;
   /** The revision that is read, and the latest one at that time. */
   readonly revision: number;
   readonly latest: number;
@@ -36,20 +50,16 @@ export class RangeReader {
   readonly #parts: ServiceParts;
   /** The number of keys in a range at a revision. That never changes. */
   readonly #counts = new Map<string, number>();
-  readonly #large = new OneAtATime();
+  readonly #builds = new AnswerBuilds();
 
   constructor(parts: ServiceParts) {
     this.#parts = parts;
   }
 
-  async read(request: RangeRequest, call: CallContext): Promise<Encoded> {
+  async read(request: RangeRequest, call: CallContext): Promise<HeldAnswer> {
     const query = new RangeQuery(request);
-    const consistency = request.serializable ? "local" : "linearizable";
-    const options = {
-      consistency,
-      revision: query.revision,
-      timeoutMs: call.options.timeoutMs,
-    } as const;
+    const options = optionsOf(request, query, call);
+    const { answers } = this.#parts.server.budgets;
     for (let isRepeated = false; ; isRepeated = true) {
       try {
         const page = await firstPage(query, options, call);
@@ -59,10 +69,11 @@ export class RangeReader {
             : query.isPlain && page.entries.length >= query.limit
               ? await this.#answer(readingOf(query, page, call), page)
               : undefined;
-        if (answer !== undefined && this.#fits(answer, call)) return answer;
+        const held = answer && HeldAnswer.take(answer, answers, call.exchange);
+        if (held !== undefined) return held;
         // It takes more than a page, or there is no memory for it now.
-        if (this.#large.size >= WAITING_MAX) throw etcdError("too many requests");
-        return await this.#large.run(() => this.#readLarge(query, options, call));
+        const kept = this.#builds.size < KEPT_PAGES_MAX ? page : undefined;
+        return await this.#readLarge(query, options, call, kept);
       } catch (thrown) {
         const code = thrown instanceof CaucusError ? thrown.code : undefined;
         // The client has asked for no revision, so a compaction that overtakes the read is not its fault.
@@ -74,66 +85,116 @@ export class RangeReader {
 
   /** The answer for a range that has only this page. */
   #whole(query: RangeQuery, { entries, revision }: KeyListing): Encoded {
-    const found = query.answerOf(entries, entries.length);
-    const header = this.#parts.member.header(revision);
-    return [
-      encode(RangeResponseSchema, { header, kvs: found.kvs, count: found.count, more: found.more }),
-    ];
+    const { entries: shown, more } = query.answerOf(entries, entries.length);
+    const pages = [encodeKeyValues(KVS, shown)];
+    return this.#withHeader(revision, { pages, count: entries.length, more }, 0);
   }
 
-  async #readLarge(query: RangeQuery, options: ReadOptions, call: CallContext): Promise<Encoded> {
-    const page = await firstPage(query, options, call);
-    const answer = await this.#answer(readingOf(query, page, call), page);
-    if (this.#fits(answer, call)) return answer;
-    // If the time runs out, the dispatcher finds no room either, and refuses the call.
-    const over = closedSignal(call.exchange, BUDGET_WAIT_MS_MAX);
-    await this.#parts.server.budgets.answers.waitForRoom(
-      call.exchange.socket,
-      sizeOf(answer),
-      over,
-    );
-    return answer;
+  #readLarge(
+    query: RangeQuery,
+    options: ReadOptions,
+    call: CallContext,
+    first: KeyListing | undefined,
+  ): Promise<HeldAnswer> {
+    return this.#builds.run(async (roomForPage) => {
+      await roomForPage(0);
+      const page = first ?? (await firstPage(query, options, call));
+      const answer = await this.#answer(readingOf(query, page, call, roomForPage), page);
+      return await this.#hold(answer, call);
+    });
   }
 
-  #fits(answer: Encoded, { exchange }: CallContext): boolean {
-    const bytes = sizeOf(answer);
-    if (bytes <= SMALL_BYTES || !exchange.isOpen) return true;
-    return this.#parts.server.budgets.answers.limitFor(exchange.socket, bytes) === undefined;
+  /**
+   * The answer to a plain range, in parts that merge to it. Only the last has header and count. Each is read
+   * when it is asked for.
+   */
+  async *chunks(request: RangeRequest, call: CallContext): AsyncGenerator<HeldAnswer, HeldAnswer> {
+    const query = new RangeQuery(request);
+    if (query.isSorted) throw notStreamed("custom sort orders");
+    if (query.isFiltered) throw notStreamed("revision filters");
+    let reading: Reading | undefined;
+    for (let [sent, lastCount] = [0, 0]; ; sent += lastCount) {
+      const [chunk, isLast] = await this.#builds.run(async (roomForPage) => {
+        await roomForPage(CHUNK_BYTES);
+        // Where values are large, a whole page would be read only to drop most of it.
+        const page = await (reading === undefined
+          ? firstPage(query, optionsOf(request, query, call), call)
+          : nextPage(reading, reading.range.from, lastCount + 1));
+        reading ??= readingOf(query, page, call);
+        const found = await this.#firstKeys(reading, page, CHUNK_BYTES);
+        const { count, next, pages } = found;
+        const answer = next === undefined ? this.#withHeader(reading.latest, found, sent) : pages;
+        const range = { from: next ?? reading.range.from, to: reading.range.to };
+        [reading, lastCount] = [{ ...reading, range, limit: reading.limit - count }, count];
+        return [await this.#hold(streamMessageOf(answer), call), next === undefined] as const;
+      });
+      if (isLast) return chunk;
+      yield chunk;
+    }
+  }
+
+  /** Waits until the budget has room for the answer. */
+  async #hold(answer: Encoded, { exchange }: CallContext): Promise<HeldAnswer> {
+    const { answers } = this.#parts.server.budgets;
+    for (let over: AbortSignal | undefined; ; ) {
+      const held = HeldAnswer.take(answer, answers, exchange);
+      if (held !== undefined) return held;
+      if (over?.aborted === true) throw etcdError("too many requests");
+      over ??= closedSignal(exchange, BUDGET_WAIT_MS_MAX);
+      await answers.waitForRoom(exchange.socket, sizeOf(answer), over);
+    }
   }
 
   async #answer(reading: Reading, first: KeyListing): Promise<Encoded> {
-    const { count, more, pages } = reading.query.isPlain
-      ? await this.#firstKeys(reading, first)
+    const found = reading.query.isPlain
+      ? await this.#firstKeys(reading, first, ANSWER_BYTES_MAX)
       : await this.#chosenKeys(reading, first);
-    const header = this.#parts.member.header(reading.latest);
-    return [encode(RangeResponseSchema, { header, count: BigInt(count), more }), ...pages];
+    if (found.next !== undefined) throw tooLarge(`${ANSWER_BYTES_MAX} bytes`);
+    return this.#withHeader(reading.latest, found, 0);
   }
 
-  async #firstKeys(reading: Reading, first: KeyListing): Promise<Found> {
-    const { query, range } = reading;
+  /** `sent`: the number of keys in earlier chunks. */
+  #withHeader(latest: number, { count, more, pages }: Found, sent: number): Encoded {
+    const header = this.#parts.member.header(latest);
+    const end = Buffer.allocUnsafe(12);
+    const length = writeField(
+      end,
+      writeField(end, 0, MORE_TAG, Number(more)),
+      COUNT_TAG,
+      sent + count,
+    );
+    return [encode(RangeResponseSchema, { header }), ...pages, end.subarray(0, length)];
+  }
+
+  /** Stops early once it has `bytesMax`. Only the last record may take it beyond half as much again. */
+  async #firstKeys(reading: Reading, first: KeyListing, bytesMax: number): Promise<Found> {
+    const { limit, query, range } = reading;
     const pages: Uint8Array[] = [];
     let [taken, bytes, page, from] = [0, 0, first, range.from];
     for (;;) {
-      const entries = page.entries.slice(0, query.limit - taken);
+      const wanted = page.entries.slice(0, limit - taken);
+      const entries = firstWithin(wanted, 1.5 * bytesMax - bytes);
       const last = entries.at(-1);
       if (last !== undefined) {
-        pages.push(encode(RangeResponseSchema, { kvs: query.keyValuesOf(entries) }));
+        pages.push(encodeKeyValues(KVS, entries));
         taken += entries.length;
         bytes += pages.at(-1)?.length ?? 0;
         from = keyAfter(last.key);
       }
-      if (bytes > ANSWER_BYTES_MAX) throw tooLarge(`${ANSWER_BYTES_MAX} bytes`);
-      if (page.next === undefined || taken === query.limit) {
+      if (entries.length < wanted.length) return { pages, count: taken, more: true, next: from };
+      if (page.next === undefined || taken === limit) {
         const passed = page.entries.length - entries.length;
         const rest = passed + (await this.#countRest(reading, page.next, taken + passed));
         if (rest > 0) putNewest(this.#counts, nameOf(reading, from), rest, COUNTS_MAX);
         return { pages, count: taken + rest, more: rest > 0 && !query.isCountOnly };
       }
-      page = await nextPage(reading, page.next, query.limit - taken, query.needsValues);
+      if (bytes >= bytesMax) return { pages, count: taken, more: true, next: page.next };
+      await reading.roomForPage?.(bytes);
+      page = await nextPage(reading, page.next, limit - taken);
     }
   }
 
-  /** Each page of a list tells how many keys remain. Counting them anew would take quadratic time. */
+  /** Each page of a list tells how many keys remain. Counting anew would read all later events again. */
   async #countRest(
     reading: Reading,
     next: Uint8Array | undefined,
@@ -142,9 +203,12 @@ export class RangeReader {
     if (next === undefined) return 0;
     const known = this.#counts.get(nameOf(reading, reading.range.from));
     if (known !== undefined) return known - before;
+    const counting = { keysOnly: true, count: { isWanted: () => reading.call.exchange.isOpen } };
     let count = 0;
+    // A service that was written for an earlier release does not count, and is asked for all keys.
     for (let from: Uint8Array | undefined = next; from !== undefined; ) {
-      const page: KeyListing = await nextPage(reading, from, PAGE_KEYS, false);
+      const page: KeyListing = await nextPage(reading, from, count + 1, counting);
+      if (page.count !== undefined) return count + page.count;
       count += page.entries.length;
       from = page.next;
     }
@@ -152,7 +216,7 @@ export class RangeReader {
   }
 
   async #chosenKeys(reading: Reading, first: KeyListing): Promise<Found> {
-    const { limit, needsValues } = reading.query;
+    const { limit } = reading.query;
     let kept: KeyEntry[] = [];
     let [count, bytes, page] = [0, 0, first];
     for (;;) {
@@ -169,14 +233,15 @@ export class RangeReader {
       if (kept.length > CHOSEN_KEYS_MAX)
         throw tooLarge(`${CHOSEN_KEYS_MAX} keys if it is sorted or filtered`);
       if (page.next === undefined) break;
-      page = await nextPage(reading, page.next, PAGE_KEYS, needsValues);
+      await reading.roomForPage?.(bytes);
+      page = await nextPage(reading, page.next, PAGE_KEYS);
     }
     const entries = reading.query.choose(kept).slice(0, limit);
     const pages: Uint8Array[] = [];
     for (let at = 0; at < entries.length; at += PAGE_KEYS) {
-      const kvs = reading.query.keyValuesOf(entries.slice(at, at + PAGE_KEYS));
+      const shown = reading.query.shown(entries.slice(at, at + PAGE_KEYS));
       const { slices } = this.#parts.server.config;
-      pages.push(await slices.call("long", () => encode(RangeResponseSchema, { kvs })));
+      pages.push(await slices.call("long", () => encodeKeyValues(KVS, shown)));
     }
     return { pages, count, more: kept.length > limit };
   }
@@ -186,6 +251,23 @@ interface Found {
   readonly pages: Encoded;
   readonly count: number;
   readonly more: boolean;
+  /** Where the range goes on, if reading has stopped because of its size. `count` is then that of the pages. */
+  readonly next?: Uint8Array;
+}
+
+function optionsOf(
+  request: RangeRequest,
+  { revision }: RangeQuery,
+  call: CallContext,
+): ReadOptions {
+  const consistency = request.serializable ? "local" : "linearizable";
+  return { consistency, revision, timeoutMs: call.options.timeoutMs };
+}
+
+/** A RangeStreamResponse. Not every library merges a field that comes twice, so all pieces are in one. */
+function streamMessageOf(answer: Encoded): Encoded {
+  const head = new BinaryWriter().tag(1, WireType.LengthDelimited).uint32(sizeOf(answer));
+  return [head.finish(), ...answer];
 }
 
 async function firstPage(
@@ -198,7 +280,7 @@ async function firstPage(
     const { record, revision } = await caller.keyValues.get(keys.key, options);
     return { entries: record ? [{ key: keys.key, record }] : [], next: undefined, revision };
   }
-  const wanted = isPlain && limit > 0 ? Math.min(limit, PAGE_KEYS) : PAGE_KEYS;
+  const wanted = isPlain ? Math.max(1, Math.min(limit, PAGE_KEYS)) : PAGE_KEYS;
   return caller.keyValues.list(keys, wanted, { ...options, keysOnly: !needsValues });
 }
 
@@ -206,18 +288,20 @@ function readingOf(
   query: RangeQuery,
   { revision: latest }: KeyListing,
   call: CallContext,
+  roomForPage?: RoomForPage,
 ): Reading {
-  return { query, range: rangeOf(query.keys), call, revision: query.revision ?? latest, latest };
+  const { keys, limit, revision = latest } = query;
+  return { query, range: rangeOf(keys), limit, call, roomForPage, revision, latest };
 }
 
 function nextPage(
-  { call, range, revision }: Reading,
+  { call, query, range, revision }: Reading,
   from: Uint8Array,
   wanted: number,
-  needsValues: boolean,
+  { count, keysOnly = !query.needsValues }: ListOptions = {},
 ): Promise<KeyListing> {
   if (!call.exchange.isOpen) throw gone();
-  const options = { consistency: "local", revision, keysOnly: !needsValues } as const;
+  const options = { consistency: "local", revision, keysOnly, count } as const;
   return call.caller.keyValues.list({ from, to: range.to }, Math.min(wanted, PAGE_KEYS), options);
 }
 
@@ -227,6 +311,20 @@ function nameOf({ range, revision }: Reading, from: Uint8Array): string {
 
 function bytesOf(entries: readonly KeyEntry[]): number {
   return entries.reduce((sum, { key, record }) => sum + key.length + record.value.length, 0);
+}
+
+/** The entries up to the one that reaches `bytes`. */
+function firstWithin(entries: readonly KeyEntry[], bytes: number): readonly KeyEntry[] {
+  let left = bytes;
+  const last = entries.findIndex(({ key, record }) => {
+    left -= key.length + record.value.length;
+    return left <= 0;
+  });
+  return last < 0 ? entries : entries.slice(0, last + 1);
+}
+
+function notStreamed(what: string): Status {
+  return new Status("unimplemented", `RangeStream does not support ${what}`);
 }
 
 function tooLarge(limit: string): Status {

@@ -151,7 +151,9 @@ export function responsesOf(request: TxnRequest, result: BranchResult, made: num
       const header = { revision };
       if (each.kind === "get") {
         assert(asked?.case === "requestRange", "results must follow their operations");
-        const { count, kvs, more } = new RangeQuery(asked.value).answerOf(each.entries, each.count);
+        const query = new RangeQuery(asked.value);
+        const { count, entries, more } = query.answerOf(each.entries, each.count);
+        const kvs = entries.map(keyValueOf);
         return { response: { case: "responseRange", value: { header, kvs, count, more } } };
       }
       const previous = each.previous.map(keyValueOf);
