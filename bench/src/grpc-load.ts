@@ -21,10 +21,18 @@ export interface GrpcLoad {
   readonly request: (connection: number, answer: Buffer | undefined) => Uint8Array;
 }
 
-const [DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE] = [0, 1, 3, 4, 6, 7, 8];
-const [END_STREAM, ACK, END_HEADERS] = [1, 1, 4];
-const HEAD_BYTES = 9;
-const PREFIX_BYTES = 5;
+export const DATA = 0;
+export const HEADERS = 1;
+export const RST_STREAM = 3;
+export const SETTINGS = 4;
+export const PING = 6;
+const GOAWAY = 7;
+export const WINDOW_UPDATE = 8;
+export const END_STREAM = 1;
+export const ACK = 1;
+export const END_HEADERS = 4;
+export const HEAD_BYTES = 9;
+export const PREFIX_BYTES = 5;
 const NOTHING: Buffer = Buffer.alloc(0);
 
 /** All connections read into this, which saves a buffer and a stream's work for each read. */
@@ -145,10 +153,15 @@ export class Connection {
   }
 }
 
-/** A frame of the connection itself. */
-function frame(type: number, flags: number, payload: Buffer = NOTHING): Buffer {
+/** By default, a frame of the connection itself. */
+export function frame(
+  type: number,
+  flags: number,
+  payload: Uint8Array = NOTHING,
+  stream = 0,
+): Buffer {
   const bytes = Buffer.allocUnsafe(HEAD_BYTES + payload.length);
-  payload.copy(bytes, writeHead(bytes, 0, payload.length, type, flags, 0));
+  bytes.set(payload, writeHead(bytes, 0, payload.length, type, flags, stream));
   return bytes;
 }
 

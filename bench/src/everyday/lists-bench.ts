@@ -9,6 +9,7 @@ import { message } from "../product/etcd-calls.ts";
 import { readCount, usageError } from "../product/product-options.ts";
 import { quiet, textOf } from "../product/rounds.ts";
 import type { System } from "../product/system.ts";
+import { BulkReader } from "./bulk-reader.ts";
 import { revisionOf } from "./fields.ts";
 import { compareFresh, RUN_OPTIONS, readRows, type Turn } from "./fresh-runs.ts";
 import { KvClient } from "./kv-client.ts";
@@ -29,6 +30,8 @@ const FURTHER_ROWS = ["restart", "beside", "back"] as const;
 type Row = (typeof FIRST_ROWS | typeof FURTHER_ROWS)[number];
 
 const REVISIONS_BACK = 100_000;
+/** A little more than a key takes in an answer. */
+const RECORD_BYTES = 1_100;
 const WRITES_IN_FLIGHT = 256;
 
 export async function benchLists(args: readonly string[]): Promise<void> {
@@ -60,6 +63,8 @@ async function firstRows(
   rows: readonly Row[],
 ): Promise<void> {
   using client = new KvClient(portOf(system));
+  // etcd replays up to 100,000 events in one message.
+  using reader = new BulkReader(portOf(system), 3 * Math.min(pods.count, 50_000) * RECORD_BYTES);
   const stored = new StoredPods(pods);
   const time = async (title: string, body: () => Promise<void>): Promise<void> => {
     await quiet(system);
@@ -79,7 +84,7 @@ async function firstRows(
     for (const key of added) await client.call("DeleteRange", message(key));
   }
   const list = (title: string, limit: number): Promise<void> =>
-    time(title, () => stored.list(client, limit));
+    time(title, () => stored.list(reader, limit));
   if (rows.includes("pages")) await list("list in pages of 10,000", 10_000);
   if (rows.includes("small-pages")) await list("list in pages of 500", 500);
   if (rows.includes("whole")) await list("the whole range in one call", 0);
@@ -87,7 +92,9 @@ async function firstRows(
     await write("overwrite it", pods.transactions(2));
   if (rows.includes("replay")) {
     const title = `replay ${grouped(2 * pods.count)} events with previous values`;
-    await time(title, () => stored.replay(client));
+    await time(title, () => stored.replay(reader));
+    // The watch would otherwise get the events of the deletion.
+    reader[Symbol.dispose]();
   }
   if (rows.includes("delete")) {
     await time("delete the range", async () => {
@@ -115,7 +122,7 @@ async function furtherRows(
   using client = new KvClient(portOf(system));
   if (rows.includes("restart"))
     await turn.measure(system, "the first count after it, ms", () => count(client, pods.count));
-  if (rows.includes("beside")) await putBesideLists(turn, system, stored);
+  if (rows.includes("beside")) await putBesideLists(turn, system, stored, pods.count);
   if (rows.includes("back")) {
     const writes = Math.min(REVISIONS_BACK, 2 * pods.count);
     const revision = revisionOf(await client.ask("Range", message(PREFIX)));
@@ -130,7 +137,16 @@ async function furtherRows(
   }
 }
 
-async function putBesideLists(turn: Turn, system: System, stored: StoredPods): Promise<void> {
+async function putBesideLists(
+  turn: Turn,
+  system: System,
+  stored: StoredPods,
+  keys: number,
+): Promise<void> {
+  const readers = Array.from(
+    { length: 4 },
+    () => new BulkReader(portOf(system), keys * RECORD_BYTES),
+  );
   await quiet(system);
   // In this thread, a put would also wait while the answer to a list is checked.
   const worker = new Worker(new URL("steady-puts.js", import.meta.url), {
@@ -142,11 +158,11 @@ async function putBesideLists(turn: Turn, system: System, stored: StoredPods): P
   const put = async (): Promise<void> => {
     [putsMs] = await once(worker, "message");
   };
-  const list = async (): Promise<void> => {
-    using client = new KvClient(portOf(system));
+  const list = async (given: BulkReader): Promise<void> => {
+    using reader = given;
     while (putsMs.length === 0) {
       const beganMs = performance.now();
-      await stored.list(client, 0);
+      await stored.list(reader, 0);
       listsMs.push(performance.now() - beganMs);
     }
   };
@@ -154,7 +170,7 @@ async function putBesideLists(turn: Turn, system: System, stored: StoredPods): P
     system,
     "a small put beside four lists of the whole range, p99 ms",
     async () => {
-      await Promise.all([put(), list(), list(), list(), list()]);
+      await Promise.all([put(), ...readers.map(list)]);
       return putsMs[Math.ceil(0.99 * putsMs.length) - 1];
     },
   );

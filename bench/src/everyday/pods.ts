@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { assert } from "@caucus/base";
 import { message } from "../product/etcd-calls.ts";
+import type { BulkReader } from "./bulk-reader.ts";
 import { Fields, revisionOf } from "./fields.ts";
 import { type KvClient, transactionOf } from "./kv-client.ts";
 
@@ -79,7 +80,7 @@ export class StoredPods {
   }
 
   /** Reads pages as Kubernetes does. A limit of 0 asks for all keys at once. */
-  async list(client: KvClient, limit: number): Promise<void> {
+  async list(reader: BulkReader, limit: number): Promise<void> {
     const { count } = this.#pods;
     const [page, perNamespace] = [new Fields(), count / NAMESPACES];
     const podAt = (place: number): number =>
@@ -88,9 +89,13 @@ export class StoredPods {
     const take = (field: number): void => {
       if (field === 2) this.#check(page, 2, podAt(listed++), this.#firstRevisions.length);
     };
-    for (let revision = 0; listed < count; revision ||= revisionOf(page)) {
+    for (let revision = 0; listed < count; ) {
       const [before, from] = [listed, listed === 0 ? PREFIX : `${keyOf(podAt(listed - 1))}\0`];
-      page.read(await client.call("Range", message(from, PREFIX_END, limit, revision)), take);
+      await reader.call("KV/Range", message(from, PREFIX_END, limit, revision), (bytes) => {
+        page.read(bytes, take);
+        revision ||= revisionOf(page);
+        return true;
+      });
       assert(listed === Math.min(count, before + (limit || count)), "a page has a wrong length");
       assert(page.number(3) === Number(listed < count), "a page is wrong about further keys");
       assert(page.number(4) === count - before, "a page has a wrong count");
@@ -98,7 +103,7 @@ export class StoredPods {
   }
 
   /** Watches from the first revision, until the events of both versions have come. */
-  replay(client: KvClient): Promise<void> {
+  replay(reader: BulkReader): Promise<void> {
     const { count } = this.#pods;
     const [answer, event] = [new Fields(), new Fields()];
     const [first, second = 0] = this.#firstRevisions;
@@ -114,7 +119,8 @@ export class StoredPods {
       else this.#check(event, 3, events % count, 1);
       events++;
     };
-    return client.watch(message(PREFIX, PREFIX_END, first, undefined, undefined, 1), (bytes) => {
+    const create = message(PREFIX, PREFIX_END, first, undefined, undefined, 1);
+    return reader.call("Watch/Watch", message(create), (bytes) => {
       assert(answer.read(bytes, take).number(4) === 0, "the watch was canceled");
       return events === 2 * count;
     });
