@@ -28,6 +28,7 @@ export function testContext(given: Partial<NodeContext> = {}): NodeContext {
     logger: silentLogger,
     signal: new AbortController().signal,
     sleep: async () => {},
+    rest: given.sleep ?? (async () => {}),
     ...given,
   };
 }

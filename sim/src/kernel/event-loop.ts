@@ -83,6 +83,21 @@ export class EventLoop {
     return () => timer.cancel();
   }
 
+  /** Like `setInterval`: each run sets the next, and a cancelled one is not run after a stall. */
+  interval(everyMs: number, event: () => void): () => void {
+    let isCancelled = false;
+    const run = (): void => {
+      if (isCancelled) return;
+      cancel = this.after(everyMs, run);
+      event();
+    };
+    let cancel = this.after(everyMs, run);
+    return () => {
+      isCancelled = true;
+      cancel();
+    };
+  }
+
   /** Runs `event` every `everyMs` on the machine's clock, until the returned function is called. */
   repeat(everyMs: number, event: () => void): () => void {
     let timer: Timer;

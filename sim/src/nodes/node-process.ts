@@ -284,7 +284,7 @@ export class NodeProcess implements NodePeer, DirectoryOwner {
       rng,
       newIdentity: () => rng.hexId(),
       defer: (turn) => this.#loop.defer(turn),
-      repeat: (everyMs, run) => this.#loop.repeat(everyMs, run),
+      repeat: (everyMs, run) => this.#loop.interval(everyMs, run),
       openRpc: (rpcOptions) => {
         this.rpc = new VirtualRpc(this.#world, this, rpcOptions);
         return this.rpc;

@@ -179,8 +179,7 @@ const WRITES: readonly Mutant[] = [
   ),
   mutant(
     "a stall is not noticed",
-    node("runtime/stall-monitor", "if (nowMs - this.#tickedMs > STALL_MS_MIN)", "if (false)"),
-    node("runtime/stall-monitor", "if (stalledMs > STALL_MS_MIN) {", "if (false) {"),
+    node("runtime/stall-monitor", "nowMs - dueMs > OVERDUE_MS_MIN", "false"),
   ),
   mutant(
     "a forwarded write gets its whole time anew",
@@ -195,7 +194,7 @@ const WRITES: readonly Mutant[] = [
 const ADDRESSES: readonly Mutant[] = [
   mutant(
     "members that moved are not looked for",
-    node("membership/join/address-scout", "if (missed.size === 0)", "if (true)"),
+    node("membership/join/address-scout", "missed.length > 0", "false"),
   ),
   mutant(
     "members that moved are looked for in gossip alone",

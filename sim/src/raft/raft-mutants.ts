@@ -52,7 +52,11 @@ const ELECTION: readonly Mutant[] = [
 const TIME: readonly Mutant[] = [
   mutant(
     "pause taken for silence of the others",
-    raft("core/raft-state", "Math.min(turnMs, heartbeatIntervalMs)", "turnMs"),
+    raft("core/raft-state", "Math.min(turnMs, Math.max(heartbeatIntervalMs, restMs))", "turnMs"),
+  ),
+  mutant(
+    "rest beyond the next heartbeat",
+    raft("core/rest", "Math.min(role.nextHeartbeatMs, stepDownMs)", "stepDownMs"),
   ),
 ];
 

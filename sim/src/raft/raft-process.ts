@@ -74,12 +74,16 @@ export class RaftProcess implements ObservedNode, WatchableNode {
   readonly #world: RaftWorld;
   readonly #session: DiskSession;
   readonly #loop: EventLoop;
+  /** In odd seeds, the driver gets only the ticks that it asks for (R46). */
+  readonly #mayRest: boolean;
+  #nextTick: { readonly dueMs: number; readonly cancel: () => void } | undefined;
   #failed = false;
   #outgoing: Message[] = [];
 
   constructor(world: RaftWorld, machine: RaftHost, session: DiskSession, startCounter: number) {
     this.#world = world;
     this.#session = session;
+    this.#mayRest = world.options.seed % 2 === 1;
     this.machine = machine;
     this.#loop = new EventLoop(world, machine, {
       failed: (thrown) => this.#blame(thrown),
@@ -112,7 +116,8 @@ export class RaftProcess implements ObservedNode, WatchableNode {
   run(): void {
     this.#world.suite.started(this, this.machine.disk.forgot);
     this.#world.inspector.replaced(this, this.state);
-    this.#loop.repeat(this.#world.options.raftDriver.tickMs, () => this.#tick());
+    if (this.#mayRest) this.#tickBy(this.machine.clock.monotonicMs());
+    else this.#loop.repeat(this.#world.options.raftDriver.tickMs, () => this.#tick());
   }
 
   /** Ends the process and drops its pending events. */
@@ -204,6 +209,7 @@ export class RaftProcess implements ObservedNode, WatchableNode {
       rng: new Dice(options.seed, `node ${this.key} ${this.startCounter}`),
       schedule: (turn) => this.#loop.defer(turn),
       scheduleAfter: (delayMs, turn) => void this.#loop.after(delayMs, turn),
+      tickBy: this.#mayRest ? (dueMs) => this.#tickBy(dueMs) : undefined,
       nowMs: () => this.machine.clock.monotonicMs(),
       observer: {
         poisoned: (error) => this.#blame(error),
@@ -229,7 +235,16 @@ export class RaftProcess implements ObservedNode, WatchableNode {
     });
   }
 
+  #tickBy(dueMs: number): void {
+    if (this.#nextTick !== undefined && this.#nextTick.dueMs <= dueMs) return;
+    this.#nextTick?.cancel();
+    const delayMs = Math.max(1, dueMs - this.machine.clock.monotonicMs());
+    this.#nextTick = { dueMs, cancel: this.#loop.interval(delayMs, () => this.#tick()) };
+  }
+
   #tick(): void {
+    this.#nextTick?.cancel();
+    this.#nextTick = undefined;
     this.driver.tick();
     const { messagesRefused } = this.driver.counts();
     if (messagesRefused === 0) return;

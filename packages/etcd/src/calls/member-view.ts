@@ -2,7 +2,10 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { KvService, NodeStatus } from "@caucus/node";
 import type { ResponseHeaderSchema } from "../generated/rpc_pb.ts";
 
+/** How old the view may be for a call, and while this member has no leader. */
 const LOOK_EVERY_MS = 100;
+/** Without calls, it is refreshed only this often in the time after which a member is cut off. */
+const LOOKS_AT_REST = 3;
 
 export type Header = MessageInitShape<typeof ResponseHeaderSchema>;
 
@@ -15,8 +18,9 @@ export function shortId(hex: string): bigint {
 export class MemberView {
   readonly #service: Pick<KvService, "status">;
   readonly #cutOffMs: number;
-  readonly #timer: NodeJS.Timeout;
   readonly #listeners = new Set<() => void>();
+  #timer: NodeJS.Timeout | undefined;
+  #isLed = false;
   #ids = { clusterId: 0n, memberId: 0n, raftTerm: 0n };
   #ledAtMs: number = Number.NEGATIVE_INFINITY;
   #lookedAtMs = 0;
@@ -25,13 +29,12 @@ export class MemberView {
   constructor(service: Pick<KvService, "status">, cutOffMs: number) {
     this.#service = service;
     this.#cutOffMs = cutOffMs;
-    this.#timer = setInterval(() => this.status(), LOOK_EVERY_MS).unref();
-    this.status();
+    this.#keepLooking();
   }
 
   /** Whether it has known no leader for longer than an election takes, or since its start. */
   get isCutOff(): boolean {
-    if (this.#isCutOff) this.status();
+    if (this.#isCutOff || this.#isOld()) this.status();
     return this.#isCutOff;
   }
 
@@ -43,6 +46,7 @@ export class MemberView {
 
   /** `revision`: by default, the latest one that this member has applied. */
   header(revision: number = this.status().revision): Header {
+    if (this.#isOld()) this.status();
     const { clusterId, memberId, raftTerm } = this.#ids;
     return { clusterId, memberId, revision: BigInt(revision), raftTerm };
   }
@@ -57,7 +61,9 @@ export class MemberView {
     // A node whose event loop has stalled gets the whole time to find its leader again.
     const hasStalled = nowMs - this.#lookedAtMs > this.#cutOffMs && !this.#isCutOff;
     this.#lookedAtMs = nowMs;
-    if (isLed || hasStalled) this.#ledAtMs = nowMs;
+    // The leader may have been known until just before this look.
+    if (isLed || this.#isLed || hasStalled) this.#ledAtMs = nowMs;
+    this.#isLed = isLed;
     const isCutOff = nowMs - this.#ledAtMs >= this.#cutOffMs;
     if (isCutOff !== this.#isCutOff) {
       this.#isCutOff = isCutOff;
@@ -67,6 +73,16 @@ export class MemberView {
   }
 
   close(): void {
-    clearInterval(this.#timer);
+    clearTimeout(this.#timer);
+  }
+
+  #isOld(): boolean {
+    return performance.now() - this.#lookedAtMs > LOOK_EVERY_MS;
+  }
+
+  #keepLooking(): void {
+    this.status();
+    const restMs = this.#isLed ? this.#cutOffMs / LOOKS_AT_REST : 0;
+    this.#timer = setTimeout(() => this.#keepLooking(), Math.max(LOOK_EVERY_MS, restMs)).unref();
   }
 }

@@ -3,6 +3,10 @@ export interface KeepAliveOptions {
   readonly intervalMs: number;
   /** The connection is dead if nothing at all comes for this long after a ping. */
   readonly timeoutMs: number;
+  /** Replaces `intervalMs` between two calls. Default: the same. */
+  readonly idleIntervalMs?: number;
+  /** A ping may be this much early or late, so that one turn serves all connections. Default 0. */
+  readonly slackMs?: number;
 }
 
 /**
@@ -15,6 +19,7 @@ export class KeepAlive {
   #sentMs: number;
   /** When the first ping since the last sign of life was made. */
   #askedMs: number | undefined;
+  #isIdle = false;
 
   constructor(options: KeepAliveOptions, nowMs: number) {
     this.#options = options;
@@ -31,15 +36,27 @@ export class KeepAlive {
     this.#sentMs = nowMs;
   }
 
-  /** When `judge` has something to say, unless bytes come or go before. */
-  get dueMs(): number {
-    const { intervalMs, timeoutMs } = this.#options;
-    if (this.#askedMs !== undefined) return this.#askedMs + timeoutMs;
-    return Math.min(this.#heardMs, this.#sentMs) + intervalMs;
+  /** When to call `judge` next. With slack, that is the same moment for all connections. */
+  nextLookMs(nowMs: number): number {
+    const { intervalMs, slackMs = 0 } = this.#options;
+    const lookMs = Math.min(nowMs + intervalMs, this.dueMs);
+    if (slackMs === 0) return lookMs;
+    const sharedMs = Math.round(lookMs / (2 * slackMs)) * 2 * slackMs;
+    return sharedMs > nowMs + 1 ? sharedMs : lookMs;
   }
 
-  judge(nowMs: number): "alive" | "ping" | "dead" {
-    if (nowMs < this.dueMs) return "alive";
+  /** When `judge` has something to say, unless bytes come or go before. */
+  get dueMs(): number {
+    const { intervalMs, idleIntervalMs = intervalMs, timeoutMs } = this.#options;
+    if (this.#askedMs !== undefined) return this.#askedMs + timeoutMs;
+    return Math.min(this.#heardMs, this.#sentMs) + (this.#isIdle ? idleIntervalMs : intervalMs);
+  }
+
+  /** `isIdle`: whether the connection has had calls, and has none now. */
+  judge(nowMs: number, isIdle = false): "alive" | "ping" | "dead" {
+    this.#isIdle = isIdle;
+    const earlyMs = this.#askedMs === undefined ? (this.#options.slackMs ?? 0) : 0;
+    if (nowMs + earlyMs < this.dueMs) return "alive";
     if (this.#askedMs !== undefined) return "dead";
     this.#askedMs = nowMs;
     this.#sentMs = nowMs;

@@ -90,6 +90,10 @@ export class Session {
     outbox.queue(H2.WINDOW_UPDATE, 0, 0, u32Payload(CONNECTION_WINDOW_BYTES));
   }
 
+  get isBetweenCalls(): boolean {
+    return this.#lastId > 0 && this.streamCount === 0;
+  }
+
   get streamCount(): number {
     return this.#home.streams.size;
   }

@@ -180,9 +180,9 @@ export class GrpcConnection {
   }
 
   #lookLater(): void {
-    const { keepAlive: options } = this.#options;
-    if (this.#keepAlive === undefined || options === undefined || this.#socket.destroyed) return;
-    const delayMs = Math.min(options.intervalMs, this.#keepAlive.dueMs - performance.now());
+    if (this.#keepAlive === undefined || this.#socket.destroyed) return;
+    const nowMs = performance.now();
+    const delayMs = Math.ceil(this.#keepAlive.nextLookMs(nowMs) - nowMs);
     // After a pause of this process, signs of life may be waiting in the socket.
     const look = (): void => void setImmediate(() => this.#look());
     this.#lookTimer = setTimeout(look, Math.max(1, delayMs)).unref();
@@ -191,7 +191,7 @@ export class GrpcConnection {
   #look(): void {
     const nowMs = performance.now();
     if (this.#waitsFor === "turn") this.#keepAlive?.heard(nowMs);
-    const verdict = this.#keepAlive?.judge(nowMs);
+    const verdict = this.#keepAlive?.judge(nowMs, this.#session.isBetweenCalls);
     if (verdict === "dead") this.destroy("the peer is silent");
     if (verdict === "ping") this.#session.ping();
     this.#lookLater();

@@ -67,7 +67,10 @@ export function createActiveMember(parts: ActiveMemberParts): ActiveMember {
   const leases = new LeaseKeeper({
     clock,
     state,
-    view: () => raft.driver.view(),
+    view() {
+      const { role, term } = raft.driver.view();
+      return { nowMs: raft.driver.clockMs(), role, term };
+    },
     isApplyingLongEntry: () => raft.driver.isApplyingLongEntry(),
     stamps: () => time.stamps(),
     propose: (data, deadlineMs, done) => raft.driver.propose(data, deadlineMs, done),

@@ -45,7 +45,6 @@ export class ClusterNode implements RunningNode {
   readonly #raftRunner: RaftRunner;
   readonly #bootstrap: Bootstrap;
   readonly #services: NodeServices;
-  readonly #stopTicks: () => void;
   #handingOver: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
 
@@ -93,7 +92,7 @@ export class ClusterNode implements RunningNode {
     // A node whose cluster had yielded before this start serves nothing.
     if (shutdown.yielding !== undefined) lifecycle.serveNothing(shutdown.cause);
     // The only timer of a node starts last, so that none keeps running if anything above throws.
-    this.#stopTicks = runtime.repeat(config.raftDriver.tickMs, () => this.#tick());
+    node.alarm.start((dueMs) => this.#tick(dueMs));
   }
 
   /**
@@ -101,8 +100,8 @@ export class ClusterNode implements RunningNode {
    * @throws CaucusError `invalid_argument` if the node lacks the secret that it needs
    */
   async secure(): Promise<void> {
-    const { config, lifecycle, self } = this.#node;
-    keepSecurityFloor(config.security, this.access, lifecycle);
+    const { config, lifecycle, rest, self } = this.#node;
+    keepSecurityFloor(config.security, this.access, lifecycle, rest);
     await config.security?.certify(self.key);
   }
 
@@ -164,9 +163,9 @@ export class ClusterNode implements RunningNode {
     return this.#stopping;
   }
 
-  #tick(): void {
+  #tick(dueMs: number): void {
     const { clock, deadlines, stalls } = this.#node;
-    stalls.tick();
+    stalls.tick(dueMs);
     deadlines.advance(clock.monotonicMs());
     this.#raftRunner.tick();
   }
@@ -206,7 +205,7 @@ export class ClusterNode implements RunningNode {
     lifecycle.active?.routing.wake();
     deadlines.expireAll();
     await rpc.close(RPC_CLOSE_MS);
-    this.#stopTicks();
+    this.#node.alarm.stop();
     deadlines.expireAll();
     await storage.close();
     logger.info("the node has stopped", { label: self.label });

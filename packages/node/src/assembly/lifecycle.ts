@@ -195,13 +195,14 @@ export function keepSecurityFloor(
   security: NodeSecurity | undefined,
   access: Pick<AccessControl, "auth">,
   lifecycle: Lifecycle,
+  rest: NodeContext["rest"],
 ): void {
   if (security === undefined && access.auth.isRequired) {
     throw new CaucusError("invalid_argument", NEEDS_SECRET);
   }
   const follow = async (): Promise<void> => {
     while (!access.auth.isRequired) {
-      await lifecycle.sleep(LOOK_EVERY_MS);
+      await rest(LOOK_EVERY_MS);
       if (lifecycle.signal.aborted) return;
     }
     if (security !== undefined) security.require();

@@ -45,6 +45,8 @@ export class RaftRunner {
   #logState: LogState;
   /** Undefined until Raft starts. */
   #running: ActiveMember | undefined;
+  /** Whether entries have been applied since the last tick. */
+  #hasApplied = false;
 
   constructor(node: ConnectedNode) {
     this.#node = node;
@@ -82,9 +84,17 @@ export class RaftRunner {
 
   /** Call this at every tick. */
   tick(): void {
-    this.#running?.raft.driver.tick();
-    this.#running?.time.look();
-    this.#running?.leases.tick();
+    if (this.#running === undefined) return;
+    const { leases, raft, time } = this.#running;
+    raft.driver.tick();
+    if (this.#hasApplied) time.look();
+    this.#hasApplied = false;
+    if (leases.tick() === "busy") this.#tickSoon();
+  }
+
+  #tickSoon(): void {
+    const { alarm, clock, config } = this.#node;
+    alarm.tickBy(clock.monotonicMs() + config.raftDriver.tickMs);
   }
 
   #activate(cluster: ClusterId, services: NodeServices): ActiveMember {
@@ -114,9 +124,12 @@ export class RaftRunner {
       written: leasesWritten.call,
       registryWritten: () => registry.written(),
       applied: (index) => {
+        this.#hasApplied = true;
+        node.rests.changed();
         applied.reached(index);
         access.changed();
         watches.changed();
+        registry.applied();
       },
       poisoned: (error) => this.#raftFailed(error),
     });
@@ -139,7 +152,10 @@ export class RaftRunner {
       whyRefused: () => lifecycle.whyRefused(),
       yieldTo: (to, members) => this.#yieldTo(to, members),
     });
-    peerDown.connect((key) => raft.driver.reportDown(key));
+    peerDown.connect((key) => {
+      raft.driver.reportDown(key);
+      node.rests.changed();
+    });
     isStuck.connect(() => raft.isDiskHanging() || active.disk.isPaused);
     leasesWritten.connect((changes) => active.leases.written(changes));
     lifecycle.enter({ kind: "returning", active });
@@ -156,6 +172,7 @@ export class RaftRunner {
     // The only voter has no leader to wait for.
     if (active.raft.configuration().voters.length === 1) active.raft.driver.campaignNow();
     this.#running = active;
+    this.#tickSoon();
     const { driver } = active.raft;
     rpc.setPeerHandler(storage.space ? withinRoom(driver, storage.space, clock) : driver);
     if (shutdown.yielding !== undefined) this.#yield(active);
@@ -189,7 +206,7 @@ export class RaftRunner {
   }
 
   #changed(): void {
-    const { former, lifecycle, receipts } = this.#node;
+    const { former, lifecycle, receipts, rests } = this.#node;
     const { active, life } = lifecycle;
     if (active === undefined || life.kind === "returning") return;
     const { autopilot, raft, routing, transport } = active;
@@ -205,6 +222,7 @@ export class RaftRunner {
     );
     autopilot.changed();
     routing.changed();
+    rests.changed();
   }
 
   /**

@@ -10,11 +10,13 @@ export class NodeRegistryHost implements RegistryHost {
   readonly #lifecycle: Lifecycle;
   readonly #administration: Administration;
   written: () => void = () => {};
+  applied: () => void = () => {};
   renewed: (nodes: readonly string[]) => void = () => {};
 
   constructor(lifecycle: Lifecycle, administration: Administration) {
     this.#lifecycle = lifecycle;
     this.#administration = administration;
+    lifecycle.signal.addEventListener("abort", () => this.applied());
   }
 
   leadingTerm(): number | undefined {
@@ -32,6 +34,10 @@ export class NodeRegistryHost implements RegistryHost {
 
   onWritten(listener: () => void): void {
     this.written = listener;
+  }
+
+  onApplied(listener: () => void): void {
+    this.applied = listener;
   }
 
   onRenewals(hear: (nodes: readonly string[]) => void): void {

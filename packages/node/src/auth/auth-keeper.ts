@@ -10,13 +10,15 @@ import type { NodeContext } from "../runtime/node-context.ts";
 import type { AccessControl } from "./access-control.ts";
 
 const LOOK_EVERY_MS = 250;
+/** Longer than a rest. */
+const SOON_MS = 2_000;
 /** Between two pages of tokens or claims, so that clients get their turn. */
 const PAUSE_MS = 1;
 const PAGE_TOKENS = 1_000;
 /** For this long, an expired token is still listed, and its client is told why it is refused. */
 const EXPIRED_KEPT_MS: number = 7 * 86_400_000;
 
-export interface AuthKeeperParts extends Pick<NodeContext, "logger" | "signal" | "sleep"> {
+export interface AuthKeeperParts extends Pick<NodeContext, "logger" | "rest" | "signal" | "sleep"> {
   readonly access: AccessControl;
   readonly isLeader: () => boolean;
   /** Whether this node refuses clients without a credential, whatever the state says. */
@@ -38,26 +40,30 @@ export class AuthKeeper {
 
   /** Resolves when the node stops. */
   async run(): Promise<void> {
-    const { isLeader, signal, sleep } = this.#parts;
+    const { isLeader, rest, signal, sleep } = this.#parts;
     while (!signal.aborted) {
+      let isIdle = false;
       try {
-        if (isLeader()) await this.#step();
+        isIdle = !isLeader() || (await this.#step());
       } catch (thrown) {
         // A write has failed. The next step tries again.
         if (!(thrown instanceof CaucusError)) throw thrown;
       }
-      await sleep(LOOK_EVERY_MS);
+      await (isIdle ? rest : sleep)(LOOK_EVERY_MS);
     }
   }
 
-  async #step(): Promise<void> {
+  /** Returns whether there is nothing to do, now or soon. */
+  async #step(): Promise<boolean> {
     const { access, logger, requiresAuth } = this.#parts;
     const { auth, dateMs, state } = access.view();
     if (requiresAuth && !auth.isRequired && readStateLevel(state) >= STATE_LEVEL.rights) {
       await access.writeAsMember({ kind: "require-auth" });
       logger.info("the cluster requires authentication from now on");
     }
-    if (auth.version === this.#done.version && dateMs < this.#done.untilMs) return;
+    if (auth.version === this.#done.version && dateMs < this.#done.untilMs) {
+      return dateMs + SOON_MS < this.#done.untilMs;
+    }
     await access.catchUp();
     const { version } = access.auth;
     const tokens = await this.#tokens();
@@ -73,6 +79,7 @@ export class AuthKeeper {
       .map(({ expiresAtMs }) => expiresAtMs + (expiresAtMs > dateMs ? 0 : EXPIRED_KEPT_MS))
       .reduce((first, next) => Math.min(first, next), Number.POSITIVE_INFINITY);
     this.#done = { version, untilMs };
+    return false;
   }
 
   async #tokens(): Promise<readonly TokenRecord[]> {

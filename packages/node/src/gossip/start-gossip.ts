@@ -11,7 +11,12 @@ import type { GossipService } from "../api/gossip-service.ts";
 import type { ServiceInfo } from "../api/service-info.ts";
 import { GOSSIP_CLUSTER } from "../defaults.ts";
 import type { GossipRuntime } from "../runtime/runtime.ts";
-import { type Advertisement, advertisedKeys, advertisedSeeds } from "./advertisement.ts";
+import {
+  type Advertisement,
+  advertisedKeys,
+  advertisedSeeds,
+  RESERVED_PREFIX,
+} from "./advertisement.ts";
 import { ChitchatGossip } from "./chitchat-gossip.ts";
 import { type GossipSealMode, type GossipSecurity, sealOf } from "./gossip-security.ts";
 
@@ -50,6 +55,8 @@ export interface RunningGossip {
   joinedCluster(cluster: string): void;
   /** Announces that this node's Raft cluster yields to `cluster`. */
   yieldsTo(cluster: string): void;
+  /** Calls `listener` when nodes come or go, and when one says something new about its cluster. */
+  onChange?(listener: () => void): void;
   /** Announces that this node is leaving, which takes a limited time, then stops. Idempotent. */
   leave(): Promise<void>;
 }
@@ -113,6 +120,10 @@ export async function startGossip(
     service: gossip,
     joinedCluster: (cluster) => gossip.joinedCluster(cluster),
     yieldsTo: (cluster) => gossip.yieldsTo(cluster),
+    onChange(listener) {
+      chitchat.subscribeMembership(listener);
+      chitchat.subscribe(RESERVED_PREFIX, listener);
+    },
     leave() {
       unsubscribe?.();
       left ??= chitchat.leave();

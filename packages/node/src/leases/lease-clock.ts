@@ -1,7 +1,7 @@
 /**
  * Decides on the leader when leases end. Each reign has a clock of its own, which begins with the
  * times that the state holds. Pure: `nowMs` is Raft's clock, on which no pause of this process
- * counts for more than a heartbeat interval (R33), because a paused leader can't know who has renewed
+ * counts for much more than a heartbeat interval (R33), because a paused leader can't know who has renewed
  * a lease in the meantime.
  *
  * N80: a lease that was renewed within its time does not end, whoever leads.
@@ -65,11 +65,18 @@ export class LeaseClock {
   readonly #lastGrant: number;
   /** Where the next checkpoints begin, as a share of the leases that need one. */
   #turn: number;
+  /** No lease is due and none needs a checkpoint before this time. Renewals only postpone that. */
+  #quietUntilMs: number = Number.POSITIVE_INFINITY;
 
   /** `lastGrant`: the number of the last lease that was granted before this reign. */
   constructor(lastGrant: number, term: number) {
     this.#lastGrant = lastGrant;
     this.#turn = (term * REIGN_STEP) % 1;
+  }
+
+  /** Before this time, there is nothing to look for and nothing to end. */
+  get quietUntilMs(): number {
+    return this.#due.size > 0 ? Number.NEGATIVE_INFINITY : this.#quietUntilMs;
   }
 
   /** Begins to measure a lease of the state. Does nothing if it is measured already. */
@@ -78,6 +85,8 @@ export class LeaseClock {
     if (this.#leases.get(lease)?.grant === grant) return;
     const isInherited = grant <= this.#lastGrant;
     const checkpointMs = nowMs + FIRST_CHECKPOINT_MS;
+    const firstMs = Math.min(nowMs + remainingMs, isInherited ? checkpointMs : Infinity);
+    this.#quietUntilMs = Math.min(this.#quietUntilMs, firstMs);
     this.#due.delete(lease);
     this.#leases.set(lease, {
       grant,
@@ -127,7 +136,11 @@ export class LeaseClock {
   look(nowMs: number, limit: number, isCalm = false): readonly LeaseCheckpoint[] {
     const checkpoints: LeaseCheckpoint[] = [];
     const waiting: bigint[] = [];
+    if (nowMs < this.#quietUntilMs) return checkpoints;
+    let quietUntilMs = Number.POSITIVE_INFINITY;
     for (const [lease, timed] of this.#leases) {
+      const checkpointMs = timed.inherited?.checkpointMs ?? Number.POSITIVE_INFINITY;
+      quietUntilMs = Math.min(quietUntilMs, timed.deadlineMs, checkpointMs);
       if (timed.deadlineMs <= nowMs) {
         timed.dueSinceMs ??= nowMs;
         const lastCallMs = isCalm && timed.inherited !== undefined ? 0 : LAST_CALL_MS;
@@ -138,6 +151,7 @@ export class LeaseClock {
       if (inherited === undefined || inherited.checkpointMs > nowMs) continue;
       if (limit > 0) waiting.push(lease);
     }
+    this.#quietUntilMs = quietUntilMs;
     for (const lease of this.#inTurn(waiting, limit)) {
       const timed = this.#leases.get(lease);
       const inherited = timed?.inherited;

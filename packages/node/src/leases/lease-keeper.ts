@@ -29,6 +29,7 @@ import type { LogIndex, ProposalOutcome, RaftView, ReadOutcome, Term } from "@ca
 import { replyError } from "../api/refusals.ts";
 import { readConfirmed } from "../requests/read-path.ts";
 import { replyOfProposal } from "../requests/write-reply.ts";
+import { SLEEP_MS_MAX } from "../runtime/alarm.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import { EndingPace, LAST_CALL_MS, LeaseClock } from "./lease-clock.ts";
 
@@ -36,6 +37,8 @@ import { EndingPace, LAST_CALL_MS, LeaseClock } from "./lease-clock.ts";
 const LOOK_EVERY_MS = 50;
 /** A longer gap between two ticks means that the process was paused or busy. */
 const LATE_TICK_MS = 50;
+/** Ticks become frequent this long before a lease is due, so that they can show a calm last call. */
+const ALERT_MS: number = LAST_CALL_MS + SLEEP_MS_MAX + LATE_TICK_MS;
 /** Number of leases that a new leader reads at each tick. */
 const LOADED_MAX = 2_000;
 const PROPOSAL_TIMEOUT_MS = 5_000;
@@ -103,12 +106,18 @@ export class LeaseKeeper {
     this.#parts = parts;
   }
 
-  /** Call this at every tick. */
-  tick(): void {
+  /** Call this at every tick. While it is `busy`, the next one must follow within `tickMs`. */
+  tick(): "busy" | "idle" {
     if (this.#revoked.size > 0) this.#forgetRevoked();
     const reign = this.#current();
-    if (reign === undefined) return;
+    if (reign === undefined) return "idle";
     const { nowMs } = this.#parts.view();
+    this.#look(reign, nowMs);
+    const isBusy = reign.loaded !== undefined || nowMs + ALERT_MS >= reign.clock.quietUntilMs;
+    return isBusy ? "busy" : "idle";
+  }
+
+  #look(reign: Reign, nowMs: number): void {
     const tickMs = this.#parts.clock.monotonicMs();
     if (tickMs - this.#tickedMs > LATE_TICK_MS) this.#lateMs = tickMs;
     this.#tickedMs = tickMs;

@@ -12,6 +12,7 @@ import {
   type RaftDriverConfig,
   type RaftStatus,
 } from "@caucus/raft";
+import type { Alarm } from "../runtime/alarm.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { NodeTransport } from "../runtime/node-rpc.ts";
 import type { Runtime } from "../runtime/runtime.ts";
@@ -31,6 +32,7 @@ export interface RaftMemberParts
   readonly driverConfig: RaftDriverConfig;
   readonly transport: NodeTransport;
   readonly runtime: Pick<Runtime, "clock" | "defer" | "repeat" | "rng">;
+  readonly alarm: Pick<Alarm, "tickBy">;
   readonly changed: () => void;
   readonly applied: (index: LogIndex) => void;
   /** Asked before each batch of entries changes the state. */
@@ -86,6 +88,7 @@ export class RaftMember {
           turn();
         });
       },
+      tickBy: parts.alarm.tickBy,
       nowMs: () => clock.monotonicMs(),
       observer: { applied, changed, committed, poisoned },
       logger: parts.logger,

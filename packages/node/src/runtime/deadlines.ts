@@ -1,3 +1,5 @@
+import { SLEEP_MS_MAX } from "./alarm.ts";
+
 /** Expires at a set time unless it is dropped first. */
 export interface Deadline {
   readonly bucket: number;
@@ -8,15 +10,18 @@ export interface Deadline {
 const RESOLUTION_MS = 20;
 
 /**
- * All deadlines of one node, driven by one ticker instead of a timer per request. They are kept in
+ * All deadlines of one node, driven by its alarm instead of a timer per request. They are kept in
  * buckets of {@link RESOLUTION_MS}, so adding, dropping and advancing cost O(1) each. A deadline
- * never expires early, and is late by at most one bucket and one tick.
+ * never expires early, and is late by at most one bucket.
  */
 export class Deadlines {
   readonly #buckets: Map<number, Set<Deadline>> = new Map();
+  readonly #advanceBy: (dueMs: number) => void;
   #next: number;
 
-  constructor(nowMs: number) {
+  /** `advanceBy` is told when `advance` must be called. Each call of that tells it anew. */
+  constructor(nowMs: number, advanceBy: (dueMs: number) => void = () => {}) {
+    this.#advanceBy = advanceBy;
     this.#next = Math.floor(nowMs / RESOLUTION_MS);
   }
 
@@ -31,8 +36,10 @@ export class Deadlines {
     const bucket = Math.max(Math.ceil(deadlineMs / RESOLUTION_MS), this.#next);
     const deadline: Deadline = { bucket, expire };
     const set = this.#buckets.get(bucket);
-    if (set === undefined) this.#buckets.set(bucket, new Set([deadline]));
-    else set.add(deadline);
+    if (set === undefined) {
+      this.#buckets.set(bucket, new Set([deadline]));
+      this.#askFor(bucket);
+    } else set.add(deadline);
     return deadline;
   }
 
@@ -55,6 +62,10 @@ export class Deadlines {
       for (const deadline of bucket) deadline.expire();
       this.#buckets.delete(number);
     }
+    // The alarm rings again before any later bucket is due.
+    for (let number = this.#next; number <= this.#next + SLEEP_MS_MAX / RESOLUTION_MS; number++) {
+      if (this.#buckets.has(number)) this.#askFor(number);
+    }
   }
 
   /** Expires all deadlines immediately, because the node is stopping. */
@@ -62,6 +73,11 @@ export class Deadlines {
     const buckets = [...this.#buckets.values()];
     this.#buckets.clear();
     for (const bucket of buckets) for (const deadline of bucket) deadline.expire();
+  }
+
+  /** Timers count whole milliseconds, and one that came too early would need another one. */
+  #askFor(bucket: number): void {
+    this.#advanceBy(bucket * RESOLUTION_MS + 1);
   }
 }
 

@@ -28,6 +28,11 @@ export interface NodeContext {
   readonly signal: AbortSignal;
   /** Resolves after about `ms`, or at once when the node stops. */
   readonly sleep: (ms: number) => Promise<void>;
+  /**
+   * Like `sleep`, for a job that has nothing to do. It goes on sleeping until the state, the leader,
+   * the members or gossip change, but for one more second at most.
+   */
+  readonly rest: (ms: number) => Promise<void>;
 }
 
 /** Why a node serves no requests. */

@@ -1,7 +1,11 @@
 import type { Clock } from "@caucus/base";
+import type { Alarm } from "./alarm.ts";
 
 /** If the last tick was longer ago than this, in ms, the process has read nothing since then. */
 const STALL_MS_MIN = 100;
+
+/** A longer sleep between two ticks is a stall only once the tick is overdue by this much, in ms. */
+const OVERDUE_MS_MIN = 40;
 
 /**
  * After a stall, requests count as old for as long as the stall lasted, but at most this long, in
@@ -18,21 +22,23 @@ const BACKLOG_MS_MAX = 1_000;
  */
 export class StallMonitor {
   readonly #clock: Clock;
+  readonly #alarm: Pick<Alarm, "dueMs">;
   #tickedMs: number;
   /** When the last stall began. */
   #beganMs = 0;
   #backlogUntilMs = 0;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, alarm: Pick<Alarm, "dueMs"> = { dueMs: 0 }) {
+    this.#alarm = alarm;
     this.#clock = clock;
     this.#tickedMs = clock.monotonicMs();
   }
 
-  /** Call at each tick of the node. */
-  tick(): void {
+  /** Call at each tick of the node, with the time at which it was due. */
+  tick(dueMs = 0): void {
     const nowMs = this.#clock.monotonicMs();
     const stalledMs = nowMs - this.#tickedMs;
-    if (stalledMs > STALL_MS_MIN) {
+    if (this.#isStalled(nowMs, dueMs)) {
       this.#beganMs = this.#tickedMs;
       this.#backlogUntilMs = nowMs + Math.min(stalledMs, BACKLOG_MS_MAX);
     }
@@ -46,7 +52,11 @@ export class StallMonitor {
   arrivedMs(): number {
     const nowMs = this.#clock.monotonicMs();
     // Sockets may be read before the first tick after a stall.
-    if (nowMs - this.#tickedMs > STALL_MS_MIN) return this.#tickedMs;
+    if (this.#isStalled(nowMs, this.#alarm.dueMs)) return this.#tickedMs;
     return nowMs < this.#backlogUntilMs ? this.#beganMs : nowMs;
+  }
+
+  #isStalled(nowMs: number, dueMs: number): boolean {
+    return nowMs - this.#tickedMs > STALL_MS_MIN && nowMs - dueMs > OVERDUE_MS_MIN;
   }
 }

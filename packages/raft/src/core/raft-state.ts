@@ -63,6 +63,8 @@ export class RaftState {
   nowMs: number;
   /** Real monotonic time, for reporting. */
   monotonicMs: number;
+  /** Real monotonic time until which no turn is expected, because this member rests. */
+  restUntilMs: number = Number.NEGATIVE_INFINITY;
   /** When a follower or candidate campaigns next. */
   electionDeadlineMs = 0;
   /** When the last message from the leader of this term arrived. */
@@ -104,22 +106,29 @@ export class RaftState {
 
   /**
    * R33: a turn advances the core's clock by at most one heartbeat interval, however late the turn
-   * starts. After a pause or a long task, messages and finished writes are still waiting to be
-   * processed. If the clock jumped ahead, the peers would wrongly seem silent, and the disk would
-   * seem to hang. Safety does not depend on this clock: if it runs slow, elections are only
-   * delayed.
+   * starts, or by a planned rest and half an interval. After a pause or a long task, messages and
+   * finished writes are still waiting to be processed. If the clock jumped ahead, the peers would
+   * wrongly seem silent, and the disk would seem to hang. Safety does not depend on this clock: if it
+   * runs slow, elections are only delayed.
    *
    * R34: a member that replied before a late turn may be gone by now. It counts as answering again
    * only after its next reply, so that no membership change relies on a dead member.
    */
   advanceTo(monotonicMs: number): void {
-    const { heartbeatIntervalMs } = this.config;
     const turnMs = monotonicMs - this.monotonicMs;
     assert(turnMs >= 0, () => `time went back from ${this.monotonicMs} to ${monotonicMs}`);
-    this.nowMs += Math.min(turnMs, heartbeatIntervalMs);
+    const countedMs = this.countedMs(turnMs);
+    this.nowMs += countedMs;
     this.monotonicMs = monotonicMs;
-    if (turnMs <= heartbeatIntervalMs || this.role.kind !== "leader") return;
+    if (turnMs === countedMs || this.role.kind !== "leader") return;
     for (const progress of this.role.progress.values()) progress.hasAnswered = false;
+  }
+
+  /** How much of `turnMs`, the time since the last turn, counts on the core's clock. */
+  countedMs(turnMs: number): number {
+    const { heartbeatIntervalMs } = this.config;
+    const restMs = this.restUntilMs - this.monotonicMs + heartbeatIntervalMs / 2;
+    return Math.min(turnMs, Math.max(heartbeatIntervalMs, restMs));
   }
 
   configuration(): Configuration {

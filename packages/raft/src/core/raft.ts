@@ -24,6 +24,7 @@ import {
   type TransferStart,
   transferLeadership,
 } from "./requests.ts";
+import { restMsOf } from "./rest.ts";
 import { electionTimeout } from "./roles/election.ts";
 import type { FullDisks } from "./roles/full-disks.ts";
 import {
@@ -57,6 +58,23 @@ export class Raft {
     const raft = this.#state;
     if (raft.role.kind === "leader") leaderTick(raft, raft.role);
     else if (raft.nowMs >= raft.electionDeadlineMs) electionTimeout(raft);
+  }
+
+  /**
+   * Call this at the end of a turn. Returns how long no tick is needed unless something happens, and
+   * does not take that time for a pause. Undefined while there is work under way.
+   */
+  rest(): number | undefined {
+    const raft = this.#state;
+    const restMs = restMsOf(raft);
+    raft.restUntilMs = raft.monotonicMs + (restMs ?? 0);
+    return restMs;
+  }
+
+  /** What the core's clock would show if a turn began at this monotonic time. */
+  clockAt(monotonicMs: number): number {
+    const raft = this.#state;
+    return raft.nowMs + raft.countedMs(monotonicMs - raft.monotonicMs);
   }
 
   /**

@@ -13,7 +13,7 @@ import type { LogState, LogStore, PeerTransport, StateMachine } from "./ports.ts
 
 /** Limits of the driver, and when it compacts the log. The core has its own in `RaftConfig`. */
 export interface RaftDriverConfig {
-  /** Interval at which the owner calls the driver's `tick`. Default 10. */
+  /** Interval of the driver's `tick`; with `tickBy`, only while it has work. Default 10. */
   readonly tickMs: number;
   /**
    * Maximum number of received messages waiting for the next turn. Further messages are dropped.
@@ -116,6 +116,11 @@ export interface RaftDriverParts<Result = unknown> {
    * batches, which saves messages and syncs (R44, R45).
    */
   readonly scheduleAfter?: (delayMs: number, turn: () => void) => void;
+  /**
+   * Asks for a call of `tick` at this monotonic time at the latest. With this, the owner calls `tick`
+   * once at the start, and then only has to keep the earliest request since the last call (R46).
+   */
+  readonly tickBy?: ((monotonicMs: number) => void) | undefined;
   /** Returns the current monotonic time. */
   readonly nowMs: () => number;
   readonly observer?: DriverObserver;

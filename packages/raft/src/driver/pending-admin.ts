@@ -25,6 +25,10 @@ export class PendingAdmin {
   #change: PendingChange | undefined;
   #transfer: PendingTransfer | undefined;
 
+  get isEmpty(): boolean {
+    return this.#change === undefined && this.#transfer === undefined;
+  }
+
   changeStarted(change: Omit<PendingChange, "isCommitted">): void {
     this.#endChange({ kind: "unknown", why: "not-committed" });
     this.#change = { ...change, isCommitted: false };

@@ -57,6 +57,8 @@ const STOPPED = { kind: "stopped" } as const;
 const ABORTED = { kind: "aborted" } as const;
 /** R44, R45: time for a client nearby to get its answer and to send the next write. */
 const LINGER_MS = 2;
+/** Timers count whole milliseconds, and a tick that came too early would need another one. */
+const TIMER_ERROR_MS = 1;
 
 export class RaftDriver<Result = unknown> implements PeerHandler {
   readonly #parts: RaftDriverParts<Result>;
@@ -83,6 +85,8 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
    */
   #appliedIndex: LogIndex;
   #appliedTerm: Term;
+  /** Whether the core's clock may be further behind than one tick. */
+  #isResting: boolean = false;
   #isStopped: boolean = false;
   #poisoned: Error | undefined;
 
@@ -146,11 +150,14 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     this.#appliedTerm = stateMachine.opened.term;
   }
 
-  /** Call this every `tickMs`. */
+  /** Call this every `tickMs`, or when `tickBy` has asked for it. */
   tick(): void {
     if (this.#isStopped) return;
-    this.#proposals.expire(this.#nowMs, this.#raft.view().commitIndex);
-    this.#reads.expire(this.#nowMs, this.#raft.view().leader !== undefined, this.#raft);
+    if (this.#proposals.size + this.#reads.size > 0) {
+      const { commitIndex, leader } = this.#raft.view();
+      this.#proposals.expire(this.#nowMs, commitIndex);
+      this.#reads.expire(this.#nowMs, leader !== undefined, this.#raft);
+    }
     this.#turn("tick");
   }
 
@@ -159,7 +166,9 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
    * has just created the cluster, because the others are waiting for a leader.
    */
   campaignNow(): void {
-    if (!this.#isStopped) this.#raft.campaignNow();
+    if (this.#isStopped) return;
+    this.#endRest();
+    this.#raft.campaignNow();
   }
 
   /** @deprecated Use `campaignNow`. */
@@ -177,7 +186,9 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
    * than after an election timeout.
    */
   reportDown(key: MemberKey): void {
-    if (!this.#isStopped) this.#raft.reportDown(key);
+    if (this.#isStopped) return;
+    this.#endRest();
+    this.#raft.reportDown(key);
   }
 
   /**
@@ -227,6 +238,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     deadlineMs: number,
     done: (outcome: ChangeOutcome) => void,
   ): void {
+    this.#endRest();
     const begun = this.#isStopped ? STOPPED : this.#raft.changeMembership(change);
     if (begun.kind === "appended") {
       this.#admin.changeStarted({ index: begun.index, term: begun.term, deadlineMs, done });
@@ -241,6 +253,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     target: MemberKey | undefined,
     done: (outcome: TransferOutcome) => void,
   ): void {
+    this.#endRest();
     const begun = this.#isStopped ? ABORTED : this.#raft.transferLeadership(target);
     if (begun.kind === "started") {
       const deadlineMs = this.#raft.view().nowMs + this.#parts.raftConfig.electionTimeoutMs * 2;
@@ -289,6 +302,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
       // Take the output now: the next batch must be the one that installs the snapshot.
       this.#work();
     });
+    this.#planTick();
   }
 
   status(): RaftStatus {
@@ -320,6 +334,11 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   /** The voter that a transfer without a target would choose now. */
   successor(): MemberKey | undefined {
     return this.#raft.successor();
+  }
+
+  /** The core's clock at this moment. That of `view` stands still between two turns. */
+  clockMs(): number {
+    return this.#raft.clockAt(this.#parts.nowMs());
   }
 
   /** The core's own view of its state. Cheaper than `status`. */
@@ -375,6 +394,24 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
       else if (this.#raft.canOutputWait()) return;
       this.#work();
     });
+    this.#planTick();
+  }
+
+  /** R46: asks for the next tick, which is soon only while there is work under way. */
+  #planTick(): void {
+    const { driverConfig, tickBy } = this.#parts;
+    if (tickBy === undefined || this.#isStopped) return;
+    const isAwaited = this.#proposals.size + this.#reads.size > 0 || !this.#admin.isEmpty;
+    const restMs = isAwaited ? undefined : this.#raft.rest();
+    this.#isResting = restMs !== undefined;
+    tickBy(this.#nowMs + (restMs === undefined ? driverConfig.tickMs : restMs + TIMER_ERROR_MS));
+  }
+
+  /** Call this before the core sets a timer outside of a turn. */
+  #endRest(): void {
+    if (!this.#isResting) return;
+    this.#advanceClock();
+    this.#parts.tickBy?.(this.#nowMs + this.#parts.driverConfig.tickMs);
   }
 
   #guard(work: () => void): void {
@@ -387,6 +424,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   }
 
   #advanceClock(): void {
+    this.#isResting = false;
     this.#nowMs = Math.max(this.#nowMs, this.#parts.nowMs());
     this.#raft.setNow(this.#nowMs);
   }

@@ -13,7 +13,7 @@ import type { ClusterLink, Timers } from "./ports.ts";
 import { isRegistered, registering } from "./registry-writes.ts";
 
 /** A node is cut off when it has not been level with its leader for this long. */
-const CONTACT_MS_MAX = 2_500;
+export const CONTACT_MS_MAX = 2_500;
 const RETRY_MS = 200;
 /** A refusal lasts until somebody changes something. */
 const REFUSED_RETRY_MS = 5_000;

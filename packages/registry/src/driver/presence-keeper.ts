@@ -46,6 +46,10 @@ export class PresenceKeeper {
     return this.#led?.presences.isBraking === true ? BRAKE : undefined;
   }
 
+  get isLeading(): boolean {
+    return this.#led !== undefined;
+  }
+
   look(): void {
     const { catalog, leadership, logger, timers, witness } = this.#parts;
     const term = catalog.isLoaded ? leadership.term() : undefined;

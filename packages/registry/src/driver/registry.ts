@@ -6,7 +6,7 @@ import type { ServiceEntry, ServiceView } from "../core/service-view.ts";
 import { Suspicions } from "../core/suspicions.ts";
 import { Follower } from "./follower.ts";
 import { OwnChecks } from "./own-checks.ts";
-import { OwnNode } from "./own-node.ts";
+import { CONTACT_MS_MAX, OwnNode } from "./own-node.ts";
 import { Pauses } from "./pauses.ts";
 import type { ClusterLink, Probe, RegistryUser, Timers, Witness } from "./ports.ts";
 import { type Leadership, PresenceKeeper } from "./presence-keeper.ts";
@@ -14,6 +14,8 @@ import { holderOfCheck, RegistryWrites } from "./registry-writes.ts";
 import { type Topic, Waiters } from "./waiters.ts";
 
 const LOOK_EVERY_MS = 200;
+/** A node that has contact and does not lead only has to notice that it has been elected. */
+const REST_MS = 500;
 /** How long a node that stops waits until that is recorded. */
 const FAREWELL_MS_MAX = 500;
 const LEAVE_MS_MAX = 3_000;
@@ -200,7 +202,7 @@ export class Registry {
   async #keepLooking(): Promise<void> {
     const { timers, witness } = this.#parts;
     const { catalog } = this.#follower;
-    for (let wasCutOff = false; !this.#pauses.isStopped; await this.#pauses.wait(LOOK_EVERY_MS)) {
+    for (let wasCutOff = false; !this.#pauses.isStopped; await this.#untilNextLook()) {
       this.#keeper?.look();
       this.#checks.look();
       const isCutOff = catalog.isLoaded && this.isCutOff;
@@ -214,6 +216,12 @@ export class Registry {
       if (isNews || isCutOff !== wasCutOff) this.#tell(EVERYTHING);
       wasCutOff = isCutOff;
     }
+  }
+
+  #untilNextLook(): Promise<void> {
+    const contactLeftMs = CONTACT_MS_MAX - (this.sinceContactMs ?? CONTACT_MS_MAX);
+    const mayRest = contactLeftMs > REST_MS && this.#keeper?.isLeading !== true;
+    return this.#pauses.wait(mayRest ? REST_MS : LOOK_EVERY_MS);
   }
 
   #tell(change: CatalogChange): void {

@@ -9,8 +9,8 @@ import {
 } from "@caucus/kv/registry";
 import type { RunningNode } from "@caucus/node";
 
-/** Rights and snapshots change without a signal. */
-const LOOK_EVERY_MS = 250;
+/** Any entry may have changed the rights, and a snapshot everything. One look serves all of this time. */
+const LOOK_AFTER_MS = 250;
 const WAITING_MAX = 10_000;
 const SHARED_PAGES_MAX = 16;
 
@@ -18,10 +18,10 @@ export type FeedingNode = Pick<RunningNode, "access" | "registry" | "service" | 
 
 export class MemberFeed {
   readonly #node: FeedingNode;
-  readonly #timer: NodeJS.Timeout;
   readonly #waiting = new Set<() => void>();
   /** Agents that were up to date all ask for the same pages. */
   readonly #shared = new Map<number, FeedPage | undefined>();
+  #timer: NodeJS.Timeout | undefined;
   #mark = "";
   #isTrusted = false;
   #isClosed = false;
@@ -29,7 +29,8 @@ export class MemberFeed {
   constructor(node: FeedingNode) {
     this.#node = node;
     node.registry.onWritten(() => this.#wake());
-    this.#timer = setInterval(() => this.#look(), LOOK_EVERY_MS).unref();
+    node.registry.onApplied?.(() => this.#lookSoon());
+    this.#lookSoon();
   }
 
   /** Rises whenever any token, role or user changes. */
@@ -94,7 +95,7 @@ export class MemberFeed {
 
   close(): void {
     this.#isClosed = true;
-    clearInterval(this.#timer);
+    clearTimeout(this.#timer);
     this.#wake();
   }
 
@@ -122,7 +123,13 @@ export class MemberFeed {
     });
   }
 
+  #lookSoon(): void {
+    if (!this.#isClosed) this.#timer ??= setTimeout(() => this.#look(), LOOK_AFTER_MS).unref();
+  }
+
   #look(): void {
+    this.#timer = undefined;
+    if (this.#node.registry.onApplied === undefined) this.#lookSoon();
     const before = this.#mark;
     try {
       this.#mark = `${this.index()} ${this.rightsVersion}`;

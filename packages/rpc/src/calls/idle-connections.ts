@@ -1,5 +1,7 @@
+import { type Allowance, TokenBucket } from "@caucus/base";
 import type { TlsIdentity } from "@caucus/security";
 import type { Connection } from "../grpc/connection.ts";
+import { CALLS_AT_ONCE, OWN_CALLS } from "../limits/connection-pacer.ts";
 
 /** Twice the pause between the regular calls of members, which compare their clocks and histories. */
 const IDLE_MS_MAX = 10_000;
@@ -8,6 +10,11 @@ const AGE_MS_MAX = 60_000;
 const CONNECTIONS_MAX = 16;
 /** From this allowance on, in ms, a new connection for each call would cost too much time. */
 const FAR_MS = 400;
+/** What a plain connection can do without being slowed down like a stranger's (T23). */
+const PLAIN_CALLS: Allowance = {
+  perSecond: OWN_CALLS.perSecond,
+  burst: OWN_CALLS.burst - CALLS_AT_ONCE,
+};
 
 export interface CallConnection {
   readonly client: Connection;
@@ -15,12 +22,14 @@ export interface CallConnection {
   readonly dialedMs: number;
   /** Who is at the other end, once TLS has proved it. */
   callee?: TlsIdentity;
+  /** What is left of {@link PLAIN_CALLS}. */
+  calls?: TokenBucket;
 }
 
 /**
- * T33: keeps one TLS connection to each address for the next call. A handshake costs both nodes
- * milliseconds, and a follower calls its leader whenever it is asked to renew leases. A plain
- * connection is kept only to an address that is far away.
+ * T33: keeps one connection to each address for the next call. A new one costs both nodes
+ * milliseconds, and a follower calls its leader every second. A plain connection is kept only while
+ * its calls are rare, or to an address that is far away.
  */
 export class IdleConnections {
   readonly #idle = new Map<string, { connection: CallConnection; timer: NodeJS.Timeout }>();
@@ -41,8 +50,11 @@ export class IdleConnections {
   /** Keeps or closes a connection whose call has succeeded. */
   release(address: string, connection: CallConnection, allowanceMs: number): void {
     const hasRoom = this.#idle.size < CONNECTIONS_MAX && !this.#idle.has(address);
-    // On a plain connection, frequent calls would be slowed down like those of a stranger (T23).
-    const isWorthIt = connection.callee !== undefined || allowanceMs >= FAR_MS;
+    connection.calls ??= new TokenBucket(PLAIN_CALLS, () => performance.now());
+    const isWorthIt =
+      connection.callee !== undefined ||
+      allowanceMs >= FAR_MS ||
+      connection.calls.spendIfCovered(1);
     if (this.#isClosed || !hasRoom || !isWorthIt) {
       connection.client.close();
       return;

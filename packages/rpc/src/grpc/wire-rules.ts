@@ -6,6 +6,9 @@ import type { RpcConfig } from "../rpc-config.ts";
 /** Limit on bytes in flight on a stream. A snapshot to a distant member needs this much. */
 const WINDOW_BYTES: number = 4 * 1024 * 1024;
 
+/** T33: by default, a member has closed a connection without calls before it would be pinged. */
+const IDLE_INTERVALS = 12;
+
 export function connectionOptions(config: RpcConfig): GrpcConnectionOptions {
   return {
     streamWindowBytes: WINDOW_BYTES,
@@ -13,7 +16,12 @@ export function connectionOptions(config: RpcConfig): GrpcConnectionOptions {
     backlogBytesMax: WINDOW_BYTES,
     streamsMax: config.concurrentStreamsMax,
     writeBytes: config.unsentBytesMax,
-    keepAlive: { intervalMs: config.keepAliveMs, timeoutMs: config.keepAliveTimeoutMs },
+    keepAlive: {
+      intervalMs: config.keepAliveMs,
+      timeoutMs: config.keepAliveTimeoutMs,
+      idleIntervalMs: IDLE_INTERVALS * config.keepAliveMs,
+      slackMs: config.keepAliveMs / 4,
+    },
   };
 }
 

@@ -60,6 +60,7 @@ export class NodeGossip {
       { apiAddress, version, raft: { label, key, rpcAddress, cluster: undefined } },
       this.#node.runtime.gossip,
     );
+    this.#running.onChange?.(() => this.#node.rests.changed());
     this.announceCluster();
   }
 

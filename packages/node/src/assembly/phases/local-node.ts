@@ -6,8 +6,10 @@ import { BootstrapPromises } from "../../membership/bootstrap/promises.ts";
 import { ClusterShutdown } from "../../membership/split-brain/cluster-shutdown.ts";
 import { EndedClusters } from "../../membership/split-brain/ended-clusters.ts";
 import { FormerMembers } from "../../membership/split-brain/former-members.ts";
+import { Alarm } from "../../runtime/alarm.ts";
 import { Deadlines } from "../../runtime/deadlines.ts";
 import type { NodeContext } from "../../runtime/node-context.ts";
+import { Rests } from "../../runtime/rests.ts";
 import type { Runtime } from "../../runtime/runtime.ts";
 import { StallMonitor } from "../../runtime/stall-monitor.ts";
 import { TimeSlices } from "../../runtime/time-slices.ts";
@@ -19,6 +21,8 @@ export interface LocalNode extends Omit<NodeContext, "calls"> {
   readonly config: NodeConfig;
   readonly storage: OpenedStorage;
   readonly runtime: Runtime;
+  readonly alarm: Alarm;
+  readonly rests: Rests;
   readonly lifecycle: Lifecycle;
   readonly former: FormerMembers;
   readonly ended: EndedClusters;
@@ -39,18 +43,23 @@ export function openLocalNode(
   const { apiAddress, dataDirectory, logger, rpcAddress, stateLevel } = config;
   const { clock } = runtime;
   const self = { key, label, rpcAddress, apiAddress };
-  const deadlines = new Deadlines(clock.monotonicMs());
+  const alarm = new Alarm(runtime);
+  const deadlines = new Deadlines(clock.monotonicMs(), alarm.tickBy);
   const lifecycle = new Lifecycle({ clock, deadlines, logger });
   const { signal, sleep } = lifecycle;
   const context = { self, clock, logger, identity, state, stateLevel, deadlines, signal, sleep };
+  const rests = new Rests(context);
   const isEnding = (): boolean => lifecycle.whyEnding() !== undefined;
   return {
     ...context,
     config,
     storage,
     runtime,
+    alarm,
+    rests,
+    rest: rests.rest,
     lifecycle,
-    stalls: new StallMonitor(clock),
+    stalls: new StallMonitor(clock, alarm),
     slices: new TimeSlices(clock, (turn) => runtime.defer(turn)),
     former: new FormerMembers(identity),
     ended: new EndedClusters(identity),

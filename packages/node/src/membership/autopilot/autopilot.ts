@@ -4,6 +4,7 @@ import type { DiscoveredNode, Explanation, MembershipView } from "../../api/kv-s
 import type { MemberContext } from "../../upkeep/member-job.ts";
 import { explainLevel } from "../../upkeep/state-level/level-rules.ts";
 import type { AutopilotLimits } from "./autopilot-options.ts";
+import type { AutopilotState } from "./autopilot-state.ts";
 import { explain } from "./explanation.ts";
 import { JoinHandler } from "./join-handler.ts";
 import { JoinHistory } from "./join-history.ts";
@@ -29,6 +30,13 @@ export interface AutopilotParts extends MemberContext {
 /** N44: tells the operator of the winning cluster about a node whose own cluster has yielded. */
 const HAS_YIELDED =
   "it was in a second cluster, which was dissolved; its /readyz explains how to bring it back";
+
+/** Whether no waiting period runs: there is no learner, and every voter answers. */
+function isCalm({ configuration, peers }: AutopilotState): boolean {
+  return (
+    configuration.learners.length === 0 && peers.every(({ silentMs }) => silentMs < LOOK_EVERY_MS)
+  );
+}
 
 /** Groups the parts that decide which nodes belong to this node's cluster. */
 export class Autopilot {
@@ -70,9 +78,16 @@ export class Autopilot {
 
   /** While this node leads, calls `decideVoters` regularly and carries out its decisions. */
   async run(): Promise<void> {
-    const { signal, sleep } = this.#parts;
+    const { clock, limits, raft, rest, signal, sleep } = this.#parts;
     while (!signal.aborted) {
-      await sleep((await this.#reconcile()) ? LOOK_EVERY_MS : PAUSE_AFTER_FAILURE_MS);
+      const state = this.#observer.observe();
+      const found = state && decideVoters(state, limits);
+      if (found === undefined) {
+        await (state === undefined || isCalm(state) ? rest : sleep)(LOOK_EVERY_MS);
+        continue;
+      }
+      const { kind } = await commitDecision({ clock, raft, decisions: this.#decisions }, found);
+      await sleep(kind === "changed" ? LOOK_EVERY_MS : PAUSE_AFTER_FAILURE_MS);
     }
   }
 
@@ -130,17 +145,6 @@ export class Autopilot {
     const level = readStateLevel(state);
     const configuration = raft.configuration();
     return explainLevel({ configuration, level, reports: readLevelReports(state) });
-  }
-
-  /** Returns false if a change failed. */
-  async #reconcile(): Promise<boolean> {
-    const { clock, limits, raft } = this.#parts;
-    const state = this.#observer.observe();
-    const found = state && decideVoters(state, limits);
-    if (found === undefined) return true;
-    return (
-      (await commitDecision({ clock, raft, decisions: this.#decisions }, found)).kind === "changed"
-    );
   }
 
   /** Why each learner does not vote; empty if this node does not lead. */

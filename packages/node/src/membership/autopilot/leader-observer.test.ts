@@ -144,5 +144,5 @@ test("R34: what gossip had to say while this process was paused is no silence", 
   observer.observe();
   world.nowMs += 3_600_000;
   const silences = observer.observe()?.peers.map(({ gossipSilentMs }) => gossipSilentMs);
-  assert.deepEqual(silences, [1_000, 1_000, 1_000]);
+  assert.deepEqual(silences, [1_300, 1_300, 1_300]);
 });

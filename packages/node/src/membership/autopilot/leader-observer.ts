@@ -18,9 +18,9 @@ const READ_GOSSIP_EVERY_MS = 500;
 
 /**
  * The time between two calls adds at most this much to a member's silence, in ms. If more time has
- * passed, this process may have been paused.
+ * passed than the longest rest of autopilot, this process may have been paused.
  */
-const UNWATCHED_MS_MAX = 1_000;
+const UNWATCHED_MS_MAX = 1_300;
 
 export interface LeaderObserverParts
   extends Pick<MemberContext, "clock" | "gossip" | "raft" | "reachableMs"> {

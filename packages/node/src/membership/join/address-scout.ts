@@ -29,24 +29,20 @@ export class AddressScout {
   }
 
   async run(): Promise<void> {
-    const { signal, sleep } = this.#parts;
-    while (!signal.aborted) {
-      await sleep(LOOK_EVERY_MS);
+    const { raft, rest, signal, sleep, transport } = this.#parts;
+    for (let isSearching = true; !signal.aborted; ) {
+      await (isSearching ? sleep : rest)(LOOK_EVERY_MS);
       this.#waitedMs += LOOK_EVERY_MS;
-      await this.#look();
+      const { members } = raft.configuration();
+      const missed = members.filter(({ key }) => transport.silentMs(key) >= MISSED_MS);
+      isSearching = missed.length > 0;
+      if (isSearching) await this.#search(new Set(missed.map(({ key }) => key)));
+      else this.#askEveryMs = ASK_EVERY_MS_MIN;
     }
   }
 
-  async #look(): Promise<void> {
+  async #search(missed: ReadonlySet<string>): Promise<void> {
     const { gossip, raft, transport } = this.#parts;
-    const { members } = raft.configuration();
-    const missed = new Set(
-      members.filter(({ key }) => transport.silentMs(key) >= MISSED_MS).map(({ key }) => key),
-    );
-    if (missed.size === 0) {
-      this.#askEveryMs = ASK_EVERY_MS_MIN;
-      return;
-    }
     for (const { key, isLive, rpcAddress } of gossip()) {
       if (!isLive || key === undefined || rpcAddress === undefined) continue;
       if (missed.has(key)) transport.suggest(key, rpcAddress);

@@ -58,11 +58,16 @@ export class JoinLoop {
    * @throws CaucusError `conflict` if the leader refuses the request
    */
   async run(): Promise<void> {
-    const { signal, sleep } = this.#parts;
+    const { clock, rest, routing, signal, sleep } = this.#parts;
     while (!signal.aborted && !this.#isRemoved) {
       if (this.#knowsRemoval()) this.#removed();
       else if (await this.#isFulfilled()) {
         this.#open = undefined;
+        if (routing.route.kind !== "none") {
+          await rest(ASK_EVERY_MS);
+          this.#ledMs = clock.monotonicMs();
+          continue;
+        }
         if (this.#isLeaderless()) await this.#ask();
       } else if (this.#hasSomethingToAsk()) {
         await this.#ask();
@@ -85,10 +90,7 @@ export class JoinLoop {
   }
 
   #isLeaderless(): boolean {
-    const { clock, routing } = this.#parts;
-    const nowMs = clock.monotonicMs();
-    if (routing.route.kind !== "none") this.#ledMs = nowMs;
-    return nowMs - this.#ledMs >= LEADERLESS_MS;
+    return this.#parts.clock.monotonicMs() - this.#ledMs >= LEADERLESS_MS;
   }
 
   async #isFulfilled(): Promise<boolean> {

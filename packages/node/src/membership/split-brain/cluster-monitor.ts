@@ -59,13 +59,13 @@ export class ClusterMonitor {
   }
 
   async run(): Promise<void> {
-    const { clock, join, signal, sleep } = this.#parts;
+    const { clock, join, rest, signal } = this.#parts;
     while (!signal.aborted) {
       await this.#lookAtGossip();
       if (join.length > 0 && clock.monotonicMs() - this.#listedMs >= ASK_AGAIN_MS) {
         await this.#lookAtListed();
       }
-      await sleep(LOOK_EVERY_MS);
+      await rest(LOOK_EVERY_MS);
     }
   }
 

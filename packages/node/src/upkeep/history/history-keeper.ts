@@ -13,7 +13,7 @@ const SWEEPS_MAX = 16;
 
 export type HistoryKeeperParts = Pick<
   MemberContext,
-  "clock" | "logger" | "raft" | "signal" | "sleep" | "state" | "time" | "writes"
+  "clock" | "logger" | "raft" | "rest" | "signal" | "sleep" | "state" | "time" | "writes"
 >;
 
 /**
@@ -29,7 +29,7 @@ export class HistoryKeeper {
 
   /** Resolves when the node stops. */
   async run(): Promise<void> {
-    const { signal, sleep, state } = this.#parts;
+    const { rest, signal, sleep, state } = this.#parts;
     let before = Number.POSITIVE_INFINITY;
     while (!signal.aborted) {
       const command = this.#next();
@@ -41,7 +41,8 @@ export class HistoryKeeper {
       before = revision;
       // If it fails, the next look tries again.
       const outcome = command && (await submitAsMember(this.#parts, command));
-      await sleep(outcome?.kind === "applied" ? PAUSE_MS : LOOK_EVERY_MS);
+      if (outcome === undefined) await rest(LOOK_EVERY_MS);
+      else await sleep(outcome.kind === "applied" ? PAUSE_MS : LOOK_EVERY_MS);
     }
   }
 

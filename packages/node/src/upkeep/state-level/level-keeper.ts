@@ -18,10 +18,11 @@ export class LevelKeeper {
 
   /** Resolves when the node stops. */
   async run(): Promise<void> {
-    const { signal, sleep } = this.#parts;
+    const { raft, rest, signal, sleep } = this.#parts;
     while (!signal.aborted) {
-      await this.#step();
-      await sleep(LOOK_EVERY_MS);
+      const command = raft.leader() === undefined ? undefined : decideLevel(this.#view());
+      if (command !== undefined) await this.#propose(command);
+      await (command === undefined ? rest : sleep)(LOOK_EVERY_MS);
     }
   }
 
@@ -30,11 +31,9 @@ export class LevelKeeper {
     return Math.max(readStateLevel(this.#parts.state), this.#proposed);
   }
 
-  /** Proposes a command if one is needed. If it fails, the next step tries again. */
-  async #step(): Promise<void> {
-    const { logger, raft } = this.#parts;
-    const command = raft.leader() === undefined ? undefined : decideLevel(this.#view());
-    if (command === undefined) return;
+  /** If the command fails, the next look tries again. */
+  async #propose(command: NonNullable<ReturnType<typeof decideLevel>>): Promise<void> {
+    const { logger } = this.#parts;
     // Do not forward a command that raises the level: only the leader knows that
     // the command names all members.
     const forward = command.kind === "report-state-level";

@@ -2,6 +2,9 @@ import type { Clock } from "@caucus/base";
 import { type LeaderStamps, type PointReader, readCounters, STATE_LEVEL } from "@caucus/kv";
 import type { LogIndex, Term } from "@caucus/raft";
 
+/** An entry is stamped with a reading of the voters' clocks that is at most this old, in ms. */
+const LOOK_EVERY_MS = 100;
+
 export interface Leading {
   readonly term: Term;
   /** The index of the configuration in force. The clocks of its voters determine the date. */
@@ -32,13 +35,14 @@ export class LeaderTime {
   #level = 1;
   #elapsedMs = 0;
   #sinceMs = 0;
+  #lookedMs = 0;
   #dateOffsetMs: number | undefined;
 
   constructor(parts: LeaderTimeParts) {
     this.#parts = parts;
   }
 
-  /** Call this at every tick. Reading state and clocks for every entry would cost too much. */
+  /** Call this soon after entries were applied. Reading the state for every entry would cost too much. */
   look(): void {
     const { clock, dateMs, leading, state } = this.#parts;
     const now = leading();
@@ -48,6 +52,7 @@ export class LeaderTime {
     const nowMs = clock.monotonicMs();
     const { elapsedMs, level } = readCounters(state);
     this.#level = level;
+    this.#lookedMs = nowMs;
     // Entries of earlier leaders that are applied only now may have advanced the replicated time.
     if (isNew || elapsedMs > this.#elapsedAt(nowMs)) {
       this.#elapsedMs = elapsedMs;
@@ -64,8 +69,11 @@ export class LeaderTime {
     const isSame =
       now?.term === this.#leading?.term &&
       now?.configurationIndex === this.#leading?.configurationIndex;
-    if (!isSame) this.look();
-    const nowMs = clock.monotonicMs();
+    let nowMs = clock.monotonicMs();
+    if (!isSame || nowMs - this.#lookedMs > LOOK_EVERY_MS) {
+      this.look();
+      nowMs = clock.monotonicMs();
+    }
     const offsetMs = this.#dateOffsetMs;
     return {
       leaderTimeMs: this.#level < STATE_LEVEL.replicatedTime ? clock.wallMs() : 0,

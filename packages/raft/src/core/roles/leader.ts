@@ -227,13 +227,18 @@ export function answerReads(raft: RaftState, leader: LeaderRole): void {
   }
 }
 
-/** R12: a leader that has had no replies from a quorum for an election timeout steps down. */
-export function checkQuorum(raft: RaftState, leader: LeaderRole): void {
+/** When a quorum had last replied. */
+export function lastQuorumMs(raft: RaftState, leader: LeaderRole): number {
   const contactOf = (key: MemberKey): number =>
     key === raft.self
       ? raft.nowMs
       : (leader.progress.get(key)?.lastContactMs ?? Number.NEGATIVE_INFINITY);
-  const quorumContactMs = quorumValue(raft.configuration(), contactOf);
+  return quorumValue(raft.configuration(), contactOf);
+}
+
+/** R12: a leader that has had no replies from a quorum for an election timeout steps down. */
+export function checkQuorum(raft: RaftState, leader: LeaderRole): void {
+  const quorumContactMs = lastQuorumMs(raft, leader);
   if (raft.nowMs - quorumContactMs >= raft.config.electionTimeoutMs) {
     becomeFollower(raft, raft.term, undefined);
   }
