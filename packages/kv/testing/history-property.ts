@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { applyEnvelope } from "../src/core/apply.ts";
 import { encodeEnvelope } from "../src/core/command-codec.ts";
+import { recordsOf } from "../src/core/history/event-records.ts";
 import {
   getRecordAt,
   readEvents,
@@ -176,6 +177,12 @@ function compare(reader: StateReader, model: StateModel, revision: number): void
     before: recordBefore(reader, event, revision),
     after: recordOf(reader, event, revision),
   }));
+  const together = Array.from(recordsOf(reader, events.events, revision, true), (each) => ({
+    key: latin1(each.event.key),
+    before: each.previous,
+    after: each.record,
+  }));
+  assert.deepEqual(together, found);
   found.sort((a, b) => (a.key < b.key ? -1 : 1));
   // What the oldest revision replaced is gone, but its events are complete.
   const isOldest = revision === model.compacted;

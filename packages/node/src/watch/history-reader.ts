@@ -1,10 +1,15 @@
 /** Reads the history for one watch that is behind, from its own position on. */
 import { type RevisionEvents, readCounters, readEvents, type StateReader } from "@caucus/kv";
+import { recordsOf } from "@caucus/kv/internal";
 import type { WatchEvent } from "../api/key-watch.ts";
 import { beginOf, type EventPosition, type OpenWatch } from "./open-watch.ts";
-import { completeEvent, eventBytes, isWanted, MESSAGE_BYTES_MAX } from "./watch-events.ts";
+import { eventBytes, isWanted, MESSAGE_BYTES_MAX, watchEventOf } from "./watch-events.ts";
 
-/** Number of parts of revisions that are read at once. Each has up to a thousand events. */
+/**
+ * Number of parts of revisions that are read at once. Each has up to a thousand events. A turn begins
+ * with few, because one large message fills the sink, and the rest would be read again.
+ */
+const PARTS_MIN = 2;
 const PARTS_MAX = 32;
 
 /** A step ends with the part that brings it to this many events. */
@@ -47,7 +52,8 @@ export class HistoryReader {
       let outcome = this.#compacted();
       if (outcome !== undefined) return outcome;
       const end = upTo();
-      const parts = readEvents(this.#state, watch.next, PARTS_MAX);
+      const limit = Math.min(PARTS_MIN ** steps, PARTS_MAX);
+      const parts = readEvents(this.#state, watch.next, limit);
       const wanted = parts.filter(({ revision }) => revision <= end);
       let events = 0;
       for (const part of wanted) {
@@ -60,7 +66,7 @@ export class HistoryReader {
         if (!this.#readPart(part)) return { kind: "full" };
         events += part.events.length;
       }
-      if (wanted.length < PARTS_MAX) {
+      if (wanted.length < limit) {
         if (!this.#finishRevision()) return { kind: "full" };
         if (watch.next.revision <= end) watch.next = beginOf(end + 1);
         return { kind: "reached" };
@@ -82,10 +88,11 @@ export class HistoryReader {
     const { events, revision } = part;
     if (this.#begin.revision < revision && !this.#finishRevision()) return false;
     const isSamePart = next.revision === revision && next.part === part.part;
-    for (let place = isSamePart ? next.place : 0; place < events.length; place++) {
-      const event = events[place];
-      if (event === undefined || !isWanted(query, event)) continue;
-      const complete = completeEvent(this.#state, event, revision, query.previous);
+    let place = isSamePart ? next.place : 0;
+    const wanted = events.slice(place).filter((event) => isWanted(query, event));
+    for (const records of recordsOf(this.#state, wanted, revision, query.previous)) {
+      place = events.indexOf(records.event, place);
+      const complete = watchEventOf(records, query.previous);
       const bytes = eventBytes(complete);
       const position = { revision, part: part.part, place };
       if (this.#events.length > 0 && this.#bytes + bytes > MESSAGE_BYTES_MAX) {

@@ -10,6 +10,7 @@ import {
   recordOf,
   type StateReader,
 } from "@caucus/kv";
+import type { EventRecords } from "@caucus/kv/internal";
 import type { RevisionMessage, WatchEvent, WatchRequest } from "../api/key-watch.ts";
 import { checkRange } from "../replica/state-reads.ts";
 import { isInside } from "./range-index.ts";
@@ -46,16 +47,11 @@ export function isWanted({ deletes, puts, range }: WatchQuery, event: KeyEvent):
   return (event.kind === "put" ? puts : deletes) && isInside(range, event.key);
 }
 
-/** Reads the records of an event. Check first that its revision can still be read. */
-export function completeEvent(
-  state: StateReader,
-  event: KeyEvent,
-  revision: number,
+export function watchEventOf(
+  { event, previous, record }: EventRecords,
   hasPrevious: boolean,
 ): WatchEvent {
   const { key, kind, previousRevision } = event;
-  const record = recordOf(state, event, revision);
-  const previous = hasPrevious ? recordBefore(state, event, revision) : undefined;
   return hasPrevious && previous === undefined && previousRevision !== 0
     ? { kind, key, record, previous, isPreviousCompacted: true }
     : { kind, key, record, previous };
@@ -110,7 +106,10 @@ export class SharedMessages {
     const read = hasPrevious ? this.#readWithPrevious : this.#read;
     const known = read.get(event);
     if (known !== undefined) return known;
-    const complete = completeEvent(this.#state, event, this.#of.revision, hasPrevious);
+    const { revision } = this.#of;
+    const record = recordOf(this.#state, event, revision);
+    const previous = hasPrevious ? recordBefore(this.#state, event, revision) : undefined;
+    const complete = watchEventOf({ event, record, previous }, hasPrevious);
     read.set(event, complete);
     return complete;
   }

@@ -1,12 +1,11 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import type { RevisionMessage, WatchEvent, WatchMessage } from "@caucus/node";
+import type { RevisionMessage, WatchMessage } from "@caucus/node";
 import type { WatchStream } from "@caucus/server";
 import type { Exchange } from "../../calls/exchange.ts";
 import { encode, sent } from "../../calls/method.ts";
-import { Event_EventType, type EventSchema } from "../../generated/mvcc_pb.ts";
 import { WatchResponseSchema } from "../../generated/rpc_pb.ts";
-import { keyValueOf } from "../keys.ts";
 import type { ServiceParts } from "../service-parts.ts";
+import { encodeEvents } from "./event-writer.ts";
 import { Turns } from "./turns.ts";
 
 /**
@@ -155,28 +154,4 @@ export class WatchWriter {
     this.#joining.leave(watch);
     this.#parting.leave(watch);
   }
-}
-
-/** Watches that ask for the same get the same message. */
-const encoded = new WeakMap<RevisionMessage, Buffer>();
-
-/** An answer with nothing but these events. Answers that are joined have the fields of both. */
-export function encodeEvents(message: RevisionMessage): Buffer {
-  const known = encoded.get(message);
-  if (known !== undefined) return known;
-  const events = message.events.map((event) => eventOf(event, message.revision));
-  const { buffer, byteOffset, length } = encode(WatchResponseSchema, { events });
-  const bytes = Buffer.from(buffer, byteOffset, length);
-  encoded.set(message, bytes);
-  return bytes;
-}
-
-function eventOf(
-  { key, previous, record }: WatchEvent,
-  revision: number,
-): MessageInitShape<typeof EventSchema> {
-  const prevKv = previous && keyValueOf({ key, record: previous });
-  return record === undefined
-    ? { type: Event_EventType.DELETE, kv: { key, modRevision: BigInt(revision) }, prevKv }
-    : { kv: keyValueOf({ key, record }), prevKv };
 }

@@ -12,9 +12,10 @@ import {
 } from "../../generated/rpc_pb.ts";
 import { positive, selectionOf } from "../keys.ts";
 import type { ServiceParts } from "../service-parts.ts";
+import { encodeEvents } from "./event-writer.ts";
 import { Progress } from "./progress.ts";
 import { Turns } from "./turns.ts";
-import { encodeEvents, JOINED_BYTES_MAX, type OpenWatch, WatchWriter } from "./watch-writer.ts";
+import { JOINED_BYTES_MAX, type OpenWatch, WatchWriter } from "./watch-writer.ts";
 
 /** The id of an answer that is about no single watch. */
 const NO_WATCH = -1n;

@@ -56,10 +56,19 @@ export function getRecordAt(
   if (current !== undefined && current.modRevision <= revision) {
     return completeRecord(reader, key, current);
   }
+  const stored = endedAfter(reader, key, revision);
+  return stored === undefined ? undefined : completeRecord(reader, key, stored);
+}
+
+/** Returns the record that a key had at `revision`, if that has since been replaced or deleted. */
+export function endedAfter(
+  reader: StateReader,
+  key: Uint8Array,
+  revision: number,
+): StoredRecord | undefined {
   const from = versionKey(key, revision + 1);
   const [row] = reader.scan({ from, to: versionsEnd(key), limit: 1 });
-  const stored = row === undefined ? undefined : writtenBy(row.value, revision);
-  return stored === undefined ? undefined : completeRecord(reader, key, stored);
+  return row === undefined ? undefined : writtenBy(row.value, revision);
 }
 
 /** Decodes a replaced record. Returns undefined if it was written after `revision`. */

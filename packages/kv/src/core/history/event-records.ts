@@ -1,0 +1,70 @@
+/** Reads the records of many events together, because a call of the database costs more than a record. */
+import { dataKey, versionKey } from "../../model/key-layout.ts";
+import type { KeyEvent, KeyRecord, StoredRecord } from "../../model/record.ts";
+import type { StateReader } from "../../model/state-store.ts";
+import { decodeStoredRecord } from "../../wire/record-codec.ts";
+import { completeRecord } from "../keys/key-records.ts";
+import { namedKeys } from "../pending-state.ts";
+import { readCounters } from "../state-meta.ts";
+import { endedAfter } from "./history.ts";
+
+/** A record that was written below state level 3 may have a megabyte, so this also limits the memory. */
+const EVENTS_MAX = 32;
+
+export interface EventRecords {
+  readonly event: KeyEvent;
+  /** As from `recordOf`. */
+  readonly record: KeyRecord | undefined;
+  /** As from `recordBefore`, if that was asked for. */
+  readonly previous: KeyRecord | undefined;
+}
+
+/** The events must be of `revision`, and `reader` must not change meanwhile. */
+export function* recordsOf(
+  reader: StateReader,
+  all: readonly KeyEvent[],
+  revision: number,
+  hasPrevious: boolean,
+): Generator<EventRecords, undefined> {
+  const readsPrevious = hasPrevious && revision > readCounters(reader).history.compactedRevision;
+  for (let from = 0; from < all.length; from += EVENTS_MAX) {
+    const events = all.slice(from, from + EVENTS_MAX);
+    const read = (keyOf: (event: KeyEvent, at: number) => Uint8Array | undefined) =>
+      readStored(reader, events.map(keyOf));
+    const current = read(({ key, kind }) => (kind === "put" ? dataKey(key) : undefined));
+    // The current record names the revision that ended the one before it. Older ones need a scan.
+    const replaced = read(({ key }, at) => {
+      const modRevision = current[at]?.modRevision ?? 0;
+      return modRevision > revision ? versionKey(key, modRevision) : undefined;
+    });
+    const before = read(({ key, previousRevision }) =>
+      readsPrevious && previousRevision !== 0 ? versionKey(key, revision) : undefined,
+    );
+    for (const [at, event] of events.entries()) {
+      const { key, kind } = event;
+      const [near, previous] = [replaced[at] ?? current[at], before[at]];
+      const isNear = kind !== "put" || near?.modRevision === revision;
+      const stored = isNear ? near : endedAfter(reader, key, revision);
+      yield {
+        event,
+        record: stored && completeRecord(reader, key, stored),
+        previous: previous && completeRecord(reader, key, previous),
+      };
+    }
+  }
+  return undefined;
+}
+
+/** Returns a list with the record of each key in its place. */
+function readStored(
+  reader: StateReader,
+  wanted: readonly (Uint8Array | undefined)[],
+): (StoredRecord | undefined)[] {
+  const { keys, texts } = namedKeys(wanted, (key) => key);
+  const values = reader.getMany?.(keys, texts) ?? keys.map((key) => reader.get(key));
+  let at = 0;
+  return wanted.map((key) => {
+    const bytes = key && values[at++];
+    return bytes && decodeStoredRecord(bytes);
+  });
+}
