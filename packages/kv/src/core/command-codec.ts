@@ -35,10 +35,7 @@ export interface TaggedCommand {
 
 /** Encodes a command in the form that is sent to the leader. Call `validateCommand` first. */
 export function encodeCommand(command: Command, session?: SessionTag): Uint8Array {
-  // The buffer need not grow for one key and one value.
-  const bytes =
-    "value" in command && "key" in command ? command.key.length + command.value.length : 224;
-  const writer = ByteWriter.pooled(32 + bytes);
+  const writer = ByteWriter.pooled(32 + likelyBytes(command));
   writer.u8(formatOf(command));
   writer.boolean(session !== undefined);
   if (session !== undefined) {
@@ -48,6 +45,16 @@ export function encodeCommand(command: Command, session?: SessionTag): Uint8Arra
   }
   writeCommand(writer, command);
   return writer.finish();
+}
+
+/** Enough for the keys and values that are put, so that the buffer rarely has to grow. */
+function likelyBytes(command: Command): number {
+  if ("value" in command && "key" in command) return command.key.length + command.value.length;
+  let bytes = 0;
+  for (const each of command.kind === "transact" ? command.success : []) {
+    if (each.kind === "put") bytes += 24 + each.key.length + (each.value?.length ?? 0);
+  }
+  return 192 + bytes;
 }
 
 /** Makes the log entry for a command. */

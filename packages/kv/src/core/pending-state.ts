@@ -3,7 +3,7 @@ import { ChangeMap, scanThrough } from "../model/changes/change-set.ts";
 import { PackedChanges } from "../model/changes/packed-changes.ts";
 import { COUNTERS_KEY } from "../model/key-layout.ts";
 import type { KeyRange } from "../model/key-range.ts";
-import { NO_COUNTERS, type StateCounters } from "../model/state-records.ts";
+import type { StateCounters } from "../model/state-records.ts";
 import {
   type ChangeSet,
   heldBytes,
@@ -12,7 +12,7 @@ import {
   type StateReader,
   type StateRecord,
 } from "../model/state-store.ts";
-import { decodeCounters, encodeCounters } from "../wire/state-codec.ts";
+import { countersIn, countersRecord } from "../wire/state-codec.ts";
 
 /**
  * Collects changes on top of a reader. Reads see them at once, and the store receives them in a
@@ -37,10 +37,7 @@ export class PendingState implements StateReader {
 
   /** Throws DecodeError if the stored record is damaged or has a newer format. */
   get counters(): StateCounters {
-    if (this.#counters === undefined) {
-      const bytes = this.get(COUNTERS_KEY);
-      this.#counters = bytes === undefined ? NO_COUNTERS : decodeCounters(bytes);
-    }
+    this.#counters ??= countersIn(this.get(COUNTERS_KEY));
     return this.#counters;
   }
 
@@ -152,7 +149,7 @@ export class PendingState implements StateReader {
     copy.#encodeCounters();
     const [older, newer] = [this.#changes, copy.#changes];
     // The fewer changes join the others.
-    const isAdopted = copy.isPacked && newer.size > older.size;
+    const isAdopted = older.size === 0 || (copy.isPacked && newer.size > older.size);
     if (isAdopted) {
       this.#changes = newer;
       this.#workBytes += copy.#workBytes;
@@ -193,7 +190,7 @@ export class PendingState implements StateReader {
   #encodeCounters(): void {
     if (!this.#hasNewCounters) return;
     this.#hasNewCounters = false;
-    this.#change(COUNTERS_KEY, encodeCounters(this.counters), COUNTERS_TEXT);
+    this.#change(COUNTERS_KEY, countersRecord(this.counters), COUNTERS_TEXT);
   }
 
   #change(key: Uint8Array, value: Uint8Array | undefined, text: string | undefined): void {

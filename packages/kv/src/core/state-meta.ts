@@ -1,12 +1,11 @@
 import { APPLIED_KEY, CONFIGURATION_KEY, COUNTERS_KEY } from "../model/key-layout.ts";
-import {
-  type AppliedPosition,
-  NO_COUNTERS,
-  type StateCounters,
-  type StoredConfiguration,
+import type {
+  AppliedPosition,
+  StateCounters,
+  StoredConfiguration,
 } from "../model/state-records.ts";
 import type { PointReader } from "../model/state-store.ts";
-import { CONFIGURATION_RECORD, decodeCounters, POSITION_RECORD } from "../wire/state-codec.ts";
+import { CONFIGURATION_RECORD, countersIn, POSITION_RECORD } from "../wire/state-codec.ts";
 import { PendingState } from "./pending-state.ts";
 
 const NO_POSITION: AppliedPosition = { index: 0, term: 0 };
@@ -16,9 +15,7 @@ const NO_CONFIGURATION: StoredConfiguration = { index: 0, data: new Uint8Array(0
  * Throws DecodeError if the record is damaged or has a newer format, like all readers in this file.
  */
 export function readCounters(reader: PointReader): StateCounters {
-  if (reader instanceof PendingState) return reader.counters;
-  const bytes = reader.get(COUNTERS_KEY);
-  return bytes === undefined ? NO_COUNTERS : decodeCounters(bytes);
+  return reader instanceof PendingState ? reader.counters : countersIn(reader.get(COUNTERS_KEY));
 }
 
 export function readAppliedPosition(reader: PointReader): AppliedPosition {

@@ -22,7 +22,7 @@
  * | `v` | the user's key, escaped, and a revision, 8 bytes big-endian | the record that this revision replaced or deleted |
  * | `x` | time and session, 8 bytes big-endian each | empty: the session may expire at that time |
  */
-import { ByteReader, DecodeError, encodeUtf8 } from "@caucus/base";
+import { ByteReader, DecodeError, encodeUtf8, SlabPool } from "@caucus/base";
 import { AUTH_TABLES, type AuthTable } from "./auth-command.ts";
 import { compareBytes } from "./key-range.ts";
 import { LEASE_ID_MAX } from "./lease-command.ts";
@@ -93,6 +93,8 @@ const TERMINATOR = 0x01;
 const ID_BYTES = new Uint8Array(8);
 const ID_VIEW = new DataView(ID_BYTES.buffer);
 
+const LONG_KEYS = new SlabPool();
+
 export const APPLIED_KEY: Uint8Array = metaKey("applied");
 export const BACKUPS_KEY: Uint8Array = metaKey("backups");
 export const CLIENT_ADDRESSES_KEY: Uint8Array = metaKey("client-addresses");
@@ -154,7 +156,7 @@ export function dataBounds(from: Uint8Array, to: Uint8Array | undefined): KeyBou
 
 /** Returns the key of a value that is stored apart from its record. */
 export function largeValueKey(revision: number, key: Uint8Array): Uint8Array {
-  const stateKey = new Uint8Array(9 + key.length);
+  const stateKey = newKey(9 + key.length);
   stateKey[0] = LARGE_VALUE;
   writeNumber(stateKey, 1, revision);
   stateKey.set(key, 9);
@@ -322,15 +324,20 @@ export function parseRegistryKey(stateKey: Uint8Array): { table: RegistryTable; 
   return { table, rest: stateKey.subarray(2) };
 }
 
+/** V8 keeps up to 64 bytes on its heap. Memory outside it takes many times as long to get and to free. */
+function newKey(bytes: number): Uint8Array {
+  return bytes <= 64 || bytes > 512 ? new Uint8Array(bytes) : LONG_KEYS.take(bytes);
+}
+
 function prefixedKey(first: number, rest: Uint8Array): Uint8Array {
-  const stateKey = new Uint8Array(1 + rest.length);
+  const stateKey = newKey(1 + rest.length);
   stateKey[0] = first;
   stateKey.set(rest, 1);
   return stateKey;
 }
 
 function leaseIdKey(first: number, lease: bigint, rest: ArrayLike<number> = []): Uint8Array {
-  const stateKey = new Uint8Array(9 + rest.length);
+  const stateKey = newKey(9 + rest.length);
   stateKey[0] = first;
   ID_VIEW.setBigUint64(0, lease);
   stateKey.set(ID_BYTES, 1);
@@ -349,13 +356,13 @@ function boundsOf(first: number): KeyBounds {
 /** Returns the beginning of the version keys of a user key, and room for `more` bytes. */
 function escapedKey(key: Uint8Array, more: number): Uint8Array {
   let zeros = 0;
-  for (const byte of key) if (byte === 0) zeros++;
-  const stateKey = new Uint8Array(1 + key.length + zeros + 2 + more);
+  for (let place = 0; place < key.length; place++) if (key[place] === 0) zeros++;
+  const stateKey = newKey(1 + key.length + zeros + 2 + more);
   stateKey[0] = VERSION;
   let at = 1;
-  for (const byte of key) {
-    stateKey[at++] = byte;
-    if (byte === 0) stateKey[at++] = ESCAPE;
+  for (let place = 0; place < key.length; place++) {
+    stateKey[at++] = key[place] as number;
+    if (key[place] === 0) stateKey[at++] = ESCAPE;
   }
   stateKey[at + 1] = TERMINATOR;
   return stateKey;

@@ -17,6 +17,7 @@ import {
   type LevelReports,
   type MembershipPolicy,
   NO_AUTH,
+  NO_COUNTERS,
   NO_HISTORY,
   NO_LEASES,
   type StateCounters,
@@ -114,6 +115,27 @@ export function decodeCounters(bytes: Uint8Array): StateCounters {
   };
   reader.end();
   return counters;
+}
+
+/**
+ * Every request needs the counters, most of them several times. A store returns the same array until
+ * the record is replaced, and never changes it. So the latest record is remembered with its meaning.
+ */
+let latest: { readonly bytes: Uint8Array; readonly counters: StateCounters } | undefined;
+
+/** @throws DecodeError if the record is damaged or has a newer format */
+export function countersIn(bytes: Uint8Array | undefined): StateCounters {
+  if (bytes === undefined) return NO_COUNTERS;
+  if (latest?.bytes !== bytes) latest = { bytes, counters: decodeCounters(bytes) };
+  return latest.counters;
+}
+
+export function countersRecord(counters: StateCounters): Uint8Array {
+  const bytes = encodeCounters(counters);
+  // The record of a lower level leaves some out, and that of a higher one must be refused.
+  const isWhole = counters.level >= STATE_LEVEL.rights && counters.level <= KNOWN_STATE_LEVEL;
+  if (isWhole) latest = { bytes, counters };
+  return bytes;
 }
 
 export const CONFIGURATION_RECORD: RecordCodec<StoredConfiguration> = recordCodec(

@@ -16,7 +16,7 @@ import { bytesToText, textToBytes } from "../bytes-text.ts";
 import { GenerationInstall, type Generations } from "../generation-install.ts";
 import { type Journal, partsOf, type StorageWrite } from "../storage-write.ts";
 import { DatabaseSnapshot } from "./database-snapshot.ts";
-import { EmptyRanges, findEmptyRanges } from "./empty-ranges.ts";
+import { EmptyRangeFinder, EmptyRanges } from "./empty-ranges.ts";
 import type { Database } from "./engine.ts";
 import { GENERATION_PREFIX_BYTES, generationKey, pooledStateKey, stateKey } from "./key-layout.ts";
 import { ReadCache } from "./read-cache.ts";
@@ -179,7 +179,8 @@ export class DatabaseStateStore implements StateStore {
     const buffers = new OperationBuffers();
     const encoded: Uint8Array[] = [];
     let bytes = 0;
-    for (const part of partsOf(changes)) {
+    const finder = new EmptyRangeFinder(this, changes);
+    for (const part of partsOf(changes.between({ from: new Uint8Array(0), to: undefined }))) {
       for (const { key, value } of part.changes) {
         if (value !== undefined && this.#empty.hasAny) this.#empty.fill(bytesToText(key));
       }
@@ -189,13 +190,13 @@ export class DatabaseStateStore implements StateStore {
       buffers.reuse(spentBuffers(operations));
       bytes += part.bytes;
       yield part.bytes;
+      yield* finder.pass(part.changes);
     }
-    const emptied = yield* findEmptyRanges(this, changes);
     return () => {
       assert(this.#generation() === generation, "a write was prepared for another state");
       this.#handOver();
       this.#overlay.add(changes);
-      for (const range of emptied) this.#empty.add(range);
+      for (const range of finder.found) this.#empty.add(range);
       this.#cache = new ReadCache();
       this.#append({ kind: "state", generation, changes: [], encoded }, 1, bytes);
     };

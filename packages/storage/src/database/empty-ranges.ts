@@ -10,6 +10,7 @@ import {
   heldBytes,
   type KeyRange,
   keyAfter,
+  type StateChange,
   type StateReader,
   type StateRecord,
 } from "@caucus/kv";
@@ -27,8 +28,6 @@ const GROUP_KEYS = 64;
 /** Passing fewer keys takes a millisecond. */
 const MARKS_MIN = 4;
 const RANGES_MAX = 128;
-/** Passing a change copies none of its bytes. */
-const PASSED_WORK = 32;
 
 export class EmptyRanges {
   /** In order, and none overlaps another. */
@@ -73,35 +72,48 @@ export class EmptyRanges {
   }
 }
 
-/** Finds the ranges that are empty once `state` has the changes. */
-export function* findEmptyRanges(state: StateReader, changes: ChangeSet): Steps<EmptyRange[]> {
-  const found: EmptyRange[] = [];
-  let open: { readonly range: EmptyRange; end: Uint8Array } | undefined;
-  let group: Uint8Array[] = [];
-  for (const { key, value } of changes.between({ from: new Uint8Array(0), to: undefined })) {
-    if (value !== undefined) {
-      [open, group] = [undefined, []];
-      yield PASSED_WORK;
-      continue;
+/** Finds the ranges that are empty once a state has some changes. */
+export class EmptyRangeFinder {
+  readonly found: EmptyRange[] = [];
+  readonly #state: StateReader;
+  readonly #covered: readonly KeyRange[];
+  /** The range that the next deletions may extend. */
+  #open: { readonly range: EmptyRange; readonly end: Uint8Array } | undefined;
+  #group: Uint8Array[] = [];
+
+  constructor(state: StateReader, { covered = [] }: ChangeSet) {
+    this.#state = state;
+    this.#covered = covered;
+  }
+
+  /** Call this with all changes, part by part, in the order of their keys. */
+  *pass(changes: readonly StateChange[]): Steps<void> {
+    for (const { key, value } of changes) {
+      if (value !== undefined) {
+        this.#open = undefined;
+        this.#group = [];
+      } else if (this.#group.push(key) === GROUP_KEYS) yield this.#endGroup(key);
     }
-    if (group.push(key) < GROUP_KEYS) continue;
-    const [from, end] = [open?.end ?? (group[0] as Uint8Array), keyAfter(key)];
+  }
+
+  /** Returns the work that it has done. */
+  #endGroup(last: Uint8Array): number {
+    const [open, group] = [this.#open, this.#group];
+    const [from, end] = [open?.end ?? (group[0] as Uint8Array), keyAfter(last)];
     const part = { from, to: end, limit: GROUP_KEYS + 1 };
-    if (
-      changes.covered?.some((range) => contains(range, part)) ||
-      hasOnly(state.scan(part), group)
-    ) {
+    const isCovered = this.#covered.some((range) => contains(range, part));
+    this.#open = undefined;
+    this.#group = [];
+    if (isCovered || hasOnly(this.#state.scan(part), group)) {
       const range = open?.range ?? { from: bytesToText(from), to: "", marks: [] };
       range.to = bytesToText(end);
-      if (range.marks.push(bytesToText(key)) === MARKS_MIN && found.length < RANGES_MAX) {
-        found.push(range);
+      if (range.marks.push(bytesToText(last)) === MARKS_MIN && this.found.length < RANGES_MAX) {
+        this.found.push(range);
       }
-      open = { range, end };
-    } else open = undefined;
-    group = [];
-    yield GROUP_KEYS * heldBytes(key, undefined);
+      this.#open = { range, end };
+    }
+    return isCovered ? 0 : GROUP_KEYS * heldBytes(last, undefined);
   }
-  return found;
 }
 
 function contains({ from, to }: KeyRange, part: { from: Uint8Array; to: Uint8Array }): boolean {

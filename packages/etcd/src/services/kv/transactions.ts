@@ -1,5 +1,5 @@
 /** Turns the transactions of etcd into those of the state, and their results into answers. */
-import type { MessageInitShape } from "@bufbuild/protobuf";
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { assert } from "@caucus/base";
 import type {
   BranchResult,
@@ -17,7 +17,7 @@ import {
   type DeleteRangeRequest,
   type PutRequest,
   type RequestOp,
-  type ResponseOpSchema,
+  ResponseOpSchema,
   type TxnRequest,
 } from "../../generated/rpc_pb.ts";
 import { keyValueOf, leaseOf, numberOf, selectionOf } from "../keys.ts";
@@ -132,6 +132,8 @@ export function deleteOf(request: DeleteRangeRequest): DeleteKeys {
 /** Each operation tells the revision that it has seen: the new one from the first change on. */
 export function responsesOf(request: TxnRequest, result: BranchResult, made: number): Response[] {
   let revision = BigInt(changes(result) ? made - 1 : made);
+  /** All puts without a previous record have the same answer. */
+  let ofPut: Response | undefined;
   const ofBranch = (
     { failure, success }: TxnRequest,
     { results, succeeded }: BranchResult,
@@ -157,8 +159,12 @@ export function responsesOf(request: TxnRequest, result: BranchResult, made: num
         return { response: { case: "responseRange", value: { header, kvs, count, more } } };
       }
       const previous = each.previous.map(keyValueOf);
-      if (each.kind === "put")
-        return { response: { case: "responsePut", value: { header, prevKv: previous[0] } } };
+      if (each.kind === "put") {
+        const response = { case: "responsePut", value: { header, prevKv: previous[0] } } as const;
+        if (previous.length > 0) return { response };
+        ofPut ??= create(ResponseOpSchema, { response });
+        return ofPut;
+      }
       const value = { header, deleted: BigInt(each.count), prevKvs: previous };
       return { response: { case: "responseDeleteRange", value } };
     });

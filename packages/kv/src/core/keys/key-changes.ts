@@ -33,8 +33,8 @@ type DeletionKind = Exclude<KeyEvent["kind"], "put">;
 interface OldKey {
   readonly key: Uint8Array;
   readonly stateKey: Uint8Array;
-  /** `stateKey` as text. */
-  readonly text: string;
+  /** `stateKey` as text, if that is at hand. */
+  readonly text: string | undefined;
   /** Both are undefined if the key did not exist. */
   readonly bytes: Uint8Array | undefined;
   readonly record: StoredRecord | undefined;
@@ -87,8 +87,7 @@ export class KeyChanges {
 
   /** Deletes a key whose stored record is known, as one of perhaps very many. */
   deleteStored(key: Uint8Array, bytes: Uint8Array, kind: DeletionKind = "delete"): void {
-    const stateKey = dataKey(key);
-    this.#delete(oldKey(key, stateKey, latin1(stateKey), bytes), kind);
+    this.#delete(oldKey(key, dataKey(key), undefined, bytes), kind);
     this.#state.pack();
   }
 
@@ -107,9 +106,9 @@ export class KeyChanges {
     for (const bytes of stored) this.#replacedBytes += bytes?.length ?? 0;
     if (this.replacingProblem !== undefined) return;
     /** What the operations leave of each key, in the order of their first changes. */
-    const left = new Map<string, { readonly old: OldKey; readonly record?: KeyRecord }>();
+    const left = new Map<OldKey["text"], { readonly old: OldKey; readonly record?: KeyRecord }>();
     operations.forEach((operation, at) => {
-      const old = oldKey(operation.key, keys[at] as Uint8Array, texts[at] as string, stored[at]);
+      const old = oldKey(operation.key, keys[at] as Uint8Array, texts[at], stored[at]);
       const { record } = left.get(old.text) ?? old;
       if (operation.kind === "put") {
         left.set(old.text, { old, record: this.#successor(record, operation.value, 0n) });
@@ -234,7 +233,7 @@ function versionBytes({ bytes, key, record }: OldKey): number {
 function oldKey(
   key: Uint8Array,
   stateKey: Uint8Array,
-  text: string,
+  text: string | undefined,
   bytes: Uint8Array | undefined,
 ): OldKey {
   return { key, stateKey, text, bytes, record: bytes && decodeStoredRecord(bytes) };

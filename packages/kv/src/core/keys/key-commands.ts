@@ -45,35 +45,38 @@ export const KEY_COMMANDS: CommandFamily<Put | Delete | Txn> = {
     level: STATE_LEVEL.history,
     fields: { conditions: KEY_CONDITIONS, success: BRANCH, failure: BRANCH },
     problem: txnProblem,
-    permissions: permissionsFor,
+    permissions: (command) => addPermissions([], command),
     needsDiskSpace: hasPut,
     execute: executeTxn,
   },
 };
 
-/** Both branches count, at any depth. */
-function permissionsFor(operation: KeyOperation): RequiredPermission[] {
+/** Both branches count, at any depth. Adds to `all`, and returns it. */
+function addPermissions(all: RequiredPermission[], operation: KeyOperation): RequiredPermission[] {
   switch (operation.kind) {
     case "get":
-      return [onKeys("read", operation.keys)];
+      all.push(onKeys("read", operation.keys));
+      break;
     case "put": {
       const { lease = 0n, returnPrevious } = operation;
-      const read = returnPrevious ? [onKeys("read", operation)] : [];
-      if (lease === 0n) return [onKeys("write", operation), ...read];
-      return [...onLeasedKey(operation), { kind: "lease", lease }, ...read];
+      if (lease === 0n) all.push(onKeys("write", operation));
+      else all.push(...onLeasedKey(operation), { kind: "lease", lease });
+      if (returnPrevious) all.push(onKeys("read", operation));
+      break;
     }
-    case "delete": {
-      const { keys, returnPrevious } = operation;
-      return [onKeys("delete", keys), ...(returnPrevious ? [onKeys("read", keys)] : [])];
-    }
-    case "transact": {
-      const { conditions, failure, success } = operation;
-      const seen = conditions.map(({ keys }) => onKeys("read", keys));
-      return [...seen, ...[...success, ...failure].flatMap(permissionsFor)];
-    }
+    case "delete":
+      all.push(onKeys("delete", operation.keys));
+      if (operation.returnPrevious) all.push(onKeys("read", operation.keys));
+      break;
+    case "transact":
+      for (const { keys } of operation.conditions) all.push(onKeys("read", keys));
+      for (const each of operation.success) addPermissions(all, each);
+      for (const each of operation.failure) addPermissions(all, each);
+      break;
     default:
-      return assertNever(operation);
+      assertNever(operation);
   }
+  return all;
 }
 
 function hasPut(operation: KeyOperation): boolean {

@@ -14,20 +14,23 @@ interface Written {
 }
 
 export function hasDuplicateKey(command: Txn): boolean {
-  const texts = new Set<string>();
-  const writes = collectPuts(command, texts);
-  return writes > 1 && texts.size > 0 && writtenBy(command, [...texts].sort()) === undefined;
+  const puts: Uint8Array[] = [];
+  const deletions = collectPuts(command, puts);
+  if (puts.length === 0 || puts.length + deletions === 1) return false;
+  const texts = new Set(puts.map(latin1));
+  if (deletions === 0 && texts.size === puts.length) return false;
+  return writtenBy(command, [...texts].sort()) === undefined;
 }
 
-/** Returns the number of puts and deletions. */
-function collectPuts({ failure, success }: Txn, texts: Set<string>): number {
-  let writes = 0;
-  for (const operation of [...success, ...failure]) {
-    if (operation.kind === "put") texts.add(latin1(operation.key));
-    if (operation.kind === "transact") writes += collectPuts(operation, texts);
-    else if (operation.kind !== "get") writes++;
+/** Adds the keys of all puts, and returns the number of deletions. */
+function collectPuts({ failure, success }: Txn, keys: Uint8Array[]): number {
+  let deletions = 0;
+  for (const operation of success.concat(failure)) {
+    if (operation.kind === "put") keys.push(operation.key);
+    else if (operation.kind === "delete") deletions++;
+    else if (operation.kind === "transact") deletions += collectPuts(operation, keys);
   }
-  return writes;
+  return deletions;
 }
 
 /** Returns what either branch writes, or undefined if one of them writes a key twice. */

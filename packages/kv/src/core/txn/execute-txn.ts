@@ -38,6 +38,9 @@ import { answerBytes, TxnLimits } from "./txn-limits.ts";
 
 const NOTHING: Uint8Array = new Uint8Array(0);
 
+/** A step passes through five generators, which costs too much for each deleted key. */
+const STEP_WORK_MIN: number = 16 * 1024;
+
 /** The result of a transaction, and the counters after it. */
 export interface Transacted {
   readonly result: CommandResult;
@@ -211,6 +214,7 @@ class TransactRun {
     const previous: KeyEntry[] = [];
     let previousBytes = 0;
     let count = 0;
+    let work = 0;
     for (const { key: stateKey, value } of this.#rowsToDelete(keys)) {
       const key = userKey(stateKey);
       if (!this.limits.look(key, value.length)) break;
@@ -221,8 +225,12 @@ class TransactRun {
       }
       this.#changes.deleteStored(key, value);
       count++;
-      yield deletionWork(key, value);
+      work += deletionWork(key, value);
+      if (work < STEP_WORK_MIN) continue;
+      yield work;
+      work = 0;
     }
+    yield work;
     // Only now, because too many keys are the first reason to refuse.
     for (const { key, record } of previous) this.limits.answer(key, record);
     if (!("key" in keys)) this.limits.addDeleted(keys, count);
