@@ -145,6 +145,7 @@ describe("a stream of a range", () => {
     for (const [request, count] of [
       [{ key: "k/000007" }, 1],
       [{ key: "none" }, 1],
+      [{ key: "k/000007", keys_only: true }, 1],
       [under("k/"), 1],
       [{ ...under("k/"), revision: 2, sort_order: "ASCEND" }, 1],
       [under("m/"), 2],

@@ -176,7 +176,7 @@ export class RangeReader {
       const entries = firstWithin(wanted, 1.5 * bytesMax - bytes);
       const last = entries.at(-1);
       if (last !== undefined) {
-        pages.push(encodeKeyValues(KVS, entries));
+        pages.push(encodeKeyValues(KVS, query.shown(entries)));
         taken += entries.length;
         bytes += pages.at(-1)?.length ?? 0;
         from = keyAfter(last.key);
