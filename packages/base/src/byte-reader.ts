@@ -68,7 +68,10 @@ export class ByteReader {
   }
 
   u8(): number {
-    return this.#bytes[this.#advance(1)] as number;
+    const byte = this.#bytes[this.#offset];
+    if (byte === undefined) throw this.#tooShort(1);
+    this.#offset++;
+    return byte;
   }
 
   u16(): number {
@@ -99,7 +102,11 @@ export class ByteReader {
     let value = 0;
     let scale = 1;
     for (let count = 0; count < 8; count++) {
-      const byte = this.u8();
+      // Until V8 has optimized this, a call for each byte would cost more than all the rest.
+      const byte = this.#bytes[this.#offset];
+      if (byte === undefined) throw this.#tooShort(1);
+      this.#offset++;
+      if (byte < 0x80 && count === 0) return byte;
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) {
         if (!Number.isSafeInteger(value)) throw new DecodeError("an integer is above 2^53 - 1");
@@ -171,12 +178,14 @@ export class ByteReader {
 
   #advance(length: number): number {
     const at = this.#offset;
-    if (length < 0 || length > this.remaining) {
-      throw new DecodeError(
-        `${length} bytes are needed at offset ${at}, but only ${this.remaining} are left`,
-      );
-    }
+    if (length < 0 || length > this.#bytes.length - at) throw this.#tooShort(length);
     this.#offset = at + length;
     return at;
+  }
+
+  #tooShort(length: number): DecodeError {
+    return new DecodeError(
+      `${length} bytes are needed at offset ${this.#offset}, but only ${this.remaining} are left`,
+    );
   }
 }

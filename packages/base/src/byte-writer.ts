@@ -54,7 +54,7 @@ export class ByteWriter {
   }
 
   u8(value: number): void {
-    this.#reserve(1);
+    if (this.#length === this.#buffer.length) this.#reserve(1);
     this.#buffer[this.#length++] = value;
   }
 
@@ -92,8 +92,9 @@ export class ByteWriter {
   }
 
   varint(value: number): void {
-    assertInteger(value, Number.MAX_SAFE_INTEGER);
-    this.#reserve(value > 0x7f ? 8 : 1);
+    // Until V8 has optimized this, two calls would cost more than all the rest.
+    if (value >>> 0 !== value) assertInteger(value, Number.MAX_SAFE_INTEGER);
+    if (this.#length + 8 > this.#buffer.length) this.#reserve(value > 0x7f ? 8 : 1);
     let rest = value;
     while (rest > 0x7f) {
       this.#buffer[this.#length++] = (rest & 0x7f) | 0x80;
@@ -108,7 +109,7 @@ export class ByteWriter {
 
   /** Bytes without a length prefix; the reader must know how many there are. */
   raw(bytes: Uint8Array): void {
-    this.#reserve(bytes.length);
+    if (this.#length + bytes.length > this.#buffer.length) this.#reserve(bytes.length);
     this.#buffer.set(bytes, this.#length);
     this.#length += bytes.length;
   }
