@@ -48,8 +48,8 @@ const READ: readonly Mutant[] = [
     "deleted keys missing in lists of the past",
     kv(
       "core/keys/find-keys",
-      "const past = row === undefined ? undefined : parseVersionKey(row.key).key;",
-      "const past = row === undefined || current === undefined ? undefined : parseVersionKey(row.key).key;",
+      "? findPast(versions, key, revision) : found;",
+      "? (current ? findPast(versions, key, revision) : { key, stored: undefined }) : found;",
     ),
   ),
   mutant(
