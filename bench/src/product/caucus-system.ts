@@ -116,7 +116,7 @@ export async function startCaucusWith(
 
 /** A new node would write its reserve during its first 75 s, which slows every system on the disk. */
 export async function completeReserve(node: NodeProcess): Promise<void> {
-  const { body } = await ask(node, "/metrics");
+  const { body } = await ask(node, "/metrics/prometheus");
   const [, bytes] = /^caucus_disk_reserve_target_bytes (\d+)$/m.exec(String(body)) ?? [];
   if (bytes !== undefined)
     spawnSync("fallocate", ["-l", bytes, join(node.dataDirectory, "reserve")]);
