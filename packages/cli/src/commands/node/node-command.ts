@@ -1,6 +1,7 @@
 /** `caucus node`: runs one node until a signal, the end of its parent process, or a failure. */
 
 import { resolve } from "node:path";
+import { setFlagsFromString } from "node:v8";
 import { formatAddress, type Logger, parseAddress } from "@caucus/base";
 import { AGENT_NOTICE } from "@caucus/node";
 import { runtimeWarnings } from "../../daemon/engine-warnings.ts";
@@ -32,6 +33,12 @@ import { runGossipDemo } from "../demo/gossip-demo.ts";
  * at risk.
  */
 const SHUTDOWN_LIMIT_MS = 15_000;
+
+/**
+ * How far the heap may grow from one full collection to the next. After a quiet spell, V8 chooses so
+ * little that a burst of writes spends a quarter of its processor time on them.
+ */
+const HEAP_GROWTH_PERCENT = 150;
 
 export function createNodeCommand(startMember: StartMember, startAgent: StartAgent): CliCommand {
   return defineCommand<NodeFlags>({
@@ -110,6 +117,8 @@ async function runNode(
     const url = `${protection.security?.hasCertificate === true ? "https" : "http"}://${addresses.api}`;
     plan.messages?.begin(url);
     const member = await plan.start(protection);
+    // Only now, because V8 would not take the code that was compiled ahead under other flags.
+    setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`);
     announce(url, plan, member, logger);
     for (const { advice, text } of runtimeWarnings(process.version))
       logger.warn(`${text}; ${advice}`);
