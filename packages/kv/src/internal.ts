@@ -1,6 +1,31 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 export { readClientAddress } from "./core/client-addresses.ts";
+export { readConsulTxn } from "./core/consul/execute-consul-txn.ts";
+export {
+  listConsulSessions,
+  readConsulHead,
+  readConsulSession,
+  type SessionLease,
+  type SessionPage,
+} from "./core/consul/session-records.ts";
 export { type EventRecords, recordsOf } from "./core/history/event-records.ts";
 export { KeyCounts } from "./core/keys/key-counts.ts";
 export { INTERVAL_MS_MIN, TIME_MS_MAX } from "./core/registry/validate-registry.ts";
+export {
+  CONSUL_LIMITS,
+  CONSUL_VERBS,
+  type ConsulFailure,
+  type ConsulOperation,
+  type ConsulOutcome,
+  type ConsulSession,
+  type ConsulTxn,
+  type ConsulTxnResult,
+  type ConsulVerb,
+  consulFields,
+  isSessionId,
+  leaseOfSession,
+  NODE_ALIVE_CHECK,
+  onlyReads,
+} from "./model/consul/commands.ts";
+export type { ConsulFields } from "./model/record.ts";
 export type { Tally } from "./model/state-store.ts";

@@ -75,6 +75,8 @@ function resultText(result: CommandResult | undefined): string {
       return `lease ${result.revision} ${result.lease}`;
     case "claim":
       return `claim ${result.revision} ${result.token} ${result.isHolder}`;
+    case "consul-txn":
+      return `consul ${result.revision} ${result.outcomes.map(({ failure }) => failure)}`;
     case "refused":
       return `refused ${result.reason}`;
     case "transaction":

@@ -25,6 +25,7 @@ import {
   type Execution,
   inSteps,
 } from "./command-type.ts";
+import { CONSUL_COMMANDS } from "./consul/consul-commands.ts";
 import { HISTORY_COMMANDS } from "./history/history-commands.ts";
 import { KEY_COMMANDS } from "./keys/key-commands.ts";
 import { LEASE_COMMANDS } from "./leases/lease-commands.ts";
@@ -78,6 +79,7 @@ const TYPES: CommandFamily<Command> = {
   ...CLIENT_ADDRESS_COMMANDS,
   ...INSTANCE_COMMANDS,
   ...NODE_COMMANDS,
+  ...CONSUL_COMMANDS,
   ...LEGACY_COMMANDS,
   fenced: FENCED,
 };

@@ -1,4 +1,5 @@
 import type { AuthCommand } from "./auth-command.ts";
+import type { ConsulCommand } from "./consul/commands.ts";
 import type { LeaseCommand } from "./lease-command.ts";
 import type { FencingToken, LockCommand } from "./lock-command.ts";
 import type { RegistryCommand } from "./registry/commands.ts";
@@ -35,6 +36,7 @@ export type Command =
   | LockCommand
   | AuthCommand
   | RegistryCommand
+  | ConsulCommand
   | FencedCommand;
 
 /**

@@ -8,18 +8,20 @@
  * |---|---|---|
  * | `a` | a table, 1 byte, and a name | a token, role or user, or the head of an audit log |
  * | `b` | revision, 8 bytes big-endian, and the user's key | a large value that this revision wrote |
+ * | `c` | node, a check or none, and lease, 8 bytes big-endian | empty: the session is on the node, or names the check |
  * | `d` | the user's key | the current record |
  * | `e` | revision and part, 8 and 4 bytes big-endian | the events of a revision |
  * | `h` | the name of a user | Holdings |
  * | `k` | lease, 8 bytes big-endian, and the user's key | empty: the key is attached to the lease |
  * | `l` | lease, 8 bytes big-endian | LeaseRecord |
- * | `m` | a name | applied position, configuration, counters, membership policy, level reports, quotas, backups, origins, client addresses |
+ * | `m` | a name | applied position, configuration, counters, membership policy, level reports, quotas, backups, origins, client addresses, ConsulHead |
  * | `n` | label, 8 bytes big-endian | address of a node |
  * | `p` | lease, 8 bytes big-endian, and the name of a lock | PlaceRecord |
  * | `q` | the name of a lock | QueueRecord |
  * | `r` | a table, 1 byte, and a name | the registry's head, an event, an instance, a node or a service's name |
  * | `s` | session, 8 bytes big-endian | SessionRecord |
  * | `v` | the user's key, escaped, and a revision, 8 bytes big-endian | the record that this revision replaced or deleted |
+ * | `w` | the user's key | the replicated time at which its lock delay ends |
  * | `x` | time and session, 8 bytes big-endian each | empty: the session may expire at that time |
  */
 import { ByteReader, DecodeError, encodeUtf8, SlabPool } from "@caucus/base";
@@ -29,6 +31,7 @@ import { LEASE_ID_MAX } from "./lease-command.ts";
 
 const AUTH = 0x61;
 const LARGE_VALUE = 0x62;
+const DEPENDENT = 0x63;
 const DATA = 0x64;
 const EVENTS = 0x65;
 const HOLDINGS = 0x68;
@@ -41,6 +44,7 @@ const QUEUE = 0x71;
 const REGISTRY = 0x72;
 const SESSION = 0x73;
 const VERSION = 0x76;
+const LOCK_DELAY = 0x77;
 const EXPIRY = 0x78;
 
 export type RecordKind =
@@ -58,7 +62,9 @@ export type RecordKind =
   | "registry"
   | "session"
   | "version"
-  | "expiry";
+  | "expiry"
+  | "dependent"
+  | "lockDelay";
 
 const KINDS: Readonly<Record<number, RecordKind>> = {
   [AUTH]: "auth",
@@ -76,6 +82,8 @@ const KINDS: Readonly<Record<number, RecordKind>> = {
   [SESSION]: "session",
   [VERSION]: "version",
   [EXPIRY]: "expiry",
+  [DEPENDENT]: "dependent",
+  [LOCK_DELAY]: "lockDelay",
 };
 
 export function recordKind(stateKey: Uint8Array): RecordKind | undefined {
@@ -99,6 +107,7 @@ export const APPLIED_KEY: Uint8Array = metaKey("applied");
 export const BACKUPS_KEY: Uint8Array = metaKey("backups");
 export const CLIENT_ADDRESSES_KEY: Uint8Array = metaKey("client-addresses");
 export const CONFIGURATION_KEY: Uint8Array = metaKey("configuration");
+export const CONSUL_KEY: Uint8Array = metaKey("consul");
 export const COUNTERS_KEY: Uint8Array = metaKey("counters");
 export const LEVELS_KEY: Uint8Array = metaKey("levels");
 export const MEMBERSHIP_KEY: Uint8Array = metaKey("membership");
@@ -128,6 +137,7 @@ export interface KeyBounds {
 export const NODE_BOUNDS: KeyBounds = boundsOf(NODE);
 export const EXPIRY_BOUNDS: KeyBounds = boundsOf(EXPIRY);
 export const LEASE_BOUNDS: KeyBounds = boundsOf(LEASE);
+export const LOCK_DELAY_BOUNDS: KeyBounds = boundsOf(LOCK_DELAY);
 export const PLACE_BOUNDS: KeyBounds = boundsOf(PLACE);
 export const QUEUE_BOUNDS: KeyBounds = boundsOf(QUEUE);
 const DATA_BOUNDS: KeyBounds = boundsOf(DATA);
@@ -295,6 +305,31 @@ export function placeKey(lease: bigint, lock: Uint8Array): Uint8Array {
 /** Returns the name of the lock within a key from `placeKey`, as a view. */
 export function placeLock(stateKey: Uint8Array): Uint8Array {
   return stateKey.subarray(9);
+}
+
+export function lockDelayKey(key: Uint8Array): Uint8Array {
+  return prefixedKey(LOCK_DELAY, key);
+}
+
+/**
+ * The beginning of the rows of the sessions that name a check of a node; without a check, of all
+ * sessions on the node; without a node too, of all sessions. The name of a node has no slash.
+ */
+export function dependentsPrefix(node?: string, check?: string): Uint8Array {
+  const name =
+    check === undefined
+      ? `n${node === undefined ? "" : `${node}/`}`
+      : `c${node}/${check.length}/${check}`;
+  return prefixedKey(DEPENDENT, encodeUtf8(name));
+}
+
+export function dependentKey(lease: bigint, node: string, check?: string): Uint8Array {
+  return Uint8Array.of(...dependentsPrefix(node, check), ...leaseKey(lease).subarray(1));
+}
+
+/** Returns the lease within a key from `dependentKey`. */
+export function dependentLease(stateKey: Uint8Array): bigint {
+  return leaseId(stateKey.subarray(-9));
 }
 
 export function authKey(table: AuthTable, name: string): Uint8Array {

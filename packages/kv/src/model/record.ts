@@ -8,6 +8,18 @@ export interface RecordHead {
   readonly version: number;
   /** Id of the lease that owns the key, as an unsigned 64-bit number; 0 for none. */
   readonly lease: bigint;
+  /** Since state level 10. */
+  readonly consul?: ConsulFields | undefined;
+}
+
+/** What Consul's API keeps with a key. A record in which all would be empty has none. */
+export interface ConsulFields {
+  /** Unsigned, 64 bits. */
+  readonly flags: bigint;
+  /** The id of the session that holds the key; empty for none. */
+  readonly holder: string;
+  /** How often the key has been acquired since its last plain put. */
+  readonly lockIndex: number;
 }
 
 /** Everything that the state holds for one key. */
@@ -22,6 +34,8 @@ export interface KeyRecord extends RecordHead {
 export interface StoredRecord extends RecordHead {
   readonly value: Uint8Array | undefined;
   readonly valueBytes: number;
+  /** The revision under which the value is stored, if the end of a session has kept an older one. */
+  readonly valueRevision?: number | undefined;
 }
 
 /** A key and its record. */
@@ -45,6 +59,11 @@ export interface KeyEvent {
   readonly previousRevision: number;
   /** Size of that record in the history, in bytes; 0 if the key did not exist. */
   readonly previousBytes: number;
+  /**
+   * The revision under which that record's large value is stored, if it is not `previousRevision`. 0 if
+   * the new record goes on using the value.
+   */
+  readonly previousValueRevision?: number | undefined;
 }
 
 /** The events of one revision, or some of them: a large revision has several parts. */
@@ -53,4 +72,11 @@ export interface EventsPart {
   readonly elapsedMs: number;
   /** In the order of the operations; those of a deleted range in key order. */
   readonly events: readonly KeyEvent[];
+}
+
+export function withValue(head: RecordHead, value: Uint8Array): KeyRecord {
+  const { consul, createRevision, lease, modRevision, version } = head;
+  return consul === undefined
+    ? { value, createRevision, modRevision, version, lease }
+    : { value, createRevision, modRevision, version, lease, consul };
 }

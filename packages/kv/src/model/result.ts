@@ -1,6 +1,7 @@
 /** What commands answer. */
 
 import { assertNever } from "@caucus/base";
+import type { ConsulTxnResult } from "./consul/commands.ts";
 import type { ClaimResult } from "./lock-command.ts";
 import type { KeyEntry, KeyRecord } from "./record.ts";
 
@@ -29,6 +30,7 @@ export type ExecutedResult =
     }
   | TransactResult
   | ClaimResult
+  | ConsulTxnResult
   | {
       readonly kind: "compare-and-set";
       readonly revision: number;

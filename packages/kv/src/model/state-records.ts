@@ -1,4 +1,5 @@
 /** The records of the state other than the users' keys. `wire/state-codec.ts` encodes them. */
+import type { ConsulSession } from "./consul/commands.ts";
 
 /** The last log entry whose effects are in the state. Both numbers are 0 in an empty state. */
 export interface AppliedPosition {
@@ -151,6 +152,8 @@ export interface LeaseRecord {
    * It ends when that key leaves it.
    */
   readonly isDisposable?: boolean;
+  /** Since state level 10. Such a lease counts among the sessions, and not in `LeaseCounters.count`. */
+  readonly consulSession?: ConsulSession;
 }
 
 /** The counters of an empty state. */

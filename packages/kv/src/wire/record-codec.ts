@@ -1,7 +1,15 @@
 /** Encodes and decodes the records of keys, and the events of a revision (see docs/wire/kv.md). */
 
 import { ByteReader, ByteWriter, DecodeError, SlabPool } from "@caucus/base";
-import type { EventsPart, KeyEvent, KeyRecord, StoredRecord } from "../model/record.ts";
+import {
+  type EventsPart,
+  type KeyEvent,
+  type KeyRecord,
+  type RecordHead,
+  type StoredRecord,
+  withValue,
+} from "../model/record.ts";
+import { CONSUL_FIELDS } from "./consul/consul-codec.ts";
 import { readFormatVersion } from "./field-codec.ts";
 
 /** Records stay in the cache of reads, or in a store in memory. */
@@ -9,18 +17,22 @@ const RECORDS = new SlabPool();
 
 /**
  * Format 1 has no lease and contains the value. Records of format 2 exist only from state level 3
- * on.
+ * on, and those of format 3, which have the last two flags, from level 10.
  */
-export const RECORD_FORMAT = 2;
+export const RECORD_FORMAT = 3;
 
 const HAS_LEASE = 1;
 const IS_APART = 2;
+const HAS_CONSUL_FIELDS = 4;
+const HAS_VALUE_REVISION = 8;
+/** By format. */
+const FLAGS_MAX: readonly number[] = [0, 0, 3, 15];
 
 /** @throws DecodeError, or its subclass NewerFormatError. The value is a view into `bytes`. */
 export function decodeRecord(bytes: Uint8Array): KeyRecord {
-  const { createRevision, modRevision, version, lease, value } = decodeStoredRecord(bytes);
-  if (value === undefined) throw new DecodeError("the value of a record is missing");
-  return { createRevision, modRevision, version, lease, value };
+  const stored = decodeStoredRecord(bytes);
+  if (stored.value === undefined) throw new DecodeError("the value of a record is missing");
+  return withValue(stored, stored.value);
 }
 
 /**
@@ -28,19 +40,33 @@ export function decodeRecord(bytes: Uint8Array): KeyRecord {
  * so the record has only its size.
  */
 export function encodeRecord(record: KeyRecord, isApart: boolean = false): Uint8Array {
-  const { lease, value } = record;
-  const isPlain = lease === 0n && !isApart;
-  const writer = ByteWriter.pooled(42 + (isApart ? 0 : value.length), RECORDS);
-  writer.u8(isPlain ? 1 : RECORD_FORMAT);
-  writer.varint(record.createRevision);
-  writer.varint(record.modRevision);
-  writer.varint(record.version);
-  if (isPlain) writer.u8(0);
-  else {
-    writer.u8((lease === 0n ? 0 : HAS_LEASE) | (isApart ? IS_APART : 0));
-    if (lease !== 0n) writer.u64BigInt(lease);
-  }
-  if (isApart) writer.varint(value.length);
+  const { value } = record;
+  return encodeStored(record, isApart ? undefined : value, value.length, undefined);
+}
+
+/** The last three arguments are those of a {@link StoredRecord}. */
+export function encodeStored(
+  { consul, createRevision, lease, modRevision, version }: RecordHead,
+  value: Uint8Array | undefined,
+  valueBytes: number,
+  valueRevision: number | undefined,
+): Uint8Array {
+  const flags =
+    (lease === 0n ? 0 : HAS_LEASE) |
+    (value === undefined ? IS_APART : 0) |
+    (consul === undefined ? 0 : HAS_CONSUL_FIELDS) |
+    (valueRevision === undefined ? 0 : HAS_VALUE_REVISION);
+  const format = flags === 0 ? 1 : flags < HAS_CONSUL_FIELDS ? 2 : 3;
+  const writer = ByteWriter.pooled((format === 3 ? 104 : 42) + (value?.length ?? 0), RECORDS);
+  writer.u8(format);
+  writer.varint(createRevision);
+  writer.varint(modRevision);
+  writer.varint(version);
+  writer.u8(flags);
+  if (lease !== 0n) writer.u64BigInt(lease);
+  if (consul !== undefined) CONSUL_FIELDS.write(writer, consul);
+  if (valueRevision !== undefined) writer.varint(valueRevision);
+  if (value === undefined) writer.varint(valueBytes);
   else writer.raw(value);
   return writer.finish();
 }
@@ -53,20 +79,24 @@ export function decodeStoredRecord(bytes: Uint8Array): StoredRecord {
   const modRevision = reader.varint();
   const version = reader.varint();
   const flags = reader.u8();
-  if (flags > (format === 1 ? 0 : HAS_LEASE | IS_APART)) {
+  if (flags > (FLAGS_MAX[format] as number)) {
     throw new DecodeError(`a record of format ${format} has the flags ${flags}`);
   }
   const lease = (flags & HAS_LEASE) === 0 ? 0n : reader.u64BigInt();
-  if ((flags & IS_APART) === 0) {
-    const value = reader.raw(reader.remaining);
-    return { createRevision, modRevision, version, lease, value, valueBytes: value.length };
-  }
-  const valueBytes = reader.varint();
+  const consul = (flags & HAS_CONSUL_FIELDS) === 0 ? undefined : CONSUL_FIELDS.read(reader);
+  const valueRevision = (flags & HAS_VALUE_REVISION) === 0 ? undefined : reader.varint();
+  const value = (flags & IS_APART) === 0 ? reader.raw(reader.remaining) : undefined;
+  const valueBytes = value?.length ?? reader.varint();
   reader.end();
-  return { createRevision, modRevision, version, lease, value: undefined, valueBytes };
+  return flags < HAS_CONSUL_FIELDS
+    ? { createRevision, modRevision, version, lease, value, valueBytes }
+    : { createRevision, modRevision, version, lease, value, valueBytes, consul, valueRevision };
 }
 
 const EVENTS_FORMAT = 1;
+
+/** Since state level 10, added to the kind of an event that has a `previousValueRevision`. */
+const NAMES_VALUE = 0x80;
 
 /** The number of a kind on the wire is its position in this list, so only append to it. */
 const KINDS: readonly KeyEvent["kind"][] = ["put", "delete", "expired", "revoked"];
@@ -80,11 +110,12 @@ export function encodeEvents({ elapsedMs, events }: EventsPart): Uint8Array {
   writer.u8(EVENTS_FORMAT);
   writer.varint(elapsedMs);
   writer.varint(events.length);
-  for (const { kind, key, previousBytes, previousRevision } of events) {
-    writer.u8(KINDS.indexOf(kind));
+  for (const { kind, key, previousBytes, previousRevision, previousValueRevision } of events) {
+    writer.u8(KINDS.indexOf(kind) + (previousValueRevision === undefined ? 0 : NAMES_VALUE));
     writer.varint(previousRevision);
     writer.varint(previousBytes);
     writer.bytes(key);
+    if (previousValueRevision !== undefined) writer.varint(previousValueRevision);
   }
   return writer.finish().slice();
 }
@@ -98,13 +129,16 @@ export function decodeEvents(bytes: Uint8Array): EventsPart {
   const events: KeyEvent[] = [];
   for (let place = 0; place < count; place++) {
     const number = reader.u8();
-    const kind = KINDS[number];
+    const kind = KINDS[number & ~NAMES_VALUE];
     if (kind === undefined) {
       throw new DecodeError(`event kind must be 0 to ${KINDS.length - 1}, not ${number}`);
     }
     const previousRevision = reader.varint();
     const previousBytes = reader.varint();
-    events.push({ kind, key: reader.bytes(), previousRevision, previousBytes });
+    const event = { kind, key: reader.bytes(), previousRevision, previousBytes };
+    events.push(
+      number < NAMES_VALUE ? event : { ...event, previousValueRevision: reader.varint() },
+    );
   }
   reader.end();
   return { elapsedMs, events };

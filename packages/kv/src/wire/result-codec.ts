@@ -3,6 +3,7 @@
  * node that forwarded the command.
  */
 import { OPERATIONS_MAX, VALUE_BYTES_MAX } from "../model/command.ts";
+import { CONSUL_FAILURES, type ConsulOutcome } from "../model/consul/commands.ts";
 import type { KeyEntry, KeyRecord } from "../model/record.ts";
 import type { CommandResult, OperationResult, RefusedResult } from "../model/result.ts";
 import { TRANSACT_DEPTH_MAX } from "../model/txn.ts";
@@ -53,8 +54,8 @@ const REASONS: readonly RefusalReason[] = [
 ];
 
 const MESSAGE_BYTES_MAX = 4096;
-/** An encoded record has at most 64 bytes more than its value. */
-const RECORD_BYTES_MAX = VALUE_BYTES_MAX + 64;
+/** An encoded record has at most 128 bytes more than its value. */
+const RECORD_BYTES_MAX = VALUE_BYTES_MAX + 128;
 
 const RECORD: Field<KeyRecord> = {
   write: (writer, record) => writer.bytes(encodeRecord(record)),
@@ -62,11 +63,14 @@ const RECORD: Field<KeyRecord> = {
 };
 const ENTRIES = listOf(struct<KeyEntry>({ key: KEY, record: RECORD }), (reader) => reader.count(2));
 const PREVIOUS = listOf(optional(RECORD), atMost(OPERATIONS_MAX, "previous records", 1));
+const OUTCOMES = listOf(
+  struct<ConsulOutcome>({ failure: optional(oneOf("failure", CONSUL_FAILURES)), entries: ENTRIES }),
+);
 const RESULTS: Field<readonly OperationResult[]> = resultsAt(1);
 
 const RESULT = recordCodec(
   "command result",
-  variants<CommandResult>("result kind must be 1 to 6, 8 or 9", {
+  variants<CommandResult>("result kind must be 1 to 6 or 8 to 10", {
     done: [1, { revision: VARINT, count: VARINT, previous: optional(RECORD) }],
     transaction: [2, { revision: VARINT, succeeded: BOOLEAN, previous: PREVIOUS }],
     "compare-and-set": [3, { revision: VARINT, succeeded: BOOLEAN, current: optional(RECORD) }],
@@ -78,6 +82,7 @@ const RESULT = recordCodec(
     lease: [6, { revision: VARINT, lease: U64 }],
     transact: [8, { revision: VARINT, succeeded: BOOLEAN, isComplete: BOOLEAN, results: RESULTS }],
     claim: [9, { revision: VARINT, token: VARINT, isHolder: BOOLEAN, attempt: VARINT }],
+    "consul-txn": [10, { revision: VARINT, outcomes: OUTCOMES }],
   }),
 );
 

@@ -8,6 +8,7 @@ import { describeKeys } from "../../model/key-range.ts";
 import type { RefusedResult } from "../../model/result.ts";
 import { isServiceVerb, type Principal } from "../../model/rights.ts";
 import type { PointReader } from "../../model/state-store.ts";
+import { readConsulSession } from "../consul/session-records.ts";
 import { readLease } from "../leases/lease-records.ts";
 import { holdsLock, readQueue } from "../locks/lock-queue.ts";
 import { readRegistryNode } from "../registry/registry-records.ts";
@@ -74,6 +75,13 @@ function meets(
       return owns(permissions, readLease(state, permission.lease));
     case "session":
       return owns(permissions, readSession(state, permission.session));
+    case "consul-session": {
+      const { id, key } = permission;
+      const found = readConsulSession(state, id);
+      if (found === undefined) return true;
+      const deletes = key !== undefined && found.consulSession.behavior === "delete";
+      return found.owner === permissions.user && (!deletes || covers(ranges.delete, { key }));
+    }
     case "holder": {
       const lease = readLease(state, readQueue(state, permission.lock).first);
       return !holdsLock(state, permission) || owns(permissions, lease);
@@ -120,6 +128,8 @@ function describeLack(permission: RequiredPermission): string {
       return `does not own lease ${permission.lease}`;
     case "session":
       return `does not own session ${permission.session}`;
+    case "consul-session":
+      return `has not created session ${permission.id}${permission.key ? ", or may not delete the key as its end would" : ""}`;
     case "holder":
       return `does not own the claim with token ${permission.token}`;
     case "another":

@@ -3,9 +3,11 @@
  * stronger credential, or with rights that have ended since.
  */
 import type { Steps } from "@caucus/base";
+import { leaseOfSession } from "../../model/consul/commands.ts";
 import { keyAfter } from "../../model/key-range.ts";
 import type { Verb } from "../../model/rights.ts";
 import { heldBytes, type StateReader } from "../../model/state-store.ts";
+import type { SessionLease } from "../consul/session-records.ts";
 import { listLeaseKeys, readLease } from "../leases/lease-records.ts";
 import { claimedLock, claimRange } from "../locks/lock-queue.ts";
 import { covers, type Permissions } from "./permissions.ts";
@@ -36,6 +38,24 @@ export function* mayRevoke(
     yield heldBytes(key, undefined);
   }
   return true;
+}
+
+/**
+ * K130: whether the user may destroy a session: its own, or one that holds keys, if the user could do to
+ * each of them what the end of the session does.
+ */
+export function* mayDestroy(
+  state: StateReader,
+  { ranges, rights, user }: Permissions,
+  { consulSession: { behavior, id }, keys, owner }: SessionLease,
+): Steps<boolean> {
+  if (owner === user || rights.has("leases:manage")) return true;
+  for (const key of keysOfLease(state, leaseOfSession(id))) {
+    const mayDelete = behavior === "release" || covers(ranges.delete, { key });
+    if (!mayDelete || !covers(ranges.write, { key })) return false;
+    yield heldBytes(key, undefined);
+  }
+  return keys > 0;
 }
 
 /** The keys of a lease from `from` on, in byte order. They are read page by page. */

@@ -5,10 +5,11 @@ import { type Principal, ROLES_MAX, USER_PREFIXES } from "../../model/rights.ts"
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import { type Executed, type Execution, inSteps, refused } from "../command-type.ts";
+import { readConsulSession } from "../consul/session-records.ts";
 import { disposableLeaseOf, readLease, writeLease } from "../leases/lease-records.ts";
 import type { PendingState } from "../pending-state.ts";
 import { readSession, writeSession } from "../sessions.ts";
-import { mayRevoke } from "./leased-keys.ts";
+import { mayDestroy, mayRevoke } from "./leased-keys.ts";
 import { permissionsOf } from "./permissions.ts";
 import { changeHoldings, readHoldings } from "./quota-records.ts";
 import { executeWithinQuotas } from "./quotas.ts";
@@ -31,7 +32,9 @@ export function executeAllowed(
   if (principal?.kind === "jwt") noteRoles(state, principal, required);
   const inner = command.kind === "fenced" ? command.command : command;
   const concernsOwner =
-    inner.kind === "end-lease" || required.some(({ kind }) => kind === "another");
+    inner.kind === "end-lease" ||
+    inner.kind === "destroy-consul-session" ||
+    required.some(({ kind }) => kind === "another");
   return principal !== undefined && concernsOwner
     ? executeAsOwner(state, counters, allowed, principal)
     : executeWithinQuotas(state, counters, command);
@@ -50,6 +53,12 @@ function* executeAsOwner(
       const message = `${revoker.user} may not revoke lease ${inner.lease}, because it may not delete all of its keys`;
       return refused(counters, "permission-denied", message);
     }
+  }
+  const doomed = inner.kind === "destroy-consul-session" && readConsulSession(state, inner.id);
+  const destroyer = doomed && permissionsOf({ state, ...counters }, principal);
+  if (doomed && destroyer && !(yield* mayDestroy(state, destroyer, doomed))) {
+    const message = `${destroyer.user} may not destroy session ${doomed.consulSession.id}: that takes leases:manage, or the rights to acquire all of its keys, of which it must have one`;
+    return refused(counters, "permission-denied", message);
   }
   const of = required.find((permission) => permission.kind === "another")?.of;
   if (of === undefined) {

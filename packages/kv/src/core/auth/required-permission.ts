@@ -12,6 +12,8 @@ export type RequiredPermission =
   /** To be its owner. What does not exist has none, and fails later for that reason. */
   | { readonly kind: "lease"; readonly lease: bigint }
   | { readonly kind: "session"; readonly session: number }
+  /** To be its creator, and to be allowed what its end would do to `key`. */
+  | { readonly kind: "consul-session"; readonly id: string; readonly key?: Uint8Array }
   | ({ readonly kind: "holder" } & FencingToken)
   /** To speak for a node of the registry, and to be the `owner` that a claim names. */
   | { readonly kind: "node"; readonly node: string; readonly owner?: string }

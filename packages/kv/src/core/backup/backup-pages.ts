@@ -2,6 +2,7 @@ import { ByteWriter } from "@caucus/base";
 import { isDataKey, userKey } from "../../model/key-layout.ts";
 import type { KeyEntry } from "../../model/record.ts";
 import type { StateRecord, StateSnapshot } from "../../model/state-store.ts";
+import { CONSUL_FIELDS } from "../../wire/consul/consul-codec.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { completeRecord } from "../keys/key-records.ts";
 
@@ -53,6 +54,7 @@ export function digestedBytes(entries: readonly KeyEntry[]): Uint8Array {
     writer.varint(record.version);
     writer.u64BigInt(record.lease);
     writer.bytes(record.value);
+    if (record.consul !== undefined) CONSUL_FIELDS.write(writer, record.consul);
   }
   return writer.finish();
 }

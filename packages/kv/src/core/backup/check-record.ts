@@ -1,14 +1,22 @@
 import { DecodeError } from "@caucus/base";
-import { leaseId, parseExpiryKey, type RecordKind, recordKind } from "../../model/key-layout.ts";
+import {
+  dependentLease,
+  leaseId,
+  parseExpiryKey,
+  type RecordKind,
+  recordKind,
+} from "../../model/key-layout.ts";
 import { compareBytes } from "../../model/key-range.ts";
 import type { PointReader, StateRecord } from "../../model/state-store.ts";
 import { AUTH_RECORD, HOLDINGS_RECORD } from "../../wire/auth-codec.ts";
+import { LOCK_DELAY_RECORD } from "../../wire/consul/consul-codec.ts";
 import { decodeLease } from "../../wire/lease-codec.ts";
 import { PLACE_RECORD, QUEUE_RECORD } from "../../wire/lock-codec.ts";
 import { decodeEvents, decodeStoredRecord } from "../../wire/record-codec.ts";
 import { decodeSession } from "../../wire/session-codec.ts";
 import { NODE_RECORD } from "../../wire/state-codec.ts";
 import { readQuotas } from "../auth/quota-records.ts";
+import { readConsulHead } from "../consul/session-records.ts";
 import { readRetention } from "../history/retention.ts";
 import { readMembershipPolicy } from "../membership-commands.ts";
 import { checkRegistryRecord } from "../registry/registry-records.ts";
@@ -31,6 +39,8 @@ const DECODERS: Readonly<Record<RecordKind, (value: Uint8Array, key: Uint8Array)
   session: decodeSession,
   version: decodeStoredRecord,
   expiry: (_, key) => parseExpiryKey(key),
+  dependent: (_, key) => dependentLease(key),
+  lockDelay: LOCK_DELAY_RECORD.decode,
 };
 
 /**
@@ -51,6 +61,7 @@ function decodeMeta(value: Uint8Array, key: Uint8Array): unknown {
   };
   const readers = [
     readAppliedPosition,
+    readConsulHead,
     readCounters,
     readMembershipPolicy,
     readOrigins,

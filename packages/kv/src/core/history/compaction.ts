@@ -84,10 +84,11 @@ export function sweepHistory(state: PendingState, counters: StateCounters): Stat
 /** Removes the record that an event replaced or deleted. */
 function removeReplaced(
   state: PendingState,
-  { key, previousBytes, previousRevision }: KeyEvent,
+  { key, previousBytes, previousRevision, previousValueRevision = previousRevision }: KeyEvent,
   revision: number,
 ): void {
   state.delete(versionKey(key, revision));
   // If the value was small after all, there is nothing to delete.
-  if (previousBytes > SMALL_VALUE_BYTES) state.delete(largeValueKey(previousRevision, key));
+  if (previousBytes > SMALL_VALUE_BYTES && previousValueRevision !== 0)
+    state.delete(largeValueKey(previousValueRevision, key));
 }

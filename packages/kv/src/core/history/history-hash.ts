@@ -21,6 +21,7 @@ import {
 } from "../../model/key-layout.ts";
 import { compareBytes, keyAfter } from "../../model/key-range.ts";
 import type { StateReader } from "../../model/state-store.ts";
+import { CONSUL_FIELDS } from "../../wire/consul/consul-codec.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { completeRecord } from "../keys/key-records.ts";
 import { RowCursor } from "../keys/row-cursor.ts";
@@ -122,6 +123,7 @@ export class HistoryHash {
     head.u64BigInt(lease);
     head.varint(ended > latest ? 0 : ended);
     head.varint(value.length);
+    if (stored.consul !== undefined) CONSUL_FIELDS.write(head, stored.consul);
     this.#hash = crc32(value, crc32(head.finish(), this.#hash));
     return value.length;
   }

@@ -6,12 +6,18 @@
 
 import { finishSteps, latin1, type Steps } from "@caucus/base";
 import type { Operation } from "../../model/command.ts";
+import { consulFields, leaseOfSession } from "../../model/consul/commands.ts";
 import { dataKey, eventsKey, largeValueKey, versionKey } from "../../model/key-layout.ts";
-import type { KeyEvent, KeyRecord, StoredRecord } from "../../model/record.ts";
+import type { KeyEvent, KeyRecord, RecordHead, StoredRecord } from "../../model/record.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import { changeCounters, type StateCounters } from "../../model/state-records.ts";
 import { heldBytes } from "../../model/state-store.ts";
-import { decodeStoredRecord, encodeEvents, encodeRecord } from "../../wire/record-codec.ts";
+import {
+  decodeStoredRecord,
+  encodeEvents,
+  encodeRecord,
+  encodeStored,
+} from "../../wire/record-codec.ts";
 import { AttachmentChanges } from "../leases/attachment-changes.ts";
 import { dequeue, enqueue } from "../locks/lock-queue.ts";
 import { namedKeys, type PendingState } from "../pending-state.ts";
@@ -76,6 +82,28 @@ export class KeyChanges {
   /** Like a deletion and a put: the key has a new create revision, even if it exists. */
   create(key: Uint8Array, value: Uint8Array, lease: bigint): KeyRecord {
     return this.#put(this.#read(key), this.#successor(undefined, value, lease));
+  }
+
+  /** Stores a record of this revision that the caller has made. */
+  write(key: Uint8Array, record: KeyRecord): void {
+    this.#put(this.#read(key), record);
+  }
+
+  /**
+   * Takes its holder from a key, as one of perhaps very many. A large value stays where it is: a copy of
+   * each could need more memory than a member has.
+   */
+  release(key: Uint8Array, bytes: Uint8Array): void {
+    const old = oldKey(key, dataKey(key), undefined, bytes);
+    const before = old.record as StoredRecord;
+    const { createRevision, lease, value, valueBytes } = before;
+    const consul = consulFields(before.consul?.flags ?? 0n, "", before.consul?.lockIndex ?? 0);
+    const version = before.version + 1;
+    const head = { createRevision, modRevision: this.#revision, version, lease, consul };
+    const valueRevision = value ? undefined : (before.valueRevision ?? before.modRevision);
+    this.#state.put(old.stateKey, encodeStored(head, value, valueBytes, valueRevision));
+    this.#addEvent(old, "put", head, value === undefined);
+    this.#state.pack();
   }
 
   /** Returns whether the key existed. */
@@ -160,54 +188,77 @@ export class KeyChanges {
   }
 
   #successor(
-    previous: Pick<KeyRecord, "createRevision" | "version"> | undefined,
+    previous: Pick<KeyRecord, "createRevision" | "version" | "consul"> | undefined,
     value: Uint8Array,
     lease: bigint,
   ): KeyRecord {
-    return {
+    const record = {
       value,
       createRevision: previous === undefined ? this.#revision : previous.createRevision,
       modRevision: this.#revision,
       version: previous === undefined ? 1 : previous.version + 1,
       lease,
     };
+    // As in Consul, a plain put keeps the holder, and resets the flags and the lock index.
+    const holder = previous?.consul?.holder;
+    return holder ? { ...record, consul: consulFields(0n, holder, 0) } : record;
   }
 
   #put(old: OldKey, record: KeyRecord): KeyRecord {
     const isApart = this.#hasHistory && record.value.length > SMALL_VALUE_BYTES;
     if (isApart) this.#state.put(largeValueKey(this.#revision, old.key), record.value);
     this.#state.put(old.stateKey, encodeRecord(record, isApart), old.text);
-    this.#addEvent(old, "put", record.lease, record.createRevision === this.#revision);
+    this.#addEvent(old, "put", record, false);
     return record;
   }
 
   #delete(old: OldKey, kind: DeletionKind): void {
     this.#state.delete(old.stateKey, old.text);
-    this.#addEvent(old, kind, 0n, false);
+    this.#addEvent(old, kind, undefined, false);
   }
 
-  #addEvent(old: OldKey, kind: KeyEvent["kind"], lease: bigint, isCreated: boolean): void {
+  /** `keepsValue`: the new record uses the large value of the old one. */
+  #addEvent(
+    old: OldKey,
+    kind: KeyEvent["kind"],
+    next: RecordHead | undefined,
+    keepsValue: boolean,
+  ): void {
     this.#hasChanged = true;
     if (!this.#hasHistory) return;
     const { bytes, key, record } = old;
     const leaseBefore = record?.lease ?? 0n;
-    if (leaseBefore !== 0n || lease !== 0n) this.#move(key, leaseBefore, lease, isCreated);
+    const lease = next?.lease ?? 0n;
+    if (leaseBefore !== 0n || lease !== 0n)
+      this.#move(key, leaseBefore, lease, next?.createRevision === this.#revision);
+    const holderBefore = record?.consul?.holder ?? "";
+    const holder = next?.consul?.holder ?? "";
+    if (holder !== holderBefore)
+      this.#attached().move(key, leaseOfSession(holderBefore), leaseOfSession(holder));
     if (bytes !== undefined) this.#state.put(versionKey(key, this.#revision), bytes);
     const previousRevision = record?.modRevision ?? 0;
-    const previousBytes = versionBytes(old);
+    const previousBytes = versionBytes(old, keepsValue);
     this.#historyBytes += previousBytes;
     this.#eventKeyBytes += key.length;
-    const events = this.#events.push({ kind, key, previousRevision, previousBytes });
+    const event = { kind, key, previousRevision, previousBytes };
+    const previousValueRevision = keepsValue ? 0 : record?.valueRevision;
+    const events = this.#events.push(
+      previousValueRevision === undefined ? event : { ...event, previousValueRevision },
+    );
     if (events === PART_EVENTS_MAX || this.#eventKeyBytes >= PART_BYTES_MAX) this.#writeEvents();
   }
 
   /** A claim to a lock lasts from the creation of its key for as long as that has its lease. */
   #move(key: Uint8Array, leaseBefore: bigint, lease: bigint, isCreated: boolean): void {
-    this.#attachments ??= new AttachmentChanges(this.#state, this.#counters.level);
-    this.#attachments.move(key, leaseBefore, lease);
+    this.#attached().move(key, leaseBefore, lease);
     if (this.#counters.level < STATE_LEVEL.locks) return;
     if (isCreated || lease !== leaseBefore) dequeue(this.#state, key, leaseBefore);
     if (isCreated) enqueue(this.#state, key, lease, this.#revision);
+  }
+
+  #attached(): AttachmentChanges {
+    this.#attachments ??= new AttachmentChanges(this.#state, this.#counters.level);
+    return this.#attachments;
   }
 
   #writeEvents(): void {
@@ -224,10 +275,12 @@ export function deletionWork(key: Uint8Array, stored: Uint8Array | undefined): n
   return heldBytes(key, stored) + heldBytes(key, undefined);
 }
 
-/** Size of a replaced record with its value, as the history counts it. */
-function versionBytes({ bytes, key, record }: OldKey): number {
+/** Size of a replaced record with its value, unless that is still in use, as the history counts it. */
+function versionBytes({ bytes, key, record }: OldKey, keepsValue: boolean): number {
   if (bytes === undefined || record === undefined) return 0;
-  return key.length + bytes.length + (record.value === undefined ? record.valueBytes : 0);
+  return (
+    key.length + bytes.length + (record.value === undefined && !keepsValue ? record.valueBytes : 0)
+  );
 }
 
 function oldKey(

@@ -5,7 +5,13 @@
  */
 import { DecodeError, latin1 } from "@caucus/base";
 import { dataKey, largeValueKey } from "../../model/key-layout.ts";
-import type { KeyEntry, KeyRecord, StoredRecord } from "../../model/record.ts";
+import {
+  type KeyEntry,
+  type KeyRecord,
+  type RecordHead,
+  type StoredRecord,
+  withValue,
+} from "../../model/record.ts";
 import type { PointReader, StateReader } from "../../model/state-store.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 
@@ -14,6 +20,8 @@ import { decodeStoredRecord } from "../../wire/record-codec.ts";
  * format: changing it needs a new state level.
  */
 export const SMALL_VALUE_BYTES = 1_024;
+
+const NOTHING: Uint8Array = new Uint8Array(0);
 
 /**
  * Returns the record of a key. Like all readers of this package, throws DecodeError if the state is
@@ -28,14 +36,20 @@ export function getRecord(reader: PointReader, key: Uint8Array): KeyRecord | und
 export function completeRecord(
   reader: PointReader,
   key: Uint8Array,
-  { createRevision, modRevision, version, lease, value, valueBytes }: StoredRecord,
+  stored: StoredRecord,
 ): KeyRecord {
-  if (value !== undefined) return { value, createRevision, modRevision, version, lease };
-  const large = reader.get(largeValueKey(modRevision, key));
-  if (large?.length !== valueBytes) {
-    throw new DecodeError(`the value of a key at revision ${modRevision} is missing or damaged`);
-  }
-  return { value: large, createRevision, modRevision, version, lease };
+  const value = stored.value ?? reader.get(valueKeyOf(key, stored));
+  if (value?.length === stored.valueBytes) return withValue(stored, value);
+  const { modRevision } = stored;
+  throw new DecodeError(`the value of a key at revision ${modRevision} is missing or damaged`);
+}
+
+export function withoutValue(head: RecordHead): KeyRecord {
+  return withValue(head, NOTHING);
+}
+
+function valueKeyOf(key: Uint8Array, { modRevision, valueRevision }: StoredRecord): Uint8Array {
+  return largeValueKey(valueRevision ?? modRevision, key);
 }
 
 /** A key and its record as it is stored. */
@@ -48,7 +62,7 @@ export interface StoredEntry {
 export function completeRecords(reader: StateReader, found: readonly StoredEntry[]): KeyEntry[] {
   const keys = found
     .filter(({ stored }) => stored.value === undefined)
-    .map(({ key, stored }) => largeValueKey(stored.modRevision, key));
+    .map(({ key, stored }) => valueKeyOf(key, stored));
   const values = reader.getMany?.(keys, keys.map(latin1));
   let at = 0;
   const source: PointReader = values === undefined ? reader : { get: () => values[at++] };

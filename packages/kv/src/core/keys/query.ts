@@ -7,7 +7,7 @@ import type { PointReader, StateReader } from "../../model/state-store.ts";
 import { NODE_RECORD } from "../../wire/state-codec.ts";
 import { readCounters } from "../state-meta.ts";
 import { findKeys } from "./find-keys.ts";
-import { completeRecords, type StoredEntry } from "./key-records.ts";
+import { completeRecords, type StoredEntry, withoutValue } from "./key-records.ts";
 
 /** A node that a set-node command recorded. */
 export interface NodeAddress {
@@ -43,8 +43,6 @@ export interface KeyPage {
  */
 export const LIST_BYTES_MAX: number = 4 * 1_024 * 1_024;
 
-const NOTHING: Uint8Array = new Uint8Array(0);
-
 /** Maximum number of keys that one page looks at. */
 const LOOKS_MAX = 2_000;
 
@@ -70,12 +68,10 @@ export function listRecords(reader: StateReader, query: ListQuery): KeyPage {
     }
     if (stored !== undefined) found.push({ key, stored });
   }
-  return { entries: keysOnly ? found.map(withoutValue) : completeRecords(reader, found), next };
-}
-
-function withoutValue({ key, stored }: StoredEntry): KeyEntry {
-  const { createRevision, modRevision, version, lease } = stored;
-  return { key, record: { value: NOTHING, createRevision, modRevision, version, lease } };
+  const entries = keysOnly
+    ? found.map(({ key, stored }) => ({ key, record: withoutValue(stored) }))
+    : completeRecords(reader, found);
+  return { entries, next };
 }
 
 /** Returns the nodes that set-node commands recorded, in ascending order of label. */

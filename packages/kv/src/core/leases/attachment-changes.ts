@@ -4,6 +4,7 @@ import { ONLY_KEY_BYTES_MAX } from "../../model/lease-command.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import { heldBytes } from "../../model/state-store.ts";
 import { changeHoldings } from "../auth/quota-records.ts";
+import { changeConsulHead } from "../consul/session-records.ts";
 import type { PendingState } from "../pending-state.ts";
 import { adopted, readLease, writeLease } from "./lease-records.ts";
 
@@ -69,6 +70,12 @@ export class AttachmentChanges {
         changeHoldings(this.#state, record.owner, "leases", -1);
         ended++;
         continue;
+      }
+      if (record.consulSession !== undefined) {
+        changeConsulHead(this.#state, ({ heldKeyBytes, heldKeys }) => ({
+          heldKeys: heldKeys + added,
+          heldKeyBytes: heldKeyBytes + addedBytes,
+        }));
       }
       const keys = record.keys + added;
       const keyBytes =

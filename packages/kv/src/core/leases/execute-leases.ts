@@ -21,6 +21,8 @@ import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { pagesOfLease } from "../auth/leased-keys.ts";
 import { changeHoldings } from "../auth/quota-records.ts";
 import { done, type Executed, refused } from "../command-type.ts";
+import { endSession } from "../consul/end-sessions.ts";
+import type { SessionLease } from "../consul/session-records.ts";
 import { deletionWork, KeyChanges } from "../keys/key-changes.ts";
 import type { PendingState } from "../pending-state.ts";
 import { adopted, disposableLeaseOf, readLease, writeLease } from "./lease-records.ts";
@@ -110,8 +112,10 @@ export function* endLease(
   if (record === undefined || (expiredGrant !== undefined && record.grant !== expiredGrant)) {
     return refused(counters, "lease-not-found", `lease ${lease} does not exist`);
   }
-  const changes = new KeyChanges(state, counters);
   const kind = expiredGrant === undefined ? "revoked" : "expired";
+  if (record.consulSession !== undefined)
+    return yield* endSession(state, counters, record as SessionLease, kind);
+  const changes = new KeyChanges(state, counters);
   let keys = 0;
   const { onlyKey } = record;
   for (const page of onlyKey ? [[onlyKey]] : pagesOfLease(state, lease, FIRST_KEY, PAGE_KEYS)) {
@@ -229,6 +233,12 @@ function denialOfKeys(state: PendingState, lease: bigint, more: KeySum): Denial 
   const record = readLease(state, lease);
   if (record === undefined) {
     return { reason: "lease-not-found", message: `lease ${lease} does not exist` };
+  }
+  if (record.consulSession !== undefined) {
+    return {
+      reason: "invalid",
+      message: `lease ${lease} is a session of Consul, and takes no keys`,
+    };
   }
   const keys = record.keys + more.keys;
   if (keys > LEASE_KEYS_MAX) {

@@ -135,7 +135,7 @@ function grantProblem({ lease, ttlMs }: Omit<GrantLease, "kind">): string | unde
   return leaseIdProblem(lease, 0n) ?? ttlProblem(ttlMs);
 }
 
-function ttlProblem(ttlMs: number): string | undefined {
+export function ttlProblem(ttlMs: number): string | undefined {
   if (Number.isSafeInteger(ttlMs) && ttlMs >= LEASE_TTL_MIN_MS && ttlMs <= LEASE_TTL_MAX_MS) {
     return undefined;
   }

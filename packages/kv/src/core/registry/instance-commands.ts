@@ -161,7 +161,7 @@ function* register(
     (yield* takenIdProblem(state, counters, node, found?.checks ?? [], merged.checks));
   if (problem !== undefined) return refused(counters, "invalid", problem);
   const changes = new RegistryChanges(state, counters);
-  if (before !== undefined && isSame(REGISTRATION, before, merged)) return changes.finish();
+  if (before !== undefined && isSame(REGISTRATION, before, merged)) return yield* changes.finish();
   if (found === undefined && changes.head.instances >= LIMITS.instances) {
     return refused(counters, "quota", `${LIMITS.instances} instances exist, which is the limit`);
   }
@@ -177,7 +177,7 @@ function* register(
     { ...merged, node, maintenance, createIndex, modifyIndex: 0 },
     { type: before === undefined ? "registered" : "changed", reason: "", reach: "catalog" },
   );
-  return changes.finish();
+  return yield* changes.finish();
 }
 
 function* setCheck(
@@ -188,19 +188,19 @@ function* setCheck(
   const { check, checkId } = command;
   const changes = new RegistryChanges(state, counters);
   const found = readSubject(state, command);
-  if (found === undefined) return changes.finish();
+  if (found === undefined) return yield* changes.finish();
   const checks =
     check === undefined
       ? found.checks.filter(({ id }) => id !== checkId)
       : mergeChecks(found.checks, [check], true);
-  if (isSame(CHECKS, checks, found.checks)) return changes.finish();
+  if (isSame(CHECKS, checks, found.checks)) return yield* changes.finish();
   const problem =
     ("id" in found ? registrationProblem({ ...found, checks }) : checksProblem(checks)) ??
     (yield* takenIdProblem(state, counters, command.node, found.checks, checks));
   if (problem !== undefined) return refused(counters, "invalid", problem);
   const reason = `check ${checkId} was ${check === undefined ? "removed" : "set"}`;
   put(changes, { ...found, checks }, { type: "changed", reason, reach: "health" });
-  return changes.finish();
+  return yield* changes.finish();
 }
 
 function readSubject(

@@ -20,7 +20,7 @@ import type { StateCounters } from "../../model/state-records.ts";
 import { heldBytes } from "../../model/state-store.ts";
 import { oneOf, VARINT } from "../../wire/field-codec.ts";
 import { INSTANCE_RECORD, NODE_DEFINITION, REPORTS, TEXT } from "../../wire/registry-codec.ts";
-import { type CommandFamily, type Executed, refused } from "../command-type.ts";
+import { type CommandFamily, type Executed, type Execution, refused } from "../command-type.ts";
 import type { PendingState } from "../pending-state.ts";
 import { firstOf, numberProblem } from "../validate-fields.ts";
 import { onService, put } from "./instance-commands.ts";
@@ -107,7 +107,7 @@ const NEW_NODE = {
   version: 0,
 } as const;
 
-function claim(state: PendingState, counters: StateCounters, command: ClaimNode): Executed {
+function claim(state: PendingState, counters: StateCounters, command: ClaimNode): Execution {
   const { definition, ifVersion } = command;
   const { gossipName, name, owner, session } = definition;
   const changes = new RegistryChanges(state, counters);
@@ -137,7 +137,7 @@ function claim(state: PendingState, counters: StateCounters, command: ClaimNode)
   return changes.finish();
 }
 
-function mark(state: PendingState, counters: StateCounters, command: MarkNode): Executed {
+function mark(state: PendingState, counters: StateCounters, command: MarkNode): Execution {
   const changes = new RegistryChanges(state, counters);
   const before = readRegistryNode(state, command.node);
   if (before?.version !== command.ifVersion || before.state === "external") return changes.finish();
@@ -172,13 +172,14 @@ function* remove(
 ): Steps<Executed> {
   const changes = new RegistryChanges(state, counters);
   const version = readRegistryNode(state, node)?.version;
-  if (version === undefined || (ifVersion !== 0 && version !== ifVersion)) return changes.finish();
+  if (version === undefined || (ifVersion !== 0 && version !== ifVersion))
+    return yield* changes.finish();
   for (const { key, value } of instanceRowsOf(state, node)) {
     changes.removeInstance(INSTANCE_RECORD.decode(value), reason);
     yield 8 * heldBytes(key, value);
   }
   changes.removeNode(node, reason);
-  return changes.finish();
+  return yield* changes.finish();
 }
 
 function takeReport(

@@ -2,8 +2,11 @@
  * What one command does to the registry. K120: each change of a node or an instance has an index and
  * an event of its own, so the events tell a copy what to read again.
  */
+import type { Steps } from "@caucus/base";
+import { NODE_ALIVE_CHECK } from "../../model/consul/commands.ts";
 import { registryKey } from "../../model/key-layout.ts";
 import {
+  type Check,
   foldCase,
   type Instance,
   REGISTRY_LIMITS,
@@ -20,11 +23,14 @@ import {
   REGISTRY_NODE_RECORD,
 } from "../../wire/registry-codec.ts";
 import { done, type Executed } from "../command-type.ts";
+import { endDependents, type LostDependency } from "../consul/end-sessions.ts";
+import { readConsulHead } from "../consul/session-records.ts";
 import type { PendingState } from "../pending-state.ts";
 import {
   eventKey,
   HEAD_KEY,
   instanceKey,
+  readInstance,
   readRegistryEvent,
   readRegistryHead,
   readRegistryNode,
@@ -45,12 +51,15 @@ export class RegistryChanges {
   readonly #counters: StateCounters;
   readonly #head: { -readonly [Name in keyof RegistryHead]: number };
   readonly #firstIndex: number;
+  /** What sessions may have depended on. Undefined if there are none. */
+  readonly #lost: LostDependency[] | undefined;
 
   constructor(state: PendingState, counters: StateCounters) {
     this.#state = state;
     this.#counters = counters;
     this.#head = { ...readRegistryHead(state) };
     this.#firstIndex = this.#head.index;
+    this.#lost = readConsulHead(state).sessions > 0 ? [] : undefined;
   }
 
   get head(): RegistryHead {
@@ -60,6 +69,8 @@ export class RegistryChanges {
   /** Sets the indexes of the record. A `createIndex` of 0 stands for a new one. */
   putNode(node: RegistryNode, happening: Happening): void {
     const index = this.#record(node.name, undefined, happening);
+    this.#compareChecks(node.name, () => readRegistryNode(this.#state, node.name), node.checks);
+    if (node.state === "down") this.#lost?.push({ node: node.name, check: NODE_ALIVE_CHECK });
     if (node.createIndex === 0) this.#head.nodes++;
     if (happening.reach === "catalog") this.#head.nodesIndex = index;
     const modifyIndex = happening.reach === "none" ? node.modifyIndex : index;
@@ -76,12 +87,15 @@ export class RegistryChanges {
     const happening = { type: "removed", reason, reach: "catalog" } as const;
     this.#head.nodesIndex = this.#record(name, undefined, happening);
     this.#head.nodes--;
+    this.#lost?.push({ node: name, check: undefined });
     this.#state.delete(registryKey("node", name));
   }
 
   /** Like `putNode`. Its node must exist, and an instance that exists must stay in its service. */
   putInstance(instance: Instance, happening: Happening): void {
     const index = this.#record(instance.node, instance, happening);
+    const { checks, id, node } = instance;
+    this.#compareChecks(node, () => readInstance(this.#state, node, id), checks);
     if (instance.createIndex === 0) this.#count(instance, 1);
     const record = { ...instance, createIndex: instance.createIndex || index, modifyIndex: index };
     this.#state.put(instanceKey(instance.node, instance.id), INSTANCE_RECORD.encode(record));
@@ -89,14 +103,29 @@ export class RegistryChanges {
 
   removeInstance(instance: Instance, reason: string): void {
     this.#record(instance.node, instance, { type: "removed", reason, reach: "catalog" });
+    this.#compareChecks(instance.node, () => instance, []);
     this.#count(instance, -1);
     this.#state.delete(instanceKey(instance.node, instance.id));
   }
 
-  finish(): Executed {
+  /** K128: also ends the sessions that have lost a check or their node. */
+  *finish(): Steps<Executed> {
     const { index } = this.#head;
     if (index > this.#firstIndex) this.#state.put(HEAD_KEY, HEAD_RECORD.encode(this.#head));
-    return done(this.#counters, index);
+    return done(yield* endDependents(this.#state, this.#counters, this.#lost ?? []), index);
+  }
+
+  /** No session names a check that was critical before. */
+  #compareChecks(
+    node: string,
+    readBefore: () => Pick<Instance, "checks"> | undefined,
+    checks: readonly Check[],
+  ): void {
+    if (this.#lost === undefined) return;
+    for (const { id, status } of readBefore()?.checks ?? []) {
+      const now = checks.find((check) => check.id === id)?.status ?? "critical";
+      if (now === "critical" && status !== "critical") this.#lost.push({ node, check: id });
+    }
   }
 
   #record(node: string, of: Instance | undefined, { reach, reason, type }: Happening): number {

@@ -30,13 +30,11 @@ import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { revisionProblem } from "../history/history.ts";
 import { type FoundKey, findRows, selectKeys } from "../keys/find-keys.ts";
 import { deletionWork, KeyChanges } from "../keys/key-changes.ts";
-import { completeRecord } from "../keys/key-records.ts";
+import { completeRecord, withoutValue } from "../keys/key-records.ts";
 import { denialOfPuts } from "../leases/execute-leases.ts";
 import { PendingState } from "../pending-state.ts";
 import { readCounters } from "../state-meta.ts";
 import { answerBytes, TxnLimits } from "./txn-limits.ts";
-
-const NOTHING: Uint8Array = new Uint8Array(0);
 
 /** A step passes through five generators, which costs too much for each deleted key. */
 const STEP_WORK_MIN: number = 16 * 1024;
@@ -276,8 +274,4 @@ function meets(condition: KeyCondition, record: KeyRecord | undefined): boolean 
   }
   const actual = record?.[field] ?? 0;
   return isTrue(comparison, Number(actual > operand) - Number(actual < operand));
-}
-
-function withoutValue({ createRevision, lease, modRevision, version }: StoredRecord): KeyRecord {
-  return { createRevision, modRevision, version, lease, value: NOTHING };
 }

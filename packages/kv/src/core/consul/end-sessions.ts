@@ -1,0 +1,76 @@
+/** K127: the end of a session is one revision, whatever has caused it. */
+import type { Steps } from "@caucus/base";
+import { leaseOfSession } from "../../model/consul/commands.ts";
+import { dataKey, leaseKey } from "../../model/key-layout.ts";
+import { changeCounters, type StateCounters } from "../../model/state-records.ts";
+import { keysOfLease } from "../auth/leased-keys.ts";
+import { changeHoldings } from "../auth/quota-records.ts";
+import { done, type Executed } from "../command-type.ts";
+import { deletionWork, KeyChanges } from "../keys/key-changes.ts";
+import type { PendingState } from "../pending-state.ts";
+import { delayKey } from "./lock-delays.ts";
+import {
+  changeConsulHead,
+  indexSession,
+  listConsulSessions,
+  type SessionLease,
+} from "./session-records.ts";
+
+const PAGE_SESSIONS = 64;
+/** What the records of one session count in a step, in `heldBytes`. */
+const SESSION_WORK: number = 4 * 1_024;
+
+/** A check that has turned critical or gone; without one, a node that has been removed. */
+export interface LostDependency {
+  readonly node: string;
+  readonly check: string | undefined;
+}
+
+/** `kind` is that of the events, if the session deletes its keys. */
+export function* endSession(
+  state: PendingState,
+  counters: StateCounters,
+  { consulSession: session, keys, onlyKey, owner }: SessionLease,
+  kind: "expired" | "revoked",
+): Steps<Executed> {
+  const lease = leaseOfSession(session.id);
+  const changes = new KeyChanges(state, counters);
+  let delayed = 0;
+  for (const key of onlyKey ? [onlyKey] : keysOfLease(state, lease)) {
+    const stored = state.get(dataKey(key)) as Uint8Array;
+    if (session.behavior === "delete") changes.deleteStored(key, stored, kind);
+    else changes.release(key, stored);
+    delayed += delayKey(state, key, session, counters.elapsedMs);
+    yield deletionWork(key, stored);
+  }
+  const after = yield* changes.finishInSteps();
+  state.delete(leaseKey(lease));
+  changeHoldings(state, owner, "leases", -1);
+  const leases = { count: after.leases.count, lastGrant: after.leases.lastGrant + 1 };
+  indexSession(state, session, -1, leases.lastGrant + 1);
+  if (delayed > 0) changeConsulHead(state, ({ delays }) => ({ delays: delays + delayed }));
+  yield SESSION_WORK;
+  return done(changeCounters(after, { leases }), keys);
+}
+
+/** K128: ends the sessions that depend on any of these, and returns the counters. */
+export function* endDependents(
+  state: PendingState,
+  before: StateCounters,
+  lost: readonly LostDependency[],
+): Steps<StateCounters> {
+  let counters = before;
+  for (const dependency of lost) {
+    let from: Uint8Array | undefined;
+    do {
+      const page = listConsulSessions(state, dependency, PAGE_SESSIONS, from);
+      for (const session of page.sessions) {
+        counters = (yield* endSession(state, counters, session, "revoked")).counters;
+        state.pack();
+      }
+      from = page.next;
+      yield SESSION_WORK;
+    } while (from !== undefined);
+  }
+  return counters;
+}

@@ -1,0 +1,88 @@
+/** Reads and writes Consul's sessions, and their rows by node and by check. */
+import {
+  type ConsulHead,
+  type ConsulSession,
+  isSessionId,
+  leaseOfSession,
+} from "../../model/consul/commands.ts";
+import {
+  CONSUL_KEY,
+  dependentKey,
+  dependentLease,
+  dependentsPrefix,
+} from "../../model/key-layout.ts";
+import { keyAfter, prefixEnd } from "../../model/key-range.ts";
+import type { LeaseRecord } from "../../model/state-records.ts";
+import type { PointReader, StateReader } from "../../model/state-store.ts";
+import { CONSUL_RECORD } from "../../wire/consul/consul-codec.ts";
+import { readLease } from "../leases/lease-records.ts";
+import type { PendingState } from "../pending-state.ts";
+
+const NOTHING: Uint8Array = new Uint8Array(0);
+const EMPTY: ConsulHead = {
+  index: 1,
+  sessions: 0,
+  heldKeys: 0,
+  heldKeyBytes: 0,
+  delays: 0,
+  sweptKey: NOTHING,
+};
+
+/** The lease of a session. The index at which the session was created is `grant` + 1. */
+export type SessionLease = LeaseRecord & { readonly consulSession: ConsulSession };
+
+export interface SessionPage {
+  readonly sessions: readonly SessionLease[];
+  /** Pass it as `from` to go on; undefined after the last page. */
+  readonly next: Uint8Array | undefined;
+}
+
+export function readConsulHead(reader: PointReader): ConsulHead {
+  const bytes = reader.get(CONSUL_KEY);
+  return bytes === undefined ? EMPTY : CONSUL_RECORD.decode(bytes);
+}
+
+export function changeConsulHead(
+  state: PendingState,
+  changesOf: (before: ConsulHead) => Partial<ConsulHead>,
+): void {
+  const before = readConsulHead(state);
+  state.put(CONSUL_KEY, CONSUL_RECORD.encode({ ...before, ...changesOf(before) }));
+}
+
+/** `id` may be any text. */
+export function readConsulSession(reader: PointReader, id: string): SessionLease | undefined {
+  const record = isSessionId(id) ? readLease(reader, leaseOfSession(id)) : undefined;
+  return record?.consulSession?.id === id ? (record as SessionLease) : undefined;
+}
+
+/** All sessions, those on a node, or those that name one of its checks: by node, and then by id. */
+export function listConsulSessions(
+  reader: StateReader,
+  of: { readonly node?: string | undefined; readonly check?: string | undefined },
+  limit: number,
+  from?: Uint8Array,
+): SessionPage {
+  const prefix = dependentsPrefix(of.node, of.check);
+  const rows = reader.scan({ from: from ?? prefix, to: prefixEnd(prefix), limit });
+  const last = rows[limit - 1];
+  return {
+    sessions: rows.map(({ key }) => readLease(reader, dependentLease(key)) as SessionLease),
+    next: last && keyAfter(last.key),
+  };
+}
+
+/** Adds (1) or removes (-1) the rows of a session, and counts it. `index` is that of this change. */
+export function indexSession(
+  state: PendingState,
+  { id, node, nodeChecks, serviceChecks }: ConsulSession,
+  change: 1 | -1,
+  index: number,
+): void {
+  for (const check of [undefined, ...nodeChecks, ...serviceChecks]) {
+    const key = dependentKey(leaseOfSession(id), node, check);
+    if (change > 0) state.put(key, NOTHING);
+    else state.delete(key);
+  }
+  changeConsulHead(state, ({ sessions }) => ({ index, sessions: sessions + change }));
+}

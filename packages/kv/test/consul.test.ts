@@ -1,0 +1,205 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { encodeUtf8, latin1 } from "@caucus/base";
+import * as kv from "../src/index.ts";
+import {
+  type ConsulOperation,
+  type ConsulSession,
+  type ConsulVerb,
+  leaseOfSession,
+  listConsulSessions,
+  readConsulHead,
+  readConsulSession,
+} from "../src/internal.ts";
+import { type Check, readRegistryNode } from "../src/registry.ts";
+import { grant, put, ROOT, SecuredState } from "./secured-state.ts";
+
+const [A, B, C] = ["a", "b", "c"].map((x) => `${x.repeat(8)}-0000-4000-8000-${x.repeat(12)}`) as [
+  string,
+  string,
+  string,
+];
+const LARGE = "x".repeat(5_000);
+
+function create(id: string, more: Partial<ConsulSession> = {}): kv.Command {
+  const checks = { nodeChecks: ["serfHealth"], serviceChecks: [] };
+  const session = {
+    id,
+    name: "",
+    node: "n",
+    behavior: "release",
+    lockDelayNs: 0n,
+    ttl: "",
+  } as const;
+  return {
+    kind: "create-consul-session",
+    session: { ...session, ...checks, ...more },
+    ttlMs: 20_000,
+  };
+}
+
+function destroy(id: string): kv.Command {
+  return { kind: "destroy-consul-session", id };
+}
+
+function op(verb: ConsulVerb, key: string, more: Partial<ConsulOperation> = {}, value = "v") {
+  const bytes = { key: encodeUtf8(key), value: encodeUtf8(value) };
+  return { verb, flags: 0n, index: 0, session: "", ...bytes, ...more };
+}
+
+function txn(...operations: ConsulOperation[]): kv.Command {
+  return { kind: "consul-txn", operations };
+}
+
+function cluster(...commands: kv.Command[]) {
+  const secured = new SecuredState(10);
+  const { state } = secured;
+  const names = { name: "n", gossipName: "n", session: "s", owner: "" };
+  const definition = { ...names, address: "10.0.0.1", meta: [] };
+  const run = (command: kv.Command, elapsedMs = 0): string => {
+    const result = secured.apply(ROOT, command, { elapsedMs });
+    if (result.kind === "refused") return result.message;
+    const failures = result.kind === "consul-txn" ? result.outcomes.map((o) => o.failure) : [];
+    return failures.some(Boolean) ? failures.join() : "ok";
+  };
+  for (const command of [{ kind: "claim-node", definition, ifVersion: 0 } as const, ...commands])
+    assert.equal(run(command), "ok");
+  const rows = (first: string) =>
+    state.scan({ from: encodeUtf8(first), to: kv.prefixEnd(encodeUtf8(first)), limit: 999 });
+  const alive = () => listConsulSessions(state, {}, 9).sessions.map((s) => s.consulSession.id);
+  const get = (key: string) => kv.getRecord(state, encodeUtf8(key));
+  return { secured, state, run, rows, alive, get, revision: () => kv.currentRevision(state) };
+}
+
+test("K127: the end of a session releases or deletes its keys in one revision, and leaves nothing", () => {
+  const flags = 2n ** 64n - 1n;
+  const { alive, get, revision, rows, run, state } = cluster(
+    create(A),
+    create(B, { behavior: "delete" }),
+    txn(op("lock", "a1", { session: A, flags }), op("lock", "a2", { session: A })),
+    txn(op("lock", "b1", { session: B }), op("lock", "b2", { session: B })),
+    put("a2", "plain"),
+  );
+  assert.deepEqual(get("a2")?.consul, { flags: 0n, holder: A, lockIndex: 0 });
+  assert.deepEqual([readConsulHead(state).heldKeys, kv.readCounters(state).leases.count], [4, 0]);
+  for (const row of state.scan({ from: new Uint8Array(0), to: undefined, limit: 999 }))
+    kv.checkRecord(row);
+  const before = revision();
+  const expired = { lease: leaseOfSession(B), grant: readConsulSession(state, B)?.grant ?? 0 };
+  run(destroy(A));
+  run({ kind: "expire-leases", leases: [expired] });
+  assert.equal(revision(), before + 2);
+  assert.deepEqual(get("a1")?.consul, { flags, holder: "", lockIndex: 1 });
+  assert.deepEqual([get("a2")?.modRevision, get("a2")?.consul], [before + 1, undefined]);
+  assert.deepEqual([get("b1"), get("b2"), alive()], [undefined, undefined, []]);
+  assert.deepEqual([..."ckl"].flatMap(rows), []);
+  const { heldKeyBytes, heldKeys, sessions } = readConsulHead(state);
+  assert.deepEqual([sessions, heldKeys, heldKeyBytes], [0, 0, 0]);
+  assert.equal(run(txn(op("lock", "a1", { session: A }))), "invalid-session");
+});
+
+test("K127: a released key keeps its large value without a copy, until no revision needs it", () => {
+  const { get, revision, rows, run, state } = cluster(
+    create(A),
+    txn(op("lock", "k", { session: A }, LARGE)),
+    destroy(A),
+  );
+  const sweep = (): void => {
+    run({ kind: "compact", revision: revision() });
+    run({ kind: "sweep-history" });
+  };
+  assert.equal(kv.getRecordAt(state, encodeUtf8("k"), revision() - 1)?.consul?.holder, A);
+  sweep();
+  assert.deepEqual([get("k")?.value.length, rows("b").length], [LARGE.length, 1]);
+  run(put("k"));
+  assert.equal(kv.getRecordAt(state, encodeUtf8("k"), revision() - 1)?.value.length, LARGE.length);
+  sweep();
+  assert.deepEqual([rows("b"), rows("v")], [[], []]);
+  assert.equal(kv.readCounters(state).history.bytes, rows("e")[0]?.value.length);
+});
+
+test("K128: a session ends with a check that it names, and with its node", () => {
+  const check = (status: Check["status"]): Check => ({
+    ...{ id: "c", name: "c", notes: "", type: "manual", target: "", intervalMs: 0, timeoutMs: 0 },
+    ...{ method: "", headers: [], body: "", usesTls: false, skipsVerification: false },
+    ...{ serverName: "", successesToPass: 0, failuresToWarn: 0, failuresToFail: 0 },
+    ...{ removeAfterMs: 0, status, output: "" },
+  });
+  const set = (status?: Check["status"]): kv.Command => {
+    const subject = { node: "n", id: "", service: "" };
+    return { kind: "set-check", ...subject, checkId: "c", check: status && check(status) };
+  };
+  const named = create(A, { nodeChecks: ["c"] });
+  const { alive, run, state } = cluster(create(B), create(C, { nodeChecks: [] }));
+  assert.equal(run(named), "Missing check 'c' registration");
+  assert.equal(run(create(A, { node: "other" })), "Missing node registration");
+  for (const end of [set("critical"), set()]) {
+    for (const command of [set("passing"), named, set("warning")]) assert.equal(run(command), "ok");
+    assert.deepEqual(alive(), [A, B, C]);
+    run(end);
+    assert.deepEqual(alive(), [B, C]);
+  }
+  const mark = (to: "restarting" | "down") => {
+    const ifVersion = readRegistryNode(state, "n")?.version ?? 0;
+    run({ kind: "mark-node", node: "n", ifVersion, state: to, downAtMs: 1, silentMs: 0 });
+    return alive();
+  };
+  assert.deepEqual([mark("restarting"), mark("down")], [[B, C], [C]]);
+  assert.equal(run(create(A)), "Check 'serfHealth' is in critical state");
+  run({ kind: "remove-node", node: "n", ifVersion: 0, reason: "" });
+  assert.deepEqual(alive(), []);
+});
+
+test("K129: nobody acquires during a lock delay, which is removed afterwards", () => {
+  const delayed = create(A, { behavior: "delete", lockDelayNs: 3_600_000_000_000n });
+  const { rows, run } = cluster(delayed, create(B), txn(op("lock", "k", { session: A })));
+  const acquire = txn(op("get", "none"), op("lock", "k", { session: B }));
+  run(destroy(A), 1_000);
+  assert.equal(run(acquire, 60_999), ",lock-delay");
+  assert.equal(run(acquire, 61_000), "missing,");
+  assert.equal(rows("w").length, 1);
+  assert.equal(run(txn(op("lock", "k", { session: B }))), "ok");
+  assert.deepEqual(rows("w"), []);
+});
+
+test("K130: only its creator uses a session, and others destroy it by their rights to its keys", () => {
+  const { secured } = cluster();
+  const owner = secured.user("owner", grant("k", "write", "delete"), grant("w", "write"));
+  const writer = secured.user("putter", grant("k", "write"));
+  const other = secured.user("other", grant("k", "write", "delete"));
+  const may = (who: kv.Principal, command: kv.Command): boolean => {
+    const outcome = secured.outcome(who, command);
+    assert.match(outcome, /^ok$|^permission-denied/);
+    return outcome === "ok";
+  };
+  const lock = (key: string) => txn(op("lock", key, { session: A }));
+  assert.ok(may(owner, create(A, { behavior: "delete" })));
+  assert.deepEqual([may(other, destroy(A)), may(other, lock("k"))], [false, false]);
+  assert.deepEqual([may(owner, lock("w")), may(owner, lock("k"))], [false, true]);
+  assert.equal(may(other, txn(op("unlock", "k", { session: A }))), false);
+  assert.deepEqual([may(writer, destroy(A)), may(other, destroy(A))], [false, true]);
+});
+
+test("K131: operations see each other, and leave one event for each key, or nothing", () => {
+  const { get, revision, run, secured, state } = cluster(put("t/a"), put("t/b"), put("u"));
+  const before = revision();
+  const failing = txn(op("delete", "u"), op("get", "u"), op("cas", "t/a"));
+  assert.equal(run(failing), ",missing,other-index");
+  assert.deepEqual([run(txn(op("set", "u"))), revision()], ["ok", before]);
+  const operations = [
+    ...[op("set", "t/c"), op("delete-tree", "t/"), op("cas", "t/b", {}, "1")],
+    ...[op("cas", "t/b", { index: before + 1 }, "2"), op("get-tree", "")],
+  ];
+  const result = secured.apply(ROOT, txn(...operations));
+  const listed = result.kind === "consul-txn" ? (result.outcomes.at(-1)?.entries ?? []) : [];
+  assert.deepEqual(
+    listed.map(({ key, record }) => `${latin1(key)}=${latin1(record.value)}`),
+    ["t/b=2", "u=v"],
+  );
+  assert.deepEqual([get("t/b")?.createRevision, get("t/b")?.version], [before + 1, 1]);
+  const [events] = kv.readEvents(state, { revision: before + 1, part: 0 }, 9);
+  assert.deepEqual(
+    events?.events.map(({ key, kind }) => `${kind} ${latin1(key)}`),
+    ["delete t/a", "put t/b"],
+  );
+});
