@@ -212,6 +212,7 @@ const entry = {
       description: "Encoding of `key`: base64 only if the bytes are not valid UTF-8.",
     },
     lease,
+    flags: { type: "string", description: "The flags that Consul's API shows, unless they are 0." },
   },
 } as const;
 

@@ -37,6 +37,10 @@ const operation = bodyOf(["op"], {
   keep_value: { type: "boolean", description: "put: keep the value of the key, which must exist." },
   lease: { type: "string", description: "put: the lease with which the key ends; default none." },
   keep_lease: { type: "boolean", description: "put: keep the lease of the key, which must exist." },
+  flags: {
+    type: "string",
+    description: "put: the flags that Consul's API shows, from 0 to 2^64 - 1; default 0.",
+  },
   return_previous: {
     type: "boolean",
     description: "put, delete: return the records that were there before.",

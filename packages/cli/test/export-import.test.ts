@@ -54,6 +54,32 @@ test("an export has what was imported, byte for byte, at one revision and withou
     assert.equal(await exportTo(async () => full), 10);
   }));
 
+test("K135: flags pass through an export and an import with all their bits", () =>
+  withClient(async (client, endpoint) => {
+    const [most, ofLock] = ["18446744073709551615", "3304740253564472344"];
+    const dump = `[{"key":"a","flags":${most},"value":"MQ=="},{"key":"b","flags":0,"value":"MQ=="}]`;
+    assert.match((await run(endpoint, "import - --dry-run", dump)).out, RegExp(`flags ${most}\n`));
+    await run(endpoint, "import -", dump);
+    await run(
+      endpoint,
+      "import -",
+      `[{"Key":"c","Flags":${ofLock},"Value":"MQ==","ModifyIndex":1}]`,
+    );
+    const lines = line("a", "1", { flags: most }) + line("b") + line("c", "1", { flags: ofLock });
+    assert.equal((await run(endpoint, "export")).out, lines);
+    for (const existing of ["refuse", "keep", "overwrite"]) {
+      await run(endpoint, `import - --existing ${existing} --prefix ${existing}/`, lines);
+      const { out } = await run(endpoint, `export --prefix ${existing}/`);
+      assert.equal(out.replaceAll(`${existing}/`, ""), lines);
+    }
+    await client.write("a", "1");
+    assert.equal((await run(endpoint, "export --prefix a")).out, line("a"));
+    for (const flags of ["", "-1", "0x1", "18446744073709551616"]) {
+      const refused = client.transaction({ success: [{ op: "put", key: "a", value: "", flags }] });
+      await assert.rejects(refused.commit(), /flags must be an integer/);
+    }
+  }));
+
 test("an import overwrites nothing unless it is told to, and says how far it came", () =>
   withClient(async (client, endpoint) => {
     await client.write("a/1260", "old");

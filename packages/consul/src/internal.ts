@@ -24,6 +24,8 @@ import { registerHealthReads } from "./reads/health-reads.ts";
 import { registerAgentWrites } from "./writes/agent-writes.ts";
 import { registerCatalogWrites } from "./writes/catalog-writes.ts";
 
+export { entryIn } from "./writes/catalog-entry.ts";
+
 /** Refuses a wrong method or an unknown path in Consul's format. Undefined for a path outside of `/v1`. */
 export function refuseAsConsul(
   path: string,

@@ -1,4 +1,5 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
+export { importRegistration } from "./core/backup/imported-state.ts";
 export { readClientAddress } from "./core/client-addresses.ts";
 export { readConsulTxn } from "./core/consul/execute-consul-txn.ts";
 export {

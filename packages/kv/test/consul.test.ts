@@ -203,3 +203,16 @@ test("K131: operations see each other, and leave one event for each key, or noth
     ["delete t/a", "put t/b"],
   );
 });
+
+test("K135: a put with flags needs level 10, wherever it is in a transaction, and keeps the holder", () => {
+  const [key, value] = [encodeUtf8("k"), encodeUtf8("v")];
+  const flagged = { kind: "put", key, value, lease: 0n, returnPrevious: false, flags: 7n } as const;
+  const inner = { kind: "transact", conditions: [], success: [flagged], failure: [] } as const;
+  for (const outer of [
+    { ...inner, success: [inner] },
+    { ...inner, success: [], failure: [inner] },
+  ])
+    assert.match(new SecuredState(9).outcome(ROOT, outer), /^state-level/);
+  const { get } = cluster(create(A), txn(op("lock", "k", { session: A })), inner);
+  assert.deepEqual(get("k")?.consul, { flags: 7n, holder: A, lockIndex: 0 });
+});

@@ -48,6 +48,8 @@ export interface EntryAnswer {
   readonly keyEncoding: "utf-8" | "base64" | undefined;
   /** The lease of the key, if it has one. */
   readonly lease: string | undefined;
+  /** The flags that Consul's API shows, unless they are 0. */
+  readonly flags: string | undefined;
 }
 export const readEntryAnswer: Read<EntryAnswer> = objectOf({
   key: ["key", text],
@@ -58,6 +60,7 @@ export const readEntryAnswer: Read<EntryAnswer> = objectOf({
   version: ["version", number],
   keyEncoding: ["key_encoding", optional(oneOf("utf-8", "base64"))],
   lease: ["lease", optional(text)],
+  flags: ["flags", optional(text)],
 });
 
 /** One page of a list. */

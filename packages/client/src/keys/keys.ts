@@ -82,7 +82,7 @@ export function keysOf<In, Out>(
 ): Keys<In, Out> {
   async function stored(entry: EntryAnswer | undefined): Promise<StoredValue<Out> | undefined> {
     if (entry === undefined) return undefined;
-    const { key, keyEncoding: _encoding, lease, ...record } = entry;
+    const { key, keyEncoding: _encoding, flags: _flags, lease, ...record } = entry;
     return decodeRecord(format, key, lease === undefined ? record : { ...record, lease });
   }
   const keys: Keys<In, Out> = {

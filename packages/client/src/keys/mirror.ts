@@ -173,7 +173,10 @@ class LiveMirror<Out> implements Mirror<Out> {
     told.catch((thrown) => this.#scope.end(CaucusError.from(thrown)));
   }
 
-  #slotOf(key: string, record: Omit<EntryAnswer, "key" | "keyEncoding">): Promise<Slot<Out>> {
+  #slotOf(
+    key: string,
+    record: Omit<EntryAnswer, "key" | "keyEncoding" | "flags">,
+  ): Promise<Slot<Out>> {
     const { modRevision } = record;
     return decodeRecord(this.#format, key, record).catch((error) => ({ modRevision, error }));
   }

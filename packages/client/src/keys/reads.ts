@@ -9,7 +9,7 @@ import type { Decoded } from "./value-format.ts";
 export type ListEntry<Value = string> = Decoded<EntryAnswer, Value>;
 export type StoredValue<Value = string> = Omit<
   ListEntry<Value>,
-  "key" | "keyEncoding" | "lease"
+  "key" | "keyEncoding" | "lease" | "flags"
 > & {
   /** The lease of the key, if it has one. Nodes before 0.3.0 do not say. */
   readonly lease?: string | undefined;

@@ -26,6 +26,7 @@ const UNDERSCORED_NODE: NewerContent = {
   what: "a node with an underscore in its name",
   level: STATE_LEVEL.underscoredNodes,
 };
+const FLAGGED_KEY: NewerContent = { what: "a key with flags", level: STATE_LEVEL.consul };
 
 /** K115: such a command gets the format of that level, so that no older build tries to decode it. */
 export function newerContentOf(command: Command): NewerContent | undefined {
@@ -40,6 +41,7 @@ export function newerContentOf(command: Command): NewerContent | undefined {
     return isOfRegistry ? REGISTRY_ROLE : undefined;
   }
   if (registryNodeOf(command)?.includes("_")) return UNDERSCORED_NODE;
+  if (command.kind === "transact" && hasFlags(command)) return FLAGGED_KEY;
   return hasLargeValue(command) ? LARGE_VALUE : undefined;
 }
 
@@ -58,6 +60,11 @@ function registryNodeOf(command: Command): string | undefined {
     default:
       return undefined;
   }
+}
+
+function hasFlags(part: KeyOperation): boolean {
+  if (part.kind === "transact") return part.success.some(hasFlags) || part.failure.some(hasFlags);
+  return part.kind === "put" && part.flags !== undefined;
 }
 
 function hasLargeValue(part: Command | KeyOperation): boolean {

@@ -64,3 +64,8 @@ export function utf8Bytes(text: string): number {
   }
   return bytes;
 }
+
+export function u64Problem(field: string, number: bigint): string | undefined {
+  if (number === BigInt.asUintN(64, number)) return undefined;
+  return `${field} must be an integer from 0 to 2^64 - 1, not ${number}`;
+}

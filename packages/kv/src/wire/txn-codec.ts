@@ -7,6 +7,7 @@ import {
   type GetKeys,
   type KeyCondition,
   type KeyOperation,
+  type PutKey,
   TRANSACT_DEPTH_MAX,
 } from "../model/txn.ts";
 import {
@@ -49,6 +50,14 @@ const REVISION: Field<number | undefined> = {
   read: (reader) => reader.varint() || undefined,
 };
 
+/** Flags make another kind on the wire, so that a put without them keeps its bytes. */
+type WireOperation =
+  | Exclude<KeyOperation, PutKey>
+  | Omit<PutKey, "flags">
+  | (Omit<PutKey, "kind" | "flags"> & { readonly kind: "flagged"; readonly flags: bigint });
+
+const PUT = { key: KEY, value: optional(VALUE), lease: optional(U64), returnPrevious: BOOLEAN };
+
 export const KEY_CONDITIONS: Field<readonly KeyCondition[]> = listOf(
   { write: writeCondition, read: readCondition },
   readListCount,
@@ -61,13 +70,24 @@ function branchAt(depth: number): Field<readonly KeyOperation[]> {
   const isDeepest = depth === TRANSACT_DEPTH_MAX;
   const conditions = isDeepest ? tooDeep("transactions", () => KEY_CONDITIONS) : KEY_CONDITIONS;
   const branch = isDeepest ? tooDeep("transactions", () => BRANCH) : branchAt(depth + 1);
-  const operation = variants<KeyOperation>("operation kind must be 0 to 3", {
+  const operation = variants<WireOperation>("operation kind must be 0 to 4", {
     get: [0, { keys: KEYS, revision: REVISION, returns: RETURNS, limit: VARINT }],
-    put: [1, { key: KEY, value: optional(VALUE), lease: optional(U64), returnPrevious: BOOLEAN }],
+    put: [1, PUT],
     delete: [2, { keys: KEYS, returnPrevious: BOOLEAN }],
     transact: [3, { conditions, success: branch, failure: branch }],
+    flagged: [4, { ...PUT, flags: U64 }],
   });
-  return listOf(operation, readListCount);
+  const item: Field<KeyOperation> = {
+    write(writer, given) {
+      if (given.kind !== "put" || given.flags === undefined) operation.write(writer, given);
+      else operation.write(writer, { ...given, kind: "flagged", flags: given.flags });
+    },
+    read(reader) {
+      const found = operation.read(reader);
+      return found.kind === "flagged" ? { ...found, kind: "put" } : found;
+    },
+  };
+  return listOf(item, readListCount);
 }
 
 function writeCondition(writer: ByteWriter, condition: KeyCondition): void {

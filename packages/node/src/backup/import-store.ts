@@ -1,4 +1,4 @@
-/** Makes the first node of a new cluster from the keys and leases of a running etcd. */
+/** Makes the first node of a new cluster from what a running etcd or Consul has. */
 import { createHash } from "node:crypto";
 import { CaucusError, printable } from "@caucus/base";
 import {
@@ -6,8 +6,11 @@ import {
   ImportedState,
   type KeyEntry,
   LEASE_TTL_MIN_MS,
+  PendingState,
   readLease,
 } from "@caucus/kv";
+import { importRegistration } from "@caucus/kv/internal";
+import { type RegistryCommand, readRegistryHead } from "@caucus/kv/registry";
 import { createStorage, type OpenedStorage, type StagingOptions } from "@caucus/storage";
 import { ClusterBuilder, type NewCluster } from "./cluster-builder.ts";
 import { digestOf } from "./restore-backup.ts";
@@ -21,6 +24,10 @@ export interface ImportSource {
   leases(): Promise<readonly bigint[]>;
   /** The time for which each lease was granted. Those that have ended are left out. */
   ttlsMs(leases: readonly bigint[]): Promise<ReadonlyMap<bigint, number>>;
+  /** Whether `pages` gives the keys as they are when it is called, whatever revision is asked for. */
+  readonly lacksHistory?: boolean;
+  /** The commands that make its nodes, instances and checks. */
+  readonly registrations?: readonly RegistryCommand[];
 }
 
 interface ImportOptions {
@@ -42,15 +49,19 @@ export interface Imported {
   readonly created: NewCluster | undefined;
 }
 
-/** What the source has at one revision. */
-interface Survey {
-  readonly origin: string;
-  readonly revision: number;
+/** What one pass over the keys has found. */
+interface Reading {
   readonly keys: number;
   readonly digest: string;
-  readonly leases: readonly { readonly lease: bigint; readonly ttlMs: number }[];
   /** The keys of each lease, and under 0 those without one. */
   readonly held: ReadonlyMap<bigint, { readonly keys: number; readonly bytes: number }>;
+}
+
+/** What the source has at one revision. */
+interface Survey extends Reading {
+  readonly origin: string;
+  readonly revision: number;
+  readonly leases: readonly { readonly lease: bigint; readonly ttlMs: number }[];
 }
 
 const PROBLEMS_SHOWN_MAX = 20;
@@ -58,7 +69,8 @@ const KEY_BYTES_SHOWN_MAX = 200;
 
 /**
  * Reads the source twice at one revision: first to check it, then to copy it. What is stored must
- * have the digest of the first reading. Without a `target`, only checks.
+ * have the digest of the first reading or, if the source lacks history, of the second. Without a
+ * `target`, only checks.
  * @throws CaucusError like `createStorage`, or `invalid_argument` with what does not fit. The
  * directory is then as it was.
  */
@@ -69,21 +81,32 @@ export async function importStore(
 ): Promise<Imported> {
   const run = async (storage?: OpenedStorage): Promise<Imported> => {
     const survey = await check(source, options);
-    const created = storage && (await copy(source, survey, storage, options));
-    const { digest, keys, leases, revision: sourceRevision } = survey;
+    const copied = storage && (await copy(source, survey, storage, options));
+    const { leases, revision: sourceRevision } = survey;
+    const { digest, keys } = copied ?? survey;
     const since = await changesSince(source, survey, options);
-    return { sourceRevision, keys, leases: leases.length, digest, ...since, created };
+    return {
+      sourceRevision,
+      keys,
+      leases: leases.length,
+      digest,
+      ...since,
+      created: copied?.created,
+    };
   };
   return target === undefined ? run() : createStorage(target, run);
 }
 
-async function check(source: ImportSource, { onProgress }: ImportOptions): Promise<Survey> {
-  const { cluster, keys: total, revision } = await source.head();
+/** `take` gets each page with the number of keys so far. */
+async function read(
+  pages: AsyncIterable<readonly KeyEntry[]>,
+  problems: Problems,
+  take: (keys: number, entries: readonly KeyEntry[]) => unknown,
+): Promise<Reading> {
   const hash = createHash("sha256");
   const held = new Map<bigint, { keys: number; bytes: number }>();
-  const problems = new Problems();
   let keys = 0;
-  for await (const entries of source.pages(revision, false)) {
+  for await (const entries of pages) {
     hash.update(digestedBytes(entries));
     for (const entry of entries) {
       problems.add(ImportedState.keyProblem(entry), () => keyName(entry.key));
@@ -91,10 +114,33 @@ async function check(source: ImportSource, { onProgress }: ImportOptions): Promi
       held.set(entry.record.lease, { keys: sum.keys + 1, bytes: sum.bytes + entry.key.length });
     }
     keys += entries.length;
-    onProgress("checked", keys, total);
+    await take(keys, entries);
   }
-  if (keys !== total)
+  return { keys, digest: hash.digest("hex"), held };
+}
+
+function register(
+  { registrations = [] }: ImportSource,
+  state: PendingState,
+  problems: Problems,
+): void {
+  for (const command of registrations) {
+    const node = "node" in command ? command.node : command.definition.name;
+    problems.add(importRegistration(state, command), () => `the node ${printable(node)}`);
+  }
+}
+
+async function check(source: ImportSource, { onProgress }: ImportOptions): Promise<Survey> {
+  const { cluster, keys: total, revision } = await source.head();
+  const problems = new Problems();
+  const { digest, held, keys } = await read(source.pages(revision, false), problems, (done) =>
+    onProgress("checked", done, total),
+  );
+  if (keys !== total && source.lacksHistory !== true)
     throw new CaucusError("internal", `the source has counted ${total} keys, but sent ${keys}`);
+  const draft = new PendingState({ get: () => undefined, scan: () => [] });
+  new ImportedState().begin(draft, revision, []);
+  register(source, draft, problems);
   const ids = [...new Set([...held.keys(), ...(await source.leases())])].filter((id) => id !== 0n);
   const ttlsMs = await source.ttlsMs(ids);
   // A holder may renew at any moment, and counts on the full time from then on. A lease that has
@@ -110,7 +156,7 @@ async function check(source: ImportSource, { onProgress }: ImportOptions): Promi
   }
   problems.throwIfAny();
   const origin = cluster.toString(16).padStart(32, "0");
-  return { origin, revision, keys, digest: hash.digest("hex"), leases, held };
+  return { origin, revision, keys, digest, leases, held };
 }
 
 async function copy(
@@ -118,17 +164,23 @@ async function copy(
   survey: Survey,
   storage: OpenedStorage,
   { onProgress, signal }: ImportOptions,
-): Promise<NewCluster> {
+): Promise<Omit<Reading, "held"> & { readonly created: NewCluster }> {
   const builder = new ClusterBuilder(storage);
   const imported = new ImportedState();
   await builder.install({ index: 1, term: 1 });
   await builder.change((state) => imported.begin(state, survey.revision, survey.leases));
-  let keys = 0;
-  for await (const entries of source.pages(survey.revision, false)) {
-    await builder.change((state) => imported.putKeys(state, entries));
-    keys += entries.length;
-    onProgress("copied", keys, survey.keys);
-  }
+  const problems = new Problems();
+  const second = await read(
+    source.pages(survey.revision, false),
+    problems,
+    async (keys, entries) => {
+      problems.throwIfAny();
+      await builder.change((state) => imported.putKeys(state, entries));
+      onProgress("copied", keys, survey.keys);
+    },
+  );
+  await builder.change((state) => register(source, state, problems));
+  problems.throwIfAny();
   await builder.change((state) => imported.queueClaims(state));
   const created = await builder.finish(survey.origin, false);
   for (const { lease, ttlMs } of survey.leases) {
@@ -136,11 +188,17 @@ async function copy(
     if (stored?.ttlMs === ttlMs && stored.keys === (survey.held.get(lease)?.keys ?? 0)) continue;
     throw new CaucusError("internal", `the copy of lease ${lease} differs from that of the source`);
   }
+  // A registration that is stored as it was given changes nothing the second time.
+  const again = new PendingState(storage.stateStore);
+  register(source, again, problems);
+  if (readRegistryHead(again).index !== readRegistryHead(storage.stateStore).index)
+    throw new CaucusError("internal", "the copy of the services differs from those of the source");
+  const wanted = source.lacksHistory === true ? second : survey;
   const digest = await digestOf(storage.stateStore, signal);
-  if (digest === survey.digest) return created;
+  if (digest === wanted.digest) return { created, digest, keys: wanted.keys };
   throw new CaucusError(
     "internal",
-    `the copy must have the digest of the source, ${survey.digest}, not ${digest}`,
+    `the copy must have the digest of the source, ${wanted.digest}, not ${digest}`,
   );
 }
 
@@ -152,6 +210,7 @@ async function changesSince(
 ): Promise<Pick<Imported, "isOutdated" | "latestRevision">> {
   const { keys: total, revision: latestRevision } = await source.head();
   if (latestRevision === revision) return { latestRevision, isOutdated: false };
+  if (source.lacksHistory === true) return { latestRevision, isOutdated: true };
   const left = new Map<bigint, number>();
   let keys = 0;
   for await (const entries of source.pages(latestRevision, true)) {

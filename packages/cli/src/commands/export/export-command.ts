@@ -17,7 +17,7 @@ export const EXPORT_COMMAND: CliCommand = defineCommand<ExportFlags>({
   otherWords: ["dump"],
   summary: "prints the keys of a prefix as NDJSON, for caucus import",
   about: [
-    "Prints keys and their values as they were at one revision, one JSON object per line. Keys with a lease, such as those of locks, are left out: their copies would never expire.",
+    "Prints keys with their values and flags as they were at one revision, one JSON object per line. Keys with a lease, such as those of locks, are left out: their copies would never expire.",
     "This is no backup: it has neither history nor users nor checksums. It is complete only if the command exits with 0.",
   ],
   schema: {

@@ -15,7 +15,6 @@ import { createProgressBar, type ProgressBar } from "../../framework/progress-ba
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
 import { print, printLines, shownValue } from "../client/output.ts";
-import { FROM_ETCD_SCHEMA, type FromEtcdFlags } from "./from-etcd-schema.ts";
 import { FORMATS, type Format, type Input, readInput } from "./import-formats.ts";
 import { checkedKeys, type ImportedKey } from "./imported-keys.ts";
 import {
@@ -28,9 +27,17 @@ import {
   writeBatch,
 } from "./key-batches.ts";
 import { keysText } from "./key-lines.ts";
+import {
+  FROM_CONSUL_SCHEMA,
+  FROM_ETCD_SCHEMA,
+  type FromConsulFlags,
+  type FromEtcdFlags,
+  TARGET_SCHEMA,
+  type TargetFlags,
+} from "./moving/moving-schema.ts";
 import { AS_PRINTED, isEncodedText } from "./store-dumps.ts";
 
-interface ImportFlags extends ClientFlags, FenceFlags, FromEtcdFlags {
+interface ImportFlags extends ClientFlags, FenceFlags, FromEtcdFlags, FromConsulFlags, TargetFlags {
   readonly format: Format | "auto";
   readonly prefix: string | undefined;
   readonly existing: Existing;
@@ -38,7 +45,7 @@ interface ImportFlags extends ClientFlags, FenceFlags, FromEtcdFlags {
 }
 
 const FILE_DOC = "The file to read, or - for standard input.";
-/** The options that both forms of the command have. */
+/** The options that all forms of the command have. */
 const SHARED = ["dryRun", "json", "timeoutMs"];
 
 export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
@@ -50,6 +57,7 @@ export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
     "Everything is checked before anything is written; only ndjson from a pipe is checked as it is read.",
     `Up to ${BATCH_KEYS_MAX} keys are written at once, so others can see an import that is half done. If it fails, it says how far it came, and can be repeated with --existing keep.`,
     "With --from-etcd, it moves a whole store instead: it makes --data-dir the first node of a new cluster, which the others join. Keys keep their revisions and versions, and leases their ids. If anything fails, the directory stays as it was, and the command can be repeated. It exits with 11 if etcd was written to meanwhile.",
+    "--from-consul does the same for Consul. It copies all keys with their flags, and the nodes that run no agent with their services and checks, and lists what it leaves behind.",
   ],
   positionals: [{ name: "FILE", doc: FILE_DOC, optional: true }],
   schema: {
@@ -76,19 +84,24 @@ export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
     dryRun: {
       type: "flag",
       settableBy: "flag",
-      doc: "Writes nothing, but prints each key, its value and what would happen to it; with --json, one object per line. With --from-etcd, it only checks that everything fits.",
+      doc: "Writes nothing, but prints each key, its value and what would happen to it; with --json, one object per line. With --from-etcd or --from-consul, it only checks that everything fits.",
     },
     ...FENCE_SCHEMA,
     ...CLIENT_SCHEMA,
     timeoutMs: {
       ...CLIENT_SCHEMA.timeoutMs,
-      doc: "How long to wait for each transaction, or each answer of etcd.",
+      doc: "How long to wait for each transaction, or each answer of etcd or Consul.",
     },
     ...FROM_ETCD_SCHEMA,
+    ...FROM_CONSUL_SCHEMA,
+    ...TARGET_SCHEMA,
   },
   async run(flags, context, [file], sources) {
-    refuseOtherForm(flags.fromEtcd !== undefined, file, sources);
-    if (file === undefined) return (await import("./from-etcd.ts")).importFromEtcd(flags, context);
+    refuseOtherForms(flags, file, sources);
+    if (flags.fromConsul !== undefined)
+      return (await import("./moving/from-consul.ts")).importFromConsul(flags, context);
+    if (file === undefined)
+      return (await import("./moving/from-etcd.ts")).importFromEtcd(flags, context);
     const lock = fenceOf(flags);
     const bar = createProgressBar({ sink: context.stderr });
     try {
@@ -126,21 +139,28 @@ async function* noticingBase64(keys: Job["keys"], note: (text: string) => void):
 }
 
 /** Variables and profiles are meant for other commands too, so only flags are refused. */
-function refuseOtherForm(isFromEtcd: boolean, file: string | undefined, sources: Sources): void {
-  if (isFromEtcd === (file !== undefined)) {
-    const problem = isFromEtcd
-      ? "FILE can't be given with --from-etcd"
-      : `FILE is missing: ${FILE_DOC}`;
-    throw new ExitError("usage", problem);
-  }
+function refuseOtherForms(flags: ImportFlags, file: string | undefined, sources: Sources): void {
+  const forms = { FILE: file, "--from-etcd": flags.fromEtcd, "--from-consul": flags.fromConsul };
+  const [form, other] = Object.entries(forms).flatMap(([name, given]) =>
+    given === undefined ? [] : [name],
+  );
+  if (form === undefined) throw new ExitError("usage", `FILE is missing: ${FILE_DOC}`);
+  if (other !== undefined) throw new ExitError("usage", `${form} can't be given with ${other}`);
   for (const [field, source] of Object.entries(sources)) {
     if (source?.kind !== "flag" || SHARED.includes(field)) continue;
-    if (field in FROM_ETCD_SCHEMA === isFromEtcd) continue;
-    const when = isFromEtcd
-      ? "with --from-etcd, which fills --data-dir for a new cluster and has options of its own for TLS"
-      : "without --from-etcd";
+    const wanted = formsOf(field);
+    if (wanted.includes(form)) continue;
+    const when = wanted.includes("FILE")
+      ? `with ${form}, which fills --data-dir for a new cluster and has options of its own for TLS`
+      : `without ${wanted.join(" or ")}`;
     throw new ExitError("usage", `--${optionName(field)} has no effect ${when}`);
   }
+}
+
+function formsOf(field: string): readonly string[] {
+  if (field in TARGET_SCHEMA) return ["--from-etcd", "--from-consul"];
+  if (field in FROM_ETCD_SCHEMA) return ["--from-etcd"];
+  return [field in FROM_CONSUL_SCHEMA ? "--from-consul" : "FILE"];
 }
 
 interface Job extends BatchOptions {
@@ -225,6 +245,7 @@ interface Planned {
   readonly keyEncoding: "utf-8" | "base64";
   readonly value: string;
   readonly encoding: "utf-8" | "base64";
+  readonly flags: string | undefined;
 }
 
 /** Ends as the import would. */
@@ -251,12 +272,15 @@ async function rehearse(
           keyEncoding,
           value: one.value.toString(encoding),
           encoding,
+          flags: one.flags,
         };
       }
     }
   }
   await printLines(stdout, flags, plan(), (one) =>
-    printable(`${one.action}  ${one.key}  ${shownValue(one)}`),
+    printable(
+      `${one.action}  ${one.key}  ${shownValue(one)}${one.flags ? `  flags ${one.flags}` : ""}`,
+    ),
   );
   if (refused !== undefined) throw existsAlready(refused, job.unit);
   stderr.write(`would import ${keysText(count)}; nothing was written\n`);

@@ -7,6 +7,7 @@ import {
   type ImportedKey,
   isObject,
   jsonOf,
+  jsonWithFlags,
   Notes,
   type Unit,
 } from "./imported-keys.ts";
@@ -104,7 +105,7 @@ function tooLong(what: string, max: number): ExitError {
 }
 
 function dumpOf(text: string): unknown {
-  const document = jsonOf(text);
+  const document = jsonWithFlags(text);
   if (document !== undefined) return document;
   throw new ExitError(
     "usage",

@@ -14,6 +14,8 @@ export interface ImportedKey {
   readonly number: number;
   readonly key: Buffer;
   readonly value: Buffer;
+  /** Consul's flags in decimal, unless they are 0. */
+  readonly flags?: string | undefined;
 }
 
 /** What `number` counts. */
@@ -51,7 +53,7 @@ export async function* checkedKeys(
 ): AsyncGenerator<ImportedKey> {
   const start = Buffer.from(prefix);
   const seen = new Map<string, number>();
-  for await (const { key: own, number, value } of keys) {
+  for await (const { flags, key: own, number, value } of keys) {
     const key = start.length === 0 ? own : Buffer.concat([start, own]);
     const problem = sizeProblem(key, value);
     if (problem !== undefined) throw invalid(number, problem, unit);
@@ -68,7 +70,7 @@ export async function* checkedKeys(
       }
       if (seen.size < REMEMBERED_KEYS_MAX) seen.set(name, number);
     }
-    yield { number, key, value };
+    yield { number, key, value, flags };
   }
 }
 
@@ -106,6 +108,25 @@ export function jsonOf(text: string): unknown {
   }
 }
 
+/** Like `jsonOf`, but numbers named `flags` become texts, because a double has only 53 of their 64 bits. */
+export function jsonWithFlags(text: string): unknown {
+  return jsonOf(text.replace(/([{,]\s*"[Ff]lags"\s*:\s*)(\d+)(?=\s*[,}])/g, '$1"$2"'));
+}
+
 export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+/** Undefined for anything but the decimal text of an unsigned number of 64 bits. */
+export function flagsOf(given: unknown): bigint | undefined {
+  const isNumber = typeof given === "string" && /^(0|[1-9]\d{0,19})$/.test(given);
+  return isNumber && BigInt(given) < 2n ** 64n ? BigInt(given) : undefined;
+}
+
+/** The `flags` of an `ImportedKey`. Throws ExitError `usage`. */
+export function importedFlags(given: unknown, number: number, unit: Unit): string | undefined {
+  const flags = flagsOf(given ?? "0");
+  if (flags !== undefined) return flags === 0n ? undefined : String(flags);
+  const problem = "flags must be an integer from 0 to 2^64 - 1, written with digits only";
+  throw invalid(number, problem, unit);
 }

@@ -83,6 +83,7 @@ function transactionOf(batch: readonly ImportedKey[], existing: Existing): TxnBo
     ...keyOf(line),
     value: line.value.toString("base64"),
     encoding: "base64",
+    ...(line.flags === undefined ? {} : { flags: line.flags }),
   });
   switch (existing) {
     case "overwrite":

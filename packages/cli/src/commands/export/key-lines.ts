@@ -1,9 +1,16 @@
 /** The lines that `caucus export` writes and `caucus import` reads. Their fields are those of the API. */
 import type { ListEntry } from "@caucus/client";
-import { exactBytes, type ImportedKey, invalid, isObject, jsonOf } from "./imported-keys.ts";
+import {
+  exactBytes,
+  type ImportedKey,
+  importedFlags,
+  invalid,
+  isObject,
+  jsonOf,
+} from "./imported-keys.ts";
 import { reshapedProblem } from "./store-dumps.ts";
 
-const FIELDS = ["key", "key_encoding", "value", "encoding"];
+const FIELDS = ["key", "key_encoding", "value", "encoding", "flags"];
 
 /** `GET /api/kv` streams these too, but a cluster chooses them itself. */
 const IGNORED_FIELDS = ["create_revision", "mod_revision", "version"];
@@ -12,9 +19,9 @@ export function keysText(count: number): string {
   return `${count} ${count === 1 ? "key" : "keys"}`;
 }
 
-export function lineOf({ encoding, key, keyEncoding, value }: ListEntry): string {
+export function lineOf({ encoding, flags, key, keyEncoding, value }: ListEntry): string {
   const unusual = (name?: string): string | undefined => (name === "base64" ? name : undefined);
-  return `${JSON.stringify({ key, key_encoding: unusual(keyEncoding), value, encoding: unusual(encoding) })}\n`;
+  return `${JSON.stringify({ key, key_encoding: unusual(keyEncoding), value, encoding: unusual(encoding), flags })}\n`;
 }
 
 /** Skips empty lines. Throws ExitError `usage`, which names the line and never shows a value. */
@@ -54,7 +61,8 @@ function parseLine(number: number, text: string): ImportedKey {
     if (bytes === undefined) throw invalid(number, `${name} must be valid ${encoding}`);
     return bytes;
   };
-  return { number, key: bytesOf("key", "key_encoding"), value: bytesOf("value", "encoding") };
+  const [key, value] = [bytesOf("key", "key_encoding"), bytesOf("value", "encoding")];
+  return { number, key, value, flags: importedFlags(fields["flags"], number, "line") };
 }
 
 function shown(given: unknown): string {

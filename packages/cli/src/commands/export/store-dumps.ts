@@ -4,6 +4,7 @@ import { ExitError } from "../../framework/command/exit-codes.ts";
 import {
   exactBytes,
   type ImportedKey,
+  importedFlags,
   invalid,
   isObject,
   type Notes,
@@ -32,9 +33,14 @@ export function isConsulDump(document: unknown): boolean {
   return (
     Array.isArray(document) &&
     document.every(
-      (one) => isObject(one) && (("key" in one && "flags" in one) || isOfConsulApi(one)),
+      (one) => isObject(one) && (("key" in one && hasFlagsOfConsul(one)) || isOfConsulApi(one)),
     )
   );
+}
+
+/** Consul writes flags as a number, and `caucus export` as a text. */
+function hasFlagsOfConsul(entry: Fields): boolean {
+  return "flags" in entry && typeof entry["flags"] !== "string";
 }
 
 function isOfConsulApi(entry: unknown): boolean {
@@ -75,11 +81,13 @@ export function* etcdKeys(document: unknown, notes: Notes): Generator<ImportedKe
   }
 }
 
+/** `document` comes from `jsonWithFlags`. */
 export function* consulKeys(document: unknown, notes: Notes): Generator<ImportedKey> {
   for (const [at, entry] of consulEntries(document).entries()) {
     const key = bytesOf(at + 1, "key", entry["key"], "utf-8");
-    if (Number(entry["flags"] ?? 0) !== 0) {
-      notes.add("Caucus has no flags, so these keys lose theirs", key.toString());
+    const flags = importedFlags(entry["flags"], at + 1, "entry");
+    if (Number(flags) > Number.MAX_SAFE_INTEGER && String(Number(flags)) === flags) {
+      notes.add("these flags look rounded, as jq and JavaScript leave them", key.toString());
     }
     if ([entry["namespace"], entry["partition"]].some((name) => name && name !== "default")) {
       notes.add(
@@ -90,7 +98,7 @@ export function* consulKeys(document: unknown, notes: Notes): Generator<Imported
     if (entry["session"])
       notes.add("sessions are not copied, so these keys are not locked", key.toString());
     const given = entry["value"] === null ? "" : entry["value"];
-    yield { number: at + 1, key, value: bytesOf(at + 1, "value", given, "base64") };
+    yield { number: at + 1, key, value: bytesOf(at + 1, "value", given, "base64"), flags };
   }
 }
 
@@ -125,14 +133,14 @@ function bytesOf(
 export const AS_PRINTED =
   "import the whole output of consul kv export, /v1/kv/?recurse or etcdctl get -w json as it is, which decodes its base64";
 
-const CONSUL_ONLY = ["flags", "Flags", "LockIndex", "CreateIndex", "ModifyIndex"];
+const CONSUL_ONLY = ["Flags", "LockIndex", "CreateIndex", "ModifyIndex"];
 
 /** Says why this entry can't be imported by itself, if it is one of a dump. */
 export function reshapedProblem(entry: unknown): string | undefined {
   if (!isObject(entry)) return undefined;
   const { key, Key, Value } = entry;
   if (typeof (key ?? Key) !== "string") return undefined;
-  if (CONSUL_ONLY.some((name) => name in entry) || isEncodedText(Value))
+  if (hasFlagsOfConsul(entry) || CONSUL_ONLY.some((name) => name in entry) || isEncodedText(Value))
     return `this entry is from Consul; ${AS_PRINTED}`;
   // Our own API says `encoding` wherever it gives revisions.
   const hasRevisions = "mod_revision" in entry || "create_revision" in entry;

@@ -135,7 +135,8 @@ function hintFor(thrown: unknown, sources: Sources): string | undefined {
     return "; use --token-file, --cert-file, --secret-file or --profile; a node without --id passes on only tokens";
   if (reason === "tls") return "; the CA comes from --ca-file, --ca-pin or --secret-file";
   const asksDefaults =
-    sources["endpoint"]?.kind === "default" && sources["fromEtcd"]?.kind !== "flag";
+    sources["endpoint"]?.kind === "default" &&
+    ![sources["fromEtcd"], sources["fromConsul"]].some((one) => one?.kind === "flag");
   if (!asksDefaults || exitNameOf(thrown) !== "unavailable") return undefined;
   return "; these are the default addresses, and --endpoint HOST:PORT sets others";
 }

@@ -98,5 +98,6 @@ function rangeOfQuery({ after, after_encoding, from, prefix = "", to }: ListQuer
 function entryBody({ key, record }: KeyEntry): ListEntryBody {
   const { encoding, value } = textOrBase64(key);
   const lease = record.lease === 0n ? undefined : String(record.lease);
-  return { ...storedBody(value, record), key_encoding: encoding, lease };
+  const flags = record.consul?.flags ? String(record.consul.flags) : undefined;
+  return { ...storedBody(value, record), key_encoding: encoding, lease, flags };
 }

@@ -85,6 +85,7 @@ const ALLOWED: Readonly<Record<TxnOperationBody["op"], readonly string[]>> = {
     "keep_value",
     "lease",
     "keep_lease",
+    "flags",
     "return_previous",
   ],
   delete: ["key", "prefix", "from", "to", "key_encoding", "return_previous"],
@@ -105,7 +106,9 @@ function toOperation(body: TxnOperationBody, at: string, nested: BodyCheck): Key
     }
     case "put": {
       const key = toKey(body.key, body, `${at}.key`, KEY_BYTES_MAX);
-      return { kind: "put", key, ...toContent(body, at), returnPrevious };
+      const put = { kind: "put", key, ...toContent(body, at), returnPrevious } as const;
+      const { flags = "0" } = body;
+      return flags === "0" ? put : { ...put, flags: toFlags(flags, `${at}.flags`) };
     }
     case "delete":
       return { kind: "delete", keys: toKeys(body, at), returnPrevious };
@@ -133,6 +136,11 @@ function toContent(
     value: value === undefined ? undefined : encodedValueBytes({ value, encoding }, `${at}.value`),
     lease: keepsLease === true ? undefined : toLease(lease ?? "0", `${at}.lease`),
   };
+}
+
+function toFlags(text: string, at: string): bigint {
+  if (/^\d{1,20}$/.test(text) && BigInt(text) < 2n ** 64n) return BigInt(text);
+  throw invalid(`${at} must be an integer from 0 to 2^64 - 1, not ${quote(text)}`);
 }
 
 type KeysBody = Pick<TxnConditionBody, "key" | "prefix" | "from" | "to" | "key_encoding">;

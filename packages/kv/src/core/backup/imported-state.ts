@@ -9,6 +9,7 @@ import { RANGE_KEY_BYTES_MAX } from "../../model/command.ts";
 import { dataKey, largeValueKey } from "../../model/key-layout.ts";
 import type { GrantLease } from "../../model/lease-command.ts";
 import type { KeyEntry } from "../../model/record.ts";
+import type { RegistryCommand } from "../../model/registry/commands.ts";
 import { KNOWN_STATE_LEVEL } from "../../model/state-level.ts";
 import { encodeRecord } from "../../wire/record-codec.ts";
 import { execute, validateCommand } from "../commands.ts";
@@ -79,4 +80,16 @@ export class ImportedState {
     this.#claims.sort((a, b) => a.revision - b.revision);
     for (const { key, lease, revision } of this.#claims) enqueue(state, key, lease, revision);
   }
+}
+
+/** Puts a node, an instance or a check into a state that has begun. Returns why it can't, if so. */
+export function importRegistration(
+  state: PendingState,
+  command: RegistryCommand,
+): string | undefined {
+  const problem = validateCommand(command);
+  if (problem !== undefined) return problem;
+  const { counters, result } = execute(state, state.counters, command);
+  state.counters = counters;
+  return result.kind === "refused" ? result.message : undefined;
 }

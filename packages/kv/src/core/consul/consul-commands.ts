@@ -13,7 +13,6 @@ import {
   NODE_ALIVE_CHECK,
   storesValue,
 } from "../../model/consul/commands.ts";
-import { LEASE_ID_MAX } from "../../model/lease-command.ts";
 import type { Check } from "../../model/registry/records.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import { changeCounters, type StateCounters } from "../../model/state-records.ts";
@@ -33,6 +32,7 @@ import {
   keyProblem,
   numberProblem,
   putProblem,
+  u64Problem,
   utf8Bytes,
   valueProblem,
 } from "../validate-fields.ts";
@@ -207,9 +207,4 @@ function textProblem(field: string, text: string): string | undefined {
   const bytes = utf8Bytes(text);
   if (bytes <= CONSUL_LIMITS.textBytes) return undefined;
   return `${field} must have at most ${CONSUL_LIMITS.textBytes} bytes, not ${bytes}`;
-}
-
-function u64Problem(field: string, number: bigint): string | undefined {
-  if (number >= 0n && number <= LEASE_ID_MAX) return undefined;
-  return `${field} must be an integer from 0 to 2^64 - 1, not ${number}`;
 }

@@ -73,10 +73,10 @@ export class KeyChanges {
   }
 
   /** The key dies with `lease`, which must exist; 0 for none. Check `denialOfPuts` first. */
-  put(key: Uint8Array, value: Uint8Array, lease = 0n): KeyRecord {
+  put(key: Uint8Array, value: Uint8Array, lease = 0n, flags = 0n): KeyRecord {
     const old = this.#read(key);
     this.#replacedBytes += old.bytes?.length ?? 0;
-    return this.#put(old, this.#successor(old.record, value, lease));
+    return this.#put(old, this.#successor(old.record, value, lease, flags));
   }
 
   /** Like a deletion and a put: the key has a new create revision, even if it exists. */
@@ -191,6 +191,7 @@ export class KeyChanges {
     previous: Pick<KeyRecord, "createRevision" | "version" | "consul"> | undefined,
     value: Uint8Array,
     lease: bigint,
+    flags = 0n,
   ): KeyRecord {
     const record = {
       value,
@@ -200,8 +201,8 @@ export class KeyChanges {
       lease,
     };
     // As in Consul, a plain put keeps the holder, and resets the flags and the lock index.
-    const holder = previous?.consul?.holder;
-    return holder ? { ...record, consul: consulFields(0n, holder, 0) } : record;
+    const consul = consulFields(flags, previous?.consul?.holder ?? "", 0);
+    return consul === undefined ? record : { ...record, consul };
   }
 
   #put(old: OldKey, record: KeyRecord): KeyRecord {

@@ -181,7 +181,7 @@ class TransactRun {
     for (const part of parts) yield* selectKeys(reader, part, revision);
   }
 
-  #put({ key, lease, returnPrevious, value }: PutKey): PutResult {
+  #put({ flags, key, lease, returnPrevious, value }: PutKey): PutResult {
     const keeps = value === undefined || lease === undefined;
     const record =
       keeps || returnPrevious
@@ -195,7 +195,7 @@ class TransactRun {
     if (value === undefined) this.limits.keep((record as KeyRecord).value);
     const attachedTo = lease ?? (record as KeyRecord).lease;
     this.#puts.push({ key, lease: attachedTo });
-    this.#changes.put(key, value ?? (record as KeyRecord).value, attachedTo);
+    this.#changes.put(key, value ?? (record as KeyRecord).value, attachedTo, flags);
     if (!returnPrevious || record === undefined) return { kind: "put", previous: [] };
     this.limits.answer(key, record);
     return { kind: "put", previous: [{ key, record }] };

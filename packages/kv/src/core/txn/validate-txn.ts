@@ -12,6 +12,7 @@ import {
   keyProblem,
   newKeyProblem,
   numberProblem,
+  u64Problem,
   valueProblem,
 } from "../validate-fields.ts";
 import { hasDuplicateKey } from "./duplicate-keys.ts";
@@ -88,9 +89,13 @@ function conditionProblem({ field, keys, operand }: KeyCondition, size: Size): s
 
 function operationProblem(operation: Exclude<KeyOperation, Txn>, size: Size): string | undefined {
   if (operation.kind === "put") {
-    const { key, value } = operation;
+    const { flags, key, value } = operation;
     size.bytes += key.length + (value?.length ?? 0);
-    return newKeyProblem("key", key) ?? (value && valueProblem("value", value));
+    return (
+      newKeyProblem("key", key) ??
+      (value && valueProblem("value", value)) ??
+      (flags === undefined ? undefined : u64Problem("flags", flags))
+    );
   }
   const problem = keysProblem(operation.keys, size);
   if (problem !== undefined || operation.kind === "delete") return problem;

@@ -1,0 +1,224 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { createServer, request } from "node:http";
+import { join } from "node:path";
+import { test } from "node:test";
+import { eventually, freePorts, portOf } from "@caucus/base/testing";
+import { runCommand } from "@caucus/cli/internal";
+import { installed, ProcessCluster } from "@caucus/cli/testing";
+import { call, START_MS_MAX, type Stage, withPrograms } from "../stage.ts";
+
+const TOKEN = "5f0c1a52-7d0e-4c55-9a39-0d6b1c2e3f40";
+const AS_ROOT = { "x-consul-token": TOKEN };
+const DB = { Node: "DB.example", Address: "192.0.2.1", NodeMeta: { rack: "a" } };
+
+async function startConsul(stage: Stage) {
+  const [http, https, server, lan] = await freePorts(4);
+  const run = (...argv: string[]) =>
+    stage.start("sh", ["-c", 'cd "$HOME" && exec "$@"', "-", installed("consul") ?? "", ...argv])
+      .ended;
+  await run("tls", "ca", "create");
+  await run("tls", "cert", "create", "-server", "-dc=west");
+  const [ca = "", cert = "", key = ""] = [
+    "consul-agent-ca",
+    "west-server-consul-0",
+    "west-server-consul-0-key",
+  ].map((name) => join(stage.folder, `${name}.pem`));
+  const config = {
+    node_name: "old",
+    datacenter: "west",
+    disable_update_check: true,
+    enable_script_checks: true,
+    ports: { http, https, server, serf_lan: lan, serf_wan: -1, dns: -1, grpc: -1 },
+    ca_file: ca,
+    cert_file: cert,
+    key_file: key,
+    verify_incoming_https: true,
+    acl: { enabled: true, default_policy: "deny", tokens: { master: TOKEN, agent: TOKEN } },
+  };
+  stage.start("consul", [
+    "agent",
+    "-dev",
+    "-config-file",
+    await stage.write("consul.json", JSON.stringify(config)),
+  ]);
+  const address = `127.0.0.1:${http}`;
+  await eventually(
+    "Consul has ACLs",
+    () => call(`GET ${address}/v1/acl/token/self`, undefined, AS_ROOT),
+    START_MS_MAX,
+  );
+  const tls = [
+    `127.0.0.1:${https}`,
+    "--consul-ca-file",
+    ca,
+    "--consul-cert-file",
+    cert,
+    "--consul-key-file",
+    key,
+  ];
+  const put = <Answer>(path: string, body?: object) =>
+    call<Answer>(`PUT ${address}/v1/${path}`, body, AS_ROOT);
+  const asRoot = ["--consul-token-file", await stage.write("token", `${TOKEN}\n`)];
+  return { address, tls, put, asRoot };
+}
+
+async function text(address: string, path: string): Promise<string> {
+  return (await fetch(`http://${address}/v1/${path}`, { headers: AS_ROOT })).text();
+}
+
+type Consul = Awaited<ReturnType<typeof startConsul>>;
+
+const from = (...argv: string[]) => runCommand(["import", "--from-consul", ...argv]);
+
+async function fill({ address, put }: Consul): Promise<void> {
+  const { ID: session } = await eventually("a session begins", () =>
+    put<{ ID: string }>("session/create", { Name: "mine" }),
+  );
+  await put(`kv/lock?acquire=${session}&flags=3304740253564472344`, {});
+  await put("kv/most?flags=18446744073709551615");
+  await put("kv/%C3%A4%22%5C%EF%BF%BD/", { large: "x".repeat(400_000) });
+  for (let page = 0; page < 17; page++)
+    await put(
+      "txn",
+      Array.from({ length: 64 }, (_, at) => ({
+        KV: { Verb: "set", Key: `k/${page}/${at}`, Value: "AP8=" },
+      })),
+    );
+  const Checks = [
+    { CheckID: "up", Status: "warning" },
+    { CheckID: "sql", ServiceID: "pg1", Status: "passing" },
+  ];
+  await put("catalog/register", {
+    ...DB,
+    Service: { ID: "pg1", Service: "pg", Port: 5432, Tags: ["main"] },
+    Checks,
+  });
+  await put("catalog/register", {
+    ...DB,
+    Service: { Service: "mesh", Connect: { Native: true } },
+  });
+  await put("catalog/register", { Node: "no name", Address: "192.0.2.2" });
+  await put("agent/service/register", {
+    Name: "web",
+    Check: { Args: ["/bin/true"], Interval: "1h" },
+  });
+  await eventually("the agent has told its check", async () =>
+    assert.match(await text(address, "health/checks/web"), /service:web/),
+  );
+}
+
+async function assertWritesAreNoticed({ address, asRoot, put }: Consul, directory: string) {
+  const changes = [
+    () => put("kv/new"),
+    () => call(`DELETE ${address}/v1/kv/new`, undefined, AS_ROOT),
+    () => put("catalog/deregister", { Node: DB.Node }),
+  ];
+  for (const [at, change] of changes.entries()) {
+    let readings = 0;
+    const relay = createServer(async ({ headers, url = "" }, answer) => {
+      if (url.includes("recurse") && ++readings === 2) await change();
+      request(`http://${address}${url}`, { headers }, (got) =>
+        got.pipe(answer.writeHead(got.statusCode ?? 0, got.headers)),
+      ).end();
+    });
+    await once(relay.listen(0, "127.0.0.1"), "listening");
+    const during = await from(
+      `127.0.0.1:${portOf(relay)}`,
+      "--data-dir",
+      `${directory}${at}`,
+      ...asRoot,
+    );
+    relay.close().closeAllConnections();
+    assert.equal(during.code, 11, during.err);
+  }
+}
+
+async function assertServed({ address }: Consul, directory: string, digest: string) {
+  const cluster = await ProcessCluster.start({
+    size: 1,
+    ports: "shared",
+    formedBy: () => ["--bootstrap-expect=1"],
+    dataDirectories: [directory],
+  });
+  try {
+    const moved = cluster.node(1).apiAddress;
+    // Parsing them as numbers would round the flags.
+    const theirs = (await text(address, "kv/?recurse")).replace(/"Flags": ?(\d+)/g, '"Flags":"$1"');
+    const ours = (await runCommand(["export", "--endpoint", moved])).out.trim().split("\n");
+    const hex = (value: string | null, encoding: BufferEncoding = "utf-8") =>
+      Buffer.from(value ?? "", encoding).toString("hex");
+    assert.deepEqual(
+      ours
+        .map((line) => JSON.parse(line))
+        .map(({ encoding, flags = "0", key, value }) => `${key} ${flags} ${hex(value, encoding)}`),
+      JSON.parse(theirs).map(
+        ({ Flags, Key, Value }: Record<"Flags" | "Key" | "Value", string>) =>
+          `${Key} ${Flags} ${hex(Value, "base64")}`,
+      ),
+    );
+    assert.doesNotMatch(await text(moved, "kv/lock"), /Session/);
+    assert.match(
+      await text(moved, "health/service/pg?consistent"),
+      /"db.example".*"192.0.2.1".*"rack":"a".*"main".*5432.*"up".*"warning".*"sql".*"passing"/,
+    );
+    // The digest was taken of what Consul sent, flags included, and a restore checks it.
+    await runCommand(["backup", `${directory}.backup`, "--endpoint", moved]);
+    const restored = await runCommand([
+      "restore",
+      `${directory}.backup`,
+      "--data-dir",
+      `${directory}.restored`,
+    ]);
+    assert.match(restored.out, new RegExp(`digest +${digest}`), restored.err);
+  } finally {
+    await cluster.stop();
+  }
+}
+
+test(
+  "import --from-consul moves keys, flags and external services, and says what it leaves",
+  withPrograms(["consul"], async (stage) => {
+    const consul = await startConsul(stage);
+    const { address, asRoot, put, tls } = consul;
+    assert.match((await from(address, "--dry-run", ...asRoot)).out, /keys +0\n/);
+    await fill(consul);
+
+    const directory = join(stage.folder, "data");
+    const { SecretID: weak } = await put<{ SecretID: string }>("acl/token", {});
+    for (const flags of [[], ["--consul-token-file", await stage.write("weak", weak)]]) {
+      const { code, err } = await from(address, "--data-dir", directory, ...flags);
+      assert.equal(code, 14, err);
+      assert.match(err, /global-management/);
+    }
+    assert.equal((await from(...tls.slice(0, 3), "--data-dir", directory, ...asRoot)).code, 6);
+    assert.ok(!existsSync(directory));
+
+    const { code, err, out } = await from(...tls, "--data-dir", directory, ...asRoot);
+    assert.equal(code, 0, err);
+    assert.match(
+      out,
+      /keys +1091\nexternal nodes +1\ntheir instances +1\n.*\nmeanwhile +not written to/,
+    );
+    for (const line of [
+      /ACL tokens/,
+      /sessions: "mine"/,
+      /unlocked: "lock"\n/,
+      /run commands.*"old\/service:web"/,
+      /Connect: "DB.example\/mesh"/,
+      /of agents.*"old\/web"\n/,
+      /DNS labels.*"no name"/,
+      /--datacenter west/,
+    ])
+      assert.match(out, line);
+    await assertServed(consul, directory, /digest +(\w+)/.exec(out)?.[1] ?? "none");
+    await assertWritesAreNoticed(consul, directory);
+
+    await put("kv/bad%FF");
+    assert.match(
+      (await from(address, "--dry-run", ...asRoot)).err,
+      /"bad\ufffd", whose name is not UTF-8/,
+    );
+  }),
+);

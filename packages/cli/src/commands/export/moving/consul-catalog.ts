@@ -1,0 +1,114 @@
+/** The external nodes of a running Consul, as commands for the registry. All else is noted as left behind. */
+import { CaucusError } from "@caucus/base";
+import { entryIn } from "@caucus/consul/internal";
+import type { RegistryCommand } from "@caucus/registry";
+import { nodeProblem } from "@caucus/registry/internal";
+import { isObject, type Notes } from "../imported-keys.ts";
+import type { ConsulReader, Fields } from "./consul-reader.ts";
+
+const ANY_DATACENTER = { checkDatacenter(): void {} };
+
+export async function readCatalog(reader: ConsulReader, notes: Notes): Promise<RegistryCommand[]> {
+  const checksOf = new Map<unknown, Fields[]>();
+  for await (const check of reader.objects("health/state/any?consistent")) {
+    const { CheckID: id, Definition: definition, Node: node, Type: type } = check;
+    const {
+      HTTP: http,
+      ScriptArgs: args,
+      TCP: tcp,
+    } = isObject(definition) ? definition : ({} as Fields);
+    if (type === "script" || type === "docker" || args)
+      notes.add(
+        "checks that run commands; let those send heartbeats to TTL checks",
+        `${node}/${id}`,
+      );
+    else if (http || tcp)
+      notes.add("the probes of external checks, which keep their last status", `${node}/${id}`);
+    if (!checksOf.has(node)) checksOf.set(node, []);
+    checksOf.get(node)?.push(check);
+  }
+  const nodes: Fields[] = [];
+  for await (const node of reader.objects("catalog/nodes?consistent")) nodes.push(node);
+  const commands: RegistryCommand[] = [];
+  const names = new Set<string>();
+  for (const node of nodes) {
+    const name = `${node["Node"]}`;
+    const checks = checksOf.get(name) ?? [];
+    const services = await servicesOf(reader, name, notes);
+    // Only the servers give a node this check, when its agent joins.
+    if (checks.some((check) => check["CheckID"] === "serfHealth")) {
+      for (const { ID: id } of services.filter((service) => service["Service"] !== "consul"))
+        notes.add("the services of agents; register them with agents of Caucus", `${name}/${id}`);
+    } else if (names.has(name.toLowerCase()))
+      notes.add("nodes whose names differ only in case", name);
+    else commands.push(...commandsOf(node, services, checks, notes));
+    names.add(name.toLowerCase());
+  }
+  return commands;
+}
+
+/** Without those of Connect. */
+async function servicesOf(reader: ConsulReader, node: string, notes: Notes): Promise<Fields[]> {
+  const answer = await reader.json(`catalog/node/${encodeURIComponent(node)}?consistent`);
+  const all = isObject(answer) && isObject(answer["Services"]) ? answer["Services"] : {};
+  return Object.values(all)
+    .filter(isObject)
+    .filter(({ Connect: connect, ID: id, Kind: kind }) => {
+      const isOfConnect = (kind && kind !== "typical") || (isObject(connect) && connect["Native"]);
+      if (isOfConnect)
+        notes.add("the proxies, gateways and native services of Connect", `${node}/${id}`);
+      return !isOfConnect;
+    });
+}
+
+/** Each part is read like a body of `catalog/register`, so one that does not fit leaves the others. */
+function commandsOf(
+  { Address, Meta: NodeMeta, Node, TaggedAddresses: tagged }: Fields,
+  services: readonly Fields[],
+  checks: readonly Fields[],
+  notes: Notes,
+): RegistryCommand[] {
+  const read = (name: string, part: Fields): ReturnType<typeof entryIn> | undefined => {
+    try {
+      const entry = entryIn({ Node, Address, NodeMeta, ...part }, ANY_DATACENTER);
+      const problem = nodeProblem({ ...entry.node, ...EXTERNAL });
+      if (problem === undefined) return entry;
+      notes.add(`a node with its services, because ${problem}`, name);
+    } catch (thrown) {
+      notes.add(`what does not fit, because ${CaucusError.from(thrown).message}`, name);
+    }
+    return undefined;
+  };
+  const of = (id: unknown): Fields[] => checks.filter((check) => check["ServiceID"] === id);
+  const { node: definition } = read(`${Node}`, {}) ?? {};
+  if (definition === undefined) return [];
+  if (isObject(tagged) && Object.values(tagged).some((address) => address !== Address))
+    notes.add("the tagged addresses of nodes", `${Node}`);
+  const node = definition.name;
+  return [
+    { kind: "claim-node", definition: { ...definition, ...EXTERNAL }, ifVersion: 0 },
+    ...of("")
+      .flatMap((Check) => read(`${Node}/${Check["CheckID"]}`, { Check })?.checks ?? [])
+      .map(
+        ([, check]) =>
+          ({ kind: "set-check", node, id: "", service: "", checkId: check.id, check }) as const,
+      ),
+    ...services
+      .flatMap(
+        (Service) =>
+          read(`${Node}/${Service["ID"]}`, { Service, Checks: of(Service["ID"]) })?.service ?? [],
+      )
+      .map(
+        (registration) =>
+          ({
+            kind: "register-instance",
+            node,
+            registration,
+            replaces: "",
+            keepsChecks: false,
+          }) as const,
+      ),
+  ];
+}
+
+const EXTERNAL = { gossipName: "", session: "", owner: "" } as const;
