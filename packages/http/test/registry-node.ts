@@ -3,7 +3,7 @@
 import { silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import type { ConsulOptions } from "@caucus/consul/internal/options";
-import { type RunningNode, startNode } from "@caucus/node";
+import { KNOWN_STATE_LEVEL, type RunningNode, startNode } from "@caucus/node";
 import { type RunningRegistry, startRegistry } from "@caucus/registry";
 import { type Api, createApi } from "./api.ts";
 
@@ -14,9 +14,13 @@ export interface RegistryNode extends AsyncDisposable {
   readonly node: RunningNode;
 }
 
-export async function startRegistryNode(consul: ConsulOptions = {}): Promise<RegistryNode> {
+export async function startRegistryNode(
+  consul: ConsulOptions = {},
+  stateLevel: number = KNOWN_STATE_LEVEL,
+): Promise<RegistryNode> {
   const node = await startNode({
     ...{ label: 1, rpcAddress: "127.0.0.1:1", apiAddress: "127.0.0.1:1", storage: "memory" },
+    stateLevel,
     gossip: { listenAddress: "127.0.0.1:0" },
   });
   const { gossip, metrics, service } = node;

@@ -118,13 +118,14 @@ test("K127: a released key keeps its large value without a copy, until no revisi
   assert.equal(kv.readCounters(state).history.bytes, rows("e")[0]?.value.length);
 });
 
+const check = (status: Check["status"]): Check => ({
+  ...{ id: "c", name: "c", notes: "", type: "manual", target: "", intervalMs: 0, timeoutMs: 0 },
+  ...{ method: "", headers: [], body: "", usesTls: false, skipsVerification: false },
+  ...{ serverName: "", successesToPass: 0, failuresToWarn: 0, failuresToFail: 0 },
+  ...{ removeAfterMs: 0, status, output: "" },
+});
+
 test("K128: a session ends with a check that it names, and with its node", () => {
-  const check = (status: Check["status"]): Check => ({
-    ...{ id: "c", name: "c", notes: "", type: "manual", target: "", intervalMs: 0, timeoutMs: 0 },
-    ...{ method: "", headers: [], body: "", usesTls: false, skipsVerification: false },
-    ...{ serverName: "", successesToPass: 0, failuresToWarn: 0, failuresToFail: 0 },
-    ...{ removeAfterMs: 0, status, output: "" },
-  });
   const set = (status?: Check["status"]): kv.Command => {
     const subject = { node: "n", id: "", service: "" };
     return { kind: "set-check", ...subject, checkId: "c", check: status && check(status) };
@@ -215,4 +216,23 @@ test("K135: a put with flags needs level 10, wherever it is in a transaction, an
     assert.match(new SecuredState(9).outcome(ROOT, outer), /^state-level/);
   const { get } = cluster(create(A), txn(op("lock", "k", { session: A })), inner);
   assert.deepEqual(get("k")?.consul, { flags: 7n, holder: A, lockIndex: 0 });
+});
+
+test("K134: an entry of the catalog ends sessions only if all of it takes effect", () => {
+  const entry = (status: Check["status"], ...holders: string[]): kv.Command => ({
+    kind: "register-entry",
+    node: "n",
+    external: undefined,
+    instance: undefined,
+    checks: holders.map((id) => ({ id, service: id, check: check(status) })),
+  });
+  const { alive, get, run } = cluster(
+    entry("passing", ""),
+    create(A, { nodeChecks: ["c"] }),
+    txn(op("lock", "a", { session: A })),
+  );
+  assert.match(run(entry("critical", "", "gone")), /no instance "gone"/);
+  assert.deepEqual([alive(), get("a")?.consul?.holder], [[A], A]);
+  assert.equal(run(entry("critical", "")), "ok");
+  assert.deepEqual([alive(), get("a")?.consul?.holder], [[], ""]);
 });

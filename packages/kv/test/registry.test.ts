@@ -305,3 +305,40 @@ test("K125: clients change only their services, and agents only their nodes", ()
   assert.equal(readInstance(state, "m", "d")?.service, "db");
   assert.throws(() => secured.role("r", [grant("Web", "discover")]), /lower case/);
 });
+
+test("K134: a node, an instance and checks take effect together or not at all, under the rights of each", () => {
+  const { registration } = register("far", "w", "web", { checks: [ttl("c")] });
+  const entry = {
+    kind: "register-entry",
+    node: "far",
+    external: { address: "10.0.0.2", meta: [] },
+    instance: { registration, replaces: "" },
+    checks: [{ id: "", service: "", check: ttl("n") }],
+  } as const;
+  assert.match(new SecuredState(9).outcome(ROOT, entry), /^state-level/);
+  const secured = new SecuredState(10);
+  const { state } = secured;
+  const before = readRegistryHead(state);
+  for (const [last, says] of [
+    [{ id: "", service: "", check: ttl("c") }, /"c" is taken/],
+    [{ id: "x", service: "web", check: ttl("d") }, /no instance "x"/],
+    [{ id: "", service: "", check: ttl("") }, /its id must have/],
+  ] as const) {
+    assert.match(secured.outcome(ROOT, { ...entry, checks: [...entry.checks, last] }), says);
+    assert.deepEqual(
+      [readRegistryHead(state), readRegistryNode(state, "far")],
+      [before, undefined],
+    );
+  }
+  for (const _ of ["new", "the same again"]) {
+    assert.equal(secured.outcome(ROOT, entry), "ok");
+    const { index, instances, nodes } = readRegistryHead(state);
+    assert.deepEqual([index - before.index, nodes, instances], [3, 1, 1]);
+  }
+  assert.deepEqual(readRegistryNode(state, "far")?.checks, [ttl("n")]);
+  const web = secured.user("web", grant("web", "register"));
+  const alone = { ...entry, external: undefined, checks: [] };
+  assert.equal(secured.outcome(web, alone), "ok");
+  for (const more of [{ external: entry.external }, { checks: entry.checks }])
+    assert.match(secured.outcome(web, { ...alone, ...more }), /^permission-denied/);
+});

@@ -14,7 +14,10 @@ export function registerCatalogWrites(routes: ConsulRoutes, { config }: ConsulCo
   routes.add("PUT catalog/deregister", { bodyLimit }, (call) => deregister(call, config));
 }
 
-/** The node, the instance and further checks are one write each, so all is judged before the first. */
+/**
+ * Below state level 10, the node, the instance and further checks are one write each, so
+ * all is judged before the first.
+ */
 async function register(call: ConsulCall, config: ConsulConfig): Promise<boolean> {
   const { checks, keepsNode, node, service } = entryIn(call.request.body, call.query);
   const { registry } = registryOf(config);
@@ -35,9 +38,8 @@ async function register(call: ConsulCall, config: ConsulConfig): Promise<boolean
     (before?.state !== "external" && node.meta.length === 0);
   const isKept =
     before !== undefined && (keepsNode || (before.address === node.address && hasSameMeta));
-  if (!isKept) await writes.putExternalNode(node);
-  if (service !== undefined) await writes.register(service, { keepsChecks: true, node: node.name });
-  for (const [id, check] of checks) await writes.setCheck({ node: node.name, id }, check);
+  const external = isKept ? undefined : node;
+  await writes.registerEntry({ node: node.name, external, registration: service, checks });
   return true;
 }
 

@@ -35,6 +35,7 @@ import { fencedOut, LOCK_COMMANDS, lockProblem } from "./locks/lock-commands.ts"
 import { claimRange, holdsLock } from "./locks/lock-queue.ts";
 import { MEMBERSHIP_COMMANDS } from "./membership-commands.ts";
 import type { PendingState } from "./pending-state.ts";
+import { ENTRY_COMMANDS } from "./registry/entry-command.ts";
 import { INSTANCE_COMMANDS } from "./registry/instance-commands.ts";
 import { NODE_COMMANDS } from "./registry/node-commands.ts";
 import { SESSION_COMMANDS } from "./sessions.ts";
@@ -79,6 +80,7 @@ const TYPES: CommandFamily<Command> = {
   ...CLIENT_ADDRESS_COMMANDS,
   ...INSTANCE_COMMANDS,
   ...NODE_COMMANDS,
+  ...ENTRY_COMMANDS,
   ...CONSUL_COMMANDS,
   ...LEGACY_COMMANDS,
   fenced: FENCED,

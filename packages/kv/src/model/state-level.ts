@@ -37,6 +37,8 @@ export const STATE_LEVEL = {
   /** Also 0.4.0: ids of checks are decided at apply (V18), and names of nodes may have underscores. */
   uniqueCheckIds: 10,
   underscoredNodes: 10,
+  /** Also 0.4.0: a node, an instance and checks in one entry. */
+  registryEntries: 10,
   /** Also 0.4.0: sessions, flags and transactions as in Consul. */
   consul: 10,
 } as const;

@@ -41,7 +41,7 @@ function shortList<Item>(item: Field<Item>): Field<readonly Item[]> {
   return listOf(item, atMost(16_384, "items", 1));
 }
 
-const PAIRS: Field<Pairs> = shortList<Pairs[number]>({
+export const PAIRS: Field<Pairs> = shortList<Pairs[number]>({
   write(writer, [name, value]) {
     writer.string(name);
     writer.string(value);

@@ -46,6 +46,18 @@ export interface Target {
   readonly id: string;
 }
 
+/** What Consul's `catalog/register` gives. */
+interface Entry {
+  readonly node: string;
+  /** Creates or changes the node, as one that runs no Caucus. */
+  readonly external: Pick<NodeDefinition, "address" | "meta"> | undefined;
+  readonly registration: Registration | undefined;
+  readonly checks: readonly HeldCheck[];
+}
+
+/** With the id of its instance; empty for the node. */
+type HeldCheck = readonly [id: string, check: Check];
+
 export class RegistryWrites {
   readonly #parts: RegistryWritesParts;
   readonly #user: RegistryUser;
@@ -75,7 +87,37 @@ export class RegistryWrites {
       await this.#refresh();
       if (isRegistered(loaded(), command())) return;
     }
-    await this.#writeChecks(command(), registration.id, registration.checks);
+    await this.#writeChecks(command(), checksOf(registration));
+  }
+
+  /** K134: one entry for all of it. Below state level 10, each part is a write of its own. */
+  async registerEntry(entry: Entry): Promise<void> {
+    const { checks, external, registration } = entry;
+    const node = foldCase(entry.node);
+    const parts =
+      checks.length + Number(external !== undefined) + Number(registration !== undefined);
+    try {
+      if (parts > 1) return await this.#registerAtOnce({ ...entry, node });
+    } catch (thrown) {
+      if (!isTooNew(CaucusError.from(thrown))) throw thrown;
+    }
+    if (external !== undefined) await this.putExternalNode({ ...external, name: node });
+    if (registration !== undefined) await this.register(registration, { keepsChecks: true, node });
+    for (const [id, check] of checks) await this.setCheck({ node, id }, check);
+  }
+
+  async #registerAtOnce({ checks: held, external, node, registration }: Entry): Promise<void> {
+    const { claimed, loaded, name } = this.#parts;
+    if (node === name) this.#refuseRival();
+    if (node === name && registration !== undefined) await claimed();
+    const checks = [];
+    for (const [id, check] of held) {
+      const service = id === "" ? "" : subjectOf(await this.#find({ node, id })).service;
+      checks.push({ id, service, check });
+    }
+    const instance = registration && registering(loaded(), node, registration, true);
+    const all = registration === undefined ? held : [...checksOf(registration), ...held];
+    await this.#writeChecks({ kind: "register-entry", node, external, instance, checks }, all);
   }
 
   /** Rejects with `not_found` if there is no such instance, like the other calls with a target. */
@@ -96,7 +138,7 @@ export class RegistryWrites {
     const subject = subjectOf(await this.#find(target));
     await this.#user.require("register", subject.service);
     const command = { kind: "set-check", ...subject, checkId: check.id, check } as const;
-    await this.#writeChecks(command, subject.id, [check]);
+    await this.#writeChecks(command, [[subject.id, check]]);
   }
 
   async removeCheck(target: Target, checkId: string): Promise<void> {
@@ -191,23 +233,22 @@ export class RegistryWrites {
   /** The state decides who gets an id (V18). The copy only does so below state level 10. */
   async #writeChecks(
     command: RegistryCommand & { readonly node: string },
-    id: string,
-    checks: readonly Check[],
+    checks: readonly HeldCheck[],
   ): Promise<void> {
-    this.#refuseTakenIds(command.node, id, checks);
+    this.#refuseTakenIds(command.node, checks);
     await this.#write(command).catch(async (thrown: unknown) => {
       if (CaucusError.from(thrown).code !== "invalid_argument") throw thrown;
       // Whoever loses a race gets the same answer as one who comes late.
       await this.#refresh();
-      this.#refuseTakenIds(command.node, id, checks);
+      this.#refuseTakenIds(command.node, checks);
       throw thrown;
     });
   }
 
   /** Consul's clients name a check by its id alone. */
-  #refuseTakenIds(node: string, id: string, checks: readonly Check[]): void {
+  #refuseTakenIds(node: string, checks: readonly HeldCheck[]): void {
     const catalog = this.#parts.loaded();
-    for (const { id: checkId } of checks) {
+    for (const [id, { id: checkId }] of checks) {
       const holder = holderOfCheck(catalog, node, checkId);
       if (holder === undefined || holder === id) continue;
       const message = `the id of a check must be unique on its node, but ${JSON.stringify(checkId)} is taken`;
@@ -221,6 +262,15 @@ export class RegistryWrites {
 }
 
 const NOT_APPLIED = { outcome: "not_applied" } as const;
+
+function checksOf({ checks, id }: Registration): HeldCheck[] {
+  return checks.map((check) => [id, check]);
+}
+
+/** The message is what a member of 0.3.0 answers to an agent whose command it can't decode. */
+function isTooNew({ message, reason }: CaucusError): boolean {
+  return reason === "state_level" || message.includes("must be an encoded command of the registry");
+}
 
 function notFound(message: string): CaucusError {
   return new CaucusError("not_found", message, NOT_APPLIED);

@@ -33,6 +33,7 @@ const KINDS: Readonly<Record<RegistryCommand["kind"], true>> = {
   "mark-node": true,
   "remove-node": true,
   "report-checks": true,
+  "register-entry": true,
 };
 
 export class RegistrySource {

@@ -31,7 +31,7 @@ import { onKeys, type RequiredPermission } from "../auth/required-permission.ts"
 import { type CommandFamily, type Executed, refused } from "../command-type.ts";
 import type { PendingState } from "../pending-state.ts";
 import { takenIdProblem } from "./check-ids.ts";
-import { type Happening, RegistryChanges } from "./registry-changes.ts";
+import { executing, type Happening, RegistryChanges } from "./registry-changes.ts";
 import { isSame, readInstance, readRegistryNode } from "./registry-records.ts";
 import {
   checksProblem,
@@ -67,7 +67,7 @@ export const INSTANCE_COMMANDS: CommandFamily<
       ...(replaces === "" ? [] : [onService("register", replaces)]),
     ],
     needsDiskSpace: true,
-    execute: register,
+    execute: executing(register),
   },
   "deregister-instance": {
     ...OF_CLIENT,
@@ -113,7 +113,7 @@ export const INSTANCE_COMMANDS: CommandFamily<
       (check === undefined || check.id === checkId ? undefined : "checkId must be that of check"),
     permissions: ({ service }) => [onService("register", service)],
     needsDiskSpace: ({ check }) => check !== undefined,
-    execute: setCheck,
+    execute: executing(setCheck),
   },
 };
 
@@ -141,11 +141,12 @@ function mergeChecks(
   return [...kept, ...given.filter(({ id }) => !before.some((old) => old.id === id))];
 }
 
-function* register(
+export function* register(
   state: PendingState,
   counters: StateCounters,
+  changes: RegistryChanges,
   command: RegisterInstance,
-): Steps<Executed> {
+): Steps<Executed | undefined> {
   const { node, registration, replaces } = command;
   const { id, service } = registration;
   const owner = readRegistryNode(state, node);
@@ -160,8 +161,7 @@ function* register(
     registrationProblem(merged) ??
     (yield* takenIdProblem(state, counters, node, found?.checks ?? [], merged.checks));
   if (problem !== undefined) return refused(counters, "invalid", problem);
-  const changes = new RegistryChanges(state, counters);
-  if (before !== undefined && isSame(REGISTRATION, before, merged)) return yield* changes.finish();
+  if (before !== undefined && isSame(REGISTRATION, before, merged)) return undefined;
   if (found === undefined && changes.head.instances >= LIMITS.instances) {
     return refused(counters, "quota", `${LIMITS.instances} instances exist, which is the limit`);
   }
@@ -177,33 +177,33 @@ function* register(
     { ...merged, node, maintenance, createIndex, modifyIndex: 0 },
     { type: before === undefined ? "registered" : "changed", reason: "", reach: "catalog" },
   );
-  return yield* changes.finish();
+  return undefined;
 }
 
-function* setCheck(
+export function* setCheck(
   state: PendingState,
   counters: StateCounters,
+  changes: RegistryChanges,
   command: SetCheck,
-): Steps<Executed> {
+): Steps<Executed | undefined> {
   const { check, checkId } = command;
-  const changes = new RegistryChanges(state, counters);
   const found = readSubject(state, command);
-  if (found === undefined) return yield* changes.finish();
+  if (found === undefined) return undefined;
   const checks =
     check === undefined
       ? found.checks.filter(({ id }) => id !== checkId)
       : mergeChecks(found.checks, [check], true);
-  if (isSame(CHECKS, checks, found.checks)) return yield* changes.finish();
+  if (isSame(CHECKS, checks, found.checks)) return undefined;
   const problem =
     ("id" in found ? registrationProblem({ ...found, checks }) : checksProblem(checks)) ??
     (yield* takenIdProblem(state, counters, command.node, found.checks, checks));
   if (problem !== undefined) return refused(counters, "invalid", problem);
   const reason = `check ${checkId} was ${check === undefined ? "removed" : "set"}`;
   put(changes, { ...found, checks }, { type: "changed", reason, reach: "health" });
-  return yield* changes.finish();
+  return undefined;
 }
 
-function readSubject(
+export function readSubject(
   state: PointReader,
   { id, node, service }: Subject,
 ): Instance | RegistryNode | undefined {

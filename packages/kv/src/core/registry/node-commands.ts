@@ -45,7 +45,10 @@ export const NODE_COMMANDS: CommandFamily<ClaimNode | MarkNode | RemoveNode | Re
     permissions: ({ definition: { name, owner, session } }) => [
       session === "" ? onService("register", "") : { kind: "node", node: name, owner },
     ],
-    execute: claim,
+    execute(state, counters, command) {
+      const changes = new RegistryChanges(state, counters);
+      return claim(state, counters, changes, command) ?? changes.finish();
+    },
   },
   "mark-node": {
     ...OF_NODE,
@@ -107,15 +110,20 @@ const NEW_NODE = {
   version: 0,
 } as const;
 
-function claim(state: PendingState, counters: StateCounters, command: ClaimNode): Execution {
+/** Returns a refusal, if it has one. */
+export function claim(
+  state: PendingState,
+  counters: StateCounters,
+  changes: RegistryChanges,
+  command: ClaimNode,
+): Executed | undefined {
   const { definition, ifVersion } = command;
   const { gossipName, name, owner, session } = definition;
-  const changes = new RegistryChanges(state, counters);
   const before = readRegistryNode(state, name);
   if (session === "" && before !== undefined && before.state !== "external") {
     return refused(counters, "invalid", `node ${name} runs Caucus, and describes itself`);
   }
-  if (session !== "" && (before?.version ?? 0) !== ifVersion) return changes.finish();
+  if (session !== "" && (before?.version ?? 0) !== ifVersion) return undefined;
   if (before === undefined && changes.head.nodes >= LIMITS.nodes) {
     return refused(counters, "quota", `${LIMITS.nodes} nodes exist, which is the limit`);
   }
@@ -130,11 +138,11 @@ function claim(state: PendingState, counters: StateCounters, command: ClaimNode)
     before !== undefined &&
     isSame(NODE_DEFINITION, { ...before, gossipName, owner, session }, node) &&
     (before.state === "external") === (session === "");
-  if (looksSame && session === "") return changes.finish();
+  if (looksSame && session === "") return undefined;
   const type = before === undefined ? "registered" : session === "" ? "changed" : "up";
   const reach = looksSame ? reachOf(before, node) : "catalog";
   changes.putNode(node, { type, reason: type === "up" ? "it has started" : "", reach });
-  return changes.finish();
+  return undefined;
 }
 
 function mark(state: PendingState, counters: StateCounters, command: MarkNode): Execution {

@@ -22,7 +22,7 @@ import {
   NAME_RECORD,
   REGISTRY_NODE_RECORD,
 } from "../../wire/registry-codec.ts";
-import { done, type Executed } from "../command-type.ts";
+import { type CommandType, done, type Executed } from "../command-type.ts";
 import { endDependents, type LostDependency } from "../consul/end-sessions.ts";
 import { readConsulHead } from "../consul/session-records.ts";
 import type { PendingState } from "../pending-state.ts";
@@ -44,6 +44,22 @@ export type Reach = "none" | "health" | "catalog";
 
 export interface Happening extends Pick<RegistryEvent, "type" | "reason"> {
   readonly reach: Reach;
+}
+
+/** Adds to `changes`, or returns a refusal before it has changed anything. */
+export type RegistryChange<C> = (
+  state: PendingState,
+  counters: StateCounters,
+  changes: RegistryChanges,
+  command: C,
+) => Steps<Executed | undefined>;
+
+/** Makes a whole command of one change. */
+export function executing<C>(change: RegistryChange<C>): CommandType<C>["execute"] {
+  return function* (state, counters, command) {
+    const changes = new RegistryChanges(state, counters);
+    return (yield* change(state, counters, changes, command)) ?? (yield* changes.finish());
+  };
 }
 
 export class RegistryChanges {

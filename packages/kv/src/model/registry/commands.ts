@@ -12,7 +12,8 @@ export type RegistryCommand =
   | ClaimNode
   | MarkNode
   | RemoveNode
-  | ReportChecks;
+  | ReportChecks
+  | RegisterEntry;
 
 /**
  * An instance, or its node if `id` is empty. Rights are judged by `service`, so the command does nothing
@@ -58,6 +59,18 @@ export interface ClaimNode {
   readonly definition: NodeDefinition;
   /** The version that the node must have; 0 if it must not exist. An external node has no condition. */
   readonly ifVersion: number;
+}
+
+/** Consul's `catalog/register`, since state level 10. All of it takes effect, or nothing. */
+export interface RegisterEntry {
+  readonly kind: "register-entry";
+  readonly node: string;
+  /** Creates or changes the node, as one that runs no Caucus. Without it, the node must exist. */
+  readonly external: Pick<NodeDefinition, "address" | "meta"> | undefined;
+  /** It keeps the checks that the registration does not name. */
+  readonly instance: Pick<RegisterInstance, "registration" | "replaces"> | undefined;
+  /** Of the node, or of instances that exist. */
+  readonly checks: readonly (Omit<Subject, "node"> & { readonly check: Check })[];
 }
 
 export interface MarkNode {
