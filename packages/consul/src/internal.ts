@@ -21,6 +21,7 @@ import { registerAgentReads } from "./reads/agent-reads.ts";
 import { registerCatalogReads } from "./reads/catalog-reads.ts";
 import { registerClusterReads } from "./reads/cluster-reads.ts";
 import { registerHealthReads } from "./reads/health-reads.ts";
+import { registerOperatorReads } from "./reads/operator-reads.ts";
 import { registerAgentWrites } from "./writes/agent-writes.ts";
 import { registerCatalogWrites } from "./writes/catalog-writes.ts";
 
@@ -68,6 +69,7 @@ export function registerConsul(app: FastifyInstance, context: ConsulContext, pre
   registerCatalogReads(routes, context);
   registerHealthReads(routes, context);
   registerClusterReads(routes, context);
+  registerOperatorReads(routes, context);
   registerAgentWrites(routes, context);
   registerCatalogWrites(routes, context);
   app.register(async (scope) => {

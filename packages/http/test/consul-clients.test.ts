@@ -116,3 +116,40 @@ test("the service that a node announces is listed only once somebody has chosen 
   gossip?.updateService({ ...gossip.service() });
   await eventually("it is listed", async () => "api_gateway" in (await json("catalog/services")));
 });
+
+test("K134: catalog/register makes one entry, and one that is refused leaves nothing", async () => {
+  const Service = { Service: "db" };
+  const entry = (Node: string, checks: number) => {
+    const Checks = Array.from({ length: checks }, (_, at) => ({ CheckID: `c${at}` }));
+    return JSON.stringify({ Node, Address: "192.0.2.1", Service, Checks });
+  };
+  const { status, text } = await ask("PUT catalog/register", entry("far", 17));
+  assert.match(`${status} ${text}`, /^400 .*at most 16 checks/);
+  assert.equal(await json("catalog/node/far?consistent"), null);
+  await json("PUT catalog/register", entry("far", 2));
+  assert.equal((await json("health/service/db"))[0].Checks.length, 2);
+
+  await using old = await startRegistryNode({}, 9);
+  const url = `http://127.0.0.1:${old.port}/v1/catalog/register`;
+  assert.equal(await (await fetch(url, { method: "PUT", body: entry("far", 2) })).text(), "true");
+  assert.equal(old.node.service.status().stateLevel, 9);
+  const catalog = old.running.registry.catalog();
+  assert.deepEqual(
+    [catalog.node("far")?.checks.length, catalog.instance("far", "db")?.service],
+    [2, "db"],
+  );
+});
+
+test("the operator's routes show the members of Raft", async () => {
+  const { configurationIndex: Index, key: ID, rpcAddress: Address } = one.node.service.status();
+  const Node = one.running.registry.nodeName;
+  assert.deepEqual(await json("operator/raft/configuration?stale"), {
+    Servers: [{ ID, Address, Node, Leader: true, Voter: true, ProtocolVersion: "unknown" }],
+    Index,
+  });
+  const { FailureTolerance, Healthy, Servers } = await json("operator/autopilot/health");
+  assert.deepEqual([Healthy, FailureTolerance, Servers[0].SerfStatus], [true, 0, "alive"]);
+  assert.equal((await json("agent/members?wan=1"))[0].Name, `${Node}.eu-west`);
+  const { consul, raft, serf_lan } = (await json("agent/self")).Stats;
+  assert.deepEqual([consul.leader_addr, raft.num_peers, serf_lan.members], [Address, "0", "1"]);
+});

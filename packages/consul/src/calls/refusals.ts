@@ -18,7 +18,10 @@ const LEFT_OUT: readonly (readonly [path: RegExp, why: string])[] = [
   [/^event\//, "Consul's events are not supported; write a key, and watch it with /api/watch"],
   [/^coordinate\//, "network coordinates are not supported"],
   [/^snapshot$/, "Consul's snapshots are not supported; use `caucus backup`"],
-  [/^operator\//, "Consul's operator routes are not supported; use `caucus members`"],
+  [
+    /^operator\//,
+    "of Consul's operator routes, only raft/configuration and autopilot/health are served; use `caucus members`",
+  ],
   [/^(namespace|partition|peering|exported-service)s?\b/, NO_SCOPES],
   [/^agent\/join\//, "agent/join is not supported; start the node with --seed"],
   [/^agent\/metrics\b/, "agent/metrics is not supported; use /metrics/prometheus"],

@@ -11,10 +11,12 @@ const SHAPE: Shape = {
   Tags: [""],
   Meta: { "*": "" },
   Checks: [{ Status: "" }],
+  Lists: { "*": [""] },
 };
 const VALUE = {
   ...{ Name: 'web "1"', Port: 80, On: true, Tags: ["v1", "in"], Meta: { "a-b": "c", ver: "1.2" } },
   Checks: [{ Status: "passing" }, { Status: "critical" }],
+  Lists: { a: ["y", "x"], b: ["x"] },
 };
 
 test("a filter holds as it does in Consul", async () => {
@@ -59,6 +61,16 @@ test("a filter holds as it does in Consul", async () => {
       "Port == 1 and Port == 2 or Port == 80",
       "not Port == 1 and not (On == false or Tags is empty)",
     ],
+    "any Checks as c { c.Status == critical }",
+    "not all Checks as c {c.Status == critical} and Port == 80",
+    "all Tags as t { t == v1 or t matches `^i{1,2}n` }",
+    'any Tags as at,t { at == 1 and t == "in" }',
+    "not any Tags as at, t { at == 1 and t == v1 }",
+    "any Meta as k { k == ver }",
+    "any Meta as _, v { v == 1.2 }",
+    "all Lists as _, list { any list as one { one == x } }",
+    "all Lists.none as one { one == x } and not any Lists.none as one { one != x }",
+    "all not in Tags and Name != any and Name != a,{b} and as not in Tags",
   ];
   for (const text of holding) {
     assert.equal((await compileFilter(text, SHAPE))(VALUE), true, text);
@@ -77,6 +89,10 @@ test("a filter that is wrong or too large is refused with the cause", async () =
     ["Port matches 8", /can't apply matches/],
     ['Name == "open', /a value/],
     ["(Port == 1", /go on with \), not end/],
+    ["any Port as p { p == 1 }", /can't apply any to "Port"/],
+    ["any Tags as t { Port == 1 }", /unknown field "Port"; known there: .*t$/],
+    ["any Tags as t, t { t == 1 }", /a new name/],
+    ["any Tags as t { t == 1", /go on with }, not end/],
     ["Port == 1 Port", /its end/],
     ['Name matches "(a)\\\\1"', /syntax of RE2/],
     ['Name matches "a{1000}"', /at most 500 instructions/],
@@ -99,7 +115,7 @@ test("a pattern that would make JavaScript's engine backtrack for ages ends", as
 
 test("any sequence of words is a filter that decides, or is refused", async () => {
   const words =
-    'Name Port Tags Meta Meta.x Checks.Status . ( ) [ ] " "x" ` 1 == != ! in not is empty and or contains matches';
+    'Name Port Tags Meta Meta.x Checks.Status . ( ) [ ] " "x" ` 1 == != ! in not is empty and or contains matches any all as { } ,';
   const texts = fc.array(fc.constantFrom(...words.split(" ")), { maxLength: 6 });
   await fc.assert(
     fc.asyncProperty(texts, async (parts) => {

@@ -1,7 +1,7 @@
 /** Turns a filter into a function. Its fields are checked first, so a mistake shows even in an empty list. */
 import { assertNever } from "@caucus/base";
 import { invalid, quote } from "@caucus/server/internal/http";
-import { type Expression, parseFilter, type Test } from "./parse-filter.ts";
+import { type Expression, parseFilter, type Quantified, type Test } from "./parse-filter.ts";
 
 /** An example of a value. A list has one element, and a map has the one key `*`. */
 export type Shape =
@@ -25,14 +25,53 @@ export async function compileFilter(text: string, shape: Shape): Promise<Filter>
   if (text.trim() === "") return () => true;
   const expression = parseFilter(text);
   const matcherOf = text.includes("matches") ? await loadPatterns() : undefined;
-  const compile = (part: Expression): Filter => {
-    if (part.kind === "test") return select(part, part.selector, shape, matcherOf as MatcherOf);
-    if (part.kind === "not") return not(compile(part.of));
-    const parts = part.of.map(compile);
-    if (part.kind === "and") return (value) => parts.every((holds) => holds(value));
-    return (value) => parts.some((holds) => holds(value));
+  const compile = (part: Expression, scope: Shape): Filter => {
+    switch (part.kind) {
+      case "test":
+        return select(
+          part.selector,
+          scope,
+          (part.operator === "is empty") !== part.isNegated,
+          (found) => {
+            const holds = compare(part, found, matcherOf as MatcherOf);
+            return part.isNegated ? not(holds) : holds;
+          },
+        );
+      case "any":
+      case "all":
+        return select(part.selector, scope, part.kind === "all", (found) =>
+          quantify(part, found, compile),
+        );
+      case "not":
+        return not(compile(part.of, scope));
+      default: {
+        const parts = part.of.map((each) => compile(each, scope));
+        if (part.kind === "and") return (value) => parts.every((holds) => holds(value));
+        return (value) => parts.some((holds) => holds(value));
+      }
+    }
   };
-  return compile(expression);
+  return compile(expression, shape);
+}
+
+/**
+ * One name stands for the element of a list, or the key of a map. The body sees only these names, so
+ * the work stays in proportion to the record: with its other fields, each level could multiply it.
+ */
+function quantify(
+  { body, kind, names, selector }: Quantified,
+  shape: Shape,
+  compile: (part: Expression, scope: Shape) => Filter,
+): Filter {
+  const isOfList = isList(shape);
+  const element = isOfList ? shape[0] : typeof shape === "object" ? shape["*"] : undefined;
+  if (element === undefined)
+    throw invalid(`filter can't apply ${kind} to ${quote(selector.join("."))}`);
+  const [keyName = "_", valueName = "_"] = isOfList && names.length === 1 ? ["_", ...names] : names;
+  const holds = compile(body, { [keyName]: isOfList ? 0 : "", [valueName]: element });
+  const holdsFor = ([key, value]: [string, unknown]): boolean =>
+    holds({ [keyName]: isOfList ? Number(key) : key, [valueName]: value });
+  return (all) => Object.entries(all as object)[kind === "any" ? "some" : "every"](holdsFor);
 }
 
 type MatcherOf = (pattern: string) => Filter;
@@ -69,14 +108,16 @@ function not(filter: Filter): Filter {
 }
 
 /** Through a list, a test holds if it does for any element. A key that a map lacks is empty, and equals nothing. */
-function select(test: Test, path: readonly string[], shape: Shape, matcherOf: MatcherOf): Filter {
+function select(
+  path: readonly string[],
+  shape: Shape,
+  ofMissing: boolean,
+  judge: (found: Shape) => Filter,
+): Filter {
   const [name, ...rest] = path;
-  if (name === undefined) {
-    const holds = compare(test, shape, matcherOf);
-    return test.isNegated ? not(holds) : holds;
-  }
+  if (name === undefined) return judge(shape);
   if (isList(shape)) {
-    const holds = select(test, path, shape[0], matcherOf);
+    const holds = select(path, shape[0], ofMissing, judge);
     return (list) => (list as readonly unknown[]).some(holds);
   }
   const fields = typeof shape === "object" ? shape : {};
@@ -85,8 +126,7 @@ function select(test: Test, path: readonly string[], shape: Shape, matcherOf: Ma
     const known = Object.keys(fields).join(", ") || "none";
     throw invalid(`filter names the unknown field ${quote(name)}; known there: ${known}`);
   }
-  const holds = select(test, rest, inner, matcherOf);
-  const ofMissing = (test.operator === "is empty") !== test.isNegated;
+  const holds = select(rest, inner, ofMissing, judge);
   return (value) =>
     Object.hasOwn(value as object, name)
       ? holds((value as Record<string, unknown>)[name])

@@ -13,12 +13,24 @@ export interface Test {
   readonly value: string;
 }
 
+/** `any Checks as c { c.Status == critical }` */
+export interface Quantified {
+  readonly kind: "any" | "all";
+  readonly selector: readonly string[];
+  /** Two names are those of the key or position, and of the value. `_` names nothing. */
+  readonly names: readonly string[];
+  readonly body: Expression;
+}
+
 export type Expression =
   | Test
+  | Quantified
   | { readonly kind: "not"; readonly of: Expression }
   | { readonly kind: "and" | "or"; readonly of: readonly Expression[] };
 
 const TOKEN = /\s*("(?:[^"\\]|\\.)*"|`[^`]*`|[=!]=|[()[\]]|[^\s"`=!()[\]]+|\S)/gy;
+/** Braces and commas end a word only in a filter with `any` or `all`; others may have them in values. */
+const TOKEN_BESIDE_BRACES = /\s*("(?:[^"\\]|\\.)*"|`[^`]*`|[=!]=|[^\s"`=!()[\]{},]+|\S)/gy;
 const WORD = /^[^"`=!()[\]]/;
 
 /** @throws CaucusError `invalid_argument` */
@@ -26,7 +38,17 @@ export function parseFilter(text: string): Expression {
   if (text.length > LENGTH_MAX) {
     throw invalid(`filter must have at most ${LENGTH_MAX} characters, not ${text.length}`);
   }
-  return new Parser([...text.trim().matchAll(TOKEN)].map(([, token = ""]) => token)).whole();
+  const tokensBy = (pattern: RegExp): string[] =>
+    [...text.trim().matchAll(pattern)].map(([, token = ""]) => token);
+  const plain = tokensBy(TOKEN);
+  const hasBraces = plain.includes("as") && plain.some((_, at) => beginsQuantified(plain, at));
+  return new Parser(hasBraces ? tokensBy(TOKEN_BESIDE_BRACES) : plain).whole();
+}
+
+/** In `all in Tags` and `Name == all`, the word is a value. */
+function beginsQuantified(tokens: readonly string[], at: number): boolean {
+  const [word = "", next = ""] = tokens.slice(at, at + 2);
+  return /^(any|all)$/.test(word) && /^(?!(in|not|and|or)$)[a-z]/i.test(next);
 }
 
 class Parser {
@@ -53,9 +75,26 @@ class Parser {
   #operand(depth: number): Expression {
     if (depth > DEPTH_MAX) throw invalid(`filter must be at most ${DEPTH_MAX} levels deep`);
     if (this.#takes("not")) return { kind: "not", of: this.#operand(depth + 1) };
+    if (beginsQuantified(this.#tokens, this.#at)) return this.#quantified(depth);
     if (!this.#takes("(")) return this.#test();
     const inner = this.#chain("or", depth + 1);
     return this.#takes(")") ? inner : this.#expected(")");
+  }
+
+  #quantified(depth: number): Quantified {
+    const kind = this.#value() === "any" ? "any" : "all";
+    const selector = this.#selector();
+    if (!this.#takes("as")) this.#expected("as");
+    const names = [this.#name([])];
+    if (this.#takes(",")) names.push(this.#name(names));
+    if (!this.#takes("{")) this.#expected("{");
+    const body = this.#chain("or", depth + 1);
+    return this.#takes("}") ? { kind, selector, names, body } : this.#expected("}");
+  }
+
+  #name(taken: readonly string[]): string {
+    const isFree = /^(_|[a-z]\w*)$/i.test(this.#next) && !taken.includes(this.#next);
+    return isFree ? this.#value() : this.#expected("a new name");
   }
 
   #test(): Test {

@@ -1,8 +1,8 @@
 /** The nodes themselves: `agent/self`, `agent/members` and `status/…`. */
 import { parseAddress } from "@caucus/base";
 import type { GossipedNode, NodeStatus } from "@caucus/node";
-import { ABOUT_NODE, invalid, raftStatus, registryOf } from "@caucus/server/internal/http";
-import type { ConsulContext, ConsulRoutes } from "../calls/routes.ts";
+import { ABOUT_NODE, raftStatus, registryOf } from "@caucus/server/internal/http";
+import type { ConsulConfig, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import { nodeIdOf } from "./records.ts";
 
 const STATUS_NUMBERS = { unknown: 0, live: 1, left: 3, dead: 4 } as const;
@@ -14,7 +14,8 @@ export function registerClusterReads(routes: ConsulRoutes, { config, node }: Con
     const { nodeName } = registry;
     const status = node.status();
     const isServer = status.state !== "gossip-only";
-    const self = config.gossip?.members().find(({ isSelf }) => isSelf);
+    const members = config.gossip?.members() ?? [];
+    const self = members.find(({ isSelf }) => isSelf);
     const revision = `caucus-${status.version}`;
     // Programs ask this when they start, which may be before the node has found its cluster.
     const own = registry.isLoaded ? registry.catalog().node(nodeName) : undefined;
@@ -32,7 +33,13 @@ export function registerClusterReads(routes: ConsulRoutes, { config, node }: Con
       Meta: Object.fromEntries(own?.meta ?? []),
       Stats: {
         build: { prerelease: "", revision, version },
-        consul: { server: String(isServer), leader: String(isServer && status.role === "leader") },
+        consul: {
+          server: String(isServer),
+          leader: String(isServer && status.role === "leader"),
+          known_datacenters: "1",
+          ...(isServer ? { leader_addr: status.leader?.rpcAddress ?? "" } : {}),
+        },
+        serf_lan: gossipStats(members),
         ...(isServer ? { raft: raftStats(status) } : {}),
       },
       DebugConfig: { ConnectEnabled: false, GRPCPort: -1, GRPCTLSPort: -1 },
@@ -46,14 +53,13 @@ export function registerClusterReads(routes: ConsulRoutes, { config, node }: Con
     refuses: { filter: "the members can't be filtered" },
   } as const;
   routes.add("GET agent/members", ofGossip, async ({ query }) => {
-    if (query.boolean("wan")) throw invalid("wan is not supported: there is only one datacenter");
-    const registry = config.registry?.registry;
-    const nodes = registry?.stats().isLoaded === true ? registry.catalog().nodes() : [];
-    const names = new Map(nodes.map(({ gossipName, name }) => [gossipName, name]));
-    const members = config.gossip?.members() ?? [];
-    return members.map((each) =>
-      memberBody(each, names.get(each.id.node_id) ?? each.id.node_id, datacenter),
-    );
+    const isWan = query.boolean("wan");
+    return namedMembers(config)
+      .filter(([, { label }]) => !isWan || label !== undefined)
+      .map(([name, each]) => ({
+        ...memberBody(each, name, datacenter),
+        Name: isWan ? `${name}.${datacenter}` : name,
+      }));
   });
   // Clients ask it without a token, to find out whether the cluster works.
   routes.add(
@@ -66,6 +72,15 @@ export function registerClusterReads(routes: ConsulRoutes, { config, node }: Con
       role === "voter" ? member.rpcAddress : [],
     ),
   );
+}
+
+/** The nodes of gossip, each with its name in the registry if it has one. */
+export function namedMembers(config: ConsulConfig): (readonly [string, GossipedNode])[] {
+  const registry = config.registry?.registry;
+  const nodes = registry?.stats().isLoaded === true ? registry.catalog().nodes() : [];
+  const names = new Map(nodes.map(({ gossipName, name }) => [gossipName, name]));
+  const members = config.gossip?.members() ?? [];
+  return members.map((each) => [names.get(each.id.node_id) ?? each.id.node_id, each]);
 }
 
 function memberBody(
@@ -85,12 +100,23 @@ function memberBody(
 }
 
 /** What `consul info` prints. Consul gives all figures as text. */
-function raftStats({ appliedIndex, commitIndex, lastLogIndex, role, term }: NodeStatus): object {
+function raftStats(status: NodeStatus): object {
+  const { appliedIndex, commitIndex, lastLogIndex, peers, role, snapshot, term } = status;
   return {
     state: role.replace(/^./, (first) => first.toUpperCase()),
     term: String(term),
     last_log_index: String(lastLogIndex),
     commit_index: String(commitIndex),
     applied_index: String(appliedIndex),
+    last_snapshot_index: String(snapshot?.index ?? 0),
+    last_snapshot_term: String(snapshot?.term ?? 0),
+    latest_configuration_index: String(status.configurationIndex),
+    num_peers: String(peers.filter((peer) => peer.role === "voter" && !peer.isSelf).length),
   };
+}
+
+function gossipStats(members: readonly GossipedNode[]): object {
+  const count = (wanted: GossipedNode["state"]): string =>
+    String(members.filter(({ state }) => state === wanted).length);
+  return { members: String(members.length), failed: count("dead"), left: count("left") };
 }
