@@ -39,8 +39,11 @@ const tokens = {
     { allow: ["read"], prefix: "a/" },
   ),
   blind: await tokenOf("blind", { allow: ["register"], prefix: "web" }),
+  holder: await tokenOf("holder", { allow: ["read", "write"], prefix: "a/" }),
   writer: await tokenOf("putter", { allow: ["write"], prefix: "a/" }),
 };
+await auth.setRole("manager", { rights: ["leases:manage"] });
+const managing = (await auth.createToken({ name: "manager", roles: ["manager"] })).token;
 for (const place of [member, agent])
   await new ConsulApi(place, { "x-consul-token": tokens.all }).settled();
 
@@ -74,6 +77,57 @@ for (const [kind, place, Node] of [
     await nobody.refuses(403, /token|credential/, `catalog/services?token=${tokens.all}`);
     assert.equal(await nobody.ok("status/leader"), member.apiAddress);
     await new ConsulApi(place, { authorization: `Bearer ${tokens.all}` }).ok("catalog/services");
+  });
+
+  test(`K130, K132: on ${kind}, the id of a session is no credential`, async () => {
+    const bearer = (token: string) => new ConsulApi(place, { authorization: `Bearer ${token}` });
+    const [holder, manager, all] = [bearer(tokens.holder), bearer(managing), bearer(tokens.all)];
+    const denied = (who: ConsulApi, line: string, body?: unknown) =>
+      who.refuses(403, /^Permission denied/, line, body);
+    const create = async (body: object) =>
+      (await holder.ok<{ ID: string }>("PUT session/create", body)).ID;
+    await denied(looker, "PUT session/create");
+    await denied(holder, `PUT kv/a/lock?acquire=${await create({ Behavior: "delete" })}`);
+    const id = await create({ LockDelay: 0 });
+    for (const line of [`session/info/${id}`, `PUT session/destroy/${id}`]) await denied(all, line);
+    await denied(holder, `PUT kv/b/lock?acquire=${id}`);
+    assert.equal(await holder.ok(`PUT kv/a/lock?acquire=${id}`), true);
+    const lease = BigInt(`0x${id.replaceAll("-", "").slice(0, 16)}`);
+    for (const line of [`PUT session/renew/${id}`, `POST /api/leases/${lease}/keep-alive`]) {
+      await holder.ok(line);
+      for (const who of [all, manager]) await who.refuses(403, /does not own|not created/, line);
+    }
+    for (const verb of ["acquire", "release"]) await denied(all, `PUT kv/a/lock?${verb}=${id}`);
+    const shows = async (who: ConsulApi, line: string) => {
+      const { headers, text } = await who.ask(line);
+      return [text.includes(`"ID":"${id}"`), headers[FILTERED]];
+    };
+    assert.deepEqual(await shows(holder, `session/node/${Node}`), [true, "true"]);
+    assert.deepEqual(await shows(all, "session/list"), [false, "true"]);
+    assert.deepEqual(await shows(manager, "session/list"), [true, undefined]);
+    assert.deepEqual(await shows(looker, `session/info/${id}`), [true, undefined]);
+    await denied(web, `session/info/${id}`);
+    await denied(looker, `PUT session/destroy/${id}`);
+    await all.ok(`PUT session/destroy/${id}`);
+    assert.deepEqual(await holder.ok(`session/info/${id}`), []);
+  });
+
+  test(`on ${kind}, each operation of a transaction takes its own right`, async () => {
+    const txn = (...pairs: string[][]) => pairs.map(([Verb, Key]) => ({ KV: { Verb, Key } }));
+    assert.deepEqual(await writer.ok("PUT txn", txn(["set", "a/t"])), {
+      Results: [],
+      Errors: null,
+    });
+    await looker.ok("PUT txn?stale", txn(["get", "a/t"], ["get-tree", "a/"]));
+    for (const [who, operations] of [
+      [looker, txn(["get", "a/t"], ["get-tree", "a"])],
+      [looker, txn(["set", "a/t"])],
+      [writer, txn(["check-not-exists", "a/t"])],
+      [writer, txn(["set", "a/u"], ["delete", "a/t"])],
+    ] as const) {
+      await who.refuses(403, /^Permission denied/, "PUT txn", operations);
+    }
+    await all.refuses(404, /^$/, "kv/a/u");
   });
 
   test(`H151: on ${kind}, nobody registers or removes beyond their rights`, async () => {

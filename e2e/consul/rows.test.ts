@@ -409,7 +409,7 @@ test("rows 38 to 44: keys, which are those of /api/kv", async () => {
       [404, "", true, "true"],
     );
   }
-  await a1.refuses(400, /^flags other than 0/, "PUT kv/t/a?flags=18446744073709551615", "v");
+  await a1.refuses(400, /^flags must be/, "PUT kv/t/a?flags=18446744073709551616", "v");
   assert.equal(await a1.ok("PUT kv/t%2Fa?flags=0", "v"), true);
   const { index, text } = await a1.ask("kv/t/a");
   const entry = {
@@ -438,7 +438,7 @@ test("rows 38 to 44: keys, which are those of /api/kv", async () => {
   ]) {
     assert.equal(await a1.ok(`DELETE kv/${rest}`), isGone);
   }
-  await a1.refuses(400, /sessions/, "PUT kv/t/a?cas=1&acquire=x", "v");
+  await a1.refuses(400, /^Conflicting flags/, "PUT kv/t/a?cas=1&acquire=x", "v");
   const listed = await a1.ask("kv/t/?recurse");
   await a1.ok("PUT kv/elsewhere", "v");
   assert.equal((await a1.ask(`kv/t/?recurse&index=${listed.index}&wait=50ms`)).index, listed.index);
@@ -473,13 +473,35 @@ test("a key whose last write is compacted is waited for, and a list has all its 
   assert.deepEqual(await a1.ok("kv/many?keys&separator=/"), ["many/"]);
 });
 
-test("rows 45 to 51: sessions, txn and the other routes are refused by name", async () => {
+test("H154: a session is on the node that was asked, and ends with that node's check", async () => {
+  const create = async (api: ConsulApi, body?: object) =>
+    (await api.ok<{ ID: string }>("PUT session/create", body)).ID;
+  await a1.ok("PUT agent/check/register", { Name: "gate", TTL: "10m", Status: "passing" });
+  const id = await create(a1, { TTL: "10s", Checks: ["gate"] });
+  const nodeOf = async (line: string) => (await a2.ok<{ Node: string }[]>(line))[0]?.Node;
+  assert.equal(await nodeOf(`PUT session/renew/${id}`), "a1");
+  assert.equal(await nodeOf(`session/info/${await create(member)}`), "node-1");
+  const lease = BigInt(`0x${id.replaceAll("-", "").slice(0, 16)}`);
+  assert.match((await a1.ask(`/api/leases/${lease}`)).text, /"ttl_ms":20000/);
+  assert.equal(await a1.ok(`PUT kv/held?acquire=${id}&flags=3304740253564472344`, "v"), true);
+  const paths = ["kv/held", `session/info/${id}`, "session/node/A1"];
+  const before = await Promise.all(paths.map((path) => a2.ask(path)));
+  assert.match(before[0]?.text ?? "", /"Flags":3304740253564472344,.*"Session"/);
+  for (const { text } of before) assert.ok(text.includes(id));
+  const woken = paths.map((path, at) => a2.ask(`${path}?index=${before[at]?.index}`));
+  await a1.ok("PUT agent/check/fail/gate");
+  for (const { status, text } of await Promise.all(woken))
+    assert.deepEqual([status, text.includes(id)], [200, false]);
+  await a1.refuses(404, /^Session id .* not found/, `PUT session/renew/${id}`);
+  await a1.refuses(500, /^Check 'gate' is in critical/, "PUT session/create", { Checks: ["gate"] });
+  await a1.ok("PUT agent/check/deregister/gate");
+  const value = Buffer.alloc(512 * 1_024, 1).toString("base64");
+  await a1.ok("PUT txn", [{ KV: { Verb: "set", Key: "held", Value: value }, Node: null }]);
+  assert.ok((await a1.ask("PUT txn", [{ KV: { Verb: "get", Key: "held" } }])).text.includes(value));
+});
+
+test("rows 48 to 51: the other routes are refused by name", async () => {
   for (const [line, says] of [
-    ["PUT session/create", /sessions.*\/api\/leases/],
-    ["PUT session/renew/x", /sessions/],
-    ["session/info/x", /sessions/],
-    ["PUT session/destroy/x", /sessions/],
-    ["PUT txn", /\/api\/txn/],
     ["agent/connect/ca/roots", /^Connect/],
     ["health/connect/web", /^Connect/],
     ["acl/token/self", /caucus auth/],
@@ -488,9 +510,6 @@ test("rows 45 to 51: sessions, txn and the other routes are refused by name", as
   ] as const) {
     await a1.refuses(501, says, line);
   }
-  for (const verb of ["acquire", "release"])
-    await a1.refuses(400, /\/api\/locks/, `PUT kv/held?${verb}=x`, "v");
-  await a1.refuses(404, /^$/, "kv/held");
   await a1.refuses(404, /^there is no \/v1\/nothing/, "nothing");
 });
 
@@ -516,7 +535,7 @@ test("row 35: the instances of a killed agent turn critical, and stay in the cat
   assert.match((await a1.ask("health/state/critical")).text, /"Node":"a2","CheckID":"serfHealth"/);
 });
 
-test("row 34: without a quorum, reads go on and say so", async () => {
+test("H155, row 34: without a quorum, reads go on and say so", async () => {
   assert.equal((await a1.ask(H)).headers["x-consul-knownleader"], "true");
   await cluster.members.node(2).kill("SIGKILL");
   await eventually("no leader", async () => {
@@ -529,6 +548,7 @@ test("row 34: without a quorum, reads go on and say so", async () => {
       );
     }
   });
+  await a1.refuses(500, /leader|quorum/, "PUT session/create");
 });
 
 test("a node that stops answers the reads that wait", async () => {

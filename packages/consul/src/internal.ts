@@ -1,9 +1,9 @@
 /**
- * The part of Consul's HTTP API that registers and discovers services, and its keys
- * (docs/guides/coming-from-consul.md). Errors are one line of text.
+ * The part of Consul's HTTP API that registers and discovers services, and its keys, sessions
+ * and transactions (docs/guides/coming-from-consul.md). Errors are one line of text.
  */
 import { unescape as unescapeQuery } from "node:querystring";
-import { printable } from "@caucus/base";
+import { printable, withoutSecrets } from "@caucus/base";
 import {
   acceptAnyBodyAsJson,
   acceptAnyBytes,
@@ -12,16 +12,20 @@ import {
   problemOfThrown,
 } from "@caucus/server/internal/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { NO_TOKEN_IN_URL, whyLeftOut } from "./calls/refusals.ts";
+import { KnownRefusal, NO_TOKEN_IN_URL, whyLeftOut } from "./calls/refusals.ts";
 import type { ConsulContext } from "./calls/routes.ts";
 import { ConsulRoutes, TEXT_TYPE } from "./calls/routes.ts";
 import { outlastIdleTimeout } from "./calls/waiting.ts";
+import { quoteLargeFlags } from "./keys/entries.ts";
 import { registerKeys } from "./keys/keys.ts";
 import { registerAgentReads } from "./reads/agent-reads.ts";
 import { registerCatalogReads } from "./reads/catalog-reads.ts";
 import { registerClusterReads } from "./reads/cluster-reads.ts";
 import { registerHealthReads } from "./reads/health-reads.ts";
 import { registerOperatorReads } from "./reads/operator-reads.ts";
+import { registerSessionReads } from "./sessions/session-reads.ts";
+import { registerSessionWrites } from "./sessions/session-writes.ts";
+import { registerTxn } from "./txn/txn.ts";
 import { registerAgentWrites } from "./writes/agent-writes.ts";
 import { registerCatalogWrites } from "./writes/catalog-writes.ts";
 
@@ -37,7 +41,7 @@ export function refuseAsConsul(
   if (rest === undefined) return undefined;
   if (problem.code !== "not_found") return sendLine(reply, problem);
   const why = whyLeftOut(rest);
-  const unknown = `there is no ${path.slice(0, 100)}; Caucus serves Consul's agent, catalog, health, status and kv routes`;
+  const unknown = `there is no ${path.slice(0, 100)}; Caucus serves Consul's agent, catalog, health, status, kv, session and txn routes`;
   return sendLine(
     reply,
     problemOf(why === undefined ? "not_found" : "unsupported", why ?? unknown),
@@ -49,7 +53,12 @@ export function registerConsul(app: FastifyInstance, context: ConsulContext, pre
   const { connectionTimeoutMs, consul: options, security, slices } = context.config;
   const { allowsTokenInUrl, datacenter } = options;
   app.setErrorHandler((thrown, request, reply) =>
-    sendLine(reply, problemOfThrown(thrown, request.routeOptions.bodyLimit)),
+    thrown instanceof KnownRefusal
+      ? reply
+          .code(thrown.statusCode)
+          .type(TEXT_TYPE)
+          .send(printable(withoutSecrets(thrown.message)))
+      : sendLine(reply, problemOfThrown(thrown, request.routeOptions.bodyLimit)),
   );
   // This runs before the gate, and before an agent passes the request on.
   app.addHook("onRequest", (request, _reply, done) => {
@@ -72,6 +81,12 @@ export function registerConsul(app: FastifyInstance, context: ConsulContext, pre
   registerOperatorReads(routes, context);
   registerAgentWrites(routes, context);
   registerCatalogWrites(routes, context);
+  registerSessionReads(routes, context);
+  registerSessionWrites(routes, context);
+  app.register(async (scope) => {
+    acceptAnyBodyAsJson(scope, slices, quoteLargeFlags);
+    registerTxn(new ConsulRoutes(scope, prefix, datacenter), context);
+  });
   app.register(async (scope) => {
     acceptAnyBytes(scope, slices);
     registerKeys(new ConsulRoutes(scope, prefix, datacenter), context);
@@ -94,14 +109,24 @@ function takeToken({ query, raw }: FastifyRequest): string | undefined {
   return token?.replace(/[^!-~]/g, "?");
 }
 
+/**
+ * H155: Consul answers 500 while it has no leader. Vault and Patroni try again after that status, and
+ * give up their lock after any other. To clients of `txn`, 409 means that an operation has failed.
+ */
+function statusFor({ routeOptions: { url = "" } }: FastifyRequest, status: number): number {
+  const mayPass = status === 409 || status === 503 || status === 504;
+  return mayPass && /\/v1\/(kv|session|txn)\b/.test(url) ? 500 : status;
+}
+
 /** Consul's clients tell refusals apart by these words. */
 function sendLine(reply: FastifyReply, { code, detail, reason, status }: Problem): FastifyReply {
   const isDenied = code === "permission_denied" || code === "unauthenticated";
   const isUnknown = code === "unauthenticated" && reason !== "no_credential";
-  const words = isUnknown ? "ACL not found: " : isDenied ? "Permission denied: " : "";
+  const ofSize = status === 413 ? "Request body too large: " : "";
+  const words = isUnknown ? "ACL not found: " : isDenied ? "Permission denied: " : ofSize;
   const hint = isDenied && Object(reply.request.query).token ? `; ${NO_TOKEN_IN_URL}` : "";
   return reply
-    .code(isDenied ? 403 : status)
+    .code(isDenied ? 403 : statusFor(reply.request, status))
     .type(TEXT_TYPE)
     .send(printable(words + detail + hint));
 }

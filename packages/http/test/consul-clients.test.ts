@@ -66,7 +66,7 @@ test("what has no effect in Consul is passed over, and what would have one is re
   for (const query of ["merge-central-config", "token=old", "Tag=none", "keys", "leader"])
     assert.equal((await json(`health/service/caucus?${query}`)).length, 1);
   assert.equal((await json("catalog/service/caucus?passing=x")).length, 1);
-  for (const line of ["PUT kv/a?acquire=s", "agent/service/caucus?hash=1", "catalog/nodes?sg=x"])
+  for (const line of ["agent/service/caucus?hash=1", "catalog/nodes?sg=x"])
     assert.equal((await ask(line)).status, 400, line);
 });
 

@@ -8,6 +8,7 @@ export {
   readConsulSession,
   type SessionLease,
   type SessionPage,
+  sessionsAfter,
 } from "./core/consul/session-records.ts";
 export { type EventRecords, recordsOf } from "./core/history/event-records.ts";
 export { KeyCounts } from "./core/keys/key-counts.ts";

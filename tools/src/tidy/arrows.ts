@@ -24,7 +24,7 @@ const ARROWS: ReadonlyMap<string, readonly string[] | "any"> = new Map<
   ["packages/node", ["chitchat", "raft", "kv", "storage", "rpc", "security"]],
   ["packages/registry", ["grpc", "kv", "node"]],
   ["packages/server", ["api", "kv", "node", "registry", "security"]],
-  ["packages/consul", ["api", "node", "registry", "server"]],
+  ["packages/consul", ["api", "kv", "node", "registry", "server"]],
   ["packages/agent", ["node", "registry", "security"]],
   ["packages/http", ["agent", "api", "consul", "node", "registry", "server", "security"]],
   ["packages/dns", ["registry"]],

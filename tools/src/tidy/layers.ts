@@ -18,7 +18,7 @@ const LAYERS: ReadonlyMap<string, string> = new Map([
   ["agent", "internal.ts registry-link.ts agent.ts rights.ts forwarding members"],
   ["server", "metrics locks streams http auth audit admission"],
   ["etcd", "source transport services calls generated"],
-  ["consul", "internal.ts writes reads keys filter calls options.ts"],
+  ["consul", "internal.ts sessions txn writes reads keys filter calls options.ts"],
   [
     "http",
     "index.ts registry-link.ts deprecated.ts server.ts request-path.ts dialects routes route-context.ts auth connections forwarding websockets hooks errors options.ts defaults.ts schemas",

@@ -6,7 +6,17 @@ const LENGTH_MAX = 64;
 
 /** Reads a duration as Go writes it, or a number of nanoseconds. Rounds up to whole ms. */
 export function durationMs(field: string, given: unknown): number {
-  if (typeof given === "number" && given >= 0) return Math.ceil(given / 1e6);
+  return Math.ceil(exactMs(field, given));
+}
+
+/** Like `durationMs`, in whole ns. */
+export function durationNs(field: string, given: unknown): number {
+  const ms = exactMs(field, given);
+  return typeof given === "number" ? Math.floor(given) : Math.round(ms * 1e6);
+}
+
+function exactMs(field: string, given: unknown): number {
+  if (typeof given === "number" && given >= 0) return given / 1e6;
   if (given === "0" || given === "") return 0;
   if (typeof given !== "string" || given.length > LENGTH_MAX || given.replace(PART, "") !== "") {
     throw invalid(
@@ -18,5 +28,5 @@ export function durationMs(field: string, given: unknown): number {
     totalMs += Number(number) * UNIT_MS[unit as keyof typeof UNIT_MS];
   }
   // As a float, 1.1 s is a little more than 1,100 ms.
-  return Math.ceil(Number(totalMs.toPrecision(15)));
+  return Number(totalMs.toPrecision(15));
 }

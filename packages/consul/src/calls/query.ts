@@ -6,7 +6,7 @@
 import { invalid, quote } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
 import { durationMs } from "./duration.ts";
-import { NO_SCOPES } from "./refusals.ts";
+import { refuseScopes } from "./refusals.ts";
 
 /** Clients that have these in their settings send them with every request. */
 const OF_ALL = "dc ns partition peer segment sg pretty stale consistent cached wait".split(" ");
@@ -40,9 +40,7 @@ export class Query {
       ...["ns", "partition", "peer", "segment", "sg"].flatMap((name) => this.all(name)),
       ...[headers["x-consul-namespace"], headers["x-consul-partition"]],
     ];
-    if (scopes.some((scope) => scope && scope !== "default" && scope !== "_all")) {
-      throw invalid(NO_SCOPES);
-    }
+    refuseScopes(scopes);
     const rival = ["stale", "cached", "max_stale"].find((name) => this.has(name));
     if (rival !== undefined && this.has("consistent")) {
       throw invalid(`${rival} can't be combined with consistent`);

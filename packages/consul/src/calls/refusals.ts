@@ -1,7 +1,6 @@
 /** What Consul has and Caucus leaves out, and what to use in its place. */
+import { invalid } from "@caucus/server/internal/http";
 
-export const NO_SESSIONS =
-  "Consul's sessions and locks are not supported; use /api/leases, /api/locks and /api/elections, or `caucus lock`";
 export const NO_TOKEN_IN_URL =
   "a token in the URL is accepted only by a node with --consul-token-in-url; send it as X-Consul-Token";
 export const NO_CONNECT = "Connect, Consul's service mesh, is not supported";
@@ -9,8 +8,6 @@ export const NO_SCOPES =
   "namespaces, partitions, segments and peers are not supported; give roles rights to prefixes of names";
 
 const LEFT_OUT: readonly (readonly [path: RegExp, why: string])[] = [
-  [/^session\//, NO_SESSIONS],
-  [/^txn$/, "Consul's txn is not supported; use POST /api/txn"],
   [/^((agent|catalog|health)\/)?connect\b|^(discovery-chain|health\/ingress)\//, NO_CONNECT],
   [/^(config\b|catalog\/gateway-services\/)/, "config entries are not supported, nor is Connect"],
   [/^(acl|agent\/token)\//, "Consul's ACL routes are not supported; use `caucus auth`"],
@@ -32,4 +29,20 @@ const LEFT_OUT: readonly (readonly [path: RegExp, why: string])[] = [
 /** For a path below `/v1/`. Undefined if Consul has no such route either. */
 export function whyLeftOut(path: string): string | undefined {
   return LEFT_OUT.find(([pattern]) => pattern.test(path))?.[1];
+}
+
+/** @throws CaucusError `invalid_argument` for any namespace, partition or peer but the default */
+export function refuseScopes(scopes: readonly unknown[]): void {
+  if (scopes.some((scope) => scope && scope !== "default" && scope !== "_all"))
+    throw invalid(NO_SCOPES);
+}
+
+/** A refusal that clients know by its status and its first words, so both are those of Consul. */
+export class KnownRefusal extends Error {
+  readonly statusCode: number;
+
+  constructor(statusCode: number, message: string) {
+    super(message);
+    this.statusCode = statusCode;
+  }
 }

@@ -36,7 +36,7 @@ export interface ConsulCall {
 type Handler = (call: ConsulCall) => Promise<unknown>;
 
 export interface ConsulRoute
-  extends Pick<RouteShorthandOptions, "access" | "bodyLimit" | "config"> {
+  extends Pick<RouteShorthandOptions, "access" | "bodyLimit" | "config" | "onRequest"> {
   /** The parameters that it honours, besides those of all routes. */
   readonly takes?: readonly string[];
   /** The parameters that Consul honours on this route and Caucus does not, each with the reason. */
@@ -62,6 +62,7 @@ export class ConsulRoutes {
       access = OF_REGISTRY.access,
       bodyLimit,
       config = OF_REGISTRY.config,
+      onRequest = [],
       refuses = {},
       takes = [],
     } = route;
@@ -70,6 +71,7 @@ export class ConsulRoutes {
       method,
       url: `${this.#prefix}/v1/${path}`,
       access,
+      onRequest,
       ...(bodyLimit === undefined ? {} : { bodyLimit }),
       config: { ...config, judgesOwnQuery: true, hasOptionalBody: bodyLimit !== undefined },
       async handler(request, reply) {

@@ -2,26 +2,25 @@
 import { Readable } from "node:stream";
 import { LIST_LIMIT_MAX } from "@caucus/api";
 import {
-  CheckedCaller,
-  compareBytes,
-  deleteKeys,
-  type KeyCondition,
   type KeyEntry,
   keyAfter,
   type ListOptions,
-  onKeys,
-  putKey,
   type ReadOptions,
   VALUE_BYTES_MAX,
-  type WriteOptions,
 } from "@caucus/node";
 import { KeyList } from "@caucus/server/internal";
-import { invalid, keyBytes, leaderLabel, oldKeyBytes, rangeOf } from "@caucus/server/internal/http";
+import { oldKeyBytes, rangeOf } from "@caucus/server/internal/http";
 import { OF_BLOCKING } from "../calls/query.ts";
-import { NO_SESSIONS } from "../calls/refusals.ts";
-import type { ConsulContext } from "../calls/routes.ts";
-import { type ConsulCall, type ConsulRoutes, JSON_TYPE, setIndex } from "../calls/routes.ts";
+import { piecesOf, readOptionsOf, tellIndex } from "../calls/reading.ts";
+import {
+  type ConsulCall,
+  type ConsulContext,
+  type ConsulRoutes,
+  JSON_TYPE,
+} from "../calls/routes.ts";
+import { bufferOf, entryOf, jsonOf } from "./entries.ts";
 import { KeyWaits } from "./key-waits.ts";
+import { put, remove } from "./key-writes.ts";
 
 export function registerKeys(routes: ConsulRoutes, context: ConsulContext): void {
   const config = {};
@@ -35,10 +34,8 @@ export function registerKeys(routes: ConsulRoutes, context: ConsulContext): void
     if (cleaned !== undefined) return call.reply.redirect(cleaned, 301);
     return isList ? readList(call, context, waits) : readKey(call, context, waits);
   });
-  const refuses = { acquire: NO_SESSIONS, release: NO_SESSIONS };
-  routes.add("PUT kv/*", { config, bodyLimit, refuses, takes: ["cas", "flags"] }, (call) =>
-    put(call, context),
-  );
+  const ofPut = ["cas", "flags", "acquire", "release"];
+  routes.add("PUT kv/*", { config, bodyLimit, takes: ofPut }, (call) => put(call, context));
   routes.add("DELETE kv/*", { config, takes: ["cas", "recurse"] }, (call) => remove(call, context));
 }
 
@@ -60,12 +57,6 @@ async function cleanedUrl(call: ConsulCall, isList: boolean): Promise<string | u
     !(await exists(rest).catch(() => false)) && (await exists(cleaned).catch(() => false));
   const url = request.url.replace(/^[^?]*/, single);
   return isMeant && url !== request.url ? url : undefined;
-}
-
-function readOptionsOf({ query, request }: ConsulCall): ReadOptions {
-  const maxStaleMs = query.durationMs("max_stale") || undefined;
-  const isLocal = query.has("stale") || maxStaleMs !== undefined;
-  return { consistency: isLocal ? "local" : "linearizable", maxStaleMs, trace: request };
 }
 
 /** A stale read must not be older than what its client has seen. */
@@ -103,7 +94,7 @@ async function readKey(
   tellIndex(call, context, record?.modRevision ?? (isSame ? index : revision));
   if (record === undefined && !isSame) waits.answered(range, revision, 0);
   if (record === undefined) return void reply.code(404);
-  if (!query.has("raw")) return [entryOf({ key, record })];
+  if (!query.has("raw")) return reply.type(JSON_TYPE).send(arrayOf(call, [{ key, record }]));
   return reply.type("application/octet-stream").send(bufferOf(record.value));
 }
 
@@ -139,11 +130,13 @@ async function readList(
     return begun;
   };
   const separator = query.text("separator") || query.text("seperator");
-  const itemsOf = query.has("keys") ? namesBelow(rest, separator) : entriesOf;
+  const namesOf = query.has("keys") ? namesBelow(rest, separator) : undefined;
+  const textOf = (page: readonly KeyEntry[]): string =>
+    namesOf === undefined ? arrayOf(call, page) : query.json(namesOf(page));
   const { first, revision } = await begin({});
   if (first.next === undefined && !isSame) waits.answered(range, revision, first.entries.length);
   if (first.entries.length === 0) return void reply.code(404);
-  if (first.next === undefined) return itemsOf(first.entries);
+  if (first.next === undefined) return reply.type(JSON_TYPE).send(textOf(first.entries));
   // A stream holds a page that no budget counts, so it takes one of the few views.
   const view = await keyValues.openView(range);
   try {
@@ -151,7 +144,7 @@ async function readList(
     let count = 0;
     const pieces = piecesOf(begun.list.pages(begun.first), (page) => {
       count += page.length;
-      return query.json(itemsOf(page));
+      return textOf(page);
     });
     const body = Readable.from(pieces, { objectMode: false, highWaterMark: 1 });
     if (!isSame) body.once("end", () => waits.answered(range, begun.revision, count));
@@ -162,19 +155,8 @@ async function readList(
   }
 }
 
-/** Joins the arrays of all pages. */
-async function* piecesOf(
-  pages: AsyncIterable<readonly KeyEntry[]>,
-  arrayOf: (page: readonly KeyEntry[]) => string,
-): AsyncGenerator<string> {
-  let before = "[";
-  for await (const page of pages) {
-    const items = arrayOf(page).slice(1, -1);
-    if (items === "") continue;
-    yield before + items;
-    before = ",";
-  }
-  yield before === "[" ? "[]" : "]";
+function arrayOf({ query }: ConsulCall, entries: readonly KeyEntry[]): string {
+  return jsonOf(query, entries.map(entryOf), entries);
 }
 
 /** For the pages of one list, in order. Keys that are the same up to the separator give one name. */
@@ -189,92 +171,4 @@ function namesBelow(prefix: string, separator: string): (page: readonly KeyEntry
       last = name;
       return [name];
     });
-}
-
-function entriesOf(page: readonly KeyEntry[]): object[] {
-  return page.map(entryOf);
-}
-
-function entryOf({ key, record }: KeyEntry): object {
-  return {
-    LockIndex: 0,
-    Key: bufferOf(key).toString(),
-    Flags: 0,
-    Value: bufferOf(record.value).toString("base64") || null,
-    CreateIndex: record.createRevision,
-    ModifyIndex: record.modRevision,
-  };
-}
-
-function bufferOf({ buffer, byteLength, byteOffset }: Uint8Array): Buffer {
-  return Buffer.from(buffer, byteOffset, byteLength);
-}
-
-function tellIndex(call: ConsulCall, { config, node }: ConsulContext, index: number): void {
-  const isLocal = readOptionsOf(call).consistency === "local";
-  const contactMs = isLocal ? config.registry?.registry.sinceContactMs : 0;
-  setIndex(call.reply, Math.max(1, index), leaderLabel(node) !== undefined, contactMs);
-}
-
-async function put(call: ConsulCall, context: ConsulContext): Promise<boolean> {
-  const { body, caller } = call.request;
-  const key = keyBytes(call.rest);
-  const value = body instanceof Uint8Array ? body : new Uint8Array(0);
-  const cas = casOf(call);
-  if (await isStored(call, key, value, cas)) return true;
-  const conditions = conditionsOf(key, cas);
-  const options = writeOptionsOf(call, context);
-  return (await putKey(caller.keyValues, { key, value, conditions }, options)).succeeded;
-}
-
-/** A write that changes nothing keeps the index, so that it wakes nobody. */
-async function isStored(
-  { request: { caller } }: ConsulCall,
-  key: Uint8Array,
-  value: Uint8Array,
-  cas: number | undefined,
-): Promise<boolean> {
-  const demands = [onKeys("read", { key }), onKeys("write", { key })];
-  if (caller instanceof CheckedCaller && caller.denial(demands) !== undefined) return false;
-  // Most writes change something, and the local read spares them a round to the leader.
-  for (const consistency of ["local", "linearizable"] as const) {
-    const { record } = await caller.keyValues.get(key, { consistency });
-    if (record?.lease !== 0n || (cas ?? record.modRevision) !== record.modRevision) return false;
-    if (compareBytes(record.value, value) !== 0) return false;
-  }
-  await caller.require(demands);
-  return true;
-}
-
-async function remove(call: ConsulCall, context: ConsulContext): Promise<boolean> {
-  const { query, request, rest } = call;
-  const cas = casOf(call);
-  if (cas !== undefined && query.has("recurse"))
-    throw invalid("cas can't be combined with recurse");
-  const keys = query.has("recurse") ? rangeOf(rest, undefined) : { key: oldKeyBytes(rest) };
-  const conditions = "key" in keys ? conditionsOf(keys.key, cas) : [];
-  const options = writeOptionsOf(call, context);
-  const { previous, succeeded } = await deleteKeys(
-    request.caller.keyValues,
-    { keys, conditions },
-    options,
-  );
-  // A key that is gone already counts as deleted, whatever the condition.
-  return succeeded || previous.length === 0;
-}
-
-function casOf({ query }: ConsulCall): number | undefined {
-  if (!query.integer("flags")) return query.integer("cas");
-  throw invalid("flags other than 0 are not supported; put them into the value");
-}
-
-/** The revision of a key that does not exist is 0. */
-function conditionsOf(key: Uint8Array, cas: number | undefined): KeyCondition[] {
-  if (cas === undefined) return [];
-  return [{ keys: { key }, field: "modRevision", comparison: "equal", operand: cas }];
-}
-
-function writeOptionsOf({ request }: ConsulCall, { config }: ConsulContext): WriteOptions {
-  const isWanted = (): boolean => !request.raw.socket.destroyed;
-  return { forward: config.forwardWrites, trace: request, isWanted };
 }

@@ -19,6 +19,11 @@ export class Fields {
     return [...this.#left.values()].every(([, value]) => isEmpty(value));
   }
 
+  /** True also for null. */
+  has(name: string): boolean {
+    return this.#left.has(keyOf(name));
+  }
+
   /** Empty if it is missing, like the other kinds. */
   text(name: string): string {
     return textOf(name, this.take(name) ?? "");

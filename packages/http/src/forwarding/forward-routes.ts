@@ -28,7 +28,7 @@ export function forwardRoutes(
       .forward({
         raw: request.raw,
         response: reply.raw,
-        isRead: isRead(request),
+        isRead: isRead(request) || request.routeOptions.config.isRepeatable === true,
         hasBody: hasBody(request),
         isWebSocket: request.ws,
         vary: reply.getHeader("vary")?.toString(),

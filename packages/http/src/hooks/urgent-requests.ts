@@ -15,9 +15,9 @@ const PROBES: ReadonlySet<string | undefined> = new Set([
   "/metrics/prometheus",
 ]);
 
-/** The requests by which instances, leases and agents stay alive. */
+/** The requests by which instances, leases, sessions and agents stay alive. */
 const RENEWAL =
-  /^(PUT (\/dialects\/consul)?\/v1\/agent\/check\/(pass|warn|fail|update)\/|POST \/api\/(services\/[^ ?]+\/heartbeat|leases\/\w+\/keep-alive|registry\/presence)[ ?])/;
+  /^(PUT (\/dialects\/consul)?\/v1\/(agent\/check\/(pass|warn|fail|update)|session\/renew)\/|POST \/api\/(services\/[^ ?]+\/heartbeat|leases\/\w+\/keep-alive|registry\/presence)[ ?])/;
 
 export function isProbe({ routeOptions }: FastifyRequest): boolean {
   return PROBES.has(routeOptions.url);

@@ -23,6 +23,8 @@ export interface NodeCounts {
   readonly watches: WatchCounts;
   /** Leases of the cluster that have not ended, as far as this node has applied. */
   readonly leases?: number;
+  /** The same for Consul's sessions, which are not among those. */
+  readonly consulSessions?: number;
   /** Undefined while the node belongs to no cluster. */
   readonly raft: (DriverCounts & { readonly inflight: readonly PeerInflight[] }) | undefined;
   /** gRPC connections, on any port. */

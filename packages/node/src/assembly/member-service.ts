@@ -17,6 +17,7 @@ import {
   type MembershipPolicy,
   newerContentOf,
   type Quota,
+  readInSteps,
   readLock,
   readMembershipPolicy,
   readQuotas,
@@ -81,6 +82,7 @@ import {
 } from "../requests/commands.ts";
 import { FreshReads, REMOVED } from "../requests/fresh-reads.ts";
 import { LongReads } from "../requests/long-reads.ts";
+import { MemberConsulReads } from "../requests/member-consul-reads.ts";
 import { arrivalDeadline, refuseLate, requestDeadline } from "../requests/request-deadline.ts";
 import { stretchedMs } from "../runtime/deadlines.ts";
 import { checkWatch } from "../watch/watch-events.ts";
@@ -103,6 +105,7 @@ export interface MemberServiceParts extends ConnectedNode {
 
 export class MemberService implements KvService {
   readonly administration: Administration;
+  readonly consul: MemberConsulReads;
   readonly #parts: MemberServiceParts;
   readonly #renewals: Renewals;
   readonly #reads: FreshReads;
@@ -112,6 +115,7 @@ export class MemberService implements KvService {
     this.#parts = parts;
     this.#reads = new FreshReads({ ...parts, require: () => this.#require(undefined) });
     this.#longReads = new LongReads({ ...parts, require: () => this.#require(undefined) });
+    this.consul = new MemberConsulReads(parts, this.#reads, this.#longReads);
     this.administration = new Administration({
       ...parts,
       require: () => this.#require("not_applied"),
@@ -171,7 +175,7 @@ export class MemberService implements KvService {
       return result;
     };
     return this.#reads.read(options, "long", () => {
-      const read = this.#longReads.read(command, deadlineMs);
+      const read = this.#longReads.read((reader) => readInSteps(reader, command), deadlineMs);
       return read instanceof Promise ? read.then(answer) : answer(read);
     });
   }

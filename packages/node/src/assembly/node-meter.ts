@@ -1,4 +1,5 @@
 import { currentRevision, readCounters } from "@caucus/kv";
+import { readConsulHead } from "@caucus/kv/internal";
 import { type EntryStages, type LogIndex, memberOf } from "@caucus/raft";
 import type { MemberReport } from "../api/member-report.ts";
 import type { NodeCounts, NodeMetrics, NodeObserver, PeerInflight } from "../api/node-metrics.ts";
@@ -35,6 +36,7 @@ export class NodeMeter implements NodeMetrics {
     return {
       watches: this.#watches.counts(),
       leases: active === undefined ? 0 : readCounters(active.state).leases.count,
+      consulSessions: active === undefined ? 0 : readConsulHead(active.state).sessions,
       raft: raft && { ...raft.driver.counts(), inflight: inflightOf(raft) },
       connections: rpc.connections.counts(),
       clockErrorMs: active?.clocks.errorMs ?? 0,

@@ -21,7 +21,7 @@ import type { NodeRegistryHost } from "./registry-host.ts";
 
 /** The services that Raft reports to. They are built after the runner, and before Raft starts. */
 export interface NodeServices {
-  readonly service: Pick<KvService, "readiness">;
+  readonly service: Pick<KvService, "readiness"> & { readonly consul: { changed(): void } };
   readonly access: Pick<AccessControl, "changed">;
   readonly watches: Pick<WatchHub, "changed">;
   readonly views: ListViews;
@@ -129,6 +129,7 @@ export class RaftRunner {
         applied.reached(index);
         access.changed();
         watches.changed();
+        service.consul.changed();
         registry.applied();
       },
       poisoned: (error) => this.#raftFailed(error),

@@ -23,6 +23,7 @@ import {
   toHave,
 } from "@caucus/kv";
 import type { Caller, KeyUse } from "../api/caller.ts";
+import { type ConsulReads, consulReadsOf } from "../api/consul-reads.ts";
 import type { KeyWatch, WatchRequest, WatchSink } from "../api/key-watch.ts";
 import type {
   HistoryReading,
@@ -51,6 +52,7 @@ import {
   transactResult,
 } from "../requests/commands.ts";
 import type { AccessControl } from "./access-control.ts";
+import { checkedConsulReads } from "./checked-consul-reads.ts";
 
 /** N102: for how long a node that has lost its cluster still hands out keys by the rights it knows. */
 export const RIGHTS_STALE_MS_MAX = 10_000;
@@ -82,6 +84,19 @@ export class CheckedService implements KeyValues, Leases {
     this.#access = access;
     this.#service = access.service;
     this.#authorizer = authorizer;
+  }
+
+  get consul(): ConsulReads {
+    const { principal } = this.#authorizer;
+    return checkedConsulReads(consulReadsOf(this.#service), {
+      read: (demands, read) => this.#read(demands, read),
+      recent: (options) => this.#recent(options),
+      check: (demands) => this.#authorizer.check(demands),
+      permissions: () => {
+        this.#authorizer.check([]);
+        return principal && permissionsOf(this.#access.view(), principal);
+      },
+    });
   }
 
   async write(command: Command, options: WriteOptions = {}): Promise<WriteResult> {
@@ -187,9 +202,15 @@ export class CheckedService implements KeyValues, Leases {
 
   /** A renewal is no log entry, so this is its only check. A new lease may not have arrived here. */
   async renewLease(lease: bigint, options?: LeaseOptions): Promise<LeaseRenewal> {
-    const demands = [{ kind: "lease", lease } as const, TO_HAVE_LEASES];
-    const isKnown = readLease(this.#access.view().state, lease) !== undefined;
-    await (isKnown ? this.#authorizer.require(demands) : this.#authorizer.checkAnew(demands));
+    const demands: RequiredPermission[] = [{ kind: "lease", lease }, TO_HAVE_LEASES];
+    const { state } = this.#access.view();
+    const known = readLease(state, lease);
+    if (known === undefined) await this.#authorizer.checkAnew(demands);
+    // K130: not even `leases:manage` keeps the session of another user alive.
+    const id = (known ?? readLease(state, lease))?.consulSession?.id;
+    if (id !== undefined) demands.push({ kind: "consul-session", id });
+    if (known === undefined) this.#authorizer.check(demands);
+    else await this.#authorizer.require(demands);
     return this.#service.renewLease(lease, options);
   }
 

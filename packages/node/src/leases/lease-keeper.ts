@@ -215,7 +215,8 @@ export class LeaseKeeper {
   #outlastsLog(lease: bigint): boolean {
     if (this.#current() === undefined || this.#revoked.has(lease)) return false;
     const record = readLease(this.#parts.state, lease);
-    return record !== undefined && record.isDisposable !== true;
+    // A session of Consul also ends by entries of the registry.
+    return record !== undefined && record.isDisposable !== true && !record.consulSession;
   }
 
   #forgetRevoked(): void {

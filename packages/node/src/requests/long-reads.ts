@@ -3,14 +3,13 @@
  * is read from a snapshot, one at a time, because snapshots cost the engines something.
  */
 
-import { CaucusError, takeSteps } from "@caucus/base";
+import { CaucusError, type Steps, takeSteps } from "@caucus/base";
 import {
   type CommandResult,
   type KeyRange,
   readAppliedPosition,
-  readInSteps,
+  type StateReader,
   type StateSnapshot,
-  type Txn,
 } from "@caucus/kv";
 import { KeyCounts } from "@caucus/kv/internal";
 import { checkRevision } from "../replica/state-reads.ts";
@@ -20,6 +19,8 @@ import { OneAtATime } from "../runtime/one-at-a-time.ts";
 /** In `heldBytes`: a few thousand small records. */
 const TURN_WORK_BYTES: number = 1024 * 1024;
 const WAITING_MAX = 1_000;
+
+type Transaction = (reader: StateReader) => Steps<CommandResult>;
 
 export interface LongReadsParts
   extends Pick<NodeContext, "clock" | "deadlines" | "slices" | "state"> {
@@ -41,15 +42,15 @@ export class LongReads {
    * Reads the present state, or a later one. A read that has begun by its deadline is finished.
    * @throws CaucusError `timeout`, `overloaded` or `unavailable`
    */
-  read(command: Txn, deadlineMs: number): CommandResult | Promise<CommandResult> {
+  read(transaction: Transaction, deadlineMs: number): CommandResult | Promise<CommandResult> {
     const { state } = this.#parts;
-    const first = takeSteps(readInSteps(state, command), TURN_WORK_BYTES);
+    const first = takeSteps(transaction(state), TURN_WORK_BYTES);
     if (first.isDone) return first.result;
     if (this.#reads.size >= WAITING_MAX) {
       throw CaucusError.overloaded(`${WAITING_MAX} reads of many keys are already waiting`);
     }
     const { index } = readAppliedPosition(state);
-    return this.#reads.run(() => this.#readSnapshot(command, index, deadlineMs));
+    return this.#reads.run(() => this.#readSnapshot(transaction, index, deadlineMs));
   }
 
   /** @throws CaucusError `compacted`, `overloaded` or `unavailable` */
@@ -71,11 +72,15 @@ export class LongReads {
     }
   }
 
-  async #readSnapshot(command: Txn, index: number, deadlineMs: number): Promise<CommandResult> {
+  async #readSnapshot(
+    transaction: Transaction,
+    index: number,
+    deadlineMs: number,
+  ): Promise<CommandResult> {
     const { require, slices } = this.#parts;
     const snapshot = await this.#snapshotWith(index, deadlineMs);
     try {
-      const steps = readInSteps(snapshot, command);
+      const steps = transaction(snapshot);
       for (;;) {
         const progress = await slices.call("long", () => {
           require();

@@ -41,6 +41,9 @@ function resourceOf(demand: RequiredPermission): object {
       return { lease: String(demand.lease) };
     case "session":
       return { session: demand.session };
+    case "consul-session":
+    case "consul-session-end":
+      return { consul_session: keyText(demand.id) };
     case "node":
       return { node: keyText(demand.node) };
     case "another":

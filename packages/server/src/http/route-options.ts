@@ -19,6 +19,8 @@ declare module "fastify" {
     isOfRegistry?: boolean;
     /** Set on an agent for the routes whose requests it passes on. */
     isPassedOn?: boolean;
+    /** Executing a request twice does no harm, so an agent may try another member as for a read. */
+    isRepeatable?: boolean;
     /** The route takes a body, but may do without, so it has no schema for it. */
     hasOptionalBody?: boolean;
     /** The route refuses parameters itself, so that its names do not become options of all others. */

@@ -68,6 +68,11 @@ export function declareKvCounts(registry: Registry, metrics: NodeMetrics): void 
   const series = new Series(registry, "caucus_kv");
   series.gauge("leases", "Leases that have not ended.", () => metrics.counts().leases ?? 0);
   series.gauge(
+    "consul_sessions",
+    "Sessions of Consul's API that have not ended.",
+    () => metrics.counts().consulSessions ?? 0,
+  );
+  series.gauge(
     "differs",
     "1 if the data of this node is not that of most members; 0 otherwise.",
     () => (metrics.counts().isDataSuspect ? 1 : 0),

@@ -82,6 +82,8 @@ function meets(
       const deletes = key !== undefined && found.consulSession.behavior === "delete";
       return found.owner === permissions.user && (!deletes || covers(ranges.delete, { key }));
     }
+    case "consul-session-end":
+      return true;
     case "holder": {
       const lease = readLease(state, readQueue(state, permission.lock).first);
       return !holdsLock(state, permission) || owns(permissions, lease);
@@ -130,6 +132,8 @@ function describeLack(permission: RequiredPermission): string {
       return `does not own session ${permission.session}`;
     case "consul-session":
       return `has not created session ${permission.id}${permission.key ? ", or may not delete the key as its end would" : ""}`;
+    case "consul-session-end":
+      return `may not destroy session ${permission.id}`;
     case "holder":
       return `does not own the claim with token ${permission.token}`;
     case "another":

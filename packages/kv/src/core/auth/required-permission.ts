@@ -14,6 +14,8 @@ export type RequiredPermission =
   | { readonly kind: "session"; readonly session: number }
   /** To be its creator, and to be allowed what its end would do to `key`. */
   | { readonly kind: "consul-session"; readonly id: string; readonly key?: Uint8Array }
+  /** Any user has this. Who may end a session depends on its keys, so `owners.ts` judges that. */
+  | { readonly kind: "consul-session-end"; readonly id: string }
   | ({ readonly kind: "holder" } & FencingToken)
   /** To speak for a node of the registry, and to be the `owner` that a claim names. */
   | { readonly kind: "node"; readonly node: string; readonly owner?: string }

@@ -57,8 +57,7 @@ export const CONSUL_COMMANDS: CommandFamily<ConsulCommand> = {
     number: 52,
     fields: { id: CONSUL_TEXT },
     problem: ({ id }) => textProblem("id", id),
-    // The right depends on the keys that it holds, so `owners.ts` judges that.
-    permissions: () => [],
+    permissions: ({ id }) => [{ kind: "consul-session-end", id }],
     needsDiskSpace: false,
     execute(state, counters, { id }) {
       const found = readConsulSession(state, id);

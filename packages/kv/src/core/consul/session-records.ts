@@ -72,6 +72,11 @@ export function listConsulSessions(
   };
 }
 
+/** The `from` with which a list of all sessions, or of those on the node, goes on after this one. */
+export function sessionsAfter(node: string, id: string): Uint8Array {
+  return keyAfter(dependentKey(leaseOfSession(id), node));
+}
+
 /** Adds (1) or removes (-1) the rows of a session, and counts it. `index` is that of this change. */
 export function indexSession(
   state: PendingState,

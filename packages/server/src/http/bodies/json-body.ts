@@ -5,14 +5,17 @@ import type { TimeSlices } from "@caucus/node";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { receiveBody } from "./receive-body.ts";
 
+/** Changes the text before it is parsed. */
+type Prepare = (json: string) => string;
+
 /** Parses strict UTF-8 as JSON. An empty body gives `undefined`. */
-function parseJsonBody(bytes: Buffer): unknown {
+function parseJsonBody(bytes: Buffer, prepare: Prepare): unknown {
   if (bytes.length === 0) return undefined;
   if (!isUtf8(bytes)) {
     throw new CaucusError("invalid_argument", "the body is not UTF-8");
   }
   try {
-    return JSON.parse(bytes.toString("utf8"));
+    return JSON.parse(prepare(bytes.toString("utf8")));
   } catch (cause) {
     throw new CaucusError("invalid_argument", `the body is not JSON: ${describeSyntax(cause)}`, {
       cause,
@@ -38,9 +41,13 @@ export function acceptJsonBodies(app: FastifyInstance, slices: TimeSlices): void
  * For dialects: parses every body as JSON, whatever its content type, because `curl -d` declares
  * every body as form data.
  */
-export function acceptAnyBodyAsJson(app: FastifyInstance, slices: TimeSlices): void {
+export function acceptAnyBodyAsJson(
+  app: FastifyInstance,
+  slices: TimeSlices,
+  prepare?: Prepare,
+): void {
   app.removeAllContentTypeParsers();
-  app.addContentTypeParser("*", receiverOf(slices));
+  app.addContentTypeParser("*", receiverOf(slices, prepare));
 }
 
 type JsonReceiver = (
@@ -49,19 +56,23 @@ type JsonReceiver = (
   done: (error: Error | null, body?: unknown) => void,
 ) => void;
 
-function receiverOf(slices: TimeSlices): JsonReceiver {
+function receiverOf(slices: TimeSlices, prepare: Prepare = (json) => json): JsonReceiver {
   return (request, payload, done) => {
     receiveBody(request, payload, { isJson: true, slices }, (error, bytes) => {
       if (bytes === undefined) done(error);
-      else parseInto(bytes, done);
+      else parseInto(bytes, prepare, done);
     });
   };
 }
 
-function parseInto(bytes: Buffer, done: (error: Error | null, body?: unknown) => void): void {
+function parseInto(
+  bytes: Buffer,
+  prepare: Prepare,
+  done: (error: Error | null, body?: unknown) => void,
+): void {
   let body: unknown;
   try {
-    body = parseJsonBody(bytes);
+    body = parseJsonBody(bytes, prepare);
   } catch (error) {
     done(error as Error);
     return;

@@ -1,0 +1,43 @@
+/** How the routes that only members answer (keys, sessions, transactions) read and write. */
+import type { ReadOptions, WriteOptions } from "@caucus/node";
+import { leaderLabel } from "@caucus/server/internal/http";
+import { type ConsulCall, type ConsulContext, setIndex } from "./routes.ts";
+
+/**
+ * H155: for how long the requests by which a client keeps a lock wait for a leader. That outlasts an
+ * election with a few split votes, and is no longer than the shortest TTL of a session.
+ */
+export const ELECTION_WAIT_MS = 10_000;
+
+export function readOptionsOf({ query, request }: ConsulCall): ReadOptions {
+  const maxStaleMs = query.durationMs("max_stale") || undefined;
+  const isLocal = query.has("stale") || maxStaleMs !== undefined;
+  const timeoutMs = query.has("index") || query.has("consistent") ? ELECTION_WAIT_MS : undefined;
+  return { consistency: isLocal ? "local" : "linearizable", maxStaleMs, timeoutMs, trace: request };
+}
+
+export function writeOptionsOf({ request }: ConsulCall, { config }: ConsulContext): WriteOptions {
+  const isWanted = (): boolean => !request.raw.socket.destroyed;
+  return { forward: config.forwardWrites, trace: request, isWanted };
+}
+
+export function tellIndex(call: ConsulCall, { config, node }: ConsulContext, index: number): void {
+  const isLocal = readOptionsOf(call).consistency === "local";
+  const contactMs = isLocal ? config.registry?.registry.sinceContactMs : 0;
+  setIndex(call.reply, Math.max(1, index), leaderLabel(node) !== undefined, contactMs);
+}
+
+/** Joins the arrays of all pages. */
+export async function* piecesOf<Page>(
+  pages: AsyncIterable<Page>,
+  arrayOf: (page: Page) => string,
+): AsyncGenerator<string> {
+  let before = "[";
+  for await (const page of pages) {
+    const items = arrayOf(page).slice(1, -1);
+    if (items === "") continue;
+    yield before + items;
+    before = ",";
+  }
+  yield before === "[" ? "[]" : "]";
+}

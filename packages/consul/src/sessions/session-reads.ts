@@ -1,0 +1,92 @@
+/** `session/info`, `list` and `node`. All sessions have one index. An agent passes these requests on. */
+import { Readable } from "node:stream";
+import { CheckedCaller, type ReadOptions, toHave } from "@caucus/node";
+import { type ConsulSessionListing, consulReadsOf } from "@caucus/node/internal";
+import { foldCase } from "@caucus/registry";
+import { invalid } from "@caucus/server/internal/http";
+import { OF_BLOCKING } from "../calls/query.ts";
+import { ELECTION_WAIT_MS, piecesOf, readOptionsOf, tellIndex } from "../calls/reading.ts";
+import type { ConsulCall, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
+import { JSON_TYPE, setFiltered } from "../calls/routes.ts";
+import { waitWithin } from "../calls/waiting.ts";
+import { sessionBody } from "./session-bodies.ts";
+import { idIn } from "./session-writes.ts";
+
+/** An answer that is being sent holds one page, which no budget counts. */
+const PAGE_SESSIONS = 200;
+
+type Read = (options: ReadOptions) => Promise<ConsulSessionListing>;
+
+export function registerSessionReads(routes: ConsulRoutes, context: ConsulContext): void {
+  const route = { config: {}, takes: OF_BLOCKING };
+  routes.add("GET session/info/*", route, async (call) => {
+    const [id, reads] = [idIn(call), consulReadsOf(call.request.caller.keyValues)];
+    const { sessions } = await readAsAsked(call, context, (options) =>
+      reads.session(id, 0, options),
+    );
+    return sessions.map(sessionBody);
+  });
+  routes.add("GET session/list", route, (call) => list(call, context, undefined));
+  routes.add("GET session/node/*", route, (call) => {
+    if (call.rest === "" || call.rest.includes("/")) throw invalid("the path must end with a node");
+    return list(call, context, foldCase(call.rest));
+  });
+}
+
+async function list(
+  call: ConsulCall,
+  context: ConsulContext,
+  node: string | undefined,
+): Promise<unknown> {
+  const { query, reply, request } = call;
+  const { caller } = request;
+  const read = (options: ReadOptions, after?: string): Promise<ConsulSessionListing> =>
+    consulReadsOf(caller.keyValues).sessions(
+      { node, after, limit: PAGE_SESSIONS, keysMax: 0 },
+      options,
+    );
+  const first = await readAsAsked(call, context, read);
+  if (caller instanceof CheckedCaller && caller.denial([toHave("leases:manage")]))
+    setFiltered(reply);
+  if (first.next === undefined) return first.sessions.map(sessionBody);
+  // Later pages may be newer than the index. Then the next blocking query is answered at once.
+  async function* pages(): AsyncGenerator<ConsulSessionListing> {
+    let page = first;
+    for (; page.next !== undefined; page = await read({ consistency: "local" }, page.next))
+      yield page;
+    yield page;
+  }
+  const pieces = piecesOf(pages(), ({ sessions }) => query.json(sessions.map(sessionBody)));
+  return reply.type(JSON_TYPE).send(Readable.from(pieces, { objectMode: false, highWaterMark: 1 }));
+}
+
+/** Waits as the query asks, and tells the index. */
+async function readAsAsked(
+  call: ConsulCall,
+  context: ConsulContext,
+  read: Read,
+): Promise<ConsulSessionListing> {
+  const { query, reply, request } = call;
+  const { index, waitMs } = query.blocking();
+  const options = { ...readOptionsOf(call), timeoutMs: ELECTION_WAIT_MS };
+  let page = await read(options);
+  // A stale read must not be older than what its client has seen.
+  if (page.index < index) page = await read({ timeoutMs: ELECTION_WAIT_MS });
+  if (page.index === index) {
+    await waitWithin(reply, context.server.stopping, waitMs, async (signal) => {
+      // The sessions of others wake the query only if its answer has several pages.
+      for (let seen = page; !signal.aborted; ) {
+        await consulReadsOf(request.caller.keyValues).sessionsChanged(seen.index, signal);
+        seen = await read({ consistency: "local" });
+        if (seen.next !== undefined || idsOf(seen) !== idsOf(page)) return;
+      }
+    });
+    page = await read(options);
+  }
+  tellIndex(call, context, page.index);
+  return page;
+}
+
+function idsOf({ sessions }: ConsulSessionListing): string {
+  return sessions.map(({ session }) => session.id).join();
+}

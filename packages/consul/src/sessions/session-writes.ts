@@ -1,0 +1,70 @@
+/** Creates, renews and destroys sessions. An agent passes these requests on. */
+import { CaucusError } from "@caucus/base";
+import { isSessionId, leaseOfSession } from "@caucus/kv/internal";
+import { consulReadsOf } from "@caucus/node/internal";
+import { invalid, quote, registryOf } from "@caucus/server/internal/http";
+import type { FastifyRequest } from "fastify";
+import { ELECTION_WAIT_MS, writeOptionsOf } from "../calls/reading.ts";
+import { KnownRefusal } from "../calls/refusals.ts";
+import type { ConsulCall, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
+import { leaseTtlMsOf, sessionBody, sessionIn } from "./session-bodies.ts";
+
+const BODY_BYTES_MAX: number = 128 * 1_024;
+/** Tells a member which agent was asked. It proves nothing: any client may name any node. */
+const NODE_HEADER = "caucus-node";
+
+export function registerSessionWrites(routes: ConsulRoutes, context: ConsulContext): void {
+  const { bodyLimitBytes, registry } = context.config;
+  const bodyLimit = Math.min(BODY_BYTES_MAX, bodyLimitBytes);
+  const onRequest = async ({ headers, routeOptions }: FastifyRequest): Promise<void> => {
+    if (routeOptions.config.isPassedOn) headers[NODE_HEADER] = registry?.registry.nodeName ?? "";
+  };
+  routes.add("PUT session/create", { config: {}, bodyLimit, onRequest }, (call) =>
+    create(call, context),
+  );
+  routes.add("PUT session/renew/*", { config: { isRepeatable: true } }, renew);
+  routes.add("PUT session/destroy/*", { config: { isRepeatable: true } }, async (call) => {
+    const command = { kind: "destroy-consul-session", id: idIn(call) } as const;
+    await call.request.caller.keyValues.write(command, writeOptionsOf(call, context));
+    return true;
+  });
+}
+
+export function idIn({ rest }: ConsulCall): string {
+  const id = rest.toLowerCase();
+  if (isSessionId(id)) return id;
+  throw invalid(`the path must end with the id of a session, which is a UUID, not ${quote(rest)}`);
+}
+
+async function create(call: ConsulCall, context: ConsulContext): Promise<object> {
+  const { body, caller, headers } = call.request;
+  const session = sessionIn(body, () => {
+    const name = String(headers[NODE_HEADER] ?? registryOf(context.config).registry.nodeName);
+    if (name !== "") return name;
+    throw invalid(
+      "Node is missing, and this agent is no node of the registry: it needs --agent-token-file for that",
+    );
+  });
+  const command = { kind: "create-consul-session", session, ttlMs: leaseTtlMsOf(session) } as const;
+  await caller.keyValues.write(command, writeOptionsOf(call, context)).catch((thrown: unknown) => {
+    // The node or a check is missing or critical. That may pass, so clients should try again.
+    const { message } = CaucusError.from(thrown);
+    throw /^(Missing|Check) /.test(message) ? new KnownRefusal(500, message) : thrown;
+  });
+  return { ID: session.id };
+}
+
+/** The read has the last word: the lease has only half of the id. */
+async function renew(call: ConsulCall): Promise<object> {
+  const { keyValues, leases } = call.request.caller;
+  const id = idIn(call);
+  const [lease, options] = [leaseOfSession(id), { timeoutMs: ELECTION_WAIT_MS }];
+  const gone = (): Error => new CaucusError("not_found", `Session id '${id}' not found`);
+  if (lease === 0n) throw gone();
+  await leases.renewLease(lease, options).catch((thrown: unknown) => {
+    throw CaucusError.from(thrown).reason === "unknown_lease" ? gone() : thrown;
+  });
+  const { sessions } = await consulReadsOf(keyValues).session(id, 0, options);
+  if (sessions.length === 0) throw gone();
+  return sessions.map(sessionBody);
+}

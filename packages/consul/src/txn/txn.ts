@@ -1,0 +1,115 @@
+/** `PUT /v1/txn`. An agent passes it on. Its errors have Consul's words, which clients search. */
+import { assertNever } from "@caucus/base";
+import {
+  type ConsulFailure,
+  type ConsulOperation,
+  type ConsulOutcome,
+  onlyReads,
+} from "@caucus/kv/internal";
+import { CheckedCaller, COMMAND_BYTES_MAX, type KeyEntry, onKeys } from "@caucus/node";
+import { consulReadsOf } from "@caucus/node/internal";
+import { readOptionsOf, tellIndex } from "../calls/reading.ts";
+import {
+  type ConsulCall,
+  type ConsulContext,
+  type ConsulRoutes,
+  JSON_TYPE,
+} from "../calls/routes.ts";
+import { bufferOf, entryOf, jsonOf } from "../keys/entries.ts";
+import { whyInvalid, writeTxn } from "../keys/key-writes.ts";
+import { operationsIn } from "./operations.ts";
+
+/** Base64 adds a third. */
+const BODY_BYTES_MAX: number = 1.5 * COMMAND_BYTES_MAX;
+const NO_RECORD = {
+  value: new Uint8Array(0),
+  createRevision: 0,
+  modRevision: 0,
+  version: 0,
+  lease: 0n,
+};
+
+export function registerTxn(routes: ConsulRoutes, context: ConsulContext): void {
+  const bodyLimit = Math.min(BODY_BYTES_MAX, context.config.bodyLimitBytes);
+  routes.add("PUT txn", { config: {}, bodyLimit, takes: ["max_stale"] }, async (call) => {
+    const given = operationsIn(call.request.body);
+    const operations = given.filter((each) => typeof each !== "string");
+    if (operations.length < given.length)
+      return fail(
+        call,
+        given.map((each) => (typeof each === "string" ? each : undefined)),
+      );
+    const outcomes = await run(call, context, operations);
+    const paired = operations.map((each, at) => [each, outcomes[at] as ConsulOutcome] as const);
+    if (outcomes.some(({ failure }) => failure !== undefined))
+      return fail(
+        call,
+        paired.map(
+          ([each, { entries, failure }]) => failure && whyFailed(each, failure, entries[0]),
+        ),
+      );
+    const entries = paired.flatMap(([each, outcome]) => resultsOf(call, each, outcome));
+    const body = { Results: entries.map((entry) => ({ KV: entryOf(entry) })), Errors: null };
+    return call.reply.type(JSON_TYPE).send(jsonOf(call.query, body, entries));
+  });
+}
+
+async function run(
+  call: ConsulCall,
+  context: ConsulContext,
+  operations: readonly ConsulOperation[],
+): Promise<readonly ConsulOutcome[]> {
+  if (!operations.every(onlyReads)) return (await writeTxn(call, context, operations)).outcomes;
+  const reads = consulReadsOf(call.request.caller.keyValues);
+  const result = await reads.transact({ kind: "consul-txn", operations }, readOptionsOf(call));
+  tellIndex(call, context, result.revision);
+  return result.outcomes;
+}
+
+/** As in Consul, a write shows its key only to a client that may read it. */
+function resultsOf(
+  { request: { caller } }: ConsulCall,
+  operation: ConsulOperation,
+  { entries }: ConsulOutcome,
+): readonly KeyEntry[] {
+  const { key, verb } = operation;
+  if (verb === "get-or-empty" && entries.length === 0) return [{ key, record: NO_RECORD }];
+  if (onlyReads(operation) || !(caller instanceof CheckedCaller)) return entries;
+  return caller.denial([onKeys("read", { key })]) === undefined ? entries : [];
+}
+
+/** `reasons` has a place for each operation. */
+function fail({ reply }: ConsulCall, reasons: readonly (string | undefined)[]): object {
+  reply.code(409);
+  const errors = reasons.flatMap((What, OpIndex) => (What === undefined ? [] : { OpIndex, What }));
+  return { Results: null, Errors: errors };
+}
+
+function whyFailed(
+  { index, key, session, verb }: ConsulOperation,
+  failure: ConsulFailure,
+  found: KeyEntry | undefined,
+): string {
+  const named = `key ${JSON.stringify(bufferOf(key).toString())}`;
+  switch (failure) {
+    case "missing":
+      return `${verb === "get" ? "" : `failed to ${verb.replace("-", " ")}, `}${named} doesn't exist`;
+    case "exists":
+      return `${named} exists`;
+    case "other-index":
+      return verb === "check-index"
+        ? `failed index check for ${named}, current modify index ${found?.record.modRevision} != ${index}`
+        : `failed to ${verb === "cas" ? "set" : "delete"} ${named}, index is stale`;
+    case "other-holder":
+      if (verb === "lock") return `failed to lock ${named}, lock is already held`;
+      return verb === "unlock"
+        ? `failed to unlock ${named}, lock isn't held, or is held by another session`
+        : `failed session check for ${named}, current session "${found?.record.consul?.holder ?? ""}" != ${JSON.stringify(session)}`;
+    case "invalid-session":
+      return whyInvalid(session);
+    case "lock-delay":
+      return `failed to lock ${named} due to lock delay`;
+    default:
+      return assertNever(failure);
+  }
+}
