@@ -56,6 +56,7 @@ const SAMPLES: readonly (readonly [
   ["a.json", JSON.stringify(CONSUL_API, null, 2), { "app/": "", "app/c": "blue" }, /not locked/],
   ["-", '{"key":"L2E=","value":"1","encoding":"utf-8","mod_revision":2}', { "L2E=": "1" }, /^$/],
   ["-", CONSUL, { "app/": "", "app/ü": "blue" }, /^$/],
+  ["-", '[{"key":"a","flags":0.0,"value":""}]', { a: "" }, /^$/],
   ["-", '[{"key":"a","flags":3304740253564472300,"value":""}]', { a: "" }, /rounded.*"a"$/],
   [
     "a.json",

@@ -7,6 +7,20 @@ import { startRegistryNode } from "./registry-node.ts";
 
 const DEAD = { cluster: "c", label: 1, state: "dead", isLive: false } as GossipedNode;
 
+test("K134: an agent learns that the cluster is too old for one entry, so that it can make several", async (t) => {
+  await using node = await startRegistryNode({}, 9);
+  const cluster = node.running.source?.feed.cluster();
+  const nodes = [{ ...DEAD, cluster, apiAddress: `127.0.0.1:${node.port}` }];
+  const link = new RegistryLink({ members: () => nodes }, undefined, () => undefined);
+  t.after(() => link.close());
+  await eventually("its answers", () => link.latestIndex());
+  const external = { address: "192.0.2.1", meta: [] };
+  await assert.rejects(
+    link.write({ kind: "register-entry", node: "far", external, instance: undefined, checks: [] }),
+    { reason: "state_level" },
+  );
+});
+
 test("V19: an agent goes on calling a member that gossip has lost", async (t) => {
   await using node = await startRegistryNode();
   const cluster = node.running.source?.feed.cluster();
