@@ -2,6 +2,7 @@
 import { type Mutant, mutant, patchesOf } from "../kernel/mutant.ts";
 import { AUTH_MUTANTS } from "./auth-mutants.ts";
 import { LEASE_MUTANTS } from "./lease-mutants.ts";
+import { SESSION_MUTANTS } from "./session-mutants.ts";
 import { TIME_MUTANTS } from "./time-mutants.ts";
 import { WATCH_MUTANTS } from "./watch-mutants.ts";
 
@@ -290,6 +291,7 @@ const RIVALS: readonly Mutant[] = [
 export const NODES_MUTANTS: readonly Mutant[] = [
   ...TIME_MUTANTS,
   ...LEASE_MUTANTS,
+  ...SESSION_MUTANTS,
   ...WATCH_MUTANTS,
   ...AUTH_MUTANTS,
   ...PROMISES,

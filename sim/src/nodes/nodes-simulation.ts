@@ -30,6 +30,7 @@ import { NodesNemesis } from "./nodes-nemesis.ts";
 import { NodesOperator } from "./nodes-operator.ts";
 import { drawNodesOptions, type NodesSwarmOptions } from "./nodes-options.ts";
 import { unrest } from "./nodes-rest.ts";
+import { SessionHolders } from "./session-holders.ts";
 import type { SimulatedDirectory } from "./simulated-directory.ts";
 import { TimeProbe } from "./time-probe.ts";
 import { TokenHolders } from "./token-holders.ts";
@@ -61,6 +62,7 @@ class NodesSimulation {
   readonly #operator: NodesOperator;
   readonly #clients: NodesClients;
   readonly #leaseHolders: LeaseHolders;
+  readonly #sessionHolders: SessionHolders;
   readonly #watchedClusters: WatchedClusters;
   readonly #tokenHolders: TokenHolders;
   readonly #fork: Fork;
@@ -110,6 +112,7 @@ class NodesSimulation {
     this.#fork = new Fork(this.#world, guard);
     this.#clients = new NodesClients(this.#world, new Dice(seed, "clients"));
     this.#leaseHolders = new LeaseHolders(this.#world, new Dice(seed, "lease holders"));
+    this.#sessionHolders = new SessionHolders(this.#world, new Dice(seed, "session holders"));
     this.#tokenHolders = new TokenHolders(this.#world, new Dice(seed, "token holders"));
     this.#watchedClusters = new WatchedClusters(this.#world);
   }
@@ -153,6 +156,7 @@ class NodesSimulation {
     this.#operator.run();
     this.#clients.run();
     this.#leaseHolders.run();
+    this.#sessionHolders.run();
     this.#tokenHolders.run();
     this.#watchedClusters.run();
     if (this.#world.options.founding === "forked") this.#fork.run();
@@ -177,6 +181,7 @@ class NodesSimulation {
     await setImmediate();
     for (const process of this.#touched) process.settle();
     this.#touched.clear();
+    this.#sessionHolders.look();
   }
 
   async #heal(): Promise<void> {
@@ -185,6 +190,7 @@ class NodesSimulation {
     this.#operator.end();
     this.#clients.end();
     this.#leaseHolders.end();
+    this.#sessionHolders.end();
     this.#tokenHolders.end();
     this.#watchedClusters.end();
     const deadlineMs = this.#scheduler.nowMs + NODES_LIVENESS_MS_MAX;
@@ -198,7 +204,7 @@ class NodesSimulation {
       await this.#step();
       if (this.#scheduler.nowMs < nextCheckMs) continue;
       nextCheckMs = this.#scheduler.nowMs + REST_CHECK_MS;
-      missing = unrest(this.#world) ?? this.#leaseHolders.left() ?? this.#watchedClusters.left();
+      missing = unrest(this.#world) ?? this.#leaseHolders.left() ?? this.#sessionHolders.left() ?? this.#watchedClusters.left();
     }
     this.#judge();
     await this.#judgeTime();

@@ -7,7 +7,6 @@ import {
   applyEnvelope,
   type Command,
   decodeCommand,
-  type ExpireLeases,
   type KeyRecord,
   listLeaseKeys,
   listRecords,
@@ -18,6 +17,7 @@ import {
   STATE_LEVEL,
   type StateCounters,
 } from "@caucus/kv";
+import { type ConsulSession, leaseOfSession, readConsulSession } from "@caucus/kv/internal";
 import type { Entry, LogIndex } from "@caucus/raft";
 import { keyText, StateImage } from "../kernel/state-image.ts";
 
@@ -50,6 +50,7 @@ export class ReferenceState {
       this.#counters.push(before);
       return;
     }
+    const holders = holdersOf(this.#image, this.#current);
     const pending = new PendingState(this.#image);
     applyEnvelope(pending, entry.data);
     this.#image.write(pending.changes());
@@ -59,10 +60,9 @@ export class ReferenceState {
     this.#counters.push(after);
     if (after.revision === before.revision) return;
     const { command } = decodeCommand(openEnvelope(entry.data).command);
+    const ended = command.kind === "expire-leases" ? command.leases.map(({ lease }) => lease) : inOrderOfEnds(holders, command);
     const made =
-      command.kind === "expire-leases"
-        ? afterEachLease(command, previous, this.#current)
-        : [this.#current];
+      command.kind === "expire-leases" || after.revision > before.revision + 1 ? afterEachLease(ended, previous, this.#current) : [this.#current];
     for (const [place, records] of made.entries()) {
       const revision = after.revision - made.length + 1 + place;
       this.#records.set(revision, records);
@@ -112,17 +112,37 @@ export class ReferenceState {
   }
 }
 
-/** K114: each lease that has ended with keys makes a revision of its own. */
+function holdersOf(state: StateImage, records: KeyRecords): readonly ConsulSession[] {
+  const ids = new Set([...records.values()].flatMap(({ consul }) => consul?.holder || []));
+  return [...ids].sort().flatMap((id) => readConsulSession(state, id)?.consulSession ?? []);
+}
+
+/** The registry ends sessions by their ids, but a node that is removed loses its instances first. */
+function inOrderOfEnds(sessions: readonly ConsulSession[], { kind }: Command): readonly bigint[] {
+  const first = sessions.filter(({ serviceChecks }) => kind === "remove-node" && serviceChecks.length > 0);
+  return [...new Set([...first, ...sessions])].map(({ id }) => leaseOfSession(id));
+}
+
+/** K114, K127: each lease or session that has ended with keys makes a revision of its own. */
 function afterEachLease(
-  { leases }: ExpireLeases,
+  leases: readonly bigint[],
   before: KeyRecords,
   after: KeyRecords,
 ): readonly KeyRecords[] {
   const made: KeyRecords[] = [];
-  for (const { lease } of leases) {
-    const records = made.at(-1) ?? before;
-    const left = [...records].filter(([key, record]) => record.lease !== lease || after.has(key));
-    if (left.length < records.size) made.push(new Map(left));
+  for (const lease of leases) {
+    const records = new Map(made.at(-1) ?? before);
+    const changed = [...records].filter(
+      ([key, record]) =>
+        (record.lease === lease || leaseOfSession(record.consul?.holder ?? "") === lease) &&
+        after.get(key)?.modRevision !== record.modRevision,
+    );
+    for (const [key] of changed) {
+      const released = after.get(key);
+      if (released === undefined) records.delete(key);
+      else records.set(key, released);
+    }
+    if (changed.length > 0) made.push(records);
   }
   return made;
 }
