@@ -115,6 +115,52 @@ async function editsKeys() {
   assert.equal((await client.get("edit/k"))?.value, "again");
 }
 
+async function deletesPrefix() {
+  for (const key of ["old/a", "old/deep/b", "older"]) await client.write(key, "");
+  const left = async () => (await client.list("old")).entries.map(({ key }) => key);
+  await using ui = await open("keys?prefix=old/");
+  await ui.click("button", "Delete all…");
+  await ui.shows(/deletes 2 keys: all that begin with old\//, "dialog");
+  await ui.isAccessible();
+  await client.write("old/c", "");
+  await ui.click("button", "Delete all");
+  await ui.shows(/somebody has added a key/, "dialog");
+  assert.equal((await left()).length, 4);
+  await ui.click("button", "Cancel");
+  await ui.click("button", "Delete all…");
+  await ui.shows(/deletes 3 keys/, "dialog");
+  await client.write("old/c", "changed");
+  await ui.click("button", "Delete all");
+  await ui.shows(/No key begins with this. Try/);
+  assert.deepEqual(await left(), ["older"]);
+}
+
+async function showsNodes() {
+  const local = createClient({ endpoints: [`http://${agent.apiAddress}`] });
+  const checks = [{ ttlMs: 600_000, status: "passing", notes: `runbook ${HOSTILE}` }] as const;
+  await local.services.register("queue", { id: "q1", port: 5_672, checks });
+  await using ui = await open("nodes");
+  await ui.click("link", /^edge/);
+  await ui.shows(/Node edge.*State\s+up.*What runs on it.*queue\s+q1\s+\S+:5672\s+passing/s);
+  await ui.click("button", "Begin maintenance…");
+  await ui.page.getByLabel("Reason").fill(HOSTILE);
+  await ui.click("button", "Begin maintenance");
+  await ui.shows(/edge\s+maintenance.*Maintenance\s+<img src=x.*:5672\s+maintenance/s);
+  assert.deepEqual(await local.discover("queue"), []);
+  assert.equal(await ui.page.locator("main img").count(), 0);
+  await ui.isAccessible();
+  await ui.click("link", /^queue q1/);
+  await ui.shows(/^runbook <img src=x/, ".notes");
+  await ui.click("link", "edge", ".facts");
+  await ui.click("button", "End maintenance…");
+  await ui.click("button", "End maintenance");
+  await ui.shows(/State\s+up/);
+  assert.equal((await local.discover("queue")).length, 1);
+  await ui.page.getByLabel("Name, address or meta").fill("EDG");
+  await ui.page.keyboard.press("Enter");
+  await ui.shows(/^1 node$/, "footer");
+}
+
 async function showsServices() {
   const local = createClient({ endpoints: [`http://${agent.apiAddress}`] });
   for (const id of ["w1", "w2", "w3"]) {
@@ -193,7 +239,7 @@ async function marksUnseen() {
     id: odd("id"),
     tags: [odd("tag")],
     meta: { name: odd("meta") },
-    checks: [{ name: odd("check"), ttlMs: 600_000, status: "passing" }],
+    checks: [{ name: odd("check"), notes: odd("note"), ttlMs: 600_000, status: "passing" }],
   });
   const instance = { service: "odd", id: odd("id") };
   await local.services.heartbeat(instance, { status: "critical", output: odd("output") });
@@ -212,7 +258,7 @@ async function marksUnseen() {
     }`);
     assert.doesNotMatch(String(rest), /\u200b/);
   };
-  await marks("id", "tag", "meta", "check", "output", "reason");
+  await marks("id", "tag", "meta", "check", "note", "output", "reason");
   await ui.page.evaluate('location.hash = "#/keys?prefix=odd/&key=odd/port"');
   await marks("key", "new");
   assert.equal(await ui.page.locator(".value pre").textContent(), odd("new"));
@@ -266,6 +312,29 @@ async function showsLocks() {
     stop.abort();
     await waiting;
   });
+}
+
+async function destroysSession() {
+  const put = async (path: string, body: object) => {
+    const init = { method: "PUT", body: JSON.stringify(body) };
+    return Object(await (await fetch(`http://${agent.apiAddress}/v1/${path}`, init)).json());
+  };
+  const { ID: id } = await put("session/create", { Name: HOSTILE, LockDelay: "5s" });
+  await put(`kv/vault/lock?acquire=${id}`, {});
+  await using ui = await open("leases");
+  await ui.shows(/session <img src=x.*none\s+no limit\s+1/, "[aria-label='Leases that live']");
+  await ui.page.getByLabel("Id of a lease or a session").fill(id);
+  await ui.page.keyboard.press("Enter");
+  await ui.shows(new RegExp(`Session ${id}.*Node\\s+edge\\s+Checks\\s+serfHealth.*vault/lock`, "s"));
+  await ui.isAccessible();
+  await ui.click("button", "Destroy…");
+  await ui.shows(/<img src=x.* releases 1 key.* for 5 s/, "dialog");
+  assert.equal(await ui.page.locator("main img").count(), 0);
+  ui.expectFailedRequests();
+  await ui.click("button", "Destroy");
+  await ui.shows(/This lease or session has ended/);
+  const [{ Session }] = Object(await (await fetch(`http://${agent.apiAddress}/v1/kv/vault/lock?consistent`)).json());
+  assert.equal(Session, undefined);
 }
 
 async function operates() {
@@ -412,6 +481,8 @@ describe("the dashboard", NEEDS_CHROMIUM, () => {
   it("shows the cluster as the API tells it, also at an agent", showsCluster);
   it("shows keys as a tree and as text, live, and goes back", browsesKeys);
   it("creates, edits, restores and deletes only what its user has seen", editsKeys);
+  it("deletes a prefix, but no more keys than it has announced", deletesPrefix);
+  it("shows what runs on a node, its maintenance, and the notes of checks", showsNodes);
   it("shows a failing service, why an instance left, and maintenance", showsServices);
   it("finds every tag, narrows the instances, and names the one to maintain", searchesServices);
   it("says from when the output of a check is", datesOutputs);
@@ -419,6 +490,7 @@ describe("the dashboard", NEEDS_CHROMIUM, () => {
   it("edits a text with CRLF as text, and keeps its line ends", keepsLineEnds);
   it("shows an agent under its name in the registry", namesAgents);
   it("shows who holds a lock, who waits, and their leases", showsLocks);
+  it("shows a session of Consul with its keys, and destroys it", destroysSession);
   it("hands over leadership and downloads a backup, after saying what that means", operates);
   it("says when its leader is killed, leads to another member, and recovers", outlastsLeader);
   it("promotes and removes a member", changesMembers);

@@ -62,6 +62,9 @@ test(
     await ui.click("link", "caucus 1 passing");
     await ui.shows(/Instance caucus/);
     assert.doesNotMatch(await ui.page.locator("main").innerText(), /api_gateway|maintenance/);
+    await ui.click("link", /./, ".facts");
+    await ui.shows(/What runs on it\s+1 passing\s+caucus/);
+    assert.doesNotMatch(await ui.page.locator("main").innerText(), /api_gateway|maintenance/);
     const kept = await ui.page.evaluate(
       "JSON.stringify([localStorage, sessionStorage, document.cookie, location.href])",
     );

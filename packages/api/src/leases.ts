@@ -53,19 +53,7 @@ export const keepAliveSchema = {
   response: { 200: granted, ...problemResponses },
 } as const;
 
-export const showLeaseSchema = {
-  tags: ["leases"],
-  summary: "Show a lease and its keys.",
-  params,
-  querystring: bodyOf([], {
-    after: { type: "string", description: "Return only keys after this one." },
-    after_encoding: { ...encoding, description: "Encoding of `after`; default utf-8." },
-    limit: { ...limit, description: `Maximum number of keys. ${limit.description}` },
-    timeout_ms: timeoutMsSchema,
-  }),
-  response: answerOrProblem(
-    "The lease and one page of its keys.",
-    answerOf({
+const shown = answerOf({
       id,
       ttl_ms: ttlMs,
       remaining_ms: {
@@ -84,7 +72,34 @@ export const showLeaseSchema = {
       },
       more: { type: "boolean", description: "Whether there are more keys after this page." },
       revision,
-    }),
+    });
+
+const consulSession = {
+  description: "Only if the lease is a session of Consul. `keys` are then those that it holds.",
+  ...answerOf({
+    id: { type: "string", description: "A UUID. Its first eight bytes are the id of the lease." },
+    name: { type: "string" },
+    node: { type: "string" },
+    checks: { type: "array", items: { type: "string" }, description: "It ends when one of these turns critical or goes." },
+    behavior: { type: "string", enum: ["release", "delete"], description: "What its end does to its keys." },
+    lock_delay_ms: { type: "integer", description: "For so long after its end, nobody can acquire its keys." },
+    ttl: { type: "string", description: "As its client wrote it; empty for none." },
+  }),
+} as const;
+
+export const showLeaseSchema = {
+  tags: ["leases"],
+  summary: "Show a lease and its keys.",
+  params,
+  querystring: bodyOf([], {
+    after: { type: "string", description: "Return only keys after this one." },
+    after_encoding: { ...encoding, description: "Encoding of `after`; default utf-8." },
+    limit: { ...limit, description: `Maximum number of keys. ${limit.description}` },
+    timeout_ms: timeoutMsSchema,
+  }),
+  response: answerOrProblem(
+    "The lease and one page of its keys.",
+    { ...shown, properties: { ...shown.properties, consul_session: consulSession } },
   ),
 } as const;
 
@@ -112,7 +127,7 @@ export const listLeasesSchema = {
 export const revokeLeaseSchema = {
   tags: ["leases"],
   summary: "Revoke a lease: end it now, and delete its keys as one revision.",
-  description: "Takes the right to delete each of the keys, or `leases:manage`.",
+  description: "Takes the right to delete each of the keys, or `leases:manage`. A session of Consul releases its keys instead, unless its behavior is `delete`.",
   params,
   querystring: timeout,
   response: answerOrProblem(

@@ -26,7 +26,7 @@ const CALL = options();
 const LOCK = options("ttlMs", "waitMs", "onInterrupted");
 const LEASE = {
   ...options("ttlMs", "id", "onInterrupted"),
-  readOnly: ["remainingMs", "keyCount", "keys", "keyEncoding", "more", "revision"],
+  readOnly: ["remainingMs", "keyCount", "keys", "keyEncoding", "more", "revision", "consulSession"],
 };
 const RETENTION = {
   names: ["ageMaxMs", "bytesMax", "revisionsMax"],

@@ -41,6 +41,22 @@ test("H60: a lease is granted, renewed, shown with its keys, listed and revoked"
   assert.equal((await api.get("/api/read/a")).json()["value"], null);
 });
 
+test("a session of Consul is shown as a lease, whose end deletes no key that it releases", async () => {
+  const api = await createApi();
+  const [id, key] = ["00000000-0000-0007-8000-000000000000", Buffer.from("k")];
+  const definition = { name: "db", address: "db", meta: [], gossipName: "", session: "", owner: "" };
+  await api.service.write({ kind: "claim-node", definition, ifVersion: 0 });
+  const told = { id, name: "vault", node: "db", behavior: "release", ttl: "15s" } as const;
+  const session = { ...told, nodeChecks: [], serviceChecks: [], lockDelayNs: 90_000_000_000n };
+  await api.service.write({ kind: "create-consul-session", session, ttlMs: 30_000 });
+  const lock = { verb: "lock", key, value: key, flags: 0n, index: 0, session: id } as const;
+  await api.service.write({ kind: "consul-txn", operations: [lock] });
+  const { consul_session, keys } = (await api.get("/api/leases/7")).json();
+  assert.deepEqual([consul_session, keys], [{ ...told, checks: [], lock_delay_ms: 60_000 }, ["k"]]);
+  assert.equal((await api.send("DELETE", "/api/leases/7")).json()["deleted"], 0);
+  assert.equal((await api.get("/api/read/k")).json()["value"], "k");
+});
+
 test("H60: keys that are not text are shown as base64, and can be continued from", async () => {
   const api = await createApi();
   await api.post("/api/leases", { ...TTL, id: "7" });

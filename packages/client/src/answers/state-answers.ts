@@ -262,6 +262,23 @@ export interface LeaseView {
   readonly more: boolean;
   /** Revision of the store. */
   readonly revision: number;
+  /** Only if the lease is a session of Consul. `keys` are then those that it holds. */
+  readonly consulSession:
+    | {
+        /** A UUID. Its first eight bytes are the id of the lease. */
+        readonly id: string;
+        readonly name: string;
+        readonly node: string;
+        /** It ends when one of these turns critical or goes. */
+        readonly checks: readonly string[];
+        /** What its end does to its keys. */
+        readonly behavior: "release" | "delete";
+        /** For so long after its end, nobody can acquire its keys. */
+        readonly lockDelayMs: number;
+        /** As its client wrote it; empty for none. */
+        readonly ttl: string;
+      }
+    | undefined;
 }
 export const readLeaseView: Read<LeaseView> = objectOf({
   id: ["id", text],
@@ -272,6 +289,20 @@ export const readLeaseView: Read<LeaseView> = objectOf({
   keyEncoding: ["key_encoding", oneOf("utf-8", "base64")],
   more: ["more", boolean],
   revision: ["revision", number],
+  consulSession: [
+    "consul_session",
+    optional(
+      objectOf({
+        id: ["id", text],
+        name: ["name", text],
+        node: ["node", text],
+        checks: ["checks", listOf(text)],
+        behavior: ["behavior", oneOf("release", "delete")],
+        lockDelayMs: ["lock_delay_ms", number],
+        ttl: ["ttl", text],
+      }),
+    ),
+  ],
 });
 
 /** One page of the list. */

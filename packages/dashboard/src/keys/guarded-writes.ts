@@ -1,4 +1,4 @@
-/** Every change of a key holds only for the version that the user has seen. */
+/** Every change of keys holds only for what the user has seen. */
 import { CaucusError, type Client, type StoredValue } from "@caucus/client";
 
 export type Version = StoredValue<Uint8Array>;
@@ -31,5 +31,28 @@ export async function requireReplaced(...change: Parameters<typeof replace>): Pr
   throw new CaucusError(
     "conflict",
     "nothing was changed: somebody else has changed this key meanwhile. Cancel to see it",
+  );
+}
+
+/** How many keys had a prefix at a revision. */
+export interface Census {
+  readonly prefix: string;
+  readonly count: number;
+  readonly revision: number;
+}
+
+export async function countKeys(client: Client, prefix: string): Promise<Census> {
+  const counting = client.transaction({ success: [{ op: "get", prefix, returns: "count" }] });
+  const { results, revision } = await counting.commit();
+  return { prefix, count: results[0]?.count ?? 0, revision };
+}
+
+/** Rejects if a key has been added since. New values are no conflict, or a busy prefix could never go. */
+export async function deleteCounted(client: Client, { prefix, revision }: Census): Promise<void> {
+  const guarded = client.transaction().if({ prefix, createRevision: revision + 1, is: "less" });
+  if ((await guarded.delete({ prefix }).commit()).succeeded) return;
+  throw new CaucusError(
+    "conflict",
+    "nothing was deleted: somebody has added a key meanwhile. Cancel, and begin again to count anew",
   );
 }

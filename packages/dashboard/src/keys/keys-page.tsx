@@ -8,6 +8,7 @@ import { useSession } from "../parts/session.ts";
 import { onChange, useLive, useMay } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted } from "../parts/words.ts";
+import { DeletePrefix } from "./delete-prefix.tsx";
 import { Editor } from "./editor.tsx";
 import { type KeyRow, type KeyRows, readRows, WINDOW_ROWS } from "./key-rows.ts";
 import { KeyView } from "./key-view.tsx";
@@ -19,14 +20,20 @@ const MARGIN_ROWS = 100;
 export function KeysPage({ query }: Route): VNode {
   const [prefix, key, view] = [query.get("prefix") ?? "", query.get("key"), query.get("view")];
   const [mayRead, mayWrite] = [useMay({ verb: "read", prefix }), useMay({ verb: "write", prefix })];
-  const create = mayWrite && (
-    <a class="button" href={hrefOf("keys", { prefix, view: "new" })}>
-      New key
-    </a>
+  const mayDelete = useMay({ verb: "delete", prefix });
+  const actions = (
+    <>
+      {prefix !== "" && mayRead && mayDelete && <DeletePrefix key={prefix} prefix={prefix} />}
+      {mayWrite && (
+        <a class="button" href={hrefOf("keys", { prefix, view: "new" })}>
+          New key
+        </a>
+      )}
+    </>
   );
   return (
     <div class="split">
-      <Panel title="Keys" actions={create}>
+      <Panel title="Keys" actions={actions}>
         <Search
           label="Keys that begin with"
           value={prefix}

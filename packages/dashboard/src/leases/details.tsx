@@ -8,13 +8,20 @@ import { useSession } from "../parts/session.ts";
 import { every, onChange, useLive } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted, duration, number } from "../parts/words.ts";
+import { DestroySession, isEndless, sessionFacts } from "./consul-session.tsx";
 
 const LEASE_EVERY_MS = 1_000;
 const KEYS_MAX = 1_000;
 const CLAIMS_SHOWN = 50;
 const VALUE_CHARACTERS_MAX = 80;
 
-export function Remaining({ lease: { remainingMs, ttlMs } }: { readonly lease: Lease }): VNode {
+export function timeToLive(lease: Lease): string {
+  return isEndless(lease) ? "none" : lease.consulSession?.ttl || duration(lease.ttlMs);
+}
+
+export function Remaining({ lease }: { readonly lease: Lease }): VNode {
+  const { remainingMs, ttlMs } = lease;
+  if (isEndless(lease)) return <span class="faint">no limit</span>;
   return <Gauge share={remainingMs / ttlMs}>{duration(remainingMs)}</Gauge>;
 }
 
@@ -29,27 +36,42 @@ export function LeaseView({ id }: { readonly id: string }): VNode {
     (signal, lease) => every(lease === "ended" ? 3_600_000 : LEASE_EVERY_MS)(signal, lease),
     [id],
   );
+  const found = live.value === "ended" ? undefined : live.value;
+  const session = found?.consulSession;
   return (
     <Panel
       title={
         <>
-          Lease <span class="code">{visible(id)}</span>
+          {session ? "Session" : "Lease"} <span class="code">{visible(session?.id ?? id)}</span>
         </>
       }
+      actions={found && session && <DestroySession lease={found} session={session} onChange={live.refresh} />}
     >
       <Show live={live}>
         {(lease) =>
           lease === "ended" ? (
-            <Hint>This lease has ended, or never existed. Its keys are gone.</Hint>
+            <Hint>This lease or session has ended, or never existed.</Hint>
           ) : (
             <div class="short">
               <Facts
                 of={{
                   Remaining: <Remaining lease={lease} />,
-                  "Time to live": duration(lease.ttlMs),
+                  "Time to live": timeToLive(lease),
                   Keys: number(lease.keyCount),
+                  ...(session && sessionFacts(session)),
                 }}
               />
+              <LeaseKeys lease={lease} />
+            </div>
+          )
+        }
+      </Show>
+    </Panel>
+  );
+}
+
+function LeaseKeys({ lease }: { readonly lease: Lease }): VNode {
+  return (<>
               <LongList
                 label="Keys of the lease"
                 items={lease.keys}
@@ -70,12 +92,7 @@ export function LeaseView({ id }: { readonly id: string }): VNode {
                 }
               </LongList>
               {lease.more && <footer>These are the first {number(lease.keys.length)}.</footer>}
-            </div>
-          )
-        }
-      </Show>
-    </Panel>
-  );
+</>);
 }
 
 /** A claim is a key of a lease, named after the lock and that lease. The oldest one holds the lock. */

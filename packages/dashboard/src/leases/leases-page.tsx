@@ -5,8 +5,9 @@ import { go, hrefOf, type Route } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
 import { every, useLive, useMay } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
-import { duration, number } from "../parts/words.ts";
-import { LeaseView, LockView, Remaining } from "./details.tsx";
+import { number } from "../parts/words.ts";
+import { leaseIdOf } from "./consul-session.tsx";
+import { LeaseView, LockView, Remaining, timeToLive } from "./details.tsx";
 
 const EVERY_MS = 2_000;
 /** The remaining time of each lease takes a request of its own. */
@@ -40,11 +41,11 @@ export function LeasesPage({ query }: Route): VNode {
         {lock !== "" && <LockView name={lock} place={place} />}
       </div>
       <div class="stack">
-        <Panel title="Leases">
+        <Panel title="Leases and sessions">
           <Search
-            label="Id of a lease"
+            label="Id of a lease or a session"
             value={lease}
-            onSearch={(text) => go("leases", { ...place, lease: text.trim() })}
+            onSearch={(text) => go("leases", { ...place, lease: leaseIdOf(text.trim()) })}
           />
           {mayList ? (
             <Leases place={place} />
@@ -52,7 +53,7 @@ export function LeasesPage({ query }: Route): VNode {
             <Lacks right="leases:manage" what="You can look up your own leases. Listing all" />
           )}
         </Panel>
-        {lease !== "" && <LeaseView id={lease} />}
+        {lease !== "" && <LeaseView key={lease} id={lease} />}
       </div>
     </div>
   );
@@ -139,9 +140,9 @@ function Leases({ place }: { readonly place: Place }): VNode {
               {leases.map((lease) => (
                 <tr key={lease.id}>
                   <th scope="row" class="code">
-                    <a href={hrefOf("leases", { ...place, lease: lease.id })}>{lease.id}</a>
+                    <a href={hrefOf("leases", { ...place, lease: lease.id })}>{lease.consulSession ? visible(`session ${lease.consulSession.name || lease.consulSession.id}`) : lease.id}</a>
                   </th>
-                  <td class="figure">{duration(lease.ttlMs)}</td>
+                  <td class="figure">{visible(timeToLive(lease))}</td>
                   <td>
                     <Remaining lease={lease} />
                   </td>

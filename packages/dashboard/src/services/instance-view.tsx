@@ -1,13 +1,15 @@
 /** One instance: its checks with their output, and its maintenance. */
 import type { ServiceEvent, ServiceInstance } from "@caucus/client";
 import type { VNode } from "preact";
-import { Badge, Facts, Hint, Panel } from "../parts/blocks.tsx";
+import { Facts, Hint, Panel } from "../parts/blocks.tsx";
 import { Confirm } from "../parts/confirm.tsx";
+import { hrefOf } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
 import { useMay } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
-import { counted, duration, moment } from "../parts/words.ts";
-import { addressText, InstanceBadge, Tags, TONES } from "./status.tsx";
+import { counted } from "../parts/words.ts";
+import { Check } from "./check.tsx";
+import { addressText, InstanceBadge, metaTags, Tags } from "./status.tsx";
 
 interface InstanceViewProps {
   readonly instance: ServiceInstance;
@@ -36,14 +38,11 @@ export function InstanceView(props: InstanceViewProps): VNode {
   });
   const facts = {
     Status: <InstanceBadge instance={props.instance} />,
-    Node: node,
+    Node: <a href={hrefOf("nodes", { node })}>{visible(node)}</a>,
     Address: addressText(props.instance),
     Weight: weight,
     Tags: tags.length > 0 ? <Tags tags={tags} /> : undefined,
-    Meta:
-      Object.keys(meta).length > 0 ? (
-        <Tags tags={Object.entries(meta).map((pair) => pair.join("="))} />
-      ) : undefined,
+    Meta: metaTags(meta),
     Maintenance: maintenance,
     "Maintenance of its node": nodeMaintenance,
   };
@@ -61,50 +60,9 @@ export function InstanceView(props: InstanceViewProps): VNode {
         <Hint>It has no checks, so it passes for as long as its node is up.</Hint>
       )}
       {checks.map((check) => (
-        <Check key={check.id} check={check} instance={props.instance} events={props.events} />
+        <Check key={check.id} check={check} node={node} instance={id} events={props.events} />
       ))}
     </Panel>
-  );
-}
-
-interface CheckProps extends Pick<InstanceViewProps, "events" | "instance"> {
-  readonly check: NonNullable<ServiceInstance["checks"]>[number];
-}
-
-function Check({ check, events, instance }: CheckProps): VNode {
-  const { id, intervalMs, name, ofNode, output, status, target, type } = check;
-  // The registry keeps no date with an output, but the event that recorded it quotes it.
-  const { atMs = 0 } =
-    events.find(
-      (event) =>
-        event.node === instance.node &&
-        event.id === (ofNode ? undefined : instance.id) &&
-        event.reason === `check ${id} is ${status}: ${output}`,
-    ) ?? {};
-  return (
-    <article class="check">
-      <header>
-        <Badge tone={TONES[status]}>{status}</Badge>
-        <h3>{visible(name)}</h3>
-        <span class="faint">
-          {ofNode && "of the node · "}
-          {type === "ttl"
-            ? `needs a heartbeat every ${duration(intervalMs)}`
-            : type === "manual"
-              ? "set by hand"
-              : visible(
-                  `${type === "http" ? "" : `${type} `}${target}, every ${duration(intervalMs)}`,
-                )}
-        </span>
-      </header>
-      {output !== "" && type !== "manual" && (
-        <p class="faint">
-          Output from {atMs > 0 && `${moment(atMs)}, `}when it became {status}. For the latest, ask{" "}
-          {visible(instance.node)} for <code>/v1/agent/checks</code>.
-        </p>
-      )}
-      {output !== "" && <pre>{visible(output, "block")}</pre>}
-    </article>
   );
 }
 

@@ -20,19 +20,19 @@ const TONES: Partial<Readonly<Record<ServiceEvent["type"], Tone>>> = {
   hidden: "bad",
 };
 
-/** Of one service, or of all. `index` changes when there is something new. */
-export function useHistory(service?: string, index?: number): Live<readonly ServiceEvent[]> {
+/** Of one service, of one node, or of all. `news` changes when there is something new. */
+export function useHistory(of: { readonly service?: string; readonly node?: string } = {}, news?: number | string): Live<readonly ServiceEvent[]> {
   const { client } = useSession();
   const live = useLive(
-    (signal) => client.services.history({ service, limit: EVENTS_MAX, signal }),
+    (signal) => client.services.history({ ...of, limit: EVENTS_MAX, signal }),
     every(EVERY_MS),
-    [service],
+    [of],
   );
-  const seen = useRef(index);
+  const seen = useRef(news);
   useEffect(() => {
-    if (seen.current !== undefined && seen.current !== index) live.refresh();
-    seen.current = index;
-  }, [index]);
+    if (seen.current !== undefined && seen.current !== news) live.refresh();
+    seen.current = news;
+  }, [news]);
   return live;
 }
 
@@ -61,7 +61,7 @@ export function ServiceHistory({ live, title }: ServiceHistoryProps): VNode {
                   </span>
                   <span>
                     {event.id === undefined ? (
-                      visible(`node ${event.node}`)
+                      <a href={hrefOf("nodes", { node: event.node })}>node {visible(event.node)}</a>
                     ) : (
                       <a
                         href={hrefOf("services", {

@@ -139,7 +139,7 @@ function useInstances(
 function Service({ chosen, find, index, match, name: service }: ServiceProps): VNode {
   const live = useInstances(service, index);
   const { value } = live;
-  const history = useHistory(service, value?.index);
+  const history = useHistory({ service }, value?.index);
   const instances = useMemo(
     () =>
       STATUSES.flatMap((status) => value?.instances.filter((each) => each.status === status) ?? []),

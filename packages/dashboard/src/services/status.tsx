@@ -43,6 +43,12 @@ export function Tags({ tags }: { readonly tags: readonly string[] }): VNode {
   );
 }
 
+/** Undefined if there is none, so that `Facts` leaves it out. */
+export function metaTags(meta: ServiceInstance["meta"]): VNode | undefined {
+  const tags = Object.entries(meta).map((pair) => pair.join("="));
+  return tags.length > 0 ? <Tags tags={tags} /> : undefined;
+}
+
 export function addressText({ address, port }: ServiceInstance): string {
   return port === 0 ? address : `${address.includes(":") ? `[${address}]` : address}:${port}`;
 }

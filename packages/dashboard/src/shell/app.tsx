@@ -4,6 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import { ClusterPage } from "../cluster/cluster-page.tsx";
 import { KeysPage } from "../keys/keys-page.tsx";
 import { LeasesPage } from "../leases/leases-page.tsx";
+import { NodesPage } from "../nodes/nodes-page.tsx";
 import { OperationsPage } from "../operations/operations-page.tsx";
 import { Hint } from "../parts/blocks.tsx";
 import { hrefOf, type Route, useRoute } from "../parts/route.ts";
@@ -20,6 +21,7 @@ const PAGES: ReadonlyMap<
   ["cluster", { title: "Cluster", Page: ClusterPage }],
   ["keys", { title: "Keys", Page: KeysPage }],
   ["services", { title: "Services", Page: ServicesPage }],
+  ["nodes", { title: "Nodes", Page: NodesPage }],
   ["leases", { title: "Leases and locks", Page: LeasesPage }],
   ["operations", { title: "Operations", Page: OperationsPage }],
 ]);

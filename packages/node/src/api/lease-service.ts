@@ -1,4 +1,5 @@
 import type { LockListing } from "@caucus/kv";
+import type { ConsulSession } from "@caucus/kv/internal";
 
 /** What clients can do with leases, apart from the commands `grant-lease` and `end-lease`. */
 export interface Leases {
@@ -46,6 +47,8 @@ export interface LeaseReading {
   readonly nextKey: Uint8Array | undefined;
   /** The revision in which the lease had these keys. */
   readonly revision: number;
+  /** Only if the lease is a session of Consul. Its keys are then those that the session holds. */
+  readonly consulSession?: ConsulSession;
 }
 
 export interface ListedLease {

@@ -39,6 +39,7 @@ export function leaseReading(
     keyCount: record.keys,
     keys: keys.slice(0, limit),
     nextKey: keys[limit],
+    ...(record.consulSession && { consulSession: record.consulSession }),
     revision: currentRevision(state),
   };
 }

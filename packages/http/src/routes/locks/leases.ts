@@ -1,18 +1,24 @@
 /** The routes for leases. */
 import { isUtf8 } from "node:buffer";
 import {
+  type FromSchema,
   grantLeaseSchema,
   keepAliveSchema,
   listLeasesSchema,
   revokeLeaseSchema,
   showLeaseSchema,
 } from "@caucus/api";
-import { LEASE_TTL_MAX_MS, LEASE_TTL_MIN_MS } from "@caucus/node";
+import { LEASE_TTL_MAX_MS, LEASE_TTL_MIN_MS, type LeaseReading } from "@caucus/node";
 import { firstAfter, invalid, leaseId, quote } from "@caucus/server/internal/http";
 import type { RouteContext } from "../../route-context.ts";
 import { timeoutOptions, writeOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { listLimit } from "../keys/json-keys.ts";
+
+type SessionBody = FromSchema<(typeof showLeaseSchema.response)[200]["properties"]["consul_session"]>;
+
+/** K129: a longer lock delay counts as this. */
+const LOCK_DELAY_MS_MAX = 60_000;
 
 export function registerLeaseRoutes(app: TypedApp, { config }: RouteContext): void {
   app.post("/api/leases", { access: "credential", schema: grantLeaseSchema }, async (request) => {
@@ -59,6 +65,7 @@ export function registerLeaseRoutes(app: TypedApp, { config }: RouteContext): vo
         key_encoding: encoding,
         more: reading.nextKey !== undefined,
         revision: reading.revision,
+        consul_session: reading.consulSession && sessionBody(reading.consulSession),
       };
     },
   );
@@ -86,6 +93,12 @@ export function registerLeaseRoutes(app: TypedApp, { config }: RouteContext): vo
       return { id: params.id, ttl_ms: ttlMs };
     },
   );
+}
+
+function sessionBody(session: NonNullable<LeaseReading["consulSession"]>): SessionBody {
+  const { behavior, id, lockDelayNs, name, node, nodeChecks, serviceChecks, ttl } = session;
+  const delayMs = Math.min(Math.ceil(Number(lockDelayNs) / 1e6), LOCK_DELAY_MS_MAX);
+  return { id, name, node, checks: [...nodeChecks, ...serviceChecks], behavior, lock_delay_ms: delayMs, ttl };
 }
 
 function encodingOf(keys: readonly Uint8Array[]): "utf-8" | "base64" {

@@ -50,7 +50,8 @@ export function* endSession(
   indexSession(state, session, -1, leases.lastGrant + 1);
   if (delayed > 0) changeConsulHead(state, ({ delays }) => ({ delays: delays + delayed }));
   yield SESSION_WORK;
-  return done(changeCounters(after, { leases }), keys);
+  // The count is that of deleted keys, as at the end of any lease.
+  return done(changeCounters(after, { leases }), session.behavior === "delete" ? keys : 0);
 }
 
 /** K128: ends the sessions that depend on any of these, and returns the counters. */
