@@ -33,10 +33,13 @@ wait_for() {
 
 addresses() { echo "127.0.0.1:$1,127.0.0.1:$(($1 + 1)),127.0.0.1:$(($1 + 2))"; }
 ETCD_HOSTS=$(addresses $((PORT_BASE + 3)))
-for id in 1 2 3; do
-  node "$caucus" node --id "$id" --data-dir "$WORK_DIR/caucus-$id" --join "$(addresses "$PORT_BASE")" \
-    --listen "127.0.0.1:$((PORT_BASE + id - 1))" --etcd-addr "127.0.0.1:$((PORT_BASE + id + 2))" \
-    >"$WORK_DIR/caucus-$id.log" 2>&1 &
-  echo "Caucus node $id has the process id $!"
-done
+# start_node ID: also notes the process id in node_pids.
+start_node() {
+  node "$caucus" node --id "$1" --data-dir "$WORK_DIR/caucus-$1" --join "$(addresses "$PORT_BASE")" \
+    --listen "127.0.0.1:$((PORT_BASE + $1 - 1))" --etcd-addr "127.0.0.1:$((PORT_BASE + $1 + 2))" \
+    >>"$WORK_DIR/caucus-$1.log" 2>&1 &
+  node_pids[$1]=$!
+  echo "Caucus node $1 has the process id $!"
+}
+for id in 1 2 3; do start_node "$id"; done
 for host in ${ETCD_HOSTS//,/ }; do wait_for "Caucus at $host" curl -fs "http://$host/health"; done

@@ -66,15 +66,24 @@ export class Stage {
     const cluster = await RegistryCluster.start({
       flags: ["--etcd-addr", etcd, "--gossip-look-ms=0"],
     });
-    this.#stops.push(() => cluster[Symbol.asyncDispose]());
+    this.adopt(cluster);
     const agent = await cluster.addAgent("edge", ["--dns-addr", `127.0.0.1:${dnsPort}`]);
-    this.#outputs.push(["the member", () => cluster.members.node(1).output]);
-    this.#outputs.push(["the agent", () => agent.output]);
     const http = agent.apiAddress;
     await eventually("the agent is in the registry", () =>
       call(`GET ${http}/api/registry/nodes/edge`),
     );
     return { cluster, http, etcd, dnsPort };
+  }
+
+  defer(end: () => unknown): void {
+    this.#stops.push(end);
+  }
+
+  adopt(cluster: RegistryCluster): void {
+    this.#stops.push(() => cluster[Symbol.asyncDispose]());
+    for (const node of cluster.members.nodes)
+      this.#outputs.push([`member ${node.label}`, () => node.output]);
+    this.#outputs.push(["the agent", () => cluster.agents[0]?.output ?? ""]);
   }
 
   /** A web server that answers with this text, but with 503 on `/health` while it is not healthy. */

@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
 # server.sh NAME POSTGRES_PORT REST_PORT: runs Patroni with one PostgreSQL server on loopback.
 #   ETCD_HOSTS   the etcd addresses of Caucus, with commas between them
+#   STORE        instead: the whole line of the configuration that says where Caucus is
 #   WORK_DIR     folder in which NAME/ gets the data and the configuration
 set -euo pipefail
 name=$1 home=$WORK_DIR/$1
 bin_dir=$(dirname "$(ls /usr/lib/postgresql/*/bin/initdb 2>/dev/null | tail -n 1 | grep . || command -v initdb)")
+store=${STORE:-"etcd3: {hosts: \"$ETCD_HOSTS\"}"}
 mkdir -p "$home"
 [[ -f $WORK_DIR/password ]] || (umask 077 && openssl rand -hex 16 >"$WORK_DIR/password")
 password=$(<"$WORK_DIR/password")
@@ -12,7 +14,7 @@ umask 077
 cat >"$home/patroni.yml" <<END
 scope: example
 name: $name
-etcd3: {hosts: "$ETCD_HOSTS"}
+$store
 restapi: {listen: "127.0.0.1:$3", connect_address: "127.0.0.1:$3"}
 bootstrap:
   dcs: {ttl: 20, loop_wait: 2, retry_timeout: 5}

@@ -10,6 +10,7 @@ import { startCaucusRegistry } from "./caucus-registry.ts";
 import { startConsul } from "./consul-registry.ts";
 import * as departures from "./departures.ts";
 import { askDns, type RecordType, runDnsLoad } from "./dns-client.ts";
+import { fillKeys, handOverLock, KEY_REQUESTS, keyRound } from "./key-loads.ts";
 import { put, type RegistrySystem } from "./registry-system.ts";
 
 /** Consul gives no more than three addresses over UDP. */
@@ -32,6 +33,7 @@ const PARTS: Readonly<Record<string, Part>> = {
     ...(await dnsRows(systems, "SRV", Math.ceil(runs / 2))),
   ],
   blocking: blockingRows,
+  keys: (systems, runs) => keyRows(systems, Math.ceil(runs / 2)),
   checks: async (systems, runs) => [
     timesRow("TTL check set to fail", await inTurns(systems, runs, departures.failTtl)),
     timesRow(
@@ -208,4 +210,18 @@ async function blockingRows(systems: Systems, runs: number): Promise<Row[]> {
   } finally {
     for (const queries of all.values()) queries.close();
   }
+}
+
+async function keyRows(systems: Systems, runs: number): Promise<Row[]> {
+  await inTurns(systems, 1, fillKeys);
+  const rows: Row[] = [];
+  for (const [name, requestOf] of Object.entries(KEY_REQUESTS)) {
+    await inTurns(systems, 2, (system) => keyRound(system, requestOf));
+    const rounds = await inTurns(systems, runs, (system) => keyRound(system, requestOf));
+    rows.push(
+      mediansRow(`${name} a second`, rounds, (each) => each.perSecond),
+      mediansRow(`${name}: CPU µs of one`, rounds, (each) => each.micros),
+    );
+  }
+  return [...rows, timesRow("hand-over of a lock", await inTurns(systems, runs, handOverLock))];
 }

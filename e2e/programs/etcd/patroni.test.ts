@@ -1,7 +1,7 @@
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { shell, startExample } from "./example.ts";
-import { call, START_MS_MAX, withPrograms } from "./stage.ts";
+import { shell, startExample } from "../example.ts";
+import { call, START_MS_MAX, withPrograms } from "../stage.ts";
 
 test(
   "Patroni elects a primary of PostgreSQL, and switches over to the replica",

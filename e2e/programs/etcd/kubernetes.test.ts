@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { shell, startExample } from "./example.ts";
-import { START_MS_MAX, withPrograms } from "./stage.ts";
+import { shell, startExample } from "../example.ts";
+import { START_MS_MAX, withPrograms } from "../stage.ts";
 
 test(
   "Kubernetes makes the pods of a deployment, and deletes them with it",

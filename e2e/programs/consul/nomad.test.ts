@@ -3,7 +3,8 @@ import { chown } from "node:fs/promises";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { installed } from "@caucus/cli/testing";
-import { call, START_MS_MAX, type Stage, withPrograms } from "./stage.ts";
+import { startAsConsul } from "./consul-stage.ts";
+import { call, START_MS_MAX, type Stage, withPrograms } from "../stage.ts";
 
 const NOBODY = 65_534;
 
@@ -47,9 +48,10 @@ async function startNomad(stage: Stage, consul: string): Promise<string> {
 }
 
 test(
-  "Nomad deploys a job with a service and a check, and removes them with it",
+  "Nomad deploys a job with a service, a check and a template, and removes them with it",
   withPrograms(["nomad"], async (stage) => {
-    const { http } = await stage.startCaucus();
+    const { address: http } = await startAsConsul(stage, "plain");
+    await call(`PUT ${http}/v1/kv/web/colour`, ["blue"]);
     // The task only sleeps. This server stands at its port, and answers its check.
     const { port } = await stage.startBackend("web");
     const nomad = await startNomad(stage, http);
@@ -76,6 +78,10 @@ test(
             command = "/bin/sleep"
             args = ["600"]
           }
+          template {
+            data = "{{ key \\"web/colour\\" }}"
+            destination = "local/colour"
+          }
         }
       }
     }`,
@@ -100,6 +106,9 @@ test(
       ]);
     };
     assert.deepEqual(await instances(), [[port, "http passing"]]);
+    const [allocation] = await call<{ ID: string }[]>(`GET ${nomad}/job/web/allocations`);
+    const rendered = `${nomad}/client/fs/cat/${allocation?.ID}?path=web/local/colour`;
+    assert.deepEqual(await call(`GET ${rendered}`), ["blue"]);
     await call(`DELETE ${nomad}/job/web`);
     await eventually("the instance is gone", async () => (await instances()).length === 0);
   }),

@@ -1,0 +1,50 @@
+/** Three members and an agent for the programs that were written for Consul, plain or with a secret. */
+import { eventually } from "@caucus/base/testing";
+import { RegistryCluster } from "@caucus/cli/testing";
+import { createSecret } from "@caucus/security";
+import { call, type Stage } from "../stage.ts";
+
+export const MODES = ["plain", "with a secret"] as const;
+
+export interface ConsulStage {
+  readonly cluster: RegistryCluster;
+  /** Of the agent. */
+  readonly address: string;
+  /** Empty without a secret. */
+  readonly token: string;
+  /** Both, as the Go client of Consul reads them. */
+  readonly environment: NodeJS.ProcessEnv;
+  get<Answer>(path: string): Promise<Answer>;
+}
+
+/** With a secret, the token has only these permissions. */
+export async function startAsConsul(
+  stage: Stage,
+  mode: (typeof MODES)[number],
+  ...permissions: readonly string[]
+): Promise<ConsulStage> {
+  const secret = mode === "plain" ? {} : { secret: createSecret() };
+  const cluster = await RegistryCluster.start({ size: 3, ...secret });
+  stage.adopt(cluster);
+  const { apiAddress: address } = await cluster.addAgent("edge");
+  const token = mode === "plain" ? "" : await cluster.token("program", ...permissions);
+  await eventually("the agent is in the registry", async () =>
+    /edge/.test(await cluster.caucus("service", "nodes")),
+  );
+  return {
+    cluster,
+    address,
+    token,
+    environment: { CONSUL_HTTP_ADDR: address, CONSUL_HTTP_TOKEN: token },
+    get: (path) => call(`GET ${address}/v1/${path}`, undefined, { "x-consul-token": token }),
+  };
+}
+
+/** Kills the leader, and resolves when it is a ready member again. */
+export async function killLeader({ members }: RegistryCluster): Promise<void> {
+  const leader = await members.leader();
+  await leader.kill("SIGKILL");
+  await members.leader();
+  await leader.start();
+  await members.ready();
+}

@@ -1,0 +1,79 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { test } from "node:test";
+import { eventually, freePorts } from "@caucus/base/testing";
+import { runCommand } from "@caucus/cli/internal";
+import { ProcessCluster } from "@caucus/cli/testing";
+import { killLeader, startAsConsul } from "./consul-stage.ts";
+import { shell, startExample } from "../example.ts";
+import { call, START_MS_MAX, stop, withPrograms } from "../stage.ts";
+import { initialize, startVault } from "../vault.ts";
+
+test(
+  "the example's Vault outlasts members, and its standby takes over",
+  withPrograms(["vault", "curl"], async (stage) => {
+    const { lines, printed } = await startExample(stage, "vault");
+    assert.equal(printed.match(/still active/g)?.length, 2);
+    assert.match(await shell(...lines), /^blue.*"Name":"Vault Lock"/s);
+  }),
+);
+
+test(
+  "with a secret, Vault outlasts members through Consul's API, and its standby takes over",
+  withPrograms(["vault"], async (stage) => {
+    const rights = ["read,write,delete=vault/*", "register,discover=vault"];
+    const { address, cluster, get, token } = await startAsConsul(stage, "with a secret", ...rights);
+    const storage = { consul: { address, token, session_ttl: "10s" } };
+    const [first, second] = await Promise.all([1, 2].map(() => startVault(stage, storage)));
+    assert.ok(first !== undefined && second !== undefined);
+    const { asRoot, key } = await initialize(first.api);
+    await call(`PUT ${second.api}/sys/unseal`, { key });
+    const holder = async () => (await get<{ Session: string }[]>("kv/vault/core/lock"))[0]?.Session;
+    const session = await holder();
+    await eventually("both are healthy services", async () => {
+      return (await get<unknown[]>("health/service/vault?passing")).length === 2;
+    });
+
+    await killLeader(cluster);
+    for (const member of cluster.members.nodes) {
+      await member.kill("SIGTERM");
+      await member.start();
+      await cluster.members.ready();
+    }
+    await call(`PUT ${first.api}/kept/colour`, { is: "green" }, asRoot);
+    assert.equal(await holder(), session);
+    assert.doesNotMatch(first.running.printed(), /leadership lost|stepping down/);
+
+    first.running.child.kill("SIGKILL");
+    await eventually("the second is active", () => call(`GET ${second.api}/sys/health`), START_MS_MAX);
+    const secret = await call<{ data: object }>(`GET ${second.api}/kept/colour`, undefined, asRoot);
+    assert.deepEqual(secret.data, { is: "green" });
+  }),
+);
+
+test(
+  "Vault's data moves in from Consul, and unseals",
+  withPrograms(["vault", "consul"], async (stage) => {
+    const [http, server, lan] = await freePorts(3);
+    const ports = { http, server, serf_lan: lan, serf_wan: -1, dns: -1, grpc: -1 };
+    const config = await stage.write("consul.json", JSON.stringify({ disable_update_check: true, ports }));
+    const consul = stage.start("consul", ["agent", "-dev", "-config-file", config]);
+    const address = `127.0.0.1:${http}`;
+    await eventually("Consul has its node", () => call(`PUT ${address}/v1/session/create`), START_MS_MAX);
+    const before = await startVault(stage, { consul: { address } });
+    const { asRoot, key } = await initialize(before.api);
+    await stop(before.running);
+
+    const directory = join(stage.folder, "data");
+    const { code, err } = await runCommand(["import", "--from-consul", address, "--data-dir", directory]);
+    assert.equal(code, 0, err);
+    await stop(consul);
+    const cluster = await ProcessCluster.start({ size: 1, formedBy: () => ["--bootstrap-expect=1"], dataDirectories: [directory] });
+    stage.defer(() => cluster.stop());
+    const { api } = await startVault(stage, { consul: { address: cluster.node(1).apiAddress } });
+    await call(`PUT ${api}/sys/unseal`, { key });
+    await eventually("Vault is active", () => call(`GET ${api}/sys/health`), START_MS_MAX);
+    const secret = await call<{ data: object }>(`GET ${api}/kept/colour`, undefined, asRoot);
+    assert.deepEqual(secret.data, { is: "blue" });
+  }),
+);
