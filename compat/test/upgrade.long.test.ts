@@ -39,6 +39,8 @@ test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
     const agent = await startAgent(t, cluster, "new", now);
     const oldAgent = await startAgent(t, cluster, "old", before);
     for (const each of [agent, oldAgent]) await registerChecked(each);
+    const askConsul = async ({ apiAddress }: Endpoint, path: string) =>
+      (await fetch(`http://${apiAddress}/v1/${path}`, { method: "PUT" })).text();
     const loads = [oldClient.createClient as typeof createClient, createClient].map(
       (create, number) => new Load(create({ endpoints, timeoutMs: 20_000 }), `load-${number}/`),
     );
@@ -58,6 +60,11 @@ test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
         await ask(cluster.node(label), "/api/transfer-leadership", { json: { node_id: label } });
         assert.equal((await cluster.leader()).label, label);
         await assertRegistryIsWhole([agent, oldAgent]);
+        if (program === now && label < 3)
+          assert.match(
+            await askConsul(cluster.node(label), "session/create"),
+            /needs state level 10/,
+          );
         await Promise.all(loads.map((load) => load.goesOn()));
       }
       await eventually("the state level has risen", async () => {
@@ -66,6 +73,8 @@ test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
       });
       for (const each of [agent, oldAgent]) await registerChecked(each, "later");
       await assertRegistryIsWhole([agent, oldAgent, ...cluster.nodes], "later");
+      const { ID } = JSON.parse(await askConsul(agent, "session/create"));
+      assert.equal(await askConsul(agent, `kv/held?acquire=${ID}`), "true");
       assert.equal(
         (await ask(oldAgent, "/api/write", { json: { key: "k", value: "v" } })).status,
         200,

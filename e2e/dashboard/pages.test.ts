@@ -325,7 +325,9 @@ async function destroysSession() {
   await ui.shows(/session <img src=x.*none\s+no limit\s+1/, "[aria-label='Leases that live']");
   await ui.page.getByLabel("Id of a lease or a session").fill(id);
   await ui.page.keyboard.press("Enter");
-  await ui.shows(new RegExp(`Session ${id}.*Node\\s+edge\\s+Checks\\s+serfHealth.*vault/lock`, "s"));
+  await ui.shows(
+    new RegExp(`Session ${id}.*Node\\s+edge\\s+Checks\\s+serfHealth.*vault/lock`, "s"),
+  );
   await ui.isAccessible();
   await ui.click("button", "Destroy…");
   await ui.shows(/<img src=x.* releases 1 key.* for 5 s/, "dialog");
@@ -333,7 +335,9 @@ async function destroysSession() {
   ui.expectFailedRequests();
   await ui.click("button", "Destroy");
   await ui.shows(/This lease or session has ended/);
-  const [{ Session }] = Object(await (await fetch(`http://${agent.apiAddress}/v1/kv/vault/lock?consistent`)).json());
+  const [{ Session }] = Object(
+    await (await fetch(`http://${agent.apiAddress}/v1/kv/vault/lock?consistent`)).json(),
+  );
   assert.equal(Session, undefined);
 }
 

@@ -25,14 +25,14 @@ export async function startVault(
 export async function initialize(
   api: string,
 ): Promise<{ key: string | undefined; asRoot: Record<string, string> }> {
-    const { keys, root_token: token } = await call<{ keys: string[]; root_token: string }>(
-      `PUT ${api}/sys/init`,
-      { secret_shares: 1, secret_threshold: 1 },
-    );
-    const asRoot = { "x-vault-token": token };
-    await call(`PUT ${api}/sys/unseal`, { key: keys[0] });
-    await eventually("Vault is active", () => call(`GET ${api}/sys/health`));
-    await call(`POST ${api}/sys/mounts/kept`, { type: "kv" }, asRoot);
-    await call(`PUT ${api}/kept/colour`, { is: "blue" }, asRoot);
+  const { keys, root_token: token } = await call<{ keys: string[]; root_token: string }>(
+    `PUT ${api}/sys/init`,
+    { secret_shares: 1, secret_threshold: 1 },
+  );
+  const asRoot = { "x-vault-token": token };
+  await call(`PUT ${api}/sys/unseal`, { key: keys[0] });
+  await eventually("Vault is active", () => call(`GET ${api}/sys/health`));
+  await call(`POST ${api}/sys/mounts/kept`, { type: "kv" }, asRoot);
+  await call(`PUT ${api}/kept/colour`, { is: "blue" }, asRoot);
   return { key: keys[0], asRoot };
 }

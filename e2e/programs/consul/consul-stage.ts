@@ -1,8 +1,8 @@
 /** Three members and an agent for the programs that were written for Consul, plain or with a secret. */
-import { eventually } from "@caucus/base/testing";
-import { RegistryCluster } from "@caucus/cli/testing";
+import { eventually, freePorts } from "@caucus/base/testing";
+import { type CaucusProcess, RegistryCluster } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
-import { call, type Stage } from "../stage.ts";
+import { call, START_MS_MAX, type Stage } from "../stage.ts";
 
 export const MODES = ["plain", "with a secret"] as const;
 
@@ -47,4 +47,24 @@ export async function killLeader({ members }: RegistryCluster): Promise<void> {
   await members.leader();
   await leader.start();
   await members.ready();
+}
+
+/** Consul itself, with its data in memory. */
+export async function startConsul(
+  stage: Stage,
+): Promise<{ address: string; running: CaucusProcess }> {
+  const [http, server, lan] = await freePorts(3);
+  const ports = { http, server, serf_lan: lan, serf_wan: -1, dns: -1, grpc: -1 };
+  const config = await stage.write(
+    "consul.json",
+    JSON.stringify({ disable_update_check: true, ports }),
+  );
+  const running = stage.start("consul", ["agent", "-dev", "-config-file", config]);
+  const address = `127.0.0.1:${http}`;
+  await eventually(
+    "Consul has its node",
+    async () => (await call<unknown[]>(`GET ${address}/v1/health/state/passing`)).length > 0,
+    START_MS_MAX,
+  );
+  return { address, running };
 }

@@ -3,8 +3,8 @@ import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { MODES, startAsConsul } from "./consul-stage.ts";
 import { withPrograms } from "../stage.ts";
+import { MODES, startAsConsul } from "./consul-stage.ts";
 
 for (const mode of MODES) {
   test(

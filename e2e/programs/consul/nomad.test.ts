@@ -3,8 +3,8 @@ import { chown } from "node:fs/promises";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { installed } from "@caucus/cli/testing";
-import { startAsConsul } from "./consul-stage.ts";
 import { call, START_MS_MAX, type Stage, withPrograms } from "../stage.ts";
+import { startAsConsul } from "./consul-stage.ts";
 
 const NOBODY = 65_534;
 

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { START_MS_MAX, withPrograms } from "../stage.ts";
 import { MODES, startAsConsul } from "./consul-stage.ts";
-import { withPrograms } from "../stage.ts";
 
 const CONFIGURATION = `terraform {
   backend "consul" { path = "tf/state" }
@@ -47,7 +47,11 @@ for (const mode of MODES) {
 
       const text = randomBytes(600_000).toString("hex");
       await stage.write("text", text);
-      await tofu(0, "apply", "-auto-approve", "-concise", "-lock-timeout=1m");
+      await eventually(
+        "the lock delay has passed",
+        () => tofu(0, "apply", "-auto-approve", "-concise"),
+        START_MS_MAX,
+      );
       const state = await tofu(0, "state", "pull");
       assert.ok(state.includes(text) && state.length > 1.5 * 2 ** 20, `${state.length} bytes`);
     }),

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { REPOSITORY } from "../../testing/programs.ts";
-import { killLeader, MODES, startAsConsul } from "./consul-stage.ts";
 import { call, START_MS_MAX, stop, withPrograms } from "../stage.ts";
+import { killLeader, MODES, startAsConsul } from "./consul-stage.ts";
 
 for (const mode of MODES) {
   test(

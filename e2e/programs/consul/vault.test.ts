@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { eventually, freePorts } from "@caucus/base/testing";
+import { eventually } from "@caucus/base/testing";
 import { runCommand } from "@caucus/cli/internal";
 import { ProcessCluster } from "@caucus/cli/testing";
-import { killLeader, startAsConsul } from "./consul-stage.ts";
 import { shell, startExample } from "../example.ts";
 import { call, START_MS_MAX, stop, withPrograms } from "../stage.ts";
 import { initialize, startVault } from "../vault.ts";
+import { killLeader, startAsConsul, startConsul } from "./consul-stage.ts";
 
 test(
   "the example's Vault outlasts members, and its standby takes over",
@@ -45,7 +45,11 @@ test(
     assert.doesNotMatch(first.running.printed(), /leadership lost|stepping down/);
 
     first.running.child.kill("SIGKILL");
-    await eventually("the second is active", () => call(`GET ${second.api}/sys/health`), START_MS_MAX);
+    await eventually(
+      "the second is active",
+      () => call(`GET ${second.api}/sys/health`),
+      START_MS_MAX,
+    );
     const secret = await call<{ data: object }>(`GET ${second.api}/kept/colour`, undefined, asRoot);
     assert.deepEqual(secret.data, { is: "green" });
   }),
@@ -54,21 +58,26 @@ test(
 test(
   "Vault's data moves in from Consul, and unseals",
   withPrograms(["vault", "consul"], async (stage) => {
-    const [http, server, lan] = await freePorts(3);
-    const ports = { http, server, serf_lan: lan, serf_wan: -1, dns: -1, grpc: -1 };
-    const config = await stage.write("consul.json", JSON.stringify({ disable_update_check: true, ports }));
-    const consul = stage.start("consul", ["agent", "-dev", "-config-file", config]);
-    const address = `127.0.0.1:${http}`;
-    await eventually("Consul has its node", () => call(`PUT ${address}/v1/session/create`), START_MS_MAX);
+    const { address, running: consul } = await startConsul(stage);
     const before = await startVault(stage, { consul: { address } });
     const { asRoot, key } = await initialize(before.api);
     await stop(before.running);
 
     const directory = join(stage.folder, "data");
-    const { code, err } = await runCommand(["import", "--from-consul", address, "--data-dir", directory]);
+    const { code, err } = await runCommand([
+      "import",
+      "--from-consul",
+      address,
+      "--data-dir",
+      directory,
+    ]);
     assert.equal(code, 0, err);
     await stop(consul);
-    const cluster = await ProcessCluster.start({ size: 1, formedBy: () => ["--bootstrap-expect=1"], dataDirectories: [directory] });
+    const cluster = await ProcessCluster.start({
+      size: 1,
+      formedBy: () => ["--bootstrap-expect=1"],
+      dataDirectories: [directory],
+    });
     stage.defer(() => cluster.stop());
     const { api } = await startVault(stage, { consul: { address: cluster.node(1).apiAddress } });
     await call(`PUT ${api}/sys/unseal`, { key });

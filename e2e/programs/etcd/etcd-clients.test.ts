@@ -7,8 +7,8 @@ import { after, before, describe, it } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { Etcd3 } from "etcd3";
 import { outputOf, REPOSITORY, run } from "../../testing/programs.ts";
-import { type EtcdPort, etcdctlFlags, startEtcdPort } from "./etcd-port.ts";
 import { type Stage, withPrograms } from "../stage.ts";
+import { type EtcdPort, etcdctlFlags, startEtcdPort } from "./etcd-port.ts";
 
 /** Debian installs its modules for this one only. */
 const PYTHON = "/usr/bin/python3";

@@ -4,8 +4,8 @@ import { after, before, describe, it } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import type { CaucusProcess } from "@caucus/cli/testing";
 import { outputOf } from "../../testing/programs.ts";
-import { type EtcdPort, etcdctlFlags, startEtcdPort } from "./etcd-port.ts";
 import { type Stage, stop, withPrograms } from "../stage.ts";
+import { type EtcdPort, etcdctlFlags, startEtcdPort } from "./etcd-port.ts";
 
 /** In order. LEASE and REVISION stand for what an earlier command has printed. */
 const COMMANDS: readonly (readonly [command: string, output: RegExp, input?: string])[] = [

@@ -54,25 +54,25 @@ export const keepAliveSchema = {
 } as const;
 
 const shown = answerOf({
-      id,
-      ttl_ms: ttlMs,
-      remaining_ms: {
-        type: "integer",
-        description: "How long the lease still lives unless it is renewed, in milliseconds.",
-      },
-      key_count: { type: "integer", description: "Number of all keys." },
-      keys: {
-        type: "array",
-        items: { type: "string" },
-        description: "Those that the caller may read, or write and delete; in byte order.",
-      },
-      key_encoding: {
-        ...encoding,
-        description: "Encoding of `keys`: base64 only if one of them is not valid UTF-8.",
-      },
-      more: { type: "boolean", description: "Whether there are more keys after this page." },
-      revision,
-    });
+  id,
+  ttl_ms: ttlMs,
+  remaining_ms: {
+    type: "integer",
+    description: "How long the lease still lives unless it is renewed, in milliseconds.",
+  },
+  key_count: { type: "integer", description: "Number of all keys." },
+  keys: {
+    type: "array",
+    items: { type: "string" },
+    description: "Those that the caller may read, or write and delete; in byte order.",
+  },
+  key_encoding: {
+    ...encoding,
+    description: "Encoding of `keys`: base64 only if one of them is not valid UTF-8.",
+  },
+  more: { type: "boolean", description: "Whether there are more keys after this page." },
+  revision,
+});
 
 const consulSession = {
   description: "Only if the lease is a session of Consul. `keys` are then those that it holds.",
@@ -80,9 +80,20 @@ const consulSession = {
     id: { type: "string", description: "A UUID. Its first eight bytes are the id of the lease." },
     name: { type: "string" },
     node: { type: "string" },
-    checks: { type: "array", items: { type: "string" }, description: "It ends when one of these turns critical or goes." },
-    behavior: { type: "string", enum: ["release", "delete"], description: "What its end does to its keys." },
-    lock_delay_ms: { type: "integer", description: "For so long after its end, nobody can acquire its keys." },
+    checks: {
+      type: "array",
+      items: { type: "string" },
+      description: "It ends when one of these turns critical or goes.",
+    },
+    behavior: {
+      type: "string",
+      enum: ["release", "delete"],
+      description: "What its end does to its keys.",
+    },
+    lock_delay_ms: {
+      type: "integer",
+      description: "For so long after its end, nobody can acquire its keys.",
+    },
     ttl: { type: "string", description: "As its client wrote it; empty for none." },
   }),
 } as const;
@@ -97,10 +108,10 @@ export const showLeaseSchema = {
     limit: { ...limit, description: `Maximum number of keys. ${limit.description}` },
     timeout_ms: timeoutMsSchema,
   }),
-  response: answerOrProblem(
-    "The lease and one page of its keys.",
-    { ...shown, properties: { ...shown.properties, consul_session: consulSession } },
-  ),
+  response: answerOrProblem("The lease and one page of its keys.", {
+    ...shown,
+    properties: { ...shown.properties, consul_session: consulSession },
+  }),
 } as const;
 
 export const listLeasesSchema = {
@@ -127,7 +138,8 @@ export const listLeasesSchema = {
 export const revokeLeaseSchema = {
   tags: ["leases"],
   summary: "Revoke a lease: end it now, and delete its keys as one revision.",
-  description: "Takes the right to delete each of the keys, or `leases:manage`. A session of Consul releases its keys instead, unless its behavior is `delete`.",
+  description:
+    "Takes the right to delete each of the keys, or `leases:manage`. A session of Consul releases its keys instead, unless its behavior is `delete`.",
   params,
   querystring: timeout,
   response: answerOrProblem(

@@ -153,3 +153,14 @@ test("the operator's routes show the members of Raft", async () => {
   const { consul, raft, serf_lan } = (await json("agent/self")).Stats;
   assert.deepEqual([consul.leader_addr, raft.num_peers, serf_lan.members], [Address, "0", "1"]);
 });
+
+test("below state level 10, sessions, flags and transactions say what they wait for", async () => {
+  await using old = await startRegistryNode({}, 9);
+  const txn = '[{"KV":{"Verb":"set","Key":"a"}}]';
+  for (const [path, body] of [["session/create"], ["kv/a?flags=1"], ["txn", txn]]) {
+    const request = { method: "PUT", body: body ?? null };
+    const answer = await fetch(`http://127.0.0.1:${old.port}/v1/${path}`, request);
+    assert.equal(answer.status, 500);
+    assert.match(await answer.text(), /needs state level 10/);
+  }
+});

@@ -44,7 +44,14 @@ test("H60: a lease is granted, renewed, shown with its keys, listed and revoked"
 test("a session of Consul is shown as a lease, whose end deletes no key that it releases", async () => {
   const api = await createApi();
   const [id, key] = ["00000000-0000-0007-8000-000000000000", Buffer.from("k")];
-  const definition = { name: "db", address: "db", meta: [], gossipName: "", session: "", owner: "" };
+  const definition = {
+    name: "db",
+    address: "db",
+    meta: [],
+    gossipName: "",
+    session: "",
+    owner: "",
+  };
   await api.service.write({ kind: "claim-node", definition, ifVersion: 0 });
   const told = { id, name: "vault", node: "db", behavior: "release", ttl: "15s" } as const;
   const session = { ...told, nodeChecks: [], serviceChecks: [], lockDelayNs: 90_000_000_000n };

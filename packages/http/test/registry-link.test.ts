@@ -13,7 +13,7 @@ test("K134: an agent learns that the cluster is too old for one entry, so that i
   const nodes = [{ ...DEAD, cluster, apiAddress: `127.0.0.1:${node.port}` }];
   const link = new RegistryLink({ members: () => nodes }, undefined, () => undefined);
   t.after(() => link.close());
-  await eventually("its answers", () => link.latestIndex());
+  await eventually("its answers", () => link.renew(undefined));
   const external = { address: "192.0.2.1", meta: [] };
   await assert.rejects(
     link.write({ kind: "register-entry", node: "far", external, instance: undefined, checks: [] }),

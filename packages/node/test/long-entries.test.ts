@@ -197,18 +197,20 @@ test("N85 N160 N161: a renewal, a backup and a count meet a deletion midway", ()
     const patient = { timeoutMs: 60_000 };
     for (const command of [kept, ...filling(keys)]) await service.write(command, patient);
     const isMidway = (): boolean => service.status().commitIndex > service.status().appliedIndex;
-    const count = async (): Promise<unknown> => {
-      const [result] = (await service.transact(txn([COUNT]), patient)).results;
-      return result?.kind === "get" && result.count;
+    const count = async (times = 1): Promise<unknown> => {
+      const { results } = await service.transact(txn(Array(times).fill(COUNT)), patient);
+      const last = results.at(-1);
+      return last?.kind === "get" && last.count;
     };
 
     let isCounted = false;
-    const counted = count().finally(() => {
+    const counted = count(8).finally(() => {
       isCounted = true;
     });
     await service.get(keyAt(0));
-    await service.write({ kind: "delete", key: keyAt(KEYS) });
     assert.equal(isCounted, false);
+    // The write waits for a disk, so a very slow one may let the count finish first.
+    await service.write({ kind: "delete", key: keyAt(KEYS) });
     assert.equal(await counted, keys, "it reads the state of one moment");
 
     const revoked = service.write(

@@ -204,7 +204,11 @@ class NodesSimulation {
       await this.#step();
       if (this.#scheduler.nowMs < nextCheckMs) continue;
       nextCheckMs = this.#scheduler.nowMs + REST_CHECK_MS;
-      missing = unrest(this.#world) ?? this.#leaseHolders.left() ?? this.#sessionHolders.left() ?? this.#watchedClusters.left();
+      missing =
+        unrest(this.#world) ??
+        this.#leaseHolders.left() ??
+        this.#sessionHolders.left() ??
+        this.#watchedClusters.left();
     }
     this.#judge();
     await this.#judgeTime();

@@ -3,15 +3,32 @@
  * renew a session for a while, and then destroy it, abandon it, or fail something that it depends on.
  */
 import { CaucusError, encodeUtf8 } from "@caucus/base";
-import { type Command, getRecord, readAppliedPosition, readLease, readStateLevel, STATE_LEVEL } from "@caucus/kv";
+import {
+  type Command,
+  getRecord,
+  readAppliedPosition,
+  readLease,
+  readStateLevel,
+  STATE_LEVEL,
+} from "@caucus/kv";
 import { leaseOfSession, NODE_ALIVE_CHECK } from "@caucus/kv/internal";
 import type { WriteResult } from "@caucus/node";
 import type { ClusterId, LogIndex } from "@caucus/raft";
 import type { Dice } from "../kernel/dice.ts";
-import { ConsulSessionsChecker, type KnownSession, NODE_EXISTS } from "./checkers/consul-sessions.ts";
+import {
+  ConsulSessionsChecker,
+  type KnownSession,
+  NODE_EXISTS,
+} from "./checkers/consul-sessions.ts";
 import type { NodesCluster } from "./node-machine.ts";
 import type { NodeProcess } from "./node-process.ts";
-import { commandsToRegister, failuresOf, isHealthy, NODE_CHECK, SERVICE_CHECK } from "./session-host.ts";
+import {
+  commandsToRegister,
+  failuresOf,
+  isHealthy,
+  NODE_CHECK,
+  SERVICE_CHECK,
+} from "./session-host.ts";
 
 /** Sessions take events from the other clients and the nemesis, so only this share of runs has them. */
 const RUNS_RATE = 0.4;
@@ -75,7 +92,8 @@ export class SessionHolders {
   /** Shows the checker each state that has changed. Call this after every event. */
   look(): void {
     for (const { process } of this.#scenes.size === 0 ? [] : this.#world.machines) {
-      if (process === undefined || this.#judged.get(process) === process.status.appliedIndex) continue;
+      if (process === undefined || this.#judged.get(process) === process.status.appliedIndex)
+        continue;
       this.#judged.set(process, process.status.appliedIndex);
       const state = process.stateImage;
       const keys = KEYS.flatMap((key) => {
@@ -128,7 +146,11 @@ export class SessionHolders {
     scene.host ??= host;
   }
 
-  async #create({ checker, host: node }: Scene, process: NodeProcess, ttlMs: number): Promise<KnownSession | undefined> {
+  async #create(
+    { checker, host: node }: Scene,
+    process: NodeProcess,
+    ttlMs: number,
+  ): Promise<KnownSession | undefined> {
     if (node === undefined) return undefined;
     const dice = this.#dice;
     const id = dice.hexId().replace(/(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
@@ -149,7 +171,16 @@ export class SessionHolders {
     };
     checker.sessions.push(known);
     const lockDelayNs = BigInt(known.lockDelayMs * 1e6);
-    const session = { id, name: "", node, nodeChecks, serviceChecks, behavior, lockDelayNs, ttl: "" };
+    const session = {
+      id,
+      name: "",
+      node,
+      nodeChecks,
+      serviceChecks,
+      behavior,
+      lockDelayNs,
+      ttl: "",
+    };
     const sentMs = this.#world.scheduler.nowMs;
     const answer = await write(process, { kind: "create-consul-session", session, ttlMs });
     if (answer === undefined) return undefined;
@@ -177,11 +208,18 @@ export class SessionHolders {
     }
   }
 
-  async #renew({ checker }: Scene, process: NodeProcess, session: KnownSession, ttlMs: number): Promise<void> {
+  async #renew(
+    { checker }: Scene,
+    process: NodeProcess,
+    session: KnownSession,
+    ttlMs: number,
+  ): Promise<void> {
     const { counters, scheduler } = this.#world;
     const [lease, sentMs] = [leaseOfSession(session.id), scheduler.nowMs];
     try {
-      await process.call(TIMEOUT_MS, (service) => service.renewLease(lease, { timeoutMs: TIMEOUT_MS }));
+      await process.call(TIMEOUT_MS, (service) =>
+        service.renewLease(lease, { timeoutMs: TIMEOUT_MS }),
+      );
       checker.promised(session, sentMs + ttlMs);
       counters.add("session renewed");
     } catch (thrown) {
@@ -190,15 +228,28 @@ export class SessionHolders {
     }
   }
 
-  async #contend({ checker }: Scene, process: NodeProcess, session: KnownSession, action: "acquire" | "release"): Promise<void> {
+  async #contend(
+    { checker }: Scene,
+    process: NodeProcess,
+    session: KnownSession,
+    action: "acquire" | "release",
+  ): Promise<void> {
     const { counters, scheduler } = this.#world;
     const key = this.#dice.pick(KEYS);
     if (action === "release") session.released.add(key);
     else if (session.released.has(key)) return;
     const verb = action === "acquire" ? "lock" : "unlock";
     const [bytes, value] = [encodeUtf8(key), encodeUtf8(session.id)];
-    const operation = { verb, key: bytes, value, flags: 0n, index: 0, session: session.id } as const;
-    const { index = 0, result } = (await write(process, { kind: "consul-txn", operations: [operation] })) ?? {};
+    const operation = {
+      verb,
+      key: bytes,
+      value,
+      flags: 0n,
+      index: 0,
+      session: session.id,
+    } as const;
+    const { index = 0, result } =
+      (await write(process, { kind: "consul-txn", operations: [operation] })) ?? {};
     if (result?.kind !== "consul-txn") return;
     const failure = result.outcomes[0]?.failure;
     if (failure === "lock-delay") counters.add("key in a lock delay");
@@ -206,7 +257,13 @@ export class SessionHolders {
     if (failure !== undefined) return;
     counters.add(verb === "lock" ? "key acquired" : "key released");
     if (verb === "unlock") return;
-    checker.acquired({ session, key, index, revision: result.revision, answeredMs: scheduler.nowMs });
+    checker.acquired({
+      session,
+      key,
+      index,
+      revision: result.revision,
+      answeredMs: scheduler.nowMs,
+    });
   }
 
   async #failHost(scene: Scene, process: NodeProcess): Promise<void> {
@@ -218,7 +275,8 @@ export class SessionHolders {
       if (session.node !== host || !session.dependencies.includes(dependency)) continue;
       session.doomedMs = Math.min(session.doomedMs, this.#world.scheduler.nowMs);
     }
-    if ((await write(process, command)) !== undefined) this.#world.counters.add("host of sessions failed");
+    if ((await write(process, command)) !== undefined)
+      this.#world.counters.add("host of sessions failed");
   }
 
   /** Resolves with whether the client goes on. */

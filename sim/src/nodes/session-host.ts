@@ -39,7 +39,14 @@ export function commandsToRegister(node: string): readonly RegistryCommand[] {
   return [
     { kind: "claim-node", definition, ifVersion: 0 },
     { kind: "register-instance", node, registration, replaces: "", keepsChecks: false },
-    { kind: "set-check", node, id: "", service: "", checkId: NODE_CHECK, check: passing(NODE_CHECK) },
+    {
+      kind: "set-check",
+      node,
+      id: "",
+      service: "",
+      checkId: NODE_CHECK,
+      check: passing(NODE_CHECK),
+    },
   ];
 }
 
@@ -56,7 +63,14 @@ export function failuresOf(node: string, state: PointReader): readonly HostFailu
     },
     {
       dependency: NODE_ALIVE_CHECK,
-      command: { kind: "mark-node", node, ifVersion: version, state: "down", downAtMs: 1, silentMs: 0 },
+      command: {
+        kind: "mark-node",
+        node,
+        ifVersion: version,
+        state: "down",
+        downAtMs: 1,
+        silentMs: 0,
+      },
     },
     { dependency: NODE_EXISTS, command: { kind: "remove-node", node, ifVersion: 0, reason: "" } },
   ];

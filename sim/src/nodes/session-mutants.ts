@@ -18,7 +18,11 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "consul: session begins with half of its time",
-    kv("core/consul/consul-commands", "remainingMs: ttlMs,", "remainingMs: ttlMs / 2, ttlMs: ttlMs / 2,"),
+    kv(
+      "core/consul/consul-commands",
+      "remainingMs: ttlMs,",
+      "remainingMs: ttlMs / 2, ttlMs: ttlMs / 2,",
+    ),
   ),
   mutant(
     "consul: session ends with a check that it does not name",
@@ -30,11 +34,15 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "consul: keys released that should be deleted",
-    kv("core/consul/end-sessions", 'session.behavior === "delete"', "false"),
+    kv("core/consul/end-sessions", 'if (session.behavior === "delete")', "if (false)"),
   ),
   mutant(
     "consul: session outlives a critical check",
-    kv("core/registry/registry-changes", 'now === "critical" && status !== "critical"', "!checks.some((check) => check.id === id)"),
+    kv(
+      "core/registry/registry-changes",
+      'now === "critical" && status !== "critical"',
+      "!checks.some((check) => check.id === id)",
+    ),
   ),
   mutant(
     "consul: session outlives a node that is down",

@@ -60,9 +60,14 @@ export class ReferenceState {
     this.#counters.push(after);
     if (after.revision === before.revision) return;
     const { command } = decodeCommand(openEnvelope(entry.data).command);
-    const ended = command.kind === "expire-leases" ? command.leases.map(({ lease }) => lease) : inOrderOfEnds(holders, command);
+    const ended =
+      command.kind === "expire-leases"
+        ? command.leases.map(({ lease }) => lease)
+        : inOrderOfEnds(holders, command);
     const made =
-      command.kind === "expire-leases" || after.revision > before.revision + 1 ? afterEachLease(ended, previous, this.#current) : [this.#current];
+      command.kind === "expire-leases" || after.revision > before.revision + 1
+        ? afterEachLease(ended, previous, this.#current)
+        : [this.#current];
     for (const [place, records] of made.entries()) {
       const revision = after.revision - made.length + 1 + place;
       this.#records.set(revision, records);
@@ -119,7 +124,9 @@ function holdersOf(state: StateImage, records: KeyRecords): readonly ConsulSessi
 
 /** The registry ends sessions by their ids, but a node that is removed loses its instances first. */
 function inOrderOfEnds(sessions: readonly ConsulSession[], { kind }: Command): readonly bigint[] {
-  const first = sessions.filter(({ serviceChecks }) => kind === "remove-node" && serviceChecks.length > 0);
+  const first = sessions.filter(
+    ({ serviceChecks }) => kind === "remove-node" && serviceChecks.length > 0,
+  );
   return [...new Set([...first, ...sessions])].map(({ id }) => leaseOfSession(id));
 }
 

@@ -39,31 +39,38 @@ export function registerTxn(routes: ConsulRoutes, context: ConsulContext): void 
         call,
         given.map((each) => (typeof each === "string" ? each : undefined)),
       );
-    const outcomes = await run(call, context, operations);
+    const { meta, outcomes } = await run(call, context, operations);
     const paired = operations.map((each, at) => [each, outcomes[at] as ConsulOutcome] as const);
-    if (outcomes.some(({ failure }) => failure !== undefined))
-      return fail(
-        call,
-        paired.map(
-          ([each, { entries, failure }]) => failure && whyFailed(each, failure, entries[0]),
-        ),
-      );
+    const reasons = paired.map(
+      ([each, { entries, failure }]) => failure && whyFailed(each, failure, entries[0]),
+    );
+    if (reasons.some((reason) => reason !== undefined)) return { ...fail(call, reasons), ...meta };
     const entries = paired.flatMap(([each, outcome]) => resultsOf(call, each, outcome));
-    const body = { Results: entries.map((entry) => ({ KV: entryOf(entry) })), Errors: null };
+    const body = {
+      Results: entries.map((entry) => ({ KV: entryOf(entry) })),
+      Errors: null,
+      ...meta,
+    };
     return call.reply.type(JSON_TYPE).send(jsonOf(call.query, body, entries));
   });
 }
 
+/** `meta` has the fields that Consul adds to the answer of a transaction that only reads. */
 async function run(
   call: ConsulCall,
   context: ConsulContext,
   operations: readonly ConsulOperation[],
-): Promise<readonly ConsulOutcome[]> {
-  if (!operations.every(onlyReads)) return (await writeTxn(call, context, operations)).outcomes;
+): Promise<{ readonly outcomes: readonly ConsulOutcome[]; readonly meta?: object }> {
+  if (!operations.every(onlyReads)) return writeTxn(call, context, operations);
   const reads = consulReadsOf(call.request.caller.keyValues);
   const result = await reads.transact({ kind: "consul-txn", operations }, readOptionsOf(call));
   tellIndex(call, context, result.revision);
-  return result.outcomes;
+  const KnownLeader = call.reply.getHeader("x-consul-knownleader") === "true";
+  const LastContact = 1e6 * Number(call.reply.getHeader("x-consul-lastcontact"));
+  return {
+    outcomes: result.outcomes,
+    meta: { Index: 0, LastContact, KnownLeader, ConsistencyLevel: "" },
+  };
 }
 
 /** As in Consul, a write shows its key only to a client that may read it. */

@@ -45,7 +45,10 @@ export function LeaseView({ id }: { readonly id: string }): VNode {
           {session ? "Session" : "Lease"} <span class="code">{visible(session?.id ?? id)}</span>
         </>
       }
-      actions={found && session && <DestroySession lease={found} session={session} onChange={live.refresh} />}
+      actions={
+        found &&
+        session && <DestroySession lease={found} session={session} onChange={live.refresh} />
+      }
     >
       <Show live={live}>
         {(lease) =>
@@ -71,28 +74,30 @@ export function LeaseView({ id }: { readonly id: string }): VNode {
 }
 
 function LeaseKeys({ lease }: { readonly lease: Lease }): VNode {
-  return (<>
-              <LongList
-                label="Keys of the lease"
-                items={lease.keys}
-                isWhole={!lease.more}
-                keyOf={(key) => key}
-              >
-                {(key) =>
-                  lease.keyEncoding === "base64" ? (
-                    <span class="row code">in base64: {key}</span>
-                  ) : (
-                    <a
-                      class="row key"
-                      href={hrefOf("keys", { prefix: key.slice(0, key.lastIndexOf("/") + 1), key })}
-                    >
-                      <span class="name code">{visible(key)}</span>
-                    </a>
-                  )
-                }
-              </LongList>
-              {lease.more && <footer>These are the first {number(lease.keys.length)}.</footer>}
-</>);
+  return (
+    <>
+      <LongList
+        label="Keys of the lease"
+        items={lease.keys}
+        isWhole={!lease.more}
+        keyOf={(key) => key}
+      >
+        {(key) =>
+          lease.keyEncoding === "base64" ? (
+            <span class="row code">in base64: {key}</span>
+          ) : (
+            <a
+              class="row key"
+              href={hrefOf("keys", { prefix: key.slice(0, key.lastIndexOf("/") + 1), key })}
+            >
+              <span class="name code">{visible(key)}</span>
+            </a>
+          )
+        }
+      </LongList>
+      {lease.more && <footer>These are the first {number(lease.keys.length)}.</footer>}
+    </>
+  );
 }
 
 /** A claim is a key of a lease, named after the lock and that lease. The oldest one holds the lock. */

@@ -140,7 +140,11 @@ function Leases({ place }: { readonly place: Place }): VNode {
               {leases.map((lease) => (
                 <tr key={lease.id}>
                   <th scope="row" class="code">
-                    <a href={hrefOf("leases", { ...place, lease: lease.id })}>{lease.consulSession ? visible(`session ${lease.consulSession.name || lease.consulSession.id}`) : lease.id}</a>
+                    <a href={hrefOf("leases", { ...place, lease: lease.id })}>
+                      {lease.consulSession
+                        ? visible(`session ${lease.consulSession.name || lease.consulSession.id}`)
+                        : lease.id}
+                    </a>
                   </th>
                   <td class="figure">{visible(timeToLive(lease))}</td>
                   <td>

@@ -11,7 +11,14 @@ import { visible } from "../parts/visible.tsx";
 import { counted } from "../parts/words.ts";
 import { Check } from "../services/check.tsx";
 import { ServiceHistory, useHistory } from "../services/service-history.tsx";
-import { addressText, Counts, InstanceBadge, metaTags, STATUSES, Tags } from "../services/status.tsx";
+import {
+  addressText,
+  Counts,
+  InstanceBadge,
+  metaTags,
+  STATUSES,
+  Tags,
+} from "../services/status.tsx";
 
 const EVERY_MS = 5_000;
 
@@ -36,7 +43,9 @@ export function NodeView({ node, onChange }: NodeViewProps): VNode {
   const { client } = useSession();
   const { address, checks, maintenance, meta, name } = node;
   const mayRegister = useMay({ verb: "register", prefix: "" });
-  const live = useLive((signal) => client.services.instancesOn(name, { signal }), every(EVERY_MS), [name]);
+  const live = useLive((signal) => client.services.instancesOn(name, { signal }), every(EVERY_MS), [
+    name,
+  ]);
   const history = useHistory({ node: name }, JSON.stringify(node));
   const refresh = (): void => {
     onChange();
@@ -53,7 +62,12 @@ export function NodeView({ node, onChange }: NodeViewProps): VNode {
         actions={mayRegister && <Maintenance node={node} onChange={refresh} />}
       >
         <Facts
-          of={{ State: <NodeBadge node={node} />, Address: address, Meta: metaTags(meta), Maintenance: maintenance }}
+          of={{
+            State: <NodeBadge node={node} />,
+            Address: address,
+            Meta: metaTags(meta),
+            Maintenance: maintenance,
+          }}
         />
         {checks.map((check) => (
           <Check key={check.id} check={check} node={name} events={history.value ?? []} />
@@ -76,7 +90,10 @@ function Instances({ instances }: { readonly instances: readonly ServiceInstance
         {(each) => (
           <a
             class="row instance"
-            href={hrefOf("services", { service: each.service, instance: `${each.node}/${each.id}` })}
+            href={hrefOf("services", {
+              service: each.service,
+              instance: `${each.node}/${each.id}`,
+            })}
           >
             <span class="name">{visible(each.service)}</span>
             <span class="faint">{visible(each.id)}</span>
@@ -97,7 +114,12 @@ function Maintenance({ node, onChange }: NodeViewProps): VNode {
     client.services.setNodeMaintenance(name, reason).then(onChange);
   if (maintenance !== undefined) {
     return (
-      <Confirm key="end" label="End maintenance" question="End the maintenance?" act={() => set(undefined)}>
+      <Confirm
+        key="end"
+        label="End maintenance"
+        question="End the maintenance?"
+        act={() => set(undefined)}
+      >
         <p>
           The instances on <code>{visible(name)}</code> get traffic again, if their checks pass and
           they have no maintenance of their own.
@@ -114,8 +136,8 @@ function Maintenance({ node, onChange }: NodeViewProps): VNode {
       act={(fields) => set(String(fields.get("reason")))}
     >
       <p>
-        Every instance on <code>{visible(name)}</code> counts as critical until the maintenance ends.
-        It has {counted(passing + warning + critical, "instance")}.
+        Every instance on <code>{visible(name)}</code> counts as critical until the maintenance
+        ends. It has {counted(passing + warning + critical, "instance")}.
       </p>
       <label>
         Reason

@@ -45,8 +45,12 @@ export function NodesPage({ query }: Route): VNode {
                       aria-current={each === node ? "true" : undefined}
                     >
                       <span class="name">{visible(each.name)}</span>
-                      {each.state !== "down" && each.maintenance === undefined && <Counts of={each} />}
-                      {(each.state !== "up" || each.maintenance !== undefined) && <NodeBadge node={each} />}
+                      {each.state !== "down" && each.maintenance === undefined && (
+                        <Counts of={each} />
+                      )}
+                      {(each.state !== "up" || each.maintenance !== undefined) && (
+                        <NodeBadge node={each} />
+                      )}
                     </a>
                   )}
                 </LongList>

@@ -21,7 +21,10 @@ const TONES: Partial<Readonly<Record<ServiceEvent["type"], Tone>>> = {
 };
 
 /** Of one service, of one node, or of all. `news` changes when there is something new. */
-export function useHistory(of: { readonly service?: string; readonly node?: string } = {}, news?: number | string): Live<readonly ServiceEvent[]> {
+export function useHistory(
+  of: { readonly service?: string; readonly node?: string } = {},
+  news?: number | string,
+): Live<readonly ServiceEvent[]> {
   const { client } = useSession();
   const live = useLive(
     (signal) => client.services.history({ ...of, limit: EVENTS_MAX, signal }),

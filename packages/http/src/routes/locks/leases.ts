@@ -15,7 +15,9 @@ import { timeoutOptions, writeOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { listLimit } from "../keys/json-keys.ts";
 
-type SessionBody = FromSchema<(typeof showLeaseSchema.response)[200]["properties"]["consul_session"]>;
+type SessionBody = FromSchema<
+  (typeof showLeaseSchema.response)[200]["properties"]["consul_session"]
+>;
 
 /** K129: a longer lock delay counts as this. */
 const LOCK_DELAY_MS_MAX = 60_000;
@@ -98,7 +100,15 @@ export function registerLeaseRoutes(app: TypedApp, { config }: RouteContext): vo
 function sessionBody(session: NonNullable<LeaseReading["consulSession"]>): SessionBody {
   const { behavior, id, lockDelayNs, name, node, nodeChecks, serviceChecks, ttl } = session;
   const delayMs = Math.min(Math.ceil(Number(lockDelayNs) / 1e6), LOCK_DELAY_MS_MAX);
-  return { id, name, node, checks: [...nodeChecks, ...serviceChecks], behavior, lock_delay_ms: delayMs, ttl };
+  return {
+    id,
+    name,
+    node,
+    checks: [...nodeChecks, ...serviceChecks],
+    behavior,
+    lock_delay_ms: delayMs,
+    ttl,
+  };
 }
 
 function encodingOf(keys: readonly Uint8Array[]): "utf-8" | "base64" {
