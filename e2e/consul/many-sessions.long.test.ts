@@ -37,7 +37,12 @@ test("K128: 10,000 of 50,000 sessions end with their check in one entry, which c
   const fill = async (): Promise<void> => {
     for (let at = next++; at < SESSIONS; at = next++) {
       const isDoomed = at % (SESSIONS / DOOMED) === 0;
-      const session = { Node: "db", Checks: isDoomed ? ["up"] : [], TTL: "1h", Behavior: "delete" };
+      const session = {
+        Node: "db",
+        NodeChecks: isDoomed ? ["up"] : [],
+        TTL: "1h",
+        Behavior: "delete",
+      };
       const { ID } = await put("session/create", session);
       if (isDoomed) assert.equal(await put(`kv/held/${at}?acquire=${ID}`), true);
     }
