@@ -19,6 +19,7 @@ export async function startCaucusRegistry(): Promise<RegistrySystem> {
     await Promise.all(members.nodes.map(completeReserve));
     return {
       ...{ name: "Caucus", owner: await add("a1"), asked: await add("a2"), stop },
+      leader: async () => ({ httpPort: targetOf(await members.leader()).port }),
       pids: () => [...members.running, ...agents].map(({ pid }) => pid),
       async leaveServers(count) {
         const first =

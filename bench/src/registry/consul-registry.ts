@@ -1,4 +1,5 @@
 /** Consul on loopback, with its default timings. It has no recursors, and looks for no updates. */
+import assert from "node:assert/strict";
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -82,6 +83,10 @@ export async function startConsul(program: string): Promise<RegistrySystem> {
   }
   return {
     ...{ name: version.replace(" v", " "), owner, asked, stop },
+    async leader() {
+      const address = await asked.leader();
+      return all.find(({ raftAddress }) => raftAddress === address) ?? assert.fail("no leader");
+    },
     pids: () => all.flatMap(({ pid }) => pid ?? []),
     async leaveServers(count) {
       const running = all.slice(0, SERVERS).filter(({ pid }) => pid !== undefined);

@@ -1,4 +1,4 @@
-/** Keys, transactions and locks through Consul's API, on the agent whose instances change. */
+/** Keys, transactions and locks through Consul's API. */
 import assert from "node:assert/strict";
 import { type HttpRequest, runHttpLoad } from "../http-load.ts";
 import { microsOf } from "./blocking-queries.ts";
@@ -43,10 +43,12 @@ export async function fillKeys({ owner }: RegistrySystem): Promise<void> {
 export async function keyRound(
   system: RegistrySystem,
   requestOf: (count: number) => HttpRequest,
+  place: "an agent" | "the leader" = "an agent",
 ): Promise<{ perSecond: number; micros: number }> {
+  const { httpPort: port } = place === "an agent" ? system.owner : await system.leader();
   const before = microsOf(system);
   const { answers, perSecond } = await runHttpLoad({
-    targets: [{ host: HOST, port: system.owner.httpPort }],
+    targets: [{ host: HOST, port }],
     connections: CONNECTIONS,
     durationMs: ROUND_MS,
     request: (connection, count) => requestOf(connection + CONNECTIONS * count),

@@ -215,13 +215,15 @@ async function blockingRows(systems: Systems, runs: number): Promise<Row[]> {
 async function keyRows(systems: Systems, runs: number): Promise<Row[]> {
   await inTurns(systems, 1, fillKeys);
   const rows: Row[] = [];
-  for (const [name, requestOf] of Object.entries(KEY_REQUESTS)) {
-    await inTurns(systems, 2, (system) => keyRound(system, requestOf));
-    const rounds = await inTurns(systems, runs, (system) => keyRound(system, requestOf));
-    rows.push(
-      mediansRow(`${name} a second`, rounds, (each) => each.perSecond),
-      mediansRow(`${name}: CPU µs of one`, rounds, (each) => each.micros),
-    );
+  for (const place of ["an agent", "the leader"] as const) {
+    for (const [name, requestOf] of Object.entries(KEY_REQUESTS)) {
+      await inTurns(systems, 2, (system) => keyRound(system, requestOf, place));
+      const rounds = await inTurns(systems, runs, (system) => keyRound(system, requestOf, place));
+      rows.push(
+        mediansRow(`at ${place}: ${name} a second`, rounds, (each) => each.perSecond),
+        mediansRow(`at ${place}: ${name}, CPU µs of one`, rounds, (each) => each.micros),
+      );
+    }
   }
   return [...rows, timesRow("hand-over of a lock", await inTurns(systems, runs, handOverLock))];
 }

@@ -10,7 +10,7 @@ import { SocketTunnel } from "./socket-tunnel.ts";
 interface ForwardedAnswer {
   readonly status: number;
   readonly headers: OutgoingHttpHeaders;
-  readonly body: Duplex;
+  readonly body: Duplex | Buffer;
 }
 
 /**
@@ -90,6 +90,10 @@ export class Forwarder {
     const status = Number(answer.statusCode);
     // A member that can't serve a watch answers it with 200 (H52), but may say when to come back.
     if (status >= 500 || headers["retry-after"] !== undefined) this.#pool.avoid(from);
+    const answered = answeredHeaders(headers, request.vary);
+    // Most answers arrive whole with their head, and a stream would cost more than they do.
+    if (answer.complete && answer.readableLength > 0 && headers["content-type"] !== undefined)
+      return { status, headers: answered, body: answer.read() };
     const body = new PassThrough();
     // This error is sent only if the client has not got anything yet. Otherwise its connection is
     // cut, so that it does not mistake a part for the whole.
@@ -101,7 +105,7 @@ export class Forwarder {
         body.end();
       });
     }
-    return { status, headers: answeredHeaders(headers, request.vary), body };
+    return { status, headers: answered, body };
   }
 
   /** Calls `end` when the server stops, unless `stream` has closed by then. */

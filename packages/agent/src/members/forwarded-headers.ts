@@ -31,6 +31,8 @@ const ANSWERED_HERE: readonly string[] = [
   "sec-fetch-user",
 ];
 
+const NOT_FORWARDED: readonly string[] = [...OF_CONNECTION, ...ANSWERED_HERE];
+
 /** How a node that passes requests on names itself in `Via`. */
 const PSEUDONYM = "caucus-agent";
 
@@ -50,7 +52,7 @@ export function forwardedHeaders(
   const { "content-length": length, "transfer-encoding": encoding, via } = headers;
   return {
     ...(cluster === undefined ? {} : { [CLUSTER_HEADER]: cluster }),
-    ...without(headers, [...OF_CONNECTION, ...ANSWERED_HERE]),
+    ...without(headers, NOT_FORWARDED),
     // Whatever `Connection` names, the member must know where the body ends. Otherwise it would take
     // the body for the next request.
     ...(length === undefined ? {} : { "content-length": length }),
@@ -79,6 +81,8 @@ export function answeredHeaders(
 
 function without(headers: IncomingHttpHeaders, names: readonly string[]): OutgoingHttpHeaders {
   const named = headers.connection?.toLowerCase().split(/[\s,]+/) ?? [];
-  const left = new Set([...names, ...named]);
-  return Object.fromEntries(Object.entries(headers).filter(([name]) => !left.has(name)));
+  const kept: OutgoingHttpHeaders = {};
+  for (const name in headers)
+    if (!names.includes(name) && !named.includes(name)) kept[name] = headers[name];
+  return kept;
 }

@@ -24,7 +24,8 @@ export function writeOptionsOf({ request }: ConsulCall, { config }: ConsulContex
 export function tellIndex(call: ConsulCall, { config, node }: ConsulContext, index: number): void {
   const isLocal = readOptionsOf(call).consistency === "local";
   const contactMs = isLocal ? config.registry?.registry.sinceContactMs : 0;
-  setIndex(call.reply, Math.max(1, index), leaderLabel(node) !== undefined, contactMs);
+  // A linearizable read has just heard from the leader, and the node's status is costly to gather.
+  setIndex(call.reply, Math.max(1, index), !isLocal || leaderLabel(node) !== undefined, contactMs);
 }
 
 /** Joins the arrays of all pages. */
