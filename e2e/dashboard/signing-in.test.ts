@@ -1,8 +1,30 @@
 import assert from "node:assert/strict";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { test } from "node:test";
 import { RegistryCluster } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
+import { temporaryFolder } from "../testing/programs.ts";
 import { launchBrowser, NEEDS_CHROMIUM, visit } from "./visit.ts";
+
+async function signsInByPassword(
+  cluster: RegistryCluster,
+  ui: Awaited<ReturnType<typeof visit>>,
+  signIn: (text: string) => Promise<void>,
+) {
+  await using folder = await temporaryFolder();
+  await writeFile(join(folder.path, "passwords"), "ann:a:b c\r\n");
+  await cluster.caucus("auth", "user", "set", "user:ann");
+  await cluster.caucus("auth", "user", "passwords", join(folder.path, "passwords"));
+  await cluster.caucus("auth", "user", "set", "user:ann", "--roles", "reader");
+  assert.match(await cluster.caucus("auth", "user", "list"), /user:\w+ +reader +no +yes/);
+  await ui.page.getByLabel("Name, if you have a password").fill("ann");
+  await signIn("a");
+  await ui.shows(/The name or the password is wrong/);
+  assert.match(ui.errors.splice(0).join(), /401/);
+  await signIn("a:b c");
+  await ui.shows(/Sign out user:ann/);
+}
 
 test(
   "the dashboard offers a reader only reading, keeps the token nowhere, and notices its end",
@@ -30,7 +52,7 @@ test(
       .on("request", (request) => urls.push(request.url()))
       .on("websocket", (socket) => urls.push(socket.url()));
     const signIn = async (text: string) => {
-      await ui.page.getByLabel("Token or JWT").fill(text);
+      await ui.page.getByLabel("Password, token or JWT").fill(text);
       await ui.page.keyboard.press("Enter");
     };
     await ui.shows(/Sign in to Caucus/);
@@ -76,5 +98,6 @@ test(
     await cluster.caucus("auth", "token", "revoke", token.split("_")[1] ?? "");
     await ui.shows(/Sign in to Caucus\s+The credential is not valid/);
     assert.match(ui.errors.splice(0).join(), /401/);
+    await signsInByPassword(cluster, ui, signIn);
   },
 );

@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 import { eventually } from "@caucus/base/testing";
 import { runCommand, scratchFolder } from "@caucus/cli/internal";
 import { installed, startProgram } from "@caucus/cli/testing";
-import { createSecret } from "@caucus/security";
+import { createSecret, rootCredentials } from "@caucus/security";
 import {
   assertFailsCleanly,
   assertMoves,
@@ -183,4 +183,69 @@ test("etcd is read with TLS, a client certificate or a password", { skip }, asyn
     assert.match(out + err, text);
     assert.equal(code, expected, err);
   }
+});
+
+test("users and roles move, get their passwords from a file, and outlast a restore", {
+  skip,
+}, async (t) => {
+  const folder = scratchFolder(t);
+  const at = (name: string): string => join(folder, name);
+  await using source = await startEtcd(folder);
+  const script = (flags: string, ...lines: string[]) =>
+    run("bash", ["-ec", lines.map((line) => `etcdctl ${flags} ${line}`).join("\n")]);
+  const { stdout } = await script(
+    `--endpoints=${source.address}`,
+    ...["lease grant 600", "put /app/a 1", "role add reader", "role add odd/name"],
+    ...[
+      "role grant-permission reader readwrite /app/ --prefix",
+      "user add app:old",
+      "user add root:pw",
+    ],
+    ...["user grant-role app reader", "user grant-role app odd/name", "auth enable"],
+  );
+  const lease = /^lease (\w+)/.exec(stdout)?.[1];
+  const { code, err, out } = await runCommand(
+    ["import", "--from-etcd", source.address, "--etcd-user=root", "--data-dir", at("data")],
+    { environment: { CAUCUS_ETCD_PASSWORD: "pw" } },
+  );
+  assert.equal(code, 0, err);
+  t.diagnostic(out);
+  assert.match(
+    out,
+    /roles +1\nusers +2\n.*Not copied: the role "odd\/name".*\n {2}app\n {2}root\n.*NAME etcd-leases/s,
+  );
+
+  const secret = createSecret();
+  writeFileSync(at("ca.pem"), (await rootCredentials([secret])).ca);
+  writeFileSync(at("passwords"), "app:new\nroot:pw\n");
+  const as = (etcd: string, user: string, ...lines: string[]) =>
+    script(
+      `--endpoints=https://${etcd} --cacert=${at("ca.pem")} --user=${user} --dial-timeout=20s`,
+      ...lines,
+    );
+  {
+    await using target = await startServing({ dataDirectories: [at("data")], secret });
+    const { cluster, etcd } = target;
+    const asRoot = [
+      `--secret-file=${cluster.secretFile}`,
+      `--endpoint=${cluster.node(1).apiAddress}`,
+    ];
+    await assert.rejects(as(etcd, "app:old", "get /app/a"), /invalid user ID or password/);
+    assert.equal(
+      (await runCommand(["auth", "user", "passwords", at("passwords"), ...asRoot])).code,
+      0,
+    );
+    await assert.rejects(as(etcd, "app:new", `put /app/b 2 --lease=${lease}`), /permission denied/);
+    await as(etcd, "root:pw", "user grant-role app etcd-leases");
+    await as(etcd, "app:new", `put /app/b 2 --lease=${lease}`, `lease keep-alive --once ${lease}`);
+    await as(etcd, "root:pw", `snapshot save ${at("saved")}`);
+  }
+  assert.equal((await runCommand(["backup", "verify", "--deep", at("saved")])).code, 0);
+  assert.equal((await runCommand(["restore", at("saved"), "--data-dir", at("restored")])).code, 0);
+  await using restored = await startServing({ dataDirectories: [at("restored")], secret });
+  assert.equal(
+    (await as(restored.etcd, "app:new", "get /app/ --prefix")).stdout,
+    "/app/a\n1\n/app/b\n2\n",
+  );
+  await assert.rejects(as(restored.etcd, "app:new", "get /other"), /permission denied/);
 });

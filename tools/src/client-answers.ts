@@ -43,6 +43,7 @@ import {
   showLockSchema,
   showNodeSchema,
   showServiceSchema,
+  signInSchema,
   txnSchema,
   watchMessageSchema,
   whoamiSchema,
@@ -123,6 +124,7 @@ const AUTH_INTERFACES: Interfaces = [
   ["GrantView", role.properties.grants.items],
   ["RoleView", role],
   ["UserView", listUsersSchema.response[200].properties.users.items],
+  ["SignIn", signInSchema.response[200]],
   ["StoredAuditHead", auditHeadsSchema.response[200].properties.heads.items],
   ["QuotaView", listQuotasSchema.response[200].properties.quotas.items],
 ];

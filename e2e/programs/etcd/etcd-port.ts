@@ -24,7 +24,11 @@ export interface EtcdPort {
   };
 }
 
-export async function startEtcdPort(size: number, usesTls: boolean): Promise<EtcdPort> {
+export async function startEtcdPort(
+  size: number,
+  usesTls: boolean,
+  flagsOf: (at: number) => string[] = () => [],
+): Promise<EtcdPort> {
   const addresses = (await freePorts(size)).map((port) => `127.0.0.1:${port}`);
   const secret = createSecret();
   const cluster = await ProcessCluster.start({
@@ -33,6 +37,7 @@ export async function startEtcdPort(size: number, usesTls: boolean): Promise<Etc
     formedBy: (all, at) => [
       `--etcd-addr=${addresses[at]}`,
       size === 1 ? "--bootstrap" : `--join=${all.join()}`,
+      ...flagsOf(at),
     ],
     ...(usesTls && { secret, flags: ["--etcd-open-member-list"] }),
   });

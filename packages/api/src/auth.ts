@@ -79,7 +79,8 @@ export const whoamiSchema = {
     answerOf({
       user: {
         ...optionalString,
-        description: "root, token:NAME, jwt:SUBJECT or cert:NAME; null without a credential.",
+        description:
+          "root, user:NAME, token:NAME, jwt:SUBJECT or cert:NAME; null without a credential.",
       },
       roles,
       token_id: optionalString,
@@ -211,7 +212,7 @@ export const deleteRoleSchema = {
   response: changed,
 } as const;
 
-const userName = named("token:NAME, jwt:SUBJECT or cert:NAME.");
+const userName = named("user:NAME, token:NAME, jwt:SUBJECT or cert:NAME.");
 const user = {
   roles,
   is_disabled: { type: "boolean", description: "Whether all its credentials are refused." },
@@ -220,6 +221,7 @@ const user = {
 export const putUserSchema = {
   tags,
   summary: "Give a user roles in addition to those of its credential, or lock it out.",
+  description: "A password stays as it is.",
   params: userName,
   querystring: timeout,
   body: bodyOf([], user),
@@ -233,7 +235,14 @@ export const listUsersSchema = {
   response: answerOrProblem(
     "One page.",
     answerOf({
-      users: { type: "array", items: answerOf({ ...userName.properties, ...user }) },
+      users: {
+        type: "array",
+        items: bodyOf(["name", "roles", "is_disabled"], {
+          ...userName.properties,
+          ...user,
+          has_password: { type: "boolean", description: "Only for user:NAME." },
+        }),
+      },
       more,
     }),
   ),
@@ -241,10 +250,45 @@ export const listUsersSchema = {
 
 export const deleteUserSchema = {
   tags,
-  summary: "Forget what was set for a user. Its tokens and JWTs keep their own roles.",
+  summary:
+    "Forget what was set for a user, and its password. Its tokens and JWTs keep their own roles.",
   params: userName,
   querystring: timeout,
   response: changed,
+} as const;
+
+export const putPasswordSchema = {
+  tags,
+  summary:
+    "Set or remove the password of a user, which ends its sign-ins. Only over TLS, at a member.",
+  params: named("user:NAME. The user must exist."),
+  querystring: timeout,
+  body: bodyOf(["password"], {
+    password: { ...optionalString, description: "1 to 1,024 bytes; null removes it." },
+  }),
+  response: changed,
+} as const;
+
+export const signInSchema = {
+  tags,
+  summary: "Get a token for a name and a password. Only over TLS, at a member.",
+  body: bodyOf(["name", "password"], {
+    name: text("Without `user:`."),
+    password: { type: "string" },
+    ttl_ms: {
+      type: "integer",
+      minimum: 1_000,
+      maximum: 43_200_000,
+      description: "Time until it expires. Default 5 minutes.",
+    },
+  }),
+  response: answerOrProblem(
+    "A token that every node takes. It ends early with the password.",
+    answerOf({
+      token: text("Send it as `Authorization: Bearer TOKEN`."),
+      expires_at_ms: { type: "integer" },
+    }),
+  ),
 } as const;
 
 const quota = {

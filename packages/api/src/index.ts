@@ -20,11 +20,13 @@ export {
   listRolesSchema,
   listTokensSchema,
   listUsersSchema,
+  putPasswordSchema,
   putRoleSchema,
   putUserSchema,
   type RoleBody,
   revokeTokenSchema,
   setQuotaSchema,
+  signInSchema,
   type TokenBody,
   whoamiSchema,
 } from "./auth.ts";

@@ -54,7 +54,7 @@ test("an export has what was imported, byte for byte, at one revision and withou
     assert.equal(await exportTo(async () => full), 10);
   }));
 
-test("K135: flags pass through an export and an import with all their bits", () =>
+test("K134: flags pass through an export and an import with all their bits", () =>
   withClient(async (client, endpoint) => {
     const [most, ofLock] = ["18446744073709551615", "3304740253564472344"];
     const dump = `[{"key":"a","flags":${most},"value":"MQ=="},{"key":"b","flags":0,"value":"MQ=="}]`;

@@ -14,6 +14,7 @@ import {
   readIdentity,
   readQuotaView,
   readRoleView,
+  readSignIn,
   readStoredAuditHead,
   readTokenView,
   readUserView,
@@ -60,12 +61,19 @@ export interface AuthCalls {
   setRole(name: string, role: RoleContent, options?: CallOptions): Promise<AuthReceipt>;
   listRoles(options?: CallOptions): Promise<readonly RoleView[]>;
   deleteRole(name: string, options?: CallOptions): Promise<AuthReceipt>;
-  /** Gives `token:NAME`, `jwt:SUBJECT` or `cert:NAME` further roles, or locks it out. */
+  /** Gives `user:NAME`, `token:NAME`, `jwt:SUBJECT` or `cert:NAME` further roles, or locks it out. */
   setUser(
     name: string,
     user: Partially<Omit<UserView, "name">>,
     options?: CallOptions,
   ): Promise<AuthReceipt>;
+  /** For a `user:NAME` that exists. Null removes its password. Needs TLS, and a member. */
+  setPassword(name: string, password: string | null, options?: CallOptions): Promise<AuthReceipt>;
+  /** Resolves with a token for `createClient`, by default for 5 minutes. `name` is without `user:`. */
+  signIn(
+    user: { readonly name: string; readonly password: string; readonly ttlMs?: number | undefined },
+    options?: CallOptions,
+  ): Promise<{ readonly token: string; readonly expiresAtMs: number }>;
   listUsers(options?: CallOptions): Promise<readonly UserView[]>;
   deleteUser(name: string, options?: CallOptions): Promise<AuthReceipt>;
   /** Without limits, removes the quota. Resolves with all quotas. */
@@ -130,7 +138,22 @@ export function authOf(loop: RequestLoop): AuthCalls {
     setRole: (name, role, call) => change("roles", name, call, { ...role }),
     listRoles: (call) => listAll(loop, "roles", readRoleView, call),
     deleteRole: (name, call) => change("roles", name, call),
-    setUser: (name, user, call) => change("users", name, call, { ...user }),
+    setUser: (name, user, call) => change("users", name, call, { ...user, hasPassword: undefined }),
+    setPassword(name, password, call) {
+      const route = `PUT /api/auth/users/${pathSegment("name", name)}/password` as const;
+      return loop.run(stateRequest("write", route, readAuthReceipt, { body: { password } }), call);
+    },
+    signIn: (user, call) =>
+      loop.run(
+        {
+          safety: "read",
+          method: "POST",
+          path: "/api/auth/sign-in",
+          body: apiJson(user),
+          read: readSignIn,
+        },
+        call,
+      ),
     listUsers: (call) => listAll(loop, "users", readUserView, call),
     deleteUser: (name, call) => change("users", name, call),
     setQuota(prefix, { bytesMax, keysMax }, call) {

@@ -95,6 +95,8 @@ export const CALL_RULES: AllRules = {
     listRoles: ["read", CALL],
     deleteRole: ["write", _, CALL],
     setUser: ["write", _, _, CALL],
+    setPassword: ["write", _, _, CALL],
+    signIn: ["read", { names: ["name", "password", "ttlMs"] }, CALL],
     listUsers: ["read", CALL],
     deleteUser: ["write", _, CALL],
     setQuota: ["write", _, QUOTA, CALL],

@@ -1,5 +1,5 @@
 /** The default and range of each option, for programs that read options but run no server. */
-import type { NumberOptions } from "@caucus/base";
+import type { NumberDeclaration, NumberOptions } from "@caucus/base";
 
 export interface EtcdLimits {
   /** Largest request, as in etcd. Default 1.5 MiB. */
@@ -25,6 +25,14 @@ export const ETCD_OPTIONS: NumberOptions<EtcdLimits> = {
   cutOffMs: { default: 2_000, max: 86_400_000, unit: "ms" },
   patienceMs: { default: 30_000, max: 600_000, unit: "ms" },
   closeGraceMs: { default: 3_000, max: 600_000, unit: "ms" },
+};
+
+/** How long the token lasts that a user gets for its password. The default is etcd's. */
+export const AUTH_TOKEN_TTL_MS: NumberDeclaration = {
+  default: 300_000,
+  min: 1_000,
+  max: 43_200_000,
+  unit: "ms",
 };
 
 export const ETCD_VERSION = "3.6.11";

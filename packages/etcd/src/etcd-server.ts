@@ -2,8 +2,9 @@ import { assert, type RoomCounts } from "@caucus/base";
 import { hasRaft, type Server } from "@caucus/server";
 import { Dispatcher } from "./calls/dispatcher.ts";
 import { MemberView } from "./calls/member-view.ts";
+import { declareEtcdSeries } from "./metrics/etcd-series.ts";
+import { declareGrpcSeries } from "./metrics/grpc-series.ts";
 import { type EtcdOptions, resolveEtcdConfig } from "./options.ts";
-import { declareEtcdSeries } from "./services/health.ts";
 import { allMethods } from "./services/methods.ts";
 import { Port } from "./transport/port.ts";
 
@@ -29,8 +30,10 @@ export function createEtcdServer(server: Server, options: EtcdOptions = {}): Etc
   for (const { access } of methods) {
     if (security !== undefined && access !== "public") server.refusals.expect(access);
   }
-  declareEtcdSeries(parts);
-  const port = new Port({ ...parts, methods, dispatcher: new Dispatcher(server, member, config) });
+  const dispatcher = new Dispatcher(server, member, config);
+  const port = new Port({ ...parts, methods, dispatcher });
+  declareEtcdSeries(parts, dispatcher.counts, port.grpc);
+  declareGrpcSeries(server, dispatcher.counts);
   let closed: Promise<void> | undefined;
   return {
     listen: (host, wanted) => port.listen({ host, port: wanted }),

@@ -1,5 +1,11 @@
 import { OptionProblems, type Partially, pickDeclared } from "@caucus/base";
-import { ETCD_OPTIONS, ETCD_VERSION, ETCD_VERSION_PATTERN, type EtcdLimits } from "./defaults.ts";
+import {
+  AUTH_TOKEN_TTL_MS,
+  ETCD_OPTIONS,
+  ETCD_VERSION,
+  ETCD_VERSION_PATTERN,
+  type EtcdLimits,
+} from "./defaults.ts";
 
 export interface EtcdOptions extends Partially<EtcdLimits> {
   /** The version of etcd that clients are told; they choose their features by it. Default 3.6.11. */
@@ -8,6 +14,8 @@ export interface EtcdOptions extends Partially<EtcdLimits> {
   readonly forwardWrites?: boolean | undefined;
   /** With a secret: whether strangers may list the members' client addresses. Default false. */
   readonly isMemberListOpen?: boolean | undefined;
+  /** How long the token lasts that a user gets for its password. Default 300,000. */
+  readonly authTokenTtlMs?: number | undefined;
   /** Limits the calls of each client. Default: no limit. */
   readonly rateLimit?: { readonly max: number; readonly windowMs: number } | undefined;
 }
@@ -17,6 +25,7 @@ export type EtcdConfig = EtcdLimits &
     readonly version: string;
     readonly forwardWrites: boolean;
     readonly isMemberListOpen: boolean;
+    readonly authTokenTtlMs: number;
   };
 
 /** @throws CaucusError `invalid_argument` */
@@ -30,7 +39,11 @@ export function resolveEtcdConfig(options: EtcdOptions): EtcdConfig {
   const problems = new OptionProblems();
   if (!ETCD_VERSION_PATTERN.test(version))
     problems.add("version", version, `three numbers, such as ${ETCD_VERSION}`);
-  const limits = problems.numbers(ETCD_OPTIONS, pickDeclared(ETCD_OPTIONS, options));
+  const declared = { ...ETCD_OPTIONS, authTokenTtlMs: AUTH_TOKEN_TTL_MS };
+  const limits = problems.numbers<Pick<EtcdConfig, keyof typeof declared>>(
+    declared,
+    pickDeclared(declared, options),
+  );
   problems.refuse();
   return { ...limits, forwardWrites, isMemberListOpen, rateLimit, version };
 }

@@ -69,7 +69,7 @@ const PATHS: Readonly<Record<string, string>> = {
   Compact: "kv/compaction",
   Watch: "watch",
   MoveLeader: "maintenance/transfer-leadership",
-  AuthStatus: "auth/status",
+  UserChangePassword: "auth/user/changepw",
 };
 
 class Inbox {
@@ -176,7 +176,10 @@ function overGateway(port: number, { metadata = {}, tls }: ClientOptions): EtcdC
 function pathOf(method: string): string {
   const [, service, name = ""] =
     /(\w+)\/(\w+)$/.exec((METHODS[method] ?? unknown(method)).path) ?? [];
-  return `${service}/${name.replace(/^Lease/, "").replace(/^Member/, "member/")}`.toLowerCase();
+  const rest = name
+    .replace(/^(Lease|Auth)(?=[A-Z])|(?<=.)(Role|Permission)$/, "")
+    .replace(/^(Member|User|Role)/, "$1/");
+  return `${service}/${rest}`.toLowerCase();
 }
 
 function messageIn(method: string, line: string): Message {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
+import { text } from "node:stream/consumers";
 import { after, before, describe, it, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { type Member, startMember } from "./member.ts";
@@ -40,7 +41,11 @@ const CALLS: readonly (readonly [string, string, RegExp])[] = [
   ["v3/lease/keepalive", '{"ID":"x"}', /^400 {"error":{"code":3,"grpc_code":3,.*"http_code":400/],
   ["v3/nope", "{}", /^404 /],
   ["v3/kv/range/", "{}", /^404 /],
-  ["v3/auth/user/add", "{}", /^501 .*caucus auth/],
+  ["v3/cluster/member/add", "{}", /^501 .*--join/],
+  ["v3/auth/enable", "{}", /^400 .*stays open.*--secret-file/],
+  ["v3/auth/user/add", '{"name":"a","password":"b"}', /^400 .*--secret-file/],
+  ["v3/auth/authenticate", '{"password":hidden}', /^400 (?!.*hidden).*not JSON/],
+  ["v3/auth/authenticate", '{"password":12345}', /^400 (?!.*12345).*password/],
   ["v3/kv/range", "[]", /^400 .*must be a JSON object/],
   ["v3/kv/range", '{"key":"YQ=="', /^400 .*ends within a message/],
   ["v3/kv/range", '{"key":"!"}', /^400 .*key/],
@@ -128,8 +133,8 @@ describe("the gateway", () => {
     const named = (text: string, pattern: RegExp): Set<string> =>
       new Set([...text.matchAll(pattern)].map(([, name, type]) => `${name} ${type}`));
     assert.deepEqual(
-      named(await send("metrics"), /^# TYPE ((?:caucus_)?etcd_\w+) (\w+)$/gm),
-      named(page, /^\| `((?:caucus_)?etcd_\w+)` \| (\w+) \|/gm),
+      named(await send("metrics"), /^# TYPE ((?:caucus_etcd|etcd|grpc_server)_\w+) (\w+)$/gm),
+      named(page, /^\| `((?:caucus_etcd|etcd|grpc_server)_\w+)` \| (\w+) \|/gm),
     );
   });
 });
@@ -154,4 +159,18 @@ test("a deletion or a revocation may take a minute, and other calls seven second
   }
   const timeouts = write.mock.calls.map((call) => call.arguments[1]?.timeoutMs);
   assert.deepEqual(timeouts, [7_000, 60_000, 60_000]);
+});
+
+test("a request that follows an ended answer at once is served, and one behind an open answer is not", async () => {
+  await using member = await startMember();
+  const post = (path: string, header = "") =>
+    `POST /v3/${path} HTTP/1.1\r\nhost: a\r\ncontent-length: 14\r\n${header}\r\n{"key":"YQ=="}`;
+  const statusesAfter = async (path: string) => {
+    const socket = connect(member.port, "127.0.0.1");
+    socket.write(post(path) + post("kv/put", "connection: close\r\n"));
+    return (await text(socket)).match(/(?<=HTTP\/1.1 )\d+/g);
+  };
+  assert.deepEqual(await statusesAfter("nope"), ["404", "200"]);
+  assert.equal(await statusesAfter("kv/range"), null);
+  await member.isIdle();
 });

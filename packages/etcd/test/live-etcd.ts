@@ -11,12 +11,21 @@ import { Player } from "./rows.ts";
 /** etcd looks for watches that are behind every 100 ms. */
 const CATCH_UP_MS = 300;
 
-export async function withLiveEtcd<T>(body: (player: Player) => Promise<T>): Promise<T> {
+export async function withLiveEtcd<T>(
+  body: (player: Player, port: number) => Promise<T>,
+): Promise<T> {
   const directory = await mkdtemp(join(tmpdir(), "caucus-etcd-"));
   const [port = 0, peerPort] = await freePorts(2);
   const [url, peer] = [`http://127.0.0.1:${port}`, `http://127.0.0.1:${peerPort}`];
   const options = [
-    ...["--data-dir", directory, "--unsafe-no-fsync", "--initial-cluster", `default=${peer}`],
+    ...[
+      "--data-dir",
+      directory,
+      "--unsafe-no-fsync",
+      "--bcrypt-cost=4",
+      "--initial-cluster",
+      `default=${peer}`,
+    ],
     ...["--listen-client-urls", url, "--advertise-client-urls", url],
     ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer],
   ];
@@ -25,7 +34,7 @@ export async function withLiveEtcd<T>(body: (player: Player) => Promise<T>): Pro
   const client = connect("grpc", port);
   try {
     await eventually("etcd serves", async () => (await fetch(`${url}/health`)).ok);
-    return await body(new Player(client, CATCH_UP_MS));
+    return await body(new Player(client, CATCH_UP_MS), port);
   } finally {
     client.close();
     child.kill("SIGKILL");

@@ -35,7 +35,7 @@ export interface WatchEvent {
 }
 
 function isBytes(method: string, field: string): boolean {
-  if (field === "name") return !/^(Authenticate|Member)/.test(method);
+  if (field === "name") return !/^(Authenticate|Member|User|Role)/.test(method);
   return ["key", "keys", "value", "range_end", "blob"].includes(field);
 }
 

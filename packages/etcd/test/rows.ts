@@ -159,7 +159,10 @@ export class Player {
 }
 
 /** The rows that are answered otherwise, each with both answers. */
-export async function differences(player: Player, rows: readonly Row[]): Promise<string[]> {
+export async function differences(
+  player: Pick<Player, "close" | "play">,
+  rows: readonly Row[],
+): Promise<string[]> {
   const found: string[] = [];
   for (const { answer, call, id } of rows) {
     const given = await player.play(call);

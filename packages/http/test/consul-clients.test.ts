@@ -117,7 +117,7 @@ test("the service that a node announces is listed only once somebody has chosen 
   await eventually("it is listed", async () => "api_gateway" in (await json("catalog/services")));
 });
 
-test("K134: catalog/register makes one entry, and one that is refused leaves nothing", async () => {
+test("K133: catalog/register makes one entry, and one that is refused leaves nothing", async () => {
   const Service = { Service: "db" };
   const entry = (Node: string, checks: number) => {
     const Checks = Array.from({ length: checks }, (_, at) => ({ CheckID: `c${at}` }));

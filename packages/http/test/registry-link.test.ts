@@ -7,7 +7,7 @@ import { startRegistryNode } from "./registry-node.ts";
 
 const DEAD = { cluster: "c", label: 1, state: "dead", isLive: false } as GossipedNode;
 
-test("K134: an agent learns that the cluster is too old for one entry, so that it can make several", async (t) => {
+test("K133: an agent learns that the cluster is too old for one entry, so that it can make several", async (t) => {
   await using node = await startRegistryNode({}, 9);
   const cluster = node.running.source?.feed.cluster();
   const nodes = [{ ...DEAD, cluster, apiAddress: `127.0.0.1:${node.port}` }];

@@ -1,5 +1,6 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
-export { importRegistration } from "./core/backup/imported-state.ts";
+export { readRole } from "./core/auth/permissions.ts";
+export { importCommand } from "./core/backup/imported-state.ts";
 export { readClientAddress } from "./core/client-addresses.ts";
 export { readConsulTxn } from "./core/consul/execute-consul-txn.ts";
 export {
@@ -13,6 +14,11 @@ export {
 export { type EventRecords, recordsOf } from "./core/history/event-records.ts";
 export { KeyCounts } from "./core/keys/key-counts.ts";
 export { INTERVAL_MS_MIN, TIME_MS_MAX } from "./core/registry/validate-registry.ts";
+export {
+  AUTH_RECORDS_MAX,
+  type ChangeAuthRecords,
+  type StoredPassword,
+} from "./model/auth-command.ts";
 export {
   CONSUL_LIMITS,
   CONSUL_VERBS,
@@ -30,4 +36,5 @@ export {
   onlyReads,
 } from "./model/consul/commands.ts";
 export type { ConsulFields } from "./model/record.ts";
+export type { GrantVerb } from "./model/rights.ts";
 export type { Tally } from "./model/state-store.ts";

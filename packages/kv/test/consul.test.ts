@@ -205,7 +205,7 @@ test("K131: operations see each other, and leave one event for each key, or noth
   );
 });
 
-test("K135: a put with flags needs level 10, wherever it is in a transaction, and keeps the holder", () => {
+test("K134: a put with flags needs level 10, wherever it is in a transaction, and keeps the holder", () => {
   const [key, value] = [encodeUtf8("k"), encodeUtf8("v")];
   const flagged = { kind: "put", key, value, lease: 0n, returnPrevious: false, flags: 7n } as const;
   const inner = { kind: "transact", conditions: [], success: [flagged], failure: [] } as const;
@@ -218,7 +218,7 @@ test("K135: a put with flags needs level 10, wherever it is in a transaction, an
   assert.deepEqual(get("k")?.consul, { flags: 7n, holder: A, lockIndex: 0 });
 });
 
-test("K134: an entry of the catalog ends sessions only if all of it takes effect", () => {
+test("K133: an entry of the catalog ends sessions only if all of it takes effect", () => {
   const entry = (status: Check["status"], ...holders: string[]): kv.Command => ({
     kind: "register-entry",
     node: "n",

@@ -306,7 +306,7 @@ test("K125: clients change only their services, and agents only their nodes", ()
   assert.throws(() => secured.role("r", [grant("Web", "discover")]), /lower case/);
 });
 
-test("K134: a node, an instance and checks take effect together or not at all, under the rights of each", () => {
+test("K133: a node, an instance and checks take effect together or not at all, under the rights of each", () => {
   const { registration } = register("far", "w", "web", { checks: [ttl("c")] });
   const entry = {
     kind: "register-entry",

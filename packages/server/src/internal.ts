@@ -8,4 +8,7 @@ export {
   type Newcomer,
 } from "./admission/listener.ts";
 export type { RateLimit } from "./admission/rate-limiter.ts";
+export { type AuthChange, changeAuth } from "./auth/change-auth.ts";
+export { isTokenText, type Passwords } from "./auth/passwords.ts";
+export type { Sample } from "./metrics/series.ts";
 export { KeyList } from "./streams/key-list.ts";

@@ -16,6 +16,7 @@ import { RateLimiter } from "./admission/rate-limiter.ts";
 import { Auditor } from "./audit/auditor.ts";
 import { AccessRefusals } from "./auth/access-refusals.ts";
 import { Authenticator } from "./auth/authenticator.ts";
+import { Passwords } from "./auth/passwords.ts";
 import { LockWaits } from "./locks/lock-waits.ts";
 import { Exporter } from "./metrics/exporter.ts";
 import { hasRaft, resolveServerConfig, type ServerConfig, type ServerOptions } from "./options.ts";
@@ -39,6 +40,8 @@ export class Server {
   /** Undefined without an audit log. */
   readonly auditor: Auditor | undefined;
   readonly refusals: AccessRefusals;
+  /** Undefined except on a member with a secret. */
+  readonly passwords: Passwords | undefined;
   readonly locks: LockWaits;
   readonly metrics: Exporter;
   readonly #authenticator: Authenticator | undefined;
@@ -60,6 +63,7 @@ export class Server {
     const { auditor, refusals } = this;
     this.#authenticator =
       security && access && new Authenticator({ access, auditor, jwt, refusals, security });
+    this.passwords = security && access && new Passwords({ access, auditor, refusals, security });
     // Each open stream listens to it.
     setMaxListeners(0, this.stopping);
   }

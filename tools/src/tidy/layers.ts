@@ -17,7 +17,7 @@ const LAYERS: ReadonlyMap<string, string> = new Map([
   ["registry", "member probes driver core"],
   ["agent", "internal.ts registry-link.ts agent.ts rights.ts forwarding members"],
   ["server", "metrics locks streams http auth audit admission"],
-  ["etcd", "source transport services calls generated"],
+  ["etcd", "source metrics transport services calls generated"],
   ["consul", "internal.ts sessions txn writes reads keys filter calls options.ts"],
   [
     "http",

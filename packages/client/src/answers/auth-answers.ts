@@ -3,7 +3,7 @@ import { boolean, listOf, number, objectOf, oneOf, optional, type Read, text } f
 
 /** The user of your credential. */
 export interface Identity {
-  /** root, token:NAME, jwt:SUBJECT or cert:NAME; undefined without a credential. */
+  /** root, user:NAME, token:NAME, jwt:SUBJECT or cert:NAME; undefined without a credential. */
   readonly user: string | undefined;
   readonly roles: readonly string[];
   readonly tokenId: string | undefined;
@@ -197,16 +197,30 @@ export const readRoleView: Read<RoleView> = objectOf({
 });
 
 export interface UserView {
-  /** token:NAME, jwt:SUBJECT or cert:NAME. */
+  /** user:NAME, token:NAME, jwt:SUBJECT or cert:NAME. */
   readonly name: string;
   readonly roles: readonly string[];
   /** Whether all its credentials are refused. */
   readonly isDisabled: boolean;
+  /** Only for user:NAME. */
+  readonly hasPassword: boolean | undefined;
 }
 export const readUserView: Read<UserView> = objectOf({
   name: ["name", text],
   roles: ["roles", listOf(text)],
   isDisabled: ["is_disabled", boolean],
+  hasPassword: ["has_password", optional(boolean)],
+});
+
+/** A token that every node takes. It ends early with the password. */
+export interface SignIn {
+  /** Send it as `Authorization: Bearer TOKEN`. */
+  readonly token: string;
+  readonly expiresAtMs: number;
+}
+export const readSignIn: Read<SignIn> = objectOf({
+  token: ["token", text],
+  expiresAtMs: ["expires_at_ms", number],
 });
 
 export interface StoredAuditHead {

@@ -1,3 +1,4 @@
+import { createClient } from "@caucus/client";
 import type { VNode } from "preact";
 import { Failure } from "../parts/blocks.tsx";
 import { useAction } from "../parts/confirm.tsx";
@@ -10,6 +11,14 @@ interface SignInProps {
   readonly whyEnded: string | undefined;
 }
 
+/** A working day: the page does not keep the password, so it can't sign in again by itself. */
+const SIGN_IN_TTL_MS = 8 * 3_600_000;
+
+async function tokenFor(name: string, password: string): Promise<string> {
+  const { auth } = createClient({ endpoints: [location.origin] });
+  return (await auth.signIn({ name, password, ttlMs: SIGN_IN_TTL_MS })).token;
+}
+
 export function SignIn({ open, whyEnded }: SignInProps): VNode {
   const { error, isBusy, run } = useAction();
   return (
@@ -18,8 +27,9 @@ export function SignIn({ open, whyEnded }: SignInProps): VNode {
         class="panel"
         onSubmit={(event) => {
           event.preventDefault();
-          const token = String(new FormData(event.currentTarget).get("token"));
-          void run(() => open(token));
+          const form = new FormData(event.currentTarget);
+          const [name, secret] = [String(form.get("name")), String(form.get("token"))];
+          void run(async () => open(name === "" ? secret : await tokenFor(name, secret)));
         }}
       >
         <h1 class="brand">
@@ -28,7 +38,11 @@ export function SignIn({ open, whyEnded }: SignInProps): VNode {
         </h1>
         {whyEnded && !error && <p class="notice warn">{visible(sentence(whyEnded))}</p>}
         <label>
-          Token or JWT
+          Name, if you have a password
+          <input name="name" autocomplete="username" autocapitalize="none" />
+        </label>
+        <label>
+          Password, token or JWT
           <input name="token" type="password" autocomplete="off" required autofocus />
         </label>
         {error && <Failure error={error} />}
@@ -36,8 +50,8 @@ export function SignIn({ open, whyEnded }: SignInProps): VNode {
           Sign in
         </button>
         <p class="aside">
-          It stays in the memory of this page, so a reload asks again. Whoever has the secret of the
-          cluster makes one with{" "}
+          Your token stays in the memory of this page, so a reload asks again. Whoever has the
+          secret of the cluster makes one with{" "}
           <code>caucus auth token create NAME --roles monitor,reader --secret-file FILE</code>.
         </p>
       </form>

@@ -4,11 +4,12 @@ import type { Caller } from "@caucus/node";
 import { identityOf } from "@caucus/security";
 import { Call, clientNetwork, clientShareOf, type Server } from "@caucus/server";
 import type { EtcdConfig } from "../options.ts";
+import { CallCounts } from "./call-counts.ts";
 import type { Exchange } from "./exchange.ts";
 import { HeldAnswer } from "./held-answer.ts";
 import type { MemberView } from "./member-view.ts";
 import { type Answer, type CallContext, encode, type Method, NOBODY } from "./method.ts";
-import { asTransient, etcdError, Status, statusOf } from "./status.ts";
+import { asTransient, CODES, etcdError, Status, statusOf } from "./status.ts";
 
 /** As in etcd, a call waits this long for the cluster, unless its client has less patience. */
 const TIMEOUT_MS_MAX = 7_000;
@@ -20,12 +21,15 @@ const CALLS_MAX = 16_384;
 const CLIENT_CALLS_MAX: number = clientShareOf(CALLS_MAX);
 
 export class Dispatcher {
+  readonly counts: CallCounts = new CallCounts();
   readonly #server: Server;
   readonly #member: MemberView;
   readonly #config: EtcdConfig;
   readonly #answers: ReturnType<Server["metrics"]["answers"]>;
   readonly #ofClient = new Map<string, number>();
   readonly #streams = new Set<Exchange>();
+  /** The streams that the member has ended, and why. */
+  readonly #cut = new WeakMap<Exchange, Status>();
   #open = 0;
 
   constructor(server: Server, member: MemberView, config: EtcdConfig) {
@@ -38,15 +42,16 @@ export class Dispatcher {
     member.onChange(() => {
       if (!member.isCutOff) return;
       for (const stream of this.#streams)
-        if (stream.wantsLeader) stream.end(etcdError("no leader"));
+        if (stream.wantsLeader) this.#cutOff(stream, etcdError("no leader"));
     });
     server.stopping.addEventListener("abort", () => {
-      for (const stream of this.#streams) stream.end(etcdError("server stopped"));
+      for (const stream of this.#streams) this.#cutOff(stream, etcdError("server stopped"));
     });
   }
 
   dispatch(method: Method, exchange: Exchange): void {
     const startedMs = performance.now();
+    this.counts.started(method);
     const refusal = this.#admit(exchange);
     if (refusal !== undefined) this.#end(method, exchange, startedMs, refusal);
     else {
@@ -54,6 +59,7 @@ export class Dispatcher {
       this.#server.lane.run(exchange.socket, of, (late) => {
         if (late !== undefined) this.#end(method, exchange, startedMs, statusOf(late));
         else if (exchange.isOpen) void this.#serve(method, exchange, startedMs);
+        else this.counts.ended(method, CODES.canceled);
       });
     }
   }
@@ -62,9 +68,19 @@ export class Dispatcher {
     const { about, isWrite, route } = method;
     const isStream = about.methodKind !== "unary";
     const status = failure && !isWrite ? asTransient(failure, isStream) : failure;
+    const isGone = isStream && !exchange.isOpen;
+    const code = isGone
+      ? ((this.#cut.get(exchange) ?? status)?.code ?? CODES.canceled)
+      : (status?.code ?? 0);
+    this.counts.ended(method, code);
     exchange.end(status);
     const seconds = (performance.now() - startedMs) / 1_000;
     this.#answers.add(route, exchange.transport, status?.httpStatus ?? 200, seconds);
+  }
+
+  #cutOff(stream: Exchange, status: Status): void {
+    this.#cut.set(stream, status);
+    stream.end(status);
   }
 
   #admit(exchange: Exchange): Status | undefined {
@@ -177,5 +193,13 @@ function sendHeld(schema: DescMessage, exchange: Exchange, held: HeldAnswer): vo
 function callOf({ access, isOpen, route }: Method, { bearer, socket }: Exchange): Call | undefined {
   if (access === "public") return undefined;
   if (isOpen && bearer === undefined && identityOf(socket).kind === "none") return undefined;
-  return new Call({ socket, bearer, access, describe: () => ({ action: `etcd ${route}` }) });
+  // Patroni begins a call for each renewal, and gives up its lock instead of signing in again.
+  const isRenewal = route === "Lease/LeaseKeepAlive";
+  return new Call({
+    socket,
+    bearer,
+    access,
+    isRenewal,
+    describe: () => ({ action: `etcd ${route}` }),
+  });
 }

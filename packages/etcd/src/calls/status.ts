@@ -30,6 +30,10 @@ const HTTP_STATUSES: Readonly<Record<CodeName, number>> = {
   unauthenticated: 401,
 };
 
+export function goName(kind: string): string {
+  return kind.replace(/^./, (first) => first.toUpperCase());
+}
+
 /** How a call has failed. */
 export class Status extends Error {
   readonly kind: CodeName;
@@ -50,8 +54,7 @@ export class Status extends Error {
 
   /** As Go prints it. Its client looks for this in the reason of a canceled watch. */
   get goText(): string {
-    const name = this.kind.replace(/^./, (first) => first.toUpperCase());
-    return `rpc error: code = ${name} desc = ${this.message}`;
+    return `rpc error: code = ${goName(this.kind)} desc = ${this.message}`;
   }
 }
 
@@ -66,6 +69,9 @@ const KNOWN = {
   "invalid sort option": "invalidArgument",
   "request is too large": "invalidArgument",
   "user name is empty": "invalidArgument",
+  "role name is empty": "invalidArgument",
+  "permission not given": "invalidArgument",
+  "invalid auth management": "invalidArgument",
   "authentication failed, invalid user ID or password": "invalidArgument",
   "mvcc: required revision has been compacted": "outOfRange",
   "mvcc: required revision is a future revision": "outOfRange",
@@ -81,6 +87,12 @@ const KNOWN = {
   "can only promote a learner member which is in sync with leader": "failedPrecondition",
   "re-configuration failed due to not enough started members": "failedPrecondition",
   "authentication is not enabled": "failedPrecondition",
+  "user name already exists": "failedPrecondition",
+  "user name not found": "failedPrecondition",
+  "role name already exists": "failedPrecondition",
+  "role name not found": "failedPrecondition",
+  "role is not granted to the user": "failedPrecondition",
+  "permission is not granted to the role": "failedPrecondition",
   "permission denied": "permissionDenied",
   "invalid auth token": "unauthenticated",
   "no leader": "unavailable",

@@ -14,7 +14,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file rpc.proto.
  */
 export const file_rpc: GenFile = /*@__PURE__*/
-  fileDesc("CglycGMucHJvdG8SDGV0Y2RzZXJ2ZXJwYiIHCgVFbXB0eSJcCg5SZXNwb25zZUhlYWRlchISCgpjbHVzdGVyX2lkGAEgASgEEhEKCW1lbWJlcl9pZBgCIAEoBBIQCghyZXZpc2lvbhgDIAEoAxIRCglyYWZ0X3Rlcm0YBCABKAQiPgoOSGVhZGVyUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyIuQDCgxSYW5nZVJlcXVlc3QSCwoDa2V5GAEgASgMEhEKCXJhbmdlX2VuZBgCIAEoDBINCgVsaW1pdBgDIAEoAxIQCghyZXZpc2lvbhgEIAEoAxI4Cgpzb3J0X29yZGVyGAUgASgOMiQuZXRjZHNlcnZlcnBiLlJhbmdlUmVxdWVzdC5Tb3J0T3JkZXISOgoLc29ydF90YXJnZXQYBiABKA4yJS5ldGNkc2VydmVycGIuUmFuZ2VSZXF1ZXN0LlNvcnRUYXJnZXQSFAoMc2VyaWFsaXphYmxlGAcgASgIEhEKCWtleXNfb25seRgIIAEoCBISCgpjb3VudF9vbmx5GAkgASgIEhgKEG1pbl9tb2RfcmV2aXNpb24YCiABKAMSGAoQbWF4X21vZF9yZXZpc2lvbhgLIAEoAxIbChNtaW5fY3JlYXRlX3JldmlzaW9uGAwgASgDEhsKE21heF9jcmVhdGVfcmV2aXNpb24YDSABKAMiLgoJU29ydE9yZGVyEggKBE5PTkUQABIKCgZBU0NFTkQQARILCgdERVNDRU5EEAIiQgoKU29ydFRhcmdldBIHCgNLRVkQABILCgdWRVJTSU9OEAESCgoGQ1JFQVRFEAISBwoDTU9EEAMSCQoFVkFMVUUQBCJ5Cg1SYW5nZVJlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchIdCgNrdnMYAiADKAsyEC5tdmNjcGIuS2V5VmFsdWUSDAoEbW9yZRgDIAEoCBINCgVjb3VudBgEIAEoAyJKChNSYW5nZVN0cmVhbVJlc3BvbnNlEjMKDnJhbmdlX3Jlc3BvbnNlGAEgASgLMhsuZXRjZHNlcnZlcnBiLlJhbmdlUmVzcG9uc2UidAoKUHV0UmVxdWVzdBILCgNrZXkYASABKAwSDQoFdmFsdWUYAiABKAwSDQoFbGVhc2UYAyABKAMSDwoHcHJldl9rdhgEIAEoCBIUCgxpZ25vcmVfdmFsdWUYBSABKAgSFAoMaWdub3JlX2xlYXNlGAYgASgIIl4KC1B1dFJlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchIhCgdwcmV2X2t2GAIgASgLMhAubXZjY3BiLktleVZhbHVlIkUKEkRlbGV0ZVJhbmdlUmVxdWVzdBILCgNrZXkYASABKAwSEQoJcmFuZ2VfZW5kGAIgASgMEg8KB3ByZXZfa3YYAyABKAgieAoTRGVsZXRlUmFuZ2VSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISDwoHZGVsZXRlZBgCIAEoAxIiCghwcmV2X2t2cxgDIAMoCzIQLm12Y2NwYi5LZXlWYWx1ZSLvAQoJUmVxdWVzdE9wEjMKDXJlcXVlc3RfcmFuZ2UYASABKAsyGi5ldGNkc2VydmVycGIuUmFuZ2VSZXF1ZXN0SAASLwoLcmVxdWVzdF9wdXQYAiABKAsyGC5ldGNkc2VydmVycGIuUHV0UmVxdWVzdEgAEkAKFHJlcXVlc3RfZGVsZXRlX3JhbmdlGAMgASgLMiAuZXRjZHNlcnZlcnBiLkRlbGV0ZVJhbmdlUmVxdWVzdEgAEi8KC3JlcXVlc3RfdHhuGAQgASgLMhguZXRjZHNlcnZlcnBiLlR4blJlcXVlc3RIAEIJCgdyZXF1ZXN0IvkBCgpSZXNwb25zZU9wEjUKDnJlc3BvbnNlX3JhbmdlGAEgASgLMhsuZXRjZHNlcnZlcnBiLlJhbmdlUmVzcG9uc2VIABIxCgxyZXNwb25zZV9wdXQYAiABKAsyGS5ldGNkc2VydmVycGIuUHV0UmVzcG9uc2VIABJCChVyZXNwb25zZV9kZWxldGVfcmFuZ2UYAyABKAsyIS5ldGNkc2VydmVycGIuRGVsZXRlUmFuZ2VSZXNwb25zZUgAEjEKDHJlc3BvbnNlX3R4bhgEIAEoCzIZLmV0Y2RzZXJ2ZXJwYi5UeG5SZXNwb25zZUgAQgoKCHJlc3BvbnNlIpYDCgdDb21wYXJlEjMKBnJlc3VsdBgBIAEoDjIjLmV0Y2RzZXJ2ZXJwYi5Db21wYXJlLkNvbXBhcmVSZXN1bHQSMwoGdGFyZ2V0GAIgASgOMiMuZXRjZHNlcnZlcnBiLkNvbXBhcmUuQ29tcGFyZVRhcmdldBILCgNrZXkYAyABKAwSEQoHdmVyc2lvbhgEIAEoA0gAEhkKD2NyZWF0ZV9yZXZpc2lvbhgFIAEoA0gAEhYKDG1vZF9yZXZpc2lvbhgGIAEoA0gAEg8KBXZhbHVlGAcgASgMSAASDwoFbGVhc2UYCCABKANIABIRCglyYW5nZV9lbmQYQCABKAwiQAoNQ29tcGFyZVJlc3VsdBIJCgVFUVVBTBAAEgsKB0dSRUFURVIQARIICgRMRVNTEAISDQoJTk9UX0VRVUFMEAMiRwoNQ29tcGFyZVRhcmdldBILCgdWRVJTSU9OEAASCgoGQ1JFQVRFEAESBwoDTU9EEAISCQoFVkFMVUUQAxIJCgVMRUFTRRAEQg4KDHRhcmdldF91bmlvbiKIAQoKVHhuUmVxdWVzdBImCgdjb21wYXJlGAEgAygLMhUuZXRjZHNlcnZlcnBiLkNvbXBhcmUSKAoHc3VjY2VzcxgCIAMoCzIXLmV0Y2RzZXJ2ZXJwYi5SZXF1ZXN0T3ASKAoHZmFpbHVyZRgDIAMoCzIXLmV0Y2RzZXJ2ZXJwYi5SZXF1ZXN0T3AiewoLVHhuUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEhEKCXN1Y2NlZWRlZBgCIAEoCBIrCglyZXNwb25zZXMYAyADKAsyGC5ldGNkc2VydmVycGIuUmVzcG9uc2VPcCI3ChFDb21wYWN0aW9uUmVxdWVzdBIQCghyZXZpc2lvbhgBIAEoAxIQCghwaHlzaWNhbBgCIAEoCCLIAQoMV2F0Y2hSZXF1ZXN0EjoKDmNyZWF0ZV9yZXF1ZXN0GAEgASgLMiAuZXRjZHNlcnZlcnBiLldhdGNoQ3JlYXRlUmVxdWVzdEgAEjoKDmNhbmNlbF9yZXF1ZXN0GAIgASgLMiAuZXRjZHNlcnZlcnBiLldhdGNoQ2FuY2VsUmVxdWVzdEgAEi8KEHByb2dyZXNzX3JlcXVlc3QYAyABKAsyEy5ldGNkc2VydmVycGIuRW1wdHlIAEIPCg1yZXF1ZXN0X3VuaW9uIv8BChJXYXRjaENyZWF0ZVJlcXVlc3QSCwoDa2V5GAEgASgMEhEKCXJhbmdlX2VuZBgCIAEoDBIWCg5zdGFydF9yZXZpc2lvbhgDIAEoAxIXCg9wcm9ncmVzc19ub3RpZnkYBCABKAgSPAoHZmlsdGVycxgFIAMoDjIrLmV0Y2RzZXJ2ZXJwYi5XYXRjaENyZWF0ZVJlcXVlc3QuRmlsdGVyVHlwZRIPCgdwcmV2X2t2GAYgASgIEhAKCHdhdGNoX2lkGAcgASgDEhAKCGZyYWdtZW50GAggASgIIiUKCkZpbHRlclR5cGUSCQoFTk9QVVQQABIMCghOT0RFTEVURRABIiYKEldhdGNoQ2FuY2VsUmVxdWVzdBIQCgh3YXRjaF9pZBgBIAEoAyLUAQoNV2F0Y2hSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISEAoId2F0Y2hfaWQYAiABKAMSDwoHY3JlYXRlZBgDIAEoCBIQCghjYW5jZWxlZBgEIAEoCBIYChBjb21wYWN0X3JldmlzaW9uGAUgASgDEhUKDWNhbmNlbF9yZWFzb24YBiABKAkSEAoIZnJhZ21lbnQYByABKAgSHQoGZXZlbnRzGAsgAygLMg0ubXZjY3BiLkV2ZW50IiwKEUxlYXNlR3JhbnRSZXF1ZXN0EgsKA1RUTBgBIAEoAxIKCgJJRBgCIAEoAyIaCgxMZWFzZVJlcXVlc3QSCgoCSUQYASABKAMiVgoNTGVhc2VSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISCgoCSUQYAiABKAMSCwoDVFRMGAMgASgDIjIKFkxlYXNlVGltZVRvTGl2ZVJlcXVlc3QSCgoCSUQYASABKAMSDAoEa2V5cxgCIAEoCCKCAQoXTGVhc2VUaW1lVG9MaXZlUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEgoKAklEGAIgASgDEgsKA1RUTBgDIAEoAxISCgpncmFudGVkVFRMGAQgASgDEgwKBGtleXMYBSADKAwibwoTTGVhc2VMZWFzZXNSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISKgoGbGVhc2VzGAIgAygLMhouZXRjZHNlcnZlcnBiLkxlYXNlUmVxdWVzdCJbCgZNZW1iZXISCgoCSUQYASABKAQSDAoEbmFtZRgCIAEoCRIQCghwZWVyVVJMcxgDIAMoCRISCgpjbGllbnRVUkxzGAQgAygJEhEKCWlzTGVhcm5lchgFIAEoCCIpChFNZW1iZXJMaXN0UmVxdWVzdBIUCgxsaW5lYXJpemFibGUYASABKAgiGwoNTWVtYmVyUmVxdWVzdBIKCgJJRBgBIAEoBCJmCg9NZW1iZXJzUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEiUKB21lbWJlcnMYAiADKAsyFC5ldGNkc2VydmVycGIuTWVtYmVyIrYBCgxBbGFybVJlcXVlc3QSNgoGYWN0aW9uGAEgASgOMiYuZXRjZHNlcnZlcnBiLkFsYXJtUmVxdWVzdC5BbGFybUFjdGlvbhIQCghtZW1iZXJJRBgCIAEoBBImCgVhbGFybRgDIAEoDjIXLmV0Y2RzZXJ2ZXJwYi5BbGFybVR5cGUiNAoLQWxhcm1BY3Rpb24SBwoDR0VUEAASDAoIQUNUSVZBVEUQARIOCgpERUFDVElWQVRFEAIiRwoLQWxhcm1NZW1iZXISEAoIbWVtYmVySUQYASABKAQSJgoFYWxhcm0YAiABKA4yFy5ldGNkc2VydmVycGIuQWxhcm1UeXBlImgKDUFsYXJtUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEikKBmFsYXJtcxgCIAMoCzIZLmV0Y2RzZXJ2ZXJwYi5BbGFybU1lbWJlciL+AQoOU3RhdHVzUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEg8KB3ZlcnNpb24YAiABKAkSDgoGZGJTaXplGAMgASgDEg4KBmxlYWRlchgEIAEoBBIRCglyYWZ0SW5kZXgYBSABKAQSEAoIcmFmdFRlcm0YBiABKAQSGAoQcmFmdEFwcGxpZWRJbmRleBgHIAEoBBIOCgZlcnJvcnMYCCADKAkSEwoLZGJTaXplSW5Vc2UYCSABKAMSEQoJaXNMZWFybmVyGAogASgIEhYKDnN0b3JhZ2VWZXJzaW9uGAsgASgJIkoKDEhhc2hSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISDAoEaGFzaBgCIAEoDSIhCg1IYXNoS1ZSZXF1ZXN0EhAKCHJldmlzaW9uGAEgASgDIn0KDkhhc2hLVlJlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchIMCgRoYXNoGAIgASgNEhgKEGNvbXBhY3RfcmV2aXNpb24YAyABKAMSFQoNaGFzaF9yZXZpc2lvbhgEIAEoAyJ4ChBTbmFwc2hvdFJlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchIXCg9yZW1haW5pbmdfYnl0ZXMYAiABKAQSDAoEYmxvYhgDIAEoDBIPCgd2ZXJzaW9uGAQgASgJIiUKEU1vdmVMZWFkZXJSZXF1ZXN0EhAKCHRhcmdldElEGAEgASgEIjUKE0F1dGhlbnRpY2F0ZVJlcXVlc3QSDAoEbmFtZRgBIAEoCRIQCghwYXNzd29yZBgCIAEoCSJTChRBdXRoZW50aWNhdGVSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISDQoFdG9rZW4YAiABKAkiUwoSQXV0aFN0YXR1c1Jlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchIPCgdlbmFibGVkGAIgASgIKi8KCUFsYXJtVHlwZRIICgROT05FEAASCwoHTk9TUEFDRRABEgsKB0NPUlJVUFQQAjKsAwoCS1YSQAoFUmFuZ2USGi5ldGNkc2VydmVycGIuUmFuZ2VSZXF1ZXN0GhsuZXRjZHNlcnZlcnBiLlJhbmdlUmVzcG9uc2USTgoLUmFuZ2VTdHJlYW0SGi5ldGNkc2VydmVycGIuUmFuZ2VSZXF1ZXN0GiEuZXRjZHNlcnZlcnBiLlJhbmdlU3RyZWFtUmVzcG9uc2UwARI6CgNQdXQSGC5ldGNkc2VydmVycGIuUHV0UmVxdWVzdBoZLmV0Y2RzZXJ2ZXJwYi5QdXRSZXNwb25zZRJSCgtEZWxldGVSYW5nZRIgLmV0Y2RzZXJ2ZXJwYi5EZWxldGVSYW5nZVJlcXVlc3QaIS5ldGNkc2VydmVycGIuRGVsZXRlUmFuZ2VSZXNwb25zZRI6CgNUeG4SGC5ldGNkc2VydmVycGIuVHhuUmVxdWVzdBoZLmV0Y2RzZXJ2ZXJwYi5UeG5SZXNwb25zZRJICgdDb21wYWN0Eh8uZXRjZHNlcnZlcnBiLkNvbXBhY3Rpb25SZXF1ZXN0GhwuZXRjZHNlcnZlcnBiLkhlYWRlclJlc3BvbnNlMk0KBVdhdGNoEkQKBVdhdGNoEhouZXRjZHNlcnZlcnBiLldhdGNoUmVxdWVzdBobLmV0Y2RzZXJ2ZXJwYi5XYXRjaFJlc3BvbnNlKAEwATKSAwoFTGVhc2USSgoKTGVhc2VHcmFudBIfLmV0Y2RzZXJ2ZXJwYi5MZWFzZUdyYW50UmVxdWVzdBobLmV0Y2RzZXJ2ZXJwYi5MZWFzZVJlc3BvbnNlEkcKC0xlYXNlUmV2b2tlEhouZXRjZHNlcnZlcnBiLkxlYXNlUmVxdWVzdBocLmV0Y2RzZXJ2ZXJwYi5IZWFkZXJSZXNwb25zZRJNCg5MZWFzZUtlZXBBbGl2ZRIaLmV0Y2RzZXJ2ZXJwYi5MZWFzZVJlcXVlc3QaGy5ldGNkc2VydmVycGIuTGVhc2VSZXNwb25zZSgBMAESXgoPTGVhc2VUaW1lVG9MaXZlEiQuZXRjZHNlcnZlcnBiLkxlYXNlVGltZVRvTGl2ZVJlcXVlc3QaJS5ldGNkc2VydmVycGIuTGVhc2VUaW1lVG9MaXZlUmVzcG9uc2USRQoLTGVhc2VMZWFzZXMSEy5ldGNkc2VydmVycGIuRW1wdHkaIS5ldGNkc2VydmVycGIuTGVhc2VMZWFzZXNSZXNwb25zZTLwAQoHQ2x1c3RlchJMCgpNZW1iZXJMaXN0Eh8uZXRjZHNlcnZlcnBiLk1lbWJlckxpc3RSZXF1ZXN0Gh0uZXRjZHNlcnZlcnBiLk1lbWJlcnNSZXNwb25zZRJKCgxNZW1iZXJSZW1vdmUSGy5ldGNkc2VydmVycGIuTWVtYmVyUmVxdWVzdBodLmV0Y2RzZXJ2ZXJwYi5NZW1iZXJzUmVzcG9uc2USSwoNTWVtYmVyUHJvbW90ZRIbLmV0Y2RzZXJ2ZXJwYi5NZW1iZXJSZXF1ZXN0Gh0uZXRjZHNlcnZlcnBiLk1lbWJlcnNSZXNwb25zZTLbAwoLTWFpbnRlbmFuY2USQAoFQWxhcm0SGi5ldGNkc2VydmVycGIuQWxhcm1SZXF1ZXN0GhsuZXRjZHNlcnZlcnBiLkFsYXJtUmVzcG9uc2USOwoGU3RhdHVzEhMuZXRjZHNlcnZlcnBiLkVtcHR5GhwuZXRjZHNlcnZlcnBiLlN0YXR1c1Jlc3BvbnNlEj8KCkRlZnJhZ21lbnQSEy5ldGNkc2VydmVycGIuRW1wdHkaHC5ldGNkc2VydmVycGIuSGVhZGVyUmVzcG9uc2USNwoESGFzaBITLmV0Y2RzZXJ2ZXJwYi5FbXB0eRoaLmV0Y2RzZXJ2ZXJwYi5IYXNoUmVzcG9uc2USQwoGSGFzaEtWEhsuZXRjZHNlcnZlcnBiLkhhc2hLVlJlcXVlc3QaHC5ldGNkc2VydmVycGIuSGFzaEtWUmVzcG9uc2USQQoIU25hcHNob3QSEy5ldGNkc2VydmVycGIuRW1wdHkaHi5ldGNkc2VydmVycGIuU25hcHNob3RSZXNwb25zZTABEksKCk1vdmVMZWFkZXISHy5ldGNkc2VydmVycGIuTW92ZUxlYWRlclJlcXVlc3QaHC5ldGNkc2VydmVycGIuSGVhZGVyUmVzcG9uc2UyogEKBEF1dGgSVQoMQXV0aGVudGljYXRlEiEuZXRjZHNlcnZlcnBiLkF1dGhlbnRpY2F0ZVJlcXVlc3QaIi5ldGNkc2VydmVycGIuQXV0aGVudGljYXRlUmVzcG9uc2USQwoKQXV0aFN0YXR1cxITLmV0Y2RzZXJ2ZXJwYi5FbXB0eRogLmV0Y2RzZXJ2ZXJwYi5BdXRoU3RhdHVzUmVzcG9uc2ViBnByb3RvMw", [file_mvcc]);
+  fileDesc("CglycGMucHJvdG8SDGV0Y2RzZXJ2ZXJwYiIHCgVFbXB0eSJcCg5SZXNwb25zZUhlYWRlchISCgpjbHVzdGVyX2lkGAEgASgEEhEKCW1lbWJlcl9pZBgCIAEoBBIQCghyZXZpc2lvbhgDIAEoAxIRCglyYWZ0X3Rlcm0YBCABKAQiPgoOSGVhZGVyUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyIuQDCgxSYW5nZVJlcXVlc3QSCwoDa2V5GAEgASgMEhEKCXJhbmdlX2VuZBgCIAEoDBINCgVsaW1pdBgDIAEoAxIQCghyZXZpc2lvbhgEIAEoAxI4Cgpzb3J0X29yZGVyGAUgASgOMiQuZXRjZHNlcnZlcnBiLlJhbmdlUmVxdWVzdC5Tb3J0T3JkZXISOgoLc29ydF90YXJnZXQYBiABKA4yJS5ldGNkc2VydmVycGIuUmFuZ2VSZXF1ZXN0LlNvcnRUYXJnZXQSFAoMc2VyaWFsaXphYmxlGAcgASgIEhEKCWtleXNfb25seRgIIAEoCBISCgpjb3VudF9vbmx5GAkgASgIEhgKEG1pbl9tb2RfcmV2aXNpb24YCiABKAMSGAoQbWF4X21vZF9yZXZpc2lvbhgLIAEoAxIbChNtaW5fY3JlYXRlX3JldmlzaW9uGAwgASgDEhsKE21heF9jcmVhdGVfcmV2aXNpb24YDSABKAMiLgoJU29ydE9yZGVyEggKBE5PTkUQABIKCgZBU0NFTkQQARILCgdERVNDRU5EEAIiQgoKU29ydFRhcmdldBIHCgNLRVkQABILCgdWRVJTSU9OEAESCgoGQ1JFQVRFEAISBwoDTU9EEAMSCQoFVkFMVUUQBCJ5Cg1SYW5nZVJlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchIdCgNrdnMYAiADKAsyEC5tdmNjcGIuS2V5VmFsdWUSDAoEbW9yZRgDIAEoCBINCgVjb3VudBgEIAEoAyJKChNSYW5nZVN0cmVhbVJlc3BvbnNlEjMKDnJhbmdlX3Jlc3BvbnNlGAEgASgLMhsuZXRjZHNlcnZlcnBiLlJhbmdlUmVzcG9uc2UidAoKUHV0UmVxdWVzdBILCgNrZXkYASABKAwSDQoFdmFsdWUYAiABKAwSDQoFbGVhc2UYAyABKAMSDwoHcHJldl9rdhgEIAEoCBIUCgxpZ25vcmVfdmFsdWUYBSABKAgSFAoMaWdub3JlX2xlYXNlGAYgASgIIl4KC1B1dFJlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchIhCgdwcmV2X2t2GAIgASgLMhAubXZjY3BiLktleVZhbHVlIkUKEkRlbGV0ZVJhbmdlUmVxdWVzdBILCgNrZXkYASABKAwSEQoJcmFuZ2VfZW5kGAIgASgMEg8KB3ByZXZfa3YYAyABKAgieAoTRGVsZXRlUmFuZ2VSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISDwoHZGVsZXRlZBgCIAEoAxIiCghwcmV2X2t2cxgDIAMoCzIQLm12Y2NwYi5LZXlWYWx1ZSLvAQoJUmVxdWVzdE9wEjMKDXJlcXVlc3RfcmFuZ2UYASABKAsyGi5ldGNkc2VydmVycGIuUmFuZ2VSZXF1ZXN0SAASLwoLcmVxdWVzdF9wdXQYAiABKAsyGC5ldGNkc2VydmVycGIuUHV0UmVxdWVzdEgAEkAKFHJlcXVlc3RfZGVsZXRlX3JhbmdlGAMgASgLMiAuZXRjZHNlcnZlcnBiLkRlbGV0ZVJhbmdlUmVxdWVzdEgAEi8KC3JlcXVlc3RfdHhuGAQgASgLMhguZXRjZHNlcnZlcnBiLlR4blJlcXVlc3RIAEIJCgdyZXF1ZXN0IvkBCgpSZXNwb25zZU9wEjUKDnJlc3BvbnNlX3JhbmdlGAEgASgLMhsuZXRjZHNlcnZlcnBiLlJhbmdlUmVzcG9uc2VIABIxCgxyZXNwb25zZV9wdXQYAiABKAsyGS5ldGNkc2VydmVycGIuUHV0UmVzcG9uc2VIABJCChVyZXNwb25zZV9kZWxldGVfcmFuZ2UYAyABKAsyIS5ldGNkc2VydmVycGIuRGVsZXRlUmFuZ2VSZXNwb25zZUgAEjEKDHJlc3BvbnNlX3R4bhgEIAEoCzIZLmV0Y2RzZXJ2ZXJwYi5UeG5SZXNwb25zZUgAQgoKCHJlc3BvbnNlIpYDCgdDb21wYXJlEjMKBnJlc3VsdBgBIAEoDjIjLmV0Y2RzZXJ2ZXJwYi5Db21wYXJlLkNvbXBhcmVSZXN1bHQSMwoGdGFyZ2V0GAIgASgOMiMuZXRjZHNlcnZlcnBiLkNvbXBhcmUuQ29tcGFyZVRhcmdldBILCgNrZXkYAyABKAwSEQoHdmVyc2lvbhgEIAEoA0gAEhkKD2NyZWF0ZV9yZXZpc2lvbhgFIAEoA0gAEhYKDG1vZF9yZXZpc2lvbhgGIAEoA0gAEg8KBXZhbHVlGAcgASgMSAASDwoFbGVhc2UYCCABKANIABIRCglyYW5nZV9lbmQYQCABKAwiQAoNQ29tcGFyZVJlc3VsdBIJCgVFUVVBTBAAEgsKB0dSRUFURVIQARIICgRMRVNTEAISDQoJTk9UX0VRVUFMEAMiRwoNQ29tcGFyZVRhcmdldBILCgdWRVJTSU9OEAASCgoGQ1JFQVRFEAESBwoDTU9EEAISCQoFVkFMVUUQAxIJCgVMRUFTRRAEQg4KDHRhcmdldF91bmlvbiKIAQoKVHhuUmVxdWVzdBImCgdjb21wYXJlGAEgAygLMhUuZXRjZHNlcnZlcnBiLkNvbXBhcmUSKAoHc3VjY2VzcxgCIAMoCzIXLmV0Y2RzZXJ2ZXJwYi5SZXF1ZXN0T3ASKAoHZmFpbHVyZRgDIAMoCzIXLmV0Y2RzZXJ2ZXJwYi5SZXF1ZXN0T3AiewoLVHhuUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEhEKCXN1Y2NlZWRlZBgCIAEoCBIrCglyZXNwb25zZXMYAyADKAsyGC5ldGNkc2VydmVycGIuUmVzcG9uc2VPcCI3ChFDb21wYWN0aW9uUmVxdWVzdBIQCghyZXZpc2lvbhgBIAEoAxIQCghwaHlzaWNhbBgCIAEoCCLIAQoMV2F0Y2hSZXF1ZXN0EjoKDmNyZWF0ZV9yZXF1ZXN0GAEgASgLMiAuZXRjZHNlcnZlcnBiLldhdGNoQ3JlYXRlUmVxdWVzdEgAEjoKDmNhbmNlbF9yZXF1ZXN0GAIgASgLMiAuZXRjZHNlcnZlcnBiLldhdGNoQ2FuY2VsUmVxdWVzdEgAEi8KEHByb2dyZXNzX3JlcXVlc3QYAyABKAsyEy5ldGNkc2VydmVycGIuRW1wdHlIAEIPCg1yZXF1ZXN0X3VuaW9uIv8BChJXYXRjaENyZWF0ZVJlcXVlc3QSCwoDa2V5GAEgASgMEhEKCXJhbmdlX2VuZBgCIAEoDBIWCg5zdGFydF9yZXZpc2lvbhgDIAEoAxIXCg9wcm9ncmVzc19ub3RpZnkYBCABKAgSPAoHZmlsdGVycxgFIAMoDjIrLmV0Y2RzZXJ2ZXJwYi5XYXRjaENyZWF0ZVJlcXVlc3QuRmlsdGVyVHlwZRIPCgdwcmV2X2t2GAYgASgIEhAKCHdhdGNoX2lkGAcgASgDEhAKCGZyYWdtZW50GAggASgIIiUKCkZpbHRlclR5cGUSCQoFTk9QVVQQABIMCghOT0RFTEVURRABIiYKEldhdGNoQ2FuY2VsUmVxdWVzdBIQCgh3YXRjaF9pZBgBIAEoAyLUAQoNV2F0Y2hSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISEAoId2F0Y2hfaWQYAiABKAMSDwoHY3JlYXRlZBgDIAEoCBIQCghjYW5jZWxlZBgEIAEoCBIYChBjb21wYWN0X3JldmlzaW9uGAUgASgDEhUKDWNhbmNlbF9yZWFzb24YBiABKAkSEAoIZnJhZ21lbnQYByABKAgSHQoGZXZlbnRzGAsgAygLMg0ubXZjY3BiLkV2ZW50IiwKEUxlYXNlR3JhbnRSZXF1ZXN0EgsKA1RUTBgBIAEoAxIKCgJJRBgCIAEoAyIaCgxMZWFzZVJlcXVlc3QSCgoCSUQYASABKAMiVgoNTGVhc2VSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISCgoCSUQYAiABKAMSCwoDVFRMGAMgASgDIjIKFkxlYXNlVGltZVRvTGl2ZVJlcXVlc3QSCgoCSUQYASABKAMSDAoEa2V5cxgCIAEoCCKCAQoXTGVhc2VUaW1lVG9MaXZlUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEgoKAklEGAIgASgDEgsKA1RUTBgDIAEoAxISCgpncmFudGVkVFRMGAQgASgDEgwKBGtleXMYBSADKAwibwoTTGVhc2VMZWFzZXNSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISKgoGbGVhc2VzGAIgAygLMhouZXRjZHNlcnZlcnBiLkxlYXNlUmVxdWVzdCJbCgZNZW1iZXISCgoCSUQYASABKAQSDAoEbmFtZRgCIAEoCRIQCghwZWVyVVJMcxgDIAMoCRISCgpjbGllbnRVUkxzGAQgAygJEhEKCWlzTGVhcm5lchgFIAEoCCIpChFNZW1iZXJMaXN0UmVxdWVzdBIUCgxsaW5lYXJpemFibGUYASABKAgiGwoNTWVtYmVyUmVxdWVzdBIKCgJJRBgBIAEoBCJmCg9NZW1iZXJzUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEiUKB21lbWJlcnMYAiADKAsyFC5ldGNkc2VydmVycGIuTWVtYmVyIrYBCgxBbGFybVJlcXVlc3QSNgoGYWN0aW9uGAEgASgOMiYuZXRjZHNlcnZlcnBiLkFsYXJtUmVxdWVzdC5BbGFybUFjdGlvbhIQCghtZW1iZXJJRBgCIAEoBBImCgVhbGFybRgDIAEoDjIXLmV0Y2RzZXJ2ZXJwYi5BbGFybVR5cGUiNAoLQWxhcm1BY3Rpb24SBwoDR0VUEAASDAoIQUNUSVZBVEUQARIOCgpERUFDVElWQVRFEAIiRwoLQWxhcm1NZW1iZXISEAoIbWVtYmVySUQYASABKAQSJgoFYWxhcm0YAiABKA4yFy5ldGNkc2VydmVycGIuQWxhcm1UeXBlImgKDUFsYXJtUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEikKBmFsYXJtcxgCIAMoCzIZLmV0Y2RzZXJ2ZXJwYi5BbGFybU1lbWJlciL+AQoOU3RhdHVzUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEg8KB3ZlcnNpb24YAiABKAkSDgoGZGJTaXplGAMgASgDEg4KBmxlYWRlchgEIAEoBBIRCglyYWZ0SW5kZXgYBSABKAQSEAoIcmFmdFRlcm0YBiABKAQSGAoQcmFmdEFwcGxpZWRJbmRleBgHIAEoBBIOCgZlcnJvcnMYCCADKAkSEwoLZGJTaXplSW5Vc2UYCSABKAMSEQoJaXNMZWFybmVyGAogASgIEhYKDnN0b3JhZ2VWZXJzaW9uGAsgASgJIkoKDEhhc2hSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISDAoEaGFzaBgCIAEoDSIhCg1IYXNoS1ZSZXF1ZXN0EhAKCHJldmlzaW9uGAEgASgDIn0KDkhhc2hLVlJlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchIMCgRoYXNoGAIgASgNEhgKEGNvbXBhY3RfcmV2aXNpb24YAyABKAMSFQoNaGFzaF9yZXZpc2lvbhgEIAEoAyJ4ChBTbmFwc2hvdFJlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchIXCg9yZW1haW5pbmdfYnl0ZXMYAiABKAQSDAoEYmxvYhgDIAEoDBIPCgd2ZXJzaW9uGAQgASgJIiUKEU1vdmVMZWFkZXJSZXF1ZXN0EhAKCHRhcmdldElEGAEgASgEIjUKE0F1dGhlbnRpY2F0ZVJlcXVlc3QSDAoEbmFtZRgBIAEoCRIQCghwYXNzd29yZBgCIAEoCSJTChRBdXRoZW50aWNhdGVSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISDQoFdG9rZW4YAiABKAkiaQoSQXV0aFN0YXR1c1Jlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchIPCgdlbmFibGVkGAIgASgIEhQKDGF1dGhSZXZpc2lvbhgDIAEoBCI8CgxBdXRoUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyIhsKC05hbWVSZXF1ZXN0EgwKBG5hbWUYASABKAkihwEKDlVzZXJBZGRSZXF1ZXN0EgwKBG5hbWUYASABKAkSEAoIcGFzc3dvcmQYAiABKAkSNQoHb3B0aW9ucxgDIAEoCzIkLmV0Y2RzZXJ2ZXJwYi5Vc2VyQWRkUmVxdWVzdC5PcHRpb25zGh4KB09wdGlvbnMSEwoLbm9fcGFzc3dvcmQYASABKAgiUwoZVXNlckNoYW5nZVBhc3N3b3JkUmVxdWVzdBIMCgRuYW1lGAEgASgJEhAKCHBhc3N3b3JkGAIgASgJEhYKDmhhc2hlZFBhc3N3b3JkGAMgASgJIjIKFFVzZXJHcmFudFJvbGVSZXF1ZXN0EgwKBHVzZXIYASABKAkSDAoEcm9sZRgCIAEoCSIzChVVc2VyUmV2b2tlUm9sZVJlcXVlc3QSDAoEbmFtZRgBIAEoCRIMCgRyb2xlGAIgASgJIkwKDVVzZXJzUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEg0KBXVzZXJzGAIgAygJIkwKDVJvbGVzUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEg0KBXJvbGVzGAIgAygJIhsKC1JvbGVSZXF1ZXN0EgwKBHJvbGUYASABKAkiiQEKClBlcm1pc3Npb24SLwoIcGVybVR5cGUYASABKA4yHS5ldGNkc2VydmVycGIuUGVybWlzc2lvbi5UeXBlEgsKA2tleRgCIAEoDBIRCglyYW5nZV9lbmQYAyABKAwiKgoEVHlwZRIICgRSRUFEEAASCQoFV1JJVEUQARINCglSRUFEV1JJVEUQAiJnCg9Sb2xlR2V0UmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEiYKBHBlcm0YAiADKAsyGC5ldGNkc2VydmVycGIuUGVybWlzc2lvbiJSChpSb2xlR3JhbnRQZXJtaXNzaW9uUmVxdWVzdBIMCgRuYW1lGAEgASgJEiYKBHBlcm0YAiABKAsyGC5ldGNkc2VydmVycGIuUGVybWlzc2lvbiJLChtSb2xlUmV2b2tlUGVybWlzc2lvblJlcXVlc3QSDAoEcm9sZRgBIAEoCRILCgNrZXkYAiABKAwSEQoJcmFuZ2VfZW5kGAMgASgMKi8KCUFsYXJtVHlwZRIICgROT05FEAASCwoHTk9TUEFDRRABEgsKB0NPUlJVUFQQAjKsAwoCS1YSQAoFUmFuZ2USGi5ldGNkc2VydmVycGIuUmFuZ2VSZXF1ZXN0GhsuZXRjZHNlcnZlcnBiLlJhbmdlUmVzcG9uc2USTgoLUmFuZ2VTdHJlYW0SGi5ldGNkc2VydmVycGIuUmFuZ2VSZXF1ZXN0GiEuZXRjZHNlcnZlcnBiLlJhbmdlU3RyZWFtUmVzcG9uc2UwARI6CgNQdXQSGC5ldGNkc2VydmVycGIuUHV0UmVxdWVzdBoZLmV0Y2RzZXJ2ZXJwYi5QdXRSZXNwb25zZRJSCgtEZWxldGVSYW5nZRIgLmV0Y2RzZXJ2ZXJwYi5EZWxldGVSYW5nZVJlcXVlc3QaIS5ldGNkc2VydmVycGIuRGVsZXRlUmFuZ2VSZXNwb25zZRI6CgNUeG4SGC5ldGNkc2VydmVycGIuVHhuUmVxdWVzdBoZLmV0Y2RzZXJ2ZXJwYi5UeG5SZXNwb25zZRJICgdDb21wYWN0Eh8uZXRjZHNlcnZlcnBiLkNvbXBhY3Rpb25SZXF1ZXN0GhwuZXRjZHNlcnZlcnBiLkhlYWRlclJlc3BvbnNlMk0KBVdhdGNoEkQKBVdhdGNoEhouZXRjZHNlcnZlcnBiLldhdGNoUmVxdWVzdBobLmV0Y2RzZXJ2ZXJwYi5XYXRjaFJlc3BvbnNlKAEwATKSAwoFTGVhc2USSgoKTGVhc2VHcmFudBIfLmV0Y2RzZXJ2ZXJwYi5MZWFzZUdyYW50UmVxdWVzdBobLmV0Y2RzZXJ2ZXJwYi5MZWFzZVJlc3BvbnNlEkcKC0xlYXNlUmV2b2tlEhouZXRjZHNlcnZlcnBiLkxlYXNlUmVxdWVzdBocLmV0Y2RzZXJ2ZXJwYi5IZWFkZXJSZXNwb25zZRJNCg5MZWFzZUtlZXBBbGl2ZRIaLmV0Y2RzZXJ2ZXJwYi5MZWFzZVJlcXVlc3QaGy5ldGNkc2VydmVycGIuTGVhc2VSZXNwb25zZSgBMAESXgoPTGVhc2VUaW1lVG9MaXZlEiQuZXRjZHNlcnZlcnBiLkxlYXNlVGltZVRvTGl2ZVJlcXVlc3QaJS5ldGNkc2VydmVycGIuTGVhc2VUaW1lVG9MaXZlUmVzcG9uc2USRQoLTGVhc2VMZWFzZXMSEy5ldGNkc2VydmVycGIuRW1wdHkaIS5ldGNkc2VydmVycGIuTGVhc2VMZWFzZXNSZXNwb25zZTLwAQoHQ2x1c3RlchJMCgpNZW1iZXJMaXN0Eh8uZXRjZHNlcnZlcnBiLk1lbWJlckxpc3RSZXF1ZXN0Gh0uZXRjZHNlcnZlcnBiLk1lbWJlcnNSZXNwb25zZRJKCgxNZW1iZXJSZW1vdmUSGy5ldGNkc2VydmVycGIuTWVtYmVyUmVxdWVzdBodLmV0Y2RzZXJ2ZXJwYi5NZW1iZXJzUmVzcG9uc2USSwoNTWVtYmVyUHJvbW90ZRIbLmV0Y2RzZXJ2ZXJwYi5NZW1iZXJSZXF1ZXN0Gh0uZXRjZHNlcnZlcnBiLk1lbWJlcnNSZXNwb25zZTLbAwoLTWFpbnRlbmFuY2USQAoFQWxhcm0SGi5ldGNkc2VydmVycGIuQWxhcm1SZXF1ZXN0GhsuZXRjZHNlcnZlcnBiLkFsYXJtUmVzcG9uc2USOwoGU3RhdHVzEhMuZXRjZHNlcnZlcnBiLkVtcHR5GhwuZXRjZHNlcnZlcnBiLlN0YXR1c1Jlc3BvbnNlEj8KCkRlZnJhZ21lbnQSEy5ldGNkc2VydmVycGIuRW1wdHkaHC5ldGNkc2VydmVycGIuSGVhZGVyUmVzcG9uc2USNwoESGFzaBITLmV0Y2RzZXJ2ZXJwYi5FbXB0eRoaLmV0Y2RzZXJ2ZXJwYi5IYXNoUmVzcG9uc2USQwoGSGFzaEtWEhsuZXRjZHNlcnZlcnBiLkhhc2hLVlJlcXVlc3QaHC5ldGNkc2VydmVycGIuSGFzaEtWUmVzcG9uc2USQQoIU25hcHNob3QSEy5ldGNkc2VydmVycGIuRW1wdHkaHi5ldGNkc2VydmVycGIuU25hcHNob3RSZXNwb25zZTABEksKCk1vdmVMZWFkZXISHy5ldGNkc2VydmVycGIuTW92ZUxlYWRlclJlcXVlc3QaHC5ldGNkc2VydmVycGIuSGVhZGVyUmVzcG9uc2Uy8QkKBEF1dGgSVQoMQXV0aGVudGljYXRlEiEuZXRjZHNlcnZlcnBiLkF1dGhlbnRpY2F0ZVJlcXVlc3QaIi5ldGNkc2VydmVycGIuQXV0aGVudGljYXRlUmVzcG9uc2USQwoKQXV0aFN0YXR1cxITLmV0Y2RzZXJ2ZXJwYi5FbXB0eRogLmV0Y2RzZXJ2ZXJwYi5BdXRoU3RhdHVzUmVzcG9uc2USPQoKQXV0aEVuYWJsZRITLmV0Y2RzZXJ2ZXJwYi5FbXB0eRoaLmV0Y2RzZXJ2ZXJwYi5BdXRoUmVzcG9uc2USPgoLQXV0aERpc2FibGUSEy5ldGNkc2VydmVycGIuRW1wdHkaGi5ldGNkc2VydmVycGIuQXV0aFJlc3BvbnNlEkMKB1VzZXJBZGQSHC5ldGNkc2VydmVycGIuVXNlckFkZFJlcXVlc3QaGi5ldGNkc2VydmVycGIuQXV0aFJlc3BvbnNlEkEKB1VzZXJHZXQSGS5ldGNkc2VydmVycGIuTmFtZVJlcXVlc3QaGy5ldGNkc2VydmVycGIuUm9sZXNSZXNwb25zZRI8CghVc2VyTGlzdBITLmV0Y2RzZXJ2ZXJwYi5FbXB0eRobLmV0Y2RzZXJ2ZXJwYi5Vc2Vyc1Jlc3BvbnNlEkMKClVzZXJEZWxldGUSGS5ldGNkc2VydmVycGIuTmFtZVJlcXVlc3QaGi5ldGNkc2VydmVycGIuQXV0aFJlc3BvbnNlElkKElVzZXJDaGFuZ2VQYXNzd29yZBInLmV0Y2RzZXJ2ZXJwYi5Vc2VyQ2hhbmdlUGFzc3dvcmRSZXF1ZXN0GhouZXRjZHNlcnZlcnBiLkF1dGhSZXNwb25zZRJPCg1Vc2VyR3JhbnRSb2xlEiIuZXRjZHNlcnZlcnBiLlVzZXJHcmFudFJvbGVSZXF1ZXN0GhouZXRjZHNlcnZlcnBiLkF1dGhSZXNwb25zZRJRCg5Vc2VyUmV2b2tlUm9sZRIjLmV0Y2RzZXJ2ZXJwYi5Vc2VyUmV2b2tlUm9sZVJlcXVlc3QaGi5ldGNkc2VydmVycGIuQXV0aFJlc3BvbnNlEkAKB1JvbGVBZGQSGS5ldGNkc2VydmVycGIuTmFtZVJlcXVlc3QaGi5ldGNkc2VydmVycGIuQXV0aFJlc3BvbnNlEkMKB1JvbGVHZXQSGS5ldGNkc2VydmVycGIuUm9sZVJlcXVlc3QaHS5ldGNkc2VydmVycGIuUm9sZUdldFJlc3BvbnNlEjwKCFJvbGVMaXN0EhMuZXRjZHNlcnZlcnBiLkVtcHR5GhsuZXRjZHNlcnZlcnBiLlJvbGVzUmVzcG9uc2USQwoKUm9sZURlbGV0ZRIZLmV0Y2RzZXJ2ZXJwYi5Sb2xlUmVxdWVzdBoaLmV0Y2RzZXJ2ZXJwYi5BdXRoUmVzcG9uc2USWwoTUm9sZUdyYW50UGVybWlzc2lvbhIoLmV0Y2RzZXJ2ZXJwYi5Sb2xlR3JhbnRQZXJtaXNzaW9uUmVxdWVzdBoaLmV0Y2RzZXJ2ZXJwYi5BdXRoUmVzcG9uc2USXQoUUm9sZVJldm9rZVBlcm1pc3Npb24SKS5ldGNkc2VydmVycGIuUm9sZVJldm9rZVBlcm1pc3Npb25SZXF1ZXN0GhouZXRjZHNlcnZlcnBiLkF1dGhSZXNwb25zZWIGcHJvdG8z", [file_mvcc]);
 
 /**
  * The names of messages are not on the wire, so calls whose messages have the same fields share one.
@@ -1466,6 +1466,11 @@ export type AuthStatusResponse = Message<"etcdserverpb.AuthStatusResponse"> & {
    * @generated from field: bool enabled = 2;
    */
   enabled: boolean;
+
+  /**
+   * @generated from field: uint64 authRevision = 3;
+   */
+  authRevision: bigint;
 };
 
 /**
@@ -1474,6 +1479,345 @@ export type AuthStatusResponse = Message<"etcdserverpb.AuthStatusResponse"> & {
  */
 export const AuthStatusResponseSchema: GenMessage<AuthStatusResponse> = /*@__PURE__*/
   messageDesc(file_rpc, 41);
+
+/**
+ * @generated from message etcdserverpb.AuthResponse
+ */
+export type AuthResponse = Message<"etcdserverpb.AuthResponse"> & {
+  /**
+   * @generated from field: etcdserverpb.ResponseHeader header = 1;
+   */
+  header?: ResponseHeader | undefined;
+};
+
+/**
+ * Describes the message etcdserverpb.AuthResponse.
+ * Use `create(AuthResponseSchema)` to create a new message.
+ */
+export const AuthResponseSchema: GenMessage<AuthResponse> = /*@__PURE__*/
+  messageDesc(file_rpc, 42);
+
+/**
+ * @generated from message etcdserverpb.NameRequest
+ */
+export type NameRequest = Message<"etcdserverpb.NameRequest"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+};
+
+/**
+ * Describes the message etcdserverpb.NameRequest.
+ * Use `create(NameRequestSchema)` to create a new message.
+ */
+export const NameRequestSchema: GenMessage<NameRequest> = /*@__PURE__*/
+  messageDesc(file_rpc, 43);
+
+/**
+ * @generated from message etcdserverpb.UserAddRequest
+ */
+export type UserAddRequest = Message<"etcdserverpb.UserAddRequest"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * @generated from field: string password = 2;
+   */
+  password: string;
+
+  /**
+   * @generated from field: etcdserverpb.UserAddRequest.Options options = 3;
+   */
+  options?: UserAddRequest_Options | undefined;
+};
+
+/**
+ * Describes the message etcdserverpb.UserAddRequest.
+ * Use `create(UserAddRequestSchema)` to create a new message.
+ */
+export const UserAddRequestSchema: GenMessage<UserAddRequest> = /*@__PURE__*/
+  messageDesc(file_rpc, 44);
+
+/**
+ * @generated from message etcdserverpb.UserAddRequest.Options
+ */
+export type UserAddRequest_Options = Message<"etcdserverpb.UserAddRequest.Options"> & {
+  /**
+   * @generated from field: bool no_password = 1;
+   */
+  noPassword: boolean;
+};
+
+/**
+ * Describes the message etcdserverpb.UserAddRequest.Options.
+ * Use `create(UserAddRequest_OptionsSchema)` to create a new message.
+ */
+export const UserAddRequest_OptionsSchema: GenMessage<UserAddRequest_Options> = /*@__PURE__*/
+  messageDesc(file_rpc, 44, 0);
+
+/**
+ * @generated from message etcdserverpb.UserChangePasswordRequest
+ */
+export type UserChangePasswordRequest = Message<"etcdserverpb.UserChangePasswordRequest"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * @generated from field: string password = 2;
+   */
+  password: string;
+
+  /**
+   * @generated from field: string hashedPassword = 3;
+   */
+  hashedPassword: string;
+};
+
+/**
+ * Describes the message etcdserverpb.UserChangePasswordRequest.
+ * Use `create(UserChangePasswordRequestSchema)` to create a new message.
+ */
+export const UserChangePasswordRequestSchema: GenMessage<UserChangePasswordRequest> = /*@__PURE__*/
+  messageDesc(file_rpc, 45);
+
+/**
+ * @generated from message etcdserverpb.UserGrantRoleRequest
+ */
+export type UserGrantRoleRequest = Message<"etcdserverpb.UserGrantRoleRequest"> & {
+  /**
+   * @generated from field: string user = 1;
+   */
+  user: string;
+
+  /**
+   * @generated from field: string role = 2;
+   */
+  role: string;
+};
+
+/**
+ * Describes the message etcdserverpb.UserGrantRoleRequest.
+ * Use `create(UserGrantRoleRequestSchema)` to create a new message.
+ */
+export const UserGrantRoleRequestSchema: GenMessage<UserGrantRoleRequest> = /*@__PURE__*/
+  messageDesc(file_rpc, 46);
+
+/**
+ * @generated from message etcdserverpb.UserRevokeRoleRequest
+ */
+export type UserRevokeRoleRequest = Message<"etcdserverpb.UserRevokeRoleRequest"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * @generated from field: string role = 2;
+   */
+  role: string;
+};
+
+/**
+ * Describes the message etcdserverpb.UserRevokeRoleRequest.
+ * Use `create(UserRevokeRoleRequestSchema)` to create a new message.
+ */
+export const UserRevokeRoleRequestSchema: GenMessage<UserRevokeRoleRequest> = /*@__PURE__*/
+  messageDesc(file_rpc, 47);
+
+/**
+ * @generated from message etcdserverpb.UsersResponse
+ */
+export type UsersResponse = Message<"etcdserverpb.UsersResponse"> & {
+  /**
+   * @generated from field: etcdserverpb.ResponseHeader header = 1;
+   */
+  header?: ResponseHeader | undefined;
+
+  /**
+   * @generated from field: repeated string users = 2;
+   */
+  users: string[];
+};
+
+/**
+ * Describes the message etcdserverpb.UsersResponse.
+ * Use `create(UsersResponseSchema)` to create a new message.
+ */
+export const UsersResponseSchema: GenMessage<UsersResponse> = /*@__PURE__*/
+  messageDesc(file_rpc, 48);
+
+/**
+ * @generated from message etcdserverpb.RolesResponse
+ */
+export type RolesResponse = Message<"etcdserverpb.RolesResponse"> & {
+  /**
+   * @generated from field: etcdserverpb.ResponseHeader header = 1;
+   */
+  header?: ResponseHeader | undefined;
+
+  /**
+   * @generated from field: repeated string roles = 2;
+   */
+  roles: string[];
+};
+
+/**
+ * Describes the message etcdserverpb.RolesResponse.
+ * Use `create(RolesResponseSchema)` to create a new message.
+ */
+export const RolesResponseSchema: GenMessage<RolesResponse> = /*@__PURE__*/
+  messageDesc(file_rpc, 49);
+
+/**
+ * @generated from message etcdserverpb.RoleRequest
+ */
+export type RoleRequest = Message<"etcdserverpb.RoleRequest"> & {
+  /**
+   * @generated from field: string role = 1;
+   */
+  role: string;
+};
+
+/**
+ * Describes the message etcdserverpb.RoleRequest.
+ * Use `create(RoleRequestSchema)` to create a new message.
+ */
+export const RoleRequestSchema: GenMessage<RoleRequest> = /*@__PURE__*/
+  messageDesc(file_rpc, 50);
+
+/**
+ * @generated from message etcdserverpb.Permission
+ */
+export type Permission = Message<"etcdserverpb.Permission"> & {
+  /**
+   * @generated from field: etcdserverpb.Permission.Type permType = 1;
+   */
+  permType: Permission_Type;
+
+  /**
+   * @generated from field: bytes key = 2;
+   */
+  key: Uint8Array;
+
+  /**
+   * @generated from field: bytes range_end = 3;
+   */
+  rangeEnd: Uint8Array;
+};
+
+/**
+ * Describes the message etcdserverpb.Permission.
+ * Use `create(PermissionSchema)` to create a new message.
+ */
+export const PermissionSchema: GenMessage<Permission> = /*@__PURE__*/
+  messageDesc(file_rpc, 51);
+
+/**
+ * @generated from enum etcdserverpb.Permission.Type
+ */
+export const Permission_Type = {
+  /**
+   * @generated from enum value: READ = 0;
+   */
+  READ: 0,
+
+  /**
+   * @generated from enum value: WRITE = 1;
+   */
+  WRITE: 1,
+
+  /**
+   * @generated from enum value: READWRITE = 2;
+   */
+  READWRITE: 2,
+} as const;
+
+/**
+ * @generated from enum etcdserverpb.Permission.Type
+ */
+export type Permission_Type = (typeof Permission_Type)[keyof typeof Permission_Type] | UnknownEnum;
+
+/**
+ * Describes the enum etcdserverpb.Permission.Type.
+ */
+export const Permission_TypeSchema: GenEnum<Permission_Type> = /*@__PURE__*/
+  enumDesc(file_rpc, 51, 0);
+
+/**
+ * @generated from message etcdserverpb.RoleGetResponse
+ */
+export type RoleGetResponse = Message<"etcdserverpb.RoleGetResponse"> & {
+  /**
+   * @generated from field: etcdserverpb.ResponseHeader header = 1;
+   */
+  header?: ResponseHeader | undefined;
+
+  /**
+   * @generated from field: repeated etcdserverpb.Permission perm = 2;
+   */
+  perm: Permission[];
+};
+
+/**
+ * Describes the message etcdserverpb.RoleGetResponse.
+ * Use `create(RoleGetResponseSchema)` to create a new message.
+ */
+export const RoleGetResponseSchema: GenMessage<RoleGetResponse> = /*@__PURE__*/
+  messageDesc(file_rpc, 52);
+
+/**
+ * @generated from message etcdserverpb.RoleGrantPermissionRequest
+ */
+export type RoleGrantPermissionRequest = Message<"etcdserverpb.RoleGrantPermissionRequest"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * @generated from field: etcdserverpb.Permission perm = 2;
+   */
+  perm?: Permission | undefined;
+};
+
+/**
+ * Describes the message etcdserverpb.RoleGrantPermissionRequest.
+ * Use `create(RoleGrantPermissionRequestSchema)` to create a new message.
+ */
+export const RoleGrantPermissionRequestSchema: GenMessage<RoleGrantPermissionRequest> = /*@__PURE__*/
+  messageDesc(file_rpc, 53);
+
+/**
+ * @generated from message etcdserverpb.RoleRevokePermissionRequest
+ */
+export type RoleRevokePermissionRequest = Message<"etcdserverpb.RoleRevokePermissionRequest"> & {
+  /**
+   * @generated from field: string role = 1;
+   */
+  role: string;
+
+  /**
+   * @generated from field: bytes key = 2;
+   */
+  key: Uint8Array;
+
+  /**
+   * @generated from field: bytes range_end = 3;
+   */
+  rangeEnd: Uint8Array;
+};
+
+/**
+ * Describes the message etcdserverpb.RoleRevokePermissionRequest.
+ * Use `create(RoleRevokePermissionRequestSchema)` to create a new message.
+ */
+export const RoleRevokePermissionRequestSchema: GenMessage<RoleRevokePermissionRequest> = /*@__PURE__*/
+  messageDesc(file_rpc, 54);
 
 /**
  * @generated from enum etcdserverpb.AlarmType
@@ -1736,6 +2080,126 @@ export const Auth: GenService<{
     methodKind: "unary";
     input: typeof EmptySchema;
     output: typeof AuthStatusResponseSchema;
+  },
+  /**
+   * @generated from rpc etcdserverpb.Auth.AuthEnable
+   */
+  authEnable: {
+    methodKind: "unary";
+    input: typeof EmptySchema;
+    output: typeof AuthResponseSchema;
+  },
+  /**
+   * @generated from rpc etcdserverpb.Auth.AuthDisable
+   */
+  authDisable: {
+    methodKind: "unary";
+    input: typeof EmptySchema;
+    output: typeof AuthResponseSchema;
+  },
+  /**
+   * @generated from rpc etcdserverpb.Auth.UserAdd
+   */
+  userAdd: {
+    methodKind: "unary";
+    input: typeof UserAddRequestSchema;
+    output: typeof AuthResponseSchema;
+  },
+  /**
+   * @generated from rpc etcdserverpb.Auth.UserGet
+   */
+  userGet: {
+    methodKind: "unary";
+    input: typeof NameRequestSchema;
+    output: typeof RolesResponseSchema;
+  },
+  /**
+   * @generated from rpc etcdserverpb.Auth.UserList
+   */
+  userList: {
+    methodKind: "unary";
+    input: typeof EmptySchema;
+    output: typeof UsersResponseSchema;
+  },
+  /**
+   * @generated from rpc etcdserverpb.Auth.UserDelete
+   */
+  userDelete: {
+    methodKind: "unary";
+    input: typeof NameRequestSchema;
+    output: typeof AuthResponseSchema;
+  },
+  /**
+   * @generated from rpc etcdserverpb.Auth.UserChangePassword
+   */
+  userChangePassword: {
+    methodKind: "unary";
+    input: typeof UserChangePasswordRequestSchema;
+    output: typeof AuthResponseSchema;
+  },
+  /**
+   * @generated from rpc etcdserverpb.Auth.UserGrantRole
+   */
+  userGrantRole: {
+    methodKind: "unary";
+    input: typeof UserGrantRoleRequestSchema;
+    output: typeof AuthResponseSchema;
+  },
+  /**
+   * @generated from rpc etcdserverpb.Auth.UserRevokeRole
+   */
+  userRevokeRole: {
+    methodKind: "unary";
+    input: typeof UserRevokeRoleRequestSchema;
+    output: typeof AuthResponseSchema;
+  },
+  /**
+   * @generated from rpc etcdserverpb.Auth.RoleAdd
+   */
+  roleAdd: {
+    methodKind: "unary";
+    input: typeof NameRequestSchema;
+    output: typeof AuthResponseSchema;
+  },
+  /**
+   * @generated from rpc etcdserverpb.Auth.RoleGet
+   */
+  roleGet: {
+    methodKind: "unary";
+    input: typeof RoleRequestSchema;
+    output: typeof RoleGetResponseSchema;
+  },
+  /**
+   * @generated from rpc etcdserverpb.Auth.RoleList
+   */
+  roleList: {
+    methodKind: "unary";
+    input: typeof EmptySchema;
+    output: typeof RolesResponseSchema;
+  },
+  /**
+   * @generated from rpc etcdserverpb.Auth.RoleDelete
+   */
+  roleDelete: {
+    methodKind: "unary";
+    input: typeof RoleRequestSchema;
+    output: typeof AuthResponseSchema;
+  },
+  /**
+   * @generated from rpc etcdserverpb.Auth.RoleGrantPermission
+   */
+  roleGrantPermission: {
+    methodKind: "unary";
+    input: typeof RoleGrantPermissionRequestSchema;
+    output: typeof AuthResponseSchema;
+  },
+  /**
+   * @generated from rpc etcdserverpb.Auth.RoleRevokePermission
+   */
+  roleRevokePermission: {
+    methodKind: "unary";
+    input: typeof RoleRevokePermissionRequestSchema;
+    output: typeof AuthResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_rpc, 5);

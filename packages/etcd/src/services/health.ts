@@ -1,4 +1,4 @@
-/** What monitors ask: the health service of gRPC, `/health`, alarms, and metrics under etcd's names. */
+/** What monitors ask: the health service of gRPC, `/health`, and alarms. */
 import { answerStream, type Method, unary } from "../calls/method.ts";
 import { Status } from "../calls/status.ts";
 import { Health, HealthCheckResponse_ServingStatus } from "../generated/health_pb.ts";
@@ -55,29 +55,5 @@ export async function whyUnhealthy(
   return server.service.history({ consistency, timeoutMs: CHECK_MS }).then(
     () => undefined,
     () => "RANGE ERROR",
-  );
-}
-
-/** The series that dashboards and alerts for etcd use most. */
-export function declareEtcdSeries({ member, server }: ServiceParts): void {
-  const series = server.metrics.series("etcd");
-  series.gauge("server_has_leader", "1 if this member knows a leader.", () =>
-    Number(member.status().leader !== undefined),
-  );
-  series.gauge("server_is_leader", "1 on the leader.", () =>
-    Number(member.status().role === "leader"),
-  );
-  series.gauge("mvcc_db_total_size_in_bytes", "Size of the database files.", async () =>
-    Number(await server.config.metrics?.diskBytes().catch(() => Number.NaN)),
-  );
-  series.gauge(
-    "debugging_mvcc_current_revision",
-    "Latest revision.",
-    () => member.status().revision,
-  );
-  series.gauge(
-    "debugging_mvcc_compact_revision",
-    "Oldest revision that can be read.",
-    () => member.status().history.oldestRevision,
   );
 }

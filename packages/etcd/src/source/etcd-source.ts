@@ -13,6 +13,7 @@ import type { KeyValue } from "../generated/mvcc_pb.ts";
 import { Auth, KV, Lease, type RangeResponse } from "../generated/rpc_pb.ts";
 import { idOf, leaseOf } from "../services/keys.ts";
 import { Connection, type ConnectionOptions } from "./connection.ts";
+import { type EtcdRights, rightsOf } from "./etcd-rights.ts";
 
 interface EtcdSourceOptions extends ConnectionOptions {
   readonly user: { readonly name: string; readonly password: string } | undefined;
@@ -35,6 +36,7 @@ const NUMBER_MAX = 2n ** 52n;
 export class EtcdSource implements ImportSource {
   readonly #options: EtcdSourceOptions;
   readonly #connection: Connection;
+  #rights: Promise<EtcdRights> | undefined;
 
   constructor(options: EtcdSourceOptions) {
     this.#options = options;
@@ -77,19 +79,37 @@ export class EtcdSource implements ImportSource {
   }
 
   async ttlsMs(leases: readonly bigint[]): Promise<ReadonlyMap<bigint, number>> {
-    const found = new Map<bigint, number>();
-    const ask = async (lease: bigint): Promise<void> => {
-      const ID = idOf(lease);
-      const { grantedTTL } = await this.#call(Lease.method.leaseTimeToLive, { ID });
-      if (grantedTTL > 0n) found.set(lease, Number(grantedTTL) * 1_000);
-    };
-    for (let at = 0; at < leases.length; at += CALLS_AT_ONCE)
-      await Promise.all(leases.slice(at, at + CALLS_AT_ONCE).map(ask));
-    return found;
+    const all = await askEach(leases, async (lease) => {
+      const { grantedTTL } = await this.#call(Lease.method.leaseTimeToLive, { ID: idOf(lease) });
+      return Number(grantedTTL) * 1_000;
+    });
+    return new Map([...all].filter(([, ttlMs]) => ttlMs > 0));
+  }
+
+  /** They are read once. Only root may read them, and for others they are left behind. */
+  rights(): Promise<EtcdRights> {
+    this.#rights ??= this.#readRights().catch((thrown: unknown) => {
+      const { code, message } = CaucusError.from(thrown);
+      if (code === "unavailable" || code === "aborted") throw thrown;
+      // That is the answer of a Caucus without a secret, which has no users.
+      if (message.includes("--secret-file")) return rightsOf(new Map(), new Map());
+      const why = code === "permission_denied" ? "only root may read them" : message;
+      return { ...rightsOf(new Map(), new Map()), leftBehind: [`all users and roles: ${why}`] };
+    });
+    return this.#rights;
   }
 
   close(): void {
     this.#connection.close();
+  }
+
+  async #readRights(): Promise<EtcdRights> {
+    const { roleGet, roleList, userGet, userList } = Auth.method;
+    const [{ roles }, { users }] = [await this.#call(roleList, {}), await this.#call(userList, {})];
+    return rightsOf(
+      await askEach(roles, async (role) => (await this.#call(roleGet, { role })).perm),
+      await askEach(users, async (name) => (await this.#call(userGet, { name })).roles),
+    );
   }
 
   async #call<Request extends DescMessage, Answer extends DescMessage>(
@@ -111,6 +131,20 @@ export class EtcdSource implements ImportSource {
       throw thrown instanceof CallError ? errorOf(url, thrown) : thrown;
     }
   }
+}
+
+async function askEach<Item, Answer>(
+  items: readonly Item[],
+  ask: (item: Item) => Promise<Answer>,
+): Promise<Map<Item, Answer>> {
+  const answers: (readonly [Item, Answer])[] = [];
+  for (let at = 0; at < items.length; at += CALLS_AT_ONCE) {
+    const some = items.slice(at, at + CALLS_AT_ONCE);
+    answers.push(
+      ...(await Promise.all(some.map(async (item) => [item, await ask(item)] as const))),
+    );
+  }
+  return new Map(answers);
 }
 
 function unlessExpired(thrown: CallError): undefined {

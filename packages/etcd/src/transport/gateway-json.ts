@@ -30,10 +30,7 @@ export function parse<Schema extends DescMessage>(
     refuseUnknownEnums(schema, json);
     return fromJson(schema, json, { ignoreUnknownFields: true });
   } catch (thrown) {
-    throw new Status(
-      "invalidArgument",
-      `caucus: ${CaucusError.from(thrown).message.slice(0, 300)}`,
-    );
+    throw new Status("invalidArgument", `caucus: ${withoutValues(thrown).slice(0, 300)}`);
   }
 }
 
@@ -119,4 +116,12 @@ function textOf(field: DescField, reader: BinaryReader): string {
     default:
       return `${reader.uint32()}`;
   }
+}
+
+/** Both parsers quote what they stumble over, and that may be a password. */
+function withoutValues(thrown: unknown): string {
+  const { message } = CaucusError.from(thrown);
+  if (thrown instanceof SyntaxError)
+    return `the request is not JSON${/ at position \d+/.exec(message)?.[0] ?? ""}`;
+  return message.replace(/(password from JSON).*/is, "$1");
 }

@@ -5,6 +5,7 @@ import {
   type IncomingMessage,
   type ServerResponse,
 } from "node:http";
+import type { Socket } from "node:net";
 import { Call, PROMETHEUS_TYPE } from "@caucus/server";
 import { statusOf } from "../calls/status.ts";
 import { clusterVersion } from "../options.ts";
@@ -34,13 +35,11 @@ export function createGateway(parts: PortParts): Http {
     requestTimeout: 0,
     keepAliveTimeout: IDLE_MS,
   };
-  return createServer(options, (request, response) => {
+  const serve = (request: IncomingMessage, response: ServerResponse): void => {
     const [url = "", query = ""] = (request.url ?? "").split("?", 2);
     const [, path] = /^\/v3(?:beta|alpha)?\/(.+)$/.exec(url) ?? [];
     const method = byPath.get(path ?? "");
-    // Node gives a pipelined request its socket only after the answers before it, and never closes it.
-    if (response.socket === null) request.socket.destroy();
-    else if (isOfWebPage(request)) send(response, failure(403, 7, WEB_PAGES));
+    if (isOfWebPage(request)) send(response, failure(403, 7, WEB_PAGES));
     else if (path === undefined) {
       server.lane.run(request.socket, "watching", (late) => {
         const page = late ? Promise.reject(late) : pageOf(parts, request, url, query);
@@ -53,6 +52,17 @@ export function createGateway(parts: PortParts): Http {
       const status = unserved(path);
       send(response, status ? failureOf(status) : failure(404, 5, "Not Found"));
     }
+  };
+  const latest = new WeakMap<Socket, ServerResponse>();
+  return createServer(options, (request, response) => {
+    const before = latest.get(request.socket);
+    latest.set(request.socket, response);
+    if (response.socket !== null) serve(request, response);
+    // A quick client has read the whole answer before Node learns that it was sent.
+    else if (before?.writableEnded)
+      response.once("socket", () => process.nextTick(serve, request, response));
+    // Node gives a pipelined request its socket only after the answers before it, and never closes it.
+    else request.socket.destroy();
   });
 }
 

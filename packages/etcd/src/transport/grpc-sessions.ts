@@ -27,7 +27,8 @@ export class GrpcSessions {
   readonly #clients: Connections;
   readonly #limits: RequestLimits;
   readonly #byPath: ReadonlyMap<string, Method>;
-  readonly #connections = new Set<GrpcConnection>();
+  readonly #connections = new Map<GrpcConnection, Socket>();
+  readonly #ofClosed = { bytesRead: 0, bytesWritten: 0 };
   readonly #arrived: Arrival[] = [];
   #isDraining = false;
 
@@ -57,6 +58,13 @@ export class GrpcSessions {
     const forget = member.onChange(serve);
   }
 
+  /** Of all connections so far. */
+  traffic(direction: "bytesRead" | "bytesWritten"): number {
+    let bytes = this.#ofClosed[direction];
+    for (const socket of this.#connections.values()) bytes += socket[direction];
+    return bytes;
+  }
+
   /** Sends GOAWAY: calls in progress are finished, and new ones go to other endpoints. */
   drain(): void {
     this.#isDraining = true;
@@ -64,7 +72,7 @@ export class GrpcSessions {
   }
 
   #dismissAll(): void {
-    for (const connection of this.#connections) connection.drain();
+    for (const connection of this.#connections.keys()) connection.drain();
   }
 
   #serve(socket: Socket): void {
@@ -80,10 +88,14 @@ export class GrpcSessions {
     };
     const connection: GrpcConnection = new GrpcConnection(socket, {
       accept: (stream, headers) => this.#receive(stream, headers, client),
-      closed: () => this.#connections.delete(connection),
+      closed: () => {
+        this.#connections.delete(connection);
+        this.#ofClosed.bytesRead += socket.bytesRead;
+        this.#ofClosed.bytesWritten += socket.bytesWritten;
+      },
       keepAlive: { intervalMs: patienceMs, timeoutMs: patienceMs },
     });
-    this.#connections.add(connection);
+    this.#connections.set(connection, socket);
     if (this.#isDraining) connection.drain();
   }
 

@@ -14,10 +14,10 @@ const SNIFF_TIMEOUT_MS = 5_000;
 const KEEP_ALIVE_MS = 60_000;
 
 export class Port {
+  readonly grpc: GrpcSessions;
   readonly #parts: PortParts;
   readonly #tcp: Server;
   readonly #gateway: Http;
-  readonly #grpc: GrpcSessions;
   readonly #connections: Connections;
   #isClosing = false;
 
@@ -28,7 +28,7 @@ export class Port {
     this.#parts = parts;
     this.#connections = connections;
     this.setMax(parts.config.connectionsMax);
-    this.#grpc = new GrpcSessions(parts, connections);
+    this.grpc = new GrpcSessions(parts, connections);
     this.#gateway = createGateway(parts);
     this.#gateway.prependListener("request", ({ socket }, response) => {
       connections.begin(socket);
@@ -70,7 +70,7 @@ export class Port {
     this.#isClosing = true;
     const closed = new Promise((resolve) => this.#tcp.close(resolve));
     this.#connections.cutNewcomers();
-    this.#grpc.drain();
+    this.grpc.drain();
     this.#gateway.close();
     const cut = setTimeout(() => this.#connections.cut(Number.POSITIVE_INFINITY), graceMs);
     await closed;
@@ -79,7 +79,7 @@ export class Port {
 
   #serve({ isHttp2, socket }: Newcomer): void {
     socket.on("error", () => socket.destroy());
-    if (isHttp2) this.#grpc.accept(socket);
+    if (isHttp2) this.grpc.accept(socket);
     else {
       this.#gateway.emit("connection", socket);
       // H34: also what is dropped after a refusal is read in turns.

@@ -1,6 +1,6 @@
 /** What a command of an older kind may hold only from a later state level on. */
 import { type Command, OLD_VALUE_BYTES_MAX } from "../model/command.ts";
-import { isServiceVerb } from "../model/rights.ts";
+import { isServiceVerb, USER_PREFIXES } from "../model/rights.ts";
 import { STATE_LEVEL } from "../model/state-level.ts";
 import type { KeyCondition, KeyOperation } from "../model/txn.ts";
 
@@ -28,11 +28,17 @@ const UNDERSCORED_NODE: NewerContent = {
 };
 const FLAGGED_KEY: NewerContent = { what: "a key with flags", level: STATE_LEVEL.consul };
 
+const PASSWORD_USER: NewerContent = {
+  what: "a user that can have a password",
+  level: STATE_LEVEL.passwords,
+};
+
 /** K115: such a command gets the format of that level, so that no older build tries to decode it. */
 export function newerContentOf(command: Command): NewerContent | undefined {
   if (command.kind === "fenced") return newerContentOf(command.command);
   if (command.kind === "put-auth-record") {
     const { record } = command;
+    if (record.name.startsWith(USER_PREFIXES.password)) return PASSWORD_USER;
     if (record.kind !== "role") return undefined;
     if (record.rights.includes("history:compact")) return COMPACTING_ROLE;
     const isOfRegistry =
@@ -40,6 +46,8 @@ export function newerContentOf(command: Command): NewerContent | undefined {
       record.grants.some(({ verbs }) => verbs.some(isServiceVerb));
     return isOfRegistry ? REGISTRY_ROLE : undefined;
   }
+  if (command.kind === "delete-auth-record" && command.name.startsWith(USER_PREFIXES.password))
+    return PASSWORD_USER;
   if (registryNodeOf(command)?.includes("_")) return UNDERSCORED_NODE;
   if (command.kind === "transact" && hasFlags(command)) return FLAGGED_KEY;
   return hasLargeValue(command) ? LARGE_VALUE : undefined;

@@ -30,6 +30,26 @@ export interface UserRecord {
   readonly name: string;
   readonly roles: readonly string[];
   readonly isDisabled: boolean;
+  /** Only a name that begins with `user:` can have one. */
+  readonly password?: StoredPassword | undefined;
+}
+
+/** The state interprets neither text. The password itself is stored nowhere. */
+export interface StoredPassword {
+  /** Random, and new with each password. It is no secret. */
+  readonly id: string;
+  /** A salted, slow hash with its parameters. No answer shows it. */
+  readonly hash: string;
+}
+
+/** Since state level 10: makes all changes, unless rights have changed since its author read them. */
+export interface ChangeAuthRecords {
+  readonly kind: "change-auth-records";
+  /** `AuthCounters.version`. The `count` of the result is 1 if it still was this, and otherwise 0. */
+  readonly ifVersion: number;
+  /** Roles and users. They are put in order, and then the others are deleted. */
+  readonly puts: readonly (RoleRecord | UserRecord)[];
+  readonly deletions: readonly { readonly table: "role" | "user"; readonly name: string }[];
 }
 
 /** The last line of a member's audit log, kept where whoever alters the file can't reach it. */
@@ -83,4 +103,5 @@ export type AuthCommand =
   | { readonly kind: "touch-token"; readonly id: string; readonly usedAtMs: number }
   /** From here on, an entry without a principal is refused. Nothing undoes this. */
   | { readonly kind: "require-auth" }
+  | ChangeAuthRecords
   | SetQuota;

@@ -13,6 +13,8 @@ export type Principal =
   /** A member that acts on its own, for instance to end an expired lease. */
   | { readonly kind: "member" }
   | { readonly kind: "token"; readonly id: string }
+  /** Since state level 10. It stands for as long as the user has the password with this id. */
+  | { readonly kind: "password"; readonly name: string; readonly passwordId: string }
   | { readonly kind: "certificate"; readonly name: string; readonly expiresAtMs: number }
   | {
       readonly kind: "jwt";
@@ -30,9 +32,15 @@ export const ROLES_MAX = 32;
 
 /**
  * A *user* is what stays when a credential is renewed, so leases, sessions and limits belong to
- * users. The prefixes keep an issuer of JWTs or certificates from posing as anybody else.
+ * users. The prefixes keep an issuer of JWTs or certificates from posing as anybody else. As in
+ * etcd, the roles of `user:NAME` also count for a certificate with that name.
  */
-export const USER_PREFIXES = { token: "token:", certificate: "cert:", jwt: "jwt:" } as const;
+export const USER_PREFIXES = {
+  token: "token:",
+  certificate: "cert:",
+  jwt: "jwt:",
+  password: "user:",
+} as const;
 
 /** Whether the text can be the name of a user. */
 export function isUserName(text: string): boolean {

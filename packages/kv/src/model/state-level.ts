@@ -41,6 +41,8 @@ export const STATE_LEVEL = {
   registryEntries: 10,
   /** Also 0.4.0: sessions, flags and transactions as in Consul. */
   consul: 10,
+  /** Also 0.4.0: users with passwords, and changes of rights on a condition. */
+  passwords: 10,
 } as const;
 
 /** The newest state level that this build knows. */

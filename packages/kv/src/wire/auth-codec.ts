@@ -8,6 +8,7 @@ import {
   type AuthTable,
   type Holdings,
   type Quota,
+  type StoredPassword,
   type TokenRecord,
   type UserRecord,
 } from "../model/auth-command.ts";
@@ -18,6 +19,7 @@ import {
   limitsBy,
   RIGHTS,
   type RoleRecord,
+  USER_PREFIXES,
   type UserLimits,
 } from "../model/rights.ts";
 import {
@@ -47,6 +49,24 @@ const USER_LIMITS: Field<UserLimits> = {
   read: (reader) => limitsBy(() => reader.varint()),
 };
 
+const USER_HEAD = struct<Omit<UserRecord, "password">>(
+  { name: NAME, roles: ROLE_NAMES, isDisabled: BOOLEAN },
+  "user",
+);
+const PASSWORD = optional(struct<StoredPassword>({ id: NAME, hash: NAME }));
+/** No name began with `user:` below state level 10, so the name tells whether a password follows. */
+const USER: Field<UserRecord> = {
+  write(writer, user) {
+    USER_HEAD.write(writer, user);
+    if (user.name.startsWith(USER_PREFIXES.password)) PASSWORD.write(writer, user.password);
+  },
+  read(reader) {
+    const user = USER_HEAD.read(reader);
+    if (!user.name.startsWith(USER_PREFIXES.password)) return user;
+    return { ...user, password: PASSWORD.read(reader) };
+  },
+};
+
 const TABLES: Readonly<Record<AuthTable, Field<AuthRecord>>> = {
   token: struct<TokenRecord>(
     {
@@ -70,7 +90,7 @@ const TABLES: Readonly<Record<AuthTable, Field<AuthRecord>>> = {
     },
     "role",
   ),
-  user: struct<UserRecord>({ name: NAME, roles: ROLE_NAMES, isDisabled: BOOLEAN }, "user"),
+  user: USER,
   "audit-head": struct<AuditHeadRecord>(
     { name: NAME, prunedThrough: VARINT, sequence: VARINT, hash: NAME },
     "audit-head",

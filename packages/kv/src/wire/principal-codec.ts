@@ -12,12 +12,13 @@ import { atMost, type Field, listOf, textField, VARINT, variants } from "./field
 export const NAME: Field<string> = textField(NAME_BYTES_MAX);
 export const ROLE_NAMES: Field<readonly string[]> = listOf(NAME, atMost(ROLES_MAX, "roles", 1));
 
-const PRINCIPAL = variants<Principal>("principal must be 0 to 4", {
+const PRINCIPAL = variants<Principal>("principal must be 0 to 5", {
   root: [0, {}],
   member: [1, {}],
   token: [2, { id: NAME }],
   certificate: [3, { name: userName(USER_PREFIXES.certificate), expiresAtMs: VARINT }],
   jwt: [4, { name: userName(USER_PREFIXES.jwt), expiresAtMs: VARINT, roles: ROLE_NAMES }],
+  password: [5, { name: userName(USER_PREFIXES.password), passwordId: NAME }],
 });
 
 export function encodePrincipal(principal: Principal): Uint8Array {

@@ -9,6 +9,8 @@ export interface Credential {
   readonly principal: Principal | undefined;
   /** With a token: its SHA-256, in hexadecimal. */
   readonly tokenHash?: string;
+  /** With the token of a sign-in: no call begins with it after this date, but open streams go on. */
+  readonly acceptedUntilMs?: number;
   /** Whether it has ended for a reason that only this node knows, such as a removed signing key. */
   readonly isWithdrawn?: () => boolean;
 }

@@ -1,5 +1,5 @@
 import type { DriverCounts, EntryStages, LogIndex } from "@caucus/raft";
-import type { RpcConnectionCounts } from "@caucus/rpc";
+import type { GrpcPeerTransport, RpcConnectionCounts } from "@caucus/rpc";
 import type { DiskReading, StorageCounts } from "@caucus/storage";
 
 /** Receives timings, once per batch and never per entry. Callbacks must return quickly. */
@@ -27,6 +27,7 @@ export interface NodeCounts {
   readonly consulSessions?: number;
   /** Undefined while the node belongs to no cluster. */
   readonly raft: (DriverCounts & { readonly inflight: readonly PeerInflight[] }) | undefined;
+  readonly peers?: ReturnType<GrpcPeerTransport["traffic"]>;
   /** gRPC connections, on any port. */
   readonly connections: RpcConnectionCounts;
   /**

@@ -38,6 +38,7 @@ export class NodeMeter implements NodeMetrics {
       leases: active === undefined ? 0 : readCounters(active.state).leases.count,
       consulSessions: active === undefined ? 0 : readConsulHead(active.state).sessions,
       raft: raft && { ...raft.driver.counts(), inflight: inflightOf(raft) },
+      peers: active?.transport.traffic?.() ?? [],
       connections: rpc.connections.counts(),
       clockErrorMs: active?.clocks.errorMs ?? 0,
       isDataSuspect: active?.comparison.isSuspect === true,

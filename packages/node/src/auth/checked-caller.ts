@@ -60,6 +60,11 @@ export class CheckedCaller implements Caller {
     return this.#permissions;
   }
 
+  /** In ms since the epoch; undefined unless its credential is the token of a sign-in. */
+  get acceptedUntilMs(): number | undefined {
+    return this.#credential.acceptedUntilMs;
+  }
+
   /** What was judged last. */
   get demands(): readonly RequiredPermission[] {
     return this.#demands;
@@ -130,8 +135,12 @@ export class CheckedCaller implements Caller {
       const found = this.denial(demands);
       if (found === undefined) return undefined;
       const { code, message, reason } = commandError(found);
+      // After these two, a client tries a newer credential.
+      const isOutdated =
+        reason === "credential_expired" ||
+        (reason === "invalid_token" && this.principal?.kind === "password");
       const error = new CaucusError(code, message, {
-        reason: reason === "credential_expired" ? reason : "permission_revoked",
+        reason: isOutdated ? reason : "permission_revoked",
       });
       this.refused(error);
       return error;

@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import { CaucusError, printable } from "@caucus/base";
 import {
+  type AuthRecord,
   digestedBytes,
   ImportedState,
   type KeyEntry,
@@ -9,7 +10,7 @@ import {
   PendingState,
   readLease,
 } from "@caucus/kv";
-import { importRegistration } from "@caucus/kv/internal";
+import { importCommand } from "@caucus/kv/internal";
 import { type RegistryCommand, readRegistryHead } from "@caucus/kv/registry";
 import { createStorage, type OpenedStorage, type StagingOptions } from "@caucus/storage";
 import { ClusterBuilder, type NewCluster } from "./cluster-builder.ts";
@@ -28,6 +29,8 @@ export interface ImportSource {
   readonly lacksHistory?: boolean;
   /** The commands that make its nodes, instances and checks. */
   readonly registrations?: readonly RegistryCommand[];
+  /** Its roles, and then its users. Each call gives the same. */
+  rights?(): Promise<{ readonly records: readonly AuthRecord[] }>;
 }
 
 interface ImportOptions {
@@ -60,6 +63,7 @@ interface Reading {
 /** What the source has at one revision. */
 interface Survey extends Reading {
   readonly origin: string;
+  readonly rights: readonly AuthRecord[];
   readonly revision: number;
   readonly leases: readonly { readonly lease: bigint; readonly ttlMs: number }[];
 }
@@ -126,7 +130,14 @@ function register(
 ): void {
   for (const command of registrations) {
     const node = "node" in command ? command.node : command.definition.name;
-    problems.add(importRegistration(state, command), () => `the node ${printable(node)}`);
+    problems.add(importCommand(state, command), () => `the node ${printable(node)}`);
+  }
+}
+
+function putRights(rights: readonly AuthRecord[], state: PendingState, problems: Problems): void {
+  for (const record of rights) {
+    const problem = importCommand(state, { kind: "put-auth-record", record });
+    problems.add(problem, () => `the ${record.kind} ${printable(record.name)}`);
   }
 }
 
@@ -141,6 +152,8 @@ async function check(source: ImportSource, { onProgress }: ImportOptions): Promi
   const draft = new PendingState({ get: () => undefined, scan: () => [] });
   new ImportedState().begin(draft, revision, []);
   register(source, draft, problems);
+  const { records: rights = [] } = (await source.rights?.()) ?? {};
+  putRights(rights, draft, problems);
   const ids = [...new Set([...held.keys(), ...(await source.leases())])].filter((id) => id !== 0n);
   const ttlsMs = await source.ttlsMs(ids);
   // A holder may renew at any moment, and counts on the full time from then on. A lease that has
@@ -156,7 +169,7 @@ async function check(source: ImportSource, { onProgress }: ImportOptions): Promi
   }
   problems.throwIfAny();
   const origin = cluster.toString(16).padStart(32, "0");
-  return { origin, revision, keys, digest, leases, held };
+  return { origin, revision, keys, digest, leases, held, rights };
 }
 
 async function copy(
@@ -180,6 +193,7 @@ async function copy(
     },
   );
   await builder.change((state) => register(source, state, problems));
+  await builder.change((state) => putRights(survey.rights, state, problems));
   problems.throwIfAny();
   await builder.change((state) => imported.queueClaims(state));
   const created = await builder.finish(survey.origin, false);

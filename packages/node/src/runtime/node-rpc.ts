@@ -32,7 +32,7 @@ export interface NodeRpcOptions {
  * Raft's transport. `setPeers` names the peers; the transport tracks their addresses and whether
  * they respond.
  */
-export interface NodeTransport extends PeerTransport {
+export interface NodeTransport extends PeerTransport, Partial<Pick<GrpcPeerTransport, "traffic">> {
   setPeers(members: readonly Member[]): void;
   /** Suggests an address for a member, to be tried while the member can't be reached. */
   suggest(key: MemberKey, address: string): void;

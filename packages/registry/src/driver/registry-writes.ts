@@ -90,7 +90,7 @@ export class RegistryWrites {
     await this.#writeChecks(command(), checksOf(registration));
   }
 
-  /** K134: one entry for all of it. Below state level 10, each part is a write of its own. */
+  /** K133: one entry for all of it. Below state level 10, each part is a write of its own. */
   async registerEntry(entry: Entry): Promise<void> {
     const { checks, external, registration } = entry;
     const node = foldCase(entry.node);

@@ -128,6 +128,15 @@ export class GrpcPeerTransport implements PeerTransport {
     return { state, refusal, dropped, lastContactMs: this.lastContactMs(key) };
   }
 
+  /** Of Raft's messages to and from each peer. Snapshots are not among them. */
+  traffic(): readonly (Readonly<Record<"dropped" | "sentBytes" | "receivedBytes", number>> & {
+    readonly key: MemberKey;
+  })[] {
+    return [...this.#links.values()].map(({ dropped, key, sentBytes }) => {
+      return { key, dropped, sentBytes, receivedBytes: this.#context.registry.receivedBytes(key) };
+    });
+  }
+
   /** Milliseconds since anything was received from the peer; undefined if never. */
   lastContactMs(key: MemberKey): number | undefined {
     return this.#context.registry.lastContactMs(key);

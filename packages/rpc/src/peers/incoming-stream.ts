@@ -248,7 +248,7 @@ export class IncomingStream {
     try {
       if (bytes === undefined) throw new DecodeError("the message has no frame");
       const frame = decodeMessages(bytes, header);
-      registry.touch(header.from);
+      registry.touch(header.from, bytes.length);
       if (frame.kind === "messages") {
         handler.receive(frame.messages);
         return;

@@ -66,6 +66,7 @@ export class PeerLink {
   #isFlushQueued: boolean = false;
   #refusal: string | undefined;
   #dropped = 0;
+  #sentBytes = 0;
   /** When a stream was last open; initially, when the link was created. */
   #stoodMs = performance.now();
   /** When the log last said that the peer is away; undefined once it is back. */
@@ -102,6 +103,10 @@ export class PeerLink {
   /** Number of messages not sent because the queue was full or the peer was away. */
   get dropped(): number {
     return this.#dropped;
+  }
+
+  get sentBytes(): number {
+    return this.#sentBytes;
   }
 
   /**
@@ -312,6 +317,7 @@ export class PeerLink {
     const { call } = attempt;
     while (this.#queue.length > 0 && call.unsentBytes < unsentBytesMax) {
       const frame = encodeMessages(this.#frameHeader, this.#queue.takeFrame(frameBytesMax));
+      this.#sentBytes += frame.length;
       call.writeEncoded([frameHead(frame), frame], () => this.#flush());
     }
     call.flush();

@@ -15,6 +15,7 @@ interface PeerRecord {
   startCounter: number;
   rpcAddress: string;
   contactMs: number;
+  receivedBytes: number;
 }
 
 /**
@@ -86,14 +87,22 @@ export class PeerRegistry {
 
   /** Call after a handshake with `key` in either direction. */
   recordHandshake(key: MemberKey, startCounter: number, rpcAddress: string): void {
-    putNewest(this.#peers, key, { startCounter, rpcAddress, contactMs: this.#nowMs() }, PEERS_MAX);
+    const [contactMs, receivedBytes] = [this.#nowMs(), this.receivedBytes(key)];
+    putNewest(this.#peers, key, { startCounter, rpcAddress, contactMs, receivedBytes }, PEERS_MAX);
   }
 
   /** Call when something has arrived from `key`. */
-  touch(key: MemberKey): void {
+  touch(key: MemberKey, bytes = 0): void {
     const known = this.#peers.get(key);
-    if (known !== undefined) known.contactMs = this.#nowMs();
+    if (known !== undefined) {
+      known.contactMs = this.#nowMs();
+      known.receivedBytes += bytes;
+    }
     if (this.#members.has(key)) this.#companyMs = this.#nowMs();
+  }
+
+  receivedBytes(key: MemberKey): number {
+    return this.#peers.get(key)?.receivedBytes ?? 0;
   }
 
   /**

@@ -75,6 +75,11 @@ export function formatKeyId(keyId: number): string {
   return keyId.toString(16).padStart(8, "0");
 }
 
+/** Signs the tokens of users with passwords. An agent can't derive it. */
+export function signInKey(secret: ClusterSecret): Uint8Array {
+  return derive(Buffer.from(secret.reveal()), "sign-in", KEY_BYTES);
+}
+
 function clusterSecret(bytes: Buffer): ClusterSecret {
   // With 128 bits more than the order has, the bias of the remainder is negligible (FIPS 186-5 A.2.1).
   const wide = BigInt(`0x${derive(bytes, "authority", 48).toString("hex")}`);

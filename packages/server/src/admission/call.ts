@@ -19,6 +19,8 @@ export interface Arrival {
   readonly url?: string;
   /** Health checks and metrics don't count towards the rate of their user. */
   readonly isProbe?: boolean;
+  /** It only renews leases, so it counts as a stream that goes on: its sign-in may have expired. */
+  readonly isRenewal?: boolean;
   /** Names it in the audit log: `action`, and ids of the request and its trace. */
   describe(): { readonly action: string; readonly request_id?: string };
 }

@@ -57,3 +57,10 @@ export function keyText(key: Uint8Array | string): string {
   const text = withoutSecrets(Buffer.from(key).toString());
   return text.length > KEY_CHARACTERS_MAX ? `${text.slice(0, KEY_CHARACTERS_MAX)}…` : text;
 }
+
+/** Hides every text whose field is called `password`, `hashedPassword` or the like. */
+export function withoutPasswords(details: object): object {
+  const hide = (field: string, value: unknown): unknown =>
+    typeof value === "string" && /password/i.test(field) ? "…" : value;
+  return JSON.parse(JSON.stringify(details, hide));
+}

@@ -2,7 +2,7 @@ import { CaucusError } from "@caucus/base";
 import { CheckedCaller, GRAVE_RIGHTS, type KeyUse } from "@caucus/node";
 import type { AuditEvent, AuditLevel, AuditLog } from "@caucus/security";
 import type { Access, Call } from "../admission/call.ts";
-import { eventOf, keyText, resourcesOf } from "./audit-fields.ts";
+import { eventOf, keyText, resourcesOf, withoutPasswords } from "./audit-fields.ts";
 
 /** Anybody can cause a refusal, so its line is kept short. */
 const REFUSED_RESOURCES_MAX = 4;
@@ -46,7 +46,7 @@ export class Auditor {
    * @throws CaucusError if the call must not go on
    */
   async attempt(call: Call, details: object): Promise<void> {
-    const isRecorded = this.record("admin", call, "attempted", details);
+    const isRecorded = this.record("admin", call, "attempted", withoutPasswords(details));
     if (!this.#isRequired || (isRecorded && (await this.#log.flush()))) return;
     const message =
       "this node can't write its audit log, and --audit-required forbids administration without it; use another node, or see this one's log";

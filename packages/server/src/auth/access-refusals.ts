@@ -5,7 +5,7 @@ import type { Auditor } from "../audit/auditor.ts";
 
 const FAILURES: readonly string[] = [
   ...["no_credential", "malformed", "in_url", "invalid_token", "credential_expired"],
-  ...["permission_revoked", "certificate", "throttled", ...JWT_REFUSALS],
+  ...["permission_revoked", "certificate", "password", "throttled", ...JWT_REFUSALS],
 ];
 const LIMITS: readonly string[] = ["rate_limited", "quota_exceeded"];
 

@@ -29,7 +29,7 @@ const THROTTLED_PAUSE_MS = 20;
 
 export interface AuthenticatorParts {
   readonly access: AccessControl;
-  readonly security: Pick<NodeSecurity, "mode">;
+  readonly security: Pick<NodeSecurity, "mode"> & Partial<Pick<NodeSecurity, "ring">>;
   readonly jwt: JwtVerifier | undefined;
   readonly refusals: AccessRefusals;
   readonly auditor: Auditor | undefined;
@@ -46,14 +46,15 @@ export class Authenticator {
   }
 
   authenticate(call: Call): Caller | Promise<Caller> {
-    const credential = credentialOf(call.arrival, this.#parts.jwt);
+    const credential = credentialOf(call.arrival, this.#parts.jwt, this.#parts.security);
     if (credential instanceof Promise) return credential.then((found) => this.#judge(call, found));
     return this.#judge(call, credential);
   }
 
   async hasRight(call: Call, right: Right): Promise<boolean> {
-    const credential = await credentialOf(call.arrival, this.#parts.jwt);
-    if ("failure" in credential || this.#isMissing(credential)) return false;
+    const credential = await credentialOf(call.arrival, this.#parts.jwt, this.#parts.security);
+    if ("failure" in credential || this.#isMissing(credential) || this.#isTooOld(credential))
+      return false;
     return new CheckedCaller(this.#parts.access, credential, () => {}).hasAtOnce([toHave(right)]);
   }
 
@@ -62,8 +63,10 @@ export class Authenticator {
     if ("failure" in credential)
       throw refusals.note(call, this.#errorOf(call, credential), credential.failure);
     if (this.#isMissing(credential)) throw refusals.note(call, commandError(NO_CREDENTIAL));
+    if (this.#isTooOld(credential) && call.arrival.isRenewal !== true)
+      throw refusals.note(call, commandError(EXPIRED_CREDENTIAL));
     const caller = new CheckedCaller(access, credential, (error) => {
-      if (error.reason === "invalid_token") this.#mayFail(call, 1);
+      if (error.reason === "invalid_token" && mayBeGuess(credential)) this.#mayFail(call, 1);
       refusals.note(call, error);
     });
     call.caller = caller;
@@ -75,7 +78,7 @@ export class Authenticator {
 
   async #judgeAnew(call: Call, caller: CheckedCaller): Promise<Caller> {
     const isUnknown = (): boolean => caller.denial([]) === INVALID_CREDENTIAL;
-    if (isUnknown() && !this.#mayFail(call, 0)) {
+    if (mayBeGuess(caller) && isUnknown() && !this.#mayFail(call, 0)) {
       await this.#catchUpLater();
       if (isUnknown() && !this.#mayFail(call, 0)) throw this.#throttled(call);
     }
@@ -97,6 +100,10 @@ export class Authenticator {
   /** The state may not require a credential yet, but this node does. */
   #isMissing({ principal }: Credential): boolean {
     return principal === undefined && this.#parts.security.mode === "required";
+  }
+
+  #isTooOld({ acceptedUntilMs }: Credential): boolean {
+    return acceptedUntilMs !== undefined && acceptedUntilMs <= this.#parts.access.dateMs();
   }
 
   #errorOf(call: Call, { failure, hint }: BadCredential): CaucusError {
@@ -123,4 +130,9 @@ export class Authenticator {
     });
     return this.#parts.refusals.note(call, error, "throttled");
   }
+}
+
+/** A signed token is none. Its holder must get the error after which it signs in again. */
+function mayBeGuess({ principal }: Pick<Credential, "principal">): boolean {
+  return principal?.kind !== "password";
 }

@@ -5,9 +5,11 @@ import {
   identityOf,
   type JwtRefusal,
   type JwtVerifier,
+  type NodeSecurity,
   parseToken,
   type VerifiedJwt,
 } from "@caucus/security";
+import { readSignInToken } from "@caucus/security/internal";
 import type { Arrival } from "../admission/call.ts";
 
 /** Why a credential is of no use, whatever the state says. */
@@ -23,6 +25,8 @@ const IN_URL: BadCredential = {
   hint: "a token in a URL is not accepted, because URLs end up in logs; revoke it, and send a new one as Authorization: Bearer TOKEN",
 };
 
+type Signers = Partial<Pick<NodeSecurity, "ring">>;
+
 /** The last token of each connection, to save hashing it. Its validity is judged for every request. */
 const lastTokens = new WeakMap<Socket, { readonly text: string; readonly shown: Credential }>();
 
@@ -30,10 +34,11 @@ const lastTokens = new WeakMap<Socket, { readonly text: string; readonly shown: 
 export function credentialOf(
   { bearer: text, socket, url = "" }: Pick<Arrival, "bearer" | "socket" | "url">,
   jwts: JwtVerifier | undefined,
+  signers?: Signers,
 ): Credential | BadCredential | Promise<Credential | BadCredential> {
   if (text === undefined)
     return /[?&](access_)?token=(caucus_|eyJ)/.test(url) ? IN_URL : ofConnection(socket);
-  const token = ofToken(text, socket);
+  const token = ofToken(text, socket, signers);
   if (token !== undefined) return token;
   if (jwts === undefined || !text.includes(".")) return MALFORMED;
   const known = jwts.cached(text);
@@ -45,14 +50,26 @@ export function credentialOf(
     );
 }
 
-function ofToken(text: string, socket: Socket): Credential | undefined {
+function ofToken(text: string, socket: Socket, signers: Signers = {}): Credential | undefined {
   const last = lastTokens.get(socket);
   if (last !== undefined && isSameSecret(last.text, text)) return last.shown;
   const token = parseToken(text);
-  if (token === undefined) return undefined;
-  const shown = { principal: { kind: "token", id: token.id }, tokenHash: token.hash } as const;
-  lastTokens.set(socket, { text, shown });
+  const shown: Credential | undefined =
+    token === undefined
+      ? ofSignIn(text, signers)
+      : { principal: { kind: "token", id: token.id }, tokenHash: token.hash };
+  if (shown !== undefined) lastTokens.set(socket, { text, shown });
   return shown;
+}
+
+function ofSignIn(text: string, signers: Signers): Credential | undefined {
+  const signIn = signers.ring && readSignInToken(signers.ring, text);
+  if (signIn === undefined) return undefined;
+  return {
+    principal: { kind: "password", name: signIn.name, passwordId: signIn.passwordId },
+    acceptedUntilMs: signIn.expiresAtMs,
+    isWithdrawn: () => signers.ring?.some(({ keyId }) => keyId === signIn.keyId) !== true,
+  };
 }
 
 /** Takes equally long wherever the texts differ, because users behind a proxy share connections. */

@@ -2,8 +2,8 @@
  * Counts answers and their durations by route and method. `prom-client` would build a key from the
  * labels of each one, which is slow. So it only gets the totals, when it is scraped.
  */
-import { Counter, type Metric, type Registry } from "prom-client";
-import { DURATION_BUCKETS_SECONDS } from "./series.ts";
+import { Counter, type Registry } from "prom-client";
+import { DURATION_BUCKETS_SECONDS, type Sample, Series } from "./series.ts";
 
 const BOUNDS: readonly number[] = [...DURATION_BUCKETS_SECONDS, Number.POSITIVE_INFINITY];
 
@@ -38,12 +38,12 @@ export class AnswerSeries {
         }
       },
     });
-    // A Histogram takes no totals. A registry needs nothing of a metric but this.
-    const help = "Time from receiving the head of a request to sending the response.";
-    const about = { name: `${prefix}_request_duration_seconds`, help, type: "histogram" };
-    const samples = (): object[] => all().flatMap((totals) => samplesOf(about.name, totals));
-    const get = async (): Promise<object> => ({ ...about, values: samples() });
-    registry.registerMetric({ ...about, get } as unknown as Metric);
+    new Series(registry, prefix).table(
+      "request_duration_seconds",
+      "histogram",
+      "Time from receiving the head of a request to sending the response.",
+      () => all().flatMap(samplesOf),
+    );
   }
 
   add(route: string, method: string, status: number, seconds: number): void {
@@ -66,16 +66,16 @@ export class AnswerSeries {
 }
 
 /** In Prometheus, a bucket also counts all that is in the buckets below it. */
-function samplesOf(name: string, { buckets, labels, seconds }: Totals): object[] {
+function samplesOf({ buckets, labels, seconds }: Totals): Sample[] {
   let count = 0;
   const below = BOUNDS.map((bound, place) => {
     count += buckets[place] ?? 0;
     const le = Number.isFinite(bound) ? bound : "+Inf";
-    return { metricName: `${name}_bucket`, labels: { le, ...labels }, value: count };
+    return { suffix: "_bucket", labels: { le, ...labels }, value: count };
   });
   return [
     ...below,
-    { metricName: `${name}_sum`, labels, value: seconds },
-    { metricName: `${name}_count`, labels, value: count },
+    { suffix: "_sum", labels, value: seconds },
+    { suffix: "_count", labels, value: count },
   ];
 }

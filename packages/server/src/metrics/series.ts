@@ -1,4 +1,4 @@
-import { Counter, Gauge, Histogram, type Registry } from "prom-client";
+import { Counter, Gauge, Histogram, type Metric, type Registry } from "prom-client";
 
 /** From 0.5 ms (an fsync on a good disk) to 10 s (an fsync on an overloaded disk). */
 export const DURATION_BUCKETS_SECONDS: number[] = [
@@ -7,6 +7,13 @@ export const DURATION_BUCKETS_SECONDS: number[] = [
 
 /** Values of the metric, each with the value of its label. */
 export type Labelled = readonly (readonly [string, number])[];
+
+/** One line of a metric. A histogram has several kinds of them, which `suffix` tells apart. */
+export interface Sample {
+  readonly suffix?: string;
+  readonly labels: Readonly<Partial<Record<string, string | number>>>;
+  readonly value: number;
+}
 
 /**
  * Declares metrics whose names share a prefix, and that are read on each scrape. Counters are kept
@@ -71,6 +78,37 @@ export class Series {
       buckets: DURATION_BUCKETS_SECONDS,
     });
     return (durationMs) => seconds.observe(durationMs / 1_000);
+  }
+
+  /** A metric with any labels, whose lines are counted elsewhere. A `Histogram` takes no totals. */
+  table(
+    name: string,
+    type: "counter" | "histogram",
+    help: string,
+    read: () => readonly Sample[] | Promise<readonly Sample[]>,
+  ): void {
+    const about = { name: `${this.#prefix}_${name}`, help, type };
+    const get = async (): Promise<object> => {
+      const values = (await read()).map(({ labels, suffix = "", value }) => ({
+        metricName: about.name + suffix,
+        labels,
+        value,
+      }));
+      return { ...about, values };
+    };
+    // A registry needs nothing of a metric but this.
+    this.#registry.registerMetric({ ...about, get } as unknown as Metric);
+  }
+
+  /** The present lines of a metric with this prefix; none if it is not declared. */
+  async samples(name: string): Promise<readonly Sample[]> {
+    const whole = `${this.#prefix}_${name}`;
+    const { values = [] } = (await this.#registry.getSingleMetric(whole)?.get()) ?? {};
+    return values.map((line: Sample & { readonly metricName?: string }) => ({
+      suffix: line.metricName?.slice(whole.length) ?? "",
+      labels: line.labels,
+      value: line.value,
+    }));
   }
 
   #about(name: string, help: string): { name: string; help: string; registers: Registry[] } {

@@ -1,4 +1,4 @@
-/** `caucus auth user set|list|delete`. */
+/** `caucus auth user set|passwords|list|delete`. */
 
 import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
 import { defineCommandGroup } from "../../framework/command/command-group.ts";
@@ -7,8 +7,9 @@ import { defineChange } from "../client/fence.ts";
 import { print } from "../client/output.ts";
 import { tableText } from "../client/table-text.ts";
 import { namesIn, namesText } from "./auth-text.ts";
+import { PASSWORDS_COMMAND } from "./passwords-command.ts";
 
-const USER = { name: "USER", doc: "token:NAME, jwt:SUBJECT or cert:NAME." } as const;
+const USER = { name: "USER", doc: "user:NAME, token:NAME, jwt:SUBJECT or cert:NAME." } as const;
 
 interface SetFlags extends ClientFlags {
   readonly roles: string | undefined;
@@ -19,7 +20,7 @@ const SET = defineChange<SetFlags>({
   name: "auth user set",
   summary: "gives a user further roles, or locks it out",
   about: [
-    "Replaces what was set for this user before. A client certificate gets its roles only in this way.",
+    "Replaces what was set for this user before, except its password. A client certificate gets its roles only in this way.",
   ],
   positionals: [USER],
   schema: {
@@ -46,12 +47,19 @@ const LIST = defineCommand<ClientFlags>({
   schema: CLIENT_SCHEMA,
   async run(flags, context) {
     const users = await clientOf(flags).auth.listUsers();
-    const rows = users.map(({ isDisabled, name, roles }) => [
+    const rows = users.map(({ hasPassword, isDisabled, name, roles }) => [
       name,
       namesText(roles),
       isDisabled ? "yes" : "no",
+      ...(hasPassword === undefined ? [] : [hasPassword ? "yes" : "no"]),
     ]);
-    print(context, flags, { users }, tableText([["USER", "ROLES", "DISABLED"], ...rows]));
+    const password = users.some((user) => "hasPassword" in user) ? ["PASSWORD"] : [];
+    print(
+      context,
+      flags,
+      { users },
+      tableText([["USER", "ROLES", "DISABLED", ...password], ...rows]),
+    );
     return "ok";
   },
 });
@@ -59,7 +67,9 @@ const LIST = defineCommand<ClientFlags>({
 const DELETE = defineChange<ClientFlags>({
   name: "auth user delete",
   summary: "forgets what was set for a user",
-  about: ["This does not lock the user out; caucus auth user set USER --disabled does."],
+  about: [
+    "This ends its password. It does not end its other credentials; caucus auth user set USER --disabled does.",
+  ],
   positionals: [USER],
   schema: CLIENT_SCHEMA,
   async run(flags, context, [name = ""]) {
@@ -71,7 +81,9 @@ const DELETE = defineChange<ClientFlags>({
 
 export const USER_COMMAND: CliCommand = defineCommandGroup({
   name: "auth user",
-  summary: "manages users: set, list, delete",
-  about: ["A user is what stays when a credential is renewed. It need not be created."],
-  commands: [SET, LIST, DELETE],
+  summary: "manages users: set, passwords, list, delete",
+  about: [
+    "A user is what stays when a credential is renewed. It need not be created, except for a password.",
+  ],
+  commands: [SET, PASSWORDS_COMMAND, LIST, DELETE],
 });

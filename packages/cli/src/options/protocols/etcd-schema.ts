@@ -1,6 +1,11 @@
 import { CaucusError, defaultsOf } from "@caucus/base";
 import type { EtcdOptions } from "@caucus/etcd";
-import { ETCD_OPTIONS, ETCD_VERSION, ETCD_VERSION_PATTERN } from "@caucus/etcd/defaults";
+import {
+  AUTH_TOKEN_TTL_MS,
+  ETCD_OPTIONS,
+  ETCD_VERSION,
+  ETCD_VERSION_PATTERN,
+} from "@caucus/etcd/defaults";
 import { declared, type OptionSchema, optionName } from "../../framework/command/option-schema.ts";
 
 /** The flags of `caucus node` for the etcd API. */
@@ -9,6 +14,7 @@ export interface EtcdFlags {
   readonly etcdPublicAddr: string | undefined;
   readonly etcdVersion: string;
   readonly etcdOpenMemberList: boolean;
+  readonly etcdAuthTokenTtlMs: number;
   readonly etcdRequestBytesMax: number;
   readonly etcdTxnOperationsMax: number;
 }
@@ -35,6 +41,10 @@ export const ETCD_SCHEMA: OptionSchema<EtcdFlags> = {
     default: false,
     doc: "With a secret, tells the members' client addresses to clients without a credential. etcdctl 3.4 needs that for --user with --cluster.",
   },
+  etcdAuthTokenTtlMs: declared(
+    AUTH_TOKEN_TTL_MS,
+    "How long the token lasts that a client of the etcd API gets for its password.",
+  ),
   etcdRequestBytesMax: declared(
     ETCD_OPTIONS.requestBytesMax,
     "The largest request of the etcd API.",
@@ -63,6 +73,7 @@ export function etcdSettings(
     return {
       version: flags.etcdVersion,
       isMemberListOpen: flags.etcdOpenMemberList,
+      authTokenTtlMs: flags.etcdAuthTokenTtlMs,
       requestBytesMax: flags.etcdRequestBytesMax,
       txnOperationsMax: flags.etcdTxnOperationsMax,
       cutOffMs: Math.max(cutOffMs, CUT_OFF_TIMEOUTS * flags.electionTimeoutMs),

@@ -28,6 +28,7 @@ import {
   toHave,
 } from "@caucus/node";
 import { createToken } from "@caucus/security";
+import { changeAuth } from "@caucus/server/internal";
 import { invalid, quote } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
 import type { HttpServerConfig } from "../../options.ts";
@@ -35,6 +36,7 @@ import { timeoutOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { listLimit } from "../keys/json-keys.ts";
 import { namedRange, rangeBody, roleBody, roleRecord, tokenBody } from "./auth-bodies.ts";
+import { canHavePassword } from "./passwords.ts";
 
 const TOKEN_TTL_MS: number = 90 * 86_400_000;
 
@@ -62,7 +64,7 @@ function registerQuestions(app: TypedApp): void {
       user,
       roles,
       token_id: token?.name ?? null,
-      expires_at_ms: expiryOf(principal, permissions) || null,
+      expires_at_ms: caller.acceptedUntilMs ?? (expiryOf(principal, permissions) || null),
       readable: permissions.ranges.read.map(rangeBody),
     };
   });
@@ -125,16 +127,23 @@ function registerRolesAndUsers(app: TypedApp, tables: AuthTables): void {
   app.delete("/api/auth/roles/:name", { access, schema: deleteRoleSchema }, (request) =>
     tables.delete(request, "role", request.params.name),
   );
-  app.put("/api/auth/users/:name", { access, schema: putUserSchema }, (request) => {
+  app.put("/api/auth/users/:name", { access, schema: putUserSchema }, async (request) => {
     const { is_disabled: isDisabled = false, roles = [] } = request.body;
-    return tables.put(request, { kind: "user", name: request.params.name, roles, isDisabled });
+    const user = { kind: "user", name: request.params.name, roles, isDisabled } as const;
+    if (!canHavePassword(user.name)) return tables.put(request, user);
+    const [control, options] = [tables.control(), timeoutOptions(request.query.timeout_ms)];
+    const revision = await changeAuth(control, request.caller, options, () => ({
+      puts: [{ ...user, password: control.read("user", user.name)?.password }],
+    }));
+    return { revision };
   });
   app.get("/api/auth/users", { access, schema: listUsersSchema }, async (request) => {
     const { more, records } = await tables.page(request, "user");
-    const users = records.map(({ isDisabled, name, roles }) => ({
+    const users = records.map(({ isDisabled, name, password, roles }) => ({
       name,
       roles,
       is_disabled: isDisabled,
+      has_password: canHavePassword(name) ? password !== undefined : undefined,
     }));
     return { users, more };
   });

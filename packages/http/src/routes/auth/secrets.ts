@@ -5,9 +5,11 @@ import { ABOUT_NODE } from "@caucus/server/internal/http";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { registerInvitationRoutes } from "./invitations.ts";
+import { registerPasswordRoutes } from "./passwords.ts";
 
 export function registerSecretRoutes(app: TypedApp, context: RouteContext): void {
   registerInvitationRoutes(app, context);
+  registerPasswordRoutes(app, context);
   app.get(
     "/api/ca",
     { access: "public", schema: caSchema, config: ABOUT_NODE },

@@ -1,20 +1,33 @@
 /** The commands on rights and quotas. None of them makes a revision. */
 
+import type { Steps } from "@caucus/base";
 import {
   AUTH_RECORDS_MAX,
   type AuthCommand,
   type AuthRecord,
   type AuthTable,
+  type ChangeAuthRecords,
+  type UserRecord,
 } from "../../model/auth-command.ts";
+import { OPERATIONS_MAX } from "../../model/command.ts";
 import { authKey } from "../../model/key-layout.ts";
+import type { RoleRecord } from "../../model/rights.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import { AUTH_FIELDS, AUTH_RECORD, AUTH_TABLE } from "../../wire/auth-codec.ts";
-import { bytesField, VARINT } from "../../wire/field-codec.ts";
+import {
+  bytesField,
+  type Field,
+  listOf,
+  oneOf,
+  readListCount,
+  struct,
+  VARINT,
+} from "../../wire/field-codec.ts";
 import { NAME } from "../../wire/principal-codec.ts";
 import { type CommandFamily, done, type Executed, refused } from "../command-type.ts";
-import type { PendingState } from "../pending-state.ts";
-import { numberProblem } from "../validate-fields.ts";
+import { PendingState } from "../pending-state.ts";
+import { firstOf, numberProblem } from "../validate-fields.ts";
 import { readAuthRecord, readRole } from "./permissions.ts";
 import { setQuota } from "./quota-records.ts";
 import { type RequiredPermission, TO_HAVE_SECRET, toHave } from "./required-permission.ts";
@@ -39,12 +52,27 @@ export const AUTH_COMMANDS: CommandFamily<AuthCommand> = {
     problem: ({ name, table }) => nameProblem(table, name),
     permissions: ({ table }) => [toChange(table)],
     needsDiskSpace: false,
-    execute(state, counters, { name, table }) {
-      const key = authKey(table, name);
-      if (state.get(key) === undefined) return done(counters, 0);
-      state.delete(key);
-      return done(afterChange(counters, table, -1), 1);
+    execute: deleteRecord,
+  },
+  "change-auth-records": {
+    number: 55,
+    level: STATE_LEVEL.passwords,
+    isStandalone: true,
+    fields: {
+      ifVersion: VARINT,
+      puts: listOf(AUTH_FIELDS as Field<RoleRecord | UserRecord>, readListCount),
+      deletions: listOf(
+        struct<ChangeAuthRecords["deletions"][number]>({
+          table: oneOf("table", ["role", "user"] as const, 1),
+          name: NAME,
+        }),
+        readListCount,
+      ),
     },
+    problem: changeProblem,
+    permissions: () => [toHave("auth:manage")],
+    needsDiskSpace: false,
+    execute: changeRecords,
   },
   "touch-token": {
     number: 31,
@@ -92,9 +120,58 @@ function toChange(table: AuthTable): RequiredPermission {
   return table === "audit-head" ? TO_HAVE_SECRET : toHave("auth:manage");
 }
 
-function putRecord(state: PendingState, counters: StateCounters, record: AuthRecord): Executed {
+function changeProblem({ deletions, ifVersion, puts }: ChangeAuthRecords): string | undefined {
+  if (puts.length + deletions.length > OPERATIONS_MAX)
+    return `at most ${OPERATIONS_MAX} records can be changed at once, not ${puts.length + deletions.length}`;
+  if (puts.some(({ kind }) => kind !== "role" && kind !== "user"))
+    return "puts must be roles and users";
+  return firstOf([
+    numberProblem("ifVersion", ifVersion, 0),
+    ...puts.map((record) => nameProblem(record.kind, record.name) ?? recordProblem(record)),
+    ...deletions.map(({ name, table }) => nameProblem(table, name)),
+  ]);
+}
+
+/** K135: on a copy, because any put can be refused. */
+function* changeRecords(
+  state: PendingState,
+  before: StateCounters,
+  { deletions, ifVersion, puts }: ChangeAuthRecords,
+): Steps<Executed> {
+  if (before.auth.version !== ifVersion) return done(before, 0);
+  const copy = new PendingState(state);
+  let counters = before;
+  for (const record of puts) {
+    const kept = readAuthRecord(copy, "user", record.name)?.roles;
+    const executed = putRecord(copy, counters, record, kept);
+    if (executed.result.kind === "refused") return { result: executed.result, counters: before };
+    counters = executed.counters;
+  }
+  for (const deletion of deletions) counters = deleteRecord(copy, counters, deletion).counters;
+  yield* state.takeOver(copy);
+  return done(counters, 1);
+}
+
+function deleteRecord(
+  state: PendingState,
+  counters: StateCounters,
+  { name, table }: { readonly table: AuthTable; readonly name: string },
+): Executed {
+  const key = authKey(table, name);
+  if (state.get(key) === undefined) return done(counters, 0);
+  state.delete(key);
+  return done(afterChange(counters, table, -1), 1);
+}
+
+/** The roles in `kept` need not exist: a user goes on naming a role that was deleted. */
+function putRecord(
+  state: PendingState,
+  counters: StateCounters,
+  record: AuthRecord,
+  kept: readonly string[] = [],
+): Executed {
   const named = "roles" in record ? record.roles : [];
-  const missing = named.find((name) => readRole(state, name) === undefined);
+  const missing = named.find((name) => !kept.includes(name) && readRole(state, name) === undefined);
   if (missing !== undefined) {
     return refused(counters, "invalid", `roles must exist, but there is no role "${missing}"`);
   }

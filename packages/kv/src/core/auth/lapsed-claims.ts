@@ -10,7 +10,7 @@ import { PLACE_RECORD } from "../../wire/lock-codec.ts";
 import { readLease } from "../leases/lease-records.ts";
 import { claimKey } from "../locks/lock-queue.ts";
 import { authorize } from "./authorize.ts";
-import type { AuthView } from "./permissions.ts";
+import { type AuthView, readAuthRecord } from "./permissions.ts";
 import { onKeys, toLock } from "./required-permission.ts";
 
 const PAGE_CLAIMS = 500;
@@ -41,7 +41,7 @@ export function findLapsedClaims(
     const demands = attempt > 0 ? toLock(lock) : [onKeys("write", { key: claimKey(lock, lease) })];
     const stands = (principal: Principal): boolean =>
       authorize(view, principal, demands) === undefined;
-    if (record === undefined || principalsOf(record, tokens).some(stands)) return [];
+    if (record === undefined || principalsOf(view, record, tokens).some(stands)) return [];
     return [{ kind: "release-lock", lock, lease, token }];
   });
   const last = rows[PAGE_CLAIMS - 1];
@@ -53,6 +53,7 @@ export function findLapsedClaims(
  * certificate has been replaced by a newer one. If not, the lease can't be renewed, and expires.
  */
 function principalsOf(
+  { state }: AuthView,
   { jwtRoles, owner }: LeaseRecord,
   tokens: TokensByLabel,
 ): readonly Principal[] {
@@ -61,6 +62,10 @@ function principalsOf(
   switch (prefix) {
     case USER_PREFIXES.token:
       return (tokens.get(name) ?? []).map((id) => ({ kind: "token", id }));
+    case USER_PREFIXES.password: {
+      const password = readAuthRecord(state, "user", owner)?.password;
+      return password === undefined ? [] : [{ kind: "password", name, passwordId: password.id }];
+    }
     case USER_PREFIXES.certificate:
       return [{ kind: "certificate", name, expiresAtMs: 0 }];
     case USER_PREFIXES.jwt:

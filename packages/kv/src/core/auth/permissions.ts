@@ -59,7 +59,7 @@ interface Remembered {
 const remembered = new WeakMap<PointReader, Remembered>();
 const REMEMBERED_MAX = 10_000;
 
-/** Undefined for a token that does not exist, and for a user that is disabled. */
+/** Undefined for a token or a password that does not exist, and for a user that is disabled. */
 export function permissionsOf(
   { auth, state }: AuthView,
   principal: Principal,
@@ -97,6 +97,7 @@ function endsLater({ to }: KeyRange, than: KeyRange): boolean {
 
 function keyOf(principal: Principal): string {
   if (principal.kind === "token") return principal.id;
+  if (principal.kind === "password") return `:${principal.passwordId} ${principal.name}`;
   if (principal.kind === "jwt") return JSON.stringify([principal.name, principal.roles]);
   return principal.kind === "certificate" ? `@${principal.name}` : principal.kind;
 }
@@ -111,8 +112,16 @@ function lookUp(state: PointReader, principal: Principal): Permissions | undefin
       if (token === undefined || token.isInvitation) return undefined;
       return addUp(state, USER_PREFIXES.token + token.label, token.roles, token);
     }
-    case "certificate":
-      return addUp(state, USER_PREFIXES.certificate + principal.name, []);
+    case "password": {
+      const user = USER_PREFIXES.password + principal.name;
+      const isCurrent = readAuthRecord(state, "user", user)?.password?.id === principal.passwordId;
+      return isCurrent ? addUp(state, user, []) : undefined;
+    }
+    case "certificate": {
+      const namesake = readAuthRecord(state, "user", USER_PREFIXES.password + principal.name);
+      if (namesake?.isDisabled === true) return undefined;
+      return addUp(state, USER_PREFIXES.certificate + principal.name, namesake?.roles ?? []);
+    }
     case "jwt":
       return addUp(state, USER_PREFIXES.jwt + principal.name, principal.roles);
     default:

@@ -1,7 +1,7 @@
 /** Each function returns what is wrong with its argument, or undefined if nothing is. */
 
 import { assertNever } from "@caucus/base";
-import type { AuthRecord, AuthTable } from "../../model/auth-command.ts";
+import type { AuthRecord, AuthTable, UserRecord } from "../../model/auth-command.ts";
 import { compareBytes } from "../../model/key-range.ts";
 import {
   builtInRole,
@@ -12,6 +12,7 @@ import {
   LIMITS,
   NAME_BYTES_MAX,
   ROLES_MAX,
+  USER_PREFIXES,
 } from "../../model/rights.ts";
 import { firstOf, numberProblem } from "../validate-fields.ts";
 
@@ -32,7 +33,7 @@ export function nameProblem(table: AuthTable, name: string): Problem {
   }
   if (table === "user") {
     if (isUserName(name)) return undefined;
-    return `name must be token:NAME, jwt:SUBJECT or cert:NAME, with at most ${NAME_BYTES_MAX} bytes, not ${quoted(name)}`;
+    return `name must be user:NAME, token:NAME, jwt:SUBJECT or cert:NAME, with at most ${NAME_BYTES_MAX} bytes, not ${quoted(name)}`;
   }
   if (table === "role" && builtInRole(name) !== undefined) {
     return `the role "${name}" is built in and can't be changed`;
@@ -63,7 +64,7 @@ export function recordProblem(record: AuthRecord): Problem {
         ...LIMITS.map((name) => numberProblem(name, record.limits[name], 0)),
       ]);
     case "user":
-      return rolesProblem(record.roles);
+      return rolesProblem(record.roles) ?? passwordProblem(record);
     case "audit-head":
       return (
         numberProblem("sequence", record.sequence, 0) ??
@@ -90,6 +91,13 @@ function grantProblem({ from, to, verbs }: KeyGrant, place: number): Problem {
 function rolesProblem(roles: readonly string[]): Problem {
   const ofNames = roles.map((name, place) => plainNameProblem(`roles[${place}]`, name));
   return countProblem("roles", roles, ROLES_MAX) ?? firstOf(ofNames);
+}
+
+function passwordProblem({ name, password }: UserRecord): Problem {
+  if (password === undefined) return undefined;
+  if (!name.startsWith(USER_PREFIXES.password)) return "only user:NAME can have a password";
+  const isValid = [password.id, password.hash].every((text) => /^[!-~]{1,256}$/.test(text));
+  return isValid ? undefined : "the id and hash of a password must be 1 to 256 characters of ASCII";
 }
 
 function hashProblem(hash: string): Problem {

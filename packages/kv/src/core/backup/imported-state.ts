@@ -5,11 +5,10 @@
  */
 
 import { finishSteps } from "@caucus/base";
-import { RANGE_KEY_BYTES_MAX } from "../../model/command.ts";
+import { type Command, RANGE_KEY_BYTES_MAX } from "../../model/command.ts";
 import { dataKey, largeValueKey } from "../../model/key-layout.ts";
 import type { GrantLease } from "../../model/lease-command.ts";
 import type { KeyEntry } from "../../model/record.ts";
-import type { RegistryCommand } from "../../model/registry/commands.ts";
 import { KNOWN_STATE_LEVEL } from "../../model/state-level.ts";
 import { encodeRecord } from "../../wire/record-codec.ts";
 import { execute, validateCommand } from "../commands.ts";
@@ -82,11 +81,8 @@ export class ImportedState {
   }
 }
 
-/** Puts a node, an instance or a check into a state that has begun. Returns why it can't, if so. */
-export function importRegistration(
-  state: PendingState,
-  command: RegistryCommand,
-): string | undefined {
+/** Executes a command on services or rights in a state that has begun. Returns why it can't, if so. */
+export function importCommand(state: PendingState, command: Command): string | undefined {
   const problem = validateCommand(command);
   if (problem !== undefined) return problem;
   const { counters, result } = execute(state, state.counters, command);

@@ -1,4 +1,4 @@
-/** K134: a node, an instance and checks in one entry. Each part is judged like the command for it alone. */
+/** K133: a node, an instance and checks in one entry. Each part is judged like the command for it alone. */
 import type { Steps } from "@caucus/base";
 import { OPERATIONS_MAX } from "../../model/command.ts";
 import type {

@@ -1,4 +1,5 @@
 /** `caucus import --from-etcd`: makes the first node of a new cluster from a running etcd. */
+import { printable } from "@caucus/base";
 import { type NodeTransportOptions, nodeTransport } from "@caucus/client";
 import { EtcdSource } from "@caucus/etcd/source";
 import { type Imported, importStore } from "@caucus/node";
@@ -11,6 +12,8 @@ import { tableText } from "../../client/table-text.ts";
 import { isObject, jsonOf } from "../imported-keys.ts";
 import { accessOf, type MoveFlags, moving, usage } from "./moving.ts";
 import type { FromEtcdFlags } from "./moving-schema.ts";
+
+type Rights = Omit<Awaited<ReturnType<EtcdSource["rights"]>>, "records">;
 
 const V2_TIMEOUT_MS = 3_000;
 /** What the v2 API answers if its own authentication is on. */
@@ -44,7 +47,9 @@ export async function importFromEtcd(
       signal: options.signal,
     });
     try {
-      return await importStore(source, target, options);
+      const copied = await importStore(source, target, options);
+      const { leasesRole, leftBehind, roles, users } = await source.rights();
+      return { ...copied, roles, users, leasesRole, leftBehind };
     } finally {
       source.close();
     }
@@ -77,7 +82,7 @@ async function v2Warning(url: string, tls: NodeTransportOptions): Promise<string
     : undefined;
 }
 
-function importedText(imported: Imported, url: string, directory: string): string {
+function importedText(imported: Imported & Rights, url: string, directory: string): string {
   const { created, digest, isOutdated, keys, latestRevision, leases, sourceRevision } = imported;
   const quiet = latestRevision === sourceRevision ? "not written to" : "only leases have ended";
   const table = tableText([
@@ -87,10 +92,29 @@ function importedText(imported: Imported, url: string, directory: string): strin
     ["leases", String(leases)],
     ["digest", digest],
     ["meanwhile", isOutdated ? `WRITTEN TO, up to revision ${latestRevision}` : quiet],
+    ["roles", String(imported.roles.length)],
+    ["users", String(imported.users.length)],
   ]);
-  if (created === undefined) return `${table}\nEverything fits. Nothing was written.`;
-  const next = newClusterText(created, directory, " --etcd-addr HOST:PORT");
-  return `${table}\nThe copy has the same keys, values, revisions and leases. Users and roles are not copied.\n\n${next}`;
+  const left = imported.leftBehind.map((what) => `Not copied: ${what}.`);
+  const fits = `Everything ${left.length > 0 ? "else " : ""}fits. Nothing was written.`;
+  if (created === undefined) return [table, ...left, fits, ...usersAdvice(imported)].join("\n");
+  const secret = imported.users.length > 0 ? " --secret-file FILE" : "";
+  const next = newClusterText(created, directory, ` --etcd-addr HOST:PORT${secret}`);
+  const same = "The copy has the same keys, values, revisions and leases.";
+  return [table, same, ...left, "", next, ...usersAdvice(imported)].join("\n");
+}
+
+function usersAdvice({ leasesRole, users }: Rights): string[] {
+  if (users.length === 0) return [];
+  return [
+    "",
+    "Users count only with a secret, which `caucus secret create` makes; without one, the cluster is open to all.",
+    "etcd does not give out passwords. Each of these users needs its password again, unless it has a certificate:",
+    ...users.map((name) => `  ${printable(name)}`),
+    "Write lines of NAME:PASSWORD into a file, and run: caucus auth user passwords PASSWORDS --secret-file FILE",
+    "A lease belongs to the user that was granted it, and the copied ones to nobody. For each user that goes on",
+    `with a copied lease, or uses those of others, run: etcdctl user grant-role NAME ${leasesRole}`,
+  ];
 }
 
 async function userOf({

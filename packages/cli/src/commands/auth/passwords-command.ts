@@ -1,0 +1,58 @@
+/** `caucus auth user passwords`. No message quotes a line: it may be all password. */
+import { CaucusError, decodeText } from "@caucus/base";
+import type { ByteSource, CliCommand } from "../../framework/command/command.ts";
+import { ExitError } from "../../framework/command/exit-codes.ts";
+import { readFailureText, readTextFile } from "../../framework/text-file.ts";
+import { givenValue } from "../client/arguments.ts";
+import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
+import { defineChange } from "../client/fence.ts";
+import { print } from "../client/output.ts";
+
+export const PASSWORDS_COMMAND: CliCommand = defineChange<ClientFlags>({
+  name: "auth user passwords",
+  summary: "sets or removes the passwords of users, from a file",
+  about: [
+    "Each line is NAME:PASSWORD, for a user that was made as user:NAME by caucus auth user set, by etcdctl or by an import. All that follows the first colon is the password; if nothing does, the password is removed. A new password ends the sign-ins of its user.",
+  ],
+  positionals: [{ name: "FILE", doc: "The file with the lines, or - for standard input." }],
+  schema: CLIENT_SCHEMA,
+  async run(flags, context, [file = ""]) {
+    const { auth } = clientOf(flags);
+    const lines = (await textOf(file, context.stdin)).split(/\r\n?|\n/);
+    const known = new Set((await auth.listUsers()).map(({ name }) => name));
+    const changes = lines.flatMap((line, at) => {
+      if (line.trim() === "") return [];
+      const [, name, password = ""] = /^([^:]+):(.*)$/s.exec(line) ?? [];
+      if (name !== undefined && known.has(`user:${name}`))
+        return [{ user: `user:${name}`, password, line: at + 1 }];
+      const problem =
+        name === undefined
+          ? "must be NAME:PASSWORD"
+          : "names no user; make one with caucus auth user set user:NAME";
+      throw new ExitError("usage", `nothing was changed, because line ${at + 1} ${problem}`);
+    });
+    if (changes.length === 0) throw new ExitError("usage", "FILE has no line NAME:PASSWORD");
+    for (const { line, password, user } of changes) {
+      await auth.setPassword(user, password === "" ? null : password).catch((thrown: unknown) => {
+        const { code, message, outcome, reason } = CaucusError.from(thrown);
+        const text = `the lines before line ${line} are in force, but for ${user}: ${message}`;
+        throw new CaucusError(code, text, { outcome, reason });
+      });
+    }
+    const told = changes.map(
+      ({ password, user }) => `${user} has ${password ? "its new" : "no"} password`,
+    );
+    print(context, flags, { users: changes.map(({ user }) => user) }, told.join("\n"));
+    return "ok";
+  },
+});
+
+async function textOf(file: string, stdin: () => ByteSource): Promise<string> {
+  try {
+    if (file !== "-") return readTextFile(file);
+    return decodeText(Buffer.from(await givenValue("FILE", undefined, file, stdin)));
+  } catch (thrown) {
+    // The name is left out, because it is a password if somebody has given NAME:PASSWORD in its place.
+    throw new ExitError("usage", `FILE can't be read: ${readFailureText(thrown)}`);
+  }
+}

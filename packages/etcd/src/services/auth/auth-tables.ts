@@ -1,0 +1,71 @@
+/** What the calls on users and on roles share: how they read and change them. */
+import type { Permissions, RecordIn, RoleRecord } from "@caucus/kv";
+import { AUTH_RECORDS_MAX, readRole } from "@caucus/kv/internal";
+import { type AccessControl, CheckedCaller, toHave } from "@caucus/node";
+import { type AuthChange, changeAuth } from "@caucus/server/internal";
+import type { Header } from "../../calls/member-view.ts";
+import type { CallContext, MethodOptions } from "../../calls/method.ts";
+import { etcdError, Status } from "../../calls/status.ts";
+import type { ServiceParts } from "../service-parts.ts";
+import { ourRoleName, ourUserName } from "./names.ts";
+
+export const NEEDS_SECRET =
+  "authentication needs a secret; run `caucus secret create`, and start all members with --secret-file";
+
+/** The options of a call below `auth/` that changes something. */
+export function changing(path: string): MethodOptions<unknown> {
+  return { paths: [`auth/${path}`], access: "auth:manage", isWrite: true };
+}
+
+/** All its names are etcd's. It throws Status. */
+export class AuthTables {
+  readonly #parts: ServiceParts;
+
+  constructor(parts: ServiceParts) {
+    this.#parts = parts;
+  }
+
+  get access(): AccessControl {
+    const { access, security } = this.#parts.server.config;
+    if (access !== undefined && security !== undefined) return access;
+    throw new Status("failedPrecondition", `caucus: ${NEEDS_SECRET}`);
+  }
+
+  user(name: string): RecordIn<"user"> {
+    const found = this.access.read("user", ourUserName(name));
+    if (found === undefined) throw etcdError("user name not found");
+    return found;
+  }
+
+  role(name: string): RoleRecord {
+    const found = readRole(this.access.view().state, ourRoleName(name));
+    if (found === undefined) throw etcdError("role name not found");
+    return found;
+  }
+
+  all<Table extends "role" | "user">(table: Table): readonly RecordIn<Table>[] {
+    return this.access.list(table, "", AUTH_RECORDS_MAX);
+  }
+
+  /** Makes the next reads linearizable. They take `auth:manage`, unless they concern the caller itself. */
+  async beforeReading(
+    { caller, options }: CallContext,
+    isOwn: (permissions: Permissions) => boolean = () => false,
+  ): Promise<Header> {
+    await this.access.service.history(options);
+    await caller.require([]);
+    const permissions = caller instanceof CheckedCaller ? caller.permissions : undefined;
+    if (permissions === undefined || !isOwn(permissions))
+      await caller.require([toHave("auth:manage")]);
+    return this.#parts.member.header();
+  }
+
+  /** `plan` is called again if users or roles change meanwhile. */
+  async change(
+    { caller, options }: CallContext,
+    plan: () => AuthChange,
+  ): Promise<{ header: Header }> {
+    const revision = await changeAuth(this.access, caller, options, plan);
+    return { header: this.#parts.member.header(revision) };
+  }
+}

@@ -1,0 +1,152 @@
+import { hash, randomBytes } from "node:crypto";
+import type { Socket } from "node:net";
+import { TLSSocket } from "node:tls";
+import { type Allowance, assert, CaucusError, putNewest, TokenBuckets } from "@caucus/base";
+import { type AccessControl, isUserName, type RecordIn, USER_PREFIXES } from "@caucus/node";
+import { type NodeSecurity, parseToken } from "@caucus/security";
+import { createSignInToken, hashPassword, isPasswordOf } from "@caucus/security/internal";
+import type { Call } from "../admission/call.ts";
+import { clientNetwork } from "../admission/client-network.ts";
+import type { Auditor } from "../audit/auditor.ts";
+import type { AccessRefusals } from "./access-refusals.ts";
+
+/** Failed sign-ins count for an address, and not for a name alone: nobody can lock a user out from afar. */
+const FAILURES_OF_NAME: Allowance = { perSecond: 10 / 60, burst: 10 };
+const FAILURES_OF_ADDRESS: Allowance = { perSecond: 1, burst: 50 };
+const REMEMBERED_MAX = 10_000;
+/** Half of Node's pool of threads, which also looks names up and reads files. */
+const HASHES_MAX = 2;
+const WAITING_MAX = 256;
+const PASSWORD_BYTES_MAX = 1_024;
+
+export interface PasswordsParts {
+  readonly access: AccessControl;
+  readonly security: Pick<NodeSecurity, "ring">;
+  readonly refusals: AccessRefusals;
+  readonly auditor: Auditor | undefined;
+}
+
+export interface SignInRequest {
+  /** Without `user:`. */
+  readonly name: string;
+  readonly password: string;
+  readonly ttlMs: number;
+  /** False once nobody waits for the answer. */
+  isWanted(): boolean;
+}
+
+/** Whether the text is a token or a JWT, which etcd's clients may send in the place of a password. */
+export function isTokenText(text: string): boolean {
+  const [, header = ""] = /^([\w-]+)\.[\w-]+\.[\w-]*$/.exec(text) ?? [];
+  return parseToken(text) !== undefined || Buffer.from(header, "base64url").includes('"alg"');
+}
+
+/** H103: hashes the passwords of users, and gives a token for one, on a member with a secret. */
+export class Passwords {
+  readonly #parts: PasswordsParts;
+  readonly #ofAddress = new TokenBuckets(REMEMBERED_MAX, () => performance.now());
+  readonly #ofName = new TokenBuckets(REMEMBERED_MAX, () => performance.now());
+  /** Addresses from which somebody has signed in. They go first, so that guessers from many others delay no client. */
+  readonly #known = new Map<string, true>();
+  readonly #waiting: Readonly<Record<"known" | "unknown", (() => void)[]>> = {
+    known: [],
+    unknown: [],
+  };
+  #running = 0;
+
+  constructor(parts: PasswordsParts) {
+    this.#parts = parts;
+  }
+
+  /** What the record of a user keeps of a new password, which has come over `socket`. */
+  async hash(socket: Socket, password: string): Promise<RecordIn<"user">["password"]> {
+    requireTls(socket);
+    const bytes = Buffer.byteLength(password);
+    if (bytes === 0 || bytes > PASSWORD_BYTES_MAX || isTokenText(password)) {
+      const message = `a password must have 1 to ${PASSWORD_BYTES_MAX} bytes, and not the form of a token or a JWT`;
+      throw new CaucusError("invalid_argument", message, { outcome: "not_applied" });
+    }
+    const id = randomBytes(8).toString("hex");
+    return { id, hash: await this.#inTurn("known", () => hashPassword(password)) };
+  }
+
+  /** Writes nothing. Rejects with CaucusError `unauthenticated`, `rate_limited` or `overloaded`. */
+  async signIn(
+    call: Call,
+    request: SignInRequest,
+  ): Promise<{ readonly token: string; readonly expiresAtMs: number }> {
+    const { access, auditor, security } = this.#parts;
+    const { name, ttlMs } = request;
+    requireTls(call.arrival.socket);
+    this.#countFailures(call, name, 0);
+    await access.catchUp();
+    const address = clientNetwork(call.peer.source);
+    const queue = this.#known.has(address) ? "known" : "unknown";
+    const passwordId = await this.#inTurn(queue, () => this.#check(call, request));
+    putNewest(this.#known, address, true, REMEMBERED_MAX);
+    const [secret] = security.ring;
+    assert(secret.kind === "cluster", "a member has the secret of its cluster");
+    const expiresAtMs = access.dateMs() + ttlMs;
+    auditor?.record("admin", call, "allowed", {
+      principal: { user: USER_PREFIXES.password + name },
+    });
+    return { token: createSignInToken(secret, { name, passwordId, expiresAtMs }), expiresAtMs };
+  }
+
+  /** Returns the id of the password. The limits are asked again: many guesses can wait at once. */
+  async #check(call: Call, { isWanted, name, password }: SignInRequest): Promise<string> {
+    if (!isWanted()) throw new CaucusError("aborted", "the client has gone");
+    this.#countFailures(call, name, 0);
+    const userName = USER_PREFIXES.password + name;
+    const user = isUserName(userName) ? this.#parts.access.read("user", userName) : undefined;
+    const stored = user?.isDisabled === false ? user.password : undefined;
+    const isRight = await isPasswordOf(stored?.hash, password.slice(0, PASSWORD_BYTES_MAX + 1));
+    if (isRight && stored !== undefined) return stored.id;
+    this.#countFailures(call, name, 1);
+    const error = new CaucusError("unauthenticated", "the name or the password is wrong", {
+      reason: "invalid_token",
+      outcome: "not_applied",
+    });
+    throw this.#parts.refusals.note(call, error, "password");
+  }
+
+  /** @throws CaucusError `rate_limited` if no failure is left */
+  #countFailures(call: Call, name: string, failures: number): void {
+    const address = clientNetwork(call.peer.source);
+    if (
+      this.#ofAddress.spend(address, FAILURES_OF_ADDRESS, failures) &&
+      this.#ofName.spend(`${address} ${hash("sha256", name)}`, FAILURES_OF_NAME, failures)
+    )
+      return;
+    const message =
+      "too many sign-ins from this address have failed, so the password is not checked";
+    const error = new CaucusError("rate_limited", message, {
+      outcome: "not_applied",
+      retryAfterSeconds: Math.round(1 / FAILURES_OF_NAME.perSecond),
+    });
+    throw this.#parts.refusals.note(call, error, "throttled");
+  }
+
+  async #inTurn<Result>(queue: "known" | "unknown", work: () => Promise<Result>): Promise<Result> {
+    if (this.#waiting[queue].length >= WAITING_MAX)
+      throw CaucusError.overloaded("too many passwords wait to be hashed", {
+        outcome: "not_applied",
+      });
+    if (this.#running < HASHES_MAX) this.#running++;
+    else await new Promise<void>((resolve) => this.#waiting[queue].push(resolve));
+    try {
+      return await work();
+    } finally {
+      const next = this.#waiting.known.shift() ?? this.#waiting.unknown.shift();
+      if (next === undefined) this.#running--;
+      else next();
+    }
+  }
+}
+
+/** A member in mixed mode takes plain connections too. */
+function requireTls(socket: Socket): void {
+  if (socket instanceof TLSSocket) return;
+  const message = "passwords are only taken over TLS: use https://";
+  throw new CaucusError("conflict", message, { outcome: "not_applied" });
+}
