@@ -1,3 +1,4 @@
+/** One example of each call of the client. */
 import type { Client } from "@caucus/client";
 
 /** Makes one call with these options, which need not be what its type allows. */
@@ -66,6 +67,8 @@ export const EVERY_CALL: Readonly<Record<string, Call>> = {
   "auth.listRoles": ({ auth }, options) => auth.listRoles(options),
   "auth.deleteRole": ({ auth }, options) => auth.deleteRole("r", options),
   "auth.setUser": ({ auth }, options) => auth.setUser("u", {}, options),
+  "auth.setPassword": ({ auth }, options) => auth.setPassword("u", "p", options),
+  "auth.signIn": ({ auth }, options) => auth.signIn({ name: "u", password: "p" }, options),
   "auth.listUsers": ({ auth }, options) => auth.listUsers(options),
   "auth.deleteUser": ({ auth }, options) => auth.deleteUser("u", options),
   "auth.setQuota": ({ auth }, options) => auth.setQuota("p", {}, options),

@@ -66,6 +66,7 @@ test("H100, S0-74, S1-51: every route refuses a stranger and a user without its 
     "GET /readyz",
     "GET /spec",
     "POST /api/auth/invitations/redeem",
+    "POST /api/auth/sign-in",
   ]);
   for (const line of ["HEAD /api/kv/a", "GET /set_kv/?key=a&value=b"]) {
     assert.equal((await send(leader, undefined, line)).status, 401, line);

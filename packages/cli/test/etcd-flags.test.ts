@@ -31,7 +31,8 @@ test("clients of etcd are told an address that they can reach, and that the cert
 
 test("the flags of the etcd API reach it, and it is off without an address", () => {
   assert.equal(settingsOf("--bootstrap").etcd, undefined);
-  const limits = "--etcd-request-bytes-max=2048 --etcd-txn-operations-max=5";
+  const limits =
+    "--etcd-request-bytes-max=2048 --etcd-txn-operations-max=5 --etcd-auth-token-ttl-ms=9000";
   assert.deepEqual(
     settingsOf(`--etcd-addr=127.0.0.1:7 --etcd-version=3.5.1 ${limits} --election-timeout-ms=900`)
       .etcd,
@@ -39,6 +40,7 @@ test("the flags of the etcd API reach it, and it is off without an address", () 
       version: "3.5.1",
       requestBytesMax: 2_048,
       txnOperationsMax: 5,
+      authTokenTtlMs: 9_000,
       cutOffMs: 2_700,
       isMemberListOpen: false,
     },

@@ -47,8 +47,8 @@ const FORMS: Readonly<Record<string, readonly string[]>> = {
   backup: ["-"],
 };
 
-/** These take locks of their own, examine the machine or need a registry, and are tested with processes. */
-const ELSEWHERE = ["lock", "elect", "doctor", "service"];
+/** These take locks of their own, examine the machine, or need a registry or a secret, and are tested with processes. */
+const ELSEWHERE = ["lock", "elect", "doctor", "service", "auth user passwords"];
 
 /** Flags that act only on what the recorder refuses, or on a file. */
 const UNSEEN = [
@@ -105,7 +105,8 @@ function withRecorder(
       return { ...ran, requests: requests.toSorted() };
     };
     const commands = withSubcommands(await loadAll(COMMANDS)).filter(
-      ({ name, schema }) => "endpoint" in schema && !ELSEWHERE.includes(name.split(" ")[0] ?? ""),
+      ({ name, schema }) =>
+        "endpoint" in schema && !ELSEWHERE.some((words) => `${name} `.startsWith(`${words} `)),
     );
     assert.ok(commands.length > 40);
     await body(run, commands).finally(() => server.close().closeAllConnections());

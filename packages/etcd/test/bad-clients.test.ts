@@ -53,7 +53,7 @@ const BROKEN: readonly (readonly [method: string, body: Buffer, status: RegExp])
   ["/nope.S/Get", frame(KEY_A), /^\(12\) unknown service nope.S$/],
   ["/etcdserverpb.Cluster/MemberAdd", frame(KEY_A), /^\(12\) caucus: .*caucus node --join/],
   ["/etcdserverpb.Cluster/MemberAdd", frame(KEY_A), /^\(12\) caucus: .*--join/],
-  ["/etcdserverpb.Auth/AuthEnable", frame(KEY_A), /^\(12\) caucus: .*caucus secret/],
+  ["/etcdserverpb.Auth/AuthEnable", frame(KEY_A), /^\(9\) caucus: .*--secret-file/],
 ];
 
 let member: Member;

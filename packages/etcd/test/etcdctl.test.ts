@@ -39,7 +39,7 @@ const COMMANDS: readonly (readonly [command: string, output: string | RegExp, in
   ["member list", /^[0-9a-f]+, started, 1, http:\/\/127.0.0.1:\d+, , false$/],
   ["member remove 1", "Error: etcdserver: member not found [1]"],
   ["member add new --peer-urls=http://127.0.0.1:1", /caucus node --join.* \[1\]$/],
-  ["user list", /caucus auth.* \[1\]$/],
+  ["user list", /--secret-file \[1\]$/],
   ["endpoint health", /is healthy/],
   ["endpoint status", /^127.0.0.1:\d+, [0-9a-f]+, 3.6.11, 0 B, true, false, \d+, \d+, \d+,$/],
   ["endpoint hashkv --rev=6", /^127.0.0.1:\d+, \d+$/],

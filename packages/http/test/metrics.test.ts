@@ -131,7 +131,7 @@ test("H22: docs/operating/metrics.md lists every metric with its type, and no ot
   // The rows of etcd, DNS and the registry are checked by their own tests.
   const rows = [
     ...document.matchAll(
-      /^\| `(?!(?:caucus_)?(?:etcd|dns|registry)_)([a-z0-9_]+)` \| (\w+) \|(.*)$/gm,
+      /^\| `(?!(?:caucus_)?(?:etcd|grpc|dns|registry)_)([a-z0-9_]+)` \| (\w+) \|(.*)$/gm,
     ),
   ];
   const security = await NodeSecurity.create({ ring: [createSecret()], mode: "mixed" });

@@ -67,6 +67,8 @@ const ROUTES = [
   "GET /",
   "POST /api/auth/invitations",
   "POST /api/auth/invitations/redeem",
+  "POST /api/auth/sign-in",
+  "PUT /api/auth/users/{name}/password",
   "GET /api/ca",
   "GET /api/secrets",
   "GET /api/log-level",

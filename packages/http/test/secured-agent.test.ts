@@ -137,6 +137,7 @@ test("H131: without a credential, or without a member, only the public routes of
       "GET /readyz",
       "GET /spec",
       "POST /api/auth/invitations/redeem",
+      "POST /api/auth/sign-in",
     ]),
   );
 });

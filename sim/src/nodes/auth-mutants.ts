@@ -32,7 +32,7 @@ export const AUTH_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "rights not checked again after a read",
-    node("auth/checked-service", "this.#authorizer.check(demands);", ""),
+    node("auth/checked-service", "const result = await read();", "return await read();"),
   ),
   mutant(
     "rights of a watch checked only now and then",

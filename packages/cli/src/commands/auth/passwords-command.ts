@@ -33,6 +33,10 @@ export const PASSWORDS_COMMAND: CliCommand = defineChange<ClientFlags>({
     });
     if (changes.length === 0) throw new ExitError("usage", "FILE has no line NAME:PASSWORD");
     for (const { line, password, user } of changes) {
+      if (password !== password.trim())
+        context.stderr.write(
+          `caucus: warning: the blanks around the password in line ${line} are part of it\n`,
+        );
       await auth.setPassword(user, password === "" ? null : password).catch((thrown: unknown) => {
         const { code, message, outcome, reason } = CaucusError.from(thrown);
         const text = `the lines before line ${line} are in force, but for ${user}: ${message}`;

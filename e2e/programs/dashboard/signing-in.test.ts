@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { RegistryCluster } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
-import { temporaryFolder } from "../testing/programs.ts";
+import { temporaryFolder } from "../../testing/programs.ts";
 import { launchBrowser, NEEDS_CHROMIUM, visit } from "./visit.ts";
 
 async function signsInByPassword(
@@ -23,7 +23,7 @@ async function signsInByPassword(
   await ui.shows(/The name or the password is wrong/);
   assert.match(ui.errors.splice(0).join(), /401/);
   await signIn("a:b c");
-  await ui.shows(/Sign out user:ann/);
+  await ui.shows(/Sign out\s+user:ann/, "body");
 }
 
 test(
