@@ -277,3 +277,16 @@ for (const [kind, place, Node] of [
     }
   });
 }
+
+test("H103: an agent takes the token of a sign-in until the password ends, and no password", async () => {
+  await auth.setUser("user:ann", { roles: ["looker"] });
+  await auth.setPassword("user:ann", "right");
+  const { token } = await auth.signIn({ name: "ann", password: "right" });
+  const ann = new ConsulApi(agent, { "x-consul-token": token });
+  for (const line of ["health/service/web", "PUT txn"])
+    await ann.ok(line, line === "PUT txn" ? [] : undefined);
+  const atAgent = createClient({ endpoints: [`http://${agent.apiAddress}`] });
+  await assert.rejects(atAgent.auth.signIn({ name: "ann", password: "right" }), /only a member/);
+  await auth.setPassword("user:ann", null);
+  await eventually("it is refused", () => ann.refuses(403, /^ACL not found/, "health/service/web"));
+});
