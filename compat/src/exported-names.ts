@@ -12,7 +12,7 @@ interface Manifest {
 }
 
 /** The subpath for what packages need from each other. It is not offered, so it is not recorded. */
-const INTERNAL = "./internal";
+const INTERNAL = "/internal";
 
 /** Values have names like `raft:RaftDriver`, and types like `raft:type RaftConfig`. */
 export function exportedNames(root: string): Offer {
@@ -46,7 +46,7 @@ function entryPoints(root: string): ReadonlyMap<string, string> {
     const folder = join(root, "packages", name);
     const manifest = JSON.parse(readFileSync(join(folder, "package.json"), "utf8")) as Manifest;
     for (const [path, { types }] of Object.entries(manifest.exports ?? {})) {
-      if (!path.startsWith(INTERNAL)) entries.set(name + path.slice(1), join(folder, types));
+      if (!path.includes(INTERNAL)) entries.set(name + path.slice(1), join(folder, types));
     }
   }
   return entries;

@@ -1,7 +1,8 @@
 /** A small cluster with something of everything that is stored, as a release leaves it on disk. */
 import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { ask, type NodeProcess, type ProcessCluster, withCluster } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { requestHttps } from "@caucus/security/testing";
@@ -16,6 +17,9 @@ export interface Sample {
   readonly lockToken: number;
   /** A write of a session, which is answered the same when it is repeated. */
   readonly sessionWrite: { readonly path: string; readonly json: object; readonly answer: unknown };
+  /** Since 0.4.0: the Consul session that holds the key `held`, and the password of `user:app`. */
+  readonly consulSession?: string;
+  readonly password?: string;
   /** What the release answered, by path. */
   readonly answers: Readonly<Record<string, unknown>>;
 }
@@ -61,6 +65,8 @@ export async function writeSample(program: string, engine: string, folder: strin
     const json = { success: [{ op: "put", key: "jobs/2", value: "once" }] };
     const sessionWrite = { path, json, answer: await answerOf(node, path, json) };
     await registerServices(cluster);
+    const consulSession = await writeConsulKeys(node);
+    const password = await addPasswordUser(cluster);
     await caucus(cluster, "backup", join(folder, "backup"));
     writeFileSync(join(folder, "export.ndjson"), await caucus(cluster, "export"));
     const answers = await answersOf(node, lease);
@@ -73,6 +79,8 @@ export async function writeSample(program: string, engine: string, folder: strin
       lease,
       lockToken: claim.token,
       sessionWrite,
+      consulSession,
+      password,
       answers,
     };
     writeFileSync(join(folder, "sample.json"), JSON.stringify(sample, undefined, 1));
@@ -112,9 +120,40 @@ async function registerServices(cluster: ProcessCluster): Promise<void> {
     Service: { Service: "db", Port: 5432 },
     Check: { CheckID: "db-up", Name: "up", ServiceID: "db", Status: "warning" },
   };
-  const url = `https://${node.apiAddress}/v1/catalog/register`;
+  await putToConsul(node, "catalog/register", json);
+}
+
+/** Returns the session that holds `held`. It ends with the check `db-up`. */
+async function writeConsulKeys(node: NodeProcess): Promise<string> {
+  const session = {
+    Name: "holder",
+    Node: "hosted",
+    NodeChecks: ["db-up"],
+    TTL: "1h",
+    LockDelay: "5s",
+  };
+  const { ID } = (await putToConsul(node, "session/create", session)) as { ID: string };
+  await putToConsul(node, "session/create", { Node: "hosted", NodeChecks: [], Behavior: "delete" });
+  assert.equal(await putToConsul(node, `kv/held?acquire=${ID}&flags=42`, { by: "holder" }), true);
+  assert.equal(await putToConsul(node, "kv/flagged?flags=18446744073709551615", {}), true);
+  return ID;
+}
+
+async function addPasswordUser(cluster: ProcessCluster): Promise<string> {
+  const password = randomUUID();
+  const file = join(dirname(cluster.secretFile), "passwords");
+  writeFileSync(file, `app:${password}\n`, { mode: 0o600 });
+  await caucus(cluster, "auth", "user", "set", "user:app", "--roles", "worker");
+  await caucus(cluster, "auth", "user", "passwords", file);
+  return password;
+}
+
+/** The body of a PUT below `/v1` that must succeed. */
+export async function putToConsul(node: NodeProcess, path: string, json: object): Promise<unknown> {
+  const url = `https://${node.apiAddress}/v1/${path}`;
   const { status, text } = await requestHttps(url, { ...node.tls, method: "PUT", json });
   assert.equal(status, 200, text);
+  return JSON.parse(text);
 }
 
 async function answersOf(node: NodeProcess, lease: string): Promise<Sample["answers"]> {
@@ -126,6 +165,7 @@ async function answersOf(node: NodeProcess, lease: string): Promise<Sample["answ
     "/api/locks/nightly",
     ...["roles", "users", "tokens"].map((name) => `/api/auth/${name}`),
     "/api/quotas",
+    ...["session/list", "kv/held", "kv/flagged"].map((path) => `/v1/${path}`),
     ...["web", "db"].map((name) => `/api/services/${name}?consistency=linearizable`),
   ];
   const answers: Record<string, unknown> = {};

@@ -16,7 +16,14 @@ import { KNOWN_STATE_LEVEL } from "@caucus/kv";
 import { type ClusterSecret, parseSecretRing } from "@caucus/security";
 import { requestHttps } from "@caucus/security/testing";
 import { fixturesOf, programOf, RELEASES, ROOT, run } from "../src/releases.ts";
-import { answerOf, caucus, readSample, SAMPLE_FLAGS, type Sample } from "../src/sample-data.ts";
+import {
+  answerOf,
+  caucus,
+  putToConsul,
+  readSample,
+  SAMPLE_FLAGS,
+  type Sample,
+} from "../src/sample-data.ts";
 
 for (const { version } of RELEASES) {
   for (const engine of ["rocksdb", "lmdb"]) {
@@ -39,6 +46,7 @@ for (const { version } of RELEASES) {
         const { answer, json, path } = sample.sessionWrite;
         assertWithin(answer, await answerOf(node, path, json), "the repeated write");
         await assertRulesHold(node, sample);
+        await assertSessionAndPasswordHold(node, sample);
       });
     });
 
@@ -52,6 +60,7 @@ for (const { version } of RELEASES) {
         const present = Object.keys(sample.answers).filter((path) => !path.includes("?revision="));
         await assertAnswers(cluster.node(1), sample, present, ["revision", "index"]);
         await assertRulesHold(cluster.node(1), sample);
+        await assertSessionAndPasswordHold(cluster.node(1), sample);
       });
     });
   }
@@ -129,6 +138,19 @@ async function assertRulesHold(node: NodeProcess, { lease, lockToken, token }: S
   });
   assert.ok(revoked.status < 300, revoked.text);
   assert.equal((await ask(node, "/api/kv/leased")).status, 404);
+}
+
+async function assertSessionAndPasswordHold(node: NodeProcess, sample: Sample) {
+  if (sample.consulSession === undefined) return;
+  const signIn = async (password: unknown) => {
+    const options = { ca: node.tls?.ca, json: { name: "app", password } };
+    return (await requestHttps(`https://${node.apiAddress}/api/auth/sign-in`, options)).status;
+  };
+  assert.deepEqual([await signIn(sample.password), await signIn("wrong")], [200, 401]);
+  const holder = async () => Object(await answerOf(node, "/v1/kv/held"))[0].Session;
+  assert.equal(await holder(), sample.consulSession);
+  await putToConsul(node, "catalog/deregister", { Node: "hosted", CheckID: "db-up" });
+  assert.equal(await holder(), undefined);
 }
 
 /** Answers may have gained fields, and built-in roles rights. */
