@@ -9,9 +9,10 @@ WORKDIR /app
 COPY . .
 # Without install scripts, nothing is compiled where RocksDB has no build. Nodes use LMDB there.
 RUN npm ci --ignore-scripts --no-audit --no-fund && npm run build
+# The records of the compiler and of npm go too: a node ignores bundles that are older than those.
 RUN npm ci --ignore-scripts --no-audit --no-fund --omit=dev --workspace=@caucus/cli \
   && rm -rf packages/*/test packages/*/testing packages/*/dist/test packages/*/dist/testing \
-    packages/*/dist/tsconfig.tsbuildinfo \
+    packages/*/dist/tsconfig.tsbuildinfo node_modules/.package-lock.json \
     node_modules/@nxtedition/rocksdb/deps node_modules/@nxtedition/rocksdb/prebuilds.zip
 
 FROM $BASE

@@ -20,7 +20,7 @@ import { createSecret } from "@caucus/security";
 const lacksStream =
   existsSync("/etc/nginx/modules-enabled") &&
   !existsSync("/usr/lib/nginx/modules/ngx_stream_module.so");
-const NGINX = lacksStream ? { skip: "needs libnginx-mod-stream" } : needs("nginx");
+const NGINX = lacksStream ? { skip: "not installed: libnginx-mod-stream" } : needs("nginx");
 
 const BALANCERS = {
   "haproxy.cfg": (file: string): CaucusProcess => start("haproxy", "-db", "-f", file),

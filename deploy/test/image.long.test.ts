@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { bundlesIn, bundleTrace } from "@caucus/base/testing/internal";
 import { needsRoot, outputOf, REPOSITORY, run, temporaryFolder, textOf } from "@caucus/e2e/testing";
 import { createSecret } from "@caucus/security";
 import type { Container as ContainerSpec } from "kubernetes-types/core/v1.js";
@@ -92,6 +93,9 @@ test(
       assert.equal(await outputOf(first.exec("node", "-p", "process.getuid()")), "65532\n");
       await assert.rejects(outputOf(first.exec("sh", "-c", ": > /app/file")), /Read-only/);
       assert.equal(await health(), 0);
+      const trace = bundleTrace("/usr/local/bin/caucus", "/data/.traced", 11_000);
+      const traced = await outputOf(first.exec("env", "-i", process.execPath, ...trace));
+      assert.deepEqual(bundlesIn(traced), ["node", "writer"]);
       await caucus(first, "kv put hello world");
       await caucus(first, "backup -");
       await assertServesEtcd(first, "caucus-2");

@@ -4,6 +4,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { scaled } from "@caucus/base/testing/internal";
 import { metric, type ProcessCluster } from "@caucus/cli/testing";
 import { needs, REPOSITORY, run, start, temporaryFolder, textOf } from "@caucus/e2e/testing";
 import { createSecret } from "@caucus/security";
@@ -171,7 +172,7 @@ test(
 );
 
 test(
-  "ten minutes of churn leave disk and memory flat, and the caches true",
+  "churn fails no request, and ten minutes of it leave disk and memory flat, and the caches true",
   HAS_KUBERNETES,
   async (t) => {
     await using folder = await temporaryFolder();
@@ -181,7 +182,7 @@ test(
       await using users = startUsers(plane, "churn");
       const largest = async (name: string) =>
         Math.max(...(await Promise.all(cluster.nodes.map((node) => metric(node, name))))) / 2 ** 20;
-      const minutes = Array.from({ length: 10 }, () => ({ disk: 0, memory: 0 }));
+      const minutes = Array.from({ length: scaled(10) }, () => ({ disk: 0, memory: 0 }));
       for (const minute of minutes) {
         // The disk is freed by the amount written, so a slow machine needs longer minutes.
         const [endMs, enough] = [performance.now() + 60_000, users.answers() + 10_000];
@@ -199,6 +200,8 @@ test(
         );
         return Math.max(...peaks.slice(6)) >= 1.3 * Math.max(...peaks.slice(0, 6));
       });
+      // Both grow for six minutes, and Kubernetes checks its caches every five.
+      if (minutes.length <= 6) return;
       const { text } = await plane.ask("GET /metrics");
       assert.match(text, /^apiserver_storage_consistency_checks_total\{.*status="success"/m);
       assert.doesNotMatch(text, /^apiserver_storage_consistency_checks_total\{.*status="failure"/m);

@@ -49,7 +49,7 @@ test(
 test("Docker Compose takes compose.yaml", needs("docker-compose"), async (t) => {
   // Debian 12 still has that one, which is older than the Compose Specification.
   if ((await run("docker-compose", "version", "--short")).startsWith("1."))
-    return t.skip("needs docker-compose 2 or later");
+    return t.skip("not installed: docker-compose 2 or later");
   const text = await run("docker-compose", "-f", join(REPOSITORY, "compose.yaml"), "config");
   assert.equal(text.match(/^ {4}read_only: true/gm)?.length, 3);
 });

@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { scaled } from "@caucus/base/testing/internal";
 import { ask, type CaucusProcess, startProgram } from "@caucus/cli/testing";
 import { needs, REPOSITORY, run, temporaryFolder } from "@caucus/e2e/testing";
 import { restartInTurn, withEtcdApi } from "./etcd-cluster.ts";
@@ -65,7 +66,7 @@ test("faults of Caucus demote nobody, and a dead primary is replaced", HAS_PATRO
     await first.sql("create table kept as select 7 as n");
     const startedAt = await first.sql("select pg_postmaster_start_time()");
     const calm = () => Promise.all([first.keepsCalm(), second.keepsCalm()]);
-    for (let round = 0; round < 3; round++) {
+    for (let round = 0; round < scaled(3); round++) {
       const leader = await cluster.leader();
       await leader.kill("SIGKILL");
       await calm();

@@ -7,6 +7,7 @@ import { buffer } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@caucus/base/testing";
+import { scaled } from "@caucus/base/testing/internal";
 import { clientOf, runCommand, startCaucus } from "@caucus/cli/internal";
 import { ask, type NodeProcess, notReadyReasons, withCluster } from "@caucus/cli/testing";
 import { type Client, createClient } from "@caucus/client";
@@ -14,7 +15,7 @@ import { readBackup } from "@caucus/node";
 import { assertDamageIsFound } from "@caucus/node/testing";
 import { createSecret, rootCredentials } from "@caucus/security";
 
-const KEYS = 1_000_000;
+const KEYS = 20_000 * scaled(50);
 const PATIENT = { ports: "shared", flags: ["--election-timeout-ms=3000"] } as const;
 
 const keyOf = (number: number): string => `key/${String(number).padStart(7, "0")}`;
@@ -78,7 +79,7 @@ async function startEmpty(nodes: readonly NodeProcess[]): Promise<void> {
   }
 }
 
-test("a million keys are backed up under load, and restored to three nodes", (t) =>
+test(`${KEYS} keys are backed up under load, and restored to three nodes`, (t) =>
   withCluster(PATIENT, async (cluster) => {
     const leader = await cluster.leader();
     const others = cluster.nodes.filter((node) => node !== leader);

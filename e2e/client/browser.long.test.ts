@@ -3,12 +3,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { endpointsOf, waitersAre } from "@caucus/cli/internal";
-import { installed, withCluster } from "@caucus/cli/testing";
+import { withCluster } from "@caucus/cli/testing";
 import { type CaucusError, type Client, createClient } from "@caucus/client";
 import { withPage } from "./browser-page.ts";
 
-const skip = installed("chromium") === undefined && "chromium is not installed";
+const { skip } = needs("chromium");
 
 /** More than the six connections that a browser opens to a host. */
 const EACH = 8;

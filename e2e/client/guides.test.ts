@@ -4,6 +4,7 @@ import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { promisify } from "node:util";
+import { needs } from "@caucus/base/testing/internal";
 import { CAUCUS_BIN, withClient } from "@caucus/cli/internal";
 
 async function codeOf(guide: string, language: string, endpoint: string): Promise<string> {
@@ -56,7 +57,7 @@ test("the recipes do what they say, and leave nothing that keeps a process alive
     await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", script], options);
   }));
 
-test("each command of the guide to locks works, one after the other", () =>
+test("each command of the guide to locks works, one after the other", needs("bash", "curl"), () =>
   withClient(async (client, endpoint) => {
     const strict = `set -eu; export CAUCUS_ENDPOINT=${endpoint}
       curl() { command curl -sS --fail-with-body "$@"; }\n`;
@@ -68,4 +69,5 @@ test("each command of the guide to locks works, one after the other", () =>
     assert.match(stdout, /"value":"10.0.0.8:80"/);
     assert.equal((await client.get("last-backup"))?.version, 2);
     assert.equal((await client.showLock("backup")).holder, undefined);
-  }));
+  }),
+);

@@ -5,11 +5,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { installed, startProgram, withCluster } from "@caucus/cli/testing";
 import { type Client, createClient } from "@caucus/client";
 import { withPage } from "./browser-page.ts";
 
-const skip = !(installed("nginx") && installed("chromium")) && "needs nginx and chromium";
+const { skip } = needs("nginx", "chromium");
 
 const page = await readFile(
   new URL("../../../docs/operating/deployment.md", import.meta.url),

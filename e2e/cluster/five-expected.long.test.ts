@@ -1,7 +1,8 @@
 import { test } from "node:test";
+import { scaled } from "@caucus/base/testing/internal";
 import { expectOneCluster } from "./five-expected.ts";
 
-const ROUNDS = 20;
+const ROUNDS = scaled(20);
 
 test(`N29: five at once that expect five make one cluster, ${ROUNDS} times out of ${ROUNDS}`, async (t) => {
   for (let round = 1; round <= ROUNDS; round++) {

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { SCALE, scaled } from "@caucus/base/testing/internal";
 import { metric, readLocal, withCluster, write } from "@caucus/cli/testing";
 import { haveEqualHashes, MIXED_ENGINES } from "./mixed-engines.ts";
 
-const KILLS = 10;
+const KILLS = scaled(10, 3);
 /** So short a log that a node needs a snapshot after each kill. */
 const flags = ["--compaction-entries", "20", "--compaction-keep-entries", "10"];
 
@@ -39,8 +40,12 @@ test("mixed engines lose no write when leaders are killed, and find their own ha
     await haveEqualHashes(cluster);
     for (const key of acknowledged)
       assert.equal((await readLocal(cluster.node(1), key)).value, key);
+    // Members compare the hashes of their histories after a start, and then every ten minutes.
+    if (SCALE < 1) {
+      await Promise.all(cluster.nodes.map((node) => node.kill("SIGTERM")));
+      await Promise.all(cluster.nodes.map((node) => node.start()));
+    }
     for (const node of cluster.nodes) {
-      // Members compare the hashes of their histories every ten minutes.
       const isCompared = async (): Promise<boolean> =>
         (await metric(node, "caucus_kv_compared_revision")) >= revision;
       await eventually("a comparison", isCompared, 1_300_000);

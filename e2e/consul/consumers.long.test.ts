@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { type CaucusProcess, installed, RegistryCluster, startProgram } from "@caucus/cli/testing";
 import Consul from "consul";
 import { ConsulApi } from "./consul-api.ts";
@@ -28,10 +29,6 @@ const longWaits = Promise.all(
     return status === 200 && performance.now() - sinceMs > 79_000;
   }),
 ).catch((thrown: unknown) => thrown);
-
-function needs(program: string): { skip: string | false } {
-  return { skip: installed(program) === undefined && `needs ${program}` };
-}
 
 function startConsul(line: string): CaucusProcess {
   const environment = { CONSUL_HTTP_ADDR: agent.apiAddress, CHECKPOINT_DISABLE: "1" };

@@ -1,14 +1,12 @@
 /** `caucus` and `etcdctl` on one node. */
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { runCommand, startCaucus } from "@caucus/cli/internal";
 import { type CaucusProcess, startProgram } from "@caucus/cli/testing";
 
-const skip =
-  spawnSync("etcdctl", ["version"]).error !== undefined &&
-  "etcdctl is not on the PATH; Debian has it as etcd-client";
+const { skip } = needs("etcdctl");
 
 test("E1: etcdctl and caucus share keys, and their locks exclude each other", {
   skip,

@@ -6,8 +6,9 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { eventually } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { runCommand, scratchFolder } from "@caucus/cli/internal";
-import { installed, startProgram } from "@caucus/cli/testing";
+import { startProgram } from "@caucus/cli/testing";
 import { createSecret, rootCredentials } from "@caucus/security";
 import {
   assertFailsCleanly,
@@ -23,8 +24,7 @@ import {
 } from "./moving.ts";
 
 const run = promisify(execFile);
-const missing = ["etcd", "etcdctl", "openssl"].find((name) => installed(name) === undefined);
-const skip = missing !== undefined && `${missing} is not installed`;
+const { skip } = needs("etcd", "etcdctl", "openssl");
 
 async function startEtcd(
   folder: string,

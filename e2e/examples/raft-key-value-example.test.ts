@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { close, freePorts, listen } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { startCaucus } from "@caucus/cli/internal";
 import { startProgram } from "@caucus/cli/testing";
 import { walkThrough } from "./walk-through.ts";
@@ -18,21 +19,25 @@ async function environmentOf(workDir: string): Promise<NodeJS.ProcessEnv> {
   return { PORT_1: String(one), PORT_2: String(two), PORT_3: String(three), WORK_DIR: workDir };
 }
 
-test("S4-01, S4-10, S4-11, S4-12, S4-13: examples/raft-key-value/test-cluster.sh passes all its own checks", async () => {
-  const workDir = mkdtempSync(join(tmpdir(), "caucus-test-"));
-  try {
-    await using script = startProgram("bash", [SCRIPT], await environmentOf(workDir));
-    const { code } = await script.ended;
-    const { out, err } = script.output();
-    assert.equal(code, 0, `${out}${err}`);
-    assert.match(out, /All steps passed\.\n$/);
-    assert.deepEqual(readdirSync(workDir).sort(), ["n1.log", "n2.log", "n3.log"]);
-  } finally {
-    rmSync(workDir, { recursive: true });
-  }
-});
+test(
+  "S4-01, S4-10, S4-11, S4-12, S4-13: examples/raft-key-value/test-cluster.sh passes all its own checks",
+  needs("bash", "curl"),
+  async () => {
+    const workDir = mkdtempSync(join(tmpdir(), "caucus-test-"));
+    try {
+      await using script = startProgram("bash", [SCRIPT], await environmentOf(workDir));
+      const { code } = await script.ended;
+      const { out, err } = script.output();
+      assert.equal(code, 0, `${out}${err}`);
+      assert.match(out, /All steps passed\.\n$/);
+      assert.deepEqual(readdirSync(workDir).sort(), ["n1.log", "n2.log", "n3.log"]);
+    } finally {
+      rmSync(workDir, { recursive: true });
+    }
+  },
+);
 
-test("every curl line of its README works as it is written", async () => {
+test("every curl line of its README works as it is written", needs("bash", "curl"), async () => {
   const ports = await freePorts(3);
   const argv = (index: number): readonly string[] => [
     ...["node", "--id", String(index + 1), "--http-addr", `127.0.0.1:${ports[index]}`],
@@ -49,7 +54,7 @@ test("every curl line of its README works as it is written", async () => {
   assert.equal(await walkThrough({ readme, places }), 12);
 });
 
-test("the script names the step that failed", async () => {
+test("the script names the step that failed", needs("bash", "curl"), async () => {
   const workDir = mkdtempSync(join(tmpdir(), "caucus-test-"));
   const environment = await environmentOf(workDir);
   const taken = await listen(Number(environment["PORT_2"]));

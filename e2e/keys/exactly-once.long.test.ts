@@ -5,6 +5,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { scaled } from "@caucus/base/testing/internal";
 import {
   ask,
   type NodeProcess,
@@ -14,8 +15,8 @@ import {
 } from "@caucus/cli/testing";
 
 const CLIENTS = 8;
-const INCREMENTS = 10_000;
-const KILLS = 10;
+const INCREMENTS = scaled(10_000, 4_000);
+const KILLS = scaled(10, 4);
 const KEY = "counter";
 
 /** Counts to INCREMENTS while leaders are killed. Returns how often the key was written. */
@@ -71,7 +72,7 @@ async function increment(cluster: ProcessCluster, place: number, tag: string): P
   return true;
 }
 
-test("H73: within sessions, 10,000 repeated increments add up through ten leader kills", async () => {
+test(`H73: within sessions, ${INCREMENTS} repeated increments add up through ${KILLS} leader kills`, async () => {
   await withCluster({}, async (cluster) => {
     assert.equal(await count(cluster, true), INCREMENTS);
   });

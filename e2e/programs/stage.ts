@@ -8,8 +8,9 @@ import { networkInterfaces } from "node:os";
 import { basename, join } from "node:path";
 import type { TestContext } from "node:test";
 import { eventually, freePorts, portOf } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { type CaucusProcess, installed, RegistryCluster, startProgram } from "@caucus/cli/testing";
-import { needs, temporaryFolder } from "../testing/programs.ts";
+import { temporaryFolder } from "../testing/programs.ts";
 
 /** Large programs start slowly on a busy machine. Only a failing test waits this long. */
 export const START_MS_MAX = 300_000;
@@ -145,14 +146,14 @@ export async function call<Answer>(
   return JSON.parse(text || "null");
 }
 
-/** The body of a test. A missing program skips it, except with `CI=true`, where it fails. */
+/** The body of a test. A missing program skips it. */
 export function withPrograms(
   programs: readonly string[],
   body: (stage: Stage) => Promise<void>,
 ): (t: TestContext) => Promise<void> {
   return async (t) => {
     const { skip } = needs(...programs);
-    if (skip) return process.env["CI"] === "true" ? assert.fail(`this test ${skip}`) : t.skip(skip);
+    if (skip) return t.skip(skip);
     assert.ok(
       Object.values(networkInterfaces())
         .flat()

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { after, test } from "node:test";
-import { installed } from "@caucus/cli/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { requestHttps } from "@caucus/security/testing";
 import type { Page } from "playwright-core";
 import { type BrowserPage, withPage } from "../client/browser-page.ts";
@@ -19,11 +19,6 @@ const { asRoot, ca, endpoint, file, node, root } = secured;
 const named = endpoint.replace("127.0.0.1", NAME);
 const token = await asRoot("auth token create other --roles writer");
 await root.write("k", "guarded");
-
-function needs(...programs: readonly string[]): { skip: string | false } {
-  const missing = programs.filter((program) => installed(program) === undefined);
-  return { skip: missing.length > 0 && `not installed: ${missing.join(", ")}` };
-}
 
 for (const [program, ...argv] of [
   ["node", "client.mjs"],

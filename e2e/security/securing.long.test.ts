@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { runCommand } from "@caucus/cli/internal";
 import {
   ask,
@@ -202,7 +203,7 @@ test("500 handshakes that never finish delay no client by a second, and are cut 
 const libfaketime = spawnSync("faketime", ["-m", "now", "printenv", "LD_PRELOAD"])
   .stdout?.toString()
   .trim();
-const skip = !libfaketime && "faketime is not installed";
+const { skip } = needs("faketime");
 
 test("a cluster starts after 400 days, and renews its certificates a week later while clients write", {
   skip,

@@ -1,5 +1,5 @@
+export { needs } from "@caucus/base/testing/internal";
 export {
-  needs,
   needsRoot,
   outputOf,
   REPOSITORY,

@@ -1,9 +1,10 @@
 /** What the tests need to hand files of this repository to other programs. */
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { isAbsolute, join, resolve } from "node:path";
+import { join, resolve } from "node:path";
+import { needs } from "@caucus/base/testing/internal";
 import { type CaucusProcess, installed, startProgram } from "@caucus/cli/testing";
 
 export const REPOSITORY: string = resolve(import.meta.dirname, "../../..");
@@ -11,14 +12,6 @@ export const REPOSITORY: string = resolve(import.meta.dirname, "../../..");
 /** `path` is relative to the repository. */
 export function textOf(path: string): string {
   return readFileSync(join(REPOSITORY, path), "utf8");
-}
-
-/** The options of a test that is skipped unless these programs, or absolute paths, are installed. */
-export function needs(...programs: readonly string[]): { readonly skip: string | false } {
-  const missing = programs.filter((name) =>
-    isAbsolute(name) ? !existsSync(name) : installed(name) === undefined,
-  );
-  return { skip: missing.length > 0 && `needs ${missing.join(", ")}` };
 }
 
 /** Like {@link needs}, for tests that mount file systems or make networks. */

@@ -1,7 +1,7 @@
-/** A sample of the mutants, to show that the checkers work. mutants.long.test.ts runs them all. */
+/** A sample of the mutants, to show that the checkers work. mutants.proof.test.ts runs them all. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { KINDS } from "../src/run/kinds.ts";
+import { GOSSIP, KINDS } from "../src/run/kinds.ts";
 import { PatchedBuild } from "../src/run/patched-build.ts";
 import { runMutants } from "../src/run/run-mutants.ts";
 import { nextBuild } from "./two-builds.ts";
@@ -35,3 +35,16 @@ for (const only of SAMPLE) {
     assert.ok(isKilled, lines.join("\n"));
   });
 }
+
+test("a search that runs out of time is listed, and a mutant that breaks the worker survives", async () => {
+  const outcomeOf = async (replace: string) => {
+    const patch = { file: "sim/dist/src/run/seed-worker.js", find: "await simulate", replace };
+    const kinds = [{ ...GOSSIP, mutants: [{ name: "harmless", patches: [patch] }] }];
+    const lines: string[] = [];
+    const print = (line: string): void => void lines.push(line);
+    const options = { kinds, jobs: 1, steps: 10, only: undefined, searchMs: 0, print };
+    return `${await runMutants(options)} ${lines.join(" ")}`;
+  };
+  assert.match(await outcomeOf(""), /^true .*0 of 1 .* UNFINISHED: harmless.* --record$/s);
+  assert.match(await outcomeOf("missing"), /^false .*SURVIVED: harmless: a worker ended/s);
+});

@@ -5,6 +5,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { scaled } from "@caucus/base/testing/internal";
 import {
   ask,
   FAULTY_MACHINES,
@@ -20,12 +21,13 @@ import type { WatchFilter } from "./watch-check.ts";
 import { WatchedLoad } from "./watched-load.ts";
 import { WrittenHistory } from "./written-history.ts";
 
-const WRITES = 50_000;
-/** Each kind comes round twice. */
-const FAULT_COUNT = 20;
+/** How often each of the ten kinds of fault comes round. */
+const ROUNDS = scaled(2);
+const WRITES = 25_000 * ROUNDS;
+const FAULT_COUNT = 10 * ROUNDS;
 const EVERYTHING: WatchFilter = { prev_kv: "true" };
 
-/** The moving watches, and the least that each must have seen. That is half of the usual, or less. */
+/** The moving watches, and the least that each must see in two rounds: half of the usual, or less. */
 const WATCHES = [
   { filter: EVERYTHING, floors: { events: 35_000, several: 6_000, previous: 25_000, split: 4 } },
   { filter: {}, floors: { events: 35_000, several: 6_000, split: 4 } },
@@ -65,7 +67,8 @@ test(`N75, N76, N77: moving watches get exactly their part of ${WRITES} writes, 
         assert.equal(watch.next, history.latest + 1);
         assert.ok(counts.skipped < WRITES / 5, `${counts.skipped} revisions were not checked`);
         for (const [name, floor] of Object.entries({ ...FLOORS_OF_ALL, ...floors })) {
-          assert.ok(counts[name as keyof typeof counts] >= floor, `${name} is below ${floor}`);
+          const least = (floor * ROUNDS) / 2;
+          assert.ok(counts[name as keyof typeof counts] >= least, `${name} is below ${least}`);
         }
       }
       t.diagnostic(`${load.acknowledged} writes, ${history.compactions.size} compactions`);

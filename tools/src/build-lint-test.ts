@@ -17,7 +17,7 @@ const script = (name: string): string[] => [`tools/dist/src/${name}.js`];
 
 function stepsOf(args: readonly string[]): (readonly string[])[] {
   const selection = parseTestArguments(args);
-  const bundles = [script("bundle-dashboard"), script("bundle-cli")];
+  const bundles = [script("bundle-dashboard"), script("bundle-writer"), script("bundle-cli")];
   const tests = [...script("run-tests"), ...args];
   if (selection.pathParts.length === 0) {
     return [

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
   groupFiles,
+  isSelected,
   longestFirst,
   parseTestArguments,
   selectTestFiles,
@@ -48,6 +49,22 @@ for (const part of ["packages/kv", "./packages/kv/src/core/apply.test.ts", "core
 
 test("an unknown option is refused with the allowed ones", () => {
   assert.throws(() => parseTestArguments(["--lnog"]), /unknown option --lnog; use --long/);
+});
+
+test("a number that makes no sense is refused", () => {
+  assert.throws(() => parseTestArguments(["--long", "--minutes"]), /--minutes must be .* not ""/);
+  assert.throws(() => parseTestArguments(["--scale=2"]), /up to 1, not "2"/);
+  assert.throws(() => parseTestArguments(["--minutes=2"]), /only test:long/);
+});
+
+test("each file is in one suite, and npm test also finds a test of real processes by its path", () => {
+  const suites = ["short", "e2e", "programs", "proof", "long"] as const;
+  const suitesOf = (path: string, ...pathParts: string[]) =>
+    suites.filter((suite) => isSelected(`${path}.test.ts`, { suite, pathParts })).join();
+  assert.equal(suitesOf("e2e/cluster/failover"), "short");
+  assert.equal(suitesOf("packages/cli/test/node"), "e2e");
+  assert.equal(suitesOf("packages/cli/test/node", "cli"), "short,e2e");
+  assert.equal(suitesOf("compat/test/upgrade.proof", "compat"), "proof");
 });
 
 test("the source of a compiled file has the same path without dist", () => {

@@ -1,16 +1,44 @@
-/** `long` has the `*.long.test.ts` files, `programs` the others of `e2e/programs`, `short` the rest. */
-export type Suite = "short" | "long" | "programs";
+/** Which test files a run takes, and how they are shared among processes. */
+import { parseArgs } from "node:util";
 
-const SUITE_OPTIONS: ReadonlyMap<string, Suite> = new Map([
-  ["--long", "long"],
-  ["--programs", "programs"],
-]);
+/** `short` is `npm test`, and each other suite is `npm run test:SUITE`. */
+export type Suite = "short" | "e2e" | "programs" | "proof" | "long";
 
-/** The command-line arguments of `npm test`. */
+/** The first pattern that matches a source path decides. All other files are `short`. */
+const SUITE_PATTERNS: readonly (readonly [RegExp, Suite])[] = [
+  [/\.long\.test\.ts$/, "long"],
+  [/\.proof\.test\.ts$/, "proof"],
+  [/^e2e\/programs\//, "programs"],
+  [/^(e2e\/cluster\/failover|tools\/test\/repository)\.test\.ts$/, "short"],
+  [/^(e2e|compat|deploy|packages\/cli\/test|tools\/test)\//, "e2e"],
+];
+
+const OPTIONS = {
+  e2e: { type: "boolean" },
+  programs: { type: "boolean" },
+  proof: { type: "boolean" },
+  long: { type: "boolean" },
+  minutes: { type: "string" },
+  scale: { type: "string" },
+  jobs: { type: "string" },
+} as const;
+const USAGE =
+  "use --long, --e2e, --programs or --proof; --minutes N, --scale N, --jobs N; and parts of paths";
+
 export interface TestSelection {
   readonly suite: Suite;
   /** Keep files whose source path contains one of these; empty keeps all. */
   readonly pathParts: readonly string[];
+}
+
+/** The command-line arguments of `npm test`. */
+export interface TestArguments extends TestSelection {
+  /** No long file begins after this time, and the next run with it goes on with the rest. */
+  readonly minutes: number | undefined;
+  /** The share of their rounds and minutes that long tests and proofs run. Default 0.1. */
+  readonly scale: number;
+  /** Processes that run tests at the same time. */
+  readonly jobs: number | undefined;
 }
 
 export interface TestFiles {
@@ -25,14 +53,12 @@ export function sourceOf(compiled: string): string {
   return compiled.replace(/(^|\/)dist\//, "$1").replace(/\.js$/, ".ts");
 }
 
-function suiteOf(source: string): Suite {
-  if (source.endsWith(".long.test.ts")) return "long";
-  return source.startsWith("e2e/programs/") ? "programs" : "short";
-}
-
 export function isSelected(source: string, { pathParts, suite }: TestSelection): boolean {
-  const isWanted = pathParts.length === 0 || pathParts.some((part) => source.includes(part));
-  return isWanted && suiteOf(source) === suite;
+  const own = SUITE_PATTERNS.find(([pattern]) => pattern.test(source))?.[1] ?? "short";
+  if (pathParts.length === 0) return own === suite;
+  // Whoever names a path should not have to know whether its tests start processes.
+  const isInSuite = own === suite || (own === "e2e" && suite === "short");
+  return isInSuite && pathParts.some((part) => source.includes(part));
 }
 
 /**
@@ -55,19 +81,28 @@ export function selectTestFiles(paths: readonly string[], selection: TestSelecti
 }
 
 /** Reads the arguments of `npm test`. Throws for an unknown option and names the allowed ones. */
-export function parseTestArguments(args: readonly string[]): TestSelection {
-  const [option, second] = new Set(args.filter((arg) => arg.startsWith("-")));
-  const suite = option === undefined ? "short" : SUITE_OPTIONS.get(option);
-  if (suite === undefined || second !== undefined) {
-    const problem = suite === undefined ? `unknown option ${option}` : `second option ${second}`;
-    throw new Error(`${problem}; use --long or --programs, and parts of paths`);
-  }
+export function parseTestArguments(args: readonly string[]): TestArguments {
+  const { positionals, values } = parseArgs({ args: [...args], options: OPTIONS, strict: false });
+  const unknown = Object.keys(values).find((name) => !(name in OPTIONS));
+  if (unknown !== undefined) throw new Error(`unknown option --${unknown}; ${USAGE}`);
+  const suites = ["e2e", "programs", "proof", "long"] as const;
+  const [suite = "short", second] = suites.filter((name) => name in values);
+  if (second !== undefined) throw new Error(`second option --${second}; ${USAGE}`);
+  if ("minutes" in values && suite !== "long") throw new Error("only test:long takes --minutes");
+  const numberOf = (name: string, max: number): number | undefined => {
+    const text = values[name] === true ? "" : values[name];
+    if (text === undefined) return undefined;
+    if (Number(text) > 0 && Number(text) <= max) return Number(text);
+    throw new Error(`--${name} must be a number above 0 and up to ${max}, not "${text}"`);
+  };
+  const jobs = numberOf("jobs", 64);
   return {
     suite,
     // Accept a compiled path, or one that starts with ./, in place of the source path.
-    pathParts: args
-      .filter((arg) => arg !== option)
-      .map((arg) => sourceOf(arg.replace(/^\.\//, ""))),
+    pathParts: positionals.map((arg) => sourceOf(arg.replace(/^\.\//, ""))),
+    minutes: numberOf("minutes", 10_000),
+    scale: numberOf("scale", 1) ?? 0.1,
+    jobs: jobs && Math.ceil(jobs),
   };
 }
 

@@ -15,10 +15,8 @@ const node = process.execPath;
 const STEPS: readonly Step[] = [
   { name: "lint, format and purity", command: [node, "tools/dist/src/lint.js"] },
   { name: "rules of the repository", command: [node, "tools/dist/src/tidy.js"] },
-  {
-    name: "tests",
-    command: [node, "tools/dist/src/run-tests.js"],
-  },
+  { name: "tests", command: [node, "tools/dist/src/run-tests.js"] },
+  { name: "tests of real processes", command: [node, "tools/dist/src/run-tests.js", "--e2e"] },
   {
     name: `simulation of ${SIMULATED_SEEDS} seeds`,
     command: [node, "sim/dist/src/main.js", "--seeds", String(SIMULATED_SEEDS)],

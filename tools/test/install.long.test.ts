@@ -9,6 +9,7 @@ import { type TestContext, test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { eventually, freePortRow, freePorts } from "@caucus/base/testing";
+import { bundlesIn, bundleTrace } from "@caucus/base/testing/internal";
 
 const ROOT = resolve(import.meta.dirname, "../../..");
 const URL = `git+${pathToFileURL(ROOT)}`;
@@ -63,12 +64,9 @@ async function assertWorks(t: TestContext, folder: string, caucus: string, hasCl
     if (hasClient) await assertClientWorks(folder, address);
     await stop();
   }
-  // Its own packages are in the bundle, so a node that loads one of them has not found that.
-  const trace =
-    'data:text/javascript,process.on("exit",()=>console.log(Object.keys(process.getBuiltinModule("module")._cache).join()))';
-  const loaded = await run(folder, process.execPath, "--import", trace, caucus, "node", "--help");
-  assert.doesNotMatch(loaded, /node_modules\/fastify\//, "a node starts from its bundle");
   const port = await freePortRow(6);
+  const traced = await run(folder, process.execPath, ...bundleTrace(caucus, "traced", port));
+  assert.deepEqual(bundlesIn(traced), ["node", "writer"]);
   const ports = [`--port-base=${port}`, `--etcd-port-base=${port + 3}`];
   const stop = start(t, folder, caucus, ["demo", ...ports]);
   await assertTakesWrite(folder, caucus, `127.0.0.1:${port}`);

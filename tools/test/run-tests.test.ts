@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { after, test } from "node:test";
+import { needs } from "@caucus/base/testing/internal";
 
 const SCRIPT = resolve(import.meta.dirname, "../src/run-tests.js");
 
@@ -19,6 +20,9 @@ writeTest("good", PASSES);
 writeTest("bad", FAILS);
 writeTest("crash", 'throw new Error("at load");');
 writeTest("slow.long", PASSES);
+for (const name of ["piece-1", "piece-3"]) writeTest(`${name}.long`, PASSES);
+writeTest("piece-2.long", FAILS);
+writeTest("lacking", PASSES.replace("()", `${JSON.stringify(needs("no-such-program"))}, ()`));
 write("a/dist/src/gone.test.js", FAILS);
 
 function writeTest(name: string, text: string): void {
@@ -31,10 +35,14 @@ function write(path: string, text: string): void {
   writeFileSync(join(project, path), text);
 }
 
-function runTests(...args: string[]): { readonly status: number | null; readonly output: string } {
+function runTests(...args: string[]) {
+  return runWith({}, ...args);
+}
+
+function runWith(variables: object, ...args: string[]) {
   // The runner refuses to run inside a test, which it recognizes by this variable.
   const { NODE_TEST_CONTEXT: _, ...env } = process.env;
-  const options = { cwd: project, env, encoding: "utf8" } as const;
+  const options = { cwd: project, env: { ...env, ...variables }, encoding: "utf8" } as const;
   const { status, stdout, stderr } = spawnSync(process.execPath, [SCRIPT, ...args], options);
   return { status, output: stdout + stderr };
 }
@@ -71,4 +79,24 @@ test("long tests run only when asked for", () => {
 test("nothing to run is an error, and so is an unknown option", () => {
   assert.match(runTests("no-such-path").output, /no test file matches/);
   assert.match(runTests("--nope").output, /unknown option --nope/);
+});
+
+test("a test that lacks a program is listed and skipped, and fails the run in CI", () => {
+  const [local, ci] = ["", "true"].map((CI) => runWith({ CI }, "lacking"));
+  assert.deepEqual([local?.status, ci?.status], [0, 1]);
+  assert.match(`${ci?.output}`, /lack of a program:\n {2}holds \(not installed: no-such-program\)/);
+});
+
+test("a run with --minutes says what is left, and the next goes on there", () => {
+  const piece = () => {
+    const { status, output } = runTests("--long", "--minutes", "0.0001", "--jobs=1", "piece");
+    const left = [...output.matchAll(/^ {2}a\/src\/piece-(\d)\S*(.*)$/gm)];
+    return [status, ...left.map(([, number, note]) => `${number}${note}`)];
+  };
+  assert.deepEqual(piece(), [0, "2", "3"]);
+  assert.deepEqual(piece(), [1, "3", "2 (failed)"]);
+  assert.deepEqual(piece(), [0, "2 (failed)"]);
+  writeTest("piece-2.long", PASSES);
+  assert.deepEqual(piece(), [0]);
+  assert.deepEqual(piece(), [0, "2", "3"]);
 });

@@ -3,12 +3,11 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { eventually } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { installed } from "@caucus/cli/testing";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 
-export const NEEDS_CHROMIUM: { readonly skip: string | false } = {
-  skip: installed("chromium") === undefined && "chromium is not installed",
-};
+export const NEEDS_CHROMIUM: { readonly skip: string | false } = needs("chromium");
 
 export async function launchBrowser(): Promise<Browser> {
   const { chromium } = await import("playwright-core");

@@ -4,6 +4,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { CAUCUS_BIN, gone, startCaucus } from "../testing/caucus-process.ts";
 import { runCommand } from "../testing/run-command.ts";
 import { waitersAre, withClient } from "../testing/served-client.ts";
@@ -155,7 +156,7 @@ const COMPLETE: Readonly<Record<string, (script: string, line: string) => string
 };
 
 for (const [shell, complete] of Object.entries(COMPLETE)) {
-  const skip = spawnSync(shell, ["--version"]).status !== 0 && `${shell} is not installed`;
+  const { skip } = needs(shell);
   test(`${shell} completes commands, options and choices`, { skip }, async () => {
     const { out } = await runCommand(["completion", shell]);
     const offered = (line: string): string =>

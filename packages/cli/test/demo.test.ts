@@ -6,10 +6,10 @@ import { describe, it, type TestContext } from "node:test";
 import { promisify } from "node:util";
 import { holdsSecret } from "@caucus/base";
 import { close, eventually, freePortRow, listen } from "@caucus/base/testing";
+import { installed, needs } from "@caucus/base/testing/internal";
 import { createClient } from "@caucus/client";
 import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
 import { type CaucusProcess, isAlive, startCaucus } from "../testing/caucus-process.ts";
-import { installed } from "../testing/installed.ts";
 import { runCommand } from "../testing/run-command.ts";
 import { type Demo, startDemo } from "./demo-process.ts";
 
@@ -38,32 +38,36 @@ async function assertDnsFinds(started: CaucusProcess, register: string | undefin
 }
 
 describe("caucus demo", { concurrency: false }, () => {
-  it("prints curl lines that work as printed, and leaves nothing after Ctrl+C", async (t) => {
-    const demo = await startDemo();
-    await using started = demo.started;
-    const [write, consistentRead, read, cluster, register, ...more] = demo.curlLines;
-    assert.deepEqual(more, []);
-    assert.match(await shell(write), /"success":true/);
-    assert.match(await shell(consistentRead), /"value":"world"/);
-    // A local read may lag for a moment, but the printed command works immediately.
-    assert.match(await shell(read), /"key":"hello"/);
-    await eventually("world", async () => /"world"/.test(await shell(read)));
-    assert.match(await shell(cluster), /"members":\[\{.*"role":"voter"/);
-    await assertEtcdctlReads(t, started);
-    await assertDnsFinds(started, register);
-    await servesClient(demo.portBase);
-    await showsStatus(demo.portBase);
-    const revived = await revives(demo);
+  it(
+    "prints curl lines that work as printed, and leaves nothing after Ctrl+C",
+    needs("curl"),
+    async (t) => {
+      const demo = await startDemo();
+      await using started = demo.started;
+      const [write, consistentRead, read, cluster, register, ...more] = demo.curlLines;
+      assert.deepEqual(more, []);
+      assert.match(await shell(write), /"success":true/);
+      assert.match(await shell(consistentRead), /"value":"world"/);
+      // A local read may lag for a moment, but the printed command works immediately.
+      assert.match(await shell(read), /"key":"hello"/);
+      await eventually("world", async () => /"world"/.test(await shell(read)));
+      assert.match(await shell(cluster), /"members":\[\{.*"role":"voter"/);
+      await assertEtcdctlReads(t, started);
+      await assertDnsFinds(started, register);
+      await servesClient(demo.portBase);
+      await showsStatus(demo.portBase);
+      const revived = await revives(demo);
 
-    assert.ok(existsSync(demo.dataDir));
-    started.child.kill("SIGINT");
-    assert.deepEqual(await started.ended, { code: 0, signal: null });
-    assert.deepEqual([...demo.nodePids, revived].filter(isAlive), []);
-    assert.ok(!existsSync(demo.dataDir), "the temporary directory is removed");
-    assert.equal(started.output().err, "");
-  });
+      assert.ok(existsSync(demo.dataDir));
+      started.child.kill("SIGINT");
+      assert.deepEqual(await started.ended, { code: 0, signal: null });
+      assert.deepEqual([...demo.nodePids, revived].filter(isAlive), []);
+      assert.ok(!existsSync(demo.dataDir), "the temporary directory is removed");
+      assert.equal(started.output().err, "");
+    },
+  );
 
-  it("prints lines that work with --secure, but no token", async (t) => {
+  it("prints lines that work with --secure, but no token", needs("curl"), async (t) => {
     const demo = await startDemo("--secure");
     await using started = demo.started;
     const [write, read, , , register, anonymous] = demo.curlLines;

@@ -4,16 +4,11 @@ import { cpSync, statfsSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { createSecret } from "@caucus/security";
 import { certificateFor, JwtIssuer } from "@caucus/security/testing";
 import { CAUCUS_BIN, startProgram } from "../testing/caucus-process.ts";
-import {
-  FAULTY_MACHINES,
-  installed,
-  type NodeProcess,
-  setFaults,
-  withCluster,
-} from "../testing/index.ts";
+import { FAULTY_MACHINES, type NodeProcess, setFaults, withCluster } from "../testing/index.ts";
 import { finds, traced } from "./doctor.ts";
 
 test("doctor finds a wrong clock, a dead member, a lost majority and the file of another member", () =>
@@ -131,7 +126,7 @@ test("doctor finds a full disk, and a low limit on open files", () =>
     );
   }));
 
-const skip = !installed("strace") && "strace is not installed";
+const { skip } = needs("strace");
 
 test("a slow disk shows in doctor, and in slow requests as disk or as quorum", { skip }, () =>
   withCluster(

@@ -1,10 +1,9 @@
 /** `caucus lock` never lets its command run beside the next holder. */
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
 import { GuardedProgram } from "../src/commands/locks/guarded-program.ts";
-import { CAUCUS_BIN, startCaucus } from "../testing/caucus-process.ts";
+import { CAUCUS_BIN, isAlive, startCaucus } from "../testing/caucus-process.ts";
 import { runCommand } from "../testing/run-command.ts";
 import { waitersAre, withClient } from "../testing/served-client.ts";
 
@@ -13,11 +12,6 @@ const stubborn = (rest: string): string[] => [
   ...["sh", "-c"],
   `sh -c 'trap "" TERM; echo $$; exec sleep 100 >/dev/null 2>&1' & ${rest}`,
 ];
-
-/** A zombie no longer runs, but answers signals. */
-function runs(pid: string | undefined): boolean {
-  return /^\s*[^Z\s]/.test(spawnSync("ps", ["-o", "stat=", "-p", `${pid}`]).stdout.toString());
-}
 
 test("the grace begins before the lease ends, and is cut short by that end", async () => {
   const program = new GuardedProgram(["sh", "-c", 'trap "" TERM; sleep 100'], process.env);
@@ -42,9 +36,9 @@ test("a command ends with its lease even while caucus lock is stopped", () =>
     const [pid] = await holder.saw(/^\d+$/m);
     // A round trip gives it the time to set its timer.
     await client.showLock("l");
-    assert.ok(runs(pid));
+    assert.ok(isAlive(Number(pid)));
     holder.child.kill("SIGSTOP");
-    await eventually("the end of the command", () => !runs(pid)).finally(() =>
+    await eventually("the end of the command", () => !isAlive(Number(pid))).finally(() =>
       holder.child.kill("SIGCONT"),
     );
     assert.equal((await holder.ended).code, 12);
@@ -55,7 +49,7 @@ test("after a signal, the whole group goes before the lock passes on", () =>
     const argv = ["lock", "l", "--grace-ms", "200", "--", ...stubborn('trap "exit 3" TERM; wait')];
     await using holder = startCaucus(argv, { CAUCUS_ENDPOINT });
     const [pid] = await holder.saw(/^\d+$/m);
-    const next = client.lock("l", () => runs(pid));
+    const next = client.lock("l", () => isAlive(Number(pid)));
     await waitersAre(client, "l", 1);
     holder.child.kill("SIGTERM");
     assert.deepEqual([await next, (await holder.ended).code], [false, 3]);
@@ -67,7 +61,7 @@ test("what a command leaves running at a normal exit runs on", () =>
       CAUCUS_ENDPOINT,
     });
     const [pid] = await holder.saw(/^\d+$/m);
-    assert.deepEqual([(await holder.ended).code, runs(pid)], [0, true]);
+    assert.deepEqual([(await holder.ended).code, isAlive(Number(pid))], [0, true]);
     process.kill(Number(pid), "SIGKILL");
   }));
 

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { close, freePorts, listen } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
 import { CAUCUS_BIN, gone, startCaucus, startProgram } from "../testing/caucus-process.ts";
 
@@ -107,7 +108,8 @@ describe("caucus node and its terminal", { concurrency: false }, () => {
     assert.match(node.output().out, /"reason":"SIGTERM"/);
   });
 
-  const skip = process.platform === "linux" ? false : "needs script(1) of util-linux";
+  const skip =
+    process.platform === "linux" ? needs("script").skip : "needs script(1) of util-linux";
   it("stops when its terminal is closed", { skip }, async () => {
     const argv = [process.execPath, CAUCUS_BIN, ...(await agent())];
     const line = `echo "pid $$"; exec ${argv.map((word) => `'${word}'`).join(" ")}`;

@@ -7,20 +7,18 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import {
   CAUCUS_BIN,
   type CaucusProcess,
   startCaucus,
   startProgram,
 } from "../testing/caucus-process.ts";
-import { installed } from "../testing/installed.ts";
 import { runCommand } from "../testing/run-command.ts";
 import { scratchFolder, singleNode } from "../testing/scratch-node.ts";
 
 const OPTIONS = {
-  skip:
-    (process.arch !== "x64" || installed("qemu-x86_64") === undefined) &&
-    "needs x64, and qemu-x86_64 of the package qemu-user",
+  skip: process.arch === "x64" ? needs("qemu-x86_64").skip : "needs x64",
 };
 
 const WESTMERE = "ssse3 sse4_1 sse4_2 popcnt pclmulqdq";

@@ -7,7 +7,8 @@ import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { freePorts } from "@caucus/base/testing";
-import { startProgram } from "../testing/caucus-process.ts";
+import { bundlesIn, bundleTrace } from "@caucus/base/testing/internal";
+import { CAUCUS_BIN, startProgram } from "../testing/caucus-process.ts";
 import { scratchFolder, singleNode } from "../testing/scratch-node.ts";
 
 const main = fileURLToPath(new URL("../src/main.js", import.meta.url));
@@ -90,4 +91,14 @@ test("a node loads one library for protobuf, and none for gRPC", async (t) => {
     ["etcd", "@bufbuild", "@grpc", "protobufjs", "@protobufjs"].filter((name) => loaded.has(name)),
     ["etcd", "@bufbuild"],
   );
+});
+
+test("a member and its writer thread start from bundles, unless source maps are asked for", async (t) => {
+  const bundlesWith = async (...flags: string[]) => {
+    const [port = 0] = await freePorts(1);
+    const argv = [...flags, ...bundleTrace(CAUCUS_BIN, scratchFolder(t), port)];
+    return bundlesIn((await promisify(execFile)(process.execPath, argv)).stdout);
+  };
+  assert.deepEqual(await bundlesWith(), ["node", "writer"]);
+  assert.deepEqual(await bundlesWith("--enable-source-maps"), []);
 });

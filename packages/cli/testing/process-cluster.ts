@@ -143,6 +143,9 @@ export class ProcessCluster {
       this.#tls = this.#options.tls ?? (await rootCredentials([secret]));
     }
     const addresses = await this.#freeAddresses(size);
+    // By default, a single node first waits 3 s for gossip to show a cluster.
+    const hasOwnWait = this.#options.flags?.some((flag) => flag.startsWith("--gossip-look-ms"));
+    const alone = hasOwnWait === true ? ["--bootstrap"] : ["--bootstrap", "--gossip-look-ms=0"];
     for (const [position, address] of addresses.entries()) {
       const others = addresses.filter((other) => other !== address);
       const join = others.map(({ rpcAddress }) => rpcAddress).join(",");
@@ -150,7 +153,7 @@ export class ProcessCluster {
         this.#options.formedBy?.(
           addresses.map(({ apiAddress }) => apiAddress),
           position,
-        ) ?? (size === 1 ? ["--bootstrap"] : ["--join", join]);
+        ) ?? (size === 1 ? alone : ["--join", join]);
       this.#place({ ...address, label: position + 1, flags });
     }
     await Promise.all(this.#nodes.map((node) => node.start()));

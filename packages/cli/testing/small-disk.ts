@@ -1,10 +1,11 @@
 /** A real file system in a file, mounted for one test. */
+import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { needs } from "@caucus/base/testing/internal";
 import { startProgram } from "./caucus-process.ts";
-import { installed } from "./installed.ts";
 
 const FORMATS = {
   ext4: ["-q", "-m", "0", "-b", "4096", "-N", "2048", "-e", "remount-ro"],
@@ -13,9 +14,8 @@ const FORMATS = {
 
 /** Why tests can't mount this kind of file system here; false if they can. */
 export function whyNoDisks(kind: keyof typeof FORMATS): string | false {
-  if (installed(`mkfs.${kind}`) === undefined) return `needs mkfs.${kind}`;
   const hasLoops = process.getuid?.() === 0 && spawnSync("losetup", ["-f"]).status === 0;
-  return !hasLoops && "needs root and loop devices";
+  return hasLoops ? needs(`mkfs.${kind}`).skip : "needs root and loop devices";
 }
 
 export class SmallDisk {
@@ -43,10 +43,12 @@ export class SmallDisk {
 
   /** Takes every free block, as another program might. */
   async fill(): Promise<void> {
+    this.#assertMounted();
     await startProgram("sh", ["-c", 'cat /dev/zero >> "$0"', this.#foreign]).ended;
   }
 
   takeInodes(): void {
+    this.#assertMounted();
     mkdirSync(this.#foreign);
     spawnSync("sh", ["-c", 'n=0; while true > "$0/$n"; do n=$((n+1)); done', this.#foreign]);
   }
@@ -70,5 +72,10 @@ export class SmallDisk {
   remove(): void {
     spawnSync("umount", [this.path]);
     rmSync(this.#directory, { recursive: true });
+  }
+
+  /** Without the mount, a test would fill the disk of the machine. */
+  #assertMounted(): void {
+    assert.notEqual(statSync(this.path).dev, statSync(this.#directory).dev, "it is not mounted");
   }
 }

@@ -4,13 +4,13 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { etcdVersion } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { randomAuthRows, startSecuredMember } from "./auth-calls.ts";
-import { startEtcdctl, WITHOUT_ETCDCTL } from "./etcdctl.ts";
+import { startEtcdctl } from "./etcdctl.ts";
 import { withLiveEtcd } from "./live-etcd.ts";
 import { differences } from "./rows.ts";
 
-const skip = (await etcdVersion()) === undefined ? "etcd is not on the PATH" : WITHOUT_ETCDCTL;
+const { skip } = needs("etcd", "etcdctl");
 
 const SET_UP = [
   "user add root:secret",

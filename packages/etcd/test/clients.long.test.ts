@@ -18,8 +18,7 @@ import { numbered, putAll } from "./writes.ts";
 /** Debian installs its modules for this one only. */
 const PYTHON = "/usr/bin/python3";
 const WITHOUT_PYTHON =
-  spawnSync(PYTHON, ["-c", "import etcd3"]).status !== 0 &&
-  "Python has no module etcd3; Debian has it as python3-etcd3";
+  spawnSync(PYTHON, ["-c", "import etcd3"]).status !== 0 && "not installed: python3-etcd3";
 
 function etcd3(t: TestContext, port: number): Etcd3 {
   const client = new Etcd3({

@@ -1,11 +1,10 @@
 /** Runs the etcdctl that is installed. */
-import { spawn, spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { eventually } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 
-export const WITHOUT_ETCDCTL: string | false =
-  spawnSync("etcdctl", ["version"]).error !== undefined &&
-  "etcdctl is not on the PATH; Debian has it as etcd-client";
+export const WITHOUT_ETCDCTL: string | false = needs("etcdctl").skip;
 
 export interface Etcdctl extends AsyncDisposable {
   type(text: string): void;

@@ -2,13 +2,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdVersion } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { withLiveEtcd } from "./live-etcd.ts";
 import { startMember } from "./member.ts";
 import { randomRows } from "./random-calls.ts";
 import { differences, Player, readBlocks } from "./rows.ts";
 
 const version = await etcdVersion();
-const skip = version === undefined && "etcd is not on the PATH; Debian has it as etcd-server";
+const { skip } = needs("etcd");
 
 test("the table of calls has the answers of etcd", { skip }, async (t) => {
   t.diagnostic(`etcd ${version}`);

@@ -1,3 +1,4 @@
+import { scaled } from "@caucus/base/testing/internal";
 import { testRandomRequests } from "./openapi-property.ts";
 
-testRandomRequests(60);
+testRandomRequests(scaled(60, 12));

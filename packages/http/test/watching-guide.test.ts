@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { eventually } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { createHttpServer } from "../src/index.ts";
 import { createFakeKvService } from "../testing/index.ts";
 
@@ -26,42 +27,51 @@ function listen(child: ChildProcess): () => string {
   return () => heard;
 }
 
-test("the guide to watches: curl, EventSource and WebSocket show what it says", async () => {
-  const server = await createHttpServer({ service: createFakeKvService() });
-  const { port } = await server.listen("127.0.0.1", 0);
-  const children: ChildProcess[] = [];
-  const start = (command: string, args: readonly string[]): (() => string) => {
-    const child = spawn(command, args, { stdio: ["ignore", "pipe", "inherit"] });
-    children.push(child);
-    return listen(child);
-  };
-  try {
-    const [watch = "", write = ""] = blocksOf("sh", port);
-    const [eventSource = "", webSocket = ""] = blocksOf("js", port);
-    // `exec` makes curl itself the process that the test ends.
-    const shell = start("sh", ["-c", `exec ${watch.replace("curl", "curl -sS")}`]);
-    await eventually("curl is up to date", async () => shell().includes("event: mark"));
-    await promisify(execFile)("sh", ["-c", write]);
-    const [shown = ""] = blocksOf("text", port);
-    const parts = shown.trim().split("…");
-    await eventually("curl shows the write", async () =>
-      parts.every((part) => shell().includes(part)),
-    );
-    // Node.js has these classes, but not in each version without being asked.
-    const flags = ["--no-warnings", "--experimental-eventsource", "--experimental-websocket"];
-    for (const [example, shows] of [
-      [eventSource, "put config/color blue\n"],
-      [webSocket, "config put config/color blue\n"],
-    ] as const) {
-      const script = start(process.execPath, [...flags, "--input-type=module", "--eval", example]);
-      await eventually(`the script shows ${shows}`, async () => {
-        await promisify(execFile)("sh", ["-c", write]);
-        return script().startsWith(shows);
-      });
+test(
+  "the guide to watches: curl, EventSource and WebSocket show what it says",
+  needs("curl"),
+  async () => {
+    const server = await createHttpServer({ service: createFakeKvService() });
+    const { port } = await server.listen("127.0.0.1", 0);
+    const children: ChildProcess[] = [];
+    const start = (command: string, args: readonly string[]): (() => string) => {
+      const child = spawn(command, args, { stdio: ["ignore", "pipe", "inherit"] });
+      children.push(child);
+      return listen(child);
+    };
+    try {
+      const [watch = "", write = ""] = blocksOf("sh", port);
+      const [eventSource = "", webSocket = ""] = blocksOf("js", port);
+      // `exec` makes curl itself the process that the test ends.
+      const shell = start("sh", ["-c", `exec ${watch.replace("curl", "curl -sS")}`]);
+      await eventually("curl is up to date", async () => shell().includes("event: mark"));
+      await promisify(execFile)("sh", ["-c", write]);
+      const [shown = ""] = blocksOf("text", port);
+      const parts = shown.trim().split("…");
+      await eventually("curl shows the write", async () =>
+        parts.every((part) => shell().includes(part)),
+      );
+      // Node.js has these classes, but not in each version without being asked.
+      const flags = ["--no-warnings", "--experimental-eventsource", "--experimental-websocket"];
+      for (const [example, shows] of [
+        [eventSource, "put config/color blue\n"],
+        [webSocket, "config put config/color blue\n"],
+      ] as const) {
+        const script = start(process.execPath, [
+          ...flags,
+          "--input-type=module",
+          "--eval",
+          example,
+        ]);
+        await eventually(`the script shows ${shows}`, async () => {
+          await promisify(execFile)("sh", ["-c", write]);
+          return script().startsWith(shows);
+        });
+      }
+    } finally {
+      for (const child of children) child.kill();
+      await server.close();
     }
-  } finally {
-    for (const child of children) child.kill();
-    await server.close();
-  }
-  assert.equal(children.length, 3);
-});
+    assert.equal(children.length, 3);
+  },
+);

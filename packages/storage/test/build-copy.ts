@@ -18,7 +18,9 @@ export async function copyBuild(
 ): Promise<BuildCopy> {
   const dist = fileURLToPath(new URL("..", import.meta.url));
   const storage = join(target, "storage");
-  await cp(dist, join(storage, "dist"), { recursive: true });
+  // A bundle would hide what a test changes in the copy.
+  const filter = (path: string): boolean => path !== join(dist, "bundle");
+  await cp(dist, join(storage, "dist"), { recursive: true, filter });
   await cp(join(dist, "..", "package.json"), join(storage, "package.json"));
   const resolved = createRequire(import.meta.url).resolve("@nxtedition/rocksdb/package.json");
   const scopes = ["@caucus", ...engines.map((name) => (name === "lmdb" ? name : "@nxtedition"))];

@@ -6,15 +6,18 @@ import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, it, test } from "node:test";
 import { setInterval } from "node:timers/promises";
+import { scaled } from "@caucus/base/testing/internal";
 import { batch, ENGINES, settled } from "./harness.ts";
 import { killRounds } from "./kill-rounds.ts";
 import { flush, inDirectory, records, restOf, whileOpen, withStorage } from "./with-storage.ts";
 
 const MIB = 1024 * 1024;
+const KILLS = scaled(30);
+const READER_SECONDS = scaled(600);
 
 for (const engine of ENGINES) {
-  test(`S3, S13: ${engine} has every acknowledged write after each of 30 SIGKILLs`, async (t) => {
-    t.diagnostic(await killRounds(engine, 30));
+  test(`S3, S13: ${engine} has every acknowledged write after each of ${KILLS} SIGKILLs`, async (t) => {
+    t.diagnostic(await killRounds(engine, KILLS));
   });
 }
 
@@ -74,7 +77,7 @@ test("S16: LMDB gives up the oldest readers beyond 1 GiB, and any that would flo
   });
 });
 
-describe("S16: a reader of ten minutes beside overwrites", { concurrency: true }, () => {
+describe(`S16: a reader of ${READER_SECONDS} s beside overwrites`, { concurrency: true }, () => {
   for (const engine of ENGINES) {
     it(`reads its state from ${engine}, whose files stay small`, {
       timeout: 900_000,
@@ -99,9 +102,9 @@ describe("S16: a reader of ten minutes beside overwrites", { concurrency: true }
           logStore.compact(entry.index, entry.term);
           peak = Math.max(peak, Number(await meter?.diskBytes()));
           assert.deepEqual(reader.next(1), [state[read]]);
-          if (++read === state.length) break;
+          if (++read === READER_SECONDS) break;
         }
-        assert.deepEqual(restOf(reader), []);
+        assert.deepEqual(restOf(reader), state.slice(read));
         t.diagnostic(`${meter?.counts().bytesWritten} bytes written, at most ${peak} on disk`);
         // RocksDB also has its write-ahead log.
         assert.ok(peak < { lmdb: 32, rocksdb: 384 }[engine] * MIB, `${peak} bytes on disk`);

@@ -14,7 +14,7 @@ const BATCHES = 40;
 function whyNoTrace(): string | undefined {
   if (process.platform !== "linux") return "strace is a program of Linux";
   const { error, status } = spawnSync("strace", ["-o", "/dev/null", "true"]);
-  if (error !== undefined) return "strace is not installed";
+  if (error !== undefined) return "not installed: strace";
   return status === 0 ? undefined : "strace is not permitted here";
 }
 

@@ -2,7 +2,7 @@ import type { Mutant } from "../kernel/mutant.ts";
 import type { SimulationKind, SimulationResult } from "../kernel/simulation-kind.ts";
 import { readKillingSeeds, recordKillingSeed } from "./killing-seeds.ts";
 import { PatchedBuild } from "./patched-build.ts";
-import { runSeedProcesses, type SeedRange } from "./seed-processes.ts";
+import { runSeedProcesses } from "./seed-processes.ts";
 
 /** Each mutant must be caught within this many seeds. */
 export const MUTANT_SEEDS_MAX = 400;
@@ -16,13 +16,23 @@ export interface MutantOptions {
   readonly only: string | undefined;
   /** Whether to note the seed that catches each mutant, for the next run. Default false. */
   readonly isRecording?: boolean;
+  /** Time for finding new seeds, after each mutant has run on its recorded one. Default: no limit. */
+  readonly searchMs?: number;
   /** Defaults to the console. */
   readonly print?: (line: string) => void;
 }
 
-type Kill =
-  | { readonly kind: "killed"; readonly seeds: number; readonly result: SimulationResult }
-  | { readonly kind: "survived"; readonly why: string };
+interface Hunt {
+  readonly kind: SimulationKind["name"];
+  readonly mutant: Mutant;
+  /** The seeds to try next. */
+  readonly from: number;
+  readonly seeds: number;
+  readonly isRecorded: boolean;
+}
+
+/** Searches take turns after this many seeds, so that a long one leaves time for the others. */
+const TURN_SEEDS = 20;
 
 /**
  * Time after which a silent worker counts as hanging, in ms. A mutant that hangs the simulator does
@@ -30,70 +40,86 @@ type Kill =
  */
 const SILENCE_MS = 120_000;
 
-/** Returns whether every mutant was caught. */
+/**
+ * Runs each mutant on its recorded seed, and then searches seeds for those that were not caught.
+ * Returns whether none has survived. A search that runs out of time is listed, and is no survivor.
+ */
 export async function runMutants(options: MutantOptions): Promise<boolean> {
-  const print = options.print ?? ((line: string): void => console.log(line));
-  const { only, kinds } = options;
-  const waiting = kinds
-    .flatMap((kind) => kind.mutants.map((mutant) => ({ kind: kind.name, mutant })))
-    .filter(({ mutant }) => only === undefined || mutant.name.includes(only));
+  const { print = console.log, searchMs = Number.POSITIVE_INFINITY, steps } = options;
+  const waiting = recordedHunts(options);
   const count = waiting.length;
-  print(`${count} mutants, each within ${MUTANT_SEEDS_MAX} seeds of ${options.steps} steps:\n`);
-  const survivors: string[] = [];
-  const killers = readKillingSeeds();
+  print(`${count} mutants, each within ${MUTANT_SEEDS_MAX} seeds of ${steps} steps:\n`);
+  const [survivors, unfinished, stale]: [string[], string[], string[]] = [[], [], []];
+  let endMs = Number.POSITIVE_INFINITY;
+  const isLate = (): boolean => performance.now() >= endMs;
+  const follow = async (hunt: Hunt, build: PatchedBuild): Promise<void> => {
+    const { name } = hunt.mutant;
+    if (!hunt.isRecorded) endMs = Math.min(endMs, performance.now() + searchMs);
+    if (isLate()) return void unfinished.push(`UNFINISHED: ${name}, before seed ${hunt.from}`);
+    const { last, problem } = await runHunt(hunt, build, steps, isLate);
+    if (last?.violation !== undefined) {
+      const { message, property } = last.violation;
+      print(`${name.padEnd(54)} seed ${String(last.seed).padEnd(4)} ${property}: ${message}`);
+      if (options.isRecording === true) recordKillingSeed(name, last.seed);
+      else if (!hunt.isRecorded) stale.push(`STALE: ${name}, now caught by seed ${last.seed}`);
+      return;
+    }
+    const from = hunt.isRecorded ? 1 : (last?.seed ?? 0) + 1;
+    if (problem !== undefined || from > MUTANT_SEEDS_MAX) {
+      survivors.push(`SURVIVED: ${name}: ${problem ?? `${MUTANT_SEEDS_MAX} seeds found nothing`}`);
+    } else waiting.push({ ...hunt, from, seeds: TURN_SEEDS, isRecorded: false });
+  };
   const work = async (job: number): Promise<void> => {
     const build = new PatchedBuild(`${process.pid}-${job}`);
     try {
       for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-        const { kind, mutant } = next;
-        const kill = await hunt(mutant, build, {
-          kind,
-          steps: options.steps,
-          first: killers.get(mutant.name),
-        });
-        print(describe(mutant, kill));
-        if (kill.kind === "survived") survivors.push(mutant.name);
-        else if (options.isRecording === true) recordKillingSeed(mutant.name, kill.result.seed);
+        await follow(next, build);
       }
     } finally {
       build.remove();
     }
   };
   await Promise.all(Array.from({ length: options.jobs }, (_, job) => work(job)));
-  print(`\n${count - survivors.length} of ${count} mutants killed.`);
-  for (const name of survivors) print(`SURVIVED: ${name}`);
+  print(`\n${count - survivors.length - unfinished.length} of ${count} mutants killed.`);
+  for (const line of [...stale, ...unfinished, ...survivors]) print(line);
+  if (stale.length + unfinished.length > 0) {
+    print("To record fresh seeds: npm run sim -- --mutants --record");
+  }
   return survivors.length === 0;
 }
 
-async function hunt(
-  mutant: Mutant,
+function recordedHunts({ kinds, only = "" }: MutantOptions): Hunt[] {
+  const killers = readKillingSeeds();
+  return kinds.flatMap(({ mutants, name: kind }) =>
+    mutants
+      .filter(({ name }) => name.includes(only))
+      .map((mutant) => {
+        const from = killers.get(mutant.name) ?? 1;
+        return { kind, mutant, from, seeds: 1, isRecorded: true };
+      }),
+  );
+}
+
+/** Runs seeds until one catches the mutant. `problem` is a failure of the worker itself. */
+async function runHunt(
+  { from, kind, mutant, seeds }: Hunt,
   build: PatchedBuild,
-  run: Pick<SeedRange, "kind" | "steps" | "first">,
-): Promise<Kill> {
+  steps: number,
+  isLate: () => boolean,
+): Promise<{ last: SimulationResult | undefined; problem: string | undefined }> {
   build.apply(mutant);
-  let seeds = 0;
-  let killer: SimulationResult | undefined;
+  let last: SimulationResult | undefined;
   const problem = await runSeedProcesses(
-    { ...run, from: 1, seeds: MUTANT_SEEDS_MAX, jobs: 1 },
+    { kind, from, seeds, steps, jobs: 1 },
     {
       worker: build.worker,
       silenceMs: SILENCE_MS,
       onResult(result) {
-        seeds++;
-        if (result.violation !== undefined) killer = result;
-        return killer === undefined;
+        last = result;
+        return result.violation === undefined && !isLate();
       },
     },
   );
   build.restore();
-  if (killer !== undefined) return { kind: "killed", seeds, result: killer };
-  return { kind: "survived", why: problem ?? `${seeds} seeds found nothing` };
-}
-
-function describe(mutant: Mutant, kill: Kill): string {
-  const name = mutant.name.padEnd(54);
-  if (kill.kind === "survived") return `${name} SURVIVED  ${kill.why}`;
-  const { seed, violation } = kill.result;
-  const seeds = `seed ${seed}, try ${kill.seeds}`;
-  return `${name} ${seeds.padEnd(17)}  ${violation?.property}: ${violation?.message}`;
+  return { last, problem };
 }

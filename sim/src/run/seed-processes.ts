@@ -11,8 +11,6 @@ export interface SeedRange {
   readonly steps: number;
   /** Number of processes that share the seeds. */
   readonly jobs: number;
-  /** A seed of the range to run before the others. */
-  readonly first?: number | undefined;
 }
 
 export interface SeedOptions {
@@ -43,14 +41,7 @@ export async function runSeedProcesses(
   for (let job = 0; job < range.jobs; job++) {
     const count = Math.ceil((range.seeds - job) / range.jobs);
     if (count <= 0) break;
-    const args = [
-      range.kind,
-      range.from + job,
-      range.jobs,
-      count,
-      range.steps,
-      range.first ?? 0,
-    ].map(String);
+    const args = [range.kind, range.from + job, range.jobs, count, range.steps].map(String);
     runs.push(runWorker(args, options, { ends, stop, isStopped: () => isStopped }));
   }
   const problems = await Promise.all(runs);

@@ -51,7 +51,7 @@ const BANS: readonly Ban[] = [
   },
   {
     words: /\bprocess\.env\b/g,
-    isBannedIn: (path) => !/^(packages\/cli|tools|e2e)\//.test(path),
+    isBannedIn: (path) => !/^(packages\/(cli|base\/testing)|tools|e2e)\//.test(path),
     reason: "only packages/cli reads the environment",
   },
   {

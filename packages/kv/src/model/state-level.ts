@@ -46,4 +46,4 @@ export const STATE_LEVEL = {
 } as const;
 
 /** The newest state level that this build knows. */
-export const KNOWN_STATE_LEVEL = 10;
+export const KNOWN_STATE_LEVEL = 11;

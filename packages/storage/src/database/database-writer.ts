@@ -13,6 +13,7 @@ import type { Database } from "./engine.ts";
 import type { MetaRecord } from "./meta-record.ts";
 import { WriteEncoder } from "./write-encoder.ts";
 import type { WriterReply, WriterRequest, WriterStart } from "./writer-protocol.ts";
+import { writerScript } from "./writer-script.ts";
 
 /**
  * Maximum number of bytes waiting for the database. The driver's own limits (its bounded inbox and
@@ -185,7 +186,7 @@ export function startWriterThread(
   fencePath: string,
 ): { reclaim(bufferBytes: number): void; close(): Promise<void> } {
   const start: WriterStart = { engine: database.engine, handle: database.handle, fencePath };
-  const thread = new Worker(new URL("./writer-thread.js", import.meta.url), {
+  const thread = new Worker(writerScript(), {
     workerData: start,
     // Nothing in the thread outlives a write, so a larger young generation would only take memory.
     resourceLimits: { maxYoungGenerationSizeMb: 3 },

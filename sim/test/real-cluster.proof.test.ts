@@ -2,11 +2,12 @@
  * Many rounds of faults that hit real processes, one or two nodes at a time, under constant load.
  */
 import { test } from "node:test";
+import { scaled } from "@caucus/base/testing/internal";
 import { withCluster } from "@caucus/cli/testing";
 import { COMPACTION, FAULTS, type Fault } from "./real-faults.ts";
 import { RealLoad } from "./real-load.ts";
 
-const ROUNDS = 60;
+const ROUNDS = scaled(60, 2 * Object.keys(FAULTS).length);
 
 test(`${ROUNDS} rounds of kills, stops and hanging processes lose nothing`, async (t) => {
   await withCluster({ ports: "shared", flags: COMPACTION }, async (cluster) => {

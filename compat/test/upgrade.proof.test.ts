@@ -23,7 +23,7 @@ const isKnown = await run("git", ["cat-file", "-e", commit], { cwd: ROOT }).then
   () => true,
   () => false,
 );
-const skip = !isKnown && `git does not have the commit ${commit} here`;
+const skip = !isKnown && `not installed: the commit ${commit}, which a shallow clone lacks`;
 
 test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
   skip,
@@ -41,6 +41,8 @@ test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
     for (const each of [agent, oldAgent]) await registerChecked(each);
     const askConsul = async ({ apiAddress }: Endpoint, path: string) =>
       (await fetch(`http://${apiAddress}/v1/${path}`, { method: "PUT" })).text();
+    // The session must outlast every restart and change of leader.
+    const { ID } = JSON.parse(await askConsul(oldAgent, "session/create"));
     const loads = [oldClient.createClient as typeof createClient, createClient].map(
       (create, number) => new Load(create({ endpoints, timeoutMs: 20_000 }), `load-${number}/`),
     );
@@ -60,11 +62,7 @@ test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
         await ask(cluster.node(label), "/api/transfer-leadership", { json: { node_id: label } });
         assert.equal((await cluster.leader()).label, label);
         await assertRegistryIsWhole([agent, oldAgent]);
-        if (program === now && label < 3)
-          assert.match(
-            await askConsul(cluster.node(label), "session/create"),
-            /needs state level 10/,
-          );
+        assert.equal(await askConsul(cluster.node(label), `kv/held?acquire=${ID}`), "true");
         await Promise.all(loads.map((load) => load.goesOn()));
       }
       await eventually("the state level has risen", async () => {
@@ -73,7 +71,6 @@ test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
       });
       for (const each of [agent, oldAgent]) await registerChecked(each, "later");
       await assertRegistryIsWhole([agent, oldAgent, ...cluster.nodes], "later");
-      const { ID } = JSON.parse(await askConsul(agent, "session/create"));
       assert.equal(await askConsul(agent, `kv/held?acquire=${ID}`), "true");
       assert.equal(
         (await ask(oldAgent, "/api/write", { json: { key: "k", value: "v" } })).status,

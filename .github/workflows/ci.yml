@@ -1,0 +1,42 @@
+# Checked with actionlint. It has not run on GitHub.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: "17 3 * * 0"
+
+permissions:
+  contents: read
+
+jobs:
+  stage:
+    strategy:
+      fail-fast: false
+      matrix:
+        node: [20, 22, 24]
+        stage: >-
+          ${{ fromJSON(github.event_name == 'schedule'
+            && '["long --scale 1", "proof --scale 1"]'
+            || '["test", "e2e", "programs", "proof"]') }}
+    runs-on: ubuntu-latest
+    timeout-minutes: ${{ github.event_name == 'schedule' && 300 || 45 }}
+    container:
+      # .ci/run installs Debian's packages, and tests make namespaces and mount file systems.
+      image: node:${{ matrix.node }}-bookworm
+      options: --privileged --init
+    env:
+      KEEP_NODE: "true"
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The rolling upgrade builds the last release from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: git config --global --add safe.directory '*'
+      - run: bash .ci/run ${{ matrix.stage }}

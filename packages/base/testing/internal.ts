@@ -1,0 +1,4 @@
+/** What the tests of this repository share. No release offers these names. */
+export { bundlesIn, bundleTrace } from "./bundles.ts";
+export { installed, needs } from "./programs.ts";
+export { SCALE, scaled } from "./scale.ts";
