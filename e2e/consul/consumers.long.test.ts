@@ -63,7 +63,7 @@ test("the consul command registers, lists and watches", needs("consul"), async (
   assert.equal(await consul("kv get -recurse cmd/"), "cmd/k:v\n");
   assert.match(await consul("kv export cmd/"), /"value": "dg=="/);
   await consul("kv delete -recurse cmd/");
-  assert.match(await consul("lock job true", 1), /501.*caucus lock/);
+  assert.equal(await consul("lock job echo held"), "held\n");
 });
 
 test("npm's consul registers, lists and watches", async (t) => {

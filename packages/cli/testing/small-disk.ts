@@ -1,7 +1,15 @@
 /** A real file system in a file, mounted for one test. */
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import {
+  mkdirSync,
+  mkdtempSync,
+  rmSync,
+  statfsSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { needs } from "@caucus/base/testing/internal";
@@ -41,10 +49,12 @@ export class SmallDisk {
     execFileSync("umount", [this.path], { stdio: "pipe" });
   }
 
-  /** Takes every free block, as another program might. */
+  /** Takes the blocks that are free now, as another program might, but no reserve that is given up meanwhile. */
   async fill(): Promise<void> {
     this.#assertMounted();
-    await startProgram("sh", ["-c", 'cat /dev/zero >> "$0"', this.#foreign]).ended;
+    const { bavail, bsize } = statfsSync(this.path);
+    const line = `head -c ${bavail * bsize} /dev/zero >> "$0"`;
+    await startProgram("sh", ["-c", line, this.#foreign]).ended;
   }
 
   takeInodes(): void {

@@ -6,6 +6,8 @@ import { NAMESAKE } from "../registry-world.ts";
 export class NoLateEffect {
   readonly #report: Report;
   readonly #latest = new Map<string, number>();
+  /** The version of each node that a namesake has taken over. */
+  readonly #lostAt = new Map<string, number>();
 
   constructor(report: Report) {
     this.#report = report;
@@ -13,12 +15,22 @@ export class NoLateEffect {
 
   /** `isChanged` tells whether the command has changed this instance. Sessions count the lives of a machine. */
   executed(command: RegistryCommand, isChanged: (node: string, id: string) => boolean): void {
-    if (command.kind === "claim-node" && !command.definition.session.startsWith(NAMESAKE))
-      this.#note(command.definition.name, Number(command.definition.session));
+    if (command.kind === "claim-node") this.#claimed(command.definition, command.ifVersion);
     if (command.kind !== "report-checks") return;
     for (const { id, ifIndex } of command.reports) {
       if (isChanged(command.node, id)) this.#note(`${command.node}/${id}`, ifIndex);
     }
+  }
+
+  /** A process may claim its name a second time, but only from a namesake whose claim it has seen. */
+  #claimed({ name, session }: { name: string; session: string }, ifVersion: number): void {
+    if (session.startsWith(NAMESAKE)) {
+      this.#lostAt.set(name, ifVersion);
+      return;
+    }
+    const isBack = ifVersion > (this.#lostAt.get(name) ?? ifVersion);
+    this.#lostAt.delete(name);
+    if (!isBack || Number(session) !== this.#latest.get(name)) this.#note(name, Number(session));
   }
 
   #note(subject: string, number: number): void {

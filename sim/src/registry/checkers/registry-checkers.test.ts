@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { EMPTY_REGISTRY, type RegistryNode } from "@caucus/kv/registry";
 import type { ServiceEntry } from "@caucus/registry";
 import type { Report } from "../../kernel/violation.ts";
+import { NAMESAKE } from "../registry-world.ts";
 import { CopiesAreStates } from "./copies-are-states.ts";
 import { FairVerdicts } from "./fair-verdicts.ts";
 import { checkGossipOnlyTakes } from "./gossip-only-takes.ts";
@@ -48,6 +49,20 @@ test("a report that takes effect after a later one is objected to", () => {
     }
   });
   assert.match(late, /as of 3 took effect after one as of 5/);
+});
+
+test("a second claim of one process is objected to, unless it answers that of a namesake", () => {
+  const claims = (...all: [session: string, ifVersion: number][]) =>
+    objections((report) => {
+      const checker = new NoLateEffect(report);
+      for (const [session, ifVersion] of all) {
+        const definition = { name: "a", session } as never;
+        checker.executed({ kind: "claim-node", definition, ifVersion }, () => true);
+      }
+    });
+  assert.equal(claims(["1", 0], [NAMESAKE, 1], ["1", 2]), "");
+  assert.match(claims(["1", 0], ["1", 1]), /took effect after/);
+  assert.match(claims(["1", 0], [NAMESAKE, 1], ["1", 0]), /took effect after/);
 });
 
 test("gossip that adds, empties an answer, or counts beside a leader is objected to", () => {
