@@ -5,7 +5,7 @@ export { GrpcConnection, type GrpcConnectionOptions } from "./driver/grpc-connec
 export { type Pacer, TurnPacer } from "./driver/turn-pacer.ts";
 export { CallError, unaryCall } from "./driver/unary-call.ts";
 export { ERRORS, refusalOfConnection } from "./wire/frames.ts";
-export type { Headers } from "./wire/hpack.ts";
+export { encodeHeaders, type Headers } from "./wire/hpack.ts";
 export {
   type CallStatus,
   requestHead,

@@ -56,6 +56,12 @@ const OF_CONNECTION: [string, number, ...Buffer[]][] = [
   ],
 ];
 
+test("F4: a call with an id below the last ends the connection", () => {
+  const last = feed(greeted({ accept: echo }), request(5), request(3)).at(-1);
+  assert.equal(last?.type, H2.GOAWAY);
+  assert.deepEqual(last.payload.subarray(0, 8), Buffer.concat([u32(5), u32(ERRORS.protocol)]));
+});
+
 for (const [name, code, ...frames] of OF_CONNECTION) {
   test(`${name} ends the connection, and GOAWAY names the call that was dispatched`, () => {
     const server = greeted({ accept: echo });

@@ -159,6 +159,23 @@ test("F10: a few unread bytes do not keep the buffer of a whole window", () => {
   assert.equal(heldBytes, 12);
 });
 
+test("F10: beyond a limit that connections share, each of them buffers one window", () => {
+  const sharedBacklog = { bytes: 0, bytesMax: 100_000 };
+  const kept: CallStream[] = [];
+  const resetsOfOneConnection = () => {
+    const frames = [1, 3, 5, 7, 9, 11].flatMap((id) => [
+      request(id, "/keep"),
+      frame(H2.DATA, 0, id, prefixed(patterned(15_995))),
+    ]);
+    const sent = feed(greeted({ accept: keeping(kept), sharedBacklog }), ...frames);
+    return sent.filter(({ type }) => type === H2.RST_STREAM).length;
+  };
+  assert.deepEqual([resetsOfOneConnection(), resetsOfOneConnection()], [0, 2]);
+  assert.equal(sharedBacklog.bytes, 160_000);
+  for (const stream of kept) stream.stopReading();
+  assert.equal(sharedBacklog.bytes, 0);
+});
+
 test("F11: 16,384 calls can be open, and one more gets a status at once", () => {
   const pair = new Pair();
   const calls = Array.from({ length: 16_384 }, () => pair.open("/echo"));

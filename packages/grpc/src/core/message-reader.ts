@@ -17,6 +17,8 @@ export interface MessageSink {
 export class MessageReader {
   /** The number of messages so far. */
   count = 0;
+  /** The data is the body of plain HTTP, and each piece of it counts as a message. */
+  isPlain = false;
   #sink: MessageSink | undefined;
   #isPaused = true;
   #isReading = false;
@@ -84,7 +86,7 @@ export class MessageReader {
     const isStopped = hadSink && this.#sink === undefined;
     if (at === end || isStopped) return;
     if (this.#backlogEnd + end - at > this.#backlog.length)
-      this.#moveBacklog(2 * this.backlogBytes + end - at);
+      this.#moveBacklog(capacityFor(this.backlogBytes + end - at));
     this.#backlog.set(bytes.subarray(at, end), this.#backlogEnd);
     this.#backlogEnd += end - at;
   }
@@ -107,7 +109,11 @@ export class MessageReader {
   #read(bytes: Uint8Array, start: number, end: number): number {
     let at = start;
     this.#isReading = true;
-    while (!this.#isPaused) {
+    if (this.isPlain && !this.#isPaused && at < end) {
+      at = end;
+      this.#finish(bytes.subarray(start, end));
+    }
+    while (!this.#isPaused && !this.isPlain) {
       while (this.#prefixBytes < PREFIX_BYTES && at < end) {
         const byte = bytes[at++] as number;
         if (this.#prefixBytes++ === 0) this.#isCompressed = byte !== 0;
@@ -143,4 +149,9 @@ export class MessageReader {
     this.count++;
     this.#sink?.message(message, this.#isCompressed);
   }
+}
+
+/** A power of two, so that a full window takes no more memory than it counts for. */
+function capacityFor(bytes: number): number {
+  return 2 ** (32 - Math.clz32(bytes));
 }

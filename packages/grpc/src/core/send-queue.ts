@@ -32,16 +32,16 @@ export class SendQueue {
   }
 
   /** The pieces are not copied, so they must not change. */
-  add(message: readonly Uint8Array[], hooks: SendHooks | undefined): void {
+  add(message: readonly Uint8Array[], hooks: SendHooks | undefined, isPlain = false): void {
     const prefix = new Uint8Array(PREFIX_BYTES);
     let length = 0;
-    this.#pieces.push(prefix);
+    if (!isPlain) this.#pieces.push(prefix);
     for (const piece of message) {
       length += piece.length;
       if (piece.length > 0) this.#pieces.push(piece);
     }
     putU32(prefix, 1, length);
-    const told = this.#queued + PREFIX_BYTES;
+    const told = this.#queued + (isPlain ? 0 : PREFIX_BYTES);
     this.#queued = told + length;
     if (hooks !== undefined) this.#hooked.push({ hooks, told, end: this.#queued });
   }

@@ -15,6 +15,10 @@ import { type CallStream, Stream, type StreamHome } from "./stream.ts";
 export interface SessionOptions extends Partial<SessionLimits> {
   /** Makes this end a server. Called for each call that arrives. */
   readonly accept?: ((stream: CallStream, headers: Headers) => void) | undefined;
+  /** Takes the requests that are not gRPC. Their bodies have no prefixes, and end without trailers. Default: 415. */
+  readonly acceptPlain?: ((stream: CallStream, headers: Headers) => void) | undefined;
+  /** Counts what the paused streams of several sessions buffer. Beyond its limit, each session gets one window. */
+  readonly sharedBacklog?: { bytes: number; readonly bytesMax: number } | undefined;
   /** Called when the peer's first frame has shown that it speaks HTTP/2. */
   readonly greeted?: (() => void) | undefined;
   /** For tests of running out of ids. Default 1. */
@@ -85,6 +89,7 @@ export class Session {
       sendWindowBytes: H2.FIRST_WINDOW_BYTES,
       receiveWindowBytes: this.#limits.streamWindowBytes,
       backlogBytes: 0,
+      shared: options.sharedBacklog,
     };
     outbox.queue(H2.SETTINGS, 0, 0, ownSettings(isClient, this.#limits));
     outbox.queue(H2.WINDOW_UPDATE, 0, 0, u32Payload(CONNECTION_WINDOW_BYTES));
@@ -221,7 +226,10 @@ export class Session {
     stream.receiveData(frame.bytes, start, end, length);
     stream.received(isLast);
     work.items += stream.reader.count - count;
-    if (this.#home.backlogBytes > this.#limits.backlogBytesMax)
+    const shared = this.#options.sharedBacklog;
+    const isShort = shared !== undefined && shared.bytes > shared.bytesMax;
+    const bytesMax = isShort ? this.#limits.streamWindowBytes : this.#limits.backlogBytesMax;
+    if (this.#home.backlogBytes > bytesMax && stream.reader.backlogBytes > 0)
       stream.reset(ERRORS.enhanceYourCalm);
   }
 
@@ -233,7 +241,11 @@ export class Session {
       return;
     }
     const stream = this.#streamOf(id);
-    if (stream === undefined) return;
+    if (stream === undefined) {
+      // Trailers may have crossed a reset, but nothing would ever answer a request (RFC 9113 §5.1.1).
+      if (id === this.#lastId || typeof headers === "string" || !headers.has(":path")) return;
+      throw new ConnectionError(ERRORS.protocol, `stream ${id} can't begin after ${this.#lastId}`);
+    }
     if (stream.hasPeerEnded) stream.reset(ERRORS.streamClosed);
     else if (typeof headers === "string") stream.reset(ERRORS.protocol);
     else if (endsStream) stream.received(true, this.#home.isClient ? headers : undefined);
@@ -248,9 +260,17 @@ export class Session {
     stream.hasPeerEnded = endsStream;
     if (headers === "too large") stream.finish(TOO_LARGE);
     else if (headers === "malformed" || !headers.has(":path")) stream.reset(ERRORS.protocol);
-    else if (!isGrpcRequest(headers)) stream.refuse(NOT_GRPC);
+    else if (!isGrpcRequest(headers)) this.#acceptPlain(stream, headers, isTooMany);
     else if (isTooMany) stream.finish(TOO_MANY);
     else this.#options.accept?.(stream, headers);
+  }
+
+  #acceptPlain(stream: Stream, headers: Headers, isTooMany: boolean): void {
+    const { acceptPlain } = this.#options;
+    stream.reader.isPlain = acceptPlain !== undefined;
+    if (acceptPlain === undefined) stream.refuse(NOT_GRPC);
+    else if (isTooMany) stream.reset(ERRORS.refusedStream);
+    else acceptPlain(stream, headers);
   }
 
   #takeWindow(frame: Frame): void {

@@ -42,8 +42,10 @@ export interface CallStream {
   pause(): void;
   /** The listener may be called within this call. */
   resume(): void;
-  /** For a server: sends the head of the answer now. The first message does so too. */
-  open(): void;
+  /** For a server: drops all that the client has sent and still sends, and gives it no further window. */
+  stopReading(): void;
+  /** For a server: sends the head of the answer now, by default that of gRPC. The first message does so too. */
+  open(head?: Uint8Array): void;
   /** The pieces make one message. They are not copied, so they must not change. */
   send(message: readonly Uint8Array[], hooks?: SendHooks): void;
   /**
@@ -65,6 +67,8 @@ export interface StreamHome {
   readonly receiveWindowBytes: number;
   /** What the paused streams have buffered together. */
   backlogBytes: number;
+  /** The same for all sessions of a port. */
+  readonly shared: { bytes: number } | undefined;
 }
 
 export class Stream implements CallStream, Sender {
@@ -121,17 +125,17 @@ export class Stream implements CallStream, Sender {
     this.#afterReading();
   }
 
-  open(): void {
+  open(head: Uint8Array = RESPONSE_HEAD): void {
     if (this.#hasOwnHead || !this.isOpen) return;
     this.#hasOwnHead = true;
-    this.#home.outbox.queue(HEADERS, 0, this.id, RESPONSE_HEAD);
+    this.#home.outbox.queue(HEADERS, 0, this.id, head);
   }
 
   send(message: readonly Uint8Array[], hooks?: SendHooks): void {
     const { outbox } = this.#home;
     if (this.isOpen) {
       this.open();
-      this.#queue.add(message, hooks);
+      this.#queue.add(message, hooks, this.reader.isPlain);
       this.schedule();
     } else if (hooks?.taken !== undefined) {
       outbox.due.push(() => hooks.taken?.(false));
@@ -144,7 +148,7 @@ export class Stream implements CallStream, Sender {
     const { isClient } = this.#home;
     const isWhole = isClient || this.#hasOwnHead;
     this.#trailers = isWhole ? trailers : Uint8Array.from([...RESPONSE_HEAD, ...trailers]);
-    if (!isClient) this.#stopReading();
+    if (!isClient) this.stopReading();
     if (this.#queue.bytes === 0) this.#queueEnd();
   }
 
@@ -172,7 +176,7 @@ export class Stream implements CallStream, Sender {
     const { outbox, streams } = this.#home;
     this.#isClosed = true;
     this.#closeCode = code;
-    this.#stopReading();
+    this.stopReading();
     streams.delete(this.id);
     outbox.removeSender(this);
     this.#queue.drop(outbox.due);
@@ -232,8 +236,10 @@ export class Stream implements CallStream, Sender {
     const { isClient, outbox } = this.#home;
     if (isClient) outbox.queue(DATA, END_STREAM, this.id, NOTHING);
     else {
+      const isPlain = this.reader.isPlain && this.#hasOwnHead;
+      const last = isPlain ? NOTHING : (this.#trailers as Uint8Array);
       // A client that is still sending is told to stop (RFC 9113 §8.1).
-      outbox.queue(HEADERS, END_STREAM, this.id, this.#trailers as Uint8Array, () =>
+      outbox.queue(isPlain ? DATA : HEADERS, END_STREAM, this.id, last, () =>
         this.hasPeerEnded ? this.close(ERRORS.none) : this.reset(ERRORS.none),
       );
     }
@@ -262,21 +268,23 @@ export class Stream implements CallStream, Sender {
   #end(): void {
     const { isWithinMessage } = this.reader;
     const hasSentAll = this.#trailers !== undefined && this.#queue.bytes === 0;
-    this.#stopReading();
+    this.stopReading();
     this.#listener?.ended(this.#peerTrailers, isWithinMessage);
     // The server's trailers end the whole call.
     if (this.#home.isClient && hasSentAll) this.close(ERRORS.none);
     else if (this.#home.isClient) this.reset(ERRORS.none);
   }
 
-  #stopReading(): void {
+  stopReading(): void {
     this.#isReading = false;
     this.reader.stop();
     this.#countBacklog();
   }
 
   #countBacklog(): void {
-    this.#home.backlogBytes += this.reader.backlogBytes - this.#backlogBytes;
+    const bytes = this.reader.backlogBytes - this.#backlogBytes;
+    this.#home.backlogBytes += bytes;
+    if (this.#home.shared !== undefined) this.#home.shared.bytes += bytes;
     this.#backlogBytes = this.reader.backlogBytes;
   }
 
