@@ -1,6 +1,6 @@
 # docker build --pull --tag caucus:local .     See docs/operating/deployment.md.
 
-# With --pull, this is the current Node.js 24; before 24.18.1, it lacks security fixes for HTTP/2.
+# With --pull, this is the current Node.js 24; before 24.18.1, it lacks security fixes.
 # Add a digest (…@sha256:…) to make the build repeatable.
 ARG BASE=docker.io/library/node:24-bookworm-slim
 

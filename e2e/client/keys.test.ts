@@ -17,6 +17,8 @@ test("values are text, bytes, or JSON that a schema checks both ways", () =>
     assert.deepEqual((await client.bytes().get("u/1", { revision }))?.value, bytes);
     assert.equal((await users.list("u/")).entries[0]?.value.born.getUTCFullYear(), 2000);
     assert.equal((await client.get("u/1"))?.value, JSON.stringify(ANN));
+    await client.write("saved-on-windows", `\uFEFF${JSON.stringify(ANN)}\r\n`);
+    assert.equal((await users.get("saved-on-windows"))?.value.name, "Ann");
     await client.compact(revision + 1);
     await assert.rejects(client.get("u/1", { revision }), { code: "compacted", oldestRevision: 3 });
   }));

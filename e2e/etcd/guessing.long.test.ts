@@ -66,7 +66,10 @@ for (const count of [1, 200]) {
       for await (const _ of setInterval(5)) {
         while (guesses.length < Math.min(GUESSES, (performance.now() - beganMs) / 5))
           guesses.push(
-            call(guessers[guesses.length % count] ?? client, "Auth/Authenticate", ["app", "wrong"]),
+            call(guessers[guesses.length % count] ?? client, "Auth/Authenticate", [
+              "app",
+              `wrong ${guesses.length}`,
+            ]),
           );
         if (guesses.length >= GUESSES) return;
       }

@@ -130,9 +130,22 @@ async function haproxy(stage: Stage, port: EtcdPort): Promise<void> {
     timeout client 60s
     timeout server 60s
     bind 127.0.0.1:${front} ${tls ? `ssl crt ${tls.server} alpn h2` : "proto h2"}
-    server one ${addresses[0]} ${tls ? `ssl crt ${tls.cert} ca-file ${tls.ca} alpn h2` : "proto h2"}\n`;
+    server one ${addresses[0]} ${tls ? `ssl crt ${tls.cert} ca-file ${tls.ca} alpn h2,http/1.1` : "proto h2"}\n`;
   stage.start("haproxy", ["-db", "-f", await stage.write("haproxy.cfg", config)]);
   await worksThrough(stage, port, front);
+  const curl = (path: string, ...more: string[]) =>
+    run(
+      "curl",
+      "-sSf",
+      "--noproxy",
+      "*",
+      `${port.scheme}://localhost:${front}${path}`,
+      ...more,
+      ...(tls ? ["--cacert", tls.ca] : ["--http2-prior-knowledge"]),
+    );
+  assert.match(await curl("/health"), /"health":"true"/);
+  const { kvs } = JSON.parse(await curl("/v3/kv/range", "-d", `{"key":"${btoa("via")}"}`));
+  assert.ok(atob(kvs[0].value) === LARGE);
 }
 
 /** Small and large calls, streams in both directions, a status, and a gRPC check of the member itself. */

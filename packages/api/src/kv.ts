@@ -106,13 +106,17 @@ export const stored = {
   }),
 } as const;
 
-const lease = { type: "string", description: "The lease of the key, if it has one." } as const;
+const attached = {
+  lease: { type: "string", description: "The lease of the key, if it has one." },
+  flags: { type: "string", description: "The flags that Consul's API shows, unless they are 0." },
+  holder: { type: "string", description: "The session of Consul that holds the key, if any." },
+} as const;
 
 const record = {
   ...stored,
   description:
     "A key and its value. If the key does not exist, `value` is null and all numbers are 0.",
-  properties: { ...stored.properties, value: optionalString, lease },
+  properties: { ...stored.properties, value: optionalString, ...attached },
 } as const;
 
 export type StoredBody = FromSchema<typeof stored>;
@@ -211,8 +215,7 @@ const entry = {
       ...encoding,
       description: "Encoding of `key`: base64 only if the bytes are not valid UTF-8.",
     },
-    lease,
-    flags: { type: "string", description: "The flags that Consul's API shows, unless they are 0." },
+    ...attached,
   },
 } as const;
 

@@ -2,6 +2,7 @@
  * Loaded into the process of a node before the node itself (`node --import`). It imitates faults of
  * the machine that a test could otherwise cause only as root. See machine-faults.ts.
  */
+import type { Socket as UdpSocket } from "node:dgram";
 import { subscribe } from "node:diagnostics_channel";
 import { readFileSync } from "node:fs";
 import type { Socket } from "node:net";
@@ -34,6 +35,14 @@ if (isMainThread) {
   subscribe("net.server.socket", (message) => {
     const { socket } = message as { socket: Socket };
     if (flag("--rpc-addr").endsWith(`:${socket.localPort}`)) track(socket);
+  });
+  subscribe("udp.socket", (message) => {
+    const { socket } = message as { socket: UdpSocket };
+    const { emit, send } = socket;
+    socket.emit = (...given: unknown[]) =>
+      (faults.dropsDatagrams && given[0] === "message") || Reflect.apply(emit, socket, given);
+    socket.send = (datagram: unknown, ...rest: unknown[]) =>
+      Reflect.apply(send, socket, [faults.dropsDatagrams ? "" : datagram, ...rest]);
   });
   process.on("SIGURG", () => {
     const text = readFileSync(`${flag("--data-dir")}.faults`, "utf8");

@@ -6,6 +6,8 @@ import type { ProcessClusterOptions } from "./process-cluster.ts";
 export interface MachineFaults {
   /** All connections to and from other members break. Clients and gossip get through. */
   readonly isCutOff?: boolean;
+  /** No datagram arrives, and those that leave are empty. */
+  readonly dropsDatagrams?: boolean;
   /** How far the wall clock is ahead. */
   readonly clockOffsetMs?: number;
 }

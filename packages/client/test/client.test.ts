@@ -8,7 +8,7 @@ import { deadEndpoint, type FakeReply, startFakeNode } from "./fake-node.ts";
 
 const WRITTEN: FakeReply = { body: { success: true, revision: 7, index: 12, term: 3 } };
 
-function refused(status: number, code: string, more: object = {}): FakeReply {
+function refused(status: number, code: string, more: object = {}) {
   return { status, body: { status, code, detail: `because ${code}`, ...more } };
 }
 
@@ -152,6 +152,16 @@ describe("writes at a busy node", () => {
     const client = createClient({ endpoints: [agent.endpoint] });
     await assert.rejects(client.write("a", "1"), { message: "because unavailable" });
     assert.equal(agent.seen.length, 1);
+  });
+
+  it("waits at an agent that expects its cluster back", async () => {
+    const waiting = refused(503, "unavailable", { ...NOT_APPLIED, reason: "no_member" });
+    const answers = [{ ...waiting, headers: { "retry-after": "1" } }];
+    await using agent = await startFakeNode(
+      () => answers.pop() ?? refused(400, "invalid_argument"),
+    );
+    const client = createClient({ endpoints: [agent.endpoint] });
+    await assert.rejects(client.get("a"), { code: "invalid_argument" });
   });
 
   it("does not repeat bad input, and says that it was not applied", async () => {

@@ -4,6 +4,7 @@
  */
 import { unescape as unescapeQuery } from "node:querystring";
 import { printable, withoutSecrets } from "@caucus/base";
+import { CLIENT_FAULT_HEADER } from "@caucus/node/internal";
 import {
   acceptAnyBodyAsJson,
   acceptAnyBytes,
@@ -51,11 +52,12 @@ export function refuseAsConsul(
 /** Adds all routes below `PREFIX/v1` to a scope of their own. */
 export function registerConsul(app: FastifyInstance, context: ConsulContext, prefix: string): void {
   const { connectionTimeoutMs, consul: options, security, slices } = context.config;
-  const { allowsTokenInUrl, datacenter } = options;
+  const { allowsTokenInUrl } = options;
   app.setErrorHandler((thrown, request, reply) =>
     thrown instanceof KnownRefusal
       ? reply
           .code(thrown.statusCode)
+          .header(CLIENT_FAULT_HEADER, "true")
           .type(TEXT_TYPE)
           .send(printable(withoutSecrets(thrown.message)))
       : sendLine(reply, problemOfThrown(thrown, request.routeOptions.bodyLimit)),
@@ -73,7 +75,7 @@ export function registerConsul(app: FastifyInstance, context: ConsulContext, pre
   });
   outlastIdleTimeout(app, connectionTimeoutMs);
   acceptAnyBodyAsJson(app, slices);
-  const routes = new ConsulRoutes(app, prefix, datacenter);
+  const routes = new ConsulRoutes(app, prefix, context);
   registerAgentReads(routes, context);
   registerCatalogReads(routes, context);
   registerHealthReads(routes, context);
@@ -85,11 +87,11 @@ export function registerConsul(app: FastifyInstance, context: ConsulContext, pre
   registerSessionWrites(routes, context);
   app.register(async (scope) => {
     acceptAnyBodyAsJson(scope, slices, quoteLargeFlags);
-    registerTxn(new ConsulRoutes(scope, prefix, datacenter), context);
+    registerTxn(new ConsulRoutes(scope, prefix, context), context);
   });
   app.register(async (scope) => {
     acceptAnyBytes(scope, slices);
-    registerKeys(new ConsulRoutes(scope, prefix, datacenter), context);
+    registerKeys(new ConsulRoutes(scope, prefix, context), context);
   });
 }
 
@@ -125,6 +127,7 @@ function sendLine(reply: FastifyReply, { code, detail, reason, status }: Problem
   const ofSize = status === 413 ? "Request body too large: " : "";
   const words = isUnknown ? "ACL not found: " : isDenied ? "Permission denied: " : ofSize;
   const hint = isDenied && Object(reply.request.query).token ? `; ${NO_TOKEN_IN_URL}` : "";
+  if (status === 409) reply.header(CLIENT_FAULT_HEADER, "true");
   return reply
     .code(isDenied ? 403 : statusFor(reply.request, status))
     .type(TEXT_TYPE)

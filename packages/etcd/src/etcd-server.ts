@@ -1,7 +1,9 @@
 import { assert, type RoomCounts } from "@caucus/base";
 import { hasRaft, type Server } from "@caucus/server";
+import { Connections, waitsOf } from "@caucus/server/internal";
 import { Dispatcher } from "./calls/dispatcher.ts";
 import { MemberView } from "./calls/member-view.ts";
+import { OpenCalls } from "./calls/open-calls.ts";
 import { declareEtcdSeries } from "./metrics/etcd-series.ts";
 import { declareGrpcSeries } from "./metrics/grpc-series.ts";
 import { type EtcdOptions, resolveEtcdConfig } from "./options.ts";
@@ -24,14 +26,15 @@ export function createEtcdServer(server: Server, options: EtcdOptions = {}): Etc
   const config = resolveEtcdConfig(options);
   const { security, service } = server.config;
   assert(hasRaft(service), "only a member serves the etcd API");
-  const member = new MemberView(service, config.cutOffMs);
+  const member = new MemberView(service, waitsOf(server).contact, config.cutOffMs);
   const parts = { server, member, config };
   const methods = allMethods(parts);
   for (const { access } of methods) {
     if (security !== undefined && access !== "public") server.refusals.expect(access);
   }
-  const dispatcher = new Dispatcher(server, member, config);
-  const port = new Port({ ...parts, methods, dispatcher });
+  const connections = new Connections(config.connectionsMax);
+  const dispatcher = new Dispatcher(server, member, config, new OpenCalls(server, connections));
+  const port = new Port({ ...parts, methods, connections, dispatcher });
   declareEtcdSeries(parts, dispatcher.counts, port.grpc);
   declareGrpcSeries(server, dispatcher.counts);
   let closed: Promise<void> | undefined;
@@ -40,7 +43,7 @@ export function createEtcdServer(server: Server, options: EtcdOptions = {}): Etc
     connections: port,
     close() {
       // GOAWAY comes first, so that clients do not resume their streams here.
-      closed ??= port.close(config.closeGraceMs).finally(() => member.close());
+      closed ??= port.close(config.closeGraceMs);
       server.endStreams();
       return closed;
     },

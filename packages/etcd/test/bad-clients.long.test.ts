@@ -139,7 +139,7 @@ test("E7: clients that never read hold up no other", (t) =>
     await Promise.all(deaf.map((raw) => raw[Symbol.asyncDispose]()));
   }));
 
-test("E7: 100 puts of a megabyte at once are made, or refused as too many", (t) =>
+test("E7: 100 puts of a megabyte at once are all made", (t) =>
   onLeader(t, async (leader) => {
     const value = "v".repeat(1_000_000);
     for (const by of TRANSPORTS) {
@@ -148,10 +148,9 @@ test("E7: 100 puts of a megabyte at once are made, or refused as too many", (t) 
         numbered(`${by}/`, 100).map((key) => ask(client, "Put", { key, value })),
       );
       const ends = answers.flatMap(({ end }) => end ?? []);
-      for (const end of ends) assert.equal(end, "(8) etcdserver: too many requests");
+      assert.deepEqual(ends, []);
       const { count } = await must(client, "Range", { ...under(`${by}/`), count_only: true });
-      assert.equal(count, 100 - ends.length);
-      t.diagnostic(`${count} by ${by}`);
+      assert.equal(count, 100);
     }
   }));
 

@@ -81,7 +81,7 @@ describe("a member with bad clients", () => {
       assert.match(await call.status(), status);
     }
     const other = raw.open("Range", { "content-type": "application/json" });
-    assert.equal((await once(other.stream.end().resume(), "response"))[0][":status"], 415);
+    assert.equal((await once(other.stream.end().resume(), "response"))[0][":status"], 404);
     assert.equal(member.node.service.status().revision, 1);
     await member.isIdle();
   });
@@ -171,20 +171,19 @@ describe("a member whose clients hold memory", () => {
   it("E7: lets large requests wait for memory, and frees that of calls which are given up", async () => {
     const { requests } = member.server.budgets;
     const stuck: RawCall[] = [];
-    for (const { refused } = requests; requests.refused === refused; ) {
+    while (requests.waiting === 0) {
       const { bytes } = requests;
       stuck.push(raw.open("Put"));
       stuck.at(-1)?.stream.write(frame(KEY_A, 2 * MIB));
-      await eventually("it is judged", () => requests.bytes > bytes || requests.refused > refused);
+      await eventually("it is judged", () => requests.bytes > bytes || requests.waiting > 0);
     }
-    const refusedBefore = requests.refused;
     const put = ask(member.connect(), "Put", { key: "a", value: "v".repeat(1_000_000) });
     const waiting = stuck.length + 1;
     await eventually(
       "it waits",
       async () => (await member.metric("caucus_etcd_calls_open")) === waiting,
     );
-    await eventually("it has found no room", () => requests.refused > refusedBefore);
+    await eventually("it has found no room", () => requests.waiting === 2);
     for (const { stream } of stuck) stream.close(8);
     assert.equal((await put).end, undefined);
     await member.isIdle();

@@ -5,6 +5,7 @@ import { eventually } from "@caucus/base/testing";
 import { createSecret, NodeSecurity, rootCredentials } from "@caucus/security";
 import { createSignInToken } from "@caucus/security/internal";
 import { ask, must, TRANSPORTS } from "./client.ts";
+import { startEtcdctl, WITHOUT_ETCDCTL } from "./etcdctl.ts";
 import { type Member, startMember } from "./member.ts";
 
 const WRONG = "(3) etcdserver: authentication failed, invalid user ID or password";
@@ -56,12 +57,35 @@ for (const by of TRANSPORTS) {
     await setUser(by, "pä:ss");
     let last = await watch.next();
     while (last.canceled) last = await watch.next();
-    assert.equal(last.end, SIGN_IN_AGAIN);
+    assert.match(`${last.end}`, /^\(14\) .*credential of this stream has ended/);
     // More than the bad tokens that an address may show.
     for (let count = 0; count < 25; count++)
       assert.equal((await ask(client, "Range", { key: "k" })).end, SIGN_IN_AGAIN);
   });
 }
+
+test("H103: etcdctl's watch resumes after its token has ended", {
+  skip: WITHOUT_ETCDCTL,
+}, async () => {
+  await setUser("watcher", "pw");
+  const command =
+    "--insecure-transport=false --insecure-skip-tls-verify --user=watcher:pw watch --rev=1 resumed";
+  await using watch = startEtcdctl(`https://127.0.0.1:${member.port}`, command);
+  const root = member.connect("grpc", { tls: await rootCredentials(ring) });
+  await must(root, "Put", { key: "resumed", value: "before" });
+  await watch.saw(/before/);
+  await setUser("watcher", "pw");
+  await must(root, "Put", { key: "resumed", value: "after" });
+  await watch.saw(/^PUT resumed before PUT resumed after$/);
+});
+
+test("H103: a client that repeats an outdated password keeps no neighbour from signing in", async () => {
+  await setUser("shared", "new");
+  for (let count = 0; count < 15; count++) assert.ok((await signIn("shared", "old")).end);
+  assert.ok((await signIn("shared", "new"))["token"]);
+  await setUser("shared", "old");
+  assert.ok((await signIn("shared", "old"))["token"]);
+});
 
 test("H103: the expiry of a token refuses new calls except renewals, and ends no open stream", async () => {
   const passwordId = await setUser("brief", "x");
@@ -115,14 +139,14 @@ test("H103: beyond the limit of failures no password is checked, while tokens an
   const { token } = await signIn("prey", "right");
   const stranger = member.connect("grpc", { tls: { ca } });
   const guesses = await Promise.all(
-    Array.from({ length: 100 }, () =>
-      ask(stranger, "Authenticate", { name: "prey", password: "guess" }),
+    Array.from({ length: 100 }, (_, at) =>
+      ask(stranger, "Authenticate", { name: "prey", password: `guess ${at}` }),
     ),
   );
   const checked = guesses.filter(({ end }) => end === WRONG).length;
   assert.ok(checked >= 10 && checked < 15, `${checked} guesses were checked`);
   await eventually("the right one is refused too", async () => {
-    await signIn("prey", "guess");
+    await signIn("prey", `guess ${performance.now()}`);
     assert.match(`${(await signIn("prey", "right")).end}`, /^\(8\) .*too many sign-ins/);
   });
   assert.deepEqual(

@@ -25,8 +25,11 @@ export function frame(message: Uint8Array, length: number = message.length, flag
   return Buffer.concat([prefix, message]);
 }
 
-export async function connectRaw(port: number): Promise<RawConnection> {
-  const session = connect(`http://127.0.0.1:${port}`, { maxSessionMemory: 1_000 });
+export async function connectRaw(port: number, tls?: { ca: string }): Promise<RawConnection> {
+  const session = connect(`http${tls ? "s" : ""}://127.0.0.1:${port}`, {
+    maxSessionMemory: 1_000,
+    ...tls,
+  });
   session.on("error", () => {});
   await once(session, "remoteSettings");
   return {

@@ -92,8 +92,11 @@ describe("a stream that is asked for progress", () => {
     const call = await watch(grpc, ...prefixes.map(under));
     const written: [revision: number, key: string][] = [];
     let isWriting = true;
+    let asked = first;
     const writers = [0, 1, 2, 3].map(async (writer) => {
       for (let count = 0; isWriting; count++) {
+        // On a busy machine, the writers would outrun the watches further with each round.
+        await eventually("the watches keep up", () => !isWriting || latest() < asked + 100);
         const key = `p/${writer}`;
         written.push([await putAll(member, [key], count % 5 === 0 ? 20_000 : 1), key]);
       }
@@ -101,7 +104,7 @@ describe("a stream that is asked for progress", () => {
     const told: Message[] = [];
     try {
       for (let round = 0; round < 40; round++) {
-        const asked = latest();
+        asked = latest();
         for (let count = 0; count < 3; count++) call.send(PROGRESS);
         for (let answers = 0; answers < 3; ) {
           told.push(await call.next());

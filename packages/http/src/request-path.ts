@@ -30,7 +30,8 @@ export async function addRequestPath(app: FastifyInstance, parts: RequestPathPar
   const { config, connections, health, measure, server } = parts;
   const turns = new Turns(app, server.lane, config.slices);
   const routes = new RouteTable(app, parts.dialects);
-  app.addHook("onRequest", (request, _reply, done) => {
+  app.addHook("onRequest", (request, reply, done) => {
+    if (config.security !== undefined) countStranger(connections, request, reply);
     turns.take(request, connections.begin(request.raw.socket) > 1, done);
   });
   app.addHook("onResponse", (request, reply, done) => {
@@ -68,4 +69,16 @@ function keepExtraPlaceFree(
   reply.header("connection", "close");
   if (isRenewal(request)) return undefined;
   return sendProblem(reply, problemOf("overloaded", "all client connections are in use"));
+}
+
+/** H104: anybody can keep a request to a public route open, by sending or reading slowly. */
+function countStranger(
+  { strangers }: Connections,
+  request: FastifyRequest,
+  reply: FastifyReply,
+): void {
+  if (request.routeOptions.config.access !== "public" || isProbe(request)) return;
+  const stranger = { destroy: (): unknown => request.raw.socket.destroy() };
+  strangers.enter(stranger);
+  reply.raw.once("close", () => strangers.leave(stranger));
 }

@@ -8,6 +8,7 @@ import { BACKLOG, Connections } from "@caucus/server/internal";
 import {
   acceptJsonBodies,
   addErrorHook,
+  limitAnswers,
   limitBodies,
   SMALL_BODY_BYTES,
   sendThrown,
@@ -27,7 +28,6 @@ import { registerDialects, servedDialects } from "./dialects/register-dialects.t
 import { answerClientError } from "./errors/client-error.ts";
 import { formatSchemaErrors } from "./errors/schema-error.ts";
 import { forwardRoutes } from "./forwarding/forward-routes.ts";
-import { limitAnswers } from "./hooks/answers.ts";
 import { SWAGGER_UI_PREFIX } from "./hooks/browser-guard.ts";
 import { holdToDeclarations } from "./hooks/declared/hold-to-declarations.ts";
 import { declareHttpSeries } from "./hooks/http-series.ts";
@@ -131,8 +131,9 @@ export async function createHttpServer(
   server.metrics.countConnections(() => connections.counts());
   const measure = declareHttpSeries(server, new RequestLog(app, config), () => feed.size);
   const health = new HealthPort(connections, lane, (error) => warnOfLoss(config, error));
-  limitBodies(app, budgets.requests);
-  limitAnswers(app, budgets.answers);
+  // A body needs the rest of its time to arrive.
+  limitBodies(app, budgets.requests, (2 * config.requestTimeoutMs) / 3);
+  limitAnswers(app, budgets, security !== undefined);
   const dialects = servedDialects(config);
   await addRequestPath(app, { config, server, connections, health, dialects, measure });
   const agent = agentOf(app, config, server.stopping);
@@ -279,7 +280,7 @@ async function registerRoutes(
   registerServiceRoutes(typed, context);
   registerHealthRoutes(typed, context);
   registerMetricsRoutes(typed, context, metricsOfDialects);
-  await registerKeyRoutes(typed, context, server.stopping);
+  await registerKeyRoutes(typed, context);
   await registerDialects(app, context);
   registerLockRoutes(typed, server);
   registerLockList(typed);

@@ -39,9 +39,9 @@ async function hold(address: HttpAddress, bytes: number): Promise<Conversation> 
   return conversation;
 }
 
-async function write(address: HttpAddress, bytes: number): Promise<Response> {
+async function write(address: HttpAddress, bytes: number, query = ""): Promise<Response> {
   const value = "v".repeat(bytes - '{"key":"a","value":""}'.length);
-  return fetch(`http://127.0.0.1:${address.port}/api/write`, {
+  return fetch(`http://127.0.0.1:${address.port}/api/write${query}`, {
     method: "POST",
     headers: { "content-type": "application/json" },
     body: JSON.stringify({ key: "a", value }),
@@ -59,7 +59,18 @@ test("H31: unfinished bodies of one client leave room for others and for small o
     await eventually("both are counted", async () => {
       assert.equal(await heldBytes(server), 2 * LIMIT);
     });
-    const refused = await write(address, LIMIT);
+    const patient = write(address, LIMIT);
+    const value = JSON.stringify({ key: "b", value: "v".repeat(50_000) });
+    const chunked = fetch(`http://127.0.0.1:${address.port}/api/write`, {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body: new Blob([value]).stream(),
+      duplex: "half",
+    });
+    await eventually("both wait", async () =>
+      assert.match((await server.inject("/metrics/prometheus")).body, /memory_waiting 2$/m),
+    );
+    const refused = await write(address, LIMIT, "?timeout_ms=20");
     assert.equal(refused.status, 503);
     assert.equal(refused.headers.get("retry-after"), "1");
     const { code, detail, outcome } = (await refused.json()) as Record<string, unknown>;
@@ -67,6 +78,7 @@ test("H31: unfinished bodies of one client leave room for others and for small o
     assert.match(String(detail), /large requests can use at most 131072 bytes per client/);
     assert.equal((await write(address, 32 * 1024)).status, 200);
     for (const { socket } of held) socket.destroy();
+    assert.deepEqual([(await patient).status, (await chunked).status], [200, 200]);
     await eventually("the room is back", async () => assert.equal(await heldBytes(server), 0));
     assert.equal((await write(address, LIMIT)).status, 200);
     const { body } = await server.inject({ url: "/metrics/prometheus" });
@@ -138,7 +150,7 @@ test("H31: a client that has gone before its turn came takes no room", async () 
   app.addHook("onRequest", async (_request, reply) => {
     await once(reply.raw, "close");
   });
-  limitBodies(app, room);
+  limitBodies(app, room, 1_000);
   app.post("/api/write", async () => ({}));
   const judged = new Promise<void>((resolve) => {
     app.addHook("preParsing", async () => resolve());

@@ -164,3 +164,99 @@ test("below state level 10, sessions, flags and transactions say what they wait 
     assert.match(await answer.text(), /needs state level 10/);
   }
 });
+
+test("H150: a crowd that waits on a prefix of several pages gets one body", async (t) => {
+  const { metrics, service } = one.node;
+  for (const part of ["a", "b"]) {
+    const keys = Array.from({ length: 600 }, (_, at) => Buffer.from(`crowd/${part}${at}`));
+    await service.write({
+      kind: "batch",
+      operations: keys.map((key) => ({ kind: "put", key, value: key })),
+    });
+  }
+  const { index } = await ask("kv/crowd/?recurse");
+  const waits = Array.from({ length: 50 }, () => json(`kv/crowd/?recurse&index=${index}`));
+  await eventually("all wait", () => metrics.counts().watches.open === 50);
+  const lists = t.mock.method(service, "list");
+  await json("PUT kv/crowd/new", "1");
+  for (const entries of await Promise.all(waits)) assert.equal(entries.length, 1_201);
+  assert.ok(lists.mock.calls.filter(({ arguments: [, limit] }) => limit > 1).length <= 3);
+});
+
+test("H152: a change between the end of a wait and its read gets a new index", async (t) => {
+  const { service } = one.node;
+  const { list } = service;
+  for (const kind of ["put", "delete"] as const) {
+    await Promise.all(["a", "b"].map((key) => json(`PUT kv/late/${key}`, kind)));
+    const { index } = await ask("kv/late/?recurse");
+    const lists = t.mock.method(service, "list");
+    const late: typeof list = async (...call) => {
+      await service.write({ kind, key: Buffer.from("late/a"), value: Buffer.of(1) });
+      return list.apply(service, call);
+    };
+    lists.mock.mockImplementationOnce(late, 1);
+    assert.ok(await wakes("kv/late/?recurse", index), kind);
+    lists.mock.restore();
+  }
+});
+
+test("H152: a quiet range keeps an index that another member gave", async () => {
+  await json("PUT kv/foreign/a", "1");
+  const { revision } = one.node.service.status();
+  await json("PUT kv/elsewhere", "1");
+  assert.ok(!(await wakes("kv/foreign/?recurse", revision)));
+});
+
+test("a list that is too large to share is streamed, and an empty store has no names", async () => {
+  await using own = await startRegistryNode();
+  const get = async (query: string) =>
+    (await fetch(`http://127.0.0.1:${own.port}/v1/kv/?${query}`)).json();
+  assert.deepEqual(await get("keys"), []);
+  for (let at = 0; at < 13; at++)
+    await own.node.service.write({
+      kind: "put",
+      key: Buffer.from(`${at}`),
+      value: Buffer.alloc(2 ** 20),
+    });
+  assert.equal(Object(await get("recurse")).length, 13);
+});
+
+test("V20: a check that is changed keeps its status, and its sessions", async () => {
+  const register = async (Check: object) =>
+    assert.equal(
+      (await ask("PUT agent/service/register", JSON.stringify({ Name: "noted", Check }))).text,
+      "",
+    );
+  await register({ TTL: "1h" });
+  await ask("PUT agent/check/pass/service:noted");
+  const { ID } = await json("PUT session/create", '{"Checks":["service:noted"]}');
+  await register({ TTL: "8760h", Notes: "new" });
+  const [{ Notes, Status }] = await json("health/checks/noted");
+  assert.deepEqual(
+    [Notes, Status, (await json(`session/info/${ID}`)).length],
+    ["new", "passing", 1],
+  );
+});
+
+test("the catalog takes a node with a space and the status unknown, but no check of a session", async () => {
+  const entry = (Check: object) => JSON.stringify({ Node: "Old Box", Address: "127.0.0.9", Check });
+  await json("PUT catalog/register", entry({ Name: "c", Status: "unknown" }));
+  assert.equal((await json("health/node/Old%20Box"))[0].Status, "critical");
+  assert.match(
+    (await ask("PUT catalog/register", entry({ Name: "s", Type: "session" }))).text,
+    /not supported/,
+  );
+});
+
+test("a node refuses a key or a value that is not bytes", async () => {
+  const [{ service }, bytes, text] = [one.node, Buffer.of(1), "hello" as never];
+  await assert.rejects(
+    service.write({ kind: "put", key: text, value: bytes }),
+    /key must be a Uint8Array/,
+  );
+  await assert.rejects(
+    service.write({ kind: "put", key: bytes, value: text }),
+    /value must be a Uint8Array/,
+  );
+  await assert.rejects(service.get(text), /key must be a Uint8Array/);
+});

@@ -198,7 +198,8 @@ test("H83: a watch ends when gossip declares its member dead, and when the agent
 test("H80: without a member in sight, the answer says what the agent sees", async (t) => {
   const { url } = await agentBefore(t, []);
   const write = await fetch(`${url}/api/kv/a`, { method: "PUT", body: "x" });
-  assert.deepEqual([write.status, write.headers.get("retry-after")], [503, "1"]);
+  // It has no seeds, so there is nothing to wait for.
+  assert.deepEqual([write.status, write.headers.get("retry-after")], [503, null]);
   const { detail, outcome } = (await write.json()) as { detail: string; outcome: string };
   assert.equal(outcome, "not_applied");
   assert.match(detail, /gossip shows no other node/);

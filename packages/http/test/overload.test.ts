@@ -6,9 +6,9 @@ import { silentLogger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { TimeSlices } from "@caucus/node";
 import { MemoryBudget } from "@caucus/server";
-import { addErrorHook, sendThrown } from "@caucus/server/internal/http";
+import { Reservation } from "@caucus/server/internal";
+import { addErrorHook, limitAnswers, sendThrown } from "@caucus/server/internal/http";
 import { fastify } from "fastify";
-import { limitAnswers } from "../src/hooks/answers.ts";
 import { createHttpServer } from "../src/index.ts";
 import { createFakeKvService, type FakeKvService } from "../testing/index.ts";
 import { converse, say } from "./raw-client.ts";
@@ -162,7 +162,7 @@ test("H28: a request whose turn comes too late is refused in the words of its AP
 /** More than the operating system buffers for a client that does not read. */
 const LARGE_BYTES = 24 * 1024 * 1024;
 
-test("H29: a large answer that nobody takes leaves others a clear refusal, then its room", async () => {
+test("H29: a large answer that nobody takes lets others wait until their deadline, and then leaves them its room", async () => {
   const time = { nowMs: 0 };
   const room = new MemoryBudget({
     of: "answers",
@@ -175,7 +175,7 @@ test("H29: a large answer that nobody takes leaves others a clear refusal, then 
   const app = fastify();
   addErrorHook(app, silentLogger);
   app.setErrorHandler((thrown, request, reply) => sendThrown(request, reply, thrown));
-  limitAnswers(app, room);
+  limitAnswers(app, { answers: room } as never, false);
   const text = "é".repeat(LARGE_BYTES / 2);
   app.get("/", async () => text);
   const url = await app.listen({ host: "127.0.0.1", port: 0 });
@@ -183,11 +183,16 @@ test("H29: a large answer that nobody takes leaves others a clear refusal, then 
     const idle = await converse({ host: "127.0.0.1", port: Number(new URL(url).port) });
     idle.socket.pause().write("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n");
     await eventually("it holds room", async () => assert.ok(room.bytes > 0));
-    const refused = await fetch(url);
+    const refused = await fetch(`${url}?timeout_ms=20`);
     assert.deepEqual([refused.status, refused.headers.get("retry-after")], [503, "1"]);
     assert.match(await refused.text(), /overloaded: answers can use at most \d+ bytes per client/);
-    time.nowMs = 2_001;
-    assert.equal(await (await fetch(url)).text(), text);
+    const patient = fetch(url);
+    await eventually("it waits", () => room.waiting === 1);
+    await eventually("the idle one is closed", () => {
+      time.nowMs += room.ended === 0 ? 2_001 : 0;
+      return room.ended > 0;
+    });
+    assert.equal(await (await patient).text(), text);
     idle.socket.resume();
     await idle.closed;
     assert.equal(room.ended, 1);
@@ -197,7 +202,7 @@ test("H29: a large answer that nobody takes leaves others a clear refusal, then 
   }
 });
 
-test("H29: an answer for which there is no room is refused, unless the request may have written", async (t) => {
+test("H29: an answer for which there is no room is made again later, unless the request may have written", async (t) => {
   const room = new MemoryBudget({
     of: "answers",
     bytesMax: 1,
@@ -205,11 +210,12 @@ test("H29: an answer for which there is no room is refused, unless the request m
     logger: silentLogger,
     nowMs: () => 0,
   });
-  room.take(new Socket(), 1);
+  const taken = new Reservation(room, new Socket());
+  taken.resize(1);
   const app = fastify();
   t.after(() => app.close());
   app.setErrorHandler((thrown, request, reply) => sendThrown(request, reply, thrown));
-  limitAnswers(app, room);
+  limitAnswers(app, { answers: room } as never, false);
   const reads = ["/read", "/api/read", "/linearizable_read"];
   const writes = ["/set", "/api/write"];
   for (const path of [...reads, ...writes]) app.post(path, async () => "x".repeat(100_000));
@@ -228,8 +234,12 @@ test("H29: an answer for which there is no room is refused, unless the request m
     await answer.arrayBuffer();
     return answer.status;
   };
-  assert.deepEqual(await Promise.all(reads.map(statusOf)), [503, 503, 503]);
+  const [waiting, got] = [Promise.all(reads.map(statusOf)), fetch(url)];
+  await eventually("the reads wait", () => room.waiting === 4);
   assert.deepEqual(await Promise.all(writes.map(statusOf)), [200, 200]);
-  assert.equal((await fetch(url)).status, 503);
-  assert.equal(written, 0, "the refusal must come before the costly part");
+  assert.equal(written, 0, "the wait must come before the costly part");
+  answer.text = "y".repeat(100_000);
+  taken.close();
+  assert.equal(await (await got).json(), answer.text);
+  assert.deepEqual(await waiting, [200, 200, 200]);
 });

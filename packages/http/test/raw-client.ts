@@ -9,7 +9,7 @@ export interface Conversation {
 }
 
 /** Far above the timeouts under test: if a connection stays open longer, the test fails. */
-const PATIENCE_MS = 10_000;
+const PATIENCE_MS = 25_000;
 
 /** With `tls`, the conversation is encrypted. */
 export async function converse(

@@ -1,8 +1,11 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
+
+export { findLapsedSessions } from "./core/auth/lapsed-claims.ts";
 export { readRole } from "./core/auth/permissions.ts";
 export { importCommand } from "./core/backup/imported-state.ts";
 export { readClientAddress } from "./core/client-addresses.ts";
 export { readConsulTxn } from "./core/consul/execute-consul-txn.ts";
+export { lockDelayMsOf, lockDelaysEndMs } from "./core/consul/lock-delays.ts";
 export {
   listConsulSessions,
   readConsulHead,
@@ -14,6 +17,7 @@ export {
 export { type EventRecords, recordsOf } from "./core/history/event-records.ts";
 export { KeyCounts } from "./core/keys/key-counts.ts";
 export { INTERVAL_MS_MIN, TIME_MS_MAX } from "./core/registry/validate-registry.ts";
+export { keyProblem } from "./core/validate-fields.ts";
 export {
   AUTH_RECORDS_MAX,
   type ChangeAuthRecords,
@@ -30,11 +34,13 @@ export {
   type ConsulTxnResult,
   type ConsulVerb,
   consulFields,
+  hasOnly,
   isSessionId,
   leaseOfSession,
   NODE_ALIVE_CHECK,
   onlyReads,
 } from "./model/consul/commands.ts";
 export type { ConsulFields } from "./model/record.ts";
+export { MEMBER_OWNER } from "./model/registry/records.ts";
 export type { GrantVerb } from "./model/rights.ts";
 export type { Tally } from "./model/state-store.ts";

@@ -236,3 +236,32 @@ test("K133: an entry of the catalog ends sessions only if all of it takes effect
   assert.equal(run(entry("critical", "")), "ok");
   assert.deepEqual([alive(), get("a")?.consul?.holder], [[], ""]);
 });
+
+const [TIMED, ENDLESS] = ["1", "2"].map(
+  (digit) => `${digit.repeat(8)}-0000-0000-0000-000000000000`,
+) as [string, string];
+
+test("K128: a reboot ends the sessions of an agent, and those of a member that nobody must renew", () => {
+  const aliveAfter = (level: number, owner: string, next: string) => {
+    const secured = new SecuredState(level);
+    const claim = (session: string, ifVersion: number): kv.Command => {
+      const definition = {
+        name: "n",
+        gossipName: "n",
+        address: "10.0.0.1",
+        meta: [],
+        owner,
+        session,
+      };
+      return { kind: "claim-node", definition, ifVersion };
+    };
+    const endless = { ...create(ENDLESS), ttlMs: kv.LEASE_TTL_MAX_MS };
+    for (const command of [claim("a@1", 0), create(TIMED), endless, claim(next, 2)])
+      assert.equal(secured.outcome(ROOT, command), "ok");
+    return listConsulSessions(secured.state, {}, 9).sessions.map((each) => each.consulSession.id);
+  };
+  assert.deepEqual(aliveAfter(11, "", "b@2"), []);
+  assert.deepEqual(aliveAfter(11, "member", "b@2"), [TIMED]);
+  for (const next of ["b@1", "b"]) assert.deepEqual(aliveAfter(11, "", next), [TIMED, ENDLESS]);
+  assert.deepEqual(aliveAfter(10, "", "b@2"), [TIMED, ENDLESS]);
+});

@@ -121,6 +121,46 @@ test("V18: from level 10 on, the id of a check has one holder on its node", () =
   }
 });
 
+test("V18: the index of a node's checks decides as a search does, without one, and goes with the node", (t) => {
+  const name = fc.constantFrom("p", "q", "r", "s");
+  const command = fc.oneof(
+    fc
+      .tuple(name, fc.uniqueArray(name, { maxLength: 2 }))
+      .map(([id, ids]) => register("a", id, "web", { checks: ids.map((each) => ttl(each)) })),
+    name.map((id) => deregister("a", id, "web")),
+  );
+  const crowd = Array.from({ length: 33 }, (_, at) => register("a", `i${at}`, "c"));
+  const outcomesAt = (level: number, old: RegistryCommand[], commands: RegistryCommand[]) => {
+    // At level 9, several instances can get the same id.
+    const { run, secured, state } = registry(claim("a"), ...old);
+    for (const kind of ["report-state-level", "raise-state-level"] as const)
+      secured.apply(ROOT, { kind, level, members: ["a"] });
+    crowd.forEach(run);
+    const scans = t.mock.method(state, "scan");
+    const outcomes = commands.map((each) => run(each) === "ok");
+    assert.ok(level < 11 || scans.mock.callCount() === 0);
+    const rows = () => state.scan({ from: REGISTRY_ROW_BOUNDS.to, to: encodeUtf8("s"), limit: 99 });
+    for (const row of rows()) checkRecord(row);
+    run({ kind: "remove-node", node: "a", ifVersion: 0, reason: "" });
+    assert.deepEqual(rows(), []);
+    return outcomes;
+  };
+  const agree = (old: RegistryCommand[], commands: RegistryCommand[]) =>
+    assert.deepEqual(outcomesAt(11, old, commands), outcomesAt(10, old, commands));
+  fc.assert(fc.property(fc.array(command), fc.array(command, { minLength: 8 }), agree), {
+    numRuns: 40,
+  });
+});
+
+test("a node with a space, and a time to live beyond 14 days, need level 11", () => {
+  const secured = new SecuredState(10);
+  for (const command of [
+    claim("a b"),
+    register("a", "w", "web", { checks: [ttl("c", { intervalMs: 2e9 })] }),
+  ])
+    assert.match(secured.outcome(ROOT, command), /^state-level/);
+});
+
 test("a node with an underscore needs level 10", () => {
   const external = claim("rds_prod", 0, "", "");
   assert.match(new SecuredState(9).outcome(ROOT, external), /^state-level/);

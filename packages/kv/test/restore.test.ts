@@ -7,6 +7,7 @@ import {
   getRecord,
   isSwept,
   NO_BACKUPS,
+  readAuthRecord,
   readBackupStatus,
   readOrigins,
   restoreState,
@@ -62,6 +63,18 @@ test("K110: sessions and invitations end; leases stay, and tokens unless they ar
   assert.equal(restoreState(state, { ...RESTORATION, origin: "next", revokesTokens: true }), 0);
   assert.match(secured.outcome(user, put("k")), /^invalid-credential/);
   assert.deepEqual(readOrigins(state), ["next", "old"]);
+});
+
+test("K110: revoking the tokens ends sign-ins too", () => {
+  const secured = new SecuredState(10);
+  const password = { id: "1", hash: "hash" };
+  secured.store({ kind: "user", name: "user:app", roles: ["writer"], isDisabled: false, password });
+  const signedIn = { kind: "password", name: "app", passwordId: "1" } as const;
+  restoreState(secured.state, RESTORATION);
+  assert.equal(secured.outcome(signedIn, put("k")), "ok");
+  restoreState(secured.state, { ...RESTORATION, origin: "next", revokesTokens: true });
+  assert.match(secured.outcome(signedIn, put("k")), /^invalid-credential/);
+  assert.equal(readAuthRecord(secured.state, "user", "user:app")?.password?.hash, "hash");
 });
 
 test("of two changes of the same status of backups, the first counts; only members make any", () => {

@@ -1,6 +1,7 @@
 /** Compaction on whole nodes: what it makes needless disappears from each of them. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { readCounters } from "@caucus/kv";
 import type { OpenedStorage } from "@caucus/storage";
 import { CONCURRENTLY, failureOf, put, type TestNode, until, withNodes } from "./test-cluster.ts";
 
@@ -25,6 +26,47 @@ async function startCounted(nodes: readonly TestNode[]): Promise<() => readonly 
 }
 
 describe("the upkeep of the history", CONCURRENTLY, () => {
+  it("K129: a quiet leader writes the time until a lock delay has passed", async () => {
+    await withNodes(1, async ([node]) => {
+      const storage = node.disk.open();
+      await node.start({ join: [node.address] }, storage);
+      const { service } = node;
+      await until(
+        () => service.status().stateLevel >= 10,
+        () => "sessions are known",
+      );
+      const id = "11111111-2222-3333-4444-555555555555";
+      const definition = {
+        name: "db",
+        address: "127.0.0.9",
+        meta: [],
+        gossipName: "",
+        session: "",
+        owner: "",
+      };
+      await service.write({ kind: "claim-node", definition, ifVersion: 0 });
+      const plain = { name: "", node: "db", nodeChecks: [], serviceChecks: [], ttl: "" };
+      const session = { ...plain, id, behavior: "release", lockDelayNs: 2_000_000_000n } as const;
+      await service.write({ kind: "create-consul-session", session, ttlMs: 60_000 });
+      const lock = {
+        verb: "lock",
+        key: KEY,
+        value: KEY,
+        flags: 0n,
+        index: 0,
+        session: id,
+      } as const;
+      await service.write({ kind: "consul-txn", operations: [lock] });
+      const elapsedMs = () => readCounters(storage.stateStore).elapsedMs;
+      const endMs = elapsedMs() + 2_000;
+      await service.write({ kind: "destroy-consul-session", id });
+      await until(
+        () => elapsedMs() >= endMs,
+        () => "the state knows that the delay has passed",
+      );
+    });
+  });
+
   it("N90: a compaction frees the space on every member, though nobody writes any more", async () => {
     await withNodes(3, async (nodes) => {
       const [first, second] = nodes;

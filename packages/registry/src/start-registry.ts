@@ -1,5 +1,6 @@
 /** Connects the registry of a node to its gossip, its cluster and the system. */
 import { randomBytes } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { CaucusError, type Logger, parseAddress } from "@caucus/base";
 import {
   nodeProblem,
@@ -35,6 +36,8 @@ export interface RegistryOptions {
   readonly allowsLinkLocal?: boolean | undefined;
   /** Whether `stop` removes the node with its instances. Default false: it announces a restart. */
   readonly leavesOnStop?: boolean | undefined;
+  /** For how long after that announcement the node counts as up. Default 30,000. */
+  readonly restartGraceMs?: number | undefined;
 }
 
 /** How the node reaches the replicated state. */
@@ -73,7 +76,7 @@ export function startRegistry(
   } = options;
   const name = nodeNameOf(gossipName, gossipAddress);
   const address = parseAddress(gossipAddress)?.host.replace(/%.*/, "") ?? "";
-  const definition = { name, address, meta, gossipName, session: randomBytes(8).toString("hex") };
+  const definition = { name, address, meta, gossipName, session: newSession() };
   const problems = [
     nodeProblem({ ...definition, owner: "" }),
     ...services.map(registrationProblem),
@@ -116,11 +119,21 @@ export function startRegistry(
       return grants && allows(grants, "discover", service);
     },
     async stop() {
-      await registry.stop(leavesOnStop);
+      await registry.stop(leavesOnStop, options.restartGraceMs);
       source?.feed.close();
       if (home.kind === "agent") home.link.close();
     },
   };
+}
+
+/** Names this process and, after an `@`, the boot of its machine. Only Linux has an id for that. */
+function newSession(): string {
+  const own = randomBytes(8).toString("hex");
+  try {
+    return `${own}@${readFileSync("/proc/sys/kernel/random/boot_id", "latin1").slice(0, 8)}`;
+  } catch {
+    return own;
+  }
 }
 
 function anybody(link: ClusterLink): RegistryUser {

@@ -228,3 +228,22 @@ test("V17: silent targets keep no other check from its result, and their probes 
     /while other slow checks wait/,
   );
 });
+
+test("a redirect to a path in UTF-8 is followed to that path", async (t) => {
+  const server = createServer(({ url }, answer) => {
+    if (url === "/") answer.writeHead(302, { location: Buffer.from("/é").toString("latin1") });
+    answer.end(Buffer.from(url ?? ""));
+  });
+  const url = `http://${await serve(t, server)}/`;
+  assert.equal(await run("http", url, { followsRedirects: true }), "passing HTTP 200 OK: /%C3%A9");
+});
+
+test("localhost is also ::1", async (t) => {
+  const server = createTcpServer((socket) => socket.destroy());
+  const listens = await once(server.listen(0, "::1"), "listening").catch(() => undefined);
+  if (listens === undefined) return t.skip("this machine has no IPv6");
+  t.after(() => server.close());
+  const target = `localhost:${(server.address() as AddressInfo).port}`;
+  const probe = probeOf({ networks: ["127.0.0.1", "::1"] });
+  assert.match(await run("tcp", target, {}, probe), /^passing/);
+});

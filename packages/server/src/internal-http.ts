@@ -1,5 +1,7 @@
 /** What the adapters on Fastify, `@caucus/http` and `@caucus/consul`, share. It is not offered. */
 export { prefers } from "./http/accept.ts";
+export { limitAnswers } from "./http/answer-limits.ts";
+export { isRead, SMALL_ANSWER_BYTES } from "./http/answer-room.ts";
 export { hasBody, limitBodies, SMALL_BODY_BYTES } from "./http/bodies/body-limits.ts";
 export { acceptAnyBodyAsJson, acceptJsonBodies } from "./http/bodies/json-body.ts";
 export { acceptAnyBytes } from "./http/bodies/receive-body.ts";

@@ -10,5 +10,9 @@ export {
 export type { RateLimit } from "./admission/rate-limiter.ts";
 export { type AuthChange, changeAuth } from "./auth/change-auth.ts";
 export { isTokenText, type Passwords } from "./auth/passwords.ts";
+export { Reservation } from "./memory/reservation.ts";
 export type { Sample } from "./metrics/series.ts";
 export { KeyList } from "./streams/key-list.ts";
+export { hasChanged } from "./streams/wait-for-change.ts";
+export { ELECTION_WAIT_MS, type LeaderContact } from "./waits/leader-contact.ts";
+export { type Waits, waitsOf } from "./waits/waits.ts";

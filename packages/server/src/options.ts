@@ -43,6 +43,8 @@ export interface ServerOptions {
   readonly logger?: Logger;
   /** Host names of this server, in addition to `localhost` and IP addresses. Default none. */
   readonly hosts?: readonly string[];
+  /** A member that has had no leader for this long is cut off, and ends waits. Default 2,000. */
+  readonly cutOffMs?: number | undefined;
   /** Largest request. Default 10 MiB. */
   readonly bodyLimitBytes?: number | undefined;
 }

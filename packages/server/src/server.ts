@@ -8,7 +8,6 @@ import {
   uncheckedCaller,
   type WatchRequest,
 } from "@caucus/node";
-import { type Budgets, createBudgets } from "./admission/budgets.ts";
 import type { Call } from "./admission/call.ts";
 import { HostNames } from "./admission/host-names.ts";
 import { ProbeLane } from "./admission/probe-lane.ts";
@@ -18,10 +17,13 @@ import { AccessRefusals } from "./auth/access-refusals.ts";
 import { Authenticator } from "./auth/authenticator.ts";
 import { Passwords } from "./auth/passwords.ts";
 import { LockWaits } from "./locks/lock-waits.ts";
+import { type Budgets, createBudgets } from "./memory/budgets.ts";
 import { Exporter } from "./metrics/exporter.ts";
 import { hasRaft, resolveServerConfig, type ServerConfig, type ServerOptions } from "./options.ts";
 import { LargeMessages } from "./streams/large-messages.ts";
 import { type WatchOutlet, WatchStream } from "./streams/watch-stream.ts";
+import { ELECTION_WAIT_MS } from "./waits/leader-contact.ts";
+import { waitsOf } from "./waits/waits.ts";
 
 const REQUEST_BYTES_MAX = 10 * 1_024 * 1_024;
 
@@ -58,7 +60,9 @@ export class Server {
     this.lane = new ProbeLane(slices);
     this.auditor = audit && new Auditor(audit);
     this.refusals = new AccessRefusals(this.auditor);
-    this.locks = new LockWaits(this.service);
+    this.locks = new LockWaits(this.service, (work) =>
+      waitsOf(this).whileLed(undefined, { leaderlessMsMax: ELECTION_WAIT_MS }, work),
+    );
     this.metrics = new Exporter(this.config, this.refusals, this.budgets);
     const { auditor, refusals } = this;
     this.#authenticator =

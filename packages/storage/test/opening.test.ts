@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { readFile, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, it } from "node:test";
+import { promisify } from "node:util";
 import { CaucusError, crc32 } from "@caucus/base";
 import type { Entry } from "@caucus/raft";
 import { discardStorage, newIdentity, openMemoryStorage, openStorage } from "@caucus/storage";
@@ -11,6 +13,14 @@ import { copyBuild } from "./build-copy.ts";
 import { startProgram, temporaryDirectory, WRITER_PROGRAM } from "./child-process.ts";
 import { batch, settled } from "./harness.ts";
 import { changeRawLog } from "./raw-database.ts";
+
+withDirectory("a data directory opens in a program that node got as text", async (directory) => {
+  const program = `import { openStorage } from "${import.meta.resolve("@caucus/storage")}";
+      await (await openStorage({ directory: process.argv[1], label: 1 })).close();
+      console.log("closed");`;
+  const words = ["--input-type=module", "-e", program, directory];
+  assert.equal((await promisify(execFile)(process.execPath, words)).stdout, "closed\n");
+});
 
 describe("a data directory", () => {
   withDirectory(

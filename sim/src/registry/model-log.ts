@@ -3,7 +3,13 @@
  * commands some time after their commit. The other simulations show that Raft gives this.
  */
 import { assert } from "@caucus/base";
-import { applyEnvelope, type Command, encodeEnvelope, PendingState } from "@caucus/kv";
+import {
+  applyEnvelope,
+  type Command,
+  encodeEnvelope,
+  KNOWN_STATE_LEVEL,
+  PendingState,
+} from "@caucus/kv";
 import { type RegistryCommand, readRegistryHead } from "@caucus/kv/registry";
 import { MEMBERS, type RegistryWorld } from "./registry-world.ts";
 
@@ -15,8 +21,8 @@ export class Replica {
   #waiting: (() => void)[] = [];
 
   constructor() {
-    this.apply({ kind: "report-state-level", level: 10, members: ["a"] });
-    this.apply({ kind: "raise-state-level", level: 10, members: ["a"] });
+    this.apply({ kind: "report-state-level", level: KNOWN_STATE_LEVEL, members: ["a"] });
+    this.apply({ kind: "raise-state-level", level: KNOWN_STATE_LEVEL, members: ["a"] });
   }
 
   get index(): number {

@@ -57,7 +57,7 @@ export const REGISTRY_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "restart gets no grace",
-    registry("core/presences", "silenceMs >= GRACE_MS", "silenceMs >= LAPSE_MS"),
+    registry("core/presences", "silenceMs >= (node.downAtMs || GRACE_MS)", "silenceMs >= LAPSE_MS"),
   ),
   mutant(
     "mass silence is not braked",

@@ -1,11 +1,24 @@
 /** Passes requests on from a node without Raft to a member of the cluster. */
 import type { IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import { type Duplex, PassThrough } from "node:stream";
+import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
+import { CLIENT_FAULT_HEADER, RETRY_FOR_HEADER } from "@caucus/node/internal";
 import { answeredHeaders, foreignCluster, isForwarded } from "../members/forwarded-headers.ts";
 import type { Attempt, MemberPool, PooledMember } from "../members/member-pool.ts";
-import { type ForwardedRequest, sendToMember } from "./send-to-member.ts";
+import { type ForwardedRequest, type SendOutcome, sendToMember } from "./send-to-member.ts";
 import { SocketTunnel } from "./socket-tunnel.ts";
+
+/** The pause between two rounds over members that all lack a leader, and the most time for all rounds. */
+const ROUND_PAUSE_MS = 250;
+const ROUNDS_MS_MAX = 10_000;
+/** The URL of a GET that may wait for a change, in our API or in Consul's. */
+const WAITS = /[?&](index|wait)=/;
+
+/** Until when members that are cut off have said that an election may still bring a leader. */
+interface Search {
+  untilMs: number;
+}
 
 interface ForwardedAnswer {
   readonly status: number;
@@ -19,7 +32,7 @@ interface ForwardedAnswer {
  */
 export class Forwarder {
   readonly #pool: MemberPool;
-  /** The functions that end each open answer of `/api/watch`, and each WebSocket. */
+  /** The functions that end each open answer of `/api/watch`, each wait, and each WebSocket. */
   readonly #streams = new Set<() => void>();
   #isStopping = false;
 
@@ -46,7 +59,18 @@ export class Forwarder {
       throw new CaucusError("unavailable", message, { outcome });
     }
     const pool = this.#pool;
-    return await pool.tryMembers(pool.members(), outcome, (to) => this.#attempt(to, request));
+    const search: Search = { untilMs: 0 };
+    for (;;) {
+      try {
+        return await pool.tryMembers(pool.members(), outcome, (to) =>
+          this.#attempt(to, request, search),
+        );
+      } catch (thrown) {
+        if (performance.now() >= search.untilMs || this.#isStopping) throw thrown;
+        await sleep(ROUND_PAUSE_MS);
+        if (request.response.destroyed) throw thrown;
+      }
+    }
   }
 
   /** Ends all watches and WebSockets, because the server stops. Their clients then go elsewhere. */
@@ -58,9 +82,10 @@ export class Forwarder {
   async #attempt(
     member: PooledMember,
     request: ForwardedRequest,
+    search: Search,
   ): Promise<Attempt<ForwardedAnswer | undefined>> {
     const { hasBody, isRead, raw, response } = request;
-    const sent = await sendToMember(member, request);
+    const sent = await this.#send(member, request);
     if (sent.kind === "upgraded") {
       response.writeHead(101, sent.answer.headers).flushHeaders();
       const tunnel = new SocketTunnel(raw.socket, sent.socket);
@@ -69,6 +94,19 @@ export class Forwarder {
     }
     if (sent.kind === "answered") {
       const { answer } = sent;
+      const leftMs = Number(answer.headers[RETRY_FOR_HEADER]);
+      if (leftMs >= 0 && isRead && !hasBody) {
+        answer.on("error", () => {}).resume();
+        search.untilMs = Math.max(
+          search.untilMs,
+          performance.now() + Math.min(leftMs, ROUNDS_MS_MAX),
+        );
+        const error = new CaucusError(
+          "no_leader",
+          "no member that this agent reaches has a leader",
+        );
+        return { kind: "failed", why: "it has no leader", error };
+      }
       const foreign = answer.statusCode === 409 && foreignCluster(answer.headers, member.cluster);
       if (!foreign) return { kind: "answered", value: this.#answer(request, member, answer) };
       answer.destroy();
@@ -85,11 +123,31 @@ export class Forwarder {
     return { kind: "failed", why, isFinal: true, error: this.#lost(request, member, why) };
   }
 
+  /** When the agent stops, a wait is asked again without waiting, so that its client gets an answer. */
+  async #send(member: PooledMember, request: ForwardedRequest): Promise<SendOutcome> {
+    const { hasBody, isWebSocket, raw } = request;
+    const { method, url = "" } = raw;
+    if (method !== "GET" || hasBody || isWebSocket || !WAITS.test(url))
+      return await sendToMember(member, request);
+    if (!this.#isStopping) {
+      let end = (): void => {};
+      const sent = await sendToMember(member, request, (sending) => {
+        end = () => void sending.destroy(new Error("the agent is stopping"));
+        this.#streams.add(end);
+      });
+      this.#streams.delete(end);
+      if (!this.#isStopping || sent.kind === "answered") return sent;
+    }
+    raw.url = `${url.replace(/(?<=[?&])wait=[^&]*&?/g, "")}&wait=1ms`.replace(/([?&])&/, "$1");
+    return await sendToMember(member, request);
+  }
+
   #answer(request: ForwardedRequest, from: PooledMember, answer: IncomingMessage): ForwardedAnswer {
     const { headers } = answer;
     const status = Number(answer.statusCode);
     // A member that can't serve a watch answers it with 200 (H52), but may say when to come back.
-    if (status >= 500 || headers["retry-after"] !== undefined) this.#pool.avoid(from);
+    const hasFailed = status >= 500 && headers[CLIENT_FAULT_HEADER] === undefined;
+    if (hasFailed || headers["retry-after"] !== undefined) this.#pool.avoid(from);
     const answered = answeredHeaders(headers, request.vary);
     // Most answers arrive whole with their head, and a stream would cost more than they do.
     if (answer.complete && answer.readableLength > 0 && headers["content-type"] !== undefined)

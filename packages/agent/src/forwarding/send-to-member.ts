@@ -1,5 +1,6 @@
-import type { IncomingMessage, ServerResponse } from "node:http";
+import type { ClientRequest, IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import { ASKS_OTHERS_HEADER } from "@caucus/node/internal";
 import { forwardedHeaders } from "../members/forwarded-headers.ts";
 import type { PooledMember } from "../members/member-pool.ts";
 import { whenConnected } from "../members/when-connected.ts";
@@ -15,7 +16,7 @@ export interface ForwardedRequest {
   readonly vary: string | undefined;
 }
 
-type SendOutcome =
+export type SendOutcome =
   /** The answer has begun. */
   | { readonly kind: "answered"; readonly answer: IncomingMessage }
   /** The member has accepted a WebSocket, which `socket` now carries. */
@@ -31,15 +32,18 @@ type SendOutcome =
  */
 export function sendToMember(
   { cluster, forwarding, request }: PooledMember,
-  { hasBody, isWebSocket, raw, response }: ForwardedRequest,
+  { hasBody, isRead, isWebSocket, raw, response }: ForwardedRequest,
+  began?: (sending: ClientRequest) => void,
 ): Promise<SendOutcome> {
   return new Promise((resolve) => {
     const { method, url: path } = raw;
     const headers = forwardedHeaders(raw.headers, cluster);
+    if (isRead && !hasBody) headers[ASKS_OTHERS_HEADER] = "true";
     if (isWebSocket) Object.assign(headers, { connection: "upgrade", upgrade: "websocket" });
     const sending = request({ method, path, headers });
     let isUpgraded = false;
     forwarding.add(sending);
+    began?.(sending);
     let isConnected = false;
     whenConnected(sending, () => {
       isConnected = true;

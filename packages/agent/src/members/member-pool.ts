@@ -147,7 +147,13 @@ export class MemberPool {
         : "gossip shows none of the cluster of its seeds; check its seeds and its secret";
     const why = failures.length === 0 ? unseen : this.shown(failures.join("; "));
     const message = `no member of the cluster can be reached from this node, which only takes part in gossip: ${why}`;
-    const options = { outcome, retryAfterSeconds: 1, reason: "no_member" } as const;
+    // Without seeds or a member in sight, waiting is in vain.
+    const isAlone = this.#known.length === 0 && this.#gossip.seedCluster?.().kind === "open";
+    const options = {
+      outcome,
+      retryAfterSeconds: isAlone ? undefined : 1,
+      reason: "no_member",
+    } as const;
     return new CaucusError("unavailable", message, options);
   }
 

@@ -14,7 +14,7 @@ export function engineWarnings(engine: string | undefined): readonly EngineWarni
   ];
 }
 
-/** The first version of each maintained line with the fixes for HTTP/2, which every member serves. */
+/** The first version of each maintained line with the security fixes that this release knows of. */
 const FIXED_SINCE = ["22.23.2", "24.18.1", "26.5.1"] as const;
 
 /** What is wrong with a version of Node.js, such as `v20.20.2`. Later lines pass. */
@@ -24,7 +24,7 @@ export function runtimeWarnings(version: string): readonly EngineWarning[] {
   if (own.localeCompare(line ?? FIXED_SINCE[2], "en", { numeric: true }) >= 0) return [];
   return [
     {
-      text: `Node.js ${own} lacks security fixes for HTTP/2`,
+      text: `Node.js ${own} lacks security fixes`,
       advice: `use ${FIXED_SINCE.join(", ")}, or a later version of one of these lines`,
     },
   ];

@@ -19,7 +19,7 @@ import { jwtSettings } from "./jwt-schema.ts";
 import type { NodeFlags } from "./node-schema.ts";
 import { type ConsulFlags, consulSettings } from "./protocols/consul-schema.ts";
 import { dnsSettings } from "./protocols/dns-schema.ts";
-import { etcdSettings } from "./protocols/etcd-schema.ts";
+import { cutOffMsOf, etcdSettings } from "./protocols/etcd-schema.ts";
 import { type HttpFlags, RATE_LIMIT_WINDOW_MS } from "./protocols/http-schema.ts";
 import { registrySettings } from "./registry-schema.ts";
 import { type Addresses, resolveAddresses } from "./resolve-addresses.ts";
@@ -106,7 +106,7 @@ export function resolveMemberSettings(
   return {
     addresses,
     gossip: gossipOptions(flags, addresses),
-    http: httpSettings(flags, addresses),
+    http: { ...httpSettings(flags, addresses), cutOffMs: cutOffMsOf(flags) },
     registry: registrySettings(flags),
     dns: dnsSettings(flags),
     etcd: etcdSettings(flags),

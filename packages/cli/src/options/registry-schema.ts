@@ -1,5 +1,5 @@
 import type { RegistryOptions } from "@caucus/registry";
-import type { OptionSchema } from "../framework/command/option-schema.ts";
+import { declared, type OptionSchema } from "../framework/command/option-schema.ts";
 import { declaredServices, SERVICES_OPTION } from "./tables/declared-services.ts";
 
 /** The flags of `caucus node` for the service registry. */
@@ -8,6 +8,7 @@ export interface RegistryFlags {
   readonly nodeMeta: readonly string[];
   readonly agentTokenFile: string | undefined;
   readonly leaveOnStop: boolean;
+  readonly restartGraceMs: number;
   readonly checkLinkLocal: boolean;
   readonly checkNetworks: readonly string[];
 }
@@ -26,8 +27,12 @@ export const REGISTRY_SCHEMA: OptionSchema<RegistryFlags> = {
   },
   leaveOnStop: {
     type: "flag",
-    doc: "Remove this node and its instances from the registry when it stops. Otherwise a stop counts as a restart, and they stay for 30 s.",
+    doc: "Remove this node and its instances from the registry when it stops. Otherwise a stop counts as a restart, and they stay for the grace.",
   },
+  restartGraceMs: declared(
+    { default: 30_000, min: 1, max: 3_600_000, unit: "ms" },
+    "For how long this node keeps its instances and Consul's sessions after an orderly stop. Nobody runs its checks meanwhile.",
+  ),
   checkLinkLocal: {
     type: "flag",
     doc: "Let checks go to link-local addresses, and to the known metadata services of clouds. Whoever registers a check can send requests to its target.",
@@ -54,6 +59,7 @@ export function registrySettings(flags: RegistryFlags): RegistrySettings {
     services: declaredServices(flags.services),
     tokenFile: flags.agentTokenFile,
     leavesOnStop: flags.leaveOnStop,
+    restartGraceMs: flags.restartGraceMs,
     allowsLinkLocal: flags.checkLinkLocal,
     checkNetworks: flags.checkNetworks.flatMap((text) =>
       text.split(",").map((each) => each.trim()),

@@ -50,6 +50,8 @@ export interface EntryAnswer {
   readonly lease: string | undefined;
   /** The flags that Consul's API shows, unless they are 0. */
   readonly flags: string | undefined;
+  /** The session of Consul that holds the key, if any. */
+  readonly holder: string | undefined;
 }
 export const readEntryAnswer: Read<EntryAnswer> = objectOf({
   key: ["key", text],
@@ -61,6 +63,7 @@ export const readEntryAnswer: Read<EntryAnswer> = objectOf({
   keyEncoding: ["key_encoding", optional(oneOf("utf-8", "base64"))],
   lease: ["lease", optional(text)],
   flags: ["flags", optional(text)],
+  holder: ["holder", optional(text)],
 });
 
 /** One page of a list. */

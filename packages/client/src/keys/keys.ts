@@ -82,8 +82,9 @@ export function keysOf<In, Out>(
 ): Keys<In, Out> {
   async function stored(entry: EntryAnswer | undefined): Promise<StoredValue<Out> | undefined> {
     if (entry === undefined) return undefined;
-    const { key, keyEncoding: _encoding, flags: _flags, lease, ...record } = entry;
-    return decodeRecord(format, key, lease === undefined ? record : { ...record, lease });
+    const { key, keyEncoding: _encoding, flags, holder, lease, ...record } = entry;
+    const given = { ...(lease && { lease }), ...(flags && { flags }), ...(holder && { holder }) };
+    return decodeRecord(format, key, { ...record, ...given });
   }
   const keys: Keys<In, Out> = {
     async write(key, value, options) {

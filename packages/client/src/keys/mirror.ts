@@ -175,7 +175,7 @@ class LiveMirror<Out> implements Mirror<Out> {
 
   #slotOf(
     key: string,
-    record: Omit<EntryAnswer, "key" | "keyEncoding" | "flags">,
+    record: Omit<EntryAnswer, "key" | "keyEncoding" | "flags" | "holder">,
   ): Promise<Slot<Out>> {
     const { modRevision } = record;
     return decodeRecord(this.#format, key, record).catch((error) => ({ modRevision, error }));

@@ -9,10 +9,13 @@ import type { Decoded } from "./value-format.ts";
 export type ListEntry<Value = string> = Decoded<EntryAnswer, Value>;
 export type StoredValue<Value = string> = Omit<
   ListEntry<Value>,
-  "key" | "keyEncoding" | "lease" | "flags"
+  "key" | "keyEncoding" | "lease" | "flags" | "holder"
 > & {
   /** The lease of the key, if it has one. Nodes before 0.3.0 do not say. */
   readonly lease?: string | undefined;
+  /** From `get`: the flags that Consul's API shows, and the session that holds the key, if it has them. */
+  readonly flags?: string | undefined;
+  readonly holder?: string | undefined;
 };
 
 export interface ListPage<Value = string> extends Omit<PageAnswer, "entries"> {

@@ -65,7 +65,7 @@ export function jsonFormat<In, Out>(schema?: StandardSchema<In, Out>): ValueForm
     throw new CaucusError("invalid_argument", "schema must follow https://standardschema.dev");
   }
   async function decode({ encoding, value }: EncodedValue, what: string): Promise<Out> {
-    const json = isBase64(encoding, what) ? undefined : parseJson(value);
+    const json = isBase64(encoding, what) ? undefined : parseJson(value.replace(/^\uFEFF/, ""));
     if (json === undefined) throw invalid(what, "is not JSON");
     if (schema === undefined) return json as Out;
     const result = await schema["~standard"].validate(json);

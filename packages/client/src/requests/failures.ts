@@ -47,7 +47,9 @@ export function withOutcome(error: CaucusError, outcome: WriteFailure): CaucusEr
 /** Whether this node would fail in the same way however often it was asked. */
 export function isLasting({ error, kind }: Failure): boolean {
   if (kind === "foreign" || strangerOf(error)?.isLasting) return true;
-  return error.reason === "no_member" || error.reason === "tls";
+  // An agent that has seeds says when to come back.
+  if (error.reason === "no_member") return error.retryAfterSeconds === undefined;
+  return error.reason === "tls";
 }
 
 /** A response says more than its absence, and one of the own cluster says most. */

@@ -1,13 +1,8 @@
 /** How the routes that only members answer (keys, sessions, transactions) read and write. */
 import type { ReadOptions, WriteOptions } from "@caucus/node";
+import { ELECTION_WAIT_MS } from "@caucus/server/internal";
 import { leaderLabel } from "@caucus/server/internal/http";
 import { type ConsulCall, type ConsulContext, setIndex } from "./routes.ts";
-
-/**
- * H155: for how long the requests by which a client keeps a lock wait for a leader. That outlasts an
- * election with a few split votes, and is no longer than the shortest TTL of a session.
- */
-export const ELECTION_WAIT_MS = 10_000;
 
 export function readOptionsOf({ query, request }: ConsulCall): ReadOptions {
   const maxStaleMs = query.durationMs("max_stale") || undefined;
@@ -18,7 +13,7 @@ export function readOptionsOf({ query, request }: ConsulCall): ReadOptions {
 
 export function writeOptionsOf({ request }: ConsulCall, { config }: ConsulContext): WriteOptions {
   const isWanted = (): boolean => !request.raw.socket.destroyed;
-  return { forward: config.forwardWrites, trace: request, isWanted };
+  return { forward: config.forwardWrites, trace: request, isWanted, room: request.room };
 }
 
 export function tellIndex(call: ConsulCall, { config, node }: ConsulContext, index: number): void {

@@ -1,6 +1,7 @@
 /** How a route of Consul's API is declared, and what its handler gets. */
 import type { NodeInspection } from "@caucus/node";
 import type { Server } from "@caucus/server";
+import { type Waits, waitsOf } from "@caucus/server/internal";
 import { invalid, OF_REGISTRY, refuseBadEncoding } from "@caucus/server/internal/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest, RouteShorthandOptions } from "fastify";
 import type { ConsulOptions } from "../options.ts";
@@ -30,6 +31,7 @@ export interface ConsulCall {
   readonly query: Query;
   /** What stands for `*` in the path: decoded once, with its slashes. */
   readonly rest: string;
+  readonly waits: Waits;
 }
 
 /** Returns what is sent as JSON, undefined for an empty answer, or the reply once that is sent. */
@@ -48,9 +50,11 @@ export class ConsulRoutes {
   readonly #app: FastifyInstance;
   readonly #prefix: string;
   readonly #datacenter: string;
+  readonly #waits: Waits;
 
-  constructor(app: FastifyInstance, prefix: string, datacenter: string) {
-    this.#datacenter = datacenter;
+  constructor(app: FastifyInstance, prefix: string, { config, server }: ConsulContext) {
+    this.#datacenter = config.consul.datacenter;
+    this.#waits = waitsOf(server);
     this.#app = app;
     this.#prefix = prefix;
   }
@@ -66,7 +70,7 @@ export class ConsulRoutes {
       refuses = {},
       takes = [],
     } = route;
-    const datacenter = this.#datacenter;
+    const [datacenter, waits] = [this.#datacenter, this.#waits];
     this.#app.route({
       method,
       url: `${this.#prefix}/v1/${path}`,
@@ -82,7 +86,7 @@ export class ConsulRoutes {
         const query = new Query(request, takes, datacenter);
         const { "*": rest = "" } = request.params as { readonly "*"?: string };
         // A reply can be awaited, and then gives undefined once it is sent.
-        const answer = await handle({ request, reply, query, rest });
+        const answer = await handle({ request, reply, query, rest, waits });
         if (reply.sent || reply.raw.headersSent || reply.raw.destroyed) return reply;
         return answer === undefined ? reply.send() : reply.type(JSON_TYPE).send(query.json(answer));
       },

@@ -1,44 +1,49 @@
-/**
- * The bodies of reads. Requests for the same one share its text, and its place in the budget of
- * answers. A long one is written in slices of time.
- */
-import type { Socket } from "node:net";
+/** H150: the bodies of answers, each written once for all who ask for it. */
 import { Readable } from "node:stream";
 import { CaucusError } from "@caucus/base";
 import { OneAtATime, type TimeSlices } from "@caucus/node";
-import type { MemoryBudget } from "@caucus/server";
-import { invalid } from "@caucus/server/internal/http";
+import type { Server } from "@caucus/server";
+import type { Reservation } from "@caucus/server/internal";
+import { invalid, SMALL_ANSWER_BYTES } from "@caucus/server/internal/http";
 import type { FastifyReply } from "fastify";
 
 const MIB = 1_024 * 1_024;
 const PIECE_LENGTH = 64 * 1_024;
-/** Such a body is sent in one write. The number of connections bounds their total. */
-const SMALL_BYTES = 16 * 1_024;
 const BODY_BYTES_MAX = 128 * MIB;
-const KEPT_BYTES_MAX = 16 * MIB;
+export const KEPT_BYTES_MAX: number = 16 * MIB;
 const KEPT_MAX = 2_000;
 const STEP_MS = 4;
 /** Each holds the records of the moment at which it was asked for. */
 const UNFINISHED_MAX = 256;
 
-interface Body {
+export interface Body {
   readonly pieces: Buffer[];
   bytes: number;
   /** The first one pays for all. */
-  readonly readers: Set<Socket>;
+  readonly readers: Set<Reservation>;
+}
+
+export function bodyOfText(text: string): Body {
+  const piece = Buffer.from(text);
+  return { pieces: [piece], bytes: piece.length, readers: new Set() };
+}
+
+const ofServers = new WeakMap<Server, SharedBodies>();
+
+export function bodiesOf(server: Server): SharedBodies {
+  if (!ofServers.has(server)) ofServers.set(server, new SharedBodies(server.config.slices));
+  return ofServers.get(server) as SharedBodies;
 }
 
 export class SharedBodies {
   readonly #slices: TimeSlices;
-  readonly #budget: MemoryBudget;
   readonly #kept = new Map<string, Body>();
   readonly #unfinished = new Map<string, Promise<Body>>();
   readonly #longOnes = new OneAtATime();
   #keptBytes = 0;
 
-  constructor(slices: TimeSlices, budget: MemoryBudget) {
+  constructor(slices: TimeSlices) {
     this.#slices = slices;
-    this.#budget = budget;
   }
 
   /**
@@ -50,7 +55,7 @@ export class SharedBodies {
     if (known) return known;
     const parts = write()[Symbol.iterator]();
     const body: Body = { pieces: [], bytes: 0, readers: new Set() };
-    if (step(parts, body, SMALL_BYTES)) return this.#keep(key, body);
+    if (step(parts, body, SMALL_ANSWER_BYTES)) return this.keep(key, body);
     if (this.#longOnes.size >= UNFINISHED_MAX) {
       throw CaucusError.overloaded(`${UNFINISHED_MAX} long answers wait to be written`);
     }
@@ -60,7 +65,7 @@ export class SharedBodies {
           if (body.bytes <= BODY_BYTES_MAX) continue;
           throw invalid(`the answer would have more than ${BODY_BYTES_MAX} bytes; use a filter`);
         }
-        return this.#keep(key, body);
+        return this.keep(key, body);
       } finally {
         this.#unfinished.delete(key ?? "");
       }
@@ -69,42 +74,34 @@ export class SharedBodies {
     return finished;
   }
 
-  /** @throws CaucusError `overloaded` if the budget has no room for it */
-  send(reply: FastifyReply, body: Body): FastifyReply {
-    const { bytes, pieces, readers } = body;
-    if (bytes <= SMALL_BYTES && pieces.length === 1) return reply.send(pieces[0]);
-    const { socket } = reply.request.raw;
-    const limit = readers.size === 0 ? this.#budget.take(socket, bytes) : undefined;
-    if (limit !== undefined) throw CaucusError.overloaded(limit);
-    if (reply.raw.destroyed || socket.destroyed) return reply.send();
-    readers.add(socket);
-    reply.raw.once("close", () => this.#leave(body, socket));
-    let next = 0;
-    const stream = new Readable({
-      highWaterMark: 1,
-      read: () => {
-        // This tells the budget that the client still reads.
-        this.#budget.giveBack(socket, 0);
-        stream.push(pieces[next++] ?? null);
-      },
+  /** If the budget has no room for the body, the handler is called again later. */
+  send(reply: FastifyReply, { bytes, pieces, readers }: Body): FastifyReply {
+    if (bytes <= SMALL_ANSWER_BYTES) return reply.send(Buffer.concat(pieces));
+    const { raw, room } = reply.request;
+    if (reply.raw.destroyed || raw.socket.destroyed) return reply.send();
+    if (readers.size === 0 && !room.admits(bytes)) return reply;
+    const { reservation } = room;
+    reservation.send(readers.size === 0 ? bytes : 0);
+    readers.add(reservation);
+    // The next reader must pay before this one's memory is offered to others.
+    reply.raw.prependOnceListener("close", () => {
+      readers.delete(reservation);
+      const [payer] = readers;
+      payer?.send(bytes);
     });
+    const stream = Readable.from(pieces, { objectMode: false, highWaterMark: 1 });
     return reply.header("content-length", bytes).send(stream);
   }
 
-  #leave({ bytes, readers }: Body, socket: Socket): void {
-    const [payer] = readers;
-    readers.delete(socket);
-    if (payer !== socket) return;
-    this.#budget.giveBack(socket, bytes);
-    for (const heir of readers) {
-      if (!heir.destroyed && this.#budget.take(heir, bytes) === undefined) return;
-      readers.delete(heir);
-      heir.destroy();
-    }
+  kept(key: string): Body | undefined {
+    return this.#kept.get(key);
   }
 
-  #keep(key: string | undefined, body: Body): Body {
+  /** Keeps the body for later requests, until newer ones need its memory. */
+  keep(key: string | undefined, body: Body): Body {
     if (key === undefined || body.bytes > KEPT_BYTES_MAX) return body;
+    const replaced = this.#kept.get(key);
+    if (this.#kept.delete(key)) this.#keptBytes -= key.length + (replaced?.bytes ?? 0);
     this.#kept.set(key, body);
     this.#keptBytes += key.length + body.bytes;
     for (const [oldest, { bytes }] of this.#kept) {

@@ -1,6 +1,11 @@
 /** What blocking queries on the registry and on keys have in common. */
-import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+
+import type { ReadOptions } from "@caucus/node";
+import { ELECTION_WAIT_MS } from "@caucus/server/internal";
+import type { FastifyInstance, FastifyRequest } from "fastify";
 import { WAIT_MS_MAX } from "./query.ts";
+import { readOptionsOf } from "./reading.ts";
+import type { ConsulCall } from "./routes.ts";
 
 /** Longer than any wait with its random part. */
 export const BEYOND_WAIT_MS: number = 1.1 * WAIT_MS_MAX;
@@ -24,42 +29,24 @@ export function outlastIdleTimeout(app: FastifyInstance, idleMs: number): void {
   });
 }
 
-/**
- * Runs `wait` with a signal that is aborted after `waitMs`, when the client goes, or when the server
- * stops. Resolves with whether it has ended before that.
- */
-export async function waitWithin(
-  { raw: answer }: FastifyReply,
-  stopping: AbortSignal,
-  waitMs: number,
-  wait: (signal: AbortSignal) => Promise<void>,
-): Promise<boolean> {
-  const ended = new AbortController();
-  const end = (): void => ended.abort("ended");
-  const timer = setTimeout(end, waitMs);
-  const ends = endsAt(stopping).add(end);
-  answer.once("close", end);
-  if (stopping.aborted || answer.destroyed) end();
-  try {
-    await wait(ended.signal);
-    return !ended.signal.aborted;
-  } finally {
-    clearTimeout(timer);
-    ends.delete(end);
-    answer.off("close", end);
-  }
+/** Runs a read of keys or sessions, which fails once its member has had no leader for too long (H155). */
+export function whileLed<Result>(
+  { reply, waits }: ConsulCall,
+  options: ReadOptions,
+  read: (options: ReadOptions) => Promise<Result>,
+): Promise<Result> {
+  const { consistency = "linearizable", maxStaleMs } = options;
+  const need = { consistency, maxStaleMs, leaderlessMsMax: ELECTION_WAIT_MS };
+  return waits.whileLed(reply.raw, need, () => read(options));
 }
 
-const waits = new WeakMap<AbortSignal, Set<() => void>>();
-
-/** A signal keeps its listeners in a list, which it searches for each that comes or goes. */
-function endsAt(stopping: AbortSignal): Set<() => void> {
-  const known = waits.get(stopping);
-  if (known !== undefined) return known;
-  const ends = new Set<() => void>();
-  waits.set(stopping, ends);
-  stopping.addEventListener("abort", () => {
-    for (const end of ends) end();
-  });
-  return ends;
+/** Waits as a query on keys or sessions asks. Resolves with whether `wait` has ended by itself. */
+export function waitAsAsked(
+  call: ConsulCall,
+  wait: (signal: AbortSignal) => Promise<void>,
+): Promise<boolean> {
+  const { consistency = "linearizable", maxStaleMs } = readOptionsOf(call);
+  const { waitMs } = call.query.blocking();
+  const rules = { consistency, maxStaleMs, leaderlessMsMax: ELECTION_WAIT_MS, waitMs };
+  return call.waits.run(call.reply.raw, rules, wait);
 }

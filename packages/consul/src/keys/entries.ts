@@ -2,8 +2,6 @@
 import type { KeyEntry } from "@caucus/node";
 import type { Query } from "../calls/query.ts";
 
-export const FLAGS_MAX: bigint = 2n ** 64n - 1n;
-
 /** Write it with {@link jsonOf}. */
 export function entryOf({ key, record }: KeyEntry): object {
   const { consul } = record;
@@ -23,6 +21,10 @@ export function jsonOf(query: Query, body: unknown, entries: readonly KeyEntry[]
   const text = query.json(body);
   const hasFlags = entries.some(({ record }) => record.consul?.flags);
   return hasFlags ? text.replace(/("Flags": ?)"(\d+)"/g, "$1$2") : text;
+}
+
+export function arrayOf(query: Query, entries: readonly KeyEntry[]): string {
+  return jsonOf(query, entries.map(entryOf), entries);
 }
 
 /** Turns flags that `JSON.parse` would round into texts. */

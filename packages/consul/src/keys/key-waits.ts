@@ -4,21 +4,47 @@ import { LIST_LIMIT_MAX } from "@caucus/api";
 import { latin1 } from "@caucus/base";
 import type { KeyRange, KeyValues } from "@caucus/node";
 import { waitForChange } from "@caucus/server";
-import { KeyList } from "@caucus/server/internal";
+import { hasChanged, KeyList } from "@caucus/server/internal";
 import type { ConsulCall } from "../calls/routes.ts";
-import { BEYOND_WAIT_MS, waitWithin } from "../calls/waiting.ts";
+import { BEYOND_WAIT_MS, waitAsAsked } from "../calls/waiting.ts";
 
 /** Beyond this many characters of ranges, the answers that were asked for longest ago are forgotten. */
 const REMEMBERED_LENGTH_MAX = 2_000_000;
 
+/** What a read has found in its range. */
+export interface Found {
+  readonly revision: number;
+  /** The number of keys, and the latest revision of any. Both are unknown before a list is streamed. */
+  readonly count?: number;
+  readonly newest?: number;
+}
+
 export class KeyWaits {
-  readonly #stopping: AbortSignal;
   /** The number of keys in each answer, by its range and its index. */
   readonly #counts = new Map<string, number>();
   #length = 0;
 
-  constructor(stopping: AbortSignal) {
-    this.#stopping = stopping;
+  /**
+   * The index of an answer. The store's revision also rises with other keys, which would look like a
+   * change. So after a wait that saw none, an answer keeps the index of the query, if it is still the same.
+   */
+  async indexOf(
+    call: ConsulCall,
+    range: KeyRange,
+    found: Found,
+    isQuiet: boolean,
+  ): Promise<number> {
+    const { count, newest = 0, revision: until } = found;
+    const { index: after } = call.query.blocking();
+    const known =
+      isQuiet && count !== undefined ? this.#counts.get(nameOf(range, after)) : undefined;
+    const isSame =
+      known === undefined
+        ? isQuiet && !(await hasChanged(call.request.caller.keyValues, range, { after, until }))
+        : known === count && newest <= after;
+    const index = isSame ? after : until;
+    if (count !== undefined) this.answered(range, index, count);
+    return index;
   }
 
   /** Notes that the range had `count` keys at the revision `index`. */
@@ -43,8 +69,8 @@ export class KeyWaits {
 
   /** Like `changes`, for a revision that the history still has. */
   changesAfter(call: ConsulCall, range: KeyRange, revision: number): Promise<boolean> {
-    const { query, reply, request } = call;
-    return waitWithin(reply, this.#stopping, query.blocking().waitMs, (signal) =>
+    const { request } = call;
+    return waitAsAsked(call, (signal) =>
       waitForChange(request.caller.keyValues, range, { revision, signal, waitMs: BEYOND_WAIT_MS }),
     );
   }

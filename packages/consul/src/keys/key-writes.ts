@@ -1,20 +1,14 @@
 /** `PUT` and `DELETE` of `/v1/kv`. Only a put with flags or a session needs Consul's own command. */
 import { assert } from "@caucus/base";
-import type { ConsulOperation, ConsulTxnResult } from "@caucus/kv/internal";
-import {
-  CheckedCaller,
-  compareBytes,
-  deleteKeys,
-  type KeyCondition,
-  onKeys,
-  putKey,
-} from "@caucus/node";
+import { parseU64 } from "@caucus/base/internal";
+import { type ConsulOperation, type ConsulTxnResult, hasOnly } from "@caucus/kv/internal";
+import { compareBytes, deleteKeys, type KeyCondition, onKeys, putKey } from "@caucus/node";
+import { may } from "@caucus/node/internal";
 import { invalid, keyBytes, oldKeyBytes, quote, rangeOf } from "@caucus/server/internal/http";
 import type { Query } from "../calls/query.ts";
 import { writeOptionsOf } from "../calls/reading.ts";
 import { KnownRefusal } from "../calls/refusals.ts";
 import type { ConsulCall, ConsulContext } from "../calls/routes.ts";
-import { FLAGS_MAX } from "./entries.ts";
 
 export async function put(call: ConsulCall, context: ConsulContext): Promise<boolean> {
   const { query, request } = call;
@@ -62,7 +56,8 @@ function verbOf(query: Query): "set" | "cas" | "lock" | "unlock" {
 function flagsOf(query: Query): bigint {
   if (!query.has("flags")) return 0n;
   const text = query.text("flags");
-  if (/^\d{1,20}$/.test(text) && BigInt(text) <= FLAGS_MAX) return BigInt(text);
+  const flags = parseU64(text);
+  if (flags !== undefined) return flags;
   throw invalid(`flags must be an integer from 0 to 2^64 - 1, not ${quote(text)}`);
 }
 
@@ -74,12 +69,13 @@ async function isStored(
   cas: number | undefined,
 ): Promise<boolean> {
   const demands = [onKeys("read", { key }), onKeys("write", { key })];
-  if (caller instanceof CheckedCaller && caller.denial(demands) !== undefined) return false;
+  if (!may(caller, ...demands)) return false;
   // Most writes change something, and the local read spares them a round to the leader.
   for (const consistency of ["local", "linearizable"] as const) {
     const { record } = await caller.keyValues.get(key, { consistency });
-    if (record?.lease !== 0n || (cas ?? record.modRevision) !== record.modRevision) return false;
-    if (record.consul?.flags || record.consul?.lockIndex) return false;
+    if (record === undefined || (cas ?? record.modRevision) !== record.modRevision) return false;
+    if (!hasOnly(record, { flags: 0n, holder: record.consul?.holder ?? "", lockIndex: 0 }))
+      return false;
     if (compareBytes(record.value, value) !== 0) return false;
   }
   await caller.require(demands);

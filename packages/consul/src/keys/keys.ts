@@ -1,38 +1,45 @@
 /** `/v1/kv`: the same keys as `/api/kv`. An index is a revision. An agent passes these requests on. */
 import { Readable } from "node:stream";
 import { LIST_LIMIT_MAX } from "@caucus/api";
-import {
-  type KeyEntry,
-  keyAfter,
-  type ListOptions,
-  type ReadOptions,
-  VALUE_BYTES_MAX,
-} from "@caucus/node";
+import { type KeyRange, onKeys } from "@caucus/kv";
+import { keyAfter, type ReadOptions, VALUE_BYTES_MAX } from "@caucus/node";
 import { KeyList } from "@caucus/server/internal";
-import { oldKeyBytes, rangeOf } from "@caucus/server/internal/http";
+import { oldKeyBytes, rangeOf, SMALL_ANSWER_BYTES } from "@caucus/server/internal/http";
 import { OF_BLOCKING } from "../calls/query.ts";
-import { piecesOf, readOptionsOf, tellIndex } from "../calls/reading.ts";
+import { readOptionsOf, tellIndex } from "../calls/reading.ts";
 import {
   type ConsulCall,
   type ConsulContext,
   type ConsulRoutes,
   JSON_TYPE,
 } from "../calls/routes.ts";
-import { bufferOf, entryOf, jsonOf } from "./entries.ts";
+import { bodiesOf, bodyOfText } from "../calls/shared-bodies.ts";
+import { whileLed } from "../calls/waiting.ts";
+import { arrayOf, bufferOf } from "./entries.ts";
 import { KeyWaits } from "./key-waits.ts";
 import { put, remove } from "./key-writes.ts";
+import { ListBodies, textsOf } from "./list-bodies.ts";
+
+interface KeyContext extends ConsulContext {
+  readonly waits: KeyWaits;
+  readonly lists: ListBodies;
+}
 
 export function registerKeys(routes: ConsulRoutes, context: ConsulContext): void {
   const config = {};
   const bodyLimit = Math.min(VALUE_BYTES_MAX, context.config.bodyLimitBytes);
-  const waits = new KeyWaits(context.server.stopping);
+  const ofKeys = {
+    ...context,
+    waits: new KeyWaits(),
+    lists: new ListBodies(bodiesOf(context.server)),
+  };
   // Consul also takes this misspelling, which its first versions had.
   const takes = [...OF_BLOCKING, "recurse", "keys", "separator", "seperator", "raw"];
   routes.add("GET kv/*", { config, takes }, async (call) => {
     const isList = call.query.has("recurse") || call.query.has("keys");
     const cleaned = /^\/|\/\//.test(call.rest) ? await cleanedUrl(call, isList) : undefined;
     if (cleaned !== undefined) return call.reply.redirect(cleaned, 301);
-    return isList ? readList(call, context, waits) : readKey(call, context, waits);
+    return isList ? readList(call, ofKeys) : readKey(call, ofKeys);
   });
   const ofPut = ["cas", "flags", "acquire", "release"];
   routes.add("PUT kv/*", { config, bodyLimit, takes: ofPut }, (call) => put(call, context));
@@ -65,110 +72,88 @@ async function readNotBehind<Reading extends { readonly revision: number }>(
   read: (options: ReadOptions) => Promise<Reading>,
 ): Promise<Reading> {
   const options = readOptionsOf(call);
-  const reading = await read(options);
+  const reading = await whileLed(call, options, read);
   const isBehind =
     options.consistency === "local" && reading.revision < call.query.blocking().index;
-  return isBehind ? await read({ trace: call.request }) : reading;
+  return isBehind ? await whileLed(call, { trace: call.request }, read) : reading;
 }
 
-async function readKey(
-  call: ConsulCall,
-  context: ConsulContext,
-  waits: KeyWaits,
-): Promise<unknown> {
+async function readKey(call: ConsulCall, context: KeyContext): Promise<unknown> {
   const { query, reply, request, rest } = call;
+  const { server, waits } = context;
   const key = oldKeyBytes(rest);
   const range = { from: key, to: keyAfter(key) };
   const { index } = query.blocking();
   const read = () => readNotBehind(call, (options) => request.caller.keyValues.get(key, options));
   let { record, revision } = await read();
-  let isSame = false;
+  let isQuiet = false;
   if (index > 0 && index <= revision && (record?.modRevision ?? 0) <= index) {
     // Any other index may be from before a restore, which has taken the value back.
     const isCurrent = record?.modRevision === index;
-    isSame = !(await (isCurrent
+    isQuiet = !(await (isCurrent
       ? waits.changesAfter(call, range, revision)
       : waits.changes(call, range, index)));
     ({ record, revision } = await read());
   }
-  tellIndex(call, context, record?.modRevision ?? (isSame ? index : revision));
-  if (record === undefined && !isSame) waits.answered(range, revision, 0);
-  if (record === undefined) return void reply.code(404);
-  if (!query.has("raw")) return reply.type(JSON_TYPE).send(arrayOf(call, [{ key, record }]));
-  return reply.type("application/octet-stream").send(bufferOf(record.value));
+  if (record === undefined) {
+    tellIndex(call, context, await waits.indexOf(call, range, { revision, count: 0 }, isQuiet));
+    return reply.code(404).send();
+  }
+  tellIndex(call, context, record.modRevision);
+  if (query.has("raw")) return reply.type("application/octet-stream").send(bufferOf(record.value));
+  const write = (): string => arrayOf(query, [{ key, record }]);
+  reply.type(JSON_TYPE);
+  if (index === 0 || record.value.length <= SMALL_ANSWER_BYTES) return reply.send(write());
+  const [bodies, name] = [
+    bodiesOf(server),
+    `key ${record.modRevision} ${query.has("pretty")} ${rest}`,
+  ];
+  return bodies.send(reply, bodies.kept(name) ?? bodies.keep(name, bodyOfText(write())));
 }
 
-async function readList(
-  call: ConsulCall,
-  context: ConsulContext,
-  waits: KeyWaits,
-): Promise<unknown> {
+async function readList(call: ConsulCall, context: KeyContext): Promise<unknown> {
   const { query, reply, request, rest } = call;
-  const { keyValues } = request.caller;
+  const { caller } = request;
+  const { lists, server, waits } = context;
   const range = rangeOf(rest, undefined);
   const { index } = query.blocking();
-  let isSame = false;
-  if (index > 0) {
-    const { revision } = await readNotBehind(call, (options) =>
-      keyValues.list(range, 1, { ...options, keysOnly: true }),
+  const barrier = () =>
+    readNotBehind(call, (options) =>
+      caller.keyValues.list(range, 1, { ...options, keysOnly: true }),
     );
-    isSame = index <= revision && !(await waits.changes(call, range, index));
-  }
-  const begin = async (more: ListOptions) => {
-    const read = async (options: ReadOptions) => {
-      const list = new KeyList(keyValues, range, {
-        ...options,
-        ...more,
-        keysOnly: query.has("keys"),
-      });
-      const first = await list.first(LIST_LIMIT_MAX);
-      return { list, first, revision: list.revision };
-    };
-    const begun = await readNotBehind(call, read);
-    // The store's revision also rises with other keys, which would look like a change.
-    tellIndex(call, context, isSame ? index : begun.revision);
-    return begun;
-  };
-  const separator = query.text("separator") || query.text("seperator");
-  const namesOf = query.has("keys") ? namesBelow(rest, separator) : undefined;
-  const textOf = (page: readonly KeyEntry[]): string =>
-    namesOf === undefined ? arrayOf(call, page) : query.json(namesOf(page));
-  const { first, revision } = await begin({});
-  if (first.next === undefined && !isSame) waits.answered(range, revision, first.entries.length);
-  if (first.entries.length === 0) return void reply.code(404);
-  if (first.next === undefined) return reply.type(JSON_TYPE).send(textOf(first.entries));
-  // A stream holds a page that no budget counts, so it takes one of the few views.
-  const view = await keyValues.openView(range);
+  const mustWait = index > 0 && index <= (await barrier()).revision;
+  const isQuiet = mustWait && !(await waits.changes(call, range, index));
+  const { revision } = await barrier();
+  const body = await lists.atLeast(revision, call, range);
+  if (body.count === undefined) return streamList(call, context, range, isQuiet);
+  if (body.revision > revision) await caller.require([onKeys("read", range)]);
+  tellIndex(call, context, await waits.indexOf(call, range, body, isQuiet));
+  if (body.count === 0 && !(rest === "" && query.has("keys"))) return reply.code(404).send();
+  return bodiesOf(server).send(reply.type(JSON_TYPE), body);
+}
+
+async function streamList(
+  call: ConsulCall,
+  context: KeyContext,
+  range: KeyRange,
+  isQuiet: boolean,
+): Promise<unknown> {
+  const { caller, room } = call.request;
+  await room.holdPage();
+  const view = await caller.keyValues.openView(range);
   try {
-    const begun = await begin({ view });
-    let count = 0;
-    const pieces = piecesOf(begun.list.pages(begun.first), (page) => {
-      count += page.length;
-      return textOf(page);
-    });
-    const body = Readable.from(pieces, { objectMode: false, highWaterMark: 1 });
-    if (!isSame) body.once("end", () => waits.answered(range, begun.revision, count));
-    return reply.type(JSON_TYPE).send(body.once("close", () => view.close()));
+    const options = { consistency: "local", view, keysOnly: call.query.has("keys") } as const;
+    const list = new KeyList(caller.keyValues, range, options);
+    const first = await list.first(LIST_LIMIT_MAX);
+    const index = await context.waits.indexOf(call, range, { revision: list.revision }, isQuiet);
+    tellIndex(call, context, index);
+    const tally = { count: 0, newest: 0 };
+    const texts = textsOf(call, list.pages(first), tally);
+    const body = Readable.from(texts, { objectMode: false, highWaterMark: 1 });
+    body.once("end", () => context.waits.answered(range, index, tally.count));
+    return call.reply.type(JSON_TYPE).send(body.once("close", () => view.close()));
   } catch (thrown) {
     view.close();
     throw thrown;
   }
-}
-
-function arrayOf({ query }: ConsulCall, entries: readonly KeyEntry[]): string {
-  return jsonOf(query, entries.map(entryOf), entries);
-}
-
-/** For the pages of one list, in order. Keys that are the same up to the separator give one name. */
-function namesBelow(prefix: string, separator: string): (page: readonly KeyEntry[]) => string[] {
-  let last: string | undefined;
-  return (page) =>
-    page.flatMap(({ key }) => {
-      const whole = bufferOf(key).toString();
-      const at = separator === "" ? -1 : whole.indexOf(separator, prefix.length);
-      const name = at < 0 ? whole : whole.slice(0, at + separator.length);
-      if (name === last) return [];
-      last = name;
-      return [name];
-    });
 }

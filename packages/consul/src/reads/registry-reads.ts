@@ -19,9 +19,9 @@ import {
   setFiltered,
   setIndex,
 } from "../calls/routes.ts";
-import { BEYOND_WAIT_MS, waitWithin } from "../calls/waiting.ts";
+import { bodiesOf } from "../calls/shared-bodies.ts";
+import { BEYOND_WAIT_MS } from "../calls/waiting.ts";
 import { compileFilter, type Filter, type Shape } from "../filter/compile-filter.ts";
-import { SharedBodies } from "./shared-bodies.ts";
 
 /** An empty name stands for all services. */
 export type MayDiscover = (service: string) => boolean;
@@ -52,8 +52,6 @@ export interface RegistryRead {
   write(scene: Scene): Iterable<string>;
 }
 
-const bodiesOfServer = new WeakMap<object, SharedBodies>();
-
 export function addRead(
   routes: ConsulRoutes,
   context: ConsulContext,
@@ -61,9 +59,7 @@ export function addRead(
   read: RegistryRead,
 ): void {
   const { config, server } = context;
-  const bodies =
-    bodiesOfServer.get(server) ?? new SharedBodies(config.slices, server.budgets.answers);
-  bodiesOfServer.set(server, bodies);
+  const bodies = bodiesOf(server);
   const takes = [...OF_BLOCKING, "filter", ...read.takes];
   routes.add(`GET ${path}`, { takes }, async (call) => {
     const { query, reply, request, rest: name } = call;
@@ -94,8 +90,8 @@ export function addRead(
 }
 
 async function waitAsAsked(
-  { query, reply }: ConsulCall,
-  { config, server }: ConsulContext,
+  { query, reply, waits }: ConsulCall,
+  { config }: ConsulContext,
   read: RegistryRead,
   sceneNow: () => Promise<Scene>,
 ): Promise<void> {
@@ -108,13 +104,16 @@ async function waitAsAsked(
   const topic = topicOf(read, scene);
   const first = indexOf(read, scene);
   if (first > index) return;
-  await waitWithin(reply, server.stopping, waitMs, async (signal) => {
+  // Discovery outlasts the quorum, so a node that is cut off answers from its copy, and says so.
+  const rules = { waitMs, consistency: "local", followsRegistry: !query.has("stale") } as const;
+  await waits.run(reply.raw, rules, async (signal) => {
     // An index that the cluster never had is not waited for. One that falls means that a right has ended.
     while (!signal.aborted && index <= catalog.head.index && indexOf(read, scene) === first) {
       const seen = Math.max(index, indexOfTopic(catalog, topic));
       await registry.wait(topic, seen, BEYOND_WAIT_MS, signal);
     }
   });
+  if (registry.isCutOff && mustCatchUp(registry, query, 0)) await registry.catchUp();
 }
 
 function mustCatchUp(registry: Registry, query: Query, index: number): boolean {
@@ -223,11 +222,11 @@ function nearFirst<Item>(
 export function* listOf<Item>(
   { filter, query }: Scene,
   items: Iterable<Item>,
-  bodiesOf: (item: Item) => readonly object[],
+  shown: (item: Item) => readonly object[],
 ): Generator<string> {
   let before = "[";
   for (const item of items) {
-    for (const body of bodiesOf(item)) {
+    for (const body of shown(item)) {
       const isKept = filter(body);
       yield isKept ? before + query.json(body) : "";
       if (isKept) before = ",";

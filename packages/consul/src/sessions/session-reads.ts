@@ -1,18 +1,18 @@
 /** `session/info`, `list` and `node`. All sessions have one index. An agent passes these requests on. */
 import { Readable } from "node:stream";
-import { CheckedCaller, type ReadOptions, toHave } from "@caucus/node";
-import { type ConsulSessionListing, consulReadsOf } from "@caucus/node/internal";
+import { type ReadOptions, toHave } from "@caucus/node";
+import { type ConsulSessionListing, consulReadsOf, may } from "@caucus/node/internal";
 import { foldCase } from "@caucus/registry";
+import { ELECTION_WAIT_MS } from "@caucus/server/internal";
 import { invalid } from "@caucus/server/internal/http";
 import { OF_BLOCKING } from "../calls/query.ts";
-import { ELECTION_WAIT_MS, piecesOf, readOptionsOf, tellIndex } from "../calls/reading.ts";
+import { piecesOf, readOptionsOf, tellIndex } from "../calls/reading.ts";
 import type { ConsulCall, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import { JSON_TYPE, setFiltered } from "../calls/routes.ts";
-import { waitWithin } from "../calls/waiting.ts";
+import { waitAsAsked, whileLed } from "../calls/waiting.ts";
 import { sessionBody } from "./session-bodies.ts";
 import { idIn } from "./session-writes.ts";
 
-/** An answer that is being sent holds one page, which no budget counts. */
 const PAGE_SESSIONS = 200;
 
 type Read = (options: ReadOptions) => Promise<ConsulSessionListing>;
@@ -46,9 +46,9 @@ async function list(
       options,
     );
   const first = await readAsAsked(call, context, read);
-  if (caller instanceof CheckedCaller && caller.denial([toHave("leases:manage")]))
-    setFiltered(reply);
+  if (!may(caller, toHave("leases:manage"))) setFiltered(reply);
   if (first.next === undefined) return first.sessions.map(sessionBody);
+  await request.room.holdPage();
   // Later pages may be newer than the index. Then the next blocking query is answered at once.
   async function* pages(): AsyncGenerator<ConsulSessionListing> {
     let page = first;
@@ -66,14 +66,14 @@ async function readAsAsked(
   context: ConsulContext,
   read: Read,
 ): Promise<ConsulSessionListing> {
-  const { query, reply, request } = call;
-  const { index, waitMs } = query.blocking();
+  const { query, request } = call;
+  const { index } = query.blocking();
   const options = { ...readOptionsOf(call), timeoutMs: ELECTION_WAIT_MS };
-  let page = await read(options);
+  let page = await whileLed(call, options, read);
   // A stale read must not be older than what its client has seen.
-  if (page.index < index) page = await read({ timeoutMs: ELECTION_WAIT_MS });
+  if (page.index < index) page = await whileLed(call, { timeoutMs: ELECTION_WAIT_MS }, read);
   if (page.index === index) {
-    await waitWithin(reply, context.server.stopping, waitMs, async (signal) => {
+    await waitAsAsked(call, async (signal) => {
       // The sessions of others wake the query only if its answer has several pages.
       for (let seen = page; !signal.aborted; ) {
         await consulReadsOf(request.caller.keyValues).sessionsChanged(seen.index, signal);
@@ -81,7 +81,7 @@ async function readAsAsked(
         if (seen.next !== undefined || idsOf(seen) !== idsOf(page)) return;
       }
     });
-    page = await read(options);
+    page = await whileLed(call, options, read);
   }
   tellIndex(call, context, page.index);
   return page;

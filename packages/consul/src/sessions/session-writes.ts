@@ -2,11 +2,13 @@
 import { CaucusError } from "@caucus/base";
 import { isSessionId, leaseOfSession } from "@caucus/kv/internal";
 import { consulReadsOf } from "@caucus/node/internal";
+import { ELECTION_WAIT_MS } from "@caucus/server/internal";
 import { invalid, quote, registryOf } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
-import { ELECTION_WAIT_MS, writeOptionsOf } from "../calls/reading.ts";
+import { writeOptionsOf } from "../calls/reading.ts";
 import { KnownRefusal } from "../calls/refusals.ts";
 import type { ConsulCall, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
+import { whileLed } from "../calls/waiting.ts";
 import { leaseTtlMsOf, sessionBody, sessionIn } from "./session-bodies.ts";
 
 const BODY_BYTES_MAX: number = 128 * 1_024;
@@ -22,7 +24,9 @@ export function registerSessionWrites(routes: ConsulRoutes, context: ConsulConte
   routes.add("PUT session/create", { config: {}, bodyLimit, onRequest }, (call) =>
     create(call, context),
   );
-  routes.add("PUT session/renew/*", { config: { isRepeatable: true } }, renew);
+  routes.add("PUT session/renew/*", { config: { isRepeatable: true } }, (call) =>
+    whileLed(call, {}, () => renew(call)),
+  );
   routes.add("PUT session/destroy/*", { config: { isRepeatable: true } }, async (call) => {
     const command = { kind: "destroy-consul-session", id: idIn(call) } as const;
     await call.request.caller.keyValues.write(command, writeOptionsOf(call, context));

@@ -1,4 +1,6 @@
 /** Reads the body of `PUT /v1/txn`. */
+
+import { parseU64 } from "@caucus/base/internal";
 import { CONSUL_LIMITS, CONSUL_VERBS, type ConsulOperation } from "@caucus/kv/internal";
 import { COMMAND_BYTES_MAX, OLD_KEY_BYTES_MAX, VALUE_BYTES_MAX } from "@caucus/node";
 import {
@@ -9,7 +11,6 @@ import {
   textBytes,
 } from "@caucus/server/internal/http";
 import { KnownRefusal, refuseScopes } from "../calls/refusals.ts";
-import { FLAGS_MAX } from "../keys/entries.ts";
 import { Fields } from "../writes/fields.ts";
 
 const ONLY_KEYS =
@@ -64,8 +65,8 @@ function flagsIn(fields: Fields): bigint {
   const given = fields.take("Flags") ?? 0;
   const isExact =
     typeof given === "string" ? /^\d{16,20}$/.test(given) : Number.isSafeInteger(given);
-  const flags = isExact ? BigInt(given as string | number) : -1n;
-  if (flags >= 0n && flags <= FLAGS_MAX) return flags;
+  const flags = isExact ? parseU64(String(given)) : undefined;
+  if (flags !== undefined) return flags;
   throw invalid(`Flags must be an integer from 0 to 2^64 - 1, not ${quote(given)}`);
 }
 

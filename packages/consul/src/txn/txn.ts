@@ -6,8 +6,8 @@ import {
   type ConsulOutcome,
   onlyReads,
 } from "@caucus/kv/internal";
-import { CheckedCaller, COMMAND_BYTES_MAX, type KeyEntry, onKeys } from "@caucus/node";
-import { consulReadsOf } from "@caucus/node/internal";
+import { COMMAND_BYTES_MAX, type KeyEntry, onKeys } from "@caucus/node";
+import { consulReadsOf, may } from "@caucus/node/internal";
 import { readOptionsOf, tellIndex } from "../calls/reading.ts";
 import {
   type ConsulCall,
@@ -63,7 +63,8 @@ async function run(
 ): Promise<{ readonly outcomes: readonly ConsulOutcome[]; readonly meta?: object }> {
   if (!operations.every(onlyReads)) return writeTxn(call, context, operations);
   const reads = consulReadsOf(call.request.caller.keyValues);
-  const result = await reads.transact({ kind: "consul-txn", operations }, readOptionsOf(call));
+  const options = { ...readOptionsOf(call), room: call.request.room };
+  const result = await reads.transact({ kind: "consul-txn", operations }, options);
   tellIndex(call, context, result.revision);
   const KnownLeader = call.reply.getHeader("x-consul-knownleader") === "true";
   const LastContact = 1e6 * Number(call.reply.getHeader("x-consul-lastcontact"));
@@ -81,8 +82,7 @@ function resultsOf(
 ): readonly KeyEntry[] {
   const { key, verb } = operation;
   if (verb === "get-or-empty" && entries.length === 0) return [{ key, record: NO_RECORD }];
-  if (onlyReads(operation) || !(caller instanceof CheckedCaller)) return entries;
-  return caller.denial([onKeys("read", { key })]) === undefined ? entries : [];
+  return onlyReads(operation) || may(caller, onKeys("read", { key })) ? entries : [];
 }
 
 /** `reasons` has a place for each operation. */

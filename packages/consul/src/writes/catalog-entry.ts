@@ -78,6 +78,10 @@ function checkIn(fields: Fields, node: string): readonly [id: string, check: Che
   if (!["", node].includes(foldCase(fields.text("Node")))) {
     throw invalid(`the Node of a check must be ${quote(node)}`);
   }
+  if (fields.text("Type") === "session")
+    throw invalid(
+      "checks of Type session are not supported; use a TTL check that its holder renews",
+    );
   // Consul does not run the checks of its catalog either.
   fields.passOver("Definition ExposedPort Interval Timeout");
   refuseScopes(fields);

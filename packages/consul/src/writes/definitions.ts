@@ -156,6 +156,8 @@ function readRequest(fields: Fields): Pick<Check, "body" | "headers" | "method">
 /** Critical if it is missing. */
 export function statusIn(fields: Fields, fallback = "critical"): CheckStatus {
   const status = fields.text("Status") || fallback;
+  // Old versions of Consul had this status, and do not count it as passing.
+  if (status === "unknown") return "critical";
   if (STATUSES.includes(status)) return status as CheckStatus;
   throw invalid(`Status must be one of ${STATUSES.join(", ")}, not ${quote(status)}`);
 }

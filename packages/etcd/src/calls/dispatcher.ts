@@ -2,23 +2,33 @@
 import { type DescMessage, toJson } from "@bufbuild/protobuf";
 import type { Caller } from "@caucus/node";
 import { identityOf } from "@caucus/security";
-import { Call, clientNetwork, clientShareOf, type Server } from "@caucus/server";
+import { Call, type Server } from "@caucus/server";
 import type { EtcdConfig } from "../options.ts";
+import { AnswerRoom } from "./answers.ts";
 import { CallCounts } from "./call-counts.ts";
-import type { Exchange } from "./exchange.ts";
-import { HeldAnswer } from "./held-answer.ts";
+import type { Encoded, Exchange } from "./exchange.ts";
 import type { MemberView } from "./member-view.ts";
 import { type Answer, type CallContext, encode, type Method, NOBODY } from "./method.ts";
-import { asTransient, CODES, etcdError, Status, statusOf } from "./status.ts";
+import type { OpenCalls } from "./open-calls.ts";
+import { asTransient, CODES, endOfStream, etcdError, Status, statusOf } from "./status.ts";
 
 /** As in etcd, a call waits this long for the cluster, unless its client has less patience. */
 const TIMEOUT_MS_MAX = 7_000;
 /** For what may take long, if its client allows it. */
 const LONG_TIMEOUT_MS_MAX = 60_000;
 
-/** Open calls and streams. */
-const CALLS_MAX = 16_384;
-const CLIENT_CALLS_MAX: number = clientShareOf(CALLS_MAX);
+/** One call on its way through the dispatcher. */
+interface Dispatched {
+  readonly method: Method;
+  readonly exchange: Exchange;
+  readonly startedMs: number;
+  /** Undefined if it needs no credential. */
+  readonly call: Call | undefined;
+  readonly isStranger: boolean;
+  /** For a transaction, this is known only once its request has been read. */
+  isWrite: boolean;
+  isAuthenticated: boolean;
+}
 
 export class Dispatcher {
   readonly counts: CallCounts = new CallCounts();
@@ -26,94 +36,87 @@ export class Dispatcher {
   readonly #member: MemberView;
   readonly #config: EtcdConfig;
   readonly #answers: ReturnType<Server["metrics"]["answers"]>;
-  readonly #ofClient = new Map<string, number>();
+  readonly #calls: OpenCalls;
   readonly #streams = new Set<Exchange>();
-  /** The streams that the member has ended, and why. */
-  readonly #cut = new WeakMap<Exchange, Status>();
-  #open = 0;
 
-  constructor(server: Server, member: MemberView, config: EtcdConfig) {
+  constructor(server: Server, member: MemberView, config: EtcdConfig, calls: OpenCalls) {
     this.#server = server;
     this.#member = member;
     this.#config = config;
     this.#answers = server.metrics.answers("caucus_etcd");
-    const series = server.metrics.series("caucus_etcd");
-    series.gauge("calls_open", "Open calls and streams of the etcd API.", () => this.#open);
+    this.#calls = calls;
     member.onChange(() => {
       if (!member.isCutOff) return;
       for (const stream of this.#streams)
-        if (stream.wantsLeader) this.#cutOff(stream, etcdError("no leader"));
+        if (stream.wantsLeader) stream.end(etcdError("no leader"));
     });
     server.stopping.addEventListener("abort", () => {
-      for (const stream of this.#streams) this.#cutOff(stream, etcdError("server stopped"));
+      for (const stream of this.#streams) stream.end(etcdError("server stopped"));
     });
   }
 
   dispatch(method: Method, exchange: Exchange): void {
-    const startedMs = performance.now();
+    const isSecured = this.#server.anybody === undefined;
+    const call = isSecured ? callOf(method, exchange) : undefined;
+    const [isStranger, isWrite] = [isSecured && call === undefined, method.isWrite === true];
+    const dispatched = {
+      method,
+      exchange,
+      startedMs: performance.now(),
+      call,
+      isStranger,
+      isWrite,
+      isAuthenticated: false,
+    };
     this.counts.started(method);
-    const refusal = this.#admit(exchange);
-    if (refusal !== undefined) this.#end(method, exchange, startedMs, refusal);
+    const refusal = this.#admit(dispatched);
+    if (refusal !== undefined) this.#end(dispatched, refusal);
     else {
       const of = method.route === "Health/Check" ? "watching" : "ordinary";
       this.#server.lane.run(exchange.socket, of, (late) => {
-        if (late !== undefined) this.#end(method, exchange, startedMs, statusOf(late));
-        else if (exchange.isOpen) void this.#serve(method, exchange, startedMs);
-        else this.counts.ended(method, CODES.canceled);
+        if (late !== undefined) this.#end(dispatched, statusOf(late));
+        else if (exchange.isOpen) void this.#serve(dispatched);
+        else this.counts.ended(method, exchange.endStatus?.code ?? CODES.canceled);
       });
     }
   }
 
-  #end(method: Method, exchange: Exchange, startedMs: number, failure: Status | undefined): void {
-    const { about, isWrite, route } = method;
-    const isStream = about.methodKind !== "unary";
+  #end(dispatched: Dispatched, failure: Status | undefined): void {
+    const { call, exchange, isAuthenticated, isWrite, method, startedMs } = dispatched;
+    const isStream = method.about.methodKind !== "unary";
     const status = failure && !isWrite ? asTransient(failure, isStream) : failure;
     const isGone = isStream && !exchange.isOpen;
-    const code = isGone
-      ? ((this.#cut.get(exchange) ?? status)?.code ?? CODES.canceled)
-      : (status?.code ?? 0);
-    this.counts.ended(method, code);
-    exchange.end(status);
+    this.counts.ended(
+      method,
+      (exchange.endStatus ?? status)?.code ?? (isGone ? CODES.canceled : 0),
+    );
+    // Over HTTP/2, a stranger could keep the place of a user by giving its refusal no window.
+    if (status !== undefined && call !== undefined && !isAuthenticated) exchange.cut(status);
+    else exchange.end(status);
     const seconds = (performance.now() - startedMs) / 1_000;
-    this.#answers.add(route, exchange.transport, status?.httpStatus ?? 200, seconds);
+    this.#answers.add(method.route, exchange.transport, status?.httpStatus ?? 200, seconds);
   }
 
-  #cutOff(stream: Exchange, status: Status): void {
-    this.#cut.set(stream, status);
-    stream.end(status);
-  }
-
-  #admit(exchange: Exchange): Status | undefined {
-    const { remoteAddress } = exchange.socket;
-    const client = clientNetwork(remoteAddress);
+  #admit({ exchange, isStranger }: Dispatched): Status | undefined {
     const { rateLimit } = this.#config;
-    const limited = rateLimit && this.#server.rates.count(remoteAddress, rateLimit).refusal;
+    const limited =
+      rateLimit && this.#server.rates.count(exchange.socket.remoteAddress, rateLimit).refusal;
     if (limited !== undefined) return statusOf(limited);
-    if (this.#open >= CALLS_MAX || (this.#ofClient.get(client) ?? 0) >= CLIENT_CALLS_MAX) {
-      return etcdError("too many requests");
-    }
-    this.#count(client, 1);
-    exchange.onClose(() => this.#count(client, -1));
-    return undefined;
+    return this.#calls.admit(exchange, isStranger) ? undefined : etcdError("too many requests");
   }
 
-  #count(client: string, calls: number): void {
-    const ofClient = (this.#ofClient.get(client) ?? 0) + calls;
-    this.#open += calls;
-    if (ofClient > 0) this.#ofClient.set(client, ofClient);
-    else this.#ofClient.delete(client);
-  }
-
-  async #serve(method: Method, exchange: Exchange, startedMs: number): Promise<void> {
+  async #serve(dispatched: Dispatched): Promise<void> {
+    const { call, exchange, isStranger, method } = dispatched;
     const { auditor, config } = this.#server;
-    const call = this.#server.anybody === undefined ? callOf(method, exchange) : undefined;
     let status: Status | undefined;
     try {
       if (exchange.wantsLeader && this.#member.isCutOff) throw etcdError("no leader");
       const caller = call ? await this.#server.authenticate(call) : this.#server.anybody;
+      dispatched.isAuthenticated = true;
       const { input, methodKind } = method.about;
       const hasRequest = methodKind !== "bidi_streaming";
-      const request = hasRequest ? await exchange.read(input, true) : undefined;
+      const only = isStranger ? "of-stranger" : "of-user";
+      const request = hasRequest ? await exchange.read(input, only) : undefined;
       if (hasRequest && request === undefined)
         throw new Status(
           exchange.isOpen ? "internal" : "canceled",
@@ -125,20 +128,23 @@ export class Dispatcher {
         const body = request && toJson(input, request, { useProtoFieldName: true });
         await auditor.attempt(call, { input: { body } });
       }
-      const isWrite =
-        typeof method.isWrite === "function" ? method.isWrite(request) : method.isWrite;
-      this.#begin(method, exchange, isWrite === true);
-      const answer = await method.run(request, this.#contextOf(method, exchange, caller ?? NOBODY));
-      if (answer !== undefined) this.#answer(method, exchange, answer, isWrite === true);
+      if (typeof method.isWrite === "function") dispatched.isWrite = method.isWrite(request);
+      this.#begin(method, exchange, dispatched.isWrite);
+      const context = this.#contextOf(method, exchange, caller ?? NOBODY);
+      const { output } = method.about;
+      const run = async (): Promise<Encoded | undefined> =>
+        encoded(output, await method.run(request, context));
+      const answer = await (dispatched.isWrite ? run() : context.room.fit(run));
+      if (answer !== undefined) context.room.answer(output, answer);
       if (call !== undefined) auditor?.ended(call, { status: 200, isSuccess: true, result: {} });
     } catch (thrown) {
-      status = statusOf(thrown);
+      status = this.#streams.has(exchange) ? endOfStream(thrown) : statusOf(thrown);
       const end = { status: status.httpStatus, isSuccess: false, result: thrown };
       if (call !== undefined) auditor?.ended(call, end);
       if (status.kind === "internal" && !(thrown instanceof Status))
         config.logger.error("a call failed", { method: method.about.name, reason: status.message });
     }
-    this.#end(method, exchange, startedMs, status);
+    this.#end(dispatched, status);
   }
 
   /** @throws Status if this member is in no state for the call */
@@ -155,46 +161,28 @@ export class Dispatcher {
     }
   }
 
-  #answer(
-    { about: { output } }: Method,
-    exchange: Exchange,
-    result: Answer,
-    isWrite: boolean,
-  ): void {
-    if (result instanceof HeldAnswer) {
-      sendHeld(output, exchange, result);
-      return;
-    }
-    const message = Array.isArray(result)
-      ? result
-      : [encode(output, result as Record<string, unknown>)];
-    const held = HeldAnswer.take(message, this.#server.budgets.answers, exchange);
-    if (held !== undefined) sendHeld(output, exchange, held);
-    else if (isWrite) exchange.answer(output, message);
-    else throw etcdError("too many requests");
-  }
-
   #contextOf({ mayTakeLong }: Method, exchange: Exchange, caller: Caller): CallContext {
+    const { budgets } = this.#server;
+    const room = new AnswerRoom(caller === NOBODY ? budgets.strangers : budgets.answers, exchange);
     const limitMs = mayTakeLong === true ? LONG_TIMEOUT_MS_MAX : TIMEOUT_MS_MAX;
     const timeoutMs = Math.max(1, Math.min(exchange.timeoutMs ?? limitMs, limitMs));
     const forward = this.#config.forwardWrites;
-    return { caller, exchange, options: { timeoutMs, forward, isWanted: () => exchange.isOpen } };
+    const options = { timeoutMs, forward, room, isWanted: (): boolean => exchange.isOpen };
+    return { caller, exchange, room, options };
   }
 }
 
-function sendHeld(schema: DescMessage, exchange: Exchange, held: HeldAnswer): void {
-  if (held.bytes === 0) exchange.answer(schema, held.message);
-  else {
-    exchange.onClose(() => held.giveBack());
-    exchange.answer(schema, held.message, (bytes) => held.giveBack(bytes));
-  }
+function encoded(schema: DescMessage, answer: Answer | undefined): Encoded | undefined {
+  if (answer === undefined || Array.isArray(answer)) return answer;
+  return [encode(schema, answer as Record<string, unknown>)];
 }
 
-function callOf({ access, isOpen, route }: Method, { bearer, socket }: Exchange): Call | undefined {
+function callOf(
+  { access, isOpen, isRenewal = false, route }: Method,
+  { bearer, socket }: Exchange,
+): Call | undefined {
   if (access === "public") return undefined;
   if (isOpen && bearer === undefined && identityOf(socket).kind === "none") return undefined;
-  // Patroni begins a call for each renewal, and gives up its lock instead of signing in again.
-  const isRenewal = route === "Lease/LeaseKeepAlive";
   return new Call({
     socket,
     bearer,

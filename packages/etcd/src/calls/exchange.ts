@@ -2,6 +2,12 @@ import type { Socket } from "node:net";
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
 import type { Status } from "./status.ts";
 
+/** Smaller messages are not counted in the budgets: the number of calls bounds their total. */
+export const SMALL_BYTES: number = 4 * 1_024;
+
+/** How a method reads the only request of its call. Whatever follows that is dropped. */
+export type OnlyRequest = "of-user" | "of-stranger";
+
 /** A message in the binary format. The pieces are shared, and must not be changed. */
 export type Encoded = readonly Uint8Array[];
 
@@ -15,26 +21,27 @@ export interface Exchange {
   /** How long the client waits; undefined: for ever. */
   readonly timeoutMs: number | undefined;
   readonly isOpen: boolean;
+  /** The failure with which this member has ended the call, if it has. */
+  readonly endStatus: Status | undefined;
   /** Whether much is waiting for the client to read it. */
   readonly isBusy: boolean;
   /**
-   * The next message; undefined once the client sends no more. One read at a time. `isDue`: the
-   * client must begin it soon.
+   * The next message; undefined once the client sends no more. One read at a time. The client must
+   * begin its `only` request soon.
    * @throws Status if the message is malformed or too large
    */
   read<Schema extends DescMessage>(
     schema: Schema,
-    isDue?: boolean,
+    only?: OnlyRequest,
   ): Promise<MessageShape<Schema> | undefined>;
-  /**
-   * `taken` is called when the connection has taken the message or has closed, but not at once. Over
-   * gRPC, `moved` is called whenever it has taken a piece.
-   */
-  send(schema: DescMessage, message: Encoded, taken?: () => void, moved?: () => void): void;
+  /** `taken` is called when the connection has taken the message or has closed, but not at once. */
+  send(schema: DescMessage, message: Encoded, taken?: () => void): void;
   /** Sends the only answer and ends. `taken` is told of each part of its bytes that has left. */
   answer(schema: DescMessage, message: Encoded, taken?: (bytes: number) => void): void;
   /** Does nothing if the call has ended already. */
   end(status?: Status): void;
+  /** Ends the call at once, even if its client has not read all of it. */
+  cut(status: Status): void;
   /** Ends a call that has not been executed, so that the client tries another node if it can. */
   turnAway(status: Status): void;
   /** Called once, when the call is over for whatever reason. */

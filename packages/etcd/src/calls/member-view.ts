@@ -1,11 +1,10 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { KvService, NodeStatus } from "@caucus/node";
+import type { LeaderContact } from "@caucus/server/internal";
 import type { ResponseHeaderSchema } from "../generated/rpc_pb.ts";
 
-/** How old the view may be for a call, and while this member has no leader. */
+/** How old the ids in the header of an answer may be. */
 const LOOK_EVERY_MS = 100;
-/** Without calls, it is refreshed only this often in the time after which a member is cut off. */
-const LOOKS_AT_REST = 3;
 
 export type Header = MessageInitShape<typeof ResponseHeaderSchema>;
 
@@ -19,22 +18,22 @@ export class MemberView {
   readonly #service: Pick<KvService, "status">;
   readonly #cutOffMs: number;
   readonly #listeners = new Set<() => void>();
-  #timer: NodeJS.Timeout | undefined;
-  #isLed = false;
+  readonly #contact: LeaderContact;
   #ids = { clusterId: 0n, memberId: 0n, raftTerm: 0n };
-  #ledAtMs: number = Number.NEGATIVE_INFINITY;
   #lookedAtMs = 0;
   #isCutOff = true;
 
-  constructor(service: Pick<KvService, "status">, cutOffMs: number) {
+  constructor(service: Pick<KvService, "status">, contact: LeaderContact, cutOffMs: number) {
     this.#service = service;
     this.#cutOffMs = cutOffMs;
-    this.#keepLooking();
+    this.#contact = contact;
+    contact.onLook(() => this.#judge());
+    this.#judge();
   }
 
   /** Whether it has known no leader for longer than an election takes, or since its start. */
   get isCutOff(): boolean {
-    if (this.#isCutOff || this.#isOld()) this.status();
+    this.#judge();
     return this.#isCutOff;
   }
 
@@ -53,36 +52,24 @@ export class MemberView {
 
   status(): NodeStatus {
     const status = this.#service.status();
-    const { cluster, key, leader, state, term } = status;
+    const { cluster, key, term } = status;
     const clusterId = cluster === undefined ? 0n : shortId(cluster);
     this.#ids = { clusterId, memberId: shortId(key), raftTerm: BigInt(term) };
-    const nowMs = performance.now();
-    const isLed = leader !== undefined && state !== "waiting" && state !== "poisoned";
-    // A node whose event loop has stalled gets the whole time to find its leader again.
-    const hasStalled = nowMs - this.#lookedAtMs > this.#cutOffMs && !this.#isCutOff;
-    this.#lookedAtMs = nowMs;
-    // The leader may have been known until just before this look.
-    if (isLed || this.#isLed || hasStalled) this.#ledAtMs = nowMs;
-    this.#isLed = isLed;
-    const isCutOff = nowMs - this.#ledAtMs >= this.#cutOffMs;
-    if (isCutOff !== this.#isCutOff) {
-      this.#isCutOff = isCutOff;
-      for (const listener of [...this.#listeners]) setImmediate(listener);
-    }
+    this.#lookedAtMs = performance.now();
     return status;
-  }
-
-  close(): void {
-    clearTimeout(this.#timer);
   }
 
   #isOld(): boolean {
     return performance.now() - this.#lookedAtMs > LOOK_EVERY_MS;
   }
 
-  #keepLooking(): void {
+  #judge(): void {
+    const { leaderlessMs } = this.#contact;
+    const isCutOff =
+      leaderlessMs !== undefined && (this.#isCutOff || leaderlessMs >= this.#cutOffMs);
+    if (isCutOff === this.#isCutOff) return;
+    this.#isCutOff = isCutOff;
     this.status();
-    const restMs = this.#isLed ? this.#cutOffMs / LOOKS_AT_REST : 0;
-    this.#timer = setTimeout(() => this.#keepLooking(), Math.max(LOOK_EVERY_MS, restMs)).unref();
+    for (const listener of [...this.#listeners]) setImmediate(listener);
   }
 }

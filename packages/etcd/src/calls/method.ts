@@ -16,20 +16,22 @@ import {
   type WriteOptions,
 } from "@caucus/node";
 import type { Access, Server } from "@caucus/server";
+import type { AnswerRoom } from "./answers.ts";
 import type { Encoded, Exchange } from "./exchange.ts";
-import type { HeldAnswer } from "./held-answer.ts";
 
 /** How long a stream that is beyond a limit waits before it tries again. */
 const PACE_MS = 250;
 
-/** The caller of a client that has shown no credential. It refuses everything. */
-export const NOBODY: Caller = uncheckedCaller(REFUSED_WITHOUT_RAFT);
+/** The caller of a client that has shown no credential. It refuses everything: a copy has no rights. */
+export const NOBODY: Caller = { ...uncheckedCaller(REFUSED_WITHOUT_RAFT) };
 
 /** What a method gets besides its messages. */
 export interface CallContext {
   /** {@link NOBODY} for a public method. */
   readonly caller: Caller;
   readonly exchange: Exchange;
+  /** The memory of its answer. */
+  readonly room: AnswerRoom;
   /** For all that it asks of the node. */
   readonly options: WriteOptions & { readonly timeoutMs: number };
 }
@@ -46,9 +48,13 @@ export interface MethodOptions<Request> {
   readonly isWrite?: boolean | ((request: Request) => boolean);
   /** Whether it can delete so many keys that it may take up to a minute. Default false. */
   readonly mayTakeLong?: boolean;
+  /** Whether it waits for other clients, for any time. Default false. */
+  readonly isWait?: boolean;
+  /** Whether it only renews leases, which takes a sign-in that has expired too. Default false. */
+  readonly isRenewal?: boolean;
 }
 
-export type Answer = MessageInitShape<DescMessage> | Encoded | HeldAnswer;
+export type Answer = MessageInitShape<DescMessage> | Encoded;
 
 export interface Method extends MethodOptions<unknown> {
   readonly about: DescMethod;
@@ -71,7 +77,7 @@ export function unary<Input extends DescMessage, Output extends DescMessage>(
   answer: (
     request: MessageShape<Input>,
     call: CallContext,
-  ) => Promise<MessageInitShape<Output> | Encoded | HeldAnswer>,
+  ) => Promise<MessageInitShape<Output> | Encoded>,
 ): Method {
   return methodOf(about, options, answer);
 }
@@ -105,11 +111,23 @@ export function duplex(
 
 function methodOf<Request>(
   about: DescMethod,
-  { access, isOpen = false, isWrite = false, mayTakeLong = false, paths }: MethodOptions<Request>,
+  options: MethodOptions<Request>,
   run: (request: Request, call: CallContext) => Promise<unknown>,
 ): Method {
   const route = `${about.parent.name}/${about.name}`;
-  return { about, route, paths, access, isOpen, isWrite, mayTakeLong, run } as Method;
+  const { access, isOpen, isRenewal, isWait, isWrite, mayTakeLong, paths } = options;
+  return {
+    about,
+    route,
+    paths,
+    access,
+    isOpen,
+    isRenewal,
+    isWait,
+    isWrite,
+    mayTakeLong,
+    run,
+  } as Method;
 }
 
 /** Resolves when the client can take more. */
@@ -141,13 +159,9 @@ export async function pace({ config }: Server, { caller, exchange }: CallContext
   }
 }
 
-/** Aborted when the call is over, or after `timeoutMs`. */
-export function closedSignal(exchange: Exchange, timeoutMs?: number): AbortSignal {
+/** Aborted when the call is over. */
+export function closedSignal(exchange: Exchange): AbortSignal {
   const closed = new AbortController();
-  const timer = timeoutMs === undefined ? undefined : setTimeout(() => closed.abort(), timeoutMs);
-  exchange.onClose(() => {
-    clearTimeout(timer);
-    closed.abort();
-  });
+  exchange.onClose(() => closed.abort());
   return closed.signal;
 }

@@ -4,6 +4,7 @@ import { CaucusError, type ErrorCode } from "@caucus/base";
 export const CODES = {
   canceled: 1,
   invalidArgument: 3,
+  deadlineExceeded: 4,
   notFound: 5,
   permissionDenied: 7,
   resourceExhausted: 8,
@@ -19,6 +20,7 @@ type CodeName = keyof typeof CODES;
 const HTTP_STATUSES: Readonly<Record<CodeName, number>> = {
   canceled: 499,
   invalidArgument: 400,
+  deadlineExceeded: 504,
   notFound: 404,
   permissionDenied: 403,
   resourceExhausted: 429,
@@ -149,6 +151,19 @@ export function asTransient(status: Status, isStream: boolean): Status {
   return isStream && status.cause === "rate_limited"
     ? new Status("unavailable", status.message)
     : status;
+}
+
+/**
+ * The end of a stream that was admitted. After code 16, clients give up their watches. After code 14,
+ * they sign in again and resume, and only a credential that is still refused then ends them.
+ */
+export function endOfStream(thrown: unknown): Status {
+  const status = statusOf(thrown);
+  if (status.kind !== "unauthenticated") return status;
+  return new Status(
+    "unavailable",
+    "caucus: the credential of this stream has ended; open it again",
+  );
 }
 
 export function statusOf(thrown: unknown): Status {

@@ -41,7 +41,8 @@ export function declareGrpcSeries({ metrics }: Server, counts: CallCounts): void
       for (const line of await metrics.series("caucus_etcd").samples("request_duration_seconds")) {
         const { le, route } = line.labels;
         const [method, id] = [methods.get(String(route)), `${route}${line.suffix}${le}`];
-        if (method === undefined) continue;
+        // etcd's alerts would take a lock that others hold for a slow member.
+        if (method === undefined || method.isWait === true) continue;
         const labels = { ...labelsOf(method), ...(le !== undefined && { le }) };
         sums.set(id, { ...line, labels, value: line.value + (sums.get(id)?.value ?? 0) });
       }

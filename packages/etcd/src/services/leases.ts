@@ -3,7 +3,7 @@ import { randomInt } from "node:crypto";
 import { assert, CaucusError } from "@caucus/base";
 import { LEASE_TTL_MAX_MS } from "@caucus/kv";
 import { type CallContext, duplex, type Method, pace, sent, unary } from "../calls/method.ts";
-import { etcdError, statusOf } from "../calls/status.ts";
+import { endOfStream, etcdError } from "../calls/status.ts";
 import { Lease, LeaseRequestSchema, LeaseResponseSchema } from "../generated/rpc_pb.ts";
 import { idOf, leaseOf } from "./keys.ts";
 import type { ServiceParts } from "./service-parts.ts";
@@ -39,7 +39,8 @@ export function leaseMethods(parts: ServiceParts): Method[] {
         return { header: member.header(result.revision) };
       },
     ),
-    duplex(leaseKeepAlive, { paths: ["lease/keepalive"], access }, (call) =>
+    // Patroni begins a call for each renewal, and gives up its lock instead of signing in again.
+    duplex(leaseKeepAlive, { paths: ["lease/keepalive"], access, isRenewal: true }, (call) =>
       keepAlive(parts, call),
     ),
     unary(leaseTimeToLive, { paths: both("timetolive"), access }, async ({ ID, keys }, call) => {
@@ -124,7 +125,7 @@ async function keepAlive({ member, server }: ServiceParts, call: CallContext): P
   for (let asked = await exchange.read(LeaseRequestSchema); asked !== undefined; ) {
     await pace(server, call);
     const renewal = renew(asked.ID, underWay.at(-1));
-    renewal.catch((thrown: unknown) => exchange.end(statusOf(thrown)));
+    renewal.catch((thrown: unknown) => exchange.end(endOfStream(thrown)));
     if (underWay.push(renewal) >= RENEWALS_MAX) await underWay.shift();
     asked = await exchange.read(LeaseRequestSchema);
   }

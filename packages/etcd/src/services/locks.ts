@@ -9,7 +9,8 @@ import {
   rangeOf,
   toLock,
 } from "@caucus/kv";
-import { type Caller, CheckedCaller, deleteKeys, onKeys, type RevisionMessage } from "@caucus/node";
+import { type Caller, deleteKeys, onKeys, type RevisionMessage } from "@caucus/node";
+import { may } from "@caucus/node/internal";
 import type { Header } from "../calls/member-view.ts";
 import {
   answerStream,
@@ -39,7 +40,7 @@ function write(path: string): { paths: string[]; access: typeof access; isWrite:
 export function lockMethods(parts: ServiceParts): Method[] {
   const { member } = parts;
   return [
-    unary(Lock.method.lock, write("lock/lock"), async (request, call) => {
+    unary(Lock.method.lock, { ...write("lock/lock"), isWait: true }, async (request, call) => {
       const { key, revision } = await acquire(parts, { ...request, value: NOTHING }, call);
       return { header: member.header(revision), key };
     }),
@@ -57,7 +58,7 @@ export function electionMethods(parts: ServiceParts): Method[] {
   const { member } = parts;
   const { campaign, leader, observe, proclaim, resign } = Election.method;
   return [
-    unary(campaign, write("election/campaign"), async (request, call) => {
+    unary(campaign, { ...write("election/campaign"), isWait: true }, async (request, call) => {
       const { name, value } = request;
       const { attempt, key, lease, revision, token } = await acquire(parts, request, call);
       // A lease that had a claim already has kept its value.
@@ -114,7 +115,7 @@ async function acquire(
 }
 
 function mayDelete(caller: Caller, key: Uint8Array): boolean {
-  return !(caller instanceof CheckedCaller && caller.denial([onKeys("delete", { key })]));
+  return may(caller, onKeys("delete", { key }));
 }
 
 /**

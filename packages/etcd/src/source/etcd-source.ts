@@ -11,6 +11,7 @@ import type { ImportSource } from "@caucus/node";
 import { CODES } from "../calls/status.ts";
 import type { KeyValue } from "../generated/mvcc_pb.ts";
 import { Auth, KV, Lease, type RangeResponse } from "../generated/rpc_pb.ts";
+import { NO_BOUND } from "../services/auth/permissions.ts";
 import { idOf, leaseOf } from "../services/keys.ts";
 import { Connection, type ConnectionOptions } from "./connection.ts";
 import { type EtcdRights, rightsOf } from "./etcd-rights.ts";
@@ -19,8 +20,6 @@ interface EtcdSourceOptions extends ConnectionOptions {
   readonly user: { readonly name: string; readonly password: string } | undefined;
 }
 
-/** As the first key and as the end of a range, it means no bound. */
-const NO_BOUND = Uint8Array.of(0);
 /** etcd counts the rest of a range for each page, so pages grow until they have about this size. */
 const PAGE_BYTES = 8 * 1_024 * 1_024;
 const PAGE_KEYS_FIRST = 16;

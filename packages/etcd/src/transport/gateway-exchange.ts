@@ -1,15 +1,17 @@
 /** One call through the JSON gateway: a POST whose body and answer are messages as JSON. */
-import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
+import { STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 import { create, type DescMessage, type MessageShape, toBinary } from "@bufbuild/protobuf";
+import { timeoutIn } from "@caucus/grpc/internal";
 import type { TimeSlices } from "@caucus/node";
-import { type Encoded, type Exchange, sizeOf } from "../calls/exchange.ts";
+import { type Encoded, type Exchange, type OnlyRequest, sizeOf } from "../calls/exchange.ts";
 import type { Method } from "../calls/method.ts";
 import { etcdError, type Status } from "../calls/status.ts";
 import { CloseListeners, writeInPieces } from "./answer-writer.ts";
 import { jsonPieces, parse } from "./gateway-json.ts";
 import { GatewayMessages } from "./gateway-messages.ts";
 import { bearerIn, REQUEST_SLACK_BYTES } from "./grpc-exchange.ts";
+import type { PlainRequest, PlainResponse } from "./plain-http2.ts";
 import { type RequestLimits, RequestReader } from "./request-reader.ts";
 
 const JSON_TYPE = { "content-type": "application/json" };
@@ -19,13 +21,17 @@ const [RESULT_BEGIN, RESULT_END] = [Buffer.from('{"result":'), Buffer.from("}\n"
 /** A larger message is turned into JSON piece by piece. */
 const WHOLE_BYTES_MAX: number = 64 * 1_024;
 
+/** A client that reads has the status of a call that is cut within this time. */
+const CUT_LINGER_MS = 250;
+
 export class GatewayExchange implements Exchange {
   readonly transport = "gateway";
   readonly socket: Socket;
   readonly bearer: string | undefined;
   readonly wantsLeader: boolean;
-  readonly timeoutMs: undefined;
-  readonly #response: ServerResponse;
+  readonly timeoutMs: number | undefined;
+  endStatus: Status | undefined;
+  readonly #response: PlainResponse;
   readonly #reader: RequestReader;
   readonly #requestBytesMax: number;
   readonly #isStream: boolean;
@@ -37,8 +43,8 @@ export class GatewayExchange implements Exchange {
   #hasRead = false;
 
   constructor(
-    request: IncomingMessage,
-    response: ServerResponse,
+    request: PlainRequest,
+    response: PlainResponse,
     { about }: Method,
     limits: RequestLimits,
   ) {
@@ -46,6 +52,7 @@ export class GatewayExchange implements Exchange {
     this.socket = socket;
     this.bearer = bearerIn(headers.authorization ?? headers["grpc-metadata-token"]);
     this.wantsLeader = headers["grpc-metadata-hasleader"] === "true";
+    this.timeoutMs = timeoutIn(new Map([["grpc-timeout", String(headers["grpc-timeout"])]]));
     this.#response = response;
     this.#requestBytesMax = limits.requestBytesMax;
     this.#slices = limits.slices;
@@ -71,14 +78,15 @@ export class GatewayExchange implements Exchange {
 
   async read<Schema extends DescMessage>(
     schema: Schema,
-    isDue?: boolean,
+    only?: OnlyRequest,
   ): Promise<MessageShape<Schema> | undefined> {
-    const bytes = await this.#reader.read(isDue);
+    const bytes = await this.#reader.read(only);
     const isFirst = !this.#hasRead;
     this.#hasRead = true;
     if (!this.#isOpen) return undefined;
     // An empty body is an empty request.
     if (bytes === undefined) return isFirst ? create(schema) : undefined;
+    this.#reader.settle(bytes.length);
     const message = parse(schema, bytes);
     const max = this.#requestBytesMax;
     if (bytes.length > max && toBinary(schema, message).length > max)
@@ -107,6 +115,7 @@ export class GatewayExchange implements Exchange {
   answer(schema: DescMessage, message: Encoded, taken?: (bytes: number) => void): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
+    this.#reader.close();
     if (sizeOf(message) <= WHOLE_BYTES_MAX) {
       this.#sendWhole(200, Buffer.concat([...jsonPieces(schema, message)]));
       return;
@@ -120,11 +129,18 @@ export class GatewayExchange implements Exchange {
   end(status?: Status): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
+    this.endStatus = status;
     this.#reader.close();
     this.#inOrder(true, () => {
       this.#finish(status);
       return true;
     });
+  }
+
+  cut(status: Status): void {
+    this.end(status);
+    const linger = setTimeout(() => this.#response.destroy(), CUT_LINGER_MS).unref();
+    this.onClose(() => clearTimeout(linger));
   }
 
   turnAway(status: Status): void {

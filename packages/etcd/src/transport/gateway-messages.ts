@@ -76,6 +76,10 @@ export class GatewayMessages implements MessageSource {
     return length > 0 ? Math.max(length, this.#announced) : 0;
   }
 
+  get roomBytes(): number {
+    return this.#announced || this.#bytesMax;
+  }
+
   advance(): boolean {
     const chunk = this.#chunks.shift();
     if (chunk === undefined) {

@@ -1,10 +1,5 @@
-/** What the port answers over HTTP/1.1: the JSON gateway, and the paths that monitors ask for. */
-import {
-  createServer,
-  type Server as Http,
-  type IncomingMessage,
-  type ServerResponse,
-} from "node:http";
+/** What the port answers besides gRPC: the JSON gateway, and the paths that monitors ask for. */
+import { createServer, type Server as Http, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { Call, PROMETHEUS_TYPE } from "@caucus/server";
 import { statusOf } from "../calls/status.ts";
@@ -13,6 +8,7 @@ import { whyUnhealthy } from "../services/health.ts";
 import { unserved } from "../services/methods.ts";
 import { GatewayExchange } from "./gateway-exchange.ts";
 import { bearerIn } from "./grpc-exchange.ts";
+import type { PlainRequest, PlainResponse, ServePlain } from "./plain-http2.ts";
 import type { PortParts } from "./port-parts.ts";
 import { requestLimits } from "./request-reader.ts";
 
@@ -25,20 +21,19 @@ interface Page {
   readonly text: string;
 }
 
-/** A server that never listens: it is given its connections. */
-export function createGateway(parts: PortParts): Http {
+export function createGateway(parts: PortParts): ServePlain {
   const { dispatcher, methods, server } = parts;
   const byPath = new Map(methods.flatMap((method) => method.paths.map((path) => [path, method])));
   const limits = requestLimits(parts);
-  const options = {
-    headersTimeout: HEADERS_TIMEOUT_MS,
-    requestTimeout: 0,
-    keepAliveTimeout: IDLE_MS,
-  };
-  const serve = (request: IncomingMessage, response: ServerResponse): void => {
+  return (request, response) => {
     const [url = "", query = ""] = (request.url ?? "").split("?", 2);
     const [, path] = /^\/v3(?:beta|alpha)?\/(.+)$/.exec(url) ?? [];
     const method = byPath.get(path ?? "");
+    if (method === undefined || request.method !== "POST" || isOfWebPage(request)) {
+      // Over HTTP/2, anybody could keep such a request open by giving its answer no window.
+      parts.connections.strangers.enter(response);
+      response.once("close", () => parts.connections.strangers.leave(response));
+    }
     if (isOfWebPage(request)) send(response, failure(403, 7, WEB_PAGES));
     else if (path === undefined) {
       server.lane.run(request.socket, "watching", (late) => {
@@ -52,6 +47,15 @@ export function createGateway(parts: PortParts): Http {
       const status = unserved(path);
       send(response, status ? failureOf(status) : failure(404, 5, "Not Found"));
     }
+  };
+}
+
+/** A server for HTTP/1.1 that never listens: it is given its connections. */
+export function createHttp1Server(serve: ServePlain): Http {
+  const options = {
+    headersTimeout: HEADERS_TIMEOUT_MS,
+    requestTimeout: 0,
+    keepAliveTimeout: IDLE_MS,
   };
   const latest = new WeakMap<Socket, ServerResponse>();
   return createServer(options, (request, response) => {
@@ -69,13 +73,13 @@ export function createGateway(parts: PortParts): Http {
 const WEB_PAGES = "caucus: this port does not serve web pages; they can use the HTTP API";
 
 /** The gateway reads a body of any type, so any page could write to a node that has no secret. */
-function isOfWebPage({ headers }: IncomingMessage): boolean {
+function isOfWebPage({ headers }: PlainRequest): boolean {
   return headers.origin !== undefined || (headers["sec-fetch-site"] ?? "none") !== "none";
 }
 
 async function pageOf(
   parts: PortParts,
-  request: IncomingMessage,
+  request: PlainRequest,
   url: string,
   query: string,
 ): Promise<Page> {
@@ -126,7 +130,7 @@ function failureOf(thrown: unknown): Page {
   return failure(httpStatus, code, message);
 }
 
-function send(response: ServerResponse, { status, text, type = "application/json" }: Page): void {
+function send(response: PlainResponse, { status, text, type = "application/json" }: Page): void {
   const headers = { "content-type": type, "content-length": Buffer.byteLength(text) };
   response.writeHead(status, headers).end(text);
 }

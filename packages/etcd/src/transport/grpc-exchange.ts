@@ -9,7 +9,7 @@ import {
   timeoutIn,
   trailersOf,
 } from "@caucus/grpc/internal";
-import type { Encoded, Exchange } from "../calls/exchange.ts";
+import type { Encoded, Exchange, OnlyRequest } from "../calls/exchange.ts";
 import { etcdError, Status } from "../calls/status.ts";
 import { CloseListeners } from "./answer-writer.ts";
 import { checkFields } from "./field-count.ts";
@@ -40,6 +40,7 @@ export class GrpcExchange implements Exchange, StreamEvents {
   readonly bearer: string | undefined;
   readonly wantsLeader: boolean;
   readonly timeoutMs: number | undefined;
+  endStatus: Status | undefined;
   readonly #encoding: string | undefined;
   readonly #stream: CallStream;
   readonly #client: GrpcClient;
@@ -56,7 +57,8 @@ export class GrpcExchange implements Exchange, StreamEvents {
     this.#encoding = headers.get("grpc-encoding");
     this.#stream = stream;
     this.#client = client;
-    this.#messages = new GrpcMessages(stream, limits.requestBytesMax + REQUEST_SLACK_BYTES, this);
+    const bytesMax = limits.requestBytesMax + REQUEST_SLACK_BYTES;
+    this.#messages = new GrpcMessages(stream, bytesMax, this, this.#encoding === "gzip");
     this.#reader = new RequestReader(this.#messages, socket, limits);
     stream.listen(this.#messages);
   }
@@ -71,16 +73,17 @@ export class GrpcExchange implements Exchange, StreamEvents {
 
   async read<Schema extends DescMessage>(
     schema: Schema,
-    isDue?: boolean,
+    only?: OnlyRequest,
   ): Promise<MessageShape<Schema> | undefined> {
     const { requestBytesMax } = this.#client.limits;
-    let bytes = await this.#reader.read(isDue);
+    let bytes = await this.#reader.read(only);
     if (bytes !== undefined && this.#messages.wasCompressed) {
       const size = inflatedSize(bytes, this.#encoding, requestBytesMax + REQUEST_SLACK_BYTES);
       await this.#reader.makeRoom(Math.max(size, bytes.length));
       if (this.isOpen) bytes = inflate(bytes, size);
     }
     if (bytes === undefined || !this.isOpen) return undefined;
+    this.#reader.settle(bytes.length);
     if (bytes.length > requestBytesMax) throw etcdError("request is too large");
     try {
       checkFields(schema, bytes);
@@ -92,8 +95,8 @@ export class GrpcExchange implements Exchange, StreamEvents {
     }
   }
 
-  send(_schema: DescMessage, message: Encoded, taken?: () => void, moved?: () => void): void {
-    this.#stream.send(message, (taken ?? moved) && { taken, moved });
+  send(_schema: DescMessage, message: Encoded, taken?: () => void): void {
+    this.#stream.send(message, taken && { taken });
   }
 
   answer(_schema: DescMessage, message: Encoded, taken?: (bytes: number) => void): void {
@@ -105,11 +108,17 @@ export class GrpcExchange implements Exchange, StreamEvents {
   end(status?: Status): void {
     const stream = this.#stream;
     if (!stream.isOpen) return;
+    this.endStatus = status;
     stream.finish(status && trailersOf(status));
     this.#reader.close();
     if (stream.unsentBytes === 0) return;
     const linger = setTimeout(() => stream.reset(), LINGER_MS).unref();
     this.onClose(() => clearTimeout(linger));
+  }
+
+  cut(status: Status): void {
+    this.end(status);
+    if (this.#stream.unsentBytes > 0) this.#stream.reset();
   }
 
   /** Clients of gRPC repeat a refused stream on another connection, even if it is a write. */

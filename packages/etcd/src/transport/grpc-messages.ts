@@ -1,7 +1,7 @@
 /** The requests of one gRPC call. A large one is let in only once it has its memory. */
 import { gunzipSync } from "node:zlib";
 import type { CallStream, Headers, StreamListener } from "@caucus/grpc/internal";
-import { SMALL_BYTES } from "../calls/held-answer.ts";
+import { SMALL_BYTES } from "../calls/exchange.ts";
 import { Status } from "../calls/status.ts";
 import type { MessageSource } from "./request-reader.ts";
 
@@ -20,15 +20,26 @@ export class GrpcMessages implements MessageSource, StreamListener {
   readonly #stream: CallStream;
   readonly #bytesMax: number;
   readonly #events: StreamEvents;
+  readonly #mayBeCompressed: boolean;
   #message: Buffer | undefined;
   #isCompressed = false;
   /** The size up to which the next message may be received. */
   #allowedBytes: number = SMALL_BYTES;
 
-  constructor(stream: CallStream, bytesMax: number, events: StreamEvents) {
+  constructor(
+    stream: CallStream,
+    bytesMax: number,
+    events: StreamEvents,
+    mayBeCompressed: boolean,
+  ) {
+    this.#mayBeCompressed = mayBeCompressed;
     this.#stream = stream;
     this.#bytesMax = bytesMax;
     this.#events = events;
+  }
+
+  get roomBytes(): number {
+    return this.#mayBeCompressed ? this.#bytesMax : this.expectedBytes;
   }
 
   take(): Buffer | undefined {
@@ -48,6 +59,7 @@ export class GrpcMessages implements MessageSource, StreamListener {
   }
 
   close(): void {
+    this.#stream.stopReading();
     this.#message = undefined;
   }
 

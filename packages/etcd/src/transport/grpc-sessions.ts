@@ -6,6 +6,7 @@ import type { Method } from "../calls/method.ts";
 import { Status } from "../calls/status.ts";
 import { unserved } from "../services/methods.ts";
 import { type GrpcClient, GrpcExchange } from "./grpc-exchange.ts";
+import { plainCallOf, type ServePlain } from "./plain-http2.ts";
 import type { PortParts } from "./port-parts.ts";
 import { type RequestLimits, requestLimits } from "./request-reader.ts";
 
@@ -16,6 +17,8 @@ import { type RequestLimits, requestLimits } from "./request-reader.ts";
 const CUT_OFF_WAIT_MS = 1_000;
 /** A call that comes this soon has waited for the connection, so its client has no other. */
 const NO_CHOICE_MS = 50;
+/** A request that waits for memory has sent 64 KiB unasked, so this is room for 2,048 of them. */
+const BACKLOG_BYTES_MAX: number = 128 * 1_024 * 1_024;
 
 interface Arrival {
   readonly exchange: GrpcExchange;
@@ -30,11 +33,14 @@ export class GrpcSessions {
   readonly #connections = new Map<GrpcConnection, Socket>();
   readonly #ofClosed = { bytesRead: 0, bytesWritten: 0 };
   readonly #arrived: Arrival[] = [];
+  readonly #servePlain: ServePlain;
+  readonly #backlog = { bytes: 0, bytesMax: BACKLOG_BYTES_MAX };
   #isDraining = false;
 
-  constructor(parts: PortParts, clients: Connections) {
+  constructor(parts: PortParts, servePlain: ServePlain) {
     this.#parts = parts;
-    this.#clients = clients;
+    this.#clients = parts.connections;
+    this.#servePlain = servePlain;
     this.#limits = requestLimits(parts);
     this.#byPath = new Map(
       parts.methods.map((each) => [`/${each.about.parent.typeName}/${each.about.name}`, each]),
@@ -88,6 +94,14 @@ export class GrpcSessions {
     };
     const connection: GrpcConnection = new GrpcConnection(socket, {
       accept: (stream, headers) => this.#receive(stream, headers, client),
+      acceptPlain: (stream, headers) => {
+        const [request, response] = plainCallOf(stream, headers, socket);
+        this.#clients.begin(socket);
+        response.once("close", () => this.#clients.end(socket));
+        this.#servePlain(request, response);
+      },
+      sharedBacklog: this.#backlog,
+      backlogBytesMax: 0.75 * BACKLOG_BYTES_MAX,
       closed: () => {
         this.#connections.delete(connection);
         this.#ofClosed.bytesRead += socket.bytesRead;

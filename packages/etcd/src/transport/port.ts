@@ -1,15 +1,16 @@
-/** The port of the etcd API: gRPC, and HTTP/1.1 for the gateway. */
+/** The port of the etcd API: gRPC, and the gateway over both versions of HTTP. */
 import type { Server as Http } from "node:http";
 import { createServer, type Server } from "node:net";
 import type { Address, RoomCounts } from "@caucus/base";
 import { refusalOfConnection } from "@caucus/grpc/internal";
 import { parseInTurns } from "@caucus/server";
-import { Connections, Listener, listenOn, type Newcomer } from "@caucus/server/internal";
-import { createGateway } from "./gateway.ts";
+import { type Connections, Listener, listenOn, type Newcomer } from "@caucus/server/internal";
+import { createGateway, createHttp1Server } from "./gateway.ts";
 import { GrpcSessions } from "./grpc-sessions.ts";
 import type { PortParts } from "./port-parts.ts";
 
-const SNIFF_TIMEOUT_MS = 5_000;
+/** For how long a client can read why it is refused. */
+const LINGER_MS = 5_000;
 /** A client that has vanished would keep its watches for ever. */
 const KEEP_ALIVE_MS = 60_000;
 
@@ -24,12 +25,13 @@ export class Port {
   constructor(parts: PortParts) {
     const { config, lane, metrics } = parts.server;
     const { security, slices } = config;
-    const connections = new Connections(parts.config.connectionsMax);
+    const { connections } = parts;
     this.#parts = parts;
     this.#connections = connections;
     this.setMax(parts.config.connectionsMax);
-    this.grpc = new GrpcSessions(parts, connections);
-    this.#gateway = createGateway(parts);
+    const servePlain = createGateway(parts);
+    this.grpc = new GrpcSessions(parts, servePlain);
+    this.#gateway = createHttp1Server(servePlain);
     this.#gateway.prependListener("request", ({ socket }, response) => {
       connections.begin(socket);
       response.on("close", () => {
@@ -37,8 +39,11 @@ export class Port {
         if (this.#isClosing) socket.destroySoon();
       });
     });
+    // Python's client looks at a new connection only every 5 s, so it gets the time of a request.
+    const timeoutMs = parts.config.patienceMs;
+    const handshake = { prefersHttp2: true, timeoutMs };
     const listener = new Listener(
-      { connections, lane, security, slices, sniffTimeoutMs: SNIFF_TIMEOUT_MS },
+      { connections, lane, security, slices, handshake, sniffTimeoutMs: timeoutMs },
       { serve: (newcomer) => this.#serve(newcomer), refuse },
     );
     const options = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS };
@@ -98,5 +103,5 @@ function refuse({ isHttp2, socket }: Newcomer, limit: string | undefined): void 
     .on("error", () => {})
     .end(isHttp2 ? Buffer.concat(refusalOfConnection(text)) : head + text)
     .resume();
-  setTimeout(() => socket.destroy(), SNIFF_TIMEOUT_MS).unref();
+  setTimeout(() => socket.destroy(), LINGER_MS).unref();
 }

@@ -1,12 +1,15 @@
 import type { Socket } from "node:net";
 import type { TimeSlices } from "@caucus/node";
 import type { MemoryBudget } from "@caucus/server";
-import { SMALL_BYTES } from "../calls/held-answer.ts";
+import { Reservation } from "@caucus/server/internal";
+import { type OnlyRequest, SMALL_BYTES } from "../calls/exchange.ts";
 import { etcdError, Status } from "../calls/status.ts";
 import type { ServiceParts } from "../services/service-parts.ts";
 
 /** Requests of one transport that wait for memory. Each keeps what its client has sent unasked. */
-const WAITING_MAX = 256;
+const WAITING_MAX = 2_048;
+/** H104: enough for a JWT. It counts in no budget, because strangers have few calls. */
+const STRANGER_BYTES_MAX: number = 16 * 1_024;
 /** A larger message is decoded in its turn: many that began together also end together. */
 const AT_ONCE_BYTES_MAX: number = 128 * 1_024;
 
@@ -38,6 +41,8 @@ export function requestLimits({ config, server }: ServiceParts): RequestLimits {
 export interface MessageSource {
   /** The size of the message that is arriving, as far as that is known; 0 between messages. */
   readonly expectedBytes: number;
+  /** The most that this message can come to. It is reserved whole, or two could wait for each other. */
+  readonly roomBytes: number;
   /** Whether the client has sent everything. */
   readonly isOver: boolean;
   /**
@@ -57,9 +62,9 @@ export interface MessageSource {
 /** Reads the messages of one call, only as they are asked for, and within the budget for requests. */
 export class RequestReader {
   readonly #source: MessageSource;
-  readonly #socket: Socket;
+  readonly #room: Reservation;
   readonly #limits: RequestLimits;
-  #held = 0;
+  #isOfStranger = false;
   #isClosed = false;
   #isExpecting = false;
   #isLate = false;
@@ -69,7 +74,7 @@ export class RequestReader {
   /** The source must call `wake` whenever something has come. */
   constructor(source: MessageSource, socket: Socket, limits: RequestLimits) {
     this.#source = source;
-    this.#socket = socket;
+    this.#room = new Reservation(limits.budget, socket);
     this.#limits = limits;
   }
 
@@ -77,24 +82,26 @@ export class RequestReader {
    * The memory of a message counts until the next read, or until `close`.
    * @throws Status
    */
-  async read(isDue = false): Promise<Buffer | undefined> {
+  async read(only?: OnlyRequest): Promise<Buffer | undefined> {
     const source = this.#source;
-    this.#hold(0);
+    this.#room.giveBack();
+    this.#isOfStranger = only === "of-stranger";
     while (!this.#isClosed) {
       const message = source.take();
       if (message !== undefined) {
+        if (only !== undefined) source.close();
         if (message.length > SMALL_BYTES) await this.makeRoom(message.length);
         this.#stopTimer();
         return message;
       }
       const bytes = source.expectedBytes;
-      if (!this.#hold(bytes)) await this.#waitForRoom(bytes);
+      if (!this.#hold(bytes, source.roomBytes)) await this.#waitForRoom(source.roomBytes);
       if (this.#isClosed || source.advance()) continue;
       if (source.isOver && bytes === 0) return undefined;
       if (source.isOver)
         throw new Status("invalidArgument", "caucus: the request ends within a message");
       if (this.#isLate) throw etcdError("request timed out");
-      this.#isExpecting = bytes > 0 || isDue;
+      this.#isExpecting = bytes > 0 || only !== undefined;
       if (this.#isExpecting) this.#limitTimeSoon();
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
@@ -116,6 +123,11 @@ export class RequestReader {
     if (bytes > AT_ONCE_BYTES_MAX) await slices.call("long", () => slices.owe(bytes));
   }
 
+  /** Frees what was reserved beyond the size that the message has turned out to have. */
+  settle(bytes: number): void {
+    this.#room.resize(bytes > SMALL_BYTES && !this.#isOfStranger ? bytes : 0);
+  }
+
   wake(): void {
     this.#wake?.();
   }
@@ -124,35 +136,30 @@ export class RequestReader {
   close(): void {
     this.#stopTimer();
     this.#isClosed = true;
-    this.#hold(0);
+    this.#room.close();
     this.#source.close();
     this.wake();
   }
 
   /** Returns false if there is no room. */
-  #hold(bytes: number): boolean {
-    const { budget } = this.#limits;
-    const wanted = bytes > SMALL_BYTES && !this.#isClosed ? bytes : 0;
-    if (wanted < this.#held) budget.giveBack(this.#socket, this.#held - wanted);
-    if (wanted > this.#held && budget.take(this.#socket, wanted - this.#held) !== undefined)
-      return false;
-    this.#held = wanted;
-    return true;
+  #hold(bytes: number, roomBytes: number = bytes): boolean {
+    if (!this.#isOfStranger) return bytes <= SMALL_BYTES || this.#room.tryHold(roomBytes);
+    if (bytes <= STRANGER_BYTES_MAX) return true;
+    const message = `caucus: a request without a credential must have at most ${STRANGER_BYTES_MAX} bytes`;
+    throw new Status("resourceExhausted", message);
   }
 
-  /** Requests that hold a part already would wait for each other. */
+  /** Waits until the deadline of the call. That time is not the client's delay, so its timer stops. */
   async #waitForRoom(bytes: number): Promise<void> {
     const limits = this.#limits;
-    if (this.#held > 0 || limits.waiting >= WAITING_MAX) throw etcdError("too many requests");
-    this.#limitTime();
+    if (limits.waiting >= WAITING_MAX) throw etcdError("too many requests");
+    this.#stopTimer();
     limits.waiting++;
-    do {
-      const woken = new AbortController();
-      this.#wake = () => woken.abort();
-      await limits.budget.waitForRoom(this.#socket, bytes, woken.signal);
-    } while (!(this.#isLate || this.#hold(bytes)));
-    limits.waiting--;
-    if (this.#isLate) throw etcdError("too many requests");
+    try {
+      await this.#room.hold(bytes);
+    } finally {
+      limits.waiting--;
+    }
   }
 
   /** Starts the timer only for a reader that still waits at the end of this turn. */

@@ -1,7 +1,6 @@
 import type { Forwarder } from "@caucus/agent/internal";
-import { hasBody } from "@caucus/server/internal/http";
+import { hasBody, isRead } from "@caucus/server/internal/http";
 import type { FastifyInstance, FastifyRequest, onRequestHookHandler } from "fastify";
-import { isRead } from "../hooks/answers.ts";
 
 /**
  * Why a WebSocket could not be passed on. A browser does not show its page the answer to a failed

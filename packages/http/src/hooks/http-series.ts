@@ -1,3 +1,4 @@
+import { CLIENT_FAULT_HEADER } from "@caucus/node/internal";
 import type { Server } from "@caucus/server";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { RequestLog } from "./request-log.ts";
@@ -34,7 +35,8 @@ export function declareHttpSeries(
     const route = request.routeOptions.url ?? NO_ROUTE;
     const { elapsedTime: totalMs, statusCode } = reply;
     if (statusCode === 421) misdirected++;
-    answers.add(route, request.method, statusCode, totalMs / 1_000);
+    const isOfClient = statusCode === 500 && reply.hasHeader(CLIENT_FAULT_HEADER);
+    answers.add(route, request.method, isOfClient ? 400 : statusCode, totalMs / 1_000);
     log.answered(request, reply, totalMs);
   };
 }

@@ -13,7 +13,7 @@ import type { FastifyRequest } from "fastify";
 const TIMEOUT_MS_MAX = 60_000;
 
 export function writeOptions(
-  request: Pick<FastifyRequest, "raw"> & RequestTrace & { readonly query: WriteQuery },
+  request: Pick<FastifyRequest, "raw" | "room"> & RequestTrace & { readonly query: WriteQuery },
   config: { readonly forwardWrites: boolean },
 ): WriteOptions {
   const { query, raw } = request;
@@ -21,6 +21,7 @@ export function writeOptions(
   return {
     forward,
     trace: request,
+    room: request.room,
     session: sessionTag(query),
     fencing: fencingToken(query),
     timeoutMs: timeoutOf(query.timeout_ms),

@@ -3,6 +3,7 @@ import { type Command, OLD_VALUE_BYTES_MAX } from "../model/command.ts";
 import { isServiceVerb, USER_PREFIXES } from "../model/rights.ts";
 import { STATE_LEVEL } from "../model/state-level.ts";
 import type { KeyCondition, KeyOperation } from "../model/txn.ts";
+import { TIME_MS_MAX } from "./registry/validate-registry.ts";
 
 export interface NewerContent {
   /** For people. */
@@ -26,6 +27,14 @@ const UNDERSCORED_NODE: NewerContent = {
   what: "a node with an underscore in its name",
   level: STATE_LEVEL.underscoredNodes,
 };
+const SPACED_NODE: NewerContent = {
+  what: "a node with a space in its name",
+  level: STATE_LEVEL.widerRegistry,
+};
+const LONG_TTL: NewerContent = {
+  what: "a time to live of more than 14 days",
+  level: STATE_LEVEL.widerRegistry,
+};
 const FLAGGED_KEY: NewerContent = { what: "a key with flags", level: STATE_LEVEL.consul };
 
 const PASSWORD_USER: NewerContent = {
@@ -48,9 +57,23 @@ export function newerContentOf(command: Command): NewerContent | undefined {
   }
   if (command.kind === "delete-auth-record" && command.name.startsWith(USER_PREFIXES.password))
     return PASSWORD_USER;
-  if (registryNodeOf(command)?.includes("_")) return UNDERSCORED_NODE;
+  const node = registryNodeOf(command);
+  if (node?.includes(" ")) return SPACED_NODE;
+  if (node !== undefined && checksOf(command).some(({ intervalMs }) => intervalMs > TIME_MS_MAX))
+    return LONG_TTL;
+  if (node?.includes("_")) return UNDERSCORED_NODE;
   if (command.kind === "transact" && hasFlags(command)) return FLAGGED_KEY;
   return hasLargeValue(command) ? LARGE_VALUE : undefined;
+}
+
+function checksOf(command: Command): readonly { readonly intervalMs: number }[] {
+  if (command.kind === "register-instance") return command.registration.checks;
+  if (command.kind === "set-check") return command.check === undefined ? [] : [command.check];
+  if (command.kind !== "register-entry") return [];
+  return [
+    ...(command.instance?.registration.checks ?? []),
+    ...command.checks.map(({ check }) => check),
+  ];
 }
 
 function registryNodeOf(command: Command): string | undefined {
@@ -64,6 +87,7 @@ function registryNodeOf(command: Command): string | undefined {
     case "mark-node":
     case "remove-node":
     case "report-checks":
+    case "register-entry":
       return command.node;
     default:
       return undefined;

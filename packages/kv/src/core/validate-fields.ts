@@ -5,6 +5,7 @@ import { LEASE_ID_MAX } from "../model/lease-command.ts";
 import { KNOWN_STATE_LEVEL, STATE_LEVEL } from "../model/state-level.ts";
 
 export function keyProblem(field: string, key: Uint8Array): string | undefined {
+  if (!ArrayBuffer.isView(key)) return notBytes(field, key);
   if (key.length > 0 && key.length <= OLD_KEY_BYTES_MAX) return undefined;
   return `${field} must have 1 to ${OLD_KEY_BYTES_MAX} bytes, not ${key.length}`;
 }
@@ -15,7 +16,7 @@ export function newKeyProblem(
   key: Uint8Array,
   level: number = KNOWN_STATE_LEVEL,
 ): string | undefined {
-  if (level < STATE_LEVEL.history) return keyProblem(field, key);
+  if (level < STATE_LEVEL.history || !ArrayBuffer.isView(key)) return keyProblem(field, key);
   let bytes = key.length;
   // Most keys are so short that zeros don't matter.
   if (2 * bytes > KEY_BYTES_MAX) for (const byte of key) if (byte === 0) bytes++;
@@ -29,11 +30,13 @@ export function putProblem({ key, value }: Omit<Put, "kind">, level: number): st
 }
 
 export function boundProblem(field: string, bound: Uint8Array | undefined): string | undefined {
+  if (bound !== undefined && !ArrayBuffer.isView(bound)) return notBytes(field, bound);
   if (bound === undefined || bound.length <= OLD_KEY_BYTES_MAX) return undefined;
   return `${field} must have at most ${OLD_KEY_BYTES_MAX} bytes, not ${bound.length}`;
 }
 
 export function valueProblem(field: string, value: Uint8Array): string | undefined {
+  if (!ArrayBuffer.isView(value)) return notBytes(field, value);
   if (value.length <= VALUE_BYTES_MAX) return undefined;
   return `${field} must have at most ${VALUE_BYTES_MAX} bytes, not ${value.length}`;
 }
@@ -68,4 +71,9 @@ export function utf8Bytes(text: string): number {
 export function u64Problem(field: string, number: bigint): string | undefined {
   if (number === BigInt.asUintN(64, number)) return undefined;
   return `${field} must be an integer from 0 to 2^64 - 1, not ${number}`;
+}
+
+/** A caller in JavaScript can pass a string, which would be stored as zeros. */
+function notBytes(field: string, given: unknown): string {
+  return `${field} must be a Uint8Array, not of the type ${typeof given}; Buffer.from(text) makes one`;
 }

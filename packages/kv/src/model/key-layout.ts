@@ -18,7 +18,7 @@
  * | `n` | label, 8 bytes big-endian | address of a node |
  * | `p` | lease, 8 bytes big-endian, and the name of a lock | PlaceRecord |
  * | `q` | the name of a lock | QueueRecord |
- * | `r` | a table, 1 byte, and a name | the registry's head, an event, an instance, a node or a service's name |
+ * | `r` | a table, 1 byte, and a name | the registry's head, an event, an instance, a node, a service's name or a check's id |
  * | `s` | session, 8 bytes big-endian | SessionRecord |
  * | `v` | the user's key, escaped, and a revision, 8 bytes big-endian | the record that this revision replaced or deleted |
  * | `w` | the user's key | the replicated time at which its lock delay ends |
@@ -340,13 +340,13 @@ export function holdingsKey(user: string): Uint8Array {
   return prefixedKey(HOLDINGS, encodeUtf8(user));
 }
 
-const REGISTRY_TABLES = ["head", "event", "node", "instance", "name"] as const;
+const REGISTRY_TABLES = ["head", "event", "node", "instance", "name", "check"] as const;
 type RegistryTable = (typeof REGISTRY_TABLES)[number];
 
 /** Bounds of what a copy of the registry holds: nodes, instances and names. */
 export const REGISTRY_ROW_BOUNDS: KeyBounds = {
   from: registryKey("node", ""),
-  to: Uint8Array.of(REGISTRY + 1),
+  to: registryKey("check", ""),
 };
 
 export function registryKey(table: RegistryTable, name: string): Uint8Array {

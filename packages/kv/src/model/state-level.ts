@@ -43,6 +43,14 @@ export const STATE_LEVEL = {
   consul: 10,
   /** Also 0.4.0: users with passwords, and changes of rights on a condition. */
   passwords: 10,
+  /** 0.5.0: a node with many instances has an index of their checks. */
+  checkIndex: 11,
+  /** Also 0.5.0: a check that is changed keeps its status (V20). */
+  keptStatus: 11,
+  /** Also 0.5.0: a reboot ends the sessions of a node, and a node that stops names its grace (V5). */
+  reboots: 11,
+  /** Also 0.5.0: names of nodes with spaces, and checks whose time to live exceeds 14 days. */
+  widerRegistry: 11,
 } as const;
 
 /** The newest state level that this build knows. */

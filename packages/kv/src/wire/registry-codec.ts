@@ -175,6 +175,7 @@ export const HEAD: Field<RegistryHead> = struct<RegistryHead>({
   nodes: VARINT,
   instances: VARINT,
 });
+export const HOLDERS_RECORD: RecordCodec<number> = recordCodec('state record "check"', VARINT);
 export const HEAD_RECORD: RecordCodec<RegistryHead> = recordCodec('state record "registry"', HEAD);
 
 export const EVENT_RECORD: RecordCodec<RegistryEvent> = recordCodec(

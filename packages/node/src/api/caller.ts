@@ -1,5 +1,11 @@
 import type { CaucusError } from "@caucus/base";
-import type { Principal, RequiredPermission } from "@caucus/kv";
+import {
+  INVALID_CREDENTIAL,
+  type Permissions,
+  type Principal,
+  type RefusedResult,
+  type RequiredPermission,
+} from "@caucus/kv";
 import type { KeyValues } from "./kv-service.ts";
 import type { Leases } from "./lease-service.ts";
 
@@ -53,11 +59,47 @@ export interface Hold {
 /** Any client of a node that has no secret. */
 export function uncheckedCaller(service: KeyValues & Leases): Caller {
   const hold: Hold = { stands: () => true, release: () => {} };
-  return {
+  const caller: Caller = {
     keyValues: service,
     leases: service,
     require: async () => {},
     hold: () => hold,
     countRequest: () => {},
   };
+  return withRights(caller, ALL_RIGHTS);
+}
+
+/** What the packages of Caucus ask about a caller. `CheckedCaller` describes the fields. */
+export interface CallerRights {
+  denial(demands: readonly RequiredPermission[]): RefusedResult | undefined;
+  hasAtOnce(demands: readonly RequiredPermission[]): boolean;
+  checkAnew?(demands: readonly RequiredPermission[]): Promise<void>;
+  countStream?(): (() => void) | undefined;
+  readonly principal?: Principal | undefined;
+  readonly permissions?: Permissions | undefined;
+  readonly acceptedUntilMs?: number | undefined;
+  readonly demands?: readonly RequiredPermission[];
+}
+
+const ALL_RIGHTS: CallerRights = { denial: () => undefined, hasAtOnce: () => true };
+const NO_RIGHTS: CallerRights = { denial: () => INVALID_CREDENTIAL, hasAtOnce: () => false };
+
+const RIGHTS = Symbol("rights");
+/** It names its caller, so that a copy or a wrapper of that inherits no right. */
+type Marked = Caller & { [RIGHTS]?: { readonly of: Caller; readonly rights: CallerRights } };
+
+export function withRights(caller: Caller, rights: CallerRights): Caller {
+  (caller as Marked)[RIGHTS] = { of: caller, rights };
+  return caller;
+}
+
+/** A caller that this package has not made has no rights. */
+export function rightsOf(caller: Caller | undefined): CallerRights {
+  const mark = (caller as Marked | undefined)?.[RIGHTS];
+  return mark !== undefined && mark.of === caller ? mark.rights : NO_RIGHTS;
+}
+
+/** Judges by what this node has applied, however old that is. */
+export function may(caller: Caller, ...demands: readonly RequiredPermission[]): boolean {
+  return rightsOf(caller).denial(demands) === undefined;
 }

@@ -1,11 +1,13 @@
 /** What clients can read of Consul's sessions and transactions. Their changes are ordinary writes. */
 import { CaucusError } from "@caucus/base";
 import type { ConsulSession, ConsulTxn, ConsulTxnResult } from "@caucus/kv/internal";
-import type { KeyValues, ReadOptions } from "./kv-service.ts";
+import type { KeyValues, ReadOptions, WriteOptions } from "./kv-service.ts";
+
+export type TxnReadOptions = ReadOptions & Pick<WriteOptions, "room">;
 
 export interface ConsulReads {
   /** For a transaction in which every operation only reads. */
-  transact(command: ConsulTxn, options: ReadOptions): Promise<ConsulTxnResult>;
+  transact(command: ConsulTxn, options: TxnReadOptions): Promise<ConsulTxnResult>;
   /** One page, by node and then by id. A client gets its own sessions, or all with `leases:manage`. */
   sessions(query: ConsulSessionQuery, options: ReadOptions): Promise<ConsulSessionListing>;
   /**

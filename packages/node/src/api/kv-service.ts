@@ -51,6 +51,11 @@ export interface WriteOptions {
    * the answer any more, and the write is not made. Default: it always begins.
    */
   readonly isWanted?: () => boolean;
+  /**
+   * Is told how many bytes of records the result will probably have. If it returns a promise, the
+   * request begins only after that, so that a server can wait for the memory of its answer.
+   */
+  readonly room?: { hold(bytes: number): Promise<void> | undefined } | undefined;
   readonly trace?: RequestTrace;
 }
 
@@ -86,7 +91,10 @@ export interface ListOptions extends ReadOptions {
   readonly count?: { readonly isWanted: () => boolean } | undefined;
 }
 
-/** What a key has, and the revision of the state in which that was read. */
+/**
+ * What a key has, and the revision of the state in which that was read. The bytes of all records that a
+ * node returns are borrowed from its caches: copy them before you change them.
+ */
 export interface KeyReading {
   readonly record: KeyRecord | undefined;
   readonly revision: number;
@@ -248,6 +256,8 @@ export interface NodeStatus {
   readonly role: NodeRole;
   readonly term: Term;
   readonly leader: Member | undefined;
+  /** Whether it takes no entries from its leader, because its disk is full. */
+  readonly isPaused?: boolean;
   readonly commitIndex: LogIndex;
   readonly appliedIndex: LogIndex;
   readonly appliedTerm: Term;

@@ -84,6 +84,7 @@ import { FreshReads, REMOVED } from "../requests/fresh-reads.ts";
 import { LongReads } from "../requests/long-reads.ts";
 import { MemberConsulReads } from "../requests/member-consul-reads.ts";
 import { arrivalDeadline, refuseLate, requestDeadline } from "../requests/request-deadline.ts";
+import { expectedResultBytes } from "../requests/result-size.ts";
 import { stretchedMs } from "../runtime/deadlines.ts";
 import { checkWatch } from "../watch/watch-events.ts";
 import type { WatchHub } from "../watch/watch-hub.ts";
@@ -142,6 +143,13 @@ export class MemberService implements KvService {
       const data = options.encoded ?? encodeCommand(checkedCommand(command, options), session);
       const deadlineMs = arrivalDeadline(this.#parts, timeoutMs);
       const { autopilot, writes } = this.#require("not_applied");
+      const held = options.room?.hold(expectedResultBytes(this.#parts.state, command));
+      if (held !== undefined) {
+        resolve(
+          held.then(() => this.write(command, { ...options, encoded: data, room: undefined })),
+        );
+        return;
+      }
       const principal = options.principal && encodePrincipal(options.principal);
       if (trace !== undefined) trace.logIndex = UNFINISHED;
       writes.submit({ data, principal, deadlineMs, forward, isWanted }, (outcome) => {
@@ -167,7 +175,9 @@ export class MemberService implements KvService {
   async transact(command: Txn, options: WriteOptions = {}): Promise<TransactResult> {
     if (!isServedAsRead(command, options))
       return transactResult(await this.write(command, options));
-    const { clock, slices } = this.#parts;
+    const { clock, slices, state } = this.#parts;
+    if (options.room !== undefined && this.#parts.lifecycle.whyRefused() === undefined)
+      await options.room.hold(expectedResultBytes(state, command));
     const deadlineMs = requestDeadline(clock.monotonicMs(), options.timeoutMs);
     const answer = (read: CommandResult): TransactResult => {
       const result = readResult(read);

@@ -15,6 +15,7 @@ type ReportedMember = Pick<ActiveMember, "events" | "raft" | "state"> &
 /** Gathers the counters of Raft, rpc and storage. */
 export class NodeMeter implements NodeMetrics {
   readonly #node: ConnectedNode;
+  #measuring: Promise<number> | undefined;
   readonly #watches: Pick<WatchHub, "counts">;
   readonly #totals = { commits: 0, commitMs: 0, syncs: 0, syncMs: 0 };
   #observer: NodeObserver | undefined;
@@ -52,7 +53,11 @@ export class NodeMeter implements NodeMetrics {
   }
 
   async diskBytes(): Promise<number> {
-    return (await this.#node.storage.meter?.diskBytes()) ?? 0;
+    // One scrape asks for several gauges at once.
+    this.#measuring ??= this.#node.storage.meter?.diskBytes().finally(() => {
+      this.#measuring = undefined;
+    });
+    return (await this.#measuring) ?? 0;
   }
 
   stages(index: LogIndex | undefined, ageMsMax: number): EntryStages | undefined {

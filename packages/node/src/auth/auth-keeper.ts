@@ -6,6 +6,7 @@ import {
   STATE_LEVEL,
   type TokenRecord,
 } from "@caucus/kv";
+import { findLapsedSessions } from "@caucus/kv/internal";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { AccessControl } from "./access-control.ts";
 
@@ -97,13 +98,15 @@ export class AuthKeeper {
     const { access } = this.#parts;
     const byLabel = new Map<string, string[]>(tokens.map(({ label }) => [label, []]));
     for (const { label, name } of tokens) byLabel.get(label)?.push(name);
-    let from: Uint8Array | undefined;
-    while (access.auth.version === version) {
-      const { next, releases } = findLapsedClaims(access.view(), byLabel, from);
-      await this.#write(releases);
-      if (next === undefined) return;
-      from = next;
-      await this.#pause();
+    for (const find of [findLapsedClaims, findLapsedSessions]) {
+      let from: Uint8Array | undefined;
+      while (access.auth.version === version) {
+        const { next, releases } = find(access.view(), byLabel, from);
+        await this.#write(releases);
+        if (next === undefined) break;
+        from = next;
+        await this.#pause();
+      }
     }
   }
 

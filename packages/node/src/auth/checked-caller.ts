@@ -16,7 +16,7 @@ import {
   type RequiredPermission,
   type Right,
 } from "@caucus/kv";
-import type { Caller, Credential, Hold, KeyUse } from "../api/caller.ts";
+import { type Caller, type Credential, type Hold, type KeyUse, withRights } from "../api/caller.ts";
 import { commandError } from "../api/refusals.ts";
 import type { AccessControl } from "./access-control.ts";
 import { CheckedService, RIGHTS_STALE_MS_MAX } from "./checked-service.ts";
@@ -53,6 +53,7 @@ export class CheckedCaller implements Caller {
     this.principal = credential.principal;
     this.keyValues = new CheckedService(access, this);
     this.leases = this.keyValues;
+    withRights(this, this);
   }
 
   /** As they were when the credential was last found to be genuine; undefined if it never was. */

@@ -9,8 +9,8 @@ import { type PointReader, revisionProblem, type StateStore } from "@caucus/kv";
 import type { ListView } from "../api/kv-service.ts";
 import { type PinContext, PinnedSnapshot } from "./pinned-snapshot.ts";
 
-/** Each reader holds one page of at most 4 MiB. */
-const VIEWS_MAX = 16;
+/** More than the lists that a server has memory to stream at once, so that its clients wait there. */
+const VIEWS_MAX = 32;
 
 interface OpenView {
   /** Undefined before the first page. */

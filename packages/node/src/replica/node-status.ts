@@ -68,6 +68,7 @@ export function nodeStatus(view: StatusView): NodeStatus {
     role: roleOf(raft, self.key),
     term: raft?.term ?? 0,
     leader: view.leader,
+    isPaused: view.isPaused === true,
     commitIndex: raft?.commitIndex ?? 0,
     appliedIndex: raft?.appliedIndex ?? 0,
     appliedTerm: raft?.appliedTerm ?? 0,

@@ -14,6 +14,7 @@ import {
   revisionProblem,
   type StateReader,
 } from "@caucus/kv";
+import { keyProblem } from "@caucus/kv/internal";
 import type {
   HistoryReading,
   HistoryStatus,
@@ -24,13 +25,12 @@ import type {
 import { revisionError } from "../api/refusals.ts";
 
 /** Maximum number of items in one page of any list. */
-const LIST_LIMIT_MAX = 1_000;
+export const LIST_LIMIT_MAX = 1_000;
 
 /** @throws CaucusError `invalid_argument` */
 export function checkKey(key: Uint8Array): void {
-  if (key.length > 0 && key.length <= OLD_KEY_BYTES_MAX) return;
-  const message = `key must have 1 to ${OLD_KEY_BYTES_MAX} bytes, not ${key.length}`;
-  throw new CaucusError("invalid_argument", message);
+  const problem = keyProblem("key", key);
+  if (problem !== undefined) throw new CaucusError("invalid_argument", problem);
 }
 
 /** @throws CaucusError `invalid_argument` */

@@ -18,6 +18,7 @@ import type {
   ConsulSessionListing,
   ConsulSessionQuery,
   ListedConsulSession,
+  TxnReadOptions,
 } from "../api/consul-reads.ts";
 import type { ReadOptions } from "../api/kv-service.ts";
 import { commandError } from "../api/refusals.ts";
@@ -27,6 +28,7 @@ import { checkedCommand } from "./commands.ts";
 import type { FreshReads } from "./fresh-reads.ts";
 import type { LongReads } from "./long-reads.ts";
 import { requestDeadline } from "./request-deadline.ts";
+import { expectedResultBytes } from "./result-size.ts";
 
 /** Of all sessions in one page. */
 const PAGE_KEYS_MAX = 10_000;
@@ -49,10 +51,11 @@ export class MemberConsulReads implements ConsulReads {
     this.#longReads = longReads;
   }
 
-  async transact(command: ConsulTxn, options: ReadOptions): Promise<ConsulTxnResult> {
+  async transact(command: ConsulTxn, options: TxnReadOptions): Promise<ConsulTxnResult> {
     assert(command.operations.every(onlyReads), "a read must change nothing");
     checkedCommand(command, {});
-    const { clock, slices } = this.#parts;
+    const { clock, signal, slices, state } = this.#parts;
+    if (!signal.aborted) await options.room?.hold(expectedResultBytes(state, command));
     const deadlineMs = requestDeadline(clock.monotonicMs(), options.timeoutMs);
     const result = await this.#reads.read(options, "long", () =>
       this.#longReads.read((reader) => readConsulTxn(reader, command), deadlineMs),

@@ -14,7 +14,7 @@ export const RENEW_EVERY_MS = 1_000;
 /** V4: a node is down after this silence if gossip has lost it too, and otherwise after the longer one. */
 const LAPSE_MS = 3_000;
 const SILENCE_MS_MAX = 15_000;
-/** V5: for this long, a node that has announced its stop counts as up. */
+/** V5: for this long, a node that has announced its stop counts as up, unless it names another time. */
 export const GRACE_MS = 30_000;
 /** V6: nodes that fall silent together lapse up to one renewal apart, so the brake counts them earlier. */
 const MISSED_MS: number = LAPSE_MS - 1.25 * RENEW_EVERY_MS;
@@ -108,7 +108,7 @@ export class Presences {
     const silenceMs = nowMs - heardMs;
     const isDown =
       node.state === "restarting"
-        ? silenceMs >= GRACE_MS
+        ? silenceMs >= (node.downAtMs || GRACE_MS)
         : silenceMs >= SILENCE_MS_MAX || (silenceMs >= LAPSE_MS && isLost(node.gossipName));
     return isDown ? mark(node, "down", dateMs, 0) : undefined;
   }

@@ -36,10 +36,10 @@ export class Suspicions {
 
   /** Pass no rumours while the node hears its leader. Returns whether any suspicion has changed. */
   observe(rumours: readonly Rumour[], catalog: Pick<Catalog, "nodes">, nowMs: number): boolean {
-    const restarting = new Set(
+    const restarting = new Map(
       (rumours.length === 0 ? [] : catalog.nodes())
         .filter(({ state }) => state === "restarting")
-        .map(({ gossipName }) => gossipName),
+        .map(({ downAtMs, gossipName }) => [gossipName, downAtMs]),
     );
     const live = new Set(rumours.filter(({ state }) => state === "live").map(({ name }) => name));
     const absent = rumours.filter(({ name, state }) => state !== "unknown" && !live.has(name));
@@ -47,7 +47,7 @@ export class Suspicions {
     this.#absentSinceMs = new Map(absent.map(({ name }) => [name, before.get(name) ?? nowMs]));
     const lost = absent.filter(({ name, state }) => {
       const hasGrace = state === "left" || restarting.has(name);
-      return !hasGrace || nowMs - (before.get(name) ?? nowMs) >= GRACE_MS;
+      return !hasGrace || nowMs - (before.get(name) ?? nowMs) >= (restarting.get(name) || GRACE_MS);
     });
     const failing = rumours.filter((rumour) => rumour.failing !== "");
     const text = JSON.stringify([lost.map(({ name }) => name), failing]);

@@ -5,6 +5,8 @@ import type { Probe, Timers } from "./ports.ts";
 
 /** A probe may wait for so long for its place before it counts as late. */
 const SLACK_MS = 2_000;
+/** A timer of Node.js fires at once if it is longer. */
+const TIMER_MS_MAX: number = 2 ** 31 - 1;
 
 interface RunnerParts {
   readonly probe: Probe;
@@ -71,9 +73,12 @@ export class CheckRunner {
     const nowMs = timers.nowMs();
     const leftMs = this.state.nextMs(nowMs) - nowMs;
     if (!Number.isFinite(leftMs)) return;
-    this.#cancelDeadline = timers.after(Math.max(0, Math.ceil(leftMs)), () => {
-      this.state.advance(timers.nowMs());
-      this.#settle();
-    });
+    this.#cancelDeadline = timers.after(
+      Math.min(Math.max(0, Math.ceil(leftMs)), TIMER_MS_MAX),
+      () => {
+        this.state.advance(timers.nowMs());
+        this.#settle();
+      },
+    );
   }
 }

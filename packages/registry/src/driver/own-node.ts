@@ -1,5 +1,6 @@
 /** This process as a node of the registry: its claim to the name, its presence, and what its settings declare. */
 import { CaucusError, type Logger } from "@caucus/base";
+import { MEMBER_OWNER } from "@caucus/kv/internal";
 import type {
   NodeDefinition,
   Registration,
@@ -20,9 +21,6 @@ const REFUSED_RETRY_MS = 5_000;
 const LASTING: ReadonlySet<string> = new Set([
   ...["unauthenticated", "permission_denied", "invalid_argument", "quota_exceeded"],
 ]);
-
-/** The owner of the nodes that members have claimed. */
-export const MEMBER_OWNER = "member";
 
 export interface OwnNodeParts {
   readonly definition: NodeDefinition;
@@ -111,10 +109,10 @@ export class OwnNode {
   }
 
   /** The last command of this process. */
-  farewell(isForGood: boolean): RegistryCommand | undefined {
+  farewell(isForGood: boolean, graceMs = 0): RegistryCommand | undefined {
     const { record } = this;
     if (record === undefined) return undefined;
-    if (!isForGood) return mark(record, "restarting", 0, 0);
+    if (!isForGood) return mark(record, "restarting", graceMs, 0);
     return {
       kind: "remove-node",
       node: record.name,

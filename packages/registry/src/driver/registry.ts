@@ -174,9 +174,9 @@ export class Registry {
   }
 
   /** Announces a restart, or with `isForGood` removes the node. The copy can still be read afterwards. */
-  async stop(isForGood = false): Promise<void> {
+  async stop(isForGood = false, graceMs?: number): Promise<void> {
     if (this.#pauses.isStopped) return;
-    const farewell = this.#own.farewell(isForGood);
+    const farewell = this.#own.farewell(isForGood, graceMs);
     this.halt();
     if (farewell === undefined || (this.isCutOff && this.sinceContactMs !== undefined)) return;
     const limitMs = isForGood ? LEAVE_MS_MAX : FAREWELL_MS_MAX;

@@ -1,6 +1,7 @@
 /** What a member does for the registry: for its own, for those of agents, and for its clients. */
 import { CaucusError, DecodeError, latin1 } from "@caucus/base";
 import { type Command, decodeCommand, type KeyRange } from "@caucus/kv";
+import { MEMBER_OWNER } from "@caucus/kv/internal";
 import {
   FEED_START,
   foldCase,
@@ -11,9 +12,9 @@ import {
   readRegistryEvent,
   readRole,
 } from "@caucus/kv/registry";
-import { type Caller, CheckedCaller, type WriteResult } from "@caucus/node";
+import type { Caller, WriteResult } from "@caucus/node";
+import { rightsOf } from "@caucus/node/internal";
 import type { Grants, NameRange, ServiceVerb } from "../core/grants.ts";
-import { MEMBER_OWNER } from "../driver/own-node.ts";
 import type { ClusterLink, RegistryUser } from "../driver/ports.ts";
 import type { Leadership } from "../driver/presence-keeper.ts";
 import { type FeedingNode, MemberFeed } from "./member-feed.ts";
@@ -73,9 +74,9 @@ export class RegistrySource {
 
   /** The rights that this member knows count however old they are: discovery must outlast the quorum. */
   userOf(caller: Caller): RegistryUser {
-    const checked = caller instanceof CheckedCaller ? caller : undefined;
+    const checked = rightsOf(caller);
     const may = (verb: ServiceVerb, name: string): boolean =>
-      checked?.denial([onService(verb, name)]) === undefined;
+      checked.denial([onService(verb, name)]) === undefined;
     return {
       async require(verb, name) {
         if (!may(verb, name)) await caller.require([onService(verb, name)]);
@@ -86,7 +87,7 @@ export class RegistrySource {
       },
       discoverable: async () => JSON.stringify(this.grantsOf(caller).grants.discover),
       write: (command) =>
-        caller.keyValues.write(ownedBy(checked?.permissions?.user ?? "", command)).then(indexAfter),
+        caller.keyValues.write(ownedBy(checked.permissions?.user ?? "", command)).then(indexAfter),
     };
   }
 
@@ -108,12 +109,17 @@ export class RegistrySource {
 
   /** Of a caller that has been admitted. `expiresInMs` is undefined if its credential lasts. */
   grantsOf(caller: Caller): { grants: Grants; user: string; expiresInMs: number | undefined } {
-    const { permissions, principal } = caller instanceof CheckedCaller ? caller : {};
+    const rights = rightsOf(caller);
+    const { acceptedUntilMs, permissions, principal } = rights;
     if (permissions === undefined || principal === undefined) {
-      return { grants: EVERYTHING, user: "", expiresInMs: undefined };
+      const isOpen = rights.denial([onService("register", "")]) === undefined;
+      return { grants: isOpen ? EVERYTHING : grantsBy(() => []), user: "", expiresInMs: undefined };
     }
     const { ranges, token, user } = permissions;
-    const atMs = "expiresAtMs" in principal ? principal.expiresAtMs : (token?.expiresAtMs ?? 0);
+    const atMs =
+      "expiresAtMs" in principal
+        ? principal.expiresAtMs
+        : (acceptedUntilMs ?? token?.expiresAtMs ?? 0);
     const grants = grantsBy((verb) => ranges[verb] ?? []);
     return {
       grants,

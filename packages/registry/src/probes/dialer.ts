@@ -1,8 +1,7 @@
 import { once } from "node:events";
 import { connect, isIP, type Socket } from "node:net";
 import { connect as connectByTls, type SecureContext } from "node:tls";
-import type { Address } from "@caucus/base";
-import { resolveHost } from "@caucus/base/resolve-host";
+import { type Address, HostCache } from "@caucus/base";
 import type { CheckDefinition } from "@caucus/kv/registry";
 import type { AddressRule } from "../core/address-rule.ts";
 import { type AuthorityPaths, loadAuthorities } from "./authorities.ts";
@@ -17,7 +16,7 @@ export interface Destination extends Address {
 export class Dialer {
   readonly #rule: AddressRule;
   readonly #paths: AuthorityPaths;
-  readonly #lookups = new WeakMap<CheckDefinition, Promise<unknown>>();
+  readonly #hosts = new HostCache();
   #authorities: Promise<SecureContext> | undefined;
 
   constructor(rule: AddressRule, paths: AuthorityPaths) {
@@ -32,7 +31,7 @@ export class Dialer {
     if (usesTls) this.#authorities ??= loadAuthorities(this.#paths);
     const secureContext = usesTls ? await this.#authorities : undefined;
     let error: unknown;
-    for (const ip of await this.#resolve(check, host, signal)) {
+    for (const ip of await this.#resolve(host)) {
       signal.throwIfAborted();
       const refusal = this.#rule(ip);
       if (refusal !== undefined) {
@@ -56,23 +55,17 @@ export class Dialer {
         await once(socket, usesTls ? "secureConnect" : "connect", { signal });
         return socket;
       } catch (thrown) {
-        error = thrown;
+        // Most machines that lack IPv6 would otherwise only be told so.
+        if (error === undefined || ip !== "::1") error = thrown;
       }
     }
     throw error;
   }
 
-  /** A lookup can't be cancelled, and all share a few threads. So a check has only one at a time. */
-  async #resolve(
-    check: CheckDefinition,
-    host: string,
-    signal: AbortSignal,
-  ): Promise<readonly string[]> {
-    if (host === "localhost") return ["127.0.0.1"];
-    await this.#lookups.get(check);
-    signal.throwIfAborted();
-    const found = resolveHost(host);
-    this.#lookups.set(check, Promise.allSettled([found]));
-    return await found;
+  /** All lookups share a few threads. While a slow name holds those, the others keep their last addresses. */
+  async #resolve(host: string): Promise<readonly string[]> {
+    if (host === "localhost") return ["127.0.0.1", "::1"];
+    if (isIP(host) !== 0) return [host];
+    return (await this.#hosts.addressesOf(host)).map(({ address }) => address);
   }
 }

@@ -89,7 +89,10 @@ function exchange(
       const { location } = answer.headers;
       answer.on("error", () => fail(new Error("the body is incomplete")));
       if (followsRedirects && REDIRECTS.includes(code) && location) {
-        resolve({ code, location });
+        // Node.js reads a header as Latin-1, so each such character is one byte of the path.
+        const escaped = (byte: string): string =>
+          `%${byte.charCodeAt(0).toString(16).toUpperCase()}`;
+        resolve({ code, location: location.replace(/[\x80-\xff]/g, escaped) });
         return;
       }
       const known = [code, statusMessage] as const;

@@ -11,7 +11,7 @@ import { pemBlocks } from "../certificates/own-certificates.ts";
 import type { SecretRing } from "../secrets/secret-ring.ts";
 import { RefusedPeers } from "./refused-peers.ts";
 import type { SecurityMaterial, SecurityMode } from "./security-material.ts";
-import { type HandshakeFailure, TlsAcceptor } from "./tls-acceptor.ts";
+import { type HandshakeFailure, type HandshakeOptions, TlsAcceptor } from "./tls-acceptor.ts";
 import {
   type CertificateSubject,
   createTlsContexts,
@@ -195,8 +195,8 @@ export class NodeSecurity {
   }
 
   /** Calls `secured` after the handshake. If that fails, closes `socket` instead. */
-  accept(socket: Duplex, secured: (socket: TLSSocket) => void): void {
-    this.#acceptor.accept(socket, secured);
+  accept(socket: Duplex, secured: (socket: TLSSocket) => void, options?: HandshakeOptions): void {
+    this.#acceptor.accept(socket, secured, options);
   }
 
   /** Whether a connection without TLS may be served. If not, the caller must close it. */

@@ -33,6 +33,13 @@ export function beginsTls(bytes: Uint8Array): boolean {
   return bytes[0] === 0x16;
 }
 
+export interface HandshakeOptions {
+  /** What a client gets that offers both `h2` and `http/1.1`. Default false. */
+  readonly prefersHttp2?: boolean;
+  /** Default 5,000. */
+  readonly timeoutMs?: number;
+}
+
 /** Node offers no public way from a TLS socket to the one below it. */
 type Accepted = TLSSocket & { readonly _parent: Duplex };
 
@@ -44,19 +51,21 @@ export class TlsAcceptor {
   /** The open connections that have an identity, each with what it was verified against. */
   readonly #verified = new Map<TLSSocket, SecurityMaterial>();
   #server: Server;
-  #material: SecurityMaterial;
+  #http2Server: Server | undefined;
+  #contexts: TlsContexts;
 
   constructor(contexts: TlsContexts) {
     this.#server = this.#createServer(contexts);
-    this.#material = contexts.material;
+    this.#contexts = contexts;
   }
 
   /** T32: applies to new connections, and closes the open ones whose issuer is no longer trusted. */
   use(contexts: TlsContexts): void {
     this.#server = this.#createServer(contexts);
-    this.#material = contexts.material;
+    this.#http2Server = undefined;
+    this.#contexts = contexts;
     for (const [socket, material] of this.#verified) {
-      if (!isStillTrusted(identityOf(socket), material, this.#material)) socket.destroy();
+      if (!isStillTrusted(identityOf(socket), material, this.#contexts.material)) socket.destroy();
     }
   }
 
@@ -67,7 +76,11 @@ export class TlsAcceptor {
   }
 
   /** Calls `secured` after the handshake. If that fails, closes `socket` instead. */
-  accept(socket: Duplex, secured: (socket: TLSSocket) => void): void {
+  accept(
+    socket: Duplex,
+    secured: (socket: TLSSocket) => void,
+    options: HandshakeOptions = {},
+  ): void {
     const { allowHalfOpen } = socket;
     const end = (outcome: TLSSocket | HandshakeFailure): void => {
       if (!this.#handshakes.delete(socket)) return;
@@ -82,13 +95,20 @@ export class TlsAcceptor {
         secured(outcome);
       }
     };
-    const timer = setTimeout(() => end("timeout"), HANDSHAKE_MS);
+    const timer = setTimeout(() => end("timeout"), options.timeoutMs ?? HANDSHAKE_MS);
     // A client that hangs up during the handshake must not keep its place.
     socket.allowHalfOpen = false;
     socket.on("error", () => {}).once("close", () => end("closed"));
     this.#handshakes.set(socket, end);
     this.#room.enter(socket);
-    this.#turns.enter(socket, () => this.#server.emit("connection", socket));
+    this.#turns.enter(socket, () => this.#serverFor(options).emit("connection", socket));
+  }
+
+  #serverFor({ prefersHttp2 }: HandshakeOptions): Server {
+    if (prefersHttp2 !== true) return this.#server;
+    const serverOptions = { ...this.#contexts.serverOptions, ALPNProtocols: ["h2", "http/1.1"] };
+    this.#http2Server ??= this.#createServer({ ...this.#contexts, serverOptions });
+    return this.#http2Server;
   }
 
   #createServer({ byName, material, serverOptions }: TlsContexts): Server {
@@ -113,7 +133,7 @@ export class TlsAcceptor {
         socket.once("close", () => this.#verified.delete(socket));
       }
       // A secret may have been removed during the handshake.
-      const isTrusted = isStillTrusted(identity, material, this.#material);
+      const isTrusted = isStillTrusted(identity, material, this.#contexts.material);
       this.#handshakes.get(socket._parent)?.(isTrusted ? socket : "closed");
     });
     return server;

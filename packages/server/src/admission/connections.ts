@@ -25,6 +25,10 @@ const WATCHING_MAX = 16;
 /** Places for connections to the port for health checks. */
 const HEALTH_MAX = 32;
 
+/** H104: open requests of strangers. They keep at most a quarter of the clients' connections busy. */
+const STRANGERS_MAX = 1_024;
+const STRANGERS_MIN = 8;
+
 /** Warns when clients use at least this share of their places. */
 const NEARLY_FULL = 0.9;
 
@@ -37,6 +41,8 @@ export interface ConnectionLimits {
 }
 
 export class Connections {
+  /** A further request ends the oldest, so that those which never end keep nobody from signing in. */
+  readonly strangers: ConnectionRoom<{ destroy(): unknown }>;
   readonly #newcomers: ConnectionRoom<Socket>;
   readonly #clients: ConnectionRoom<Socket>;
   readonly #watching: ConnectionRoom<Socket>;
@@ -48,6 +54,7 @@ export class Connections {
     this.#limits = { clients: clientsMax, newcomers: NEWCOMERS_MAX, limit: "connections_max" };
     this.#newcomers = new ConnectionRoom({ max: NEWCOMERS_MAX, quietMs: 0, nowMs });
     this.#clients = new ConnectionRoom({ max: clientsMax, quietMs: QUIET_MS, nowMs });
+    this.strangers = new ConnectionRoom({ max: strangersMax(clientsMax), quietMs: 0, nowMs });
     this.#shares = new ClientShares(this.#clients);
     this.#watching = new ConnectionRoom({ max: WATCHING_MAX, quietMs: 0, nowMs });
     this.#health = new ConnectionRoom({ max: HEALTH_MAX, quietMs: 0, nowMs });
@@ -79,6 +86,7 @@ export class Connections {
   setMax(limits: ConnectionLimits): void {
     this.#limits = { ...limits, newcomers: Math.min(limits.newcomers, NEWCOMERS_MAX) };
     this.#clients.setMax(limits.clients);
+    this.strangers.setMax(strangersMax(limits.clients));
     this.#makeRoomForNewcomers();
   }
 
@@ -168,6 +176,10 @@ export class Connections {
     const { clients, newcomers } = this.#limits;
     this.#newcomers.setMax(newcomers + Math.max(0, clients - this.#clients.size));
   }
+}
+
+function strangersMax(clientsMax: number): number {
+  return Math.min(Math.max(Math.floor(clientsMax / 4), STRANGERS_MIN), STRANGERS_MAX);
 }
 
 export type ConnectionCounts = {

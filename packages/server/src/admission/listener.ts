@@ -43,6 +43,7 @@ export interface ListenerParts {
   readonly security: NodeSecurity | undefined;
   /** A connection whose protocol is still unknown after this time is cut. */
   readonly sniffTimeoutMs: number;
+  readonly handshake?: Parameters<NodeSecurity["accept"]>[2];
 }
 
 export class Listener {
@@ -77,10 +78,11 @@ export class Listener {
         if (!handOver()) return;
         if (security !== undefined && beginsTls(firstBytes)) {
           // Even a busy node shakes hands: the caller may be a member, and others must be told.
-          security.accept(socket, (secured) => {
+          const goOn = (secured: Socket): void => {
             connections.handedOver(socket);
             this.#receive(secured, undefined);
-          });
+          };
+          security.accept(socket, goOn, this.#parts.handshake);
         } else if (isHttp2 && protocols.http2 !== undefined) {
           connections.handedOver(socket);
           protocols.http2(socket);

@@ -1,6 +1,7 @@
 /** What an audit line says about a request. H140: never a value, a header or the URL. */
 import { withoutSecrets } from "@caucus/base";
-import { CheckedCaller, type RequiredPermission, simplify } from "@caucus/node";
+import { type RequiredPermission, simplify } from "@caucus/node";
+import { rightsOf } from "@caucus/node/internal";
 import type { AuditEvent } from "@caucus/security";
 import type { Call } from "../admission/call.ts";
 
@@ -11,7 +12,7 @@ export function eventOf(
   { arrival, caller, peer }: Call,
   outcome: AuditEvent["outcome"],
 ): AuditEvent {
-  const known = caller instanceof CheckedCaller ? caller.permissions : undefined;
+  const known = rightsOf(caller).permissions;
   const { action, ...ids } = arrival.describe();
   const principal = known && { user: known.user, token_id: known.token?.name };
   return { action, outcome, principal, ...peer, ...ids };

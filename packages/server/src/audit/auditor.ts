@@ -1,5 +1,6 @@
 import { CaucusError } from "@caucus/base";
-import { CheckedCaller, GRAVE_RIGHTS, type KeyUse } from "@caucus/node";
+import { type CheckedCaller, GRAVE_RIGHTS, type KeyUse } from "@caucus/node";
+import { rightsOf } from "@caucus/node/internal";
 import type { AuditEvent, AuditLevel, AuditLog } from "@caucus/security";
 import type { Access, Call } from "../admission/call.ts";
 import { eventOf, keyText, resourcesOf, withoutPasswords } from "./audit-fields.ts";
@@ -67,14 +68,14 @@ export class Auditor {
   }
 
   refused(call: Call, { code, reason }: CaucusError, failure: string | undefined): void {
-    const checked = call.caller instanceof CheckedCaller ? call.caller : undefined;
+    const checked = rightsOf(call.caller);
     // The id of a token that is revoked, or that somebody tries to guess.
-    const shown = checked?.permissions === undefined ? checked?.principal : undefined;
+    const shown = checked.permissions === undefined ? checked.principal : undefined;
     this.record("admin", call, "denied", {
       code,
       reason: failure ?? reason,
       claimed_token_id: shown?.kind === "token" ? shown.id : undefined,
-      ...resourcesOf(checked?.demands ?? [], REFUSED_RESOURCES_MAX),
+      ...resourcesOf(checked.demands ?? [], REFUSED_RESOURCES_MAX),
     });
   }
 

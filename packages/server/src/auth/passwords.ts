@@ -1,4 +1,4 @@
-import { hash, randomBytes } from "node:crypto";
+import { createHmac, hash, randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { type Allowance, assert, CaucusError, putNewest, TokenBuckets } from "@caucus/base";
@@ -52,6 +52,9 @@ export class Passwords {
     known: [],
     unknown: [],
   };
+  /** Keyed hashes of failed sign-ins. A client that repeats an outdated password guesses nothing new. */
+  readonly #wrong = new Map<string, true>();
+  readonly #wrongKey = randomBytes(32);
   #running = 0;
 
   constructor(parts: PasswordsParts) {
@@ -100,9 +103,14 @@ export class Passwords {
     const userName = USER_PREFIXES.password + name;
     const user = isUserName(userName) ? this.#parts.access.read("user", userName) : undefined;
     const stored = user?.isDisabled === false ? user.password : undefined;
-    const isRight = await isPasswordOf(stored?.hash, password.slice(0, PASSWORD_BYTES_MAX + 1));
+    const given = password.slice(0, PASSWORD_BYTES_MAX + 1);
+    const attempt = createHmac("sha256", this.#wrongKey)
+      .update(JSON.stringify([clientNetwork(call.peer.source), name, given, stored?.id]))
+      .digest("base64");
+    const isRight = !this.#wrong.has(attempt) && (await isPasswordOf(stored?.hash, given));
     if (isRight && stored !== undefined) return stored.id;
-    this.#countFailures(call, name, 1);
+    if (!this.#wrong.has(attempt)) this.#countFailures(call, name, 1);
+    putNewest(this.#wrong, attempt, true, REMEMBERED_MAX);
     const error = new CaucusError("unauthenticated", "the name or the password is wrong", {
       reason: "invalid_token",
       outcome: "not_applied",

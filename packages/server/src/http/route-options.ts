@@ -2,6 +2,7 @@
 import type { Caller, RequestTrace } from "@caucus/node";
 import type { FastifyRequest } from "fastify";
 import type { Access, Call } from "../admission/call.ts";
+import type { AnswerRoom } from "./answer-room.ts";
 
 export type RouteAccess = "public" | Access;
 
@@ -34,6 +35,8 @@ declare module "fastify" {
     call: Call | undefined;
     /** How long the request waited for its turn. */
     turnMs: number;
+    /** Set before the handler runs. */
+    room: AnswerRoom;
   }
 }
 

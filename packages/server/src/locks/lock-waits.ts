@@ -7,15 +7,23 @@ const WAITERS_MAX = 10_000;
 const NOT_APPLIED = { outcome: "not_applied" } as const;
 const STOPPING = "this node is stopping; send the request to another one, with the same lease";
 
+/** Rejects if the member loses its leader for long, and so can neither renew nor hear of a hand-over. */
+type WhileLed = (work: () => Promise<ClaimResult>) => Promise<ClaimResult>;
+
 /** All requests for locks on this node, in every protocol. */
 export class LockWaits {
   readonly #keyValues: Pick<KeyValues, "getLock" | "watch">;
   readonly #queues = new Map<string, QueueWatch>();
+  readonly #whileLed: WhileLed;
   #waiters = 0;
   #isClosed = false;
 
   /** `keyValues` is only for following the queues. Each request writes as its own caller. */
-  constructor(keyValues: Pick<KeyValues, "getLock" | "watch">) {
+  constructor(
+    keyValues: Pick<KeyValues, "getLock" | "watch">,
+    whileLed: WhileLed = (work) => work(),
+  ) {
+    this.#whileLed = whileLed;
     this.#keyValues = keyValues;
   }
 
@@ -42,7 +50,10 @@ export class LockWaits {
       // The watch begins before the claim is made, so that it misses nothing.
       queue = mayWait ? this.#queueOf(lock) : undefined;
       queue?.add(waiter);
-      return await waiter.run();
+      return await this.#whileLed(() => waiter.run());
+    } catch (thrown) {
+      waiter.fail(CaucusError.from(thrown));
+      throw thrown;
     } finally {
       this.#waiters--;
       hold?.release();

@@ -11,11 +11,15 @@ export interface Budgets {
   readonly answers: MemoryBudget;
   /** H51: large messages of watches that clients have not read. */
   readonly events: MemoryBudget;
+  /** H43: one page for each list that is being streamed. */
+  readonly lists: MemoryBudget;
+  /** H104: answers of public routes on a node with a secret. */
+  readonly strangers: MemoryBudget;
 }
 
 export function createBudgets(requestBytesMax: number, logger: Logger): Budgets {
   const common = { logger, nowMs: () => performance.now() };
-  const unread = { ...common, bytesMax: 64 * MIB, clientBytesMax: 32 * MIB, idleMsMax: 2_000 };
+  const unread = { ...common, bytesMax: 64 * MIB, clientBytesMax: 32 * MIB, idleMsMax: 5_000 };
   return {
     requests: new MemoryBudget({
       ...common,
@@ -25,5 +29,12 @@ export function createBudgets(requestBytesMax: number, logger: Logger): Budgets 
     }),
     answers: new MemoryBudget({ ...unread, of: "large responses that clients have not read" }),
     events: new MemoryBudget({ ...unread, of: "events that clients have not read" }),
+    lists: new MemoryBudget({ ...unread, of: "streamed lists" }),
+    strangers: new MemoryBudget({
+      ...unread,
+      of: "responses of public routes",
+      bytesMax: 8 * MIB,
+      clientBytesMax: 4 * MIB,
+    }),
   };
 }

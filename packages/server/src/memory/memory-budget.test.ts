@@ -4,6 +4,7 @@ import type { Socket } from "node:net";
 import { test } from "node:test";
 import { silentLogger } from "@caucus/base";
 import { MemoryBudget } from "./memory-budget.ts";
+import { Reservation } from "./reservation.ts";
 
 class FakeSocket extends EventEmitter {}
 
@@ -64,4 +65,50 @@ test("H29: what is alone may be larger than the room, and a closed connection ho
   socket.destroy();
   room.giveBack(socket, 1_000);
   assert.equal(room.bytes, 0);
+});
+
+test("H29: a message beyond the whole budget holds up no smaller one", () => {
+  const { room } = harness();
+  const reserves = (bytes: number) => new Reservation(room, connectionOf("a")).tryHold(bytes);
+  assert.deepEqual([1_000, 30, 25, 25, 25, 0.25].map(reserves), [
+    true,
+    false,
+    true,
+    true,
+    false,
+    true,
+  ]);
+});
+
+test("H29: clients take turns, and so do the connections of one, and nobody overtakes", async () => {
+  const { room } = harness();
+  const [a1, a2, b] = ["a", "a", "b"].map(connectionOf) as [Socket, Socket, Socket];
+  const first = new Reservation(room, connectionOf("c"));
+  first.resize(50);
+  const order: number[] = [];
+  const all = [a1, a1, a1, a2, b].map(async (socket, place) => {
+    const reservation = new Reservation(room, socket);
+    await reservation.hold(60);
+    order.push(place);
+    reservation.close();
+  });
+  assert.ok(!new Reservation(room, connectionOf("d")).tryHold(30));
+  first.close();
+  await Promise.all(all);
+  assert.deepEqual([order, room.bytes, room.waiting], [[0, 4, 3, 1, 2], 0, 0]);
+});
+
+test("H29, F9: a connection is idle if it takes only single bytes, but not while it waits for the node", () => {
+  const { room, time } = harness();
+  const _handle = { bytesWritten: 0, writeQueueSize: 0 };
+  const holder = new Reservation(room, Object.assign(connectionOf("a"), { _handle }));
+  const isClosedAfter = (bytes: number) => {
+    _handle.bytesWritten += bytes;
+    time.nowMs += 11;
+    return new Reservation(room, connectionOf("b")).tryHold(60);
+  };
+  holder.resize(60);
+  assert.ok(!isClosedAfter(0));
+  holder.send(60);
+  assert.deepEqual([20_000, 20_000, 100].map(isClosedAfter), [false, false, true]);
 });

@@ -1,15 +1,22 @@
 import type { TimeSlices } from "@caucus/node";
 import type { Registry } from "prom-client";
-import type { Budgets } from "../admission/budgets.ts";
+import type { Budgets } from "../memory/budgets.ts";
 import { Series } from "./series.ts";
 
 /** These count the requests of all protocols. Their names are those of a release. */
 export function declareAdmissionSeries(
   registry: Registry,
-  { answers, requests }: Budgets,
+  { requests, ...ofAnswers }: Budgets,
   slices: TimeSlices,
 ): void {
   const series = new Series(registry, "caucus_http");
+  const total = (count: "bytes" | "waiting" | "refused" | "ended"): number =>
+    Object.values(ofAnswers).reduce((sum, budget) => sum + budget[count], 0);
+  series.gauge(
+    "memory_waiting",
+    "Requests, responses and events that are waiting for memory.",
+    () => requests.waiting + total("waiting"),
+  );
   series.gauge("body_bytes", "Memory used by requests with large bodies.", () => requests.bytes);
   series.counter(
     "bodies_refused_total",
@@ -29,16 +36,16 @@ export function declareAdmissionSeries(
   series.gauge(
     "answer_bytes",
     "Memory used by large responses that clients have not read yet.",
-    () => answers.bytes,
+    () => total("bytes"),
   );
   series.counter(
     "answers_refused_total",
     "Large responses that were refused because there was no memory for them.",
-    () => answers.refused,
+    () => total("refused"),
   );
   series.counter(
     "connections_cut_total",
     "Connections closed because their client did not read a response.",
-    () => answers.ended,
+    () => total("ended"),
   );
 }

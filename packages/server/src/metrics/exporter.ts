@@ -1,8 +1,8 @@
 import { assert, type RoomCounts } from "@caucus/base";
 import type { AgentStatus, NodeStatus } from "@caucus/node";
 import { Registry } from "prom-client";
-import type { Budgets } from "../admission/budgets.ts";
 import type { AccessRefusals } from "../auth/access-refusals.ts";
+import type { Budgets } from "../memory/budgets.ts";
 import { hasRaft, type ServerConfig } from "../options.ts";
 import { declareAdmissionSeries } from "./admission-series.ts";
 import { AnswerSeries } from "./answer-series.ts";

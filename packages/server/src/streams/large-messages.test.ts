@@ -3,7 +3,7 @@ import { Socket } from "node:net";
 import { type TestContext, test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
 import { silentLogger } from "@caucus/base";
-import { createBudgets } from "../admission/budgets.ts";
+import { createBudgets } from "../memory/budgets.ts";
 import { LargeMessages } from "./large-messages.ts";
 
 const MIB = 1_024 * 1_024;

@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
-import type { MemoryBudget } from "../admission/memory-budget.ts";
+import type { MemoryBudget } from "../memory/memory-budget.ts";
+import { Reservation } from "../memory/reservation.ts";
 
 /** A watch that waits to send a large message. */
 export interface WaitingWatch {
@@ -18,7 +19,9 @@ export class LargeMessages {
   /** In the order of their turns. */
   readonly #waiting = new Set<WaitingWatch>();
   #isSending = false;
-  #wait: AbortController | undefined;
+  /** For the message that is being sent, or else for that of the first watch. */
+  #room: Reservation | undefined;
+  #lacksRoom = false;
 
   constructor(connection: Socket, budget: MemoryBudget) {
     this.#connection = connection;
@@ -32,30 +35,44 @@ export class LargeMessages {
   begin(watch: WaitingWatch, bytes: number): boolean {
     this.#waiting.add(watch);
     const [first] = this.#waiting;
-    if (this.#isSending || first !== watch) return false;
-    if (this.#budget.take(this.#connection, bytes) !== undefined) {
-      this.#wait?.abort();
-      this.#wait = new AbortController();
-      const { signal } = this.#wait;
-      const room = this.#budget.waitForRoom(this.#connection, bytes, signal);
-      void room.then(() => signal.aborted || this.#callNext());
+    if (this.#isSending || this.#lacksRoom || first !== watch) return false;
+    this.#room ??= new Reservation(this.#budget, this.#connection);
+    const room = this.#room;
+    const held = room.hold(bytes);
+    if (held !== undefined) {
+      this.#lacksRoom = true;
+      const goOn = (): void => {
+        if (room !== this.#room) return;
+        this.#lacksRoom = false;
+        this.#callNext();
+      };
+      held.then(goOn, goOn);
       return false;
     }
+    room.send(bytes);
     this.#waiting.delete(watch);
     this.#isSending = true;
     return true;
   }
 
   /** Call when the connection has taken the message. */
-  end(bytes: number): void {
-    this.#budget.giveBack(this.#connection, bytes);
+  end(_bytes?: number): void {
+    this.#room?.giveBack();
     this.#isSending = false;
     this.#callNext();
   }
 
   /** Call when `watch` has no large message to send any more. */
   leave(watch: WaitingWatch): void {
-    if (this.#waiting.delete(watch)) this.#callNext();
+    if (!this.#waiting.has(watch)) return;
+    const [first] = this.#waiting;
+    if (first === watch && !this.#isSending) {
+      this.#room?.close();
+      this.#room = undefined;
+      this.#lacksRoom = false;
+    }
+    this.#waiting.delete(watch);
+    this.#callNext();
   }
 
   #callNext(): void {

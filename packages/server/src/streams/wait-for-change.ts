@@ -1,4 +1,4 @@
-import type { KeyRange, KeyValues } from "@caucus/node";
+import type { KeyRange, KeyValues, KeyWatch } from "@caucus/node";
 
 /**
  * Resolves as soon as a key of the range has changed after `revision`, which may be long ago, and at
@@ -38,6 +38,29 @@ export function waitForChange(
     signal.addEventListener("abort", stop);
     if (signal.aborted) stop();
   });
+}
+
+/** Whether a key of the range may have changed after the revision `after`, and up to `until`. */
+export async function hasChanged(
+  keyValues: Pick<KeyValues, "watch">,
+  range: KeyRange,
+  { after, until }: { readonly after: number; readonly until: number },
+): Promise<boolean> {
+  if (after === until) return false;
+  let watch: KeyWatch | undefined;
+  return await new Promise<boolean>((resolve) => {
+    watch = keyValues.watch(
+      { range, revision: after + 1 },
+      {
+        tell(message) {
+          resolve(message.kind !== "mark" || message.revision < until);
+          return "full";
+        },
+        end: () => resolve(true),
+      },
+    );
+    watch.mark();
+  }).finally(() => watch?.close());
 }
 
 export interface WaitOptions {

@@ -188,6 +188,8 @@ export function startWriterThread(
   const start: WriterStart = { engine: database.engine, handle: database.handle, fencePath };
   const thread = new Worker(writerScript(), {
     workerData: start,
+    // A thread inherits the flags of its host, which profilers need, but it can't start with this one.
+    ...(process.execArgv.some((flag) => flag.startsWith("--input-type")) && { execArgv: [] }),
     // Nothing in the thread outlives a write, so a larger young generation would only take memory.
     resourceLimits: { maxYoungGenerationSizeMb: 3 },
   });

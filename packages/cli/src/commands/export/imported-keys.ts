@@ -1,5 +1,6 @@
 /** What the readers of all formats yield, and the rules that hold for every key. */
 import { hash } from "node:crypto";
+import { parseU64 } from "@caucus/base/internal";
 import { VALUE_BYTES_MAX } from "@caucus/client";
 import { ExitError } from "../../framework/command/exit-codes.ts";
 
@@ -119,8 +120,7 @@ export function isObject(value: unknown): value is Readonly<Record<string, unkno
 
 /** Undefined for anything but the decimal text of an unsigned number of 64 bits. */
 export function flagsOf(given: unknown): bigint | undefined {
-  const isNumber = typeof given === "string" && /^(0|[1-9]\d{0,19})$/.test(given);
-  return isNumber && BigInt(given) < 2n ** 64n ? BigInt(given) : undefined;
+  return typeof given === "string" && !/^0./.test(given) ? parseU64(given) : undefined;
 }
 
 /** The `flags` of an `ImportedKey`. Throws ExitError `usage`. */

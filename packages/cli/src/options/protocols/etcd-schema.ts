@@ -58,6 +58,10 @@ export const ETCD_SCHEMA: OptionSchema<EtcdFlags> = {
 /** A member is cut off when it has known no leader for this many election timeouts. */
 const CUT_OFF_TIMEOUTS = 3;
 
+export function cutOffMsOf({ electionTimeoutMs }: { readonly electionTimeoutMs: number }): number {
+  return Math.max(defaultsOf(ETCD_OPTIONS).cutOffMs, CUT_OFF_TIMEOUTS * electionTimeoutMs);
+}
+
 /** Undefined without `--etcd-addr`. Throws CaucusError `invalid_argument` for flags that need it. */
 export function etcdSettings(
   flags: EtcdFlags & { readonly electionTimeoutMs: number },
@@ -69,14 +73,13 @@ export function etcdSettings(
         `--etcd-version must be three numbers, such as ${ETCD_VERSION}, not ${JSON.stringify(flags.etcdVersion)}`,
       );
     }
-    const { cutOffMs } = defaultsOf(ETCD_OPTIONS);
     return {
       version: flags.etcdVersion,
       isMemberListOpen: flags.etcdOpenMemberList,
       authTokenTtlMs: flags.etcdAuthTokenTtlMs,
       requestBytesMax: flags.etcdRequestBytesMax,
       txnOperationsMax: flags.etcdTxnOperationsMax,
-      cutOffMs: Math.max(cutOffMs, CUT_OFF_TIMEOUTS * flags.electionTimeoutMs),
+      cutOffMs: cutOffMsOf(flags),
     };
   }
   for (const [field, option] of Object.entries(ETCD_SCHEMA)) {

@@ -1,7 +1,8 @@
 /** What the calls on users and on roles share: how they read and change them. */
 import type { Permissions, RecordIn, RoleRecord } from "@caucus/kv";
 import { AUTH_RECORDS_MAX, readRole } from "@caucus/kv/internal";
-import { type AccessControl, CheckedCaller, toHave } from "@caucus/node";
+import { type AccessControl, toHave } from "@caucus/node";
+import { rightsOf } from "@caucus/node/internal";
 import { type AuthChange, changeAuth } from "@caucus/server/internal";
 import type { Header } from "../../calls/member-view.ts";
 import type { CallContext, MethodOptions } from "../../calls/method.ts";
@@ -25,6 +26,10 @@ export class AuthTables {
     this.#parts = parts;
   }
 
+  get isOff(): boolean {
+    return this.#parts.server.anybody !== undefined;
+  }
+
   get access(): AccessControl {
     const { access, security } = this.#parts.server.config;
     if (access !== undefined && security !== undefined) return access;
@@ -43,7 +48,9 @@ export class AuthTables {
     return found;
   }
 
+  /** Without a secret there are none. That is no error, because some clients list them as a probe. */
   all<Table extends "role" | "user">(table: Table): readonly RecordIn<Table>[] {
+    if (this.isOff) return [];
     return this.access.list(table, "", AUTH_RECORDS_MAX);
   }
 
@@ -52,9 +59,9 @@ export class AuthTables {
     { caller, options }: CallContext,
     isOwn: (permissions: Permissions) => boolean = () => false,
   ): Promise<Header> {
-    await this.access.service.history(options);
+    await this.#parts.server.service.history(options);
     await caller.require([]);
-    const permissions = caller instanceof CheckedCaller ? caller.permissions : undefined;
+    const { permissions } = rightsOf(caller);
     if (permissions === undefined || !isOwn(permissions))
       await caller.require([toHave("auth:manage")]);
     return this.#parts.member.header();

@@ -15,7 +15,7 @@ const VERBS: ReadonlyMap<Permission_Type, readonly GrantVerb[]> = new Map([
 ]);
 const NOTHING = new Uint8Array(0);
 /** As the first key and as the end of a range, it means no bound. */
-const NO_BOUND = Uint8Array.of(0);
+export const NO_BOUND: Uint8Array = Uint8Array.of(0);
 
 /** Undefined if the permission has an unknown type, or no key in its range. */
 export function grantOf(permission: EtcdPermission): KeyGrant | undefined {

@@ -29,7 +29,7 @@ function readingMethods(tables: AuthTables): Method[] {
     unary(roleList, { paths: ["auth/role/list"], access: "credential" }, async (_none, call) => {
       const header = await tables.beforeReading(call);
       const stored = tables.all("role").map(({ name }) => etcdRoleName(name));
-      return { header, roles: [ROOT, ...stored].sort() };
+      return { header, roles: tables.isOff ? [] : [ROOT, ...stored].sort() };
     }),
   ];
 }

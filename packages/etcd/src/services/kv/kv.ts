@@ -10,11 +10,9 @@ import {
   type Txn,
 } from "@caucus/kv";
 import { deleteKeys, putKey } from "@caucus/node";
-import type { Exchange } from "../../calls/exchange.ts";
-import type { HeldAnswer } from "../../calls/held-answer.ts";
 import { type CallContext, type Method, unary } from "../../calls/method.ts";
 import { etcdError } from "../../calls/status.ts";
-import { type CompactionRequest, KV, RangeStreamResponseSchema } from "../../generated/rpc_pb.ts";
+import { type CompactionRequest, KV } from "../../generated/rpc_pb.ts";
 import { keyValueOf, numberOf } from "../keys.ts";
 import type { ServiceParts } from "../service-parts.ts";
 import { RangeReader } from "./range-reader.ts";
@@ -32,7 +30,7 @@ export function kvMethods(parts: ServiceParts): Method[] {
       ranges.read(request, call),
     ),
     unary(KV.method.rangeStream, { paths: [], access }, (request, call) =>
-      sendChunks(ranges.chunks(request, call), call.exchange),
+      ranges.stream(request, call),
     ),
     unary(KV.method.put, write("put"), async (request, call) => {
       const put = putOf(request);
@@ -84,21 +82,6 @@ export function kvMethods(parts: ServiceParts): Method[] {
       }),
     ),
   ];
-}
-
-/** Sends each chunk once the one before has left. The last is returned, to be sent like any answer. */
-async function sendChunks(
-  chunks: AsyncGenerator<HeldAnswer, HeldAnswer>,
-  exchange: Exchange,
-): Promise<HeldAnswer> {
-  for (;;) {
-    const { done, value: chunk } = await chunks.next();
-    if (done === true) return chunk;
-    await new Promise<void>((taken) =>
-      exchange.send(RangeStreamResponseSchema, chunk.message, taken, () => chunk.giveBack(0)),
-    );
-    chunk.giveBack();
-  }
 }
 
 /** Only a transaction can keep the value or the lease of a key. */

@@ -1,13 +1,17 @@
 /** Reads a range of any size: page by page, each in its turn, and all at one revision. */
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { CaucusError, latin1, putNewest } from "@caucus/base";
-import { type KeyEntry, type KeyRange, keyAfter, rangeOf } from "@caucus/kv";
+import { type KeyEntry, type KeyRange, keyAfter, onKeys, rangeOf } from "@caucus/kv";
 import type { KeyListing, ListOptions, ReadOptions } from "@caucus/node";
 import { type Encoded, sizeOf } from "../../calls/exchange.ts";
-import { HeldAnswer } from "../../calls/held-answer.ts";
-import { type CallContext, closedSignal, encode } from "../../calls/method.ts";
+import { type CallContext, encode } from "../../calls/method.ts";
 import { etcdError, Status } from "../../calls/status.ts";
-import { type RangeRequest, RangeResponseSchema } from "../../generated/rpc_pb.ts";
+import {
+  type RangeRequest,
+  RangeRequestSchema,
+  RangeResponseSchema,
+  RangeStreamResponseSchema,
+} from "../../generated/rpc_pb.ts";
 import { encodeKeyValues, writeField } from "../key-value-writer.ts";
 import type { ServiceParts } from "../service-parts.ts";
 import { AnswerBuilds, type RoomForPage } from "./answer-builds.ts";
@@ -28,7 +32,6 @@ const CHUNK_BYTES: number = 1_024 * 1_024;
 const CHOSEN_KEYS_MAX = 100_000;
 /** While fewer answers are being built, a further one keeps its first page as it waits for its turn. */
 const KEPT_PAGES_MAX = 4;
-const BUDGET_WAIT_MS_MAX = 30_000;
 
 /** How many counts are remembered. Each belongs to a list that a client is paging through. */
 const COUNTS_MAX = 1_000;
@@ -51,29 +54,28 @@ export class RangeReader {
   /** The number of keys in a range at a revision. That never changes. */
   readonly #counts = new Map<string, number>();
   readonly #builds = new AnswerBuilds();
+  /** The answers of several pages that are being built, by their request and the revision of its barrier. */
+  readonly #building = new Map<string, Promise<Encoded>>();
 
   constructor(parts: ServiceParts) {
     this.#parts = parts;
   }
 
-  async read(request: RangeRequest, call: CallContext): Promise<HeldAnswer> {
+  async read(request: RangeRequest, call: CallContext): Promise<Encoded> {
     const query = new RangeQuery(request);
     const options = optionsOf(request, query, call);
-    const { answers } = this.#parts.server.budgets;
+    const goOn = (page: KeyListing): Encoded | Promise<Encoded> => {
+      if (page.next === undefined) return this.#whole(query, page);
+      if (query.isPlain && page.entries.length >= query.limit)
+        return this.#answer(readingOf(query, page, call), page);
+      const name = `${page.revision} ${latin1(encode(RangeRequestSchema, request))}`;
+      const isKept = this.#builds.size < KEPT_PAGES_MAX && !this.#building.has(name);
+      const kept = isKept ? page : undefined;
+      return this.#shared(name, query, call, () => this.#readLarge(query, options, call, kept));
+    };
     for (let isRepeated = false; ; isRepeated = true) {
       try {
-        const page = await firstPage(query, options, call);
-        const answer =
-          page.next === undefined
-            ? this.#whole(query, page)
-            : query.isPlain && page.entries.length >= query.limit
-              ? await this.#answer(readingOf(query, page, call), page)
-              : undefined;
-        const held = answer && HeldAnswer.take(answer, answers, call.exchange);
-        if (held !== undefined) return held;
-        // It takes more than a page, or there is no memory for it now.
-        const kept = this.#builds.size < KEPT_PAGES_MAX ? page : undefined;
-        return await this.#readLarge(query, options, call, kept);
+        return await firstPage(query, options, call).then(goOn);
       } catch (thrown) {
         const code = thrown instanceof CaucusError ? thrown.code : undefined;
         // The client has asked for no revision, so a compaction that overtakes the read is not its fault.
@@ -90,58 +92,70 @@ export class RangeReader {
     return this.#withHeader(revision, { pages, count: entries.length, more }, 0);
   }
 
+  /** Takes the answer that is being built for an equal request, or else builds it. */
+  async #shared(
+    name: string,
+    { keys }: RangeQuery,
+    { caller }: CallContext,
+    build: () => Promise<Encoded>,
+  ): Promise<Encoded> {
+    for (let other = this.#building.get(name); other; other = this.#building.get(name)) {
+      // The other client may have gone, or lost its right.
+      const answer = await other.catch(() => undefined);
+      if (answer === undefined) continue;
+      await caller.require([onKeys("read", keys)]);
+      return answer;
+    }
+    const own = build().finally(() => this.#building.delete(name));
+    this.#building.set(name, own);
+    return await own;
+  }
+
   #readLarge(
     query: RangeQuery,
     options: ReadOptions,
     call: CallContext,
     first: KeyListing | undefined,
-  ): Promise<HeldAnswer> {
+  ): Promise<Encoded> {
     return this.#builds.run(async (roomForPage) => {
       await roomForPage(0);
       const page = first ?? (await firstPage(query, options, call));
-      const answer = await this.#answer(readingOf(query, page, call, roomForPage), page);
-      return await this.#hold(answer, call);
+      return await this.#answer(readingOf(query, page, call, roomForPage), page);
     });
   }
 
   /**
-   * The answer to a plain range, in parts that merge to it. Only the last has header and count. Each is read
-   * when it is asked for.
+   * Sends the answer to a plain range in chunks that merge to it, each once the one before has left.
+   * Returns the last one, which has header and count.
    */
-  async *chunks(request: RangeRequest, call: CallContext): AsyncGenerator<HeldAnswer, HeldAnswer> {
+  async stream(request: RangeRequest, call: CallContext): Promise<Encoded> {
     const query = new RangeQuery(request);
     if (query.isSorted) throw notStreamed("custom sort orders");
     if (query.isFiltered) throw notStreamed("revision filters");
     let reading: Reading | undefined;
-    for (let [sent, lastCount] = [0, 0]; ; sent += lastCount) {
-      const [chunk, isLast] = await this.#builds.run(async (roomForPage) => {
-        await roomForPage(CHUNK_BYTES);
-        // Where values are large, a whole page would be read only to drop most of it.
-        const page = await (reading === undefined
-          ? firstPage(query, optionsOf(request, query, call), call)
-          : nextPage(reading, reading.range.from, lastCount + 1));
-        reading ??= readingOf(query, page, call);
-        const found = await this.#firstKeys(reading, page, CHUNK_BYTES);
-        const { count, next, pages } = found;
-        const answer = next === undefined ? this.#withHeader(reading.latest, found, sent) : pages;
-        const range = { from: next ?? reading.range.from, to: reading.range.to };
-        [reading, lastCount] = [{ ...reading, range, limit: reading.limit - count }, count];
-        return [await this.#hold(streamMessageOf(answer), call), next === undefined] as const;
-      });
-      if (isLast) return chunk;
-      yield chunk;
-    }
-  }
-
-  /** Waits until the budget has room for the answer. */
-  async #hold(answer: Encoded, { exchange }: CallContext): Promise<HeldAnswer> {
-    const { answers } = this.#parts.server.budgets;
-    for (let over: AbortSignal | undefined; ; ) {
-      const held = HeldAnswer.take(answer, answers, exchange);
-      if (held !== undefined) return held;
-      if (over?.aborted === true) throw etcdError("too many requests");
-      over ??= closedSignal(exchange, BUDGET_WAIT_MS_MAX);
-      await answers.waitForRoom(exchange.socket, sizeOf(answer), over);
+    let [sent, lastCount] = [0, 0];
+    /** What is left after the chunk that was read last, which is read twice if it has no room. */
+    let rest: Reading | undefined;
+    const read = async (roomForPage: RoomForPage): Promise<Encoded> => {
+      await roomForPage(CHUNK_BYTES);
+      // Where values are large, a whole page would be read only to drop most of it.
+      const page = await (reading === undefined
+        ? firstPage(query, optionsOf(request, query, call), call)
+        : nextPage(reading, reading.range.from, lastCount + 1));
+      const now = reading ?? readingOf(query, page, call);
+      const found = await this.#firstKeys(now, page, CHUNK_BYTES);
+      const { count, next, pages } = found;
+      lastCount = count;
+      rest = next && { ...now, range: { from: next, to: now.range.to }, limit: now.limit - count };
+      return streamMessageOf(
+        next === undefined ? this.#withHeader(now.latest, found, sent) : pages,
+      );
+    };
+    for (; ; sent += lastCount) {
+      const chunk = await call.room.fit(() => this.#builds.run(read));
+      if (rest === undefined) return chunk;
+      reading = rest;
+      await call.room.send(RangeStreamResponseSchema, chunk);
     }
   }
 

@@ -108,9 +108,7 @@ export class WatchWriter {
     const head = encode(WatchResponseSchema, { header, watchId: watch.id, fragment: !isLast });
     const { bytes = 0, joined = [] } = parted ?? {};
     const read = taken !== undefined || bytes > 0 ? this.#whenRead(bytes, taken) : undefined;
-    // A client that frees nothing for long is taken for one that does not read.
-    const moved = bytes > 0 ? (): void => this.#giveBack(0) : undefined;
-    this.#exchange.send(WatchResponseSchema, [head, ...joined, events], read, moved);
+    this.#exchange.send(WatchResponseSchema, [head, ...joined, events], read);
     if (isLast) this.#goOn(watch);
     return true;
   }

@@ -3,7 +3,7 @@ import { compareBytes, rangeOf } from "@caucus/kv";
 import { onKeys, type WatchEnd, type WatchMessage, type WatchRequest } from "@caucus/node";
 import type { WatchOutlet } from "@caucus/server";
 import { type CallContext, duplex, type Method, pace } from "../../calls/method.ts";
-import { etcdError, Status, statusOf } from "../../calls/status.ts";
+import { endOfStream, etcdError, Status, statusOf } from "../../calls/status.ts";
 import {
   Watch,
   type WatchCreateRequest,
@@ -57,7 +57,7 @@ class Watches {
   /** Resolves when the stream has ended. Watches go on after the last request. */
   async serve(): Promise<void> {
     const { caller, exchange } = this.#call;
-    const hold = caller.hold([], (error) => exchange.end(statusOf(error)));
+    const hold = caller.hold([], (error) => exchange.end(endOfStream(error)));
     const closed = new Promise<void>((resolve) => exchange.onClose(resolve));
     exchange.onClose(() => {
       hold.release();
@@ -96,7 +96,7 @@ class Watches {
       this.#writer.send({ header, watchId: id, created: true });
       this.#progress.added(watch);
     } catch (thrown) {
-      const status = statusOf(thrown);
+      const status = endOfStream(thrown);
       if (status.kind === "unavailable") throw status;
       const cancelReason = thrown instanceof Status ? status.message : status.goText;
       const refusal = { watchId: NO_WATCH, created: true, canceled: true, cancelReason };
@@ -186,7 +186,7 @@ class Watches {
       this.#cancel(watch.id, { compactRevision: BigInt(reason.oldest) });
     else if (reason.error.reason === "permission_revoked")
       this.#cancel(watch.id, { cancelReason: statusOf(reason.error).goText });
-    else this.#call.exchange.end(statusOf(reason.error));
+    else this.#call.exchange.end(endOfStream(reason.error));
   }
 }
 

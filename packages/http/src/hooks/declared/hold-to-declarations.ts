@@ -3,7 +3,7 @@
  * asks for a condition or an option is refused here, so that no route can overlook it.
  */
 import { CaucusError } from "@caucus/base";
-import { invalid, nameType } from "@caucus/server/internal/http";
+import { invalid, isRead, nameType } from "@caucus/server/internal/http";
 import type {
   FastifyInstance,
   FastifyRequest,
@@ -13,7 +13,6 @@ import type {
   RouteOptions,
 } from "fastify";
 import { timeoutOf } from "../../schemas/request-options.ts";
-import { isRead } from "../answers.ts";
 import { conditionRefusal, objectionToContent, refusedConditions } from "./given-headers.ts";
 import { type DeclaredQuery, objectionToQuery, plain } from "./given-parameters.ts";
 

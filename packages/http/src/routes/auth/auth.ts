@@ -19,7 +19,6 @@ import {
   type AuthRecord,
   type AuthTable,
   BUILT_IN_ROLES,
-  CheckedCaller,
   expiryOf,
   onKeys,
   type RecordIn,
@@ -27,6 +26,7 @@ import {
   type TokenRecord,
   toHave,
 } from "@caucus/node";
+import { rightsOf } from "@caucus/node/internal";
 import { createToken } from "@caucus/security";
 import { changeAuth } from "@caucus/server/internal";
 import { invalid, quote } from "@caucus/server/internal/http";
@@ -55,25 +55,25 @@ function registerQuestions(app: TypedApp): void {
   const access = "credential";
   app.get("/api/auth/whoami", { access, schema: whoamiSchema }, async ({ caller }) => {
     const nobody = { user: null, roles: [], token_id: null, expires_at_ms: null, readable: null };
-    if (!(caller instanceof CheckedCaller)) return nobody;
-    await caller.checkAnew([]);
-    const { permissions, principal } = caller;
+    const rights = rightsOf(caller);
+    await rights.checkAnew?.([]);
+    const { permissions, principal } = rights;
     if (permissions === undefined || principal === undefined) return nobody;
     const { roles, token, user } = permissions;
     return {
       user,
       roles,
       token_id: token?.name ?? null,
-      expires_at_ms: caller.acceptedUntilMs ?? (expiryOf(principal, permissions) || null),
+      expires_at_ms: rights.acceptedUntilMs ?? (expiryOf(principal, permissions) || null),
       readable: permissions.ranges.read.map(rangeBody),
     };
   });
   app.post("/api/auth/can", { access, schema: canSchema }, async ({ body, caller }) => {
     const demands = [demandOf(body)];
-    if (!(caller instanceof CheckedCaller) || caller.hasAtOnce(demands))
-      return { allowed: true, reason: null };
-    await caller.checkAnew([]);
-    const reason = caller.denial(demands)?.message ?? null;
+    const rights = rightsOf(caller);
+    if (rights.hasAtOnce(demands)) return { allowed: true, reason: null };
+    await rights.checkAnew?.([]);
+    const reason = rights.denial(demands)?.message ?? null;
     return { allowed: reason === null, reason };
   });
 }

@@ -100,8 +100,18 @@ async function readKey(
     const none = { create_revision: 0, mod_revision: 0, version: 0 };
     return { key, value: null, encoding: "utf-8", ...none };
   }
-  const body = storedBody(key, record);
-  return record.lease === 0n ? body : Object.assign(body, { lease: `${record.lease}` });
+  return Object.assign(storedBody(key, record), attachedTo(record));
+}
+
+export function attachedTo({
+  consul,
+  lease,
+}: KeyRecord): Pick<RecordBody, "lease" | "flags" | "holder"> {
+  return {
+    lease: lease === 0n ? undefined : String(lease),
+    flags: consul?.flags ? String(consul.flags) : undefined,
+    holder: consul?.holder || undefined,
+  };
 }
 
 /** Parses `?limit=` of a list. */

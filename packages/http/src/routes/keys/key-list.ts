@@ -21,7 +21,7 @@ import type { FastifyReply } from "fastify";
 import { REVISION_HEADER } from "../../hooks/cluster-header.ts";
 import { chosenReadOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
-import { listLimit, storedBody } from "./json-keys.ts";
+import { attachedTo, listLimit, storedBody } from "./json-keys.ts";
 import { NDJSON_TYPE, streamOfPages } from "./list-stream.ts";
 
 export function registerKeyList(app: TypedApp): void {
@@ -66,7 +66,8 @@ async function streamList(
   range: KeyRange,
   options: ListOptions,
 ): Promise<FastifyReply> {
-  const { caller } = reply.request;
+  const { caller, room } = reply.request;
+  await room.holdPage();
   const view = await caller.keyValues.openView(range);
   try {
     const list = new KeyList(caller.keyValues, range, { ...options, view });
@@ -97,7 +98,5 @@ function rangeOfQuery({ after, after_encoding, from, prefix = "", to }: ListQuer
 
 function entryBody({ key, record }: KeyEntry): ListEntryBody {
   const { encoding, value } = textOrBase64(key);
-  const lease = record.lease === 0n ? undefined : String(record.lease);
-  const flags = record.consul?.flags ? String(record.consul.flags) : undefined;
-  return { ...storedBody(value, record), key_encoding: encoding, lease, flags };
+  return { ...storedBody(value, record), key_encoding: encoding, ...attachedTo(record) };
 }

@@ -1,7 +1,8 @@
-import type { ServerResponse } from "node:http";
-import { type Caller, type KeyRange, onKeys } from "@caucus/node";
-import { waitForChange } from "@caucus/server";
+import { type KeyRange, onKeys, type ReadOptions } from "@caucus/node";
+import { type Server, waitForChange } from "@caucus/server";
+import { waitsOf } from "@caucus/server/internal";
 import { invalid, quote, revisionOf } from "@caucus/server/internal/http";
+import type { FastifyReply } from "fastify";
 
 /** Shorter than the idle timeout of a connection. */
 const WAIT_MS_MAX = 60_000;
@@ -33,23 +34,16 @@ export function waitOf({ after_revision, revision, wait }: WaitQuery): Wait | un
   throw invalid(`wait must be a time from 1ms to 60s, such as 30s, not ${quote(wait)}`);
 }
 
-/** H46: waits as {@link waitForChange} does, but not longer than the client or the server. */
+/** H46: waits as {@link waitForChange} does, for a read with these options. */
 export async function longPoll(
-  caller: Caller,
+  server: Server,
+  { raw, request: { caller } }: FastifyReply,
   range: KeyRange,
-  { waitMs, revision = 0 }: Wait,
-  { answer, stopping }: { readonly answer: ServerResponse; readonly stopping: AbortSignal },
+  rules: Wait & ReadOptions,
 ): Promise<void> {
-  await caller.require([onKeys("read", range)]);
-  const ended = new AbortController();
-  const end = (): void => ended.abort();
-  answer.once("close", end);
-  stopping.addEventListener("abort", end);
-  if (stopping.aborted || answer.destroyed) end();
-  try {
-    await waitForChange(caller.keyValues, range, { revision, waitMs, signal: ended.signal });
-  } finally {
-    answer.off("close", end);
-    stopping.removeEventListener("abort", end);
-  }
+  const { revision = 0, waitMs } = rules;
+  await waitsOf(server).run(raw, rules, async (signal) => {
+    await caller.require([onKeys("read", range)]);
+    await waitForChange(caller.keyValues, range, { revision, waitMs, signal });
+  });
 }

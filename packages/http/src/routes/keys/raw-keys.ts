@@ -49,20 +49,16 @@ const JSON_TYPE = "application/json";
 const NOT_KEPT = "no-store, no-transform";
 
 /** In a scope of their own, because their bodies are values and not JSON. */
-export async function registerKeyRoutes(
-  app: TypedApp,
-  context: RouteContext,
-  stopping: AbortSignal,
-): Promise<void> {
+export async function registerKeyRoutes(app: TypedApp, context: RouteContext): Promise<void> {
   await app.register(async (scope) => {
     acceptAnyBytes(scope, context.config.slices);
     const typed = scope.withTypeProvider<SchemaTypes>();
-    registerRead(typed, stopping);
+    registerRead(typed, context);
     registerWrites(typed, context);
   });
 }
 
-function registerRead(app: TypedApp, stopping: AbortSignal): void {
+function registerRead(app: TypedApp, { server }: RouteContext): void {
   app.get(PATH, { access: "credential", schema: getKeySchema }, async (request, reply) => {
     const { caller, params, query } = request;
     const { keyValues } = caller;
@@ -75,13 +71,8 @@ function registerRead(app: TypedApp, stopping: AbortSignal): void {
     const match = matchOf(request.headers);
     if (wait !== undefined) {
       const after = wait.revision ?? (await keyValues.get(bytes, options)).revision;
-      const until = { answer: reply.raw, stopping };
-      await longPoll(
-        caller,
-        { from: bytes, to: keyAfter(bytes) },
-        { ...wait, revision: after },
-        until,
-      );
+      const rules = { ...options, ...wait, revision: after };
+      await longPoll(server, reply, { from: bytes, to: keyAfter(bytes) }, rules);
     }
     let reading = await keyValues.get(bytes, options);
     // To a client that has seen more than this node, an old value would look like a change.

@@ -9,6 +9,7 @@ import {
   showLeaseSchema,
 } from "@caucus/api";
 import { LEASE_TTL_MAX_MS, LEASE_TTL_MIN_MS, type LeaseReading } from "@caucus/node";
+import { lockDelayMsOf } from "@caucus/node/internal";
 import { firstAfter, invalid, leaseId, quote } from "@caucus/server/internal/http";
 import type { RouteContext } from "../../route-context.ts";
 import { timeoutOptions, writeOptions } from "../../schemas/request-options.ts";
@@ -18,9 +19,6 @@ import { listLimit } from "../keys/json-keys.ts";
 type SessionBody = FromSchema<
   (typeof showLeaseSchema.response)[200]["properties"]["consul_session"]
 >;
-
-/** K129: a longer lock delay counts as this. */
-const LOCK_DELAY_MS_MAX = 60_000;
 
 export function registerLeaseRoutes(app: TypedApp, { config }: RouteContext): void {
   app.post("/api/leases", { access: "credential", schema: grantLeaseSchema }, async (request) => {
@@ -99,7 +97,7 @@ export function registerLeaseRoutes(app: TypedApp, { config }: RouteContext): vo
 
 function sessionBody(session: NonNullable<LeaseReading["consulSession"]>): SessionBody {
   const { behavior, id, lockDelayNs, name, node, nodeChecks, serviceChecks, ttl } = session;
-  const delayMs = Math.min(Math.ceil(Number(lockDelayNs) / 1e6), LOCK_DELAY_MS_MAX);
+  const delayMs = lockDelayMsOf({ lockDelayNs });
   return {
     id,
     name,

@@ -123,7 +123,7 @@ async function streamClaim(
   return reply;
 }
 
-function registerShow(app: TypedApp, kind: LockKind, { stopping }: Server): void {
+function registerShow(app: TypedApp, kind: LockKind, server: Server): void {
   app.get(
     `/api/${kind}/:name`,
     { access: "credential", schema: showLockSchema(kind) },
@@ -134,12 +134,7 @@ function registerShow(app: TypedApp, kind: LockKind, { stopping }: Server): void
       const wait = waitOf(query);
       if (wait !== undefined) {
         const revision = wait.revision ?? (await caller.keyValues.getLock(lock, options)).revision;
-        await longPoll(
-          caller,
-          claimRange(lock),
-          { ...wait, revision },
-          { answer: reply.raw, stopping },
-        );
+        await longPoll(server, reply, claimRange(lock), { ...wait, revision });
       }
       const { holder, ...rest } = await caller.keyValues.getLock(lock, options);
       if (holder === undefined) return { holder: null, ...rest };

@@ -2,6 +2,7 @@
 import { listServicesSchema, showServiceSchema } from "@caucus/api";
 import { compareTexts } from "@caucus/base";
 import { foldCase, type ServiceEntry, type Topic } from "@caucus/registry";
+import { waitsOf } from "@caucus/server/internal";
 import { invalid, OF_REGISTRY, quote } from "@caucus/server/internal/http";
 import type { FastifyReply } from "fastify";
 import type { RouteContext } from "../../route-context.ts";
@@ -92,16 +93,7 @@ function afterInstance(after: string | undefined): (entry: ServiceEntry) => bool
 }
 
 /** A wait also ends when the node is cut off or no longer is, when it stops, and when its client goes. */
-function longPolls({ config, server: { stopping } }: RouteContext): Wait {
-  const open = new Set<() => void>();
-  const endAll = (): void => {
-    for (const end of open) end();
-  };
-  const unsubscribe = config.registry?.registry.subscribe(({ isReload }) => isReload && endAll());
-  stopping.addEventListener("abort", () => {
-    unsubscribe?.();
-    endAll();
-  });
+function longPolls({ server }: RouteContext): Wait {
   return async (reading, topic, { available, index, wait }, { raw }) => {
     if (index === undefined && wait === undefined) return;
     if (index === undefined) throw invalid("wait needs index, which is that of the last answer");
@@ -110,18 +102,11 @@ function longPolls({ config, server: { stopping } }: RouteContext): Wait {
     if (!/^\d{1,15}$/.test(index)) throw invalid(`index must be an integer, not ${quote(index)}`);
     const { registry } = reading;
     const isShort = available === "true" && registry.isCutOff;
-    const ended = new AbortController();
-    const end = (): void => ended.abort();
-    open.add(end);
-    raw.once("close", end);
-    if (stopping.aborted || raw.destroyed) end();
-    try {
-      const limitMs = isShort ? Math.min(waitMs, CUT_OFF_WAIT_MS_MAX) : waitMs;
-      await registry.wait(topic, Number(index), limitMs, ended.signal);
-    } finally {
-      open.delete(end);
-      raw.off("close", end);
-    }
+    const limitMs = isShort ? Math.min(waitMs, CUT_OFF_WAIT_MS_MAX) : waitMs;
+    const rules = { waitMs: limitMs, consistency: "local", followsRegistry: true } as const;
+    await waitsOf(server).run(raw, rules, (signal) =>
+      registry.wait(topic, Number(index), limitMs, signal),
+    );
     await reading.judge();
   };
 }

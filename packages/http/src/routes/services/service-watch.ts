@@ -7,6 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
 import type { CatalogChange } from "@caucus/registry";
 import { type MemoryBudget, SMALL_MESSAGE_BYTES } from "@caucus/server";
+import { Reservation } from "@caucus/server/internal";
 import { textOfEnd } from "../watch/watch-text.ts";
 import { type Reading, withList } from "./reading.ts";
 import { instanceBody, serviceBody } from "./service-bodies.ts";
@@ -158,10 +159,12 @@ export class ServiceWatch {
   async #send(bytes: Buffer): Promise<void> {
     const { socket } = this.#response;
     if (this.#isEnded || socket === null) return;
-    const counted = bytes.length > SMALL_MESSAGE_BYTES ? bytes.length : 0;
-    const limit = counted > 0 ? this.#budget.take(socket, counted) : undefined;
-    if (limit !== undefined) throw CaucusError.overloaded(limit);
-    await new Promise((taken) => this.#response.write(bytes, taken));
-    if (counted > 0) this.#budget.giveBack(socket, counted);
+    const room = new Reservation(this.#budget, socket);
+    if (bytes.length > SMALL_MESSAGE_BYTES) {
+      await room.hold(bytes.length);
+      room.send(bytes.length);
+    }
+    if (!this.#isEnded) await new Promise((taken) => this.#response.write(bytes, taken));
+    room.close();
   }
 }

@@ -1,6 +1,6 @@
 import { watchServicesSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
-import { CheckedCaller } from "@caucus/node";
+import { rightsOf } from "@caucus/node/internal";
 import { OF_REGISTRY } from "@caucus/server/internal/http";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
@@ -41,7 +41,7 @@ export function registerServiceWatch(app: TypedApp, { config, server }: RouteCon
       if (open.size >= WATCHES_MAX) {
         throw CaucusError.overloaded(`${WATCHES_MAX} watches of services are open`);
       }
-      const release = caller instanceof CheckedCaller ? caller.countStream() : undefined;
+      const release = rightsOf(caller).countStream?.();
       const wanted = { names, instances, isCompact: compact === "true" };
       const watch = new ServiceWatch(reading, wanted, reply.raw, server.budgets.events);
       beginStream(reply);

@@ -1,6 +1,7 @@
 /** Turns the body of `POST /api/txn` into a command. The service checks its size. */
 import type { TxnBody, TxnConditionBody, TxnOperationBody } from "@caucus/api";
 import { assertNever } from "@caucus/base";
+import { parseU64 } from "@caucus/base/internal";
 import {
   type Comparison,
   KEY_BYTES_MAX,
@@ -139,7 +140,8 @@ function toContent(
 }
 
 function toFlags(text: string, at: string): bigint {
-  if (/^\d{1,20}$/.test(text) && BigInt(text) < 2n ** 64n) return BigInt(text);
+  const flags = parseU64(text);
+  if (flags !== undefined) return flags;
   throw invalid(`${at} must be an integer from 0 to 2^64 - 1, not ${quote(text)}`);
 }
 

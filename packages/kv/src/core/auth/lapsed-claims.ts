@@ -1,5 +1,6 @@
-/** Finds the claims to locks whose owners could not make them any more. */
+/** Finds the claims to locks, and Consul's sessions, whose owners could not make them any more. */
 
+import { type ConsulCommand, leaseOfSession } from "../../model/consul/commands.ts";
 import { leaseId, PLACE_BOUNDS, placeLock } from "../../model/key-layout.ts";
 import { keyAfter } from "../../model/key-range.ts";
 import { LOCK_NAME_BYTES_MAX, type ReleaseLock } from "../../model/lock-command.ts";
@@ -7,13 +8,18 @@ import { type Principal, USER_PREFIXES } from "../../model/rights.ts";
 import type { LeaseRecord } from "../../model/state-records.ts";
 import type { StateReader } from "../../model/state-store.ts";
 import { PLACE_RECORD } from "../../wire/lock-codec.ts";
+import { listConsulSessions } from "../consul/session-records.ts";
 import { readLease } from "../leases/lease-records.ts";
 import { claimKey } from "../locks/lock-queue.ts";
 import { authorize } from "./authorize.ts";
+import { keysOfLease } from "./leased-keys.ts";
 import { type AuthView, readAuthRecord } from "./permissions.ts";
-import { onKeys, toLock } from "./required-permission.ts";
+import { onKeys, TO_HAVE_LEASES, toLock } from "./required-permission.ts";
 
 const PAGE_CLAIMS = 500;
+const PAGE_SESSIONS = 100;
+/** A session is judged by so many of the keys that it holds. */
+const JUDGED_KEYS_MAX = 16;
 
 /** The ids of all tokens, by their label. */
 export type TokensByLabel = ReadonlyMap<string, readonly string[]>;
@@ -46,6 +52,27 @@ export function findLapsedClaims(
   });
   const last = rows[PAGE_CLAIMS - 1];
   return { releases, next: last && keyAfter(last.key) };
+}
+
+/** Like {@link findLapsedClaims}. A session without a time to live would otherwise hold its keys for ever. */
+export function findLapsedSessions(
+  view: AuthView & { readonly state: StateReader },
+  tokens: TokensByLabel,
+  from?: Uint8Array,
+): { readonly releases: readonly ConsulCommand[]; readonly next: Uint8Array | undefined } {
+  const { next, sessions } = listConsulSessions(view.state, {}, PAGE_SESSIONS, from);
+  const releases = sessions.flatMap((record): ConsulCommand[] => {
+    const { id } = record.consulSession;
+    const demands = [TO_HAVE_LEASES];
+    for (const key of keysOfLease(view.state, leaseOfSession(id), undefined, JUDGED_KEYS_MAX))
+      if (demands.push(onKeys("write", { key })) > JUDGED_KEYS_MAX) break;
+    const stands = (principal: Principal): boolean =>
+      authorize(view, principal, demands) === undefined;
+    return principalsOf(view, record, tokens).some(stands)
+      ? []
+      : [{ kind: "destroy-consul-session", id }];
+  });
+  return { releases, next };
 }
 
 /**

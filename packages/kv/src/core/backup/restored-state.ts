@@ -66,7 +66,18 @@ export function restoreState(
     const command = { kind: "delete-auth-record", table: "token", name } as const;
     state.counters = execute(state, state.counters, command).counters;
   }
+  if (revokesTokens) endSignIns(state, nowMs);
   return tokens.length - revoked.length;
+}
+
+/** The token of a sign-in names the id of its password. The passwords themselves stay. */
+function endSignIns(state: PendingState, nowMs: number): void {
+  const id = Math.floor(nowMs).toString(16).padStart(16, "0");
+  for (const user of listAuthRecords(state, "user", "", AUTH_RECORDS_MAX)) {
+    if (user.password === undefined) continue;
+    const record = { ...user, password: { id, hash: user.password.hash } };
+    state.counters = execute(state, state.counters, { kind: "put-auth-record", record }).counters;
+  }
 }
 
 function forgetMembers(state: PendingState): void {

@@ -2,6 +2,7 @@
 import type { Steps } from "@caucus/base";
 import { leaseOfSession } from "../../model/consul/commands.ts";
 import { dataKey, leaseKey } from "../../model/key-layout.ts";
+import { LEASE_TTL_MAX_MS } from "../../model/lease-command.ts";
 import { changeCounters, type StateCounters } from "../../model/state-records.ts";
 import { keysOfLease } from "../auth/leased-keys.ts";
 import { changeHoldings } from "../auth/quota-records.ts";
@@ -24,6 +25,8 @@ const SESSION_WORK: number = 4 * 1_024;
 export interface LostDependency {
   readonly node: string;
   readonly check: string | undefined;
+  /** Whether sessions with a time to live stay, for as long as somebody renews them. */
+  readonly sparesRenewed?: boolean;
 }
 
 /** `kind` is that of the events, if the session deletes its keys. */
@@ -66,6 +69,7 @@ export function* endDependents(
     do {
       const page = listConsulSessions(state, dependency, PAGE_SESSIONS, from);
       for (const session of page.sessions) {
+        if (dependency.sparesRenewed === true && session.ttlMs < LEASE_TTL_MAX_MS) continue;
         counters = (yield* endSession(state, counters, session, "revoked")).counters;
         state.pack();
       }

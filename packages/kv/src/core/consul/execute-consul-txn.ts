@@ -10,6 +10,7 @@ import {
   type ConsulOutcome,
   type ConsulTxn,
   consulFields,
+  hasOnly,
 } from "../../model/consul/commands.ts";
 import { dataKey, userKey } from "../../model/key-layout.ts";
 import {
@@ -190,17 +191,9 @@ class Draft {
     holder: string,
     lockIndex: number,
   ): ConsulOutcome {
-    const {
-      flags: oldFlags = 0n,
-      holder: oldHolder = "",
-      lockIndex: oldIndex = 0,
-    } = found?.consul ?? {};
     const isSame =
       found?.valueBytes === value.length &&
-      found.lease === 0n &&
-      oldFlags === flags &&
-      oldHolder === holder &&
-      oldIndex === lockIndex &&
+      hasOnly(found, { flags, holder, lockIndex }) &&
       compareBytes(completeRecord(this.#state, key, found).value, value) === 0;
     if (isSame) return checked(key, found, undefined);
     const revision = this.#counters.revision + 1;

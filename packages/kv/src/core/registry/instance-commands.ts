@@ -30,7 +30,7 @@ import {
 import { onKeys, type RequiredPermission } from "../auth/required-permission.ts";
 import { type CommandFamily, type Executed, refused } from "../command-type.ts";
 import type { PendingState } from "../pending-state.ts";
-import { takenIdProblem } from "./check-ids.ts";
+import { indexChecks, takenIdProblem } from "./check-ids.ts";
 import { executing, type Happening, RegistryChanges } from "./registry-changes.ts";
 import { isSame, readInstance, readRegistryNode } from "./registry-records.ts";
 import {
@@ -121,10 +121,11 @@ export const INSTANCE_COMMANDS: CommandFamily<
 export function mergeRegistration(
   before: Registration | undefined,
   { keepsChecks, registration }: Pick<RegisterInstance, "keepsChecks" | "registration">,
+  level: number = STATE_LEVEL.keptStatus,
 ): Registration {
   return {
     ...registration,
-    checks: mergeChecks(before?.checks ?? [], registration.checks, keepsChecks),
+    checks: mergeChecks(before?.checks ?? [], registration.checks, keepsChecks, level),
   };
 }
 
@@ -132,11 +133,17 @@ function mergeChecks(
   before: readonly Check[],
   given: readonly Check[],
   keepsOthers: boolean,
+  level: number,
 ): readonly Check[] {
   const kept = before.flatMap((old) => {
     const check = given.find(({ id }) => id === old.id);
     if (check === undefined) return keepsOthers ? [old] : [];
-    return [check.type !== "manual" && isSame(CHECK_DEFINITION, old, check) ? old : check];
+    if (check.type === "manual") return [check];
+    if (isSame(CHECK_DEFINITION, old, check)) return [old];
+    // V20: a new start as critical would take the instance out of service, and end its sessions.
+    return [
+      level < STATE_LEVEL.keptStatus ? check : { ...check, status: old.status, output: old.output },
+    ];
   });
   return [...kept, ...given.filter(({ id }) => !before.some((old) => old.id === id))];
 }
@@ -156,7 +163,7 @@ export function* register(
   if (found !== before && !isOf(found as Instance, replaces)) {
     return refused(counters, "invalid", `the id ${quoted(id)} belongs to another service`);
   }
-  const merged = mergeRegistration(before, command);
+  const merged = mergeRegistration(before, command, counters.level);
   const problem =
     registrationProblem(merged) ??
     (yield* takenIdProblem(state, counters, node, found?.checks ?? [], merged.checks));
@@ -169,6 +176,7 @@ export function* register(
     const message = `node ${node} has ${LIMITS.instancesOfNode} instances, which is the limit`;
     return refused(counters, "quota", message);
   }
+  yield* indexChecks(state, counters, owner);
   if (found !== undefined && before === undefined) {
     changes.removeInstance(found, "its id went to another service");
   }
@@ -192,7 +200,7 @@ export function* setCheck(
   const checks =
     check === undefined
       ? found.checks.filter(({ id }) => id !== checkId)
-      : mergeChecks(found.checks, [check], true);
+      : mergeChecks(found.checks, [check], true, counters.level);
   if (isSame(CHECKS, checks, found.checks)) return undefined;
   const problem =
     ("id" in found ? registrationProblem({ ...found, checks }) : checksProblem(checks)) ??

@@ -12,6 +12,7 @@ import {
   type Instance,
   isNews,
   REGISTRY_LIMITS as LIMITS,
+  MEMBER_OWNER,
   type RegistryNode,
   worstOf,
 } from "../../model/registry/records.ts";
@@ -142,6 +143,10 @@ export function claim(
   const type = before === undefined ? "registered" : session === "" ? "changed" : "up";
   const reach = looksSame ? reachOf(before, node) : "catalog";
   changes.putNode(node, { type, reason: type === "up" ? "it has started" : "", reach });
+  const [oldBoot, boot] = [before?.session, session].map((each) => each?.split("@")[1]);
+  // The clients of a member run on other machines too, and a rolling restart must not cost their locks.
+  if (counters.level >= STATE_LEVEL.reboots && oldBoot && boot && oldBoot !== boot)
+    changes.rebooted(name, owner === MEMBER_OWNER);
   return undefined;
 }
 
@@ -149,7 +154,9 @@ function mark(state: PendingState, counters: StateCounters, command: MarkNode): 
   const changes = new RegistryChanges(state, counters);
   const before = readRegistryNode(state, command.node);
   if (before?.version !== command.ifVersion || before.state === "external") return changes.finish();
-  const { downAtMs, silentMs } = command.state === "down" ? command : { downAtMs: 0, silentMs: 0 };
+  const hasGrace = command.state === "restarting" && counters.level >= STATE_LEVEL.reboots;
+  const { downAtMs, silentMs } =
+    command.state === "down" ? command : { downAtMs: hasGrace ? command.downAtMs : 0, silentMs: 0 };
   const node = { ...before, state: command.state, downAtMs, silentMs };
   changes.putNode(node, { ...wordsOf(before, node), reach: reachOf(before, node) });
   return changes.finish();

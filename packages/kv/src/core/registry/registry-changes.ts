@@ -26,6 +26,7 @@ import { type CommandType, done, type Executed } from "../command-type.ts";
 import { endDependents, type LostDependency } from "../consul/end-sessions.ts";
 import { readConsulHead } from "../consul/session-records.ts";
 import type { PendingState } from "../pending-state.ts";
+import { checkIndexKey, isIndexed, moveCheckIds } from "./check-ids.ts";
 import {
   eventKey,
   HEAD_KEY,
@@ -105,6 +106,12 @@ export class RegistryChanges {
     this.#head.nodes--;
     this.#lost?.push({ node: name, check: undefined });
     this.#state.delete(registryKey("node", name));
+    if (isIndexed(this.#state, name)) this.#state.delete(checkIndexKey(name));
+  }
+
+  /** The programs on the node's machine are gone, and so are the holders of its sessions. */
+  rebooted(node: string, sparesRenewed: boolean): void {
+    this.#lost?.push({ node, check: NODE_ALIVE_CHECK, sparesRenewed });
   }
 
   /** Like `putNode`. Its node must exist, and an instance that exists must stay in its service. */
@@ -112,6 +119,8 @@ export class RegistryChanges {
     const index = this.#record(instance.node, instance, happening);
     const { checks, id, node } = instance;
     this.#compareChecks(node, () => readInstance(this.#state, node, id), checks);
+    if (isIndexed(this.#state, node))
+      moveCheckIds(this.#state, node, readInstance(this.#state, node, id)?.checks ?? [], checks);
     if (instance.createIndex === 0) this.#count(instance, 1);
     const record = { ...instance, createIndex: instance.createIndex || index, modifyIndex: index };
     this.#state.put(instanceKey(instance.node, instance.id), INSTANCE_RECORD.encode(record));
@@ -120,6 +129,8 @@ export class RegistryChanges {
   removeInstance(instance: Instance, reason: string): void {
     this.#record(instance.node, instance, { type: "removed", reason, reach: "catalog" });
     this.#compareChecks(instance.node, () => instance, []);
+    if (isIndexed(this.#state, instance.node))
+      moveCheckIds(this.#state, instance.node, instance.checks, []);
     this.#count(instance, -1);
     this.#state.delete(instanceKey(instance.node, instance.id));
   }

@@ -16,6 +16,7 @@ import type { Field } from "../../wire/field-codec.ts";
 import {
   EVENT_RECORD,
   HEAD_RECORD,
+  HOLDERS_RECORD,
   INSTANCE_RECORD,
   NAME_RECORD,
   REGISTRY_NODE_RECORD,
@@ -110,6 +111,7 @@ export function decodeRegistryRow(key: Uint8Array, value: Uint8Array | undefined
 
 export function checkRegistryRecord(value: Uint8Array, key: Uint8Array): unknown {
   const { table } = parseRegistryKey(key);
+  if (table === "check") return HOLDERS_RECORD.decode(value);
   if (table === "head") return HEAD_RECORD.decode(value);
   return table === "event" ? EVENT_RECORD.decode(value) : decodeRegistryRow(key, value);
 }

@@ -17,6 +17,8 @@ type Problem = string | undefined;
 export const INTERVAL_MS_MIN = 100;
 /** A timer can't wait for much longer. */
 export const TIME_MS_MAX: number = 14 * 24 * 3_600_000;
+/** More than any duration of Go. */
+const TTL_MS_MAX: number = 300 * 365 * 24 * 3_600_000;
 const REMOVE_AFTER_MS_MIN = 60_000;
 const LABEL = "[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?";
 const NODE_NAME = new RegExp(`^${LABEL}(?:\\.${LABEL})*$`);
@@ -24,8 +26,8 @@ const HOST_NAME = /^[\w-]{1,63}(\.[\w-]{1,63})*\.?$/;
 const HTTP_TOKEN = /^[\w!#$%&'*+.^`|~-]+$/;
 
 export function nodeNameProblem(name: string): Problem {
-  if (name.length <= 128 && NODE_NAME.test(name)) return undefined;
-  return `the name of a node must be up to 128 characters of DNS labels: lower-case letters, digits, underscores and inner hyphens, not ${quoted(name)}`;
+  if (name.length <= 128 && NODE_NAME.test(name.replaceAll(" ", "-"))) return undefined;
+  return `the name of a node must be up to 128 characters of DNS labels: lower-case letters, digits, underscores, and inner hyphens and spaces, not ${quoted(name)}`;
 }
 
 export function subjectProblem({ id, node, service }: Subject): Problem {
@@ -88,7 +90,12 @@ function checkProblem(check: Check): Problem {
     textProblem("its notes", check.notes, LIMITS.definitionBytes),
     textProblem("its output", check.output, LIMITS.outputBytes),
     textProblem("its body", check.body, LIMITS.definitionBytes),
-    rangeProblem(interval, check.intervalMs, type === "manual" ? 0 : INTERVAL_MS_MIN, TIME_MS_MAX),
+    rangeProblem(
+      interval,
+      check.intervalMs,
+      type === "manual" ? 0 : INTERVAL_MS_MIN,
+      type === "ttl" ? TTL_MS_MAX : TIME_MS_MAX,
+    ),
     rangeProblem("the timeout in ms", check.timeoutMs, isProbe ? 1 : 0, TIME_MS_MAX),
     ...[check.successesToPass, check.failuresToWarn, check.failuresToFail].map((count) =>
       rangeProblem("a number of results in a row", count, 0, 1_000),

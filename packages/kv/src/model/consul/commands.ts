@@ -2,7 +2,7 @@
  * Consul's sessions and transactions, since state level 10 (docs/design/state.md). The names say
  * "Consul" because a plain *session* is the one that makes retries safe.
  */
-import type { ConsulFields, KeyEntry } from "../record.ts";
+import type { ConsulFields, KeyEntry, KeyRecord } from "../record.ts";
 
 export const CONSUL_LIMITS = {
   sessions: 50_000,
@@ -162,4 +162,13 @@ export function onlyReads({ verb }: ConsulOperation): boolean {
 /** Whether the verb stores the operation's value. */
 export function storesValue({ verb }: ConsulOperation): boolean {
   return verb === "set" || verb === "cas" || verb === "lock" || verb === "unlock";
+}
+
+/** Whether a put with these fields leaves the record as it is, provided that the value is the same. */
+export function hasOnly(
+  { consul, lease }: Pick<KeyRecord, "consul" | "lease">,
+  { flags, holder, lockIndex }: ConsulFields,
+): boolean {
+  const { flags: oldFlags = 0n, holder: oldHolder = "", lockIndex: oldIndex = 0 } = consul ?? {};
+  return lease === 0n && oldFlags === flags && oldHolder === holder && oldIndex === lockIndex;
 }

@@ -121,7 +121,10 @@ export interface NodeDefinition {
 
 export interface RegistryNode extends NodeDefinition {
   readonly state: NodeState;
-  /** While it is down: the date since which it is, and for how long it is known to have been. */
+  /**
+   * While it is down: the date since which it is, and for how long it is known to have been. While it
+   * restarts, the first is the time after which it counts as down; 0 for the default.
+   */
   readonly downAtMs: number;
   readonly silentMs: number;
   /** These count for all of its instances, like `maintenance`. */
@@ -221,3 +224,6 @@ export function hiddenAfterMs({ checks }: Pick<Registration, "checks">): number 
   const asked = checks.map(({ removeAfterMs }) => removeAfterMs).filter((ms) => ms > 0);
   return asked.length === 0 ? HIDDEN_AFTER_MS : Math.min(...asked);
 }
+
+/** The owner of the nodes that members have claimed. */
+export const MEMBER_OWNER = "member";

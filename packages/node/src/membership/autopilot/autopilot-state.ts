@@ -21,6 +21,8 @@ export interface PeerState {
    * time before this node became the leader.
    */
   readonly silentMs: number;
+  /** The same without the time that each new leader gives it to answer. Default: `silentMs`. */
+  readonly awayMs?: number;
   /** Milliseconds since gossip last showed the member alive. */
   readonly gossipSilentMs: number;
   readonly isReplicating: boolean;
@@ -56,6 +58,12 @@ export function answersNow(state: AutopilotState, key: MemberKey, reachableMs: n
   if (key === state.self) return true;
   const peer = state.peers.find((other) => other.key === key);
   return peer?.hasAnswered === true && peer.silentMs < reachableMs;
+}
+
+/** N47: for how long a member has been silent whose label a new node claims, whoever has led meanwhile. */
+export function awayMs(state: AutopilotState, key: MemberKey): number | undefined {
+  const peer = state.peers.find((other) => other.key === key);
+  return peer?.awayMs ?? peer?.silentMs;
 }
 
 /**

@@ -13,7 +13,7 @@ import {
 } from "@caucus/raft";
 import type { JoinReply, JoinRequest } from "@caucus/rpc";
 import type { JoinLimits } from "./autopilot-options.ts";
-import type { AutopilotState } from "./autopilot-state.ts";
+import { type AutopilotState, awayMs } from "./autopilot-state.ts";
 import {
   addLearner,
   type DecidedChange,
@@ -134,7 +134,7 @@ function decideNewcomer(
   if (leader !== undefined) {
     return refused(`label ${member.label} is in use by ${describeMember(leader)}, which is alive`);
   }
-  const silentMs = Math.min(...holders.map((holder) => silenceOf(state, holder.key)));
+  const silentMs = Math.min(...holders.map((holder) => awayMs(state, holder.key) ?? 0));
   return {
     kind: "ask-holders",
     holders,
@@ -171,10 +171,6 @@ function objectionTo(
 /** The last log index that the leader knows to be durable on the member. */
 export function acknowledgedIndex(state: AutopilotState, key: MemberKey): LogIndex {
   return state.peers.find((peer) => peer.key === key)?.matchIndex ?? 0;
-}
-
-function silenceOf(state: AutopilotState, key: MemberKey): number {
-  return state.peers.find((peer) => peer.key === key)?.silentMs ?? 0;
 }
 
 function canChange(state: AutopilotState): boolean {

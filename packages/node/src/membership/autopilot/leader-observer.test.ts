@@ -4,6 +4,7 @@ import type { Configuration, RaftStatus } from "@caucus/raft";
 import { FIVE_MEMBERS, stateOf } from "../../../test/autopilot-states.ts";
 import type { GossipedNode } from "../../api/gossip-service.ts";
 import type { RaftMember } from "../../replica/raft-member.ts";
+import { awayMs } from "./autopilot-state.ts";
 import { LeaderObserver } from "./leader-observer.ts";
 
 const [ONE, TWO, THREE] = FIVE_MEMBERS;
@@ -116,6 +117,7 @@ describe("what a leadership sees", () => {
     world.awayMs = 60_000;
     world.peer = { hasAnswered: false, lastContactMs: 999 };
     assert.equal(silenceOfTwo(), 999);
+    assert.equal(awayMs(observer.observe() ?? assert.fail(), TWO.key), 60_000, "for a successor");
     world.peer = { hasAnswered: false, lastContactMs: 1_000 };
     assert.equal(silenceOfTwo(), 60_000);
     world.peer = { hasAnswered: true, lastContactMs: 1_000 };

@@ -81,7 +81,8 @@ export class LeaderObserver {
         key: peer.key,
         matchIndex: peer.matchIndex,
         lagMs: peer.lagMs,
-        silentMs: this.#silentMs(peer),
+        silentMs: this.#silentMs(peer, this.#parts.reachableMs),
+        awayMs: this.#silentMs(peer, 0),
         gossipSilentMs: this.#watchedMs - (this.#gossipSeenMs.get(peer.key) ?? 0),
         isReplicating: peer.progress === "replicate",
         hasAnswered: peer.hasAnswered,
@@ -97,8 +98,8 @@ export class LeaderObserver {
    * elected. The transport knows for how long, because every member keeps a stream to every other
    * one. But the peer first gets `reachableMs` to answer, because it may be back by now.
    */
-  #silentMs({ hasAnswered, key, lastContactMs }: PeerProgress): number {
-    const { reachableMs, transport } = this.#parts;
+  #silentMs({ hasAnswered, key, lastContactMs }: PeerProgress, reachableMs: number): number {
+    const { transport } = this.#parts;
     if (hasAnswered || lastContactMs < reachableMs) return lastContactMs;
     return Math.max(lastContactMs, transport.silentMs(key));
   }

@@ -18,8 +18,7 @@ import {
   memberOf,
 } from "@caucus/raft";
 import type { AutopilotLimits } from "./autopilot-options.ts";
-import type { AutopilotState } from "./autopilot-state.ts";
-import { answersNow, objectionToVoters } from "./autopilot-state.ts";
+import { type AutopilotState, answersNow, awayMs, objectionToVoters } from "./autopilot-state.ts";
 import { type DecidedChange, promote } from "./membership-changes.ts";
 
 /** Autopilot adds no voters beyond this number, but an operator may. */
@@ -82,7 +81,8 @@ function decideReplacement(
   for (const member of readyLearners(state, limits)) {
     const replaced = heldBy(configuration, member);
     // As long as the old key answers, an operator must decide which node keeps the label.
-    if (replaced === undefined || silentMs(state, replaced.key) < limits.reachableMs) continue;
+    if (replaced === undefined || (awayMs(state, replaced.key) ?? Infinity) < limits.reachableMs)
+      continue;
     const reason = `label ${member.label} has a new key, and the old one is silent`;
     const swap = decideSwap(state, limits, member, replaced, reason);
     if (swap !== undefined) return swap;

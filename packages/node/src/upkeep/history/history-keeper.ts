@@ -1,5 +1,6 @@
 import { type Command, isSwept, planCompaction, readCounters, STATE_LEVEL } from "@caucus/kv";
 import { type MemberContext, submitAsMember } from "../member-job.ts";
+import { LockDelayClock } from "../time/lock-delay-clock.ts";
 
 const LOOK_EVERY_MS = 500;
 /**
@@ -22,6 +23,7 @@ export type HistoryKeeperParts = Pick<
  */
 export class HistoryKeeper {
   readonly #parts: HistoryKeeperParts;
+  readonly #delays = new LockDelayClock();
 
   constructor(parts: HistoryKeeperParts) {
     this.#parts = parts;
@@ -52,7 +54,10 @@ export class HistoryKeeper {
     const { history, level } = readCounters(state);
     if (level < STATE_LEVEL.history) return undefined;
     if (!isSwept(history)) return { kind: "sweep-history" };
-    const revision = planCompaction(state, time.stamps().elapsedMs);
-    return revision === undefined ? undefined : { kind: "compact", revision };
+    const { elapsedMs } = time.stamps();
+    const revision = planCompaction(state, elapsedMs);
+    if (revision !== undefined) return { kind: "compact", revision };
+    // With nothing to sweep, this entry only records the time.
+    return this.#delays.needsEntry(state, elapsedMs) ? { kind: "sweep-history" } : undefined;
   }
 }

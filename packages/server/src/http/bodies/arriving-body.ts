@@ -1,6 +1,6 @@
 import { CaucusError } from "@caucus/base";
 import { errorCodes } from "fastify";
-import { SMALL_BODY_BYTES, type TakeRoom } from "./body-limits.ts";
+import { SMALL_BODY_BYTES } from "./body-limits.ts";
 import { JsonBounds } from "./json-bounds.ts";
 
 const NOTHING: Buffer = Buffer.alloc(0);
@@ -11,8 +11,6 @@ export interface ArrivingBodyOptions {
   readonly bytesMax: number;
   /** Whether the body must keep within the limits of JSON. */
   readonly isJson: boolean;
-  /** Called to reserve more memory for a body of unknown length. */
-  readonly takeRoom: TakeRoom | undefined;
 }
 
 /**
@@ -42,16 +40,22 @@ export class ArrivingBody {
     return this.#length === bytes.length ? bytes : bytes.subarray(0, this.#length);
   }
 
+  refuse(error: Error): void {
+    this.#refusal = error;
+    this.#bytes = NOTHING;
+  }
+
   add(piece: Buffer): void {
     if (this.#refusal !== undefined) return;
     const length = this.#length + piece.length;
     const isWhole = this.#length === 0 && length === this.#options.length;
     if (isWhole) this.#bytes = piece;
-    this.#refusal = this.#judge(piece, length) ?? this.#grow(length);
+    this.#refusal = this.#judge(piece, length);
     if (this.#refusal !== undefined) {
       this.#bytes = NOTHING;
       return;
     }
+    this.#grow(length);
     if (!isWhole) piece.copy(this.#bytes, this.#length);
     this.#length = length;
   }
@@ -62,16 +66,13 @@ export class ArrivingBody {
     return problem === undefined ? undefined : new CaucusError("invalid_argument", problem);
   }
 
-  #grow(length: number): Error | undefined {
-    const { bytesMax, length: announced, takeRoom } = this.#options;
+  #grow(length: number): void {
+    const { bytesMax, length: announced } = this.#options;
     if (this.#bytes.length < announced) this.#bytes = Buffer.allocUnsafe(announced);
-    if (length <= this.#bytes.length) return undefined;
+    if (length <= this.#bytes.length) return;
     const size = Math.min(bytesMax, Math.max(length, 2 * this.#bytes.length, SMALL_BODY_BYTES));
-    const refusal = size > SMALL_BODY_BYTES ? takeRoom?.(size - this.#bytes.length) : undefined;
-    if (refusal !== undefined) return refusal;
     const bytes = Buffer.allocUnsafe(size);
     this.#bytes.copy(bytes, 0, 0, this.#length);
     this.#bytes = bytes;
-    return undefined;
   }
 }

@@ -1,0 +1,195 @@
+/** No client fails, or waits for long, because of what another one does. */
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { pipeline } from "node:stream";
+import { text } from "node:stream/consumers";
+import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { connect as connectByTls } from "node:tls";
+import { gzipSync } from "node:zlib";
+import { eventually } from "@caucus/base/testing";
+import { createSecret, NodeSecurity, rootCredentials } from "@caucus/security";
+import { ask, connect as connectClient, METHODS, must } from "./client.ts";
+import { type Member, startMember } from "./member.ts";
+import { connectRaw, frame } from "./raw-grpc.ts";
+
+const MIB = 1_024 * 1_024;
+const times = <T>(length: number, make: (at: number) => T) =>
+  Array.from({ length }, (_, at) => make(at));
+
+function store({ node }: Member, key: string, bytes: number) {
+  return node.service.write({
+    kind: "put",
+    key: Buffer.from(key),
+    value: Buffer.alloc(bytes, "x"),
+  });
+}
+
+test("E7: a list beyond the whole budget, which is not read, holds up no smaller read", async () => {
+  await using member = await startMember();
+  for (let at = 0; at < 70; at++) await store(member, `big/${at}`, MIB);
+  await store(member, "small", 8_000);
+  await using slow = await connectRaw(member.port);
+  slow.open("Range").send({ key: "big/", range_end: "big0" });
+  const { answers } = member.server.budgets;
+  await eventually("the list is held", () => answers.bytes > 64 * MIB);
+  const client = member.connect();
+  for (const key of ["small", "big/0"]) {
+    await must(client, "Range", { key });
+    await must(client, "Txn", { success: [{ request_range: { key } }] });
+  }
+  assert.deepEqual([answers.ended, answers.bytes > 64 * MIB], [0, true]);
+});
+
+test("E7: 400 gets share a slow link, and all are answered", async (t) => {
+  await using member = await startMember();
+  await store(member, "k", 100_000);
+  const link = createServer((near) => {
+    const far = near.pipe(connect(member.port, "127.0.0.1"));
+    async function* slowly(chunks: AsyncIterable<Buffer>) {
+      // No single stream gets far in that time, which is longer than a connection may be idle.
+      const untilMs = performance.now() + 7_000;
+      for await (const chunk of chunks)
+        yield performance.now() < untilMs ? await sleep(chunk.length / 2_000, chunk) : chunk;
+    }
+    pipeline(far, slowly, near, () => {});
+  });
+  await once(link.listen(0, "127.0.0.1"), "listening");
+  const client = connectClient("grpc", (link.address() as AddressInfo).port);
+  t.after(() => void [client.close(), link.close()]);
+  await Promise.all(times(400, () => must(client, "Range", { key: "k" })));
+  assert.equal(member.server.budgets.answers.ended, 0);
+});
+
+test("E7: transactions with large answers wait before they are proposed, and all succeed", async () => {
+  await using member = await startMember();
+  await store(member, "big", MIB);
+  await using raw = await connectRaw(member.port);
+  const calls = times(80, (at) => {
+    const put = at % 2 === 0 ? [{ request_put: { key: "k", value: "1" } }] : [];
+    const call = raw.open("Txn");
+    call.send({ success: [...put, { request_range: { key: "big" } }] });
+    return call;
+  });
+  const { answers } = member.server.budgets;
+  await eventually("most of them wait", () => answers.waiting >= 40);
+  assert.ok(answers.bytes <= 33 * MIB && member.node.service.status().revision < 40);
+  assert.deepEqual(
+    new Set(await Promise.all(calls.map((call) => call.status()))),
+    new Set(["(0)"]),
+  );
+  await member.isIdle();
+});
+
+test("E7: bursts of large puts wait for memory, also with gzip", async () => {
+  await using member = await startMember();
+  await using raw = await connectRaw(member.port);
+  const putOf = (value: Buffer) =>
+    METHODS["Put"]?.requestSerialize({ key: Buffer.from("k"), value }) as Buffer;
+  const zipped = gzipSync(putOf(Buffer.concat([randomBytes(10_000), Buffer.alloc(MIB)])));
+  for (const [count, bytes, headers] of [
+    [1_000, frame(putOf(Buffer.alloc(100_000))), {}],
+    [40, frame(zipped, zipped.length, 1), { "grpc-encoding": "gzip" }],
+  ] as const) {
+    const statuses = times(count, () => {
+      const call = raw.open("Put", headers);
+      call.stream.end(bytes);
+      return call.status();
+    });
+    assert.deepEqual(new Set(await Promise.all(statuses)), new Set(["(0)"]));
+  }
+  await member.isIdle();
+});
+
+test("E14: a wait for a lock ends at its deadline, leaves the queue, and counts as no slow call", async () => {
+  await using member = await startMember();
+  const client = member.connect();
+  await must(client, "Lock", { name: "job" });
+  await using raw = await connectRaw(member.port);
+  const waiter = raw.open("Lock", { "grpc-timeout": "1S" });
+  waiter.send({ name: "job" });
+  assert.equal(await waiter.status(), "(4) context deadline exceeded");
+  const queue = () => member.node.service.getLock(Buffer.from("job"));
+  await eventually("nobody waits", async () => (await queue()).waiters === 0);
+  assert.doesNotMatch(await member.server.metrics.text(), /handling_seconds.*"Lock"/);
+});
+
+test("H104: strangers have few calls and small requests, and users go on", async () => {
+  const ring = [createSecret()] as const;
+  const [security, tls] = [await NodeSecurity.create({ ring }), await rootCredentials(ring)];
+  await using member = await startMember({ node: { security }, etcd: { connectionsMax: 64 } });
+  await using stranger = await connectRaw(member.port, { ca: tls.ca });
+  const watches = times(100, () => stranger.open("HealthWatch"));
+  for (const { stream } of watches) stream.write(frame(new Uint8Array(0)));
+  assert.match(`${await watches[0]?.status()}`, /^(\(14\) .*without a credential|reset)/);
+  await eventually(
+    "a quarter stays",
+    async () => (await member.metric("caucus_etcd_calls_open")) === 16,
+  );
+  const large = stranger.open("Authenticate");
+  large.stream.write(frame(new Uint8Array(0), 2 * MIB));
+  assert.match(await large.status(), /^\(8\) .*at most 16384 bytes/);
+  assert.equal(member.server.budgets.requests.bytes, 0);
+  await must(member.connect("grpc", { tls }), "Put", { key: "k", value: "x".repeat(8_000) });
+  await must(member.connect("grpc", { tls: { ca: tls.ca } }), "AuthStatus");
+
+  const proxy = connectByTls({
+    ...tls,
+    host: "127.0.0.1",
+    port: member.port,
+    ALPNProtocols: ["http/1.1", "h2"],
+  });
+  await once(proxy, "secureConnect");
+  assert.equal(proxy.alpnProtocol, "h2");
+  proxy.destroy();
+});
+
+test("E15: one connection of HTTP/2 carries gRPC, the gateway and the paths of monitors", async () => {
+  await using member = await startMember();
+  await using raw = await connectRaw(member.port);
+  const open = (method: string, path: string) =>
+    raw.session.request({ ":method": method, ":path": path }, { endStream: false });
+  const answerTo = async (method: string, path: string, body = "") => {
+    const stream = open(method, path).end(body);
+    return `${(await once(stream, "response"))[0][":status"]} ${await text(stream)}`;
+  };
+  const [key, value] = [btoa("k"), randomBytes(500_000).toString("base64")];
+  const watch = open("POST", "/v3/watch");
+  let events = "";
+  watch
+    .on("data", (piece) => {
+      events += piece;
+    })
+    .write(JSON.stringify({ create_request: { key, start_revision: 1 } }));
+  assert.match(await answerTo("GET", "/health"), /^200 .*"true"/);
+  assert.equal(await answerTo("HEAD", "/version"), "200 ");
+  assert.match(await answerTo("GET", "/metrics"), /^200 .*etcd_server_has_leader 1/s);
+  assert.match(await answerTo("GET", "/nothing"), /^404 /);
+  assert.match(await answerTo("POST", "/v3/kv/put", "[]"), /^400 .*JSON object/);
+  assert.match(await answerTo("POST", "/v3/kv/put", JSON.stringify({ key, value })), /^200 /);
+  assert.ok((await answerTo("POST", "/v3/kv/range", JSON.stringify({ key }))).includes(value));
+  await eventually("the event", () => events.includes(value));
+  const call = raw.open("Status");
+  call.send({});
+  assert.equal(await call.status(), "(0)");
+  watch.destroy();
+  await member.isIdle();
+});
+
+test("a connection has as long for its first bytes as a request has", async (t) => {
+  await using member = await startMember();
+  const timers = t.mock.method(globalThis, "setTimeout");
+  const socket = connect(member.port, "127.0.0.1");
+  await eventually("it has 30 s", () =>
+    timers.mock.calls.some(({ arguments: [cut, ms] }) => cut?.name === "cut" && ms === 30_000),
+  );
+  socket.destroy();
+});
+
+test("without a secret, the lists of users and roles are empty", async () => {
+  await using member = await startMember();
+  for (const method of ["UserList", "RoleList"])
+    assert.deepEqual(Object.keys(await ask(member.connect(), method)), ["header"]);
+});

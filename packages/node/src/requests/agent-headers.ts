@@ -1,0 +1,8 @@
+/** Headers by which an agent and a member agree on whom to ask next. */
+
+/** In a request: the agent can ask another member, so one that is cut off should not wait for a leader. */
+export const ASKS_OTHERS_HEADER = "caucus-asks-others";
+/** In the refusal of such a request: for how many more ms the agent should look for a member with a leader. */
+export const RETRY_FOR_HEADER = "caucus-retry-for-ms";
+/** In an answer with status 500 that is the client's fault, as Consul gives for an invalid session. */
+export const CLIENT_FAULT_HEADER = "caucus-client-fault";

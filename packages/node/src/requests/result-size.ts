@@ -1,0 +1,66 @@
+import {
+  COMMAND_BYTES_MAX,
+  type Command,
+  getRecord,
+  type KeyOperation,
+  type KeySelection,
+  listRecords,
+  prefixEnd,
+  type StateReader,
+} from "@caucus/kv";
+import { LIST_LIMIT_MAX } from "../replica/state-reads.ts";
+
+/** After this many ranges, or a full page, looking costs more than reserving the most. */
+const RANGES_MAX = 4;
+
+interface Returned {
+  readonly keys: KeySelection;
+  readonly limit?: number;
+  readonly keysOnly?: boolean;
+  readonly revision?: number | undefined;
+}
+
+/**
+ * About how many bytes of records the result of a command would have if it were applied now. Both
+ * branches of a transaction count.
+ */
+export function expectedResultBytes(state: StateReader, command: Command): number {
+  let [bytes, ranges] = [0, 0];
+  for (const { keys, keysOnly = false, limit = 0, revision } of returnedBy(command)) {
+    if (revision !== undefined && !keysOnly) return COMMAND_BYTES_MAX;
+    if ("key" in keys) bytes += keysOnly ? 0 : (getRecord(state, keys.key)?.value.length ?? 0);
+    else {
+      const query = { ...keys, limit: Math.min(limit || LIST_LIMIT_MAX, LIST_LIMIT_MAX), keysOnly };
+      const { entries, next } = listRecords(state, query);
+      if (++ranges > RANGES_MAX || (next && entries.length !== limit)) return COMMAND_BYTES_MAX;
+      for (const { key, record } of entries) bytes += key.length + record.value.length;
+    }
+    if (bytes >= COMMAND_BYTES_MAX) return COMMAND_BYTES_MAX;
+  }
+  return bytes;
+}
+
+function returnedBy(command: Command): readonly Returned[] {
+  if (command.kind === "transact") return returnedByOperation(command);
+  if (command.kind === "get-and-set" || command.kind === "compare-and-set")
+    return [{ keys: command }];
+  if (command.kind === "transaction" && command.returnPrevious)
+    return [...command.then, ...command.otherwise].map((keys) => ({ keys }));
+  if (command.kind !== "consul-txn") return [];
+  return command.operations
+    .filter(({ verb }) => verb.startsWith("get"))
+    .map(({ key, verb }) => ({
+      keys: verb === "get-tree" ? { from: key, to: prefixEnd(key) } : { key },
+    }));
+}
+
+function returnedByOperation(operation: KeyOperation): readonly Returned[] {
+  if (operation.kind === "transact")
+    return [...operation.success, ...operation.failure].flatMap(returnedByOperation);
+  if (operation.kind === "get") {
+    const { keys, limit, returns, revision } = operation;
+    return returns === "count" ? [] : [{ keys, limit, revision, keysOnly: returns === "keys" }];
+  }
+  if (!operation.returnPrevious) return [];
+  return [{ keys: operation.kind === "put" ? operation : operation.keys }];
+}

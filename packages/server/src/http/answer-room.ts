@@ -1,0 +1,92 @@
+import { LIST_BYTES_MAX } from "@caucus/kv";
+import type { FastifyReply, FastifyRequest } from "fastify";
+import type { Budgets } from "../memory/budgets.ts";
+import type { MemoryBudget } from "../memory/memory-budget.ts";
+import { Reservation } from "../memory/reservation.ts";
+
+/** Answers up to this size are not counted: the number of connections already bounds their total. */
+export const SMALL_ANSWER_BYTES: number = 16 * 1_024;
+/** Shorter than the idle timeout of a connection. */
+const WAIT_MS_MAX = 60_000;
+/** POST routes that only read. */
+const READS = /read$/;
+
+export function isRead(request: FastifyRequest): boolean {
+  const { method } = request;
+  return method === "GET" || method === "HEAD" || READS.test(request.routeOptions.url ?? "");
+}
+
+/** A reservation that ends with the request. */
+export function reservationOf({ raw, request }: FastifyReply, budget: MemoryBudget): Reservation {
+  const reservation = new Reservation(budget, request.raw.socket);
+  if (raw.closed) reservation.close();
+  else raw.once("close", () => reservation.close());
+  return reservation;
+}
+
+/** For how long a request waits for memory: `msMax`, unless its `timeout_ms` is shorter. */
+export function roomWaitMs({ request }: FastifyReply, msMax: number = WAIT_MS_MAX): number {
+  const timeoutMs = Number(Object(request.query).timeout_ms);
+  return timeoutMs > 0 ? Math.min(timeoutMs, msMax) : msMax;
+}
+
+/** H29: the memory for the answer to one request, which is made before its handler runs. */
+export class AnswerRoom {
+  readonly #reply: FastifyReply;
+  readonly #budgets: Budgets;
+  readonly #isSecured: boolean;
+  /** The headers that do not come from the handler. */
+  readonly #headers: object;
+  #reservation: Reservation | undefined;
+
+  constructor(reply: FastifyReply, budgets: Budgets, isSecured: boolean) {
+    this.#reply = reply;
+    this.#budgets = budgets;
+    this.#isSecured = isSecured;
+    this.#headers = reply.getHeaders();
+  }
+
+  get reservation(): Reservation {
+    if (this.#reservation !== undefined) return this.#reservation;
+    const { access } = this.#reply.request.routeOptions.config;
+    const name = this.#isSecured && access === "public" ? "strangers" : "answers";
+    this.#reservation = reservationOf(this.#reply, this.#budgets[name]);
+    return this.#reservation;
+  }
+
+  /** For `WriteOptions.room`. */
+  hold(bytes: number): Promise<void> | undefined {
+    if (bytes <= SMALL_ANSWER_BYTES) return undefined;
+    return this.reservation.hold(bytes, roomWaitMs(this.#reply));
+  }
+
+  /** Waits for the memory of one page, which a streamed list keeps until its end. */
+  async holdPage(): Promise<void> {
+    const page = reservationOf(this.#reply, this.#budgets.lists);
+    await page.hold(LIST_BYTES_MAX, roomWaitMs(this.#reply));
+    page.send(LIST_BYTES_MAX);
+  }
+
+  /**
+   * Whether an answer of this size may be sent now. If not, the caller must drop it, and the handler
+   * runs again once there is room. It is too late for that if the request may have changed something.
+   */
+  admits(bytes: number): boolean {
+    const reply = this.#reply;
+    const held = reply.statusCode === 200 && isRead(reply.request) ? this.hold(bytes) : undefined;
+    if (held === undefined) return true;
+    for (const name in reply.getHeaders()) if (!(name in this.#headers)) reply.removeHeader(name);
+    this.#repeat(held).catch((thrown: unknown) => void reply.send(thrown));
+    return false;
+  }
+
+  async #repeat(held: Promise<void>): Promise<void> {
+    const reply = this.#reply;
+    const { request } = reply;
+    await held;
+    // H151: a right may have ended meanwhile.
+    await request.call?.caller?.require(request.call.required);
+    const answer = await request.routeOptions.handler.call(request.server, request, reply);
+    if (answer !== undefined) void reply.send(answer);
+  }
+}

@@ -1,0 +1,254 @@
+import type { Socket } from "node:net";
+import { ByteBudget, type Logger } from "@caucus/base";
+import { clientNetwork } from "../admission/client-network.ts";
+
+/** Minimum time between two log messages, in ms. */
+const LOG_EVERY_MS = 10_000;
+/** A connection that takes less counts as idle, so that pings and single bytes don't keep its memory. */
+const PROGRESS_BYTES: number = 16 * 1_024;
+
+export interface MemoryBudgetOptions {
+  /** What the memory is for, as named in messages: `large requests`. */
+  readonly of: string;
+  /**
+   * Limit for all clients together. While nothing else is held, a single answer or body may exceed
+   * it; the same applies to the limit for one client.
+   */
+  readonly bytesMax: number;
+  readonly clientBytesMax: number;
+  /**
+   * A connection that has read nothing for this long is closed when others need the memory.
+   * Default: never.
+   */
+  readonly idleMsMax?: number;
+  readonly logger: Logger;
+  /** Monotonic. */
+  readonly nowMs: () => number;
+}
+
+interface Waiter {
+  readonly bytes: number;
+  /** Called when the bytes fit, or the connection has closed. It may only `add` them. */
+  grant(): void;
+}
+
+interface Connection {
+  readonly client: string;
+  bytes: number;
+  /** What the system had taken of its output when it last made progress. */
+  flushed: number;
+  readonly waiters: Set<Waiter>;
+}
+
+interface Limit {
+  /** Undefined for the limit of all clients together. */
+  readonly client: string | undefined;
+  readonly text: string;
+}
+
+/**
+ * Memory with a limit in total and one for each client. It is counted per connection, and whatever a
+ * connection still holds is freed when it closes. That covers pipelined answers whose turn never came:
+ * Node emits no event for them.
+ */
+export class MemoryPool {
+  bytes = 0;
+  waiting = 0;
+  refused = 0;
+  ended = 0;
+  readonly #options: MemoryBudgetOptions;
+  readonly #connections = new Map<Socket, Connection>();
+  readonly #clients = new Map<string, number>();
+  /** The part that waits for a client to read. The rest waits for this node, which is no client's fault. */
+  readonly #unread: ByteBudget<Socket>;
+  /** The clients that wait and their connections, both in the order of their turns. */
+  readonly #turns = new Map<string, Set<Socket>>();
+  /** Whether a waiter lacks room in the total, so that nobody may overtake it. */
+  #isFull = false;
+  #nextLook: NodeJS.Timeout | undefined;
+  #nextLogMs: number = Number.NEGATIVE_INFINITY;
+
+  constructor(options: MemoryBudgetOptions) {
+    this.#options = options;
+    this.#unread = new ByteBudget(options.nowMs);
+  }
+
+  /** Closes idle connections if that helps. Returns the limit that `bytes` more would still exceed. */
+  limitFor(socket: Socket, bytes: number): Limit | undefined {
+    if (socket.destroyed) return undefined;
+    const { client } = this.#connectionOf(socket);
+    let limit = this.#limitReached(client, bytes);
+    while (limit !== undefined && this.#endIdlest(limit)) limit = this.#limitReached(client, bytes);
+    return limit;
+  }
+
+  /** Whether `bytes` fit now, without overtaking a waiter. */
+  hasRoom(socket: Socket, bytes: number): boolean {
+    if (socket.destroyed) return true;
+    const isBehind = this.#isFull || this.#turns.has(this.#connectionOf(socket).client);
+    return !isBehind && this.limitFor(socket, bytes) === undefined;
+  }
+
+  /** Counts and logs a refusal, and returns its limit as text. */
+  refuse(socket: Socket, bytes: number): string {
+    const client = clientNetwork(socket.remoteAddress);
+    const { text } = this.#limitReached(client, bytes) ?? this.#total();
+    this.refused++;
+    this.#warn(`there is no room for ${this.#options.of}`, client, text);
+    return text;
+  }
+
+  /** Changes what a connection holds, and the unread part of that, whatever the limits say. */
+  add(socket: Socket, bytes: number, unreadBytes: number): void {
+    // Its `close` frees everything.
+    if (socket.destroyed) return;
+    const connection = this.#connectionOf(socket);
+    const unread = this.#unread.bytesOf(socket);
+    const hasProgressed = unreadBytes < 0 || (bytes === 0 && unreadBytes === 0);
+    if (hasProgressed || unread === 0) connection.flushed = flushedBytes(socket);
+    this.#unread.set(socket, unread + unreadBytes, hasProgressed);
+    this.#count(connection, bytes);
+    if (bytes < 0) this.#serve();
+  }
+
+  /** Returns the function that withdraws the waiter. The limits on connections and calls bound their number. */
+  enqueue(socket: Socket, waiter: Waiter): () => void {
+    const { client, waiters } = this.#connectionOf(socket);
+    waiters.add(waiter);
+    this.waiting++;
+    this.#turns.set(client, (this.#turns.get(client) ?? new Set<Socket>()).add(socket));
+    this.#serve();
+    return () => {
+      if (!waiters.delete(waiter)) return;
+      this.waiting--;
+      this.#serve();
+    };
+  }
+
+  /** Call this when a connection has closed. */
+  forget(socket: Socket): void {
+    if (this.#drop(socket)) this.#serve();
+  }
+
+  #serve(): void {
+    this.#isFull = false;
+    // Whoever has had a turn is added again, and so comes last in this same loop.
+    for (const [client, sockets] of this.#turns) {
+      const socket = sockets.values().next().value as Socket;
+      const { waiters = new Set<Waiter>() } = this.#connections.get(socket) ?? {};
+      const [waiter] = waiters;
+      const limit = waiter && this.limitFor(socket, waiter.bytes);
+      this.#isFull = limit !== undefined && limit.client === undefined;
+      if (this.#isFull) break;
+      if (limit !== undefined) continue;
+      if (waiter !== undefined && waiters.delete(waiter)) {
+        this.waiting--;
+        waiter.grant();
+      }
+      sockets.delete(socket);
+      this.#turns.delete(client);
+      if (waiters.size > 0) sockets.add(socket);
+      if (sockets.size > 0) this.#turns.set(client, sockets);
+    }
+    this.#lookLater();
+  }
+
+  /** No event says that a connection has become idle, so a timer runs while somebody needs its memory. */
+  #lookLater(): void {
+    const { idleMsMax } = this.#options;
+    if (idleMsMax === undefined || this.#turns.size === 0) return;
+    this.#nextLook ??= setTimeout(() => {
+      this.#nextLook = undefined;
+      this.#serve();
+    }, idleMsMax / 10).unref();
+  }
+
+  #limitReached(client: string, bytes: number): Limit | undefined {
+    const { bytesMax, clientBytesMax, of } = this.#options;
+    const ofClient = this.#clients.get(client) ?? 0;
+    if (ofClient > 0 && ofClient + bytes > clientBytesMax) {
+      return { client, text: `${of} can use at most ${clientBytesMax} bytes per client` };
+    }
+    return this.bytes === 0 || this.bytes + bytes <= bytesMax ? undefined : this.#total();
+  }
+
+  #total(): Limit {
+    const { bytesMax, of } = this.#options;
+    return { client: undefined, text: `${of} can use at most ${bytesMax} bytes in total` };
+  }
+
+  /**
+   * Of the connections that count towards the limit, closes the one that has read nothing for the
+   * longest time. Returns false if none has been idle for long enough.
+   */
+  #endIdlest({ client, text }: Limit): boolean {
+    const { idleMsMax = Number.POSITIVE_INFINITY } = this.#options;
+    for (const socket of this.#unread.stalled(idleMsMax)) {
+      const connection = this.#connectionOf(socket);
+      if (client !== undefined && client !== connection.client) continue;
+      if (flushedBytes(socket) >= connection.flushed + PROGRESS_BYTES) {
+        this.add(socket, 0, 0);
+        continue;
+      }
+      socket.destroy();
+      this.#drop(socket);
+      this.ended++;
+      this.#warn("closed a connection because its client reads nothing", connection.client, text);
+      return true;
+    }
+    return false;
+  }
+
+  #connectionOf(socket: Socket): Connection {
+    const known = this.#connections.get(socket);
+    if (known !== undefined) return known;
+    const client = clientNetwork(socket.remoteAddress);
+    const connection = { client, bytes: 0, flushed: 0, waiters: new Set<Waiter>() };
+    this.#connections.set(socket, connection);
+    return connection;
+  }
+
+  #drop(socket: Socket): boolean {
+    const connection = this.#connections.get(socket);
+    if (connection === undefined) return false;
+    this.#connections.delete(socket);
+    this.#unread.set(socket, 0, false);
+    this.#count(connection, -connection.bytes);
+    const waiters = [...connection.waiters];
+    connection.waiters.clear();
+    this.waiting -= waiters.length;
+    for (const waiter of waiters) waiter.grant();
+    return true;
+  }
+
+  #count(connection: Connection, bytes: number): void {
+    const ofClient = (this.#clients.get(connection.client) ?? 0) + bytes;
+    connection.bytes += bytes;
+    this.bytes += bytes;
+    if (ofClient > 0) this.#clients.set(connection.client, ofClient);
+    else this.#clients.delete(connection.client);
+  }
+
+  #warn(message: string, client: string, limit: string): void {
+    const nowMs = this.#options.nowMs();
+    if (nowMs < this.#nextLogMs) return;
+    this.#nextLogMs = nowMs + LOG_EVERY_MS;
+    this.#options.logger.warn(message, {
+      client,
+      limit,
+      refused: this.refused,
+      closed: this.ended,
+    });
+  }
+}
+
+/** Node has no public way to see how far a write has got, or to reach the socket below TLS. */
+interface Layered {
+  readonly _parent?: Layered | null;
+  readonly _handle?: { readonly bytesWritten: number; readonly writeQueueSize: number } | null;
+}
+
+function flushedBytes(socket: Socket): number {
+  const handle = ((socket as Layered)._parent ?? (socket as Layered))._handle;
+  return handle ? handle.bytesWritten - handle.writeQueueSize : 0;
+}

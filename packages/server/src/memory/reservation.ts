@@ -1,0 +1,89 @@
+import type { Socket } from "node:net";
+import { CaucusError } from "@caucus/base";
+import { type MemoryBudget, poolOf } from "./memory-budget.ts";
+import type { MemoryPool } from "./memory-pool.ts";
+
+const NOT_APPLIED = { outcome: "not_applied" } as const;
+
+/** What one request has of a budget, for one message at a time. Close it when the request ends. */
+export class Reservation {
+  readonly #budget: MemoryBudget;
+  readonly #socket: Socket;
+  #pool: MemoryPool | undefined;
+  #bytes = 0;
+  #isUnread = false;
+  #isClosed = false;
+  #endWait: (() => void) | undefined;
+
+  constructor(budget: MemoryBudget, socket: Socket) {
+    this.#budget = budget;
+    this.#socket = socket;
+  }
+
+  /**
+   * Reserves `bytes` if they fit now. A request that has room already never waits for more, because
+   * such requests could wait for each other.
+   */
+  tryHold(bytes: number): boolean {
+    if (this.#bytes > 0 || this.#isClosed) return true;
+    const hasRoom = poolOf(this.#budget, this.#socket, bytes).hasRoom(this.#socket, bytes);
+    if (hasRoom) this.resize(bytes);
+    return hasRoom;
+  }
+
+  /**
+   * Reserves `bytes`, and returns a promise only if it has to wait for them. That rejects with
+   * CaucusError: `overloaded` after `timeoutMs`, or `aborted` if the request or its connection ends.
+   */
+  hold(bytes: number, timeoutMs?: number): Promise<void> | undefined {
+    return this.tryHold(bytes) ? undefined : this.#wait(bytes, timeoutMs);
+  }
+
+  /** Counts what the message really takes, whatever the limits say. */
+  resize(bytes: number): void {
+    this.#set(bytes, false);
+  }
+
+  /** Like `resize`, for a message that the client must now read, or lose its connection to a waiter. */
+  send(bytes: number): void {
+    this.#set(bytes, true);
+  }
+
+  /** By default, all of it. */
+  giveBack(bytes: number = this.#bytes): void {
+    this.#set(Math.max(0, this.#bytes - bytes), this.#isUnread);
+  }
+
+  close(): void {
+    this.giveBack();
+    this.#isClosed = true;
+    this.#endWait?.();
+  }
+
+  async #wait(bytes: number, timeoutMs: number | undefined): Promise<void> {
+    const socket = this.#socket;
+    const pool = poolOf(this.#budget, socket, bytes);
+    let timer: NodeJS.Timeout | undefined;
+    await new Promise<void>((resolve) => {
+      if (socket.destroyed) return resolve();
+      const withdraw = pool.enqueue(socket, { bytes, grant: () => resolve(this.resize(bytes)) });
+      this.#endWait = () => resolve(withdraw());
+      if (timeoutMs !== undefined) timer = setTimeout(this.#endWait, timeoutMs);
+    });
+    clearTimeout(timer);
+    if (this.#isClosed || socket.destroyed)
+      throw new CaucusError("aborted", "the client has gone", NOT_APPLIED);
+    if (this.#bytes === 0) throw CaucusError.overloaded(pool.refuse(socket, bytes), NOT_APPLIED);
+  }
+
+  #set(bytes: number, isUnread: boolean): void {
+    const before = this.#bytes;
+    if (this.#isClosed || (bytes === before && (bytes === 0 || isUnread === this.#isUnread)))
+      return;
+    const unread = (isUnread ? bytes : 0) - (this.#isUnread ? before : 0);
+    if (before === 0) this.#pool = poolOf(this.#budget, this.#socket, bytes);
+    this.#bytes = bytes;
+    this.#isUnread = isUnread;
+    this.#pool?.add(this.#socket, bytes - before, unread);
+  }
+}

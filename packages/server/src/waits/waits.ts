@@ -1,0 +1,125 @@
+import type { ServerResponse } from "node:http";
+import { CaucusError } from "@caucus/base";
+import type { ReadOptions } from "@caucus/node";
+import { ASKS_OTHERS_HEADER, RETRY_FOR_HEADER } from "@caucus/node/internal";
+import type { ServerConfig } from "../options.ts";
+import { LeaderContact } from "./leader-contact.ts";
+
+const CUT_OFF_MS = 2_000;
+
+/** What a request needs of its member's contact with the leader. A local read needs none. */
+export interface LeaderNeed extends Pick<ReadOptions, "consistency" | "maxStaleMs"> {
+  /** For how long after the loss of the leader it goes on. Default: until the member is cut off. */
+  readonly leaderlessMsMax?: number;
+}
+
+export interface WaitRules extends LeaderNeed {
+  readonly waitMs: number;
+  /** It also ends, without an error, when the copy of the registry is cut off or no longer is. */
+  readonly followsRegistry?: boolean;
+}
+
+interface Host {
+  readonly config: ServerConfig;
+  readonly stopping: AbortSignal;
+}
+
+const ofServers = new WeakMap<Host, Waits>();
+
+/** The waits of a `Server`. They are no field of it, so that a release does not offer them. */
+export function waitsOf(server: Host): Waits {
+  if (!ofServers.has(server)) ofServers.set(server, new Waits(server));
+  return ofServers.get(server) as Waits;
+}
+
+/** H156: every wait of a request ends with its time, its client, the server, and its member's leader. */
+export class Waits {
+  readonly contact: LeaderContact;
+  readonly #stopping: AbortSignal;
+  /** A signal would search the list of its listeners for each that comes or goes. */
+  readonly #ends = new Map<() => void, WaitRules>();
+  readonly #needingLeader = new Set<(leaderlessMs: number) => void>();
+  /** A handler runs a second time if its answer had no room. */
+  readonly #waited = new WeakSet<ServerResponse>();
+
+  constructor({ config, stopping }: Host) {
+    this.contact = new LeaderContact(config.service, config.cutOffMs ?? CUT_OFF_MS, stopping);
+    this.#stopping = stopping;
+    this.contact.onLook(() => {
+      const { leaderlessMs = 0 } = this.contact;
+      if (leaderlessMs < this.contact.cutOffMs) return;
+      for (const judge of this.#needingLeader) judge(leaderlessMs);
+    });
+    const unsubscribe = config.registry?.registry.subscribe(({ isReload }) => {
+      if (isReload) for (const [end, rules] of this.#ends) if (rules.followsRegistry) end();
+    });
+    stopping.addEventListener("abort", () => {
+      unsubscribe?.();
+      for (const end of this.#ends.keys()) end();
+    });
+  }
+
+  /**
+   * Runs `wait` with a signal that is aborted when it must end. Resolves with whether it has ended by
+   * itself, and rejects like {@link whileLed}. A request waits only once.
+   */
+  async run(
+    answer: ServerResponse,
+    rules: WaitRules,
+    wait: (signal: AbortSignal) => Promise<void>,
+  ): Promise<boolean> {
+    if (this.#waited.has(answer)) return true;
+    this.#waited.add(answer);
+    const ended = new AbortController();
+    const end = (): void => ended.abort("ended");
+    const timer = setTimeout(end, rules.waitMs);
+    this.#ends.set(end, rules);
+    answer.once("close", end);
+    if (this.#stopping.aborted || answer.destroyed) end();
+    try {
+      await this.whileLed(answer, rules, () => wait(ended.signal));
+      return !ended.signal.aborted;
+    } catch (thrown) {
+      end();
+      throw thrown;
+    } finally {
+      clearTimeout(timer);
+      this.#ends.delete(end);
+      answer.off("close", end);
+    }
+  }
+
+  /**
+   * Rejects with CaucusError `no_leader` once the member has been without one for too long, and leaves
+   * `work` to end by itself. An agent is told as soon as the member is cut off.
+   */
+  whileLed<Result>(
+    answer: ServerResponse | undefined,
+    { consistency, leaderlessMsMax = 0, maxStaleMs }: LeaderNeed,
+    work: () => Promise<Result>,
+  ): Promise<Result> {
+    if (consistency === "local" && maxStaleMs === undefined) return work();
+    const isOfAgent = answer?.req.headers[ASKS_OTHERS_HEADER] !== undefined;
+    const limitMs = Math.max(
+      this.contact.cutOffMs,
+      maxStaleMs ?? 0,
+      isOfAgent ? 0 : leaderlessMsMax,
+    );
+    return new Promise((resolve, reject) => {
+      const judge = (leaderlessMs: number): void => {
+        if (leaderlessMs < limitMs) return;
+        this.#needingLeader.delete(judge);
+        const leftMs = Math.max(0, Math.round(leaderlessMsMax - leaderlessMs));
+        if (isOfAgent && !answer.headersSent) answer.setHeader(RETRY_FOR_HEADER, leftMs);
+        const message = `this member has had no leader for ${Math.round(leaderlessMs)} ms; ask another one`;
+        reject(new CaucusError("no_leader", message));
+      };
+      const { leaderlessMs = 0 } = this.contact;
+      if (leaderlessMs >= limitMs) return judge(leaderlessMs);
+      void work()
+        .then(resolve, reject)
+        .then(() => this.#needingLeader.delete(judge));
+      this.#needingLeader.add(judge);
+    });
+  }
+}
