@@ -314,15 +314,28 @@ async function showsLocks() {
   });
 }
 
+/** Saving a key keeps its holder and its flags. */
+async function showsHolder(id: string) {
+  await using ui = await open("keys?key=vault/lock&view=edit");
+  await ui.page.locator("textarea").fill('{"a":1}');
+  await ui.click("button", "Save");
+  await ui.shows(new RegExp(`Version\\s+2.*Held by session\\s+${id}\\s+Flags\\s+42`, "s"));
+}
+
 async function destroysSession() {
   const put = async (path: string, body: object) => {
     const init = { method: "PUT", body: JSON.stringify(body) };
     return Object(await (await fetch(`http://${agent.apiAddress}/v1/${path}`, init)).json());
   };
   const { ID: id } = await put("session/create", { Name: HOSTILE, LockDelay: "5s" });
-  await put(`kv/vault/lock?acquire=${id}`, {});
-  await using ui = await open("leases");
-  await ui.shows(/session <img src=x.*none\s+no limit\s+1/, "[aria-label='Leases that live']");
+  await put(`kv/vault/lock?acquire=${id}&flags=42`, {});
+  await showsHolder(id);
+  await using ui = await open("leases?lock=vault/lock");
+  await ui.shows(new RegExp(`vault/lock\\s+${id}`), "[aria-label='Keys that sessions hold']");
+  await ui.shows(
+    /session <img src=x.*\s+on edge\s+none\s+no limit\s+1/,
+    "[aria-label='Leases that live']",
+  );
   await ui.page.getByLabel("Id of a lease or a session").fill(id);
   await ui.page.keyboard.press("Enter");
   await ui.shows(

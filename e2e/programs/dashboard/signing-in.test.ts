@@ -18,7 +18,9 @@ async function signsInByPassword(
   await cluster.caucus("auth", "user", "passwords", join(folder.path, "passwords"));
   await cluster.caucus("auth", "user", "set", "user:ann", "--roles", "reader");
   assert.match(await cluster.caucus("auth", "user", "list"), /user:\w+ +reader +no +yes/);
-  await ui.page.getByLabel("Name, if you have a password").fill("ann");
+  await signIn("a:b c");
+  await ui.shows(/a password needs its name/);
+  await ui.page.getByLabel("Name, if you have a password").fill("user:ann");
   await signIn("a");
   await ui.shows(/The name or the password is wrong/);
   assert.match(ui.errors.splice(0).join(), /401/);
@@ -58,7 +60,7 @@ test(
     await ui.shows(/Sign in to Caucus/);
     await ui.isAccessible();
     assert.deepEqual(ui.errors, []);
-    await signIn("wrong");
+    await signIn("caucus_wrong");
     await ui.shows(/The credential is not valid/);
     assert.match(ui.errors.splice(0).join(), /401/);
 

@@ -8,7 +8,7 @@ export type Outcome =
   /** `theirs` is undefined if the key has been deleted. */
   | { readonly kind: "conflict"; readonly theirs: Version | undefined };
 
-/** An undefined value deletes. A key keeps its lease. */
+/** An undefined value deletes. A key keeps its lease, its flags and its holder. */
 export async function replace(
   client: Client,
   key: string,
@@ -16,12 +16,19 @@ export async function replace(
   value: Uint8Array | undefined,
 ): Promise<Outcome> {
   const keys = client.bytes();
-  const guarded = keys.transaction().if({ key, modRevision: seen?.modRevision ?? 0 });
-  const lease = seen?.lease === undefined ? {} : { lease: seen.lease };
-  const { succeeded } = await (value === undefined
-    ? guarded.delete(key)
-    : guarded.put(key, value, lease)
-  ).commit();
+  const put = (bytes: Uint8Array) =>
+    ({
+      op: "put",
+      key,
+      value: btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join("")),
+      encoding: "base64",
+      ...(seen?.lease !== undefined && { lease: seen.lease }),
+      ...(seen?.flags !== undefined && { flags: seen.flags }),
+    }) as const;
+  const { succeeded } = await keys
+    .transaction({ success: [value === undefined ? { op: "delete", key } : put(value)] })
+    .if({ key, modRevision: seen?.modRevision ?? 0 })
+    .commit();
   return succeeded ? { kind: "done" } : { kind: "conflict", theirs: await keys.get(key) };
 }
 

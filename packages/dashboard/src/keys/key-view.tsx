@@ -85,7 +85,7 @@ function Existing(
   props: KeyViewProps & { readonly current: Version; readonly mayWrite: boolean },
 ): VNode {
   const { current, mayWrite, name: key, prefix, view } = props;
-  const { createRevision, lease, modRevision, value, version } = current;
+  const { createRevision, flags, holder, lease, modRevision, value, version } = current;
   const form = FORMS.find((each) => each === view) ?? bestForm(value);
   const chosen = view === "history" ? view : form;
   const facts = {
@@ -94,6 +94,8 @@ function Existing(
     Created: `revision ${number(createRevision)}`,
     Size: size(value.length),
     Lease: lease && <a href={hrefOf("leases", { lease })}>{lease}</a>,
+    "Held by session": holder && <a href={hrefOf("leases", { lease: holder })}>{holder}</a>,
+    Flags: flags,
   };
   return (
     <>
@@ -133,6 +135,9 @@ function Delete({ current, name }: { readonly name: string; readonly current: Ve
         <code>{visible(name)}</code> is deleted, unless it has changed since revision{" "}
         {number(seen.modRevision)}. You can put it back until you leave this view.
       </p>
+      {seen.holder !== undefined && (
+        <p class="notice warn">A session holds it, and loses that lock.</p>
+      )}
       {seen.lease !== undefined && (
         <p class="notice warn">It has a lease. If it stands for a lock, its holder loses that.</p>
       )}

@@ -5,10 +5,10 @@ import { Badge, Facts, Gauge, Hint, Panel, Show, Table } from "../parts/blocks.t
 import { LongList } from "../parts/long-list.tsx";
 import { hrefOf } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
-import { every, onChange, useLive } from "../parts/use-live.ts";
+import { every, useLive } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted, duration, number } from "../parts/words.ts";
-import { DestroySession, isEndless, sessionFacts } from "./consul-session.tsx";
+import { DestroySession, isEndless, leaseIdOf, sessionFacts } from "./consul-session.tsx";
 
 const LEASE_EVERY_MS = 1_000;
 const KEYS_MAX = 1_000;
@@ -16,7 +16,8 @@ const CLAIMS_SHOWN = 50;
 const VALUE_CHARACTERS_MAX = 80;
 
 export function timeToLive(lease: Lease): string {
-  return isEndless(lease) ? "none" : lease.consulSession?.ttl || duration(lease.ttlMs);
+  if (isEndless(lease)) return "none";
+  return lease.consulSession ? `2 × ${lease.consulSession.ttl}` : duration(lease.ttlMs);
 }
 
 export function Remaining({ lease }: { readonly lease: Lease }): VNode {
@@ -29,7 +30,7 @@ export function LeaseView({ id }: { readonly id: string }): VNode {
   const { client } = useSession();
   const live = useLive(
     (signal) =>
-      client.leases.show(id, { limit: KEYS_MAX, signal }).catch((thrown: unknown) => {
+      client.leases.show(leaseIdOf(id), { limit: KEYS_MAX, signal }).catch((thrown: unknown) => {
         if (CaucusError.from(thrown).code === "not_found") return "ended" as const;
         throw thrown;
       }),
@@ -59,7 +60,7 @@ export function LeaseView({ id }: { readonly id: string }): VNode {
               <Facts
                 of={{
                   Remaining: <Remaining lease={lease} />,
-                  "Time to live": timeToLive(lease),
+                  "Time to live": `${timeToLive(lease)}${session && !isEndless(lease) ? ", since Consul doubles it" : ""}`,
                   Keys: number(lease.keyCount),
                   ...(session && sessionFacts(session)),
                 }}
@@ -105,6 +106,38 @@ function isClaim(name: string, { key, lease }: ListEntry): boolean {
   return lease !== undefined && key === `${name}/${BigInt.asIntN(64, BigInt(lease)).toString(16)}`;
 }
 
+interface HeldKeysProps {
+  readonly held: readonly Pick<ListEntry, "holder" | "key">[];
+  readonly isKeyKnown: boolean;
+  readonly place: Readonly<Record<string, string>>;
+}
+
+/** The locks of Consul's clients are keys that a session holds: that of the name, or those below it. */
+function HeldKeys({ held, isKeyKnown, place }: HeldKeysProps): VNode {
+  if (held.length === 0 && isKeyKnown)
+    return <Hint>Nobody holds this lock, and nobody waits for it.</Hint>;
+  if (held.length === 0)
+    return (
+      <Hint>
+        No lease claims this lock. You can't see whether a session holds a key of this name.
+      </Hint>
+    );
+  return (
+    <Table label="Keys that sessions hold" columns={["Key", "Held by session"]}>
+      {held.map(({ holder, key }) => (
+        <tr key={key}>
+          <th scope="row" class="code">
+            {visible(key)}
+          </th>
+          <td class="code">
+            <a href={hrefOf("leases", { ...place, lease: holder })}>{holder}</a>
+          </td>
+        </tr>
+      ))}
+    </Table>
+  );
+}
+
 export function LockView({
   name,
   place,
@@ -121,13 +154,22 @@ export function LockView({
         .filter((entry) => isClaim(name, entry) && entry.key !== holder?.key)
         .map(({ createRevision: token, lease = "", value }) => ({ token, lease, value }))
         .sort((a, b) => a.token - b.token);
+      // The key of that name may be beyond the user's rights.
+      const own = await client
+        .bytes()
+        .get(name, { signal })
+        .catch(() => null);
       return {
+        held: [{ key: name, holder: own?.holder }, ...entries]
+          .filter((entry) => entry.holder)
+          .slice(0, CLAIMS_SHOWN),
+        isKeyKnown: own !== null,
         claims: holder ? [holder, ...waiting.slice(0, CLAIMS_SHOWN)] : [],
         waiters,
         revision,
       };
     },
-    onChange(client, { prefix: `${name}/` }),
+    every(LEASE_EVERY_MS),
     [name],
   );
   return (
@@ -139,9 +181,9 @@ export function LockView({
       }
     >
       <Show live={live}>
-        {({ claims, waiters }) =>
+        {({ claims, held, isKeyKnown, waiters }) =>
           claims.length === 0 ? (
-            <Hint>Nobody holds this lock, and nobody waits for it.</Hint>
+            <HeldKeys held={held} isKeyKnown={isKeyKnown} place={place} />
           ) : (
             <>
               <Table label="Claims to the lock" columns={["Place", "Lease", "Value", "Token#"]}>

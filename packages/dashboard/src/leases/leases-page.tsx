@@ -21,6 +21,7 @@ export function LeasesPage({ query }: Route): VNode {
   const mayRead = useMay({ verb: "read", prefix: "" });
   const place: Place = Object.fromEntries(query);
   const { lease = "", lock = "" } = place;
+  const isId = /^\d+$/.test(leaseIdOf(lease));
   return (
     <div class="halves">
       <div class="stack">
@@ -45,7 +46,7 @@ export function LeasesPage({ query }: Route): VNode {
           <Search
             label="Id of a lease or a session"
             value={lease}
-            onSearch={(text) => go("leases", { ...place, lease: leaseIdOf(text.trim()) })}
+            onSearch={(text) => go("leases", { ...place, lease: text.trim() })}
           />
           {mayList ? (
             <Leases place={place} />
@@ -53,7 +54,12 @@ export function LeasesPage({ query }: Route): VNode {
             <Lacks right="leases:manage" what="You can look up your own leases. Listing all" />
           )}
         </Panel>
-        {lease !== "" && <LeaseView key={lease} id={lease} />}
+        {isId && <LeaseView key={lease} id={lease} />}
+        {lease !== "" && !isId && (
+          <Hint>
+            The id of a lease is a number, and that of a session a UUID. The list shows names.
+          </Hint>
+        )}
       </div>
     </div>
   );
@@ -73,7 +79,8 @@ function Locks({ place }: { readonly place: Place }): VNode {
         <>
           {locks.length === 0 ? (
             <Hint>
-              No lock is held. <code>caucus lock NAME -- COMMAND</code> takes one.
+              No lease holds a lock; <code>caucus lock NAME -- COMMAND</code> takes one. For the
+              locks of Consul's clients, look up the key above, or choose a session.
             </Hint>
           ) : (
             <Table
@@ -140,11 +147,21 @@ function Leases({ place }: { readonly place: Place }): VNode {
               {leases.map((lease) => (
                 <tr key={lease.id}>
                   <th scope="row" class="code">
-                    <a href={hrefOf("leases", { ...place, lease: lease.id })}>
+                    <a
+                      href={hrefOf("leases", {
+                        ...place,
+                        lease: lease.consulSession?.id ?? lease.id,
+                      })}
+                    >
                       {lease.consulSession
-                        ? visible(`session ${lease.consulSession.name || lease.consulSession.id}`)
+                        ? visible(
+                            `session ${lease.consulSession.name || lease.consulSession.id.slice(0, 8)}`,
+                          )
                         : lease.id}
                     </a>
+                    {lease.consulSession && (
+                      <div class="faint">on {visible(lease.consulSession.node)}</div>
+                    )}
                   </th>
                   <td class="figure">{visible(timeToLive(lease))}</td>
                   <td>

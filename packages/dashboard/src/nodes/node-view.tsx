@@ -2,7 +2,6 @@
 import type { ServiceInstance, ServiceNode } from "@caucus/client";
 import type { VNode } from "preact";
 import { Badge, Facts, Hint, Panel, Show, type Tone } from "../parts/blocks.tsx";
-import { Confirm } from "../parts/confirm.tsx";
 import { LongList } from "../parts/long-list.tsx";
 import { hrefOf } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
@@ -10,6 +9,7 @@ import { every, useLive, useMay } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted } from "../parts/words.ts";
 import { Check } from "../services/check.tsx";
+import { MaintenanceDialog } from "../services/maintenance.tsx";
 import { ServiceHistory, useHistory } from "../services/service-history.tsx";
 import {
   addressText,
@@ -112,37 +112,24 @@ function Maintenance({ node, onChange }: NodeViewProps): VNode {
   const { critical, maintenance, name, passing, warning } = node;
   const set = (reason: string | undefined): Promise<void> =>
     client.services.setNodeMaintenance(name, reason).then(onChange);
-  if (maintenance !== undefined) {
-    return (
-      <Confirm
-        key="end"
-        label="End maintenance"
-        question="End the maintenance?"
-        act={() => set(undefined)}
-      >
-        <p>
+  return (
+    <MaintenanceDialog
+      of="node"
+      isOn={maintenance !== undefined}
+      isGrave={passing + warning > 0}
+      set={set}
+      beginning={
+        <>
+          Every instance on <code>{visible(name)}</code> counts as critical until the maintenance
+          ends. It has {counted(passing + warning + critical, "instance")}.
+        </>
+      }
+      ending={
+        <>
           The instances on <code>{visible(name)}</code> get traffic again, if their checks pass and
           they have no maintenance of their own.
-        </p>
-      </Confirm>
-    );
-  }
-  return (
-    <Confirm
-      key="begin"
-      label="Begin maintenance"
-      question="Take this node out of traffic?"
-      isGrave={passing + warning > 0}
-      act={(fields) => set(String(fields.get("reason")))}
-    >
-      <p>
-        Every instance on <code>{visible(name)}</code> counts as critical until the maintenance
-        ends. It has {counted(passing + warning + critical, "instance")}.
-      </p>
-      <label>
-        Reason
-        <input name="reason" maxLength={250} required />
-      </label>
-    </Confirm>
+        </>
+      }
+    />
   );
 }

@@ -1,7 +1,7 @@
 /** The nodes of the registry, beside the one that is chosen. */
 import type { ServiceNode } from "@caucus/client";
 import type { VNode } from "preact";
-import { Hint, Panel, Search, Show } from "../parts/blocks.tsx";
+import { Badge, Hint, Panel, Search, Show } from "../parts/blocks.tsx";
 import { LongList } from "../parts/long-list.tsx";
 import { go, hrefOf, type Route } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
@@ -48,6 +48,9 @@ export function NodesPage({ query }: Route): VNode {
                       {each.state !== "down" && each.maintenance === undefined && (
                         <Counts of={each} />
                       )}
+                      {each.state !== "down" && hasCriticalCheck(each) && (
+                        <Badge tone="bad">check fails</Badge>
+                      )}
                       {(each.state !== "up" || each.maintenance !== undefined) && (
                         <NodeBadge node={each} />
                       )}
@@ -77,6 +80,11 @@ function textsOf({ address, meta, name }: ServiceNode): readonly string[] {
   return [name, address, ...Object.entries(meta).map((pair) => pair.join("="))];
 }
 
-function needsAttention({ critical, maintenance, state }: ServiceNode): boolean {
-  return critical > 0 || state === "down" || maintenance !== undefined;
+function hasCriticalCheck({ checks }: ServiceNode): boolean {
+  return checks.some(({ status }) => status === "critical");
+}
+
+function needsAttention(node: ServiceNode): boolean {
+  const { critical, maintenance, state } = node;
+  return critical > 0 || state === "down" || maintenance !== undefined || hasCriticalCheck(node);
 }

@@ -2,13 +2,13 @@
 import type { ServiceEvent, ServiceInstance } from "@caucus/client";
 import type { VNode } from "preact";
 import { Facts, Hint, Panel } from "../parts/blocks.tsx";
-import { Confirm } from "../parts/confirm.tsx";
 import { hrefOf } from "../parts/route.ts";
 import { useSession } from "../parts/session.ts";
 import { useMay } from "../parts/use-live.ts";
 import { visible } from "../parts/visible.tsx";
 import { counted } from "../parts/words.ts";
 import { Check } from "./check.tsx";
+import { MaintenanceDialog } from "./maintenance.tsx";
 import { addressText, InstanceBadge, metaTags, Tags } from "./status.tsx";
 
 interface InstanceViewProps {
@@ -76,36 +76,21 @@ function Maintenance({ instance, onChange, others }: InstanceViewProps): VNode {
       Instance <code>{visible(id)}</code> on the node <code>{visible(node)}</code>
     </>
   );
-  if (maintenance !== undefined) {
-    return (
-      <Confirm
-        key="end"
-        label="End maintenance"
-        question="End the maintenance?"
-        act={() => set(undefined)}
-      >
-        <p>{named} gets traffic again, if its checks pass.</p>
-      </Confirm>
-    );
-  }
   return (
-    <Confirm
-      key="begin"
-      label="Begin maintenance"
-      question="Take this instance out of traffic?"
+    <MaintenanceDialog
+      of="instance"
+      isOn={maintenance !== undefined}
       isGrave={others === 0}
-      act={(fields) => set(String(fields.get("reason")))}
-    >
-      <p>
-        {named} counts as critical until the maintenance ends.{" "}
-        {others === 0
-          ? "The service then has no instance that gets traffic."
-          : `The service keeps ${counted(others, "other instance")}.`}
-      </p>
-      <label>
-        Reason
-        <input name="reason" maxLength={250} required />
-      </label>
-    </Confirm>
+      set={set}
+      beginning={
+        <>
+          {named} counts as critical until the maintenance ends.{" "}
+          {others === 0
+            ? "The service then has no instance that gets traffic."
+            : `The service keeps ${counted(others, "other instance")}.`}
+        </>
+      }
+      ending={<>{named} gets traffic again, if its checks pass.</>}
+    />
   );
 }

@@ -1,4 +1,4 @@
-import { createClient } from "@caucus/client";
+import { CaucusError, createClient } from "@caucus/client";
 import type { VNode } from "preact";
 import { Failure } from "../parts/blocks.tsx";
 import { useAction } from "../parts/confirm.tsx";
@@ -14,7 +14,15 @@ interface SignInProps {
 /** A working day: the page does not keep the password, so it can't sign in again by itself. */
 const SIGN_IN_TTL_MS = 8 * 3_600_000;
 
-async function tokenFor(name: string, password: string): Promise<string> {
+/** Our tokens, and JWTs. Both name their user themselves. */
+const TOKEN = /^(caucus_\S{30,}|eyJ[\w-]+\.[\w-]+\.[\w-]*)$/;
+
+async function tokenFor(given: string, password: string): Promise<string> {
+  const name = given.trim().replace(/^user:/, "");
+  if (TOKEN.test(password.trim()) || (name === "" && /^caucus_|\..+\./.test(password)))
+    return password.trim();
+  if (name === "")
+    throw new CaucusError("invalid_argument", "this is no token or JWT; a password needs its name");
   const { auth } = createClient({ endpoints: [location.origin] });
   return (await auth.signIn({ name, password, ttlMs: SIGN_IN_TTL_MS })).token;
 }
@@ -29,7 +37,7 @@ export function SignIn({ open, whyEnded }: SignInProps): VNode {
           event.preventDefault();
           const form = new FormData(event.currentTarget);
           const [name, secret] = [String(form.get("name")), String(form.get("token"))];
-          void run(async () => open(name === "" ? secret : await tokenFor(name, secret)));
+          void run(async () => open(await tokenFor(name, secret)));
         }}
       >
         <h1 class="brand">
