@@ -51,7 +51,7 @@ groups:
           summary: The leader of {{ $labels.job }} has changed more than 6 times in 15 minutes.
           runbook: docs/operating/runbook.md#caucusleaderunstable
       - alert: CaucusRequestsFailing
-        expr: sum by (job, instance) (rate(caucus_http_requests_total{route!~"/(livez|healthz?|readyz|leader|metrics.*)",status="5xx"}[5m])) / sum by (job, instance) (rate(caucus_http_requests_total{route!~"/(livez|healthz?|readyz|leader|metrics.*)"}[5m])) > 0.05
+        expr: sum by (job, instance) (rate(caucus_http_requests_total{route!~"/(livez|healthz?|readyz|leader|metrics.*)|Health/.*",status="5xx"}[5m])) / sum by (job, instance) (rate(caucus_http_requests_total{route!~"/(livez|healthz?|readyz|leader|metrics.*)|Health/.*"}[5m])) > 0.05 or sum by (job, instance) (rate(caucus_etcd_requests_total{route!~"/(livez|healthz?|readyz|leader|metrics.*)|Health/.*",status="5xx"}[5m])) / sum by (job, instance) (rate(caucus_etcd_requests_total{route!~"/(livez|healthz?|readyz|leader|metrics.*)|Health/.*"}[5m])) > 0.05
         for: 10m
         labels:
           severity: critical
@@ -59,7 +59,7 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.instance }} fail."
           runbook: docs/operating/runbook.md#caucusrequestsfailing
       - alert: CaucusConnectionsRefused
-        expr: increase(caucus_connections_refused_total{kind="http"}[10m]) > 0 or (caucus_connections_refused_total{kind="http"} > 0 and on (job, instance) process_uptime_seconds < 600)
+        expr: increase(caucus_connections_refused_total{kind=~"http|etcd"}[10m]) > 0 or (caucus_connections_refused_total{kind=~"http|etcd"} > 0 and on (job, instance) process_uptime_seconds < 600)
         for: 0m
         labels:
           severity: warning

@@ -26,6 +26,7 @@ import { needs, needsRoot, start, temporaryFolder } from "@caucus/e2e/testing";
 import { createSecret } from "@caucus/security";
 import { certificateFor } from "@caucus/security/testing";
 import { openStorage } from "@caucus/storage";
+import { withEtcdApi } from "./etcd-cluster.ts";
 import { Recording, scrape } from "./recording.ts";
 
 const PROMTOOL = needs("promtool");
@@ -94,6 +95,47 @@ test("one node dies, then two, then all, and they return", PROMTOOL, () =>
     await cluster.ready();
     await recording.pass(1);
     await recording.fires();
+  }),
+);
+
+test(
+  "failures count through etcd's API and Consul's, but not a client's invalid session",
+  PROMTOOL,
+  () =>
+    withEtcdApi({}, async (cluster, [etcd]) => {
+      const node = cluster.node(1);
+      const statusOf = async (url: string, init: RequestInit = {}) =>
+        (await fetch(`http://${url}`, init)).status;
+      const refusals = new Recording(cluster.nodes);
+      await refusals.pass(12, async () =>
+        assert.equal(
+          await statusOf(`${node.apiAddress}/v1/kv/a?acquire=x`, { method: "PUT" }),
+          500,
+        ),
+      );
+      await refusals.fires();
+      await Promise.all(cluster.nodes.slice(1).map((other) => other.kill()));
+      await shows(node, /^caucus_raft_has_leader 0/m);
+      for (const fail of [
+        () => statusOf(`${node.apiAddress}/v1/kv/a?consistent`),
+        () => statusOf(`${etcd}/v3/kv/put`, { method: "POST", body: '{"key":"YQ=="}' }),
+      ]) {
+        const recording = new Recording([node]);
+        await recording.pass(13, fail);
+        await recording.fires("CaucusNoLeader", "CaucusNotReady", "CaucusRequestsFailing");
+      }
+    }),
+);
+
+test("a client of etcd's API is turned away", PROMTOOL, () =>
+  withEtcdApi({ flags: ["--connections-max=8"] }, async (cluster, [etcd]) => {
+    const init = { method: "POST", body: '{"create_request":{"key":"YQ=="}}' };
+    const watches: Response[] = [];
+    while (watches.length <= 8) watches.push(await fetch(`http://${etcd}/v3/watch`, init));
+    for (const { body } of watches) await body?.cancel();
+    const recording = new Recording(cluster.nodes);
+    await recording.pass(1);
+    await recording.fires("CaucusConnectionsRefused");
   }),
 );
 

@@ -1,14 +1,19 @@
 /** What load balancers and monitors expect of a running cluster. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { eventually } from "@caucus/base/testing";
+import { eventually, freePorts } from "@caucus/base/testing";
 import { ask, type NodeProcess, ProcessCluster } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { ALERTS } from "../src/grafana/alerts.ts";
 import { ROWS } from "../src/grafana/panels.ts";
 import { scrape } from "./recording.ts";
 
-const cluster = await ProcessCluster.start({ secret: createSecret() });
+const etcdPorts = await freePorts(3);
+const cluster = await ProcessCluster.start({
+  secret: createSecret(),
+  ports: "shared",
+  formedBy: (all, at) => ["--join", all.join(), `--etcd-addr=127.0.0.1:${etcdPorts[at]}`],
+});
 after(() => cluster.stop());
 
 test("S3-73: panels and alerts name only metrics that a running node exports", async () => {

@@ -18,7 +18,7 @@ const NODE = "{{ $labels.instance }}";
 const CLUSTER = "{{ $labels.job }}";
 
 /** Leaves out probes and scrapes: followers answer `/leader` with 503 all day. */
-export const OF_CLIENTS = 'route!~"/(livez|healthz?|readyz|leader|metrics.*)"';
+export const OF_CLIENTS = 'route!~"/(livez|healthz?|readyz|leader|metrics.*)|Health/.*"';
 
 /** Scheduled or downloaded. Both are 0, which is long ago, if there never was a backup. */
 const LAST_BACKUP =
@@ -32,8 +32,11 @@ function countedLately(counter: string): string {
   return `increase(${counter}[10m]) > 0 or (${counter} > 0 and on (job, instance) process_uptime_seconds < 600)`;
 }
 
-function requests(labels: string): string {
-  return `sum by (job, instance) (rate(caucus_http_requests_total{${labels}}[5m]))`;
+/** Each port has its own share, or a busy one would hide the failures of the other. */
+function failing(counter: string): string {
+  const requests = (labels: string): string =>
+    `sum by (job, instance) (rate(${counter}{${labels}}[5m]))`;
+  return `${requests(`${OF_CLIENTS},status="5xx"`)} / ${requests(OF_CLIENTS)} > 0.05`;
 }
 
 export const ALERTS: readonly Alert[] = [
@@ -85,14 +88,14 @@ export const ALERTS: readonly Alert[] = [
   {
     name: "CaucusRequestsFailing",
     severity: "critical",
-    expression: `${requests(`${OF_CLIENTS},status="5xx"`)} / ${requests(OF_CLIENTS)} > 0.05`,
+    expression: `${failing("caucus_http_requests_total")} or ${failing("caucus_etcd_requests_total")}`,
     minutes: 10,
     summary: `{{ $value | humanizePercentage }} of the requests to ${NODE} fail.`,
   },
   {
     name: "CaucusConnectionsRefused",
     severity: "warning",
-    expression: countedLately('caucus_connections_refused_total{kind="http"}'),
+    expression: countedLately('caucus_connections_refused_total{kind=~"http|etcd"}'),
     minutes: 0,
     summary: `${NODE} has turned clients away, because all its connections were in use.`,
   },

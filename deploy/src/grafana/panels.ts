@@ -54,6 +54,7 @@ export const ROWS: Readonly<Record<string, readonly Panel[]>> = {
     rate("Writes", of("caucus_raft_proposals_total"), "outcome"),
     rate("Linearizable reads", of("caucus_raft_reads_total"), "outcome"),
     rate("Requests", of("caucus_http_requests_total", OF_CLIENTS), "status"),
+    rate("Calls of the etcd API", of("caucus_etcd_requests_total", OF_CLIENTS), "status"),
     rate("Slow requests", of("caucus_http_slow_requests_total")),
   ],
   Consensus: [
@@ -69,7 +70,11 @@ export const ROWS: Readonly<Record<string, readonly Panel[]>> = {
     lines("History", "bytes", of("caucus_kv_history_bytes")),
   ],
   Network: [
-    lines("Connections of clients", "none", of("caucus_connections_open", 'kind="http"')),
+    lines(
+      "Connections of clients",
+      "none",
+      `sum by (instance) (${of("caucus_connections_open", 'kind=~"http|etcd"')})`,
+    ),
     lines("Watches", "none", of("caucus_watches_open")),
     lines("Live nodes in gossip", "none", of("caucus_gossip_live_nodes")),
     rate("Refused credentials", of("caucus_auth_failures_total"), "reason"),
