@@ -35,7 +35,7 @@ export class BlockingQueries {
     const answers = Promise.all(this.#sockets.map(nextAnswer));
     for (const socket of this.#sockets)
       writeRequest(socket, target, { method: "GET", path: query });
-    await Promise.race([answers, this.#quiet()]);
+    await Promise.race([answers, quiet(this.#system)]);
     const beganMs = performance.now();
     const changed = { ID: `${this.#service}-1`, Name: this.#service, Port: 80, Tags: [tag] };
     const written = put(owner, "agent/service/register", changed);
@@ -47,16 +47,15 @@ export class BlockingQueries {
   close(): void {
     for (const socket of this.#sockets) socket.destroy();
   }
+}
 
-  /** Neither system tells that a query waits, but both fall quiet then. */
-  async #quiet(): Promise<void> {
-    await eventually(`${this.#system.name} is quiet`, async () => {
-      const [before, beganMs] = [microsOf(this.#system), performance.now()];
-      await sleep(QUIET_MS);
-      const share = (microsOf(this.#system) - before) / (performance.now() - beganMs) / 1_000;
-      return share <= QUIET_SHARE;
-    });
-  }
+/** Neither system tells that a query waits, but both fall quiet then. */
+export async function quiet(system: RegistrySystem): Promise<void> {
+  await eventually(`${system.name} is quiet`, async () => {
+    const [before, beganMs] = [microsOf(system), performance.now()];
+    await sleep(QUIET_MS);
+    return (microsOf(system) - before) / (performance.now() - beganMs) / 1_000 <= QUIET_SHARE;
+  });
 }
 
 /** The CPU time of all its processes. */

@@ -11,6 +11,7 @@ import { startConsul } from "./consul-registry.ts";
 import * as departures from "./departures.ts";
 import { askDns, type RecordType, runDnsLoad } from "./dns-client.ts";
 import { fillKeys, handOverLock, KEY_REQUESTS, keyRound } from "./key-loads.ts";
+import { fillPrefix, wakeCrowd } from "./prefix-crowd.ts";
 import { put, type RegistrySystem } from "./registry-system.ts";
 
 /** Consul gives no more than three addresses over UDP. */
@@ -34,6 +35,7 @@ const PARTS: Readonly<Record<string, Part>> = {
   ],
   blocking: blockingRows,
   keys: (systems, runs) => keyRows(systems, Math.ceil(runs / 2)),
+  prefix: (systems, runs) => prefixRows(systems, Math.ceil(runs / 2)),
   checks: async (systems, runs) => [
     timesRow("TTL check set to fail", await inTurns(systems, runs, departures.failTtl)),
     timesRow(
@@ -226,4 +228,15 @@ async function keyRows(systems: Systems, runs: number): Promise<Row[]> {
     }
   }
   return [...rows, timesRow("hand-over of a lock", await inTurns(systems, runs, handOverLock))];
+}
+
+async function prefixRows(systems: Systems, runs: number): Promise<Row[]> {
+  await inTurns(systems, 1, fillPrefix);
+  const rounds = await inTurns(systems, runs, (system) => wakeCrowd(system, QUERIES));
+  const row = (name: string, what: "ms" | "cpuMs"): Row =>
+    timesRow(
+      name,
+      rounds.map((all) => all.map((each) => each[what])),
+    );
+  return [row("a put wakes 1,000 queries for 5,000 keys", "ms"), row("CPU time of that", "cpuMs")];
 }
