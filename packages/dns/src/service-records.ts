@@ -118,7 +118,9 @@ export class ServiceRecords {
 
   #targetOf(entry: ServiceEntry, { bytes, type }: DnsRecord): string {
     if (type === TYPES.CNAME) return addressOf(entry).replace(/\.$/, "");
-    if (entry.instance.address === "") return `${entry.node.name}.node.${this.#suffix}`;
+    const { name } = entry.node;
+    // c-ares refuses a whole answer in which one name has a space.
+    if (entry.instance.address === "" && !name.includes(" ")) return `${name}.node.${this.#suffix}`;
     const octets = type === TYPES.A ? 4 : 16;
     return `${bytes.toString("hex", bytes.length - octets)}.addr.${this.#suffix}`;
   }

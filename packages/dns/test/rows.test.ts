@@ -411,3 +411,14 @@ test("V13: a role sees only its services and their nodes, and a node that does n
   for (const each of [unknown, empty])
     assert.equal(await ask("web.service.consul", "A", each), "SERVFAIL");
 });
+
+test("a node with a space in its name is no target, because resolvers would refuse the answer", async () => {
+  const spaced = world.start("old box");
+  await world.pass(100);
+  await register(spaced, { service: "spaced", port: 1 });
+  await world.pass(100);
+  assert.match(
+    await ask("spaced.service.consul", "SRV"),
+    /^NOERROR, 1 1 1 \w{8}\.addr\.dc1\.consul$/,
+  );
+});

@@ -28,7 +28,7 @@ export class SmallWorld {
 
   constructor() {
     for (const kind of ["report-state-level", "raise-state-level"] as const) {
-      this.write({ kind, level: 10, members: ["a"] });
+      this.write({ kind, level: 11, members: ["a"] });
     }
     this.timers = {
       nowMs: () => this.#nowMs,
