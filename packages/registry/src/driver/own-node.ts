@@ -161,6 +161,8 @@ export class OwnNode {
     const { definition, follower } = this.#parts;
     if (!follower.catalog.isLoaded || this.#hasLeft || this.rivalry !== undefined) return;
     if (this.record === undefined) {
+      // Another process that had the name meanwhile has removed what only this one declares.
+      this.#done = undefined;
       const ifVersion = follower.catalog.node(definition.name)?.version ?? 0;
       await this.#write({ kind: "claim-node", definition, ifVersion });
     }
