@@ -3,7 +3,7 @@ import { CaucusError, type Logger } from "@caucus/base";
 import type { CheckResult, NodeDefinition, Registration } from "@caucus/kv/registry";
 import type { Catalog, CatalogChange } from "../core/catalog.ts";
 import type { ServiceEntry, ServiceView } from "../core/service-view.ts";
-import { Suspicions } from "../core/suspicions.ts";
+import { type Rumour, Suspicions } from "../core/suspicions.ts";
 import { Follower } from "./follower.ts";
 import { OwnChecks } from "./own-checks.ts";
 import { CONTACT_MS_MAX, OwnNode } from "./own-node.ts";
@@ -57,6 +57,7 @@ export class Registry {
   readonly #keeper: PresenceKeeper | undefined;
   readonly #suspicions = new Suspicions();
   readonly #listeners = new Set<(change: CatalogChange) => void>();
+  #wasCutOff = false;
   #available = new WeakMap<ServiceView, readonly ServiceEntry[]>();
 
   /** Begins to follow the cluster. */
@@ -100,6 +101,8 @@ export class Registry {
   available(service: string): readonly ServiceEntry[] {
     const view = this.catalog().service(service);
     if (view.entries.length === 0) return view.entries;
+    // V7: the leader may have been heard again since the last look.
+    if (this.#wasCutOff && !this.#needsGossip()) this.#suspect([]);
     const entries = this.#available.get(view) ?? this.#suspicions.available(view.entries);
     this.#available.set(view, entries);
     return entries;
@@ -200,22 +203,27 @@ export class Registry {
   }
 
   async #keepLooking(): Promise<void> {
-    const { timers, witness } = this.#parts;
-    const { catalog } = this.#follower;
-    for (let wasCutOff = false; !this.#pauses.isStopped; await this.#untilNextLook()) {
+    for (; !this.#pauses.isStopped; await this.#untilNextLook()) {
       this.#keeper?.look();
       this.#checks.look();
-      const isCutOff = catalog.isLoaded && this.isCutOff;
+      const [wasCutOff, isCutOff] = [this.#wasCutOff, this.#needsGossip()];
       if (!isCutOff && !wasCutOff) continue;
-      const isNews = this.#suspicions.observe(
-        isCutOff ? witness.rumours() : [],
-        catalog,
-        timers.nowMs(),
-      );
-      if (isNews) this.#available = new WeakMap();
+      this.#wasCutOff = isCutOff;
+      const isNews = this.#suspect(isCutOff ? this.#parts.witness.rumours() : []);
       if (isNews || isCutOff !== wasCutOff) this.#tell(EVERYTHING);
-      wasCutOff = isCutOff;
     }
+  }
+
+  #needsGossip(): boolean {
+    return this.#follower.catalog.isLoaded && this.isCutOff;
+  }
+
+  /** Returns whether that changes what is available. */
+  #suspect(rumours: readonly Rumour[]): boolean {
+    const { catalog } = this.#follower;
+    const isNews = this.#suspicions.observe(rumours, catalog, this.#parts.timers.nowMs());
+    if (isNews) this.#available = new WeakMap();
+    return isNews;
   }
 
   #untilNextLook(): Promise<void> {
