@@ -99,7 +99,7 @@ async function fill({ address, put }: Consul): Promise<void> {
     ...DB,
     Service: { Service: "mesh", Connect: { Native: true } },
   });
-  await put("catalog/register", { Node: "no name", Address: "192.0.2.2" });
+  await put("catalog/register", { Node: "no!name", Address: "192.0.2.2" });
   await put("agent/service/register", {
     Name: "web",
     Check: { Args: ["/bin/true"], Interval: "1h" },
@@ -208,7 +208,7 @@ test(
       /run commands.*"old\/service:web"/,
       /Connect: "DB.example\/mesh"/,
       /of agents.*"old\/web"\n/,
-      /DNS labels.*"no name"/,
+      /DNS labels.*"no!name"/,
       /--datacenter west/,
     ])
       assert.match(out, line);
