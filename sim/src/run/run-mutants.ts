@@ -59,6 +59,9 @@ export async function runMutants(options: MutantOptions): Promise<boolean> {
     const { last, problem } = await runHunt(hunt, build, steps, isLate);
     if (last?.violation !== undefined) {
       const { message, property } = last.violation;
+      if (!hunt.isRecorded && !(await passesUnchanged(hunt.kind, last.seed, build, steps))) {
+        return void survivors.push(`UNPROVEN: ${name}: seed ${last.seed} fails without it too`);
+      }
       print(`${name.padEnd(54)} seed ${String(last.seed).padEnd(4)} ${property}: ${message}`);
       if (options.isRecording === true) recordKillingSeed(name, last.seed);
       else if (!hunt.isRecorded) stale.push(`STALE: ${name}, now caught by seed ${last.seed}`);
@@ -122,4 +125,26 @@ async function runHunt(
   );
   build.restore();
   return { last, problem };
+}
+
+/** A seed that also fails on the real code has found a bug, and says nothing about a mutant. */
+async function passesUnchanged(
+  kind: SimulationKind["name"],
+  seed: number,
+  build: PatchedBuild,
+  steps: number,
+): Promise<boolean> {
+  let hasPassed = false;
+  await runSeedProcesses(
+    { kind, from: seed, seeds: 1, steps, jobs: 1 },
+    {
+      worker: build.worker,
+      silenceMs: SILENCE_MS,
+      onResult({ violation }) {
+        hasPassed = violation === undefined;
+        return true;
+      },
+    },
+  );
+  return hasPassed;
 }
