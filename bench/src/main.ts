@@ -24,6 +24,8 @@ import { benchGrpcLayers } from "./grpc-layers.ts";
 import { benchHistory } from "./history-bench.ts";
 import { benchJunk } from "./junk-bench.ts";
 import { benchLeases } from "./leases/lease-bench.ts";
+import { benchCrowded } from "./lived/crowded-bench.ts";
+import { benchOld } from "./lived/old-bench.ts";
 import { benchOverload } from "./overload-bench.ts";
 import { fillPage } from "./performance-page.ts";
 import { benchCommit, benchFloor, benchProduct } from "./product/product-bench.ts";
@@ -44,6 +46,7 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<voi
   attacks: benchAttacks,
   compare: benchCommit,
   counts: benchCounts,
+  crowded: benchCrowded,
   dashboard: benchDashboard,
   "gossip-burst": benchGossipBurst,
   "grpc-layers": benchGrpcLayers,
@@ -51,6 +54,7 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<voi
   kubernetes: benchKubernetes,
   lists: benchLists,
   medians: printMedians,
+  old: benchOld,
   page: fillPage,
   registry: benchRegistry,
   "registry-scale": benchRegistryScale,

@@ -1,5 +1,6 @@
 /** Measures fresh processes of two systems in turn, and prints the medians of their runs. */
 import { etcdVersion } from "@caucus/base/testing";
+import { CallError } from "@caucus/grpc/internal";
 import { medianOf } from "../median.ts";
 import { printTable } from "../print-table.ts";
 import { processorMicros } from "../process-usage.ts";
@@ -18,6 +19,8 @@ export const RUN_OPTIONS = {
 
 interface RunOptions {
   readonly runs: string;
+  /** The engine of Caucus. */
+  readonly storage?: string | undefined;
   readonly build?: string | undefined;
   readonly "no-etcd"?: boolean | undefined;
 }
@@ -26,6 +29,8 @@ type Start = (size: number) => Promise<System>;
 
 interface Figure {
   readonly value: number;
+  /** Why there is no value. */
+  readonly failure?: string;
   /** Processor time while the value was measured: of all nodes, and of this process. */
   readonly nodesMs?: number;
   readonly clientMs?: number;
@@ -36,8 +41,10 @@ export class Turn {
   /** By the title of their row. */
   readonly figures: Map<string, Figure> = new Map();
   readonly #start: Start;
+  readonly #name: string;
 
-  constructor(start: Start) {
+  constructor(name: string, start: Start) {
+    this.#name = name;
     this.#start = start;
   }
 
@@ -58,11 +65,38 @@ export class Turn {
     const value = typeof given === "number" ? given : performance.now() - beganMs;
     const own = process.cpuUsage(ownBefore);
     const nodesMs = processorMsOf(system) - nodesBeforeMs;
-    this.figures.set(title, { value, nodesMs, clientMs: (own.user + own.system) / 1_000 });
+    this.#record(title, { value, nodesMs, clientMs: (own.user + own.system) / 1_000 });
+  }
+
+  /** Like `measure`, but an error becomes the row's text. Any but a refusal sets the exit code. */
+  async attempt(system: System, title: string, body: () => Promise<unknown>): Promise<boolean> {
+    try {
+      await this.measure(system, title, body);
+      return true;
+    } catch (error) {
+      this.fail(title, error);
+      return false;
+    }
+  }
+
+  fail(title: string, error: unknown): void {
+    const isRefusal = error instanceof CallError;
+    if (!isRefusal) process.exitCode = 1;
+    const reason = (error as Error).message.replace(/[\s|]+/g, " ");
+    this.#record(title, {
+      value: Number.NaN,
+      failure: `${isRefusal ? "refused" : "FAILED"}: ${reason}`,
+    });
   }
 
   note(title: string, value: number): void {
-    this.figures.set(title, { value });
+    this.#record(title, { value });
+  }
+
+  /** The table comes only after all runs, which can take an hour. */
+  #record(title: string, figure: Figure): void {
+    this.figures.set(title, figure);
+    console.error(`${this.#name}: ${title}: ${figure.failure ?? figure.value.toFixed(2)}`);
   }
 }
 
@@ -84,11 +118,12 @@ export async function compareFresh(
   run: (turn: Turn) => Promise<void>,
 ): Promise<void> {
   const runs = readCount("--runs", options.runs, 100);
+  const flags = options.storage === undefined ? [] : ["--storage", options.storage];
   const compare = async (...others: readonly (readonly [string, Start])[]): Promise<void> => {
-    const own: Start = (size) => startCaucus(ownName(), undefined, [], size);
+    const own: Start = (size) => startCaucus(ownName(), undefined, [], size, flags);
     const sides = [[ownName(), own] as const, ...others].map(([name, start]) => ({
       name,
-      turns: Array.from({ length: runs }, () => new Turn(start)),
+      turns: Array.from({ length: runs }, () => new Turn(name, start)),
     }));
     for (let at = 0; at < runs; at++) {
       for (const { turns } of at % 2 === 0 ? sides : sides.toReversed())
@@ -99,7 +134,7 @@ export async function compareFresh(
   const { build } = options;
   if (build !== undefined) {
     return withBuild(build, (checkout) =>
-      compare([build, (size) => startCaucus(build, checkout, [], size)]),
+      compare([build, (size) => startCaucus(build, checkout, [], size, flags)]),
     );
   }
   const version = options["no-etcd"] === true ? undefined : await etcdVersion();
@@ -109,16 +144,25 @@ export async function compareFresh(
 
 function printSides(title: string, sides: readonly { name: string; turns: Turn[] }[]): void {
   const short = (value: number): string => value.toFixed(value < 10 ? 2 : value < 100 ? 1 : 0);
-  const rows = [...(sides[0]?.turns[0]?.figures.keys() ?? [])].map((row) => {
-    const all = (field: keyof Figure): number[][] =>
+  const titles = sides.flatMap(({ turns }) => turns.flatMap(({ figures }) => [...figures.keys()]));
+  const rows = [...new Set(titles)].map((row) => {
+    const failures = sides.map(({ turns }) =>
+      turns.map(({ figures }) => figures.get(row)?.failure).find(Boolean),
+    );
+    const all = (field: Exclude<keyof Figure, "failure">): number[][] =>
       sides.map(({ turns }) => turns.map(({ figures }) => figures.get(row)?.[field] ?? Number.NaN));
     const [own = [], other] = all("value");
     const ratios = own.map((value, at) => value / (other?.[at] ?? Number.NaN));
     const used = [all("nodesMs"), all("clientMs")].map((each) => each.map(medianOf));
     return [
       row,
-      ...all("value").map((values) => short(medianOf(values))),
-      other === undefined ? "" : `${short(medianOf(ratios))} (${ratios.map(short).join(", ")})`,
+      ...all("value").map(
+        (values, side) =>
+          failures[side] ?? (values.some(Number.isNaN) ? "" : short(medianOf(values))),
+      ),
+      ratios.some(Number.isNaN)
+        ? ""
+        : `${short(medianOf(ratios))} (${ratios.map(short).join(", ")})`,
       ...used.map((ms) => (ms.some(Number.isNaN) ? "" : ms.map(Math.round).join("; "))),
     ];
   });

@@ -1,15 +1,29 @@
 import { connect } from "node:net";
-import { GrpcConnection, requestHead, unaryCall } from "@caucus/grpc/internal";
+import { type CallStream, GrpcConnection, requestHead, unaryCall } from "@caucus/grpc/internal";
 import { message } from "../product/etcd-calls.ts";
 import { Fields } from "./fields.ts";
 
 const TARGET = { authority: "bench", usesTls: false } as const;
-const HEADS: Readonly<Record<"Put" | "Range" | "DeleteRange" | "Txn", Uint8Array>> = {
-  Put: requestHead(TARGET, "/etcdserverpb.KV/Put"),
-  Range: requestHead(TARGET, "/etcdserverpb.KV/Range"),
-  DeleteRange: requestHead(TARGET, "/etcdserverpb.KV/DeleteRange"),
-  Txn: requestHead(TARGET, "/etcdserverpb.KV/Txn"),
-};
+const SERVICES = {
+  Put: "KV",
+  Range: "KV",
+  DeleteRange: "KV",
+  Txn: "KV",
+  Compact: "KV",
+  Watch: "Watch",
+  LeaseGrant: "Lease",
+  LeaseKeepAlive: "Lease",
+  LeaseRevoke: "Lease",
+  HashKV: "Maintenance",
+  Status: "Maintenance",
+} as const;
+type Method = keyof typeof SERVICES;
+const HEADS = Object.fromEntries(
+  Object.entries(SERVICES).map(([method, service]) => [
+    method,
+    requestHead(TARGET, `/etcdserverpb.${service}/${method}`),
+  ]),
+) as Readonly<Record<Method, Uint8Array>>;
 
 /** One connection to the etcd API on loopback, for any number of calls at once. */
 export class KvClient implements Disposable {
@@ -19,13 +33,18 @@ export class KvClient implements Disposable {
     this.#connection = new GrpcConnection(connect({ host: "127.0.0.1", port, noDelay: true }), {});
   }
 
-  call(method: keyof typeof HEADS, request: Uint8Array): Promise<Uint8Array> {
+  call(method: Method, request: Uint8Array): Promise<Uint8Array> {
     return unaryCall(this.#connection, HEADS[method], request, { answerBytesMax: Infinity });
   }
 
   /** For an answer without repeated fields. */
-  async ask(method: keyof typeof HEADS, request: Uint8Array): Promise<Fields> {
+  async ask(method: Method, request: Uint8Array): Promise<Fields> {
     return new Fields().read(await this.call(method, request));
+  }
+
+  /** Undefined if the connection is closed. */
+  open(method: Method): CallStream | undefined {
+    return this.#connection.open(HEADS[method]);
   }
 
   [Symbol.dispose](): void {

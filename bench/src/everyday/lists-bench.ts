@@ -178,7 +178,11 @@ async function putBesideLists(
 }
 
 /** Of 40 writes, two create a key and one deletes one. Returns by how many keys the prefix has grown. */
-async function writeHistory(client: KvClient, keys: number, writes: number): Promise<number> {
+export async function writeHistory(
+  client: KvClient,
+  keys: number,
+  writes: number,
+): Promise<number> {
   const value = textOf(100);
   const write = (at: number): Promise<unknown> => {
     // Only every seventh key is deleted, and those are never put.
@@ -203,10 +207,10 @@ async function count(client: KvClient, expected: number, revision = 0): Promise<
   assert(answer.number(2) === 0, "a count comes with keys");
 }
 
-function portOf({ nodes }: System): number {
+export function portOf({ nodes }: System): number {
   return nodes[0]?.etcdPort ?? 0;
 }
 
-function grouped(number: number): string {
+export function grouped(number: number): string {
   return number.toLocaleString("en");
 }

@@ -39,11 +39,12 @@ export async function startCaucus(
   checkout?: string,
   nodeOptions: readonly string[] = [],
   size = 3,
+  flags: readonly string[] = [],
 ): Promise<System> {
   const build =
     checkout === undefined
-      ? { nodeOptions, size }
-      : { nodeOptions, size, program: join(checkout, "packages/cli/bin/caucus.js") };
+      ? { nodeOptions, size, flags }
+      : { nodeOptions, size, flags, program: join(checkout, "packages/cli/bin/caucus.js") };
   const hasEtcd = checkout === undefined || existsSync(join(checkout, "packages/etcd"));
   if (!hasEtcd) return startCaucusWith(name, build);
   const ports = await freePorts(size);
@@ -78,7 +79,7 @@ export async function startCaucusWith(
   const cluster = await ProcessCluster.start({
     ...options,
     ports: "shared",
-    flags: ["--log-level", "warn"],
+    flags: ["--log-level", "warn", ...(options.flags ?? [])],
   });
   const startMs = performance.now() - beganMs;
   await Promise.all(cluster.nodes.map(completeReserve));
