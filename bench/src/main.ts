@@ -24,7 +24,10 @@ import { benchGrpcLayers } from "./grpc-layers.ts";
 import { benchHistory } from "./history-bench.ts";
 import { benchJunk } from "./junk-bench.ts";
 import { benchLeases } from "./leases/lease-bench.ts";
+import { benchBeyond } from "./lived/beyond-bench.ts";
+import { benchChurn } from "./lived/churn-bench.ts";
 import { benchCrowded } from "./lived/crowded-bench.ts";
+import { benchLarge } from "./lived/large-bench.ts";
 import { benchOld } from "./lived/old-bench.ts";
 import { benchOverload } from "./overload-bench.ts";
 import { fillPage } from "./performance-page.ts";
@@ -44,6 +47,8 @@ import { benchWatches } from "./watch-bench.ts";
 /** Benchmarks that take their own arguments. */
 const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
   attacks: benchAttacks,
+  beyond: benchBeyond,
+  churn: benchChurn,
   compare: benchCommit,
   counts: benchCounts,
   crowded: benchCrowded,
@@ -52,6 +57,7 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<voi
   "grpc-layers": benchGrpcLayers,
   floor: benchFloor,
   kubernetes: benchKubernetes,
+  large: benchLarge,
   lists: benchLists,
   medians: printMedians,
   old: benchOld,

@@ -1,4 +1,5 @@
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
 
 /** The kernel counts CPU time in hundredths of a second. */
 const TICK_MS = 10;
@@ -42,6 +43,20 @@ export function residentMegabytes(pid: number): number {
 /** Peak resident memory so far in MB; Linux only, NaN elsewhere and once the process has ended. */
 export function peakMegabytes(pid: number): number {
   return megabytesOf(pid, /VmHWM:\s+(\d+) kB/);
+}
+
+/** What a process has written to disks so far, in MB; Linux only, NaN elsewhere. */
+export function writtenMegabytes(pid: number): number {
+  return Number(/^write_bytes: (\d+)/m.exec(readProcess(pid, "io"))?.[1]) / 1_000_000;
+}
+
+/** The blocks of a directory in MB, without the reserve of Caucus, which holds no data. */
+export function diskMegabytes(directory: string): number {
+  const blocks = readdirSync(directory, { recursive: true, encoding: "utf8" })
+    .filter((name) => name !== "reserve")
+    // The engine may delete a file at any time.
+    .map((name) => statSync(join(directory, name), { throwIfNoEntry: false })?.blocks ?? 0);
+  return (512 * blocks.reduce((sum, each) => sum + each, 0)) / 1_000_000;
 }
 
 function megabytesOf(pid: number, field: RegExp): number {

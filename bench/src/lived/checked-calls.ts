@@ -98,10 +98,14 @@ export function checkPairs(found: readonly Pair[], expected: readonly Pair[]): v
   }
 }
 
-export async function count(client: KvClient, name: string, revision = 0): Promise<number> {
-  return (await client.ask("Range", message(...rangeOf(name), 0, revision, 0, 0, 0, 0, 1))).number(
-    4,
-  );
+export async function count(
+  client: KvClient,
+  name: string,
+  revision = 0,
+  isLocal = false,
+): Promise<number> {
+  const request = message(...rangeOf(name), 0, revision, 0, 0, Number(isLocal), 0, 1);
+  return (await client.ask("Range", request)).number(4);
 }
 
 /** Returns the revision of the deletion. */

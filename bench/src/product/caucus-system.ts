@@ -13,6 +13,7 @@ import {
 } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { targetOf } from "../http-load.ts";
+import { commandMs } from "../timed-command.ts";
 import { batchWrite } from "../write-keys.ts";
 import type { Requests, System } from "./system.ts";
 
@@ -102,17 +103,37 @@ export async function startCaucusWith(
       get pid(): number {
         return node.pid;
       },
+      dataDirectory: node.dataDirectory,
       etcdPort: etcdPorts[node.label - 1],
     })),
-    async restart(): Promise<number> {
-      await Promise.all(nodes.map((node) => node.kill("SIGTERM")));
+    async restart(signal = "SIGTERM"): Promise<number> {
+      await Promise.all(nodes.map((node) => node.kill(signal)));
       const endedMs = performance.now();
       await Promise.all(nodes.map((node) => node.start()));
       await cluster.ready();
       return performance.now() - endedMs;
     },
+    processes: nodes,
+    async addLearner(): Promise<number> {
+      const [port = 0] = await freePorts(1);
+      const flags = ["--join", leader.rpcAddress, "--etcd-addr", `127.0.0.1:${port}`];
+      (await cluster.add({ label: cluster.nodes.length + 1, flags })).launch();
+      return port;
+    },
+    restore: (file) => restore(cluster, leader, file),
     stop: () => cluster.stop(),
   };
+}
+
+async function restore(cluster: ProcessCluster, node: NodeProcess, file: string): Promise<number> {
+  await Promise.all(cluster.running.map((each) => each.kill()));
+  await rm(node.dataDirectory, { recursive: true });
+  const storage = node.flags.find((_, at) => node.flags[at - 1] === "--storage") ?? "auto";
+  const flags = ["--data-dir", node.dataDirectory, "--id", `${node.label}`, "--storage", storage];
+  const ms = await commandMs(process.execPath, node.program, "restore", file, ...flags);
+  await node.start();
+  await cluster.ready();
+  return ms;
 }
 
 /** A new node would write its reserve during its first 75 s, which slows every system on the disk. */

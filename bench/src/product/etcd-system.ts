@@ -5,12 +5,15 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { commandMs } from "../timed-command.ts";
 import { KEYS_PER_REQUEST } from "../write-keys.ts";
 import type { Requests, System } from "./system.ts";
 
 const HOST = "127.0.0.1";
 /** The largest that etcd recommends. */
 const QUOTA_BYTES: number = 8 * 1_024 ** 3;
+/** etcd reads its whole database when it starts. */
+const START_TIMEOUT_MS = 600_000;
 
 export const base64 = (text: string): string => Buffer.from(text).toString("base64");
 
@@ -37,28 +40,42 @@ export async function startEtcd(name: string, size = 3): Promise<System> {
   const ports = await freePorts(2 * size);
   const clients = ports.slice(0, size).map((port) => `http://${HOST}:${port}`);
   const peers = ports.slice(size).map((port) => `http://${HOST}:${port}`);
-  const initial = peers.map((peer, place) => `n${place}=${peer}`).join(",");
-  const launch = (peer: string, place: number): ChildProcess => {
-    const client = clients[place] as string;
-    const options = [
-      ...["--name", `n${place}`, "--data-dir", join(directory, `${place}`)],
-      ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer],
-      ...["--listen-client-urls", client, "--advertise-client-urls", client],
-      ...["--initial-cluster", initial, "--initial-cluster-state", "new"],
-      ...["--max-txn-ops", `${KEYS_PER_REQUEST}`, "--quota-backend-bytes", `${QUOTA_BYTES}`],
-    ];
-    // The log of etcd is long and contains nothing that belongs in the results.
-    return spawn("etcd", options, { stdio: "ignore" });
-  };
+  const dataOf = (place: number): string => join(directory, `${place}`);
+  const launch = (peer: string, place: number): ChildProcess =>
+    launchMember(
+      identityOf(peers, place, dataOf(place)),
+      peer,
+      clients[place] as string,
+      place < size,
+    );
   let children = peers.map(launch);
   const serving = async (sinceMs: number): Promise<number> => {
-    for (const client of clients) await eventually(`${client} serves`, () => isHealthy(client));
+    for (const client of clients)
+      await eventually(`${client} serves`, () => isHealthy(client), START_TIMEOUT_MS);
     return performance.now() - sinceMs;
   };
-  const restart = async (): Promise<number> => {
-    await Promise.all(children.map((child) => end(child, "SIGTERM")));
+  const restart = async (signal: NodeJS.Signals = "SIGTERM"): Promise<number> => {
+    await Promise.all(children.map((child) => end(child, signal)));
     children = peers.map(launch);
     return serving(performance.now());
+  };
+  const addLearner = async (): Promise<number> => {
+    const [port = 0, peerPort] = await freePorts(2);
+    const peer = `http://${HOST}:${peerPort}`;
+    const add = ["member", "add", `n${peers.length}`, "--learner", "--peer-urls", peer];
+    await commandMs("etcdctl", `--endpoints=${clients[0]}`, ...add);
+    clients.push(`http://${HOST}:${port}`);
+    children.push(launch(peer, peers.push(peer) - 1));
+    return port;
+  };
+  const restore = async (file: string): Promise<number> => {
+    await Promise.all(children.map((child) => end(child, "SIGKILL")));
+    await rm(dataOf(0), { recursive: true });
+    for (const addresses of [peers, clients]) addresses.length = 1;
+    const identity = identityOf(peers, 0, dataOf(0));
+    const ms = await commandMs("etcdctl", "snapshot", "restore", file, ...identity);
+    await restart();
+    return ms;
   };
   const stop = async (): Promise<void> => {
     await Promise.all(children.map((child) => end(child, "SIGKILL")));
@@ -71,16 +88,43 @@ export async function startEtcd(name: string, size = 3): Promise<System> {
     const nodes = places.map((place) => ({
       host: HOST,
       port: ports[place] as number,
+      dataDirectory: dataOf(place),
       etcdPort: ports[place],
       get pid(): number {
         return children[place]?.pid as number;
       },
     }));
-    return { name, startMs, isCompiled: true, requests: REQUESTS, nodes, restart, stop };
+    const requests = REQUESTS;
+    return { name, startMs, isCompiled: true, requests, nodes, restart, addLearner, restore, stop };
   } catch (error) {
     await stop();
     throw error;
   }
+}
+
+/** The flags that `etcd` and `etcdctl snapshot restore` share. */
+function identityOf(peers: readonly string[], place: number, dataDirectory: string): string[] {
+  return [
+    ...["--name", `n${place}`, "--data-dir", dataDirectory],
+    ...["--initial-advertise-peer-urls", peers[place] as string],
+    ...["--initial-cluster", peers.map((peer, at) => `n${at}=${peer}`).join()],
+  ];
+}
+
+function launchMember(
+  identity: readonly string[],
+  peer: string,
+  client: string,
+  isFounder: boolean,
+): ChildProcess {
+  const options = [
+    ...identity,
+    ...["--listen-peer-urls", peer, "--initial-cluster-state", isFounder ? "new" : "existing"],
+    ...["--listen-client-urls", client, "--advertise-client-urls", client],
+    ...["--max-txn-ops", `${KEYS_PER_REQUEST}`, "--quota-backend-bytes", `${QUOTA_BYTES}`],
+  ];
+  // The log of etcd is long and contains nothing that belongs in the results.
+  return spawn("etcd", options, { stdio: "ignore" });
 }
 
 async function isHealthy(client: string): Promise<boolean> {

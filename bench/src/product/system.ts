@@ -1,3 +1,4 @@
+import type { NodeProcess } from "@caucus/cli/testing";
 import type { HttpRequest, HttpTarget } from "../http-load.ts";
 
 /**
@@ -13,13 +14,20 @@ export interface System {
   readonly startMs: number;
   /** Whether it needs no warm-up, because its code is compiled before it runs. */
   readonly isCompiled?: boolean;
-  /** Ends all nodes with SIGTERM and starts them again. Resolves with the ms that the start took. */
-  restart?(): Promise<number>;
+  /** Only Caucus has these. They are in the order of `nodes`. */
+  readonly processes?: readonly NodeProcess[];
+  /** Ends all nodes, by default with SIGTERM, and starts them again. Resolves with the ms that the start took. */
+  restart?(signal?: NodeJS.Signals): Promise<number>;
+  /** Launches an empty learner, and resolves with its `etcdPort` without waiting for it. */
+  addLearner?(): Promise<number>;
+  /** Kills all nodes, and starts the first from a backup. Resolves with the ms of the restore command. */
+  restore?(file: string): Promise<number>;
   stop(): Promise<void>;
 }
 
 export interface SystemNode extends HttpTarget {
   readonly pid: number;
+  readonly dataDirectory?: string;
   /** Where it serves the gRPC API of etcd, if it does. */
   readonly etcdPort?: number | undefined;
 }
