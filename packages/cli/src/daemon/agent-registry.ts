@@ -5,6 +5,7 @@ import { CaucusError, type Logger } from "@caucus/base";
 import type { GossipService } from "@caucus/node";
 import { type RunningRegistry, startRegistry } from "@caucus/registry";
 import { readFailureText, readTextFile } from "../framework/text-file.ts";
+import { asksForRegistry } from "../options/registry-schema.ts";
 import type { AgentSettings } from "../options/settings.ts";
 
 const READ_AGAIN_MS = 5_000;
@@ -25,11 +26,7 @@ export function startAgentRegistry(
     );
   }
   if (security !== undefined && tokenFile === undefined) {
-    // The authorities come from the environment, so they ask for nothing.
-    const isAsked = Object.values({ ...options, authorityPaths: undefined }).some((value) =>
-      Array.isArray(value) ? value.length > 0 : value,
-    );
-    if (!isAsked) return undefined;
+    if (!asksForRegistry(options)) return undefined;
     const message =
       "with a secret, an agent's services and options of the registry need --agent-token-file";
     throw new CaucusError("invalid_argument", message);

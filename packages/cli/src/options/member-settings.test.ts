@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { parseOptions } from "../framework/command/option-parser.ts";
 import { resolveMemberSettings } from "./member-settings.ts";
 import { NODE_SCHEMA } from "./node-schema.ts";
+import { asksForRegistry } from "./registry-schema.ts";
 import type { MemberSettings } from "./settings.ts";
 
 function settingsOf(argv: readonly string[]): MemberSettings {
@@ -144,4 +145,12 @@ test("H26: its own addresses and --http-hosts are the names that its HTTP server
   assert.ok(hosts(["--listen", "db2:10001"]).includes("db2"));
   const named = hosts([...everywhere, "--http-hosts", "DB,caucus.example"]);
   for (const name of ["db", "caucus.example", "db1.example"]) assert.ok(named.includes(name), name);
+});
+
+test("no default asks for the registry, so that a secured agent starts without a token", () => {
+  const asks = (...argv: string[]) => asksForRegistry(settingsOf(argv).registry ?? assert.fail());
+  assert.deepEqual(
+    [asks(), asks("--restart-grace-ms=5"), asks("--leave-on-stop")],
+    [false, true, true],
+  );
 });

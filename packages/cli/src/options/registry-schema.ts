@@ -13,6 +13,8 @@ export interface RegistryFlags {
   readonly checkNetworks: readonly string[];
 }
 
+const RESTART_GRACE_MS = 30_000;
+
 export const REGISTRY_SCHEMA: OptionSchema<RegistryFlags> = {
   services: SERVICES_OPTION,
   nodeMeta: {
@@ -30,7 +32,7 @@ export const REGISTRY_SCHEMA: OptionSchema<RegistryFlags> = {
     doc: "Remove this node and its instances from the registry when it stops. Otherwise a stop counts as a restart, and they stay for the grace.",
   },
   restartGraceMs: declared(
-    { default: 30_000, min: 1, max: 3_600_000, unit: "ms" },
+    { default: RESTART_GRACE_MS, min: 1, max: 3_600_000, unit: "ms" },
     "For how long this node keeps its instances and Consul's sessions after an orderly stop. Nobody runs its checks meanwhile.",
   ),
   checkLinkLocal: {
@@ -66,4 +68,11 @@ export function registrySettings(flags: RegistryFlags): RegistrySettings {
     ),
     authorityPaths: { NODE_EXTRA_CA_CERTS, SSL_CERT_DIR, SSL_CERT_FILE },
   };
+}
+
+/** Whether any option is not at its default. The authorities come from the environment, so they ask for nothing. */
+export function asksForRegistry(options: RegistryOptions): boolean {
+  const { authorityPaths: _, restartGraceMs = RESTART_GRACE_MS, ...others } = options;
+  const isSet = (value: unknown): unknown => (Array.isArray(value) ? value.length > 0 : value);
+  return restartGraceMs !== RESTART_GRACE_MS || Object.values(others).some(isSet);
 }
