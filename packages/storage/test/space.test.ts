@@ -73,7 +73,7 @@ test("a disk is low long before it is full, and needs some more room to recover"
   const reserve = { bytes: 100, inodes: 100 };
   for (const scarce of ["bytes", "inodes"]) {
     let state: DiskState = "ok";
-    const states = [300, 299, 150, 149, 75, 74, 75, 124, 125, 224, 225, 359, 361].map((left) => {
+    const states = [300, 299, 150, 149, 75, 74, 75, 174, 175, 224, 225, 359, 361].map((left) => {
       state = nextDiskState(state, { bytes: 900, inodes: 900, [scarce]: left }, reserve, 1_000);
       return state;
     });

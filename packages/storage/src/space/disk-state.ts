@@ -19,8 +19,11 @@ const MIB = 1024 * 1024;
 const LOW_RESERVES = 3;
 const FULL_RESERVES = 1.5;
 const EXHAUSTED_RESERVES = 0.75;
-/** A node that pauses frees its write buffers, which it would fill again as soon as it follows. */
-const EXHAUSTED_UNTIL_RESERVES = 1.25;
+/**
+ * A node that follows again catches up at full speed. Its write buffers, a flush and a compaction can
+ * then take 1.4 reserves at once.
+ */
+const EXHAUSTED_UNTIL_RESERVES = 1.75;
 /** A full disk stays full up to here, because each flush and compaction moves the room. */
 export const RECOVERED_RESERVES = 2.25;
 /** For the same reason, a warning ends only with so many times the room at which it began. */
