@@ -10,6 +10,9 @@ import type { ServedPeer, ServerContext } from "./server-context.ts";
 
 type SnapshotStream = ServerCall<SnapshotPartMessage, SnapshotAnswerMessage>;
 
+/** A long transfer is logged at this interval. */
+const PROGRESS_SECONDS = 5;
+
 interface Incoming {
   readonly header: SnapshotHeader;
   readonly handler: ServedPeer;
@@ -32,6 +35,9 @@ class SnapshotReception {
   /** The last part has arrived. Whatever happens on the stream after that does not matter. */
   #isFinishing: boolean = false;
   #hasAnswered: boolean = false;
+  readonly #beganMs: number = performance.now();
+  #bytes = 0;
+  #shownSeconds = 0;
 
   constructor(context: ServerContext, call: SnapshotStream) {
     this.#context = context;
@@ -88,6 +94,7 @@ class SnapshotReception {
   }
 
   #write(receiver: SnapshotReceiver, chunk: Uint8Array): void {
+    this.#showProgress(chunk.length);
     let taken = false;
     receiver.write(chunk, (error) => {
       taken = true;
@@ -99,6 +106,15 @@ class SnapshotReception {
       this.#call.resume();
     });
     if (!taken) this.#call.pause();
+  }
+
+  #showProgress(bytes: number): void {
+    this.#bytes += bytes;
+    const seconds = Math.floor((performance.now() - this.#beganMs) / 1_000);
+    if (seconds < this.#shownSeconds + PROGRESS_SECONDS) return;
+    this.#shownSeconds = seconds;
+    const megabytes = Math.round(this.#bytes / 1e6);
+    this.#context.logger.info("receiving a snapshot", { megabytes, seconds });
   }
 
   #finish({ header, handler, receiver }: Incoming): void {
