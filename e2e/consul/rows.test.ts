@@ -471,6 +471,8 @@ test("a key whose last write is compacted is waited for, and a list has all its 
     keys,
   );
   assert.deepEqual(await a1.ok("kv/many?keys&separator=/"), ["many/"]);
+  await a1.ok("PUT kv/many0", "v");
+  assert.deepEqual(await a1.ok("kv/many?keys&separator=/"), ["many/", "many0"]);
 });
 
 test("H154: a session is on the node that was asked, and ends with that node's check", async () => {

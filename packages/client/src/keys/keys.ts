@@ -66,7 +66,7 @@ const RULES: CallRules<Keys> = {
   list: [
     "read",
     _,
-    options("revision", "limit", "after", "afterEncoding", "consistency", "keysOnly"),
+    options("revision", "limit", "after", "afterEncoding", "consistency", "keysOnly", "countOnly"),
   ],
   transaction: ["immediate", _, { names: [] }],
   watch: ["immediate", _, options("from", "until", "only", "previous", "onInterrupted")],

@@ -36,6 +36,8 @@ export interface ListOptions extends ReadOptions {
   readonly afterEncoding?: "utf-8" | "base64" | undefined;
   /** Leaves the values empty. Only for keys that are read as text or bytes. Default false. */
   readonly keysOnly?: boolean;
+  /** Returns no entries, but their `count`. Default false. */
+  readonly countOnly?: boolean;
   /** Default `linearizable`; `local` reads what one of the nodes has applied so far. */
   readonly consistency?: "linearizable" | "local";
 }
@@ -56,7 +58,7 @@ export function readPage(
   prefix: string,
   options: ListOptions = {},
 ): Promise<PageAnswer> {
-  const { after, afterEncoding, consistency, keysOnly, limit, revision } = options;
+  const { after, afterEncoding, consistency, countOnly, keysOnly, limit, revision } = options;
   const query = {
     prefix,
     after,
@@ -64,6 +66,7 @@ export function readPage(
     // Nodes of 0.1.0 do not know this parameter, and have only keys that are text.
     after_encoding: afterEncoding === "utf-8" ? undefined : afterEncoding,
     keys_only: keysOnly ? "true" : undefined,
+    count_only: countOnly ? "true" : undefined,
     limit: limit?.toString(),
     revision: revision?.toString(),
   } satisfies ListQuery;

@@ -17,6 +17,8 @@ export interface Found {
   /** The number of keys, and the latest revision of any. Both are unknown before a list is streamed. */
   readonly count?: number;
   readonly newest?: number;
+  /** Whether both leave out keys inside of folders. */
+  readonly hasSkipped?: boolean;
 }
 
 export class KeyWaits {
@@ -34,7 +36,8 @@ export class KeyWaits {
     found: Found,
     isQuiet: boolean,
   ): Promise<number> {
-    const { count, newest = 0, revision: until } = found;
+    const { newest = 0, revision: until } = found;
+    const count = found.hasSkipped === true ? undefined : found.count;
     const { index: after } = call.query.blocking();
     const known =
       isQuiet && count !== undefined ? this.#counts.get(nameOf(range, after)) : undefined;

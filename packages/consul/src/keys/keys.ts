@@ -148,9 +148,11 @@ async function streamList(
     const index = await context.waits.indexOf(call, range, { revision: list.revision }, isQuiet);
     tellIndex(call, context, index);
     const tally = { count: 0, newest: 0 };
-    const texts = textsOf(call, list.pages(first), tally);
+    const texts = textsOf(call, list, first, tally);
     const body = Readable.from(texts, { objectMode: false, highWaterMark: 1 });
-    body.once("end", () => context.waits.answered(range, index, tally.count));
+    body.once("end", () => {
+      if (!list.hasSkipped) context.waits.answered(range, index, tally.count);
+    });
     return call.reply.type(JSON_TYPE).send(body.once("close", () => view.close()));
   } catch (thrown) {
     view.close();

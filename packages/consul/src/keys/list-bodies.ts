@@ -1,7 +1,7 @@
 import { LIST_LIMIT_MAX } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
 import type { KeyEntry, KeyRange } from "@caucus/kv";
-import { OneAtATime } from "@caucus/node";
+import { type KeyListing, OneAtATime } from "@caucus/node";
 import { KeyList } from "@caucus/server/internal";
 import { piecesOf } from "../calls/reading.ts";
 import type { ConsulCall } from "../calls/routes.ts";
@@ -62,7 +62,7 @@ async function bodyOf(call: ConsulCall, range: KeyRange, mayBeLong: boolean): Pr
   if (first.next !== undefined && !mayBeLong) return none;
   const body = { ...none, pieces: [] as Buffer[], count: 0, newest: 0 };
   try {
-    for await (const text of textsOf(call, list.pages(first), body)) {
+    for await (const text of textsOf(call, list, first, body)) {
       const piece = Buffer.from(text);
       body.pieces.push(piece);
       body.bytes += piece.length;
@@ -73,17 +73,24 @@ async function bodyOf(call: ConsulCall, range: KeyRange, mayBeLong: boolean): Pr
     if (CaucusError.from(thrown).code === "compacted") return none;
     throw thrown;
   }
-  return body;
+  return { ...body, hasSkipped: list.hasSkipped };
 }
 
 /** The JSON of a list, page by page. `tally` follows what has been read. */
 export function textsOf(
   call: ConsulCall,
-  pages: AsyncIterable<readonly KeyEntry[]>,
+  list: KeyList,
+  first: KeyListing,
   tally: { count: number; newest: number },
 ): AsyncGenerator<string> {
   const { query, rest } = call;
   const namesOf = query.has("keys") ? namesBelow(rest, separatorOf(call)) : undefined;
+  const separator = Buffer.from(namesOf === undefined ? "" : separatorOf(call));
+  const pages = list.pages(first, (key) => {
+    const at =
+      separator.length === 0 ? -1 : bufferOf(key).indexOf(separator, Buffer.byteLength(rest));
+    return at < 0 ? undefined : key.subarray(0, at + separator.length);
+  });
   return piecesOf(pages, (page) => {
     tally.count += page.length;
     for (const { record } of page) tally.newest = Math.max(tally.newest, record.modRevision);

@@ -49,9 +49,8 @@ export interface Census {
 }
 
 export async function countKeys(client: Client, prefix: string): Promise<Census> {
-  const counting = client.transaction({ success: [{ op: "get", prefix, returns: "count" }] });
-  const { results, revision } = await counting.commit();
-  return { prefix, count: results[0]?.count ?? 0, revision };
+  const { count = 0, revision = 0 } = await client.list(prefix, { countOnly: true });
+  return { prefix, count, revision };
 }
 
 /** Rejects if a key has been added since. New values are no conflict, or a busy prefix could never go. */

@@ -1,5 +1,9 @@
 import { LIST_LIMIT_MAX } from "@caucus/api";
+import { compareBytes, prefixEnd } from "@caucus/kv";
 import type { KeyEntry, KeyListing, KeyRange, KeyValues, ListOptions } from "@caucus/node";
+
+/** The next folder may be large too, so little of it is read. */
+const KEYS_AFTER_SKIP = 15;
 
 /** The keys of a range at one revision: that of the first page, unless another one is asked for. */
 export class KeyList {
@@ -8,6 +12,7 @@ export class KeyList {
   readonly #options: ListOptions;
   #revision: number | undefined;
   #latest = 0;
+  #hasSkipped = false;
 
   constructor(keyValues: KeyValues, range: KeyRange, options: ListOptions) {
     this.#keyValues = keyValues;
@@ -35,19 +40,36 @@ export class KeyList {
     return this.#filled(page, limit);
   }
 
-  /** Returns the records of all pages. */
-  async *pages(first: KeyListing): AsyncGenerator<readonly KeyEntry[]> {
+  /** Whether `pages` has left out keys. */
+  get hasSkipped(): boolean {
+    return this.#hasSkipped;
+  }
+
+  /**
+   * Returns the records of all pages. `folderOf` names a prefix of a key whose further keys are not
+   * needed, and may be left out.
+   */
+  async *pages(
+    first: KeyListing,
+    folderOf?: (key: Uint8Array) => Uint8Array | undefined,
+  ): AsyncGenerator<readonly KeyEntry[]> {
     let page = first;
     yield page.entries;
-    while (page.next !== undefined) {
-      page = await this.#page(page.next, LIST_LIMIT_MAX);
+    for (let limit = LIST_LIMIT_MAX; page.next !== undefined; ) {
+      const last = page.entries.at(-1);
+      const folder = last && folderOf?.(last.key);
+      const end = folder && prefixEnd(folder);
+      const skips = end !== undefined && compareBytes(page.next, end) < 0;
+      this.#hasSkipped ||= skips;
+      limit = skips ? KEYS_AFTER_SKIP : Math.min(4 * limit, LIST_LIMIT_MAX);
+      page = await this.#page(skips ? end : page.next, limit);
       yield page.entries;
     }
   }
 
   async #filled(first: KeyListing, limit: number): Promise<KeyListing> {
     let page = first;
-    while (page.entries.length === 0 && page.next !== undefined) {
+    while (page.entries.length === 0 && page.count === undefined && page.next !== undefined) {
       page = await this.#page(page.next, limit);
     }
     return page;

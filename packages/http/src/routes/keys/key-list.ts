@@ -42,15 +42,17 @@ export function registerKeyList(app: TypedApp): void {
       trace: request,
       revision: revisionOf(query.revision),
       keysOnly: isCounted || query.keys_only === "true",
+      count: isCounted ? { isWanted: () => !reply.raw.closed } : undefined,
     };
     if (isStream) return streamList(reply, range, options);
     const list = new KeyList(caller.keyValues, range, options);
-    const first = await list.first(isCounted ? LIST_LIMIT_MAX : limit);
+    const first = await list.first(isCounted ? 1 : limit);
     const { latest, revision } = list;
     reply.header(REVISION_HEADER, latest).type("application/json");
     if (isCounted) {
-      let count = 0;
-      for await (const entries of list.pages(first)) {
+      let count = first.count ?? 0;
+      // A service that was written for an earlier release does not count.
+      for await (const entries of first.count === undefined ? list.pages(first) : []) {
         if (reply.raw.closed) break;
         count += entries.length;
       }
