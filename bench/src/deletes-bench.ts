@@ -7,11 +7,11 @@ import { printTable } from "./print-table.ts";
 
 const DELETIONS: readonly Deletion[] = [
   [0, 5_000, 20, 100],
+  [0, 100_000, 20, 100],
   [0, DELETED_KEYS_MAX, 20, 100],
-  [0, DELETED_KEYS_MAX, Math.floor(RANGE_KEY_BYTES_MAX / DELETED_KEYS_MAX), 1_024],
-  [1, LEASE_KEYS_MAX, 20, 100],
+  [1, LEASE_KEYS_MAX, Math.floor(RANGE_KEY_BYTES_MAX / LEASE_KEYS_MAX), 1_024],
   [1, Math.floor(RANGE_KEY_BYTES_MAX / KEY_BYTES_MAX), KEY_BYTES_MAX, 100],
-  [10, LEASE_KEYS_MAX, 20, 100],
+  [10, 50_000, 20, 100],
 ];
 
 export async function benchDeletes(): Promise<readonly BenchRow[]> {

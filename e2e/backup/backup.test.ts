@@ -130,7 +130,7 @@ test("N142: verify and restore refuse an altered, a cut and a newer backup, and 
   for (const [stdin, code, reason] of [
     [good.map((byte, place) => (place === 400 ? ~byte : byte)), 1, /offset 2\d\d: the checksum/],
     [good.subarray(0, -1), 1, RegExp(`offset ${good.length - 1}: it is cut off`)],
-    [Buffer.from("caucus-backup-2\n"), 5, /offset 0: it has format version 2/],
+    [Buffer.from("caucus-backup-3\n"), 5, /offset 0: it has format version 3/],
   ] as const) {
     await ends(code, reason, runCommand(["backup", "verify", "-"], { stdin }));
     await ends(code, reason, runCommand(["restore", "-", "--data-dir", at("new")], { stdin }));

@@ -75,7 +75,13 @@ export {
   LIST_BYTES_MAX,
   listNodes,
 } from "./core/keys/query.ts";
-export { LEASE_KEYS_MAX, LEASES_MAX } from "./core/leases/execute-leases.ts";
+export {
+  DELETED_KEYS_MAX,
+  LEASE_KEYS_MAX,
+  RANGE_KEY_BYTES_MAX,
+  TRANSACT_KEYS_MAX,
+} from "./core/keys/reach.ts";
+export { LEASES_MAX } from "./core/leases/execute-leases.ts";
 export type { LeaseEntry } from "./core/leases/lease-records.ts";
 export {
   changeOfLease,
@@ -161,13 +167,11 @@ export type {
 } from "./model/command.ts";
 export {
   COMMAND_BYTES_MAX,
-  DELETED_KEYS_MAX,
   KEY_BYTES_MAX,
   NODE_ADDRESS_BYTES_MAX,
   NODES_MAX,
   OLD_KEY_BYTES_MAX,
   OPERATIONS_MAX,
-  RANGE_KEY_BYTES_MAX,
   VALUE_BYTES_MAX,
 } from "./model/command.ts";
 export { overlongKey } from "./model/key-layout.ts";
@@ -246,7 +250,7 @@ export type {
   PutKey,
   Txn,
 } from "./model/txn.ts";
-export { guardedBy, TRANSACT_DEPTH_MAX, TRANSACT_KEYS_MAX } from "./model/txn.ts";
+export { guardedBy, TRANSACT_DEPTH_MAX } from "./model/txn.ts";
 export { isEnvelope, openEnvelope } from "./wire/envelope-codec.ts";
 export { NewerFormatError } from "./wire/field-codec.ts";
 export { AS_MEMBER, encodePrincipal } from "./wire/principal-codec.ts";

@@ -14,7 +14,9 @@ export {
   type SessionPage,
   sessionsAfter,
 } from "./core/consul/session-records.ts";
+export { EventIndex, type FoundEvents } from "./core/history/event-index.ts";
 export { type EventRecords, recordsOf } from "./core/history/event-records.ts";
+export { historyAhead } from "./core/history/history-ahead.ts";
 export { KeyCounts } from "./core/keys/key-counts.ts";
 export { INTERVAL_MS_MIN, TIME_MS_MAX } from "./core/registry/validate-registry.ts";
 export { keyProblem } from "./core/validate-fields.ts";
@@ -40,6 +42,7 @@ export {
   NODE_ALIVE_CHECK,
   onlyReads,
 } from "./model/consul/commands.ts";
+export { isInside } from "./model/key-range.ts";
 export type { ConsulFields } from "./model/record.ts";
 export { MEMBER_OWNER } from "./model/registry/records.ts";
 export type { GrantVerb } from "./model/rights.ts";

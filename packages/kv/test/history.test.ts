@@ -9,7 +9,7 @@ import { getRecordAt, readEvents, revisionProblem } from "../src/core/history/hi
 import { currentRevision, listRecords } from "../src/core/keys/query.ts";
 import { PendingState } from "../src/core/pending-state.ts";
 import { readCounters } from "../src/core/state-meta.ts";
-import { type Command, DELETED_KEYS_MAX, KEY_BYTES_MAX } from "../src/model/command.ts";
+import { type Command, KEY_BYTES_MAX } from "../src/model/command.ts";
 import type { CommandResult } from "../src/model/result.ts";
 import { KNOWN_STATE_LEVEL } from "../src/model/state-level.ts";
 import { anyHistory, checkHistory } from "../testing/history-property.ts";
@@ -118,11 +118,11 @@ test("K39: a state with data keeps its revisions, and its history begins where t
   assert.deepEqual([event?.kind, event?.previousRevision], ["put", 1]);
 });
 
-test("K7: a delete-range of 100,000 keys is one revision, and one more is refused", () => {
+test("K7: below level 11, a delete-range of 100,000 keys is one revision, and one more is refused", () => {
   const store = new MapStateStore();
   const state = newState(store);
   const key = (place: number): Uint8Array => Uint8Array.of(place >> 16, place >> 8, place);
-  for (let place = 0; place < DELETED_KEYS_MAX; place += 1_000) {
+  for (let place = 0; place < 100_000; place += 1_000) {
     const operations = Array.from({ length: 1_000 }, (_, next) => ({
       kind: "put" as const,
       key: key(place + next),
@@ -137,7 +137,7 @@ test("K7: a delete-range of 100,000 keys is one revision, and one more is refuse
   assert.ok(refused.kind === "refused" && /more than 100000 keys/.test(refused.message));
   apply(state, { kind: "delete", key: Uint8Array.of(9) });
   const deleted = apply(state, all);
-  assert.ok(deleted.kind === "done" && deleted.count === DELETED_KEYS_MAX);
+  assert.ok(deleted.kind === "done" && deleted.count === 100_000);
   assert.equal(deleted.revision, revision + 3);
   const parts = readEvents(state, { revision: revision + 3, part: 0 }, 1_000);
   assert.equal(parts.length, 100, "its events come in parts");

@@ -4,7 +4,7 @@ import { decodeCommand, encodeCommand } from "../src/core/command-codec.ts";
 import { readEvents } from "../src/core/history/history.ts";
 import { getRecord } from "../src/core/keys/key-records.ts";
 import { currentRevision } from "../src/core/keys/query.ts";
-import { LEASE_KEYS_MAX, LEASES_MAX } from "../src/core/leases/execute-leases.ts";
+import { LEASES_MAX } from "../src/core/leases/execute-leases.ts";
 import { readLease } from "../src/core/leases/lease-records.ts";
 import { PendingState } from "../src/core/pending-state.ts";
 import { readCounters } from "../src/core/state-meta.ts";
@@ -79,17 +79,17 @@ test("K52: the end of a lease is one revision that says why, with its keys in or
   }
 });
 
-test("K52: a lease with as many keys as it can have ends in one revision", () => {
+test("K52: below level 11, a lease takes 50,000 keys, which end in one revision", () => {
   const state = newState();
   grant(state, 7n);
   const key = (place: number): readonly number[] => [place >> 8, place & 255];
-  for (let place = 0; place < LEASE_KEYS_MAX; place++) apply(state, leasedPut(key(place), 7n));
+  for (let place = 0; place < 50_000; place++) apply(state, leasedPut(key(place), 7n));
   const refused = apply(state, leasedPut([9, 9, 9], 7n));
   assert.ok(refused.kind === "refused" && refused.reason === "too-many-keys");
   assert.equal(apply(state, leasedPut(key(0), 7n)).kind, "lease", "the key is attached already");
   const revision = currentRevision(state);
   const ended = apply(state, { kind: "end-lease", lease: 7n, expiredGrant: undefined });
-  assert.ok(ended.kind === "done" && ended.count === LEASE_KEYS_MAX);
+  assert.ok(ended.kind === "done" && ended.count === 50_000);
   assert.equal(ended.revision, revision + 1);
 });
 

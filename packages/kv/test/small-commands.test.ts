@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readLease } from "../src/core/leases/lease-records.ts";
 import { PendingState } from "../src/core/pending-state.ts";
-import { type Command, OLD_VALUE_BYTES_MAX, RANGE_KEY_BYTES_MAX } from "../src/model/command.ts";
+import { type Command, OLD_VALUE_BYTES_MAX } from "../src/model/command.ts";
 import type { CommandResult } from "../src/model/result.ts";
 import type { KeyOperation, PutKey } from "../src/model/txn.ts";
 import { apply } from "./apply-command.ts";
@@ -12,7 +12,7 @@ import { MapStateStore } from "./map-state-store.ts";
 const NOTHING = new Uint8Array(0);
 const KEY_BYTES = 2_048;
 /** So many keys have exactly the allowed size together. */
-const KEYS = RANGE_KEY_BYTES_MAX / KEY_BYTES;
+const KEYS = (16 * 1024 * 1024) / KEY_BYTES;
 const LEASE = 7n;
 
 function raise(state: PendingState, level: number): void {

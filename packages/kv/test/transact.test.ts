@@ -4,13 +4,7 @@ import { describe, it, test } from "node:test";
 import { validateCommand } from "../src/core/commands.ts";
 import { PendingState } from "../src/core/pending-state.ts";
 import { COMMAND_BYTES_MAX, OPERATIONS_MAX } from "../src/model/command.ts";
-import {
-  type KeyOperation,
-  type PutKey,
-  TRANSACT_DEPTH_MAX,
-  TRANSACT_KEYS_MAX,
-  type Txn,
-} from "../src/model/txn.ts";
+import { type KeyOperation, type PutKey, TRANSACT_DEPTH_MAX, type Txn } from "../src/model/txn.ts";
 import { apply } from "./apply-command.ts";
 import { MapStateStore } from "./map-state-store.ts";
 
@@ -109,13 +103,13 @@ test("K62: the size of a transaction is limited, and so is the number of keys th
   assert.match(validateCommand(run([deep])) ?? "", /at most 32 deep/);
 
   const state = newState();
-  for (let from = 0; from < TRANSACT_KEYS_MAX; from += 1_000) {
+  for (let from = 0; from < 100_000; from += 1_000) {
     const keys = Array.from({ length: 1_000 }, (_, place) => put(`k${from + place}`));
     apply(state, run(keys));
   }
   const counted = apply(state, run([get("k", "l", "count")]));
   assert.ok(counted.kind === "transact" && counted.results[0]?.kind === "get");
-  assert.equal(counted.results[0].count, TRANSACT_KEYS_MAX);
+  assert.equal(counted.results[0].count, 100_000);
   const twice = [
     [get("k", "l", "count"), remove("k1")],
     [remove("k", "l"), get("k1", "k2", "count")],

@@ -29,7 +29,7 @@ export interface NodeLimits {
 
 export const NODE_OPTIONS: NumberOptions<NodeLimits> = {
   gossipLookMs: { default: 3_000, min: 0, max: 600_000, unit: "ms" },
-  watchesMax: { default: 10_000, max: 1_000_000, unit: "watches" },
+  watchesMax: { default: 100_000, max: 1_000_000, unit: "watches" },
   diskReserveBytes: { default: 0, min: 0, unit: "bytes" },
 };
 

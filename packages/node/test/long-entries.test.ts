@@ -7,12 +7,17 @@ import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { crc32, encodeUtf8 } from "@caucus/base";
 import {
+  backupPages,
   type Command,
   type CommandResult,
+  currentRevision,
   encodeEnvelope,
   getRecord,
+  HistoryHash,
   listRecords,
   prefixEnd,
+  readEvents,
+  readTransaction,
   type StateStore,
   type Txn,
 } from "@caucus/kv";
@@ -43,17 +48,17 @@ function keyAt(place: number): Uint8Array {
   return encodeUtf8(`k/${place}`);
 }
 
-function filling(keys: number): Command[] {
+function filling(keys: number, lease = LEASE, first = 0): Command[] {
   const puts = Array.from({ length: keys / 500 }, (_, page) =>
     Array.from({ length: 500 }, (__, place) => {
-      const key = keyAt(500 * page + place);
-      return { kind: "put", key, value: key, lease: LEASE, returnPrevious: false } as const;
+      const key = keyAt(first + 500 * page + place);
+      return { kind: "put", key, value: key, lease, returnPrevious: false } as const;
     }),
   );
-  return [{ kind: "grant-lease", lease: LEASE, ttlMs: 3_600_000 }, ...puts.map(txn)];
+  return [{ kind: "grant-lease", lease, ttlMs: 3_600_000 }, ...puts.map(txn)];
 }
 
-function entryOf({ appliedIndex }: KvStateMachine, command: Command): AppliedEntry {
+function entryOf({ appliedIndex }: { appliedIndex: number }, command: Command): AppliedEntry {
   const index = appliedIndex + 1;
   const data = encodeEnvelope({ command, session: undefined });
   const meta = { index, term: 1, configuration: EMPTY_CONFIGURATION, configurationIndex: 0 };
@@ -75,14 +80,14 @@ async function apply(
   }
 }
 
-async function fill(store: StateStore): Promise<KvStateMachine> {
+async function fill(store: StateStore, level = 9, keys = KEYS): Promise<KvStateMachine> {
   const machine = new KvStateMachine(store);
   const members = ["a"];
   for (const command of [
-    { kind: "report-state-level", level: 9, members },
-    { kind: "raise-state-level", level: 9, members },
+    { kind: "report-state-level", level, members },
+    { kind: "raise-state-level", level, members },
     { kind: "set-quota", prefix: RANGE.from, bytesMax: 0, keysMax: 1e6 },
-    ...filling(KEYS),
+    ...filling(keys),
   ] as const) {
     await apply(machine, command);
   }
@@ -146,6 +151,121 @@ for (const [engine, command] of CASES) {
     assert.deepEqual([store, first, latest].map(digestOf), [after, before, before]);
   });
 }
+
+/** All that clients, backups and other members can learn of a state. */
+function seenIn(store: StateStore): unknown {
+  const latest = currentRevision(store);
+  const hashing = new HistoryHash(store, { oldest: 2, latest });
+  let hash = hashing.step();
+  while (hash.kind === "unfinished") hash = hashing.step();
+  const snapshot = store.snapshot();
+  const saved = [...backupPages(snapshot, store)].flatMap(({ records }) => records);
+  snapshot.close();
+  const past = readTransaction(store, txn([{ ...COUNT, revision: latest - 1 }]));
+  return [
+    hash,
+    digestOf({ scan: () => saved }),
+    past,
+    readEvents(store, { revision: latest, part: 0 }, 9).length,
+  ];
+}
+
+const DELETE_TREE = {
+  verb: "delete-tree",
+  key: RANGE.from,
+  value: new Uint8Array(0),
+  flags: 0n,
+  index: 0,
+  session: "",
+} as const;
+
+for (const [engine, command] of [
+  ...CASES,
+  ["lmdb", { kind: "consul-txn", operations: [DELETE_TREE] }],
+] as const) {
+  test(`K139: nobody sees the history that ${command.kind} writes ahead on ${engine}, and a restart completes it`, async (t) => {
+    const plain = openMemoryStorage({ label: 1 }).stateStore;
+    await fill(plain, 11, 3_000);
+    const [before, seen] = [digestOf(plain), seenIn(plain)];
+    await apply(new KvStateMachine(plain, { onWritten() {} }), command);
+    const directory = await mkdtemp(join(tmpdir(), "caucus-long-"));
+    let storage = await openStorage({ directory, engine, label: 1 });
+    t.after(() => storage.close().then(() => rm(directory, { recursive: true })));
+    await fill(storage.stateStore, 11, 3_000);
+    const stopped = new KvStateMachine(storage.stateStore, TURNS);
+    const write = t.mock.method(storage.stateStore, "write");
+    while (write.mock.callCount() < 2)
+      assert.deepEqual(stopped.apply([entryOf(stopped, command)]), []);
+    await flush(storage);
+    await storage.close();
+    storage = await openStorage({ directory, engine, label: 1 });
+    assert.notEqual(digestOf(storage.stateStore), before);
+    assert.deepEqual(seenIn(storage.stateStore), seen);
+    const machine = new KvStateMachine(storage.stateStore, TURNS);
+    await apply(machine, command);
+    assert.ok(machine.durableIndex() < machine.appliedIndex);
+    await flush(storage);
+    assert.equal(machine.durableIndex(), machine.appliedIndex);
+    assert.equal(digestOf(storage.stateStore), digestOf(plain));
+  });
+}
+
+/** Offers all commands at once, and returns the number of entries in each batch. */
+function applyTogether(machine: KvStateMachine, commands: readonly Command[]): number[] {
+  const entries = commands.map((command, at) =>
+    entryOf({ appliedIndex: machine.appliedIndex + at }, command),
+  );
+  const batches = [];
+  while (entries.length > 0) batches.push(entries.splice(0, machine.apply(entries).length).length);
+  return batches.filter(Boolean);
+}
+
+test("K139: a refusal writes no history, and a batch keeps that of a key which it has just written", async () => {
+  const refused = txn([...DELETE_RANGE.success, { ...COUNT, revision: 1e9 }]);
+  const put = { kind: "put", key: keyAt(999), value: keyAt(1) } as const;
+  const digests = [];
+  for (const options of [{}, { onWritten() {} }]) {
+    const { stateStore } = openMemoryStorage({ label: 1 });
+    await fill(stateStore, 11);
+    const machine = new KvStateMachine(stateStore, options);
+    assert.equal((await apply(machine, refused)).kind, "refused");
+    assert.deepEqual(applyTogether(machine, [put, DELETE_RANGE, put]), [2, 1]);
+    digests.push(digestOf(stateStore));
+  }
+  assert.equal(digests[0], digests[1]);
+});
+
+test("N181: the entries before a long one are answered without it", async () => {
+  const { stateStore } = openMemoryStorage({ label: 1 });
+  await fill(stateStore, 11, 5_000);
+  const put = { kind: "put", key: encodeUtf8("other"), value: keyAt(1) } as const;
+  assert.deepEqual(
+    applyTogether(new KvStateMachine(stateStore, TURNS), [put, put, CASES[1][1]]),
+    [2, 1],
+  );
+  assert.equal(getRecord(stateStore, put.key)?.version, 2);
+  assert.equal(getRecord(stateStore, keyAt(0)), undefined);
+});
+
+test("N181: a write gets between the revocations of two large leases", () =>
+  withNodes(1, async ([node]) => {
+    await node.start({ bootstrap: true });
+    await isReady(node);
+    await until(
+      () => node.service.status().stateLevel >= 9,
+      () => "level 9",
+    );
+    const write = (command: Command) => node.service.write(command, { timeoutMs: 60_000 });
+    for (const command of [...filling(5_000), ...filling(5_000, 8n, 5_000)]) await write(command);
+    const revoked = [LEASE, 8n].map((lease) =>
+      write({ kind: "end-lease", lease, expiredGrant: undefined }),
+    );
+    const { index } = await write({ kind: "put", key: encodeUtf8("other"), value: keyAt(1) });
+    assert.deepEqual(
+      (await Promise.all(revoked)).map((each) => each.index < index),
+      [true, false],
+    );
+  }));
 
 test("N160: no turn reads more than its share of the keys", async () => {
   const twice = txn([...DELETE_RANGE.success, COUNT, ...DELETE_RANGE.success]);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { CHECKSUM_BYTES, FRAME_HEAD_BYTES, MAGIC } from "../src/backup/backup-format.ts";
+import { CHECKSUM_BYTES, FRAME_HEAD_BYTES, magicOf } from "../src/backup/backup-format.ts";
 import { readBackup } from "../src/backup/read-backup.ts";
 
 export async function* inPieces(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
@@ -9,7 +9,7 @@ export async function* inPieces(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
 /** Where the first line and each frame begin. */
 export function frameOffsets(backup: Buffer): readonly number[] {
   const offsets = [0];
-  for (let at = MAGIC.length; at < backup.length; ) {
+  for (let at = magicOf(1).length; at < backup.length; ) {
     offsets.push(at);
     at += FRAME_HEAD_BYTES + backup.readUInt32LE(at + 1) + CHECKSUM_BYTES;
   }

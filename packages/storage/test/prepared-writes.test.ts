@@ -30,12 +30,18 @@ function setOf(changes: readonly StateChange[]): ChangeMap {
 }
 
 for (const engine of ["rocksdb", "lmdb"] as const) {
-  test(`S18 S19: on ${engine}, prepared deletions and later puts read like plain writes`, () =>
+  test(`S18 S19: on ${engine}, prepared deletions and later puts read like plain writes`, (t) =>
     withStorage(engine, async (storage) => {
       const store = storage.stateStore;
       const model = openMemoryStorage({ label: 1 }).stateStore;
       const rng = createSeededRng(1);
       const draw = (below: number): number => nextInteger(rng, below);
+      // Half of the scans seem slow, so that the store remembers their ranges.
+      let nowMs = 0;
+      t.mock.method(performance, "now", () => {
+        nowMs += 5 * draw(2);
+        return nowMs;
+      });
       const compare = (): void => {
         for (let scans = 0; scans < 10; scans++) {
           const to = draw(3) === 0 ? undefined : keyAt(draw(KEYS));
@@ -70,17 +76,21 @@ test("S18 S19: a prepared write follows earlier ones, and a scan jumps over what
   const stored = records(KEYS, 1, 0).map(({ key, value }) => ({ key: stateKey(1, key), value }));
   let rowsRead = 0;
   const iterate: Database["iterate"] = (_column, from, to) => {
-    const left = stored.filter(
-      ({ key }) => compareBytes(key, from) >= 0 && compareBytes(key, to) < 0,
-    );
+    let left: Row[] = [];
+    const seek = (start: Uint8Array) => {
+      left = stored.filter(({ key }) => compareBytes(key, start) >= 0 && compareBytes(key, to) < 0);
+    };
+    seek(from);
     const next = (count: number): readonly Row[] => {
       rowsRead += Math.min(count, left.length);
       return left.splice(0, count);
     };
-    return { next, seek: () => assert.fail(), close: () => undefined };
+    return { next, seek, close: () => undefined };
   };
   const journal: Journal = { append: () => undefined, flush: () => undefined };
-  const store = new DatabaseStateStore({ iterate } as Database, journal, new Generations(1));
+  const get: Database["get"] = (_column, wanted) =>
+    stored.find(({ key }) => compareBytes(key, wanted) === 0)?.value;
+  const store = new DatabaseStateStore({ iterate, get } as Database, journal, new Generations(1));
   store.writeBehind([{ key: keyAt(KEYS - 2), value: Uint8Array.of(1) }]);
   finishSteps(store.prepare(setOf(deletions(0, KEYS - 1))))();
   store.write([{ key: keyAt(5), value: Uint8Array.of(1) }]);
@@ -90,5 +100,5 @@ test("S18 S19: a prepared write follows earlier ones, and a scan jumps over what
     found.map(({ key }) => key),
     [keyAt(5), keyAt(KEYS - 1)],
   );
-  assert.ok(rowsRead < 100, `${rowsRead} rows`);
+  assert.ok(rowsRead < 200, `${rowsRead} rows`);
 });

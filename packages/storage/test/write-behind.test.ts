@@ -44,8 +44,12 @@ class SlowDisk {
     const database: Pick<Database, "get" | "iterate"> = {
       get: (_column, key) => this.#stored.get(key),
       iterate: (_column, from, to) => {
-        const rows = [...this.#stored.scan({ from, to, limit: 1_000 })];
-        return { next: (count) => rows.splice(0, count), seek: () => assert.fail(), close() {} };
+        const all = this.#stored.scan({ from, to, limit: 1_000 });
+        let rows = [...all];
+        const seek = (target: Uint8Array) => {
+          rows = all.filter(({ key }) => Buffer.compare(key, target) >= 0);
+        };
+        return { next: (count) => rows.splice(0, count), seek, close() {} };
       },
     };
     this.store = new DatabaseStateStore(database as Database, journal, this.generations);

@@ -1,7 +1,7 @@
-import type { MessageInitShape } from "@bufbuild/protobuf";
+import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import type { KvService, NodeStatus } from "@caucus/node";
 import type { LeaderContact } from "@caucus/server/internal";
-import type { ResponseHeaderSchema } from "../generated/rpc_pb.ts";
+import { type ResponseHeaderSchema, WatchResponseSchema } from "../generated/rpc_pb.ts";
 
 /** How old the ids in the header of an answer may be. */
 const LOOK_EVERY_MS = 100;
@@ -20,6 +20,7 @@ export class MemberView {
   readonly #listeners = new Set<() => void>();
   readonly #contact: LeaderContact;
   #ids = { clusterId: 0n, memberId: 0n, raftTerm: 0n };
+  #encoded: { readonly revision: number; readonly bytes: Uint8Array } | undefined;
   #lookedAtMs = 0;
   #isCutOff = true;
 
@@ -50,12 +51,25 @@ export class MemberView {
     return { clusterId, memberId, revision: BigInt(revision), raftTerm };
   }
 
+  /** An answer of any kind with nothing but its header. Thousands of watches may need the same one. */
+  encodedHeader(revision: number): Uint8Array {
+    if (this.#encoded?.revision !== revision || this.#isOld()) {
+      const bytes = toBinary(
+        WatchResponseSchema,
+        create(WatchResponseSchema, { header: this.header(revision) }),
+      );
+      this.#encoded = { revision, bytes };
+    }
+    return this.#encoded.bytes;
+  }
+
   status(): NodeStatus {
     const status = this.#service.status();
     const { cluster, key, term } = status;
     const clusterId = cluster === undefined ? 0n : shortId(cluster);
     this.#ids = { clusterId, memberId: shortId(key), raftTerm: BigInt(term) };
     this.#lookedAtMs = performance.now();
+    this.#encoded = undefined;
     return status;
   }
 

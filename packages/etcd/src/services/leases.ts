@@ -2,7 +2,15 @@
 import { randomInt } from "node:crypto";
 import { assert, CaucusError } from "@caucus/base";
 import { LEASE_TTL_MAX_MS } from "@caucus/kv";
-import { type CallContext, duplex, type Method, pace, sent, unary } from "../calls/method.ts";
+import {
+  type CallContext,
+  duplex,
+  encode,
+  type Method,
+  pace,
+  sent,
+  unary,
+} from "../calls/method.ts";
 import { endOfStream, etcdError } from "../calls/status.ts";
 import { Lease, LeaseRequestSchema, LeaseResponseSchema } from "../generated/rpc_pb.ts";
 import { idOf, leaseOf } from "./keys.ts";
@@ -45,7 +53,8 @@ export function leaseMethods(parts: ServiceParts): Method[] {
     ),
     unary(leaseTimeToLive, { paths: both("timetolive"), access }, async ({ ID, keys }, call) => {
       const found = await ifKnown(ID, (lease) => timeToLive(lease, keys, call));
-      return { header: member.header(), ID, ...(found ?? { TTL: -1n }) };
+      const { pages = [], ...times } = found ?? { TTL: -1n };
+      return [encode(leaseTimeToLive.output, { header: member.header(), ID, ...times }), ...pages];
     }),
     unary(leaseLeases, { paths: both("leases"), access }, async (_request, { caller, options }) => {
       const leases: { ID: bigint }[] = [];
@@ -96,13 +105,14 @@ async function timeToLive(
   lease: bigint,
   hasKeys: boolean,
   { caller, options }: CallContext,
-): Promise<{ TTL: bigint; grantedTTL: bigint; keys: Uint8Array[] }> {
-  const keys: Uint8Array[] = [];
+): Promise<{ TTL: bigint; grantedTTL: bigint; pages: Uint8Array[] }> {
+  // Each page is encoded by itself, because a million keys at once would block the node.
+  const pages: Uint8Array[] = [];
   for (let from: Uint8Array = new Uint8Array(0); ; ) {
     const page = await caller.leases.getLease(lease, { from, limit: hasKeys ? PAGE : 0 }, options);
-    keys.push(...page.keys);
+    pages.push(encode(Lease.method.leaseTimeToLive.output, { keys: [...page.keys] }));
     if (hasKeys && page.nextKey !== undefined) from = page.nextKey;
-    else return { TTL: seconds(page.remainingMs), grantedTTL: seconds(page.ttlMs), keys };
+    else return { TTL: seconds(page.remainingMs), grantedTTL: seconds(page.ttlMs), pages };
   }
 }
 

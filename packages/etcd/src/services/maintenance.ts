@@ -17,7 +17,7 @@ import { alarmsOf } from "./health.ts";
 import { positive } from "./keys.ts";
 import type { ServiceParts } from "./service-parts.ts";
 
-const BLOB_BYTES: number = 32 * 1_024;
+const BLOB_BYTES: number = 128 * 1_024;
 /** `etcdctl` takes a file for complete if it has whole blocks of this size, and then their SHA-256. */
 const BLOCK_BYTES = 512;
 
@@ -104,6 +104,11 @@ async function hashHistory(
   const view = await server.service.openView({ from: new Uint8Array(0), to: undefined });
   const reader: StateReader = {
     get: (key, text) => view.read(span.oldest, (state) => state.get(key, text)),
+    getMany: (keys, texts) =>
+      view.read(
+        span.oldest,
+        (state) => state.getMany?.(keys, texts) ?? keys.map((key) => state.get(key)),
+      ),
     scan: (range) => view.read(span.oldest, (state) => state.scan(range)),
   };
   try {

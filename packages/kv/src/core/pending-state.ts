@@ -30,9 +30,12 @@ export class PendingState implements StateReader {
   #counters: StateCounters | undefined;
   #hasNewCounters: boolean = false;
   #workBytes = 0;
+  readonly #isHistoryAhead: boolean;
 
-  constructor(base: StateReader) {
+  /** `isHistoryAhead`: whether `historyAhead` gets the changes whenever they are packed (K139). */
+  constructor(base: StateReader, isHistoryAhead = false) {
     this.#base = base;
+    this.#isHistoryAhead = base instanceof PendingState ? base.#isHistoryAhead : isHistoryAhead;
   }
 
   /** Throws DecodeError if the stored record is damaged or has a newer format. */
@@ -139,6 +142,16 @@ export class PendingState implements StateReader {
     this.#changes = packed;
   }
 
+  /** Whether `historyAhead` will copy this record from the store, if its key is deleted now. */
+  copiesLater(key: Uint8Array): boolean {
+    return this.#isHistoryAhead && this.isPacked && this.#isUnchanged(key);
+  }
+
+  #isUnchanged(key: Uint8Array): boolean {
+    if (this.#changes.size > 0 && this.#changes.get(key) !== undefined) return false;
+    return !(this.#base instanceof PendingState) || this.#base.#isUnchanged(key);
+  }
+
   /** Notes that a scan of the range has come to its end, and each key has been changed. */
   cover(range: KeyRange): void {
     if (this.#changes instanceof PackedChanges) this.#changes.covered.push(range);
@@ -153,7 +166,7 @@ export class PendingState implements StateReader {
     if (isAdopted) {
       this.#changes = newer;
       this.#workBytes += copy.#workBytes;
-    }
+    } else if (copy.isPacked) this.pack();
     for (const change of isAdopted ? older : newer) {
       if (!isAdopted || newer.get(change.key) === undefined) this.#add(change);
       yield TAKEN_OVER_WORK;

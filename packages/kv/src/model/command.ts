@@ -4,7 +4,6 @@ import type { LeaseCommand } from "./lease-command.ts";
 import type { FencingToken, LockCommand } from "./lock-command.ts";
 import type { RegistryCommand } from "./registry/commands.ts";
 import type { Principal } from "./rights.ts";
-import { STATE_LEVEL } from "./state-level.ts";
 import type { SetBackupStatus } from "./state-records.ts";
 import type { Comparison, Txn } from "./txn.ts";
 
@@ -57,18 +56,6 @@ export const OLD_VALUE_BYTES_MAX: number = 1024 * 1024;
  * branches and all conditions.
  */
 export const OPERATIONS_MAX = 1024;
-/** Maximum number of keys that one delete-range deletes. Below state level 3: OPERATIONS_MAX. */
-export const DELETED_KEYS_MAX = 100_000;
-/**
- * K111: since state level 7, the maximum total size of the keys of a lease, and of those that one
- * command finds in ranges. A deletion holds many copies of each key in memory until it is on disk.
- */
-export const RANGE_KEY_BYTES_MAX: number = 16 * 1024 * 1024;
-
-/** {@link RANGE_KEY_BYTES_MAX} as it applies to a state of this level. */
-export function rangeKeyBytesMax(level: number): number {
-  return level < STATE_LEVEL.limitedReach ? Infinity : RANGE_KEY_BYTES_MAX;
-}
 /**
  * Maximum size of the keys and values in one command, and of the previous values that it returns.
  */

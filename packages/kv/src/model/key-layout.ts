@@ -24,7 +24,7 @@
  * | `w` | the user's key | the replicated time at which its lock delay ends |
  * | `x` | time and session, 8 bytes big-endian each | empty: the session may expire at that time |
  */
-import { ByteReader, DecodeError, encodeUtf8, SlabPool } from "@caucus/base";
+import { DecodeError, encodeUtf8, SlabPool } from "@caucus/base";
 import { AUTH_TABLES, type AuthTable } from "./auth-command.ts";
 import { compareBytes } from "./key-range.ts";
 import { LEASE_ID_MAX } from "./lease-command.ts";
@@ -205,7 +205,9 @@ export function parseVersionKey(stateKey: Uint8Array): { key: Uint8Array; revisi
     key[length++] = byte;
     if (byte === 0) at++;
   }
-  return { key: key.subarray(0, length), revision: readNumber(stateKey, end + 2) };
+  // A view would move a short key off V8's heap.
+  const whole = length === key.length ? key : key.subarray(0, length);
+  return { key: whole, revision: readNumber(stateKey, end + 2) };
 }
 
 /**
@@ -235,8 +237,14 @@ export function eventsKey(revision: number, part: number): Uint8Array {
 
 /** Returns the revision and the part within a key from `eventsKey`. */
 export function parseEventsKey(stateKey: Uint8Array): { revision: number; part: number } {
-  const { buffer, byteOffset } = new ByteReader(stateKey).raw(13);
-  return { revision: readNumber(stateKey, 1), part: new DataView(buffer, byteOffset).getUint32(9) };
+  if (stateKey.length < 13) throw new DecodeError("a state key is cut off");
+  return { revision: readNumber(stateKey, 1), part: readU32(stateKey, 9) };
+}
+
+/** Returns the revision that has written a row of the history; 0 for any other record. */
+export function historyRevision(stateKey: Uint8Array): number {
+  if (stateKey[0] === EVENTS) return readNumber(stateKey, 1);
+  return stateKey[0] === VERSION ? readNumber(stateKey, stateKey.length - 8) : 0;
 }
 
 export function nodeKey(label: number): Uint8Array {
@@ -425,8 +433,13 @@ function writeNumber(stateKey: Uint8Array, at: number, number: number): void {
 /** @throws DecodeError if the key is too short, or the number above 2^53 */
 function readNumber(stateKey: Uint8Array, at: number): number {
   if (at < 1 || at + 8 > stateKey.length) throw new DecodeError("a state key is cut off");
-  const view = new DataView(stateKey.buffer, stateKey.byteOffset);
-  const number = view.getUint32(at) * 0x100000000 + view.getUint32(at + 4);
+  const number = readU32(stateKey, at) * 0x100000000 + readU32(stateKey, at + 4);
   if (!Number.isSafeInteger(number)) throw new DecodeError("number in a state key above 2^53");
+  return number;
+}
+
+function readU32(stateKey: Uint8Array, at: number): number {
+  let number = 0;
+  for (let place = at; place < at + 4; place++) number = number * 256 + (stateKey[place] as number);
   return number;
 }

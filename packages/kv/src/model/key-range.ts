@@ -11,6 +11,10 @@ export function rangeOf(keys: KeySelection): KeyRange {
   return "key" in keys ? { from: keys.key, to: keyAfter(keys.key) } : keys;
 }
 
+export function isInside({ from, to }: KeyRange, key: Uint8Array): boolean {
+  return compareBytes(from, key) <= 0 && (to === undefined || compareBytes(key, to) < 0);
+}
+
 const SHOWN_BYTES_MAX = 100;
 
 /** The simplest way to name some keys. */

@@ -51,6 +51,10 @@ export const STATE_LEVEL = {
   reboots: 11,
   /** Also 0.5.0: names of nodes with spaces, and checks whose time to live exceeds 14 days. */
   widerRegistry: 11,
+  /** Also 0.5.0: a range and a lease take a million keys, whose history is written ahead (K139). */
+  largeDeletions: 11,
+  /** Also 0.5.0: backups have format 2. */
+  brotliBackups: 11,
 } as const;
 
 /** The newest state level that this build knows. */

@@ -48,6 +48,8 @@ export interface StateReader {
   scan(range: StateRange): readonly StateRecord[];
   /** Counts what `scan` would return. Undefined if the store has no faster way for this range. */
   tally?(range: StateRange): Tally | undefined;
+  /** All values of a range, without keys. Undefined beyond `bytesMax`, or if `scan` would be as fast. */
+  scanValues?(range: KeyRange, bytesMax: number): readonly Uint8Array[] | undefined;
 }
 
 /** How many records a scan finds, and the key of the last one. */

@@ -17,11 +17,6 @@ import type { KeySelection } from "./key-range.ts";
 
 /** Maximum depth of transactions within each other. One without others has depth 1. */
 export const TRANSACT_DEPTH_MAX = 32;
-/**
- * Maximum number of keys that one transaction may look at. Keys that it has deleted itself count
- * again in each later range that covers them.
- */
-export const TRANSACT_KEYS_MAX = 100_000;
 
 /**
  * If all conditions hold, or there are none, `success` runs, and otherwise `failure`: in order, and

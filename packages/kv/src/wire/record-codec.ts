@@ -143,3 +143,22 @@ export function decodeEvents(bytes: Uint8Array): EventsPart {
   reader.end();
   return { elapsedMs, events };
 }
+
+/** Tells of the keys that encoded events create (1) or delete (-1), and makes no object for the others. */
+export function visitGrowth(
+  bytes: Uint8Array,
+  changed: (key: Uint8Array, by: number) => void,
+): void {
+  const reader = new ByteReader(bytes);
+  readFormatVersion(reader, "events", EVENTS_FORMAT);
+  reader.varint();
+  for (let left = reader.count(4); left > 0; left--) {
+    const number = reader.u8();
+    const by = Number(KINDS[number & ~NAMES_VALUE] === "put") - Number(reader.varint() !== 0);
+    reader.varint();
+    if (by === 0) reader.skip(reader.varint());
+    else changed(reader.bytes(), by);
+    if (number >= NAMES_VALUE) reader.varint();
+  }
+  reader.end();
+}

@@ -23,6 +23,9 @@ export const SNAPSHOT_CHUNK_BYTES_MAX: number = 2 * 1024 * 1024;
 
 const CHECKSUM_BYTES = 4;
 
+/** A host can give its native CRC-32, which is four times as fast. */
+type Crc32 = (bytes: Uint8Array, seed?: number) => number;
+
 /** Encodes the chunks of one snapshot, in order. */
 export class SnapshotChunkWriter {
   #sequence = 0;
@@ -30,8 +33,10 @@ export class SnapshotChunkWriter {
   #checksum = 0;
   #isFinished: boolean = false;
   readonly #level: number;
+  readonly #crc32: Crc32;
 
-  constructor(stateLevel: number) {
+  constructor(stateLevel: number, checksum: Crc32 = crc32) {
+    this.#crc32 = checksum;
     this.#level = stateLevel;
   }
 
@@ -43,7 +48,9 @@ export class SnapshotChunkWriter {
   /** Encodes the next records, in key order. An empty list makes the last chunk. */
   chunk(records: readonly StateRecord[]): Uint8Array {
     assert(!this.#isFinished, "a snapshot chunk was requested after the last one");
-    const writer = new ByteWriter(SNAPSHOT_CHUNK_BYTES + 1024);
+    const writer = new ByteWriter(
+      records.reduce((bytes, { key, value }) => bytes + key.length + value.length + 6, 32),
+    );
     writer.u8(this.#level);
     writer.varint(this.#sequence++);
     writer.varint(records.length);
@@ -58,9 +65,9 @@ export class SnapshotChunkWriter {
         writer.bytes(record.value);
       }
       this.#records += records.length;
-      this.#checksum = crc32(writer.finish().subarray(start), this.#checksum);
+      this.#checksum = this.#crc32(writer.finish().subarray(start), this.#checksum);
     }
-    writer.u32(crc32(writer.finish()));
+    writer.u32(this.#crc32(writer.finish()));
     return writer.finish();
   }
 }
@@ -74,8 +81,10 @@ export class SnapshotChunkReader implements PointReader {
   #lastKey: Uint8Array | undefined;
   readonly #descriptions = new Map<string, Uint8Array>();
   readonly #knownLevel: number;
+  readonly #crc32: Crc32;
 
-  constructor(knownLevel: number = KNOWN_STATE_LEVEL) {
+  constructor(knownLevel: number = KNOWN_STATE_LEVEL, checksum: Crc32 = crc32) {
+    this.#crc32 = checksum;
     this.#knownLevel = knownLevel;
   }
 
@@ -98,7 +107,7 @@ export class SnapshotChunkReader implements PointReader {
         `a snapshot chunk must have at most ${SNAPSHOT_CHUNK_BYTES_MAX} bytes, not ${chunk.length}`,
       );
     }
-    const reader = openChunk(chunk, this.#knownLevel);
+    const reader = openChunk(chunk, this.#knownLevel, this.#crc32);
     const sequence = reader.varint();
     if (sequence !== this.#sequence) {
       throw new DecodeError(`expected snapshot chunk ${this.#sequence}, not ${sequence}`);
@@ -141,7 +150,7 @@ export class SnapshotChunkReader implements PointReader {
     }
     items.end();
     this.#records += count;
-    this.#checksum = crc32(bytes, this.#checksum);
+    if (count > 0) this.#checksum = this.#crc32(bytes, this.#checksum);
     return records;
   }
 
@@ -161,11 +170,12 @@ export class SnapshotChunkReader implements PointReader {
  * The positions of both must never change: a node stops when it reads an unknown level, so a
  * damaged chunk must never look like one with an unknown level.
  */
-function openChunk(chunk: Uint8Array, knownLevel: number): ByteReader {
+function openChunk(chunk: Uint8Array, knownLevel: number, checksumOf: Crc32): ByteReader {
   if (chunk.length < 1 + CHECKSUM_BYTES) throw new DecodeError("a snapshot chunk is truncated");
   const body = chunk.subarray(0, chunk.length - CHECKSUM_BYTES);
   const checksum = new ByteReader(chunk.subarray(body.length)).u32();
-  if (crc32(body) !== checksum) throw new DecodeError("the checksum of a snapshot chunk is wrong");
+  if (checksumOf(body) !== checksum)
+    throw new DecodeError("the checksum of a snapshot chunk is wrong");
   readFormatVersion(new ByteReader(body), "snapshot chunk", knownLevel);
   return new ByteReader(body.subarray(1));
 }

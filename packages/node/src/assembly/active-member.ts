@@ -1,5 +1,6 @@
 import type { MemberReport } from "../api/member-report.ts";
 import { LeaseKeeper } from "../leases/lease-keeper.ts";
+import { endsLargeLease } from "../leases/lease-reads.ts";
 import { Autopilot } from "../membership/autopilot/autopilot.ts";
 import type { AutopilotLimits } from "../membership/autopilot/autopilot-options.ts";
 import { AddressScout } from "../membership/join/address-scout.ts";
@@ -81,6 +82,7 @@ export function createActiveMember(parts: ActiveMemberParts): ActiveMember {
     ...parts,
     routing,
     stamps: () => time.stamps(),
+    takesLong: (data) => endsLargeLease(parts.state, data),
     whyNoRoom: (data) => disk.leader.refusalOf(data),
     refused: (why) => raft.driver.refused(undefined, why),
     propose(data, deadlineMs, done, isForwarded) {

@@ -249,7 +249,13 @@ export class MemberService implements KvService {
     checkLease(lease);
     checkLimit(keys.limit, 0);
     const { state } = this.#parts;
-    const reading = await this.#reads.read(options, "long", () => leaseReading(state, lease, keys));
+    let reading = await this.#reads.read(options, "long", () => leaseReading(state, lease, keys));
+    while (reading.isCut) {
+      const [found, rest] = [reading.keys, { ...keys, from: reading.nextKey as Uint8Array }];
+      reading = await this.#reads.read({ consistency: "local" }, "long", () =>
+        leaseReading(state, lease, rest, found),
+      );
+    }
     const asked = { lease: lease.toString() };
     const { remainingMs } = await this.administration.onLeader("lease-time", asked);
     return { ...reading, remainingMs };

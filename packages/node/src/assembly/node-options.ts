@@ -64,7 +64,7 @@ export interface NodeOptions extends DeprecatedNodeOptions {
   readonly bootstrapExpect?: number | undefined;
   /** How long gossip must show no cluster before this node creates one, in ms. Default 3,000. */
   readonly gossipLookMs?: number | undefined;
-  /** Maximum number of open watches. Default 10,000. */
+  /** Maximum number of open watches. Default 100,000. */
   readonly watchesMax?: number | undefined;
   /** Room that is set aside for when the disk is full. Default 0: chosen by the size of the disk. */
   readonly diskReserveBytes?: number | undefined;

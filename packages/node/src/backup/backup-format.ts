@@ -1,5 +1,6 @@
 /** The parts of a backup, and how they are framed (docs/wire/backup.md). */
 import { crc32 } from "node:zlib";
+import { STATE_LEVEL } from "@caucus/kv";
 import { MEMBERS_MAX } from "@caucus/raft";
 import {
   date,
@@ -14,7 +15,17 @@ import {
   text,
 } from "../admin/json-fields.ts";
 
-export const MAGIC: Buffer = Buffer.from("caucus-backup-1\n");
+/** The formats differ only in their compression. */
+export const NEWEST_FORMAT = 2;
+
+/** A backup has a format that every build which knows its state level can read. */
+export function formatAt(stateLevel: number): number {
+  return stateLevel < STATE_LEVEL.brotliBackups ? 1 : NEWEST_FORMAT;
+}
+
+export function magicOf(format: number): Buffer {
+  return Buffer.from(`caucus-backup-${format}\n`);
+}
 
 /** The number of a kind is its position here, counted from 1. */
 export const FRAME_KINDS = ["manifest", "records", "trailer", "failure"] as const;

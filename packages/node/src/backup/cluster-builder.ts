@@ -41,14 +41,19 @@ type Position = Pick<SnapshotMeta, "index" | "term">;
 export class ClusterBuilder {
   readonly #storage: OpenedStorage;
   readonly #generation: StateInstall;
+  #stored: Promise<void> | undefined;
 
   constructor(storage: OpenedStorage) {
     this.#storage = storage;
     this.#generation = storage.stateStore.beginInstall();
   }
 
-  put(records: readonly StateRecord[]): Promise<void> {
-    return promisify(this.#generation.put).call(this.#generation, records);
+  /** Resolves once the records before these are stored, so that reading and writing overlap. */
+  async put(records: readonly StateRecord[]): Promise<void> {
+    await this.#stored;
+    this.#stored = promisify(this.#generation.put).call(this.#generation, records);
+    // The next call, or `install`, reports a failure.
+    this.#stored.catch(() => {});
   }
 
   /**
@@ -61,6 +66,7 @@ export class ClusterBuilder {
     const configuration = { ...EMPTY_CONFIGURATION, voters: [key], members: [self] };
     const meta = { index, term, configuration, configurationIndex: index };
     const generation = this.#generation;
+    await this.#stored;
     await promisify(generation.seal).call(generation);
     await this.#sync(term, { meta, generation, discard: () => generation.discard() });
     await this.change((state) => {

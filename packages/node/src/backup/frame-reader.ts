@@ -8,7 +8,8 @@ import {
   FRAME_HEAD_BYTES,
   FRAME_KINDS,
   type FrameKind,
-  MAGIC,
+  magicOf,
+  NEWEST_FORMAT,
 } from "./backup-format.ts";
 
 /** `etcdctl snapshot save` adds zeros up to a whole block, and then the SHA-256 of all that. */
@@ -37,16 +38,18 @@ export class FrameReader {
     return this.#hash.copy().digest("hex");
   }
 
-  async begin(): Promise<void> {
-    await this.#has(MAGIC.length);
-    const magic = this.#rest.subarray(0, MAGIC.length);
+  /** Returns the format. */
+  async begin(): Promise<number> {
+    const { length } = magicOf(NEWEST_FORMAT);
+    await this.#has(length);
+    const magic = this.#rest.subarray(0, length);
+    const format = Number(/^caucus-backup-([1-9]\d*)/.exec(magic.toString("latin1"))?.[1] ?? 1);
+    if (format > NEWEST_FORMAT) throw new NewerFormatError("it", format, NEWEST_FORMAT);
     // A part of the magic is a backup that is cut off.
-    if (magic.equals(MAGIC.subarray(0, magic.length))) {
-      await this.#take(MAGIC.length);
-      return;
+    if (magic.equals(magicOf(format).subarray(0, magic.length))) {
+      await this.#take(length);
+      return format;
     }
-    const format = Number(/^caucus-backup-(\d+)/.exec(magic.toString("latin1"))?.[1]);
-    if (format > 1) throw new NewerFormatError("it", format, 1);
     await this.#has(SIGNATURE_BYTES);
     const other = otherThanBinary(this.#rest);
     throw new DecodeError(`it does not begin like a backup of Caucus${other ? `: ${other}` : ""}`);

@@ -14,7 +14,7 @@ import {
 } from "@caucus/kv";
 import { openMemoryStorage } from "@caucus/storage";
 import { assertDamageIsFound, frameOffsets, inPieces } from "../../testing/backup-damage.ts";
-import { type BackupManifest, encodeFrame, MAGIC } from "./backup-format.ts";
+import { type BackupManifest, encodeFrame, formatAt, magicOf } from "./backup-format.ts";
 import { readBackup } from "./read-backup.ts";
 import { restoreInto } from "./restore-backup.ts";
 import { writeBackup } from "./write-backup.ts";
@@ -71,16 +71,23 @@ test("N142: right checksums do not make a wrong backup pass", async () => {
   const withRecord = (key: string): Promise<Buffer> =>
     backupOf({}, [{ records: [{ key: Buffer.from(key), value: Buffer.of(0) }], entries: [] }]);
   const cases: readonly (readonly [Buffer[], RegExp])[] = [
-    [[Buffer.from("caucus-backup-2\n")], /offset 0: it has format version 2, but/],
+    [[Buffer.from("caucus-backup-3\n")], /offset 0: it has format version 3, but/],
     [[await backupOf({ stateLevel: 99 })], /has format version 99, but/],
     [[good, good], RegExp(`offset ${good.length}: it continues after its trailer`)],
     [[head, good.subarray(second)], RegExp(`offset ${first}: expected snapshot chunk 0, not 1`)],
     [
-      [MAGIC, encodeFrame("manifest", JSON.stringify({ ...MANIFEST, label: 2 })), rest],
+      [
+        magicOf(formatAt(MANIFEST.stateLevel)),
+        encodeFrame("manifest", JSON.stringify({ ...MANIFEST, label: 2 })),
+        rest,
+      ],
       /sha256 must be/,
     ],
-    [[MAGIC, encodeFrame("manifest", "[")], /must be a JSON object/],
-    [[MAGIC, rest], /must be manifest, not records/],
+    [
+      [magicOf(formatAt(MANIFEST.stateLevel)), encodeFrame("manifest", "[")],
+      /must be a JSON object/,
+    ],
+    [[magicOf(formatAt(MANIFEST.stateLevel)), rest], /must be manifest, not records/],
     [[await backupOf({ cluster: "../x" })], /cluster of the manifest must be 32/],
     [[await backupOf({ revision: 7 })], /revision must be 7, as it says, not 1/],
     [[await backupOf({}, pages().reverse())], /not in key order/],

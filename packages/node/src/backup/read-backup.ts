@@ -1,12 +1,11 @@
-import { promisify } from "node:util";
-import { inflateRaw } from "node:zlib";
+import { crc32 } from "node:zlib";
 import { CaucusError, DecodeError, printable } from "@caucus/base";
 import {
   checkRecord,
+  KNOWN_STATE_LEVEL,
   NewerFormatError,
   readAppliedPosition,
   readCounters,
-  SNAPSHOT_CHUNK_BYTES_MAX,
   SnapshotChunkReader,
   type StateRecord,
 } from "@caucus/kv";
@@ -17,6 +16,7 @@ import {
   MANIFEST_FIELDS,
   TRAILER_FIELDS,
 } from "./backup-format.ts";
+import { decompress } from "./compression.ts";
 import { FrameReader } from "./frame-reader.ts";
 
 export interface BackupSummary extends BackupManifest, BackupTrailer {
@@ -35,11 +35,11 @@ export function readBackup(
   source: AsyncIterable<Uint8Array>,
   sink?: RecordSink,
 ): Promise<BackupSummary> {
-  return withFrames(source, async (frames, manifest) => {
-    const chunks = new SnapshotChunkReader();
+  return withFrames(source, async (frames, manifest, format) => {
+    const chunks = new SnapshotChunkReader(KNOWN_STATE_LEVEL, crc32);
     let keys = 0;
     while (!chunks.finished) {
-      const records = chunks.read(await inflate(await frames.next("records")));
+      const records = chunks.read(await decompress(await frames.next("records"), format));
       for (const record of records) if (checkRecord(record) === "data") keys++;
       await sink?.(records);
     }
@@ -64,13 +64,13 @@ export function readManifest(source: AsyncIterable<Uint8Array>): Promise<BackupM
 
 async function withFrames<Result>(
   source: AsyncIterable<Uint8Array>,
-  read: (frames: FrameReader, manifest: BackupManifest) => Promise<Result>,
+  read: (frames: FrameReader, manifest: BackupManifest, format: number) => Promise<Result>,
 ): Promise<Result> {
   const pieces = source[Symbol.asyncIterator]();
   const frames = new FrameReader(pieces);
   try {
-    await frames.begin();
-    return await read(frames, await nextJson(frames, "manifest", MANIFEST_FIELDS));
+    const format = await frames.begin();
+    return await read(frames, await nextJson(frames, "manifest", MANIFEST_FIELDS), format);
   } catch (thrown) {
     if (!(thrown instanceof DecodeError)) throw thrown;
     throw new CaucusError(
@@ -93,14 +93,4 @@ async function nextJson<Part>(
   if (problem !== undefined) throw new DecodeError(problem);
   const known = Object.entries(json as object).filter(([name]) => Object.hasOwn(fields, name));
   return Object.fromEntries(known) as Part;
-}
-
-async function inflate(payload: Buffer): Promise<Uint8Array> {
-  try {
-    const options = { maxOutputLength: SNAPSHOT_CHUNK_BYTES_MAX, chunkSize: 128 * 1_024 };
-    // Views of a plain array cost less than those of a Buffer, and each record has several.
-    return new Uint8Array(await promisify(inflateRaw)(payload, options));
-  } catch (thrown) {
-    throw new DecodeError(`a frame can't be decompressed: ${CaucusError.from(thrown).message}`);
-  }
 }

@@ -1,7 +1,6 @@
 /** Reads the state page by page, and turns the pages into the frames of a backup. */
 import { createHash } from "node:crypto";
-import { promisify } from "node:util";
-import { deflateRaw } from "node:zlib";
+import { crc32 } from "node:zlib";
 import { CaucusError } from "@caucus/base";
 import {
   type BackupPage,
@@ -9,19 +8,27 @@ import {
   digestedBytes,
   keyAfter,
   SnapshotChunkWriter,
+  type StateReader,
   type StateRecord,
 } from "@caucus/kv";
 import type { PinnedSnapshot } from "../replica/pinned-snapshot.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { TimeSlices } from "../runtime/time-slices.ts";
-import { type BackupManifest, type BackupTrailer, encodeFrame, MAGIC } from "./backup-format.ts";
+import {
+  type BackupManifest,
+  type BackupTrailer,
+  encodeFrame,
+  formatAt,
+  magicOf,
+} from "./backup-format.ts";
+import { compress } from "./compression.ts";
 import type { Witnesses } from "./witnesses.ts";
 
-/** The fastest level, because the node serves clients meanwhile. */
-const COMPRESSION = { level: 1, chunkSize: 128 * 1_024 } as const;
+/** So many pages are compressed and compared while the next is read. They take about 6 MiB. */
+const PAGES_AHEAD = 8;
 
 /**
- * Yields a backup, and reads a page only when the one before has been taken. If anything fails, the
+ * Yields a backup, and reads only a few pages ahead of what has been taken. If anything fails, the
  * last frame says why, and the error is thrown after it.
  */
 export async function* writeBackup(
@@ -29,28 +36,35 @@ export async function* writeBackup(
   pages: AsyncIterable<BackupPage> | Iterable<BackupPage>,
   witnesses: Pick<Witnesses, "confirm" | "verdict">,
 ): AsyncGenerator<Uint8Array> {
-  const chunks = new SnapshotChunkWriter(manifest.stateLevel);
+  const chunks = new SnapshotChunkWriter(manifest.stateLevel, crc32);
   const [ofFile, ofKeys] = [createHash("sha256"), createHash("sha256")];
   const hashed = (bytes: Uint8Array): Uint8Array => {
     ofFile.update(bytes);
     return bytes;
   };
   const frameOf = async (records: readonly StateRecord[]): Promise<Uint8Array> =>
-    hashed(encodeFrame("records", await promisify(deflateRaw)(chunks.chunk(records), COMPRESSION)));
-  yield hashed(Buffer.concat([MAGIC, encodeFrame("manifest", JSON.stringify(manifest))]));
+    encodeFrame("records", await compress(chunks.chunk(records), manifest.stateLevel));
+  const magic = magicOf(formatAt(manifest.stateLevel));
+  yield hashed(Buffer.concat([magic, encodeFrame("manifest", JSON.stringify(manifest))]));
   try {
+    const ahead: Promise<Uint8Array>[] = [];
+    let confirmed = Promise.resolve();
     let keys = 0;
     for await (const { entries, records } of pages) {
+      if (records.length === 0) continue;
       const digested = digestedBytes(entries);
       ofKeys.update(digested);
       keys += entries.length;
-      const last = entries.at(-1);
-      const confirmed = last && witnesses.confirm(keyAfter(last.key), digested);
-      const [frame] = await Promise.all([frameOf(records), confirmed]);
-      yield frame;
+      const last = entries.at(-1)?.key;
+      if (last) confirmed = confirmed.then(() => witnesses.confirm(keyAfter(last), digested));
+      const frame = Promise.all([frameOf(records), confirmed]).then(([bytes]) => bytes);
+      // A failure is thrown when its frame is due.
+      frame.catch(() => {});
+      if (ahead.push(frame) > PAGES_AHEAD) yield hashed(await (ahead.shift() ?? frame));
     }
+    for (const frame of ahead) yield hashed(await frame);
     await witnesses.confirm(undefined, digestedBytes([]));
-    yield await frameOf([]);
+    yield hashed(await frameOf([]));
     const trailer: BackupTrailer = {
       keys,
       digest: ofKeys.digest("hex"),
@@ -67,6 +81,7 @@ export async function* writeBackup(
 const RETRY_MS = 1_000;
 
 export interface Turns extends Pick<NodeContext, "sleep"> {
+  readonly state?: StateReader;
   readonly slices: Pick<TimeSlices, "call">;
 }
 
@@ -76,7 +91,7 @@ export interface Turns extends Pick<NodeContext, "sleep"> {
  */
 export async function* readPages(turns: Turns, pinned: PinnedSnapshot): AsyncGenerator<BackupPage> {
   try {
-    const pages = pinned.read(backupPages);
+    const pages = pinned.read((snapshot) => backupPages(snapshot, turns.state));
     for (;;) {
       const page = await inTurn(turns, pinned, () => pages.next().value);
       if (page === undefined) return;

@@ -4,6 +4,7 @@ import {
   currentRevision,
   keysOfLease,
   LEASE_ID_MAX,
+  leaseEndedBy,
   listLeases,
   readLease,
   type StateReader,
@@ -21,24 +22,37 @@ export function unknownLease(lease: bigint): CaucusError {
   return new CaucusError("not_found", `lease ${lease} does not exist`, { reason: "unknown_lease" });
 }
 
-/** @throws CaucusError `not_found` */
+/** Looking at so many keys of a lease takes about 10 ms. */
+const HIDDEN_KEYS_MAX = 4_000;
+
+/**
+ * After many keys that are not shown, it stops with `isCut` and one of them as `nextKey`. Call it
+ * again from there, with the keys that it has `found`.
+ * @throws CaucusError `not_found`
+ */
 export function leaseReading(
   state: StateReader,
   lease: bigint,
   { from, isShown = () => true, limit }: LeaseKeys,
-): Omit<LeaseReading, "remainingMs"> {
+  found: readonly Uint8Array[] = [],
+): Omit<LeaseReading, "remainingMs"> & { readonly isCut?: true } {
   const record = readLease(state, lease);
   if (record === undefined) throw unknownLease(lease);
-  const keys: Uint8Array[] = [];
+  const keys = [...found];
+  let hidden = 0;
+  let cutKey: Uint8Array | undefined;
   for (const key of limit === 0 ? [] : keysOfLease(state, lease, from, limit + 1)) {
-    if (isShown(key) && keys.push(key) > limit) break;
+    if (isShown(key)) keys.push(key);
+    else if (++hidden > HIDDEN_KEYS_MAX) cutKey = key;
+    if (keys.length > limit || cutKey !== undefined) break;
   }
   return {
     lease,
     ttlMs: record.ttlMs,
     keyCount: record.keys,
     keys: keys.slice(0, limit),
-    nextKey: keys[limit],
+    nextKey: cutKey ?? keys[limit],
+    ...(cutKey && { isCut: true }),
     ...(record.consulSession && { consulSession: record.consulSession }),
     revision: currentRevision(state),
   };
@@ -53,4 +67,13 @@ export function leaseListing(state: StateReader, after: bigint, limit: number): 
     hasMore: found.length > limit,
     revision: currentRevision(state),
   };
+}
+
+/** Deleting so many keys takes about 50 ms. */
+const LARGE_LEASE_KEYS = 4_096;
+
+/** Whether an encoded command revokes a lease with many keys. */
+export function endsLargeLease(state: StateReader, command: Uint8Array): boolean {
+  const lease = leaseEndedBy(command);
+  return lease !== undefined && (readLease(state, lease)?.keys ?? 0) >= LARGE_LEASE_KEYS;
 }

@@ -8,6 +8,8 @@
  * N63: a received state that contradicts its header is never installed.
  * N53: a state whose level this build does not know is never opened, installed or reached.
  */
+
+import { crc32 } from "node:zlib";
 import { assert, assertNever, CaucusError, type Steps, takeSteps } from "@caucus/base";
 import {
   type ApplyOutcome,
@@ -26,6 +28,7 @@ import {
   writeAppliedPosition,
   writeStoredConfiguration,
 } from "@caucus/kv";
+import { historyAhead } from "@caucus/kv/internal";
 import { changesRegistry } from "@caucus/kv/registry";
 import type {
   AppliedEntry,
@@ -46,6 +49,9 @@ const BATCH_WORK_BYTES_MAX: number = 16 * 1024 * 1024;
 
 /** A batch of shorter entries ends once they add up to the work of so many turns. */
 const BATCH_TURNS_MAX = 16;
+
+/** N181: after this much work on one entry, those before it are applied and answered without it. */
+const DELAYING_WORK_BYTES_MAX: number = 2 * 1024 * 1024;
 
 type Results = readonly (CommandResult | undefined)[];
 
@@ -147,10 +153,12 @@ export class KvStateMachine implements StateMachine<CommandResult> {
     return this.#batch !== undefined && this.#store.isBackedUp?.() !== true;
   }
 
-  /** N160: the store is not changed before the last turn, so nobody can meet half an entry. */
+  /** N160: nothing that can be read changes before the last turn, so nobody can meet half an entry. */
   *#applyBatch(entries: readonly AppliedEntry[]): Generator<void, Results> {
     const { turnWorkBytes = Number.POSITIVE_INFINITY } = this.#options;
-    const pending = this.#reusable ?? new PendingState(this.#store);
+    // `onWritten` is promised all changes at once.
+    const isHistoryAhead = this.#options.onWritten === undefined;
+    const pending = this.#reusable ?? new PendingState(this.#store, isHistoryAhead);
     this.#reusable = undefined;
     const results: (CommandResult | undefined)[] = [];
     let work = 0;
@@ -163,18 +171,21 @@ export class KvStateMachine implements StateMachine<CommandResult> {
         const first = takeSteps(outcome, turnWorkBytes);
         work += first.work;
         isLong = !first.isDone;
-        outcome = first.isDone ? first.result : yield* inTurns(outcome, turnWorkBytes);
+        const workMax = results.length > 0 ? DELAYING_WORK_BYTES_MAX : undefined;
+        outcome = first.isDone ? first.result : yield* inTurns(outcome, turnWorkBytes, workMax);
+        if (outcome === undefined) return yield* this.#applyBatch(entries.slice(0, results.length));
       }
       if (outcome?.kind === "stop") {
         throw new CaucusError("unsupported", `entry ${entry.index}: ${outcome.message}`);
       }
       results.push(outcome?.result);
-      if (isLong || work >= BATCH_TURNS_MAX * turnWorkBytes) break;
+      if (isLong || pending.isPacked || work >= BATCH_TURNS_MAX * turnWorkBytes) break;
       if (pending.workBytes >= BATCH_WORK_BYTES_MAX) break;
     }
     const last = entries[results.length - 1] as AppliedEntry;
     writeAppliedPosition(pending, { index: last.entry.index, term: last.entry.term });
     const store = this.#store;
+    if (isHistoryAhead && pending.isPacked) yield* this.#writeAhead(pending);
     const preparing = pending.isPacked && store.prepare?.(pending.changeSet());
     const write = preparing ? yield* inTurns(preparing, turnWorkBytes) : undefined;
     if (this.#options.mayWrite?.(pending) === false) return [];
@@ -188,6 +199,14 @@ export class KvStateMachine implements StateMachine<CommandResult> {
     pending.clear();
     this.#reusable = pending;
     return results;
+  }
+
+  *#writeAhead(pending: PendingState): Generator<void, void> {
+    for (const piece of historyAhead(pending, this.#store)) {
+      this.#store.write(piece);
+      this.#writes++;
+      if (this.#options.turnWorkBytes !== undefined) yield;
+    }
   }
 
   flush(): void {
@@ -208,7 +227,7 @@ export class KvStateMachine implements StateMachine<CommandResult> {
   }
 
   receiveSnapshot(meta: SnapshotMeta): SnapshotReceiver {
-    const reader = new SnapshotChunkReader(this.#knownLevel);
+    const reader = new SnapshotChunkReader(this.#knownLevel, crc32);
     return new KvSnapshotReceiver(meta, this.#store.beginInstall(), reader, (level) => {
       this.#options.onUnknownLevel?.(unknownLevel(level, this.#knownLevel));
     });
@@ -246,13 +265,19 @@ function assertNext({ index }: Entry, meta: SnapshotMeta, expected: LogIndex): v
   assert(false, `entry ${index} has the metadata of entry ${meta.index}`);
 }
 
-/** Does the work in the following turns. */
-function* inTurns<Result>(steps: Steps<Result>, turnWork: number): Generator<void, Result> {
-  for (;;) {
+/** Does the work in the following turns. Gives it up after `workMax`, and returns undefined. */
+function* inTurns<Result>(
+  steps: Steps<Result>,
+  turnWork: number,
+  workMax: number = Number.POSITIVE_INFINITY,
+): Generator<void, Result | undefined> {
+  for (let work = 0; work < workMax; ) {
     yield;
     const progress = takeSteps(steps, turnWork);
     if (progress.isDone) return progress.result;
+    work += progress.work;
   }
+  return undefined;
 }
 
 function unknownLevel(level: number, known: number): CaucusError {

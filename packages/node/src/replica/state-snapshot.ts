@@ -1,4 +1,6 @@
 /** Sends the replicated state as a snapshot, and checks a received one before it is installed. */
+
+import { crc32 } from "node:zlib";
 import { DecodeError } from "@caucus/base";
 import {
   compareBytes,
@@ -57,7 +59,7 @@ export class KvSnapshotSource implements SnapshotSource {
 
   constructor(snapshot: StateSnapshot) {
     this.#snapshot = snapshot;
-    this.#writer = new SnapshotChunkWriter(readStateLevel(snapshot));
+    this.#writer = new SnapshotChunkWriter(readStateLevel(snapshot), crc32);
     this.meta = readMeta(snapshot);
   }
 

@@ -47,7 +47,11 @@ export interface QueuedWrite {
 /** Why a write is not admitted: too much waits, it has waited too long, or nobody waits for it. */
 export type QueueRefusal = "full" | "overdue" | "unwanted";
 
+/** N181: writes that take long to apply go one by one. Each counts so much that 4,096 can wait. */
+const LONG_WRITE_BYTES: number = WAITING_BYTES_MAX / 4_096;
+
 export class LargeWrites {
+  readonly #long: WriteQueue;
   readonly #clock: Clock;
   readonly #routing: LeaderRouting;
   readonly #classes: readonly (Readonly<Record<Lane, WriteQueue>> & {
@@ -58,6 +62,7 @@ export class LargeWrites {
     this.#clock = clock;
     this.#routing = routing;
     const queue = (): WriteQueue => new WriteQueue(deadlines, routing);
+    this.#long = new WriteQueue(deadlines, routing, LONG_WRITE_BYTES);
     this.#classes = SIZE_CLASSES.map((bytesMin) => ({
       bytesMin,
       forwarded: queue(),
@@ -75,21 +80,23 @@ export class LargeWrites {
     write: QueuedWrite,
     run: (release: () => void) => void,
     refuse: (why: QueueRefusal) => void,
+    isLong = false,
   ): void {
     const queues = this.#classes.find(({ bytesMin }) => write.data.length >= bytesMin);
-    if (queues === undefined) {
+    if (queues === undefined && !isLong) {
       run(NOTHING_HELD);
       return;
     }
     const pass = (queue: WriteQueue, releaseEarlier: () => void, next: typeof run): void => {
       const { data, deadlineMs, isWanted = () => true } = write;
+      const bytes = queues === undefined ? LONG_WRITE_BYTES : data.length;
       const nowMs = this.#clock.monotonicMs();
       const overdueMs = nowMs + (deadlineMs - nowMs) * QUEUED_SHARE_MAX;
       const release = (): void => {
-        queue.ended(data.length);
+        queue.ended(bytes);
         releaseEarlier();
       };
-      const isTaken = queue.add(data.length, overdueMs, (isOverdue) => {
+      const isTaken = queue.add(bytes, overdueMs, (isOverdue) => {
         if (!isOverdue && isWanted()) return next(release);
         release();
         refuse(isOverdue ? "overdue" : "unwanted");
@@ -98,8 +105,9 @@ export class LargeWrites {
       releaseEarlier();
       refuse("full");
     };
-    pass(queues[lane], NOTHING_HELD, (release) => {
-      if (lane === "own" && this.#routing.route.kind === "self") pass(queues.log, release, run);
+    pass(queues?.[lane] ?? this.#long, NOTHING_HELD, (release) => {
+      if (queues && lane === "own" && this.#routing.route.kind === "self")
+        pass(queues.log, release, run);
       else run(release);
     });
   }
@@ -122,8 +130,14 @@ export class WriteQueue {
   #proposedBytes = 0;
   #isProposing: boolean = false;
   #isWatching: boolean = false;
+  readonly #proposedBytesMax: number;
 
-  constructor(deadlines: Deadlines, routing: LeaderRouting) {
+  constructor(
+    deadlines: Deadlines,
+    routing: LeaderRouting,
+    proposedBytesMax: number = PROPOSED_BYTES_MAX,
+  ) {
+    this.#proposedBytesMax = proposedBytesMax;
     this.#deadlines = deadlines;
     this.#routing = routing;
   }
@@ -164,7 +178,7 @@ export class WriteQueue {
 
   /** A single write always has room, however large it is. */
   #hasRoomFor(bytes: number): boolean {
-    return this.#proposedBytes === 0 || this.#proposedBytes + bytes <= PROPOSED_BYTES_MAX;
+    return this.#proposedBytes === 0 || this.#proposedBytes + bytes <= this.#proposedBytesMax;
   }
 
   #propose(waiting: Waiting, isOverdue = false): void {

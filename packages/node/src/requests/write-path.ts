@@ -58,6 +58,8 @@ export interface WritePathParts
   readonly refused: (why: string) => void;
   /** N150: why the disks have no room for this command; nearly always undefined. */
   readonly whyNoRoom: (data: Uint8Array) => WriteRefusal | undefined;
+  /** Whether applying this command would hold up later ones for long. Default: never. */
+  readonly takesLong?: (data: Uint8Array) => boolean;
   /** The leader's timestamps for an entry that is being appended now. */
   readonly stamps: () => LeaderStamps;
   readonly routing: LeaderRouting;
@@ -151,7 +153,8 @@ export class WritePath {
         release();
         done(reply);
       });
-    this.#large.admit(lane, request, run, (why) => done(this.#replyTo(why)));
+    const isLong = this.#parts.takesLong?.(request.data);
+    this.#large.admit(lane, request, run, (why) => done(this.#replyTo(why)), isLong);
   }
 
   #forwardInTurn(request: WriteRequest, leader: Member, done: (attempt: Attempt) => void): void {

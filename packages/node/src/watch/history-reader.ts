@@ -1,6 +1,6 @@
 /** Reads the history for one watch that is behind, from its own position on. */
 import { type RevisionEvents, readCounters, readEvents, type StateReader } from "@caucus/kv";
-import { recordsOf } from "@caucus/kv/internal";
+import { type EventIndex, type FoundEvents, recordsOf } from "@caucus/kv/internal";
 import type { WatchEvent } from "../api/key-watch.ts";
 import { beginOf, type EventPosition, type OpenWatch } from "./open-watch.ts";
 import { eventBytes, isWanted, MESSAGE_BYTES_MAX, watchEventOf } from "./watch-events.ts";
@@ -18,6 +18,9 @@ const STEP_EVENTS_MAX = 250;
 /** After this many steps, it is the next watch's turn. */
 const STEPS_MAX = 8;
 
+/** A watch that wants fewer than one in so many parts looks them up in the index. */
+const SPARSE_SHARE = 4;
+
 /**
  * Why the reader has stopped. `reached`: the watch has been told everything up to the given
  * revision. `interrupted`: others are waiting too. `full`: the sink wants no more for now.
@@ -34,8 +37,15 @@ export class HistoryReader {
   #events: WatchEvent[] = [];
   #bytes = 0;
   #begin: EventPosition;
+  readonly #index: () => EventIndex;
+  /** The parts that were read in sequence, and how many of them had events for the watch. */
+  #plainParts = 0;
+  #wantedParts = 0;
+  /** Whether the index has taken over, for the rest of this turn. */
+  #isSparse = false;
 
-  constructor(state: StateReader, watch: OpenWatch, nowMs: () => number) {
+  constructor(state: StateReader, watch: OpenWatch, nowMs: () => number, index: () => EventIndex) {
+    this.#index = index;
     this.#state = state;
     this.#watch = watch;
     this.#nowMs = nowMs;
@@ -52,11 +62,11 @@ export class HistoryReader {
       let outcome = this.#compacted();
       if (outcome !== undefined) return outcome;
       const end = upTo();
+      if (watch.next.revision > end) return { kind: "reached" };
       const limit = Math.min(PARTS_MIN ** steps, PARTS_MAX);
-      const parts = readEvents(this.#state, watch.next, limit);
-      const wanted = parts.filter(({ revision }) => revision <= end);
+      const { next, parts } = this.#find(end, limit);
       let events = 0;
-      for (const part of wanted) {
+      for (const part of parts) {
         if (events >= STEP_EVENTS_MAX) {
           yield;
           events = 0;
@@ -66,14 +76,29 @@ export class HistoryReader {
         if (!this.#readPart(part)) return { kind: "full" };
         events += part.events.length;
       }
-      if (wanted.length < limit) {
-        if (!this.#finishRevision()) return { kind: "full" };
-        if (watch.next.revision <= end) watch.next = beginOf(end + 1);
-        return { kind: "reached" };
-      }
+      if (next.revision > this.#begin.revision && !this.#finishRevision()) return { kind: "full" };
+      watch.next = { revision: next.revision, part: next.part, place: 0 };
+      if (next.revision > end) return { kind: "reached" };
       if (steps >= STEPS_MAX && this.#events.length === 0) return { kind: "interrupted" };
       yield;
     }
+  }
+
+  /** A watch that wants much of the history, or is nearly through, is fastest reading all of it. */
+  #find(end: number, limit: number): FoundEvents {
+    const { next, query } = this.#watch;
+    const isFar = end - next.revision > PARTS_MAX || next.part > 1;
+    if (isFar && this.#wantedParts * SPARSE_SHARE < this.#plainParts) {
+      this.#isSparse = true;
+      return this.#index().find(query.range, next, end, limit);
+    }
+    const parts = readEvents(this.#state, next, limit).filter(({ revision }) => revision <= end);
+    const full = parts[limit - 1];
+    this.#plainParts += parts.length;
+    return {
+      parts,
+      next: full ? { revision: full.revision, part: full.part + 1 } : beginOf(end + 1),
+    };
   }
 
   /** The state may change between any two steps. */
@@ -90,6 +115,7 @@ export class HistoryReader {
     const isSamePart = next.revision === revision && next.part === part.part;
     let place = isSamePart ? next.place : 0;
     const wanted = events.slice(place).filter((event) => isWanted(query, event));
+    if (wanted.length > 0 && !this.#isSparse) this.#wantedParts++;
     for (const records of recordsOf(this.#state, wanted, revision, query.previous)) {
       place = events.indexOf(records.event, place);
       const complete = watchEventOf(records, query.previous);

@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { KeyRange } from "@caucus/kv";
 import { keyAfter, prefixEnd } from "@caucus/kv";
+import { isInside } from "@caucus/kv/internal";
 import fc from "fast-check";
-import { isInside, RangeIndex } from "./range-index.ts";
+import { RangeIndex } from "./range-index.ts";
 
 const key = fc
   .array(fc.constantFrom(0, 1, 0x61, 0xff), { maxLength: 4 })

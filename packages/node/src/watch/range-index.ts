@@ -1,75 +1,53 @@
 import { latin1 } from "@caucus/base";
-import { compareBytes, type KeyRange, keyAfter, prefixEnd } from "@caucus/kv";
+import { compareBytes, type KeyRange, prefixEnd } from "@caucus/kv";
+import { isInside } from "@caucus/kv/internal";
 
 /**
- * Finds the items whose range contains a key. Single keys and prefixes are found by hash, whatever
- * their number, with one look for each distinct length of prefix. Other ranges are rare, and are
- * compared one by one.
+ * Finds the items whose range contains a key. A range is filed under a prefix that all of its keys
+ * share, so a key takes one look for each distinct length of prefix, whatever the number of ranges.
  */
 export class RangeIndex<Item> {
-  readonly #keys = new Map<string, Set<Item>>();
-  /** By length of the prefix. */
-  readonly #prefixes = new Map<number, Map<string, Set<Item>>>();
-  readonly #others = new Map<Item, KeyRange>();
+  /** By the length of the prefix, and then by the prefix. */
+  readonly #tables = new Map<number, Map<string, Map<Item, KeyRange>>>();
 
   add(range: KeyRange, item: Item): void {
-    const { from } = range;
-    const kind = kindOf(range);
-    if (kind === "range") this.#others.set(item, range);
-    else addTo(this.#tableOf(kind, from.length), latin1(from), item);
+    const [length, prefix] = shelfOf(range);
+    const table = this.#tables.get(length) ?? new Map<string, Map<Item, KeyRange>>();
+    this.#tables.set(length, table);
+    table.set(prefix, (table.get(prefix) ?? new Map<Item, KeyRange>()).set(item, range));
   }
 
   /** `range` must be the one with which the item was added. */
   remove(range: KeyRange, item: Item): void {
-    const { from } = range;
-    const kind = kindOf(range);
-    if (kind === "range") {
-      this.#others.delete(item);
-      return;
-    }
-    const table = this.#tableOf(kind, from.length);
-    const text = latin1(from);
-    const items = table.get(text);
+    const [length, prefix] = shelfOf(range);
+    const table = this.#tables.get(length);
+    const items = table?.get(prefix);
     items?.delete(item);
-    if (items?.size === 0) table.delete(text);
-    if (kind === "prefix" && table.size === 0) this.#prefixes.delete(from.length);
+    if (items?.size === 0) table?.delete(prefix);
+    if (table?.size === 0) this.#tables.delete(length);
   }
 
   find(key: Uint8Array): readonly Item[] {
     const text = latin1(key);
-    const found = [...(this.#keys.get(text) ?? [])];
-    for (const [length, table] of this.#prefixes) {
-      if (length <= key.length) found.push(...(table.get(text.slice(0, length)) ?? []));
+    const found: Item[] = [];
+    for (const [length, table] of this.#tables) {
+      const items = table.get(text.slice(0, length));
+      if (items === undefined) continue;
+      for (const [item, range] of items) if (isInside(range, key)) found.push(item);
     }
-    for (const [item, range] of this.#others) if (isInside(range, key)) found.push(item);
     return found;
   }
-
-  #tableOf(kind: "key" | "prefix", length: number): Map<string, Set<Item>> {
-    if (kind === "key") return this.#keys;
-    const known = this.#prefixes.get(length);
-    if (known !== undefined) return known;
-    const table = new Map<string, Set<Item>>();
-    this.#prefixes.set(length, table);
-    return table;
-  }
 }
 
-export function isInside({ from, to }: KeyRange, key: Uint8Array): boolean {
-  return compareBytes(from, key) <= 0 && (to === undefined || compareBytes(key, to) < 0);
-}
-
-function kindOf({ from, to }: KeyRange): "key" | "prefix" | "range" {
+/** Single keys share one table, which is asked for the whole key. */
+function shelfOf({ from, to }: KeyRange): [length: number, prefix: string] {
+  if (to === undefined) return [0, ""];
+  let length = 0;
+  while (length < from.length && from[length] === to[length]) length++;
+  const text = latin1(from);
+  if (length === from.length && to.length === length + 1 && to[length] === 0)
+    return [Number.POSITIVE_INFINITY, text];
   const end = prefixEnd(from);
-  if (to === undefined || end === undefined) {
-    if (to === end) return "prefix";
-  } else if (compareBytes(to, end) === 0) return "prefix";
-  const isKey = to !== undefined && compareBytes(to, keyAfter(from)) === 0;
-  return isKey ? "key" : "range";
-}
-
-function addTo<Item>(table: Map<string, Set<Item>>, text: string, item: Item): void {
-  const items = table.get(text);
-  if (items === undefined) table.set(text, new Set([item]));
-  else items.add(item);
+  if (end !== undefined && compareBytes(to, end) === 0) length = from.length;
+  return [length, text.slice(0, length)];
 }

@@ -10,10 +10,9 @@ import {
   recordOf,
   type StateReader,
 } from "@caucus/kv";
-import type { EventRecords } from "@caucus/kv/internal";
+import { type EventRecords, isInside } from "@caucus/kv/internal";
 import type { RevisionMessage, WatchEvent, WatchRequest } from "../api/key-watch.ts";
 import { checkRange } from "../replica/state-reads.ts";
-import { isInside } from "./range-index.ts";
 
 /** What a watch asks for, apart from where it starts. */
 export interface WatchQuery {

@@ -13,6 +13,7 @@
 import { CaucusError } from "@caucus/base";
 import type { KeyRange } from "@caucus/kv";
 import { currentRevision, readAppliedPosition, type StateReader } from "@caucus/kv";
+import { EventIndex } from "@caucus/kv/internal";
 import type { KeyWatch, WatchEnd, WatchRequest, WatchSink } from "../api/key-watch.ts";
 import type { WatchCounts } from "../api/node-metrics.ts";
 import { HistoryReader, type ReadOutcome } from "./history-reader.ts";
@@ -24,6 +25,9 @@ const QUIET_MS = 10_000;
 
 /** Time per turn of the event loop, in ms. Watches that are up to date can use half of it. */
 const TURN_MS = 4;
+
+/** An unused index is kept for longer than the 10 minutes after which a blocking query comes again. */
+const INDEX_KEPT_MS = 660_000;
 
 export interface WatchHubParts {
   readonly state: StateReader;
@@ -46,6 +50,8 @@ export class WatchHub {
   readonly #marks = new Map<OpenWatch, number>();
   #telling: Generator<void> | undefined;
   #reading: { readonly watch: OpenWatch; readonly steps: Generator<void, ReadOutcome> } | undefined;
+  #index: EventIndex | undefined;
+  #indexUsedMs = 0;
   #isScheduled = false;
   #obstacle: string | undefined;
   #error: CaucusError | undefined;
@@ -100,6 +106,7 @@ export class WatchHub {
   beat(obstacle: string | undefined): void {
     const isNew = obstacle !== undefined && this.#obstacle === undefined;
     this.#obstacle = obstacle;
+    if (this.#parts.nowMs() - this.#indexUsedMs > INDEX_KEPT_MS) this.#index = undefined;
     const sinceMs = this.#parts.nowMs() - QUIET_MS;
     for (const watch of this.#open) {
       if (isNew) watch.toldMs = Number.NEGATIVE_INFINITY;
@@ -199,7 +206,7 @@ export class WatchHub {
       const [watch] = this.#behind;
       if (watch === undefined) return false;
       this.#behind.delete(watch);
-      const reader = new HistoryReader(this.#parts.state, watch, this.#parts.nowMs);
+      const reader = new HistoryReader(this.#parts.state, watch, this.#parts.nowMs, this.#useIndex);
       this.#reading = { watch, steps: reader.read(() => this.#tip.passed) };
     }
     const { steps, watch } = this.#reading;
@@ -222,6 +229,12 @@ export class WatchHub {
     }
     return true;
   }
+
+  readonly #useIndex = (): EventIndex => {
+    this.#indexUsedMs = this.#parts.nowMs();
+    this.#index ??= new EventIndex(this.#parts.state);
+    return this.#index;
+  };
 
   #giveMarks(endMs: number): void {
     const { nowMs, state } = this.#parts;

@@ -1,8 +1,8 @@
 import { assert, type Steps } from "@caucus/base";
 import {
   type ChangeSet,
-  compareBytes,
   heldBytes,
+  type KeyRange,
   keyAfter,
   type StateChange,
   type StateInstall,
@@ -12,19 +12,18 @@ import {
   type StateStore,
 } from "@caucus/kv";
 import type { Tally } from "@caucus/kv/internal";
-import { bytesToText, textToBytes } from "../bytes-text.ts";
+import { bytesToText } from "../bytes-text.ts";
 import { GenerationInstall, type Generations } from "../generation-install.ts";
 import { type Journal, partsOf, type StorageWrite } from "../storage-write.ts";
 import { DatabaseSnapshot } from "./database-snapshot.ts";
-import { EmptyRangeFinder, EmptyRanges } from "./empty-ranges.ts";
 import type { Database } from "./engine.ts";
-import { GENERATION_PREFIX_BYTES, generationKey, pooledStateKey, stateKey } from "./key-layout.ts";
+import { pooledStateKey } from "./key-layout.ts";
 import { ReadCache } from "./read-cache.ts";
+import { EmptiedRanges } from "./scans/emptied-ranges.ts";
+import { StateScans } from "./scans/state-scans.ts";
+import { StoredScans } from "./scans/stored-scans.ts";
 import { UnwrittenChanges } from "./unwritten-changes.ts";
 import { OperationBuffers, releasable, spentBuffers } from "./write-encoder.ts";
-
-const SCAN_PAGE_RECORDS = 128;
-const SCAN_PAGE_BYTES: number = 1024 * 1024;
 
 /** N157: with the largest batch on top, this is still below the limit of the writer's queue. */
 const UNWRITTEN_BYTES_MAX: number = 16 * 1024 * 1024;
@@ -42,9 +41,10 @@ export class DatabaseStateStore implements StateStore {
   readonly #database: Database;
   readonly #journal: Journal;
   readonly #generations: Generations;
+  readonly #stored: StoredScans;
   #cache: ReadCache = new ReadCache();
   #overlay: UnwrittenChanges = new UnwrittenChanges();
-  #empty: EmptyRanges = new EmptyRanges();
+  #scans: StateScans = this.#newScans();
   /** The generation that these belong to. */
   #known: number | undefined;
   readonly #snapshots: Set<DatabaseSnapshot> = new Set();
@@ -62,6 +62,7 @@ export class DatabaseStateStore implements StateStore {
     this.#database = database;
     this.#journal = journal;
     this.#generations = generations;
+    this.#stored = new StoredScans(database);
   }
 
   get(key: Uint8Array, text: string = bytesToText(key)): Uint8Array | undefined {
@@ -103,57 +104,34 @@ export class DatabaseStateStore implements StateStore {
   }
 
   scan(range: StateRange): readonly StateRecord[] {
-    const generation = this.#generation();
-    let { from } = range;
-    let records: readonly StateRecord[] = [];
-    for (;;) {
-      const limit = range.limit - records.length;
-      const empty = this.#empty.next(bytesToText(from));
-      const isLast =
-        empty === undefined || (range.to !== undefined && bytesToText(range.to) <= empty.from);
-      const to = isLast ? range.to : textToBytes(empty.from);
-      const part = this.#overlay.scan({ from, to, limit }, (of) =>
-        this.#scanStored(generation, of),
-      );
-      records = records.length === 0 ? part : records.concat(part);
-      if (isLast || records.length >= range.limit) return records;
-      from = textToBytes(empty.to);
-    }
+    this.#generation();
+    return this.#scans.scan(range);
   }
 
-  /** Only the database counts, so the keys must not be touched by the overlay or an empty range. */
-  tally({ from, limit, to }: StateRange): Tally | undefined {
-    const generation = this.#generation();
-    const empty = this.#empty.next(bytesToText(from));
-    const isCut = empty !== undefined && (to === undefined || empty.from < bytesToText(to));
-    const end = isCut ? textToBytes(empty.from) : to;
-    if (end === undefined || compareBytes(from, end) >= 0) return undefined;
-    const bounds = [stateKey(generation, from), stateKey(generation, end)] as const;
-    const stored = this.#database.tally?.("state", ...bounds, limit);
-    if (stored === undefined || (isCut && stored.count < limit)) return undefined;
-    const last = stored.last?.subarray(GENERATION_PREFIX_BYTES);
-    const counted = { from, to: last && stored.count === limit ? keyAfter(last) : end };
-    return this.#overlay.touches(counted) ? undefined : { count: stored.count, last };
+  tally(range: StateRange): Tally | undefined {
+    this.#generation();
+    return this.#scans.tally(range);
   }
 
-  #scanStored(generation: number, { from, limit, to }: StateRange): readonly StateRecord[] {
-    const records: StateRecord[] = [];
-    if (limit <= 0 || (to !== undefined && compareBytes(from, to) >= 0)) return records;
-    const start = stateKey(generation, from);
-    const end = to === undefined ? generationKey(generation + 1) : stateKey(generation, to);
-    const iterator = this.#database.iterate("state", start, end, SCAN_PAGE_BYTES);
-    try {
-      while (records.length < limit) {
-        const page = iterator.next(Math.min(limit - records.length, SCAN_PAGE_RECORDS));
-        if (page.length === 0) break;
-        for (const { key, value } of page) {
-          records.push({ key: key.subarray(GENERATION_PREFIX_BYTES), value });
-        }
-      }
-      return records;
-    } finally {
-      iterator.close();
-    }
+  scanValues(range: KeyRange, bytesMax: number): readonly Uint8Array[] | undefined {
+    const generation = this.#generation();
+    return this.#overlay.touches(range)
+      ? undefined
+      : this.#stored.values(generation, range, bytesMax);
+  }
+
+  #newScans(): StateScans {
+    const scanStored = (range: StateRange) => this.#stored.scan(this.#generation(), range);
+    return new StateScans({
+      getMany: (keys, texts) => this.getMany(keys, texts),
+      scan: (range) => this.#overlay.scan(range, scanStored),
+      // Only the database counts, so the overlay must not touch the keys.
+      tally: (range) => {
+        const stored = this.#stored.tally(this.#generation(), range);
+        const to = stored?.last && stored.count === range.limit ? keyAfter(stored.last) : range.to;
+        return stored && this.#overlay.touches({ from: range.from, to }) ? undefined : stored;
+      },
+    });
   }
 
   write(changes: readonly StateChange[]): void {
@@ -179,10 +157,10 @@ export class DatabaseStateStore implements StateStore {
     const buffers = new OperationBuffers();
     const encoded: Uint8Array[] = [];
     let bytes = 0;
-    const finder = new EmptyRangeFinder(this, changes);
+    const finder = new EmptiedRanges(this, changes);
     for (const part of partsOf(changes.between({ from: new Uint8Array(0), to: undefined }))) {
       for (const { key, value } of part.changes) {
-        if (value !== undefined && this.#empty.hasAny) this.#empty.fill(bytesToText(key));
+        if (value !== undefined) this.#scans.expect(bytesToText(key));
       }
       buffers.addState(generation, part.changes);
       const operations = buffers.take();
@@ -196,7 +174,7 @@ export class DatabaseStateStore implements StateStore {
       assert(this.#generation() === generation, "a write was prepared for another state");
       this.#handOver();
       this.#overlay.add(changes);
-      for (const range of finder.found) this.#empty.add(range);
+      this.#scans.emptied(finder.found);
       this.#cache = new ReadCache();
       this.#append({ kind: "state", generation, changes: [], encoded }, 1, bytes);
     };
@@ -208,7 +186,7 @@ export class DatabaseStateStore implements StateStore {
       const { key, text = bytesToText(key), value } = change;
       this.#gatheredBytes += heldBytes(key, value);
       this.#cache.update(text, value);
-      if (value !== undefined) this.#empty.fill(text);
+      this.#scans.written(text, value !== undefined);
       this.#overlay.gather(change, text);
     }
     this.#gatheredWrites++;
@@ -237,6 +215,7 @@ export class DatabaseStateStore implements StateStore {
       },
       (error) => {
         this.#unwrittenBytes -= bytes;
+        this.#stored.release();
         // A poisoned store keeps its overlay, so that reads still see what they have seen before.
         if (error === undefined) overlay.written();
       },
@@ -268,6 +247,7 @@ export class DatabaseStateStore implements StateStore {
   /** Closes all open snapshots. Call this before the database is closed. */
   close(): void {
     clearTimeout(this.#timer);
+    this.#stored.release();
     for (const snapshot of [...this.#snapshots]) snapshot.close();
   }
 
@@ -278,7 +258,7 @@ export class DatabaseStateStore implements StateStore {
       this.#known = inForce;
       this.#cache = new ReadCache();
       this.#overlay = new UnwrittenChanges();
-      this.#empty = new EmptyRanges();
+      this.#scans = this.#newScans();
     }
     return inForce;
   }

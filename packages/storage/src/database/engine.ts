@@ -38,8 +38,14 @@ export interface Database {
   get(column: ColumnName, key: Uint8Array): Uint8Array | undefined;
   /** Only for engines where that is faster than a `get` for each key. */
   getMany?(column: ColumnName, keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[];
-  /** Returns an iterator over [from, to). The caller must close it. */
-  iterate(column: ColumnName, from: Uint8Array, to: Uint8Array, pageBytes: number): RowIterator;
+  /** Returns an iterator over [from, to). The caller must close it. `fillsCache`: it may be read again. */
+  iterate(
+    column: ColumnName,
+    from: Uint8Array,
+    to: Uint8Array,
+    pageBytes: number,
+    fillsCache?: boolean,
+  ): RowIterator;
   /** Counts up to `limit` records of [from, to). Undefined if that is no faster than reading them. */
   tally?(column: ColumnName, from: Uint8Array, to: Uint8Array, limit: number): Tally | undefined;
   /**

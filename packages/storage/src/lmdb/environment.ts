@@ -26,7 +26,8 @@ export interface TreeStats {
 export interface Environment {
   getBinary(key: Uint8Array): Uint8Array | undefined;
   getRange(range: Partial<StoredRange>): Iterable<{ key: Uint8Array; value: Uint8Array }>;
-  getKeys(range: StoredRange): Iterable<Uint8Array>;
+  /** Skips `offset` keys in native code. */
+  getKeys(range: StoredRange & { readonly offset?: number }): Iterable<Uint8Array>;
   /** Reads only the meta page. */
   getStats(): TreeStats & { readonly lastPageNumber: number; readonly free: TreeStats };
   /** Ends the transaction that reads share. The package also does this after every turn. */

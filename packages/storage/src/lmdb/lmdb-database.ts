@@ -1,5 +1,6 @@
 import { assert } from "@caucus/base";
 import { keyAfter } from "@caucus/kv";
+import type { Tally } from "@caucus/kv/internal";
 import { type DataDirectory, damagedDatabase } from "../data-directory.ts";
 import type { ColumnName, CountedJournal, Database, Row, RowIterator } from "../database/engine.ts";
 import type { Generations } from "../generation-install.ts";
@@ -69,6 +70,13 @@ export class LmdbDatabase implements Database {
       },
       close: () => undefined,
     };
+  }
+
+  tally(column: ColumnName, from: Uint8Array, to: Uint8Array, limit: number): Tally {
+    const range = storedRange(column, from, to, limit);
+    const [full] = this.#open().getKeys({ ...range, offset: limit - 1, limit: 1 });
+    const keys = full === undefined ? [...this.#open().getKeys(range)] : [full];
+    return { count: full ? limit : keys.length, last: keys.at(-1)?.subarray(COLUMN_PREFIX_BYTES) };
   }
 
   readValues(

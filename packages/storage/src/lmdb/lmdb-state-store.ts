@@ -2,6 +2,7 @@ import { CaucusError, type Steps } from "@caucus/base";
 import {
   type ChangeSet,
   KEY_BYTES_MAX,
+  type KeyRange,
   overlongKey,
   type StateChange,
   type StateInstall,
@@ -10,6 +11,7 @@ import {
   type StateSnapshot,
   type StateStore,
 } from "@caucus/kv";
+import type { Tally } from "@caucus/kv/internal";
 import { DatabaseStateStore } from "../database/database-state-store.ts";
 import type { CountedJournal, Database } from "../database/engine.ts";
 import { GENERATION_PREFIX_BYTES } from "../database/key-layout.ts";
@@ -50,6 +52,14 @@ export class LmdbStateStore implements StateStore {
 
   scan(range: StateRange): readonly StateRecord[] {
     return this.#state.scan(range);
+  }
+
+  tally(range: StateRange): Tally | undefined {
+    return this.#state.tally(range);
+  }
+
+  scanValues(range: KeyRange, bytesMax: number): readonly Uint8Array[] | undefined {
+    return this.#state.scanValues(range, bytesMax);
   }
 
   /** Throws `unsupported`, and writes nothing, if a key is too long. */

@@ -23,6 +23,8 @@ export interface IteratorOptions {
   /** If false, the rows contain no keys, which halves the number of buffers. */
   readonly keys?: boolean;
   readonly values?: boolean;
+  /** Default false: each seek then reads and decompresses its blocks anew. */
+  readonly fillCache?: boolean;
   /** Always set both encodings: the binding reads uninitialized memory if they are missing. */
   readonly keyEncoding: "buffer" | "utf8";
   readonly valueEncoding: "buffer";

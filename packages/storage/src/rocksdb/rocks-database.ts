@@ -19,6 +19,9 @@ import type {
   RocksBinding,
 } from "./binding.ts";
 
+/** The index of each file stays in memory, with an entry for each block. The default is 4 KiB. */
+const BLOCK_BYTES: number = 16 * 1024;
+
 /**
  * Small memtables also keep the write-ahead log small, because RocksDB deletes that log once both
  * columns have been flushed. Opening the database replays it. The binding's own option for limiting
@@ -27,7 +30,12 @@ import type {
 function openOptions(bufferBytes: number): object {
   const buffered = { compaction: "level", memtableMemoryBudget: bufferBytes };
   // The lower levels are compressed with Zstandard anyway. This option would only add a dictionary.
-  const column = { ...buffered, cacheSize: 32 * 1024 * 1024, compression: false };
+  const column = {
+    ...buffered,
+    cacheSize: 32 * 1024 * 1024,
+    compression: false,
+    blockSize: BLOCK_BYTES,
+  };
   return {
     createIfMissing: true,
     walCompression: false,
@@ -109,8 +117,14 @@ export class RocksDatabase implements Database {
   }
 
   /** Returns an iterator over a frozen view of [from, to). The caller must close it. */
-  iterate(column: ColumnName, from: Uint8Array, to: Uint8Array, pageBytes: number): RowIterator {
-    const context = this.#iterator(column, from, to, pageBytes, true);
+  iterate(
+    column: ColumnName,
+    from: Uint8Array,
+    to: Uint8Array,
+    pageBytes: number,
+    fillsCache = false,
+  ): RowIterator {
+    const context = this.#iterator(column, from, to, pageBytes, true, fillsCache);
     return new RocksIterator(this.#binding, context, () => this.#isClosed);
   }
 
@@ -122,6 +136,7 @@ export class RocksDatabase implements Database {
       gte,
       lt,
       values: false,
+      fillCache: true,
       keyEncoding: "utf8",
       valueEncoding: "buffer",
     });
@@ -143,12 +158,12 @@ export class RocksDatabase implements Database {
     pageBytes: number,
     page: (values: readonly Uint8Array[]) => boolean,
   ): void {
-    const context = this.#iterator(column, from, to, pageBytes, false);
+    const context = this.#iterator(column, from, to, pageBytes, false, false);
     try {
       for (let more = true; more; ) {
         const { rows, finished } = this.#binding.iterator_nextv_sync(context, VALUES_PER_PAGE);
         const values: Uint8Array[] = [];
-        for (let i = 1; i < rows.length; i += 2) values.push(rows[i] as Uint8Array);
+        for (let i = 1; i < rows.length; i += 2) values.push(plain(rows[i] as Uint8Array));
         more = page(values) && !finished;
       }
     } finally {
@@ -185,6 +200,7 @@ export class RocksDatabase implements Database {
     to: Uint8Array,
     highWaterMarkBytes: number,
     keys: boolean,
+    fillCache: boolean,
   ): IteratorContext {
     this.#assertOpen();
     const encodings = { keyEncoding: "buffer", valueEncoding: "buffer" } as const;
@@ -194,6 +210,7 @@ export class RocksDatabase implements Database {
       lt: to,
       highWaterMarkBytes,
       keys,
+      fillCache,
       ...encodings,
     };
     return this.#binding.iterator_init(this.#context, options);

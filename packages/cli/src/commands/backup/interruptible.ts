@@ -8,6 +8,9 @@ import { EXIT_CODES, ExitError } from "../../framework/command/exit-codes.ts";
 import { createProgressBar, withProgress } from "../../framework/progress-bar.ts";
 import { watchStopSignals } from "../../framework/stop-signal.ts";
 
+/** Each read is a trip to the thread pool, so it should bring several frames. */
+const READ_BYTES: number = 512 * 1_024;
+
 /** A signal fails `work`, which can clean up first. */
 export async function interruptible<Result>(
   work: (signal: AbortSignal) => Promise<Result>,
@@ -50,7 +53,10 @@ export async function* bytesOf(
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   try {
-    yield* addAbortSignal(signal, file === "-" ? (stdin() as Readable) : createReadStream(file));
+    yield* addAbortSignal(
+      signal,
+      file === "-" ? (stdin() as Readable) : createReadStream(file, { highWaterMark: READ_BYTES }),
+    );
   } catch (thrown) {
     throw new ExitError(
       "usage",

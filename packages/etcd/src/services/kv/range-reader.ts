@@ -9,7 +9,6 @@ import { etcdError, Status } from "../../calls/status.ts";
 import {
   type RangeRequest,
   RangeRequestSchema,
-  RangeResponseSchema,
   RangeStreamResponseSchema,
 } from "../../generated/rpc_pb.ts";
 import { encodeKeyValues, writeField } from "../key-value-writer.ts";
@@ -169,7 +168,6 @@ export class RangeReader {
 
   /** `sent`: the number of keys in earlier chunks. */
   #withHeader(latest: number, { count, more, pages }: Found, sent: number): Encoded {
-    const header = this.#parts.member.header(latest);
     const end = Buffer.allocUnsafe(12);
     const length = writeField(
       end,
@@ -177,7 +175,7 @@ export class RangeReader {
       COUNT_TAG,
       sent + count,
     );
-    return [encode(RangeResponseSchema, { header }), ...pages, end.subarray(0, length)];
+    return [this.#parts.member.encodedHeader(latest), ...pages, end.subarray(0, length)];
   }
 
   /** Stops early once it has `bytesMax`. Only the last record may take it beyond half as much again. */

@@ -16,6 +16,8 @@ export const JOINED_BYTES_MAX: number = 24 * 1_024 * 1_024;
 
 export interface OpenWatch {
   readonly id: bigint;
+  /** An answer with nothing but the id. */
+  encodedId?: Uint8Array;
   readonly takesFragments: boolean;
   readonly wantsProgress: boolean;
   stream: WatchStream | undefined;
@@ -104,11 +106,12 @@ export class WatchWriter {
       if (taken !== undefined) setImmediate(taken);
       return this.#keep(parted, events);
     }
-    const header = this.#parts.member.header(revision);
-    const head = encode(WatchResponseSchema, { header, watchId: watch.id, fragment: !isLast });
+    watch.encodedId ??= encode(WatchResponseSchema, { watchId: watch.id });
+    const head = [this.#parts.member.encodedHeader(revision), watch.encodedId];
+    if (!isLast) head.push(encode(WatchResponseSchema, { fragment: true }));
     const { bytes = 0, joined = [] } = parted ?? {};
     const read = taken !== undefined || bytes > 0 ? this.#whenRead(bytes, taken) : undefined;
-    this.#exchange.send(WatchResponseSchema, [head, ...joined, events], read);
+    this.#exchange.send(WatchResponseSchema, [...head, ...joined, events], read);
     if (isLast) this.#goOn(watch);
     return true;
   }

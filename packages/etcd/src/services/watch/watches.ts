@@ -91,8 +91,9 @@ class Watches {
       watch.stream = server.watch(caller, wanted, exchange.socket, this.#outletOf(watch));
       this.#watches.set(id, watch);
       // Some clients resume after the revision of this answer, so it lies before the first event.
-      const { revision } = member.status();
-      const header = member.header(Math.min(watch.stream.watch.position ?? revision, revision));
+      const { position } = watch.stream.watch;
+      const latest = (wanted.revision === undefined && position) || member.status().revision;
+      const header = member.header(Math.min(position ?? latest, latest));
       this.#writer.send({ header, watchId: id, created: true });
       this.#progress.added(watch);
     } catch (thrown) {

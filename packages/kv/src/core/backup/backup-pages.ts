@@ -1,10 +1,11 @@
 import { ByteWriter } from "@caucus/base";
-import { isDataKey, userKey } from "../../model/key-layout.ts";
+import { historyRevision, isDataKey, userKey } from "../../model/key-layout.ts";
 import type { KeyEntry } from "../../model/record.ts";
-import type { StateRecord, StateSnapshot } from "../../model/state-store.ts";
+import type { StateReader, StateRecord, StateSnapshot } from "../../model/state-store.ts";
 import { CONSUL_FIELDS } from "../../wire/consul/consul-codec.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
-import { completeRecord } from "../keys/key-records.ts";
+import { completeRecords, type StoredEntry } from "../keys/key-records.ts";
+import { readCounters } from "../state-meta.ts";
 
 /** A page ends at this many records, or once it has this many bytes. That takes a few ms to read. */
 export const BACKUP_PAGE_RECORDS = 1_000;
@@ -18,35 +19,54 @@ export interface BackupPage {
 }
 
 /**
- * Reads a whole snapshot. No page is empty.
+ * Reads a whole snapshot. A page is empty only if all that it has passed was history of a revision that
+ * is not complete (K139). `later` is a later state of the same store, whose point reads are faster.
  * @throws DecodeError if the state is damaged
  */
-export function* backupPages(snapshot: StateSnapshot): Generator<BackupPage, undefined> {
+export function* backupPages(
+  snapshot: StateSnapshot,
+  later?: StateReader,
+): Generator<BackupPage, undefined> {
+  const { revision } = readCounters(snapshot);
+  const values = largeValuesOf(snapshot, later);
   let records: StateRecord[] = [];
-  let entries: KeyEntry[] = [];
-  let bytes = 0;
+  let found: StoredEntry[] = [];
+  let [passed, bytes] = [0, 0];
   for (let rows = snapshot.next(READ_BYTES); rows.length > 0; rows = snapshot.next(READ_BYTES)) {
     for (const row of rows) {
-      records.push(row);
+      if (historyRevision(row.key) <= revision) records.push(row);
       bytes += row.key.length + row.value.length;
       if (isDataKey(row.key)) {
-        const key = userKey(row.key);
         const stored = decodeStoredRecord(row.value);
-        entries.push({ key, record: completeRecord(snapshot, key, stored) });
+        found.push({ key: userKey(row.key), stored });
         if (stored.value === undefined) bytes += stored.valueBytes;
       }
-      if (records.length < BACKUP_PAGE_RECORDS && bytes < PAGE_BYTES) continue;
-      yield { records, entries };
-      [records, entries, bytes] = [[], [], 0];
+      if (++passed < BACKUP_PAGE_RECORDS && bytes < PAGE_BYTES) continue;
+      yield { records, entries: completeRecords(values, found) };
+      [records, found, passed, bytes] = [[], [], 0, 0];
     }
   }
-  if (records.length > 0) yield { records, entries };
+  if (records.length > 0) yield { records, entries: completeRecords(values, found) };
   return undefined;
+}
+
+/** A large value never changes, so a later state has the same one unless a compaction has removed it. */
+function largeValuesOf(snapshot: StateSnapshot, later: StateReader | undefined): StateReader {
+  return {
+    get: (key) => snapshot.get(key),
+    scan: (range) => snapshot.scan(range),
+    getMany(keys, texts) {
+      const values = later?.getMany?.(keys, texts);
+      return keys.map((key, at) => values?.[at] ?? snapshot.get(key));
+    },
+  };
 }
 
 /** What the digest of a backup covers of these keys (docs/wire/backup.md). */
 export function digestedBytes(entries: readonly KeyEntry[]): Uint8Array {
-  const writer = new ByteWriter(READ_BYTES);
+  const writer = new ByteWriter(
+    entries.reduce((bytes, { key, record }) => bytes + key.length + record.value.length + 40, 0),
+  );
   for (const { key, record } of entries) {
     writer.bytes(key);
     writer.varint(record.createRevision);

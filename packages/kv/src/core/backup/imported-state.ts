@@ -5,7 +5,7 @@
  */
 
 import { finishSteps } from "@caucus/base";
-import { type Command, RANGE_KEY_BYTES_MAX } from "../../model/command.ts";
+import type { Command } from "../../model/command.ts";
 import { dataKey, largeValueKey } from "../../model/key-layout.ts";
 import type { GrantLease } from "../../model/lease-command.ts";
 import type { KeyEntry } from "../../model/record.ts";
@@ -14,8 +14,9 @@ import { encodeRecord } from "../../wire/record-codec.ts";
 import { execute, validateCommand } from "../commands.ts";
 import { newHistory } from "../history/compaction.ts";
 import { SMALL_VALUE_BYTES } from "../keys/key-records.ts";
+import { LEASE_KEYS_MAX, RANGE_KEY_BYTES_MAX } from "../keys/reach.ts";
 import { AttachmentChanges } from "../leases/attachment-changes.ts";
-import { LEASE_KEYS_MAX, LEASES_MAX } from "../leases/execute-leases.ts";
+import { LEASES_MAX } from "../leases/execute-leases.ts";
 import { claimedLock, enqueue } from "../locks/lock-queue.ts";
 import type { PendingState } from "../pending-state.ts";
 

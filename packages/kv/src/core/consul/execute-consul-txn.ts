@@ -12,9 +12,10 @@ import {
   consulFields,
   hasOnly,
 } from "../../model/consul/commands.ts";
-import { dataKey, userKey } from "../../model/key-layout.ts";
+import { dataBounds, dataKey, userKey } from "../../model/key-layout.ts";
 import {
   compareBytes,
+  isInside,
   type KeyRange,
   type KeySelection,
   prefixEnd,
@@ -147,7 +148,7 @@ class Draft {
     }
     for (const change of this.#changed.values()) {
       const { key, record } = change;
-      if (record === undefined || !contains(range, key)) continue;
+      if (record === undefined || !isInside(range, key)) continue;
       if (verb === "get-tree") entries.push(this.#entryOf(key, storedOf(record)));
       else change.record = undefined;
     }
@@ -176,6 +177,7 @@ class Draft {
         if (!this.#changed.has(latin1(key))) changes.deleteStored(key, value);
         yield deletionWork(key, value);
       }
+      this.#state.cover(dataBounds(range.from, range.to));
     }
     for (const { key, record } of this.#changed.values()) {
       if (record === undefined) changes.delete(key);
@@ -221,7 +223,7 @@ class Draft {
   }
 
   #isCleared(key: Uint8Array): boolean {
-    return this.#cleared.some((range) => contains(range, key));
+    return this.#cleared.some((range) => isInside(range, key));
   }
 
   #entryOf(key: Uint8Array, stored: StoredRecord): KeyEntry {
@@ -251,8 +253,4 @@ function failed(failure: ConsulFailure): ConsulOutcome {
 
 function hasFailed({ failure }: ConsulOutcome): boolean {
   return failure !== undefined;
-}
-
-function contains({ from, to }: KeyRange, key: Uint8Array): boolean {
-  return compareBytes(from, key) <= 0 && (to === undefined || compareBytes(key, to) < 0);
 }

@@ -20,11 +20,13 @@ import {
   versionKey,
 } from "../../model/key-layout.ts";
 import { compareBytes, keyAfter } from "../../model/key-range.ts";
+import type { KeyEntry } from "../../model/record.ts";
 import type { StateReader } from "../../model/state-store.ts";
 import { CONSUL_FIELDS } from "../../wire/consul/consul-codec.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
-import { completeRecord } from "../keys/key-records.ts";
+import { completeRecords, type StoredEntry } from "../keys/key-records.ts";
 import { RowCursor } from "../keys/row-cursor.ts";
+import { readCounters } from "../state-meta.ts";
 import { type RevisionProblem, revisionProblem } from "./history.ts";
 
 /** The revisions from `oldest` to `latest`, both included. */
@@ -44,12 +46,20 @@ export type HashProgress =
 const STEP_RECORDS_MAX = 500;
 const STEP_BYTES_MAX: number = 256 * 1_024;
 
+interface FoundRecord extends StoredEntry {
+  /** The revision of the span that has replaced or deleted it; 0 if none has. */
+  readonly ended: number;
+}
+
 const NO_KEY = new Uint8Array(0);
 
 /** K70: the hash of a span of revisions is the same on every member that can read them. */
 export class HistoryHash {
   readonly #reader: StateReader;
   readonly #span: RevisionSpan;
+  /** The records of one step, whose large values are read together. */
+  readonly #found: FoundRecord[] = [];
+  readonly #head = new ByteWriter(256);
   #hash = 0;
   /**
    * The next record to look at: the one of `key` that the first revision from `ended` on has
@@ -81,51 +91,56 @@ export class HistoryHash {
   #hashRecords(): void {
     const current = new RowCursor(this.#reader, dataBounds(NO_KEY, undefined).to);
     const replaced = new RowCursor(this.#reader, versionBounds(NO_KEY, undefined).to);
+    // K139: a row of a later revision is only a copy of the current record.
+    const now = readCounters(this.#reader).revision;
     let bytes = 0;
     for (let count = 0; count < STEP_RECORDS_MAX && bytes < STEP_BYTES_MAX; count++) {
-      if (this.#next === undefined) return;
+      if (this.#next === undefined) break;
       const { ended, key } = this.#next;
       const row = current.seek(dataKey(key));
       const pastRow = replaced.seek(versionKey(key, ended));
       const past = pastRow === undefined ? undefined : parseVersionKey(pastRow.key);
       const isPastFirst =
-        past !== undefined && (row === undefined || compareBytes(past.key, userKey(row.key)) <= 0);
+        past !== undefined &&
+        past.revision <= now &&
+        (row === undefined || compareBytes(past.key, userKey(row.key)) <= 0);
       if (isPastFirst) {
         this.#next = { key: past.key, ended: past.revision + 1 };
-        bytes += this.#hashRecord(
-          past.key,
-          (pastRow as { value: Uint8Array }).value,
-          past.revision,
-        );
+        bytes += this.#addRecord(past.key, (pastRow as { value: Uint8Array }).value, past.revision);
       } else if (row !== undefined) {
         const found = userKey(row.key);
         this.#next = { key: keyAfter(found), ended: 0 };
-        bytes += this.#hashRecord(found, row.value, Number.POSITIVE_INFINITY);
+        bytes += this.#addRecord(found, row.value, Number.POSITIVE_INFINITY);
       } else this.#next = undefined;
     }
+    const found = this.#found.splice(0);
+    completeRecords(this.#reader, found).forEach((entry, at) => {
+      this.#hashRecord(entry, (found[at] as FoundRecord).ended);
+    });
   }
 
   /** `ended`: the revision that replaced or deleted the record. Returns the size of its value. */
-  #hashRecord(key: Uint8Array, bytes: Uint8Array, ended: number): number {
+  #addRecord(key: Uint8Array, bytes: Uint8Array, ended: number): number {
     const stored = decodeStoredRecord(bytes);
     const { latest, oldest } = this.#span;
     if (stored.modRevision > latest || ended <= oldest) return 0;
-    const { createRevision, lease, modRevision, value, version } = completeRecord(
-      this.#reader,
-      key,
-      stored,
-    );
-    const head = new ByteWriter(64 + key.length);
+    this.#found.push({ key, stored, ended: ended > latest ? 0 : ended });
+    return stored.valueBytes;
+  }
+
+  #hashRecord({ key, record }: KeyEntry, ended: number): void {
+    const { consul, createRevision, lease, modRevision, value, version } = record;
+    const head = this.#head;
+    head.truncate(0);
     head.bytes(key);
     head.varint(createRevision);
     head.varint(modRevision);
     head.varint(version);
     head.u64BigInt(lease);
-    head.varint(ended > latest ? 0 : ended);
+    head.varint(ended);
     head.varint(value.length);
-    if (stored.consul !== undefined) CONSUL_FIELDS.write(head, stored.consul);
+    if (consul !== undefined) CONSUL_FIELDS.write(head, consul);
     this.#hash = crc32(value, crc32(head.finish(), this.#hash));
-    return value.length;
   }
 
   /** Returns whether there are no more events. */

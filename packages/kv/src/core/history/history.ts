@@ -14,9 +14,10 @@ import {
 import type { EventsPart, KeyEvent, KeyRecord, StoredRecord } from "../../model/record.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
-import type { PointReader, StateReader } from "../../model/state-store.ts";
+import type { PointReader, StateReader, StateRecord } from "../../model/state-store.ts";
 import { decodeEvents, decodeStoredRecord } from "../../wire/record-codec.ts";
 import { completeRecord } from "../keys/key-records.ts";
+import { RowCursor } from "../keys/row-cursor.ts";
 import { readCounters } from "../state-meta.ts";
 
 /** Why a revision can't be read. */
@@ -77,11 +78,14 @@ export function writtenBy(bytes: Uint8Array, revision: number): StoredRecord | u
   return stored.modRevision <= revision ? stored : undefined;
 }
 
-/** Some events of one revision, in their order. */
-export interface RevisionEvents extends EventsPart {
+/** Names a part of the events of a revision. */
+export interface EventPlace {
   readonly revision: number;
   readonly part: number;
 }
+
+/** Some events of one revision, in their order. */
+export interface RevisionEvents extends EventsPart, EventPlace {}
 
 /**
  * Returns the events from a revision and part on, in order: at most `limit` parts. Most revisions
@@ -94,14 +98,27 @@ export function readEvents(
 ): readonly RevisionEvents[] {
   const rows = reader.scan({
     from: eventsKey(from.revision, from.part),
-    to: eventsKey(Number.MAX_SAFE_INTEGER, 0),
+    to: eventsKey(readCounters(reader).revision + 1, 0),
     limit,
   });
-  return rows.map(({ key, value }) => {
-    const { part, revision } = parseEventsKey(key);
-    const { elapsedMs, events } = decodeEvents(value);
-    return { revision, part, elapsedMs, events };
-  });
+  return rows.map(eventsIn);
+}
+
+export function eventsIn({ key, value }: StateRecord): RevisionEvents {
+  const { part, revision } = parseEventsKey(key);
+  const { elapsedMs, events } = decodeEvents(value);
+  return { revision, part, elapsedMs, events };
+}
+
+/** The rows of the events from a place up to revision `last`, for {@link eventsIn}. */
+export function* eventRows(
+  reader: StateReader,
+  { part, revision }: EventPlace,
+  last: number,
+): Generator<StateRecord, undefined> {
+  const cursor = new RowCursor(reader, eventsKey(last + 1, 0));
+  for (let row = cursor.seek(eventsKey(revision, part)); row; row = cursor.next()) yield row;
+  return undefined;
 }
 
 /**

@@ -22,6 +22,7 @@ import { AttachmentChanges } from "../leases/attachment-changes.ts";
 import { dequeue, enqueue } from "../locks/lock-queue.ts";
 import { namedKeys, type PendingState } from "../pending-state.ts";
 import { SMALL_VALUE_BYTES } from "./key-records.ts";
+import { reachAt } from "./reach.ts";
 
 /** Size limits of one part of the events of a revision. */
 const PART_EVENTS_MAX = 1_000;
@@ -214,8 +215,10 @@ export class KeyChanges {
   }
 
   #delete(old: OldKey, kind: DeletionKind): void {
+    const isSmall = (old.bytes?.length ?? 0) <= reachAt(this.#counters.level).unheldRecordBytes;
+    const isCopiedLater = isSmall && this.#state.copiesLater(old.stateKey);
     this.#state.delete(old.stateKey, old.text);
-    this.#addEvent(old, kind, undefined, false);
+    this.#addEvent(old, kind, undefined, false, isCopiedLater);
   }
 
   /** `keepsValue`: the new record uses the large value of the old one. */
@@ -224,6 +227,7 @@ export class KeyChanges {
     kind: KeyEvent["kind"],
     next: RecordHead | undefined,
     keepsValue: boolean,
+    isCopiedLater = false,
   ): void {
     this.#hasChanged = true;
     if (!this.#hasHistory) return;
@@ -236,7 +240,8 @@ export class KeyChanges {
     const holder = next?.consul?.holder ?? "";
     if (holder !== holderBefore)
       this.#attached().move(key, leaseOfSession(holderBefore), leaseOfSession(holder));
-    if (bytes !== undefined) this.#state.put(versionKey(key, this.#revision), bytes);
+    if (bytes !== undefined && !isCopiedLater)
+      this.#state.put(versionKey(key, this.#revision), bytes);
     const previousRevision = record?.modRevision ?? 0;
     const previousBytes = versionBytes(old, keepsValue);
     this.#historyBytes += previousBytes;

@@ -3,29 +3,28 @@
  * met in each segment, and the next one brings those numbers up to date from the events in between. So
  * neither a start nor a write does anything for it (docs/design/state.md).
  */
-import { latin1, lowerBound, type Steps } from "@caucus/base";
-import { dataBounds, userKey } from "../../model/key-layout.ts";
-import { compareBytes, type KeyRange, keyAfter } from "../../model/key-range.ts";
-import type { KeyEvent } from "../../model/record.ts";
-import type { StateRange, StateReader, Tally } from "../../model/state-store.ts";
-import { readEvents, revisionProblem } from "../history/history.ts";
+import type { Steps } from "@caucus/base";
+import { dataBounds, eventsKey, parseEventsKey, userKey } from "../../model/key-layout.ts";
+import { compareBytes, isInside, type KeyRange, keyAfter } from "../../model/key-range.ts";
+import {
+  heldBytes,
+  type StateRange,
+  type StateReader,
+  type Tally,
+} from "../../model/state-store.ts";
+import { visitGrowth } from "../../wire/record-codec.ts";
+import { type EventPlace, eventRows, revisionProblem } from "../history/history.ts";
 import { KeySegments } from "./key-segments.ts";
 import { currentRevision, listRecords } from "./query.ts";
 
 /** Records that were written below state level 3 have up to 1 MiB, so scans read few at once. */
 const SCAN_ROWS = 64;
-/** A row has up to 1,000 events, so only so many are read before the work is looked at. */
-const EVENT_ROWS = 32;
-
-/** Where the events go on. */
-interface EventPlace {
-  readonly revision: number;
-  readonly part: number;
-}
+/** Reading so many bytes of events costs about as much as counting a key. */
+const STEP_BYTES_PER_KEY = 400;
 
 /** The keys from `from` up to the next of these were counted as they were at `revision`. */
 interface CountedPart {
-  readonly from: string;
+  readonly from: Uint8Array;
   readonly revision: number;
 }
 
@@ -51,7 +50,7 @@ export class KeyCounts {
     let count = 0;
     for (let from: Uint8Array | undefined = range.from; from !== undefined; ) {
       const now = currentRevision(this.#state);
-      if (parts.at(-1)?.revision !== now) parts.push({ from: latin1(from), revision: now });
+      if (parts.at(-1)?.revision !== now) parts.push({ from, revision: now });
       const step = this.#countFrom(from, range.to, this.#follow(now));
       count += step.count;
       from = step.next;
@@ -112,15 +111,17 @@ export class KeyCounts {
 
   /** How many more keys the parts had when they were counted than at `since`. */
   *#growthSince(since: number, parts: readonly CountedPart[], to: KeyRange["to"]): Steps<number> {
-    const starts = parts.map(({ from }) => from);
-    const last = (parts.at(-1) as CountedPart).revision;
+    let place = { revision: since + 1, part: 0 };
     let growth = 0;
-    for (let place = { revision: since + 1, part: 0 }; place.revision <= last; ) {
-      yield 1;
-      place = this.#readGrowth(place, last, (key, by, revision) => {
-        const part = parts[lowerBound(starts, `${latin1(key)}\0`) - 1];
-        if (part !== undefined && revision <= part.revision && isBefore(key, to)) growth += by;
-      });
+    // The events up to the revision of a part concern that part, and all later ones.
+    for (const { from, revision: last } of parts) {
+      const range = { from, to };
+      while (place.revision <= last) {
+        yield 1;
+        place = this.#readGrowth(place, last, (key, by) => {
+          if (isInside(range, key)) growth += by;
+        });
+      }
     }
     return growth;
   }
@@ -129,23 +130,20 @@ export class KeyCounts {
   #readGrowth(
     from: EventPlace,
     last: number,
-    changed: (key: Uint8Array, by: number, revision: number) => void,
+    changed: (key: Uint8Array, by: number) => void,
   ): EventPlace {
-    let place = from;
-    for (let work = 0; ; ) {
-      const rows = readEvents(this.#state, place, EVENT_ROWS);
-      for (const { events, part, revision } of rows) {
-        if (revision > last) return { revision: last + 1, part: 0 };
-        if (work >= this.#stepKeys) return { revision, part };
-        for (const event of events) {
-          const by = growthOf(event);
-          if (by !== 0) changed(event.key, by, revision);
-        }
-        work += 1 + events.length / 4;
-        place = { revision, part: part + 1 };
-      }
-      if (rows.length < EVENT_ROWS) return { revision: last + 1, part: 0 };
+    let bytesLeft = this.#stepKeys * STEP_BYTES_PER_KEY;
+    const end = Math.min(last + 1, from.revision + 2 * this.#stepKeys);
+    const window = { from: eventsKey(from.revision, from.part), to: eventsKey(end, 0) };
+    const values = this.#state.scanValues?.(window, bytesLeft) ?? [];
+    for (const value of values) visitGrowth(value, changed);
+    if (values.length > 0) return { revision: end, part: 0 };
+    for (const { key, value } of eventRows(this.#state, from, last)) {
+      if (bytesLeft <= 0) return parseEventsKey(key);
+      visitGrowth(value, changed);
+      bytesLeft -= heldBytes(key, value);
     }
+    return { revision: last + 1, part: 0 };
   }
 
   *#list({ from: start, to }: KeyRange, revision: number): Steps<number> {
@@ -159,10 +157,6 @@ export class KeyCounts {
     }
     return count;
   }
-}
-
-function growthOf({ kind, previousRevision }: KeyEvent): number {
-  return Number(kind === "put") - Number(previousRevision !== 0);
 }
 
 /** Undefined is the end of the key space. */

@@ -8,6 +8,7 @@ import { NODE_RECORD } from "../../wire/state-codec.ts";
 import { readCounters } from "../state-meta.ts";
 import { findKeys } from "./find-keys.ts";
 import { completeRecords, type StoredEntry, withoutValue } from "./key-records.ts";
+import { findRecentKeys } from "./recent-keys.ts";
 
 /** A node that a set-node command recorded. */
 export interface NodeAddress {
@@ -46,6 +47,9 @@ export const LIST_BYTES_MAX: number = 4 * 1_024 * 1_024;
 /** Maximum number of keys that one page looks at. */
 const LOOKS_MAX = 2_000;
 
+/** A page reads the events of up to so many revisions, which takes less than a millisecond. */
+const RECENT_REVISIONS_MAX = 128;
+
 /**
  * Returns the first records of the list: at most `limit`, at most {@link LIST_BYTES_MAX} bytes, and
  * those of the first 2,000 keys.
@@ -59,7 +63,8 @@ export function listRecords(reader: StateReader, query: ListQuery): KeyPage {
   // The latest revision needs no look into the history.
   const isPast = query.revision !== undefined && query.revision !== currentRevision(reader);
   const revision = isPast ? query.revision : undefined;
-  for (const { key, stored } of findKeys(reader, query, revision)) {
+  const recent = revision && findRecentKeys(reader, query, revision, RECENT_REVISIONS_MAX);
+  for (const { key, stored } of recent || findKeys(reader, query, revision)) {
     if (stored !== undefined) bytes += key.length + (keysOnly ? 0 : stored.valueBytes);
     const isFull = stored !== undefined && (found.length === limit || bytes > LIST_BYTES_MAX);
     if (looks++ === LOOKS_MAX || isFull) {

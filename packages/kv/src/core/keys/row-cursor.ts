@@ -1,7 +1,6 @@
 import { compareBytes, keyAfter } from "../../model/key-range.ts";
 import type { StateReader, StateRecord } from "../../model/state-store.ts";
 
-/** Number of records on the first page, and on each page after a jump. */
 const FIRST_PAGE = 16;
 /**
  * Maximum number of records on a page. Records of states that were written below state level 3
@@ -27,17 +26,14 @@ export class RowCursor {
 
   /** Returns the first record at or after `from`, which must never be lower than before. */
   seek(from: Uint8Array): StateRecord | undefined {
-    for (; this.#at < this.#page.length; this.#at++) {
+    for (const before = this.#at; this.#at < this.#page.length; this.#at++) {
       const record = this.#page[this.#at] as StateRecord;
       if (compareBytes(record.key, from) < 0) continue;
-      this.#used++;
+      if (this.#at > before) this.#used++;
       return record;
     }
     if (this.#isAtEnd || compareBytes(from, this.#to) >= 0) return undefined;
-    // A caller that jumps over most records needs small pages, and one that reads them all large
-    // ones.
-    const isReadingAll = 2 * this.#used > this.#page.length;
-    this.#limit = isReadingAll ? Math.min(2 * this.#limit, PAGE_MAX) : FIRST_PAGE;
+    this.#limit = this.#nextLimit();
     this.#page = this.#reader.scan({ from, to: this.#to, limit: this.#limit });
     this.#isAtEnd = this.#page.length < this.#limit;
     this.#at = 0;
@@ -52,5 +48,12 @@ export class RowCursor {
     if (++this.#at === this.#page.length) return this.seek(keyAfter(last.key));
     this.#used++;
     return this.#page[this.#at];
+  }
+
+  /** A caller that jumps over most records needs small pages, and one that reads them all large ones. */
+  #nextLimit(): number {
+    if (this.#page.length === 0) return FIRST_PAGE;
+    const isReadingAll = 2 * this.#used > this.#page.length;
+    return isReadingAll ? Math.min(2 * this.#limit, PAGE_MAX) : Math.max(2, this.#limit >> 1);
   }
 }

@@ -4,8 +4,7 @@
  */
 
 import type { Steps } from "@caucus/base";
-import { RANGE_KEY_BYTES_MAX } from "../../model/command.ts";
-import { dataKey, leaseKey } from "../../model/key-layout.ts";
+import { attachmentKey, attachmentsEnd, dataKey, leaseKey } from "../../model/key-layout.ts";
 import {
   type CheckpointLeases,
   type EndLease,
@@ -24,13 +23,12 @@ import { done, type Executed, refused } from "../command-type.ts";
 import { endSession } from "../consul/end-sessions.ts";
 import type { SessionLease } from "../consul/session-records.ts";
 import { deletionWork, KeyChanges } from "../keys/key-changes.ts";
+import { reachAt } from "../keys/reach.ts";
 import type { PendingState } from "../pending-state.ts";
 import { adopted, disposableLeaseOf, readLease, writeLease } from "./lease-records.ts";
 
 /** K50: maximum number of leases at a time. */
 export const LEASES_MAX = 100_000;
-/** Maximum number of keys of one lease. All of them die in one revision. */
-export const LEASE_KEYS_MAX = 50_000;
 /**
  * The state chooses ids above this number, 2^40. They keep out of the way of ids that people give,
  * and a program that reads them as a floating-point number does not lose a digit.
@@ -127,6 +125,7 @@ export function* endLease(
     }
     keys += page.length;
   }
+  state.cover({ from: attachmentKey(lease, FIRST_KEY), to: attachmentsEnd(lease) });
   state.delete(leaseKey(lease));
   changeHoldings(state, record.owner, "leases", -1);
   const after = yield* changes.finishInSteps();
@@ -208,6 +207,8 @@ export function denialOfPuts(
   puts: readonly { readonly key: Uint8Array; readonly lease: bigint }[],
 ): Denial | undefined {
   const added = new Map<bigint, KeySum>();
+  if (puts.length > 1)
+    state.prefetch(puts, ({ key, lease }) => (lease === 0n ? undefined : dataKey(key)));
   for (const { key, lease } of puts) {
     if (lease === 0n) continue;
     const more = added.get(lease) ?? { keys: 0, keyBytes: 0 };
@@ -240,14 +241,15 @@ function denialOfKeys(state: PendingState, lease: bigint, more: KeySum): Denial 
       message: `lease ${lease} is a session of Consul, and takes no keys`,
     };
   }
+  const reach = reachAt(state.counters.level);
   const keys = record.keys + more.keys;
-  if (keys > LEASE_KEYS_MAX) {
-    const message = `lease ${lease} would have ${keys} keys, allowed are ${LEASE_KEYS_MAX}`;
+  if (keys > reach.leaseKeys) {
+    const message = `lease ${lease} would have ${keys} keys, allowed are ${reach.leaseKeys}`;
     return { reason: "too-many-keys", message };
   }
   // Below state level 7, the record counts no bytes, and no single command has as many.
   const keyBytes = record.keyBytes + more.keyBytes;
-  if (keyBytes <= RANGE_KEY_BYTES_MAX) return undefined;
-  const message = `the keys of lease ${lease} would have ${keyBytes} bytes together, allowed are ${RANGE_KEY_BYTES_MAX}`;
+  if (keyBytes <= reach.keyBytes) return undefined;
+  const message = `the keys of lease ${lease} would have ${keyBytes} bytes together, allowed are ${reach.keyBytes}`;
   return { reason: "too-many-keys", message };
 }

@@ -5,13 +5,11 @@ import {
   COMMAND_BYTES_MAX,
   type CompareAndSet,
   type Condition,
-  DELETED_KEYS_MAX,
   type DeleteRange,
   type GetAndSet,
   type LegacyTxn,
   OPERATIONS_MAX,
   type Operation,
-  rangeKeyBytesMax,
 } from "../../model/command.ts";
 import { dataBounds, dataKey, userKey } from "../../model/key-layout.ts";
 import { compareBytes } from "../../model/key-range.ts";
@@ -23,6 +21,7 @@ import { done, type Executed, refused } from "../command-type.ts";
 import { findRows } from "../keys/find-keys.ts";
 import { deletionWork, KeyChanges } from "../keys/key-changes.ts";
 import { getRecord } from "../keys/key-records.ts";
+import { reachAt } from "../keys/reach.ts";
 import { PendingState } from "../pending-state.ts";
 
 /** Maximum size of the records that a delete-range moves into the history. */
@@ -46,8 +45,8 @@ export function* deleteRange(
   counters: StateCounters,
   command: DeleteRange,
 ): Steps<Executed> {
-  const keysMax = counters.level < STATE_LEVEL.history ? OPERATIONS_MAX : DELETED_KEYS_MAX;
-  const keyBytesMax = rangeKeyBytesMax(counters.level);
+  const { keyBytes: keyBytesMax, rangeKeys, unheldRecordBytes } = reachAt(counters.level);
+  const keysMax = counters.level < STATE_LEVEL.history ? OPERATIONS_MAX : rangeKeys;
   const copy = new PendingState(state);
   const changes = new KeyChanges(copy, counters);
   let keys = 0;
@@ -57,7 +56,7 @@ export function* deleteRange(
     if (++keys > keysMax) return refuseRange(counters, keysMax, "keys");
     keyBytes += userKey(key).length;
     if (keyBytes > keyBytesMax) return refuseRange(counters, keyBytesMax, "bytes of keys");
-    bytes += key.length + value.length;
+    if (value.length > unheldRecordBytes) bytes += key.length + value.length;
     if (counters.level >= STATE_LEVEL.history && bytes > RANGE_BYTES_MAX) {
       return refuseRange(counters, RANGE_BYTES_MAX, "bytes");
     }

@@ -1,11 +1,11 @@
 /** K62: limits what one transaction costs, and remembers why it is refused. */
 
-import { COMMAND_BYTES_MAX, rangeKeyBytesMax } from "../../model/command.ts";
+import { COMMAND_BYTES_MAX } from "../../model/command.ts";
 import { compareBytes, type KeyRange, type KeySelection } from "../../model/key-range.ts";
 import type { KeyRecord } from "../../model/record.ts";
 import type { RefusedResult } from "../../model/result.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
-import { TRANSACT_KEYS_MAX } from "../../model/txn.ts";
+import { type Reach, reachAt } from "../keys/reach.ts";
 
 /** Maximum size of the records that one transaction may look at. */
 const READ_BYTES_MAX: number = 256 * 1024 * 1024;
@@ -16,7 +16,7 @@ const SKIPPED_KEYS_MIN = 2;
 
 /** Each method returns false if the transaction can't go on. */
 export class TxnLimits {
-  readonly #keyBytesMax: number;
+  readonly #reach: Reach;
   readonly #keptBytesMax: number;
   #keys = 0;
   #keyBytes = 0;
@@ -28,7 +28,7 @@ export class TxnLimits {
   refusal: RefusedResult | undefined;
 
   constructor(level: number) {
-    this.#keyBytesMax = rangeKeyBytesMax(level);
+    this.#reach = reachAt(level);
     this.#keptBytesMax = level < STATE_LEVEL.limitedReach ? Infinity : COMMAND_BYTES_MAX;
   }
 
@@ -41,16 +41,17 @@ export class TxnLimits {
   /** Counts a key that the transaction looks at, and the size of what it reads of its record. */
   look(key: Uint8Array, bytes: number): boolean {
     this.#keyBytes += key.length;
-    if (this.#keyBytes <= this.#keyBytesMax) return this.#count(1, bytes);
-    const message = `the keys in the ranges must have at most ${this.#keyBytesMax} bytes together; nothing was executed`;
+    if (this.#keyBytes <= this.#reach.keyBytes)
+      return this.#count(1, bytes > this.#reach.unheldRecordBytes ? bytes : 0);
+    const message = `the keys in the ranges must have at most ${this.#reach.keyBytes} bytes together; nothing was executed`;
     return this.refuse("too-many-keys", message);
   }
 
   #count(keys: number, bytes: number): boolean {
     this.#keys += keys;
     this.#readBytes += bytes;
-    if (this.#keys > TRANSACT_KEYS_MAX) {
-      const message = `the ranges must hold at most ${TRANSACT_KEYS_MAX} keys together; nothing was executed`;
+    if (this.#keys > this.#reach.rangeKeys) {
+      const message = `the ranges must hold at most ${this.#reach.rangeKeys} keys together; nothing was executed`;
       return this.refuse("too-many-keys", message);
     }
     if (this.#readBytes <= READ_BYTES_MAX) return true;

@@ -65,6 +65,15 @@ export class PackedChanges implements ChangeSet {
     this.#size++;
   }
 
+  /** Forgets the changes from `from` on that have the same first byte. */
+  truncate(from: Uint8Array): void {
+    const leaves = this.#kinds[from[0] ?? 0] ?? [];
+    const dropped = leaves.splice(this.#leafOf(leaves, from));
+    const kept = dropped[0]?.splice(0, this.#placeOf(dropped[0], from)) ?? [];
+    if (kept.length > 0) leaves.push(kept);
+    for (const { length } of dropped) this.#size -= length;
+  }
+
   [Symbol.iterator](): Iterator<StateChange> {
     return this.between(EVERYTHING);
   }

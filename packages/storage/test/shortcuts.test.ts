@@ -1,8 +1,9 @@
+/** Compares counts, lists of the past and the index of events with the plain way, on real engines. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { finishSteps } from "@caucus/base";
 import * as kv from "@caucus/kv";
-import { KeyCounts } from "@caucus/kv/internal";
+import { EventIndex, isInside, KeyCounts } from "@caucus/kv/internal";
 import { type EngineName, openMemoryStorage, openStorage } from "@caucus/storage";
 import fc from "fast-check";
 import { ENGINES, settled, stateStoreAccess } from "./harness.ts";
@@ -51,6 +52,45 @@ function putAll(store: kv.StateStore, keys: readonly Uint8Array[]): void {
   apply(store, { kind: "batch", operations });
 }
 
+/** Every key that has existed since `revision`, read one by one. */
+function plainList(store: kv.StateStore, range: kv.KeyRange, revision: number) {
+  const current = kv.listRecords(store, { ...EVERYTHING, limit: 999 }).entries;
+  const changed = kv.readEvents(store, { revision, part: 0 }, 999).flatMap(({ events }) => events);
+  return [...new Map([...current, ...changed].map(({ key }) => [key.join(), key])).values()]
+    .filter((key) => isInside(range, key))
+    .sort(kv.compareBytes)
+    .map((key) => ({ key, record: kv.getRecordAt(store, key, revision) }))
+    .filter(({ record }) => record !== undefined);
+}
+
+function checkEvents(store: kv.StateStore, index: EventIndex, range: kv.KeyRange, last: number) {
+  const isWanted = ({ events, revision }: kv.RevisionEvents) =>
+    revision <= last && events.some(({ key }) => isInside(range, key));
+  const oldest = kv.oldestRevision(kv.readCounters(store));
+  for (const revision of [Math.ceil((oldest + last) / 2), oldest]) {
+    const found = [];
+    for (let from = { revision, part: 0 }; from.revision <= last; ) {
+      const { next, parts } = index.find(range, from, last, 2);
+      found.push(...parts);
+      from = next;
+    }
+    assert.deepEqual(found, kv.readEvents(store, { revision, part: 0 }, 999).filter(isWanted));
+  }
+}
+
+/** Returns the number of keys that the range had at `revision`. */
+function checkPast(store: kv.StateStore, index: EventIndex, range: kv.KeyRange, revision: number) {
+  const expected = plainList(store, range, revision);
+  assert.deepEqual(kv.listRecords(store, { ...range, limit: 999, revision }).entries, expected);
+  checkEvents(store, index, { from: range.from, to: kv.keyAfter(range.from) }, revision);
+  checkEvents(store, index, range, revision);
+  return expected.length;
+}
+
+function indexOf(store: kv.StateStore, size: number) {
+  return new EventIndex(store, { segmentEvents: 2 * size, narrowRows: 20, bytesMax: size ** 6 });
+}
+
 async function check(engine: EngineName, directory: string): Promise<void> {
   const open = () => openStorage({ directory, engine, label: 1 });
   let storage = await open();
@@ -66,7 +106,7 @@ async function check(engine: EngineName, directory: string): Promise<void> {
   const property = fc.asyncProperty(fc.integer({ min: 1, max: 5 }), actions, async (size, all) => {
     await install([]);
     raise(access.store);
-    let counts = new KeyCounts(access.store, size);
+    let [counts, index] = [new KeyCounts(access.store, size), indexOf(access.store, size)];
     const begun = new Set<{ steps: Generator<number, number>; revision: number; found: number }>();
     const step = (times: number): void => {
       for (const count of begun) {
@@ -94,8 +134,7 @@ async function check(engine: EngineName, directory: string): Promise<void> {
       } else if (action.kind === "count") {
         const revision = now - Math.max(0, action.back - 4);
         if (kv.revisionProblem(store, revision) !== undefined) continue;
-        const found = kv.listRecords(store, { ...action.range, limit: 999, revision }).entries
-          .length;
+        const found = checkPast(store, index, action.range, revision);
         begun.add({ steps: counts.count(action.range, revision), revision, found });
       } else if (action.kind === "step") step(action.times);
       else if (action.kind === "flush") await access.flush();
@@ -105,7 +144,7 @@ async function check(engine: EngineName, directory: string): Promise<void> {
         await storage.close();
         storage = await open();
         access = stateStoreAccess(storage);
-        counts = new KeyCounts(access.store, size);
+        [counts, index] = [new KeyCounts(access.store, size), indexOf(access.store, size)];
         begun.clear();
       }
     }
@@ -120,7 +159,7 @@ async function check(engine: EngineName, directory: string): Promise<void> {
 }
 
 for (const engine of ENGINES) {
-  test(`K126: on ${engine}, counts agree with a scan, whatever happens between their steps`, () =>
+  test(`K126 K137 K138: on ${engine}, shortcuts agree with the plain way, whatever happens meanwhile`, () =>
     inDirectory((directory) => check(engine, directory)));
 }
 

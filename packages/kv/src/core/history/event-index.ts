@@ -1,0 +1,151 @@
+/**
+ * K138: finds the events of a range without reading those of other keys again and again. A narrow
+ * range jumps to its next change by its own records. For any other, the first reader of a stretch of
+ * the history leaves its keys in memory for those that follow (docs/design/state.md).
+ */
+import { DecodeError, latin1 } from "@caucus/base";
+import { eventsKey, parseEventsKey } from "../../model/key-layout.ts";
+import type { KeyRange } from "../../model/key-range.ts";
+import type { StateReader } from "../../model/state-store.ts";
+import { namedKeys } from "../pending-state.ts";
+import { readCounters } from "../state-meta.ts";
+import { comparePlaces, EventSegment } from "./event-segment.ts";
+import { type EventPlace, eventRows, eventsIn, type RevisionEvents } from "./history.ts";
+import { nextChange } from "./next-change.ts";
+
+export interface FoundEvents {
+  /** In order. They have all events of the range before `next`, and others too. */
+  readonly parts: readonly RevisionEvents[];
+  readonly next: EventPlace;
+}
+
+export interface EventIndexLimits {
+  /** A segment ends with the part that brings it to this many events. */
+  readonly segmentEvents: number;
+  /** A range is narrow if so many of its records tell its next change. */
+  readonly narrowRows: number;
+  /** Beyond this, the segments that were made first are forgotten. */
+  readonly bytesMax: number;
+}
+
+const LIMITS: EventIndexLimits = {
+  segmentEvents: 1_024,
+  narrowRows: 47,
+  bytesMax: 64 * 1_024 * 1_024,
+};
+
+/** One call looks into so many segments at most. */
+const LOOKS_MAX = 256;
+
+export class EventIndex {
+  readonly #state: StateReader;
+  readonly #limits: EventIndexLimits;
+  /** In the order of the history, and none overlaps another. */
+  readonly #segments: EventSegment[] = [];
+  /** The same, oldest first. */
+  readonly #made: EventSegment[] = [];
+  #bytes = 0;
+
+  /** `state` may change in any way that continues its history. */
+  constructor(state: StateReader, limits: EventIndexLimits = LIMITS) {
+    this.#state = state;
+    this.#limits = limits;
+  }
+
+  /**
+   * Takes a step of a few ms from `from`, which must not be compacted, towards the end of revision
+   * `last`. Finds at most `limit` parts.
+   */
+  find(range: KeyRange, from: EventPlace, last: number, limit: number): FoundEvents {
+    const end = { revision: last + 1, part: 0 };
+    const texts = { from: latin1(range.from), to: range.to ? latin1(range.to) : "\u0100" };
+    const places: EventPlace[] = [];
+    let next = from;
+    for (let looks = 0; looks < LOOKS_MAX && comparePlaces(next, end) < 0; looks++) {
+      let segment = this.#segments[this.#placeOf(next)];
+      if (segment === undefined || comparePlaces(next, segment.from) < 0) {
+        if (looks > 0) break;
+        const revision = this.#jump(range, from, last);
+        if (revision !== undefined) return this.#readFirstPart(revision, last);
+        segment = this.#make(from, segment?.from ?? end, last);
+      }
+      for (const place of segment.placesOf(texts)) {
+        if (comparePlaces(place, from) < 0 || place.revision > last) continue;
+        if (places.length === limit) return { parts: this.#read(places), next: place };
+        places.push(place);
+      }
+      next = segment.to;
+    }
+    return { parts: this.#read(places), next: comparePlaces(next, end) < 0 ? next : end };
+  }
+
+  /** The next revision of a narrow range, unless it is so near that a segment serves more for less. */
+  #jump(range: KeyRange, { part, revision }: EventPlace, last: number): number | undefined {
+    const state = this.#state;
+    if (part > 0 && state.get(eventsKey(revision, part)) !== undefined) return undefined;
+    const first = part > 0 ? revision + 1 : revision;
+    if (first <= readCounters(state).history.compactedRevision) return undefined;
+    const next = nextChange(state, range, first, this.#limits.narrowRows);
+    const far = Math.min(last + 1, first + this.#limits.segmentEvents / 2);
+    return next !== undefined && next >= far ? next : undefined;
+  }
+
+  #readFirstPart(revision: number, last: number): FoundEvents {
+    if (revision > last) return { parts: [], next: { revision: last + 1, part: 0 } };
+    return { parts: this.#read([{ revision, part: 0 }]), next: { revision, part: 1 } };
+  }
+
+  #make(from: EventPlace, until: EventPlace, last: number): EventSegment {
+    const parts: RevisionEvents[] = [];
+    let to = until.revision > last ? { revision: last + 1, part: 0 } : until;
+    let events = 0;
+    for (const row of eventRows(this.#state, from, last)) {
+      const place = parseEventsKey(row.key);
+      if (comparePlaces(place, to) >= 0) break;
+      if (events >= this.#limits.segmentEvents) {
+        to = place;
+        break;
+      }
+      const part = eventsIn(row);
+      parts.push(part);
+      events += part.events.length;
+    }
+    const segment = new EventSegment(from, to, parts);
+    this.#segments.splice(this.#placeOf(from), 0, segment);
+    this.#made.push(segment);
+    this.#bytes += segment.bytes;
+    this.#forget();
+    return segment;
+  }
+
+  #forget(): void {
+    const { compactedRevision } = readCounters(this.#state).history;
+    for (let oldest = this.#made[0]; oldest !== undefined; oldest = this.#made[0]) {
+      if (this.#bytes <= this.#limits.bytesMax && oldest.to.revision >= compactedRevision) return;
+      this.#made.shift();
+      this.#segments.splice(this.#placeOf(oldest.from), 1);
+      this.#bytes -= oldest.bytes;
+    }
+  }
+
+  #read(places: readonly EventPlace[]): readonly RevisionEvents[] {
+    const { keys, texts } = namedKeys(places, ({ part, revision }) => eventsKey(revision, part));
+    const values = this.#state.getMany?.(keys, texts);
+    return keys.map((key, at) => {
+      const value = values === undefined ? this.#state.get(key) : values[at];
+      if (value !== undefined) return eventsIn({ key, value });
+      throw new DecodeError(`the events of revision ${places[at]?.revision} are missing`);
+    });
+  }
+
+  /** The place of the first segment that ends after `place`. */
+  #placeOf(place: EventPlace): number {
+    let [low, high] = [0, this.#segments.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if (comparePlaces((this.#segments[middle] as EventSegment).to, place) <= 0) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}
