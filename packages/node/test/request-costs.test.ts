@@ -3,10 +3,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeUtf8 } from "@caucus/base";
 import {
+  applyEnvelope,
   currentRevision,
+  encodeEnvelope,
   type KeyRange,
   keyAfter,
   listRecords,
+  PendingState,
   prefixEnd,
   type StateReader,
 } from "@caucus/kv";
@@ -136,6 +139,17 @@ test("K137: a list of the past pays neither for the versions of its keys, nor fo
   store.data.apply({ kind: "delete-range", ...prefix("busy/gone/") });
   assert.deepEqual(versionsAt(store.put(["busy/7"]) - 1), Array(100).fill(41));
   store.hasVisitedAtMost(110);
+});
+
+test("K40: a sweep reads few parts of a large revision beyond those that it removes", () => {
+  const store = new Store();
+  store.data.apply({ kind: "compact", revision: store.put(times(20_000, (at) => `k/${at}`)) });
+  store.data.apply({ kind: "sweep-history" });
+  store.data.apply({ kind: "delete-range", ...prefix("k/") });
+  store.data.apply({ kind: "compact", revision: store.put(["last"]) });
+  const command = { kind: "sweep-history" } as const;
+  applyEnvelope(new PendingState(store.state), encodeEnvelope({ command, session: undefined }));
+  store.hasVisitedAtMost(1_000 + 16);
 });
 
 test("the keys of a lease that its reader may not know are passed in steps", () => {

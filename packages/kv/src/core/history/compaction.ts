@@ -13,6 +13,7 @@ import type { KeyEvent } from "../../model/record.ts";
 import type { HistoryCounters, StateCounters } from "../../model/state-records.ts";
 import { decodeEvents } from "../../wire/record-codec.ts";
 import { SMALL_VALUE_BYTES } from "../keys/key-records.ts";
+import { RowCursor } from "../keys/row-cursor.ts";
 import type { PendingState } from "../pending-state.ts";
 
 /**
@@ -54,11 +55,12 @@ export function sweepHistory(state: PendingState, counters: StateCounters): Stat
   const { compactedRevision, sweptPart, sweptRevision } = counters.history;
   const from = eventsKey(sweptRevision, sweptPart);
   const to = eventsKey(compactedRevision + 1, 0);
-  const rows = state.scan({ from, to, limit: SWEPT_PARTS_MAX + 1 });
+  // In pages, because one part of a large deletion is enough for a command.
+  const rows = new RowCursor(state, to);
   let { bytes, revisions } = counters.history;
   let removed = 0;
   let next = { sweptRevision: compactedRevision, sweptPart: ALL_PARTS };
-  for (const [place, row] of rows.entries()) {
+  for (let place = 0, row = rows.seek(from); row !== undefined; place++, row = rows.next()) {
     const { part, revision } = parseEventsKey(row.key);
     if (removed >= SWEPT_RECORDS_MAX || place === SWEPT_PARTS_MAX) {
       next = { sweptRevision: revision, sweptPart: part };
