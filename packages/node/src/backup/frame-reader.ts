@@ -80,7 +80,9 @@ export class FrameReader {
     const zeros = (BLOCK_BYTES - (this.#taken % BLOCK_BYTES)) % BLOCK_BYTES;
     await this.#has(zeros + SHA256_BYTES + 1);
     if (this.#rest.length !== zeros + SHA256_BYTES || (await this.#take(zeros)).some(Boolean))
-      throw new DecodeError("it continues after its trailer, but not like a whole file of etcdctl");
+      throw new DecodeError(
+        "it continues after its trailer, but not like a whole file of etcdctl; it may be one that is cut off",
+      );
     if (this.#rest.toString("hex") !== this.sha256())
       throw new DecodeError("the SHA-256 at the end of this file of etcdctl is wrong");
   }

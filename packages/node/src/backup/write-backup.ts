@@ -24,7 +24,7 @@ import {
 import { compress } from "./compression.ts";
 import type { Witnesses } from "./witnesses.ts";
 
-/** So many pages are compressed and compared while the next is read. They take about 6 MiB. */
+/** So many pages are compressed and compared while the next is read. Most have 256 KiB, none above 2 MiB. */
 const PAGES_AHEAD = 8;
 
 /**

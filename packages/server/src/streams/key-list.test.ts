@@ -20,5 +20,5 @@ test("a list of folders finds every name, and reads little of what is inside the
   for await (const page of list.pages(await list.first(10), folderOf))
     names.push(...page.map(({ key }) => `${Buffer.from(folderOf(key) ?? key)}`));
   assert.deepEqual([...new Set(names)], Object.keys(sizes));
-  assert.ok(list.hasSkipped && names.length < 150, `${names.length} keys`);
+  assert.ok(list.hasSkipped && names.length < 300, `${names.length} keys`);
 });

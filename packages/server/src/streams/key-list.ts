@@ -56,8 +56,9 @@ export class KeyList {
     let page = first;
     yield page.entries;
     for (let limit = LIST_LIMIT_MAX; page.next !== undefined; ) {
-      const last = page.entries.at(-1);
-      const folder = last && folderOf?.(last.key);
+      // Reading through a small folder costs less than another page.
+      const late = page.entries.at(-KEYS_AFTER_SKIP);
+      const folder = late && folderOf?.(late.key);
       const end = folder && prefixEnd(folder);
       const skips = end !== undefined && compareBytes(page.next, end) < 0;
       this.#hasSkipped ||= skips;
