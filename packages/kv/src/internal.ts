@@ -18,6 +18,7 @@ export { EventIndex, type FoundEvents } from "./core/history/event-index.ts";
 export { type EventRecords, recordsOf } from "./core/history/event-records.ts";
 export { historyAhead } from "./core/history/history-ahead.ts";
 export { KeyCounts } from "./core/keys/key-counts.ts";
+export { valueBytesOf } from "./core/keys/key-records.ts";
 export { INTERVAL_MS_MIN, TIME_MS_MAX } from "./core/registry/validate-registry.ts";
 export { keyProblem } from "./core/validate-fields.ts";
 export {

@@ -1,13 +1,13 @@
 import {
   COMMAND_BYTES_MAX,
   type Command,
-  getRecord,
   type KeyOperation,
   type KeySelection,
   listRecords,
   prefixEnd,
   type StateReader,
 } from "@caucus/kv";
+import { valueBytesOf } from "@caucus/kv/internal";
 import { LIST_LIMIT_MAX } from "../replica/state-reads.ts";
 
 /** After this many ranges, or a full page, looking costs more than reserving the most. */
@@ -28,7 +28,7 @@ export function expectedResultBytes(state: StateReader, command: Command): numbe
   let [bytes, ranges] = [0, 0];
   for (const { keys, keysOnly = false, limit = 0, revision } of returnedBy(command)) {
     if (revision !== undefined && !keysOnly) return COMMAND_BYTES_MAX;
-    if ("key" in keys) bytes += keysOnly ? 0 : (getRecord(state, keys.key)?.value.length ?? 0);
+    if ("key" in keys) bytes += keysOnly ? 0 : valueBytesOf(state, keys.key);
     else {
       const query = { ...keys, limit: Math.min(limit || LIST_LIMIT_MAX, LIST_LIMIT_MAX), keysOnly };
       const { entries, next } = listRecords(state, query);

@@ -32,6 +32,12 @@ export function getRecord(reader: PointReader, key: Uint8Array): KeyRecord | und
   return bytes === undefined ? undefined : completeRecord(reader, key, decodeStoredRecord(bytes));
 }
 
+/** The size of a key's value, which is not read if it is large; 0 if the key does not exist. */
+export function valueBytesOf(reader: PointReader, key: Uint8Array): number {
+  const bytes = reader.get(dataKey(key));
+  return bytes === undefined ? 0 : decodeStoredRecord(bytes).valueBytes;
+}
+
 /** Adds the value to a record, if it is stored apart. */
 export function completeRecord(
   reader: PointReader,
