@@ -55,7 +55,7 @@ export class KeyList {
   ): AsyncGenerator<readonly KeyEntry[]> {
     let page = first;
     yield page.entries;
-    for (let limit = LIST_LIMIT_MAX; page.next !== undefined; ) {
+    for (let limit = folderOf ? KEYS_AFTER_SKIP : LIST_LIMIT_MAX; page.next !== undefined; ) {
       // Reading through a small folder costs less than another page.
       const late = page.entries.at(-KEYS_AFTER_SKIP);
       const folder = late && folderOf?.(late.key);
