@@ -86,11 +86,11 @@ export function textsOf(
   const { query, rest } = call;
   const namesOf = query.has("keys") ? namesBelow(rest, separatorOf(call)) : undefined;
   const separator = Buffer.from(namesOf === undefined ? "" : separatorOf(call));
-  const pages = list.pages(first, (key) => {
-    const at =
-      separator.length === 0 ? -1 : bufferOf(key).indexOf(separator, Buffer.byteLength(rest));
+  const folderOf = (key: Uint8Array): Uint8Array | undefined => {
+    const at = bufferOf(key).indexOf(separator, Buffer.byteLength(rest));
     return at < 0 ? undefined : key.subarray(0, at + separator.length);
-  });
+  };
+  const pages = list.pages(first, separator.length > 0 ? folderOf : undefined);
   return piecesOf(pages, (page) => {
     tally.count += page.length;
     for (const { record } of page) tally.newest = Math.max(tally.newest, record.modRevision);
