@@ -235,6 +235,16 @@ export function namedKeys<Item>(
   return { keys, texts };
 }
 
+/** Reads the {@link namedKeys} of the items, in one call if the store has `getMany`. */
+export function readEach<Item>(
+  reader: StateReader,
+  items: readonly Item[],
+  keyOf: (item: Item) => Uint8Array | undefined,
+): readonly (Uint8Array | undefined)[] {
+  const { keys, texts } = namedKeys(items, keyOf);
+  return reader.getMany?.(keys, texts) ?? keys.map((key, at) => reader.get(key, texts[at]));
+}
+
 const PACKED_CHANGES_MIN = 2_048;
 
 /** Taking over a change copies none of its bytes. */

@@ -7,7 +7,7 @@ import { DecodeError, latin1 } from "@caucus/base";
 import { eventsKey, parseEventsKey } from "../../model/key-layout.ts";
 import type { KeyRange } from "../../model/key-range.ts";
 import type { StateReader } from "../../model/state-store.ts";
-import { namedKeys } from "../pending-state.ts";
+import { readEach } from "../pending-state.ts";
 import { readCounters } from "../state-meta.ts";
 import { comparePlaces, EventSegment } from "./event-segment.ts";
 import { type EventPlace, eventRows, eventsIn, type RevisionEvents } from "./history.ts";
@@ -129,11 +129,9 @@ export class EventIndex {
   }
 
   #read(places: readonly EventPlace[]): readonly RevisionEvents[] {
-    const { keys, texts } = namedKeys(places, ({ part, revision }) => eventsKey(revision, part));
-    const values = this.#state.getMany?.(keys, texts);
-    return keys.map((key, at) => {
-      const value = values === undefined ? this.#state.get(key) : values[at];
-      if (value !== undefined) return eventsIn({ key, value });
+    const keys = places.map(({ part, revision }) => eventsKey(revision, part));
+    return readEach(this.#state, keys, (key) => key).map((value, at) => {
+      if (value !== undefined) return eventsIn({ key: keys[at] as Uint8Array, value });
       throw new DecodeError(`the events of revision ${places[at]?.revision} are missing`);
     });
   }

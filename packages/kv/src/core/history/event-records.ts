@@ -4,7 +4,7 @@ import type { KeyEvent, KeyRecord, StoredRecord } from "../../model/record.ts";
 import type { StateReader } from "../../model/state-store.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { completeRecord } from "../keys/key-records.ts";
-import { namedKeys } from "../pending-state.ts";
+import { readEach } from "../pending-state.ts";
 import { readCounters } from "../state-meta.ts";
 import { endedAfter } from "./history.ts";
 
@@ -60,8 +60,7 @@ function readStored(
   reader: StateReader,
   wanted: readonly (Uint8Array | undefined)[],
 ): (StoredRecord | undefined)[] {
-  const { keys, texts } = namedKeys(wanted, (key) => key);
-  const values = reader.getMany?.(keys, texts) ?? keys.map((key) => reader.get(key));
+  const values = readEach(reader, wanted, (key) => key);
   let at = 0;
   return wanted.map((key) => {
     const bytes = key && values[at++];

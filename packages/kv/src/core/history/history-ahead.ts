@@ -10,7 +10,7 @@ import { dataKey, eventsKey, versionKey } from "../../model/key-layout.ts";
 import { compareBytes, isInside, type KeyRange, keyAfter } from "../../model/key-range.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateChange, StateReader } from "../../model/state-store.ts";
-import { namedKeys, type PendingState } from "../pending-state.ts";
+import { type PendingState, readEach } from "../pending-state.ts";
 import { readCounters } from "../state-meta.ts";
 import { eventsIn } from "./history.ts";
 
@@ -56,7 +56,7 @@ function copies(
   wanted: readonly { readonly key: Uint8Array; readonly target: Uint8Array }[],
 ): readonly StateChange[] {
   const keys = wanted.map(({ key }) => key);
-  const values = scanned(store, deleted, keys) ?? readEach(store, keys);
+  const values = scanned(store, deleted, keys) ?? readEach(store, keys, dataKey);
   return wanted.map(({ target }, at) => {
     assert(values[at] !== undefined, "K139: the store lacks the record of a key that is deleted");
     return { key: target, value: values[at] };
@@ -78,12 +78,4 @@ function scanned(
     ? store.scanValues?.({ from: first, to: keyAfter(last) }, PIECE_BYTES_MAX)
     : undefined;
   return values?.length === keys.length ? values : undefined;
-}
-
-function readEach(
-  store: StateReader,
-  wanted: readonly Uint8Array[],
-): readonly (Uint8Array | undefined)[] {
-  const { keys, texts } = namedKeys(wanted, dataKey);
-  return store.getMany?.(keys, texts) ?? keys.map((key, at) => store.get(key, texts[at]));
 }
