@@ -38,11 +38,16 @@ export function readBackup(
   return withFrames(source, async (frames, manifest, format) => {
     const chunks = new SnapshotChunkReader(KNOWN_STATE_LEVEL, crc32);
     let keys = 0;
+    let records: readonly StateRecord[] = [];
     while (!chunks.finished) {
-      const records = chunks.read(await decompress(await frames.next("records"), format));
+      // The thread pool decompresses a frame while the sink takes the one before.
+      const chunk = decompress(await frames.next("records"), format);
+      chunk.catch(() => {});
+      if (records.length > 0) await sink?.(records);
+      records = chunks.read(await chunk);
       for (const record of records) if (checkRecord(record) === "data") keys++;
-      await sink?.(records);
     }
+    await sink?.(records);
     const sha256 = frames.sha256();
     const trailer = await nextJson(frames, "trailer", TRAILER_FIELDS);
     const { level: stateLevel, revision } = readCounters(chunks);
