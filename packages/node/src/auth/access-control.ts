@@ -47,7 +47,7 @@ export class AccessControl {
   constructor(parts: AccessControlParts) {
     this.#parts = parts;
     this.service = parts.service;
-    this.holds = new Holds(parts);
+    this.holds = new Holds(parts, () => this.auth.version);
     this.meters = new UserMeters(parts.clock);
   }
 

@@ -146,7 +146,11 @@ export class CheckedCaller implements Caller {
       this.refused(error);
       return error;
     };
-    return holds.add(denial, end, () => released?.());
+    const { isWithdrawn, principal, tokenHash } = this.#credential;
+    const dependsOnRights =
+      isWithdrawn === undefined && demands.every(({ kind }) => kind === "keys");
+    const group = dependsOnRights ? (tokenHash ?? JSON.stringify(principal)) : undefined;
+    return holds.add(denial, end, () => released?.(), group);
   }
 
   /** For a stream that has no {@link hold}. Returns the function to call when it ends. */
