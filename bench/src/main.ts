@@ -36,6 +36,7 @@ import { printMedians } from "./product/runs.ts";
 import { benchScale } from "./product/scale-bench.ts";
 import { benchRegistry } from "./registry/registry-bench.ts";
 import { benchRegistryScale } from "./registry/scale-bench.ts";
+import { benchAgentWaits } from "./registry/waits-bench.ts";
 import { benchRestart } from "./restart-bench.ts";
 import { benchSecured } from "./secured/secured-bench.ts";
 import { benchApply } from "./state/apply-bench.ts";
@@ -46,6 +47,7 @@ import { benchWatches } from "./watch-bench.ts";
 
 /** Benchmarks that take their own arguments. */
 const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
+  "agent-waits": benchAgentWaits,
   attacks: benchAttacks,
   beyond: benchBeyond,
   churn: benchChurn,

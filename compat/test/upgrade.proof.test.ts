@@ -62,7 +62,8 @@ test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
         await ask(cluster.node(label), "/api/transfer-leadership", { json: { node_id: label } });
         assert.equal((await cluster.leader()).label, label);
         await assertRegistryIsWhole([agent, oldAgent]);
-        assert.equal(await askConsul(cluster.node(label), `kv/held?acquire=${ID}`), "true");
+        for (const node of [cluster.node(label), agent, oldAgent])
+          assert.equal(await askConsul(node, `kv/held?acquire=${ID}`), "true");
         await Promise.all(loads.map((load) => load.goesOn()));
       }
       await eventually("the state level has risen", async () => {

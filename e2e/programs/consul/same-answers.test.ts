@@ -4,19 +4,26 @@ import { test } from "node:test";
 import { ConsulApi } from "../../consul/consul-api.ts";
 import { firstDifference, play, RECORDED, randomCalls } from "../../consul/random-calls.ts";
 import { withPrograms } from "../stage.ts";
-import { startConsul } from "./consul-stage.ts";
+import { MODES, startAsConsul, startConsul } from "./consul-stage.ts";
 
 const RECORDED_CALLS = 400;
 const { CALLS = "2000", RECORD, SEED = "1" } = process.env;
 
-test(
-  "through an agent, random calls get the answers that Consul gives",
-  withPrograms(["consul"], async (stage) => {
-    const [{ address }, { http }] = await Promise.all([startConsul(stage), stage.startCaucus()]);
-    const calls = randomCalls(Number(SEED), Number(CALLS));
-    const theirs = await play(new ConsulApi({ apiAddress: address }), calls);
-    if (RECORD) writeFileSync(RECORDED, `${theirs.slice(0, RECORDED_CALLS).join("\n")}\n`);
-    const ours = await play(new ConsulApi({ apiAddress: http }), calls);
-    assert.equal(firstDifference(ours, theirs), "");
-  }),
-);
+for (const mode of MODES)
+  test(
+    `through an agent, ${mode}, random calls get the answers that Consul gives`,
+    withPrograms(["consul"], async (stage) => {
+      const [{ address }, caucus] = await Promise.all([
+        startConsul(stage),
+        startAsConsul(stage, mode, "read,write,delete=*", "discover=*", "leases:manage"),
+      ]);
+      const calls = randomCalls(Number(SEED), Number(CALLS));
+      const theirs = await play(new ConsulApi({ apiAddress: address }), calls);
+      if (RECORD) writeFileSync(RECORDED, `${theirs.slice(0, RECORDED_CALLS).join("\n")}\n`);
+      const ours = await play(
+        new ConsulApi({ apiAddress: caucus.address }, { "x-consul-token": caucus.token }),
+        calls,
+      );
+      assert.equal(firstDifference(ours, theirs), "");
+    }),
+  );

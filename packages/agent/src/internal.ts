@@ -1,4 +1,14 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 export { type Agent, type AgentOption, createAgent } from "./agent.ts";
 export type { Forwarder } from "./forwarding/forwarder.ts";
+export type { ReadRequest } from "./forwarding/send-to-member.ts";
+export {
+  decodeRelayedRequest,
+  encodeRelayed,
+  RELAY_MESSAGE_BYTES_MAX,
+  RELAY_METHOD,
+  RELAY_PATH,
+  RELAY_PROTOCOL,
+  type RelayedRequest,
+} from "./members/relay-messages.ts";
 export { RegistryLink } from "./registry-link.ts";

@@ -3,19 +3,18 @@
  * and transactions (docs/guides/coming-from-consul.md). Errors are one line of text.
  */
 import { unescape as unescapeQuery } from "node:querystring";
-import { printable, withoutSecrets } from "@caucus/base";
-import { CLIENT_FAULT_HEADER } from "@caucus/node/internal";
 import {
   acceptAnyBodyAsJson,
   acceptAnyBytes,
   type Problem,
   problemOf,
-  problemOfThrown,
+  readJsonBody,
 } from "@caucus/server/internal/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { KnownRefusal, NO_TOKEN_IN_URL, whyLeftOut } from "./calls/refusals.ts";
+import { sendError, sendLine } from "./calls/errors.ts";
+import { whyLeftOut } from "./calls/refusals.ts";
 import type { ConsulContext } from "./calls/routes.ts";
-import { ConsulRoutes, TEXT_TYPE } from "./calls/routes.ts";
+import { ConsulRoutes } from "./calls/routes.ts";
 import { outlastIdleTimeout } from "./calls/waiting.ts";
 import { quoteLargeFlags } from "./keys/entries.ts";
 import { registerKeys } from "./keys/keys.ts";
@@ -40,28 +39,18 @@ export function refuseAsConsul(
 ): FastifyReply | undefined {
   const [, rest] = /^(?:\/dialects\/consul)?\/v1\/(.*)/.exec(path) ?? [];
   if (rest === undefined) return undefined;
-  if (problem.code !== "not_found") return sendLine(reply, problem);
   const why = whyLeftOut(rest);
   const unknown = `there is no ${path.slice(0, 100)}; Caucus serves Consul's agent, catalog, health, status, kv, session and txn routes`;
-  return sendLine(
-    reply,
-    problemOf(why === undefined ? "not_found" : "unsupported", why ?? unknown),
-  );
+  const missing = problemOf(why === undefined ? "not_found" : "unsupported", why ?? unknown);
+  sendLine(reply, problem.code === "not_found" ? missing : problem);
+  return reply;
 }
 
 /** Adds all routes below `PREFIX/v1` to a scope of their own. */
 export function registerConsul(app: FastifyInstance, context: ConsulContext, prefix: string): void {
   const { connectionTimeoutMs, consul: options, security, slices } = context.config;
   const { allowsTokenInUrl } = options;
-  app.setErrorHandler((thrown, request, reply) =>
-    thrown instanceof KnownRefusal
-      ? reply
-          .code(thrown.statusCode)
-          .header(CLIENT_FAULT_HEADER, "true")
-          .type(TEXT_TYPE)
-          .send(printable(withoutSecrets(thrown.message)))
-      : sendLine(reply, problemOfThrown(thrown, request.routeOptions.bodyLimit)),
-  );
+  app.setErrorHandler((thrown, _request, reply) => sendError(thrown, reply));
   // This runs before the gate, and before an agent passes the request on.
   app.addHook("onRequest", (request, _reply, done) => {
     const { headers } = request;
@@ -83,15 +72,17 @@ export function registerConsul(app: FastifyInstance, context: ConsulContext, pre
   registerOperatorReads(routes, context);
   registerAgentWrites(routes, context);
   registerCatalogWrites(routes, context);
-  registerSessionReads(routes, context);
-  registerSessionWrites(routes, context);
+  const sessions = new ConsulRoutes(app, prefix, context, readJsonBody);
+  registerSessionReads(sessions, context);
+  registerSessionWrites(sessions, context);
   app.register(async (scope) => {
     acceptAnyBodyAsJson(scope, slices, quoteLargeFlags);
-    registerTxn(new ConsulRoutes(scope, prefix, context), context);
+    const readBody = (bytes: Buffer): unknown => readJsonBody(bytes, quoteLargeFlags);
+    registerTxn(new ConsulRoutes(scope, prefix, context, readBody), context);
   });
   app.register(async (scope) => {
     acceptAnyBytes(scope, slices);
-    registerKeys(new ConsulRoutes(scope, prefix, context), context);
+    registerKeys(new ConsulRoutes(scope, prefix, context, (bytes) => bytes), context);
   });
 }
 
@@ -109,27 +100,4 @@ function takeToken({ query, raw }: FastifyRequest): string | undefined {
     pairs.filter((pair) => unescapeQuery(pair).split("=")[0] !== "token").join("&");
   // Whatever is not printable ASCII can't be a token, nor be sent in a header.
   return token?.replace(/[^!-~]/g, "?");
-}
-
-/**
- * H155: Consul answers 500 while it has no leader. Vault and Patroni try again after that status, and
- * give up their lock after any other. To clients of `txn`, 409 means that an operation has failed.
- */
-function statusFor({ routeOptions: { url = "" } }: FastifyRequest, status: number): number {
-  const mayPass = status === 409 || status === 503 || status === 504;
-  return mayPass && /\/v1\/(kv|session|txn)\b/.test(url) ? 500 : status;
-}
-
-/** Consul's clients tell refusals apart by these words. */
-function sendLine(reply: FastifyReply, { code, detail, reason, status }: Problem): FastifyReply {
-  const isDenied = code === "permission_denied" || code === "unauthenticated";
-  const isUnknown = code === "unauthenticated" && reason !== "no_credential";
-  const ofSize = status === 413 ? "Request body too large: " : "";
-  const words = isUnknown ? "ACL not found: " : isDenied ? "Permission denied: " : ofSize;
-  const hint = isDenied && Object(reply.request.query).token ? `; ${NO_TOKEN_IN_URL}` : "";
-  if (status === 409) reply.header(CLIENT_FAULT_HEADER, "true");
-  return reply
-    .code(isDenied ? 403 : statusFor(reply.request, status))
-    .type(TEXT_TYPE)
-    .send(printable(words + detail + hint));
 }

@@ -1,5 +1,5 @@
 /** What every request passes before and after its route, in order. */
-import type { Server } from "@caucus/server";
+import { hasRaft } from "@caucus/server";
 import type { Connections } from "@caucus/server/internal";
 import { problemOf, sendProblem } from "@caucus/server/internal/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
@@ -11,18 +11,14 @@ import { refuseForeignHost } from "./hooks/host-guard.ts";
 import { RouteTable } from "./hooks/route-table.ts";
 import { Turns } from "./hooks/turns.ts";
 import { isProbe, isRenewal } from "./hooks/urgent-requests.ts";
-import type { HttpServerConfig } from "./options.ts";
+import { RelayServer } from "./relay/relay-server.ts";
+import type { RelayParts } from "./relay/relayed-requests.ts";
 import type { Dialect } from "./route-context.ts";
 import { acceptWebSockets } from "./websockets/accept-websockets.ts";
 
-export interface RequestPathParts {
-  readonly config: HttpServerConfig;
-  readonly server: Server;
-  readonly connections: Connections;
+export interface RequestPathParts extends RelayParts {
   readonly health: HealthPort;
   readonly dialects: readonly Dialect[];
-  /** Counts and logs an answer that has been sent. */
-  readonly measure: (request: FastifyRequest, reply: FastifyReply) => void;
 }
 
 /** Call this before any other hook for requests is added, and before the routes are registered. */
@@ -30,6 +26,7 @@ export async function addRequestPath(app: FastifyInstance, parts: RequestPathPar
   const { config, connections, health, measure, server } = parts;
   const turns = new Turns(app, server.lane, config.slices);
   const routes = new RouteTable(app, parts.dialects);
+  const relays = hasRaft(config.service) ? new RelayServer(app, parts) : undefined;
   app.addHook("onRequest", (request, reply, done) => {
     if (config.security !== undefined) countStranger(connections, request, reply);
     turns.take(request, connections.begin(request.raw.socket) > 1, done);
@@ -46,11 +43,13 @@ export async function addRequestPath(app: FastifyInstance, parts: RequestPathPar
   await acceptWebSockets(app, config.headersTimeoutMs);
   // Each of these returns the reply if it has answered. The first ones add headers to every answer.
   app.addHook("onRequest", (request, reply, done) => {
+    reply.header("x-content-type-options", "nosniff");
     const answered =
       health.refuseOthers(request, reply) ??
       nameCluster(config.service, request, reply) ??
       guardAgainstBrowsers(config.corsOrigins, request, reply) ??
       refuseForeignHost(server.hostNames, request, reply) ??
+      relays?.upgrade(request, reply) ??
       keepExtraPlaceFree(connections, request, reply) ??
       turns.refuseLate(request, reply) ??
       routes.refuseUnknown(request, reply);

@@ -106,6 +106,21 @@ test("H130, H131: through an agent, a client may do what its own token allows", 
   assert.equal(await status("GET /members", user), 401);
 });
 
+test("H130, H182: each relayed request is judged by its own token, and only under a current secret", async (t) => {
+  const member = await serveSecured(t);
+  const { security, status } = await securedAgent(t, [portOf(member)]);
+  const user = await member.user("user", ROLE);
+  const asked = [
+    status("PUT /v1/kv/a 1", user),
+    status("PUT /v1/kv/b 1", user),
+    status("GET /v1/kv/a"),
+    status("GET /v1/kv/a", bearer("x")),
+  ];
+  assert.deepEqual(await Promise.all(asked), [200, 403, 403, 403]);
+  await security.update({ ring: [createSecret().agent] });
+  assert.equal(await status("GET /v1/kv/a", user), 500);
+});
+
 test("H131: without a credential, or without a member, only the public routes of an agent answer", async (t) => {
   const member = await serveSecured(t);
   const [agent, lone] = [await securedAgent(t, [portOf(member)]), await securedAgent(t, [])];

@@ -1,9 +1,9 @@
 /** What the adapters on Fastify, `@caucus/http` and `@caucus/consul`, share. It is not offered. */
 export { prefers } from "./http/accept.ts";
 export { limitAnswers } from "./http/answer-limits.ts";
-export { isRead, SMALL_ANSWER_BYTES } from "./http/answer-room.ts";
+export { AnswerRoom, isRead, SMALL_ANSWER_BYTES } from "./http/answer-room.ts";
 export { hasBody, limitBodies, SMALL_BODY_BYTES } from "./http/bodies/body-limits.ts";
-export { acceptAnyBodyAsJson, acceptJsonBodies } from "./http/bodies/json-body.ts";
+export { acceptAnyBodyAsJson, acceptJsonBodies, readJsonBody } from "./http/bodies/json-body.ts";
 export { acceptAnyBytes } from "./http/bodies/receive-body.ts";
 export {
   ERROR_TO_STATUS,
@@ -12,6 +12,7 @@ export {
   statusOf,
   unsupportedEncoding,
 } from "./http/error-to-status.ts";
+export type { OpenAnswer, RouteReply, RouteRequest } from "./http/exchange.ts";
 export {
   checkAddress,
   checkLabel,
@@ -36,6 +37,7 @@ export {
 export { leaderLabel, raftStatus } from "./http/node-status.ts";
 export {
   addErrorHook,
+  noteFailure,
   type Problem,
   problemOf,
   problemOfThrown,
@@ -43,5 +45,12 @@ export {
   sendThrown,
 } from "./http/problem.ts";
 export { OF_REGISTRY, registryOf, sourceOf, userOf } from "./http/registry-access.ts";
-export { ABOUT_NODE, BEARER_PROTOCOL, bearerOf, type RouteAccess } from "./http/route-options.ts";
+export {
+  ABOUT_NODE,
+  BEARER_PROTOCOL,
+  bearerOf,
+  type HandledRequest,
+  type RelayedRoute,
+  type RouteAccess,
+} from "./http/route-options.ts";
 export { traceFields } from "./http/trace-context.ts";

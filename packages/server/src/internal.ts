@@ -1,4 +1,7 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
+
+export { clientNetwork } from "./admission/client-network.ts";
+export { CallPlaces } from "./admission/client-shares.ts";
 export { Connections, QUIET_MS } from "./admission/connections.ts";
 export {
   BACKLOG,
@@ -10,6 +13,7 @@ export {
 export type { RateLimit } from "./admission/rate-limiter.ts";
 export { type AuthChange, changeAuth } from "./auth/change-auth.ts";
 export { isTokenText, type Passwords } from "./auth/passwords.ts";
+export type { Channel } from "./memory/memory-pool.ts";
 export { Reservation } from "./memory/reservation.ts";
 export type { Sample } from "./metrics/series.ts";
 export { KeyList } from "./streams/key-list.ts";

@@ -25,8 +25,8 @@ const ARROWS: ReadonlyMap<string, readonly string[] | "any"> = new Map<
   ["packages/registry", ["grpc", "kv", "node"]],
   ["packages/server", ["api", "kv", "node", "registry", "security"]],
   ["packages/consul", ["api", "kv", "node", "registry", "server"]],
-  ["packages/agent", ["node", "registry", "security"]],
-  ["packages/http", ["agent", "api", "consul", "node", "registry", "server", "security"]],
+  ["packages/agent", ["grpc", "node", "registry", "security"]],
+  ["packages/http", ["agent", "api", "consul", "grpc", "node", "registry", "server", "security"]],
   ["packages/dns", ["registry"]],
   ["packages/etcd", ["grpc", "kv", "node", "server", "security"]],
   [

@@ -1,12 +1,17 @@
-/** Passes requests on from a node without Raft to a member of the cluster. */
-import type { IncomingMessage, OutgoingHttpHeaders } from "node:http";
-import { type Duplex, PassThrough } from "node:stream";
+import { type Duplex, finished, PassThrough, Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
-import { CLIENT_FAULT_HEADER, RETRY_FOR_HEADER } from "@caucus/node/internal";
-import { answeredHeaders, foreignCluster, isForwarded } from "../members/forwarded-headers.ts";
+import { ASKS_OTHERS_HEADER, CLIENT_FAULT_HEADER, RETRY_FOR_HEADER } from "@caucus/node/internal";
+import { foreignCluster, isForwarded, relayedHeaders } from "../members/forwarded-headers.ts";
 import type { Attempt, MemberPool, PooledMember } from "../members/member-pool.ts";
-import { type ForwardedRequest, type SendOutcome, sendToMember } from "./send-to-member.ts";
+import { encodeRelayed } from "../members/relay-messages.ts";
+import { relayCall } from "./relay-call.ts";
+import {
+  type ForwardedRequest,
+  type MemberAnswer,
+  type SendOutcome,
+  sendToMember,
+} from "./send-to-member.ts";
 import { SocketTunnel } from "./socket-tunnel.ts";
 
 /** The pause between two rounds over members that all lack a leader, and the most time for all rounds. */
@@ -18,12 +23,6 @@ const WAITS = /[?&](index|wait)=/;
 /** Until when members that are cut off have said that an election may still bring a leader. */
 interface Search {
   untilMs: number;
-}
-
-interface ForwardedAnswer {
-  readonly status: number;
-  readonly headers: OutgoingHttpHeaders;
-  readonly body: Duplex | Buffer;
 }
 
 /**
@@ -50,7 +49,7 @@ export class Forwarder {
    * Resolves once the member's answer has begun, or with undefined once the client's connection has
    * become a WebSocket. Rejects with CaucusError if no member answers.
    */
-  async forward(request: ForwardedRequest): Promise<ForwardedAnswer | undefined> {
+  async forward(request: ForwardedRequest): Promise<MemberAnswer | undefined> {
     const outcome = request.isRead ? undefined : "not_applied";
     if (isForwarded(request.raw.headers)) {
       const message =
@@ -83,7 +82,7 @@ export class Forwarder {
     member: PooledMember,
     request: ForwardedRequest,
     search: Search,
-  ): Promise<Attempt<ForwardedAnswer | undefined>> {
+  ): Promise<Attempt<MemberAnswer | undefined>> {
     const { hasBody, isRead, raw, response } = request;
     const sent = await this.#send(member, request);
     if (sent.kind === "upgraded") {
@@ -96,7 +95,7 @@ export class Forwarder {
       const { answer } = sent;
       const leftMs = Number(answer.headers[RETRY_FOR_HEADER]);
       if (leftMs >= 0 && isRead && !hasBody) {
-        answer.on("error", () => {}).resume();
+        if (answer.body instanceof Readable) answer.body.on("error", () => {}).resume();
         search.untilMs = Math.max(
           search.untilMs,
           performance.now() + Math.min(leftMs, ROUNDS_MS_MAX),
@@ -107,9 +106,11 @@ export class Forwarder {
         );
         return { kind: "failed", why: "it has no leader", error };
       }
-      const foreign = answer.statusCode === 409 && foreignCluster(answer.headers, member.cluster);
+      // Consul's routes give another status in place of 409.
+      const isRefused = answer.status === 409 || CLIENT_FAULT_HEADER in answer.headers;
+      const foreign = isRefused && foreignCluster(answer.headers, member.cluster);
       if (!foreign) return { kind: "answered", value: this.#answer(request, member, answer) };
-      answer.destroy();
+      if (answer.body instanceof Readable) answer.body.destroy();
       const why = `a node of cluster ${foreign} has its address`;
       return { kind: "failed", why, isFinal: hasBody };
     }
@@ -123,39 +124,43 @@ export class Forwarder {
     return { kind: "failed", why, isFinal: true, error: this.#lost(request, member, why) };
   }
 
-  /** When the agent stops, a wait is asked again without waiting, so that its client gets an answer. */
-  async #send(member: PooledMember, request: ForwardedRequest): Promise<SendOutcome> {
+  #send(member: PooledMember, request: ForwardedRequest): Promise<SendOutcome> {
     const { hasBody, isWebSocket, raw } = request;
-    const { method, url = "" } = raw;
-    if (method !== "GET" || hasBody || isWebSocket || !WAITS.test(url))
-      return await sendToMember(member, request);
+    const isWait = raw.method === "GET" && !hasBody && !isWebSocket && WAITS.test(raw.url ?? "");
+    return isWait ? this.#sendWait(member, request) : send(member, request);
+  }
+
+  /** When the agent stops, a wait is asked again without waiting, so that its client gets an answer. */
+  async #sendWait(member: PooledMember, request: ForwardedRequest): Promise<SendOutcome> {
+    const { raw, relayed } = request;
     if (!this.#isStopping) {
-      let end = (): void => {};
-      const sent = await sendToMember(member, request, (sending) => {
-        end = () => void sending.destroy(new Error("the agent is stopping"));
-        this.#streams.add(end);
+      let abandon = (): void => {};
+      const end = (): void => abandon();
+      this.#streams.add(end);
+      const sent = await send(member, request, (given) => {
+        abandon = given;
+        if (this.#isStopping) end();
       });
       this.#streams.delete(end);
       if (!this.#isStopping || sent.kind === "answered") return sent;
     }
-    raw.url = `${url.replace(/(?<=[?&])wait=[^&]*&?/g, "")}&wait=1ms`.replace(/([?&])&/, "$1");
-    return await sendToMember(member, request);
+    raw.url = `${raw.url?.replace(/(?<=[?&])wait=[^&]*&?/g, "")}&wait=1ms`.replace(/([?&])&/, "$1");
+    Object.assign(relayed?.query ?? {}, { wait: "1ms" });
+    return await send(member, request);
   }
 
-  #answer(request: ForwardedRequest, from: PooledMember, answer: IncomingMessage): ForwardedAnswer {
-    const { headers } = answer;
-    const status = Number(answer.statusCode);
+  #answer(request: ForwardedRequest, from: PooledMember, given: MemberAnswer): MemberAnswer {
+    const { body: answer, headers, status } = given;
     // A member that can't serve a watch answers it with 200 (H52), but may say when to come back.
     const hasFailed = status >= 500 && headers[CLIENT_FAULT_HEADER] === undefined;
     if (hasFailed || headers["retry-after"] !== undefined) this.#pool.avoid(from);
-    const answered = answeredHeaders(headers, request.vary);
-    // Most answers arrive whole with their head, and a stream would cost more than they do.
-    if (answer.complete && answer.readableLength > 0 && headers["content-type"] !== undefined)
-      return { status, headers: answered, body: answer.read() };
+    if (request.vary !== undefined)
+      headers.vary = [request.vary, headers.vary ?? []].flat().join(", ");
+    if (!(answer instanceof Readable)) return given;
     const body = new PassThrough();
     // This error is sent only if the client has not got anything yet. Otherwise its connection is
     // cut, so that it does not mistake a part for the whole.
-    answer.once("error", ({ message }) => body.destroy(this.#lost(request, from, message)));
+    finished(answer, (error) => error && body.destroy(this.#lost(request, from, error.message)));
     answer.pipe(body);
     if (headers["content-type"]?.startsWith("text/event-stream") === true) {
       this.#follow(body, () => {
@@ -163,7 +168,7 @@ export class Forwarder {
         body.end();
       });
     }
-    return { status, headers: answered, body };
+    return { status, headers, body };
   }
 
   /** Calls `end` when the server stops, unless `stream` has closed by then. */
@@ -177,4 +182,27 @@ export class Forwarder {
     const message = `the member that was to answer this request is gone (${this.#pool.shown(`${name}: ${why}`)})`;
     return new CaucusError("unavailable", message, { outcome: isRead ? undefined : "unknown" });
   }
+}
+
+/** Takes the relay if the request and the member allow that, and otherwise HTTP. */
+async function send(
+  member: PooledMember,
+  request: ForwardedRequest,
+  began?: (abandon: () => void) => void,
+): Promise<SendOutcome> {
+  const { isRead, raw, relayed, response } = request;
+  if (relayed === undefined) return await sendToMember(member, request, began);
+  const found = member.relay.get(member.request);
+  const relay = found instanceof Promise ? await found : found;
+  if (relay instanceof Error) return { kind: "unreachable", why: relay.message };
+  if (relay !== "declined" && !response.destroyed) {
+    const { body, params, query, route } = relayed;
+    const headers = relayedHeaders(raw.headers, member.cluster, relayed.headers);
+    if (isRead) headers[ASKS_OTHERS_HEADER] = "true";
+    const message = encodeRelayed({ route, url: raw.url ?? "", params, query, headers }, body);
+    const sent = await relayCall(relay, message, response, began);
+    if (sent !== undefined) return sent;
+  }
+  if (response.destroyed) return { kind: "unreachable", why: "the client has gone" };
+  return await sendToMember(member, request, began);
 }

@@ -1,24 +1,43 @@
-import type { ClientRequest, IncomingMessage, ServerResponse } from "node:http";
+import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import type { Readable } from "node:stream";
 import { ASKS_OTHERS_HEADER } from "@caucus/node/internal";
-import { forwardedHeaders } from "../members/forwarded-headers.ts";
+import { answeredHeaders, forwardedHeaders } from "../members/forwarded-headers.ts";
 import type { PooledMember } from "../members/member-pool.ts";
+import type { RelayedRequest } from "../members/relay-messages.ts";
 import { whenConnected } from "../members/when-connected.ts";
 
-/** A client's request, whose body is still unread. */
+/** A client's request. */
 export interface ForwardedRequest {
   readonly raw: IncomingMessage;
   readonly response: ServerResponse;
   readonly isRead: boolean;
+  /** Whether it has a body that is still unread, and so can be sent only once. */
   readonly hasBody: boolean;
   readonly isWebSocket: boolean;
   /** The `Vary` header of this node's own answer. */
   readonly vary: string | undefined;
+  /** Set if it can go over the relay. */
+  readonly relayed?: ReadRequest | undefined;
+}
+
+/** A request that the agent has read to its end. */
+export interface ReadRequest extends Omit<RelayedRequest, "headers" | "url"> {
+  /** The names of the headers that its route reads. */
+  readonly headers: readonly string[];
+  readonly body: Buffer | undefined;
+}
+
+/** An answer without the headers of its connection. */
+export interface MemberAnswer {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: Buffer | Readable;
 }
 
 export type SendOutcome =
   /** The answer has begun. */
-  | { readonly kind: "answered"; readonly answer: IncomingMessage }
+  | { readonly kind: "answered"; readonly answer: MemberAnswer }
   /** The member has accepted a WebSocket, which `socket` now carries. */
   | { readonly kind: "upgraded"; readonly answer: IncomingMessage; readonly socket: Socket }
   /** There was no connection, so the member knows nothing of the request, and its body is unread. */
@@ -27,13 +46,13 @@ export type SendOutcome =
   | { readonly kind: "lost"; readonly why: string };
 
 /**
- * Passes a client's request on to one member, with its body as it arrives. Ends the request when the
+ * Passes a client's request on to one member over HTTP, with its body as it arrives. Ends the request when the
  * connection of the client closes, also after the answer has begun.
  */
 export function sendToMember(
   { cluster, forwarding, request }: PooledMember,
-  { hasBody, isRead, isWebSocket, raw, response }: ForwardedRequest,
-  began?: (sending: ClientRequest) => void,
+  { hasBody, isRead, isWebSocket, raw, relayed, response }: ForwardedRequest,
+  began?: (abandon: () => void) => void,
 ): Promise<SendOutcome> {
   return new Promise((resolve) => {
     const { method, url: path } = raw;
@@ -43,16 +62,19 @@ export function sendToMember(
     const sending = request({ method, path, headers });
     let isUpgraded = false;
     forwarding.add(sending);
-    began?.(sending);
     let isConnected = false;
     whenConnected(sending, () => {
       isConnected = true;
       if (hasBody) raw.pipe(sending);
-      else sending.end();
+      else sending.end(relayed?.body);
     });
     const abandon = (): void => void sending.destroy();
     response.once("close", abandon);
-    sending.once("response", (answer) => resolve({ kind: "answered", answer }));
+    began?.(abandon);
+    sending.once("response", (answer) => {
+      // By then, the parser has passed on the rest of what came with the head.
+      queueMicrotask(() => resolve({ kind: "answered", answer: answerOf(answer) }));
+    });
     sending.once("upgrade", (answer, socket: Socket, begun) => {
       isUpgraded = true;
       socket.once("close", () => forwarding.delete(sending));
@@ -69,4 +91,15 @@ export function sendToMember(
       if (isConnected) raw.unpipe(sending).resume();
     });
   });
+}
+
+function answerOf(answer: IncomingMessage): MemberAnswer {
+  const { complete, headers, readableLength, statusCode } = answer;
+  // Most answers arrive whole with their head, and a stream would cost more than they do.
+  const isWhole = complete && readableLength > 0 && headers["content-type"] !== undefined;
+  return {
+    status: Number(statusCode),
+    headers: answeredHeaders(headers),
+    body: isWhole ? answer.read() : answer,
+  };
 }

@@ -32,13 +32,14 @@ const ANSWERED_HERE: readonly string[] = [
 ];
 
 const NOT_FORWARDED: readonly string[] = [...OF_CONNECTION, ...ANSWERED_HERE];
+const RELAYED: readonly string[] = ["authorization", CLUSTER_HEADER, "traceparent"];
 
 /** How a node that passes requests on names itself in `Via`. */
 const PSEUDONYM = "caucus-agent";
 
 /** Whether another node without Raft has already passed this request on. */
-export function isForwarded({ via = "" }: IncomingHttpHeaders): boolean {
-  return via.split(",").some((hop) => hop.trim().endsWith(` ${PSEUDONYM}`));
+export function isForwarded({ via }: IncomingHttpHeaders): boolean {
+  return via?.split(",").some((hop) => hop.trim().endsWith(` ${PSEUDONYM}`)) === true;
 }
 
 /**
@@ -70,18 +71,27 @@ export function foreignCluster(
   return found === undefined || found === meant ? undefined : String(found).slice(0, 40);
 }
 
-/** The headers for the client. `vary` is what this node's own answer depends on. */
-export function answeredHeaders(
+/** Like {@link forwardedHeaders} for a relay, which carries only those that a member reads. */
+export function relayedHeaders(
   headers: IncomingHttpHeaders,
-  vary: string | undefined,
-): OutgoingHttpHeaders {
-  const all = [vary ?? [], headers.vary ?? []].flat().join(", ");
-  return { ...without(headers, OF_CONNECTION), ...(all === "" ? {} : { vary: all }) };
+  cluster: string | undefined,
+  ofRoute: readonly string[],
+): Record<string, string> {
+  const relayed: Record<string, string> = {};
+  if (cluster !== undefined) relayed[CLUSTER_HEADER] = cluster;
+  for (const name in headers)
+    if (RELAYED.includes(name) || ofRoute.includes(name)) relayed[name] = String(headers[name]);
+  return relayed;
 }
 
-function without(headers: IncomingHttpHeaders, names: readonly string[]): OutgoingHttpHeaders {
+/** The headers for the client. */
+export function answeredHeaders(headers: IncomingHttpHeaders): IncomingHttpHeaders {
+  return without(headers, OF_CONNECTION);
+}
+
+function without(headers: IncomingHttpHeaders, names: readonly string[]): IncomingHttpHeaders {
   const named = headers.connection?.toLowerCase().split(/[\s,]+/) ?? [];
-  const kept: OutgoingHttpHeaders = {};
+  const kept: IncomingHttpHeaders = {};
   for (const name in headers)
     if (!names.includes(name) && !named.includes(name)) kept[name] = headers[name];
   return kept;

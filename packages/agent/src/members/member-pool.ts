@@ -4,6 +4,7 @@ import { type Address, CaucusError, formatAddress, HostCache, type Logger } from
 import type { GossipedNode, GossipService } from "@caucus/node";
 import { CLUSTER_SERVER_NAME, type NodeSecurity } from "@caucus/security";
 import { type ClusterInSight, clusterInSight, membersOf } from "./cluster-in-sight.ts";
+import { RelayLink } from "./relay-link.ts";
 
 /** How often the pool looks into gossip. */
 const LOOK_MS = 1_000;
@@ -31,6 +32,7 @@ export interface PooledMember {
   request(options: Pick<RequestOptions, "headers" | "method" | "path">): ClientRequest;
   /** The open requests and WebSockets of clients. They have no timeout, so the pool must cut them. */
   readonly forwarding: Set<ClientRequest>;
+  readonly relay: RelayLink;
 }
 
 /** What has come of asking one member. */
@@ -46,7 +48,7 @@ export type Attempt<Value> =
       readonly outcome?: Outcome;
     };
 
-interface Link extends Pick<PooledMember, "forwarding"> {
+interface Link extends Pick<PooledMember, "forwarding" | "relay"> {
   readonly connections: Agent;
   /** From 0 to 1; the lowest is preferred. It is random, so that agents spread over the members. */
   readonly rank: number;
@@ -70,6 +72,8 @@ export class MemberPool {
   #known: readonly GossipedNode[] = [];
   /** V19: set while all members are dead in gossip, which may only have lost datagrams. */
   #lost: ClusterInSight | undefined;
+  /** Holds until the next look, or until a member is avoided. */
+  #ranked: readonly PooledMember[] | undefined;
   #isClosed = false;
 
   constructor(gossip: MemberGossip, security: NodeSecurity | undefined, logger: Logger) {
@@ -92,17 +96,23 @@ export class MemberPool {
 
   /** The members that may answer, the best first. `orLost` takes the dead ones if none is left. */
   members({ orLost = false }: { readonly orLost?: boolean } = {}): readonly PooledMember[] {
+    if (orLost && this.#lost) return this.#rank(this.#lost);
+    this.#ranked ??= this.#rank(this.#sight);
+    return this.#ranked;
+  }
+
+  #rank({ cluster, members }: ClusterInSight): readonly PooledMember[] {
     const nowMs = performance.now();
-    const { cluster, members } = (orLost && this.#lost) || this.#sight;
     return members
       .map(({ address, isLive, label }) => {
-        const { busyUntilMs, connections, failedUntilMs, forwarding, rank } = this.#linkTo(address);
+        const { busyUntilMs, connections, failedUntilMs, forwarding, rank, relay } =
+          this.#linkTo(address);
         const penalty = failedUntilMs > nowMs ? 4 : busyUntilMs > nowMs ? 2 : 0;
         const place = rank + (isLive ? 0 : 1) + penalty;
         const name = `node ${label} at ${formatAddress(address)}`;
         const request: PooledMember["request"] = (options) =>
           this.#request({ ...options, ...address, agent: connections });
-        return { address, cluster, forwarding, label, name, request, place };
+        return { address, cluster, forwarding, label, name, relay, request, place };
       })
       .sort((a, b) => a.place - b.place);
   }
@@ -128,6 +138,7 @@ export class MemberPool {
       const nowMs = performance.now();
       if (link.failedUntilMs <= nowMs) this.#logger.info(`no answer from ${failures.at(-1)}`);
       link.failedUntilMs = nowMs + AVOIDED_MS;
+      this.#ranked = undefined;
       this.onFailure?.(member);
       if (tried.isFinal) break;
     }
@@ -137,6 +148,7 @@ export class MemberPool {
   /** Prefers others to a busy member for a while. It still comes before those that have failed. */
   avoid({ address }: PooledMember): void {
     this.#linkTo(address).busyUntilMs = performance.now() + AVOIDED_MS;
+    this.#ranked = undefined;
   }
 
   /** The error for a request that no member has answered. */
@@ -186,6 +198,7 @@ export class MemberPool {
   #look(): void {
     const nodes = this.#gossip.members();
     const used = this.cluster;
+    this.#ranked = undefined;
     this.#sight = clusterInSight(nodes, used, this.#gossip.seedCluster?.());
     const members = nodes.filter(({ cluster }) => cluster !== undefined);
     if (members.length > 0) this.#known = members;
@@ -228,7 +241,15 @@ export class MemberPool {
     };
     const connections = this.#security === undefined ? new Agent(pooling) : new TlsAgent(pooling);
     const forwarding = new Set<ClientRequest>();
-    const link = { connections, forwarding, rank: Math.random(), busyUntilMs: 0, failedUntilMs: 0 };
+    const relay = new RelayLink(this.#security, forwarding);
+    const link = {
+      connections,
+      forwarding,
+      relay,
+      rank: Math.random(),
+      busyUntilMs: 0,
+      failedUntilMs: 0,
+    };
     this.#links.set(text, link);
     return link;
   }

@@ -3,8 +3,7 @@
  * that Consul would honour, and Caucus can't, is refused.
  */
 
-import { invalid, quote } from "@caucus/server/internal/http";
-import type { FastifyRequest } from "fastify";
+import { invalid, quote, type RouteRequest } from "@caucus/server/internal/http";
 import { durationMs } from "./duration.ts";
 import { refuseScopes } from "./refusals.ts";
 
@@ -30,7 +29,7 @@ export class Query {
    * Only the `honoured` parameters, and those of all routes, can be read afterwards.
    * @throws CaucusError `invalid_argument` for another datacenter or scope
    */
-  constructor({ headers, query }: FastifyRequest, honoured: readonly string[], datacenter: string) {
+  constructor({ headers, query }: RouteRequest, honoured: readonly string[], datacenter: string) {
     this.datacenter = datacenter;
     for (const [name, value] of Object.entries(query as Record<string, string>)) {
       if (honoured.includes(name) || OF_ALL.includes(name)) this.#given[name] = value;

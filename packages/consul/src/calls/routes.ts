@@ -2,9 +2,17 @@
 import type { NodeInspection } from "@caucus/node";
 import type { Server } from "@caucus/server";
 import { type Waits, waitsOf } from "@caucus/server/internal";
-import { invalid, OF_REGISTRY, refuseBadEncoding } from "@caucus/server/internal/http";
-import type { FastifyInstance, FastifyReply, FastifyRequest, RouteShorthandOptions } from "fastify";
+import {
+  type HandledRequest,
+  invalid,
+  OF_REGISTRY,
+  type RelayedRoute,
+  type RouteReply,
+  refuseBadEncoding,
+} from "@caucus/server/internal/http";
+import type { FastifyInstance, RouteShorthandOptions } from "fastify";
 import type { ConsulOptions } from "../options.ts";
+import { sendError } from "./errors.ts";
 import { Query } from "./query.ts";
 import { NO_TOKEN_IN_URL } from "./refusals.ts";
 
@@ -22,12 +30,15 @@ export interface ConsulContext {
   readonly server: Server;
 }
 
-export const TEXT_TYPE = "text/plain; charset=utf-8";
+/** Tells a member which agent was asked. It proves nothing: any client may name any node. */
+export const NODE_HEADER = "caucus-node";
+const READ_HEADERS = [NODE_HEADER, "x-consul-namespace", "x-consul-partition"];
+
 export const JSON_TYPE = "application/json";
 
 export interface ConsulCall {
-  readonly request: FastifyRequest;
-  readonly reply: FastifyReply;
+  readonly request: HandledRequest;
+  readonly reply: RouteReply;
   readonly query: Query;
   /** What stands for `*` in the path: decoded once, with its slashes. */
   readonly rest: string;
@@ -38,7 +49,8 @@ export interface ConsulCall {
 type Handler = (call: ConsulCall) => Promise<unknown>;
 
 export interface ConsulRoute
-  extends Pick<RouteShorthandOptions, "access" | "bodyLimit" | "config" | "onRequest"> {
+  extends Pick<RouteShorthandOptions, "access" | "bodyLimit" | "config" | "onRequest">,
+    Pick<RelayedRoute, "onlyReads"> {
   /** The parameters that it honours, besides those of all routes. */
   readonly takes?: readonly string[];
   /** The parameters that Consul honours on this route and Caucus does not, each with the reason. */
@@ -51,8 +63,16 @@ export class ConsulRoutes {
   readonly #prefix: string;
   readonly #datacenter: string;
   readonly #waits: Waits;
+  readonly #readBody: RelayedRoute["readBody"];
 
-  constructor(app: FastifyInstance, prefix: string, { config, server }: ConsulContext) {
+  /** With `readBody`, which must read like the parser of `app`, agents relay the routes. */
+  constructor(
+    app: FastifyInstance,
+    prefix: string,
+    { config, server }: ConsulContext,
+    readBody?: RelayedRoute["readBody"],
+  ) {
+    this.#readBody = readBody;
     this.#datacenter = config.consul.datacenter;
     this.#waits = waitsOf(server);
     this.#app = app;
@@ -71,32 +91,43 @@ export class ConsulRoutes {
       takes = [],
     } = route;
     const [datacenter, waits] = [this.#datacenter, this.#waits];
+    const handler: RelayedRoute["handle"] = async (request, reply) => {
+      if (request.url.includes("%")) await refuseBadEncoding(request);
+      const given = request.query as Readonly<Record<string, unknown>>;
+      if (given["token"]) throw invalid(NO_TOKEN_IN_URL);
+      for (const name in refuses) if (name in given) throw invalid(refuses[name] as string);
+      const query = new Query(request, takes, datacenter);
+      const { "*": rest = "" } = request.params as { readonly "*"?: string };
+      // Fastify's reply can be awaited, and then gives undefined once it is sent.
+      const answer = await handle({ request, reply, query, rest, waits });
+      if (answer === reply || reply.sent || reply.raw.headersSent || reply.raw.destroyed)
+        return reply;
+      return answer === undefined ? reply.send() : reply.type(JSON_TYPE).send(query.json(answer));
+    };
+    const hasOptionalBody = bodyLimit !== undefined;
+    const readBody = hasOptionalBody ? this.#readBody : undefined;
+    const relayed = this.#readBody && {
+      headers: READ_HEADERS,
+      readBody,
+      onlyReads: route.onlyReads,
+      handle: handler,
+      refuse: sendError,
+    };
     this.#app.route({
       method,
       url: `${this.#prefix}/v1/${path}`,
       access,
       onRequest,
       ...(bodyLimit === undefined ? {} : { bodyLimit }),
-      config: { ...config, judgesOwnQuery: true, hasOptionalBody: bodyLimit !== undefined },
-      async handler(request, reply) {
-        if (request.url.includes("%")) await refuseBadEncoding(request);
-        const given = request.query as Readonly<Record<string, unknown>>;
-        if (given["token"]) throw invalid(NO_TOKEN_IN_URL);
-        for (const name in refuses) if (name in given) throw invalid(refuses[name] as string);
-        const query = new Query(request, takes, datacenter);
-        const { "*": rest = "" } = request.params as { readonly "*"?: string };
-        // A reply can be awaited, and then gives undefined once it is sent.
-        const answer = await handle({ request, reply, query, rest, waits });
-        if (reply.sent || reply.raw.headersSent || reply.raw.destroyed) return reply;
-        return answer === undefined ? reply.send() : reply.type(JSON_TYPE).send(query.json(answer));
-      },
+      config: { ...config, judgesOwnQuery: true, hasOptionalBody, relayed },
+      handler,
     });
   }
 }
 
 /** `contactMs` is how old the answer may be. */
 export function setIndex(
-  reply: FastifyReply,
+  reply: RouteReply,
   index: number,
   hasLeader: boolean,
   contactMs = 0,
@@ -106,6 +137,6 @@ export function setIndex(
 }
 
 /** It does not tell whether anything was left out, which would show what exists. */
-export function setFiltered(reply: FastifyReply): void {
+export function setFiltered(reply: RouteReply): void {
   reply.header("x-consul-results-filtered-by-acls", "true");
 }

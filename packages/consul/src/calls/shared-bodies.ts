@@ -4,8 +4,8 @@ import { CaucusError } from "@caucus/base";
 import { OneAtATime, type TimeSlices } from "@caucus/node";
 import type { Server } from "@caucus/server";
 import type { Reservation } from "@caucus/server/internal";
-import { invalid, SMALL_ANSWER_BYTES } from "@caucus/server/internal/http";
-import type { FastifyReply } from "fastify";
+import { invalid, type RouteReply, SMALL_ANSWER_BYTES } from "@caucus/server/internal/http";
+import { type ConsulCall, JSON_TYPE } from "./routes.ts";
 
 const MIB = 1_024 * 1_024;
 const PIECE_LENGTH = 64 * 1_024;
@@ -75,9 +75,10 @@ export class SharedBodies {
   }
 
   /** If the budget has no room for the body, the handler is called again later. */
-  send(reply: FastifyReply, { bytes, pieces, readers }: Body): FastifyReply {
+  send({ reply, request }: ConsulCall, { bytes, pieces, readers }: Body): RouteReply {
+    reply.type(JSON_TYPE);
     if (bytes <= SMALL_ANSWER_BYTES) return reply.send(Buffer.concat(pieces));
-    const { raw, room } = reply.request;
+    const { raw, room } = request;
     if (reply.raw.destroyed || raw.socket.destroyed) return reply.send();
     if (readers.size === 0 && !room.admits(bytes)) return reply;
     const { reservation } = room;

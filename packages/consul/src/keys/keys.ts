@@ -38,7 +38,7 @@ export function registerKeys(routes: ConsulRoutes, context: ConsulContext): void
   routes.add("GET kv/*", { config, takes }, async (call) => {
     const isList = call.query.has("recurse") || call.query.has("keys");
     const cleaned = /^\/|\/\//.test(call.rest) ? await cleanedUrl(call, isList) : undefined;
-    if (cleaned !== undefined) return call.reply.redirect(cleaned, 301);
+    if (cleaned !== undefined) return call.reply.code(301).header("location", cleaned).send();
     return isList ? readList(call, ofKeys) : readKey(call, ofKeys);
   });
   const ofPut = ["cas", "flags", "acquire", "release"];
@@ -108,7 +108,7 @@ async function readKey(call: ConsulCall, context: KeyContext): Promise<unknown> 
     bodiesOf(server),
     `key ${record.modRevision} ${query.has("pretty")} ${rest}`,
   ];
-  return bodies.send(reply, bodies.kept(name) ?? bodies.keep(name, bodyOfText(write())));
+  return bodies.send(call, bodies.kept(name) ?? bodies.keep(name, bodyOfText(write())));
 }
 
 async function readList(call: ConsulCall, context: KeyContext): Promise<unknown> {
@@ -129,7 +129,7 @@ async function readList(call: ConsulCall, context: KeyContext): Promise<unknown>
   if (body.revision > revision) await caller.require([onKeys("read", range)]);
   tellIndex(call, context, await waits.indexOf(call, range, body, isQuiet));
   if (body.count === 0 && !(rest === "" && query.has("keys"))) return reply.code(404).send();
-  return bodiesOf(server).send(reply.type(JSON_TYPE), body);
+  return bodiesOf(server).send(call, body);
 }
 
 async function streamList(

@@ -3,14 +3,9 @@ import { CaucusError } from "@caucus/base";
 import { foldCase, type Instance, type Registry, worstOf } from "@caucus/registry";
 import { isImplicit } from "@caucus/registry/internal";
 import { invalid, prefers, quote, registryOf, userOf } from "@caucus/server/internal/http";
+import { TEXT_TYPE } from "../calls/errors.ts";
 import type { ConsulConfig, ConsulContext } from "../calls/routes.ts";
-import {
-  type ConsulCall,
-  type ConsulRoutes,
-  JSON_TYPE,
-  setFiltered,
-  TEXT_TYPE,
-} from "../calls/routes.ts";
+import { type ConsulCall, type ConsulRoutes, JSON_TYPE, setFiltered } from "../calls/routes.ts";
 import { compileFilter, type Shape } from "../filter/compile-filter.ts";
 import {
   CHECK_SHAPE,

@@ -12,13 +12,7 @@ import { isImplicit } from "@caucus/registry/internal";
 import { invalid, registryOf, userOf } from "@caucus/server/internal/http";
 import { OF_BLOCKING, type Query } from "../calls/query.ts";
 import type { ConsulContext } from "../calls/routes.ts";
-import {
-  type ConsulCall,
-  type ConsulRoutes,
-  JSON_TYPE,
-  setFiltered,
-  setIndex,
-} from "../calls/routes.ts";
+import { type ConsulCall, type ConsulRoutes, setFiltered, setIndex } from "../calls/routes.ts";
 import { bodiesOf } from "../calls/shared-bodies.ts";
 import { BEYOND_WAIT_MS } from "../calls/waiting.ts";
 import { compileFilter, type Filter, type Shape } from "../filter/compile-filter.ts";
@@ -85,7 +79,7 @@ export function addRead(
       return { made: bodies.get(key, () => read.write(scene)) };
     });
     const body = await made;
-    return bodies.send(reply.type(JSON_TYPE), body);
+    return bodies.send(call, body);
   });
 }
 

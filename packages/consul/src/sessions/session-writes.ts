@@ -7,13 +7,16 @@ import { invalid, quote, registryOf } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
 import { writeOptionsOf } from "../calls/reading.ts";
 import { KnownRefusal } from "../calls/refusals.ts";
-import type { ConsulCall, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
+import {
+  type ConsulCall,
+  type ConsulContext,
+  type ConsulRoutes,
+  NODE_HEADER,
+} from "../calls/routes.ts";
 import { whileLed } from "../calls/waiting.ts";
 import { leaseTtlMsOf, sessionBody, sessionIn } from "./session-bodies.ts";
 
 const BODY_BYTES_MAX: number = 128 * 1_024;
-/** Tells a member which agent was asked. It proves nothing: any client may name any node. */
-const NODE_HEADER = "caucus-node";
 
 export function registerSessionWrites(routes: ConsulRoutes, context: ConsulContext): void {
   const { bodyLimitBytes, registry } = context.config;

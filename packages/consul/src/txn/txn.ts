@@ -8,6 +8,7 @@ import {
 } from "@caucus/kv/internal";
 import { COMMAND_BYTES_MAX, type KeyEntry, onKeys } from "@caucus/node";
 import { consulReadsOf, may } from "@caucus/node/internal";
+import { readJsonBody } from "@caucus/server/internal/http";
 import { readOptionsOf, tellIndex } from "../calls/reading.ts";
 import {
   type ConsulCall,
@@ -15,7 +16,8 @@ import {
   type ConsulRoutes,
   JSON_TYPE,
 } from "../calls/routes.ts";
-import { bufferOf, entryOf, jsonOf } from "../keys/entries.ts";
+import { whileLed } from "../calls/waiting.ts";
+import { bufferOf, entryOf, jsonOf, quoteLargeFlags } from "../keys/entries.ts";
 import { whyInvalid, writeTxn } from "../keys/key-writes.ts";
 import { operationsIn } from "./operations.ts";
 
@@ -31,7 +33,8 @@ const NO_RECORD = {
 
 export function registerTxn(routes: ConsulRoutes, context: ConsulContext): void {
   const bodyLimit = Math.min(BODY_BYTES_MAX, context.config.bodyLimitBytes);
-  routes.add("PUT txn", { config: {}, bodyLimit, takes: ["max_stale"] }, async (call) => {
+  const route = { config: {}, bodyLimit, takes: ["max_stale"], onlyReads: hasOnlyReads };
+  routes.add("PUT txn", route, async (call) => {
     const given = operationsIn(call.request.body);
     const operations = given.filter((each) => typeof each !== "string");
     if (operations.length < given.length)
@@ -55,6 +58,17 @@ export function registerTxn(routes: ConsulRoutes, context: ConsulContext): void 
   });
 }
 
+/** H81: an agent may repeat such a transaction. The search spares it parsing most of the others. */
+function hasOnlyReads(body: Buffer): boolean {
+  if (/"(set|cas|lock|unlock|delete[\w-]*)"/.test(body.toString("latin1"))) return false;
+  try {
+    const operations = operationsIn(readJsonBody(body, quoteLargeFlags));
+    return operations.every((each) => typeof each === "string" || onlyReads(each));
+  } catch {
+    return false;
+  }
+}
+
 /** `meta` has the fields that Consul adds to the answer of a transaction that only reads. */
 async function run(
   call: ConsulCall,
@@ -64,7 +78,9 @@ async function run(
   if (!operations.every(onlyReads)) return writeTxn(call, context, operations);
   const reads = consulReadsOf(call.request.caller.keyValues);
   const options = { ...readOptionsOf(call), room: call.request.room };
-  const result = await reads.transact({ kind: "consul-txn", operations }, options);
+  const result = await whileLed(call, options, () =>
+    reads.transact({ kind: "consul-txn", operations }, options),
+  );
   tellIndex(call, context, result.revision);
   const KnownLeader = call.reply.getHeader("x-consul-knownleader") === "true";
   const LastContact = 1e6 * Number(call.reply.getHeader("x-consul-lastcontact"));

@@ -1,5 +1,6 @@
-import { Call } from "@caucus/server";
-import { bearerOf, traceFields } from "@caucus/server/internal/http";
+import type { Socket } from "node:net";
+import { type Access, Call } from "@caucus/server";
+import { bearerOf, type RouteRequest, traceFields } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
 import { isProbe } from "../hooks/urgent-requests.ts";
 
@@ -7,10 +8,15 @@ import { isProbe } from "../hooks/urgent-requests.ts";
 export function callOf(request: FastifyRequest): Call {
   if (request.call !== undefined) return request.call;
   const { access = "public" } = request.routeOptions.config;
-  request.call = new Call({
-    socket: request.raw.socket,
+  request.call = newCall(request, request.raw.socket, access === "public" ? "credential" : access);
+  return request.call;
+}
+
+export function newCall(request: RouteRequest, socket: Socket, access: Access): Call {
+  return new Call({
+    socket,
     bearer: bearerOf(request),
-    access: access === "public" ? "credential" : access,
+    access,
     url: request.url,
     isProbe: isProbe(request),
     describe: () => ({
@@ -19,5 +25,4 @@ export function callOf(request: FastifyRequest): Call {
       ...traceFields(request),
     }),
   });
-  return request.call;
 }

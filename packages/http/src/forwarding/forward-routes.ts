@@ -1,6 +1,7 @@
-import type { Forwarder } from "@caucus/agent/internal";
-import { hasBody, isRead } from "@caucus/server/internal/http";
-import type { FastifyInstance, FastifyRequest, onRequestHookHandler } from "fastify";
+import type { IncomingMessage } from "node:http";
+import type { Forwarder, ReadRequest } from "@caucus/agent/internal";
+import { hasBody, isRead, type RelayedRoute, SMALL_BODY_BYTES } from "@caucus/server/internal/http";
+import type { FastifyInstance, FastifyRequest, onRequestHookHandler, RouteOptions } from "fastify";
 
 /**
  * Why a WebSocket could not be passed on. A browser does not show its page the answer to a failed
@@ -22,28 +23,76 @@ export function forwardRoutes(
   concerns: (url: string) => boolean = () => true,
 ): void {
   if (forwarder === undefined) return;
-  const forward: onRequestHookHandler = (request, reply, done) => {
-    forwarder
-      .forward({
-        raw: request.raw,
-        response: reply.raw,
-        isRead: isRead(request) || request.routeOptions.config.isRepeatable === true,
-        hasBody: hasBody(request),
-        isWebSocket: request.ws,
-        vary: reply.getHeader("vary")?.toString(),
-      })
-      .then((answer) => {
-        if (answer === undefined) reply.hijack();
-        else reply.code(answer.status).headers(answer.headers).send(answer.body);
-      })
-      .catch((thrown: Error) => {
-        if (request.ws) unserved.set(request, thrown);
-        done(request.ws ? undefined : thrown);
-      });
-  };
   app.addHook("onRoute", (route) => {
     if (route.config?.isAboutNode === true || !concerns(route.url)) return;
     route.config = { ...route.config, isPassedOn: true };
-    route.onRequest = [route.onRequest ?? [], forward].flat();
+    route.onRequest = [route.onRequest ?? [], forwardHook(forwarder, { ...route })].flat();
   });
+}
+
+function forwardHook(
+  forwarder: Forwarder,
+  { config = {}, method, url }: RouteOptions,
+): onRequestHookHandler {
+  const { isRepeatable = false, relayed: ofRoute } = config;
+  const route = `${method} ${url}`;
+  return (request, reply, done) => {
+    const forward = (relayed?: ReadRequest): void => {
+      forwarder
+        .forward({
+          raw: request.raw,
+          response: reply.raw,
+          isRead:
+            isRepeatable ||
+            (relayed?.body ? ofRoute?.onlyReads?.(relayed.body) === true : isRead(request)),
+          hasBody: relayed === undefined && hasBody(request),
+          isWebSocket: request.ws,
+          vary: reply.getHeader("vary")?.toString(),
+          relayed,
+        })
+        .then((answer) => {
+          if (answer === undefined) return void reply.hijack();
+          const { body, headers, status } = answer;
+          // Fastify would give an empty buffer a type.
+          reply
+            .code(status)
+            .headers(headers)
+            .send(Buffer.isBuffer(body) && body.length === 0 ? undefined : body);
+        })
+        .catch((thrown: Error) => {
+          if (request.ws) unserved.set(request, thrown);
+          done(request.ws ? undefined : thrown);
+        });
+    };
+    if (ofRoute === undefined || !isOrdinary(request, ofRoute)) return forward();
+    const { params, query } = request as Pick<ReadRequest, "params" | "query">;
+    const relay = (body?: Buffer): void =>
+      forward({ route, params, query, headers: ofRoute.headers, body });
+    if (hasBody(request)) readSmallBody(request.raw, relay);
+    else relay();
+  };
+}
+
+/** Headers that a member's HTTP server judges, which a relayed request does not pass. */
+const JUDGED_BY_HTTP = /^(if\b|content-(encoding|range)$|transfer-encoding$)/;
+
+/** H84: a large body goes over HTTP too, which passes it on as it arrives. */
+function isOrdinary(
+  { headers, method, query }: FastifyRequest,
+  { readBody }: RelayedRoute,
+): boolean {
+  const bytesMax = readBody === undefined ? 0 : SMALL_BODY_BYTES;
+  if (method === "HEAD" || Number(headers["content-length"] ?? 0) > bytesMax) return false;
+  for (const name in headers) if (JUDGED_BY_HTTP.test(name)) return false;
+  return !("token" in (query as object) || "timeout_ms" in (query as object));
+}
+
+/** Never calls `done` if the client goes before its body is complete. */
+function readSmallBody(raw: IncomingMessage, done: (body: Buffer) => void): void {
+  const body = Buffer.allocUnsafe(Number(raw.headers["content-length"]));
+  let length = 0;
+  raw.on("data", (piece: Buffer) => {
+    length += piece.copy(body, length);
+  });
+  raw.on("end", () => done(body.subarray(0, length)));
 }

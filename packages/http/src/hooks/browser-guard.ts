@@ -18,7 +18,6 @@ export function guardAgainstBrowsers(
   request: FastifyRequest,
   reply: FastifyReply,
 ): FastifyReply | undefined {
-  reply.header("x-content-type-options", "nosniff");
   if (!isFromBrowser(request)) return undefined;
   const { origin } = request.headers;
   if (origin !== undefined && isListed(corsOrigins, origin)) {

@@ -5,16 +5,16 @@
  */
 import { CaucusError } from "@caucus/base";
 import type { NodeInspection } from "@caucus/node";
-import type { FastifyReply, FastifyRequest } from "fastify";
+import type { RouteReply, RouteRequest } from "@caucus/server/internal/http";
 
 export const CLUSTER_HEADER = "Caucus-Cluster";
 const HEADER_KEY = CLUSTER_HEADER.toLowerCase();
 
 export function nameCluster(
   { cluster }: Pick<NodeInspection, "cluster">,
-  { headers, ws }: FastifyRequest,
-  reply: FastifyReply,
-): FastifyReply | undefined {
+  { headers, ws }: RouteRequest,
+  reply: RouteReply,
+): RouteReply | undefined {
   if (cluster !== undefined) reply.header(HEADER_KEY, cluster);
   const meant = headers[HEADER_KEY];
   if (meant === undefined || meant === cluster) return undefined;

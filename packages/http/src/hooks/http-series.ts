@@ -1,6 +1,6 @@
 import { CLIENT_FAULT_HEADER } from "@caucus/node/internal";
 import type { Server } from "@caucus/server";
-import type { FastifyReply, FastifyRequest } from "fastify";
+import type { RouteReply, RouteRequest } from "@caucus/server/internal/http";
 import type { RequestLog } from "./request-log.ts";
 
 /** Unmatched paths share one label, so clients cannot inflate cardinality. */
@@ -11,7 +11,7 @@ export function declareHttpSeries(
   server: Server,
   log: RequestLog,
   eventClients: () => number,
-): (request: FastifyRequest, reply: FastifyReply) => void {
+): (request: RouteRequest, reply: RouteReply) => void {
   const answers = server.metrics.answers("caucus_http");
   const series = server.metrics.series("caucus_http");
   let misdirected = 0;
@@ -28,14 +28,14 @@ export function declareHttpSeries(
     return [
       ["undecided", open("undecided")],
       ["http", open("http") + open("watching")],
-      ["grpc", open("grpc") + open("peers")],
+      ["grpc", open("grpc") + open("peers") + open("agents")],
     ];
   });
   return (request, reply) => {
     const route = request.routeOptions.url ?? NO_ROUTE;
     const { elapsedTime: totalMs, statusCode } = reply;
     if (statusCode === 421) misdirected++;
-    const isOfClient = statusCode === 500 && reply.hasHeader(CLIENT_FAULT_HEADER);
+    const isOfClient = statusCode === 500 && reply.getHeader(CLIENT_FAULT_HEADER) !== undefined;
     answers.add(route, request.method, isOfClient ? 400 : statusCode, totalMs / 1_000);
     log.answered(request, reply, totalMs);
   };

@@ -1,8 +1,8 @@
 import { type LogFields, TokenBucket } from "@caucus/base";
 import { UNFINISHED } from "@caucus/node";
 import { clientAddress } from "@caucus/server";
-import { traceFields } from "@caucus/server/internal/http";
-import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { type RouteReply, type RouteRequest, traceFields } from "@caucus/server/internal/http";
+import type { FastifyInstance } from "fastify";
 import type { HttpServerConfig } from "../options.ts";
 
 /** An overloaded node has thousands of slow requests, and must not spend its time on logging them. */
@@ -28,7 +28,7 @@ export class RequestLog {
     return this.#slow;
   }
 
-  answered(request: FastifyRequest, reply: FastifyReply, totalMs: number): void {
+  answered(request: RouteRequest, reply: RouteReply, totalMs: number): void {
     const { logger, logLevel, slowRequestMs } = this.#config;
     if (totalMs >= slowRequestMs && !isMeantToLast(request, reply)) {
       this.#slow += 1;
@@ -44,7 +44,7 @@ export class RequestLog {
     }
   }
 
-  #describe(request: FastifyRequest, reply: FastifyReply, totalMs: number): LogFields {
+  #describe(request: RouteRequest, reply: RouteReply, totalMs: number): LogFields {
     const stages = Object.entries(this.#stages(request, totalMs));
     const otherMs = stages.reduce((leftMs, [, stageMs]) => leftMs - stageMs, totalMs);
     const times = [["totalMs", totalMs] as const, ...stages, ["otherMs", otherMs] as const];
@@ -57,10 +57,7 @@ export class RequestLog {
     };
   }
 
-  #stages(
-    { confirmMs, logIndex, turnMs }: FastifyRequest,
-    totalMs: number,
-  ): Record<string, number> {
+  #stages({ confirmMs, logIndex, turnMs }: RouteRequest, totalMs: number): Record<string, number> {
     if (logIndex === 0) {
       return { queueMs: turnMs, quorumMs: confirmMs === UNFINISHED ? totalMs - turnMs : confirmMs };
     }
@@ -74,7 +71,7 @@ export class RequestLog {
 }
 
 /** Long polls and streams last as long as their clients like. */
-function isMeantToLast({ query, ws }: FastifyRequest, reply: FastifyReply): boolean {
-  const isStream = reply.statusCode === 200 && !reply.hasHeader("content-length");
+function isMeantToLast({ query, ws }: RouteRequest, reply: RouteReply): boolean {
+  const isStream = reply.statusCode === 200 && reply.getHeader("content-length") === undefined;
   return ws || isStream || "wait" in Object(query) || "index" in Object(query);
 }

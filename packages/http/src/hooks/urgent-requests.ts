@@ -1,5 +1,5 @@
-/** The requests that must work especially when a node is overloaded. */
-import type { FastifyRequest } from "fastify";
+import { RELAY_PATH } from "@caucus/agent/internal";
+import type { RouteRequest } from "@caucus/server/internal/http";
 
 /** Enough for the path of a heartbeat, whose names may be percent-encoded. */
 const REQUEST_LINE_BYTES = 2_048;
@@ -19,11 +19,11 @@ const PROBES: ReadonlySet<string | undefined> = new Set([
 const RENEWAL =
   /^(PUT (\/dialects\/consul)?\/v1\/(agent\/check\/(pass|warn|fail|update)|session\/renew)\/|POST \/api\/(services\/[^ ?]+\/heartbeat|leases\/\w+\/keep-alive|registry\/presence)[ ?])/;
 
-export function isProbe({ routeOptions }: FastifyRequest): boolean {
+export function isProbe({ routeOptions }: RouteRequest): boolean {
   return PROBES.has(routeOptions.url);
 }
 
-export function isRenewal({ method, url }: FastifyRequest): boolean {
+export function isRenewal({ method, url }: RouteRequest): boolean {
   return RENEWAL.test(`${method} ${url} `);
 }
 
@@ -31,5 +31,6 @@ export function isRenewal({ method, url }: FastifyRequest): boolean {
 export function urgencyOf(bytes: Buffer): "probe" | "renewal" | undefined {
   const line = bytes.toString("latin1", 0, REQUEST_LINE_BYTES);
   if (PROBES.has(/^(?:GET|HEAD) ([^ ?]+)[ ?]/.exec(line)?.[1])) return "probe";
-  return RENEWAL.test(line) ? "renewal" : undefined;
+  // The relay of an agent carries the renewals of its clients' sessions.
+  return RENEWAL.test(line) || line.startsWith(`GET ${RELAY_PATH} `) ? "renewal" : undefined;
 }

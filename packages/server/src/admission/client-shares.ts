@@ -23,12 +23,15 @@ export class ClientShares {
     const rivals = this.hasShare(socket) ? (other: Socket): boolean => own.has(other) : undefined;
     if (!this.#room.enter(socket, rivals)) return false;
     this.#ofClient.set(client, own.add(socket));
-    socket.once("close", () => {
-      this.#room.leave(socket);
-      own.delete(socket);
-      if (own.size === 0) this.#ofClient.delete(client);
-    });
+    socket.once("close", () => this.leave(socket, client));
     return true;
+  }
+
+  leave(socket: Socket, client: string = clientNetwork(socket.remoteAddress)): void {
+    const own = this.#ofClient.get(client);
+    this.#room.leave(socket);
+    own?.delete(socket);
+    if (own?.size === 0) this.#ofClient.delete(client);
   }
 
   /** The number of connections that the client of this one has in the room. */
@@ -41,5 +44,32 @@ export class ClientShares {
     const { max } = this.#room.counts();
     const share = clientShareOf(max);
     return share < max && this.countOf(socket) >= share;
+  }
+}
+
+/** Counts open calls, of which one client may have its share. */
+export class CallPlaces {
+  readonly max: number;
+  open = 0;
+  readonly #ofClient = new Map<string, number>();
+
+  constructor(max: number) {
+    this.max = max;
+  }
+
+  /** Returns false if there is no place. */
+  take(client: string): boolean {
+    const own = this.#ofClient.get(client) ?? 0;
+    if (this.open >= this.max || own >= clientShareOf(this.max)) return false;
+    this.open++;
+    this.#ofClient.set(client, own + 1);
+    return true;
+  }
+
+  giveBack(client: string): void {
+    const own = (this.#ofClient.get(client) ?? 0) - 1;
+    this.open--;
+    if (own > 0) this.#ofClient.set(client, own);
+    else this.#ofClient.delete(client);
   }
 }

@@ -43,6 +43,9 @@ export interface ConnectionLimits {
 export class Connections {
   /** A further request ends the oldest, so that those which never end keep nobody from signing in. */
   readonly strangers: ConnectionRoom<{ destroy(): unknown }>;
+  /** The relays of agents. They have places of their own, half as many as clients have. */
+  readonly agents: ConnectionRoom<Socket>;
+  readonly #agentShares: ClientShares;
   readonly #newcomers: ConnectionRoom<Socket>;
   readonly #clients: ConnectionRoom<Socket>;
   readonly #watching: ConnectionRoom<Socket>;
@@ -55,6 +58,8 @@ export class Connections {
     this.#newcomers = new ConnectionRoom({ max: NEWCOMERS_MAX, quietMs: 0, nowMs });
     this.#clients = new ConnectionRoom({ max: clientsMax, quietMs: QUIET_MS, nowMs });
     this.strangers = new ConnectionRoom({ max: strangersMax(clientsMax), quietMs: 0, nowMs });
+    this.agents = new ConnectionRoom({ max: Math.ceil(clientsMax / 2), quietMs: QUIET_MS, nowMs });
+    this.#agentShares = new ClientShares(this.agents);
     this.#shares = new ClientShares(this.#clients);
     this.#watching = new ConnectionRoom({ max: WATCHING_MAX, quietMs: 0, nowMs });
     this.#health = new ConnectionRoom({ max: HEALTH_MAX, quietMs: 0, nowMs });
@@ -80,12 +85,14 @@ export class Connections {
       http: this.#clients.counts(),
       watching: this.#watching.counts(),
       health: this.#health.counts(),
+      agents: this.agents.counts(),
     };
   }
 
   setMax(limits: ConnectionLimits): void {
     this.#limits = { ...limits, newcomers: Math.min(limits.newcomers, NEWCOMERS_MAX) };
     this.#clients.setMax(limits.clients);
+    this.agents.setMax(Math.ceil(limits.clients / 2));
     this.strangers.setMax(strangersMax(limits.clients));
     this.#makeRoomForNewcomers();
   }
@@ -144,6 +151,14 @@ export class Connections {
       : `all ${max} client connections are in use; the maximum is set by ${this.#limits.limit}`;
   }
 
+  /** Turns a client into the relay of an agent. Returns false if there is no place for that. */
+  admitAgent(socket: Socket): boolean {
+    if (!this.#agentShares.enter(socket)) return false;
+    this.#shares.leave(socket);
+    this.#watching.leave(socket);
+    return true;
+  }
+
   /** Whether the connection has one of the extra places, which no other request may keep busy. */
   isExtra(socket: Socket): boolean {
     return this.#watching.has(socket);
@@ -156,12 +171,18 @@ export class Connections {
 
   /** Whether no request is open and most likely none is on its way. */
   isQuiet(socket: Socket): boolean {
-    const rooms = [this.#newcomers, this.#clients, this.#watching, this.#health];
+    const rooms = [this.#newcomers, this.#clients, this.#watching, this.#health, this.agents];
     return rooms.every((room) => room.silentMs(socket) >= QUIET_MS);
   }
 
   all(): readonly Socket[] {
-    return [...this.#newcomers, ...this.#clients, ...this.#watching, ...this.#health];
+    return [
+      ...this.#newcomers,
+      ...this.#clients,
+      ...this.#watching,
+      ...this.#health,
+      ...this.agents,
+    ];
   }
 
   #roomOf(socket: Socket): ConnectionRoom<Socket> {
@@ -190,4 +211,6 @@ export type ConnectionCounts = {
   readonly watching: RoomCounts;
   /** Connections to the port for health checks. */
   readonly health: RoomCounts;
+  /** The relays of agents. */
+  readonly agents?: RoomCounts;
 };

@@ -17,7 +17,10 @@ const PIECE_BYTES = 64 * 1024;
 export function limitAnswers(app: FastifyInstance, budgets: Budgets, isSecured: boolean): void {
   app.decorateRequest("room");
   app.addHook("preHandler", (request, reply, done) => {
-    request.room = new AnswerRoom(reply, budgets, isSecured);
+    request.room = new AnswerRoom(reply, budgets, isSecured, async () => {
+      const answer = await request.routeOptions.handler.call(request.server, request, reply);
+      if (answer !== undefined) void reply.send(answer);
+    });
     done();
   });
   // Writing an answer as JSON costs far more than finding out that there is no room for it.

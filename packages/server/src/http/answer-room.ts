@@ -1,8 +1,8 @@
 import { LIST_BYTES_MAX } from "@caucus/kv";
-import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Budgets } from "../memory/budgets.ts";
 import type { MemoryBudget } from "../memory/memory-budget.ts";
 import { Reservation } from "../memory/reservation.ts";
+import type { RouteReply, RouteRequest } from "./exchange.ts";
 
 /** Answers up to this size are not counted: the number of connections already bounds their total. */
 export const SMALL_ANSWER_BYTES: number = 16 * 1_024;
@@ -11,13 +11,13 @@ const WAIT_MS_MAX = 60_000;
 /** POST routes that only read. */
 const READS = /read$/;
 
-export function isRead(request: FastifyRequest): boolean {
+export function isRead(request: RouteRequest): boolean {
   const { method } = request;
   return method === "GET" || method === "HEAD" || READS.test(request.routeOptions.url ?? "");
 }
 
 /** A reservation that ends with the request. */
-export function reservationOf({ raw, request }: FastifyReply, budget: MemoryBudget): Reservation {
+export function reservationOf({ raw, request }: RouteReply, budget: MemoryBudget): Reservation {
   const reservation = new Reservation(budget, request.raw.socket);
   if (raw.closed) reservation.close();
   else raw.once("close", () => reservation.close());
@@ -25,21 +25,29 @@ export function reservationOf({ raw, request }: FastifyReply, budget: MemoryBudg
 }
 
 /** For how long a request waits for memory: `msMax`, unless its `timeout_ms` is shorter. */
-export function roomWaitMs({ request }: FastifyReply, msMax: number = WAIT_MS_MAX): number {
+export function roomWaitMs({ request }: RouteReply, msMax: number = WAIT_MS_MAX): number {
   const timeoutMs = Number(Object(request.query).timeout_ms);
   return timeoutMs > 0 ? Math.min(timeoutMs, msMax) : msMax;
 }
 
 /** H29: the memory for the answer to one request, which is made before its handler runs. */
 export class AnswerRoom {
-  readonly #reply: FastifyReply;
+  readonly #reply: RouteReply;
   readonly #budgets: Budgets;
   readonly #isSecured: boolean;
+  readonly #runAgain: () => Promise<unknown>;
   /** The headers that do not come from the handler. */
   readonly #headers: object;
   #reservation: Reservation | undefined;
 
-  constructor(reply: FastifyReply, budgets: Budgets, isSecured: boolean) {
+  /** `repeat` runs the handler again, and sends its answer. */
+  constructor(
+    reply: RouteReply,
+    budgets: Budgets,
+    isSecured: boolean,
+    repeat: () => Promise<unknown>,
+  ) {
+    this.#runAgain = repeat;
     this.#reply = reply;
     this.#budgets = budgets;
     this.#isSecured = isSecured;
@@ -73,20 +81,19 @@ export class AnswerRoom {
    */
   admits(bytes: number): boolean {
     const reply = this.#reply;
-    const held = reply.statusCode === 200 && isRead(reply.request) ? this.hold(bytes) : undefined;
+    const isRepeatable = reply.statusCode === 200 && isRead(reply.request);
+    const held = isRepeatable ? this.reservation.hold(bytes, roomWaitMs(reply)) : undefined;
     if (held === undefined) return true;
     for (const name in reply.getHeaders()) if (!(name in this.#headers)) reply.removeHeader(name);
-    this.#repeat(held).catch((thrown: unknown) => void reply.send(thrown));
+    this.#repeat(held).catch((thrown: Error) => void reply.send(thrown));
     return false;
   }
 
   async #repeat(held: Promise<void>): Promise<void> {
-    const reply = this.#reply;
-    const { request } = reply;
+    const { request } = this.#reply;
     await held;
     // H151: a right may have ended meanwhile.
     await request.call?.caller?.require(request.call.required);
-    const answer = await request.routeOptions.handler.call(request.server, request, reply);
-    if (answer !== undefined) void reply.send(answer);
+    await this.#runAgain();
   }
 }

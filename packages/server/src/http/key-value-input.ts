@@ -179,8 +179,8 @@ export function nameType(input: unknown): string {
  * Refuses a query that is not percent-encoded UTF-8. The query parser would accept it, and leave it
  * undecoded or replace characters.
  */
-export async function refuseBadEncoding(request: FastifyRequest): Promise<void> {
-  const query = (request.raw.url ?? "").split("?").slice(1).join("?");
+export async function refuseBadEncoding({ url }: Pick<FastifyRequest, "url">): Promise<void> {
+  const query = url.split("?").slice(1).join("?");
   for (const part of query.split("&")) {
     try {
       decodeURIComponent(part);

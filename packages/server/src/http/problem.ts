@@ -10,6 +10,7 @@ import {
   statusOf,
   UNSUPPORTED_ENCODING,
 } from "./error-to-status.ts";
+import type { RouteReply } from "./exchange.ts";
 import { traceFields } from "./trace-context.ts";
 
 export interface Problem extends ProblemBody {
@@ -83,21 +84,31 @@ export function sendThrown(
  * Call this before the routes are registered.
  */
 export function addErrorHook(app: FastifyInstance, logger: Logger): void {
-  app.addHook("onError", (request, reply, thrown, done) => {
-    const error = CaucusError.from(thrown);
-    // Fastify's own errors have a status. They are ordinary answers.
-    if (error.code === "internal" && !thrown.statusCode) {
-      // Do not log the request itself: keys and values do not belong in logs.
-      const route = `${request.method} ${request.routeOptions.url ?? "?"}`;
-      logger.error("a request failed", { route, reason: error.message, ...traceFields(request) });
-    }
-    if (error.code === "unauthenticated") {
-      const cause = error.reason === "no_credential" ? "" : ', error="invalid_token"';
-      reply.header("www-authenticate", `Bearer realm="caucus"${cause}`);
-    }
-    if (isOfEncoding(thrown)) reply.header("accept-encoding", "identity");
-    const retryAfter = retryAfterOf(error);
-    if (retryAfter !== undefined) reply.header("retry-after", String(retryAfter));
+  app.addHook("onError", (_request, reply, thrown, done) => {
+    noteFailure(reply, thrown, logger);
     done();
   });
+}
+
+/** The work of {@link addErrorHook} for one request. */
+export function noteFailure(
+  reply: RouteReply,
+  thrown: Error & { readonly statusCode?: number },
+  logger: Logger,
+): void {
+  const { request } = reply;
+  const error = CaucusError.from(thrown);
+  // Fastify's own errors have a status. They are ordinary answers.
+  if (error.code === "internal" && !thrown.statusCode) {
+    // Do not log the request itself: keys and values do not belong in logs.
+    const route = `${request.method} ${request.routeOptions.url ?? "?"}`;
+    logger.error("a request failed", { route, reason: error.message, ...traceFields(request) });
+  }
+  if (error.code === "unauthenticated") {
+    const cause = error.reason === "no_credential" ? "" : ', error="invalid_token"';
+    reply.header("www-authenticate", `Bearer realm="caucus"${cause}`);
+  }
+  if (isOfEncoding(thrown)) reply.header("accept-encoding", "identity");
+  const retryAfter = retryAfterOf(error);
+  if (retryAfter !== undefined) reply.header("retry-after", String(retryAfter));
 }

@@ -1,8 +1,8 @@
 /** How routes reach the service registry. */
 import { CaucusError } from "@caucus/base";
 import type { RegistryUser, RunningRegistry } from "@caucus/registry";
-import type { FastifyRequest } from "fastify";
 import type { ServerConfig } from "../options.ts";
+import type { RouteRequest } from "./exchange.ts";
 import { bearerOf } from "./route-options.ts";
 
 /**
@@ -24,7 +24,7 @@ export function registryOf({ registry }: Config): RunningRegistry {
   throw new CaucusError("unavailable", message, { outcome: "not_applied" });
 }
 
-export function userOf(request: FastifyRequest, config: Config): RegistryUser {
+export function userOf(request: RouteRequest, config: Config): RegistryUser {
   return registryOf(config).userOf({ caller: request.caller, bearer: bearerOf(request) });
 }
 

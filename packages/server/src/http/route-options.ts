@@ -3,8 +3,25 @@ import type { Caller, RequestTrace } from "@caucus/node";
 import type { FastifyRequest } from "fastify";
 import type { Access, Call } from "../admission/call.ts";
 import type { AnswerRoom } from "./answer-room.ts";
+import type { RouteReply, RouteRequest } from "./exchange.ts";
 
 export type RouteAccess = "public" | Access;
+
+/** A request as its handler gets it. */
+export type HandledRequest = RouteRequest & { readonly room: AnswerRoom };
+
+/** What a member needs to serve a route for an agent. Its `access` must be `credential`. */
+export interface RelayedRoute {
+  /** The headers that the route reads. */
+  readonly headers: readonly string[];
+  /** Undefined if the route takes no body. Throws CaucusError for a bad one. */
+  readonly readBody: ((bytes: Buffer) => unknown) | undefined;
+  /** Whether a request with this body only reads, although its method says otherwise. */
+  readonly onlyReads?: ((bytes: Buffer) => boolean) | undefined;
+  handle(request: HandledRequest, reply: RouteReply): Promise<unknown>;
+  /** Sends an error in the format of the route's API. */
+  refuse(thrown: unknown, reply: RouteReply): unknown;
+}
 
 declare module "fastify" {
   interface RouteShorthandOptions {
@@ -20,6 +37,8 @@ declare module "fastify" {
     isOfRegistry?: boolean;
     /** Set on an agent for the routes whose requests it passes on. */
     isPassedOn?: boolean;
+    /** An agent sends the requests for such a route over its relay, and all others over HTTP. */
+    relayed?: RelayedRoute | undefined;
     /** Executing a request twice does no harm, so an agent may try another member as for a read. */
     isRepeatable?: boolean;
     /** The route takes a body, but may do without, so it has no schema for it. */
@@ -47,7 +66,7 @@ export const ABOUT_NODE = { isAboutNode: true } as const;
 export const BEARER_PROTOCOL = "caucus.bearer.";
 
 /** Empty if the header has another scheme. Browsers can't set it for a WebSocket. */
-export function bearerOf({ headers }: FastifyRequest): string | undefined {
+export function bearerOf({ headers }: Pick<FastifyRequest, "headers">): string | undefined {
   const { authorization, "sec-websocket-protocol": protocols } = headers;
   if (authorization !== undefined) return /^bearer +(\S+)$/i.exec(authorization)?.[1] ?? "";
   const offered = protocols?.split(",").map((protocol) => protocol.trim());

@@ -1,8 +1,8 @@
-import type { Socket } from "node:net";
-import { type MemoryBudgetOptions, MemoryPool } from "./memory-pool.ts";
+import { EventEmitter } from "node:events";
+import { type Channel, type MemoryBudgetOptions, MemoryPool } from "./memory-pool.ts";
 
 /** The pool for a message of this size. It is no method, so that a release does not offer it. */
-export let poolOf: (budget: MemoryBudget, socket: Socket, bytes: number) => MemoryPool;
+export let poolOf: (budget: MemoryBudget, socket: Channel, bytes: number) => MemoryPool;
 
 /**
  * H29, H31: limits the memory held for clients. A `Reservation` takes it from one of three pools, so
@@ -12,7 +12,7 @@ export let poolOf: (budget: MemoryBudget, socket: Socket, bytes: number) => Memo
 export class MemoryBudget {
   readonly #bytesMax: number;
   readonly #pools: readonly [small: MemoryPool, medium: MemoryPool, large: MemoryPool];
-  readonly #known = new WeakSet<Socket>();
+  readonly #known = new WeakSet<Channel>();
 
   static {
     poolOf = (budget, socket, bytes) => {
@@ -49,14 +49,14 @@ export class MemoryBudget {
   }
 
   /** Reserves `bytes`. If that would exceed a limit, reserves nothing and returns the limit. */
-  take(socket: Socket, bytes: number): string | undefined {
+  take(socket: Channel, bytes: number): string | undefined {
     const limit = this.limitFor(socket, bytes);
     if (limit === undefined) this.#pool(socket).add(socket, bytes, bytes);
     return limit;
   }
 
   /** Returns the limit that `bytes` more would exceed. Use `take` to reserve them. */
-  limitFor(socket: Socket, bytes: number): string | undefined {
+  limitFor(socket: Channel, bytes: number): string | undefined {
     const pool = this.#pool(socket);
     return pool.limitFor(socket, bytes) && pool.refuse(socket, bytes);
   }
@@ -65,7 +65,7 @@ export class MemoryBudget {
    * Resolves when `bytes` fit, the connection has closed, or the signal is aborted. It reserves nothing,
    * so another waiter may be quicker. The callers limit how many wait.
    */
-  async waitForRoom(socket: Socket, bytes: number, signal?: AbortSignal): Promise<void> {
+  async waitForRoom(socket: Channel, bytes: number, signal?: AbortSignal): Promise<void> {
     if (socket.destroyed || signal?.aborted === true) return;
     let end = (): void => {};
     await new Promise<void>((grant) => {
@@ -77,14 +77,15 @@ export class MemoryBudget {
   }
 
   /** Frees `bytes`. Does nothing once the connection has closed, because that frees everything. */
-  giveBack(socket: Socket, bytes: number): void {
+  giveBack(socket: Channel, bytes: number): void {
     this.#pool(socket).add(socket, -bytes, -bytes);
   }
 
-  #pool(socket: Socket, place: 0 | 1 | 2 = 1): MemoryPool {
+  #pool(socket: Channel, place: 0 | 1 | 2 = 1): MemoryPool {
     if (!this.#known.has(socket)) {
       this.#known.add(socket);
-      socket.setMaxListeners(socket.getMaxListeners() + 1).once("close", () => {
+      if (socket instanceof EventEmitter) socket.setMaxListeners(socket.getMaxListeners() + 1);
+      socket.once("close", () => {
         for (const pool of this.#pools) pool.forget(socket);
       });
     }

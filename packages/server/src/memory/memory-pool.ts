@@ -1,4 +1,3 @@
-import type { Socket } from "node:net";
 import { ByteBudget, type Logger } from "@caucus/base";
 import { clientNetwork } from "../admission/client-network.ts";
 
@@ -24,6 +23,16 @@ export interface MemoryBudgetOptions {
   readonly logger: Logger;
   /** Monotonic. */
   readonly nowMs: () => number;
+}
+
+/** The way to one client: its socket, or its stream on the connection of an agent. */
+export interface Channel {
+  readonly destroyed: boolean;
+  readonly remoteAddress?: string | undefined;
+  /** How much of its output the client has taken. A socket is asked in another way. */
+  readonly flushedBytes?: number;
+  destroy(): unknown;
+  once(event: "close", listener: () => void): unknown;
 }
 
 interface Waiter {
@@ -57,12 +66,12 @@ export class MemoryPool {
   refused = 0;
   ended = 0;
   readonly #options: MemoryBudgetOptions;
-  readonly #connections = new Map<Socket, Connection>();
+  readonly #connections = new Map<Channel, Connection>();
   readonly #clients = new Map<string, number>();
   /** The part that waits for a client to read. The rest waits for this node, which is no client's fault. */
-  readonly #unread: ByteBudget<Socket>;
+  readonly #unread: ByteBudget<Channel>;
   /** The clients that wait and their connections, both in the order of their turns. */
-  readonly #turns = new Map<string, Set<Socket>>();
+  readonly #turns = new Map<string, Set<Channel>>();
   /** Whether a waiter lacks room in the total, so that nobody may overtake it. */
   #isFull = false;
   #nextLook: NodeJS.Timeout | undefined;
@@ -74,7 +83,7 @@ export class MemoryPool {
   }
 
   /** Closes idle connections if that helps. Returns the limit that `bytes` more would still exceed. */
-  limitFor(socket: Socket, bytes: number): Limit | undefined {
+  limitFor(socket: Channel, bytes: number): Limit | undefined {
     if (socket.destroyed) return undefined;
     const { client } = this.#connectionOf(socket);
     let limit = this.#limitReached(client, bytes);
@@ -83,14 +92,14 @@ export class MemoryPool {
   }
 
   /** Whether `bytes` fit now, without overtaking a waiter. */
-  hasRoom(socket: Socket, bytes: number): boolean {
+  hasRoom(socket: Channel, bytes: number): boolean {
     if (socket.destroyed) return true;
     const isBehind = this.#isFull || this.#turns.has(this.#connectionOf(socket).client);
     return !isBehind && this.limitFor(socket, bytes) === undefined;
   }
 
   /** Counts and logs a refusal, and returns its limit as text. */
-  refuse(socket: Socket, bytes: number): string {
+  refuse(socket: Channel, bytes: number): string {
     const client = clientNetwork(socket.remoteAddress);
     const { text } = this.#limitReached(client, bytes) ?? this.#total();
     this.refused++;
@@ -99,7 +108,7 @@ export class MemoryPool {
   }
 
   /** Changes what a connection holds, and the unread part of that, whatever the limits say. */
-  add(socket: Socket, bytes: number, unreadBytes: number): void {
+  add(socket: Channel, bytes: number, unreadBytes: number): void {
     // Its `close` frees everything.
     if (socket.destroyed) return;
     const connection = this.#connectionOf(socket);
@@ -112,11 +121,11 @@ export class MemoryPool {
   }
 
   /** Returns the function that withdraws the waiter. The limits on connections and calls bound their number. */
-  enqueue(socket: Socket, waiter: Waiter): () => void {
+  enqueue(socket: Channel, waiter: Waiter): () => void {
     const { client, waiters } = this.#connectionOf(socket);
     waiters.add(waiter);
     this.waiting++;
-    this.#turns.set(client, (this.#turns.get(client) ?? new Set<Socket>()).add(socket));
+    this.#turns.set(client, (this.#turns.get(client) ?? new Set<Channel>()).add(socket));
     this.#serve();
     return () => {
       if (!waiters.delete(waiter)) return;
@@ -126,7 +135,7 @@ export class MemoryPool {
   }
 
   /** Call this when a connection has closed. */
-  forget(socket: Socket): void {
+  forget(socket: Channel): void {
     if (this.#drop(socket)) this.#serve();
   }
 
@@ -134,7 +143,7 @@ export class MemoryPool {
     this.#isFull = false;
     // Whoever has had a turn is added again, and so comes last in this same loop.
     for (const [client, sockets] of this.#turns) {
-      const socket = sockets.values().next().value as Socket;
+      const socket = sockets.values().next().value as Channel;
       const { waiters = new Set<Waiter>() } = this.#connections.get(socket) ?? {};
       const [waiter] = waiters;
       const limit = waiter && this.limitFor(socket, waiter.bytes);
@@ -199,7 +208,7 @@ export class MemoryPool {
     return false;
   }
 
-  #connectionOf(socket: Socket): Connection {
+  #connectionOf(socket: Channel): Connection {
     const known = this.#connections.get(socket);
     if (known !== undefined) return known;
     const client = clientNetwork(socket.remoteAddress);
@@ -208,7 +217,7 @@ export class MemoryPool {
     return connection;
   }
 
-  #drop(socket: Socket): boolean {
+  #drop(socket: Channel): boolean {
     const connection = this.#connections.get(socket);
     if (connection === undefined) return false;
     this.#connections.delete(socket);
@@ -248,7 +257,7 @@ interface Layered {
   readonly _handle?: { readonly bytesWritten: number; readonly writeQueueSize: number } | null;
 }
 
-function flushedBytes(socket: Socket): number {
+function flushedBytes(socket: Channel): number {
   const handle = ((socket as Layered)._parent ?? (socket as Layered))._handle;
-  return handle ? handle.bytesWritten - handle.writeQueueSize : 0;
+  return handle ? handle.bytesWritten - handle.writeQueueSize : (socket.flushedBytes ?? 0);
 }

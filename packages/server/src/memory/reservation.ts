@@ -1,21 +1,20 @@
-import type { Socket } from "node:net";
 import { CaucusError } from "@caucus/base";
 import { type MemoryBudget, poolOf } from "./memory-budget.ts";
-import type { MemoryPool } from "./memory-pool.ts";
+import type { Channel, MemoryPool } from "./memory-pool.ts";
 
 const NOT_APPLIED = { outcome: "not_applied" } as const;
 
 /** What one request has of a budget, for one message at a time. Close it when the request ends. */
 export class Reservation {
   readonly #budget: MemoryBudget;
-  readonly #socket: Socket;
+  readonly #socket: Channel;
   #pool: MemoryPool | undefined;
   #bytes = 0;
   #isUnread = false;
   #isClosed = false;
   #endWait: (() => void) | undefined;
 
-  constructor(budget: MemoryBudget, socket: Socket) {
+  constructor(budget: MemoryBudget, socket: Channel) {
     this.#budget = budget;
     this.#socket = socket;
   }

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
 import { type TestContext, test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
+import { TimeSlices } from "@caucus/node";
 import { type LeaderNeed, Waits } from "./waits.ts";
 
 function member(t: TestContext) {
@@ -9,7 +10,10 @@ function member(t: TestContext) {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   t.mock.method(performance, "now", () => nowMs);
   const status = { state: "running", leader: {} as object | undefined, isPaused: false };
-  const config = { service: { status: () => status } } as never;
+  const config = {
+    slices: new TimeSlices({ monotonicMs: () => 0 }, setImmediate),
+    service: { status: () => status },
+  } as never;
   const waits = new Waits({ config, stopping: new AbortController().signal });
   const ended: string[] = [];
   return {

@@ -1,8 +1,9 @@
-import type { ServerResponse } from "node:http";
 import { CaucusError } from "@caucus/base";
 import type { ReadOptions } from "@caucus/node";
 import { ASKS_OTHERS_HEADER, RETRY_FOR_HEADER } from "@caucus/node/internal";
+import type { OpenAnswer } from "../http/exchange.ts";
 import type { ServerConfig } from "../options.ts";
+import { CrowdPacer } from "./crowd-pacer.ts";
 import { LeaderContact } from "./leader-contact.ts";
 
 const CUT_OFF_MS = 2_000;
@@ -35,15 +36,17 @@ export function waitsOf(server: Host): Waits {
 /** H156: every wait of a request ends with its time, its client, the server, and its member's leader. */
 export class Waits {
   readonly contact: LeaderContact;
+  readonly crowd: CrowdPacer;
   readonly #stopping: AbortSignal;
   /** A signal would search the list of its listeners for each that comes or goes. */
   readonly #ends = new Map<() => void, WaitRules>();
   readonly #needingLeader = new Set<(leaderlessMs: number) => void>();
   /** A handler runs a second time if its answer had no room. */
-  readonly #waited = new WeakSet<ServerResponse>();
+  readonly #waited = new WeakSet<OpenAnswer>();
 
   constructor({ config, stopping }: Host) {
     this.contact = new LeaderContact(config.service, config.cutOffMs ?? CUT_OFF_MS, stopping);
+    this.crowd = new CrowdPacer(config.slices);
     this.#stopping = stopping;
     this.contact.onLook(() => {
       const { leaderlessMs = 0 } = this.contact;
@@ -64,7 +67,7 @@ export class Waits {
    * itself, and rejects like {@link whileLed}. A request waits only once.
    */
   async run(
-    answer: ServerResponse,
+    answer: OpenAnswer,
     rules: WaitRules,
     wait: (signal: AbortSignal) => Promise<void>,
   ): Promise<boolean> {
@@ -86,6 +89,7 @@ export class Waits {
       clearTimeout(timer);
       this.#ends.delete(end);
       answer.off("close", end);
+      await new Promise<void>((goOn) => this.crowd.enter(goOn));
     }
   }
 
@@ -94,7 +98,7 @@ export class Waits {
    * `work` to end by itself. An agent is told as soon as the member is cut off.
    */
   whileLed<Result>(
-    answer: ServerResponse | undefined,
+    answer: OpenAnswer | undefined,
     { consistency, leaderlessMsMax = 0, maxStaleMs }: LeaderNeed,
     work: () => Promise<Result>,
   ): Promise<Result> {

@@ -3,6 +3,7 @@ import type { IncomingMessage } from "node:http";
 import { CaucusError } from "@caucus/base";
 import type { TimeSlices } from "@caucus/node";
 import type { FastifyInstance, FastifyRequest } from "fastify";
+import { JsonBounds } from "./json-bounds.ts";
 import { receiveBody } from "./receive-body.ts";
 
 /** Changes the text before it is parsed. */
@@ -21,6 +22,13 @@ function parseJsonBody(bytes: Buffer, prepare: Prepare): unknown {
       cause,
     });
   }
+}
+
+/** Reads a body that has arrived whole, as {@link acceptAnyBodyAsJson} would. */
+export function readJsonBody(bytes: Buffer, prepare: Prepare = (json) => json): unknown {
+  const problem = new JsonBounds().take(bytes);
+  if (problem !== undefined) throw new CaucusError("invalid_argument", problem);
+  return parseJsonBody(bytes, prepare);
 }
 
 /** Leaves out the text that V8 quotes around the error: values do not belong in errors or logs. */

@@ -1,0 +1,81 @@
+import type { ClientRequest } from "node:http";
+import type { Socket } from "node:net";
+import { GrpcConnection } from "@caucus/grpc/internal";
+import type { NodeSecurity } from "@caucus/security";
+import { RELAY_MESSAGE_BYTES_MAX, RELAY_PATH, RELAY_PROTOCOL } from "./relay-messages.ts";
+import { whenConnected } from "./when-connected.ts";
+
+/** For how long a member that has declined is not asked again. One of 0.4.0 always declines. */
+const DECLINED_MS = 5_000;
+const UPGRADE_MS_MAX = 5_000;
+
+const CONNECTION = {
+  // Gossip usually notices a dead member first. These pings notice a path that only TCP has lost.
+  keepAlive: { intervalMs: 5_000, timeoutMs: 10_000, idleIntervalMs: 30_000 },
+  streamWindowBytes: RELAY_MESSAGE_BYTES_MAX,
+  // Each paused stream has a connection of a client, and those are limited.
+  backlogBytesMax: Number.POSITIVE_INFINITY,
+} as const;
+
+/** `declined`: the member serves only HTTP for now. An error says why it could not be reached. */
+export type Relay = GrpcConnection | "declined" | Error;
+
+type Request = (options: { path: string; headers: Record<string, string> }) => ClientRequest;
+
+/** H181: the one gRPC connection to a member. It is opened when a client first needs it. */
+export class RelayLink {
+  readonly #security: NodeSecurity | undefined;
+  readonly #forwarding: Set<ClientRequest>;
+  #connection: GrpcConnection | undefined;
+  #opening: Promise<Relay> | undefined;
+  #declinedUntilMs = 0;
+  /** What the member's certificate was verified against. */
+  #authorities: string | undefined;
+
+  /** The pool cuts whatever is in `forwarding` when the member dies. */
+  constructor(security: NodeSecurity | undefined, forwarding: Set<ClientRequest>) {
+    this.#security = security;
+    this.#forwarding = forwarding;
+  }
+
+  get(request: Request): Relay | Promise<Relay> {
+    // H130: no further credential goes to a member whose secret may have been removed.
+    if (this.#authorities !== this.#security?.authorities) this.#connection?.drain();
+    if (this.#connection?.isDraining === false) return this.#connection;
+    if (performance.now() < this.#declinedUntilMs) return "declined";
+    this.#opening ??= this.#open(request).finally(() => {
+      this.#opening = undefined;
+    });
+    return this.#opening;
+  }
+
+  #open(request: Request): Promise<Relay> {
+    this.#authorities = this.#security?.authorities;
+    const headers = { connection: "upgrade", upgrade: RELAY_PROTOCOL };
+    const sending = request({ path: RELAY_PATH, headers });
+    const forget = (): void => void this.#forwarding.delete(sending);
+    this.#forwarding.add(sending.once("close", forget));
+    whenConnected(sending, () => {
+      const late = (): void =>
+        void sending.destroy(new Error(`no answer within ${UPGRADE_MS_MAX} ms`));
+      const timer = setTimeout(late, UPGRADE_MS_MAX);
+      sending.once("close", () => clearTimeout(timer)).end();
+    });
+    return new Promise((resolve) => {
+      sending.on("error", resolve).once("response", () => {
+        this.#declinedUntilMs = performance.now() + DECLINED_MS;
+        resolve("declined");
+        sending.destroy();
+      });
+      sending.once("upgrade", (_answer, socket: Socket, begun) => {
+        sending.off("close", forget);
+        if (begun.length > 0) socket.unshift(begun);
+        this.#connection = new GrpcConnection(socket.setTimeout(0).setNoDelay(), {
+          ...CONNECTION,
+          closed: forget,
+        });
+        resolve(this.#connection);
+      });
+    });
+  }
+}

@@ -1,0 +1,42 @@
+/** Errors as Consul sends them: one line of text. */
+import { printable, withoutSecrets } from "@caucus/base";
+import { CLIENT_FAULT_HEADER } from "@caucus/node/internal";
+import {
+  type Problem,
+  problemOfThrown,
+  type RouteReply,
+  type RouteRequest,
+} from "@caucus/server/internal/http";
+import { KnownRefusal, NO_TOKEN_IN_URL } from "./refusals.ts";
+
+export const TEXT_TYPE = "text/plain; charset=utf-8";
+
+export function sendError(thrown: unknown, reply: RouteReply): RouteReply {
+  if (!(thrown instanceof KnownRefusal))
+    return sendLine(reply, problemOfThrown(thrown, reply.request.routeOptions.bodyLimit));
+  reply.code(thrown.statusCode).header(CLIENT_FAULT_HEADER, "true");
+  return reply.type(TEXT_TYPE).send(printable(withoutSecrets(thrown.message)));
+}
+
+/**
+ * H155: Consul answers 500 while it has no leader. Vault and Patroni try again after that status, and
+ * give up their lock after any other. To clients of `txn`, 409 means that an operation has failed.
+ */
+function statusFor({ routeOptions: { url = "" } }: RouteRequest, status: number): number {
+  const mayPass = status === 409 || status === 503 || status === 504;
+  return mayPass && /\/v1\/(kv|session|txn)\b/.test(url) ? 500 : status;
+}
+
+/** Consul's clients tell refusals apart by these words. */
+export function sendLine(reply: RouteReply, { code, detail, reason, status }: Problem): RouteReply {
+  const isDenied = code === "permission_denied" || code === "unauthenticated";
+  const isUnknown = code === "unauthenticated" && reason !== "no_credential";
+  const ofSize = status === 413 ? "Request body too large: " : "";
+  const words = isUnknown ? "ACL not found: " : isDenied ? "Permission denied: " : ofSize;
+  const hint = isDenied && Object(reply.request.query).token ? `; ${NO_TOKEN_IN_URL}` : "";
+  if (status === 409) reply.header(CLIENT_FAULT_HEADER, "true");
+  return reply
+    .code(isDenied ? 403 : statusFor(reply.request, status))
+    .type(TEXT_TYPE)
+    .send(printable(words + detail + hint));
+}

@@ -1,0 +1,89 @@
+import { Readable } from "node:stream";
+import type { Logger } from "@caucus/base";
+import {
+  type HandledRequest,
+  noteFailure,
+  type RelayedRoute,
+  type RouteReply,
+  SMALL_ANSWER_BYTES,
+} from "@caucus/server/internal/http";
+import type { RelayStream } from "./relay-stream.ts";
+
+/** H29: longer answers count in the budget. A member has many more calls than connections. */
+const UNCOUNTED_BYTES = 1_024;
+
+/** The reply to a relayed request. It sends what Fastify's would. */
+export class RelayReply implements RouteReply {
+  readonly request: HandledRequest;
+  readonly raw: RelayStream;
+  statusCode = 200;
+  readonly #route: RelayedRoute;
+  readonly #logger: Logger;
+  readonly #beganMs: number = performance.now();
+
+  constructor(request: HandledRequest, raw: RelayStream, route: RelayedRoute, logger: Logger) {
+    this.request = request;
+    this.raw = raw;
+    this.#route = route;
+    this.#logger = logger;
+  }
+
+  get sent(): boolean {
+    return this.raw.headersSent;
+  }
+
+  get elapsedTime(): number {
+    return performance.now() - this.#beganMs;
+  }
+
+  code(status: number): this {
+    this.statusCode = status;
+    return this;
+  }
+
+  type(contentType: string): this {
+    return this.header("content-type", contentType);
+  }
+
+  header(name: string, value: string | number): this {
+    this.raw.setHeader(name, value);
+    return this;
+  }
+
+  getHeader(name: string): string | undefined {
+    return this.raw.headers[name];
+  }
+
+  getHeaders(): object {
+    return { ...this.raw.headers };
+  }
+
+  removeHeader(name: string): void {
+    delete this.raw.headers[name];
+  }
+
+  send(payload: string | Buffer | Readable | Error = ""): this {
+    if (this.sent) return this;
+    if (payload instanceof Error) {
+      noteFailure(this, payload, this.#logger);
+      this.#route.refuse(payload, this);
+    } else if (payload instanceof Readable) void this.raw.sendPieces(this.statusCode, payload);
+    else this.#sendBytes(payload);
+    return this;
+  }
+
+  #sendBytes(body: string | Buffer): void {
+    const { raw, request, statusCode } = this;
+    const bytes = Buffer.byteLength(body);
+    // A request that is refused before its handler has no room.
+    if (bytes > UNCOUNTED_BYTES && request.room !== undefined) {
+      if (!request.room.admits(bytes)) return;
+      request.room.reservation.send(bytes);
+    }
+    if (typeof body === "string" && this.getHeader("content-type") === "application/json")
+      this.type("application/json; charset=utf-8");
+    raw.setHeader("content-length", bytes);
+    if (bytes <= SMALL_ANSWER_BYTES) raw.sendWhole(statusCode, body);
+    else void raw.sendPieces(statusCode, [body]);
+  }
+}

@@ -1,0 +1,85 @@
+import type { IncomingHttpHeaders } from "node:http";
+import type { Readable } from "node:stream";
+import { encodeRelayed } from "@caucus/agent/internal";
+import { type CallStream, ERRORS } from "@caucus/grpc/internal";
+import type { Channel } from "@caucus/server/internal";
+import type { OpenAnswer } from "@caucus/server/internal/http";
+
+const PIECE_BYTES: number = 64 * 1_024;
+
+/**
+ * One call of a relay, in the roles that a socket and Node's response have for a request over HTTP. So
+ * a client that reads nothing loses its own stream, and not its agent's connection.
+ */
+export class RelayStream implements Channel, OpenAnswer {
+  readonly req: { readonly headers: IncomingHttpHeaders };
+  readonly remoteAddress: string | undefined;
+  readonly headers: Record<string, string> = {};
+  headersSent = false;
+  destroyed = false;
+  closed = false;
+  flushedBytes = 0;
+  readonly #stream: CallStream;
+  #listeners: (() => void)[] = [];
+
+  constructor(stream: CallStream, req: RelayStream["req"], remoteAddress: string | undefined) {
+    this.#stream = stream;
+    this.req = req;
+    this.remoteAddress = remoteAddress;
+  }
+
+  setHeader(name: string, value: string | number): void {
+    this.headers[name] = String(value);
+  }
+
+  once(_event: "close", listener: () => void): void {
+    this.#listeners.push(listener);
+  }
+
+  prependOnceListener(_event: "close", listener: () => void): void {
+    this.#listeners.unshift(listener);
+  }
+
+  off(_event: "close", listener: () => void): void {
+    this.#listeners = this.#listeners.filter((each) => each !== listener);
+  }
+
+  destroy(): void {
+    this.destroyed = true;
+    this.#stream.reset(ERRORS.cancel);
+  }
+
+  /** Call this when the gRPC stream has closed. */
+  close(): void {
+    this.destroyed = this.closed = true;
+    for (const listener of this.#listeners) listener();
+  }
+
+  sendWhole(status: number, body: string | Buffer): void {
+    this.#sendHead(status, true, body);
+    this.#stream.finish();
+  }
+
+  /** Sends as fast as the agent's client reads. If the body fails, the answer breaks off. */
+  async sendPieces(status: number, body: Readable | readonly (string | Buffer)[]): Promise<void> {
+    this.#sendHead(status, false, "");
+    try {
+      for await (const part of body as AsyncIterable<string | Buffer>) {
+        const bytes = typeof part === "string" ? Buffer.from(part) : part;
+        for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
+          const piece = bytes.subarray(at, at + PIECE_BYTES);
+          if (!(await new Promise((taken) => this.#stream.send([piece], { taken })))) return;
+          this.flushedBytes += piece.length;
+        }
+      }
+      this.#stream.finish();
+    } catch {
+      this.destroy();
+    }
+  }
+
+  #sendHead(status: number, isWhole: boolean, body: string | Buffer): void {
+    this.headersSent = true;
+    this.#stream.send([encodeRelayed({ status, headers: this.headers, isWhole }, body)]);
+  }
+}

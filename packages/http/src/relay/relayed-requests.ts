@@ -1,0 +1,162 @@
+/** H182: what a relayed request passes on a member. `request-path.ts` has the same for HTTP. */
+import type { Socket } from "node:net";
+import type { RelayedRequest } from "@caucus/agent/internal";
+import { assert, CaucusError } from "@caucus/base";
+import type { CallStream } from "@caucus/grpc/internal";
+import type { Server } from "@caucus/server";
+import { CallPlaces, type Connections, waitsOf } from "@caucus/server/internal";
+import {
+  AnswerRoom,
+  type HandledRequest,
+  type RelayedRoute,
+  type RouteReply,
+  type RouteRequest,
+  SMALL_BODY_BYTES,
+} from "@caucus/server/internal/http";
+import type { FastifyInstance } from "fastify";
+import { newCall } from "../auth/calls.ts";
+import { nameCluster } from "../hooks/cluster-header.ts";
+import { countRequest } from "../hooks/rate-limit.ts";
+import type { HttpServerConfig } from "../options.ts";
+import { RelayReply } from "./relay-reply.ts";
+import { RelayStream } from "./relay-stream.ts";
+
+/** H183: blocking queries, and all other calls, that agents may have open at one member. */
+const WAITS_MAX = 65_536;
+const CALLS_MAX = 8_192;
+
+export interface RelayParts {
+  readonly config: HttpServerConfig;
+  readonly server: Server;
+  readonly connections: Connections;
+  /** Counts and logs an answer that has been sent. */
+  readonly measure: (request: RouteRequest, reply: RouteReply) => void;
+}
+
+/** The connection of an agent, and the network by which its share is counted. */
+export interface RelayPeer {
+  readonly socket: Socket;
+  readonly client: string;
+}
+
+interface Route extends RelayedRoute {
+  readonly method: string;
+  readonly options: RouteRequest["routeOptions"];
+}
+
+/** A request gets its caller, its body and its room on the way to its handler. */
+type Request = { -readonly [Field in keyof HandledRequest]: HandledRequest[Field] };
+
+export class RelayedRequests {
+  readonly #parts: RelayParts;
+  readonly #admitted: (stream: CallStream) => void;
+  readonly #routes = new Map<string, Route>();
+  readonly #waits = new CallPlaces(WAITS_MAX);
+  readonly #calls = new CallPlaces(CALLS_MAX);
+  #count = 0;
+
+  /** Serves the routes that are registered in `app` later. `admitted` is told of each call that gets a place. */
+  constructor(app: FastifyInstance, parts: RelayParts, admitted: (stream: CallStream) => void) {
+    this.#admitted = admitted;
+    this.#parts = parts;
+    app.addHook("onRoute", ({ access, bodyLimit = 0, config, method, url }) => {
+      if (config?.relayed === undefined || method === "HEAD") return;
+      assert(access === "credential", `${url} needs a right, so it can't be relayed`);
+      const options = { url, bodyLimit: Math.min(bodyLimit, SMALL_BODY_BYTES), config: { access } };
+      this.#routes.set(`${method} ${url}`, { ...config.relayed, method: String(method), options });
+    });
+    parts.server.metrics
+      .series("caucus_http")
+      .gaugeBy("relayed_calls", "Open calls of agents' relays.", "kind", () => [
+        ["wait", this.#waits.open],
+        ["other", this.#calls.open],
+      ]);
+  }
+
+  /** Returns undefined, and does nothing, if the request must come over HTTP. */
+  serve(
+    peer: RelayPeer,
+    stream: CallStream,
+    head: RelayedRequest,
+    body: Buffer,
+  ): RelayStream | undefined {
+    const route = this.#routes.get(head.route);
+    if (route === undefined || body.length > route.options.bodyLimit) return undefined;
+    const raw = new RelayStream(stream, head, peer.socket.remoteAddress);
+    const request: Partial<Request> = {
+      id: `relay-${++this.#count}`,
+      method: route.method,
+      url: head.url,
+      headers: head.headers,
+      params: head.params,
+      query: head.query,
+      body,
+      raw: { socket: raw },
+      routeOptions: route.options,
+      logIndex: 0,
+      confirmMs: 0,
+      turnMs: 0,
+    };
+    const { config, measure, server } = this.#parts;
+    const reply = new RelayReply(request as Request, raw, route, config.logger);
+    raw.once("close", () => reply.sent && measure(reply.request, reply));
+    const fail = (thrown: Error): void => void reply.send(thrown);
+    const begin = (): void =>
+      config.slices.run("ordinary", (refusal) => {
+        if (refusal !== undefined) fail(refusal);
+        else if (stream.isOpen) this.#handle(peer, stream, route, reply).catch(fail);
+      });
+    // When a member fails, all of its waits arrive at the others at once.
+    if (isWait(reply.request)) {
+      const { crowd } = waitsOf(server);
+      raw.once("close", () => crowd.withdraw(begin));
+      crowd.enter(begin);
+    } else begin();
+    return raw;
+  }
+
+  async #handle(
+    peer: RelayPeer,
+    stream: CallStream,
+    route: Route,
+    reply: RelayReply,
+  ): Promise<void> {
+    const { config, server } = this.#parts;
+    const request: Request = reply.request;
+    request.turnMs = Math.floor(config.slices.waitedMs);
+    if (nameCluster(config.service, request, reply) !== undefined) return;
+    const refusal = config.rateLimit && countRequest(server, config.rateLimit, reply);
+    if (refusal !== undefined) throw refusal;
+    if (server.anybody === undefined) {
+      request.call = newCall(request, peer.socket, "credential");
+      request.caller = await server.authenticate(request.call);
+      // H81: the agent repeats a call that was reset meanwhile.
+      if (!stream.isOpen) return;
+    } else request.caller = server.anybody;
+    this.#takePlace(peer, reply);
+    this.#admitted(stream);
+    const handle = (): Promise<unknown> => route.handle(request, reply);
+    request.room = new AnswerRoom(reply, server.budgets, config.security !== undefined, handle);
+    request.body = route.readBody?.(request.body as Buffer);
+    await handle();
+  }
+
+  /** Only a call with a place keeps its connection from being replaced. */
+  #takePlace({ client, socket }: RelayPeer, { raw, request }: RelayReply): void {
+    const { agents } = this.#parts.connections;
+    const places = isWait(request) ? this.#waits : this.#calls;
+    if (!places.take(client)) {
+      const limit = `agents may have ${places.max} ${isWait(request) ? "blocking queries" : "calls"} open at this member, and one address seven eighths of them`;
+      throw CaucusError.overloaded(limit, { outcome: "not_applied" });
+    }
+    agents.begin(socket);
+    raw.once("close", () => {
+      places.giveBack(client);
+      agents.end(socket);
+    });
+  }
+}
+
+function isWait({ method, query }: RouteRequest): boolean {
+  return method === "GET" && "index" in (query as object);
+}
