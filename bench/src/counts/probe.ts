@@ -72,6 +72,13 @@ function countHandOvers(): void {
     totals.handOvers++;
     postMessage.call(this, value, transfer);
   };
+  // Since 0.5.0, a small write is handed over through shared memory.
+  const { compareExchange } = Atomics;
+  Atomics.compareExchange = ((cells: Int32Array, at: number, expected: number, next: number) => {
+    const found = compareExchange(cells, at, expected, next);
+    if (found === expected) totals.handOvers++;
+    return found;
+  }) as typeof compareExchange;
 }
 
 function countRecords(): void {

@@ -12,6 +12,7 @@ import {
 import type { Database } from "./engine.ts";
 import type { MetaRecord } from "./meta-record.ts";
 import { WriteEncoder } from "./write-encoder.ts";
+import { WriterMailbox } from "./writer-mailbox.ts";
 import type { WriterReply, WriterRequest, WriterStart } from "./writer-protocol.ts";
 import { writerScript } from "./writer-script.ts";
 
@@ -125,6 +126,16 @@ export class DatabaseWriter implements Journal {
     for (const done of durable) done();
   }
 
+  /** Like `receive`, for a write that has become durable alone. */
+  receiveOldest(durationMs: number): void {
+    this.receive({
+      kind: "written",
+      last: this.#queued[0]?.number ?? 0,
+      durable: true,
+      durationMs,
+    });
+  }
+
   /**
    * S9: fails all pending and all later writes with this error. No write becomes durable any more.
    */
@@ -185,7 +196,13 @@ export function startWriterThread(
   database: Database,
   fencePath: string,
 ): { reclaim(bufferBytes: number): void; close(): Promise<void> } {
-  const start: WriterStart = { engine: database.engine, handle: database.handle, fencePath };
+  const mailbox = new WriterMailbox();
+  const start: WriterStart = {
+    engine: database.engine,
+    handle: database.handle,
+    fencePath,
+    mailbox: mailbox.memory,
+  };
   const thread = new Worker(writerScript(), {
     workerData: start,
     // A thread inherits the flags of its host, which profilers need, but it can't start with this one.
@@ -195,9 +212,10 @@ export function startWriterThread(
   });
   let closing = false;
   const ended = new Promise<void>((resolve) => thread.once("exit", () => resolve()));
-  thread.on("message", (reply: WriterReply) => {
+  thread.on("message", (reply: WriterReply | number) => {
     database.refresh();
-    writer.receive(reply);
+    if (typeof reply === "number") writer.receiveOldest(reply);
+    else writer.receive(reply);
   });
   thread.on("error", (error) => {
     writer.poison(
@@ -208,13 +226,16 @@ export function startWriterThread(
     if (!closing)
       writer.poison(new CaucusError("poisoned", "the storage's writer thread ended unexpectedly"));
   });
-  writer.connect({ post: (request, transfer) => thread.postMessage(request, transfer) });
+  const post: WriterPort["post"] = (request, transfer) => {
+    if (!mailbox.offer(request)) thread.postMessage(request, transfer);
+    mailbox.ring();
+  };
+  writer.connect({ post });
   return {
-    reclaim: (bufferBytes) =>
-      thread.postMessage({ kind: "reclaim", bufferBytes } satisfies WriterRequest),
+    reclaim: (bufferBytes) => post({ kind: "reclaim", bufferBytes }, []),
     async close(): Promise<void> {
       closing = true;
-      thread.postMessage({ kind: "close" } satisfies WriterRequest);
+      post({ kind: "close" }, []);
       await ended;
     },
   };

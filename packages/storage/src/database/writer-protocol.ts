@@ -9,6 +9,8 @@ export interface WriterStart {
   readonly handle: DatabaseHandle;
   readonly engine: EngineName;
   readonly fencePath: string;
+  /** The memory of a `WriterMailbox`. The reply to a request from there is only its `durationMs`. */
+  readonly mailbox: SharedArrayBuffer;
 }
 
 /** The thread commits all requests that wait as one group. */

@@ -11,6 +11,7 @@ import { FenceFile } from "../fence/fence-file.ts";
 import type { FenceStep } from "../storage-write.ts";
 import { loadEngine } from "./engines.ts";
 import { decodeOperations, spentBuffers } from "./write-encoder.ts";
+import { WriterMailbox } from "./writer-mailbox.ts";
 import {
   combineFenceSteps,
   type GroupWriteRequest,
@@ -18,6 +19,9 @@ import {
   type WriterRequest,
   type WriterStart,
 } from "./writer-protocol.ts";
+
+/** After a write, the thread waits this long at its mailbox before it returns to its event loop. */
+const MAILBOX_WAIT_MS = 100;
 
 const port = parentPort;
 assert(port !== null, "this module must run in a worker thread");
@@ -27,6 +31,9 @@ const fence = new FenceFile(start.fencePath);
 const waiting: GroupWriteRequest[] = [];
 let timer: NodeJS.Timeout | undefined;
 let failed = false;
+const mailbox = new WriterMailbox(start.mailbox);
+let taken = 0;
+let mailboxTurn: NodeJS.Immediate | undefined;
 
 /** Performs all requests as one write. Throws if any part of it fails. */
 function write(group: readonly GroupWriteRequest[]): { durable: boolean; durationMs: number } {
@@ -54,7 +61,7 @@ function write(group: readonly GroupWriteRequest[]): { durable: boolean; duratio
   return { durable: synced, durationMs };
 }
 
-function reply(message: WriterReply, transfer?: ArrayBuffer[]): void {
+function reply(message: WriterReply | number, transfer?: ArrayBuffer[]): void {
   port?.postMessage(message, transfer);
 }
 
@@ -87,9 +94,21 @@ function writeSoon(): void {
   timer ??= setTimeout(writeWaiting, database.lingerMs);
 }
 
+/** Blocks the event loop for as long as only small appends come, so it must hold up no timer. */
+function serveMailbox(): void {
+  while (timer === undefined && waiting.length === 0) {
+    const request = mailbox.take(taken, fence.vote, MAILBOX_WAIT_MS);
+    if (request === undefined) return;
+    taken++;
+    reply(write([request]).durationMs);
+  }
+}
+
 port.on("message", (first: WriterRequest) => {
+  clearImmediate(mailboxTurn);
   let request: WriterRequest | undefined = first;
   while (request !== undefined) {
+    taken++;
     if (request.kind === "close") {
       writeWaiting();
       clearTimeout(timer);
@@ -104,6 +123,7 @@ port.on("message", (first: WriterRequest) => {
     } else waiting.push(request);
     request = receiveMessageOnPort(port)?.message as WriterRequest | undefined;
   }
+  mailboxTurn = setImmediate(unlessFailed, serveMailbox);
   // The cluster waits for synced writes, so what came after the last one does not hold them up.
   const synced = waiting.findLastIndex((each) => each.synced) + 1;
   if (synced > 0) writeWaiting(synced);

@@ -21,6 +21,10 @@ export class FenceFile {
     this.#slots = slots;
   }
 
+  get vote(): string | undefined {
+    return this.#slots.current.vote;
+  }
+
   /** Call this before a write that removes the log entries after `keep`. */
   lower(keep: LogPosition): void {
     const lowered = lowerFence(this.#slots.current, keep);
