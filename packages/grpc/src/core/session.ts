@@ -117,6 +117,11 @@ export class Session {
     return this.#outbox.hasOutput;
   }
 
+  /** Whether there is nothing to send, to tell or to close. */
+  get isSettled(): boolean {
+    return !this.#isDraining && !this.#outbox.hasOutput && this.#outbox.due.length === 0;
+  }
+
   /** Whether input should wait until output has been taken, because the peer asks faster than it reads. */
   get isBacklogged(): boolean {
     return this.#outbox.isBacklogged;

@@ -46,6 +46,8 @@ export class GrpcConnection {
   #waitsFor: "turn" | "peer" | undefined;
   #isAwake = false;
   #isWriting = false;
+  /** Whether the socket has taken the last write at once. TLS never does. */
+  #isPrompt = false;
   #isEnding = false;
   #lookTimer: NodeJS.Timeout | undefined;
   /** Destroys the socket after a stalled write, or after the last frame. */
@@ -102,6 +104,16 @@ export class GrpcConnection {
     this.#write(session.takeOutput(this.#options.writeBytes ?? WRITE_BYTES));
   }
 
+  /** Like `send()` and then `flush()`, but leaves nothing for the end of this turn if all has been written. */
+  sendNow(send: () => void): void {
+    const wasAwake = this.#isAwake;
+    this.#isAwake = true;
+    send();
+    this.flush();
+    this.#isAwake = wasAwake;
+    if (!this.#session.isSettled || this.#waitsFor === "peer") this.#wake();
+  }
+
   destroy(failure?: string): void {
     this.#session.failure ??= failure;
     this.#socket.destroy();
@@ -152,7 +164,12 @@ export class GrpcConnection {
     if (last === undefined) return;
     this.#isWriting = true;
     this.#keepAlive?.sent(performance.now());
-    if (pieces.length === 1) socket.write(last, this.#written);
+    if (pieces.length === 1 && this.#isPrompt && !this.#session.hasOutput && !this.isDraining) {
+      // A callback costs a tick, so it is only asked for if the write has to wait.
+      socket.write(last);
+      this.#isWriting = socket.writableLength > 0;
+      if (this.#isWriting) socket.write(new Uint8Array(0), this.#written);
+    } else if (pieces.length === 1) socket.write(last, this.#written);
     else {
       socket.cork();
       for (let at = 0; at < pieces.length - 1; at++) socket.write(pieces[at]);
@@ -160,7 +177,8 @@ export class GrpcConnection {
       socket.uncork();
     }
     // Nearly every write is taken at once, and needs no timer.
-    if (socket.writableLength === 0) return;
+    this.#isPrompt = socket.writableLength === 0;
+    if (this.#isPrompt) return;
     const stalled = (): void => this.destroy("the peer reads nothing");
     this.#endTimer = setTimeout(stalled, this.#options.stallMs ?? STALL_MS).unref();
   }

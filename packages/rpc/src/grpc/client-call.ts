@@ -56,17 +56,26 @@ export class ClientCall<Request, Reply> {
       this.fail(at(address, tooLarge(messageBytesMax)));
     } else if (this.#stream === undefined) this.#early.push(() => this.writeEncoded(pieces, taken));
     else {
-      this.#stream.send(pieces, {
-        taken: (isSent) => {
-          if (isSent && !this.#isOver) taken?.();
+      this.#stream.send(
+        pieces,
+        taken && {
+          taken: (isSent) => {
+            if (isSent && !this.#isOver) taken();
+          },
         },
-      });
+      );
     }
   }
 
   /** Call after a batch, which then does not wait for another turn of the event loop. */
   flush(): void {
     this.#connection?.flush();
+  }
+
+  /** Like `write()` and then `flush()`, for less. */
+  sendNow(write: () => void): void {
+    if (this.#connection === undefined) write();
+    else this.#connection.sendNow(write);
   }
 
   /** Says that no further message follows. */

@@ -315,11 +315,14 @@ export class PeerLink {
     const { unsentBytesMax, frameBytesMax } = this.#context.config;
     if (attempt === undefined || this.#state !== "open") return;
     const { call } = attempt;
-    while (this.#queue.length > 0 && call.unsentBytes < unsentBytesMax) {
-      const frame = encodeMessages(this.#frameHeader, this.#queue.takeFrame(frameBytesMax));
-      this.#sentBytes += frame.length;
-      call.writeEncoded([frameHead(frame), frame], () => this.#flush());
-    }
-    call.flush();
+    call.sendNow(() => {
+      while (this.#queue.length > 0 && call.unsentBytes < unsentBytesMax) {
+        const frame = encodeMessages(this.#frameHeader, this.#queue.takeFrame(frameBytesMax));
+        this.#sentBytes += frame.length;
+        // Only near the limit can further messages have to wait until this frame has left.
+        const isNearLimit = 2 * (call.unsentBytes + frame.length) >= unsentBytesMax;
+        call.writeEncoded([frameHead(frame), frame], isNearLimit ? () => this.#flush() : undefined);
+      }
+    });
   }
 }
