@@ -7,6 +7,9 @@ const LAG_STATISTICS = ["min", "max", "mean", "stddev", "p50", "p90", "p99"];
 /** What an empty histogram gives as its minimum, 2^63 - 1 ns, is above this; in seconds. */
 const NO_MINIMUM = 9e9;
 
+/** Each sample of the lag wakes the process. At the default of 10 ms, those would be most wake-ups at rest. */
+const LAG_SAMPLE_MS = 100;
+
 let shared: Registry | undefined;
 
 /**
@@ -16,11 +19,15 @@ let shared: Registry | undefined;
 export function processRegistry(): Registry {
   if (shared !== undefined) return shared;
   const registry = new Registry();
-  collectDefaultMetrics({ register: registry });
+  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: LAG_SAMPLE_MS });
   const series = new Series(registry, "process");
   countCpuFromStart(registry, series);
   for (const name of LAG_STATISTICS)
-    zeroWithoutSamples(registry, `nodejs_eventloop_lag_${name}_seconds`);
+    correctLag(
+      registry,
+      `nodejs_eventloop_lag_${name}_seconds`,
+      name === "stddev" ? 0 : LAG_SAMPLE_MS / 1_000,
+    );
   series.gauge("uptime_seconds", "Time since the process started.", () => process.uptime());
   shared = registry;
   return registry;
@@ -41,12 +48,16 @@ function countCpuFromStart(registry: Registry, series: Series): void {
   }
 }
 
-/** Each scrape tells of the time since the last one. The first has no samples, nor has a quick second. */
-function zeroWithoutSamples(registry: Registry, name: string): void {
+/**
+ * Node.js measures the time between two samples, which includes their interval. Each scrape tells of the
+ * time since the last one. The first has no samples, nor has a quick second.
+ */
+function correctLag(registry: Registry, name: string, intervalSeconds: number): void {
   const metric = registry.getSingleMetric(name);
   if (!(metric instanceof Gauge)) return;
   const set = metric.set.bind(metric);
   Object.assign(metric, {
-    set: (labels: object, seconds: number) => set(labels, seconds < NO_MINIMUM ? seconds : 0),
+    set: (labels: object, seconds: number) =>
+      set(labels, seconds < NO_MINIMUM ? Math.max(0, seconds - intervalSeconds) : 0),
   });
 }
