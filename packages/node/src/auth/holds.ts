@@ -8,8 +8,6 @@ const LOOK_EVERY_MS = 250;
 interface OpenHold extends Hold {
   /** Ends the stream, because it does not stand or the node serves nothing any more. */
   end(): void;
-  /** While no right changes, holds of one group end together: when their credential expires. */
-  group: string | undefined;
 }
 
 /** N101: all streams of a node that last only as long as a right. */
@@ -17,6 +15,9 @@ export class Holds {
   readonly #context: Pick<NodeContext, "signal" | "sleep">;
   readonly #open = new Set<OpenHold>();
   readonly #rightsVersion: () => number;
+  /** While no right changes, the holds of a group end together: when their credential expires. */
+  readonly #groups = new Map<unknown, Set<OpenHold>>();
+  #hasFailed = false;
   #isLooking = false;
 
   constructor(context: Pick<NodeContext, "signal" | "sleep">, rightsVersion: () => number) {
@@ -29,18 +30,21 @@ export class Holds {
     denial: () => CaucusError | undefined,
     end: (error: CaucusError) => void,
     released: () => void,
-    group?: string,
+    group: unknown = denial,
   ): Hold {
     let error: CaucusError | undefined;
+    const fellows = this.#groups.get(group) ?? new Set();
     const hold: OpenHold = {
-      group,
-      stands() {
+      stands: () => {
         error ??= denial();
-        if (error !== undefined) hold.group = undefined;
+        if (error !== undefined) this.#hasFailed = true;
         return error === undefined;
       },
       release: () => {
-        if (this.#open.delete(hold)) released();
+        if (!this.#open.delete(hold)) return;
+        fellows.delete(hold);
+        if (fellows.size === 0) this.#groups.delete(group);
+        released();
       },
       end() {
         hold.release();
@@ -48,6 +52,7 @@ export class Holds {
       },
     };
     this.#open.add(hold);
+    this.#groups.set(group, fellows.add(hold));
     if (!this.#isLooking) void this.#look();
     return hold;
   }
@@ -58,15 +63,16 @@ export class Holds {
     let version = this.#rightsVersion();
     while (this.#open.size > 0) {
       await sleep(LOOK_EVERY_MS);
-      const before = version;
-      if (!signal.aborted) version = this.#rightsVersion();
-      const standing = new Set<string | undefined>();
+      if (!signal.aborted) {
+        for (const [first] of this.#groups.values()) first?.stands();
+        if (!this.#hasFailed && version === this.#rightsVersion()) continue;
+        version = this.#rightsVersion();
+      }
       // The latest first, so that each watch is told before the WebSocket that carries it closes.
       for (const hold of [...this.#open].reverse()) {
-        if (standing.has(hold.group) || !this.#open.has(hold)) continue;
-        if (signal.aborted || !hold.stands()) hold.end();
-        else if (version === before && hold.group !== undefined) standing.add(hold.group);
+        if (this.#open.has(hold) && (signal.aborted || !hold.stands())) hold.end();
       }
+      this.#hasFailed = false;
     }
     this.#isLooking = false;
   }
