@@ -15,7 +15,14 @@ for (const mode of MODES)
     withPrograms(["consul"], async (stage) => {
       const [{ address }, caucus] = await Promise.all([
         startConsul(stage),
-        startAsConsul(stage, mode, "read,write,delete=*", "discover=*", "leases:manage"),
+        startAsConsul(
+          stage,
+          mode,
+          "read,write,delete=*",
+          "register,discover=*",
+          "registry:node",
+          "leases:manage",
+        ),
       ]);
       const calls = randomCalls(Number(SEED), Number(CALLS));
       const theirs = await play(new ConsulApi({ apiAddress: address }), calls);
