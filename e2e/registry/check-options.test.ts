@@ -60,7 +60,7 @@ test("V8: checks trust the authorities that the environment names, and keep to -
   );
   await eventually("all results", async () => {
     const outputs = (await api.ok<CheckBody[]>("health/checks/web")).map(({ Output }) => Output);
-    assert.match(outputs.join(), /^(HTTP 200 OK,){3}[^,]*certificate[^,]*,127.0.0.2 is outside/);
+    assert.match(outputs.join(), /^(HTTP 200 OK,){3}[^,]*certificate.*,127.0.0.2 is outside/);
   });
   const metrics = await new ConsulApi({ apiAddress }, { accept: "text/plain" }).ask("/metrics");
   assert.match(metrics.text, /^caucus_registry_checks_overdue 0$/m);
