@@ -25,14 +25,15 @@ export class Holds {
     this.#context = context;
   }
 
-  /** `released` is called once, however the stream ends. */
+  /** `released` is called once, however the stream ends. Give a `credential` if only its rights matter. */
   add(
     denial: () => CaucusError | undefined,
     end: (error: CaucusError) => void,
     released: () => void,
-    group: unknown = denial,
+    credential?: string,
   ): Hold {
     let error: CaucusError | undefined;
+    const group = credential ?? denial;
     const fellows = this.#groups.get(group) ?? new Set();
     const hold: OpenHold = {
       stands: () => {

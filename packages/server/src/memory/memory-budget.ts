@@ -1,4 +1,5 @@
 import { EventEmitter } from "node:events";
+import type { Socket } from "node:net";
 import { type Channel, type MemoryBudgetOptions, MemoryPool } from "./memory-pool.ts";
 
 /** The pool for a message of this size. It is no method, so that a release does not offer it. */
@@ -49,14 +50,14 @@ export class MemoryBudget {
   }
 
   /** Reserves `bytes`. If that would exceed a limit, reserves nothing and returns the limit. */
-  take(socket: Channel, bytes: number): string | undefined {
+  take(socket: Socket, bytes: number): string | undefined {
     const limit = this.limitFor(socket, bytes);
     if (limit === undefined) this.#pool(socket).add(socket, bytes, bytes);
     return limit;
   }
 
   /** Returns the limit that `bytes` more would exceed. Use `take` to reserve them. */
-  limitFor(socket: Channel, bytes: number): string | undefined {
+  limitFor(socket: Socket, bytes: number): string | undefined {
     const pool = this.#pool(socket);
     return pool.limitFor(socket, bytes) && pool.refuse(socket, bytes);
   }
@@ -65,7 +66,7 @@ export class MemoryBudget {
    * Resolves when `bytes` fit, the connection has closed, or the signal is aborted. It reserves nothing,
    * so another waiter may be quicker. The callers limit how many wait.
    */
-  async waitForRoom(socket: Channel, bytes: number, signal?: AbortSignal): Promise<void> {
+  async waitForRoom(socket: Socket, bytes: number, signal?: AbortSignal): Promise<void> {
     if (socket.destroyed || signal?.aborted === true) return;
     let end = (): void => {};
     await new Promise<void>((grant) => {
@@ -77,7 +78,7 @@ export class MemoryBudget {
   }
 
   /** Frees `bytes`. Does nothing once the connection has closed, because that frees everything. */
-  giveBack(socket: Channel, bytes: number): void {
+  giveBack(socket: Socket, bytes: number): void {
     this.#pool(socket).add(socket, -bytes, -bytes);
   }
 
