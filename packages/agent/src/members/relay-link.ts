@@ -39,14 +39,18 @@ export class RelayLink {
   }
 
   get(request: Request): Relay | Promise<Relay> {
-    // H130: no further credential goes to a member whose secret may have been removed.
-    if (this.#authorities !== this.#security?.authorities) this.#connection?.drain();
+    this.#drainIfDistrusted();
     if (this.#connection?.isDraining === false) return this.#connection;
     if (performance.now() < this.#declinedUntilMs) return "declined";
     this.#opening ??= this.#open(request).finally(() => {
       this.#opening = undefined;
     });
     return this.#opening;
+  }
+
+  /** H130: no further credential goes to a member whose secret may have been removed. */
+  #drainIfDistrusted(): void {
+    if (this.#authorities !== this.#security?.authorities) this.#connection?.drain();
   }
 
   #open(request: Request): Promise<Relay> {
@@ -74,6 +78,7 @@ export class RelayLink {
           ...CONNECTION,
           closed: forget,
         });
+        this.#drainIfDistrusted();
         resolve(this.#connection);
       });
     });
