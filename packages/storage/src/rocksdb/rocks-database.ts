@@ -23,6 +23,12 @@ import type {
 const BLOCK_BYTES: number = 16 * 1024;
 
 /**
+ * The log's column fills at a third of the state's pace. With memtables as large as the state's, it
+ * would keep three times as much of the write-ahead log.
+ */
+const LOG_BUFFER_BYTES_MAX: number = 16 * 1024 * 1024;
+
+/**
  * Small memtables also keep the write-ahead log small, because RocksDB deletes that log once both
  * columns have been flushed. Opening the database replays it. The binding's own option for limiting
  * the write-ahead log does not help: it sets a different field.
@@ -43,7 +49,10 @@ function openOptions(bufferBytes: number): object {
     columns: {
       // Unused, but the largest memtable decides how much is allocated for the write-ahead log.
       default: buffered,
-      [LOG_COLUMN]: column,
+      [LOG_COLUMN]: {
+        ...column,
+        memtableMemoryBudget: Math.min(bufferBytes, LOG_BUFFER_BYTES_MAX),
+      },
       // With a filter for the memtables, the put of a new key does not search them for an old record.
       [STATE_COLUMN]: { ...column, optimize: "point-lookup", filterPolicy: "bloomfilter:10" },
     },

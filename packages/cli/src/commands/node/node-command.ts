@@ -1,7 +1,6 @@
 /** `caucus node`: runs one node until a signal, the end of its parent process, or a failure. */
 
 import { resolve } from "node:path";
-import { setFlagsFromString } from "node:v8";
 import { formatAddress, type Logger, parseAddress } from "@caucus/base";
 import { AGENT_NOTICE } from "@caucus/node";
 import { runtimeWarnings } from "../../daemon/engine-warnings.ts";
@@ -20,6 +19,7 @@ import {
   switchOnSignal,
   wantsColour,
 } from "../../framework/console-logger.ts";
+import { tuneCollector } from "../../framework/garbage-collector.ts";
 import { checkPorts, type WantedPort, whyNotListen } from "../../framework/port-check.ts";
 import { type StopSignal, watchStopSignals } from "../../framework/stop-signal.ts";
 import { resolveAgentSettings, resolveMemberSettings } from "../../options/member-settings.ts";
@@ -33,12 +33,6 @@ import { runGossipDemo } from "../demo/gossip-demo.ts";
  * at risk.
  */
 const SHUTDOWN_LIMIT_MS = 15_000;
-
-/**
- * How far the heap may grow from one full collection to the next. After a quiet spell, V8 chooses so
- * little that a burst of writes spends a quarter of its processor time on them.
- */
-const HEAP_GROWTH_PERCENT = 150;
 
 export function createNodeCommand(startMember: StartMember, startAgent: StartAgent): CliCommand {
   return defineCommand<NodeFlags>({
@@ -118,7 +112,7 @@ async function runNode(
     plan.messages?.begin(url);
     const member = await plan.start(protection);
     // Only now, because V8 would not take the code that was compiled ahead under other flags.
-    setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`);
+    tuneCollector();
     announce(url, plan, member, logger);
     for (const { advice, text } of runtimeWarnings(process.version))
       logger.warn(`${text}; ${advice}`);
