@@ -61,7 +61,7 @@ test("H156: waits end at a member that is cut off, and go on elsewhere through a
       const { ID } = await eventually("a session", () =>
         edge.ok<{ ID: string }>("PUT session/create"),
       );
-      const forwarded = edge.ask(`kv/k?raw&wait=5m&index=${(await edge.ask("kv/k")).index}`);
+      const forwarded = edge.ask(`kv/k?raw&%77ait=5m&%69ndex=${(await edge.ask("kv/k")).index}`);
       const member = new ConsulApi(await waitingAt());
       await agent.kill("SIGTERM");
       assert.equal((await forwarded).text, "leader");

@@ -52,6 +52,13 @@ test("a token does what its role allows, and commands say why not", async () => 
   assert.match(await asRoot("status"), /https:.* leader /);
 });
 
+test("a put of Consul that changes nothing is audited as a write", async () => {
+  await root.write("a/same", "");
+  const headers = { "x-consul-token": token };
+  await requestHttps(`${endpoint}/v1/kv/a/same`, { ca, headers, method: "PUT" });
+  await lineWith({ action: "PUT /v1/kv/*", resources: [{ verb: "write", key: "a/same" }] });
+});
+
 test("quotas are set and removed, and a revoked token's lock is lost", async () => {
   assert.match(await asRoot("auth quota set a/q --keys-max 1"), /0 of 1/);
   await root.write("a/q1", "");

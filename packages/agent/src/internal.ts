@@ -1,7 +1,7 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 export { type Agent, type AgentOption, createAgent } from "./agent.ts";
 export type { Forwarder } from "./forwarding/forwarder.ts";
-export type { ReadRequest } from "./forwarding/send-to-member.ts";
+export type { ForwardedRequest, ReadRequest } from "./forwarding/send-to-member.ts";
 export {
   decodeRelayedRequest,
   encodeRelayed,

@@ -2,6 +2,7 @@
 export { prefers } from "./http/accept.ts";
 export { limitAnswers } from "./http/answer-limits.ts";
 export { AnswerRoom, isRead, SMALL_ANSWER_BYTES } from "./http/answer-room.ts";
+export { ArrivingBody } from "./http/bodies/arriving-body.ts";
 export { hasBody, limitBodies, SMALL_BODY_BYTES } from "./http/bodies/body-limits.ts";
 export { acceptAnyBodyAsJson, acceptJsonBodies, readJsonBody } from "./http/bodies/json-body.ts";
 export { acceptAnyBytes } from "./http/bodies/receive-body.ts";

@@ -1,3 +1,4 @@
+/** Passes requests on from an agent to a member of the cluster. */
 import { type Duplex, finished, PassThrough, Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
@@ -17,8 +18,6 @@ import { SocketTunnel } from "./socket-tunnel.ts";
 /** The pause between two rounds over members that all lack a leader, and the most time for all rounds. */
 const ROUND_PAUSE_MS = 250;
 const ROUNDS_MS_MAX = 10_000;
-/** The URL of a GET that may wait for a change, in our API or in Consul's. */
-const WAITS = /[?&](index|wait)=/;
 
 /** Until when members that are cut off have said that an election may still bring a leader. */
 interface Search {
@@ -125,14 +124,15 @@ export class Forwarder {
   }
 
   #send(member: PooledMember, request: ForwardedRequest): Promise<SendOutcome> {
-    const { hasBody, isWebSocket, raw } = request;
-    const isWait = raw.method === "GET" && !hasBody && !isWebSocket && WAITS.test(raw.url ?? "");
+    const { hasBody, isWebSocket, query, raw } = request;
+    const isWait =
+      raw.method === "GET" && !hasBody && !isWebSocket && ("index" in query || "wait" in query);
     return isWait ? this.#sendWait(member, request) : send(member, request);
   }
 
   /** When the agent stops, a wait is asked again without waiting, so that its client gets an answer. */
   async #sendWait(member: PooledMember, request: ForwardedRequest): Promise<SendOutcome> {
-    const { raw, relayed } = request;
+    const { query, raw } = request;
     if (!this.#isStopping) {
       let abandon = (): void => {};
       const end = (): void => abandon();
@@ -144,8 +144,10 @@ export class Forwarder {
       this.#streams.delete(end);
       if (!this.#isStopping || sent.kind === "answered") return sent;
     }
-    raw.url = `${raw.url?.replace(/(?<=[?&])wait=[^&]*&?/g, "")}&wait=1ms`.replace(/([?&])&/, "$1");
-    Object.assign(relayed?.query ?? {}, { wait: "1ms" });
+    const [path, search] = (raw.url ?? "").split(/\?(.*)/s);
+    const others = search?.split("&").filter((pair) => !new URLSearchParams(pair).has("wait"));
+    raw.url = `${path}?${[...(others ?? []), "wait=1ms"].join("&")}`;
+    Object.assign(query, { wait: "1ms" });
     return await send(member, request);
   }
 
@@ -190,13 +192,13 @@ async function send(
   request: ForwardedRequest,
   began?: (abandon: () => void) => void,
 ): Promise<SendOutcome> {
-  const { isRead, raw, relayed, response } = request;
+  const { isRead, query, raw, relayed, response } = request;
   if (relayed === undefined) return await sendToMember(member, request, began);
   const found = member.relay.get(member.request);
   const relay = found instanceof Promise ? await found : found;
   if (relay instanceof Error) return { kind: "unreachable", why: relay.message };
   if (relay !== "declined" && !response.destroyed) {
-    const { body, params, query, route } = relayed;
+    const { body, params, route } = relayed;
     const headers = relayedHeaders(raw.headers, member.cluster, relayed.headers);
     if (isRead) headers[ASKS_OTHERS_HEADER] = "true";
     const message = encodeRelayed({ route, url: raw.url ?? "", params, query, headers }, body);

@@ -11,6 +11,7 @@ import { whenConnected } from "../members/when-connected.ts";
 export interface ForwardedRequest {
   readonly raw: IncomingMessage;
   readonly response: ServerResponse;
+  readonly query: RelayedRequest["query"];
   readonly isRead: boolean;
   /** Whether it has a body that is still unread, and so can be sent only once. */
   readonly hasBody: boolean;
@@ -22,7 +23,7 @@ export interface ForwardedRequest {
 }
 
 /** A request that the agent has read to its end. */
-export interface ReadRequest extends Omit<RelayedRequest, "headers" | "url"> {
+export interface ReadRequest extends Omit<RelayedRequest, "headers" | "query" | "url"> {
   /** The names of the headers that its route reads. */
   readonly headers: readonly string[];
   readonly body: Buffer | undefined;

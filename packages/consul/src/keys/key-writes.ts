@@ -3,7 +3,7 @@ import { assert } from "@caucus/base";
 import { parseU64 } from "@caucus/base/internal";
 import { type ConsulOperation, type ConsulTxnResult, hasOnly } from "@caucus/kv/internal";
 import { compareBytes, deleteKeys, type KeyCondition, onKeys, putKey } from "@caucus/node";
-import { may } from "@caucus/node/internal";
+import { may, rightsOf } from "@caucus/node/internal";
 import { invalid, keyBytes, oldKeyBytes, quote, rangeOf } from "@caucus/server/internal/http";
 import type { Query } from "../calls/query.ts";
 import { writeOptionsOf } from "../calls/reading.ts";
@@ -79,6 +79,8 @@ async function isStored(
     if (compareBytes(record.value, value) !== 0) return false;
   }
   await caller.require(demands);
+  // The audit log must show the attempt to write, not only these reads.
+  rightsOf(caller).used?.({ demands: demands.slice(1), isWrite: true });
   return true;
 }
 

@@ -1,11 +1,10 @@
-import { clientNetwork, clientShareOf, type Server } from "@caucus/server";
-import type { Connections } from "@caucus/server/internal";
+import { clientNetwork, type Server } from "@caucus/server";
+import { CallPlaces, type Connections } from "@caucus/server/internal";
 import type { Exchange } from "./exchange.ts";
 import { Status } from "./status.ts";
 
 /** Open calls and streams. */
 const CALLS_MAX = 16_384;
-const CLIENT_CALLS_MAX: number = clientShareOf(CALLS_MAX);
 /** Nearly every call has a deadline and ends long before it, so they share one timer. */
 const LOOK_EVERY_MS = 100;
 const LOG_EVERY_MS = 10_000;
@@ -17,17 +16,16 @@ const CROWDED = new Status("unavailable", "caucus: too many calls without a cred
 export class OpenCalls {
   readonly #server: Server;
   readonly #strangers: Connections["strangers"];
-  readonly #ofClient = new Map<string, number>();
+  readonly #places = new CallPlaces(CALLS_MAX);
   readonly #deadlines = new Map<Exchange, number>();
   #timer: NodeJS.Timeout | undefined;
-  #open = 0;
   #nextLogMs = 0;
 
   constructor(server: Server, { strangers }: Connections) {
     this.#server = server;
     this.#strangers = strangers;
     const series = server.metrics.series("caucus_etcd");
-    const open = (): number => this.#open + strangers.size;
+    const open = (): number => this.#places.open + strangers.size;
     series.gauge("calls_open", "Open calls and streams of the etcd API.", open);
   }
 
@@ -48,9 +46,7 @@ export class OpenCalls {
 
   #admitUser({ socket }: Exchange): (() => void) | undefined {
     const client = clientNetwork(socket.remoteAddress);
-    if (this.#open >= CALLS_MAX || (this.#ofClient.get(client) ?? 0) >= CLIENT_CALLS_MAX) return;
-    this.#count(client, 1);
-    return () => this.#count(client, -1);
+    return this.#places.take(client) ? () => this.#places.giveBack(client) : undefined;
   }
 
   #admitStranger(exchange: Exchange): () => void {
@@ -67,13 +63,6 @@ export class OpenCalls {
     const stranger = { destroy };
     this.#strangers.enter(stranger);
     return () => this.#strangers.leave(stranger);
-  }
-
-  #count(client: string, calls: number): void {
-    const ofClient = (this.#ofClient.get(client) ?? 0) + calls;
-    this.#open += calls;
-    if (ofClient > 0) this.#ofClient.set(client, ofClient);
-    else this.#ofClient.delete(client);
   }
 
   #lookLater(): void {

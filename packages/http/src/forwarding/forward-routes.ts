@@ -1,6 +1,12 @@
 import type { IncomingMessage } from "node:http";
-import type { Forwarder, ReadRequest } from "@caucus/agent/internal";
-import { hasBody, isRead, type RelayedRoute, SMALL_BODY_BYTES } from "@caucus/server/internal/http";
+import type { ForwardedRequest, Forwarder, ReadRequest } from "@caucus/agent/internal";
+import {
+  ArrivingBody,
+  hasBody,
+  isRead,
+  type RelayedRoute,
+  SMALL_BODY_BYTES,
+} from "@caucus/server/internal/http";
 import type { FastifyInstance, FastifyRequest, onRequestHookHandler, RouteOptions } from "fastify";
 
 /**
@@ -26,7 +32,7 @@ export function forwardRoutes(
   app.addHook("onRoute", (route) => {
     if (route.config?.isAboutNode === true || !concerns(route.url)) return;
     route.config = { ...route.config, isPassedOn: true };
-    route.onRequest = [route.onRequest ?? [], forwardHook(forwarder, { ...route })].flat();
+    route.onRequest = [route.onRequest ?? [], forwardHook(forwarder, route)].flat();
   });
 }
 
@@ -42,6 +48,7 @@ function forwardHook(
         .forward({
           raw: request.raw,
           response: reply.raw,
+          query: request.query as ForwardedRequest["query"],
           isRead:
             isRepeatable ||
             (relayed?.body ? ofRoute?.onlyReads?.(relayed.body) === true : isRead(request)),
@@ -65,9 +72,9 @@ function forwardHook(
         });
     };
     if (ofRoute === undefined || !isOrdinary(request, ofRoute)) return forward();
-    const { params, query } = request as Pick<ReadRequest, "params" | "query">;
+    const params = request.params as ReadRequest["params"];
     const relay = (body?: Buffer): void =>
-      forward({ route, params, query, headers: ofRoute.headers, body });
+      forward({ route, params, headers: ofRoute.headers, body });
     if (hasBody(request)) readSmallBody(request.raw, relay);
     else relay();
   };
@@ -89,10 +96,8 @@ function isOrdinary(
 
 /** Never calls `done` if the client goes before its body is complete. */
 function readSmallBody(raw: IncomingMessage, done: (body: Buffer) => void): void {
-  const body = Buffer.allocUnsafe(Number(raw.headers["content-length"]));
-  let length = 0;
-  raw.on("data", (piece: Buffer) => {
-    length += piece.copy(body, length);
-  });
-  raw.on("end", () => done(body.subarray(0, length)));
+  const length = Number(raw.headers["content-length"]);
+  const body = new ArrivingBody({ length, bytesMax: length, isJson: false });
+  raw.on("data", (piece: Buffer) => body.add(piece));
+  raw.on("end", () => done(body.bytes()));
 }

@@ -1,3 +1,4 @@
+/** The requests that must work especially when a node is overloaded. */
 import { RELAY_PATH } from "@caucus/agent/internal";
 import type { RouteRequest } from "@caucus/server/internal/http";
 

@@ -74,6 +74,7 @@ export interface CallerRights {
   denial(demands: readonly RequiredPermission[]): RefusedResult | undefined;
   hasAtOnce(demands: readonly RequiredPermission[]): boolean;
   checkAnew?(demands: readonly RequiredPermission[]): Promise<void>;
+  readonly used?: ((use: KeyUse) => void) | undefined;
   countStream?(): (() => void) | undefined;
   readonly principal?: Principal | undefined;
   readonly permissions?: Permissions | undefined;

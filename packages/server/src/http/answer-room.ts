@@ -36,8 +36,8 @@ export class AnswerRoom {
   readonly #budgets: Budgets;
   readonly #isSecured: boolean;
   readonly #runAgain: () => Promise<unknown>;
-  /** The headers that do not come from the handler. */
-  readonly #headers: object;
+  /** The headers that do not come from the handler. Only a read runs again, so only it needs them. */
+  readonly #headers: object | undefined;
   #reservation: Reservation | undefined;
 
   /** `repeat` runs the handler again, and sends its answer. */
@@ -51,7 +51,7 @@ export class AnswerRoom {
     this.#reply = reply;
     this.#budgets = budgets;
     this.#isSecured = isSecured;
-    this.#headers = reply.getHeaders();
+    this.#headers = isRead(reply.request) ? reply.getHeaders() : undefined;
   }
 
   get reservation(): Reservation {
@@ -80,11 +80,11 @@ export class AnswerRoom {
    * runs again once there is room. It is too late for that if the request may have changed something.
    */
   admits(bytes: number): boolean {
-    const reply = this.#reply;
-    const isRepeatable = reply.statusCode === 200 && isRead(reply.request);
-    const held = isRepeatable ? this.reservation.hold(bytes, roomWaitMs(reply)) : undefined;
+    const [reply, headers] = [this.#reply, this.#headers];
+    if (reply.statusCode !== 200 || headers === undefined) return true;
+    const held = this.reservation.hold(bytes, roomWaitMs(reply));
     if (held === undefined) return true;
-    for (const name in reply.getHeaders()) if (!(name in this.#headers)) reply.removeHeader(name);
+    for (const name in reply.getHeaders()) if (!(name in headers)) reply.removeHeader(name);
     this.#repeat(held).catch((thrown: Error) => void reply.send(thrown));
     return false;
   }
