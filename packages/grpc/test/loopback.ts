@@ -94,7 +94,9 @@ export async function withPort(server: Server, use: (port: Port) => Promise<void
     await use({ port, dial });
   } finally {
     for (const socket of sockets) socket.destroy();
-    await once(server.close(), "close");
+    // An HTTP/2 server of Node.js 24 does not return itself from `close`.
+    server.close();
+    await once(server, "close");
   }
 }
 

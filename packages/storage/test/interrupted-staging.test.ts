@@ -1,6 +1,14 @@
 /** Every state in which a kill can leave a restore or a recovery. */
 import assert from "node:assert/strict";
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from "node:fs";
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  utimesSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
@@ -46,6 +54,8 @@ test("after a killed recovery, nothing advises to discard data, and it can be re
     copy("old", directory);
     copy("new", stage);
     copy("new", join(directory, "before-recovery-a"));
+    // Within one tick of the file system's clock, both folders would be equally old.
+    utimesSync(join(directory, "before-recovery-a"), 1, 1);
     mkdirSync(keptIn);
     const moves = [
       ...PARTS.toReversed().map((part) => [join(directory, part), join(keptIn, part)] as const),
