@@ -28,6 +28,7 @@ import { benchBeyond } from "./lived/beyond-bench.ts";
 import { benchChurn } from "./lived/churn-bench.ts";
 import { benchCrowded } from "./lived/crowded-bench.ts";
 import { benchLarge } from "./lived/large-bench.ts";
+import { benchMove } from "./lived/move-bench.ts";
 import { benchOld } from "./lived/old-bench.ts";
 import { benchOverload } from "./overload-bench.ts";
 import { fillPage } from "./performance-page.ts";
@@ -51,6 +52,7 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<voi
   attacks: benchAttacks,
   beyond: benchBeyond,
   churn: benchChurn,
+  move: benchMove,
   compare: benchCommit,
   counts: benchCounts,
   crowded: benchCrowded,

@@ -8,39 +8,23 @@ import { promisify } from "node:util";
 import { eventually } from "@caucus/base/testing";
 import { needs } from "@caucus/base/testing/internal";
 import { runCommand, scratchFolder } from "@caucus/cli/internal";
-import { startProgram } from "@caucus/cli/testing";
 import { createSecret, rootCredentials } from "@caucus/security";
+import { assertFollows, assertReportsCompaction } from "./following.ts";
 import {
   assertFailsCleanly,
   assertMoves,
   assertNoticesChanges,
   base64,
   fill,
-  freeAddress,
   importFrom,
   must,
   put,
   startServing,
 } from "./moving.ts";
+import { startEtcd } from "./real-etcd.ts";
 
 const run = promisify(execFile);
 const { skip } = needs("etcd", "etcdctl", "openssl");
-
-async function startEtcd(
-  folder: string,
-  scheme: string = "http",
-  flags: readonly string[] = [],
-): Promise<{ readonly address: string } & AsyncDisposable> {
-  const address = await freeAddress();
-  const [url, peer] = [`${scheme}://${address}`, `http://${await freeAddress()}`];
-  const etcd = startProgram("etcd", [
-    ...["--data-dir", join(folder, "etcd"), "--initial-cluster", `default=${peer}`],
-    ...["--listen-client-urls", url, "--advertise-client-urls", url],
-    ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, ...flags],
-  ]);
-  await eventually("etcd serves", () => /serving (insecure )?client/.test(etcd.printed()));
-  return { address, [Symbol.asyncDispose]: () => Promise.resolve(etcd[Symbol.asyncDispose]()) };
-}
 
 test("a store moves from etcd, and changes and failures meanwhile are told", {
   skip,
@@ -54,6 +38,8 @@ test("a store moves from etcd, and changes and failures meanwhile are told", {
   await assertMoves(etcd.address, directory());
   await assertNoticesChanges(etcd.address, directory);
   await assertFailsCleanly(etcd.address, directory());
+  await assertFollows(etcd.address, directory());
+  await assertReportsCompaction(etcd.address, directory());
 });
 
 test("keys in the v2 store give a warning", { skip }, async (t) => {
@@ -106,7 +92,10 @@ test("what etcdctl saves of Caucus is restored, and of etcd is explained", { ski
     ["restore", "--data-dir", directory],
   ];
   for (const command of commands) {
-    assert.match((await runCommand([...command, theirs])).err, /snapshot of etcd.*--from-etcd/);
+    assert.match(
+      (await runCommand([...command, theirs])).err,
+      /snapshot of etcd.*caucus import FILE/,
+    );
     const { code, err } = await runCommand([...command, ours]);
     assert.equal(code, 0, err);
   }
@@ -115,26 +104,25 @@ test("what etcdctl saves of Caucus is restored, and of etcd is explained", { ski
   assert.equal(kvs?.[0]?.["value"], base64("world"));
 });
 
-function putMany(address: string, prefix: string, count: number, lease = "0"): Promise<unknown> {
+function putMany(address: string, prefix: string, count: number): Promise<unknown> {
   const success = Array.from({ length: count }, (_, at) => ({
-    request_put: { key: base64(prefix + at), lease },
+    request_put: { key: base64(prefix + at) },
   }));
   return must(address, "kv/txn", { success });
 }
 
 test("all that does not fit is named, and nothing is saved", { skip }, async (t) => {
   const folder = scratchFolder(t);
-  const limits = ["--max-request-bytes=3000000", "--max-txn-ops=1000"];
+  const limits = ["--max-request-bytes=3000000"];
   await using etcd = await startEtcd(folder, "http", limits);
   await put(etcd.address, "\u001b".padEnd(5_000, "k"));
   await put(etcd.address, "huge", "x".repeat(2_000_000));
-  await must(etcd.address, "lease/grant", { ID: "255", TTL: 600 });
-  for (let batch = 0; batch < 51; batch++) await putMany(etcd.address, `${batch}/`, 1_000, "255");
+  await must(etcd.address, "lease/grant", { ID: "255", TTL: 9_000_000_000 });
   const { code, err } = await importFrom(etcd.address, "--data-dir", join(folder, "1"));
   assert.equal(code, 2);
   assert.match(err, /the key "\\u001bk+"…: key must have 1 to 3900 bytes, not 5000/);
   assert.match(err, /the key "huge": value must have at most \d+ bytes, not 2000000/);
-  assert.match(err, /the lease ff: it must have at most 50000 keys, not 51000/);
+  assert.match(err, /the lease ff: ttl.* must be/);
   assert.ok(!existsSync(join(folder, "1")));
 });
 
@@ -185,7 +173,7 @@ test("etcd is read with TLS, a client certificate or a password", { skip }, asyn
   }
 });
 
-test("users and roles move, get their passwords from a file, and outlast a restore", {
+test("users and roles move with their passwords, which a file replaces, and outlast a restore", {
   skip,
 }, async (t) => {
   const folder = scratchFolder(t);
@@ -210,10 +198,7 @@ test("users and roles move, get their passwords from a file, and outlast a resto
   );
   assert.equal(code, 0, err);
   t.diagnostic(out);
-  assert.match(
-    out,
-    /roles +1\nusers +2\n.*Not copied: the role "odd\/name".*\n {2}app\n {2}root\n.*NAME etcd-leases/s,
-  );
+  assert.match(out, /roles +2\nusers +2\n.*must change to https.*--secret-file SECRET/s);
 
   const secret = createSecret();
   writeFileSync(at("ca.pem"), (await rootCredentials([secret])).ca);
@@ -230,12 +215,12 @@ test("users and roles move, get their passwords from a file, and outlast a resto
       `--secret-file=${cluster.secretFile}`,
       `--endpoint=${cluster.node(1).apiAddress}`,
     ];
-    await assert.rejects(as(etcd, "app:old", "get /app/a"), /invalid user ID or password/);
+    await as(etcd, "app:old", "get /app/a");
     assert.equal(
       (await runCommand(["auth", "user", "passwords", at("passwords"), ...asRoot])).code,
       0,
     );
-    await assert.rejects(as(etcd, "app:new", `put /app/b 2 --lease=${lease}`), /permission denied/);
+    await assert.rejects(as(etcd, "app:old", "get /app/a"), /invalid user ID or password/);
     await as(etcd, "root:pw", "user grant-role app etcd-leases");
     await as(etcd, "app:new", `put /app/b 2 --lease=${lease}`, `lease keep-alive --once ${lease}`);
     await as(etcd, "root:pw", `snapshot save ${at("saved")}`);

@@ -3,6 +3,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { runCommand, scratchFolder } from "@caucus/cli/internal";
+import { assertFollows, assertReportsCompaction } from "./following.ts";
 import {
   assertFailsCleanly,
   assertMoves,
@@ -42,6 +43,12 @@ test("N147: import --from-etcd reads the etcd port of a node", async (t) => {
   await t.test("a failure leaves nothing, and the next try succeeds", () =>
     assertFailsCleanly(source.etcd, directory()),
   );
+  await t.test("N183: --follow copies under writes, and finishes only when they have stopped", () =>
+    assertFollows(source.etcd, directory()),
+  );
+  await t.test("a compaction that overtakes it is reported", () =>
+    assertReportsCompaction(source.etcd, directory()),
+  );
   await t.test("the HTTP port is not taken for an empty etcd", async () => {
     const { code, err } = await importFrom(source.cluster.node(1).apiAddress, "--dry-run");
     assert.notEqual(code, 0);
@@ -55,7 +62,10 @@ test("import refuses flags that it can't honour, before it connects", async (t) 
   const from = `--from-etcd ${await freeAddress()}`;
   const cases: readonly (readonly [string, RegExp])[] = [
     ["--dry-run", /FILE is missing/],
-    [`${text} --data-dir d`, /--data-dir has no effect without --from-etcd/],
+    [`${text} --id 2`, /--id has no effect without --from-etcd/],
+    [`${text} --data-dir d`, /is no snapshot or database of etcd/],
+    [`@${text}`, /without the @/],
+    [`${from} --follow --dry-run`, /can't be given with --dry-run/],
     [`${text} ${from}`, /FILE can't be given with --from-etcd/],
     [from, /needs --data-dir/],
     [`${from} --dry-run --prefix a/`, /--prefix has no effect with --from-etcd/],

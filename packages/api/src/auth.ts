@@ -334,3 +334,48 @@ export const listQuotasSchema = {
   querystring: timeout,
   response: quotas,
 } as const;
+
+export const listRefusalsSchema = {
+  tags,
+  summary: "List the clients that this member has refused within five minutes, the latest first.",
+  description: "It keeps 64 entries, and names no keys. The audit log has every refusal.",
+  response: answerOrProblem(
+    "The clients.",
+    answerOf({
+      clients: {
+        type: "array",
+        items: answerOf({
+          address: { type: "string" },
+          user: { ...optionalString, description: "Null unless its credential was valid." },
+          why: { type: "string" },
+          action: text("What it has tried last."),
+          count: { type: "integer" },
+          ago_ms: { type: "integer" },
+        }),
+      },
+    }),
+  ),
+} as const;
+
+const settings = {
+  etcd_users: {
+    type: "boolean",
+    description:
+      "Whether a certificate is the `user:` with its common name, and those users share their leases, as in etcd.",
+  },
+} as const;
+
+export const getAuthSettingsSchema = {
+  tags,
+  summary: "Read the cluster's settings for access.",
+  querystring: timeout,
+  response: answerOrProblem("The settings.", answerOf(settings)),
+} as const;
+
+export const putAuthSettingsSchema = {
+  tags,
+  summary: "Change the cluster's settings for access. Needs state level 11.",
+  querystring: timeout,
+  body: bodyOf(["etcd_users"], settings),
+  response: changed,
+} as const;

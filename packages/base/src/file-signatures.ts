@@ -10,6 +10,8 @@ const OF_CONSUL = "restore it there, and give what consul kv export prints to ca
 const packed = (tool: string): string =>
   `it is compressed with ${tool}; unpack it first, as with ${tool} -dc`;
 
+const BOLT = /^(.. ){16}ed da 0c ed /;
+
 /** Patterns of the bytes in hexadecimal, each followed by a space. The first match counts. */
 const SIGNATURES: readonly (readonly [RegExp, string])[] = [
   [/^(ff fe 00 00|00 00 fe ff) /, `it is UTF-32; ${RESAVE}`],
@@ -30,8 +32,8 @@ const SIGNATURES: readonly (readonly [RegExp, string])[] = [
   [/^(.. ){257}75 73 74 61 72 (00|20 20 00) /, "it is a tar archive; unpack it first"],
   [startingWith("caucus-backup-"), "it is a Caucus backup, which caucus restore reads"],
   [
-    /^(.. ){16}ed da 0c ed /,
-    "it is a database or snapshot of etcd; start an etcd from it with etcdctl snapshot restore, and copy that with caucus import --from-etcd URL",
+    BOLT,
+    "it is a database or snapshot of etcd; caucus import FILE --data-dir DIR makes a new cluster of it",
   ],
   [startingWith("age-encryption.org/"), "it is encrypted with age; decrypt it first"],
   [startingWith("Salted__"), "it is encrypted with openssl enc; decrypt it first"],
@@ -86,6 +88,11 @@ export function otherThanBinary(head: Uint8Array): string | undefined {
     .trimStart();
   const other = TEXTS.find(([pattern]) => pattern.test(text))?.[1] ?? otherThanText(head);
   return other?.endsWith(RESAVE) ? undefined : other;
+}
+
+/** Whether the bytes begin a database of bbolt, as a snapshot of etcd does. */
+export function isOfBolt(head: Uint8Array): boolean {
+  return BOLT.test(hexOf(head.subarray(0, SIGNATURE_BYTES)));
 }
 
 function startingWith(text: string): RegExp {

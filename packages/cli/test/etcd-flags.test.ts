@@ -43,6 +43,8 @@ test("the flags of the etcd API reach it, and it is off without an address", () 
       authTokenTtlMs: 9_000,
       cutOffMs: 2_700,
       isMemberListOpen: false,
+      certificateRole: undefined,
+      requiresCertificate: false,
     },
   );
 });

@@ -1,4 +1,5 @@
 import { OptionProblems, type Partially, pickDeclared } from "@caucus/base";
+import { roleNameProblem } from "@caucus/kv/internal";
 import {
   AUTH_TOKEN_TTL_MS,
   ETCD_OPTIONS,
@@ -14,6 +15,10 @@ export interface EtcdOptions extends Partially<EtcdLimits> {
   readonly forwardWrites?: boolean | undefined;
   /** With a secret: whether strangers may list the members' client addresses. Default false. */
   readonly isMemberListOpen?: boolean | undefined;
+  /** With a secret: whether a connection needs a client certificate. Default false. */
+  readonly requiresCertificate?: boolean | undefined;
+  /** A role that every certificate of the CAs for clients has on this port. Default: none. */
+  readonly certificateRole?: string | undefined;
   /** How long the token lasts that a user gets for its password. Default 300,000. */
   readonly authTokenTtlMs?: number | undefined;
   /** Limits the calls of each client. Default: no limit. */
@@ -21,7 +26,7 @@ export interface EtcdOptions extends Partially<EtcdLimits> {
 }
 
 export type EtcdConfig = EtcdLimits &
-  Pick<EtcdOptions, "rateLimit"> & {
+  Pick<EtcdOptions, "certificateRole" | "rateLimit" | "requiresCertificate"> & {
     readonly version: string;
     readonly forwardWrites: boolean;
     readonly isMemberListOpen: boolean;
@@ -31,21 +36,26 @@ export type EtcdConfig = EtcdLimits &
 /** @throws CaucusError `invalid_argument` */
 export function resolveEtcdConfig(options: EtcdOptions): EtcdConfig {
   const {
+    certificateRole,
     forwardWrites = true,
     isMemberListOpen = false,
     rateLimit,
+    requiresCertificate,
     version = ETCD_VERSION,
   } = options;
   const problems = new OptionProblems();
   if (!ETCD_VERSION_PATTERN.test(version))
     problems.add("version", version, `three numbers, such as ${ETCD_VERSION}`);
+  if (certificateRole !== undefined && roleNameProblem("", certificateRole) !== undefined)
+    problems.add("certificateRole", certificateRole, "the name of a role");
   const declared = { ...ETCD_OPTIONS, authTokenTtlMs: AUTH_TOKEN_TTL_MS };
   const limits = problems.numbers<Pick<EtcdConfig, keyof typeof declared>>(
     declared,
     pickDeclared(declared, options),
   );
   problems.refuse();
-  return { ...limits, forwardWrites, isMemberListOpen, rateLimit, version };
+  const certificates = { certificateRole, requiresCertificate };
+  return { ...limits, ...certificates, forwardWrites, isMemberListOpen, rateLimit, version };
 }
 
 /** The version of the cluster and of its storage, which etcd gives without the patch level. */

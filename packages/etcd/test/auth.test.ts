@@ -57,7 +57,8 @@ test("E12: both sides show what the other has made, and etcd's calls keep what t
   assert.deepEqual(access.read("user", "user:app")?.roles, ["etcd.admin", "admin"]);
   await says("RoleGrantPermission name=caucus.reader perm( key=a )", /built in/);
   await says("RoleGrantPermission name=admin perm( key=b range_end=a )", /invalid auth management/);
-  await says("RoleAdd name=a/b", /^\(3\) .*letters, digits/);
+  await says("RoleAdd name=a/b", /^#/);
+  await says(`RoleAdd name=${"a".repeat(257)}`, /^\(3\) .*256/);
   await says("AuthDisable", /^\(9\) .*--secret-file/);
 });
 
@@ -101,13 +102,14 @@ test("an import reads roles and users as root, and names them as left behind oth
   const { records } = await rightsAs(member.root);
   assert.deepEqual(
     records.map(({ name }) => name),
-    ["etcd.reader", "etcd-leases", "user:app"],
+    ["etcd-users", "etcd.reader", "etcd-leases", "user:app"],
   );
-  assert.deepEqual(records[2], {
+  assert.deepEqual(records[3], {
     kind: "user",
     name: "user:app",
     roles: ["etcd.reader"],
     isDisabled: false,
+    password: undefined,
   });
   const { leftBehind } = await rightsAs({ ca: member.root.ca }, { name: "app", password: "p" });
   assert.match(leftBehind.join(), /only root/);

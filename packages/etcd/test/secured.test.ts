@@ -131,7 +131,8 @@ for (const by of TRANSPORTS) {
     );
     const wrong = await ask(nobody, "Authenticate", { name: "a", password: createToken().text });
     assert.equal(wrong.end, "(3) etcdserver: authentication failed, invalid user ID or password");
-    if (by === "grpc") assert.match(`${(await ask(member.connect(by), "Status")).end}`, /^\(14\) /);
+    if (by === "grpc")
+      assert.match(`${(await ask(member.connect(by), "Status")).end}`, /^\(9\) .*requires TLS/);
     else
       assert.match(
         await (await fetch(`http://127.0.0.1:${member.port}/version`)).text(),

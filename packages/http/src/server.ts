@@ -43,6 +43,7 @@ import { addRequestPath } from "./request-path.ts";
 import type { RouteContext } from "./route-context.ts";
 import { registerAuditRoutes } from "./routes/auth/audit.ts";
 import { registerAuthRoutes } from "./routes/auth/auth.ts";
+import { registerRefusals } from "./routes/auth/refusals.ts";
 import { registerSecretRoutes } from "./routes/auth/secrets.ts";
 import { registerAdminRoutes } from "./routes/cluster/admin.ts";
 import { registerClusterRoutes } from "./routes/cluster/cluster.ts";
@@ -274,6 +275,7 @@ async function registerRoutes(
   registerSecretRoutes(typed, context);
   registerAuthRoutes(typed, config);
   registerAuditRoutes(typed, config);
+  registerRefusals(typed, context.server);
   registerLogLevelRoutes(typed, config);
   registerBackupRoutes(typed, config);
   registerQuotaRoutes(typed);

@@ -1,7 +1,8 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 
 export { findLapsedSessions } from "./core/auth/lapsed-claims.ts";
-export { readRole } from "./core/auth/permissions.ts";
+export { hasEtcdUsers, readRole } from "./core/auth/permissions.ts";
+export { roleNameProblem } from "./core/auth/validate-auth.ts";
 export { importCommand } from "./core/backup/imported-state.ts";
 export { readClientAddress } from "./core/client-addresses.ts";
 export { readConsulTxn } from "./core/consul/execute-consul-txn.ts";
@@ -24,6 +25,7 @@ export { keyProblem } from "./core/validate-fields.ts";
 export {
   AUTH_RECORDS_MAX,
   type ChangeAuthRecords,
+  ETCD_USERS,
   type StoredPassword,
 } from "./model/auth-command.ts";
 export {

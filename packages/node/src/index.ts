@@ -188,7 +188,6 @@ export type { AccessControl } from "./auth/access-control.ts";
 export { CheckedCaller, GRAVE_RIGHTS } from "./auth/checked-caller.ts";
 export type { BackupManifest } from "./backup/backup-format.ts";
 export type { NewCluster } from "./backup/cluster-builder.ts";
-export { type Imported, type ImportSource, importStore } from "./backup/import-store.ts";
 export type { Backups, OpenBackup } from "./backup/node-backups.ts";
 export { type BackupSummary, readBackup, readManifest } from "./backup/read-backup.ts";
 export { recoverCluster, type Survivor } from "./backup/recover-cluster.ts";
@@ -215,6 +214,7 @@ export { AGENT_NOTICE, createAgentService, REFUSED_WITHOUT_RAFT } from "./gossip
 export type { GossipSealMode } from "./gossip/gossip-security.ts";
 export type { GossipOptions, RunningGossip } from "./gossip/start-gossip.ts";
 export { startGossip } from "./gossip/start-gossip.ts";
+export { type Imported, type ImportSource, importStore } from "./import/import-store.ts";
 export type { Formation } from "./membership/bootstrap/bootstrap.ts";
 export { discardData } from "./membership/join/intention.ts";
 export { PINNED_MS_MAX } from "./replica/pinned-snapshot.ts";

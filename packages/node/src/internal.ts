@@ -1,6 +1,6 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 
-export { lockDelayMsOf } from "@caucus/kv/internal";
+export { ETCD_USERS, lockDelayMsOf, roleNameProblem } from "@caucus/kv/internal";
 export { type CallerRights, may, rightsOf } from "./api/caller.ts";
 export {
   type ConsulReads,
@@ -9,6 +9,15 @@ export {
   consulReadsOf,
   type ListedConsulSession,
 } from "./api/consul-reads.ts";
+export {
+  type Followed,
+  type FollowedSource,
+  type FollowOptions,
+  type FollowState,
+  followStore,
+} from "./import/follow-store.ts";
+export { type ReplayedSource, replayStore } from "./import/replay-store.ts";
+export type { KeyChange, SourceRights } from "./import/store-copy.ts";
 export {
   ASKS_OTHERS_HEADER,
   CLIENT_FAULT_HEADER,

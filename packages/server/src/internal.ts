@@ -1,6 +1,6 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 
-export { clientNetwork } from "./admission/client-network.ts";
+export { clientAddress, clientNetwork } from "./admission/client-network.ts";
 export { CallPlaces } from "./admission/client-shares.ts";
 export { Connections, QUIET_MS } from "./admission/connections.ts";
 export {
@@ -11,6 +11,7 @@ export {
   type Newcomer,
 } from "./admission/listener.ts";
 export type { RateLimit } from "./admission/rate-limiter.ts";
+export { refusedClientsOf } from "./auth/access-refusals.ts";
 export { type AuthChange, changeAuth } from "./auth/change-auth.ts";
 export { isTokenText, type Passwords } from "./auth/passwords.ts";
 export type { Channel } from "./memory/memory-pool.ts";

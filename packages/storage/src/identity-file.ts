@@ -77,6 +77,10 @@ export class IdentityFile implements IdentityStore {
     return this.#change((identity) => ({ ...identity, readableIndex }));
   }
 
+  guard(): Promise<void> {
+    return this.#change((identity) => ({ ...identity, isGuarded: true }));
+  }
+
   /**
    * Refuses further changes, because another process may own the file soon. Resolves once
    * no change is in progress.

@@ -20,6 +20,8 @@ export interface StoredIdentity {
    * state when this build first opened it: one that was restored, or that an earlier release has filled.
    */
   readonly readableIndex?: number | undefined;
+  /** Whether the directory was imported from a store that did not serve everybody. */
+  readonly isGuarded?: true;
 }
 
 /**
@@ -42,6 +44,8 @@ export interface IdentityStore {
   setReceipts(receipts: ReceiptTable): Promise<void>;
   /** Resolves once the change is on disk. Without this method, only the process remembers the index. */
   setReadableIndex?(index: number): Promise<void>;
+  /** Resolves once `isGuarded` is on disk. Memory storage lacks it. */
+  guard?(): Promise<void>;
 }
 
 export type PromiseChange = (identity: StoredIdentity) => string | undefined;
@@ -128,7 +132,8 @@ export function decodeIdentity(text: string): StoredIdentity {
     );
   }
   const { memberKey, label, startCounter, cluster, promise, receipts = {} } = fields;
-  const identity = { memberKey, label, startCounter, cluster, promise, receipts };
+  const guard = fields.isGuarded && { isGuarded: fields.isGuarded };
+  const identity = { memberKey, label, startCounter, cluster, promise, receipts, ...guard };
   const { readableIndex } = fields;
   return readableIndex === undefined ? identity : { ...identity, readableIndex };
 }

@@ -40,12 +40,15 @@ export function refuseOtherStore(root: string): void {
   const refusal = (store: string, how: string): CaucusError =>
     new CaucusError(
       "conflict",
-      `${root} has the data of ${store}, which Caucus can't open. Leave it as it is, choose another directory, and copy the keys of the running ${store} with ${how}`,
+      `${root} has the data of ${store}, which Caucus can't open. Leave it as it is, choose another directory, and copy its keys with ${how}`,
     );
   if (has("member/wal", "member/snap", "snap/db"))
-    throw refusal("etcd", "caucus import --from-etcd URL");
+    throw refusal(
+      "etcd",
+      "caucus import --from-etcd URL, or with caucus import member/snap/db if etcd is stopped",
+    );
   if (has("raft/raft.db", "raft/wal", "serf/local.snapshot"))
-    throw refusal("Consul", "consul kv export and caucus import");
+    throw refusal("Consul", "caucus import --from-consul URL");
 }
 
 /** What a new file system has in its root, apart from hidden files such as `.snapshot`. */

@@ -3,6 +3,7 @@ import { stat } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError, isLoopback, type Logger, parseAddress } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
+import { identityIn } from "@caucus/node";
 import {
   checkCertifiedKey,
   formatKeyId,
@@ -14,6 +15,8 @@ import {
 import { optionName } from "../framework/command/option-schema.ts";
 import type { Environment } from "../framework/config/read-environment.ts";
 import { readSecretRing, readSmallFile, secretSourceOf } from "../framework/secret-source.ts";
+import { defaultDataDir } from "../options/member-settings.ts";
+import type { NodeFlags } from "../options/node-schema.ts";
 import type { Addresses } from "../options/resolve-addresses.ts";
 import type { SecurityFlags } from "../options/security-schema.ts";
 
@@ -23,8 +26,10 @@ const RELOAD_MS = 1_000;
 /** How often warnings are repeated in the log, in ms. */
 const REMIND_MS = 3_600_000;
 
+type DirectoryFlags = Partial<Pick<NodeFlags, "dataDir" | "id" | "storage">>;
+
 export interface SecurityStart {
-  readonly flags: SecurityFlags;
+  readonly flags: SecurityFlags & DirectoryFlags;
   readonly environment: Environment;
   readonly addresses: Addresses;
   /** The names under which clients reach the node. */
@@ -83,8 +88,14 @@ async function startWithoutSecret({
   signal,
 }: SecurityStart): Promise<Protection> {
   const open = await firstBeyondLoopback(Object.values(addresses));
-  if (open === undefined) return { security: undefined, isInsecure: false };
-  const danger = `without a secret, whoever reaches ${open} can read and change everything`;
+  const isGuarded = await hasGuardedDirectory(flags);
+  if (open === undefined && !isGuarded) return { security: undefined, isInsecure: false };
+  const danger = `without a secret, whoever reaches ${open ?? "this node"} can read and change everything`;
+  if (isGuarded && !flags.insecure) {
+    throw invalid(
+      `the data directory was imported from a store that may have kept clients out, and ${danger}: run "caucus secret create > secret" and add --secret-file secret, or add --insecure`,
+    );
+  }
   if (!flags.insecure) {
     throw invalid(
       `${danger}: run "caucus secret create > secret" and add --secret-file secret, or use only loopback addresses such as 127.0.0.1, or add --insecure`,
@@ -92,6 +103,13 @@ async function startWithoutSecret({
   }
   void repeat(REMIND_MS, signal, () => logger.warn(`--insecure: ${danger}`));
   return { security: undefined, isInsecure: true };
+}
+
+/** N182. If the identity can't be read, opening the directory says why. */
+async function hasGuardedDirectory({ dataDir, id, storage }: DirectoryFlags): Promise<boolean> {
+  if (id === undefined || storage === "memory") return false;
+  const identity = await identityIn(dataDir ?? defaultDataDir(id)).catch(() => undefined);
+  return identity?.isGuarded === true;
 }
 
 /** H133: its clients would send their tokens over the network in clear. */

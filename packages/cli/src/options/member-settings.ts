@@ -26,7 +26,7 @@ import { type Addresses, resolveAddresses } from "./resolve-addresses.ts";
 import type { AgentSettings, HttpSettings, MemberSettings } from "./settings.ts";
 
 /** The default data directory of `caucus node`, relative to the working directory. */
-function defaultDataDir(label: number): string {
+export function defaultDataDir(label: number): string {
   return `caucus-data/node-${label}`;
 }
 

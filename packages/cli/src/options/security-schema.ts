@@ -32,7 +32,7 @@ export const SECURITY_SCHEMA: OptionSchema<SecurityFlags> = {
   },
   insecure: {
     type: "flag",
-    doc: "Allows addresses beyond loopback without a secret. Whoever reaches the node can then read and change everything.",
+    doc: "Allows a node without a secret to use addresses beyond loopback, or a directory that was imported from a guarded store. Whoever reaches the node can then read and change everything.",
   },
   tlsCertFile: {
     type: "path",

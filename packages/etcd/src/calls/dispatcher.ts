@@ -57,7 +57,7 @@ export class Dispatcher {
 
   dispatch(method: Method, exchange: Exchange): void {
     const isSecured = this.#server.anybody === undefined;
-    const call = isSecured ? callOf(method, exchange) : undefined;
+    const call = isSecured ? callOf(method, exchange, this.#config) : undefined;
     const [isStranger, isWrite] = [isSecured && call === undefined, method.isWrite === true];
     const dispatched = {
       method,
@@ -180,6 +180,7 @@ function encoded(schema: DescMessage, answer: Answer | undefined): Encoded | und
 function callOf(
   { access, isOpen, isRenewal = false, route }: Method,
   { bearer, socket }: Exchange,
+  { certificateRole }: EtcdConfig,
 ): Call | undefined {
   if (access === "public") return undefined;
   if (isOpen && bearer === undefined && identityOf(socket).kind === "none") return undefined;
@@ -188,6 +189,7 @@ function callOf(
     bearer,
     access,
     isRenewal,
+    certificateRole,
     describe: () => ({ action: `etcd ${route}` }),
   });
 }

@@ -2,9 +2,18 @@
 import type { Server as Http } from "node:http";
 import { createServer, type Server } from "node:net";
 import type { Address, RoomCounts } from "@caucus/base";
-import { refusalOfConnection } from "@caucus/grpc/internal";
+import { GrpcConnection, refusalOfConnection, trailersOf } from "@caucus/grpc/internal";
+import { identityOf } from "@caucus/security";
 import { parseInTurns } from "@caucus/server";
-import { type Connections, Listener, listenOn, type Newcomer } from "@caucus/server/internal";
+import {
+  type Connections,
+  clientAddress,
+  Listener,
+  listenOn,
+  type Newcomer,
+  refusedClientsOf,
+} from "@caucus/server/internal";
+import { Status } from "../calls/status.ts";
 import { createGateway, createHttp1Server } from "./gateway.ts";
 import { GrpcSessions } from "./grpc-sessions.ts";
 import type { PortParts } from "./port-parts.ts";
@@ -13,6 +22,10 @@ import type { PortParts } from "./port-parts.ts";
 const LINGER_MS = 5_000;
 /** A client that has vanished would keep its watches for ever. */
 const KEEP_ALIVE_MS = 60_000;
+
+const NEEDS_TLS = "this node requires TLS; use https://";
+const NEEDS_CERTIFICATE = "this port requires a client certificate";
+const FULL = new Status("unavailable", "caucus: all connections are in use");
 
 export class Port {
   readonly grpc: GrpcSessions;
@@ -44,7 +57,11 @@ export class Port {
     const handshake = { prefersHttp2: true, timeoutMs };
     const listener = new Listener(
       { connections, lane, security, slices, handshake, sniffTimeoutMs: timeoutMs },
-      { serve: (newcomer) => this.#serve(newcomer), refuse },
+      {
+        serve: (newcomer) => this.#serve(newcomer),
+        refuse: (newcomer, limit) =>
+          limit === undefined ? this.#deny(newcomer, NEEDS_TLS) : refuse(newcomer, FULL),
+      },
     );
     const options = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS };
     this.#tcp = createServer(options, (socket) => listener.accept(socket));
@@ -82,7 +99,20 @@ export class Port {
     clearTimeout(cut);
   }
 
-  #serve({ isHttp2, socket }: Newcomer): void {
+  #deny(newcomer: Newcomer, why: string): void {
+    const address = clientAddress(newcomer.socket.remoteAddress) ?? "";
+    const client = { address, user: undefined, why };
+    refusedClientsOf(this.#parts.server.refusals).note(client, "a connection to the etcd port");
+    refuse(newcomer, new Status("failedPrecondition", `caucus: ${why}`));
+  }
+
+  #serve(newcomer: Newcomer): void {
+    const { isHttp2, socket } = newcomer;
+    const identity = identityOf(socket);
+    if (this.#parts.config.requiresCertificate === true && identity.kind === "none") {
+      this.#deny(newcomer, identity.refusal?.message ?? NEEDS_CERTIFICATE);
+      return;
+    }
     socket.on("error", () => socket.destroy());
     if (isHttp2) this.grpc.accept(socket);
     else {
@@ -95,13 +125,21 @@ export class Port {
 }
 
 /** Says why, in the protocol of the client. */
-function refuse({ isHttp2, socket }: Newcomer, limit: string | undefined): void {
-  const status = limit === undefined ? "400 Bad Request" : "503 Service Unavailable";
-  const text = `caucus: ${limit === undefined ? "this node requires TLS; use https://" : "all connections are in use"}`;
-  const head = `HTTP/1.1 ${status}\r\nconnection: close\r\ncontent-length: ${text.length}\r\n\r\n`;
-  socket
-    .on("error", () => {})
-    .end(isHttp2 ? Buffer.concat(refusalOfConnection(text)) : head + text)
-    .resume();
+function refuse({ isHttp2, socket }: Newcomer, status: Status): void {
   setTimeout(() => socket.destroy(), LINGER_MS).unref();
+  socket.on("error", () => {});
+  if (isHttp2 && status !== FULL) {
+    // Clients do not show the text of a GOAWAY, and would try again until their deadline.
+    const connection: GrpcConnection = new GrpcConnection(socket, {
+      accept: (stream) => {
+        stream.finish(trailersOf(status));
+        connection.drain();
+      },
+    });
+    return;
+  }
+  const { message } = status;
+  const line = status === FULL ? "503 Service Unavailable" : "400 Bad Request";
+  const head = `HTTP/1.1 ${line}\r\nconnection: close\r\ncontent-length: ${Buffer.byteLength(message)}\r\n\r\n`;
+  socket.end(isHttp2 ? Buffer.concat(refusalOfConnection(message)) : head + message).resume();
 }

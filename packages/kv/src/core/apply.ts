@@ -103,6 +103,12 @@ function decodeCommitted(bytes: Uint8Array, level: number): DecodedEntry | Apply
     }
     const principal =
       level < STATE_LEVEL.rights || named === undefined ? undefined : decodePrincipal(named);
+    if (
+      level < STATE_LEVEL.etcdUsers &&
+      principal?.kind === "certificate" &&
+      principal.role !== undefined
+    )
+      throw new DecodeError("a principal has a role of its port");
     return { kind: "entry", stamps, principal, tagged: decodeCommand(command), bytes: command };
   } catch (error) {
     if (error instanceof NewerFormatError) return { kind: "stop", message: error.message };

@@ -1,8 +1,10 @@
 /** What a command of an older kind may hold only from a later state level on. */
+import type { AuthRecord, AuthTable } from "../model/auth-command.ts";
 import { type Command, OLD_VALUE_BYTES_MAX } from "../model/command.ts";
-import { isServiceVerb, USER_PREFIXES } from "../model/rights.ts";
+import { isServiceVerb, OLD_GRANTS_MAX, ROLES_MAX, USER_PREFIXES } from "../model/rights.ts";
 import { STATE_LEVEL } from "../model/state-level.ts";
 import type { KeyCondition, KeyOperation } from "../model/txn.ts";
+import { isPlainName } from "./auth/validate-auth.ts";
 import { TIME_MS_MAX } from "./registry/validate-registry.ts";
 
 export interface NewerContent {
@@ -42,21 +44,31 @@ const PASSWORD_USER: NewerContent = {
   level: STATE_LEVEL.passwords,
 };
 
+const SETTING: NewerContent = { what: "a setting of access", level: STATE_LEVEL.etcdUsers };
+const NAMED_ROLE: NewerContent = {
+  what: "a role whose name is not 1 to 64 letters, digits and _ . @ -",
+  level: STATE_LEVEL.etcdUsers,
+};
+const MANY_ROLES: NewerContent = {
+  what: `a user with more than ${ROLES_MAX} roles`,
+  level: STATE_LEVEL.etcdUsers,
+};
+const MANY_GRANTS: NewerContent = {
+  what: `a role with more than ${OLD_GRANTS_MAX} grants`,
+  level: STATE_LEVEL.etcdUsers,
+};
+
 /** K115: such a command gets the format of that level, so that no older build tries to decode it. */
 export function newerContentOf(command: Command): NewerContent | undefined {
   if (command.kind === "fenced") return newerContentOf(command.command);
-  if (command.kind === "put-auth-record") {
-    const { record } = command;
-    if (record.name.startsWith(USER_PREFIXES.password)) return PASSWORD_USER;
-    if (record.kind !== "role") return undefined;
-    if (record.rights.includes("history:compact")) return COMPACTING_ROLE;
-    const isOfRegistry =
-      record.rights.includes("registry:node") ||
-      record.grants.some(({ verbs }) => verbs.some(isServiceVerb));
-    return isOfRegistry ? REGISTRY_ROLE : undefined;
+  if (command.kind === "put-auth-record") return newerInRecord(command.record);
+  if (command.kind === "delete-auth-record") return newerInName(command.table, command.name);
+  if (command.kind === "change-auth-records") {
+    return [
+      ...command.puts.map(newerInRecord),
+      ...command.deletions.map(({ name, table }) => newerInName(table, name)),
+    ].find((newer) => newer !== undefined && newer.level > STATE_LEVEL.passwords);
   }
-  if (command.kind === "delete-auth-record" && command.name.startsWith(USER_PREFIXES.password))
-    return PASSWORD_USER;
   const node = registryNodeOf(command);
   if (node?.includes(" ")) return SPACED_NODE;
   if (node !== undefined && checksOf(command).some(({ intervalMs }) => intervalMs > TIME_MS_MAX))
@@ -64,6 +76,26 @@ export function newerContentOf(command: Command): NewerContent | undefined {
   if (node?.includes("_")) return UNDERSCORED_NODE;
   if (command.kind === "transact" && hasFlags(command)) return FLAGGED_KEY;
   return hasLargeValue(command) ? LARGE_VALUE : undefined;
+}
+
+function newerInRecord(record: AuthRecord): NewerContent | undefined {
+  const roles = "roles" in record ? record.roles : [];
+  if (!roles.every(isPlainName)) return NAMED_ROLE;
+  if (roles.length > ROLES_MAX) return MANY_ROLES;
+  const ofName = newerInName(record.kind, record.name);
+  if (record.kind !== "role" || ofName !== undefined) return ofName;
+  if (record.grants.length > OLD_GRANTS_MAX) return MANY_GRANTS;
+  if (record.rights.includes("history:compact")) return COMPACTING_ROLE;
+  const isOfRegistry =
+    record.rights.includes("registry:node") ||
+    record.grants.some(({ verbs }) => verbs.some(isServiceVerb));
+  return isOfRegistry ? REGISTRY_ROLE : undefined;
+}
+
+function newerInName(table: AuthTable, name: string): NewerContent | undefined {
+  if (table === "setting") return SETTING;
+  if (table === "role") return isPlainName(name) ? undefined : NAMED_ROLE;
+  return name.startsWith(USER_PREFIXES.password) ? PASSWORD_USER : undefined;
 }
 
 function checksOf(command: Command): readonly { readonly intervalMs: number }[] {

@@ -63,12 +63,21 @@ export interface AuditHeadRecord {
   readonly hash: string;
 }
 
-export type AuthRecord = TokenRecord | RoleRecord | UserRecord | AuditHeadRecord;
+/** K140: certificates and leases follow etcd's rules. */
+export const ETCD_USERS = "etcd-users";
+
+/** Since state level 11. A setting is on while its record exists. */
+export interface SettingRecord {
+  readonly kind: "setting";
+  readonly name: typeof ETCD_USERS;
+}
+
+export type AuthRecord = TokenRecord | RoleRecord | UserRecord | AuditHeadRecord | SettingRecord;
 export type AuthTable = AuthRecord["kind"];
 export type RecordIn<Table extends AuthTable> = Extract<AuthRecord, { readonly kind: Table }>;
 
 /** The position in this list is the number on the wire and in state keys, so only append to it. */
-export const AUTH_TABLES: readonly AuthTable[] = ["token", "role", "user", "audit-head"];
+export const AUTH_TABLES: readonly AuthTable[] = ["token", "role", "user", "audit-head", "setting"];
 
 /**
  * Limits what the keys with a prefix may take; 0 means no limit, and two zeros remove the quota. It

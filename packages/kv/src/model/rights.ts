@@ -15,7 +15,13 @@ export type Principal =
   | { readonly kind: "token"; readonly id: string }
   /** Since state level 10. It stands for as long as the user has the password with this id. */
   | { readonly kind: "password"; readonly name: string; readonly passwordId: string }
-  | { readonly kind: "certificate"; readonly name: string; readonly expiresAtMs: number }
+  | {
+      readonly kind: "certificate";
+      readonly name: string;
+      readonly expiresAtMs: number;
+      /** Since state level 11: the role that the port gives to every certificate of its CA. */
+      readonly role?: string | undefined;
+    }
   | {
       readonly kind: "jwt";
       /** The subject. */
@@ -27,8 +33,9 @@ export type Principal =
 
 /** Maximum length of the name of a user, and of any other text in a principal, in bytes of UTF-8. */
 export const NAME_BYTES_MAX = 1_024;
-/** Maximum number of roles that one token, JWT or user names. */
+/** Maximum number of roles that one token or JWT names; also that of a user below state level 11. */
 export const ROLES_MAX = 32;
+export const USER_ROLES_MAX = 1_024;
 
 /**
  * A *user* is what stays when a credential is renewed, so leases, sessions and limits belong to
@@ -86,8 +93,9 @@ export interface KeyGrant extends KeyRange {
   readonly verbs: readonly GrantVerb[];
 }
 
-/** Maximum number of grants of one role. */
-export const GRANTS_MAX = 64;
+/** Maximum number of grants of one role; below state level 11, the second. */
+export const GRANTS_MAX = 10_000;
+export const OLD_GRANTS_MAX = 64;
 
 /** The limits of one user; 0 means none. The first three hold on each node, the others in all. */
 export const LIMITS = [

@@ -55,6 +55,8 @@ export const STATE_LEVEL = {
   largeDeletions: 11,
   /** Also 0.5.0: backups have format 2. */
   brotliBackups: 11,
+  /** Also 0.5.0: roles of any name and of etcd's sizes, the role of a port, and etcd's users (K140, K141). */
+  etcdUsers: 11,
 } as const;
 
 /** The newest state level that this build knows. */

@@ -8,6 +8,7 @@ import {
   type AuthTable,
   type Holdings,
   type Quota,
+  type SettingRecord,
   type StoredPassword,
   type TokenRecord,
   type UserRecord,
@@ -20,9 +21,11 @@ import {
   RIGHTS,
   type RoleRecord,
   USER_PREFIXES,
+  USER_ROLES_MAX,
   type UserLimits,
 } from "../model/rights.ts";
 import {
+  atMost,
   BOOLEAN,
   bytesField,
   type Field,
@@ -50,7 +53,7 @@ const USER_LIMITS: Field<UserLimits> = {
 };
 
 const USER_HEAD = struct<Omit<UserRecord, "password">>(
-  { name: NAME, roles: ROLE_NAMES, isDisabled: BOOLEAN },
+  { name: NAME, roles: listOf(NAME, atMost(USER_ROLES_MAX, "roles", 1)), isDisabled: BOOLEAN },
   "user",
 );
 const PASSWORD = optional(struct<StoredPassword>({ id: NAME, hash: NAME }));
@@ -95,6 +98,7 @@ const TABLES: Readonly<Record<AuthTable, Field<AuthRecord>>> = {
     { name: NAME, prunedThrough: VARINT, sequence: VARINT, hash: NAME },
     "audit-head",
   ),
+  setting: struct<SettingRecord>({ name: NAME as Field<SettingRecord["name"]> }, "setting"),
 };
 
 export const AUTH_TABLE: Field<AuthTable> = oneOf("table", AUTH_TABLES);

@@ -12,11 +12,20 @@ import { atMost, type Field, listOf, textField, VARINT, variants } from "./field
 export const NAME: Field<string> = textField(NAME_BYTES_MAX);
 export const ROLE_NAMES: Field<readonly string[]> = listOf(NAME, atMost(ROLES_MAX, "roles", 1));
 
+/** It is the end of a principal, and has no bytes if there is none. */
+const ROLE_OF_PORT: Field<string | undefined> = {
+  write: (writer, role) => void (role === undefined || NAME.write(writer, role)),
+  read: (reader) => (reader.remaining > 0 ? NAME.read(reader) : undefined),
+};
+
 const PRINCIPAL = variants<Principal>("principal must be 0 to 5", {
   root: [0, {}],
   member: [1, {}],
   token: [2, { id: NAME }],
-  certificate: [3, { name: userName(USER_PREFIXES.certificate), expiresAtMs: VARINT }],
+  certificate: [
+    3,
+    { name: userName(USER_PREFIXES.certificate), expiresAtMs: VARINT, role: ROLE_OF_PORT },
+  ],
   jwt: [4, { name: userName(USER_PREFIXES.jwt), expiresAtMs: VARINT, roles: ROLE_NAMES }],
   password: [5, { name: userName(USER_PREFIXES.password), passwordId: NAME }],
 });
@@ -35,7 +44,8 @@ export function decodePrincipal(bytes: Uint8Array): Principal {
   const reader = new ByteReader(bytes);
   const principal = PRINCIPAL.read(reader);
   reader.end();
-  return principal;
+  if (principal.kind !== "certificate" || principal.role !== undefined) return principal;
+  return { kind: "certificate", name: principal.name, expiresAtMs: principal.expiresAtMs };
 }
 
 /** The name of a principal may become the owner of a record, which must be readable afterwards. */

@@ -11,6 +11,7 @@ import {
   type StateReader,
   type TokenRecord,
 } from "@caucus/kv";
+import { hasEtcdUsers } from "@caucus/kv/internal";
 import type { KeyValues, WriteResult } from "../api/kv-service.ts";
 import type { Leases } from "../api/lease-service.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
@@ -59,6 +60,15 @@ export class AccessControl {
   /** From what this node has applied, like everything below. */
   get auth(): AuthCounters {
     return this.#latest().auth;
+  }
+
+  get level(): number {
+    return this.#latest().level;
+  }
+
+  /** Whether certificates, names and leases follow etcd's rules. */
+  get hasEtcdUsers(): boolean {
+    return hasEtcdUsers(this.view());
   }
 
   /**

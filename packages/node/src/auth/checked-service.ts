@@ -230,7 +230,7 @@ export class CheckedService implements KeyValues, Leases {
   }
 
   listLeases(after: bigint, limit: number, options?: LeaseOptions): Promise<LeaseListing> {
-    return this.#read([toHave("leases:manage")], () =>
+    return this.#read([{ kind: "right", right: "leases:manage", isWaivedByEtcd: true }], () =>
       this.#service.listLeases(after, limit, options),
     );
   }

@@ -1,6 +1,6 @@
 /** Decides who is at the other end of a connection, from the certificate that TLS has verified. */
 import { X509Certificate } from "node:crypto";
-import type { TLSSocket } from "node:tls";
+import type { PeerCertificate, TLSSocket } from "node:tls";
 import { printable } from "@caucus/base";
 import { MEMBER_URI, ROOT_URI } from "../certificates/authority.ts";
 import { endOf, namesIn } from "../certificates/own-certificates.ts";
@@ -33,8 +33,13 @@ export type TlsIdentity =
   | ({ readonly kind: "root" } & Verified)
   /** `key` is undefined only for an operator's own certificate that names no member key. */
   | ({ readonly kind: "member"; readonly key: string | undefined } & Verified)
-  /** `name` is the certificate's first URI, or else its common name. */
-  | ({ readonly kind: "client"; readonly name: string } & Verified)
+  /** `name` is the certificate's first URI, or else its common name; empty if it has neither. */
+  | ({
+      readonly kind: "client";
+      readonly name: string;
+      /** As etcd reads it: the last one, without escapes. */
+      readonly commonName?: string;
+    } & Verified)
   /** `refusal` is present if a certificate was shown, and says why it does not count. */
   | { readonly kind: "none"; readonly refusal?: TlsRefusal };
 
@@ -50,7 +55,8 @@ export function identify(
   isBetweenPeers: boolean,
 ): TlsIdentity {
   // In Node 20, `getPeerX509Certificate` never frees the rest of the chain, which anybody can send.
-  const bytes: Buffer | undefined = socket.getPeerCertificate()?.raw;
+  const shown: Partial<PeerCertificate> | null = socket.getPeerCertificate();
+  const bytes = shown?.raw;
   if (bytes === undefined) return NOBODY;
   const certificate = new X509Certificate(bytes);
   if (!socket.authorized)
@@ -72,9 +78,9 @@ export function identify(
     if (key !== undefined && peer === undefined) return { kind: "member", key, ...verified };
   }
   const name = uris[0] ?? commonName(certificate.subject);
-  return name === "" || name.startsWith("caucus://")
+  return (name === "" && secret !== undefined) || name.startsWith("caucus://")
     ? refused("role", certificate, "has no name, or one that its issuer may not give")
-    : { kind: "client", name, ...verified };
+    : { kind: "client", name, commonName: [shown?.subject?.CN].flat().at(-1) ?? "", ...verified };
 }
 
 /** Why `identity` is not that of a member, or not of the member with `key`; undefined if it is. */

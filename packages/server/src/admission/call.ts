@@ -21,6 +21,8 @@ export interface Arrival {
   readonly isProbe?: boolean;
   /** It only renews leases, so it counts as a stream that goes on: its sign-in may have expired. */
   readonly isRenewal?: boolean;
+  /** The role that its port gives to every certificate of the CAs for clients. */
+  readonly certificateRole?: string | undefined;
   /** Names it in the audit log: `action`, and ids of the request and its trace. */
   describe(): { readonly action: string; readonly request_id?: string };
 }

@@ -1,12 +1,23 @@
 import type { CaucusError } from "@caucus/base";
+import { rightsOf } from "@caucus/node/internal";
 import { JWT_REFUSALS } from "@caucus/security";
 import type { Access, Call } from "../admission/call.ts";
 import type { Auditor } from "../audit/auditor.ts";
+import { RefusedClients } from "./refused-clients.ts";
 
 const FAILURES: readonly string[] = [
   ...["no_credential", "malformed", "in_url", "invalid_token", "credential_expired"],
   ...["permission_revoked", "certificate", "password", "throttled", ...JWT_REFUSALS],
 ];
+const WHY: Readonly<Record<string, string>> = {
+  no_credential: "it has shown no credential",
+  malformed: "its credential is no token or JWT",
+  in_url: "its token is in the URL",
+  invalid_token: "its credential is unknown or revoked, or its user is disabled",
+  password: "its name or password is wrong",
+  throttled: "too many credentials from its address were wrong",
+  permission_revoked: "it has lost a right that its stream needs",
+};
 const LIMITS: readonly string[] = ["rate_limited", "quota_exceeded"];
 
 /**
@@ -43,10 +54,34 @@ export class AccessRefusals {
     if (failure !== undefined) raise(this.failures, failure);
     else if (error.code !== "permission_denied") raise(this.limits, error.code);
     else raise(this.denials, actionOf(call.arrival.access));
+    if (failure !== undefined || error.code === "permission_denied")
+      this.#remember(call, error, failure);
     call.isRefused = true;
     this.#auditor?.refused(call, error, failure);
     return error;
   }
+
+  #remember(
+    { arrival, caller, peer }: Call,
+    error: CaucusError,
+    failure: string | undefined,
+  ): void {
+    // Every client of etcd with a password meets this, and signs in again.
+    if (failure === "credential_expired" && rightsOf(caller).principal === undefined) return;
+    const { roles = [], user } = rightsOf(caller).permissions ?? {};
+    const lack = roles.length === 0 ? "it has no role" : `no role allows it: ${roles.join(", ")}`;
+    const why = failure === "certificate" ? error.message : (WHY[failure ?? ""] ?? failure ?? lack);
+    const client = { address: peer.source ?? "", user, why };
+    refusedClientsOf(this).note(client, arrival.describe().action);
+  }
+}
+
+const clients = new WeakMap<AccessRefusals, RefusedClients>();
+
+/** They are no field, so that a release does not offer them. */
+export function refusedClientsOf(refusals: AccessRefusals): RefusedClients {
+  if (!clients.has(refusals)) clients.set(refusals, new RefusedClients());
+  return clients.get(refusals) as RefusedClients;
 }
 
 function actionOf(access: Access): string {

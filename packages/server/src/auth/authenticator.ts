@@ -46,16 +46,21 @@ export class Authenticator {
   }
 
   authenticate(call: Call): Caller | Promise<Caller> {
-    const credential = credentialOf(call.arrival, this.#parts.jwt, this.#parts.security);
+    const credential = this.#credentialOf(call);
     if (credential instanceof Promise) return credential.then((found) => this.#judge(call, found));
     return this.#judge(call, credential);
   }
 
   async hasRight(call: Call, right: Right): Promise<boolean> {
-    const credential = await credentialOf(call.arrival, this.#parts.jwt, this.#parts.security);
+    const credential = await this.#credentialOf(call);
     if ("failure" in credential || this.#isMissing(credential) || this.#isTooOld(credential))
       return false;
     return new CheckedCaller(this.#parts.access, credential, () => {}).hasAtOnce([toHave(right)]);
+  }
+
+  #credentialOf({ arrival }: Call): ReturnType<typeof credentialOf> {
+    const { access, jwt, security } = this.#parts;
+    return credentialOf(arrival, jwt, security, access);
   }
 
   #judge(call: Call, credential: Credential | BadCredential): Caller | Promise<Caller> {

@@ -1,6 +1,14 @@
 /** Reads the credential of a request: from a header if it has one, otherwise from its connection. */
 import type { Socket } from "node:net";
-import { type Credential, isPlainName, isUserName, ROLES_MAX, USER_PREFIXES } from "@caucus/node";
+import { STATE_LEVEL } from "@caucus/kv";
+import {
+  type AccessControl,
+  type Credential,
+  isPlainName,
+  isUserName,
+  ROLES_MAX,
+  USER_PREFIXES,
+} from "@caucus/node";
 import {
   identityOf,
   type JwtRefusal,
@@ -20,11 +28,19 @@ export interface BadCredential {
 }
 
 const MALFORMED: BadCredential = { failure: "malformed" };
+const NO_CLIENT: BadCredential = {
+  failure: "certificate",
+  hint: "the certificate does not name a client",
+};
 const IN_URL: BadCredential = {
   failure: "in_url",
   hint: "a token in a URL is not accepted, because URLs end up in logs; revoke it, and send a new one as Authorization: Bearer TOKEN",
 };
 
+/** The name of all certificates that have none, and a role from their port. */
+const UNNAMED = "unnamed";
+
+type StateView = Pick<AccessControl, "hasEtcdUsers" | "level">;
 type Signers = Partial<Pick<NodeSecurity, "ring">>;
 
 /** The last token of each connection, to save hashing it. Its validity is judged for every request. */
@@ -32,12 +48,14 @@ const lastTokens = new WeakMap<Socket, { readonly text: string; readonly shown: 
 
 /** Returns a promise only for a JWT that is new to this node. */
 export function credentialOf(
-  { bearer: text, socket, url = "" }: Pick<Arrival, "bearer" | "socket" | "url">,
+  arrival: Pick<Arrival, "bearer" | "certificateRole" | "socket" | "url">,
   jwts: JwtVerifier | undefined,
   signers?: Signers,
+  state?: StateView,
 ): Credential | BadCredential | Promise<Credential | BadCredential> {
+  const { bearer: text, socket, url = "" } = arrival;
   if (text === undefined)
-    return /[?&](access_)?token=(caucus_|eyJ)/.test(url) ? IN_URL : ofConnection(socket);
+    return /[?&](access_)?token=(caucus_|eyJ)/.test(url) ? IN_URL : ofConnection(arrival, state);
   const token = ofToken(text, socket, signers);
   if (token !== undefined) return token;
   if (jwts === undefined || !text.includes(".")) return MALFORMED;
@@ -92,7 +110,10 @@ function ofJwt(jwt: VerifiedJwt, jwts: JwtVerifier): Credential | BadCredential 
   };
 }
 
-function ofConnection(socket: Socket): Credential | BadCredential {
+function ofConnection(
+  { certificateRole, socket }: Pick<Arrival, "certificateRole" | "socket">,
+  state: StateView | undefined,
+): Credential | BadCredential {
   const identity = identityOf(socket);
   if (identity.kind === "root") return { principal: { kind: "root" } };
   if (identity.kind === "none") {
@@ -101,9 +122,18 @@ function ofConnection(socket: Socket): Credential | BadCredential {
       ? { principal: undefined }
       : { failure: "certificate", hint: refusal.message };
   }
-  if (identity.kind === "client" && isUserName(USER_PREFIXES.certificate + identity.name)) {
-    const { expiresAtMs, name } = identity;
-    return { principal: { kind: "certificate", name, expiresAtMs } };
-  }
-  return { failure: "certificate", hint: "the certificate does not name a client" };
+  if (identity.kind !== "client") return NO_CLIENT;
+  const { commonName, expiresAtMs, issuer } = identity;
+  const hasRole = issuer === "clientCa" && (state?.level ?? 0) >= STATE_LEVEL.etcdUsers;
+  const role = hasRole ? certificateRole : undefined;
+  const name = (state?.hasEtcdUsers === true ? commonName : identity.name) ?? "";
+  if (role !== undefined)
+    return {
+      principal: { kind: "certificate", name: isName(name) ? name : UNNAMED, expiresAtMs, role },
+    };
+  return isName(name) ? { principal: { kind: "certificate", name, expiresAtMs } } : NO_CLIENT;
+}
+
+function isName(text: string): boolean {
+  return isUserName(USER_PREFIXES.certificate + text);
 }

@@ -11,6 +11,7 @@ import { tableText } from "../client/table-text.ts";
 import { dateText, namesText } from "./auth-text.ts";
 import { QUOTA_COMMAND } from "./quota-commands.ts";
 import { ROLE_COMMAND } from "./role-commands.ts";
+import { SETTINGS_COMMAND } from "./settings-command.ts";
 import { TOKEN_COMMAND } from "./token-commands.ts";
 import { USER_COMMAND } from "./user-commands.ts";
 
@@ -65,9 +66,17 @@ const CAN = defineCommand<ClientFlags & { readonly prefix: boolean }>({
 
 export const AUTH_COMMAND: CliCommand = defineCommandGroup({
   name: "auth",
-  summary: "says who may do what: token, role, user, quota, whoami, can",
+  summary: "says who may do what: token, role, user, quota, settings, whoami, can",
   about: [
     "Whoever has the secret of the cluster is root: give --secret-file to create the first token. See docs/operating/access.md.",
   ],
-  commands: [TOKEN_COMMAND, ROLE_COMMAND, USER_COMMAND, QUOTA_COMMAND, WHOAMI, CAN],
+  commands: [
+    TOKEN_COMMAND,
+    ROLE_COMMAND,
+    USER_COMMAND,
+    QUOTA_COMMAND,
+    SETTINGS_COMMAND,
+    WHOAMI,
+    CAN,
+  ],
 });

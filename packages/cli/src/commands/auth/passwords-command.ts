@@ -7,31 +7,21 @@ import { givenValue } from "../client/arguments.ts";
 import { CLIENT_SCHEMA, type ClientFlags, clientOf } from "../client/client-schema.ts";
 import { defineChange } from "../client/fence.ts";
 import { print } from "../client/output.ts";
+import { passwordsIn } from "./password-lines.ts";
 
 export const PASSWORDS_COMMAND: CliCommand = defineChange<ClientFlags>({
   name: "auth user passwords",
   summary: "sets or removes the passwords of users, from a file",
   about: [
-    "Each line is NAME:PASSWORD, for a user that was made as user:NAME by caucus auth user set, by etcdctl or by an import. All that follows the first colon is the password; if nothing does, the password is removed. A new password ends the sign-ins of its user.",
+    "Each line is NAME:PASSWORD, for a user that was made as user:NAME by caucus auth user set, by etcdctl or by an import. All that follows the name and its colon is the password; if nothing does, the password is removed. A new password ends the sign-ins of its user.",
+    "If a line could mean two users, such as system and system:master, nothing is changed: write its name as JSON, in double quotes. Lines that begin with # and name no user are comments.",
   ],
   positionals: [{ name: "FILE", doc: "The file with the lines, or - for standard input." }],
   schema: CLIENT_SCHEMA,
   async run(flags, context, [file = ""]) {
     const { auth } = clientOf(flags);
-    const lines = (await textOf(file, context.stdin)).split(/\r\n?|\n/);
-    const known = new Set((await auth.listUsers()).map(({ name }) => name));
-    const changes = lines.flatMap((line, at) => {
-      if (line.trim() === "") return [];
-      const [, name, password = ""] = /^([^:]+):(.*)$/s.exec(line) ?? [];
-      if (name !== undefined && known.has(`user:${name}`))
-        return [{ user: `user:${name}`, password, line: at + 1 }];
-      const problem =
-        name === undefined
-          ? "must be NAME:PASSWORD"
-          : "names no user; make one with caucus auth user set user:NAME";
-      throw new ExitError("usage", `nothing was changed, because line ${at + 1} ${problem}`);
-    });
-    if (changes.length === 0) throw new ExitError("usage", "FILE has no line NAME:PASSWORD");
+    const text = await textOf(file, context.stdin);
+    const changes = passwordsIn(text, new Set((await auth.listUsers()).map(({ name }) => name)));
     for (const { line, password, user } of changes) {
       if (password !== password.trim())
         context.stderr.write(

@@ -10,6 +10,7 @@ import {
 } from "./finding.ts";
 import {
   checkCertificates,
+  checkClients,
   checkClock,
   checkFsync,
   checkHealth,
@@ -36,6 +37,7 @@ export function judgeCluster(survey: Survey): readonly Finding[] {
     runtime: each(checkRuntime),
     settings: checkSettings(survey),
     certificates: each(checkCertificates),
+    clients: each(checkClients),
     clock: each(checkClock),
     fsync: each(checkFsync),
     "disk-space": each(checkSpace),

@@ -19,7 +19,7 @@ export const DOCTOR_COMMAND: CliCommand = defineCommand<DoctorFlags>({
   otherWords: ["diagnose"],
   summary: "looks for faults in a running cluster or a data directory, and gives advice",
   about: [
-    "Checks every member of a running cluster: identity, health, versions, security settings, certificates, clocks, fsync latency, disk space, open files, the age of the last backup, and what a restart of each node would risk. It needs no leader, and changes nothing.",
+    "Checks every member of a running cluster: identity, health, versions, security settings, certificates, the clients that it has refused lately, clocks, fsync latency, disk space, open files, the age of the last backup, and what a restart of each node would risk. It needs no leader, and changes nothing.",
     "With --data-dir, it checks that directory instead: whether a node would start from it, whether all data can be read, and its disk. The node can't start meanwhile.",
     "Exits with 15 if it finds a problem.",
   ],
@@ -33,7 +33,7 @@ export const DOCTOR_COMMAND: CliCommand = defineCommand<DoctorFlags>({
     strict: {
       type: "flag",
       settableBy: "flag",
-      doc: "Exits with 15 for warnings too, except that about the version of Node.js.",
+      doc: "Exits with 15 for warnings too, except those about the version of Node.js and about refused clients.",
     },
     ...STATUS_SCHEMA,
     timeoutMs: { ...STATUS_SCHEMA.timeoutMs, default: 5_000 },
@@ -44,9 +44,9 @@ export const DOCTOR_COMMAND: CliCommand = defineCommand<DoctorFlags>({
     const warnings = findings.filter(({ severity }) => severity === "warning").length;
     const lines = [...findingLines(findings), "", `problems: ${problems}, warnings: ${warnings}`];
     print(context, flags, { problems, warnings, findings }, lines.join("\n"));
-    // A version of Node.js that Caucus supports must not fail a script.
+    // Neither a version of Node.js that Caucus supports nor a stranger may fail a script.
     const isWarned = findings.some(
-      ({ check, severity }) => severity === "warning" && check !== "runtime",
+      ({ check, severity }) => severity === "warning" && check !== "runtime" && check !== "clients",
     );
     return problems > 0 || (flags.strict && isWarned) ? "unhealthy" : "ok";
   },

@@ -63,6 +63,21 @@ export function checkCertificates({ answeredMs, metrics }: SurveyedNode): Verdic
   return verdicts.filter(({ severity }, place) => place === 0 || severity !== "ok");
 }
 
+export function checkClients({ refusedClients = [] }: SurveyedNode): Verdict[] {
+  return refusedClients.map(({ action, address, ago_ms, count, user, why }) => {
+    const who = user === null ? `a client at ${address}` : `${user} at ${address}`;
+    const when = `${count === 1 ? "once" : `${count} times, last`} ${durationText(ago_ms / 1_000)} ago`;
+    const ofPort = action.startsWith("etcd ")
+      ? "; for all certificates, see --etcd-certificate-role"
+      : "";
+    const advice =
+      user === null
+        ? "if it is yours, correct its credential, or the member's options for TLS"
+        : `if it needs that, give it a role with "caucus auth user set"${ofPort}`;
+    return warning(`${who} was refused ${when} (${action}): ${why}`, advice);
+  });
+}
+
 /** Compares with the median of all members, because this machine's clock may be the wrong one. */
 export function checkClock(node: SurveyedNode, { nodes }: Survey): Verdict[] {
   const all = nodes.flatMap((one) => clockOf(one) ?? []).sort((a, b) => a.offset - b.offset);

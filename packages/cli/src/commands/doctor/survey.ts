@@ -1,4 +1,5 @@
 /** Asks every member how it is. Nothing here needs a leader, and nothing is changed. */
+import type { FromSchema, listRefusalsSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
 import {
   type Client,
@@ -12,6 +13,8 @@ import { type ClientFlags, endpointAt } from "../client/client-schema.ts";
 import { bestView, type NodeReport, noAnswer, reportOf } from "../cluster/node-reports.ts";
 import { askNode, type NodeRequest } from "../secret/ask-nodes.ts";
 
+type RefusedClient = FromSchema<(typeof listRefusalsSchema.response)[200]>["clients"][number];
+
 export interface SurveyedNode {
   readonly member: MemberView;
   readonly view: ClusterView;
@@ -19,6 +22,8 @@ export interface SurveyedNode {
   /** Empty if they could not be read. */
   readonly metrics: Scrape;
   readonly whyNoMetrics: string | undefined;
+  /** Undefined if they could not be read, as from a member of 0.4.0. */
+  readonly refusedClients?: readonly RefusedClient[] | undefined;
   /** The metrics were taken between these two times of this machine's clock. */
   readonly askedMs: number;
   readonly answeredMs: number;
@@ -71,12 +76,15 @@ async function visit(
   const readiness = await client
     .health(endpoint)
     .catch((thrown) => ({ ready: false, reasons: [why(thrown)] }));
+  const refusedClients = await askNode(endpoint, { ...access, path: "/api/auth/refusals" })
+    .then(({ text }): readonly RefusedClient[] => JSON.parse(text).clients)
+    .catch(() => undefined);
   const askedMs = Date.now();
   const scraped = await askNode(endpoint, { ...access, path: "/metrics/prometheus" }).then(
     ({ text }) => ({ metrics: new Scrape(text), whyNoMetrics: undefined }),
     (thrown) => ({ metrics: new Scrape(""), whyNoMetrics: why(thrown) }),
   );
-  return { readiness, ...scraped, askedMs, answeredMs: Date.now() };
+  return { readiness, refusedClients, ...scraped, askedMs, answeredMs: Date.now() };
 }
 
 /** The metrics of one node. A node of another version may lack any of them. */

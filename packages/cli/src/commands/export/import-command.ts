@@ -1,8 +1,11 @@
 /** `caucus import`: checks its input, and then writes it, or shows what it would write. */
 import { isUtf8 } from "node:buffer";
-import { createReadStream } from "node:fs";
+import { createReadStream, existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
+import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
 import { CaucusError, printable } from "@caucus/base";
+import { isOfBolt, SIGNATURE_BYTES } from "@caucus/base/internal";
 import {
   type CliCommand,
   type CommandContext,
@@ -45,6 +48,7 @@ interface ImportFlags extends ClientFlags, FenceFlags, FromEtcdFlags, FromConsul
 }
 
 const FILE_DOC = "The file to read, or - for standard input.";
+const SNAPSHOT = "a snapshot of etcd";
 /** The options that all forms of the command have. */
 const SHARED = ["dryRun", "json", "timeoutMs"];
 
@@ -57,6 +61,7 @@ export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
     "Everything is checked before anything is written; only ndjson from a pipe is checked as it is read.",
     `Up to ${BATCH_KEYS_MAX} keys are written at once, so others can see an import that is half done. If it fails, it says how far it came, and can be repeated with --existing keep.`,
     "With --from-etcd, it moves a whole store instead: it makes --data-dir the first node of a new cluster, which the others join. Keys keep their revisions and versions, and leases their ids. If anything fails, the directory stays as it was, and the command can be repeated. It exits with 11 if etcd was written to meanwhile.",
+    "With --data-dir, FILE is a snapshot of etcd, perhaps compressed with gzip, or the data directory of a stopped member. Users, roles and passwords move from both, and from a running etcd if it is asked as root. The import prints the command that starts the new node.",
     "--from-consul does the same for Consul. It copies all keys with their flags, and the nodes that run no agent with their services and checks, and lists what it leaves behind.",
   ],
   positionals: [{ name: "FILE", doc: FILE_DOC, optional: true }],
@@ -84,7 +89,7 @@ export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
     dryRun: {
       type: "flag",
       settableBy: "flag",
-      doc: "Writes nothing, but prints each key, its value and what would happen to it; with --json, one object per line. With --from-etcd or --from-consul, it only checks that everything fits.",
+      doc: "Writes nothing, but prints each key, its value and what would happen to it; with --json, one object per line. For a whole store, it lists all that does not fit, stays behind or will differ.",
     },
     ...FENCE_SCHEMA,
     ...CLIENT_SCHEMA,
@@ -97,7 +102,10 @@ export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
     ...TARGET_SCHEMA,
   },
   async run(flags, context, [file], sources) {
-    refuseOtherForms(flags, file, sources);
+    const isSnapshot = file !== undefined && (await isOfEtcd(file, sources));
+    refuseOtherForms(flags, file, sources, isSnapshot);
+    if (isSnapshot)
+      return (await import("./moving/from-etcd-file.ts")).importEtcdFile(file, flags, context);
     if (flags.fromConsul !== undefined)
       return (await import("./moving/from-consul.ts")).importFromConsul(flags, context);
     if (file === undefined)
@@ -138,9 +146,28 @@ async function* noticingBase64(keys: Job["keys"], note: (text: string) => void):
   );
 }
 
+/** Only a regular file is looked into: a pipe can be read only once. */
+async function isOfEtcd(file: string, sources: Sources): Promise<boolean> {
+  if (sources["dataDir"]?.kind === "flag" || existsSync(join(file, "member/snap/db"))) return true;
+  if ((await stat(file).catch(() => undefined))?.isFile() !== true) return false;
+  const head = await buffer(createReadStream(file, { end: SIGNATURE_BYTES })).catch(
+    () => undefined,
+  );
+  return head !== undefined && isOfBolt(head);
+}
+
 /** Variables and profiles are meant for other commands too, so only flags are refused. */
-function refuseOtherForms(flags: ImportFlags, file: string | undefined, sources: Sources): void {
-  const forms = { FILE: file, "--from-etcd": flags.fromEtcd, "--from-consul": flags.fromConsul };
+function refuseOtherForms(
+  flags: ImportFlags,
+  file: string | undefined,
+  sources: Sources,
+  isSnapshot: boolean,
+): void {
+  const forms = {
+    [isSnapshot ? SNAPSHOT : "FILE"]: file,
+    "--from-etcd": flags.fromEtcd,
+    "--from-consul": flags.fromConsul,
+  };
   const [form, other] = Object.entries(forms).flatMap(([name, given]) =>
     given === undefined ? [] : [name],
   );
@@ -158,7 +185,7 @@ function refuseOtherForms(flags: ImportFlags, file: string | undefined, sources:
 }
 
 function formsOf(field: string): readonly string[] {
-  if (field in TARGET_SCHEMA) return ["--from-etcd", "--from-consul"];
+  if (field in TARGET_SCHEMA) return ["--from-etcd", "--from-consul", SNAPSHOT];
   if (field in FROM_ETCD_SCHEMA) return ["--from-etcd"];
   return [field in FROM_CONSUL_SCHEMA ? "--from-consul" : "FILE"];
 }
@@ -196,7 +223,8 @@ async function checkedInput(
     const code = systemCode(thrown);
     const problem =
       code === undefined ? `: ${CaucusError.from(thrown).message}` : ` can't be read (${code})`;
-    throw new ExitError("usage", name + problem, thrown);
+    const hint = code === "ENOENT" && file.startsWith("@") ? "; give its name without the @" : "";
+    throw new ExitError("usage", name + problem + hint, thrown);
   }
 }
 

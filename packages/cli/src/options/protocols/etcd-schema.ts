@@ -1,3 +1,4 @@
+/** The flags of the etcd port, and the options that they become. */
 import { CaucusError, defaultsOf } from "@caucus/base";
 import type { EtcdOptions } from "@caucus/etcd";
 import {
@@ -14,6 +15,8 @@ export interface EtcdFlags {
   readonly etcdPublicAddr: string | undefined;
   readonly etcdVersion: string;
   readonly etcdOpenMemberList: boolean;
+  readonly etcdClientCertAuth: boolean;
+  readonly etcdCertificateRole: string | undefined;
   readonly etcdAuthTokenTtlMs: number;
   readonly etcdRequestBytesMax: number;
   readonly etcdTxnOperationsMax: number;
@@ -41,6 +44,17 @@ export const ETCD_SCHEMA: OptionSchema<EtcdFlags> = {
     default: false,
     doc: "With a secret, tells the members' client addresses to clients without a credential. etcdctl 3.4 needs that for --user with --cluster.",
   },
+  etcdClientCertAuth: {
+    type: "flag",
+    default: false,
+    doc: "Refuses connections to the etcd port that show no client certificate, whatever other credential they have. Needs --client-ca-file.",
+  },
+  etcdCertificateRole: {
+    type: "text",
+    placeholder: "ROLE",
+    defaultText: "none",
+    doc: "A role that every certificate from --client-ca-file has on the etcd port, from state level 11 on. With admin, they may do what an etcd without users allows.",
+  },
   etcdAuthTokenTtlMs: declared(
     AUTH_TOKEN_TTL_MS,
     "How long the token lasts that a client of the etcd API gets for its password.",
@@ -64,7 +78,10 @@ export function cutOffMsOf({ electionTimeoutMs }: { readonly electionTimeoutMs: 
 
 /** Undefined without `--etcd-addr`. Throws CaucusError `invalid_argument` for flags that need it. */
 export function etcdSettings(
-  flags: EtcdFlags & { readonly electionTimeoutMs: number },
+  flags: EtcdFlags & {
+    readonly electionTimeoutMs: number;
+    readonly clientCaFile: string | undefined;
+  },
 ): EtcdOptions | undefined {
   if (flags.etcdAddr !== undefined) {
     if (!ETCD_VERSION_PATTERN.test(flags.etcdVersion)) {
@@ -73,7 +90,19 @@ export function etcdSettings(
         `--etcd-version must be three numbers, such as ${ETCD_VERSION}, not ${JSON.stringify(flags.etcdVersion)}`,
       );
     }
+    const { etcdCertificateRole: certificateRole, etcdClientCertAuth: requiresCertificate } = flags;
+    if (
+      (requiresCertificate || certificateRole !== undefined) &&
+      flags.clientCaFile === undefined
+    ) {
+      throw new CaucusError(
+        "invalid_argument",
+        "--etcd-client-cert-auth and --etcd-certificate-role need --client-ca-file",
+      );
+    }
     return {
+      certificateRole,
+      requiresCertificate,
       version: flags.etcdVersion,
       isMemberListOpen: flags.etcdOpenMemberList,
       authTokenTtlMs: flags.etcdAuthTokenTtlMs,

@@ -1,5 +1,6 @@
 /** What the calls on users and on roles share: how they read and change them. */
-import type { Permissions, RecordIn, RoleRecord } from "@caucus/kv";
+import { compareTexts } from "@caucus/base";
+import { type Permissions, type RecordIn, type RoleRecord, USER_PREFIXES } from "@caucus/kv";
 import { AUTH_RECORDS_MAX, readRole } from "@caucus/kv/internal";
 import { type AccessControl, toHave } from "@caucus/node";
 import { rightsOf } from "@caucus/node/internal";
@@ -8,7 +9,7 @@ import type { Header } from "../../calls/member-view.ts";
 import type { CallContext, MethodOptions } from "../../calls/method.ts";
 import { etcdError, Status } from "../../calls/status.ts";
 import type { ServiceParts } from "../service-parts.ts";
-import { ourRoleName, ourUserName } from "./names.ts";
+import { etcdUserName, ourRoleName, ourUserName } from "./names.ts";
 
 export const NEEDS_SECRET =
   "authentication needs a secret; run `caucus secret create`, and start all members with --secret-file";
@@ -36,8 +37,24 @@ export class AuthTables {
     throw new Status("failedPrecondition", `caucus: ${NEEDS_SECRET}`);
   }
 
+  get #hasEtcdUsers(): boolean {
+    return this.#parts.server.config.access?.hasEtcdUsers === true;
+  }
+
+  /** With etcd's users, a name such as `token:x` is that of a user like any other. */
+  ourUserName(name: string): string {
+    return this.#hasEtcdUsers ? USER_PREFIXES.password + name : ourUserName(name);
+  }
+
+  userNames(): string[] {
+    const names = this.all("user").map(({ name }) => name);
+    if (!this.#hasEtcdUsers) return names.map(etcdUserName).sort(compareTexts);
+    const prefix = USER_PREFIXES.password;
+    return names.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
+  }
+
   user(name: string): RecordIn<"user"> {
-    const found = this.access.read("user", ourUserName(name));
+    const found = this.access.read("user", this.ourUserName(name));
     if (found === undefined) throw etcdError("user name not found");
     return found;
   }

@@ -5,7 +5,7 @@ import { etcdError, Status } from "../../calls/status.ts";
 import { Auth } from "../../generated/rpc_pb.ts";
 import type { ServiceParts } from "../service-parts.ts";
 import { AuthTables, changing } from "./auth-tables.ts";
-import { etcdRoleName, etcdUserName, ourRoleName, ourUserName, ROOT } from "./names.ts";
+import { etcdRoleName, ourRoleName, ROOT } from "./names.ts";
 
 export function userMethods(parts: ServiceParts): Method[] {
   const tables = new AuthTables(parts);
@@ -16,19 +16,13 @@ function readingMethods(tables: AuthTables): Method[] {
   const { userGet, userList } = Auth.method;
   return [
     unary(userGet, { paths: ["auth/user/get"], access: "credential" }, async ({ name }, call) => {
-      const own = [ourUserName(name), USER_PREFIXES.certificate + name];
+      const own = [tables.ourUserName(name), USER_PREFIXES.certificate + name];
       const header = await tables.beforeReading(call, ({ user }) => own.includes(user));
       return { header, roles: tables.user(name).roles.map(etcdRoleName).sort() };
     }),
     unary(userList, { paths: ["auth/user/list"], access: "credential" }, async (_none, call) => {
       const header = await tables.beforeReading(call);
-      return {
-        header,
-        users: tables
-          .all("user")
-          .map(({ name }) => etcdUserName(name))
-          .sort(),
-      };
+      return { header, users: tables.userNames() };
     }),
   ];
 }
@@ -42,7 +36,7 @@ function accountMethods(tables: AuthTables, { server }: ServiceParts): Method[] 
     { exchange }: CallContext,
   ): Promise<RecordIn<"user">["password"]> => {
     if (password === "") return undefined;
-    if (ourUserName(name) !== name) return server.passwords?.hash(exchange.socket, password);
+    if (tables.ourUserName(name) !== name) return server.passwords?.hash(exchange.socket, password);
     const prefixes = Object.values(USER_PREFIXES).join(" ");
     throw new Status(
       "invalidArgument",
@@ -52,7 +46,7 @@ function accountMethods(tables: AuthTables, { server }: ServiceParts): Method[] 
   return [
     unary(userAdd, changing("user/add"), async (request, call) => {
       if (request.name === "") throw etcdError("user name is empty");
-      const name = ourUserName(request.name);
+      const name = tables.ourUserName(request.name);
       const text = request.options?.noPassword ? "" : request.password;
       const password = await hashed(request.name, text, call);
       return tables.change(call, () => {

@@ -5,9 +5,11 @@ import {
   deleteRoleSchema,
   deleteUserSchema,
   type FromSchema,
+  getAuthSettingsSchema,
   listRolesSchema,
   listTokensSchema,
   listUsersSchema,
+  putAuthSettingsSchema,
   putRoleSchema,
   putUserSchema,
   revokeTokenSchema,
@@ -26,7 +28,7 @@ import {
   type TokenRecord,
   toHave,
 } from "@caucus/node";
-import { rightsOf } from "@caucus/node/internal";
+import { ETCD_USERS, rightsOf } from "@caucus/node/internal";
 import { createToken } from "@caucus/security";
 import { changeAuth } from "@caucus/server/internal";
 import { invalid, quote } from "@caucus/server/internal/http";
@@ -49,6 +51,7 @@ export function registerAuthRoutes(app: TypedApp, config: HttpServerConfig): voi
   registerQuestions(app);
   registerTokens(app, tables);
   registerRolesAndUsers(app, tables);
+  registerSettings(app, tables);
 }
 
 function registerQuestions(app: TypedApp): void {
@@ -150,6 +153,21 @@ function registerRolesAndUsers(app: TypedApp, tables: AuthTables): void {
   app.delete("/api/auth/users/:name", { access, schema: deleteUserSchema }, (request) =>
     tables.delete(request, "user", request.params.name),
   );
+}
+
+function registerSettings(app: TypedApp, tables: AuthTables): void {
+  const access = "auth:manage";
+  app.get("/api/auth/settings", { access, schema: getAuthSettingsSchema }, async (request) => ({
+    etcd_users: (await tables.page(request, "setting")).records.length > 0,
+  }));
+  app.put("/api/auth/settings", { access, schema: putAuthSettingsSchema }, async (request) => {
+    const { body, caller, query } = request;
+    if (body.etcd_users) return tables.put(request, { kind: "setting", name: ETCD_USERS });
+    tables.control();
+    const command = { kind: "delete-auth-record", table: "setting", name: ETCD_USERS } as const;
+    const { result } = await caller.keyValues.write(command, timeoutOptions(query.timeout_ms));
+    return { revision: result.revision };
+  });
 }
 
 /** What tokens, roles and users have in common. */

@@ -6,7 +6,8 @@
 import { assertNever, utf8At } from "@caucus/base";
 import { describeKeys } from "../../model/key-range.ts";
 import type { RefusedResult } from "../../model/result.ts";
-import { isServiceVerb, type Principal } from "../../model/rights.ts";
+import { isServiceVerb, type Principal, USER_PREFIXES } from "../../model/rights.ts";
+import type { LeaseRecord } from "../../model/state-records.ts";
 import type { PointReader } from "../../model/state-store.ts";
 import { readConsulSession } from "../consul/session-records.ts";
 import { readLease } from "../leases/lease-records.ts";
@@ -69,10 +70,11 @@ function meets(
     case "right":
       return (
         rights.has(permission.right) ||
-        (permission.right === "history:compact" && rights.has("cluster:operate"))
+        (permission.right === "history:compact" && rights.has("cluster:operate")) ||
+        (permission.isWaivedByEtcd === true && permissions.isOfEtcd === true)
       );
     case "lease":
-      return owns(permissions, readLease(state, permission.lease));
+      return mayUse(permissions, readLease(state, permission.lease));
     case "session":
       return owns(permissions, readSession(state, permission.session));
     case "consul-session": {
@@ -101,6 +103,7 @@ function meets(
     case "another":
       return (
         rights.has("leases:manage") ||
+        (permission.of === "leases" && permissions.isOfEtcd === true) ||
         ranges.write.length + ranges.delete.length + ranges.lock.length > 0
       );
     case "secret":
@@ -109,6 +112,13 @@ function meets(
     default:
       return assertNever(permission);
   }
+}
+
+/** K140: the users of etcd share their leases, and those that an import has left without an owner. */
+function mayUse(permissions: Permissions, lease: LeaseRecord | undefined): boolean {
+  if (lease === undefined || owns(permissions, lease)) return true;
+  const isShared = lease.owner === "" || lease.owner.startsWith(USER_PREFIXES.password);
+  return isShared && permissions.isOfEtcd === true && lease.consulSession === undefined;
 }
 
 function owns(

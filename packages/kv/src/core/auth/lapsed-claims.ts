@@ -13,7 +13,7 @@ import { readLease } from "../leases/lease-records.ts";
 import { claimKey } from "../locks/lock-queue.ts";
 import { authorize } from "./authorize.ts";
 import { keysOfLease } from "./leased-keys.ts";
-import { type AuthView, readAuthRecord } from "./permissions.ts";
+import { type AuthView, hasEtcdUsers, readAuthRecord } from "./permissions.ts";
 import { onKeys, TO_HAVE_LEASES, toLock } from "./required-permission.ts";
 
 const PAGE_CLAIMS = 500;
@@ -80,21 +80,25 @@ export function findLapsedSessions(
  * certificate has been replaced by a newer one. If not, the lease can't be renewed, and expires.
  */
 function principalsOf(
-  { state }: AuthView,
+  view: AuthView,
   { jwtRoles, owner }: LeaseRecord,
   tokens: TokensByLabel,
 ): readonly Principal[] {
   const prefix = owner.slice(0, owner.indexOf(":") + 1);
   const name = owner.slice(prefix.length);
+  const certificates = [undefined, ...jwtRoles].map(
+    (role): Principal => ({ kind: "certificate", name, expiresAtMs: 0, role }),
+  );
   switch (prefix) {
     case USER_PREFIXES.token:
       return (tokens.get(name) ?? []).map((id) => ({ kind: "token", id }));
     case USER_PREFIXES.password: {
-      const password = readAuthRecord(state, "user", owner)?.password;
+      const password = readAuthRecord(view.state, "user", owner)?.password;
+      if (hasEtcdUsers(view)) return certificates;
       return password === undefined ? [] : [{ kind: "password", name, passwordId: password.id }];
     }
     case USER_PREFIXES.certificate:
-      return [{ kind: "certificate", name, expiresAtMs: 0 }];
+      return certificates;
     case USER_PREFIXES.jwt:
       return [{ kind: "jwt", name, roles: jwtRoles, expiresAtMs: 0 }];
     default:

@@ -10,7 +10,7 @@ import { heldBytes, type StateReader } from "../../model/state-store.ts";
 import type { SessionLease } from "../consul/session-records.ts";
 import { listLeaseKeys, readLease } from "../leases/lease-records.ts";
 import { claimedLock, claimRange } from "../locks/lock-queue.ts";
-import { covers, type Permissions } from "./permissions.ts";
+import { covers, type Permissions, rangeReaching } from "./permissions.ts";
 
 const PAGE_KEYS = 1_000;
 
@@ -35,6 +35,26 @@ export function* mayRevoke(
   };
   for (const key of keysOfLease(state, lease)) {
     if (!mayDelete(key)) return false;
+    yield heldBytes(key, undefined);
+  }
+  return true;
+}
+
+/**
+ * K140: as in etcd, a user may attach a key only to a lease all of whose keys it may write. This looks at
+ * one key of the lease for each of the user's ranges.
+ */
+export function* mayAttach(
+  state: StateReader,
+  { ranges, rights }: Permissions,
+  lease: bigint,
+): Steps<boolean> {
+  if (rights.has("leases:manage") || (readLease(state, lease)?.keys ?? 0) === 0) return true;
+  for (let from: Uint8Array | undefined = new Uint8Array(0); from !== undefined; ) {
+    const [key] = listLeaseKeys(state, lease, from, 1);
+    if (key === undefined) break;
+    if (!covers(ranges.write, { key })) return false;
+    from = rangeReaching(ranges.write, key)?.to;
     yield heldBytes(key, undefined);
   }
   return true;

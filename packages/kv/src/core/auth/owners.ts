@@ -1,7 +1,7 @@
 /** K83: a lease or a session belongs to the user that has asked for it. */
 import { assert, type Steps } from "@caucus/base";
 import type { Command } from "../../model/command.ts";
-import { type Principal, ROLES_MAX, USER_PREFIXES } from "../../model/rights.ts";
+import { type Principal, ROLES_MAX } from "../../model/rights.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import { type Executed, type Execution, inSteps, refused } from "../command-type.ts";
@@ -9,7 +9,7 @@ import { readConsulSession } from "../consul/session-records.ts";
 import { disposableLeaseOf, readLease, writeLease } from "../leases/lease-records.ts";
 import type { PendingState } from "../pending-state.ts";
 import { readSession, writeSession } from "../sessions.ts";
-import { mayDestroy, mayRevoke } from "./leased-keys.ts";
+import { mayAttach, mayDestroy, mayRevoke } from "./leased-keys.ts";
 import { permissionsOf } from "./permissions.ts";
 import { changeHoldings, readHoldings } from "./quota-records.ts";
 import { executeWithinQuotas } from "./quotas.ts";
@@ -29,12 +29,14 @@ export function executeAllowed(
   allowed: Allowed,
 ): Execution {
   const { command, principal, required } = allowed;
-  if (principal?.kind === "jwt") noteRoles(state, principal, required);
+  if (principal?.kind === "jwt" || principal?.kind === "certificate")
+    noteRoles(state, counters, principal, required);
   const inner = command.kind === "fenced" ? command.command : command;
   const concernsOwner =
     inner.kind === "end-lease" ||
     inner.kind === "destroy-consul-session" ||
-    required.some(({ kind }) => kind === "another");
+    required.some(({ kind }) => kind === "another") ||
+    (putsKeys(inner) && required.some(({ kind }) => kind === "lease"));
   return principal !== undefined && concernsOwner
     ? executeAsOwner(state, counters, allowed, principal)
     : executeWithinQuotas(state, counters, command);
@@ -51,6 +53,14 @@ function* executeAsOwner(
     const revoker = permissionsOf({ state, ...counters }, principal);
     if (revoker !== undefined && !(yield* mayRevoke(state, revoker, inner.lease))) {
       const message = `${revoker.user} may not revoke lease ${inner.lease}, because it may not delete all of its keys`;
+      return refused(counters, "permission-denied", message);
+    }
+  }
+  const writer = putsKeys(inner) && permissionsOf({ state, ...counters }, principal);
+  if (writer && writer.isOfEtcd === true) {
+    for (const lease of leasesIn(required)) {
+      if (yield* mayAttach(state, writer, lease)) continue;
+      const message = `${writer.user} may not use lease ${lease}, because it may not write all of its keys`;
       return refused(counters, "permission-denied", message);
     }
   }
@@ -81,8 +91,7 @@ function* executeAsOwner(
   if (result.kind === "lease") {
     const lease = readLease(state, result.lease);
     assert(lease !== undefined, "a lease that was just granted exists");
-    const jwtRoles = principal.kind === "jwt" ? principal.roles : [];
-    writeLease(state, result.lease, { ...lease, owner, jwtRoles });
+    writeLease(state, result.lease, { ...lease, owner, jwtRoles: rolesShownBy(principal) });
   } else if (result.kind === "session") {
     const session = readSession(state, result.session);
     assert(session !== undefined, "a session that was just opened exists");
@@ -92,16 +101,32 @@ function* executeAsOwner(
   return executed;
 }
 
-/** A newer JWT may name more roles, and make a claim by them. The lease must know, or that would lapse. */
+function putsKeys({ kind }: Command): boolean {
+  return kind === "transact" || kind === "leased-put";
+}
+
+function leasesIn(required: readonly RequiredPermission[]): ReadonlySet<bigint> {
+  return new Set(required.flatMap((each) => (each.kind === "lease" ? each.lease : [])));
+}
+
+/** The roles that the state does not know of. */
+function rolesShownBy(principal: Principal): readonly string[] {
+  if (principal.kind === "jwt") return principal.roles;
+  return principal.kind === "certificate" && principal.role !== undefined ? [principal.role] : [];
+}
+
+/** A newer credential may show more roles, and make a claim by them. The lease must know, or that would lapse. */
 function noteRoles(
   state: PendingState,
-  { name, roles }: Extract<Principal, { readonly kind: "jwt" }>,
+  counters: StateCounters,
+  principal: Principal,
   required: readonly RequiredPermission[],
 ): void {
-  for (const { lease } of required.filter((permission) => permission.kind === "lease")) {
+  const roles = rolesShownBy(principal);
+  for (const lease of roles.length > 0 ? leasesIn(required) : []) {
     const record = readLease(state, lease);
-    if (record?.owner !== USER_PREFIXES.jwt + name) continue;
-    if (roles.every((role) => record.jwtRoles.includes(role))) continue;
+    if (record === undefined || roles.every((role) => record.jwtRoles.includes(role))) continue;
+    if (record.owner !== permissionsOf({ state, ...counters }, principal)?.user) continue;
     const jwtRoles = [...new Set([...roles, ...record.jwtRoles])].slice(0, ROLES_MAX);
     writeLease(state, lease, { ...record, jwtRoles });
   }

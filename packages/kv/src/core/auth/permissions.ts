@@ -1,6 +1,11 @@
 /** Finds out what a principal may do, by adding up its roles. */
 import { assertNever, DecodeError } from "@caucus/base";
-import type { AuthTable, RecordIn, TokenRecord } from "../../model/auth-command.ts";
+import {
+  type AuthTable,
+  ETCD_USERS,
+  type RecordIn,
+  type TokenRecord,
+} from "../../model/auth-command.ts";
 import { authKey } from "../../model/key-layout.ts";
 import {
   compareBytes,
@@ -38,6 +43,8 @@ export interface Permissions {
   readonly limits: UserLimits;
   /** Its `usedAtMs` may be out of date, and differ between replicas. No command may depend on it. */
   readonly token: TokenRecord | undefined;
+  /** K140: whether it is a `user:` in a cluster that treats those as etcd does. */
+  readonly isOfEtcd?: boolean;
 }
 
 /** All that a decision about access may depend on: one moment of the replicated state. */
@@ -53,6 +60,7 @@ interface Remembered {
   /** Apart, so that the commonest key need not be put together and hashed for each question. */
   readonly tokens: Map<string, Permissions>;
   readonly others: Map<string, Permissions>;
+  hasEtcdUsers?: boolean;
 }
 
 /** Saves several reads for each request. Whatever could change an answer changes the version. */
@@ -60,22 +68,31 @@ const remembered = new WeakMap<PointReader, Remembered>();
 const REMEMBERED_MAX = 10_000;
 
 /** Undefined for a token or a password that does not exist, and for a user that is disabled. */
-export function permissionsOf(
-  { auth, state }: AuthView,
-  principal: Principal,
-): Permissions | undefined {
+export function permissionsOf(view: AuthView, principal: Principal): Permissions | undefined {
+  const known = rememberedOf(view);
+  const key = keyOf(principal);
+  const table = principal.kind === "token" ? known.tokens : known.others;
+  const before = table.get(key);
+  if (before !== undefined) return before;
+  const found = lookUp(view, principal);
+  if (found !== undefined) table.set(key, found);
+  return found;
+}
+
+/** Whether the setting {@link ETCD_USERS} is on. */
+export function hasEtcdUsers(view: AuthView): boolean {
+  const known = rememberedOf(view);
+  known.hasEtcdUsers ??= readAuthRecord(view.state, "setting", ETCD_USERS) !== undefined;
+  return known.hasEtcdUsers;
+}
+
+function rememberedOf({ auth, state }: AuthView): Remembered {
   let known = remembered.get(state);
   if (known?.version !== auth.version || known.tokens.size + known.others.size >= REMEMBERED_MAX) {
     known = { version: auth.version, tokens: new Map(), others: new Map() };
     remembered.set(state, known);
   }
-  const key = keyOf(principal);
-  const table = principal.kind === "token" ? known.tokens : known.others;
-  const before = table.get(key);
-  if (before !== undefined) return before;
-  const found = lookUp(state, principal);
-  if (found !== undefined) table.set(key, found);
-  return found;
+  return known;
 }
 
 /** When the credential ends, in ms since the epoch; 0 if it never does. */
@@ -86,9 +103,21 @@ export function expiryOf(principal: Principal, { token }: Permissions): number {
 /** Whether all of the keys are in the ranges of one verb. An empty range counts as its first key. */
 export function covers(ranges: readonly KeyRange[], keys: KeySelection): boolean {
   const first = "key" in keys ? keys.key : keys.from;
-  const range = ranges.find(({ to }) => to === undefined || compareBytes(first, to) < 0);
+  const range = rangeReaching(ranges, first);
   if (range === undefined || compareBytes(first, range.from) < 0) return false;
   return "key" in keys || !endsLater(keys, range);
+}
+
+/** The first of the ordered ranges that ends after the key. */
+export function rangeReaching(ranges: readonly KeyRange[], key: Uint8Array): KeyRange | undefined {
+  let [low, high] = [0, ranges.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    const { to } = ranges[middle] as KeyRange;
+    if (to === undefined || compareBytes(key, to) < 0) high = middle;
+    else low = middle + 1;
+  }
+  return ranges[low];
 }
 
 function endsLater({ to }: KeyRange, than: KeyRange): boolean {
@@ -99,42 +128,48 @@ function keyOf(principal: Principal): string {
   if (principal.kind === "token") return principal.id;
   if (principal.kind === "password") return `:${principal.passwordId} ${principal.name}`;
   if (principal.kind === "jwt") return JSON.stringify([principal.name, principal.roles]);
-  return principal.kind === "certificate" ? `@${principal.name}` : principal.kind;
+  if (principal.kind !== "certificate") return principal.kind;
+  return `@${principal.name}\n${principal.role ?? ""}`;
 }
 
-function lookUp(state: PointReader, principal: Principal): Permissions | undefined {
+function lookUp(view: AuthView, principal: Principal): Permissions | undefined {
+  const { state } = view;
   switch (principal.kind) {
     case "root":
     case "member":
-      return addUp(state, principal.kind, ["admin"]);
+      return addUp(view, principal.kind, ["admin"]);
     case "token": {
       const token = readAuthRecord(state, "token", principal.id);
       if (token === undefined || token.isInvitation) return undefined;
-      return addUp(state, USER_PREFIXES.token + token.label, token.roles, token);
+      return addUp(view, USER_PREFIXES.token + token.label, token.roles, token);
     }
     case "password": {
       const user = USER_PREFIXES.password + principal.name;
       const isCurrent = readAuthRecord(state, "user", user)?.password?.id === principal.passwordId;
-      return isCurrent ? addUp(state, user, []) : undefined;
+      return isCurrent ? addUp(view, user, []) : undefined;
     }
     case "certificate": {
+      const ofPort = principal.role === undefined ? [] : [principal.role];
+      if (hasEtcdUsers(view)) return addUp(view, USER_PREFIXES.password + principal.name, ofPort);
       const namesake = readAuthRecord(state, "user", USER_PREFIXES.password + principal.name);
       if (namesake?.isDisabled === true) return undefined;
-      return addUp(state, USER_PREFIXES.certificate + principal.name, namesake?.roles ?? []);
+      const roles = [...(namesake?.roles ?? []), ...ofPort];
+      return addUp(view, USER_PREFIXES.certificate + principal.name, roles);
     }
     case "jwt":
-      return addUp(state, USER_PREFIXES.jwt + principal.name, principal.roles);
+      return addUp(view, USER_PREFIXES.jwt + principal.name, principal.roles);
     default:
       return assertNever(principal);
   }
 }
 
 function addUp(
-  state: PointReader,
+  view: AuthView,
   user: string,
   named: readonly string[],
   token?: TokenRecord,
 ): Permissions | undefined {
+  const { state } = view;
   const record = readAuthRecord(state, "user", user);
   if (record?.isDisabled === true) return undefined;
   const names = new Set([...named, ...(record?.roles ?? [])]);
@@ -151,6 +186,7 @@ function addUp(
     rights: new Set(roles.flatMap(({ rights }) => rights)),
     limits: limitsBy((name) => strictest(roles.map(({ limits }) => limits[name]))),
     token,
+    isOfEtcd: user.startsWith(USER_PREFIXES.password) && hasEtcdUsers(view),
   };
 }
 

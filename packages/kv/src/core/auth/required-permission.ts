@@ -8,7 +8,8 @@ import { claimRange } from "../locks/lock-queue.ts";
 
 export type RequiredPermission =
   | { readonly kind: "keys"; readonly verb: GrantVerb; readonly keys: KeySelection }
-  | { readonly kind: "right"; readonly right: Right }
+  /** K140: with `isWaivedByEtcd`, a user of etcd does not need the right. */
+  | { readonly kind: "right"; readonly right: Right; readonly isWaivedByEtcd?: boolean }
   /** To be its owner. What does not exist has none, and fails later for that reason. */
   | { readonly kind: "lease"; readonly lease: bigint }
   | { readonly kind: "session"; readonly session: number }

@@ -1,7 +1,12 @@
 /** Each function returns what is wrong with its argument, or undefined if nothing is. */
 
-import { assertNever } from "@caucus/base";
-import type { AuthRecord, AuthTable, UserRecord } from "../../model/auth-command.ts";
+import { assertNever, encodeUtf8 } from "@caucus/base";
+import {
+  type AuthRecord,
+  type AuthTable,
+  ETCD_USERS,
+  type UserRecord,
+} from "../../model/auth-command.ts";
 import { compareBytes } from "../../model/key-range.ts";
 import {
   builtInRole,
@@ -13,6 +18,7 @@ import {
   NAME_BYTES_MAX,
   ROLES_MAX,
   USER_PREFIXES,
+  USER_ROLES_MAX,
 } from "../../model/rights.ts";
 import { firstOf, numberProblem } from "../validate-fields.ts";
 
@@ -20,8 +26,11 @@ type Problem = string | undefined;
 
 /** Maximum length of the bounds of a grant, and of the prefix of a quota, in bytes. */
 const BOUND_BYTES_MAX = 512;
+/** Of the bounds of all grants of a role. A record must fit into a chunk of a snapshot. */
+const GRANTS_BYTES_MAX: number = 1_024 * 1_024;
+const ROLE_NAME_BYTES_MAX = 256;
 
-/** Whether the text can be the name of a role, or the label of a token. */
+/** Whether the text can be the label of a token, a role in a JWT, or any role below state level 11. */
 export function isPlainName(text: string): boolean {
   return /^[A-Za-z0-9][\w.@-]{0,63}$/.test(text);
 }
@@ -38,7 +47,15 @@ export function nameProblem(table: AuthTable, name: string): Problem {
   if (table === "role" && builtInRole(name) !== undefined) {
     return `the role "${name}" is built in and can't be changed`;
   }
-  return plainNameProblem("name", name);
+  if (table === "setting")
+    return name === ETCD_USERS ? undefined : `name must be ${ETCD_USERS}, not ${quoted(name)}`;
+  return (table === "role" ? roleNameProblem : plainNameProblem)("name", name);
+}
+
+export function roleNameProblem(field: string, name: string): Problem {
+  if (/^[^\p{Cc}\p{Cs}]+$/u.test(name) && encodeUtf8(name).length <= ROLE_NAME_BYTES_MAX)
+    return undefined;
+  return `${field} must have 1 to ${ROLE_NAME_BYTES_MAX} bytes and no control character, not ${quoted(name)}`;
 }
 
 function plainNameProblem(field: string, name: string): Problem {
@@ -52,7 +69,7 @@ export function recordProblem(record: AuthRecord): Problem {
       return firstOf([
         plainNameProblem("name", record.label),
         hashProblem(record.hash),
-        rolesProblem(record.roles),
+        rolesProblem(record.roles, ROLES_MAX),
         ...(["createdAtMs", "expiresAtMs", "usedAtMs"] as const).map((field) =>
           numberProblem(field, record[field], 0),
         ),
@@ -61,16 +78,19 @@ export function recordProblem(record: AuthRecord): Problem {
       return firstOf([
         countProblem("grants", record.grants, GRANTS_MAX),
         ...record.grants.map(grantProblem),
+        grantsProblem(record.grants),
         ...LIMITS.map((name) => numberProblem(name, record.limits[name], 0)),
       ]);
     case "user":
-      return rolesProblem(record.roles) ?? passwordProblem(record);
+      return rolesProblem(record.roles, USER_ROLES_MAX) ?? passwordProblem(record);
     case "audit-head":
       return (
         numberProblem("sequence", record.sequence, 0) ??
         numberProblem("prunedThrough", record.prunedThrough, 0) ??
         hashProblem(record.hash)
       );
+    case "setting":
+      return undefined;
     default:
       return assertNever(record);
   }
@@ -88,9 +108,15 @@ function grantProblem({ from, to, verbs }: KeyGrant, place: number): Problem {
   );
 }
 
-function rolesProblem(roles: readonly string[]): Problem {
-  const ofNames = roles.map((name, place) => plainNameProblem(`roles[${place}]`, name));
-  return countProblem("roles", roles, ROLES_MAX) ?? firstOf(ofNames);
+function grantsProblem(grants: readonly KeyGrant[]): Problem {
+  const bytes = grants.reduce((sum, { from, to }) => sum + from.length + (to?.length ?? 0), 0);
+  if (bytes <= GRANTS_BYTES_MAX) return undefined;
+  return `the keys of all grants must have at most ${GRANTS_BYTES_MAX} bytes, not ${bytes}`;
+}
+
+function rolesProblem(roles: readonly string[], max: number): Problem {
+  const ofNames = roles.map((name, place) => roleNameProblem(`roles[${place}]`, name));
+  return countProblem("roles", roles, max) ?? firstOf(ofNames);
 }
 
 function passwordProblem({ name, password }: UserRecord): Problem {

@@ -4,19 +4,19 @@
  * could do that, and the state has no history, so `restoreState` must follow.
  */
 
-import { finishSteps } from "@caucus/base";
+import { latin1 } from "@caucus/base";
 import type { Command } from "../../model/command.ts";
-import { dataKey, largeValueKey } from "../../model/key-layout.ts";
+import { attachmentKey, dataKey, largeValueKey } from "../../model/key-layout.ts";
 import type { GrantLease } from "../../model/lease-command.ts";
-import type { KeyEntry } from "../../model/record.ts";
+import type { KeyEntry, KeyRecord, RecordHead } from "../../model/record.ts";
 import { KNOWN_STATE_LEVEL } from "../../model/state-level.ts";
-import { encodeRecord } from "../../wire/record-codec.ts";
+import { decodeStoredRecord, encodeRecord } from "../../wire/record-codec.ts";
 import { execute, validateCommand } from "../commands.ts";
 import { newHistory } from "../history/compaction.ts";
 import { SMALL_VALUE_BYTES } from "../keys/key-records.ts";
 import { LEASE_KEYS_MAX, RANGE_KEY_BYTES_MAX } from "../keys/reach.ts";
-import { AttachmentChanges } from "../leases/attachment-changes.ts";
 import { LEASES_MAX } from "../leases/execute-leases.ts";
+import { readLease, writeLease } from "../leases/lease-records.ts";
 import { claimedLock, enqueue } from "../locks/lock-queue.ts";
 import type { PendingState } from "../pending-state.ts";
 
@@ -28,9 +28,15 @@ interface Claim {
   readonly revision: number;
 }
 
+interface Held {
+  keys: number;
+  bytes: number;
+}
+
 /** Check everything first. Then call `begin`, `putKeys` for all keys, and `queueClaims`. */
 export class ImportedState {
-  readonly #claims: Claim[] = [];
+  readonly #claims = new Map<string, Claim>();
+  readonly #held = new Map<bigint, Held>();
 
   /** Why a state can't have this key. */
   static keyProblem({ key, record }: KeyEntry): string | undefined {
@@ -50,7 +56,7 @@ export class ImportedState {
     return `there must be at most ${LEASES_MAX} leases, not ${leases}`;
   }
 
-  /** `state` is empty, and no key was written after `revision`. */
+  /** `state` has nothing but keys, and none was written after `revision`. */
   begin(state: PendingState, revision: number, leases: readonly ImportedLease[]): void {
     const history = newHistory(revision);
     state.counters = { ...state.counters, level: KNOWN_STATE_LEVEL, revision, history };
@@ -61,24 +67,63 @@ export class ImportedState {
   }
 
   putKeys(state: PendingState, entries: readonly KeyEntry[]): void {
-    const attachments = new AttachmentChanges(state, KNOWN_STATE_LEVEL);
-    for (const { key, record } of entries) {
-      const { createRevision, lease, modRevision, value } = record;
-      const isLarge = value.length > SMALL_VALUE_BYTES;
-      if (isLarge) state.put(largeValueKey(modRevision, key), value);
-      state.put(dataKey(key), encodeRecord(record, isLarge));
-      if (lease !== 0n) attachments.move(key, 0n, lease);
-      // A copy, because a view would keep the whole page in memory.
-      if (claimedLock(key, lease) !== undefined)
-        this.#claims.push({ key: Uint8Array.from(key), lease, revision: createRevision });
-    }
-    finishSteps(attachments.finish());
+    for (const { key, record } of entries) this.changeKey(state, key, record);
   }
 
-  /** K71: keys arrive in the order of their names, and claims wait in that of their creation. */
+  /** Without a record, deletes the key. Returns what the key had before. `begin` may come later. */
+  changeKey(
+    state: PendingState,
+    key: Uint8Array,
+    record: KeyRecord | undefined,
+  ): RecordHead | undefined {
+    const stored = state.get(dataKey(key));
+    const before = stored && decodeStoredRecord(stored);
+    if (before !== undefined) {
+      if (before.value === undefined) state.delete(largeValueKey(before.modRevision, key));
+      if (record === undefined) state.delete(dataKey(key));
+      this.#attach(state, key, before, -1);
+    }
+    if (record !== undefined) {
+      const isLarge = record.value.length > SMALL_VALUE_BYTES;
+      if (isLarge) state.put(largeValueKey(record.modRevision, key), record.value);
+      state.put(dataKey(key), encodeRecord(record, isLarge));
+      this.#attach(state, key, record, 1);
+    }
+    return before;
+  }
+
+  /** The keys of each lease that has any, and under 0 those without one. */
+  get held(): ReadonlyMap<bigint, Readonly<Held>> {
+    return this.#held;
+  }
+
+  /**
+   * Tells the leases of their keys. K71: keys arrive in the order of their names, and claims wait in that
+   * of their creation.
+   */
   queueClaims(state: PendingState): void {
-    this.#claims.sort((a, b) => a.revision - b.revision);
-    for (const { key, lease, revision } of this.#claims) enqueue(state, key, lease, revision);
+    for (const [lease, { bytes: keyBytes, keys }] of this.#held) {
+      const record = readLease(state, lease);
+      if (record !== undefined) writeLease(state, lease, { ...record, keys, keyBytes });
+    }
+    const claims = [...this.#claims.values()].sort((a, b) => a.revision - b.revision);
+    for (const { key, lease, revision } of claims) enqueue(state, key, lease, revision);
+  }
+
+  #attach(state: PendingState, key: Uint8Array, head: RecordHead, by: 1 | -1): void {
+    const { createRevision: revision, lease } = head;
+    const held = this.#held.get(lease) ?? { keys: 0, bytes: 0 };
+    held.keys += by;
+    held.bytes += by * key.length;
+    if (held.keys > 0) this.#held.set(lease, held);
+    else this.#held.delete(lease);
+    if (lease === 0n) return;
+    if (by > 0) state.put(attachmentKey(lease, key), new Uint8Array(0));
+    else state.delete(attachmentKey(lease, key));
+    if (claimedLock(key, lease) === undefined) return;
+    // A copy, because a view would keep the whole page in memory.
+    if (by > 0) this.#claims.set(latin1(key), { key: Uint8Array.from(key), lease, revision });
+    else this.#claims.delete(latin1(key));
   }
 }
 

@@ -1,21 +1,22 @@
 /** `caucus import --from-etcd`: makes the first node of a new cluster from a running etcd. */
-import { printable } from "@caucus/base";
+import { tmpdir } from "node:os";
 import { type NodeTransportOptions, nodeTransport } from "@caucus/client";
 import { EtcdSource } from "@caucus/etcd/source";
-import { type Imported, importStore } from "@caucus/node";
+import { importStore } from "@caucus/node";
+import { followStore } from "@caucus/node/internal";
 import type { CommandContext } from "../../../framework/command/command.ts";
 import { type Exit, ExitError } from "../../../framework/command/exit-codes.ts";
 import { readSmallFile } from "../../../framework/secret-source.ts";
-import { newClusterText } from "../../backup/backup-text.ts";
 import { print } from "../../client/output.ts";
-import { tableText } from "../../client/table-text.ts";
 import { isObject, jsonOf } from "../imported-keys.ts";
+import { etcdReport, etcdReportText } from "./etcd-report.ts";
+import { Following } from "./following.ts";
 import { accessOf, type MoveFlags, moving, usage } from "./moving.ts";
 import type { FromEtcdFlags } from "./moving-schema.ts";
 
-type Rights = Omit<Awaited<ReturnType<EtcdSource["rights"]>>, "records">;
-
-const V2_TIMEOUT_MS = 3_000;
+/** Long enough for an election, or the restart of a member. */
+const OUTAGE_MS_MAX = 60_000;
+const HTTP_TIMEOUT_MS = 3_000;
 /** What the v2 API answers if its own authentication is on. */
 const V2_UNAUTHORIZED = 110;
 
@@ -23,7 +24,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   unavailable:
     "Check the address, http or https, --etcd-ca-file, --etcd-cert-file and --timeout-ms",
   permission_denied: "--etcd-user or --etcd-cert-file must name a user that may read all keys",
-  compacted: "Stop the programs that compact etcd, such as kube-apiserver",
+  compacted: "Stop the programs that compact etcd, such as kube-apiserver, or use --follow",
 };
 
 export async function importFromEtcd(
@@ -38,39 +39,53 @@ export async function importFromEtcd(
   });
   const { directory, target, tls, url } = access;
   const user = await userOf(flags);
-  const imported = await moving(access, ADVICE, context, async (options) => {
+  if (flags.follow && target === undefined) throw usage("--follow can't be given with --dry-run");
+  const place = {
+    source: url,
+    directory,
+    usesTls: url.startsWith("https:"),
+    caFile: flags.etcdCaFile,
+  };
+  const imported = await moving(access, ADVICE, context, async (options, bar) => {
+    const { signal } = options;
     const source = new EtcdSource({
       url,
       tls,
       user,
+      signal,
       timeoutMs: flags.timeoutMs,
-      signal: options.signal,
+      outageMsMax: flags.follow ? OUTAGE_MS_MAX : 0,
+      spoolFolder: target?.directory ?? tmpdir(),
+      metrics: () => textAt(`${url}/metrics`, tls),
     });
+    using operator = flags.follow ? new Following(context, bar) : undefined;
     try {
-      const copied = await importStore(source, target, options);
-      const { leasesRole, leftBehind, roles, users } = await source.rights();
-      return { ...copied, roles, users, leasesRole, leftBehind };
+      const copied = await (operator && target
+        ? followStore(source, target, {
+            signal,
+            onState: operator.onState,
+            takeWord: operator.takeWord,
+          })
+        : importStore(source, target, options));
+      return etcdReport(copied, await source.rights(), place);
     } finally {
       source.close();
     }
   });
-  print(context, flags, imported, importedText(imported, url, directory));
+  const later = `Any later write to etcd is not in the copy. This shows those: etcdctl watch "" --prefix --rev ${imported.sourceRevision + 1}`;
+  print(context, flags, imported, etcdReportText(imported, place) + (target ? `\n${later}` : ""));
   const warning = await v2Warning(url, tls);
   if (warning !== undefined) context.stderr.write(`caucus: warning: ${warning}\n`);
   if (!imported.isOutdated || flags.dryRun) return "ok";
   throw new ExitError(
     "conditionFailed",
-    `etcd was written to meanwhile: it is at revision ${imported.latestRevision}, and the copy lacks what came after ${imported.sourceRevision}. That will do for a trial. To move, stop the clients of etcd, empty ${directory}, and import again`,
+    `etcd was written to meanwhile: it is at revision ${imported.latestRevision}, and the copy lacks what came after ${imported.sourceRevision}. That will do for a trial. To move, stop the clients of etcd, empty ${directory}, and import again; with --follow, they need to stop only at the end`,
   );
 }
 
 /** The v3 API does not show the keys of v2, and neither does an etcd without `--enable-v2`. */
 async function v2Warning(url: string, tls: NodeTransportOptions): Promise<string | undefined> {
-  const signal = AbortSignal.timeout(V2_TIMEOUT_MS);
-  const response = await nodeTransport(tls)
-    .send({ method: "GET", url: `${url}/v2/keys/`, headers: {}, body: undefined, signal })
-    .catch(() => undefined);
-  const answer = jsonOf(response?.text ?? "");
+  const answer = jsonOf(await textAt(`${url}/v2/keys/`, tls));
   if (!isObject(answer)) return undefined;
   const { errorCode, node } = answer;
   const lost = "keys of v2 are not copied, and Caucus does not serve /v2/keys";
@@ -82,39 +97,13 @@ async function v2Warning(url: string, tls: NodeTransportOptions): Promise<string
     : undefined;
 }
 
-function importedText(imported: Imported & Rights, url: string, directory: string): string {
-  const { created, digest, isOutdated, keys, latestRevision, leases, sourceRevision } = imported;
-  const quiet = latestRevision === sourceRevision ? "not written to" : "only leases have ended";
-  const table = tableText([
-    ["source", url],
-    ["revision", String(sourceRevision)],
-    ["keys", String(keys)],
-    ["leases", String(leases)],
-    ["digest", digest],
-    ["meanwhile", isOutdated ? `WRITTEN TO, up to revision ${latestRevision}` : quiet],
-    ["roles", String(imported.roles.length)],
-    ["users", String(imported.users.length)],
-  ]);
-  const left = imported.leftBehind.map((what) => `Not copied: ${what}.`);
-  const fits = `Everything ${left.length > 0 ? "else " : ""}fits. Nothing was written.`;
-  if (created === undefined) return [table, ...left, fits, ...usersAdvice(imported)].join("\n");
-  const secret = imported.users.length > 0 ? " --secret-file FILE" : "";
-  const next = newClusterText(created, directory, ` --etcd-addr HOST:PORT${secret}`);
-  const same = "The copy has the same keys, values, revisions and leases.";
-  return [table, same, ...left, "", next, ...usersAdvice(imported)].join("\n");
-}
-
-function usersAdvice({ leasesRole, users }: Rights): string[] {
-  if (users.length === 0) return [];
-  return [
-    "",
-    "Users count only with a secret, which `caucus secret create` makes; without one, the cluster is open to all.",
-    "etcd does not give out passwords. Each of these users needs its password again, unless it has a certificate:",
-    ...users.map((name) => `  ${printable(name)}`),
-    "Write lines of NAME:PASSWORD into a file, and run: caucus auth user passwords PASSWORDS --secret-file FILE",
-    "A lease belongs to the user that was granted it, and the copied ones to nobody. For each user that goes on",
-    `with a copied lease, or uses those of others, run: etcdctl user grant-role NAME ${leasesRole}`,
-  ];
+/** Empty if there is no answer. */
+async function textAt(url: string, tls: NodeTransportOptions): Promise<string> {
+  const signal = AbortSignal.timeout(HTTP_TIMEOUT_MS);
+  const response = await nodeTransport(tls)
+    .send({ method: "GET", url, headers: {}, body: undefined, signal })
+    .catch(() => undefined);
+  return response?.text ?? "";
 }
 
 async function userOf({

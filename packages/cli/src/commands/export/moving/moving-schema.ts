@@ -16,6 +16,7 @@ export interface FromConsulFlags {
 
 export interface FromEtcdFlags {
   readonly fromEtcd: string | undefined;
+  readonly follow: boolean;
   readonly etcdCaFile: string | undefined;
   readonly etcdCertFile: string | undefined;
   readonly etcdKeyFile: string | undefined;
@@ -30,7 +31,7 @@ export const TARGET_SCHEMA: OptionSchema<TargetFlags> = {
   dataDir: {
     type: "path",
     placeholder: "DIR",
-    doc: "With --from-etcd or --from-consul: the data directory of the first node, which must be empty or not exist.",
+    doc: "With --from-etcd, --from-consul or a snapshot of etcd: the data directory of the first node, which must be empty or not exist.",
   },
   ...FIRST_NODE_SCHEMA,
 };
@@ -58,6 +59,11 @@ export const FROM_ETCD_SCHEMA: OptionSchema<FromEtcdFlags> = {
     placeholder: "URL",
     settableBy: "flag",
     doc: "Instead of FILE: one member of a running etcd, whose keys and leases are all copied. With a CA or a certificate, host:port means https.",
+  },
+  follow: {
+    type: "flag",
+    settableBy: "flag",
+    doc: 'Copies while the clients of etcd work, and follows their changes. Once the writers have stopped, type "finish" or send SIGUSR2.',
   },
   etcdCaFile: { ...FILE, defaultText: "the CAs of Node.js", doc: "The CA of etcd, as PEM." },
   etcdCertFile: { ...FILE, doc: "A client certificate for etcd, as PEM." },

@@ -5,7 +5,7 @@ import { CaucusError, formatAddress, parseAddress } from "@caucus/base";
 import type { importStore } from "@caucus/node";
 import type { CommandContext } from "../../../framework/command/command.ts";
 import { ExitError } from "../../../framework/command/exit-codes.ts";
-import { createProgressBar } from "../../../framework/progress-bar.ts";
+import { createProgressBar, type ProgressBar } from "../../../framework/progress-bar.ts";
 import { readSmallFile } from "../../../framework/secret-source.ts";
 import { interruptible } from "../../backup/interruptible.ts";
 import { directoryFailed } from "../../backup/restore-command.ts";
@@ -50,17 +50,20 @@ export async function accessOf(
 
 /** Runs `work` with a progress bar. `advice` is added to the errors of the source, by their code. */
 export function moving<Result>(
-  { directory, store }: Access,
+  { directory, store }: Pick<Access, "directory" | "store">,
   advice: Readonly<Record<string, string>>,
   { stderr }: CommandContext,
-  work: (options: Parameters<typeof importStore>[2]) => Promise<Result>,
+  work: (options: Parameters<typeof importStore>[2], bar: ProgressBar) => Promise<Result>,
 ): Promise<Result> {
   const bar = createProgressBar({ sink: stderr });
   return interruptible((signal) =>
-    work({
-      signal,
-      onProgress: (step, keys, total) => bar.update(keys, total, `${step} ${keysText(keys)}`),
-    }).finally(() => bar.end()),
+    work(
+      {
+        signal,
+        onProgress: (step, keys, total) => bar.update(keys, total, `${step} ${keysText(keys)}`),
+      },
+      bar,
+    ).finally(() => bar.end()),
   ).catch((thrown) => {
     const { code, message } = CaucusError.from(thrown);
     if (!message.startsWith(`${store} at `)) return directoryFailed(directory, thrown);
@@ -111,3 +114,8 @@ async function readPem(path: string, what: string, parse: (pem: string) => void)
 export function usage(message: string): ExitError {
   return new ExitError("usage", message);
 }
+
+export const ONE_DISK: string = [
+  "Until the others have joined, new writes rest on one disk. To avoid that, keep the clients away",
+  "until `caucus members` shows three voters.",
+].join("\n");

@@ -1,39 +1,24 @@
 /** Makes the first node of a new cluster from what a running etcd or Consul has. */
 import { createHash } from "node:crypto";
-import { CaucusError, printable } from "@caucus/base";
-import {
-  type AuthRecord,
-  digestedBytes,
-  ImportedState,
-  type KeyEntry,
-  LEASE_TTL_MIN_MS,
-  PendingState,
-  readLease,
-} from "@caucus/kv";
-import { importCommand } from "@caucus/kv/internal";
-import { type RegistryCommand, readRegistryHead } from "@caucus/kv/registry";
+import { CaucusError } from "@caucus/base";
+import { digestedBytes, ImportedState, type KeyEntry } from "@caucus/kv";
 import { createStorage, type OpenedStorage, type StagingOptions } from "@caucus/storage";
-import { ClusterBuilder, type NewCluster } from "./cluster-builder.ts";
-import { digestOf } from "./restore-backup.ts";
+import type { NewCluster } from "../backup/cluster-builder.ts";
+import { digestOf } from "../backup/restore-backup.ts";
+import { keyName, Problems } from "./problems.ts";
+import { type Held, type Rest, readRest, type SourceOfRest, StoreCopy } from "./store-copy.ts";
 
 /** Another store. Its errors pass unchanged. */
-export interface ImportSource {
+export interface ImportSource extends SourceOfRest {
   /** Its latest revision, and the number of its keys then. */
   head(): Promise<{ readonly cluster: bigint; readonly revision: number; readonly keys: number }>;
   /** All keys at a revision, in byte order. */
   pages(revision: number, keysOnly: boolean): AsyncIterable<readonly KeyEntry[]>;
-  leases(): Promise<readonly bigint[]>;
-  /** The time for which each lease was granted. Those that have ended are left out. */
-  ttlsMs(leases: readonly bigint[]): Promise<ReadonlyMap<bigint, number>>;
   /** Whether `pages` gives the keys as they are when it is called, whatever revision is asked for. */
   readonly lacksHistory?: boolean;
-  /** The commands that make its nodes, instances and checks. */
-  readonly registrations?: readonly RegistryCommand[];
-  /** Its roles, and then its users. Each call gives the same. */
-  rights?(): Promise<{ readonly records: readonly AuthRecord[] }>;
 }
 
-interface ImportOptions {
+export interface ImportOptions {
   readonly signal: AbortSignal;
   onProgress(step: "checked" | "copied" | "compared", keys: number, total: number): void;
 }
@@ -56,20 +41,14 @@ export interface Imported {
 interface Reading {
   readonly keys: number;
   readonly digest: string;
-  /** The keys of each lease, and under 0 those without one. */
-  readonly held: ReadonlyMap<bigint, { readonly keys: number; readonly bytes: number }>;
+  readonly held: Held;
 }
 
 /** What the source has at one revision. */
-interface Survey extends Reading {
-  readonly origin: string;
-  readonly rights: readonly AuthRecord[];
+interface Survey extends Reading, Rest {
+  readonly cluster: bigint;
   readonly revision: number;
-  readonly leases: readonly { readonly lease: bigint; readonly ttlMs: number }[];
 }
-
-const PROBLEMS_SHOWN_MAX = 20;
-const KEY_BYTES_SHOWN_MAX = 200;
 
 /**
  * Reads the source twice at one revision: first to check it, then to copy it. What is stored must
@@ -123,24 +102,6 @@ async function read(
   return { keys, digest: hash.digest("hex"), held };
 }
 
-function register(
-  { registrations = [] }: ImportSource,
-  state: PendingState,
-  problems: Problems,
-): void {
-  for (const command of registrations) {
-    const node = "node" in command ? command.node : command.definition.name;
-    problems.add(importCommand(state, command), () => `the node ${printable(node)}`);
-  }
-}
-
-function putRights(rights: readonly AuthRecord[], state: PendingState, problems: Problems): void {
-  for (const record of rights) {
-    const problem = importCommand(state, { kind: "put-auth-record", record });
-    problems.add(problem, () => `the ${record.kind} ${printable(record.name)}`);
-  }
-}
-
 async function check(source: ImportSource, { onProgress }: ImportOptions): Promise<Survey> {
   const { cluster, keys: total, revision } = await source.head();
   const problems = new Problems();
@@ -149,27 +110,7 @@ async function check(source: ImportSource, { onProgress }: ImportOptions): Promi
   );
   if (keys !== total && source.lacksHistory !== true)
     throw new CaucusError("internal", `the source has counted ${total} keys, but sent ${keys}`);
-  const draft = new PendingState({ get: () => undefined, scan: () => [] });
-  new ImportedState().begin(draft, revision, []);
-  register(source, draft, problems);
-  const { records: rights = [] } = (await source.rights?.()) ?? {};
-  putRights(rights, draft, problems);
-  const ids = [...new Set([...held.keys(), ...(await source.leases())])].filter((id) => id !== 0n);
-  const ttlsMs = await source.ttlsMs(ids);
-  // A holder may renew at any moment, and counts on the full time from then on. A lease that has
-  // ended since the revision is needed for its keys, which it soon takes with it.
-  const leases = ids
-    .filter((lease) => ttlsMs.has(lease) || held.has(lease))
-    .map((lease) => ({ lease, ttlMs: Math.max(ttlsMs.get(lease) ?? 0, LEASE_TTL_MIN_MS) }));
-  problems.add(ImportedState.countProblem(leases.length), () => "all leases");
-  for (const one of leases) {
-    const { bytes = 0, keys = 0 } = held.get(one.lease) ?? {};
-    const name = (): string => `the lease ${BigInt.asIntN(64, one.lease).toString(16)}`;
-    problems.add(ImportedState.leaseProblem(one, keys, bytes), name);
-  }
-  problems.throwIfAny();
-  const origin = cluster.toString(16).padStart(32, "0");
-  return { origin, revision, keys, digest, leases, held, rights };
+  return { cluster, revision, keys, digest, held, ...(await readRest(source, held, problems)) };
 }
 
 async function copy(
@@ -178,35 +119,13 @@ async function copy(
   storage: OpenedStorage,
   { onProgress, signal }: ImportOptions,
 ): Promise<Omit<Reading, "held"> & { readonly created: NewCluster }> {
-  const builder = new ClusterBuilder(storage);
-  const imported = new ImportedState();
-  await builder.install({ index: 1, term: 1 });
-  await builder.change((state) => imported.begin(state, survey.revision, survey.leases));
-  const problems = new Problems();
-  const second = await read(
-    source.pages(survey.revision, false),
-    problems,
-    async (keys, entries) => {
-      problems.throwIfAny();
-      await builder.change((state) => imported.putKeys(state, entries));
-      onProgress("copied", keys, survey.keys);
-    },
-  );
-  await builder.change((state) => register(source, state, problems));
-  await builder.change((state) => putRights(survey.rights, state, problems));
-  problems.throwIfAny();
-  await builder.change((state) => imported.queueClaims(state));
-  const created = await builder.finish(survey.origin, false);
-  for (const { lease, ttlMs } of survey.leases) {
-    const stored = readLease(storage.stateStore, lease);
-    if (stored?.ttlMs === ttlMs && stored.keys === (survey.held.get(lease)?.keys ?? 0)) continue;
-    throw new CaucusError("internal", `the copy of lease ${lease} differs from that of the source`);
-  }
-  // A registration that is stored as it was given changes nothing the second time.
-  const again = new PendingState(storage.stateStore);
-  register(source, again, problems);
-  if (readRegistryHead(again).index !== readRegistryHead(storage.stateStore).index)
-    throw new CaucusError("internal", "the copy of the services differs from those of the source");
+  const copied = await StoreCopy.begin(storage);
+  const pages = source.pages(survey.revision, false);
+  const second = await read(pages, new Problems(), async (keys, entries) => {
+    await copied.change(entries);
+    onProgress("copied", keys, survey.keys);
+  });
+  const created = await copied.finish(survey.cluster, survey.revision, survey);
   const wanted = source.lacksHistory === true ? second : survey;
   const digest = await digestOf(storage.stateStore, signal);
   if (digest === wanted.digest) return { created, digest, keys: wanted.keys };
@@ -240,29 +159,4 @@ async function changesSince(
     .map(([id]) => id);
   const isOutdated = shrunk.includes(0n) || (await source.ttlsMs(shrunk)).size > 0;
   return { latestRevision, isOutdated };
-}
-
-function keyName(key: Uint8Array): string {
-  const shown = Buffer.from(key.subarray(0, KEY_BYTES_SHOWN_MAX)).toString();
-  return `the key ${printable(JSON.stringify(shown))}${key.length > KEY_BYTES_SHOWN_MAX ? "…" : ""}`;
-}
-
-class Problems {
-  readonly #shown: string[] = [];
-  #count = 0;
-
-  add(problem: string | undefined, subject: () => string): void {
-    if (problem !== undefined && ++this.#count <= PROBLEMS_SHOWN_MAX)
-      this.#shown.push(`${subject()}: ${problem}`);
-  }
-
-  throwIfAny(): void {
-    if (this.#count === 0) return;
-    const more = this.#count - this.#shown.length;
-    const lines = more === 0 ? this.#shown : [...this.#shown, `and ${more} more`];
-    throw new CaucusError(
-      "invalid_argument",
-      `the source has more than Caucus allows:\n  ${lines.join("\n  ")}`,
-    );
-  }
 }

@@ -1,0 +1,4 @@
+/** What other packages of Caucus need from this one. It is not offered, and may change. */
+export { EtcdDatabase } from "./source/etcd-database.ts";
+export type { EtcdRights } from "./source/etcd-rights.ts";
+export { spool } from "./source/spool.ts";

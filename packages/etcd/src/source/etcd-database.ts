@@ -1,0 +1,159 @@
+/** Reads a snapshot of etcd 3, or the database of a stopped member (docs/wire/etcd-database.md). */
+import type { FileHandle } from "node:fs/promises";
+import { type DescMessage, fromBinary, type MessageShape } from "@bufbuild/protobuf";
+import { DecodeError } from "@caucus/base";
+import type { KeyChange, ReplayedSource } from "@caucus/node/internal";
+import { StoredLeaseSchema, StoredRoleSchema, StoredUserSchema } from "../generated/database_pb.ts";
+import { KeyValueSchema } from "../generated/mvcc_pb.ts";
+import { leaseOf } from "../services/keys.ts";
+import { BoltFile, type BoltRow } from "./bolt-file.ts";
+import { entryOf, numberOf } from "./entries.ts";
+import { type EtcdRights, type EtcdUser, rightsOf } from "./etcd-rights.ts";
+
+const BATCH_BYTES: number = 4 * 1_024 * 1_024;
+/** About what a change takes in memory besides its bytes. */
+const CHANGE_BYTES = 512;
+/** A revision, `_`, and the place within the revision. A deletion has `t` after that. */
+const ROW_KEY_BYTES = 17;
+const [SEPARATOR, DELETION] = [0x5f, 0x74];
+const NEWEST_MINOR = 6;
+
+/** Throws DecodeError if the file is damaged. */
+export class EtcdDatabase implements ReplayedSource {
+  readonly #bolt: BoltFile;
+  readonly #onProgress: (bytes: number, total: number) => void;
+  #rights: EtcdRights | undefined;
+
+  private constructor(bolt: BoltFile, onProgress: (bytes: number, total: number) => void) {
+    this.#bolt = bolt;
+    this.#onProgress = onProgress;
+  }
+
+  /** Checks the hash, if there is one. The caller closes the file. */
+  static async open(
+    file: FileHandle,
+    signal: AbortSignal,
+    onProgress: (bytes: number, total: number) => void = () => {},
+  ): Promise<EtcdDatabase> {
+    const bolt = new BoltFile(file, (await file.stat()).size);
+    await bolt.checkHash(signal);
+    if (bolt.bucket("key") === undefined || bolt.bucket("meta") === undefined)
+      throw new DecodeError("it is a database of bbolt, but not one of etcd 3");
+    return new EtcdDatabase(bolt, onProgress);
+  }
+
+  async *history(): AsyncGenerator<readonly KeyChange[], number> {
+    // A compaction may have removed the last revisions, if they were deletions.
+    const compacted = ["scheduledCompactRev", "finishedCompactRev"]
+      .map((name) => this.#value("meta", name))
+      .map((bytes) => (bytes?.length === ROW_KEY_BYTES ? revisionIn(bytes) : 1));
+    let revision = Math.max(...compacted);
+    let [batch, bytes]: [KeyChange[], number] = [[], 0];
+    for (const row of this.#rows("key")) {
+      batch.push(changeIn(row));
+      revision = Math.max(revision, revisionIn(row.key));
+      bytes += row.value.length + CHANGE_BYTES;
+      if (bytes < BATCH_BYTES) continue;
+      yield batch;
+      [batch, bytes] = [[], 0];
+      this.#onProgress(this.#bolt.readBytes, this.#bolt.usedBytes);
+    }
+    yield batch;
+    return revision;
+  }
+
+  async leases(): Promise<readonly bigint[]> {
+    return [...(await this.ttlsMs()).keys()];
+  }
+
+  async ttlsMs(): Promise<ReadonlyMap<bigint, number>> {
+    const leases = this.#records("lease", StoredLeaseSchema);
+    return new Map(leases.map(({ ID, TTL }) => [leaseOf(ID), Number(TTL) * 1_000]));
+  }
+
+  users(): ReadonlyMap<string, EtcdUser> {
+    return new Map(
+      this.#records("authUsers", StoredUserSchema).map(({ name, password, roles }) => [
+        textOf(name),
+        { roles, hash: textOf(password) },
+      ]),
+    );
+  }
+
+  async rights(): Promise<EtcdRights> {
+    this.#rights ??= this.#readRights();
+    return this.#rights;
+  }
+
+  /** This is the last read of an import. */
+  #readRights(): EtcdRights {
+    const roles = this.#records("authRoles", StoredRoleSchema);
+    if (this.#bolt.hasChanged)
+      throw new DecodeError(
+        "an etcd is writing to it; stop that, or import from it with --from-etcd",
+      );
+    return rightsOf({
+      hasAuth: this.#value("auth", "authEnabled")?.[0] === 1,
+      certificates: "unknown",
+      version: undefined,
+      roles: new Map(roles.map(({ name, permissions }) => [textOf(name), permissions])),
+      users: this.users(),
+    });
+  }
+
+  /** Why the file may not be what its cluster had. */
+  warnings(): readonly string[] {
+    const version = this.#value("cluster", "clusterVersion")?.toString() ?? "";
+    const [, major = "3", minor = "0"] = /^(\d{1,3})\.(\d{1,3})\./.exec(version) ?? [];
+    const isNewer = Number(major) > 3 || Number(minor) > NEWEST_MINOR;
+    return [
+      !this.#bolt.hasHash &&
+        "the file has no hash, like the db of a member. That member's log may be ahead of it, and other members further still, so the last writes may be missing. Damage within a value would not show. If etcd still starts, import from it, or from etcdctl snapshot save",
+      isNewer &&
+        `the file is of etcd ${major}.${minor}, and Caucus knows those up to 3.${NEWEST_MINOR}`,
+    ].filter((warning) => warning !== false);
+  }
+
+  #rows(bucket: string): Iterable<BoltRow> {
+    return this.#bolt.bucket(bucket) ?? [];
+  }
+
+  #value(bucket: string, name: string): Buffer | undefined {
+    return [...this.#rows(bucket)].find(({ key }) => key.toString() === name)?.value;
+  }
+
+  #records<Schema extends DescMessage>(bucket: string, schema: Schema): MessageShape<Schema>[] {
+    return Array.from(this.#rows(bucket), ({ value }) => decode(schema, value));
+  }
+}
+
+function changeIn({ key: place, value }: BoltRow): KeyChange {
+  const isDeletion = place.length === ROW_KEY_BYTES + 1 && place.at(-1) === DELETION;
+  if ((place.length !== ROW_KEY_BYTES && !isDeletion) || place[8] !== SEPARATOR)
+    throw new DecodeError("a row of its keys names no revision, so it is damaged");
+  const stored = decode(KeyValueSchema, value);
+  if (isDeletion) return { key: stored.key, record: undefined };
+  if (
+    stored.modRevision === place.readBigUInt64BE(0) &&
+    stored.createRevision <= stored.modRevision
+  )
+    return entryOf(stored);
+  throw new DecodeError(`its record of revision ${revisionIn(place)} is damaged`);
+}
+
+function revisionIn(place: Buffer): number {
+  return numberOf("revision", place.readBigUInt64BE(0) || 1n);
+}
+
+function decode<Schema extends DescMessage>(schema: Schema, bytes: Buffer): MessageShape<Schema> {
+  try {
+    // Views of a plain array cost less than those of a Buffer.
+    return fromBinary(schema, new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length));
+  } catch {
+    throw new DecodeError(`a ${schema.name} in it is damaged`);
+  }
+}
+
+function textOf(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString();
+}
