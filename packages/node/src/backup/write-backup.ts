@@ -22,9 +22,10 @@ import {
   magicOf,
 } from "./backup-format.ts";
 import { compress } from "./compression.ts";
+import { ThreadedHash } from "./threaded-hash.ts";
 import type { Witnesses } from "./witnesses.ts";
 
-/** So many pages are compressed and compared while the next is read. Most have 256 KiB, none above 2 MiB. */
+/** So many pages are compressed, hashed and compared while the next is read. Most have 256 KiB, none above 2 MiB. */
 const PAGES_AHEAD = 8;
 
 /**
@@ -37,7 +38,8 @@ export async function* writeBackup(
   witnesses: Pick<Witnesses, "confirm" | "verdict">,
 ): AsyncGenerator<Uint8Array> {
   const chunks = new SnapshotChunkWriter(manifest.stateLevel, crc32);
-  const [ofFile, ofKeys] = [createHash("sha256"), createHash("sha256")];
+  const ofFile = createHash("sha256");
+  using ofKeys = new ThreadedHash();
   const hashed = (bytes: Uint8Array): Uint8Array => {
     ofFile.update(bytes);
     return bytes;
@@ -53,11 +55,11 @@ export async function* writeBackup(
     for await (const { entries, records } of pages) {
       if (records.length === 0) continue;
       const digested = digestedBytes(entries);
-      ofKeys.update(digested);
       keys += entries.length;
       const last = entries.at(-1)?.key;
       if (last) confirmed = confirmed.then(() => witnesses.confirm(keyAfter(last), digested));
-      const frame = Promise.all([frameOf(records), confirmed]).then(([bytes]) => bytes);
+      const taken = confirmed.then(() => last && ofKeys.update(digested));
+      const frame = Promise.all([frameOf(records), taken]).then(([bytes]) => bytes);
       // A failure is thrown when its frame is due.
       frame.catch(() => {});
       if (ahead.push(frame) > PAGES_AHEAD) yield hashed(await (ahead.shift() ?? frame));
@@ -67,7 +69,7 @@ export async function* writeBackup(
     yield hashed(await frameOf([]));
     const trailer: BackupTrailer = {
       keys,
-      digest: ofKeys.digest("hex"),
+      digest: await ofKeys.digest(),
       ...witnesses.verdict(),
       sha256: ofFile.digest("hex"),
     };

@@ -1,0 +1,74 @@
+import { createHash } from "node:crypto";
+import { Worker } from "node:worker_threads";
+
+/** Starting a thread costs about as much as hashing this many bytes. */
+const HELD_BYTES_MAX: number = 8 * 1_024 * 1_024;
+
+/** A text, so that bundles need no further file. Where Node.js has `transfer`, it frees a piece at once. */
+const THREAD = `
+const { parentPort } = require("node:worker_threads");
+const hash = require("node:crypto").createHash("sha256");
+parentPort.on("message", (piece) => {
+  if (piece === null) return parentPort.postMessage(hash.digest("hex"));
+  hash.update(piece);
+  piece.buffer.transfer?.(0);
+  parentPort.postMessage("");
+});`;
+
+/** SHA-256 beside the main thread. The thread pool of Node.js hashes only whole buffers, not a stream. */
+export class ThreadedHash implements Disposable {
+  /** The first pieces, for as long as they are too few for a thread. */
+  readonly #held: Uint8Array[] = [];
+  #bytes = 0;
+  #thread: Worker | undefined;
+  /** One for each message that the thread has not answered, in order. */
+  readonly #waiting: ((answer: string) => void)[] = [];
+  #failure: Error | undefined;
+
+  /**
+   * Takes the whole buffer of `piece` away from the caller, who limits the memory by awaiting some of
+   * these calls. Never rejects; `digest` does.
+   */
+  async update(piece: Uint8Array): Promise<void> {
+    this.#held.push(piece);
+    this.#bytes += piece.length;
+    if (this.#bytes > HELD_BYTES_MAX)
+      await Promise.all(this.#held.splice(0).map((each) => this.#ask(each)));
+  }
+
+  /** In hexadecimal. */
+  async digest(): Promise<string> {
+    if (this.#bytes <= HELD_BYTES_MAX)
+      return this.#held
+        .reduce((hash, piece) => hash.update(piece), createHash("sha256"))
+        .digest("hex");
+    const digest = await this.#ask(null);
+    if (this.#failure !== undefined) throw this.#failure;
+    return digest;
+  }
+
+  [Symbol.dispose](): void {
+    this.#fail(new Error("the hash was closed"));
+    void this.#thread?.terminate();
+  }
+
+  #ask(piece: Uint8Array | null): Promise<string> {
+    return new Promise((resolve) => {
+      this.#waiting.push(resolve);
+      try {
+        if (this.#failure !== undefined) throw this.#failure;
+        this.#thread ??= new Worker(THREAD, { eval: true, execArgv: [], env: {} })
+          .on("message", (answer: string) => this.#waiting.shift()?.(answer))
+          .on("error", (error) => this.#fail(error));
+        this.#thread.postMessage(piece, piece === null ? [] : [piece.buffer as ArrayBuffer]);
+      } catch (thrown) {
+        this.#fail(thrown as Error);
+      }
+    });
+  }
+
+  #fail(error: Error): void {
+    this.#failure ??= error;
+    for (const resolve of this.#waiting.splice(0)) resolve("");
+  }
+}
