@@ -36,6 +36,8 @@ export interface HttpRequest {
   readonly path: string;
   /** JSON text. */
   readonly body?: string;
+  /** Default: that of the target. */
+  readonly token?: string | undefined;
 }
 
 export interface LoadResult {
@@ -161,8 +163,8 @@ function runConnection(
 }
 
 export function writeRequest(socket: Socket, target: HttpTarget, request: HttpRequest): void {
-  const { method, path, body } = request;
-  const bearer = target.token === undefined ? "" : `authorization: Bearer ${target.token}\r\n`;
+  const { method, path, body, token = target.token } = request;
+  const bearer = token === undefined ? "" : `authorization: Bearer ${token}\r\n`;
   const head = `${method} ${path} HTTP/1.1\r\nhost: ${target.host}:${target.port}\r\n${bearer}`;
   if (body === undefined) {
     socket.write(`${head}\r\n`);

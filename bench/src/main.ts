@@ -39,6 +39,7 @@ import { benchRegistry } from "./registry/registry-bench.ts";
 import { benchRegistryScale } from "./registry/scale-bench.ts";
 import { benchAgentWaits } from "./registry/waits-bench.ts";
 import { benchRestart } from "./restart-bench.ts";
+import { benchAcls } from "./secured/acl-bench.ts";
 import { benchSecured } from "./secured/secured-bench.ts";
 import { benchApply } from "./state/apply-bench.ts";
 import { benchLayouts } from "./state/layouts-bench.ts";
@@ -48,6 +49,7 @@ import { benchWatches } from "./watch-bench.ts";
 
 /** Benchmarks that take their own arguments. */
 const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
+  acls: benchAcls,
   "agent-waits": benchAgentWaits,
   attacks: benchAttacks,
   beyond: benchBeyond,

@@ -9,7 +9,10 @@ const SUITE_PATTERNS: readonly (readonly [RegExp, Suite])[] = [
   [/\.long\.test\.ts$/, "long"],
   [/\.proof\.test\.ts$/, "proof"],
   [/^e2e\/programs\//, "programs"],
-  [/^(e2e\/cluster\/failover|tools\/test\/repository)\.test\.ts$/, "short"],
+  [
+    /^(e2e\/cluster\/failover|e2e\/consul\/acl\/recorded-rights|tools\/test\/repository)\.test\.ts$/,
+    "short",
+  ],
   [/^(e2e|compat|deploy|packages\/cli\/test|tools\/test)\//, "e2e"],
 ];
 

@@ -2,9 +2,17 @@
 import { eventually, freePorts } from "@caucus/base/testing";
 import { type CaucusProcess, RegistryCluster } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
+import { type Secured, startSecured } from "../../consul/acl/secured-cluster.ts";
 import { call, START_MS_MAX, type Stage } from "../stage.ts";
 
 export const MODES = ["plain", "with a secret"] as const;
+
+export const ROOT_TOKEN = "the-root-token";
+export const AS_ROOT: Record<string, string> = { "x-consul-token": ROOT_TOKEN };
+/** The settings of a Consul that allows nothing by default. */
+export const WITH_ACLS: object = {
+  acl: { enabled: true, default_policy: "deny", tokens: { master: ROOT_TOKEN, agent: ROOT_TOKEN } },
+};
 
 export interface ConsulStage {
   readonly cluster: RegistryCluster;
@@ -40,6 +48,15 @@ export async function startAsConsul(
   };
 }
 
+/** A member with a secret, and the address of its agent `edge`. */
+export async function startWithAcls(stage: Stage): Promise<Secured & { readonly address: string }> {
+  const secured = await startSecured();
+  stage.adopt(secured.cluster);
+  const agent = await secured.cluster.addAgent("edge");
+  await secured.as(secured.root, agent).settled();
+  return { ...secured, address: agent.apiAddress };
+}
+
 /** Kills the leader, and resolves when it is a ready member again. */
 export async function killLeader({ members }: RegistryCluster): Promise<void> {
   const leader = await members.leader();
@@ -52,18 +69,21 @@ export async function killLeader({ members }: RegistryCluster): Promise<void> {
 /** Consul itself, with its data in memory. */
 export async function startConsul(
   stage: Stage,
+  more: object = {},
 ): Promise<{ address: string; running: CaucusProcess }> {
   const [http, server, lan] = await freePorts(3);
   const ports = { http, server, serf_lan: lan, serf_wan: -1, dns: -1, grpc: -1 };
   const config = await stage.write(
     "consul.json",
-    JSON.stringify({ disable_update_check: true, ports }),
+    JSON.stringify({ disable_update_check: true, ports, ...more }),
   );
   const running = stage.start("consul", ["agent", "-dev", "-config-file", config]);
   const address = `127.0.0.1:${http}`;
   await eventually(
     "Consul has its node",
-    async () => (await call<unknown[]>(`GET ${address}/v1/health/state/passing`)).length > 0,
+    async () =>
+      (await call<unknown[]>(`GET ${address}/v1/health/state/passing`, undefined, AS_ROOT)).length >
+      0,
     START_MS_MAX,
   );
   return { address, running };

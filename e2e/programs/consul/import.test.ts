@@ -7,6 +7,8 @@ import { test } from "node:test";
 import { eventually, freePorts, portOf } from "@caucus/base/testing";
 import { runCommand } from "@caucus/cli/internal";
 import { installed, ProcessCluster } from "@caucus/cli/testing";
+import { createSecret } from "@caucus/security";
+import { ConsulApi } from "../../consul/consul-api.ts";
 import { call, START_MS_MAX, type Stage, withPrograms } from "../stage.ts";
 
 const TOKEN = "5f0c1a52-7d0e-4c55-9a39-0d6b1c2e3f40";
@@ -77,6 +79,8 @@ async function fill({ address, put }: Consul): Promise<void> {
     put<{ ID: string }>("session/create", { Name: "mine" }),
   );
   await put(`kv/lock?acquire=${session}&flags=3304740253564472344`, {});
+  const { ID: brief } = await put<{ ID: string }>("session/create", { Behavior: "delete" });
+  await put(`kv/leader?acquire=${brief}`, {});
   await put("kv/most?flags=18446744073709551615");
   await put("kv/%C3%A4%22%5C%EF%BF%BD/", { large: "x".repeat(400_000) });
   for (let page = 0; page < 17; page++)
@@ -99,6 +103,16 @@ async function fill({ address, put }: Consul): Promise<void> {
     ...DB,
     Service: { Service: "mesh", Connect: { Native: true } },
   });
+  for (const [Node, CheckID, ServiceID] of [
+    ["drained", "_node_maintenance", ""],
+    ["paused", "_service_maintenance:cache", "cache"],
+  ])
+    await put("catalog/register", {
+      Node,
+      Address: "192.0.2.3",
+      Service: { Service: "cache" },
+      Check: { CheckID, ServiceID, Status: "critical" },
+    });
   await put("catalog/register", { Node: "no!name", Address: "192.0.2.2" });
   await put("agent/service/register", {
     Name: "web",
@@ -114,6 +128,7 @@ async function assertWritesAreNoticed({ address, asRoot, put }: Consul, director
     () => put("kv/new"),
     () => call(`DELETE ${address}/v1/kv/new`, undefined, AS_ROOT),
     () => put("catalog/deregister", { Node: DB.Node }),
+    () => put("acl/token", {}),
   ];
   for (const [at, change] of changes.entries()) {
     let readings = 0;
@@ -141,30 +156,43 @@ async function assertServed({ address }: Consul, directory: string, digest: stri
     ports: "shared",
     formedBy: () => ["--bootstrap-expect=1"],
     dataDirectories: [directory],
+    secret: createSecret(),
   });
   try {
-    const moved = cluster.node(1).apiAddress;
+    const moved = new ConsulApi(cluster.node(1), AS_ROOT);
+    const endpoint = [
+      "--endpoint",
+      `https://${cluster.node(1).apiAddress}`,
+      "--secret-file",
+      cluster.secretFile,
+    ];
     // Parsing them as numbers would round the flags.
     const theirs = (await text(address, "kv/?recurse")).replace(/"Flags": ?(\d+)/g, '"Flags":"$1"');
-    const ours = (await runCommand(["export", "--endpoint", moved])).out.trim().split("\n");
+    const ours = (await runCommand(["export", ...endpoint])).out.trim().split("\n");
     const hex = (value: string | null, encoding: BufferEncoding = "utf-8") =>
       Buffer.from(value ?? "", encoding).toString("hex");
     assert.deepEqual(
       ours
         .map((line) => JSON.parse(line))
         .map(({ encoding, flags = "0", key, value }) => `${key} ${flags} ${hex(value, encoding)}`),
-      JSON.parse(theirs).map(
-        ({ Flags, Key, Value }: Record<"Flags" | "Key" | "Value", string>) =>
-          `${Key} ${Flags} ${hex(Value, "base64")}`,
-      ),
+      JSON.parse(theirs)
+        .filter(({ Key }: { Key: string }) => Key !== "leader")
+        .map(
+          ({ Flags, Key, Value }: Record<"Flags" | "Key" | "Value", string>) =>
+            `${Key} ${Flags} ${hex(Value, "base64")}`,
+        ),
     );
-    assert.doesNotMatch(await text(moved, "kv/lock"), /Session/);
+    assert.doesNotMatch((await moved.ask("kv/lock")).text, /Session/);
     assert.match(
-      await text(moved, "health/service/pg?consistent"),
-      /"db.example".*"192.0.2.1".*"rack":"a".*"main".*5432.*"up".*"warning".*"sql".*"passing"/,
+      (await moved.ask("health/service/pg?consistent")).text,
+      /"DB.example".*"192.0.2.1".*"rack":"a".*"main".*5432.*"up".*"warning".*"sql".*"passing"/,
+    );
+    assert.deepEqual(
+      [await moved.ids("cache"), await moved.ids("cache?passing")],
+      [["cache", "cache"], []],
     );
     // The digest was taken of what Consul sent, flags included, and a restore checks it.
-    await runCommand(["backup", `${directory}.backup`, "--endpoint", moved]);
+    await runCommand(["backup", `${directory}.backup`, ...endpoint]);
     const restored = await runCommand([
       "restore",
       `${directory}.backup`,
@@ -195,15 +223,21 @@ test(
     assert.equal((await from(...tls.slice(0, 3), "--data-dir", directory, ...asRoot)).code, 6);
     assert.ok(!existsSync(directory));
 
-    const { code, err, out } = await from(...tls, "--data-dir", directory, ...asRoot);
+    await put("acl/role", { Name: "admins", Policies: [{ Name: "global-management" }] });
+    const { SecretID: ofRole } = await put<{ SecretID: string }>("acl/token", {
+      Roles: [{ Name: "admins" }],
+    });
+    const byRole = ["--consul-token-file", await stage.write("of-role", ofRole)];
+    const { code, err, out } = await from(...tls, "--data-dir", directory, ...byRole);
     assert.equal(code, 0, err);
     assert.match(
       out,
-      /keys +1091\nexternal nodes +1\ntheir instances +1\n.*\nmeanwhile +not written to/,
+      /keys +1091\nexternal nodes +3\ntheir instances +3\ntokens; policies +4; 0\n.*\nmeanwhile +not written to/,
     );
     for (const line of [
-      /ACL tokens/,
-      /sessions: "mine"/,
+      /end with their sessions: "leader"\n/,
+      /sessions: .*"mine"/,
+      /--secret-file/,
       /unlocked: "lock"\n/,
       /run commands.*"old\/service:web"/,
       /Connect: "DB.example\/mesh"/,

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { installed } from "@caucus/cli/testing";
 import { call, START_MS_MAX, type Stage, withPrograms } from "../stage.ts";
-import { startAsConsul } from "./consul-stage.ts";
+import { startAsConsul, startWithAcls } from "./consul-stage.ts";
 
 const NOBODY = 65_534;
 
@@ -28,7 +28,7 @@ async function startNomad(stage: Stage, consul: string): Promise<string> {
       }
     }
     plugin "raw_exec" { config { enabled = true } }
-    consul { address = "${consul}" }`,
+    consul { ${consul} }`,
   );
   // Without -dev, a client that starts faster than its server waits up to 30 s before it tries again.
   const argv = ["agent", "-dev", "-log-level=info", "-config", config];
@@ -47,16 +47,19 @@ async function startNomad(stage: Stage, consul: string): Promise<string> {
   return api;
 }
 
-test(
-  "Nomad deploys a job with a service, a check and a template, and removes them with it",
-  withPrograms(["nomad"], async (stage) => {
-    const { address: http } = await startAsConsul(stage, "plain");
-    await call(`PUT ${http}/v1/kv/web/colour`, ["blue"]);
-    // The task only sleeps. This server stands at its port, and answers its check.
-    const { port } = await stage.startBackend("web");
-    const nomad = await startNomad(stage, http);
-    const job = await call(`POST ${nomad}/jobs/parse`, {
-      JobHCL: `job "web" {
+async function deployAndRemove(
+  stage: Stage,
+  nomad: string,
+  http: string,
+  token = "",
+  whileRunning?: () => Promise<void>,
+) {
+  const headers: Record<string, string> = token === "" ? {} : { authorization: `Bearer ${token}` };
+  await call(`PUT ${http}/v1/kv/web/colour`, ["blue"], headers);
+  // The task only sleeps. This server stands at its port, and answers its check.
+  const { port } = await stage.startBackend("web");
+  const job = await call(`POST ${nomad}/jobs/parse`, {
+    JobHCL: `job "web" {
       group "web" {
         update { min_healthy_time = "1s" }
         network {
@@ -74,6 +77,7 @@ test(
         }
         task "web" {
           driver = "raw_exec"
+          consul {}
           config {
             command = "/bin/sleep"
             args = ["600"]
@@ -85,31 +89,74 @@ test(
         }
       }
     }`,
-    });
-    await call(`POST ${nomad}/jobs`, { Job: job });
-    // A deployment succeeds only when Nomad has read from Caucus that the check passes.
-    await eventually(
-      "the deployment succeeds",
-      async () =>
-        assert.equal(
-          (await call<{ Status: string }>(`GET ${nomad}/job/web/deployment`)).Status,
-          "successful",
-        ),
-      START_MS_MAX,
+  });
+  await call(`POST ${nomad}/jobs`, { Job: job });
+  // A deployment succeeds only when Nomad has read from Caucus that the check passes.
+  await eventually(
+    "the deployment succeeds",
+    async () =>
+      assert.equal(
+        (await call<{ Status: string }>(`GET ${nomad}/job/web/deployment`)).Status,
+        "successful",
+      ),
+    START_MS_MAX,
+  );
+  const instances = async () => {
+    type Instance = { port: number; checks: { type: string; status: string }[] };
+    const web = await call<{ instances: Instance[] }>(
+      `GET ${http}/api/services/web`,
+      undefined,
+      headers,
     );
-    const instances = async () => {
-      type Instance = { port: number; checks: { type: string; status: string }[] };
-      const web = await call<{ instances: Instance[] }>(`GET ${http}/api/services/web`);
-      return web.instances.map((each) => [
-        each.port,
-        ...each.checks.map(({ status, type }) => `${type} ${status}`),
-      ]);
-    };
-    assert.deepEqual(await instances(), [[port, "http passing"]]);
-    const [allocation] = await call<{ ID: string }[]>(`GET ${nomad}/job/web/allocations`);
-    const rendered = `${nomad}/client/fs/cat/${allocation?.ID}?path=web/local/colour`;
-    assert.deepEqual(await call(`GET ${rendered}`), ["blue"]);
-    await call(`DELETE ${nomad}/job/web`);
-    await eventually("the instance is gone", async () => (await instances()).length === 0);
+    return web.instances.map((each) => [
+      each.port,
+      ...each.checks.map(({ status, type }) => `${type} ${status}`),
+    ]);
+  };
+  assert.deepEqual(await instances(), [[port, "http passing"]]);
+  const [allocation] = await call<{ ID: string }[]>(`GET ${nomad}/job/web/allocations`);
+  const rendered = `${nomad}/client/fs/cat/${allocation?.ID}?path=web/local/colour`;
+  assert.deepEqual(await call(`GET ${rendered}`), ["blue"]);
+  await whileRunning?.();
+  await call(`DELETE ${nomad}/job/web`);
+  await eventually("the instance is gone", async () => (await instances()).length === 0);
+}
+
+test(
+  "Nomad deploys a job with a service, a check and a template, and removes them with it",
+  withPrograms(["nomad"], async (stage) => {
+    const { address } = await startAsConsul(stage, "plain");
+    await deployAndRemove(stage, await startNomad(stage, `address = "${address}"`), address);
+  }),
+);
+
+test(
+  "after nomad setup consul, such a job does that with its workload identities",
+  withPrograms(["nomad"], async (stage) => {
+    const { address, as, root, tokenWith } = await startWithAcls(stage);
+    // Nomad's own token may not read the key. It removes a service whose own token has ended.
+    const { secret } = await tokenWith(
+      "nomad",
+      `agent_prefix "" { policy = "read" } node_prefix "" { policy = "write" }
+      service_prefix "" { policy = "write" }`,
+    );
+    const identity = '{ aud = ["consul.io"] ttl = "1h" }';
+    const nomad = await startNomad(
+      stage,
+      `address = "${address}" token = "${secret}" service_identity ${identity} task_identity ${identity}`,
+    );
+    const keys = `http://${nomad.replace("/v1", "")}/.well-known/jwks.json`;
+    const setup = stage.start("nomad", ["setup", "consul", "-y", "-jwks-url", keys], {
+      CONSUL_HTTP_ADDR: address,
+      CONSUL_HTTP_TOKEN: root,
+    });
+    assert.equal((await setup.ended).code, 0, setup.printed());
+    const logins = () => as(root).ok<object[]>("acl/tokens?authmethod=nomad-workloads");
+    await deployAndRemove(stage, nomad, address, root, async () =>
+      assert.match(
+        JSON.stringify(await logins()),
+        /^(?=.*"ServiceName":"web")(?=.*"nomad-default-tasks")/,
+      ),
+    );
   }),
 );

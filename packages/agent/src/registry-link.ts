@@ -40,9 +40,13 @@ export class RegistryLink implements AgentLink {
     return this.writeAs(this.#token(), command);
   }
 
-  writeAs(bearer: string | undefined, command: RegistryCommand): Promise<number> {
+  writeAs(
+    bearer: string | undefined,
+    command: RegistryCommand,
+    isOfConsul?: boolean,
+  ): Promise<number> {
     const body = { command: Buffer.from(encodeCommand(command)).toString("base64") };
-    return this.#index({ kind: "write", path: "/api/registry/commands", bearer, body });
+    return this.#index({ kind: "write", path: "/api/registry/commands", bearer, isOfConsul, body });
   }
 
   renew(node: string | undefined): Promise<number> {
@@ -54,8 +58,8 @@ export class RegistryLink implements AgentLink {
     return this.#index({ kind: "read", path: "/api/registry/index", bearer: this.#token() });
   }
 
-  grantsOf(bearer: string | undefined): Promise<GrantsAnswer> {
-    return this.#agent.rights.grants(bearer);
+  grantsOf(bearer: string | undefined, isOfConsul?: boolean): Promise<GrantsAnswer> {
+    return this.#agent.rights.grants(bearer, undefined, isOfConsul);
   }
 
   grantsOfRole(role: string): Promise<GrantsAnswer> {

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
 import { commandError, type Hold, NO_CREDENTIAL, type RequiredPermission } from "@caucus/node";
 import type { GrantsAnswer } from "@caucus/registry";
+import { aclIn } from "@caucus/registry/internal";
 import { identityOf, type NodeSecurity } from "@caucus/security";
 import type { MemberCalls } from "./members/member-calls.ts";
 
@@ -37,15 +38,15 @@ export class Rights {
   }
 
   /** V14: the grants of a credential, or of a role. The registry remembers them for outages. */
-  grants(bearer: string | undefined, role?: string): Promise<GrantsAnswer> {
+  grants(bearer: string | undefined, role?: string, isOfConsul?: boolean): Promise<GrantsAnswer> {
     const query = role === undefined ? "" : `?role=${encodeURIComponent(role)}`;
     const path = `/api/registry/grants${query}`;
     const { cluster } = this.#calls;
     return this.#withinLimit(async () => {
-      const answer = await this.#calls.ask({ kind: "read", path, bearer });
+      const answer = await this.#calls.ask({ kind: "read", path, bearer, isOfConsul });
       const { discover, expires_in_ms, register, rights_version, user } = answer;
       return {
-        grants: { register, discover } as GrantsAnswer["grants"],
+        grants: { register, discover, acl: aclIn(answer["acl"]) } as GrantsAnswer["grants"],
         user: String(user),
         expiresInMs: typeof expires_in_ms === "number" ? expires_in_ms : undefined,
         rightsVersion: Number(rights_version),

@@ -63,6 +63,11 @@ export const registryGrantsSchema = {
       user: { type: "string" },
       register: ranges,
       discover: ranges,
+      acl: {
+        type: ["object", "null"],
+        additionalProperties: true,
+        description: "For a token of Consul: its rules, in place of the ranges.",
+      },
       expires_in_ms: optionalInteger,
       rights_version: integer,
     }),

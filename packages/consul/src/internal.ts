@@ -3,14 +3,18 @@
  * and transactions (docs/guides/coming-from-consul.md). Errors are one line of text.
  */
 import { unescape as unescapeQuery } from "node:querystring";
+import { isLoopback } from "@caucus/base";
+import { ANONYMOUS } from "@caucus/kv/internal";
 import {
   acceptAnyBodyAsJson,
   acceptAnyBytes,
+  hasCertificate,
   type Problem,
   problemOf,
   readJsonBody,
 } from "@caucus/server/internal/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { registerAcls } from "./acl/acl-routes.ts";
 import { sendError, sendLine } from "./calls/errors.ts";
 import { whyLeftOut } from "./calls/refusals.ts";
 import type { ConsulContext } from "./calls/routes.ts";
@@ -29,6 +33,10 @@ import { registerTxn } from "./txn/txn.ts";
 import { registerAgentWrites } from "./writes/agent-writes.ts";
 import { registerCatalogWrites } from "./writes/catalog-writes.ts";
 
+export { AclCopy } from "./acl/acl-copy.ts";
+export { HIDDEN } from "./acl/tokens.ts";
+export { type AgentFile, readAgentFiles } from "./files/agent-files.ts";
+export { NODE_MAINTENANCE, SERVICE_MAINTENANCE } from "./reads/records.ts";
 export { entryIn } from "./writes/catalog-entry.ts";
 
 /** Refuses a wrong method or an unknown path in Consul's format. Undefined for a path outside of `/v1`. */
@@ -40,7 +48,7 @@ export function refuseAsConsul(
   const [, rest] = /^(?:\/dialects\/consul)?\/v1\/(.*)/.exec(path) ?? [];
   if (rest === undefined) return undefined;
   const why = whyLeftOut(rest);
-  const unknown = `there is no ${path.slice(0, 100)}; Caucus serves Consul's agent, catalog, health, status, kv, session and txn routes`;
+  const unknown = `there is no ${path.slice(0, 100)}; Caucus serves Consul's agent, catalog, health, status, kv, session, txn and acl routes`;
   const missing = problemOf(why === undefined ? "not_found" : "unsupported", why ?? unknown);
   sendLine(reply, problem.code === "not_found" ? missing : problem);
   return reply;
@@ -49,7 +57,7 @@ export function refuseAsConsul(
 /** Adds all routes below `PREFIX/v1` to a scope of their own. */
 export function registerConsul(app: FastifyInstance, context: ConsulContext, prefix: string): void {
   const { connectionTimeoutMs, consul: options, security, slices } = context.config;
-  const { allowsTokenInUrl } = options;
+  const { allowsTokenInUrl, defaultToken } = options;
   app.setErrorHandler((thrown, _request, reply) => sendError(thrown, reply));
   // This runs before the gate, and before an agent passes the request on.
   app.addHook("onRequest", (request, _reply, done) => {
@@ -58,6 +66,15 @@ export function registerConsul(app: FastifyInstance, context: ConsulContext, pre
     const inUrl = allowsTokenInUrl || security === undefined ? takeToken(request) : undefined;
     const token = (security && inUrl) || headers["x-consul-token"];
     if (token) headers.authorization = `Bearer ${token}`;
+    // That is the secret of the anonymous token, which no other API must take.
+    if (headers.authorization === `Bearer ${ANONYMOUS}`) delete headers.authorization;
+    else if (
+      defaultToken !== undefined &&
+      !headers.authorization &&
+      isLocal(request) &&
+      !hasCertificate(request)
+    )
+      headers.authorization = `Bearer ${defaultToken()}`;
     // Fastify refuses a malformed type, and here none has a meaning.
     if (headers["content-type"] !== undefined) headers["content-type"] = "application/octet-stream";
     done();
@@ -72,6 +89,7 @@ export function registerConsul(app: FastifyInstance, context: ConsulContext, pre
   registerOperatorReads(routes, context);
   registerAgentWrites(routes, context);
   registerCatalogWrites(routes, context);
+  registerAcls(routes, context);
   const sessions = new ConsulRoutes(app, prefix, context, readJsonBody);
   registerSessionReads(sessions, context);
   registerSessionWrites(sessions, context);
@@ -84,6 +102,12 @@ export function registerConsul(app: FastifyInstance, context: ConsulContext, pre
     acceptAnyBytes(scope, slices);
     registerKeys(new ConsulRoutes(scope, prefix, context, (bytes) => bytes), context);
   });
+}
+
+/** H189: a proxy on this machine speaks for clients that are not. */
+function isLocal({ headers, raw: { socket } }: FastifyRequest): boolean {
+  const isProxied = headers["x-forwarded-for"] !== undefined || headers.forwarded !== undefined;
+  return !isProxied && isLoopback(socket.remoteAddress ?? "");
 }
 
 /** Removes `?token=` from the request, so that no log or other node sees it in the URL. */

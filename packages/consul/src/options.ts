@@ -7,12 +7,15 @@ export interface ConsulOptions {
   readonly version?: string;
   /** Whether a node with a secret accepts `?token=`. Default false. */
   readonly allowsTokenInUrl?: boolean;
+  /** On an agent: returns the token of the clients on loopback that show none. Default none. */
+  readonly defaultToken?: (() => string) | undefined;
 }
 
 export const CONSUL_DEFAULTS: Required<ConsulOptions> = {
   datacenter: "dc1",
   version: "1.21.0",
   allowsTokenInUrl: false,
+  defaultToken: undefined,
 };
 
 interface OptionProblem {

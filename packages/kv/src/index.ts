@@ -1,6 +1,7 @@
 /** The replicated state without I/O: its commands, their effects, and what can be read of it. */
 export type { ApplyOutcome } from "./core/apply.ts";
 export { applyEnvelope, beginApply } from "./core/apply.ts";
+export { listAuthRecords, readAuthRecord } from "./core/auth/auth-records.ts";
 export {
   authorize,
   EXPIRED_CREDENTIAL,
@@ -12,10 +13,8 @@ export { keysOfLease, mayKnowLeasedKey } from "./core/auth/leased-keys.ts";
 export {
   type AuthView,
   expiryOf,
-  listAuthRecords,
   type Permissions,
   permissionsOf,
-  readAuthRecord,
 } from "./core/auth/permissions.ts";
 export { readQuotas } from "./core/auth/quota-records.ts";
 export {

@@ -1,7 +1,18 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 
+export { ACL_CHANGED } from "./core/acl/acl-changes.ts";
+export { BUILT_IN_ACLS, isOrphan, readAcl, readAclByAlias } from "./core/acl/acl-records.ts";
+export {
+  type AclDemand,
+  type AclRights,
+  aclAllows,
+  aclRightsOf,
+  describeAclDemand,
+} from "./core/acl/acl-rights.ts";
+export { readRole } from "./core/auth/auth-records.ts";
 export { findLapsedSessions } from "./core/auth/lapsed-claims.ts";
-export { hasEtcdUsers, readRole } from "./core/auth/permissions.ts";
+export { hasEtcdUsers } from "./core/auth/permissions.ts";
+export { ofAcl } from "./core/auth/required-permission.ts";
 export { roleNameProblem } from "./core/auth/validate-auth.ts";
 export { importCommand } from "./core/backup/imported-state.ts";
 export { readClientAddress } from "./core/client-addresses.ts";
@@ -20,7 +31,8 @@ export { type EventRecords, recordsOf } from "./core/history/event-records.ts";
 export { historyAhead } from "./core/history/history-ahead.ts";
 export { KeyCounts } from "./core/keys/key-counts.ts";
 export { valueBytesOf } from "./core/keys/key-records.ts";
-export { INTERVAL_MS_MIN, TIME_MS_MAX } from "./core/registry/validate-registry.ts";
+export { aclOnService, onNode } from "./core/registry/instance-commands.ts";
+export { checksProblem, INTERVAL_MS_MIN, TIME_MS_MAX } from "./core/registry/validate-registry.ts";
 export { keyProblem } from "./core/validate-fields.ts";
 export {
   AUTH_RECORDS_MAX,
@@ -28,6 +40,21 @@ export {
   ETCD_USERS,
   type StoredPassword,
 } from "./model/auth-command.ts";
+export {
+  ACL_LEVELS,
+  ACL_LIMITS,
+  ACL_RESOURCES,
+  type AclAccess,
+  type AclLevel,
+  type AclRecord,
+  type AclResource,
+  type AclRule,
+  type AclType,
+  ANONYMOUS,
+  ANONYMOUS_TOKEN,
+  BOOTSTRAPPED,
+  MANAGEMENT_POLICY,
+} from "./model/consul/acl.ts";
 export {
   CONSUL_LIMITS,
   CONSUL_VERBS,
@@ -45,8 +72,9 @@ export {
   NODE_ALIVE_CHECK,
   onlyReads,
 } from "./model/consul/commands.ts";
-export { isInside } from "./model/key-range.ts";
+export { covers, isInside, rangeReaching } from "./model/key-range.ts";
 export type { ConsulFields } from "./model/record.ts";
-export { MEMBER_OWNER } from "./model/registry/records.ts";
+export { MEMBER_OWNER, spellingOf } from "./model/registry/records.ts";
 export type { GrantVerb } from "./model/rights.ts";
 export type { Tally } from "./model/state-store.ts";
+export { ACL_RULES } from "./wire/auth-codec.ts";

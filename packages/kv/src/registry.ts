@@ -1,5 +1,5 @@
 /** `@caucus/kv/registry`: the replicated part of the service registry, for the nodes' copies of it. */
-export { readRole } from "./core/auth/permissions.ts";
+export { readRole } from "./core/auth/auth-records.ts";
 export { mergeRegistration, onService } from "./core/registry/instance-commands.ts";
 export {
   FEED_CURSOR,

@@ -9,6 +9,7 @@ export {
   consulReadsOf,
   type ListedConsulSession,
 } from "./api/consul-reads.ts";
+export type { PartialWatch } from "./api/key-watch.ts";
 export {
   type Followed,
   type FollowedSource,
@@ -21,5 +22,6 @@ export type { KeyChange, SourceRights } from "./import/store-copy.ts";
 export {
   ASKS_OTHERS_HEADER,
   CLIENT_FAULT_HEADER,
+  FOR_CONSUL_HEADER,
   RETRY_FOR_HEADER,
 } from "./requests/agent-headers.ts";

@@ -1,6 +1,7 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 
-export { INTERVAL_MS_MIN, TIME_MS_MAX } from "@caucus/kv/internal";
+export { checksProblem, INTERVAL_MS_MIN, TIME_MS_MAX } from "@caucus/kv/internal";
 export { nodeProblem } from "@caucus/kv/registry";
-export { isImplicit } from "./core/announced.ts";
+export { isImplicit, isOfMember } from "./core/announced.ts";
 export { nodeNameOf } from "./core/definitions.ts";
+export { aclIn } from "./core/grants.ts";

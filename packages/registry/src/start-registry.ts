@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { CaucusError, type Logger, parseAddress } from "@caucus/base";
 import {
+  type Check,
   nodeProblem,
   type Pairs,
   type Registration,
@@ -10,8 +11,8 @@ import {
 } from "@caucus/kv/registry";
 import type { Caller, GossipService, ServiceInfo } from "@caucus/node";
 import { addressRule } from "./core/address-rule.ts";
-import { ANNOUNCED_ID, announcedMeta } from "./core/announced.ts";
-import { newRegistration, nodeNameOf } from "./core/definitions.ts";
+import { ANNOUNCED_ID, announcedMeta, MEMBERS } from "./core/announced.ts";
+import { asDeclared, newRegistration, nodeNameOf } from "./core/definitions.ts";
 import { allows } from "./core/grants.ts";
 import { type AgentLink, KnownUsers } from "./driver/known-users.ts";
 import { SYSTEM_TIMERS } from "./driver/pauses.ts";
@@ -23,11 +24,18 @@ import type { AuthorityPaths } from "./probes/authorities.ts";
 import { Dialer } from "./probes/dialer.ts";
 import { createProbe } from "./probes/probe.ts";
 
+interface Declarations {
+  readonly services: readonly Registration[];
+  readonly checks: readonly Check[];
+}
+
 export interface RegistryOptions {
   /** Default none. */
   readonly nodeMeta?: Pairs | undefined;
   /** Instances of this node. Default none. */
   readonly services?: readonly Registration[] | undefined;
+  /** Reads further instances, and the checks of the node: at the start, and for each `reload`. Default none. */
+  readonly declarations?: (() => Declarations) | undefined;
   /** The only IP addresses and networks, such as `10.0.0.0/8`, to which checks may go. Default all. */
   readonly checkNetworks?: readonly string[] | undefined;
   /** Where checks find certificate authorities. Default the usual places of the system. */
@@ -50,15 +58,20 @@ export interface RunningRegistry {
   /** Undefined on an agent. */
   readonly source: RegistrySource | undefined;
   /** A member goes by the caller, and an agent by the token or JWT. */
-  userOf(client: { readonly caller: Caller; readonly bearer: string | undefined }): RegistryUser;
+  userOf(client: {
+    readonly caller: Caller;
+    readonly bearer: string | undefined;
+    readonly isOfConsul?: boolean | undefined;
+  }): RegistryUser;
+  /** Changes whenever the rights of a user may have. */
+  rightsVersion?(): number;
   /** For DNS. Undefined while this node does not know the role's grants. */
   mayRoleDiscover(role: string, service: string): boolean | undefined;
+  /** Reads `declarations` again, and resolves once they are registered. If they can't be read, the old ones stay. */
+  reload?(): Promise<void>;
   /** Ends the checks and tells the cluster. Call it while the node still works; reads go on. */
   stop(): Promise<void>;
 }
-
-/** The name under which members register their HTTP API. */
-const MEMBERS = "caucus";
 
 /** @throws CaucusError `invalid_argument` for options that the cluster would refuse */
 export function startRegistry(
@@ -90,16 +103,22 @@ export function startRegistry(
     home.kind === "member"
       ? instanceAt(MEMBERS, MEMBERS, home.node.service.status().apiAddress)
       : [];
+  const readAll = (): Declarations => {
+    const { checks = [], services: more = [] } = options.declarations?.() ?? {};
+    const byId = new Map(
+      [...services, ...more].map((each) => [each.id, { ...each, isDeclared: true }]),
+    );
+    return { services: [...own, ...byId.values()], checks: checks.map(asDeclared) };
+  };
+  let read = readAll();
   const registry = new Registry({
     definition,
     link,
     logger,
     leadership: source?.leadership,
     timers: SYSTEM_TIMERS,
-    declared: declaredBy(gossip, [
-      ...own,
-      ...services.map((each) => ({ ...each, isDeclared: true })),
-    ]),
+    declared: declaredBy(gossip, () => read.services),
+    declaredChecks: () => read.checks,
     witness: witnessOf(gossip),
     probe: createProbe(new Dialer(rule, options.authorityPaths ?? {})),
   });
@@ -110,13 +129,18 @@ export function startRegistry(
   return {
     registry,
     source,
-    userOf({ bearer, caller }) {
+    userOf({ bearer, caller, isOfConsul }) {
       if (home.kind === "agent" && !home.isSecured) return anybody(link);
-      return source?.userOf(caller) ?? (users as KnownUsers).userOf(bearer);
+      return source?.userOf(caller) ?? (users as KnownUsers).userOf(bearer, isOfConsul);
     },
+    rightsVersion: () => users?.version ?? source?.feed.rightsVersion ?? 0,
     mayRoleDiscover(role, service) {
       const grants = source?.grantsOfRole(role) ?? users?.grantsOfRole(role);
       return grants && allows(grants, "discover", service);
+    },
+    async reload() {
+      read = readAll();
+      await registry.redeclare();
     },
     async stop() {
       await registry.stop(leavesOnStop, options.restartGraceMs);
@@ -146,13 +170,14 @@ function anybody(link: ClusterLink): RegistryUser {
 
 function declaredBy(
   gossip: GossipService,
-  fixed: readonly Registration[],
+  ofSettings: () => readonly Registration[],
 ): () => readonly Registration[] {
   let announced: ServiceInfo | undefined;
+  let fixed = ofSettings();
   let all = fixed;
   return () => {
-    if (gossip.service() === announced) return all;
-    announced = gossip.service();
+    if (gossip.service() === announced && ofSettings() === fixed) return all;
+    [announced, fixed] = [gossip.service(), ofSettings()];
     const { host, shard, type } = announced;
     const meta = announcedMeta(type, shard, gossip.isServiceChosen ?? true);
     all = [...fixed, ...instanceAt(type, ANNOUNCED_ID, host, meta)];

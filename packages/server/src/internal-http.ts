@@ -45,7 +45,13 @@ export {
   sendProblem,
   sendThrown,
 } from "./http/problem.ts";
-export { OF_REGISTRY, registryOf, sourceOf, userOf } from "./http/registry-access.ts";
+export {
+  hasCertificate,
+  OF_REGISTRY,
+  registryOf,
+  sourceOf,
+  userOf,
+} from "./http/registry-access.ts";
 export {
   ABOUT_NODE,
   BEARER_PROTOCOL,

@@ -24,7 +24,7 @@ const ARROWS: ReadonlyMap<string, readonly string[] | "any"> = new Map<
   ["packages/node", ["chitchat", "raft", "kv", "storage", "rpc", "security"]],
   ["packages/registry", ["grpc", "kv", "node"]],
   ["packages/server", ["api", "kv", "node", "registry", "security"]],
-  ["packages/consul", ["api", "kv", "node", "registry", "server"]],
+  ["packages/consul", ["api", "kv", "node", "registry", "security", "server"]],
   ["packages/agent", ["grpc", "node", "registry", "security"]],
   ["packages/http", ["agent", "api", "consul", "grpc", "node", "registry", "server", "security"]],
   ["packages/dns", ["registry"]],
@@ -123,8 +123,8 @@ function refusal(path: string, folder: string, specifier: string): string | unde
     return `sim/src/${from} must not import sim/src/${to}`;
   }
   const target = siblingOf(specifier);
-  // The records of the registry are part of the replicated state, and as pure as its rules.
-  if (isPure(path) && target !== "base" && specifier !== "@caucus/kv/registry")
+  // The records of the registry and of rights are part of the replicated state, and as pure as its rules.
+  if (isPure(path) && target !== "base" && !/^@caucus\/kv\/(registry|internal)$/.test(specifier))
     return "core and wire import only themselves and @caucus/base";
   if (target === undefined || target === nameOf(folder)) return undefined;
   return mayImport(folder, target) ? undefined : `${folder} must not import it`;

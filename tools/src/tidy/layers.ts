@@ -18,7 +18,7 @@ const LAYERS: ReadonlyMap<string, string> = new Map([
   ["agent", "internal.ts registry-link.ts agent.ts rights.ts forwarding members"],
   ["server", "metrics locks waits streams http auth audit memory admission"],
   ["etcd", "source metrics transport services calls generated"],
-  ["consul", "internal.ts sessions txn writes reads keys filter calls options.ts"],
+  ["consul", "internal.ts acl files sessions txn writes reads keys hcl filter calls options.ts"],
   [
     "http",
     "index.ts registry-link.ts deprecated.ts server.ts request-path.ts dialects routes route-context.ts relay auth connections forwarding websockets hooks errors options.ts defaults.ts schemas",

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { CaucusError, isErrorCode, isErrorReason } from "@caucus/base";
 import { commandError, INVALID_CREDENTIAL } from "@caucus/node";
+import { FOR_CONSUL_HEADER } from "@caucus/node/internal";
 import { forwardedHeaders } from "./forwarded-headers.ts";
 import type { Attempt, MemberPool, PooledMember } from "./member-pool.ts";
 import { whenConnected } from "./when-connected.ts";
@@ -17,8 +18,8 @@ const ANSWERED_MS = 3_000;
 /** A page of the feed ends within 50 rows after 256 KiB. */
 const REGISTRY_BYTES_MAX: number = 4 * 1_024 * 1_024;
 const CAN_BYTES_MAX: number = 16 * 1_024;
-/** The tokens that a header can carry (RFC 6750, section 2.1). A subprotocol can encode anything. */
-const BEARER = /^[\w.~+/-]+=*$/;
+/** The tokens that a header can carry. A subprotocol can encode anything. */
+const BEARER = /^[!-~]+$/;
 /** The error codes after which another member may serve the registry better. */
 const OF_MEMBER = /^(unavailable|no_leader|timeout|overloaded|poisoned|wrong_cluster|internal)$/;
 /** The error codes with which a member decides a question about a right. */
@@ -30,6 +31,8 @@ interface Question {
   readonly kind: keyof typeof TIMEOUTS_MS;
   readonly path: string;
   readonly bearer: string | undefined;
+  /** Whether it is asked for a client that has come to `/v1`. */
+  readonly isOfConsul?: boolean | undefined;
   readonly body?: object;
 }
 
@@ -111,9 +114,10 @@ export class MemberCalls {
     return { kind: "failed", why, error, isFinal: kind === "feed" || kind === "write" };
   }
 
-  #send(member: PooledMember, { bearer, body, kind, path }: Question): ClientRequest {
+  #send(member: PooledMember, { bearer, body, isOfConsul, kind, path }: Question): ClientRequest {
     const headers = forwardedHeaders({}, member.cluster);
     if (bearer !== undefined) headers.authorization = `Bearer ${bearer}`;
+    if (isOfConsul === true) headers[FOR_CONSUL_HEADER] = "true";
     if (body !== undefined) headers["content-type"] = "application/json";
     const sending = member.request({ method: body === undefined ? "GET" : "POST", path, headers });
     const startTimer = (): void => {

@@ -7,6 +7,7 @@ import { type RunningRegistry, startRegistry } from "@caucus/registry";
 import { readFailureText, readTextFile } from "../framework/text-file.ts";
 import { asksForRegistry } from "../options/registry-schema.ts";
 import type { AgentSettings } from "../options/settings.ts";
+import { withConsulDirectory } from "./consul-directory.ts";
 
 const READ_AGAIN_MS = 5_000;
 
@@ -31,20 +32,41 @@ export function startAgentRegistry(
       "with a secret, an agent's services and options of the registry need --agent-token-file";
     throw new CaucusError("invalid_argument", message);
   }
-  const token = tokenFile === undefined ? (): undefined => undefined : tokenIn(tokenFile);
+  const token =
+    tokenFile === undefined ? (): undefined => undefined : tokenIn("--agent-token-file", tokenFile);
   const link = new RegistryLink(agent, token);
   const isSecured = security !== undefined;
-  return startRegistry({ kind: "agent", link, isSecured }, gossip, options, logger);
+  return withConsulDirectory(settings.consulDirectory, logger, (more) =>
+    startRegistry({ kind: "agent", link, isSecured }, gossip, { ...options, ...more }, logger),
+  );
+}
+
+/** H189. Throws CaucusError `invalid_argument`. */
+export function defaultTokenOf({ http, registry }: AgentSettings): (() => string) | undefined {
+  const { defaultTokenFile: path, tokenFile } = registry ?? {};
+  const flag = "--consul-default-token-file";
+  if (path === undefined) return undefined;
+  if (http.security === undefined || tokenFile === undefined)
+    throw new CaucusError("invalid_argument", `${flag} needs --secret-file and --agent-token-file`);
+  const own = tokenIn("--agent-token-file", tokenFile);
+  return tokenIn(flag, path, (token) =>
+    token === own() ? "it must not hold the agent's own token" : undefined,
+  );
 }
 
 /** The last good token stays while the file is being replaced. */
-function tokenIn(path: string): () => string {
-  let [token, readMs] = [readToken(path), performance.now()];
+function tokenIn(
+  flag: string,
+  path: string,
+  problemOf?: (token: string) => string | undefined,
+): () => string {
+  const read = (): string => readToken(flag, path, problemOf);
+  let [token, readMs] = [read(), performance.now()];
   return () => {
     if (performance.now() - readMs < READ_AGAIN_MS) return token;
     readMs = performance.now();
     try {
-      token = readToken(path);
+      token = read();
     } catch {
       // If the old one has ended, the members say so.
     }
@@ -52,15 +74,19 @@ function tokenIn(path: string): () => string {
   };
 }
 
-function readToken(path: string): string {
+function readToken(
+  flag: string,
+  path: string,
+  problemOf?: (token: string) => string | undefined,
+): string {
   try {
     const token = readTextFile(path).trim();
-    if (/^[\w.~+/-]+=*$/.test(token)) return token;
-    throw new Error("it must hold one token, and nothing else");
+    const problem = /^[\w.~+/-]+=*$/.test(token)
+      ? problemOf?.(token)
+      : "it must hold one token, and nothing else";
+    if (problem === undefined) return token;
+    throw new Error(problem);
   } catch (thrown) {
-    throw new CaucusError(
-      "invalid_argument",
-      `--agent-token-file ${path}: ${readFailureText(thrown)}`,
-    );
+    throw new CaucusError("invalid_argument", `${flag} ${path}: ${readFailureText(thrown)}`);
   }
 }

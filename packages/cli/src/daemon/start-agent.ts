@@ -5,7 +5,7 @@ import { createAgentService, startGossip } from "@caucus/node";
 import type { RunningRegistry } from "@caucus/registry";
 import { ExitError } from "../framework/command/exit-codes.ts";
 import type { AgentSettings, RunningMember } from "../options/settings.ts";
-import { startAgentRegistry } from "./agent-registry.ts";
+import { defaultTokenOf, startAgentRegistry } from "./agent-registry.ts";
 import { openFilesMax } from "./open-files.ts";
 import { startHttp } from "./start-http.ts";
 
@@ -22,11 +22,13 @@ export async function startAgent(settings: AgentSettings, logger: Logger): Promi
   const agent = createAgent(gossip.service, options.security, logger);
   let registry: RunningRegistry | undefined;
   try {
+    const consul = { ...settings.http.consul, defaultToken: defaultTokenOf(settings) };
     registry = startAgentRegistry(settings, agent, gossip.service, logger);
     // The server of `gossip-kv` prints this line.
     logger.info(`Chitchat API server starting on ${addresses.api}`);
     const http = await startHttp({
       ...settings.http,
+      consul,
       api: addresses.api,
       dns: settings.dns && { ...settings.dns, address: addresses.dns ?? "" },
       node: undefined,

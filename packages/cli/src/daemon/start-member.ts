@@ -8,6 +8,7 @@ import { ExitError, exitNameOf, isDiskFull, systemCode } from "../framework/comm
 import { deniedDirectory } from "../framework/denied-directory.ts";
 import type { MemberSettings, RunningMember, StartProgress } from "../options/settings.ts";
 import { BackupSchedule } from "./backup/backup-schedule.ts";
+import { withConsulDirectory } from "./consul-directory.ts";
 import { openFilesMax, RAISE_LIMIT, tableFilesLimit } from "./open-files.ts";
 import { type RunningAudit, startAudit } from "./start-audit.ts";
 import { startHttp } from "./start-http.ts";
@@ -45,7 +46,9 @@ export async function startMember(
     registry =
       gossip &&
       settings.registry &&
-      startRegistry({ kind: "member", node }, gossip, settings.registry, logger);
+      withConsulDirectory(settings.registry.consulDirectory, logger, (more) =>
+        startRegistry({ kind: "member", node }, gossip, { ...settings.registry, ...more }, logger),
+      );
     const http = await startHttp({
       ...settings.http,
       node,

@@ -17,6 +17,8 @@ export interface StopSignalOptions {
   readonly parent?: "stdin" | "ppid" | undefined;
   /** Called for each further signal that comes more than half a second after the first request. */
   readonly again: () => void;
+  /** Whether SIGHUP asks for a reload. It then stops the process only if its terminal is really gone. */
+  readonly reloads?: boolean;
 }
 
 /**
@@ -53,7 +55,7 @@ export function watchStopSignals(options: StopSignalOptions): StopSignal {
   };
   const isAttached = hasTerminal();
   const onHangUp = (signal: string): void => {
-    if (isAttached) onSignal(signal);
+    if (isAttached && !(options.reloads === true && hasTerminal())) onSignal(signal);
   };
   const onEnd = (): void => {
     // "end" and "close" both fire. Neither counts as a second request, which would force the exit.

@@ -99,8 +99,9 @@ export function resolveMemberSettings(
       "'single' mode cannot be used together with 'join' configuration: --bootstrap (single = true) creates a cluster of one node, and --join joins other nodes; use only one of them",
     );
   }
-  if (flags.agentTokenFile !== undefined) {
-    throw new CaucusError("invalid_argument", "--agent-token-file is for nodes without --id");
+  for (const field of ["agentTokenFile", "consulDefaultTokenFile"] as const) {
+    if (flags[field] !== undefined)
+      throw new CaucusError("invalid_argument", `--${optionName(field)} is for nodes without --id`);
   }
   const { storage } = flags;
   return {

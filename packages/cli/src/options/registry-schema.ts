@@ -1,5 +1,6 @@
 import type { RegistryOptions } from "@caucus/registry";
 import { declared, type OptionSchema } from "../framework/command/option-schema.ts";
+import type { ConsulFlags } from "./protocols/consul-schema.ts";
 import { declaredServices, SERVICES_OPTION } from "./tables/declared-services.ts";
 
 /** The flags of `caucus node` for the service registry. */
@@ -48,9 +49,11 @@ export const REGISTRY_SCHEMA: OptionSchema<RegistryFlags> = {
 
 export interface RegistrySettings extends RegistryOptions {
   readonly tokenFile: string | undefined;
+  readonly consulDirectory?: string | undefined;
+  readonly defaultTokenFile?: string | undefined;
 }
 
-export function registrySettings(flags: RegistryFlags): RegistrySettings {
+export function registrySettings(flags: RegistryFlags & ConsulFlags): RegistrySettings {
   const nodeMeta = flags.nodeMeta.map((text) => {
     const [key = "", ...value] = text.split("=");
     return [key, value.join("=")] as const;
@@ -60,6 +63,8 @@ export function registrySettings(flags: RegistryFlags): RegistrySettings {
     nodeMeta: [...new Map(nodeMeta)],
     services: declaredServices(flags.services),
     tokenFile: flags.agentTokenFile,
+    consulDirectory: flags.consulConfigDir,
+    defaultTokenFile: flags.consulDefaultTokenFile,
     leavesOnStop: flags.leaveOnStop,
     restartGraceMs: flags.restartGraceMs,
     allowsLinkLocal: flags.checkLinkLocal,

@@ -30,3 +30,11 @@ function exactMs(field: string, given: unknown): number {
   // As a float, 1.1 s is a little more than 1,100 ms.
   return Number(totalMs.toPrecision(15));
 }
+
+/** Writes a duration as Go does, such as `1m30s`. Terraform compares these texts. */
+export function durationText(ns: number): string {
+  if (ns === 0) return "0s";
+  if (ns < 1e9) return ns < 1e3 ? `${ns}ns` : ns < 1e6 ? `${ns / 1e3}µs` : `${ns / 1e6}ms`;
+  const [hours, minutes] = [Math.floor(ns / 36e11), Math.floor(ns / 6e10) % 60];
+  return `${hours > 0 ? `${hours}h` : ""}${ns >= 6e10 ? `${minutes}m` : ""}${(ns % 6e10) / 1e9}s`;
+}

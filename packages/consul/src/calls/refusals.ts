@@ -10,7 +10,14 @@ export const NO_SCOPES =
 const LEFT_OUT: readonly (readonly [path: RegExp, why: string])[] = [
   [/^((agent|catalog|health)\/)?connect\b|^(discovery-chain|health\/ingress)\//, NO_CONNECT],
   [/^(config\b|catalog\/gateway-services\/)/, "config entries are not supported, nor is Connect"],
-  [/^(acl|agent\/token)\//, "Consul's ACL routes are not supported; use `caucus auth`"],
+  [
+    /^acl\//,
+    "of Consul's ACL routes, only those of tokens, policies, roles, auth methods, binding rules, login and bootstrap are served",
+  ],
+  [
+    /^agent\/token\//,
+    "an agent reads its tokens from --agent-token-file and --consul-default-token-file",
+  ],
   [/^query\b/, "prepared queries are not supported; use /v1/health/service/NAME with a filter"],
   [/^event\//, "Consul's events are not supported; write a key, and watch it with /api/watch"],
   [/^coordinate\//, "network coordinates are not supported"],
@@ -22,7 +29,7 @@ const LEFT_OUT: readonly (readonly [path: RegExp, why: string])[] = [
   [/^(namespace|partition|peering|exported-service)s?\b/, NO_SCOPES],
   [/^agent\/join\//, "agent/join is not supported; start the node with --seed"],
   [/^agent\/metrics\b/, "agent/metrics is not supported; use /metrics/prometheus"],
-  [/^agent\/(reload|monitor|host|version)$/, "this route of Consul's agent is not supported"],
+  [/^agent\/(monitor|host|version)$/, "this route of Consul's agent is not supported"],
   [/^internal\//, "Consul's internal routes are not supported"],
 ];
 

@@ -81,7 +81,7 @@ export class ConsulRoutes {
 
   /** `line` is a method and a path, such as `GET health/service/*`. */
   add(line: string, route: ConsulRoute, handle: Handler): void {
-    const [method, path] = line.split(" ") as ["GET" | "PUT" | "DELETE", string];
+    const [method, path] = line.split(" ") as ["GET" | "PUT" | "POST" | "DELETE", string];
     const {
       access = OF_REGISTRY.access,
       bodyLimit,
@@ -119,7 +119,7 @@ export class ConsulRoutes {
       access,
       onRequest,
       ...(bodyLimit === undefined ? {} : { bodyLimit }),
-      config: { ...config, judgesOwnQuery: true, hasOptionalBody, relayed },
+      config: { ...config, isOfConsul: true, judgesOwnQuery: true, hasOptionalBody, relayed },
       handler,
     });
   }

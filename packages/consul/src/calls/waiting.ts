@@ -3,6 +3,7 @@
 import type { ReadOptions } from "@caucus/node";
 import { ELECTION_WAIT_MS } from "@caucus/server/internal";
 import type { FastifyInstance, FastifyRequest } from "fastify";
+import { sightOf } from "./acl-checks.ts";
 import { WAIT_MS_MAX } from "./query.ts";
 import { readOptionsOf } from "./reading.ts";
 import type { ConsulCall } from "./routes.ts";
@@ -40,13 +41,15 @@ export function whileLed<Result>(
   return waits.whileLed(reply.raw, need, () => read(options));
 }
 
-/** Waits as a query on keys or sessions asks. Resolves with whether `wait` has ended by itself. */
+/** Waits as a query on keys or sessions asks. Resolves with whether `wait` has ended by itself, or by new rights. */
 export function waitAsAsked(
   call: ConsulCall,
   wait: (signal: AbortSignal) => Promise<void>,
+  isFiltered: boolean,
 ): Promise<boolean> {
   const { consistency = "linearizable", maxStaleMs } = readOptionsOf(call);
   const { waitMs } = call.query.blocking();
-  const rules = { consistency, maxStaleMs, leaderlessMsMax: ELECTION_WAIT_MS, waitMs };
+  const sight = isFiltered ? sightOf(call) : undefined;
+  const rules = { consistency, maxStaleMs, leaderlessMsMax: ELECTION_WAIT_MS, waitMs, sight };
   return call.waits.run(call.reply.raw, rules, wait);
 }

@@ -2,11 +2,11 @@
 
 import { LIST_LIMIT_MAX } from "@caucus/api";
 import { latin1 } from "@caucus/base";
-import type { KeyRange, KeyValues } from "@caucus/node";
 import { waitForChange } from "@caucus/server";
 import { hasChanged, KeyList } from "@caucus/server/internal";
 import type { ConsulCall } from "../calls/routes.ts";
 import { BEYOND_WAIT_MS, waitAsAsked } from "../calls/waiting.ts";
+import type { ReadableKeys } from "./readable-keys.ts";
 
 /** Beyond this many characters of ranges, the answers that were asked for longest ago are forgotten. */
 const REMEMBERED_LENGTH_MAX = 2_000_000;
@@ -32,7 +32,7 @@ export class KeyWaits {
    */
   async indexOf(
     call: ConsulCall,
-    range: KeyRange,
+    keys: ReadableKeys,
     found: Found,
     isQuiet: boolean,
   ): Promise<number> {
@@ -40,19 +40,19 @@ export class KeyWaits {
     const count = found.hasSkipped === true ? undefined : found.count;
     const { index: after } = call.query.blocking();
     const known =
-      isQuiet && count !== undefined ? this.#counts.get(nameOf(range, after)) : undefined;
+      isQuiet && count !== undefined ? this.#counts.get(nameOf(keys, after)) : undefined;
     const isSame =
       known === undefined
-        ? isQuiet && !(await hasChanged(call.request.caller.keyValues, range, { after, until }))
+        ? isQuiet && !(await hasChanged(keys, keys.range, { after, until }))
         : known === count && newest <= after;
     const index = isSame ? after : until;
-    if (count !== undefined) this.answered(range, index, count);
+    if (count !== undefined) this.answered(keys, index, count);
     return index;
   }
 
   /** Notes that the range had `count` keys at the revision `index`. */
-  answered(range: KeyRange, index: number, count: number): void {
-    const name = nameOf(range, index);
+  answered(keys: ReadableKeys, index: number, count: number): void {
+    const name = nameOf(keys, index);
     if (!this.#counts.delete(name)) this.#length += name.length;
     this.#counts.set(name, count);
     for (const oldest of this.#counts.keys()) {
@@ -63,30 +63,29 @@ export class KeyWaits {
   }
 
   /** Waits as the query asks. Resolves with false if no key of the range has changed after `index`. */
-  async changes(call: ConsulCall, range: KeyRange, index: number): Promise<boolean> {
+  async changes(call: ConsulCall, keys: ReadableKeys, index: number): Promise<boolean> {
     const { keyValues } = call.request.caller;
     const { oldestRevision } = await keyValues.history({ consistency: "local" });
-    const since = index < oldestRevision ? await this.#sameUntil(keyValues, range, index) : index;
-    return since === undefined || (await this.changesAfter(call, range, since));
+    const since = index < oldestRevision ? await this.#sameUntil(keys, index) : index;
+    return since === undefined || (await this.changesAfter(call, keys, since));
   }
 
   /** Like `changes`, for a revision that the history still has. */
-  changesAfter(call: ConsulCall, range: KeyRange, revision: number): Promise<boolean> {
-    const { request } = call;
-    return waitAsAsked(call, (signal) =>
-      waitForChange(request.caller.keyValues, range, { revision, signal, waitMs: BEYOND_WAIT_MS }),
-    );
+  changesAfter(call: ConsulCall, keys: ReadableKeys, revision: number): Promise<boolean> {
+    const wait = (signal: AbortSignal): Promise<void> =>
+      waitForChange(keys, keys.range, { revision, signal, waitMs: BEYOND_WAIT_MS });
+    return waitAsAsked(call, wait, keys.filter !== "");
   }
 
   /**
    * For an index that is compacted. The range is unchanged if no key is newer than the index, and none
    * is missing. Returns the revision at which that holds; undefined if it does not, or is not known.
    */
-  async #sameUntil(keys: KeyValues, range: KeyRange, index: number): Promise<number | undefined> {
-    const count = this.#counts.get(nameOf(range, index));
+  async #sameUntil(keys: ReadableKeys, index: number): Promise<number | undefined> {
+    const count = this.#counts.get(nameOf(keys, index));
     if (count === undefined) return undefined;
-    this.answered(range, index, count);
-    const list = new KeyList(keys, range, { consistency: "local", keysOnly: true });
+    this.answered(keys, index, count);
+    const list = new KeyList(keys, keys.range, { consistency: "local", keysOnly: true });
     let found = 0;
     for await (const page of list.pages(await list.first(LIST_LIMIT_MAX))) {
       if (page.some(({ record }) => record.modRevision > index)) return undefined;
@@ -96,6 +95,6 @@ export class KeyWaits {
   }
 }
 
-function nameOf({ from, to }: KeyRange, index: number): string {
-  return `${index} ${from.length} ${latin1(from)}${to === undefined ? "" : latin1(to)}`;
+function nameOf({ filter, range: { from, to } }: ReadableKeys, index: number): string {
+  return `${index} ${filter} ${from.length} ${latin1(from)}${to === undefined ? "" : latin1(to)}`;
 }

@@ -1,7 +1,7 @@
 /** `/v1/kv`: the same keys as `/api/kv`. An index is a revision. An agent passes these requests on. */
 import { Readable } from "node:stream";
 import { LIST_LIMIT_MAX } from "@caucus/api";
-import { type KeyRange, onKeys } from "@caucus/kv";
+import { onKeys } from "@caucus/kv";
 import { keyAfter, type ReadOptions, VALUE_BYTES_MAX } from "@caucus/node";
 import { KeyList } from "@caucus/server/internal";
 import { oldKeyBytes, rangeOf, SMALL_ANSWER_BYTES } from "@caucus/server/internal/http";
@@ -12,6 +12,7 @@ import {
   type ConsulContext,
   type ConsulRoutes,
   JSON_TYPE,
+  setFiltered,
 } from "../calls/routes.ts";
 import { bodiesOf, bodyOfText } from "../calls/shared-bodies.ts";
 import { whileLed } from "../calls/waiting.ts";
@@ -19,6 +20,7 @@ import { arrayOf, bufferOf } from "./entries.ts";
 import { KeyWaits } from "./key-waits.ts";
 import { put, remove } from "./key-writes.ts";
 import { ListBodies, textsOf } from "./list-bodies.ts";
+import { allKeys, type ReadableKeys, readableKeys } from "./readable-keys.ts";
 
 interface KeyContext extends ConsulContext {
   readonly waits: KeyWaits;
@@ -82,7 +84,7 @@ async function readKey(call: ConsulCall, context: KeyContext): Promise<unknown> 
   const { query, reply, request, rest } = call;
   const { server, waits } = context;
   const key = oldKeyBytes(rest);
-  const range = { from: key, to: keyAfter(key) };
+  const keys = (): ReadableKeys => allKeys(call, { from: key, to: keyAfter(key) });
   const { index } = query.blocking();
   const read = () => readNotBehind(call, (options) => request.caller.keyValues.get(key, options));
   let { record, revision } = await read();
@@ -91,12 +93,12 @@ async function readKey(call: ConsulCall, context: KeyContext): Promise<unknown> 
     // Any other index may be from before a restore, which has taken the value back.
     const isCurrent = record?.modRevision === index;
     isQuiet = !(await (isCurrent
-      ? waits.changesAfter(call, range, revision)
-      : waits.changes(call, range, index)));
+      ? waits.changesAfter(call, keys(), revision)
+      : waits.changes(call, keys(), index)));
     ({ record, revision } = await read());
   }
   if (record === undefined) {
-    tellIndex(call, context, await waits.indexOf(call, range, { revision, count: 0 }, isQuiet));
+    tellIndex(call, context, await waits.indexOf(call, keys(), { revision, count: 0 }, isQuiet));
     return reply.code(404).send();
   }
   tellIndex(call, context, record.modRevision);
@@ -119,15 +121,18 @@ async function readList(call: ConsulCall, context: KeyContext): Promise<unknown>
   const { index } = query.blocking();
   const barrier = () =>
     readNotBehind(call, (options) =>
-      caller.keyValues.list(range, 1, { ...options, keysOnly: true }),
+      readableKeys(call, range).list(range, 1, { ...options, keysOnly: true }),
     );
   const mustWait = index > 0 && index <= (await barrier()).revision;
-  const isQuiet = mustWait && !(await waits.changes(call, range, index));
+  const isQuiet = mustWait && !(await waits.changes(call, readableKeys(call, range), index));
   const { revision } = await barrier();
-  const body = await lists.atLeast(revision, call, range);
-  if (body.count === undefined) return streamList(call, context, range, isQuiet);
-  if (body.revision > revision) await caller.require([onKeys("read", range)]);
-  tellIndex(call, context, await waits.indexOf(call, range, body, isQuiet));
+  const keys = readableKeys(call, range);
+  if (keys.filter !== "") setFiltered(reply);
+  const body = await lists.atLeast(revision, call, keys);
+  if (body.count === undefined) return streamList(call, context, keys, isQuiet);
+  if (body.revision > revision)
+    await caller.require(keys.parts.map((part) => onKeys("read", part)));
+  tellIndex(call, context, await waits.indexOf(call, keys, body, isQuiet));
   if (body.count === 0 && !(rest === "" && query.has("keys"))) return reply.code(404).send();
   return bodiesOf(server).send(call, body);
 }
@@ -135,23 +140,23 @@ async function readList(call: ConsulCall, context: KeyContext): Promise<unknown>
 async function streamList(
   call: ConsulCall,
   context: KeyContext,
-  range: KeyRange,
+  keys: ReadableKeys,
   isQuiet: boolean,
 ): Promise<unknown> {
   const { caller, room } = call.request;
   await room.holdPage();
-  const view = await caller.keyValues.openView(range);
+  const view = await caller.keyValues.openView(keys.parts[0] ?? keys.range);
   try {
     const options = { consistency: "local", view, keysOnly: call.query.has("keys") } as const;
-    const list = new KeyList(caller.keyValues, range, options);
+    const list = new KeyList(keys, keys.range, options);
     const first = await list.first(LIST_LIMIT_MAX);
-    const index = await context.waits.indexOf(call, range, { revision: list.revision }, isQuiet);
+    const index = await context.waits.indexOf(call, keys, { revision: list.revision }, isQuiet);
     tellIndex(call, context, index);
     const tally = { count: 0, newest: 0 };
     const texts = textsOf(call, list, first, tally);
     const body = Readable.from(texts, { objectMode: false, highWaterMark: 1 });
     body.once("end", () => {
-      if (!list.hasSkipped) context.waits.answered(range, index, tally.count);
+      if (!list.hasSkipped) context.waits.answered(keys, index, tally.count);
     });
     return call.reply.type(JSON_TYPE).send(body.once("close", () => view.close()));
   } catch (thrown) {

@@ -1,6 +1,6 @@
 import { LIST_LIMIT_MAX } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
-import type { KeyEntry, KeyRange } from "@caucus/kv";
+import type { KeyEntry } from "@caucus/kv";
 import { type KeyListing, OneAtATime } from "@caucus/node";
 import { KeyList } from "@caucus/server/internal";
 import { piecesOf } from "../calls/reading.ts";
@@ -8,6 +8,7 @@ import type { ConsulCall } from "../calls/routes.ts";
 import { type Body, KEPT_BYTES_MAX, type SharedBodies } from "../calls/shared-bodies.ts";
 import { arrayOf, bufferOf } from "./entries.ts";
 import type { Found } from "./key-waits.ts";
+import type { ReadableKeys } from "./readable-keys.ts";
 
 /** It has no pieces if the list must be streamed. */
 export type ListBody = Body & Found;
@@ -24,18 +25,19 @@ export class ListBodies {
   }
 
   /** The list at `revision` or a later one. Another client may have read it, so judge the rights afterwards. */
-  async atLeast(revision: number, call: ConsulCall, range: KeyRange): Promise<ListBody> {
+  async atLeast(revision: number, call: ConsulCall, keys: ReadableKeys): Promise<ListBody> {
     const { query, rest } = call;
     const name = JSON.stringify([
       rest,
       query.has("keys") && separatorOf(call),
       query.has("pretty"),
+      keys.filter,
     ]);
     let known = this.#bodies.kept(name) as ListBody | undefined;
     while (known === undefined || known.revision < revision) {
       const building = this.#building.get(name);
       if (building === undefined) {
-        const own = this.#build(name, call, range).finally(() => this.#building.delete(name));
+        const own = this.#build(name, call, keys).finally(() => this.#building.delete(name));
         this.#building.set(name, own);
         return await own;
       }
@@ -45,18 +47,17 @@ export class ListBodies {
     return known;
   }
 
-  async #build(name: string, call: ConsulCall, range: KeyRange): Promise<ListBody> {
-    const short = await bodyOf(call, range, false);
-    const body =
-      short.bytes > 0 ? short : await this.#longOnes.run(() => bodyOf(call, range, true));
+  async #build(name: string, call: ConsulCall, keys: ReadableKeys): Promise<ListBody> {
+    const short = await bodyOf(call, keys, false);
+    const body = short.bytes > 0 ? short : await this.#longOnes.run(() => bodyOf(call, keys, true));
     this.#bodies.keep(name, body);
     return body;
   }
 }
 
-async function bodyOf(call: ConsulCall, range: KeyRange, mayBeLong: boolean): Promise<ListBody> {
+async function bodyOf(call: ConsulCall, keys: ReadableKeys, mayBeLong: boolean): Promise<ListBody> {
   const options = { consistency: "local", keysOnly: call.query.has("keys") } as const;
-  const list = new KeyList(call.request.caller.keyValues, range, options);
+  const list = new KeyList(keys, keys.range, options);
   const first = await list.first(LIST_LIMIT_MAX);
   const none: ListBody = { revision: list.revision, pieces: [], bytes: 0, readers: new Set() };
   if (first.next !== undefined && !mayBeLong) return none;

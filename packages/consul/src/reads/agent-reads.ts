@@ -1,8 +1,16 @@
 /** `GET /v1/agent/…`: the instances of the node that is asked, with the latest results of their checks. */
 import { CaucusError } from "@caucus/base";
-import { foldCase, type Instance, type Registry, worstOf } from "@caucus/registry";
-import { isImplicit } from "@caucus/registry/internal";
+import { aclAllows } from "@caucus/kv/internal";
+import {
+  foldCase,
+  type Instance,
+  type Registry,
+  type RegistryNode,
+  worstOf,
+} from "@caucus/registry";
+import { isImplicit, isOfMember } from "@caucus/registry/internal";
 import { invalid, prefers, quote, registryOf, userOf } from "@caucus/server/internal/http";
+import { onNode, requireAcl } from "../calls/acl-checks.ts";
 import { TEXT_TYPE } from "../calls/errors.ts";
 import type { ConsulConfig, ConsulContext } from "../calls/routes.ts";
 import { type ConsulCall, type ConsulRoutes, JSON_TYPE, setFiltered } from "../calls/routes.ts";
@@ -27,12 +35,14 @@ export function registerAgentReads(routes: ConsulRoutes, { config }: ConsulConte
       call,
       config,
       SERVICE_SHAPE,
-      instances.filter((each) => !isImplicit(each)).map((each) => [each.id, serviceBody(each)]),
+      instances
+        .filter((each) => !isImplicit(each) && !isOfMember(each))
+        .map((each) => [each.id, serviceBody(each)]),
     );
   });
   routes.add("GET agent/checks", { takes: ["filter"] }, async (call) => {
-    const { checksOf, instances, ofNode } = await ownOf(call, config);
-    const checks = [...ofNode, ...instances.flatMap(checksOf)];
+    const { checksOf, instances, listsNode, ofNode } = await ownOf(call, config);
+    const checks = [...(listsNode ? ofNode : []), ...instances.flatMap(checksOf)];
     return mapOf(
       call,
       config,
@@ -41,10 +51,12 @@ export function registerAgentReads(routes: ConsulRoutes, { config }: ConsulConte
     );
   });
   routes.add("GET agent/service/*", { refuses: { hash: NO_HASH } }, async (call) => {
+    await requireReading(call, config, serviceWithId(call, config));
     const found = (await ownOf(call, config)).instances.find(({ id }) => id === call.rest);
     return found === undefined ? notHere(call) : serviceBody(found);
   });
   routes.add("GET agent/health/service/id/*", { takes: ["format"] }, async (call) => {
+    await requireReading(call, config, serviceWithId(call, config));
     const own = await ownOf(call, config);
     return sendHealth(
       call,
@@ -54,6 +66,7 @@ export function registerAgentReads(routes: ConsulRoutes, { config }: ConsulConte
     );
   });
   routes.add("GET agent/health/service/name/*", { takes: ["format"] }, async (call) => {
+    await requireReading(call, config, call.rest);
     const [own, name] = [await ownOf(call, config), foldCase(call.rest)];
     return sendHealth(
       call,
@@ -64,35 +77,62 @@ export function registerAgentReads(routes: ConsulRoutes, { config }: ConsulConte
   });
 }
 
+function serviceWithId({ rest }: ConsulCall, config: ConsulConfig): string | undefined {
+  const { registry } = registryOf(config);
+  return registry.catalog().instance(registry.nodeName, rest)?.service;
+}
+
+/** Consul refuses its tokens here, where a credential of Caucus is told that there is no such service. */
+async function requireReading(
+  call: ConsulCall,
+  config: ConsulConfig,
+  name: string | undefined,
+): Promise<void> {
+  if (name !== undefined)
+    await requireAcl(call, config, { resource: "service", access: "read", name });
+}
+
 interface Own {
   /** Those that the client may discover or register. */
   readonly instances: readonly Instance[];
   readonly ofNode: readonly CheckBody[];
+  /** Those checks count for the health of an instance even if the client may not list them. */
+  readonly listsNode: boolean;
   checksOf(instance: Instance): readonly CheckBody[];
 }
 
 async function ownOf({ query, reply, request }: ConsulCall, config: ConsulConfig): Promise<Own> {
   const { registry } = registryOf(config);
   if (query.has("consistent")) await registry.catchUp();
-  const rights = await userOf(request, config).rights();
-  const may = (service: string): boolean =>
-    rights("discover", service) || rights("register", service);
+  const user = userOf(request, config);
+  const [rights, acl] = [await user.rights(), await user.acl?.()];
+  const discovers = (service: string): boolean =>
+    acl
+      ? aclAllows(acl, { resource: "service", access: "read", name: service || undefined })
+      : rights("discover", service);
+  const may = (service: string): boolean => discovers(service) || rights("register", service);
+  const listsNode = acl === undefined || aclAllows(acl, onNode(config, "node", "read"));
   const catalog = registry.catalog();
   const node = catalog.node(registry.nodeName);
   const instances = catalog
     .entriesOf(registry.nodeName)
     .map(({ instance }) => instance)
     .filter(({ service }) => may(service));
-  if (!may("")) setFiltered(reply);
-  const isSeen = node !== undefined && (may("") || instances.length > 0);
+  if (!may("") || !listsNode) setFiltered(reply);
+  const isSeen = node !== undefined && (acl !== undefined || may("") || instances.length > 0);
   const ofNode = isSeen ? nodeChecks(node).filter(({ CheckID }) => CheckID !== PRESENCE_CHECK) : [];
-  const discovers = (service: string): boolean => rights("discover", service);
-  const showsNode = discovers("") || instances.some(({ service }) => discovers(service));
+  const showsNode =
+    acl !== undefined || discovers("") || instances.some(({ service }) => discovers(service));
   return {
     instances,
+    listsNode,
     ofNode: withLiveResults(registry, ofNode, showsNode),
     checksOf: (instance) =>
-      withLiveResults(registry, instanceChecks(instance), discovers(instance.service)),
+      withLiveResults(
+        registry,
+        instanceChecks(instance, node as RegistryNode),
+        discovers(instance.service),
+      ),
   };
 }
 

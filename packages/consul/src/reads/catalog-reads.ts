@@ -30,9 +30,10 @@ export function registerCatalogReads(routes: ConsulRoutes, context: ConsulContex
     takes: ["node-meta"],
     shape: ofServices,
     topic: "services",
+    showsOnly: "services",
     write(scene) {
-      const { catalog, may } = scene;
-      const names = catalog.serviceNames().filter(may);
+      const { acl, catalog, may } = scene;
+      const names = catalog.serviceNames().filter((name) => acl || may(name));
       return tagsOf(
         scene,
         names.map((name) => catalog.service(name).entries),
@@ -50,13 +51,14 @@ export function registerCatalogReads(routes: ConsulRoutes, context: ConsulContex
     takes: ["node-meta", "near"],
     shape: NODE_SHAPE,
     topic: "health",
+    showsOnly: "nodes",
     // Which nodes a client with fewer rights sees depends on their instances.
-    indexOf: ({ catalog, may }) =>
+    indexOf: ({ acl, catalog, may }) =>
       catalog
         .nodes()
         .reduce(
           (index, { modifyIndex }) => Math.max(index, modifyIndex),
-          may("") ? catalog.head.nodesIndex : catalog.head.servicesIndex,
+          acl || may("") ? catalog.head.nodesIndex : catalog.head.servicesIndex,
         ),
     write: (scene) =>
       listOf(scene, chosenNodes(scene), (node) => [nodeBody(node, scene.query.datacenter)]),
@@ -107,7 +109,7 @@ function* servicesById(
 
 /** Maps each service, spelt as by its first instance, to the tags of all. */
 function* tagsOf(
-  { filter, query }: Scene,
+  { acl, filter, may, query }: Scene,
   services: readonly (readonly ServiceEntry[])[],
 ): Generator<string> {
   const hasMeta = metaTest(query);
@@ -119,6 +121,7 @@ function* tagsOf(
     for (const entry of entries) {
       yield "";
       if (isImplicit(entry.instance) || !hasMeta(entry.node)) continue;
+      if (acl !== undefined && !may(entry.instance.service)) continue;
       if (isFiltered && !filter(flatBody(entry, query.datacenter))) continue;
       name ??= entry.instance.service;
       for (const tag of entry.instance.tags) tags.add(tag);

@@ -1,30 +1,40 @@
 /** The nodes themselves: `agent/self`, `agent/members` and `status/…`. */
 import { parseAddress } from "@caucus/base";
-import type { GossipedNode, NodeStatus } from "@caucus/node";
-import { ABOUT_NODE, raftStatus, registryOf } from "@caucus/server/internal/http";
-import type { ConsulConfig, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
+import { aclAllows, spellingOf } from "@caucus/kv/internal";
+import { type GossipedNode, type NodeStatus, toHave } from "@caucus/node";
+import { foldCase } from "@caucus/registry";
+import { ABOUT_NODE, raftStatus, registryOf, userOf } from "@caucus/server/internal/http";
+import { onNode, requireAcl, spelledNode } from "../calls/acl-checks.ts";
+import {
+  type ConsulConfig,
+  type ConsulContext,
+  type ConsulRoutes,
+  setFiltered,
+} from "../calls/routes.ts";
 import { nodeIdOf } from "./records.ts";
 
 const STATUS_NUMBERS = { unknown: 0, live: 1, left: 3, dead: 4 } as const;
 
-export function registerClusterReads(routes: ConsulRoutes, { config, node }: ConsulContext): void {
+export function registerClusterReads(routes: ConsulRoutes, context: ConsulContext): void {
+  const { config, node } = context;
   const { datacenter, version } = config.consul;
-  routes.add("GET agent/self", {}, async () => {
+  routes.add("GET agent/self", {}, async (call) => {
+    await requireAcl(call, config, onNode(config, "agent", "read"));
     const { registry } = registryOf(config);
-    const { nodeName } = registry;
+    const nodeName = spelledNode(config);
     const status = node.status();
     const isServer = status.state !== "gossip-only";
     const members = config.gossip?.members() ?? [];
     const self = members.find(({ isSelf }) => isSelf);
     const revision = `caucus-${status.version}`;
     // Programs ask this when they start, which may be before the node has found its cluster.
-    const own = registry.isLoaded ? registry.catalog().node(nodeName) : undefined;
+    const own = registry.isLoaded ? registry.catalog().node(registry.nodeName) : undefined;
     return {
       Config: {
         Datacenter: datacenter,
         PrimaryDatacenter: datacenter,
         NodeName: nodeName,
-        NodeID: nodeIdOf(nodeName),
+        NodeID: nodeIdOf(registry.nodeName),
         Server: isServer,
         Version: version,
         Revision: revision,
@@ -42,19 +52,39 @@ export function registerClusterReads(routes: ConsulRoutes, { config, node }: Con
         serf_lan: gossipStats(members),
         ...(isServer ? { raft: raftStats(status) } : {}),
       },
-      DebugConfig: { ConnectEnabled: false, GRPCPort: -1, GRPCTLSPort: -1 },
+      DebugConfig: {
+        ACLsEnabled: config.security !== undefined,
+        ACLDefaultPolicy: config.security ? "deny" : "allow",
+        ConnectEnabled: false,
+        GRPCPort: -1,
+        GRPCTLSPort: -1,
+      },
       Coord: {},
     };
   });
+  registerNodeLists(routes, context);
+}
+
+function registerNodeLists(routes: ConsulRoutes, { config, node }: ConsulContext): void {
+  const { datacenter } = config.consul;
   const ofGossip = {
     access: "gossip:read",
-    config: ABOUT_NODE,
+    config: { ...ABOUT_NODE, isOpenToAcl: true },
     takes: ["wan"],
     refuses: { filter: "the members can't be filtered" },
   } as const;
-  routes.add("GET agent/members", ofGossip, async ({ query }) => {
+  routes.add("GET agent/members", ofGossip, async ({ query, reply, request }) => {
     const isWan = query.boolean("wan");
+    const user = config.registry && userOf(request, config);
+    // An agent also admits root by its certificate, of which no member knows.
+    const acl = await user
+      ?.acl?.()
+      .catch(() => request.caller.require([toHave("gossip:read")]).then(() => undefined));
+    const sees = (name?: string): boolean =>
+      !acl || aclAllows(acl, { resource: "node", access: "read", name });
+    if (!sees()) setFiltered(reply);
     return namedMembers(config)
+      .filter(([name]) => sees(name))
       .filter(([, { label }]) => !isWan || label !== undefined)
       .map(([name, each]) => ({
         ...memberBody(each, name, datacenter),
@@ -67,10 +97,13 @@ export function registerClusterReads(routes: ConsulRoutes, { config, node }: Con
     { access: "public", config: {} },
     async () => raftStatus(node).leader?.rpcAddress ?? "",
   );
-  routes.add("GET status/peers", { access: "gossip:read", config: {} }, async () =>
-    raftStatus(node).peers.flatMap(({ member, role }) =>
-      role === "voter" ? member.rpcAddress : [],
-    ),
+  routes.add(
+    "GET status/peers",
+    { access: "gossip:read", config: { isOpenToAcl: true } },
+    async () =>
+      raftStatus(node).peers.flatMap(({ member, role }) =>
+        role === "voter" ? member.rpcAddress : [],
+      ),
   );
 }
 
@@ -78,7 +111,11 @@ export function registerClusterReads(routes: ConsulRoutes, { config, node }: Con
 export function namedMembers(config: ConsulConfig): (readonly [string, GossipedNode])[] {
   const registry = config.registry?.registry;
   const nodes = registry?.stats().isLoaded === true ? registry.catalog().nodes() : [];
-  const names = new Map(nodes.map(({ gossipName, name }) => [gossipName, name]));
+  const names = new Map(
+    nodes
+      .filter(({ state }) => state !== "external")
+      .map((each) => [each.gossipName, spellingOf(each)]),
+  );
   const members = config.gossip?.members() ?? [];
   return members.map((each) => [names.get(each.id.node_id) ?? each.id.node_id, each]);
 }
@@ -95,7 +132,7 @@ function memberBody(
     Addr: host,
     Port: port,
     Status: STATUS_NUMBERS[state],
-    Tags: { role, dc, segment: "", id: nodeIdOf(name), build: version, vsn: "2" },
+    Tags: { role, dc, segment: "", id: nodeIdOf(foldCase(name)), build: version, vsn: "2" },
   };
 }
 

@@ -40,7 +40,7 @@ export function registerHealthReads(routes: ConsulRoutes, context: ConsulContext
     takes: ["node-meta", "near"],
     shape: CHECK_SHAPE,
     write: (scene) =>
-      listOf(scene, chosenEntries(scene), ({ instance }) => instanceChecks(instance)),
+      listOf(scene, chosenEntries(scene), ({ instance, node }) => instanceChecks(instance, node)),
   });
   addRead(routes, context, "health/node/*", {
     of: "node",
@@ -70,7 +70,7 @@ export function registerHealthReads(routes: ConsulRoutes, context: ConsulContext
   });
 }
 
-type Holder = RegistryNode | Instance;
+type Holder = readonly [node: RegistryNode, instance?: Instance];
 
 /** Each node, and then its instances. Only the copying happens at once, because there may be 50,000. */
 function holdersOn({ catalog, may }: Scene, nodes: readonly RegistryNode[]): Iterable<Holder> {
@@ -82,13 +82,14 @@ function holdersOn({ catalog, may }: Scene, nodes: readonly RegistryNode[]): Ite
   const copies = nodes.map((node) => [node, shownOn(node)] as const);
   return (function* () {
     for (const [node, instances] of copies) {
-      yield node;
+      yield [node] as const;
       const seen = instances.filter(({ service }) => may(service));
-      yield* seen.sort((a, b) => compareTexts(a.id, b.id));
+      for (const instance of seen.sort((a, b) => compareTexts(a.id, b.id)))
+        yield [node, instance] as const;
     }
   })();
 }
 
-function checksOf(holder: Holder): CheckBody[] {
-  return "id" in holder ? instanceChecks(holder) : nodeChecks(holder);
+function checksOf([node, instance]: Holder): CheckBody[] {
+  return instance === undefined ? nodeChecks(node) : instanceChecks(instance, node);
 }

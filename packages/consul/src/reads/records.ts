@@ -3,6 +3,7 @@
  * record's `modifyIndex` is shown, so that an index means the same answer on every node.
  */
 import { createHash } from "node:crypto";
+import { spellingOf } from "@caucus/kv/internal";
 import type { Check, Instance, RegistryNode, ServiceEntry } from "@caucus/registry";
 import type { Shape } from "../filter/compile-filter.ts";
 
@@ -81,7 +82,7 @@ function idOf(node: RegistryNode): string {
 export function nodeBody(node: RegistryNode, datacenter: string): object {
   return {
     ID: idOf(node),
-    Node: node.name,
+    Node: spellingOf(node),
     Address: node.address,
     Datacenter: datacenter,
     TaggedAddresses: { lan: node.address, wan: node.address },
@@ -112,7 +113,7 @@ export function serviceBody(instance: Instance): object {
 export function flatBody({ instance, node }: ServiceEntry, datacenter: string): object {
   return {
     ID: idOf(node),
-    Node: node.name,
+    Node: spellingOf(node),
     Address: node.address,
     Datacenter: datacenter,
     TaggedAddresses: { lan: node.address, wan: node.address },
@@ -133,7 +134,7 @@ export function flatBody({ instance, node }: ServiceEntry, datacenter: string): 
 }
 
 export function healthBody({ instance, node }: ServiceEntry, datacenter: string): object {
-  const checks = [...nodeChecks(node), ...instanceChecks(instance)];
+  const checks = [...nodeChecks(node), ...instanceChecks(instance, node)];
   return { Node: nodeBody(node, datacenter), Service: serviceBody(instance), Checks: checks };
 }
 
@@ -151,7 +152,10 @@ export interface CheckBody {
   readonly [field: string]: unknown;
 }
 
-type Shown = Pick<Check, "id" | "name" | "notes" | "output" | "status"> & { readonly type: string };
+type Shown = Pick<Check, "id" | "name" | "notes" | "output" | "status"> & {
+  readonly type: string;
+  readonly body?: string;
+};
 
 export function nodeChecks(node: RegistryNode): CheckBody[] {
   const isDown = node.state === "down";
@@ -168,13 +172,15 @@ export function nodeChecks(node: RegistryNode): CheckBody[] {
     ...maintenanceOf(NODE_MAINTENANCE, "Node Maintenance Mode", node.maintenance),
     ...node.checks,
   ];
-  return checks.map((check) => checkBody(check, node.name, node, undefined));
+  return checks.map((check) => checkBody(check, spellingOf(node), node, undefined));
 }
 
-export function instanceChecks(instance: Instance): CheckBody[] {
-  const { checks, id, maintenance, node } = instance;
+export function instanceChecks(instance: Instance, node: RegistryNode): CheckBody[] {
+  const { checks, id, maintenance } = instance;
   const more = maintenanceOf(SERVICE_MAINTENANCE + id, "Service Maintenance Mode", maintenance);
-  return [...more, ...checks].map((check) => checkBody(check, node, instance, instance));
+  return [...more, ...checks].map((check) =>
+    checkBody(check, spellingOf(node), instance, instance),
+  );
 }
 
 function maintenanceOf(id: string, name: string, notes: string | undefined): Shown[] {
@@ -182,7 +188,7 @@ function maintenanceOf(id: string, name: string, notes: string | undefined): Sho
   return [{ id, name, notes, type: "maintenance", status: "critical", output: "" }];
 }
 
-/** The definition stays out: its headers and its body may hold credentials. */
+/** As in Consul, the definition of a check that a node runs stays out: its headers and its body may hold credentials. */
 function checkBody(
   check: Shown,
   node: string,
@@ -200,8 +206,17 @@ function checkBody(
     ServiceName: instance?.service ?? "",
     ServiceTags: instance?.tags ?? [],
     Type: check.type === "manual" ? "" : check.type,
-    Definition: {},
+    Definition: check.type === "manual" ? definitionOf(check.body) : {},
     CreateIndex: holder.createIndex,
     ModifyIndex: holder.modifyIndex,
   };
+}
+
+/** A check that nobody runs keeps the definition from `catalog/register` as its body. */
+function definitionOf(body = ""): unknown {
+  try {
+    return body.startsWith("{") ? JSON.parse(body) : {};
+  } catch {
+    return {};
+  }
 }

@@ -1,4 +1,5 @@
 /** How a read of the catalog or of health is answered: rights, waiting, headers and the shared body. */
+import { type AclRights, aclAllows, spellingOf } from "@caucus/kv/internal";
 import {
   type Catalog,
   foldCase,
@@ -24,6 +25,8 @@ export type MayDiscover = (service: string) => boolean;
 export interface Scene {
   readonly catalog: Catalog;
   readonly may: MayDiscover;
+  /** A token of Consul sees nodes by their own rules, and an instance only together with its node. */
+  readonly acl: AclRights | undefined;
   readonly query: Query;
   readonly filter: Filter;
   /** The rest of the path. */
@@ -36,6 +39,7 @@ export interface RegistryRead {
   /** What the rest of the path names, if the route has one. */
   readonly of?: "service" | "node" | "state";
   readonly takes: readonly string[];
+  readonly showsOnly?: "services" | "nodes";
   /** Of what `filter` looks at. */
   readonly shape: Shape;
   /** Every change of the answer raises its index. Default: that of the service in the path. */
@@ -63,18 +67,23 @@ export function addRead(
     const filter = await compileFilter(query.text("filter"), read.shape);
     const near = query.text("near") === "_agent" ? registry.nodeName : foldCase(query.text("near"));
     const sceneNow = async (): Promise<Scene> => {
-      const rights = await user.rights();
-      const may: MayDiscover = (service) => rights("discover", service);
-      return { catalog: registry.catalog(), may, query, filter, name, near };
+      const [rights, acl] = [await user.rights(), config.security && (await user.acl?.())];
+      const may: MayDiscover = (service) =>
+        acl
+          ? aclAllows(acl, { resource: "service", access: "read", name: service || undefined })
+          : rights("discover", service);
+      return { catalog: registry.catalog(), may, acl, query, filter, name, near };
     };
-    await waitAsAsked(call, context, read, sceneNow);
+    await waitAsAsked(call, context, read, sceneNow, config.security && user.discoverable);
     const scene = await sceneNow();
     const { made } = await config.slices.call("ordinary", () => {
       setIndex(reply, indexOf(read, scene), !registry.isCutOff, registry.sinceContactMs);
-      const isWhole = scene.may(read.of === "service" ? name : "");
+      const isWhole = seesAll(read, scene);
       if (!isWhole) setFiltered(reply);
-      const key = isWhole
-        ? `${stampOf(read, scene)} ${path} ${query.variant()} ${near}/${name}`
+      // Even one who may read a service may be kept from another spelling of it.
+      const sight = scene.acl ? `rules ${scene.acl.id}` : isWhole && "all";
+      const key = sight
+        ? `${sight} ${stampOf(read, scene)} ${path} ${query.variant()} ${near}/${name}`
         : undefined;
       return { made: bodies.get(key, () => read.write(scene)) };
     });
@@ -88,6 +97,7 @@ async function waitAsAsked(
   { config }: ConsulContext,
   read: RegistryRead,
   sceneNow: () => Promise<Scene>,
+  sight: (() => Promise<string>) | undefined,
 ): Promise<void> {
   const { registry } = registryOf(config);
   const { index, waitMs } = query.blocking();
@@ -99,7 +109,12 @@ async function waitAsAsked(
   const first = indexOf(read, scene);
   if (first > index) return;
   // Discovery outlasts the quorum, so a node that is cut off answers from its copy, and says so.
-  const rules = { waitMs, consistency: "local", followsRegistry: !query.has("stale") } as const;
+  const rules = {
+    waitMs,
+    consistency: "local",
+    followsRegistry: !query.has("stale"),
+    sight,
+  } as const;
   await waits.run(reply.raw, rules, async (signal) => {
     // An index that the cluster never had is not waited for. One that falls means that a right has ended.
     while (!signal.aborted && index <= catalog.head.index && indexOf(read, scene) === first) {
@@ -123,8 +138,19 @@ function topicOf({ topic }: RegistryRead, scene: Scene): Topic {
 }
 
 /** To whoever may not discover it, a service is like one that never existed, also in its index. */
-function serviceOf({ may, name }: Scene): string {
-  return may(name) ? name : "";
+function serviceOf({ acl, catalog, may, name }: Scene): string {
+  const isKnown =
+    may(name) ||
+    (acl && catalog.service(name).entries.some(({ instance }) => may(instance.service)));
+  return isKnown ? name : "";
+}
+
+function seesAll({ of, showsOnly }: RegistryRead, { acl, may, name }: Scene): boolean {
+  const ofServices = may(of === "service" ? name : "");
+  if (acl === undefined || showsOnly === "services") return ofServices;
+  return (
+    (ofServices || showsOnly === "nodes") && aclAllows(acl, { resource: "node", access: "read" })
+  );
 }
 
 function indexOf(read: RegistryRead, scene: Scene): number {
@@ -152,6 +178,7 @@ export function chosenEntries(scene: Scene): readonly ServiceEntry[] {
     .entries.filter(
       ({ instance, node }) =>
         !isImplicit(instance) &&
+        (scene.acl === undefined || (scene.may(instance.service) && isSeen(scene, node))) &&
         hasMeta(node) &&
         tags.every((tag) => instance.tags.some((own) => foldCase(own) === tag)),
     );
@@ -188,10 +215,12 @@ export function seenEntries({ catalog, may }: Scene, node: RegistryNode): readon
     .filter(({ instance }) => may(instance.service) && !isImplicit(instance));
 }
 
-/** A node is shown to whoever may discover one of its instances. */
-function isSeen({ catalog, may }: Scene, { name }: RegistryNode): boolean {
+/** Apart from tokens of Consul, a node is shown to whoever may discover one of its instances. */
+function isSeen({ acl, catalog, may }: Scene, node: RegistryNode): boolean {
+  if (acl !== undefined)
+    return aclAllows(acl, { resource: "node", access: "read", name: spellingOf(node) });
   if (may("")) return true;
-  for (const { service } of catalog.instancesOf(name)) if (may(service)) return true;
+  for (const { service } of catalog.instancesOf(node.name)) if (may(service)) return true;
   return false;
 }
 

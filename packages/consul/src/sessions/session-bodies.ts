@@ -5,8 +5,10 @@ import { type ConsulSession, NODE_ALIVE_CHECK } from "@caucus/kv/internal";
 import type { ListedConsulSession } from "@caucus/node/internal";
 import { foldCase } from "@caucus/registry";
 import { invalid, quote } from "@caucus/server/internal/http";
+import { spelledNode } from "../calls/acl-checks.ts";
 import { durationMs, durationNs } from "../calls/duration.ts";
 import { KnownRefusal, refuseScopes } from "../calls/refusals.ts";
+import type { ConsulConfig } from "../calls/routes.ts";
 import { Fields } from "../writes/fields.ts";
 
 const TTL_MS_MIN = 10_000;
@@ -59,12 +61,12 @@ function lockDelayNsIn(fields: Fields): bigint {
   throw invalid(`LockDelay must be less than 2^63 ns, not ${quote(given)}`);
 }
 
-export function sessionBody({ index, session }: ListedConsulSession): object {
+export function sessionBody({ index, session }: ListedConsulSession, config: ConsulConfig): object {
   const serviceChecks = session.serviceChecks.map((ID) => ({ ID, Namespace: "" }));
   return {
     ID: session.id,
     Name: session.name,
-    Node: session.node,
+    Node: config.registry ? spelledNode(config, session.node) : session.node,
     LockDelay: Number(session.lockDelayNs),
     Behavior: session.behavior,
     TTL: session.ttl,

@@ -1,6 +1,6 @@
 /** `session/info`, `list` and `node`. All sessions have one index. An agent passes these requests on. */
 import { Readable } from "node:stream";
-import { type ReadOptions, toHave } from "@caucus/node";
+import type { ReadOptions, RequiredPermission } from "@caucus/node";
 import { type ConsulSessionListing, consulReadsOf, may } from "@caucus/node/internal";
 import { foldCase } from "@caucus/registry";
 import { ELECTION_WAIT_MS } from "@caucus/server/internal";
@@ -14,6 +14,11 @@ import { sessionBody } from "./session-bodies.ts";
 import { idIn } from "./session-writes.ts";
 
 const PAGE_SESSIONS = 200;
+const TO_SEE_ALL: RequiredPermission = {
+  kind: "right",
+  right: "leases:manage",
+  acl: [{ resource: "session", access: "read" }],
+};
 
 type Read = (options: ReadOptions) => Promise<ConsulSessionListing>;
 
@@ -24,7 +29,7 @@ export function registerSessionReads(routes: ConsulRoutes, context: ConsulContex
     const { sessions } = await readAsAsked(call, context, (options) =>
       reads.session(id, 0, options),
     );
-    return sessions.map(sessionBody);
+    return sessions.map((each) => sessionBody(each, context.config));
   });
   routes.add("GET session/list", route, (call) => list(call, context, undefined));
   routes.add("GET session/node/*", route, (call) => {
@@ -46,8 +51,9 @@ async function list(
       options,
     );
   const first = await readAsAsked(call, context, read);
-  if (!may(caller, toHave("leases:manage"))) setFiltered(reply);
-  if (first.next === undefined) return first.sessions.map(sessionBody);
+  if (!may(caller, TO_SEE_ALL)) setFiltered(reply);
+  if (first.next === undefined)
+    return first.sessions.map((each) => sessionBody(each, context.config));
   await request.room.holdPage();
   // Later pages may be newer than the index. Then the next blocking query is answered at once.
   async function* pages(): AsyncGenerator<ConsulSessionListing> {
@@ -56,7 +62,9 @@ async function list(
       yield page;
     yield page;
   }
-  const pieces = piecesOf(pages(), ({ sessions }) => query.json(sessions.map(sessionBody)));
+  const pieces = piecesOf(pages(), ({ sessions }) =>
+    query.json(sessions.map((each) => sessionBody(each, context.config))),
+  );
   return reply.type(JSON_TYPE).send(Readable.from(pieces, { objectMode: false, highWaterMark: 1 }));
 }
 
@@ -73,14 +81,18 @@ async function readAsAsked(
   // A stale read must not be older than what its client has seen.
   if (page.index < index) page = await whileLed(call, { timeoutMs: ELECTION_WAIT_MS }, read);
   if (page.index === index) {
-    await waitAsAsked(call, async (signal) => {
-      // The sessions of others wake the query only if its answer has several pages.
-      for (let seen = page; !signal.aborted; ) {
-        await consulReadsOf(request.caller.keyValues).sessionsChanged(seen.index, signal);
-        seen = await read({ consistency: "local" });
-        if (seen.next !== undefined || idsOf(seen) !== idsOf(page)) return;
-      }
-    });
+    await waitAsAsked(
+      call,
+      async (signal) => {
+        // The sessions of others wake the query only if its answer has several pages.
+        for (let seen = page; !signal.aborted; ) {
+          await consulReadsOf(request.caller.keyValues).sessionsChanged(seen.index, signal);
+          seen = await read({ consistency: "local" });
+          if (seen.next !== undefined || idsOf(seen) !== idsOf(page)) return;
+        }
+      },
+      true,
+    );
     page = await whileLed(call, options, read);
   }
   tellIndex(call, context, page.index);

@@ -17,6 +17,7 @@ import { whileLed } from "../calls/waiting.ts";
 import { leaseTtlMsOf, sessionBody, sessionIn } from "./session-bodies.ts";
 
 const BODY_BYTES_MAX: number = 128 * 1_024;
+const NO_SESSION = "00000000-0000-0000-0000-000000000000";
 
 export function registerSessionWrites(routes: ConsulRoutes, context: ConsulContext): void {
   const { bodyLimitBytes, registry } = context.config;
@@ -28,7 +29,7 @@ export function registerSessionWrites(routes: ConsulRoutes, context: ConsulConte
     create(call, context),
   );
   routes.add("PUT session/renew/*", { config: { isRepeatable: true } }, (call) =>
-    whileLed(call, {}, () => renew(call)),
+    whileLed(call, {}, () => renew(call, context)),
   );
   routes.add("PUT session/destroy/*", { config: { isRepeatable: true } }, async (call) => {
     const command = { kind: "destroy-consul-session", id: idIn(call) } as const;
@@ -40,6 +41,8 @@ export function registerSessionWrites(routes: ConsulRoutes, context: ConsulConte
 export function idIn({ rest }: ConsulCall): string {
   const id = rest.toLowerCase();
   if (isSessionId(id)) return id;
+  // Consul looks up whatever has the length and the characters of a UUID.
+  if (/^[\da-f-]{36}$/.test(id)) return NO_SESSION;
   throw invalid(`the path must end with the id of a session, which is a UUID, not ${quote(rest)}`);
 }
 
@@ -62,16 +65,16 @@ async function create(call: ConsulCall, context: ConsulContext): Promise<object>
 }
 
 /** The read has the last word: the lease has only half of the id. */
-async function renew(call: ConsulCall): Promise<object> {
+async function renew(call: ConsulCall, { config }: ConsulContext): Promise<object> {
   const { keyValues, leases } = call.request.caller;
   const id = idIn(call);
   const [lease, options] = [leaseOfSession(id), { timeoutMs: ELECTION_WAIT_MS }];
-  const gone = (): Error => new CaucusError("not_found", `Session id '${id}' not found`);
+  const gone = (): Error => new CaucusError("not_found", `Session id '${call.rest}' not found`);
   if (lease === 0n) throw gone();
   await leases.renewLease(lease, options).catch((thrown: unknown) => {
     throw CaucusError.from(thrown).reason === "unknown_lease" ? gone() : thrown;
   });
   const { sessions } = await consulReadsOf(keyValues).session(id, 0, options);
   if (sessions.length === 0) throw gone();
-  return sessions.map(sessionBody);
+  return sessions.map((each) => sessionBody(each, config));
 }

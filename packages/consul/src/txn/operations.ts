@@ -40,7 +40,7 @@ export function operationsIn(body: unknown): readonly (ConsulOperation | string)
 }
 
 function operationOf(fields: Fields): ConsulOperation | string {
-  const [name, text, encoded] = [fields.text("Verb"), fields.text("Key"), fields.text("Value")];
+  const [name, text, encoded] = [fields.text("Verb"), fields.text("Key"), base64In(fields)];
   const key = textBytes(text, "Key", OLD_KEY_BYTES_MAX);
   checkSize(`Value for key ${quote(text)}`, Buffer.byteLength(encoded, "base64"), VALUE_BYTES_MAX);
   const value = encodedValueBytes({ value: encoded, encoding: "base64" }, "Value");
@@ -52,6 +52,15 @@ function operationOf(fields: Fields): ConsulOperation | string {
   if (key.length === 0 && verb !== "delete-tree") return "Must provide key";
   if (verb === undefined) return `unknown KV verb ${quote(name)}`;
   return { verb, key, value, flags, index, session };
+}
+
+/** Go also reads base64 with line breaks, as Ruby writes it, and an array of bytes. */
+function base64In(fields: Fields): string {
+  const given = fields.take("Value") ?? "";
+  if (typeof given === "string") return given.replace(/[\r\n]+/g, "");
+  const isByte = (each: unknown): boolean => each === null || each === (Number(each) & 0xff);
+  if (Array.isArray(given) && given.every(isByte)) return Buffer.from(given).toString("base64");
+  throw invalid(`Value must be base64 or an array of bytes, not ${nameType(given)}`);
 }
 
 /** OpenTofu splits its state when it reads the words "too large". */

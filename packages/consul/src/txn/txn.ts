@@ -1,5 +1,6 @@
 /** `PUT /v1/txn`. An agent passes it on. Its errors have Consul's words, which clients search. */
-import { assertNever } from "@caucus/base";
+import { assertNever, CaucusError } from "@caucus/base";
+import { requiredPermissions } from "@caucus/kv";
 import {
   type ConsulFailure,
   type ConsulOperation,
@@ -9,12 +10,14 @@ import {
 import { COMMAND_BYTES_MAX, type KeyEntry, onKeys } from "@caucus/node";
 import { consulReadsOf, may } from "@caucus/node/internal";
 import { readJsonBody } from "@caucus/server/internal/http";
+import { aclOf } from "../calls/acl-checks.ts";
 import { readOptionsOf, tellIndex } from "../calls/reading.ts";
 import {
   type ConsulCall,
   type ConsulContext,
   type ConsulRoutes,
   JSON_TYPE,
+  setFiltered,
 } from "../calls/routes.ts";
 import { whileLed } from "../calls/waiting.ts";
 import { bufferOf, entryOf, jsonOf, quoteLargeFlags } from "../keys/entries.ts";
@@ -37,11 +40,13 @@ export function registerTxn(routes: ConsulRoutes, context: ConsulContext): void 
   routes.add("PUT txn", route, async (call) => {
     const given = operationsIn(call.request.body);
     const operations = given.filter((each) => typeof each !== "string");
-    if (operations.length < given.length)
-      return fail(
-        call,
-        given.map((each) => (typeof each === "string" ? each : undefined)),
-      );
+    const problems =
+      aclOf(call) === undefined
+        ? given.map((each) => (typeof each === "string" ? each : undefined))
+        : await Promise.all(
+            given.map((each) => (typeof each === "string" ? each : denialOf(call, each))),
+          );
+    if (problems.some((problem) => problem !== undefined)) return fail(call, problems);
     const { meta, outcomes } = await run(call, context, operations);
     const paired = operations.map((each, at) => [each, outcomes[at] as ConsulOutcome] as const);
     const reasons = paired.map(
@@ -90,15 +95,39 @@ async function run(
   };
 }
 
-/** As in Consul, a write shows its key only to a client that may read it. */
-function resultsOf(
+/** Consul refuses each operation apart. It counts the check that a key is absent as a write. */
+async function denialOf(
   { request: { caller } }: ConsulCall,
+  operation: ConsulOperation,
+): Promise<string | undefined> {
+  const demands =
+    operation.verb === "check-not-exists"
+      ? [onKeys("write", { key: operation.key })]
+      : requiredPermissions({ kind: "consul-txn", operations: [operation] });
+  if (may(caller, ...demands)) return undefined;
+  return await caller.require(demands).then(
+    () => undefined,
+    (thrown: unknown) =>
+      CaucusError.from(thrown).code === "permission_denied"
+        ? "Permission denied"
+        : Promise.reject(thrown),
+  );
+}
+
+/** K142: as in Consul, a result shows a key only to a client that may read it. */
+function resultsOf(
+  call: ConsulCall,
   operation: ConsulOperation,
   { entries }: ConsulOutcome,
 ): readonly KeyEntry[] {
   const { key, verb } = operation;
-  if (verb === "get-or-empty" && entries.length === 0) return [{ key, record: NO_RECORD }];
-  return onlyReads(operation) || may(caller, onKeys("read", { key })) ? entries : [];
+  const all =
+    verb === "get-or-empty" && entries.length === 0 ? [{ key, record: NO_RECORD }] : entries;
+  const hasAcl = aclOf(call) !== undefined;
+  if (!hasAcl && onlyReads(operation)) return all;
+  const shown = all.filter((entry) => may(call.request.caller, onKeys("read", { key: entry.key })));
+  if (hasAcl && shown.length < all.length) setFiltered(call.reply);
+  return shown;
 }
 
 /** `reasons` has a place for each operation. */

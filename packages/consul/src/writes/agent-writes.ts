@@ -1,18 +1,13 @@
 /** `PUT /v1/agent/…`: the instances and checks of the node that is asked. */
 import { CaucusError } from "@caucus/base";
-import {
-  type CheckResult,
-  clipOutput,
-  type Registration,
-  type RegistryWrites,
-} from "@caucus/registry";
+import { type CheckResult, clipOutput, type RegistryWrites } from "@caucus/registry";
 import { invalid, quote, registryOf, userOf } from "@caucus/server/internal/http";
+import { onNode, requireAcl } from "../calls/acl-checks.ts";
 import type { ConsulCall, ConsulConfig, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import {
-  checksIn,
   DEFINITION_BYTES_MAX,
   readCheck,
-  readService,
+  readRegistration,
   required,
   statusIn,
 } from "./definitions.ts";
@@ -29,11 +24,16 @@ export function registerAgentWrites(routes: ConsulRoutes, { config }: ConsulCont
   const replacing = "replace-existing-checks";
   routes.add("PUT agent/service/register", { bodyLimit, takes: [replacing] }, (call) => {
     const keepsChecks = !call.query.boolean(replacing);
-    return writesOf(call, config).register(registrationIn(call.request.body), { keepsChecks });
+    return writesOf(call, config).register(
+      readRegistration(new Fields("the body", call.request.body)),
+      { keepsChecks },
+    );
   });
-  routes.add("PUT agent/service/deregister/*", {}, (call) =>
-    writesOf(call, config).deregister({ id: nameIn(call, "the id of a service") }),
-  );
+  routes.add("PUT agent/service/deregister/*", {}, async (call) => {
+    const id = nameIn(call, "the id of a service");
+    await requireService(call, config, id);
+    await writesOf(call, config).deregister({ id });
+  });
   const takes = ["enable", "reason"];
   routes.add("PUT agent/service/maintenance/*", { takes }, (call) =>
     writesOf(call, config).setMaintenance(
@@ -44,13 +44,23 @@ export function registerAgentWrites(routes: ConsulRoutes, { config }: ConsulCont
   routes.add("PUT agent/maintenance", { takes }, (call) =>
     writesOf(call, config).setMaintenance({ id: "" }, reasonIn(call)),
   );
-  routes.add("PUT agent/leave", {}, (call) =>
-    writesOf(call, config).removeNode(registryOf(config).registry.nodeName, "its node has left"),
-  );
+  routes.add("PUT agent/leave", {}, async (call) => {
+    await requireAcl(call, config, onNode(config, "agent", "write"));
+    await writesOf(call, config).removeNode(
+      registryOf(config).registry.nodeName,
+      "its node has left",
+    );
+  });
+  routes.add("PUT agent/reload", {}, async (call) => {
+    if (!(await requireAcl(call, config, onNode(config, "agent", "write"))))
+      await userOf(call.request, config).require("register", "");
+    await registryOf(config).reload?.();
+  });
   // A removed node leaves no record, so `prune` always holds.
-  routes.add("PUT agent/force-leave/*", { takes: ["prune"] }, (call) =>
-    writesOf(call, config).removeNode(nameIn(call, "a node")),
-  );
+  routes.add("PUT agent/force-leave/*", { takes: ["prune"] }, async (call) => {
+    await requireAcl(call, config, { resource: "operator", access: "write" });
+    await writesOf(call, config).removeNode(nameIn(call, "a node"));
+  });
   registerCheckWrites(routes, config, bodyLimit);
 }
 
@@ -62,7 +72,9 @@ function registerCheckWrites(routes: ConsulRoutes, config: ConsulConfig, bodyLim
     return writesOf(call, config).setCheck({ id }, readCheck(fields, checkId, name));
   });
   routes.add("PUT agent/check/deregister/*", {}, (call) =>
-    onCheck(call, config, (writes, id) => writes.removeCheck({ id }, call.rest)),
+    onCheck(call, config, (writes, id) =>
+      requireService(call, config, id).then(() => writes.removeCheck({ id }, call.rest)),
+    ),
   );
   const beat = (call: ConsulCall, { output, status }: CheckResult): Promise<void> =>
     onCheck(call, config, (writes, id) =>
@@ -81,6 +93,14 @@ function registerCheckWrites(routes: ConsulRoutes, config: ConsulConfig, bodyLim
   });
 }
 
+/** The state also lets a token of Consul remove an instance by its right to the node, as the catalog's route does. */
+async function requireService(call: ConsulCall, config: ConsulConfig, id: string): Promise<void> {
+  const { registry } = registryOf(config);
+  const name = registry.catalog().instance(registry.nodeName, id)?.service;
+  if (name !== undefined)
+    await requireAcl(call, config, { resource: "service", access: "write", name });
+}
+
 /** A check that the client may not see is refused in the same words as one that does not exist. */
 async function onCheck(
   call: ConsulCall,
@@ -94,20 +114,6 @@ async function onCheck(
     if (CaucusError.from(thrown).code !== "not_found") throw thrown;
   }
   throw new CaucusError("not_found", `Unknown check ID ${quote(call.rest)}`);
-}
-
-function registrationIn(body: unknown): Registration {
-  const fields = new Fields("the body", body);
-  const registration = readService(fields, required(fields, "Name"), "agent");
-  const { id, service } = registration;
-  const checks = checksIn(fields).map((check, at, all) => {
-    const usualId = all.length === 1 ? `service:${id}` : `service:${id}:${at + 1}`;
-    const checkId = check.text("CheckID") || usualId;
-    return readCheck(check, checkId, check.text("Name") || `Service '${service}' check`);
-  });
-  fields.finish();
-  // Of two checks with one id, Consul keeps the later.
-  return { ...registration, checks: [...new Map(checks.map((each) => [each.id, each])).values()] };
 }
 
 /** An empty id would mean the node. */

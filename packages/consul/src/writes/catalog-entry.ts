@@ -8,6 +8,7 @@ import {
   registrationProblem,
 } from "@caucus/registry";
 import { invalid, quote } from "@caucus/server/internal/http";
+import { durationNs, durationText } from "../calls/duration.ts";
 import type { ConsulCall } from "../calls/routes.ts";
 import {
   checkedId,
@@ -23,10 +24,17 @@ type Datacenters = Pick<ConsulCall["query"], "checkDatacenter">;
 
 /** Clients send back what they have read. */
 const SHOWN_ONLY = "CreateIndex ModifyIndex ContentHash ServiceName ServiceTags Type";
+const DURATIONS = ["Interval", "Timeout", "DeregisterCriticalServiceAfter", "TTL"] as const;
+const DEFINED: readonly string[] =
+  "HTTP Header Method Body TLSServerName TLSSkipVerify DisableRedirects TCP TCPUseTLS UDP H2PING H2PingUseTLS GRPC GRPCUseTLS OSService OutputMaxSize ScriptArgs DockerContainerID Shell AliasNode AliasService".split(
+    " ",
+  );
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
 
 export interface Entry {
   readonly node: { readonly name: string; readonly address: string; readonly meta: Pairs };
+  /** The name of the node as it was given. */
+  readonly spelling: string;
   readonly keepsNode: boolean;
   readonly service: Registration | undefined;
   /** With the id of their instance; empty for the node. Those of `service` are part of it. */
@@ -36,7 +44,8 @@ export interface Entry {
 /** @throws CaucusError `invalid_argument` */
 export function entryIn(body: unknown, query: Datacenters): Entry {
   const fields = new Fields("the body", body);
-  const name = nodeIn(fields, query);
+  const spelling = nodeIn(fields, query);
+  const name = foldCase(spelling);
   const node = { name, address: fields.text("Address"), meta: fields.pairs("NodeMeta") };
   // The id that a node shows follows from its name.
   const id = fields.text("ID");
@@ -55,14 +64,14 @@ export function entryIn(body: unknown, query: Datacenters): Entry {
   const service = bare && { ...bare, checks: own };
   const problem = service && registrationProblem(service);
   if (problem !== undefined) throw invalid(problem);
-  return { node, keepsNode, service, checks: all.filter(([id]) => id !== bare?.id) };
+  return { node, spelling, keepsNode, service, checks: all.filter(([id]) => id !== bare?.id) };
 }
 
 export function nodeIn(fields: Fields, query: Datacenters): string {
   query.checkDatacenter("Datacenter", fields.text("Datacenter"));
   refuseScopes(fields);
   fields.refuse("WriteRequest", "send a token as X-Consul-Token");
-  return foldCase(required(fields, "Node"));
+  return required(fields, "Node");
 }
 
 function serviceIn(fields: Fields | undefined, query: Datacenters): Registration | undefined {
@@ -83,13 +92,14 @@ function checkIn(fields: Fields, node: string): readonly [id: string, check: Che
       "checks of Type session are not supported; use a TTL check that its holder renews",
     );
   // Consul does not run the checks of its catalog either.
-  fields.passOver("Definition ExposedPort Interval Timeout");
+  fields.passOver("ExposedPort Interval Timeout");
   refuseScopes(fields);
   const name = fields.text("Name");
   const check = newCheck({
     id: checkedId(fields.text("CheckID") || name),
     name,
     type: "manual",
+    body: definitionIn(fields.object("Definition")),
     notes: fields.text("Notes"),
     status: statusIn(fields),
     output: fields.text("Output"),
@@ -99,4 +109,16 @@ function checkIn(fields: Fields, node: string): readonly [id: string, check: Che
   fields.passOver(SHOWN_ONLY);
   fields.finish();
   return [id, check];
+}
+
+/** As JSON, with the fields and the form in which Consul shows it. Empty if it has nothing. */
+function definitionIn(fields: Fields | undefined): string {
+  if (fields === undefined) return "";
+  const shown = [
+    ...DURATIONS.map(
+      (name) => [name, durationText(durationNs(name, fields.take(name) ?? 0))] as const,
+    ),
+    ...DEFINED.map((name) => [name, fields.take(name)] as const),
+  ].filter(([, value]) => value && value !== "0s");
+  return shown.length === 0 ? "" : JSON.stringify(Object.fromEntries(shown));
 }

@@ -1,7 +1,9 @@
 /** `PUT /v1/catalog/…`: any node by its name, mostly one that runs no Caucus. Nobody runs these checks. */
 import { CaucusError } from "@caucus/base";
-import type { Catalog, Check } from "@caucus/registry";
+import { spellingOf } from "@caucus/kv/internal";
+import { type Catalog, type Check, foldCase } from "@caucus/registry";
 import { invalid, quote, registryOf, userOf } from "@caucus/server/internal/http";
+import { onNode, requireAcl } from "../calls/acl-checks.ts";
 import type { ConsulCall, ConsulConfig, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import { writesOf } from "./agent-writes.ts";
 import { entryIn, nodeIn } from "./catalog-entry.ts";
@@ -19,16 +21,20 @@ export function registerCatalogWrites(routes: ConsulRoutes, { config }: ConsulCo
  * all is judged before the first.
  */
 async function register(call: ConsulCall, config: ConsulConfig): Promise<boolean> {
-  const { checks, keepsNode, node, service } = entryIn(call.request.body, call.query);
+  const { checks, keepsNode, node, service, spelling } = entryIn(call.request.body, call.query);
   const { registry } = registryOf(config);
   const [user, writes] = [userOf(call.request, config), writesOf(call, config)];
   if (service !== undefined) await user.require("register", service.service);
-  if (checks.some(([id]) => id === "")) await user.require("register", "");
+  const ofNode = { resource: "node", access: "write", name: spelling } as const;
+  if (checks.some(([id]) => id === "") && !(await requireAcl(call, config, ofNode)))
+    await user.require("register", "");
   await registry.catchUp();
   const catalog = registry.catalog();
   const may = await user.rights();
   for (const [id] of checks.filter(([holder]) => holder !== "")) {
     const found = catalog.instance(node.name, id);
+    if (found !== undefined)
+      await requireAcl(call, config, { resource: "service", access: "write", name: found.service });
     if (found !== undefined && may("register", found.service)) continue;
     throw invalid(`ServiceID must name an instance that the client may register, not ${quote(id)}`);
   }
@@ -36,10 +42,12 @@ async function register(call: ConsulCall, config: ConsulConfig): Promise<boolean
   const hasSameMeta =
     JSON.stringify(before?.meta) === JSON.stringify(node.meta) ||
     (before?.state !== "external" && node.meta.length === 0);
+  const hasSameName = before?.state !== "external" || spellingOf(before) === spelling;
   const isKept =
-    before !== undefined && (keepsNode || (before.address === node.address && hasSameMeta));
+    before !== undefined &&
+    (keepsNode || (before.address === node.address && hasSameMeta && hasSameName));
   const external = isKept ? undefined : node;
-  await writes.registerEntry({ node: node.name, external, registration: service, checks });
+  await writes.registerEntry({ node: spelling, external, registration: service, checks });
   return true;
 }
 
@@ -60,10 +68,14 @@ async function deregister(call: ConsulCall, config: ConsulConfig): Promise<boole
     else if (checkId === "") await writes.removeNode(node);
     else {
       await registry.catchUp();
-      await writes.removeCheck({ node, id: holderOf(registry.catalog(), node, checkId) }, checkId);
+      await writes.removeCheck(
+        { node, id: holderOf(registry.catalog(), foldCase(node), checkId) },
+        checkId,
+      );
     }
   } catch (thrown) {
     if (CaucusError.from(thrown).code !== "not_found") throw thrown;
+    if (await requireAcl(call, config, onNode(config, "node", "write", node))) return true;
     // What is gone already counts as removed. With fewer rights, it may only be out of sight.
     const may = await userOf(call.request, config).rights();
     if (!may("discover", "") && !may("register", "")) {

@@ -18,6 +18,20 @@ export const DEFINITION_BYTES_MAX: number = 128 * 1_024;
 
 const STATUSES: readonly string[] = ["passing", "warning", "critical"] satisfies CheckStatus[];
 
+/** A service of the node itself, with its checks. Takes all fields. */
+export function readRegistration(fields: Fields, read: typeof readCheck = readCheck): Registration {
+  const registration = readService(fields, required(fields, "Name"), "agent");
+  const { id, service } = registration;
+  const checks = checksIn(fields).map((check, at, all) => {
+    const usualId = all.length === 1 ? `service:${id}` : `service:${id}:${at + 1}`;
+    const checkId = check.text("CheckID") || usualId;
+    return read(check, checkId, check.text("Name") || `Service '${service}' check`);
+  });
+  fields.finish();
+  // Of two checks with one id, Consul keeps the later.
+  return { ...registration, checks: [...new Map(checks.map((each) => [each.id, each])).values()] };
+}
+
 /** Takes all but the name and the checks. In the catalog, clients send weights of 0 for none. */
 export function readService(
   fields: Fields,

@@ -8,9 +8,12 @@ export class Fields {
   /** Those that nobody has taken yet. */
   readonly #left = new Map<string, readonly [name: string, value: unknown]>();
 
-  /** `place` names the object in messages. */
-  constructor(place: string, given: unknown) {
+  readonly #ignore: ((name: string) => void) | undefined;
+
+  /** `place` names the object in messages. `ignore` is told of fields without effect, and then none is refused as unknown. */
+  constructor(place: string, given: unknown, ignore?: (name: string) => void) {
     this.#place = place;
+    this.#ignore = ignore;
     for (const [name, value] of entriesOf(place, given)) this.#left.set(keyOf(name), [name, value]);
   }
 
@@ -58,12 +61,12 @@ export class Fields {
 
   object(name: string): Fields | undefined {
     const value = this.take(name);
-    return value === undefined ? undefined : new Fields(name, value);
+    return value === undefined ? undefined : new Fields(name, value, this.#ignore);
   }
 
   objects(name: string): Fields[] {
     return listOf(name, this.take(name)).map(
-      (each) => new Fields(`an element of ${name}`, each ?? {}),
+      (each) => new Fields(`an element of ${name}`, each ?? {}, this.#ignore),
     );
   }
 
@@ -81,13 +84,18 @@ export class Fields {
 
   /** For fields that have no effect. `names` are separated by spaces. */
   passOver(names: string): void {
-    for (const name of names.split(" ")) this.take(name);
+    for (const name of names.split(" ")) {
+      const [spelled = name] = this.#left.get(keyOf(name)) ?? [];
+      if (!isEmpty(this.take(name))) this.#ignore?.(spelled);
+    }
   }
 
   /** Refuses what nobody has taken. */
   finish(): void {
     for (const [name] of this.#left.values()) {
-      throw invalid(`${this.#place} has the unknown field ${quote(name)}`);
+      if (this.#ignore === undefined)
+        throw invalid(`${this.#place} has the unknown field ${quote(name)}`);
+      this.#ignore(name);
     }
   }
 }

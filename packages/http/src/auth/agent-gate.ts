@@ -2,7 +2,7 @@ import type { Agent } from "@caucus/agent/internal";
 import { CaucusError } from "@caucus/base";
 import { type Caller, REFUSED_WITHOUT_RAFT, toHave, uncheckedCaller } from "@caucus/node";
 import type { Server } from "@caucus/server";
-import { registryOf } from "@caucus/server/internal/http";
+import { userOf } from "@caucus/server/internal/http";
 import { callOf } from "./calls.ts";
 import type { Gate } from "./gate.ts";
 
@@ -12,7 +12,7 @@ const WITHOUT_KEYS: Caller = uncheckedCaller(REFUSED_WITHOUT_RAFT);
 export function agentGate({ rights }: Agent, { config, refusals }: Server): Gate {
   return {
     admit(request) {
-      const { isOfRegistry, isPassedOn } = request.routeOptions.config;
+      const { isOfRegistry, isOpenToAcl, isPassedOn } = request.routeOptions.config;
       // The member judges a forwarded request. It gets here only to be told that there is no member.
       if (isPassedOn === true) return WITHOUT_KEYS;
       const call = callOf(request);
@@ -23,17 +23,22 @@ export function agentGate({ rights }: Agent, { config, refusals }: Server): Gate
       };
       const refuse = (thrown: unknown): Promise<never> =>
         Promise.reject(noted(CaucusError.from(thrown)));
-      if (isOfRegistry === true) {
-        const user = registryOf(config).userOf({ caller: WITHOUT_KEYS, bearer: arrival.bearer });
-        return user.rights().then(() => WITHOUT_KEYS, refuse);
-      }
+      if (isOfRegistry === true)
+        return userOf(request, config)
+          .rights()
+          .then(() => WITHOUT_KEYS, refuse);
       const caller: Caller = {
         ...WITHOUT_KEYS,
         require: (required) => rights.require(arrival, required).catch(refuse),
         hold: (required, end) => rights.hold(arrival, required, (error) => end(noted(error))),
       };
       call.caller = caller;
-      return caller.require(call.required).then(() => caller);
+      const byRight = (): Promise<Caller> => caller.require(call.required).then(() => caller);
+      if (isOpenToAcl !== true || config.registry === undefined) return byRight();
+      return Promise.resolve(userOf(request, config).acl?.()).then(
+        (acl) => (acl ? caller : byRight()),
+        byRight,
+      );
     },
     reveals: (request, right) =>
       rights.require(callOf(request).arrival, [toHave(right)]).then(

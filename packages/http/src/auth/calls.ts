@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { FOR_CONSUL_HEADER } from "@caucus/node/internal";
 import { type Access, Call } from "@caucus/server";
 import { bearerOf, type RouteRequest, traceFields } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
@@ -13,7 +14,10 @@ export function callOf(request: FastifyRequest): Call {
 }
 
 export function newCall(request: RouteRequest, socket: Socket, access: Access): Call {
+  const { isForClients, isOfConsul, isOpenToAcl } = request.routeOptions.config;
   return new Call({
+    takesAnonymous: isOfConsul || (isForClients && FOR_CONSUL_HEADER in request.headers),
+    isOpenToAcl,
     socket,
     bearer: bearerOf(request),
     access,

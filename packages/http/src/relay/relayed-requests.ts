@@ -62,7 +62,11 @@ export class RelayedRequests {
     app.addHook("onRoute", ({ access, bodyLimit = 0, config, method, url }) => {
       if (config?.relayed === undefined || method === "HEAD") return;
       assert(access === "credential", `${url} needs a right, so it can't be relayed`);
-      const options = { url, bodyLimit: Math.min(bodyLimit, SMALL_BODY_BYTES), config: { access } };
+      const options = {
+        url,
+        bodyLimit: Math.min(bodyLimit, SMALL_BODY_BYTES),
+        config: { access, isOfConsul: config.isOfConsul === true },
+      };
       this.#routes.set(`${method} ${url}`, { ...config.relayed, method: String(method), options });
     });
     parts.server.metrics

@@ -18,6 +18,7 @@ import { commandBody, decodeCommand, levelOfCommand, type TaggedCommand } from "
 import type { Executed } from "./command-type.ts";
 import { requiredPermissions, validateCommand, validateSessionTag } from "./commands.ts";
 import { describeUnknownLevel, whatHoldsLevel } from "./level-commands.ts";
+import { levelOfPrincipal } from "./newer-content.ts";
 import type { PendingState } from "./pending-state.ts";
 import { advanceTime } from "./replicated-time.ts";
 import { admit, remember, sweepSessions } from "./sessions.ts";
@@ -103,12 +104,8 @@ function decodeCommitted(bytes: Uint8Array, level: number): DecodedEntry | Apply
     }
     const principal =
       level < STATE_LEVEL.rights || named === undefined ? undefined : decodePrincipal(named);
-    if (
-      level < STATE_LEVEL.etcdUsers &&
-      principal?.kind === "certificate" &&
-      principal.role !== undefined
-    )
-      throw new DecodeError("a principal has a role of its port");
+    if (principal !== undefined && level < levelOfPrincipal(principal))
+      throw new DecodeError("a principal is of a later state level");
     return { kind: "entry", stamps, principal, tagged: decodeCommand(command), bytes: command };
   } catch (error) {
     if (error instanceof NewerFormatError) return { kind: "stop", message: error.message };

@@ -1,7 +1,13 @@
 /** What a command of an older kind may hold only from a later state level on. */
 import type { AuthRecord, AuthTable } from "../model/auth-command.ts";
 import { type Command, OLD_VALUE_BYTES_MAX } from "../model/command.ts";
-import { isServiceVerb, OLD_GRANTS_MAX, ROLES_MAX, USER_PREFIXES } from "../model/rights.ts";
+import {
+  isServiceVerb,
+  OLD_GRANTS_MAX,
+  type Principal,
+  ROLES_MAX,
+  USER_PREFIXES,
+} from "../model/rights.ts";
 import { STATE_LEVEL } from "../model/state-level.ts";
 import type { KeyCondition, KeyOperation } from "../model/txn.ts";
 import { isPlainName } from "./auth/validate-auth.ts";
@@ -45,6 +51,11 @@ const PASSWORD_USER: NewerContent = {
 };
 
 const SETTING: NewerContent = { what: "a setting of access", level: STATE_LEVEL.etcdUsers };
+const ACL: NewerContent = { what: "a record of Consul's ACLs", level: STATE_LEVEL.acls };
+const SPELLED_NODE: NewerContent = {
+  what: "a node with a capital in its name",
+  level: STATE_LEVEL.acls,
+};
 const NAMED_ROLE: NewerContent = {
   what: "a role whose name is not 1 to 64 letters, digits and _ . @ -",
   level: STATE_LEVEL.etcdUsers,
@@ -71,6 +82,7 @@ export function newerContentOf(command: Command): NewerContent | undefined {
   }
   const node = registryNodeOf(command);
   if (node?.includes(" ")) return SPACED_NODE;
+  if (command.kind === "register-entry" && /[A-Z]/.test(command.node)) return SPELLED_NODE;
   if (node !== undefined && checksOf(command).some(({ intervalMs }) => intervalMs > TIME_MS_MAX))
     return LONG_TTL;
   if (node?.includes("_")) return UNDERSCORED_NODE;
@@ -94,6 +106,7 @@ function newerInRecord(record: AuthRecord): NewerContent | undefined {
 
 function newerInName(table: AuthTable, name: string): NewerContent | undefined {
   if (table === "setting") return SETTING;
+  if (table === "acl" || table === "acl-alias") return ACL;
   if (table === "role") return isPlainName(name) ? undefined : NAMED_ROLE;
   return name.startsWith(USER_PREFIXES.password) ? PASSWORD_USER : undefined;
 }
@@ -159,4 +172,12 @@ function isLarge(part: {
 
 function hasLargeOperand(condition: KeyCondition): boolean {
   return condition.field === "value" && condition.operand.length > OLD_VALUE_BYTES_MAX;
+}
+
+/** The first state level that knows such a principal, if that is a later one than 10. */
+export function levelOfPrincipal(principal: Principal): number {
+  if (principal.kind === "acl") return STATE_LEVEL.acls;
+  return principal.kind === "certificate" && principal.role !== undefined
+    ? STATE_LEVEL.etcdUsers
+    : 0;
 }

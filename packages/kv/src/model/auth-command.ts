@@ -1,8 +1,10 @@
 /** The records that say who may do what, and the commands on them. They exist since state level 5. */
+import type { AclAlias, AclRecord } from "./consul/acl.ts";
 import type { RoleRecord } from "./rights.ts";
 
-/** Maximum number of tokens, roles and users together. */
-export const AUTH_RECORDS_MAX = 20_000;
+/** Maximum number of tokens, roles, users and records of Consul's ACLs together; below state level 11, the second. */
+export const AUTH_RECORDS_MAX = 120_000;
+export const OLD_AUTH_RECORDS_MAX = 20_000;
 
 /** All dates are in ms since the epoch. */
 export interface TokenRecord {
@@ -72,12 +74,27 @@ export interface SettingRecord {
   readonly name: typeof ETCD_USERS;
 }
 
-export type AuthRecord = TokenRecord | RoleRecord | UserRecord | AuditHeadRecord | SettingRecord;
+export type AuthRecord =
+  | TokenRecord
+  | RoleRecord
+  | UserRecord
+  | AuditHeadRecord
+  | SettingRecord
+  | AclRecord
+  | AclAlias;
 export type AuthTable = AuthRecord["kind"];
 export type RecordIn<Table extends AuthTable> = Extract<AuthRecord, { readonly kind: Table }>;
 
 /** The position in this list is the number on the wire and in state keys, so only append to it. */
-export const AUTH_TABLES: readonly AuthTable[] = ["token", "role", "user", "audit-head", "setting"];
+export const AUTH_TABLES: readonly AuthTable[] = [
+  "token",
+  "role",
+  "user",
+  "audit-head",
+  "setting",
+  "acl",
+  "acl-alias",
+];
 
 /**
  * Limits what the keys with a prefix may take; 0 means no limit, and two zeros remove the quota. It

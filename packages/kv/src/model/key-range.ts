@@ -82,3 +82,27 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array | undefined {
   end[length - 1] = (end[length - 1] as number) + 1;
   return end;
 }
+
+/** Whether all of the keys are in one of the ordered ranges. An empty range counts as its first key. */
+export function covers(ranges: readonly KeyRange[], keys: KeySelection): boolean {
+  const first = "key" in keys ? keys.key : keys.from;
+  const range = rangeReaching(ranges, first);
+  if (range === undefined || compareBytes(first, range.from) < 0) return false;
+  return "key" in keys || !endsLater(keys, range);
+}
+
+/** The first of the ordered ranges that ends after the key. */
+export function rangeReaching(ranges: readonly KeyRange[], key: Uint8Array): KeyRange | undefined {
+  let [low, high] = [0, ranges.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    const { to } = ranges[middle] as KeyRange;
+    if (to === undefined || compareBytes(key, to) < 0) high = middle;
+    else low = middle + 1;
+  }
+  return ranges[low];
+}
+
+export function endsLater({ to }: KeyRange, than: KeyRange): boolean {
+  return than.to !== undefined && (to === undefined || compareBytes(to, than.to) > 0);
+}

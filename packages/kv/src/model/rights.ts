@@ -13,6 +13,8 @@ export type Principal =
   /** A member that acts on its own, for instance to end an expired lease. */
   | { readonly kind: "member" }
   | { readonly kind: "token"; readonly id: string }
+  /** Since state level 11: a token of Consul, by the SHA-256 of its secret in hexadecimal, or `ANONYMOUS`. */
+  | { readonly kind: "acl"; readonly hash: string }
   /** Since state level 10. It stands for as long as the user has the password with this id. */
   | { readonly kind: "password"; readonly name: string; readonly passwordId: string }
   | {

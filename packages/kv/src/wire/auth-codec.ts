@@ -14,6 +14,14 @@ import {
   type UserRecord,
 } from "../model/auth-command.ts";
 import {
+  ACL_LEVELS,
+  ACL_LIMITS,
+  ACL_RESOURCES,
+  type AclAlias,
+  type AclRecord,
+  type AclRule,
+} from "../model/consul/acl.ts";
+import {
   ALL_VERBS,
   type KeyGrant,
   LIMITS,
@@ -36,6 +44,7 @@ import {
   readListCount,
   recordCodec,
   struct,
+  textField,
   VARINT,
 } from "./field-codec.ts";
 import { NAME, ROLE_NAMES } from "./principal-codec.ts";
@@ -99,6 +108,22 @@ const TABLES: Readonly<Record<AuthTable, Field<AuthRecord>>> = {
     "audit-head",
   ),
   setting: struct<SettingRecord>({ name: NAME as Field<SettingRecord["name"]> }, "setting"),
+  acl: struct<AclRecord>(
+    {
+      name: NAME,
+      alias: NAME,
+      parent: NAME,
+      links: listOf(NAME, readListCount),
+      rules: bytesField(),
+      digest: NAME,
+      expiresAtMs: VARINT,
+      createIndex: VARINT,
+      modifyIndex: VARINT,
+      document: bytesField(),
+    },
+    "acl",
+  ),
+  "acl-alias": struct<AclAlias>({ name: NAME, target: NAME }, "acl-alias"),
 };
 
 export const AUTH_TABLE: Field<AuthTable> = oneOf("table", AUTH_TABLES);
@@ -121,6 +146,18 @@ const QUOTA = struct<Quota>({
 });
 
 export const AUTH_RECORD: RecordCodec<AuthRecord> = recordCodec('state record "auth"', AUTH_FIELDS);
+export const ACL_RULES: RecordCodec<readonly AclRule[]> = recordCodec(
+  "rules of an ACL record",
+  listOf(
+    struct<AclRule>({
+      resource: oneOf("resource", ACL_RESOURCES),
+      name: textField(),
+      isPrefix: BOOLEAN,
+      level: oneOf("level", ACL_LEVELS),
+    }),
+    atMost(ACL_LIMITS.rules, "rules", 1),
+  ),
+);
 export const QUOTAS_RECORD: RecordCodec<readonly Quota[]> = recordCodec(
   'state record "quotas"',
   listOf(QUOTA, readListCount),

@@ -1,5 +1,6 @@
 /** Encodes and decodes principals (see docs/wire/kv.md). A new kind needs a new state level. */
 import { ByteReader, ByteWriter, DecodeError } from "@caucus/base";
+import { ANONYMOUS } from "../model/consul/acl.ts";
 import {
   isUserName,
   NAME_BYTES_MAX,
@@ -18,7 +19,17 @@ const ROLE_OF_PORT: Field<string | undefined> = {
   read: (reader) => (reader.remaining > 0 ? NAME.read(reader) : undefined),
 };
 
-const PRINCIPAL = variants<Principal>("principal must be 0 to 5", {
+/** It must not look like the id of one of our tokens, since permissions are remembered by both. */
+const HASH: Field<string> = {
+  write: NAME.write,
+  read(reader) {
+    const hash = NAME.read(reader);
+    if (hash === ANONYMOUS || /^[\da-f]{64}$/.test(hash)) return hash;
+    throw new DecodeError("a principal has no valid hash");
+  },
+};
+
+const PRINCIPAL = variants<Principal>("principal must be 0 to 6", {
   root: [0, {}],
   member: [1, {}],
   token: [2, { id: NAME }],
@@ -28,6 +39,7 @@ const PRINCIPAL = variants<Principal>("principal must be 0 to 5", {
   ],
   jwt: [4, { name: userName(USER_PREFIXES.jwt), expiresAtMs: VARINT, roles: ROLE_NAMES }],
   password: [5, { name: userName(USER_PREFIXES.password), passwordId: NAME }],
+  acl: [6, { hash: HASH }],
 });
 
 export function encodePrincipal(principal: Principal): Uint8Array {

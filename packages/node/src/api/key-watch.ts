@@ -17,6 +17,12 @@ export interface WatchRequest {
   readonly previous?: boolean;
 }
 
+/** For a {@link Caller}, which then needs the right only to these parts of the range, and is told of no others. */
+export interface PartialWatch extends WatchRequest {
+  /** In order, and apart. */
+  readonly parts?: readonly KeyRange[];
+}
+
 export interface WatchEvent {
   readonly kind: KeyEvent["kind"];
   readonly key: Uint8Array;

@@ -10,6 +10,7 @@ import type { AdminReply, AdminRequest, JoinReply, JoinRequest } from "@caucus/r
 import type { OpenedStorage } from "@caucus/storage";
 import type { GossipService } from "../api/gossip-service.ts";
 import { AccessControl } from "../auth/access-control.ts";
+import { sweepAcls } from "../auth/acl-sweeper.ts";
 import { AuthKeeper } from "../auth/auth-keeper.ts";
 import { NodeBackups } from "../backup/node-backups.ts";
 import { Bootstrap, type Formation } from "../membership/bootstrap/bootstrap.ts";
@@ -120,6 +121,7 @@ export class ClusterNode implements RunningNode {
     const isLeader = (): boolean => lifecycle.active?.routing.route.kind === "self";
     const keeper = new AuthKeeper({ ...this.#node, access: this.access, isLeader, requiresAuth });
     lifecycle.background(keeper.run());
+    lifecycle.background(sweepAcls({ ...this.#node, access: this.access, isLeader }));
   }
 
   get ended(): Promise<NodeEnd> {

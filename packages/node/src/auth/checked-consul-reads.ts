@@ -4,7 +4,7 @@ import {
   type RequiredPermission,
   requiredPermissions,
 } from "@caucus/kv";
-import { leaseOfSession } from "@caucus/kv/internal";
+import { leaseOfSession, ofAcl } from "@caucus/kv/internal";
 import type { ConsulReads, ListedConsulSession } from "../api/consul-reads.ts";
 import type { ReadOptions } from "../api/kv-service.ts";
 
@@ -17,12 +17,20 @@ export interface ReadChecks {
   recent(options: ReadOptions): ReadOptions;
   /** Throws unless the client has all of these, by what this node has applied. */
   check(demands: readonly RequiredPermission[]): void;
+  may(demands: readonly RequiredPermission[]): boolean;
   /** Undefined for a client that has shown no credential, and has needed none. */
   permissions(): Permissions | undefined;
 }
 
 /** K132: Consul's sessions and transactions, as far as one client may read them. */
 export function checkedConsulReads(reads: ConsulReads, checks: ReadChecks): ConsulReads {
+  const mayList = (
+    { acl, rights, user }: Permissions,
+    { owner, session }: ListedConsulSession,
+  ): boolean =>
+    acl === undefined
+      ? owner === user || rights.has("leases:manage")
+      : checks.may([ofAcl({ resource: "session", access: "read", node: session.node })]);
   return {
     transact: (command, options) =>
       checks.read(requiredPermissions(command), () =>
@@ -43,7 +51,9 @@ export function checkedConsulReads(reads: ConsulReads, checks: ReadChecks): Cons
       const permissions = checks.permissions();
       const sessions = page.sessions.flatMap((found) => {
         const listed = permissions === undefined ? found : withKnownKeys(permissions, found);
-        if (permissions === undefined || mayList(permissions, listed) || listed.keys.length > 0)
+        const isShown = permissions === undefined || mayList(permissions, listed);
+        if (!isShown && permissions.acl !== undefined) return [];
+        if (isShown || listed.keys.length > 0)
           return { ...listed, keys: listed.keys.slice(0, keysMax) };
         // An empty answer would say that the session has ended. If this passes, it just has.
         checks.check([{ kind: "lease", lease: leaseOfSession(id) }]);
@@ -53,10 +63,6 @@ export function checkedConsulReads(reads: ConsulReads, checks: ReadChecks): Cons
     },
     sessionsChanged: (index, signal) => reads.sessionsChanged(index, signal),
   };
-}
-
-function mayList({ rights, user }: Permissions, { owner }: ListedConsulSession): boolean {
-  return owner === user || rights.has("leases:manage");
 }
 
 function withKnownKeys(permissions: Permissions, listed: ListedConsulSession): ListedConsulSession {

@@ -22,9 +22,17 @@ import {
   type Txn,
   toHave,
 } from "@caucus/kv";
+import { covers } from "@caucus/kv/internal";
 import type { Caller, KeyUse } from "../api/caller.ts";
 import { type ConsulReads, consulReadsOf } from "../api/consul-reads.ts";
-import type { KeyWatch, WatchRequest, WatchSink } from "../api/key-watch.ts";
+import type {
+  KeyWatch,
+  PartialWatch,
+  SinkState,
+  WatchMessage,
+  WatchRequest,
+  WatchSink,
+} from "../api/key-watch.ts";
 import type {
   HistoryReading,
   KeyListing,
@@ -92,6 +100,7 @@ export class CheckedService implements KeyValues, Leases {
       read: (demands, read) => this.#read(demands, read),
       recent: (options) => this.#recent(options),
       check: (demands) => this.#authorizer.check(demands),
+      may: (demands) => this.#authorizer.denial(demands) === undefined,
       permissions: () => {
         this.#authorizer.check([]);
         return principal && permissionsOf(this.#access.view(), principal);
@@ -169,14 +178,20 @@ export class CheckedService implements KeyValues, Leases {
   /** N101: nothing is told once this node has applied the end of the right. */
   watch(request: WatchRequest, sink: WatchSink): KeyWatch {
     let watch: KeyWatch;
-    const demands = [onKeys("read", request.range)];
+    const { parts } = request as PartialWatch;
+    const demands = (parts ?? [request.range]).map((range) => onKeys("read", range));
+    const tell = (message: WatchMessage): SinkState => {
+      if (parts === undefined || message.kind !== "events") return sink.tell(message);
+      const events = message.events.filter(({ key }) => covers(parts, { key }));
+      return events.length === 0 ? "ready" : sink.tell({ ...message, events });
+    };
     const hold = this.#authorizer.hold(demands, (error) => {
       watch.close();
       sink.end({ kind: "failed", error });
     });
     try {
       watch = this.#service.watch(request, {
-        tell: (message) => (hold.stands() ? sink.tell(message) : "declined"),
+        tell: (message) => (hold.stands() ? tell(message) : "declined"),
         end(reason) {
           hold.release();
           sink.end(reason);
@@ -202,9 +217,11 @@ export class CheckedService implements KeyValues, Leases {
 
   /** A renewal is no log entry, so this is its only check. A new lease may not have arrived here. */
   async renewLease(lease: bigint, options?: LeaseOptions): Promise<LeaseRenewal> {
-    const demands: RequiredPermission[] = [{ kind: "lease", lease }, TO_HAVE_LEASES];
     const { state } = this.#access.view();
     const known = readLease(state, lease);
+    // As in Consul, a token of Consul is told that a session does not exist, whatever its rules.
+    const toHaveLeases = known === undefined ? { ...TO_HAVE_LEASES, acl: [] } : TO_HAVE_LEASES;
+    const demands: RequiredPermission[] = [{ kind: "lease", lease }, toHaveLeases];
     if (known === undefined) await this.#authorizer.checkAnew(demands);
     // K130: not even `leases:manage` keeps the session of another user alive.
     const id = (known ?? readLease(state, lease))?.consulSession?.id;

@@ -6,3 +6,6 @@ export const ASKS_OTHERS_HEADER = "caucus-asks-others";
 export const RETRY_FOR_HEADER = "caucus-retry-for-ms";
 /** In an answer with status 500 that is the client's fault, as Consul gives for an invalid session. */
 export const CLIENT_FAULT_HEADER = "caucus-client-fault";
+
+/** On an agent's question about a client: that client has come to `/v1`, where the anonymous token counts. */
+export const FOR_CONSUL_HEADER = "caucus-for-consul";

@@ -22,3 +22,10 @@ export function isImplicit({ id, meta, service }: Registration): boolean {
     id === ANNOUNCED_ID && service === DEFAULT_SERVICE && !meta.some(([key]) => key === CHOSEN_KEY)
   );
 }
+
+/** The service, and the id, under which members register their HTTP API. */
+export const MEMBERS = "caucus";
+
+export function isOfMember({ id, isDeclared, service }: Registration): boolean {
+  return isDeclared && id === MEMBERS && service === MEMBERS;
+}

@@ -1,5 +1,7 @@
 /** The defaults of registrations and checks, which all surfaces share. */
+
 import { encodeUtf8 } from "@caucus/base";
+import { TIME_MS_MAX } from "@caucus/kv/internal";
 import { type Check, REGISTRY_LIMITS, type Registration } from "@caucus/kv/registry";
 
 /** Fields that are undefined get their defaults. */
@@ -81,4 +83,15 @@ export function nodeNameOf(gossipName: string, gossipAddress: string): string {
     .toLowerCase()
     .replace(/^\[|%.*\]|\]/g, "")
     .replace(/[^a-z0-9]/g, "-")}`;
+}
+
+/** Marks a check of a node as one that its settings name. Only an instance is ever removed, so the field is free. */
+const DECLARED_MS: number = TIME_MS_MAX - 1;
+
+export function asDeclared(check: Check): Check {
+  return { ...check, removeAfterMs: DECLARED_MS };
+}
+
+export function isDeclaredCheck({ removeAfterMs }: Check): boolean {
+  return removeAfterMs === DECLARED_MS;
 }

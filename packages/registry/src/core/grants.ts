@@ -1,4 +1,5 @@
 import { encodeUtf8, latin1 } from "@caucus/base";
+import { type AclRights, aclAllows, aclOnService, aclRightsOf } from "@caucus/kv/internal";
 import { foldCase } from "@caucus/kv/registry";
 
 export type ServiceVerb = "register" | "discover";
@@ -7,12 +8,27 @@ export type ServiceVerb = "register" | "discover";
 export type NameRange = readonly [from: string, to: string | null];
 
 /** What a user or a role may do with services, as a member tells an agent. */
-export type Grants = Readonly<Record<ServiceVerb, readonly NameRange[]>>;
+export type Grants = Readonly<Record<ServiceVerb, readonly NameRange[]>> & {
+  /** Of a token of Consul. Its ranges are empty, so that an agent which lacks this allows nothing. */
+  readonly acl?: AclRights | undefined;
+};
+
+/** Reads what a member tells of a token of Consul. */
+export function aclIn(told: unknown): AclRights | undefined {
+  const { id, rules } = Object(told) as Partial<AclRights>;
+  return id === undefined || rules === undefined ? undefined : aclRightsOf(id, rules);
+}
 
 /** An empty name stands for all services. */
 export function allows(grants: Grants, verb: ServiceVerb, service: string): boolean {
+  if (grants.acl !== undefined) return aclAllows(grants.acl, aclOnService(verb, service));
   const name = latin1(encodeUtf8(foldCase(service)));
   return grants[verb].some(
     ([from, to]) => from <= name && (to === null || (name !== "" && name < to)),
   );
+}
+
+/** A text that changes with what can be discovered. */
+export function sightOf({ acl, discover }: Grants): string {
+  return acl?.id ?? JSON.stringify(discover);
 }

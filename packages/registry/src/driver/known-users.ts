@@ -2,10 +2,11 @@
  * V14: what an agent knows about the rights of its clients. A member's answer holds until any right in
  * the cluster changes, and after that for as long as no member answers.
  */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { CaucusError, putNewest } from "@caucus/base";
+import { aclAllows, describeAclDemand } from "@caucus/kv/internal";
 import type { RegistryCommand } from "@caucus/kv/registry";
-import { allows, type Grants } from "../core/grants.ts";
+import { allows, type Grants, sightOf } from "../core/grants.ts";
 import type { ClusterLink, RegistryUser, Timers } from "./ports.ts";
 
 const USERS_MAX = 10_000;
@@ -26,9 +27,14 @@ export interface GrantsAnswer {
 export interface AgentLink extends ClusterLink {
   /** The highest that the feed has told, and the cluster that it is of. */
   readonly rights: { readonly cluster: string | undefined; readonly version: number };
-  grantsOf(bearer: string | undefined): Promise<GrantsAnswer>;
+  /** With `isOfConsul`, here and below, a client without a credential has the anonymous token. */
+  grantsOf(bearer: string | undefined, isOfConsul?: boolean): Promise<GrantsAnswer>;
   grantsOfRole(role: string): Promise<GrantsAnswer>;
-  writeAs(bearer: string | undefined, command: RegistryCommand): Promise<number>;
+  writeAs(
+    bearer: string | undefined,
+    command: RegistryCommand,
+    isOfConsul?: boolean,
+  ): Promise<number>;
   close(): void;
 }
 
@@ -52,11 +58,9 @@ export class KnownUsers {
     this.#isCutOff = isCutOff;
   }
 
-  userOf(bearer: string | undefined): RegistryUser {
-    const key = createHash("sha256")
-      .update(bearer ?? "")
-      .digest("base64");
-    const ask = (): Promise<GrantsAnswer> => this.#link.grantsOf(bearer);
+  userOf(bearer: string | undefined, isOfConsul = false): RegistryUser {
+    const key = bearer === undefined ? `nobody ${isOfConsul}` : hash("sha256", bearer, "base64");
+    const ask = (): Promise<GrantsAnswer> => this.#link.grantsOf(bearer, isOfConsul);
     return {
       require: async (verb, name) => {
         const { grants, user } = await this.#current(key, ask);
@@ -68,9 +72,27 @@ export class KnownUsers {
         const { grants } = await this.#current(key, ask);
         return (verb, name) => allows(grants, verb, name);
       },
-      discoverable: async () => JSON.stringify((await this.#current(key, ask)).grants.discover),
-      write: (command) => this.#link.writeAs(bearer, command),
+      discoverable: async () => sightOf((await this.#current(key, ask)).grants),
+      acl: async () => (await this.#current(key, ask)).grants.acl,
+      requireAcl: async (...demands) => {
+        const {
+          grants: { acl },
+          user,
+        } = await this.#current(key, ask);
+        if (acl === undefined || demands.some((demand) => aclAllows(acl, demand)))
+          return acl !== undefined;
+        const lack = demands.map(describeAclDemand).join(" or ");
+        throw new CaucusError("permission_denied", `${user} lacks ${lack}`, NOT_APPLIED);
+      },
+      write: (command) => this.#link.writeAs(bearer, command, isOfConsul),
     };
+  }
+
+  /** Changes whenever an answer may: with the rights, and when members are asked again after a pause. */
+  get version(): number {
+    return this.#isCutOff() || this.#timers.nowMs() < this.#restUntilMs
+      ? -1
+      : this.#link.rights.version;
   }
 
   /** Does not wait: what was last heard about the role, if anything. */
@@ -118,6 +140,7 @@ export class KnownUsers {
     try {
       const known = await asking;
       putNewest(this.#known, key, known, USERS_MAX);
+      this.#restUntilMs = 0;
       return known;
     } catch (thrown) {
       if (isRefusal(thrown)) this.#known.delete(key);

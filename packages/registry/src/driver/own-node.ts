@@ -2,11 +2,13 @@
 import { CaucusError, type Logger } from "@caucus/base";
 import { MEMBER_OWNER } from "@caucus/kv/internal";
 import type {
+  Check,
   NodeDefinition,
   Registration,
   RegistryCommand,
   RegistryNode,
 } from "@caucus/kv/registry";
+import { isDeclaredCheck } from "../core/definitions.ts";
 import { mark, RENEW_EVERY_MS } from "../core/presences.ts";
 import type { Follower } from "./follower.ts";
 import type { Pauses } from "./pauses.ts";
@@ -27,6 +29,7 @@ export interface OwnNodeParts {
   readonly isMember: boolean;
   /** The same array for as long as nothing changes. */
   readonly declared: () => readonly Registration[];
+  readonly declaredChecks?: () => readonly Check[];
   readonly follower: Follower;
   readonly link: ClusterLink;
   readonly timers: Timers;
@@ -43,7 +46,7 @@ export class OwnNode {
   #heldIn: string | undefined;
   #hasLeft = false;
   /** What has been registered of the settings, and in which life of the node. */
-  #done: { readonly life: string; readonly registrations: Set<Registration> } | undefined;
+  #done: { readonly life: string; readonly registrations: Set<Registration | Check> } | undefined;
   #tidied: readonly Registration[] | undefined;
   #contactMs: number | undefined;
   #refusal: string | undefined;
@@ -146,7 +149,7 @@ export class OwnNode {
       const woken = new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
-      const error = await this.#mend().catch(CaucusError.from);
+      const error = await this.mend().catch(CaucusError.from);
       const isLasting = error !== undefined && LASTING.has(error.code);
       this.#refusal = isLasting ? `the registry refuses this node: ${error.message}` : undefined;
       const { warning } = this;
@@ -157,7 +160,8 @@ export class OwnNode {
     }
   }
 
-  async #mend(): Promise<undefined> {
+  /** Makes the registry have this node and what its settings declare. */
+  async mend(): Promise<undefined> {
     const { definition, follower } = this.#parts;
     if (!follower.catalog.isLoaded || this.#hasLeft || this.rivalry !== undefined) return;
     if (this.record === undefined) {
@@ -170,15 +174,22 @@ export class OwnNode {
   }
 
   /** Each is registered once, so that a deregistration lasts until the next start. */
-  async #declare({ createIndex, name }: RegistryNode): Promise<void> {
+  async #declare({ checks: held, createIndex, name }: RegistryNode): Promise<void> {
     const { catalog, origin } = this.#parts.follower;
     const declared = this.#parts.declared();
     const life = `${origin} ${createIndex}`;
     if (this.#done?.life === life && this.#tidied === declared) return;
     const before = this.#done?.life === life ? this.#done.registrations : undefined;
-    const registrations = new Set(declared.filter((each) => before?.has(each)));
+    const checks = this.#parts.declaredChecks?.() ?? [];
+    const registrations = new Set([...declared, ...checks].filter((each) => before?.has(each)));
     this.#done = { life, registrations };
-    const commands: [RegistryCommand, Registration?][] = [];
+    const commands: [RegistryCommand, (Registration | Check)?][] = [];
+    const ofNode = { kind: "set-check", node: name, id: "", service: "" } as const;
+    for (const { id } of held.filter(isDeclaredCheck))
+      if (!checks.some((each) => each.id === id))
+        commands.push([{ ...ofNode, checkId: id, check: undefined }]);
+    for (const check of checks.filter((each) => !registrations.has(each)))
+      commands.push([{ ...ofNode, checkId: check.id, check }, check]);
     for (const { id, isDeclared, modifyIndex: ifIndex } of catalog.instancesOf(name)) {
       if (!isDeclared || declared.some((each) => each.id === id)) continue;
       const report = {

@@ -1,4 +1,5 @@
 /** The world around the registry of a node. The simulator has its own. */
+import type { AclDemand, AclRights } from "@caucus/kv/internal";
 import type {
   CheckDefinition,
   CheckResult,
@@ -57,6 +58,10 @@ export interface RegistryUser {
   rights(): Promise<(verb: ServiceVerb, service: string) => boolean>;
   /** A text that changes when it may discover other services than before. Absent if that never happens. */
   discoverable?(): Promise<string>;
+  /** Its rules as they are now, if it has a token of Consul. */
+  acl?(): Promise<AclRights | undefined>;
+  /** Resolves with false unless it has a token of Consul, and rejects if that lacks all of these. */
+  requireAcl?(...demands: readonly AclDemand[]): Promise<boolean>;
   /** Like `ClusterLink.write`, in the client's name. */
   write(command: RegistryCommand): Promise<number>;
 }

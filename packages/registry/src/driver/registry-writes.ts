@@ -1,5 +1,6 @@
 /** What one client can change. Each call resolves once the change is committed, and visible on this node. */
 import { CaucusError } from "@caucus/base";
+import { spellingOf } from "@caucus/kv/internal";
 import {
   type Check,
   type CheckResult,
@@ -97,7 +98,8 @@ export class RegistryWrites {
     const parts =
       checks.length + Number(external !== undefined) + Number(registration !== undefined);
     try {
-      if (parts > 1) return await this.#registerAtOnce({ ...entry, node });
+      if (parts > 1 || (external !== undefined && entry.node !== node))
+        return await this.#registerAtOnce(entry);
     } catch (thrown) {
       if (!isTooNew(CaucusError.from(thrown))) throw thrown;
     }
@@ -106,7 +108,13 @@ export class RegistryWrites {
     for (const [id, check] of checks) await this.setCheck({ node, id }, check);
   }
 
-  async #registerAtOnce({ checks: held, external, node, registration }: Entry): Promise<void> {
+  async #registerAtOnce({
+    checks: held,
+    external,
+    node: spelled,
+    registration,
+  }: Entry): Promise<void> {
+    const node = foldCase(spelled);
     const { claimed, loaded, name } = this.#parts;
     if (node === name) this.#refuseRival();
     if (node === name && registration !== undefined) await claimed();
@@ -117,7 +125,10 @@ export class RegistryWrites {
     }
     const instance = registration && registering(loaded(), node, registration, true);
     const all = registration === undefined ? held : [...checksOf(registration), ...held];
-    await this.#writeChecks({ kind: "register-entry", node, external, instance, checks }, all);
+    await this.#writeChecks(
+      { kind: "register-entry", node: external ? spelled : node, external, instance, checks },
+      all,
+    );
   }
 
   /** Rejects with `not_found` if there is no such instance, like the other calls with a target. */
@@ -135,8 +146,9 @@ export class RegistryWrites {
   }
 
   async setCheck(target: Target, check: Check): Promise<void> {
-    const subject = subjectOf(await this.#find(target));
-    await this.#user.require("register", subject.service);
+    const found = await this.#find(target);
+    const subject = subjectOf(found);
+    await this.#requireChange(found);
     const command = { kind: "set-check", ...subject, checkId: check.id, check } as const;
     await this.#writeChecks(command, [[subject.id, check]]);
   }
@@ -150,7 +162,7 @@ export class RegistryWrites {
   async heartbeat(id: string, checkId: string, result: CheckResult): Promise<void> {
     const { checks, claimed, isCutOff, pauses } = this.#parts;
     const found = await this.#find({ id });
-    await this.#user.require("register", subjectOf(found).service);
+    await this.#requireChange(found);
     const type = found.checks.find((check) => check.id === checkId)?.type;
     if (type === undefined) throw notFound(`there is no check ${JSON.stringify(checkId)}`);
     if (type !== "ttl") {
@@ -182,7 +194,9 @@ export class RegistryWrites {
    */
   async removeNode(node: string, reason = "its node was removed"): Promise<void> {
     const { name, setLeft } = this.#parts;
-    await this.#user.require("register", "");
+    await this.#requireChange(
+      this.#parts.loaded().node(foldCase(node)) ?? { name: node, gossipName: "" },
+    );
     const found = subjectOf(await this.#find({ node, id: "" })).node;
     if (found === name) setLeft(true);
     await this.#write({ kind: "remove-node", node: found, ifVersion: 0, reason }).catch(
@@ -191,6 +205,12 @@ export class RegistryWrites {
         throw thrown;
       },
     );
+  }
+
+  async #requireChange(of: Instance | Pick<RegistryNode, "gossipName" | "name">): Promise<void> {
+    if ("id" in of) return await this.#user.require("register", of.service);
+    const demand = { resource: "node", access: "write", name: spellingOf(of) } as const;
+    if (!(await this.#user.requireAcl?.(demand))) await this.#user.require("register", "");
   }
 
   /** Whoever may not see an instance does not learn that it exists. */
@@ -204,12 +224,10 @@ export class RegistryWrites {
     if (foldCase(node) === this.#parts.name) this.#refuseRival();
     const found = look();
     const { service = "" } = found === undefined ? {} : subjectOf(found);
-    if (
-      found !== undefined &&
-      (id === "" || may("discover", service) || may("register", service))
-    ) {
+    // Consul tells each of its tokens, by refusing what follows.
+    const isTold = id === "" || (await this.#user.acl?.()) !== undefined;
+    if (found !== undefined && (isTold || may("discover", service) || may("register", service)))
       return found;
-    }
     const place = `node ${JSON.stringify(node)}`;
     throw notFound(
       id === "" ? `there is no ${place}` : `${place} has no instance ${JSON.stringify(id)}`,
@@ -235,12 +253,12 @@ export class RegistryWrites {
     command: RegistryCommand & { readonly node: string },
     checks: readonly HeldCheck[],
   ): Promise<void> {
-    this.#refuseTakenIds(command.node, checks);
+    this.#refuseTakenIds(foldCase(command.node), checks);
     await this.#write(command).catch(async (thrown: unknown) => {
       if (CaucusError.from(thrown).code !== "invalid_argument") throw thrown;
       // Whoever loses a race gets the same answer as one who comes late.
       await this.#refresh();
-      this.#refuseTakenIds(command.node, checks);
+      this.#refuseTakenIds(foldCase(command.node), checks);
       throw thrown;
     });
   }
@@ -300,7 +318,7 @@ export function registering(
   keepsChecks: boolean,
 ): Registering {
   const { service = "" } = catalog.instance(node, registration.id) ?? {};
-  const replaces = foldCase(service) === foldCase(registration.service) ? "" : service;
+  const replaces = service === registration.service ? "" : service;
   return { kind: "register-instance", node, registration, replaces, keepsChecks };
 }
 

@@ -1,6 +1,6 @@
 /** The service registry of one node, member or agent: its copy, its checks and its presence. */
 import { CaucusError, type Logger } from "@caucus/base";
-import type { CheckResult, NodeDefinition, Registration } from "@caucus/kv/registry";
+import type { Check, CheckResult, NodeDefinition, Registration } from "@caucus/kv/registry";
 import type { Catalog, CatalogChange } from "../core/catalog.ts";
 import type { ServiceEntry, ServiceView } from "../core/service-view.ts";
 import { type Rumour, Suspicions } from "../core/suspicions.ts";
@@ -24,6 +24,8 @@ export interface RegistryParts {
   readonly definition: Omit<NodeDefinition, "owner">;
   /** The instances that the node's settings name: the same array for as long as nothing changes. */
   readonly declared: () => readonly Registration[];
+  /** The same for the checks of the node. They change only together with `declared`. Default none. */
+  readonly declaredChecks?: () => readonly Check[];
   readonly link: ClusterLink;
   /** Undefined on an agent. */
   readonly leadership: Leadership | undefined;
@@ -163,6 +165,11 @@ export class Registry {
       },
     };
     return new RegistryWrites(parts, user);
+  }
+
+  /** Registers at once what the settings name now. Rejects if that is refused, but goes on trying. */
+  redeclare(): Promise<void> {
+    return this.#own.mend();
   }
 
   stats(): RegistryStats {

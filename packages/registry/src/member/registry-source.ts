@@ -1,7 +1,7 @@
 /** What a member does for the registry: for its own, for those of agents, and for its clients. */
 import { CaucusError, DecodeError, latin1 } from "@caucus/base";
 import { type Command, decodeCommand, type KeyRange } from "@caucus/kv";
-import { MEMBER_OWNER } from "@caucus/kv/internal";
+import { MEMBER_OWNER, ofAcl } from "@caucus/kv/internal";
 import {
   FEED_START,
   foldCase,
@@ -14,7 +14,7 @@ import {
 } from "@caucus/kv/registry";
 import type { Caller, WriteResult } from "@caucus/node";
 import { rightsOf } from "@caucus/node/internal";
-import type { Grants, NameRange, ServiceVerb } from "../core/grants.ts";
+import { type Grants, type NameRange, type ServiceVerb, sightOf } from "../core/grants.ts";
 import type { ClusterLink, RegistryUser } from "../driver/ports.ts";
 import type { Leadership } from "../driver/presence-keeper.ts";
 import { type FeedingNode, MemberFeed } from "./member-feed.ts";
@@ -85,7 +85,20 @@ export class RegistrySource {
         await caller.require([]);
         return may;
       },
-      discoverable: async () => JSON.stringify(this.grantsOf(caller).grants.discover),
+      discoverable: async () => {
+        await caller.require([]);
+        return sightOf(this.grantsOf(caller).grants);
+      },
+      async acl() {
+        await caller.require([]);
+        return checked.permissions?.acl;
+      },
+      async requireAcl(...demands) {
+        if (checked.principal?.kind !== "acl") return false;
+        if (checked.denial([ofAcl(...demands)]) !== undefined)
+          await caller.require([ofAcl(...demands)]);
+        return true;
+      },
       write: (command) =>
         caller.keyValues.write(ownedBy(checked.permissions?.user ?? "", command)).then(indexAfter),
     };
@@ -115,12 +128,14 @@ export class RegistrySource {
       const isOpen = rights.denial([onService("register", "")]) === undefined;
       return { grants: isOpen ? EVERYTHING : grantsBy(() => []), user: "", expiresInMs: undefined };
     }
-    const { ranges, token, user } = permissions;
+    const { acl, expiresAtMs = 0, ranges, token, user } = permissions;
     const atMs =
       "expiresAtMs" in principal
         ? principal.expiresAtMs
-        : (acceptedUntilMs ?? token?.expiresAtMs ?? 0);
-    const grants = grantsBy((verb) => ranges[verb] ?? []);
+        : (acceptedUntilMs ?? token?.expiresAtMs ?? expiresAtMs);
+    const grants = acl
+      ? { register: [], discover: [], acl }
+      : grantsBy((verb) => ranges[verb] ?? []);
     return {
       grants,
       user,

@@ -49,7 +49,7 @@ const ACCESS_TYPE = /^(application\/)?(at\+)?jwt$/i;
 export function candidateKeys(
   text: string,
   keys: readonly JwtKey[],
-  rules: JwtRules,
+  rules: Pick<JwtRules, "algorithms">,
 ): readonly JwtKey[] | JwtRefusal {
   const header = headerOf(text);
   if (header === undefined) return "jwt_malformed";
@@ -73,7 +73,7 @@ function headerOf(text: string): Readonly<Record<string, unknown>> | undefined {
   }
 }
 
-function partOf(text: string, place: number): string {
+export function partOf(text: string, place: number): string {
   return Buffer.from(text.split(".")[place] ?? "", "base64url").toString();
 }
 

@@ -21,6 +21,10 @@ export interface Arrival {
   readonly isProbe?: boolean;
   /** It only renews leases, so it counts as a stream that goes on: its sign-in may have expired. */
   readonly isRenewal?: boolean;
+  /** H185: without a credential, it has Consul's anonymous token. */
+  readonly takesAnonymous?: boolean | undefined;
+  /** A token of Consul does not need the right of `access`, because the handler judges it. */
+  readonly isOpenToAcl?: boolean | undefined;
   /** The role that its port gives to every certificate of the CAs for clients. */
   readonly certificateRole?: string | undefined;
   /** Names it in the audit log: `action`, and ids of the request and its trace. */
@@ -41,7 +45,9 @@ export class Call {
   constructor(arrival: Arrival) {
     this.arrival = arrival;
     this.peer = peerOf(arrival.socket);
-    this.required = arrival.access === "credential" ? [] : [toHave(arrival.access)];
+    const { access, isOpenToAcl } = arrival;
+    if (access === "credential") this.required = [];
+    else this.required = [isOpenToAcl ? { kind: "right", right: access, acl: [] } : toHave(access)];
   }
 }
 

@@ -7,6 +7,7 @@ import type { Call } from "../admission/call.ts";
 
 const RESOURCES_MAX = 128;
 const KEY_CHARACTERS_MAX = 256;
+const DETAILS_LENGTH_MAX = 100_000;
 
 export function eventOf(
   { arrival, caller, peer }: Call,
@@ -36,6 +37,13 @@ function resourceOf(demand: RequiredPermission): object {
       if ("prefix" in keys) return { verb, prefix: keyText(keys.prefix) };
       return { verb, from: keyText(keys.from), to: keys.to && keyText(keys.to) };
     }
+    case "any":
+      return {
+        acl: demand.acl?.map(
+          ({ access, name, node, resource }) =>
+            `${resource}:${access} ${keyText(node ?? name ?? "")}`,
+        ),
+      };
     case "right":
       return { right: demand.right };
     case "lease":
@@ -59,9 +67,13 @@ export function keyText(key: Uint8Array | string): string {
   return text.length > KEY_CHARACTERS_MAX ? `${text.slice(0, KEY_CHARACTERS_MAX)}…` : text;
 }
 
-/** Hides every text whose field is called `password`, `hashedPassword` or the like. */
+/** Hides every text whose field is called `password`, `SecretID`, `BearerToken` or the like. */
 export function withoutPasswords(details: object): object {
   const hide = (field: string, value: unknown): unknown =>
-    typeof value === "string" && /password/i.test(field) ? "…" : value;
-  return JSON.parse(JSON.stringify(details, hide));
+    typeof value === "string" && /password|secret|bearer/i.test(field) ? "…" : value;
+  const json = JSON.stringify(details, hide);
+  // A policy or a role can be longer than a line may be.
+  return json.length > DETAILS_LENGTH_MAX
+    ? { input_cut: json.slice(0, DETAILS_LENGTH_MAX) }
+    : JSON.parse(json);
 }

@@ -68,8 +68,10 @@ export class AccessRefusals {
   ): void {
     // Every client of etcd with a password meets this, and signs in again.
     if (failure === "credential_expired" && rightsOf(caller).principal === undefined) return;
-    const { roles = [], user } = rightsOf(caller).permissions ?? {};
-    const lack = roles.length === 0 ? "it has no role" : `no role allows it: ${roles.join(", ")}`;
+    const { acl, roles = [], user } = rightsOf(caller).permissions ?? {};
+    const ofRoles =
+      roles.length === 0 ? "it has no role" : `no role allows it: ${roles.join(", ")}`;
+    const lack = acl === undefined ? ofRoles : "no policy of its Consul token allows it";
     const why = failure === "certificate" ? error.message : (WHY[failure ?? ""] ?? failure ?? lack);
     const client = { address: peer.source ?? "", user, why };
     refusedClientsOf(this).note(client, arrival.describe().action);

@@ -1,5 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Allowance, CaucusError, TokenBuckets } from "@caucus/base";
+import { STATE_LEVEL } from "@caucus/kv";
+import { ANONYMOUS } from "@caucus/kv/internal";
 import {
   type AccessControl,
   type Caller,
@@ -26,6 +28,7 @@ import { type BadCredential, credentialOf } from "./credentials.ts";
 const FAILURES: Allowance = { perSecond: 20 / 60, burst: 20 };
 const ADDRESSES_MAX = 10_000;
 const THROTTLED_PAUSE_MS = 20;
+const ANONYMOUS_CREDENTIAL: Credential = { principal: { kind: "acl", hash: ANONYMOUS } };
 
 export interface AuthenticatorParts {
   readonly access: AccessControl;
@@ -60,7 +63,14 @@ export class Authenticator {
 
   #credentialOf({ arrival }: Call): ReturnType<typeof credentialOf> {
     const { access, jwt, security } = this.#parts;
-    return credentialOf(arrival, jwt, security, access);
+    const shown = credentialOf(arrival, jwt, security, access);
+    const isAnonymous =
+      arrival.takesAnonymous === true &&
+      "principal" in shown &&
+      shown.principal === undefined &&
+      access.level >= STATE_LEVEL.acls &&
+      (security.mode === "required" || access.auth.isRequired);
+    return isAnonymous ? ANONYMOUS_CREDENTIAL : shown;
   }
 
   #judge(call: Call, credential: Credential | BadCredential): Caller | Promise<Caller> {

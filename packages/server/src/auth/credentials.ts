@@ -1,4 +1,5 @@
 /** Reads the credential of a request: from a header if it has one, otherwise from its connection. */
+import { hash } from "node:crypto";
 import type { Socket } from "node:net";
 import { STATE_LEVEL } from "@caucus/kv";
 import {
@@ -39,8 +40,11 @@ const IN_URL: BadCredential = {
 
 /** The name of all certificates that have none, and a role from their port. */
 const UNNAMED = "unnamed";
+const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
+/** It spares most JWTs the look-up. */
+const SECRET_LENGTH_MAX = 256;
 
-type StateView = Pick<AccessControl, "hasEtcdUsers" | "level">;
+type StateView = Pick<AccessControl, "hasEtcdUsers" | "level" | "read">;
 type Signers = Partial<Pick<NodeSecurity, "ring">>;
 
 /** The last token of each connection, to save hashing it. Its validity is judged for every request. */
@@ -56,7 +60,7 @@ export function credentialOf(
   const { bearer: text, socket, url = "" } = arrival;
   if (text === undefined)
     return /[?&](access_)?token=(caucus_|eyJ)/.test(url) ? IN_URL : ofConnection(arrival, state);
-  const token = ofToken(text, socket, signers);
+  const token = ofToken(text, socket, signers, state);
   if (token !== undefined) return token;
   if (jwts === undefined || !text.includes(".")) return MALFORMED;
   const known = jwts.cached(text);
@@ -68,16 +72,31 @@ export function credentialOf(
     );
 }
 
-function ofToken(text: string, socket: Socket, signers: Signers = {}): Credential | undefined {
+function ofToken(
+  text: string,
+  socket: Socket,
+  signers: Signers = {},
+  state?: StateView,
+): Credential | undefined {
   const last = lastTokens.get(socket);
   if (last !== undefined && isSameSecret(last.text, text)) return last.shown;
   const token = parseToken(text);
   const shown: Credential | undefined =
     token === undefined
-      ? ofSignIn(text, signers)
+      ? (ofSignIn(text, signers) ?? ofConsul(text, state))
       : { principal: { kind: "token", id: token.id }, tokenHash: token.hash };
   if (shown !== undefined) lastTokens.set(socket, { text, shown });
   return shown;
+}
+
+/** Consul's secrets are UUIDs, except for those that its settings have named, which an import copies. */
+function ofConsul(text: string, state: StateView | undefined): Credential | undefined {
+  if (state === undefined || state.level < STATE_LEVEL.acls || text.length > SECRET_LENGTH_MAX)
+    return undefined;
+  const principal = { kind: "acl", hash: hash("sha256", text) } as const;
+  const isSecret =
+    UUID.test(text) || state.read("acl-alias", `token/${principal.hash}`) !== undefined;
+  return isSecret ? { principal } : undefined;
 }
 
 function ofSignIn(text: string, signers: Signers): Credential | undefined {

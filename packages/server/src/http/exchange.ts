@@ -20,7 +20,12 @@ export interface RouteRequest extends RequestTrace {
   readonly routeOptions: {
     readonly url: string | undefined;
     readonly bodyLimit: number;
-    readonly config: { readonly access?: string };
+    readonly config: {
+      readonly access?: string;
+      readonly isOfConsul?: boolean;
+      readonly isForClients?: boolean;
+      readonly isOpenToAcl?: boolean;
+    };
   };
   readonly ws?: boolean;
   readonly turnMs: number;

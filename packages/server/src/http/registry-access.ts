@@ -1,4 +1,5 @@
 /** How routes reach the service registry. */
+import { TLSSocket } from "node:tls";
 import { CaucusError } from "@caucus/base";
 import type { RegistryUser, RunningRegistry } from "@caucus/registry";
 import type { ServerConfig } from "../options.ts";
@@ -25,7 +26,16 @@ export function registryOf({ registry }: Config): RunningRegistry {
 }
 
 export function userOf(request: RouteRequest, config: Config): RegistryUser {
-  return registryOf(config).userOf({ caller: request.caller, bearer: bearerOf(request) });
+  const bearer = bearerOf(request);
+  // As on a member, a certificate is a credential, and so its client is not the anonymous one.
+  const isOfConsul =
+    request.routeOptions.config.isOfConsul === true &&
+    (bearer !== undefined || !hasCertificate(request));
+  return registryOf(config).userOf({ caller: request.caller, bearer, isOfConsul });
+}
+
+export function hasCertificate({ raw: { socket } }: RouteRequest): boolean {
+  return socket instanceof TLSSocket && socket.getPeerX509Certificate() !== undefined;
 }
 
 /** For routes that an agent passes on. */

@@ -35,6 +35,12 @@ declare module "fastify" {
     isAboutNode?: boolean;
     /** Whether every node answers the route from its copy of the registry. */
     isOfRegistry?: boolean;
+    /** Whether it is a route below `/v1`. */
+    isOfConsul?: boolean;
+    /** An agent asks it for its clients, and says with `FOR_CONSUL_HEADER` that one has come to `/v1`. */
+    isForClients?: boolean;
+    /** See {@link Arrival}. */
+    isOpenToAcl?: boolean;
     /** Set on an agent for the routes whose requests it passes on. */
     isPassedOn?: boolean;
     /** An agent sends the requests for such a route over its relay, and all others over HTTP. */

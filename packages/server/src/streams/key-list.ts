@@ -7,14 +7,14 @@ const KEYS_AFTER_SKIP = 15;
 
 /** The keys of a range at one revision: that of the first page, unless another one is asked for. */
 export class KeyList {
-  readonly #keyValues: KeyValues;
+  readonly #keyValues: Pick<KeyValues, "list">;
   readonly #range: KeyRange;
   readonly #options: ListOptions;
   #revision: number | undefined;
   #latest = 0;
   #hasSkipped = false;
 
-  constructor(keyValues: KeyValues, range: KeyRange, options: ListOptions) {
+  constructor(keyValues: Pick<KeyValues, "list">, range: KeyRange, options: ListOptions) {
     this.#keyValues = keyValues;
     this.#range = range;
     this.#options = options;

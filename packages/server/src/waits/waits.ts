@@ -5,8 +5,10 @@ import type { OpenAnswer } from "../http/exchange.ts";
 import type { ServerConfig } from "../options.ts";
 import { CrowdPacer } from "./crowd-pacer.ts";
 import { LeaderContact } from "./leader-contact.ts";
+import { Sights } from "./sights.ts";
 
 const CUT_OFF_MS = 2_000;
+const NEW_SIGHT = "the rights have changed";
 
 /** What a request needs of its member's contact with the leader. A local read needs none. */
 export interface LeaderNeed extends Pick<ReadOptions, "consistency" | "maxStaleMs"> {
@@ -18,6 +20,8 @@ export interface WaitRules extends LeaderNeed {
   readonly waitMs: number;
   /** It also ends, without an error, when the copy of the registry is cut off or no longer is. */
   readonly followsRegistry?: boolean;
+  /** H186: names what its client may see. The wait counts as ended by itself if that changes or fails. */
+  readonly sight?: (() => Promise<string | undefined>) | undefined;
 }
 
 interface Host {
@@ -38,6 +42,7 @@ export class Waits {
   readonly contact: LeaderContact;
   readonly crowd: CrowdPacer;
   readonly #stopping: AbortSignal;
+  readonly #sights: Sights;
   /** A signal would search the list of its listeners for each that comes or goes. */
   readonly #ends = new Map<() => void, WaitRules>();
   readonly #needingLeader = new Set<(leaderlessMs: number) => void>();
@@ -48,6 +53,9 @@ export class Waits {
     this.contact = new LeaderContact(config.service, config.cutOffMs ?? CUT_OFF_MS, stopping);
     this.crowd = new CrowdPacer(config.slices);
     this.#stopping = stopping;
+    this.#sights = new Sights(
+      () => config.access?.auth.version ?? config.registry?.rightsVersion?.(),
+    );
     this.contact.onLook(() => {
       const { leaderlessMs = 0 } = this.contact;
       if (leaderlessMs < this.contact.cutOffMs) return;
@@ -79,14 +87,16 @@ export class Waits {
     this.#ends.set(end, rules);
     answer.once("close", end);
     if (this.#stopping.aborted || answer.destroyed) end();
+    const unfollow = rules.sight && this.#sights.follow(rules.sight, () => ended.abort(NEW_SIGHT));
     try {
       await this.whileLed(answer, rules, () => wait(ended.signal));
-      return !ended.signal.aborted;
+      return !ended.signal.aborted || ended.signal.reason === NEW_SIGHT;
     } catch (thrown) {
       end();
       throw thrown;
     } finally {
       clearTimeout(timer);
+      unfollow?.();
       this.#ends.delete(end);
       answer.off("close", end);
       await new Promise<void>((goOn) => this.crowd.enter(goOn));

@@ -1,3 +1,5 @@
+/** `caucus export`: the keys of a prefix at one revision, without those that would not last. */
+import { CaucusError } from "@caucus/base";
 import type { ListEntry } from "@caucus/client";
 import { type ByteSink, type CliCommand, defineCommand } from "../../framework/command/command.ts";
 import { ExitError, isDiskFull, systemCode } from "../../framework/command/exit-codes.ts";
@@ -17,7 +19,7 @@ export const EXPORT_COMMAND: CliCommand = defineCommand<ExportFlags>({
   otherWords: ["dump"],
   summary: "prints the keys of a prefix as NDJSON, for caucus import",
   about: [
-    "Prints keys with their values and flags as they were at one revision, one JSON object per line. Keys with a lease, such as those of locks, are left out: their copies would never expire.",
+    "Prints keys with their values and flags as they were at one revision, one JSON object per line. Keys with a lease, such as those of locks, and keys that a session of Consul will delete, are left out: their copies would never expire.",
     "This is no backup: it has neither history nor users nor checksums. It is complete only if the command exits with 0.",
   ],
   schema: {
@@ -41,6 +43,7 @@ export const EXPORT_COMMAND: CliCommand = defineCommand<ExportFlags>({
   async run(flags, { stderr, stdout }) {
     const client = clientOf(flags);
     const counts = { exported: 0, leased: 0 };
+    const lasts = lastingOf(client);
     let { revision } = flags;
     let last: ListEntry | undefined;
     const bar = createProgressBar({ sink: stderr });
@@ -48,7 +51,8 @@ export const EXPORT_COMMAND: CliCommand = defineCommand<ExportFlags>({
       do {
         const from = { revision, after: last?.key, afterEncoding: last?.keyEncoding };
         const page = await client.list(flags.prefix ?? "", { ...from, limit: PAGE_KEYS });
-        const lines = page.entries.filter(({ lease }) => lease === undefined).map(lineOf);
+        const lines: string[] = [];
+        for (const entry of page.entries) if (await lasts(entry)) lines.push(lineOf(entry));
         await writeWhole(stdout, lines.join(""));
         counts.exported += lines.length;
         counts.leased += page.entries.length - lines.length;
@@ -77,4 +81,24 @@ async function writeWhole(stdout: ByteSink, text: string): Promise<void> {
         `the export can't be written (${systemCode(failure)})`,
       );
   }
+}
+
+/** A session that has ended since the revision, or that the client may not see, may be one that deletes its keys. */
+function lastingOf({
+  leases,
+}: ReturnType<typeof clientOf>): (entry: ListEntry) => boolean | Promise<boolean> {
+  const releases = new Map<string, Promise<boolean>>();
+  const ask = (holder: string): Promise<boolean> =>
+    leases.show(String(BigInt(`0x${holder.replaceAll("-", "").slice(0, 16)}`)), { limit: 1 }).then(
+      ({ consulSession }) => consulSession?.behavior === "release",
+      (thrown: unknown) =>
+        /^(not_found|permission_denied)$/.test(CaucusError.from(thrown).code)
+          ? false
+          : Promise.reject(thrown),
+    );
+  return ({ holder, lease }) => {
+    if (holder === undefined || lease !== undefined) return lease === undefined;
+    if (!releases.has(holder)) releases.set(holder, ask(holder));
+    return releases.get(holder) ?? false;
+  };
 }

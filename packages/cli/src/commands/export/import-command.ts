@@ -62,7 +62,7 @@ export const IMPORT_COMMAND: CliCommand = defineCommand<ImportFlags>({
     `Up to ${BATCH_KEYS_MAX} keys are written at once, so others can see an import that is half done. If it fails, it says how far it came, and can be repeated with --existing keep.`,
     "With --from-etcd, it moves a whole store instead: it makes --data-dir the first node of a new cluster, which the others join. Keys keep their revisions and versions, and leases their ids. If anything fails, the directory stays as it was, and the command can be repeated. It exits with 11 if etcd was written to meanwhile.",
     "With --data-dir, FILE is a snapshot of etcd, perhaps compressed with gzip, or the data directory of a stopped member. Users, roles and passwords move from both, and from a running etcd if it is asked as root. The import prints the command that starts the new node.",
-    "--from-consul does the same for Consul. It copies all keys with their flags, and the nodes that run no agent with their services and checks, and lists what it leaves behind.",
+    "--from-consul does the same for Consul. It copies the keys with their flags, the ACLs with the secrets of their tokens, and the nodes that run no agent with their services and checks, and lists what it leaves behind.",
   ],
   positionals: [{ name: "FILE", doc: FILE_DOC, optional: true }],
   schema: {

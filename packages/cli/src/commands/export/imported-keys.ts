@@ -24,19 +24,29 @@ export type Unit = "line" | "entry";
 
 /** Counts what a format has, but Caucus does not store in the same way. The user is told. */
 export class Notes {
-  readonly #found = new Map<string, { count: number; readonly first: string }>();
+  readonly #found = new Map<string, string[]>();
 
-  add(what: string, first = ""): void {
-    const found = this.#found.get(what) ?? { count: 0, first };
-    found.count += 1;
-    this.#found.set(what, found);
+  add(what: string, name = ""): void {
+    const names = this.#found.get(what) ?? [];
+    if (name !== "") names.push(name);
+    this.#found.set(what, names);
   }
 
+  /** One for each kind, with its first name. */
   get lines(): readonly string[] {
-    return [...this.#found].map(([what, { count, first }]) =>
-      first === ""
+    return [...this.#found].map(([what, [first, ...more]]) =>
+      first === undefined
         ? what
-        : `${what}: ${shownKey(first)}${count > 1 ? ` and ${count - 1} more` : ""}`,
+        : `${what}: ${shownKey(first)}${more.length > 0 ? ` and ${more.length} more` : ""}`,
+    );
+  }
+
+  /** The same with all names, as a checklist. */
+  get fullLines(): readonly string[] {
+    return [...this.#found].map(([what, names]) =>
+      names.length === 0
+        ? what
+        : `${what}: ${names.map((name) => JSON.stringify(name)).join(", ")}`,
     );
   }
 }
@@ -126,7 +136,7 @@ export function flagsOf(given: unknown): bigint | undefined {
 /** The `flags` of an `ImportedKey`. Throws ExitError `usage`. */
 export function importedFlags(given: unknown, number: number, unit: Unit): string | undefined {
   const flags = flagsOf(Number.isSafeInteger(given) ? String(given) : (given ?? "0"));
-  if (flags !== undefined) return flags === 0n ? undefined : String(flags);
+  if (flags !== undefined) return given === undefined || given === null ? undefined : String(flags);
   const problem = "flags must be an integer from 0 to 2^64 - 1, written with digits only";
   throw invalid(number, problem, unit);
 }

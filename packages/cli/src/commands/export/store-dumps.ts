@@ -96,8 +96,13 @@ export function* consulKeys(document: unknown, notes: Notes): Generator<Imported
       );
     }
     if (entry["session"])
-      notes.add("sessions are not copied, so these keys are not locked", key.toString());
-    const given = entry["value"] === null ? "" : entry["value"];
+      notes.add(
+        "sessions are not copied, so these keys are not locked, and stay even if their sessions would have deleted them",
+        key.toString(),
+      );
+    // Go reads base64 with line breaks too.
+    const { value = null } = entry;
+    const given = typeof value === "string" ? value.replace(/[\r\n]+/g, "") : (value ?? "");
     yield { number: at + 1, key, value: bytesOf(at + 1, "value", given, "base64"), flags };
   }
 }

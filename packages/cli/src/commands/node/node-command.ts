@@ -194,6 +194,7 @@ function planOf(
 function watchStop(flags: NodeFlags): StopSignal {
   return watchStopSignals({
     parent: flags.exitWithParent ? "stdin" : undefined,
+    reloads: flags.consulConfigDir !== undefined,
     again: () => process.exit(EXIT_CODES.interrupted.code),
   });
 }

@@ -11,6 +11,8 @@ export interface ConsulFlags {
   readonly datacenter: string;
   readonly consulVersion: string;
   readonly consulTokenInUrl: boolean;
+  readonly consulDefaultTokenFile: string | undefined;
+  readonly consulConfigDir: string | undefined;
 }
 
 export const CONSUL_SCHEMA: OptionSchema<ConsulFlags> = {
@@ -30,6 +32,18 @@ export const CONSUL_SCHEMA: OptionSchema<ConsulFlags> = {
     type: "flag",
     doc: "With a secret, accepts ?token= in Consul's API, as older clients send it. Caucus never logs it, but a proxy may.",
   },
+  consulDefaultTokenFile: {
+    type: "path",
+    placeholder: "FILE",
+    defaultText: "none",
+    doc: "On an agent with a secret: the token of those clients of Consul's API on loopback that show none. The file is read again every few seconds.",
+  },
+  consulConfigDir: {
+    type: "path",
+    placeholder: "DIR",
+    defaultText: "none",
+    doc: "A directory with Consul's files of services and checks, in HCL or JSON. It is read again on SIGHUP and on consul reload. Other settings in them are ignored, and named in the log.",
+  },
 };
 
 /** @throws CaucusError `invalid_argument` */
@@ -38,6 +52,7 @@ export function consulSettings(flags: ConsulFlags): Required<ConsulOptions> {
     datacenter: flags.datacenter.toLowerCase(),
     version: flags.consulVersion,
     allowsTokenInUrl: flags.consulTokenInUrl,
+    defaultToken: undefined,
   };
   const problem = consulProblem(options);
   if (problem === undefined) return options;

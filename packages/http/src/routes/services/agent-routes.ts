@@ -16,6 +16,7 @@ import { waitOf } from "../keys/long-poll.ts";
 
 const COMMAND_BYTES_MAX: number = 512 * 1_024;
 const access = "registry:node";
+const FOR_CLIENTS = { isForClients: true } as const;
 
 export function registerAgentRoutes(app: TypedApp, config: HttpServerConfig): void {
   const encoded = new WeakMap<object, string>();
@@ -49,7 +50,12 @@ export function registerAgentRoutes(app: TypedApp, config: HttpServerConfig): vo
   );
   app.post(
     "/api/registry/commands",
-    { access: "credential", schema: registryCommandSchema, bodyLimit: COMMAND_BYTES_MAX },
+    {
+      access: "credential",
+      config: FOR_CLIENTS,
+      schema: registryCommandSchema,
+      bodyLimit: COMMAND_BYTES_MAX,
+    },
     async ({ body, caller }) => {
       const source = sourceOf(config);
       const command = source.commandIn(Buffer.from(body.command, "base64"));
@@ -58,14 +64,16 @@ export function registerAgentRoutes(app: TypedApp, config: HttpServerConfig): vo
   );
   app.get(
     "/api/registry/grants",
-    { access: "credential", schema: registryGrantsSchema },
+    { access: "credential", config: FOR_CLIENTS, schema: registryGrantsSchema },
     async ({ caller, query: { role } }) => {
       const source = sourceOf(config);
       await caller.require(role === undefined ? [] : [toHave(access)]);
       const { expiresInMs = null, grants, user } = source.grantsOf(caller);
       const { discover, register } = role === undefined ? grants : source.grantsOfRole(role);
       const rights_version = source.feed.rightsVersion;
-      return { user, register, discover, expires_in_ms: expiresInMs, rights_version };
+      const acl =
+        role === undefined && grants.acl ? { id: grants.acl.id, rules: grants.acl.rules } : null;
+      return { user, register, discover, acl, expires_in_ms: expiresInMs, rights_version };
     },
   );
 }

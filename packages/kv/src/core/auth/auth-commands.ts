@@ -7,9 +7,11 @@ import {
   type AuthRecord,
   type AuthTable,
   type ChangeAuthRecords,
+  OLD_AUTH_RECORDS_MAX,
   type UserRecord,
 } from "../../model/auth-command.ts";
 import { OPERATIONS_MAX } from "../../model/command.ts";
+import { ACL_LIMITS } from "../../model/consul/acl.ts";
 import { authKey } from "../../model/key-layout.ts";
 import type { RoleRecord } from "../../model/rights.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
@@ -25,10 +27,11 @@ import {
   VARINT,
 } from "../../wire/field-codec.ts";
 import { NAME } from "../../wire/principal-codec.ts";
+import { aclConflict, aclToStore, deleteAlias } from "../acl/acl-changes.ts";
 import { type CommandFamily, done, type Executed, refused } from "../command-type.ts";
 import { PendingState } from "../pending-state.ts";
 import { firstOf, numberProblem } from "../validate-fields.ts";
-import { readAuthRecord, readRole } from "./permissions.ts";
+import { readAuthRecord, readRole } from "./auth-records.ts";
 import { setQuota } from "./quota-records.ts";
 import { type RequiredPermission, TO_HAVE_SECRET, toHave } from "./required-permission.ts";
 import { lengthProblem, nameProblem, recordProblem } from "./validate-auth.ts";
@@ -159,6 +162,7 @@ function deleteRecord(
 ): Executed {
   const key = authKey(table, name);
   if (state.get(key) === undefined) return done(counters, 0);
+  if (table === "acl") deleteAlias(state, name);
   state.delete(key);
   return done(afterChange(counters, table, -1), 1);
 }
@@ -175,14 +179,24 @@ function putRecord(
   if (missing !== undefined) {
     return refused(counters, "invalid", `roles must exist, but there is no role "${missing}"`);
   }
+  const conflict = record.kind === "acl" ? aclConflict(state, record) : undefined;
+  if (conflict !== undefined) return refused(counters, "invalid", conflict);
   const key = authKey(record.kind, record.name);
   const after = afterChange(counters, record.kind, state.get(key) === undefined ? 1 : 0);
-  if (after.auth.records > AUTH_RECORDS_MAX) {
-    const message = `${AUTH_RECORDS_MAX} tokens, roles and users exist, which is the limit`;
+  const max = recordsMax(record.kind, counters.level);
+  if (after.auth.records > Math.max(max, counters.auth.records)) {
+    const message = `${max} tokens, roles and users exist, which is the limit`;
     return refused(counters, "quota", message);
   }
-  state.put(key, AUTH_RECORD.encode(record));
+  const stored = record.kind === "acl" ? aclToStore(state, record, after.auth.version) : record;
+  state.put(key, AUTH_RECORD.encode(stored));
   return done(after, 1);
+}
+
+/** Whoever can log in can make tokens of Consul, which must leave room for those of an admin. */
+function recordsMax(table: AuthTable, level: number): number {
+  if (level < STATE_LEVEL.acls) return OLD_AUTH_RECORDS_MAX;
+  return table === "acl" ? ACL_LIMITS.records : AUTH_RECORDS_MAX;
 }
 
 /** No decision depends on the heads of audit logs, and there is only one for each member. */

@@ -4,18 +4,19 @@
  * and the replicated state, and nothing of the node (docs/design/security.md).
  */
 import { assertNever, utf8At } from "@caucus/base";
-import { describeKeys } from "../../model/key-range.ts";
+import { covers, describeKeys } from "../../model/key-range.ts";
 import type { RefusedResult } from "../../model/result.ts";
 import { isServiceVerb, type Principal, USER_PREFIXES } from "../../model/rights.ts";
 import type { LeaseRecord } from "../../model/state-records.ts";
 import type { PointReader } from "../../model/state-store.ts";
+import { type AclRights, aclAllows, describeAclDemand } from "../acl/acl-rights.ts";
 import { readConsulSession } from "../consul/session-records.ts";
 import { readLease } from "../leases/lease-records.ts";
 import { holdsLock, readQueue } from "../locks/lock-queue.ts";
-import { readRegistryNode } from "../registry/registry-records.ts";
+import { readRegistryNode, spelledNode } from "../registry/registry-records.ts";
 import { readSession } from "../sessions.ts";
-import { type AuthView, covers, expiryOf, type Permissions, permissionsOf } from "./permissions.ts";
-import type { RequiredPermission } from "./required-permission.ts";
+import { type AuthView, expiryOf, type Permissions, permissionsOf } from "./permissions.ts";
+import type { AclPermission, RequiredPermission } from "./required-permission.ts";
 
 /** One text for all that is wrong with a credential, so that it helps nobody who guesses. */
 export const INVALID_CREDENTIAL: RefusedResult = refusal(
@@ -47,7 +48,10 @@ export function authorize(
   if (expiresAtMs !== 0 && expiresAtMs <= view.dateMs) return EXPIRED_CREDENTIAL;
   const unmet = required.find((permission) => !meets(view.state, permissions, permission));
   if (unmet === undefined) return undefined;
-  return refusal("permission-denied", `${permissions.user} ${describeLack(unmet)}`);
+  return refusal(
+    "permission-denied",
+    `${permissions.user} ${(permissions.acl && describeAclLack(unmet)) ?? describeLack(unmet)}`,
+  );
 }
 
 /** While anybody may write, nobody must be able to make a token for the time after that. */
@@ -63,8 +67,12 @@ function meets(
   permissions: Permissions,
   permission: RequiredPermission,
 ): boolean {
-  const { ranges, rights } = permissions;
+  const { acl, ranges, rights } = permissions;
+  if (acl !== undefined && permission.acl !== undefined)
+    return permission.acl.length === 0 || permission.acl.some((each) => allows(state, acl, each));
   switch (permission.kind) {
+    case "any":
+      return true;
     case "keys":
       return covers(ranges[permission.verb] ?? [], permission.keys);
     case "right":
@@ -74,18 +82,20 @@ function meets(
         (permission.isWaivedByEtcd === true && permissions.isOfEtcd === true)
       );
     case "lease":
-      return mayUse(permissions, readLease(state, permission.lease));
+      return mayUse(state, permissions, readLease(state, permission.lease));
     case "session":
       return owns(permissions, readSession(state, permission.session));
     case "consul-session": {
       const { id, key } = permission;
       const found = readConsulSession(state, id);
-      if (found === undefined) return true;
+      if (found === undefined || acl !== undefined) return true;
       const deletes = key !== undefined && found.consulSession.behavior === "delete";
       return found.owner === permissions.user && (!deletes || covers(ranges.delete, { key }));
     }
     case "consul-session-end":
-      return true;
+      return (
+        acl === undefined || mayUse(state, permissions, readConsulSession(state, permission.id))
+      );
     case "holder": {
       const lease = readLease(state, readQueue(state, permission.lock).first);
       return !holdsLock(state, permission) || owns(permissions, lease);
@@ -101,6 +111,7 @@ function meets(
       );
     }
     case "another":
+      if (acl !== undefined) return acl.folded.session.write.length > 0;
       return (
         rights.has("leases:manage") ||
         (permission.of === "leases" && permissions.isOfEtcd === true) ||
@@ -114,8 +125,21 @@ function meets(
   }
 }
 
+function allows(state: PointReader, acl: AclRights, permission: AclPermission): boolean {
+  const { access, node, resource } = permission;
+  if (node === undefined) return aclAllows(acl, permission);
+  return aclAllows(acl, { resource, access, name: spelledNode(state, node) });
+}
+
 /** K140: the users of etcd share their leases, and those that an import has left without an owner. */
-function mayUse(permissions: Permissions, lease: LeaseRecord | undefined): boolean {
+function mayUse(
+  state: PointReader,
+  permissions: Permissions,
+  lease: LeaseRecord | undefined,
+): boolean {
+  const node = lease?.consulSession?.node;
+  if (permissions.acl !== undefined && node !== undefined)
+    return allows(state, permissions.acl, { resource: "session", access: "write", node });
   if (lease === undefined || owns(permissions, lease)) return true;
   const isShared = lease.owner === "" || lease.owner.startsWith(USER_PREFIXES.password);
   return isShared && permissions.isOfEtcd === true && lease.consulSession === undefined;
@@ -126,6 +150,12 @@ function owns(
   thing: { readonly owner: string } | undefined,
 ): boolean {
   return thing === undefined || thing.owner === user || rights.has("leases:manage");
+}
+
+function describeAclLack({ acl: [first] = [], kind }: RequiredPermission): string | undefined {
+  if (first !== undefined)
+    return `lacks ${describeAclDemand({ resource: first.resource, access: first.access, name: first.node ?? first.name })}`;
+  return kind === "another" ? "lacks session:write" : undefined;
 }
 
 function describeLack(permission: RequiredPermission): string {
@@ -148,6 +178,7 @@ function describeLack(permission: RequiredPermission): string {
       return `does not own the claim with token ${permission.token}`;
     case "another":
       return `may not have ${permission.of}, because it may not write, delete or lock any key`;
+    case "any":
     case "secret":
     case "member":
       return "may not do this: it takes the cluster's secret";

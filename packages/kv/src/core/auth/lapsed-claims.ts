@@ -1,5 +1,6 @@
 /** Finds the claims to locks, and Consul's sessions, whose owners could not make them any more. */
 
+import { ACL_USER_PREFIX } from "../../model/consul/acl.ts";
 import { type ConsulCommand, leaseOfSession } from "../../model/consul/commands.ts";
 import { leaseId, PLACE_BOUNDS, placeLock } from "../../model/key-layout.ts";
 import { keyAfter } from "../../model/key-range.ts";
@@ -8,12 +9,14 @@ import { type Principal, USER_PREFIXES } from "../../model/rights.ts";
 import type { LeaseRecord } from "../../model/state-records.ts";
 import type { StateReader } from "../../model/state-store.ts";
 import { PLACE_RECORD } from "../../wire/lock-codec.ts";
+import { readAcl } from "../acl/acl-records.ts";
 import { listConsulSessions } from "../consul/session-records.ts";
 import { readLease } from "../leases/lease-records.ts";
 import { claimKey } from "../locks/lock-queue.ts";
+import { readAuthRecord } from "./auth-records.ts";
 import { authorize } from "./authorize.ts";
 import { keysOfLease } from "./leased-keys.ts";
-import { type AuthView, hasEtcdUsers, readAuthRecord } from "./permissions.ts";
+import { type AuthView, hasEtcdUsers } from "./permissions.ts";
 import { onKeys, TO_HAVE_LEASES, toLock } from "./required-permission.ts";
 
 const PAGE_CLAIMS = 500;
@@ -62,6 +65,8 @@ export function findLapsedSessions(
 ): { readonly releases: readonly ConsulCommand[]; readonly next: Uint8Array | undefined } {
   const { next, sessions } = listConsulSessions(view.state, {}, PAGE_SESSIONS, from);
   const releases = sessions.flatMap((record): ConsulCommand[] => {
+    // As in Consul, a session outlasts the token that has created it.
+    if (record.owner.startsWith(ACL_USER_PREFIX)) return [];
     const { id } = record.consulSession;
     const demands = [TO_HAVE_LEASES];
     for (const key of keysOfLease(view.state, leaseOfSession(id), undefined, JUDGED_KEYS_MAX))
@@ -101,6 +106,10 @@ function principalsOf(
       return certificates;
     case USER_PREFIXES.jwt:
       return [{ kind: "jwt", name, roles: jwtRoles, expiresAtMs: 0 }];
+    case ACL_USER_PREFIX: {
+      const alias = readAcl(view.state, `token/${name}`)?.alias;
+      return alias === undefined ? [] : [{ kind: "acl", hash: alias.slice("token/".length) }];
+    }
     default:
       // The lease is root's, or older than authentication.
       return [{ kind: "root" }];

@@ -4,13 +4,13 @@
  */
 import type { Steps } from "@caucus/base";
 import { leaseOfSession } from "../../model/consul/commands.ts";
-import { keyAfter } from "../../model/key-range.ts";
+import { covers, keyAfter, rangeReaching } from "../../model/key-range.ts";
 import type { Verb } from "../../model/rights.ts";
 import { heldBytes, type StateReader } from "../../model/state-store.ts";
 import type { SessionLease } from "../consul/session-records.ts";
 import { listLeaseKeys, readLease } from "../leases/lease-records.ts";
 import { claimedLock, claimRange } from "../locks/lock-queue.ts";
-import { covers, type Permissions, rangeReaching } from "./permissions.ts";
+import type { Permissions } from "./permissions.ts";
 
 const PAGE_KEYS = 1_000;
 
@@ -66,10 +66,11 @@ export function* mayAttach(
  */
 export function* mayDestroy(
   state: StateReader,
-  { ranges, rights, user }: Permissions,
+  { acl, ranges, rights, user }: Permissions,
   { consulSession: { behavior, id }, keys, owner }: SessionLease,
 ): Steps<boolean> {
-  if (owner === user || rights.has("leases:manage")) return true;
+  // `authorize` has judged a token of Consul by its rules for sessions.
+  if (acl !== undefined || owner === user || rights.has("leases:manage")) return true;
   for (const key of keysOfLease(state, leaseOfSession(id))) {
     const mayDelete = behavior === "release" || covers(ranges.delete, { key });
     if (!mayDelete || !covers(ranges.write, { key })) return false;

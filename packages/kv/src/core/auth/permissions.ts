@@ -1,34 +1,24 @@
 /** Finds out what a principal may do, by adding up its roles. */
-import { assertNever, DecodeError } from "@caucus/base";
-import {
-  type AuthTable,
-  ETCD_USERS,
-  type RecordIn,
-  type TokenRecord,
-} from "../../model/auth-command.ts";
-import { authKey } from "../../model/key-layout.ts";
-import {
-  compareBytes,
-  type KeyRange,
-  type KeySelection,
-  keyAfter,
-  prefixEnd,
-} from "../../model/key-range.ts";
+import { assertNever } from "@caucus/base";
+import { ETCD_USERS, type TokenRecord } from "../../model/auth-command.ts";
+import { ACL_USER_PREFIX, type AclRecord } from "../../model/consul/acl.ts";
+import { compareBytes, endsLater, type KeyRange } from "../../model/key-range.ts";
 import {
   ALL_VERBS,
-  builtInRole,
   type GrantVerb,
   limitsBy,
   type Principal,
   type Right,
-  type RoleRecord,
   USER_PREFIXES,
   type UserLimits,
   type Verb,
 } from "../../model/rights.ts";
 import type { AuthCounters } from "../../model/state-records.ts";
-import type { PointReader, StateReader } from "../../model/state-store.ts";
-import { AUTH_RECORD } from "../../wire/auth-codec.ts";
+import type { PointReader } from "../../model/state-store.ts";
+import { aclGrants } from "../acl/acl-grants.ts";
+import { isOrphan, readAcl, readAclByAlias, rightsOfToken } from "../acl/acl-records.ts";
+import type { AclRights } from "../acl/acl-rights.ts";
+import { readAuthRecord, readRole } from "./auth-records.ts";
 
 export interface Permissions {
   readonly user: string;
@@ -45,6 +35,9 @@ export interface Permissions {
   readonly token: TokenRecord | undefined;
   /** K140: whether it is a `user:` in a cluster that treats those as etcd does. */
   readonly isOfEtcd?: boolean;
+  /** K142: only a token of Consul has these two. The date is 0 if it does not expire. */
+  readonly acl?: AclRights;
+  readonly expiresAtMs?: number;
 }
 
 /** All that a decision about access may depend on: one moment of the replicated state. */
@@ -60,18 +53,22 @@ interface Remembered {
   /** Apart, so that the commonest key need not be put together and hashed for each question. */
   readonly tokens: Map<string, Permissions>;
   readonly others: Map<string, Permissions>;
+  /** The policies and roles that tokens of Consul name. */
+  readonly linked: Map<string, AclRecord | undefined>;
   hasEtcdUsers?: boolean;
 }
 
 /** Saves several reads for each request. Whatever could change an answer changes the version. */
 const remembered = new WeakMap<PointReader, Remembered>();
-const REMEMBERED_MAX = 10_000;
+const REMEMBERED_MAX = 50_000;
+const NO_LIMITS = limitsBy(() => 0);
 
 /** Undefined for a token or a password that does not exist, and for a user that is disabled. */
 export function permissionsOf(view: AuthView, principal: Principal): Permissions | undefined {
   const known = rememberedOf(view);
   const key = keyOf(principal);
-  const table = principal.kind === "token" ? known.tokens : known.others;
+  const table =
+    principal.kind === "token" || principal.kind === "acl" ? known.tokens : known.others;
   const before = table.get(key);
   if (before !== undefined) return before;
   const found = lookUp(view, principal);
@@ -89,43 +86,20 @@ export function hasEtcdUsers(view: AuthView): boolean {
 function rememberedOf({ auth, state }: AuthView): Remembered {
   let known = remembered.get(state);
   if (known?.version !== auth.version || known.tokens.size + known.others.size >= REMEMBERED_MAX) {
-    known = { version: auth.version, tokens: new Map(), others: new Map() };
+    known = { version: auth.version, tokens: new Map(), others: new Map(), linked: new Map() };
     remembered.set(state, known);
   }
   return known;
 }
 
 /** When the credential ends, in ms since the epoch; 0 if it never does. */
-export function expiryOf(principal: Principal, { token }: Permissions): number {
-  return "expiresAtMs" in principal ? principal.expiresAtMs : (token?.expiresAtMs ?? 0);
-}
-
-/** Whether all of the keys are in the ranges of one verb. An empty range counts as its first key. */
-export function covers(ranges: readonly KeyRange[], keys: KeySelection): boolean {
-  const first = "key" in keys ? keys.key : keys.from;
-  const range = rangeReaching(ranges, first);
-  if (range === undefined || compareBytes(first, range.from) < 0) return false;
-  return "key" in keys || !endsLater(keys, range);
-}
-
-/** The first of the ordered ranges that ends after the key. */
-export function rangeReaching(ranges: readonly KeyRange[], key: Uint8Array): KeyRange | undefined {
-  let [low, high] = [0, ranges.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    const { to } = ranges[middle] as KeyRange;
-    if (to === undefined || compareBytes(key, to) < 0) high = middle;
-    else low = middle + 1;
-  }
-  return ranges[low];
-}
-
-function endsLater({ to }: KeyRange, than: KeyRange): boolean {
-  return than.to !== undefined && (to === undefined || compareBytes(to, than.to) > 0);
+export function expiryOf(principal: Principal, { expiresAtMs = 0, token }: Permissions): number {
+  return "expiresAtMs" in principal ? principal.expiresAtMs : (token?.expiresAtMs ?? expiresAtMs);
 }
 
 function keyOf(principal: Principal): string {
   if (principal.kind === "token") return principal.id;
+  if (principal.kind === "acl") return principal.hash;
   if (principal.kind === "password") return `:${principal.passwordId} ${principal.name}`;
   if (principal.kind === "jwt") return JSON.stringify([principal.name, principal.roles]);
   if (principal.kind !== "certificate") return principal.kind;
@@ -158,9 +132,26 @@ function lookUp(view: AuthView, principal: Principal): Permissions | undefined {
     }
     case "jwt":
       return addUp(view, USER_PREFIXES.jwt + principal.name, principal.roles);
+    case "acl":
+      return ofAclToken(view, principal.hash);
     default:
       return assertNever(principal);
   }
+}
+
+/** No role counts for it, because roles only add, and so could undo a `deny`. */
+function ofAclToken(view: AuthView, hash: string): Permissions | undefined {
+  const token = readAclByAlias(view.state, `token/${hash}`);
+  if (token === undefined || isOrphan(view.state, token)) return undefined;
+  const { linked } = rememberedOf(view);
+  const acl = rightsOfToken(token, (name) => {
+    if (!linked.has(name)) linked.set(name, readAcl(view.state, name));
+    return linked.get(name);
+  });
+  const { ranges, rights } = aclGrants(acl);
+  const { expiresAtMs, name } = token;
+  const user = ACL_USER_PREFIX + name.slice("token/".length);
+  return { user, roles: [], ranges, rights, limits: NO_LIMITS, token: undefined, acl, expiresAtMs };
 }
 
 function addUp(
@@ -206,34 +197,4 @@ function join(ranges: KeyRange[]): readonly KeyRange[] {
       joined[joined.length - 1] = { from: last.from, to: range.to };
   }
   return joined;
-}
-
-export function readAuthRecord<Table extends AuthTable>(
-  reader: PointReader,
-  table: Table,
-  name: string,
-): RecordIn<Table> | undefined {
-  const bytes = reader.get(authKey(table, name));
-  return bytes === undefined ? undefined : recordIn(table, bytes);
-}
-
-export function readRole(reader: PointReader, name: string): RoleRecord | undefined {
-  return builtInRole(name) ?? readAuthRecord(reader, "role", name);
-}
-
-/** Returns the first stored records with names above `after`, at most `limit`. */
-export function listAuthRecords<Table extends AuthTable>(
-  reader: StateReader,
-  table: Table,
-  after: string,
-  limit: number,
-): readonly RecordIn<Table>[] {
-  const range = { from: keyAfter(authKey(table, after)), to: prefixEnd(authKey(table, "")), limit };
-  return reader.scan(range).map(({ value }) => recordIn(table, value));
-}
-
-function recordIn<Table extends AuthTable>(table: Table, bytes: Uint8Array): RecordIn<Table> {
-  const record = AUTH_RECORD.decode(bytes);
-  if (record.kind !== table) throw new DecodeError(`a ${record.kind} is stored as a ${table}`);
-  return record as RecordIn<Table>;
 }

@@ -4,9 +4,20 @@ import type { Holdings } from "../../model/auth-command.ts";
 import type { KeySelection } from "../../model/key-range.ts";
 import type { FencingToken } from "../../model/lock-command.ts";
 import type { GrantVerb, Right } from "../../model/rights.ts";
+import type { AclDemand } from "../acl/acl-rights.ts";
 import { claimRange } from "../locks/lock-queue.ts";
 
-export type RequiredPermission =
+export type RequiredPermission = Permission & {
+  /** K142: a token of Consul needs one of these instead; nothing if there is none. */
+  readonly acl?: readonly AclPermission[];
+};
+
+/** With `node`, the name is that of this node, as it is spelled in the registry. */
+export type AclPermission = AclDemand & { readonly node?: string };
+
+type Permission =
+  /** Any credential has this, unless `acl` says otherwise. */
+  | { readonly kind: "any" }
   | { readonly kind: "keys"; readonly verb: GrantVerb; readonly keys: KeySelection }
   /** K140: with `isWaivedByEtcd`, a user of etcd does not need the right. */
   | { readonly kind: "right"; readonly right: Right; readonly isWaivedByEtcd?: boolean }
@@ -48,4 +59,9 @@ export const TO_HAVE_LEASES: RequiredPermission = { kind: "another", of: "leases
 /** The end of the lease will delete the key. */
 export function onLeasedKey(key: KeySelection): RequiredPermission[] {
   return [onKeys("write", key), onKeys("delete", key)];
+}
+
+/** Asks nothing of a credential that is no token of Consul. */
+export function ofAcl(...acl: readonly AclPermission[]): RequiredPermission {
+  return { kind: "any", acl };
 }

@@ -20,6 +20,7 @@ import {
   USER_PREFIXES,
   USER_ROLES_MAX,
 } from "../../model/rights.ts";
+import { aclNameProblem, aclProblem } from "../acl/acl-changes.ts";
 import { firstOf, numberProblem } from "../validate-fields.ts";
 
 type Problem = string | undefined;
@@ -47,6 +48,8 @@ export function nameProblem(table: AuthTable, name: string): Problem {
   if (table === "role" && builtInRole(name) !== undefined) {
     return `the role "${name}" is built in and can't be changed`;
   }
+  if (table === "acl") return aclNameProblem(name);
+  if (table === "acl-alias") return "an alias changes only with its record";
   if (table === "setting")
     return name === ETCD_USERS ? undefined : `name must be ${ETCD_USERS}, not ${quoted(name)}`;
   return (table === "role" ? roleNameProblem : plainNameProblem)("name", name);
@@ -89,6 +92,9 @@ export function recordProblem(record: AuthRecord): Problem {
         numberProblem("prunedThrough", record.prunedThrough, 0) ??
         hashProblem(record.hash)
       );
+    case "acl":
+      return aclProblem(record);
+    case "acl-alias":
     case "setting":
       return undefined;
     default:

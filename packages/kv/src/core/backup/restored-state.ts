@@ -1,6 +1,7 @@
 /** Turns the state of one cluster into the first state of another. */
 
 import { AUTH_RECORDS_MAX } from "../../model/auth-command.ts";
+import { ANONYMOUS_TOKEN, BOOTSTRAPPED } from "../../model/consul/acl.ts";
 import {
   BACKUPS_KEY,
   CLIENT_ADDRESSES_KEY,
@@ -14,7 +15,7 @@ import {
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { PointReader } from "../../model/state-store.ts";
 import { MEMBERSHIP_RECORD, ORIGINS_RECORD } from "../../wire/state-codec.ts";
-import { listAuthRecords } from "../auth/permissions.ts";
+import { listAuthRecords } from "../auth/auth-records.ts";
 import { execute } from "../commands.ts";
 import { compact } from "../history/compaction.ts";
 import { listNodes } from "../keys/query.ts";
@@ -66,8 +67,16 @@ export function restoreState(
     const command = { kind: "delete-auth-record", table: "token", name } as const;
     state.counters = execute(state, state.counters, command).counters;
   }
-  if (revokesTokens) endSignIns(state, nowMs);
-  return tokens.length - revoked.length;
+  const ofConsul = listAuthRecords(state, "acl", "token/", AUTH_RECORDS_MAX).filter(
+    ({ name }) => name !== ANONYMOUS_TOKEN,
+  );
+  if (!revokesTokens) return tokens.length - revoked.length + ofConsul.length;
+  for (const { name } of [...ofConsul, { name: BOOTSTRAPPED }]) {
+    const command = { kind: "delete-auth-record", table: "acl", name } as const;
+    state.counters = execute(state, state.counters, command).counters;
+  }
+  endSignIns(state, nowMs);
+  return 0;
 }
 
 /** The token of a sign-in names the id of its password. The passwords themselves stay. */

@@ -48,7 +48,9 @@ export const CONSUL_COMMANDS: CommandFamily<ConsulCommand> = {
     number: 51,
     fields: { session: CONSUL_SESSION, ttlMs: VARINT },
     problem: ({ session, ttlMs }) => sessionProblem(session) ?? ttlProblem(ttlMs),
-    permissions: () => [TO_HAVE_LEASES],
+    permissions: ({ session: { node } }) => [
+      { ...TO_HAVE_LEASES, acl: [{ resource: "session", access: "write", node }] },
+    ],
     needsDiskSpace: true,
     execute: create,
   },
@@ -160,6 +162,11 @@ function permissionsFor(operation: ConsulOperation): RequiredPermission[] {
       return [remove];
     case "delete-cas":
       return [read, remove];
+    case "get":
+    case "get-or-empty":
+    case "get-tree":
+      // K142: Consul runs these for any token, and filters their results.
+      return [{ ...read, acl: [] }];
     default:
       return [read];
   }

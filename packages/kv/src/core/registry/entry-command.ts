@@ -7,6 +7,7 @@ import type {
   RegisterInstance,
   SetCheck,
 } from "../../model/registry/commands.ts";
+import { foldCase } from "../../model/registry/records.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import { listOf, optional, readListCount, struct } from "../../wire/field-codec.ts";
@@ -46,7 +47,14 @@ export const ENTRY_COMMANDS: CommandFamily<RegisterEntry> = {
       if (parts.length === 0) return "there must be a node, an instance or a check";
       return firstOf(parts.map((part) => typeOf(part).problem(part, level)));
     },
-    permissions: (command) => partsOf(command).flatMap((part) => typeOf(part).permissions(part)),
+    // The claim takes the right to the node, whose spelling the state may not know yet.
+    permissions: (command) =>
+      partsOf(command)
+        .filter(
+          (part) =>
+            command.external === undefined || part.kind !== "set-check" || part.service !== "",
+        )
+        .flatMap((part) => typeOf(part).permissions(part)),
     needsDiskSpace: ({ checks, instance }) => instance !== undefined || checks.length > 0,
     execute,
   },
@@ -56,11 +64,13 @@ function typeOf({ kind }: Part): CommandType<Part> {
   return TYPES[kind] as CommandType<Part>;
 }
 
-function partsOf({ checks, external, instance, node }: RegisterEntry): Part[] {
+function partsOf({ checks, external, instance, node: spelled }: RegisterEntry): Part[] {
+  const node = foldCase(spelled);
+  const gossipName = spelled === node ? "" : spelled;
   const parts: Part[] = [];
   if (external !== undefined) {
     const { address, meta } = external;
-    const definition = { name: node, address, meta, gossipName: "", session: "", owner: "" };
+    const definition = { name: node, address, meta, gossipName, session: "", owner: "" };
     parts.push({ kind: "claim-node", definition, ifVersion: 0 });
   }
   if (instance !== undefined) {

@@ -27,7 +27,8 @@ import {
   SUBJECT,
   TEXT,
 } from "../../wire/registry-codec.ts";
-import { onKeys, type RequiredPermission } from "../auth/required-permission.ts";
+import type { AclDemand } from "../acl/acl-rights.ts";
+import type { AclPermission, RequiredPermission } from "../auth/required-permission.ts";
 import { type CommandFamily, type Executed, refused } from "../command-type.ts";
 import type { PendingState } from "../pending-state.ts";
 import { indexChecks, takenIdProblem } from "./check-ids.ts";
@@ -46,7 +47,29 @@ import {
 /** K125: an empty name stands for all services, because a node concerns every service on it. */
 export function onService(verb: "register" | "discover", name: string): RequiredPermission {
   const key = encodeUtf8(foldCase(name));
-  return onKeys(verb, name === "" ? { from: key, to: undefined } : { key });
+  const keys = name === "" ? { from: key, to: undefined } : { key };
+  return { kind: "keys", verb, keys, acl: [aclOnService(verb, name)] };
+}
+
+export function aclOnService(verb: "register" | "discover", service: string): AclDemand {
+  const name = service || undefined;
+  if (verb === "register") return { resource: "service", access: "write", name };
+  return { resource: "discovery", access: "read", name };
+}
+
+/** To change a node itself, given by its name in lower case or by its spelling. */
+export function onNode(
+  given: { readonly node: string } | { readonly name: string },
+): RequiredPermission {
+  return { ...onService("register", ""), acl: [{ resource: "node", access: "write", ...given }] };
+}
+
+/** With `orNode`, a token of Consul may do it too if it may write the node. */
+function onSubject({ node, service }: Subject, orNode = false): RequiredPermission {
+  if (service === "") return onNode({ node });
+  const acl: AclPermission[] = [aclOnService("register", service)];
+  if (orNode) acl.push({ resource: "node", access: "write", node });
+  return { ...onService("register", service), acl };
 }
 
 const OF_CLIENT = { level: STATE_LEVEL.registry, isStandalone: true } as const;
@@ -75,7 +98,7 @@ export const INSTANCE_COMMANDS: CommandFamily<
     fields: { ...SUBJECT, reason: TEXT },
     problem: (command) =>
       nameProblem("id", command.id) ?? subjectProblem(command) ?? reasonProblem(command.reason),
-    permissions: ({ service }) => [onService("register", service)],
+    permissions: (command) => [onSubject(command, true)],
     needsDiskSpace: false,
     execute(state, counters, command) {
       const changes = new RegistryChanges(state, counters);
@@ -89,7 +112,7 @@ export const INSTANCE_COMMANDS: CommandFamily<
     number: 38,
     fields: { ...SUBJECT, reason: optional(TEXT) },
     problem: (command) => subjectProblem(command) ?? reasonProblem(command.reason),
-    permissions: ({ service }) => [onService("register", service)],
+    permissions: (command) => [onSubject(command)],
     needsDiskSpace: false,
     execute(state, counters, command) {
       const changes = new RegistryChanges(state, counters);
@@ -111,7 +134,7 @@ export const INSTANCE_COMMANDS: CommandFamily<
       subjectProblem(subject) ??
       (check && checksProblem([check])) ??
       (check === undefined || check.id === checkId ? undefined : "checkId must be that of check"),
-    permissions: ({ service }) => [onService("register", service)],
+    permissions: (command) => [onSubject(command, command.check === undefined)],
     needsDiskSpace: ({ check }) => check !== undefined,
     execute: executing(setCheck),
   },

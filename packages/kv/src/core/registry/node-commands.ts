@@ -14,6 +14,7 @@ import {
   REGISTRY_LIMITS as LIMITS,
   MEMBER_OWNER,
   type RegistryNode,
+  spellingOf,
   worstOf,
 } from "../../model/registry/records.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
@@ -24,7 +25,7 @@ import { INSTANCE_RECORD, NODE_DEFINITION, REPORTS, TEXT } from "../../wire/regi
 import { type CommandFamily, type Executed, type Execution, refused } from "../command-type.ts";
 import type { PendingState } from "../pending-state.ts";
 import { firstOf, numberProblem } from "../validate-fields.ts";
-import { onService, put } from "./instance-commands.ts";
+import { onNode, put } from "./instance-commands.ts";
 import { type Happening, RegistryChanges } from "./registry-changes.ts";
 import { instanceRowsOf, isSame, readInstance, readRegistryNode } from "./registry-records.ts";
 import {
@@ -43,8 +44,10 @@ export const NODE_COMMANDS: CommandFamily<ClaimNode | MarkNode | RemoveNode | Re
     fields: { definition: NODE_DEFINITION, ifVersion: VARINT },
     problem: ({ definition, ifVersion }) =>
       nodeProblem(definition) ?? numberProblem("ifVersion", ifVersion, 0),
-    permissions: ({ definition: { name, owner, session } }) => [
-      session === "" ? onService("register", "") : { kind: "node", node: name, owner },
+    permissions: ({ definition }) => [
+      definition.session === ""
+        ? onNode({ name: spellingOf(definition) })
+        : { kind: "node", node: definition.name, owner: definition.owner },
     ],
     execute(state, counters, command) {
       const changes = new RegistryChanges(state, counters);
@@ -78,7 +81,7 @@ export const NODE_COMMANDS: CommandFamily<ClaimNode | MarkNode | RemoveNode | Re
     problem: ({ ifVersion, node, reason }) =>
       nodeNameProblem(node) ?? numberProblem("ifVersion", ifVersion, 0) ?? reasonProblem(reason),
     permissions: ({ ifVersion, node }) => [
-      ifVersion === 0 ? onService("register", "") : { kind: "node", node },
+      ifVersion === 0 ? onNode({ node }) : { kind: "node", node },
     ],
     execute: remove,
   },
@@ -138,7 +141,8 @@ export function claim(
   const looksSame =
     before !== undefined &&
     isSame(NODE_DEFINITION, { ...before, gossipName, owner, session }, node) &&
-    (before.state === "external") === (session === "");
+    (before.state === "external") === (session === "") &&
+    (counters.level < STATE_LEVEL.acls || spellingOf(before) === spellingOf(node));
   if (looksSame && session === "") return undefined;
   const type = before === undefined ? "registered" : session === "" ? "changed" : "up";
   const reach = looksSame ? reachOf(before, node) : "catalog";

@@ -10,6 +10,7 @@ import {
   type RegistryHead,
   type RegistryNode,
   type ServiceName,
+  spellingOf,
 } from "../../model/registry/records.ts";
 import type { ChangeSet, PointReader } from "../../model/state-store.ts";
 import type { Field } from "../../wire/field-codec.ts";
@@ -125,4 +126,9 @@ export function bytesOf<T>(field: Field<T>, value: T): Uint8Array {
 /** Whether two values agree in all that the field covers. */
 export function isSame<T>(field: Field<T>, one: T, other: T): boolean {
   return compareBytes(bytesOf(field, one), bytesOf(field, other)) === 0;
+}
+
+export function spelledNode(reader: PointReader, name: string): string {
+  const node = readRegistryNode(reader, name);
+  return node === undefined ? name : spellingOf(node);
 }

@@ -64,6 +64,7 @@ export interface ClaimNode {
 /** Consul's `catalog/register`, since state level 10. All of it takes effect, or nothing. */
 export interface RegisterEntry {
   readonly kind: "register-entry";
+  /** Since state level 11 it may have capitals, which an external node keeps. */
   readonly node: string;
   /** Creates or changes the node, as one that runs no Caucus. Without it, the node must exist. */
   readonly external: Pick<NodeDefinition, "address" | "meta"> | undefined;

@@ -112,6 +112,7 @@ export interface NodeDefinition {
   /** An IP address or a host name. */
   readonly address: string;
   readonly meta: Pairs;
+  /** That of an external node is empty, or its name with capitals. */
   readonly gossipName: string;
   /** Names the process that has claimed the node. Empty for an external node. */
   readonly session: string;
@@ -227,3 +228,11 @@ export function hiddenAfterMs({ checks }: Pick<Registration, "checks">): number 
 
 /** The owner of the nodes that members have claimed. */
 export const MEMBER_OWNER = "member";
+
+/** The name of a node with the capitals that it was given, which `gossipName` keeps. */
+export function spellingOf({
+  gossipName,
+  name,
+}: Pick<NodeDefinition, "gossipName" | "name">): string {
+  return gossipName.length === name.length && foldCase(gossipName) === name ? gossipName : name;
+}

@@ -1,7 +1,7 @@
 /** The external nodes of a running Consul, as commands for the registry. All else is noted as left behind. */
 import { CaucusError } from "@caucus/base";
-import { entryIn } from "@caucus/consul/internal";
-import type { RegistryCommand } from "@caucus/registry";
+import { entryIn, NODE_MAINTENANCE, SERVICE_MAINTENANCE } from "@caucus/consul/internal";
+import { clipOutput, type RegistryCommand } from "@caucus/registry";
 import { nodeProblem } from "@caucus/registry/internal";
 import { isObject, type Notes } from "../imported-keys.ts";
 import type { ConsulReader, Fields } from "./consul-reader.ts";
@@ -38,7 +38,10 @@ export async function readCatalog(reader: ConsulReader, notes: Notes): Promise<R
     // Only the servers give a node this check, when its agent joins.
     if (checks.some((check) => check["CheckID"] === "serfHealth")) {
       for (const { ID: id } of services.filter((service) => service["Service"] !== "consul"))
-        notes.add("the services of agents; register them with agents of Caucus", `${name}/${id}`);
+        notes.add(
+          "the services of agents; give their files to agents of Caucus with --consul-config-dir, or register them again",
+          `${name}/${id}`,
+        );
     } else if (names.has(name.toLowerCase()))
       notes.add("nodes whose names differ only in case", name);
     else commands.push(...commandsOf(node, services, checks, notes));
@@ -79,36 +82,48 @@ function commandsOf(
     }
     return undefined;
   };
-  const of = (id: unknown): Fields[] => checks.filter((check) => check["ServiceID"] === id);
+  const all = (id: unknown): Fields[] => checks.filter((check) => check["ServiceID"] === id);
+  const of = (id: unknown): Fields[] => all(id).filter((check) => !isMaintenance(check));
+  const maintenanceOf = (id: string, service: string): RegistryCommand[] =>
+    all(id)
+      .filter((check) => isMaintenance(check) && check["Status"] !== "passing")
+      .map(({ Notes: notes }) => {
+        const reason = clipOutput(`${notes || "it was in maintenance in Consul"}`);
+        return { kind: "set-maintenance", node, id, service, reason };
+      });
   const { node: definition } = read(`${Node}`, {}) ?? {};
+  const ofNode = of("").map(
+    (Check) => read(`${Node}/${Check["CheckID"]}`, { Check })?.checks[0]?.[1],
+  );
   if (definition === undefined) return [];
+  // Without one of its checks, a node would make its instances look healthier than they are.
+  if (ofNode.includes(undefined)) {
+    notes.add("nodes with their services, because one of their checks does not fit", `${Node}`);
+    return [];
+  }
   if (isObject(tagged) && Object.values(tagged).some((address) => address !== Address))
     notes.add("the tagged addresses of nodes", `${Node}`);
   const node = definition.name;
+  const gossipName = Node === node ? "" : `${Node}`;
+  const instances = services.flatMap(
+    (Service) =>
+      read(`${Node}/${Service["ID"]}`, { Service, Checks: of(Service["ID"]) })?.service ?? [],
+  );
   return [
-    { kind: "claim-node", definition: { ...definition, ...EXTERNAL }, ifVersion: 0 },
-    ...of("")
-      .flatMap((Check) => read(`${Node}/${Check["CheckID"]}`, { Check })?.checks ?? [])
-      .map(
-        ([, check]) =>
-          ({ kind: "set-check", node, id: "", service: "", checkId: check.id, check }) as const,
-      ),
-    ...services
-      .flatMap(
-        (Service) =>
-          read(`${Node}/${Service["ID"]}`, { Service, Checks: of(Service["ID"]) })?.service ?? [],
-      )
-      .map(
-        (registration) =>
-          ({
-            kind: "register-instance",
-            node,
-            registration,
-            replaces: "",
-            keepsChecks: false,
-          }) as const,
-      ),
+    { kind: "claim-node", definition: { ...definition, ...EXTERNAL, gossipName }, ifVersion: 0 },
+    ...ofNode.flatMap((check): RegistryCommand[] =>
+      check ? [{ kind: "set-check", node, id: "", service: "", checkId: check.id, check }] : [],
+    ),
+    ...maintenanceOf("", ""),
+    ...instances.flatMap((registration): RegistryCommand[] => [
+      { kind: "register-instance", node, registration, replaces: "", keepsChecks: false },
+      ...maintenanceOf(registration.id, registration.service),
+    ]),
   ];
+}
+
+function isMaintenance({ CheckID: id }: Fields): boolean {
+  return id === NODE_MAINTENANCE || `${id}`.startsWith(SERVICE_MAINTENANCE);
 }
 
 const EXTERNAL = { gossipName: "", session: "", owner: "" } as const;

@@ -21,6 +21,15 @@ const LOST_BYTE = /(?<!\\)(?:\\\\)*\\ufffd/;
 /** Consul has no pages and no history, but one answer has all keys as they were at one moment. */
 export function consulKeySource(reader: ConsulReader, notes: Notes): ImportSource {
   let readings = 0;
+  const lasting = new Map<unknown, boolean>();
+  /** The key of a session that has ended meanwhile is changed or gone, which the import notices. */
+  const outlasts = async (session: unknown): Promise<boolean> => {
+    if (!lasting.has(session)) {
+      const [found] = [await reader.json(`session/info/${session}?consistent`)].flat();
+      lasting.set(session, isObject(found) && found["Behavior"] !== "delete");
+    }
+    return lasting.get(session) === true;
+  };
   return {
     lacksHistory: true,
     async head() {
@@ -44,8 +53,15 @@ export function consulKeySource(reader: ConsulReader, notes: Notes): ImportSourc
           const what = `can't list the key ${shownKey(name)}, whose name is not UTF-8; rename or delete it`;
           throw reader.failure("invalid_argument", what);
         }
+        const isEphemeral = Boolean(fields["Session"]) && !(await outlasts(fields["Session"]));
         if (isFirst && fields["Session"])
-          notes.add("the holders of keys, which come unlocked", name);
+          notes.add(
+            isEphemeral
+              ? "keys that end with their sessions"
+              : "the holders of keys, which come unlocked",
+            name,
+          );
+        if (isEphemeral) continue;
         page.push(entry);
         characters += text.length;
         if (page.length < PAGE_KEYS && characters < PAGE_CHARACTERS) continue;

@@ -39,12 +39,30 @@ export class ConsulReader {
     const answer = await this.#open("acl/token/self", 401);
     const token = jsonOf(await this.#text(answer));
     if (answer.statusCode === 401) return false;
-    const { Policies: policies, Type: type } = isObject(token) ? token : ({} as Fields);
-    const readsAll = [policies]
+    const { Roles: roles = [], Type: type } = isObject(token) ? token : ({} as Fields);
+    const held = [roles]
       .flat()
-      .some((one) => isObject(one) && READS_ALL.test(`${one["ID"]}`));
-    if (readsAll || type === "management") return true;
-    throw this.failure("permission_denied", "may hide keys and services from this token");
+      .filter(isObject)
+      .map(({ ID: id }) => this.json(`acl/role/${id}`));
+    const policies = [token, ...(await Promise.all(held))].flatMap(
+      (one) => Object(one).Policies ?? [],
+    );
+    const ids = policies.map((one) => `${Object(one).ID}`);
+    if (type !== "management" && !ids.some((id) => READS_ALL.test(id)))
+      throw this.failure("permission_denied", "may hide keys and services from this token");
+    for (const id of ids.filter((each) => !READS_ALL.test(each))) {
+      const { Name: name, Rules: rules } = Object(await this.json(`acl/policy/${id}`));
+      if (/"deny"/i.test(rules))
+        throw this.failure(
+          "permission_denied",
+          `may hide from this token what its policy ${name} denies`,
+        );
+    }
+    return true;
+  }
+
+  get usesCertificate(): boolean {
+    return this.#options.tls.cert !== undefined;
   }
 
   /** The texts of the elements of an array, and its index. Read them all, or `close`. */

@@ -1,4 +1,5 @@
 /** `caucus import --from-consul`: makes the first node of a new cluster from a running Consul. */
+import { isDeepStrictEqual } from "node:util";
 import { printable } from "@caucus/base";
 import { type Imported, importStore } from "@caucus/node";
 import type { RegistryCommand } from "@caucus/registry";
@@ -9,6 +10,7 @@ import { newClusterText } from "../../backup/backup-text.ts";
 import { print } from "../../client/output.ts";
 import { tableText } from "../../client/table-text.ts";
 import { Notes } from "../imported-keys.ts";
+import { type AclRecords, readAcls, surveyGuards } from "./consul-acls.ts";
 import { readCatalog } from "./consul-catalog.ts";
 import { consulKeySource } from "./consul-keys.ts";
 import { ConsulReader } from "./consul-reader.ts";
@@ -19,6 +21,9 @@ interface Moved extends Omit<Imported, "leases"> {
   readonly datacenter: string;
   readonly nodes: number;
   readonly instances: number;
+  readonly isGuarded: boolean;
+  readonly tokens: number;
+  readonly policies: number;
   readonly leftBehind: readonly string[];
 }
 
@@ -26,8 +31,13 @@ const ADVICE: Readonly<Record<string, string>> = {
   unavailable:
     "Check the address, http or https, --consul-ca-file, --consul-cert-file and --timeout-ms",
   permission_denied:
-    "--consul-token-file or CONSUL_HTTP_TOKEN must have a token with the policy global-management or builtin/global-read-only",
+    "--consul-token-file or CONSUL_HTTP_TOKEN must have a token with the policy global-management; with builtin/global-read-only, the tokens are left behind",
 };
+
+const OF_GUARDED: string = [
+  "`caucus secret create > SECRET` makes the secret, which all nodes share. Members then need TLS, and",
+  "agents serve plain HTTP on loopback. The guide moving-from-consul.md shows how to start those.",
+].join("\n");
 
 export async function importFromConsul(
   flags: FromConsulFlags & MoveFlags,
@@ -51,17 +61,31 @@ export async function importFromConsul(
     });
     try {
       const notes = new Notes();
+      const hasAcls = await reader.checkRights();
       const datacenter = await survey(reader, notes);
+      const demandsCertificates = await surveyGuards(reader, hasAcls, notes);
+      const isGuarded = hasAcls || demandsCertificates;
+      if (demandsCertificates)
+        notes.add(
+          "verify_incoming; here a client needs a token, or a certificate whose name has a role",
+        );
+      const acls = (of: Notes): Promise<AclRecords> =>
+        hasAcls ? readAcls(reader, datacenter, of) : Promise.resolve([]);
+      const records = await acls(notes);
       const registrations = await readCatalog(reader, notes);
       const keys = consulKeySource(reader, notes);
-      let hasSameServices = true;
-      // The last look at the catalog comes before the directory is kept, so a failure saves nothing.
+      let isSame = true;
+      let looks = 0;
+      // The last look comes before the directory is kept, so a failure saves nothing.
       const head: typeof keys.head = async () => {
-        hasSameServices = textOf(await readCatalog(reader, new Notes())) === textOf(registrations);
+        if (++looks > 1)
+          isSame =
+            textOf(await readCatalog(reader, new Notes())) === textOf(registrations) &&
+            isDeepStrictEqual(await acls(new Notes()), records);
         return keys.head();
       };
       const { leases: _, ...imported } = await importStore(
-        { ...keys, head, registrations },
+        { ...keys, head, registrations, rights: async () => ({ records, isGuarded }) },
         target,
         options,
       );
@@ -69,11 +93,14 @@ export async function importFromConsul(
         registrations.filter(({ kind }) => kind === wanted).length;
       return {
         ...imported,
-        isOutdated: imported.isOutdated || !hasSameServices,
+        isOutdated: imported.isOutdated || !isSame,
         datacenter,
         nodes: count("claim-node"),
         instances: count("register-instance"),
-        leftBehind: notes.lines,
+        isGuarded,
+        tokens: records.filter(({ name }) => name.startsWith("token/")).length,
+        policies: records.filter(({ name }) => name.startsWith("policy/")).length,
+        leftBehind: notes.fullLines,
       };
     } finally {
       reader.close();
@@ -89,7 +116,6 @@ export async function importFromConsul(
 
 /** Notes what Consul has beside keys and services. Returns the name of its datacenter. */
 async function survey(reader: ConsulReader, notes: Notes): Promise<string> {
-  if (await reader.checkRights()) notes.add('ACL tokens, policies and roles; see "caucus auth"');
   for await (const { ID: id, Name: name } of reader.objects("session/list"))
     notes.add("sessions", `${name || id}`);
   for (const [path, what] of [
@@ -121,6 +147,7 @@ function movedText(moved: Moved, { directory, url }: Access): string {
     ["keys", String(moved.keys)],
     ["external nodes", String(moved.nodes)],
     ["their instances", String(moved.instances)],
+    ...(moved.isGuarded ? [["tokens; policies", `${moved.tokens}; ${moved.policies}`]] : []),
     ["digest", moved.digest],
     ["meanwhile", moved.isOutdated ? "WRITTEN TO" : "not written to"],
   ]);
@@ -129,7 +156,9 @@ function movedText(moved: Moved, { directory, url }: Access): string {
   if (created === undefined)
     return `${found}${left ? "All else" : "Everything"} fits. Nothing was written.`;
   const more = datacenter === "dc1" ? "" : ` --datacenter ${printable(datacenter)}`;
-  return `${found}The copy has the same keys, values, flags and indexes of keys.\n\n${newClusterText(created, directory, more)}`;
+  const guard = moved.isGuarded ? " --secret-file SECRET" : "";
+  const advice = moved.isGuarded ? `\n${OF_GUARDED}` : "";
+  return `${found}The copy has the same keys, values, flags and indexes of keys.\n\n${newClusterText({ ...created, tokens: 0 }, directory, more + guard)}${advice}`;
 }
 
 async function tokenOf(

@@ -1,0 +1,49 @@
+/** How routes judge a token of Consul, beyond what the state does for all APIs. */
+import { type AclAccess, type AclDemand, type AclRights, spellingOf } from "@caucus/kv/internal";
+import { rightsOf } from "@caucus/node/internal";
+import { foldCase } from "@caucus/registry";
+import { registryOf, userOf } from "@caucus/server/internal/http";
+import type { ConsulCall, ConsulConfig } from "./routes.ts";
+
+/** On a member: the rules of the client, if it has a token of Consul. */
+export function aclOf({ request: { caller } }: ConsulCall): AclRights | undefined {
+  const rights = rightsOf(caller);
+  if (rights.principal?.kind !== "acl") return undefined;
+  // This brings `permissions` up to date.
+  rights.denial([]);
+  return rights.permissions?.acl;
+}
+
+/** For a wait on a member, whose answer is filtered by rights. */
+export function sightOf(call: ConsulCall): (() => Promise<string | undefined>) | undefined {
+  const { caller } = call.request;
+  return rightsOf(caller).principal && (() => caller.require([]).then(() => aclOf(call)?.id));
+}
+
+/** On any node. Resolves with false unless the client has a token of Consul, and rejects if that lacks all of these. */
+export async function requireAcl(
+  { request }: ConsulCall,
+  config: ConsulConfig,
+  ...demands: readonly AclDemand[]
+): Promise<boolean> {
+  return (await userOf(request, config).requireAcl?.(...demands)) ?? false;
+}
+
+/** Without a name, the node that is asked. */
+export function onNode(
+  config: ConsulConfig,
+  resource: "node" | "agent",
+  access: AclAccess,
+  name?: string,
+): AclDemand {
+  return { resource, access, name: spelledNode(config, name) };
+}
+
+/** The name of a node with its capitals, as far as this node knows them. Without a name, its own. */
+export function spelledNode(config: ConsulConfig, name?: string): string {
+  const { registry } = registryOf(config);
+  if (name === undefined)
+    return spellingOf({ name: registry.nodeName, gossipName: config.gossip?.self.node_id ?? "" });
+  const node = registry.isLoaded ? registry.catalog().node(foldCase(name)) : undefined;
+  return node === undefined ? name : spellingOf(node);
+}
