@@ -70,7 +70,16 @@ for (const [kind, place, Node] of [
       "agent/members",
       "status/peers",
     ]) {
-      await nobody.refuses(403, /^Permission denied/, line);
+      // The anonymous token has no rights, and gets what Consul gives such a token.
+      if (line === "status/peers") assert.deepEqual(await nobody.ok(line), [member.apiAddress]);
+      else if (/^health|members$/.test(line)) assert.deepEqual(await nobody.ok(line), []);
+      else
+        await nobody.refuses(
+          403,
+          /^Permission denied/,
+          line,
+          line === REGISTER ? { Name: "web" } : undefined,
+        );
       await wrong.refuses(403, /^ACL not found/, line);
     }
     await as("not a token").refuses(403, /^ACL not found/, "catalog/services");

@@ -506,7 +506,7 @@ test("rows 48 to 51: the other routes are refused by name", async () => {
   for (const [line, says] of [
     ["agent/connect/ca/roots", /^Connect/],
     ["health/connect/web", /^Connect/],
-    ["acl/token/self", /caucus auth/],
+    ["acl/replication", /ACL routes/],
     ["query", /prepared queries/],
     ["PUT event/fire/x", /\/api\/watch/],
   ] as const) {

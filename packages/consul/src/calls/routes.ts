@@ -4,6 +4,7 @@ import type { Server } from "@caucus/server";
 import { type Waits, waitsOf } from "@caucus/server/internal";
 import {
   type HandledRequest,
+  hasCertificate,
   invalid,
   OF_REGISTRY,
   type RelayedRoute,
@@ -14,7 +15,7 @@ import type { FastifyInstance, RouteShorthandOptions } from "fastify";
 import type { ConsulOptions } from "../options.ts";
 import { sendError } from "./errors.ts";
 import { Query } from "./query.ts";
-import { NO_TOKEN_IN_URL } from "./refusals.ts";
+import { KnownRefusal, NO_TOKEN_IN_URL } from "./refusals.ts";
 
 /** The settings of the node and of its HTTP port that these routes go by. */
 export type ConsulConfig = Server["config"] & {
@@ -94,7 +95,7 @@ export class ConsulRoutes {
     const handler: RelayedRoute["handle"] = async (request, reply) => {
       if (request.url.includes("%")) await refuseBadEncoding(request);
       const given = request.query as Readonly<Record<string, unknown>>;
-      if (given["token"]) throw invalid(NO_TOKEN_IN_URL);
+      if (given["token"]) throw refusalOfTokenInUrl(request);
       for (const name in refuses) if (name in given) throw invalid(refuses[name] as string);
       const query = new Query(request, takes, datacenter);
       const { "*": rest = "" } = request.params as { readonly "*"?: string };
@@ -119,10 +120,25 @@ export class ConsulRoutes {
       access,
       onRequest,
       ...(bodyLimit === undefined ? {} : { bodyLimit }),
-      config: { ...config, isOfConsul: true, judgesOwnQuery: true, hasOptionalBody, relayed },
+      config: {
+        ...config,
+        isOfConsul: true,
+        judgesOwnQuery: true,
+        takes,
+        hasOptionalBody,
+        relayed,
+      },
       handler,
     });
   }
+}
+
+/** A client whose only credential is refused must not be served as the anonymous one. */
+function refusalOfTokenInUrl(request: HandledRequest): Error {
+  const hasAnother = request.headers.authorization !== undefined || hasCertificate(request);
+  return hasAnother
+    ? invalid(NO_TOKEN_IN_URL)
+    : new KnownRefusal(403, `Permission denied: ${NO_TOKEN_IN_URL}`);
 }
 
 /** `contactMs` is how old the answer may be. */

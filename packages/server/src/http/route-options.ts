@@ -51,6 +51,8 @@ declare module "fastify" {
     hasOptionalBody?: boolean;
     /** The route refuses parameters itself, so that its names do not become options of all others. */
     judgesOwnQuery?: boolean;
+    /** The parameters of such a route, for the reference. */
+    takes?: readonly string[];
   }
   /** The request is its own trace, so that a fast one allocates nothing for it. */
   interface FastifyRequest extends RequestTrace {
