@@ -1,6 +1,7 @@
 import { CaucusError } from "@caucus/base";
 import { type BackupView, readBackupView } from "./answers/cluster-answers.ts";
 import type { CallOptions } from "./client-config.ts";
+import { clock } from "./requests/clock.ts";
 import { type RequestLoop, stateRequest } from "./requests/request-loop.ts";
 import { abortError, Scope } from "./requests/scope.ts";
 
@@ -46,7 +47,7 @@ async function* download(
   const cut = (why: string): CaucusError =>
     new CaucusError("unavailable", `the backup fails at offset ${offset}: ${why}`);
   const waitFor = (ms: number): void =>
-    scope.endAt(performance.now() + ms, () => cut(`the node has sent nothing for ${ms} ms`));
+    scope.endAt(clock.monotonicMs() + ms, () => cut(`the node has sent nothing for ${ms} ms`));
   try {
     const body = await loop.run({ ...request, isDownload: true }, { ...call, signal });
     waitFor(SILENCE_MS_MAX);

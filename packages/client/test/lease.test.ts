@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
+import { clock } from "../src/requests/clock.ts";
 import { scriptedCluster } from "./scripted-cluster.ts";
 
 const LEASE = { id: "7", ttl_ms: 9_000 };
@@ -14,7 +15,7 @@ test("a lease is lost within its time after the sending of the last good renewal
       if (nowMs === 0) return LEASE;
       return nowMs > 3_000
         ? "hang"
-        : new Promise((resolve) => setTimeout(() => resolve(LEASE), 2_000));
+        : new Promise((resolve) => clock.after(2_000, () => resolve(LEASE)));
     },
   });
   const { signal } = await client.lease({ ttlMs: 9_000 });

@@ -7,6 +7,7 @@ import {
   type TokenSource,
   type Transport,
 } from "../src/index.ts";
+import { clock } from "../src/requests/clock.ts";
 
 /** The body of an answer, which is an error if it has a `status`; or "hang", or "cut". */
 type ScriptedAnswer = Readonly<Record<string, unknown>> | "hang" | "cut";
@@ -49,9 +50,10 @@ export function scriptedCluster(
   let suspendedMs = 0;
   mock.restoreAll();
   mock.method(performance, "now", () => nowMs);
-  mock.method(Date, "now", () => nowMs + suspendedMs);
-  mock.method(globalThis, "clearTimeout", timers.delete.bind(timers));
-  mock.method(globalThis, "setTimeout", (run: () => void, delayMs: number) => {
+  mock.method(clock, "monotonicMs", () => nowMs);
+  mock.method(clock, "wallMs", () => nowMs + suspendedMs);
+  mock.method(clock, "cancel", timers.delete.bind(timers));
+  mock.method(clock, "after", (delayMs: number, run: () => void) => {
     if (delayMs >= 2 ** 31) throw new Error(`no platform has a timer of ${delayMs} ms`);
     const timer = { atMs: nowMs + delayMs, run };
     timers.add(timer);

@@ -6,6 +6,7 @@ import {
   readOpenedSession,
 } from "../answers/state-answers.ts";
 import { type CallOptions, timeoutOf } from "../client-config.ts";
+import { clock } from "../requests/clock.ts";
 import { withOutcome } from "../requests/failures.ts";
 import { type RequestLoop, stateRequest } from "../requests/request-loop.ts";
 import { abortError, Scope } from "../requests/scope.ts";
@@ -56,11 +57,10 @@ export async function openSession(loop: RequestLoop, call: CallOptions = {}): Pr
       .transaction()
       .commit()
       .catch(() => {});
-  const timer = setInterval(touch, opened.ttlMs / 4);
-  timer.unref?.();
+  const endTouching = clock.repeat(opened.ttlMs / 4, touch);
   let closed: Promise<unknown> | undefined;
   life.signal.addEventListener("abort", () => {
-    clearInterval(timer);
+    endTouching();
     closed = sessionsOf(loop)
       .close(id)
       .catch(() => {});
@@ -77,7 +77,7 @@ const NUMBERED = `a session numbers its writes itself, so it can't honour the op
 function sessionWriter(loop: RequestLoop, opened: OpenedSession, life: Scope): Writer {
   const window = new SessionWindow(opened.window);
   return async (request, options = {}) => {
-    const deadlineMs = performance.now() + timeoutOf(loop.config, options);
+    const deadlineMs = clock.monotonicMs() + timeoutOf(loop.config, options);
     const scope = new Scope(life.signal, options.signal);
     const { signal } = scope;
     let sequence: number | undefined;
@@ -85,7 +85,7 @@ function sessionWriter(loop: RequestLoop, opened: OpenedSession, life: Scope): W
       if (options.session !== undefined) throw new CaucusError("invalid_argument", NUMBERED);
       sequence = await window.take(deadlineMs, signal);
       const session = { id: opened.session, sequence, lowestUnanswered: window.lowest };
-      const timeoutMs = Math.max(1, Math.round(deadlineMs - performance.now()));
+      const timeoutMs = Math.max(1, Math.round(deadlineMs - clock.monotonicMs()));
       return await plainWriter(loop)(request, { ...options, session, signal, timeoutMs });
     } catch (thrown) {
       const error = CaucusError.from(thrown);

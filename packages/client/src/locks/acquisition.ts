@@ -5,6 +5,7 @@ import { type Claim, type LeaseGrant, readClaim } from "../answers/state-answers
 import { type CallOptions, checkNumber } from "../client-config.ts";
 import { type KeptLease, keepLease, RENEWED_AFTER, TRUSTED_FOR } from "../leases/lease.ts";
 import { giveUpLease, grantLease, renewLease } from "../leases/lease-calls.ts";
+import { clock } from "../requests/clock.ts";
 import { type Moment, msSince, now } from "../requests/moment.ts";
 import { type RequestLoop, stateRequest } from "../requests/request-loop.ts";
 import { Scope } from "../requests/scope.ts";
@@ -46,7 +47,7 @@ export async function acquire(
   const { ttlMs = LOCK_TTL_MS, waitMs = Number.POSITIVE_INFINITY } = options;
   if (waitMs !== Number.POSITIVE_INFINITY) checkNumber("waitMs", waitMs, { min: 0, unit: "ms" });
   const route = `POST ${lockPath(candidacy.name)}` as const;
-  const deadlineMs = performance.now() + waitMs;
+  const deadlineMs = clock.monotonicMs() + waitMs;
   let granted = await grantLease(loop, ttlMs, options);
   const scope = new Scope(options.signal);
   const call = { ...options, signal: scope.signal };

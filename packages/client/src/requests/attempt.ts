@@ -10,6 +10,7 @@ import {
   type Query,
   type Transport,
 } from "../transport/transport.ts";
+import { clock } from "./clock.ts";
 import { abortError, Scope } from "./scope.ts";
 
 export interface ApiRequest {
@@ -58,7 +59,7 @@ export async function attempt(
   { cluster, signal, timeoutMs, transport }: AttemptOptions,
 ): Promise<AttemptOutcome> {
   const scope = new Scope(signal);
-  scope.endAt(performance.now() + timeoutMs, () => silence(endpoint, timeoutMs));
+  scope.endAt(clock.monotonicMs() + timeoutMs, () => silence(endpoint, timeoutMs));
   try {
     const { isDownload } = request;
     const { bytes, header, status, text } = await transport.send({

@@ -1,3 +1,5 @@
+import { clock } from "./clock.ts";
+
 /**
  * A point in time by two clocks. The monotonic one, and with it every timer, stands still while the
  * machine is suspended. The wall clock goes on, but can be set back.
@@ -8,10 +10,10 @@ export interface Moment {
 }
 
 export function now(): Moment {
-  return { monotonicMs: performance.now(), wallMs: Date.now() };
+  return { monotonicMs: clock.monotonicMs(), wallMs: clock.wallMs() };
 }
 
 /** The longer of the two times, so that nothing is taken for younger than it is. */
 export function msSince({ monotonicMs, wallMs }: Moment): number {
-  return Math.max(performance.now() - monotonicMs, Date.now() - wallMs);
+  return Math.max(clock.monotonicMs() - monotonicMs, clock.wallMs() - wallMs);
 }

@@ -12,6 +12,7 @@ import {
   otherCluster,
   strangersAnswer,
 } from "./attempt.ts";
+import { clock } from "./clock.ts";
 import { Endpoints } from "./endpoints.ts";
 import { Failures, isLasting, isPassing, type Safety } from "./failures.ts";
 import { requireLossless } from "./lossless.ts";
@@ -100,7 +101,7 @@ export class RequestLoop {
     const { safety, isLatest = safety === "write" } = request;
     const { signal } = call;
     const timeoutMs = timeoutOf(config, call);
-    const endMs = performance.now() + timeoutMs;
+    const endMs = clock.monotonicMs() + timeoutMs;
     const furtherMs =
       safety === "read" ? FURTHER_READ_MS_MIN : Math.min(FURTHER_WRITE_MS_MIN, timeoutMs / 4);
     const revisionMin = isLatest ? revisions.seen : 0;
@@ -134,7 +135,7 @@ export class RequestLoop {
       if (signal?.aborted) throw abortError(signal);
       const askedMs = (failures.last?.retryAfterSeconds ?? 0) * 1_000;
       const pauseMs = Math.max(this.pauseMs(round), askedMs);
-      if (performance.now() + pauseMs + furtherMs >= endMs) throw failures.timeIsOver(timeoutMs);
+      if (clock.monotonicMs() + pauseMs + furtherMs >= endMs) throw failures.timeIsOver(timeoutMs);
       await pause(pauseMs, signal);
     }
   }
@@ -151,7 +152,7 @@ export class RequestLoop {
 
   /** Asks a node for the leader, which becomes the next endpoint to try. */
   async #learnLeader(endpoint: string, deadlineMs: number, signal?: AbortSignal): Promise<void> {
-    const leftMs = deadlineMs - performance.now();
+    const leftMs = deadlineMs - clock.monotonicMs();
     const timeoutMs = Math.min(leftMs, Math.max(LEADER_MS_MAX, leftMs / 5));
     const options = { ...this.config, cluster: this.#cluster, timeoutMs, signal };
     const outcome = await attempt(endpoint, CLUSTER, options);

@@ -1,5 +1,6 @@
 /** Deadlines and cancellation: everything that the client begins ends with a scope. */
 import { CaucusError } from "@caucus/base";
+import { clock, type Timer } from "./clock.ts";
 import { type Moment, msSince } from "./moment.ts";
 
 /** Platforms run a longer timer at once. */
@@ -15,7 +16,7 @@ const scopesOf = new WeakMap<AbortSignal, Set<Scope>>();
 export class Scope {
   readonly #controller = new AbortController();
   readonly #parents: readonly AbortSignal[];
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  #timer: Timer | undefined;
 
   constructor(...parents: readonly (AbortSignal | undefined)[]) {
     this.#parents = parents.filter((parent) => parent !== undefined);
@@ -28,27 +29,26 @@ export class Scope {
     return this.#controller.signal;
   }
 
-  /** Replaces the deadline, a time of `performance.now()`. `Infinity` is none. */
+  /** Replaces the deadline, a time of `clock.monotonicMs()`. `Infinity` is none. */
   endAt(deadlineMs: number, reason: () => CaucusError): void {
-    clearTimeout(this.#timer);
+    clock.cancel(this.#timer);
     if (this.signal.aborted || deadlineMs === Number.POSITIVE_INFINITY) return;
-    const leftMs = deadlineMs - performance.now();
+    const leftMs = deadlineMs - clock.monotonicMs();
     if (leftMs <= 0) this.end(reason());
     else
-      this.#timer = setTimeout(
-        () => this.endAt(deadlineMs, reason),
-        Math.min(leftMs, TIMER_MS_MAX),
+      this.#timer = clock.after(Math.min(leftMs, TIMER_MS_MAX), () =>
+        this.endAt(deadlineMs, reason),
       );
   }
 
   /** Like `endAt`, for a time that also passes while this machine is suspended. */
   endAfter(start: Moment, durationMs: number, reason: () => CaucusError): void {
-    clearTimeout(this.#timer);
+    clock.cancel(this.#timer);
     if (this.signal.aborted) return;
     const leftMs = durationMs - msSince(start);
     const look = (): void => this.endAfter(start, durationMs, reason);
     if (leftMs <= 0) this.end(reason());
-    else this.#timer = setTimeout(look, Math.min(leftMs, LOOK_EVERY_MS));
+    else this.#timer = clock.after(Math.min(leftMs, LOOK_EVERY_MS), look);
   }
 
   /** Only the first reason counts. */
@@ -59,7 +59,7 @@ export class Scope {
 
   /** Frees the timer and the parents without aborting, once the work is done. */
   detach(): void {
-    clearTimeout(this.#timer);
+    clock.cancel(this.#timer);
     for (const parent of this.#parents) scopesOf.get(parent)?.delete(this);
   }
 }
@@ -88,7 +88,7 @@ export function abortError({ reason }: AbortSignal): CaucusError {
 /** Resolves after any time, or as soon as the signal is aborted. */
 export async function pause(durationMs: number, signal?: AbortSignal): Promise<void> {
   const scope = new Scope(signal);
-  scope.endAt(performance.now() + durationMs, () => CLOSED);
+  scope.endAt(clock.monotonicMs() + durationMs, () => CLOSED);
   await ended(scope);
 }
 

@@ -6,6 +6,7 @@ import { readRetention } from "../answers/state-answers.ts";
 import { type CallOptions, timeoutOf } from "../client-config.ts";
 import type { Subscription } from "../transport/transport.ts";
 import { silence, transportError } from "./attempt.ts";
+import { clock } from "./clock.ts";
 import { isPassing } from "./failures.ts";
 import { requireLossless } from "./lossless.ts";
 import { type RequestLoop, stateRequest } from "./request-loop.ts";
@@ -30,7 +31,7 @@ export async function* subscribe(
   requireLossless(subscription);
   const scope = new Scope(call.signal);
   const expectWithin = (limitMs: number): void => {
-    scope.endAt(performance.now() + limitMs, () => silence(endpoint, limitMs));
+    scope.endAt(clock.monotonicMs() + limitMs, () => silence(endpoint, limitMs));
     scope.signal.throwIfAborted();
   };
   try {
@@ -103,7 +104,7 @@ export class Retries {
   constructor(loop: RequestLoop, options: RetryOptions) {
     this.#loop = loop;
     this.#options = options;
-    this.#deadlineMs = performance.now() + timeoutOf(loop.config, options);
+    this.#deadlineMs = clock.monotonicMs() + timeoutOf(loop.config, options);
   }
 
   succeeded(): void {
@@ -120,7 +121,7 @@ export class Retries {
     const mayPass = isPassing(error) || error.code === "internal";
     if (!mayPass) throw error;
     if (error.code !== "timeout") this.#told = error;
-    if (!isPatient && performance.now() > this.#deadlineMs) throw this.#told ?? error;
+    if (!isPatient && clock.monotonicMs() > this.#deadlineMs) throw this.#told ?? error;
     if (error.code === "rate_limited") this.#askedMs = (error.retryAfterSeconds ?? 1) * 1_000;
     onInterrupted?.(error);
   }

@@ -5,6 +5,7 @@
 import { CaucusError } from "@caucus/base";
 import { readOwnNode } from "../answers/service-answers.ts";
 import { checkNumber, timeoutOf } from "../client-config.ts";
+import { clock } from "../requests/clock.ts";
 import { now } from "../requests/moment.ts";
 import type { LoopRequest, RequestLoop } from "../requests/request-loop.ts";
 import { pauseFrom, Scope } from "../requests/scope.ts";
@@ -219,7 +220,7 @@ class KeptInstance implements Registration {
     // It is not aborted: whoever deregisters must know whether it has happened.
     const { address } = await this.#ask(endpoint, request).catch((thrown: unknown) => {
       const isRefused = isDenial(thrown) || CaucusError.from(thrown).code === "invalid_argument";
-      if (!isRefused) this.#left.set(node, performance.now() + DOUBT_MS);
+      if (!isRefused) this.#left.set(node, clock.monotonicMs() + DOUBT_MS);
       throw thrown;
     });
     this.#left.set(node, 0);
@@ -233,7 +234,7 @@ class KeptInstance implements Registration {
   async #tidy(): Promise<void> {
     for (const [node, untilMs] of this.#left) {
       if (node === this.node) continue;
-      const isCertain = performance.now() >= untilMs;
+      const isCertain = clock.monotonicMs() >= untilMs;
       const request = deregistering(this.#on(node), `it has moved to node ${this.node}`);
       await this.#ask(this.#endpoint, request, this.signal).catch((thrown: unknown) => {
         if (CaucusError.from(thrown).code !== "not_found") throw thrown;

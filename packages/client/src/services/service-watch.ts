@@ -7,6 +7,7 @@ import {
   type ServiceInstance,
   type ServiceSummary,
 } from "../answers/service-answers.ts";
+import { clock } from "../requests/clock.ts";
 import type { RequestLoop } from "../requests/request-loop.ts";
 import { abortError, Scope } from "../requests/scope.ts";
 import { type LastingOptions, Retries } from "../requests/subscription.ts";
@@ -116,11 +117,11 @@ async function* messagesOf(
   const reader = new SentEventReader();
   try {
     const body = await loop.run(request, { signal, timeoutMs });
-    scope.endAt(performance.now() + loop.config.silenceMs, silent);
+    scope.endAt(clock.monotonicMs() + loop.config.silenceMs, silent);
     for await (const bytes of body) {
       scope.endAt(Number.POSITIVE_INFINITY, silent);
       yield* reader.read(decoder.decode(bytes, { stream: true }));
-      scope.endAt(performance.now() + loop.config.silenceMs, silent);
+      scope.endAt(clock.monotonicMs() + loop.config.silenceMs, silent);
     }
     throw new CaucusError("unavailable", "the node has ended the watch");
   } catch (cause) {

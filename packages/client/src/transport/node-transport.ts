@@ -3,6 +3,7 @@ import type { IncomingMessage, RequestOptions } from "node:http";
 import { CaucusError, decodeText, HostCache, SentEventReader } from "@caucus/base";
 import { parseJson } from "../answers/json.ts";
 import { errorOfProblem } from "../answers/problem.ts";
+import { clock } from "../requests/clock.ts";
 import {
   apiUrl,
   bearerHeader,
@@ -80,9 +81,9 @@ export function nodeTransport(options: NodeTransportOptions = {}): Transport {
 
 /** The content of a file as it was saved, which OpenSSL reads only as UTF-8. */
 function pemOf<Given>(what: string, given: Given): Given | string {
-  if (!(given instanceof Uint8Array) && typeof given !== "string") return given;
+  if (!ArrayBuffer.isView(given) && typeof given !== "string") return given;
   try {
-    if (given instanceof Uint8Array) return decodeText(given);
+    if (typeof given !== "string") return decodeText(given as ArrayBufferView as Uint8Array);
     if (!given.includes("\uFFFD") || given.includes("-----BEGIN "))
       return given.replace(/^\uFEFF+/, "");
     throw new Error("it was read as UTF-8, but is UTF-16 or DER; pass the bytes of the file");
@@ -171,10 +172,10 @@ function begin(wanted: TransportRequest, options: NodeTransportOptions): Promise
     const sending = request(url, { ...(options as RequestOptions), method, headers, signal });
     let isSent = false;
     sending.once("socket", (socket) => {
-      const timer = setTimeout(() => sending.destroy(new Error("ETIMEDOUT")), STEP_MS_MAX);
-      sending.once("close", () => clearTimeout(timer));
+      const timer = clock.after(STEP_MS_MAX, () => sending.destroy(new Error("ETIMEDOUT")));
+      sending.once("close", () => clock.cancel(timer));
       const send = (): void => {
-        clearTimeout(timer);
+        clock.cancel(timer);
         isSent = !socket.destroyed;
         if (isSent) sending.end(body);
       };
@@ -183,7 +184,7 @@ function begin(wanted: TransportRequest, options: NodeTransportOptions): Promise
         socket.once(isSecure ? "secureConnect" : "connect", send);
       }
       // A whole turn of the event loop shows whether the node has closed this connection meanwhile.
-      else setImmediate(() => setImmediate(send));
+      else clock.defer(() => clock.defer(send));
     });
     sending.on("error", () => {});
     sending.once("error", (cause: NodeJS.ErrnoException) => {
