@@ -9,7 +9,7 @@ import type { Problem, Repository } from "./repository.ts";
 const LAYERS: ReadonlyMap<string, string> = new Map([
   [
     "node",
-    "assembly gossip leases import backup membership auth watch upkeep admin requests replica api runtime",
+    "standalone assembly gossip leases import backup membership auth watch upkeep admin requests replica api runtime",
   ],
   ["rpc", "server peers calls receipts limits grpc messages"],
   ["grpc", "driver core wire"],
@@ -23,7 +23,7 @@ const LAYERS: ReadonlyMap<string, string> = new Map([
     "http",
     "index.ts registry-link.ts deprecated.ts server.ts request-path.ts dialects routes route-context.ts relay auth connections forwarding websockets hooks errors options.ts defaults.ts schemas",
   ],
-  ["cli", "commands daemon options framework"],
+  ["cli", "commands launch daemon options framework"],
 ]);
 
 /** A folder with more files than this, tests aside, has more than one job. */

@@ -49,12 +49,13 @@ export class LogCompactor {
   }
 
   #state(appliedIndex: LogIndex, streamingIndex: LogIndex | undefined): CompactionState {
-    const { raft, stateMachine } = this.#parts;
+    const { logStore, raft, stateMachine } = this.#parts;
+    const isOnlyInLog = stateMachine.isVolatile === true && logStore.isVolatile !== true;
     return {
       compactedIndex: raft.view().compactedIndex,
       appliedIndex,
       appliedBytes: this.#appliedBytes,
-      durableIndex: stateMachine.durableIndex(),
+      durableIndex: isOnlyInLog ? 0 : stateMachine.durableIndex(),
       streamingIndex,
     };
   }

@@ -49,6 +49,8 @@ export interface SnapshotInstall {
  */
 export interface LogStore extends LogReader {
   readonly opened: LogState;
+  /** Whether the log is lost with its process. Default false. */
+  readonly isVolatile?: boolean;
   write(batch: LogBatch, done: (error?: Error) => void): void;
   /**
    * Allows the store to drop the entries up to `index` at any time. The caller never passes an
@@ -67,6 +69,8 @@ export interface StateMachine<Result = unknown> {
    * Describes the durable state at the time of opening. The log is replayed from the next index on.
    */
   readonly opened: SnapshotMeta;
+  /** R47: whether the state is lost with its process. A durable log is then never compacted. Default false. */
+  readonly isVolatile?: boolean;
   /**
    * Whether this build can read the data of a command entry. Entries that it can't read
    * are kept out of the log.

@@ -9,6 +9,7 @@ import { MemoryLog } from "./memory-log.ts";
  */
 export class MemoryLogStore implements LogStore {
   readonly opened: LogState;
+  readonly isVolatile: boolean = true;
   readonly #log: MemoryLog = new MemoryLog();
 
   /** On the node that creates a cluster, `initial` is the result of `createInitialBatch`. */

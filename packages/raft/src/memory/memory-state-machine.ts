@@ -18,7 +18,10 @@ export interface StateRules<State, Result> {
   decode(bytes: Uint8Array): State;
 }
 
-/** A state machine whose state is kept in memory and sent as a single snapshot chunk. */
+/**
+ * A state machine whose state is kept in memory and sent as a single snapshot chunk. A durable log beside it
+ * grows without end, because a restart needs all of it. `startRaft` keeps such a state on disk instead.
+ */
 export class MemoryStateMachine<State, Result> implements StateMachine<Result> {
   readonly opened: SnapshotMeta = {
     index: 0,
@@ -26,6 +29,7 @@ export class MemoryStateMachine<State, Result> implements StateMachine<Result> {
     configuration: EMPTY_CONFIGURATION,
     configurationIndex: 0,
   };
+  readonly isVolatile: boolean = true;
   readonly #rules: StateRules<State, Result>;
   #state: State;
   #meta: SnapshotMeta = this.opened;

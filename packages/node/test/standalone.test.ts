@@ -1,0 +1,155 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { promisify } from "node:util";
+import { eventually, freePorts } from "@caucus/base/testing";
+import {
+  createInitialBatch,
+  EMPTY_CONFIGURATION,
+  INITIAL_LOG_STATE,
+  RAFT_DEFAULTS,
+  RaftDriver,
+  resolveRaftDriverConfig,
+} from "@caucus/raft";
+import { MemoryNetwork, MemoryStateMachine, type StateRules } from "@caucus/raft/memory";
+import { testStateMachine } from "@caucus/raft/testing";
+import { createSecret } from "@caucus/security";
+import { openMemoryStorage, openStorage } from "@caucus/storage";
+import { type RunningRaft, startRaft } from "../src/standalone/start-raft.ts";
+import { StoredStateMachine } from "../src/standalone/stored-state-machine.ts";
+
+/** Its checkpoints have one to three pieces, so they also shrink. */
+const rules: StateRules<number, number> = {
+  initial: 0,
+  apply: (count) => ({ state: count + 1, result: count + 1 }),
+  encode: (count) => Buffer.from(`${count}`.padStart((count % 3) * 300_000)),
+  decode: (bytes) => Number(Buffer.from(bytes).toString()),
+};
+const raftDriver = { compactionEntries: 10, compactionKeepEntries: 2 };
+
+testStateMachine("StoredStateMachine", async () => {
+  const storage = await openMemoryStorage({ label: 1 });
+  const machine = new StoredStateMachine(rules, storage.stateStore);
+  const batch = { hardState: { term: 1, vote: undefined }, entries: [], install: undefined };
+  return {
+    machine,
+    command: (number) => Uint8Array.of(number),
+    state: () => machine.state,
+    writeLog() {
+      machine.flush();
+      return promisify(storage.logStore.write).call(storage.logStore, batch);
+    },
+    close: () => storage.close(),
+  };
+});
+
+test("R47: a state in memory keeps its commands on a durable log, however long that gets", async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), "caucus-raft-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  for (const expected of [40, 80]) {
+    const storage = await openStorage({ directory, label: 1 });
+    const { identity, logStore } = storage;
+    const { memberKey: key, startCounter } = identity.current;
+    const members = [{ key, label: 1, rpcAddress: "", apiAddress: "" }];
+    const first = createInitialBatch({ ...EMPTY_CONFIGURATION, voters: [key], members });
+    if (startCounter === 1) await promisify(logStore.write).call(logStore, first);
+    const [stateMachine, network] = [new MemoryStateMachine(rules), new MemoryNetwork(key)];
+    let timer: NodeJS.Timeout | undefined;
+    try {
+      const driver = new RaftDriver({
+        self: key,
+        cluster: key,
+        startCounter,
+        raftConfig: RAFT_DEFAULTS,
+        driverConfig: resolveRaftDriverConfig(raftDriver),
+        logStore,
+        logState: startCounter === 1 ? INITIAL_LOG_STATE : logStore.opened,
+        stateMachine,
+        transport: network.transportOf(key),
+        rng: { next: Math.random },
+        schedule: setImmediate,
+        nowMs: () => performance.now(),
+      });
+      timer = setInterval(() => driver.tick(), 10);
+      driver.campaignNow();
+      await count([{ driver }], 40);
+      driver.stop();
+      assert.equal(stateMachine.state, expected);
+    } finally {
+      clearInterval(timer);
+      await storage.close();
+    }
+  }
+});
+
+test("N186: members keep their state through compactions and restarts, and a new one gets a snapshot", async (t) => {
+  const start = await starter(t, createSecret().reveal());
+  const first = await Promise.all([start(1), start(2)]);
+  const { driver } = await count(first, 100);
+  await eventually("the log is compacted", () => driver.view().compactedIndex > 50);
+  const learner = await start(3);
+  await eventually("the learner has caught up", () => learner.state === 100);
+  assert.equal(learner.driver.status().configuration.learners.length, 1);
+  await Promise.all([...first, learner].map((each) => each.stop()));
+  assert.equal(await learner.ended, undefined);
+  const again = await Promise.all([1, 2, 3].map((id) => start(id)));
+  await count(again, 1);
+  await eventually("all have all", () => again.every(({ state }) => state === 101));
+});
+
+test("a start that can't succeed names its cause, and frees the directory and the port", async (t) => {
+  const start = await starter(t, undefined);
+  await assert.rejects(start(1, { peers: [] }), /an option must be .*"peers"/);
+  await assert.rejects(start(1, { listen: "example.invalid:1" }), /unless there is a secret/);
+  const waiting = new AbortController();
+  const note = (message: string) => void (message === "waiting" && waiting.abort());
+  const logger = { debug: note, info: note, warn: note, error: note };
+  await assert.rejects(start(1, { logger, signal: waiting.signal }), { name: "AbortError" });
+  const apply = () => assert.fail("a bug in apply");
+  const alone = await start(1, { join: [], rules: { ...rules, apply } });
+  const listen = alone.driver.status().configuration.members[0]?.rpcAddress;
+  await assert.rejects(start(2, { listen }), /in use/);
+  await eventually("it leads", () => alone.driver.view().role === "leader");
+  alone.driver.propose(Uint8Array.of(1), Infinity, () => {});
+  assert.match(`${await alone.ended}`, /a bug in apply/);
+});
+
+async function starter(t: TestContext, secret: string | undefined) {
+  const folder = mkdtempSync(join(tmpdir(), "caucus-raft-"));
+  const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const started: RunningRaft<number, number>[] = [];
+  t.after(async () => {
+    await Promise.all(started.map((each) => each.stop()));
+    rmSync(folder, { recursive: true });
+  });
+  return async (id: number, more: object = {}) => {
+    const place = { id, listen: `${addresses[id - 1]}`, dataDir: join(folder, `${id}`) };
+    const member = await startRaft({
+      ...place,
+      join: addresses.slice(0, 2),
+      rules,
+      secret,
+      raftDriver,
+      ...more,
+    });
+    started.push(member);
+    return member;
+  };
+}
+
+/** Returns the leader. */
+async function count(members: readonly { driver: RaftDriver<number> }[], times: number) {
+  const leader = await eventually(
+    "a leader",
+    () => members.find(({ driver }) => driver.view().role === "leader") ?? false,
+  );
+  for (let time = 0; time < times; time++) {
+    const kind = await new Promise((resolve) =>
+      leader.driver.propose(Uint8Array.of(1), Infinity, (outcome) => resolve(outcome.kind)),
+    );
+    assert.equal(kind, "applied");
+  }
+  return leader;
+}
