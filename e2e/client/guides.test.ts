@@ -13,6 +13,7 @@ async function codeOf(guide: string, language: string, endpoint: string): Promis
   return blocks
     .map(([, code]) => code)
     .join("")
+    .replaceAll('"caucus/', '"@caucus/')
     .replace(/http:\/\/127\.0\.0\.1:1000\d/g, endpoint);
 }
 

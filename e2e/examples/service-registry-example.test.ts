@@ -44,9 +44,7 @@ describe("caucus node without --id", { concurrency: false }, () => {
     await Promise.all(agents.map((agent) => agent.saw(/listening on http/)));
     // S0-36: the line that `gossip-kv`'s server prints.
     await first.saw(new RegExp(`Chitchat API server starting on 127\\.0\\.0\\.1:${one}\\b`));
-    await Promise.all(
-      agents.map((agent) => agent.saw(/only takes part in gossip.*start it with --id N/)),
-    );
+    await Promise.all(agents.map((agent) => agent.saw(/is an agent.*start it with --id N/)));
     const view = await eventually("three live nodes", async () => {
       const seen = await viewOf(two);
       return seen.live_nodes.length === 3 ? seen : false;

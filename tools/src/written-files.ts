@@ -39,6 +39,8 @@ const DEPLOYMENT = [
 /** Documentation and files for deployment. Generating them requires a complete build. */
 export const PAGES: Programs = new Map<string, readonly string[]>([
   ["docs/operating/configuration.md", ["packages/cli/dist/src/main.js", "config", "reference"]],
+  ["docs/reference/commands.md", ["packages/cli/dist/reference/print-page.js", "commands"]],
+  ["docs/reference/routes.md", ["packages/cli/dist/reference/print-page.js", "routes"]],
   ...DEPLOYMENT.map((path) => [path, ["deploy/dist/src/print-file.js", path]] as const),
 ]);
 

@@ -4,15 +4,23 @@ import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { eventually, freePortRow, freePorts } from "@caucus/base/testing";
 import { bundlesIn, bundleTrace } from "@caucus/base/testing/internal";
+import { assertExamplesWork, exampleOf, node, ROOT } from "./documented-imports.ts";
 
-const ROOT = resolve(import.meta.dirname, "../../..");
 const URL = `git+${pathToFileURL(ROOT)}`;
+const FOR_TESTS = [
+  "etcd3@1",
+  "consul@2",
+  "@types/node@20",
+  "vitest@3",
+  "jest@30",
+  "typescript@5.9",
+];
 /** Without what `npm run` adds, which leads to this checkout. */
 const env = {
   ...Object.fromEntries(
@@ -23,16 +31,17 @@ const env = {
   PATH: process.env["PATH"]?.replace(/[^:]*node_modules[^:]*:/g, ""),
 };
 
-test("from a git URL into a project: the command, the demo and the client work", async (t) => {
+test("from a git URL into a project: the command, the demo and the imports work", async (t) => {
   const project = projectOf(t);
-  await run(project, "npm", "install", URL);
-  await assertWorks(t, project, join(project, "node_modules/.bin/caucus"), true);
+  await run(project, "npm", "install", URL, ...FOR_TESTS);
+  await assertWorks(t, project, join(project, "node_modules/.bin/caucus"));
+  await assertImportsWork(project);
 });
 
 test("from a git URL, globally", async (t) => {
   const project = projectOf(t);
   await run(project, "npm", "install", "--global", "--prefix", join(project, "global"), URL);
-  await assertWorks(t, project, join(project, "global/bin/caucus"), false);
+  await assertWorks(t, project, join(project, "global/bin/caucus"));
 });
 
 test("from the archive that npm pack makes of a fresh clone", async (t) => {
@@ -40,11 +49,12 @@ test("from the archive that npm pack makes of a fresh clone", async (t) => {
   await run(project, "git", "clone", ROOT, clone);
   const archive = await run(clone, "npm", "pack", "--silent", "--pack-destination", project);
   rmSync(clone, { recursive: true });
-  await run(project, "npm", "install", "--ignore-scripts", `./${archive.trim()}`);
-  await assertWorks(t, project, join(project, "node_modules/.bin/caucus"), true);
+  await run(project, "npm", "install", "--ignore-scripts", `./${archive.trim()}`, ...FOR_TESTS);
+  await assertWorks(t, project, join(project, "node_modules/.bin/caucus"));
+  await assertImportsWork(project);
 });
 
-async function assertWorks(t: TestContext, folder: string, caucus: string, hasClient: boolean) {
+async function assertWorks(t: TestContext, folder: string, caucus: string) {
   for (const storage of ["rocksdb", "lmdb"]) {
     const [address = "", etcd = ""] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
     const flags = ["--id", "1", "--bootstrap", "--storage", storage, "--data-dir", storage];
@@ -61,7 +71,6 @@ async function assertWorks(t: TestContext, folder: string, caucus: string, hasCl
       assert.equal((await fetch(`http://${address}${path}`)).status, 200, path);
     const source = ["--from-etcd", etcd, "--data-dir", `${storage}-copy`, "--storage", storage];
     assert.match(await run(folder, caucus, "import", ...source), /^keys +1$/m);
-    if (hasClient) await assertClientWorks(folder, address);
     await stop();
   }
   const port = await freePortRow(6);
@@ -79,15 +88,48 @@ async function assertTakesWrite(folder: string, caucus: string, address: string)
   assert.match(await run(folder, caucus, "kv", "get", "hello", "--endpoint", address), /^world/);
 }
 
-async function assertClientWorks(folder: string, address: string) {
-  const program = `import { createClient } from "caucus/client";
-const value: string | undefined = (await createClient({ endpoints: ["http://${address}"] }).get("hello"))?.value;
-console.log(value);`;
-  writeFileSync(join(folder, "program.ts"), program);
-  const types = ["--types", "node", "--typeRoots", join(ROOT, "node_modules/@types")];
-  const strict = ["--strict", "--module", "nodenext", "--target", "es2023", ...types];
-  await run(folder, join(ROOT, "node_modules/.bin/tsc"), ...strict, "program.ts");
-  assert.equal(await run(folder, process.execPath, "program.js"), "world\n");
+async function assertImportsWork(project: string) {
+  await assertExamplesWork(project, 100_000);
+  const withFakeTimers = (runner: string) => `test("under fake timers", async () => {
+    ${runner}.useFakeTimers();
+    const cluster = await startCluster();
+    try {
+      for (const value of ["a", "b"]) await cluster.client.write("k", value);
+      await cluster.nodes[0].kill();
+      const [found] = await Promise.all([cluster.client.bytes().get("k", { timeoutMs: 60000 }), cluster.nodes[0].restart()]);
+      expect([...found.value]).toEqual([98]);
+      await cluster.client.bytes().write("k", Buffer.from("c"));
+      await expect(cluster.client.write("", "")).rejects.toBeInstanceOf(CaucusError);
+    } finally {
+      await cluster.stop();
+    }
+  }, 120000);`;
+  const example = exampleOf("docs/guides/caucus-in-your-tests.md").replace(
+    'test } from "node:test"',
+    'expect, test, vi } from "vitest"',
+  );
+  const files = {
+    "vitest.spec.ts": `import { CaucusError } from "caucus/client";\n${example}${withFakeTimers("vi")}`,
+    "jest.spec.cjs": `const { startCluster } = require("caucus"), { CaucusError } = require("caucus/client");\n${withFakeTimers("jest")}`,
+    "old.ts":
+      'export { startCluster } from "caucus"; export { createClient } from "caucus/client";',
+  };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(project, name), text);
+  assert.match(
+    await node(project, "node_modules/.bin/vitest", "run", "vitest.spec"),
+    /Tests +2 passed/,
+  );
+  assert.match(await node(project, "node_modules/.bin/jest", "jest.spec"), /Tests: +1 passed/);
+  const old = [
+    "--strict",
+    "--noEmit",
+    "--skipLibCheck",
+    "--module",
+    "commonjs",
+    "--target",
+    "es2022",
+  ];
+  await node(project, "node_modules/.bin/tsc", ...old, "old.ts");
 }
 
 function projectOf(t: TestContext): string {

@@ -16,7 +16,7 @@ export const ERROR_REASONS = {
   no_claim: "the lease neither holds the lock nor waits for it; it may have released it already",
   no_credential: "the request has no token, JWT or client certificate",
   no_majority: "too few voters would be left to commit anything; the change can be forced",
-  no_member: "the node only takes part in gossip, and reaches no member of a cluster",
+  no_member: "the node is an agent, and reaches no member of a cluster",
   not_caught_up:
     "a learner has not caught up or does not answer, so it can't become a voter yet; the change can be forced",
   other_node: "a different node answers at this address",

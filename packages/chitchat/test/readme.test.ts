@@ -13,7 +13,9 @@ test("the example of the README runs, and says what it should", async () => {
   const example = /```ts\n([\s\S]*?)```/.exec(readme)?.[1];
   assert.ok(example !== undefined);
   const [port] = await freePorts(1);
-  const code = example.replaceAll("127.0.0.1:10001", `127.0.0.1:${port}`);
+  const code = example
+    .replaceAll('"caucus/', '"@caucus/')
+    .replaceAll("127.0.0.1:10001", `127.0.0.1:${port}`);
   const { stdout } = await promisify(execFile)(
     process.execPath,
     ["--input-type=module", "--eval", code],

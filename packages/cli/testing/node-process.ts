@@ -1,7 +1,8 @@
 /** A `caucus node` process of a test or benchmark that can be killed, stopped and started again. */
 import assert from "node:assert/strict";
 import { eventually } from "@caucus/base/testing";
-import { CAUCUS_BIN, type CaucusProcess, type ProcessEnd, startProgram } from "./caucus-process.ts";
+import { type SpawnedNode, spawnNode } from "../src/launch/spawn-node.ts";
+import { CAUCUS_BIN, type ProcessEnd } from "./caucus-process.ts";
 import { ask, type Endpoint } from "./node-api.ts";
 
 /** The exit code of a node whose port another program has taken while the node was briefly down. */
@@ -32,8 +33,9 @@ export class NodeProcess implements NodePlace {
    * The script that the node's next process runs: bin/caucus.js of this build or of another one.
    */
   program: string = CAUCUS_BIN;
-  /** All processes of this node so far. The last one is the current one. */
-  readonly #runs: CaucusProcess[] = [];
+  /** The process that was started last. */
+  #run: SpawnedNode | undefined;
+  #output = "";
 
   constructor(place: NodePlace) {
     this.label = place.label;
@@ -46,35 +48,40 @@ export class NodeProcess implements NodePlace {
   }
 
   get isRunning(): boolean {
-    const run = this.#runs.at(-1);
-    return run !== undefined && run.end === undefined;
+    const run = this.#run;
+    return run !== undefined && run.exit === undefined;
   }
 
   /** The id of the process that was started last. */
   get pid(): number {
-    const run = this.#runs.at(-1);
+    const run = this.#run;
     assert.ok(run !== undefined, `node ${this.label} was never started`);
-    return run.pid;
+    return run.pid ?? 0;
   }
 
   /** Everything that the processes of this node have printed. */
   get output(): string {
-    return this.#runs.map((run) => run.printed()).join("");
+    return this.#output;
   }
 
   /** Starts a process without waiting for anything. */
   launch(): void {
     assert.ok(!this.isRunning, `node ${this.label} runs already`);
-    // Standard input is a pipe that closes however the test ends, which then stops the node.
-    const node = [this.program, "node", ...this.#arguments()];
-    this.#runs.push(startProgram(process.execPath, [...this.nodeOptions, ...node]));
+    this.#run = spawnNode({
+      program: [...this.nodeOptions, this.program],
+      args: this.#arguments(),
+      environment: process.env,
+      onLine: (line) => {
+        this.#output += `${line}\n`;
+      },
+    });
   }
 
   /** Starts a process and resolves when it serves HTTP. */
   async start(): Promise<void> {
     this.launch();
     await eventually(`node ${this.label} serves`, async () => {
-      const end = this.#runs.at(-1)?.end;
+      const end = this.#run?.exit;
       if (end?.code === ADDRESS_IN_USE) this.launch();
       else if (end !== undefined) return;
       assert.equal((await ask(this, "/livez", { limitMs: 2_000 })).status, 200);
@@ -85,7 +92,7 @@ export class NodeProcess implements NodePlace {
   /** Sends a signal without waiting for its effect. */
   signal(signal: NodeJS.Signals): void {
     assert.ok(this.isRunning, `node ${this.label} does not run`);
-    this.#runs.at(-1)?.child.kill(signal);
+    this.#run?.signal(signal);
   }
 
   /** Sends a signal (default SIGKILL) and resolves when the process is gone. */
@@ -96,9 +103,10 @@ export class NodeProcess implements NodePlace {
 
   /** Resolves when the process that was started last is gone. */
   async ended(): Promise<ProcessEnd> {
-    const run = this.#runs.at(-1);
+    const run = this.#run;
     assert.ok(run !== undefined, `node ${this.label} was never started`);
-    return await run.ended;
+    const { code, signal } = await run.ended;
+    return { code, signal };
   }
 
   #arguments(): readonly string[] {
@@ -108,7 +116,6 @@ export class NodeProcess implements NodePlace {
       ...(apiAddress === rpcAddress
         ? ["--listen", apiAddress]
         : ["--rpc-addr", rpcAddress, "--api-addr", apiAddress]),
-      "--exit-with-parent",
       ...this.flags,
     ];
   }

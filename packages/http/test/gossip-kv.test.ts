@@ -240,7 +240,7 @@ test("a node without --id says what it lacks and how to get it", async () => {
       await api.get("/dialects/raft-cluster/metrics"),
     ]) {
       assert.equal(reply.status, 503);
-      assert.match(reply.text, /only takes part in gossip.*start it with --id N/);
+      assert.match(reply.text, /is an agent.*start it with --id N/);
     }
     for (const reply of [
       await api.get("/api/read/a"),
@@ -258,7 +258,7 @@ test("a node without --id says what it lacks and how to get it", async () => {
     }
     const ready = await api.get("/readyz");
     assert.equal(ready.status, 200);
-    assert.match(ready.text, /only takes part in gossip.*start it with --id N/);
+    assert.match(ready.text, /is an agent.*start it with --id N/);
     const health = await api.get("/health");
     assert.equal(health.status, 200);
     assert.equal(health.json()["status"], "gossip-only");

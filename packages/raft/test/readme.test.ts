@@ -14,7 +14,9 @@ test("the counter of the README counts on one member, and is read on all", async
   assert.ok(example !== undefined);
   assert.ok(example.split("\n").length <= 61, "it is to be short");
   // Let the system choose the ports.
-  const code = example.replace("listen(8000 + label", 'listen(0, "127.0.0.1"');
+  const code = example
+    .replaceAll('"caucus/', '"@caucus/')
+    .replace("listen(8000 + label", 'listen(0, "127.0.0.1"');
   const child = spawn(process.execPath, ["--input-type=module", "--eval", code], {
     cwd: fileURLToPath(packageUrl),
     stdio: ["ignore", "pipe", "inherit"],

@@ -1,33 +1,49 @@
 /**
- * `npm run stage [-- --engines]`: writes dist/, which is Caucus as one package. It has a node_modules
+ * `npm run stage [-- --engines] [--target DIR]`: writes dist/, which is Caucus as one package. It has a node_modules
  * of its own, with the workspaces, which npm would not install, and with their libraries at the
  * versions that are tested. The storage engines depend on the platform, so npm fetches those.
  */
-import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { basename, join, relative } from "node:path";
+import { parseArgs } from "node:util";
 import { publishedPackages } from "./published-packages.ts";
+import { stageEntries } from "./stage-entries.ts";
 import { stagePackage } from "./stage-package.ts";
 
 interface Locked {
   readonly link?: boolean;
   readonly dependencies?: Readonly<Record<string, string>>;
+  readonly peerDependencies?: Readonly<Record<string, string>>;
+  /** Names the peers that are optional. */
+  readonly peerDependenciesMeta?: object;
   readonly optionalDependencies?: Readonly<Record<string, string>>;
 }
 
-const TARGET = "dist";
+/** What nobody runs, by its path within a library, or within the scope of our packages. */
+const UNUSED_OF_LIBRARY =
+  /^(node_modules|tests?|__tests__|docs?|examples?|bench(marks?)?|coverage|\.[^/\\]+)$|\.(map|md|markdown|tsbuildinfo)$|(?<!\.d)\.[cm]?ts$/i;
+const LICENCE = /licen[cs]e|notice|copying/i;
+const UNUSED_OF_OURS = /\.map$|^\w+.(src|testing)$|^(?!base|raft|chitchat)\w+.dist.testing$/;
+
+const { values } = parseArgs({
+  options: { engines: { type: "boolean" }, target: { type: "string" } },
+});
+const TARGET = join(values.target ?? ".", "dist");
 const SCOPE = join(TARGET, "node_modules/@caucus");
 
 const folders = publishedPackages(".");
 rmSync(TARGET, { recursive: true, force: true });
 for (const folder of folders) stagePackage(".", folder, join(SCOPE, basename(folder)));
 cpSync("packages/cli/dist/bundle", join(SCOPE, "cli/dist/bundle"), { recursive: true });
-for (const path of librariesOf(folders, process.argv.includes("--engines"))) {
+for (const path of readdirSync(SCOPE, { recursive: true, encoding: "utf8" }))
+  if (UNUSED_OF_OURS.test(path)) rmSync(join(SCOPE, path), { recursive: true, force: true });
+for (const path of librariesOf(folders, values.engines === true)) {
   const target = join(TARGET, path.replace(/^packages\//, "node_modules/@caucus/"));
-  cpSync(path, target, { recursive: true, filter: (file) => file !== join(path, "node_modules") });
+  const filter = (file: string): boolean =>
+    LICENCE.test(basename(file)) || !UNUSED_OF_LIBRARY.test(relative(path, file));
+  cpSync(path, target, { recursive: true, filter });
 }
-for (const file of ["client.js", "client.d.ts"]) {
-  writeFileSync(join(TARGET, file), 'export * from "@caucus/client";\n');
-}
+await stageEntries(TARGET);
 
 /** The installed folders of all that `users` depend on, directly or not. */
 function librariesOf(users: readonly string[], hasOptional: boolean): readonly string[] {
@@ -42,8 +58,17 @@ function librariesOf(users: readonly string[], hasOptional: boolean): readonly s
   };
   const found = new Set(users);
   for (const user of found) {
-    const { dependencies, optionalDependencies } = packages[user] ?? {};
-    for (const name of Object.keys({ ...dependencies, ...(hasOptional && optionalDependencies) })) {
+    const {
+      dependencies,
+      optionalDependencies,
+      peerDependencies = {},
+      peerDependenciesMeta = {},
+    } = packages[user] ?? {};
+    const peers = Object.keys(peerDependencies).filter((name) => !(name in peerDependenciesMeta));
+    for (const name of [
+      ...peers,
+      ...Object.keys({ ...dependencies, ...(hasOptional && optionalDependencies) }),
+    ]) {
       const path = resolve(user, name);
       if (packages[path]?.link !== true && existsSync(path)) found.add(path);
     }

@@ -6,7 +6,9 @@ interface Manifest {
   readonly name: string;
   readonly version: string;
   readonly files: readonly string[];
-  readonly exports?: Readonly<Record<string, { readonly default: string }>>;
+  readonly exports?: Readonly<
+    Record<string, { readonly default: string; readonly types?: string }>
+  >;
   readonly [field: string]: unknown;
 }
 
@@ -35,7 +37,11 @@ export function stagePackage(
   writeFileSync(join(target, "package.json"), `${text}\n`);
   if (repository === undefined) return;
   for (const name of ["LICENSE", "NOTICE"]) cpSync(join(root, name), join(target, name));
-  const readme = readFileSync(join(source, "README.md"), "utf8");
+  // On its own, a package has another name than within `caucus`.
+  const readme = readFileSync(join(source, "README.md"), "utf8").replaceAll(
+    '"caucus/',
+    '"@caucus/',
+  );
   const files = `${repository}/blob/v${manifest.version}`;
   writeFileSync(join(target, "README.md"), withAbsoluteLinks(readme, folder, files));
 }
@@ -49,7 +55,12 @@ function publishedManifest(manifest: Manifest, folder: string, repository?: stri
   const exported = Object.entries(manifest.exports ?? {}).filter(([, { default: path }]) =>
     manifest.files.some((name) => path.startsWith(`./${name}/`)),
   );
-  const own = { ...Object.fromEntries(kept), exports: Object.fromEntries(exported) };
+  // With `module: commonjs`, TypeScript 5 does not read `exports`.
+  const types = exported.flatMap(([name, { types: path }]) =>
+    path ? [[name.slice(2) || "index", [path]]] : [],
+  );
+  const typesVersions = { "*": Object.fromEntries(types) };
+  const own = { ...Object.fromEntries(kept), exports: Object.fromEntries(exported), typesVersions };
   if (repository === undefined) return own;
   return {
     ...own,

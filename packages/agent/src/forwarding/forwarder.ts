@@ -52,7 +52,7 @@ export class Forwarder {
     const outcome = request.isRead ? undefined : "not_applied";
     if (isForwarded(request.raw.headers)) {
       const message =
-        "this node only takes part in gossip, and so does the one that passed this request on; " +
+        "this node is an agent, and so is the one that passed this request on; " +
         "a request is passed on only once";
       throw new CaucusError("unavailable", message, { outcome });
     }

@@ -158,7 +158,7 @@ export class MemberPool {
         ? this.summary
         : "gossip shows none of the cluster of its seeds; check its seeds and its secret";
     const why = failures.length === 0 ? unseen : this.shown(failures.join("; "));
-    const message = `no member of the cluster can be reached from this node, which only takes part in gossip: ${why}`;
+    const message = `no member of the cluster can be reached from this node, which is an agent: ${why}`;
     // Without seeds or a member in sight, waiting is in vain.
     const isAlone = this.#known.length === 0 && this.#gossip.seedCluster?.().kind === "open";
     const options = {

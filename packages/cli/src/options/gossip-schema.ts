@@ -36,7 +36,7 @@ export const GOSSIP_SCHEMA: OptionSchema<GossipFlags> = {
     placeholder: "NAME",
     defaultText:
       "node-ID with --id, else server:ADDRESS-NAME with a name that follows from the gossip address",
-    doc: "The name of this node in gossip. Must be unique, and stay the same after a restart.",
+    doc: "The name of this node in gossip and, if it is a DNS label, in the service registry. Must be unique, and stay the same after a restart.",
     bytesMax: 1_024,
   },
   clusterId: {

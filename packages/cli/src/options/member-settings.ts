@@ -53,7 +53,7 @@ export function resolveAgentSettings(flags: NodeFlags, version: string): AgentSe
     }
     throw new CaucusError(
       "invalid_argument",
-      `--${optionName(field)} needs --id N: without an id, a node only takes part in gossip`,
+      `--${optionName(field)} needs --id N: without an id, a node is an agent`,
     );
   }
   etcdSettings(flags);

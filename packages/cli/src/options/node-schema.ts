@@ -134,7 +134,7 @@ const IDENTITY_SCHEMA: OptionSchema<IdentityFlags> = {
     type: "integer",
     min: 1,
     max: Number.MAX_SAFE_INTEGER,
-    doc: "The label of this node, unique in its cluster; node_id in a configuration file. Without a label the node only takes part in gossip: it stores nothing, has no vote, and passes requests for keys on to the cluster that it sees.",
+    doc: "The label of this node, unique in its cluster; node_id in a configuration file. Without a label the node is an agent: it stores nothing, has no vote, forwards requests to a member, and runs health checks.",
   },
   listen: {
     type: "address",

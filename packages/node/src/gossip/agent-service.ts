@@ -14,8 +14,8 @@ import type { Leases } from "../api/lease-service.ts";
  * refused with this message.
  */
 export const AGENT_NOTICE: string =
-  "this node was started without --id, so it only takes part in gossip, and passes requests for keys " +
-  "on to the cluster that gossip shows. To make it a member, start it with --id N, a number that is " +
+  "this node was started without --id, so it is an agent: it stores nothing, and forwards requests for keys " +
+  "to the cluster that gossip shows. To make it a member, start it with --id N, a number that is " +
   "unique in the cluster: it then joins that cluster, or creates one with --bootstrap, " +
   "--join HOST:PORT,… or POST /init";
 

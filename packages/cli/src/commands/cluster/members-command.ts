@@ -13,11 +13,40 @@ export const MEMBERS_COMMAND: CliCommand = defineCommand<ClientFlags>({
   schema: CLIENT_SCHEMA,
   async run(flags, context) {
     const members = await clientOf(flags).members();
-    context.stdout.write(flags.json ? jsonText({ members: members.map(jsonOf) }) : textOf(members));
+    const text = context.stdout.isTTY === true ? terminalTextOf : textOf;
+    context.stdout.write(flags.json ? jsonText({ members: members.map(jsonOf) }) : text(members));
     return "ok";
   },
 });
 
+/** Gossip gives every node a service. People are shown only those that differ from its default. */
+function terminalTextOf(members: readonly KnownMember[]): string {
+  const services = members.map(({ service = "-", shard }) =>
+    shard ? `${service}, shard ${shard}` : service.replace(/^api_gateway$/, "-"),
+  );
+  const rows = members.map(
+    ({ apiAddress, id, isLeader, registryName, role, rpcAddress, state, version }, at) => {
+      const isAgent = role === undefined && rpcAddress === undefined;
+      const shownRole = isLeader
+        ? `${role} (leader)`
+        : (role ?? (isAgent ? "agent" : "not joined"));
+      return [
+        isAgent ? "-" : id,
+        registryName ?? id,
+        apiAddress ?? "-",
+        shownRole,
+        state,
+        version ?? "-",
+        `${services[at]}`,
+      ];
+    },
+  );
+  const header = ["ID", "NAME", "ADDRESS", "ROLE", "STATE", "VERSION", "SERVICE"];
+  const columns = header.length - Number(services.every((each) => each === "-"));
+  return `${tableText([header, ...rows].map((row) => row.slice(0, columns)))}\n`;
+}
+
+/** For pipes, whose readers may rely on these columns. */
 function textOf(members: readonly KnownMember[]): string {
   const header = ["ID", "API", "ROLE", "STATE", "SERVICE", "SHARD", "GOSSIP", "VERSION"];
   const rows = members.map((member) => [

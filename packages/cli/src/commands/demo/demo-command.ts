@@ -1,10 +1,6 @@
 /** `caucus demo`: a cluster of three processes in one terminal. None of them outlives the demo. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { LogLevel } from "@caucus/base";
-import type { Client } from "@caucus/client";
 import {
   type CliCommand,
   type CommandContext,
@@ -12,16 +8,14 @@ import {
 } from "../../framework/command/command.ts";
 import { EXIT_CODES, ExitError, type ExitName } from "../../framework/command/exit-codes.ts";
 import type { OptionSchema } from "../../framework/command/option-schema.ts";
+import { withoutOwnVariables } from "../../framework/config/read-environment.ts";
 import { watchStopSignals } from "../../framework/stop-signal.ts";
+import { ScratchFolder } from "../../launch/scratch-folder.ts";
+import { describeExit, type NodeExit, spawnNode } from "../../launch/spawn-node.ts";
+import { waitFor, whyNotReady } from "../../launch/waiting.ts";
 import { LOG_SCHEMA } from "../../options/node-schema.ts";
 import { clientOf } from "../client/client-schema.ts";
-import {
-  type ChildEnd,
-  type DemoChild,
-  describeEnd,
-  reviveOnSignal,
-  startDemoChild,
-} from "./demo-child.ts";
+import { type DemoChild, reviveOnSignal } from "./demo-child.ts";
 import { createDemoOutput, type DemoOutput, welcomeText } from "./demo-output.ts";
 import {
   choosePorts,
@@ -61,8 +55,6 @@ const DEMO_SCHEMA: OptionSchema<DemoFlags> = {
   logLevel: LOG_SCHEMA.logLevel,
 };
 
-const READY_LIMIT_MS = 60_000;
-const POLL_MS = 100;
 /** A node that takes longer to stop is killed. */
 const STOP_LIMIT_MS = 10_000;
 
@@ -80,10 +72,8 @@ export const DEMO_COMMAND: CliCommand = defineCommand<DemoFlags>({
 async function runDemo(flags: DemoFlags, context: CommandContext): Promise<ExitName> {
   const ports = await choosePorts(flags);
   const output = createDemoOutput(context.stdout, context.environment.NO_COLOR);
-  const temporary = flags.dataDir === undefined;
-  const dataDir = temporary
-    ? await mkdtemp(join(tmpdir(), "caucus-demo-"))
-    : resolve(flags.dataDir);
+  const scratch = flags.dataDir === undefined ? new ScratchFolder("caucus-demo-") : undefined;
+  const dataDir = scratch?.path ?? resolve(flags.dataDir ?? "");
   const children: DemoChild[] = [];
   let impatient = false;
   // Watch the parent: npm forwards signals to a shell, which dies and leaves its children running.
@@ -91,7 +81,7 @@ async function runDemo(flags: DemoFlags, context: CommandContext): Promise<ExitN
     parent: "ppid",
     again: () => {
       impatient = true;
-      for (const child of children) child.kill("SIGKILL");
+      for (const child of children) child.signal("SIGKILL");
     },
   });
   try {
@@ -100,7 +90,11 @@ async function runDemo(flags: DemoFlags, context: CommandContext): Promise<ExitN
     const start = (label: number): DemoChild => {
       const args = [...nodeArguments(flags, ports, label, dataDir), ...secret];
       const onLine = (line: string): void => output.nodeLine(label, line);
-      const child = startDemoChild({ label, args, environment: context.environment, onLine });
+      const environment = withoutOwnVariables(context.environment);
+      const child = Object.assign(spawnNode({ args, environment, onLine, isDetached: true }), {
+        label,
+      });
+      scratch?.usedBy(child);
       children.push(child);
       return child;
     };
@@ -114,7 +108,7 @@ async function runDemo(flags: DemoFlags, context: CommandContext): Promise<ExitN
     });
   } finally {
     await stopAll(children);
-    if (temporary) await rm(dataDir, { recursive: true, force: true });
+    await scratch?.remove();
     stop.dispose();
   }
   return impatient ? "interrupted" : "ok";
@@ -141,12 +135,16 @@ async function watchOver(
   const readiness = new AbortController();
   const first = await Promise.race([
     stop,
-    ...children.map((child) => child.ended),
-    whenReady(client, endpoints, readiness.signal),
+    ...children.map(({ ended, label }) => ended.then((end) => startFailure(label, end))),
+    waitFor<undefined>(
+      "the cluster was not ready",
+      () => whyNotReady(client, endpoints),
+      readiness,
+    ),
   ]);
   readiness.abort();
-  if (typeof first === "object" && "label" in first) throw startFailure(first);
-  if (first === "ready") {
+  if (typeof first === "object") throw first;
+  if (first === undefined) {
     const nodes = children.map(({ label, pid }, index) => ({
       label,
       pid,
@@ -156,11 +154,6 @@ async function watchOver(
     }));
     if (files !== undefined) await prepareToken(client, files);
     context.stdout.write(welcomeText(nodes, dataDir, files));
-  } else if (typeof first === "object") {
-    throw new ExitError(
-      "unavailable",
-      `the cluster was not ready within ${READY_LIMIT_MS} ms: ${first.reasons.join("; ")}`,
-    );
   }
   const revival = reviveOnSignal(children, start, output);
   const end = await Promise.race([stop, allEnded(children)]);
@@ -174,43 +167,13 @@ async function allEnded(children: readonly DemoChild[]): Promise<undefined> {
   for (const child of children) await child.ended;
 }
 
-function startFailure(end: ChildEnd): ExitError {
+function startFailure(label: number, end: NodeExit): ExitError {
   const exits = Object.keys(EXIT_CODES) as ExitName[];
   const exit = exits.find((name) => name !== "ok" && EXIT_CODES[name].code === end.code);
   return new ExitError(
     exit ?? "failure",
-    `node ${end.label} ended before the cluster was ready (${describeEnd(end)})`,
+    `node ${label} ended before the cluster was ready (${describeExit(end)})`,
   );
-}
-
-/**
- * Resolves with "ready" once all nodes are ready. After the time limit or an abort, resolves with
- * the reasons why they are not.
- */
-async function whenReady(
-  client: Client,
-  endpoints: readonly string[],
-  signal: AbortSignal,
-): Promise<"ready" | { readonly reasons: readonly string[] }> {
-  const deadline = performance.now() + READY_LIMIT_MS;
-  let reasons: readonly string[] = [];
-  while (performance.now() < deadline && !signal.aborted) {
-    const answers = await Promise.all(endpoints.map((endpoint) => whyNotReady(client, endpoint)));
-    reasons = answers.flat();
-    if (reasons.length === 0) return "ready";
-    await sleep(POLL_MS);
-  }
-  return { reasons };
-}
-
-async function whyNotReady(client: Client, endpoint: string): Promise<readonly string[]> {
-  try {
-    const { ready, reasons } = await client.health(endpoint, { timeoutMs: 1_000 });
-    if (ready) return [];
-    return reasons.length === 0 ? [`${endpoint} is not ready`] : reasons;
-  } catch (thrown) {
-    return [thrown instanceof Error ? thrown.message : String(thrown)];
-  }
 }
 
 function nodeArguments(
@@ -233,14 +196,14 @@ function nodeArguments(
     ...["--join", others.join(",")],
     ...["--storage", flags.storage],
     ...["--data-dir", join(dataDir, `node-${label}`)],
-    ...["--log-level", flags.logLevel],
+    ...["--log-level", flags.logLevel, "--log-format", "json"],
   ];
 }
 
 async function stopAll(children: readonly DemoChild[]): Promise<void> {
-  for (const child of children) child.kill("SIGTERM");
+  for (const child of children) child.signal("SIGTERM");
   const limit = setTimeout(() => {
-    for (const child of children) child.kill("SIGKILL");
+    for (const child of children) child.signal("SIGKILL");
   }, STOP_LIMIT_MS);
   await allEnded(children);
   clearTimeout(limit);

@@ -41,7 +41,7 @@ export function createNodeCommand(startMember: StartMember, startAgent: StartAge
     about: [
       "Runs one node until Ctrl+C or SIGTERM. It then hands over its leadership, announces in gossip that it leaves, and stops. A second signal ends the process at once. SIGUSR2 switches its log to the level debug and back; see also caucus node log-level.",
       "With --id, the node takes part in consensus and serves the key-value store. A node that belongs to no cluster yet creates one with --bootstrap or --bootstrap-expect, creates or joins one with --join, joins the one it finds by gossip with --seed, or waits for POST /init.",
-      "Without --id, it only takes part in gossip: every node sees the keys and the service of every other, and which nodes are alive. It passes requests for keys on to the cluster that it sees.",
+      "Without --id, it is an agent, which stores nothing and has no vote. It finds the cluster by gossip, forwards requests to a member, runs health checks, and answers for services from its own copy of the registry.",
     ],
     schema: NODE_SCHEMA,
     groups: NODE_GROUPS,
@@ -114,6 +114,8 @@ async function runNode(
     // Only now, because V8 would not take the code that was compiled ahead under other flags.
     tuneCollector();
     announce(url, plan, member, logger);
+    // A parent can't tell this from the port, where another process may answer.
+    if (flags.exitWithParent) process.send?.({ listening: url }, () => {});
     for (const { advice, text } of runtimeWarnings(process.version))
       logger.warn(`${text}; ${advice}`);
     if (flags.id === undefined) logger.info(AGENT_NOTICE);

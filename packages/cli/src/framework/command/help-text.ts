@@ -72,16 +72,8 @@ export function commandText(command: CommandHelp): string {
       "\n",
     );
   }
-  const places = (isRest: boolean): string =>
-    positionals
-      .filter((one) => (one.isRest === true) === isRest)
-      .map((one) => {
-        const text = isRest ? `-- ${one.name}…` : one.name;
-        return one.optional === true ? ` [${text}]` : ` ${text}`;
-      })
-      .join("");
   return [
-    `Usage: caucus ${name}${places(false)} [OPTIONS]${places(true)}`,
+    `Usage: ${usageText(command)}`,
     "",
     ...about,
     ...positionals.flatMap((one) => [`  ${one.name}`, ...wrap(one.doc, INDENT), ""]),
@@ -99,6 +91,18 @@ export function commandText(command: CommandHelp): string {
     ...exitLines(),
     "",
   ].join("\n");
+}
+
+export function usageText({ name, positionals }: CommandHelp): string {
+  const places = (isRest: boolean): string =>
+    positionals
+      .filter((one) => (one.isRest === true) === isRest)
+      .map((one) => {
+        const text = isRest ? `-- ${one.name}…` : one.name;
+        return one.optional === true ? ` [${text}]` : ` ${text}`;
+      })
+      .join("");
+  return `caucus ${name}${places(false)} [OPTIONS]${places(true)}`;
 }
 
 function schemaLines(schema: AnySchema): readonly string[] {

@@ -1,0 +1,54 @@
+import { CLIENT_SCHEMA } from "../src/commands/client/client-schema.ts";
+import { COMMANDS, loadAll } from "../src/commands.ts";
+import { EXIT_CODES } from "../src/framework/command/exit-codes.ts";
+import { type CommandHelp, usageText } from "../src/framework/command/help-text.ts";
+import { type AnySchema, optionName } from "../src/framework/command/option-schema.ts";
+import { variableName } from "../src/framework/config/read-environment.ts";
+import { codes, table } from "./markdown.ts";
+
+const HEAD = `# Commands
+
+<!-- Written by \`npm run fix\` from the commands in packages/cli/src; changes here are lost. -->
+
+\`caucus COMMAND --help\` explains a command, with the default and the range of each option. *Client* stands for the
+[options that reach a cluster](#client-options), and *node* for [those of a node](../operating/configuration.md).
+`;
+const OF_CLIENT: AnySchema = CLIENT_SCHEMA;
+
+export async function commandsPage(): Promise<string> {
+  const all = await loadAll(COMMANDS);
+  const section = (title: string, commands: readonly CommandHelp[]): string =>
+    `## ${title}\n\n${table(["command", "what it does", "options"], commands.flatMap(rowsOf))}`;
+  const ofClient = Object.entries(OF_CLIENT).map(([field, { doc }]) => [
+    codes([nameOf(OF_CLIENT, field)]),
+    doc,
+  ]);
+  const exits = Object.values(EXIT_CODES).map(({ code, doc }) => [`${code}`, doc]);
+  return [
+    HEAD,
+    section(
+      "Single commands",
+      all.filter(({ subcommands }) => subcommands.length === 0),
+    ),
+    ...all
+      .filter(({ subcommands }) => subcommands.length > 0)
+      .map((group) => section(`caucus ${group.name}`, [group])),
+    `## Client options\n\n${table(["option", "meaning"], ofClient)}`,
+    `## Exit codes\n\n${table(["code", "meaning"], exits)}`,
+  ].join("\n");
+}
+
+function rowsOf(command: CommandHelp): string[][] {
+  const { schema, subcommands, summary } = command;
+  if (subcommands.length > 0) return subcommands.flatMap(rowsOf);
+  const isClient = Object.keys(OF_CLIENT).every((field) => field === "json" || field in schema);
+  const own = Object.keys(schema).filter((field) => !isClient || !(field in OF_CLIENT));
+  const options = [codes(own.map((field) => nameOf(schema, field))), isClient ? "*client*" : ""];
+  const shown = "exitWithParent" in schema ? "*node*" : options.filter(Boolean).join(", ");
+  return [[codes([usageText(command).replace(" [OPTIONS]", "")]), summary, shown]];
+}
+
+function nameOf(schema: AnySchema, field: string): string {
+  const name = optionName(field);
+  return schema[field]?.settableBy === "environment" ? variableName(name) : `--${name}`;
+}

@@ -1,0 +1,183 @@
+/** A node that a program runs as its child. It keeps its addresses and its data through restarts. */
+import { CaucusError, parseAddress } from "@caucus/base";
+import { type Client, createClient } from "@caucus/client";
+import { accessOptions } from "../framework/access/access-options.ts";
+import { EXIT_CODES } from "../framework/command/exit-codes.ts";
+import { optionName } from "../framework/command/option-schema.ts";
+import { withoutOwnVariables } from "../framework/config/read-environment.ts";
+import type { NodeFlags } from "../options/node-schema.ts";
+import { type NodeExit, type SpawnedNode, spawnNode } from "./spawn-node.ts";
+import { type WaitOptions, waitFor, whyNotReady } from "./waiting.ts";
+
+/** After its parent was killed, a node holds its ports and its directory for a moment. */
+const IN_USE_SECONDS = 3;
+
+/** The parent must know the addresses and the secret, so neither a file nor another name may give them. */
+const REFUSED = [
+  "conf",
+  "config",
+  "demo",
+  "services",
+  "exitWithParent",
+  "listenAddr",
+  "httpAddr",
+  "raftAddr",
+  "dataPath",
+] as const;
+type Refused = (typeof REFUSED)[number];
+
+/** The options of `caucus node`, with `dataDir` for `--data-dir` and so on. */
+export type StartNodeOptions = {
+  readonly [Name in Exclude<keyof NodeFlags, Refused>]?: NodeFlags[Name] | undefined;
+} & {
+  /** Called with each line of the log, which is JSON unless `logFormat` says otherwise. Default: dropped. */
+  readonly onLog?: ((line: string, id: number | undefined) => void) | undefined;
+};
+
+export interface ChildNode extends AsyncDisposable {
+  /** Undefined for an agent. */
+  readonly id: number | undefined;
+  /** The URL of our API, Consul's and the dashboard, and its two parts. */
+  readonly endpoint: string;
+  readonly host: string;
+  readonly port: number;
+  /** The URL of etcd's API, and the `host:port` of DNS. Undefined if the node does not serve that. */
+  readonly etcdEndpoint: string | undefined;
+  readonly dnsAddress: string | undefined;
+  /** A client of this node alone. With the cluster's secret, it is root. */
+  readonly client: Client;
+  /** Undefined while no process runs. */
+  readonly pid: number | undefined;
+  /** Resolves when the current process has ended, for whatever reason. */
+  readonly ended: Promise<NodeExit>;
+  /** Resolves once the node serves requests, for which a member needs a majority of its cluster. */
+  ready(options?: WaitOptions): Promise<void>;
+  /** Ends the process, by default like a crash. The data stays for `restart`. */
+  kill(signal?: "SIGKILL" | "SIGTERM"): Promise<void>;
+  /** Stops the process if it runs, and resolves once a new one listens. */
+  restart(): Promise<void>;
+  /** Ends the node for good. Its own temporary folder is removed. */
+  stop(): Promise<void>;
+}
+
+export interface NodeOwner {
+  spawned(node: SpawnedNode): void;
+  stopped(): Promise<void>;
+}
+
+/** Resolves once the node listens. */
+export async function launchNode(options: StartNodeOptions, owner: NodeOwner): Promise<ChildNode> {
+  const { onLog, ...flags } = options;
+  const { dnsAddr, etcdAddr, id } = flags;
+  const name = id === undefined ? "the agent" : `node ${id}`;
+  const spawning = {
+    args: argumentsOf(flags),
+    environment: withoutOwnVariables(process.env),
+    onLine: (line: string): void => onLog?.(line, id),
+  };
+  let current: SpawnedNode;
+  const start = async (): Promise<string> => {
+    for (const endSeconds = process.uptime() + IN_USE_SECONDS; ; ) {
+      current = spawnNode(spawning);
+      owner.spawned(current);
+      const url = await current.listening;
+      if (url !== undefined) return reachable(url);
+      const exit = await current.ended;
+      if (!exit.message.includes("in use") || process.uptime() > endSeconds)
+        throw errorOf(`${name} can't start`, exit);
+    }
+  };
+  const kill = async (signal: NodeJS.Signals): Promise<void> => {
+    current.signal(signal);
+    // A test may have frozen it.
+    if (process.platform !== "win32") current.signal("SIGCONT");
+    await current.ended;
+  };
+  const endpoint = await start();
+  const [scheme, address = ""] = endpoint.split("://");
+  const { host = "", port = 0 } = parseAddress(address) ?? {};
+  const client = clientFor([endpoint], flags);
+  const inTurn = oneAfterAnother();
+  let stopping: Promise<void> | undefined;
+  const stop = (): Promise<void> => {
+    stopping ??= inTurn(() => kill("SIGTERM").then(() => owner.stopped()));
+    return stopping;
+  };
+  const look = async (): Promise<string | undefined> => {
+    if (current.exit !== undefined) throw errorOf(`${name} has ended`, current.exit);
+    return await whyNotReady(client, [endpoint]);
+  };
+  return {
+    id,
+    endpoint,
+    host,
+    port,
+    etcdEndpoint: etcdAddr && reachable(`${scheme}://${etcdAddr}`),
+    dnsAddress: dnsAddr,
+    client,
+    get pid(): number | undefined {
+      return current.exit === undefined ? current.pid : undefined;
+    },
+    get ended(): Promise<NodeExit> {
+      return current.ended;
+    },
+    ready: (waiting) => waitFor<undefined>(`${name} was not ready`, look, waiting),
+    kill: (signal = "SIGKILL") => inTurn(() => kill(signal)),
+    async restart() {
+      if (stopping !== undefined)
+        throw new CaucusError(
+          "conflict",
+          `${name} was stopped for good; use kill() before restart()`,
+        );
+      await inTurn(() => kill("SIGTERM").then(start));
+    },
+    stop,
+    [Symbol.asyncDispose]: stop,
+  };
+}
+
+export function clientFor(endpoints: readonly string[], { secretFile }: StartNodeOptions): Client {
+  const access = endpoints[0]?.startsWith("https:") ? accessOptions({ secretFile }) : {};
+  return createClient({ endpoints, ...access });
+}
+
+/** The node itself judges names and values, so that the parent need not load the server. */
+function argumentsOf(flags: Omit<StartNodeOptions, "onLog">): string[] {
+  return Object.entries(flags).flatMap(([field, given]: [string, unknown]) => {
+    const values = [given ?? []].flat();
+    if (
+      values.length > 0 &&
+      (REFUSED.some((each) => each === field) || !/^[a-z][a-zA-Z\d]*$/.test(field))
+    )
+      throw new CaucusError(
+        "invalid_argument",
+        `${JSON.stringify(field)} is no option here; give those of caucus node by their first names, such as dataDir`,
+      );
+    if (values.some((value) => typeof value === "object" || typeof value === "function"))
+      throw new CaucusError(
+        "invalid_argument",
+        `${field} must be an option of caucus node: a text, a number, a boolean or a list of texts`,
+      );
+    // The only list whose default is not empty.
+    const isNone = field === "dialects" && Array.isArray(given) && values.length === 0;
+    return (isNone ? ["none"] : values).map((value) => `--${optionName(field)}=${value}`);
+  });
+}
+
+function errorOf(what: string, exit: NodeExit): CaucusError {
+  const code = exit.code === EXIT_CODES.usage.code ? "invalid_argument" : "unavailable";
+  return new CaucusError(code, `${what}: ${exit.message}`, { cause: exit });
+}
+
+function reachable(url: string): string {
+  return url.replace(/\/\/(0\.0\.0\.0|\[::\]):/, "//127.0.0.1:");
+}
+
+/** A stop during a restart must end the new process, not the old one. */
+function oneAfterAnother(): (step: () => Promise<unknown>) => Promise<void> {
+  let last: Promise<unknown> = Promise.resolve();
+  return async (step) => {
+    last = last.then(step, step);
+    await last;
+  };
+}

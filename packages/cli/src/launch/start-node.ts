@@ -1,0 +1,76 @@
+import { join } from "node:path";
+import { PortBlock } from "@caucus/base/internal/ports";
+import { type ChildNode, launchNode, type NodeOwner, type StartNodeOptions } from "./child-node.ts";
+import { ScratchFolder } from "./scratch-folder.ts";
+import type { SpawnedNode } from "./spawn-node.ts";
+
+/** The least that a node takes. A temporary one need not outlast a full disk. */
+const RESERVE_BYTES: number = 16 * 1_024 * 1_024;
+
+/**
+ * Resolves once the node listens; `ready()` waits for its cluster. With `seed` and without `id` it is an
+ * agent. If no option names a cluster, it makes one of its own.
+ * @throws CaucusError `invalid_argument` for a wrong option, or `unavailable` with the node's own error
+ */
+export async function startNode(options: StartNodeOptions = {}): Promise<ChildNode> {
+  const { bootstrap, bootstrapExpect, join: others, seed } = options;
+  const isAlone =
+    !others?.length && !seed?.length && bootstrapExpect === undefined && bootstrap !== false;
+  const alone = isAlone ? { id: 1, bootstrap: true, gossipLookMs: 0 } : {};
+  const home = new NodeHome();
+  try {
+    return await launchNode(await home.complete(withDefaults(options, alone)), home);
+  } catch (thrown) {
+    await home.stopped();
+    throw thrown;
+  }
+}
+
+/** The free ports and the temporary folder of some nodes. Each is taken when a node first lacks it. */
+export class NodeHome implements NodeOwner {
+  readonly #running = new Set<SpawnedNode>();
+  #ports: PortBlock | undefined;
+  #folder: ScratchFolder | undefined;
+
+  /** Call this for one node after another. */
+  async complete(given: StartNodeOptions): Promise<StartNodeOptions> {
+    const { apiAddr, dataDir, dnsRole, id, listen, rpcAddr, secretFile, storage } = given;
+    let options = given;
+    if ((listen ?? apiAddr ?? rpcAddr) === undefined) {
+      this.#ports ??= await PortBlock.claim();
+      const port = await this.#ports.take(3);
+      options = withDefaults(options, {
+        listen: `127.0.0.1:${port}`,
+        etcdAddr: id === undefined ? undefined : `127.0.0.1:${port + 1}`,
+        dnsAddr: secretFile && !dnsRole ? undefined : `127.0.0.1:${port + 2}`,
+      });
+    }
+    if (id === undefined || dataDir !== undefined || storage === "memory") return options;
+    this.#folder ??= new ScratchFolder("caucus-nodes-");
+    return withDefaults(options, {
+      dataDir: join(this.#folder.path, `node-${id}`),
+      diskReserveBytes: RESERVE_BYTES,
+    });
+  }
+
+  spawned(node: SpawnedNode): void {
+    this.#folder?.usedBy(node);
+    this.#running.add(node);
+    void node.ended.then(() => this.#running.delete(node));
+  }
+
+  async stopped(): Promise<void> {
+    for (const node of this.#running) node.signal("SIGKILL");
+    await Promise.all([...this.#running].map(({ ended }) => ended));
+    await Promise.all([this.#ports?.release(), this.#folder?.remove()]);
+  }
+}
+
+/** An option that is undefined counts as left out. */
+export function withDefaults(
+  options: StartNodeOptions,
+  defaults: StartNodeOptions,
+): StartNodeOptions {
+  const given = Object.entries(options).filter(([, value]) => value !== undefined);
+  return { ...defaults, ...Object.fromEntries(given) };
+}

@@ -1,0 +1,46 @@
+import { setTimeout } from "node:timers/promises";
+import { CaucusError } from "@caucus/base";
+import type { Client } from "@caucus/client";
+
+/** Taken now, because a test may fake the timers later. No test fakes `process.uptime`. */
+const sleep: typeof setTimeout = setTimeout;
+const POLL_MS = 25;
+const TIMEOUT_MS = 60_000;
+
+export interface WaitOptions {
+  /** Default 60,000. */
+  readonly timeoutMs?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Calls `look` until it returns something else than a text, which says what is missing.
+ * @throws CaucusError `timeout` with the last text, or the reason of the signal
+ */
+export async function waitFor<Found>(
+  what: string,
+  look: () => Promise<Found | string>,
+  { signal, timeoutMs = TIMEOUT_MS }: WaitOptions = {},
+): Promise<Found> {
+  for (const endSeconds = process.uptime() + timeoutMs / 1_000; ; await sleep(POLL_MS)) {
+    signal?.throwIfAborted();
+    const found = await look();
+    if (typeof found !== "string") return found;
+    if (!(process.uptime() < endSeconds))
+      throw new CaucusError("timeout", `${what} within ${timeoutMs} ms: ${found}`);
+  }
+}
+
+/** Undefined if all are ready. */
+export async function whyNotReady(
+  client: Client,
+  endpoints: readonly string[],
+): Promise<string | undefined> {
+  const asked = endpoints.map((endpoint) =>
+    client.health(endpoint, { timeoutMs: 1_000 }).then(
+      ({ ready, reasons }) => (ready ? [] : reasons.join("; ") || `${endpoint} is not ready`),
+      (thrown: unknown) => CaucusError.from(thrown).message,
+    ),
+  );
+  return (await Promise.all(asked)).flat().join("; ") || undefined;
+}

@@ -1,0 +1,105 @@
+import assert from "node:assert/strict";
+import { readdirSync, writeFileSync } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { eventually } from "@caucus/base/testing";
+import { createSecret } from "@caucus/security";
+import { startCluster, startNode } from "../src/index.ts";
+import { gone, isAlive, startProgram } from "../testing/caucus-process.ts";
+import { runCommand } from "../testing/run-command.ts";
+
+test("a secured cluster outlasts its leader, which comes back with its data", async (t) => {
+  const secretFile = join(await folderOf(t), "secret");
+  writeFileSync(secretFile, createSecret().reveal(), { mode: 0o600 });
+  const logged = new Set();
+  await using cluster = await startCluster({
+    size: 3,
+    secretFile,
+    onLog: (_, id) => logged.add(id),
+  });
+  await cluster.client.write("k", "v");
+  const first = await cluster.leader();
+  await first.kill();
+  assert.deepEqual([first.pid, (await first.ended).signal], [undefined, "SIGKILL"]);
+  await assert.rejects(first.ready(), /has ended: signal SIGKILL/);
+  assert.notEqual(await cluster.leader(), first);
+  await first.restart();
+  await first.ready();
+  assert.equal((await first.client.get("k"))?.value, "v");
+  const pids = cluster.nodes.map(({ pid }) => pid ?? assert.fail("a node is down"));
+  await cluster.stop();
+  assert.deepEqual([pids.filter(isAlive), [...logged].sort()], [[], [1, 2, 3]]);
+  await assert.rejects(first.restart(), /stopped for good/);
+});
+
+test("a wrong option, or a node that can't start, rejects with its cause", async () => {
+  for (const [options, message] of [
+    [{ size: 0 }, /size must be an integer from 1 to 9/],
+    [{ listen: "127.0.0.1:1" }, /listen must be left to the cluster/],
+    [{ conf: "a.toml" }, /"conf" is no option here/],
+    [{ nodeMeta: { a: "b" } }, /a list of texts/],
+    [{ logLevl: "warn" }, /did you mean --log-level/],
+    [{ size: 2, storage: "paper" }, /node 1 can't start: .*rocksdb/],
+  ] as const)
+    await assert.rejects(startCluster(options as object), { code: "invalid_argument", message });
+  await using node = await startNode({ id: 1, bootstrapExpect: 3 });
+  await assert.rejects(node.ready({ timeoutMs: 1 }), /node 1 was not ready within 1 ms: ./);
+  await assert.rejects(startNode({ listen: `${node.host}:${node.port}` }), /in use/);
+});
+
+test("neither a process nor a folder outlives a host that is killed, or a start that fails", async (t) => {
+  const TMPDIR = await folderOf(t);
+  const program = `import { startCluster, startNode } from "${new URL("../src/index.js", import.meta.url)}";
+    await startCluster({ heartbeatMs: -1 }).catch(() => {});
+    const [frozen, down, inMemory] = await Promise.all([startNode(), startNode(), startNode({ storage: "memory" })]);
+    process.kill(frozen.pid, "SIGSTOP");
+    await down.kill();
+    console.log("pids " + [frozen.pid, inMemory.pid]);`;
+  await using host = startProgram(process.execPath, ["--input-type=module", "--eval", program], {
+    TMPDIR,
+  });
+  const [, ...pids] = await host.saw(/pids (\d+),(\d+)\n/);
+  assert.equal(readdirSync(TMPDIR).length, 2);
+  host.child.kill("SIGKILL");
+  await gone(pids.map(Number));
+  await eventually("the folders are gone", () => readdirSync(TMPDIR).length === 0);
+});
+
+test("under fake timers, a node starts, and the client reuses connections and keeps its lease", async (t) => {
+  t.mock.timers.enable();
+  await using cluster = await startCluster();
+  const lease = await cluster.client.lease({ ttlMs: 60_000 });
+  t.mock.timers.tick(3_600_000);
+  for (const value of ["a", "b"]) await cluster.client.write("k", value, { lease });
+  assert.deepEqual([lease.isAlive, (await cluster.client.get("k"))?.value], [true, "b"]);
+  await lease.revoke();
+});
+
+test("on a terminal, members calls an agent an agent, and shows only a service that was chosen", async () => {
+  await using member = await startNode();
+  await member.ready();
+  const shown = async () =>
+    (await runCommand(["members", "--endpoint", member.endpoint], { isTTY: true })).out;
+  assert.match(
+    await shown(),
+    /^ID +NAME +ADDRESS +ROLE +STATE +VERSION\n1 +node-1 +\S+ +voter \(leader\)/,
+  );
+  await using agent = await startNode({
+    seed: [`${member.host}:${member.port}`],
+    service: "storage",
+    shard: 7,
+  });
+  const row = new RegExp(
+    `^- +agent-127-0-0-1-${agent.port} +\\S+ +agent +live +\\S+ +storage, shard 7$`,
+    "m",
+  );
+  await eventually("the agent is listed", async () => assert.match(await shown(), row));
+});
+
+async function folderOf(t: TestContext): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), "caucus-host-"));
+  t.after(() => rm(folder, { recursive: true }));
+  return folder;
+}

@@ -1,0 +1,95 @@
+/** Runs the examples of the docs in a project that has installed `caucus`, `etcd3`, `consul` and `@types/node`. */
+import assert from "node:assert/strict";
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { eventually, freePortRow } from "@caucus/base/testing";
+
+export const ROOT: string = resolve(import.meta.dirname, "../../..");
+const IN_TESTS = "docs/guides/caucus-in-your-tests.md";
+
+export function exampleOf(path: string, place = 0): string {
+  const blocks = [...readFileSync(join(ROOT, path), "utf8").matchAll(/^```ts\n(.*?)^```/gms)];
+  return blocks[place]?.[1] ?? assert.fail(`${path} has no example ${place}`);
+}
+
+/** Resolves with all output. */
+export function node(cwd: string, ...args: string[]): Promise<string> {
+  // A runner that finds this variable reports to ours, and runs nothing.
+  const env = { ...process.env, NODE_TEST_CONTEXT: undefined, NO_COLOR: "1" };
+  return new Promise((done, fail) =>
+    execFile(process.execPath, args, { cwd, env, timeout: 240_000 }, (error, out, err) =>
+      error ? fail(new Error(`${error.message}${out}`)) : done(out + err),
+    ),
+  );
+}
+
+export async function assertExamplesWork(project: string, commands: number): Promise<void> {
+  const port = await freePortRow(7);
+  const paths = ["raft/memory", "raft/testing", "chitchat/wire", "chitchat/testing"];
+  const files = {
+    "failover.test.ts": exampleOf(IN_TESTS),
+    "one-node.ts": exampleOf(IN_TESTS, 1),
+    "readme.ts": exampleOf("README.md"),
+    "gossip.ts": exampleOf("packages/chitchat/README.md").replaceAll("10001", `${port}`),
+    "counter.ts": exampleOf("docs/guides/raft-in-your-application.md")
+      .replace("7000", `${port}`)
+      .replace("8000", `${port + 3}`),
+    "client.ts": `import { startCluster } from "caucus"; await using own = await startCluster();\n${exampleOf("packages/client/README.md").replace(/\["http.*?\]/, "own.endpoints")}`,
+    "further.ts": paths
+      .map((path, at) => `export * as part${at} from "caucus/${path}";\n`)
+      .join(""),
+  };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(project, name), text);
+  const strict = ["--strict", "--module", "nodenext", "--target", "es2023", "--types", "node"];
+  await node(
+    project,
+    join(ROOT, "node_modules/typescript/bin/tsc"),
+    ...strict,
+    ...Object.keys(files),
+  );
+  assert.match(await node(project, "--test", "failover.test.js"), /pass 1\n/);
+  assert.equal(await node(project, "one-node.js"), "blue\n");
+  assert.equal(await node(project, "readme.js"), "world\n");
+  assert.equal(await node(project, "gossip.js"), "b: sky is blue\n");
+  assert.match(await node(project, "client.js"), /^resize/);
+  await node(project, "further.js");
+  await assertCounterLasts(project, port + 3, commands);
+}
+
+/** Counts on three processes of the Raft guide, kills them all, and starts them again. */
+async function assertCounterLasts(cwd: string, port: number, commands: number): Promise<void> {
+  const urls = [1, 2, 3].map((id) => `http://127.0.0.1:${port + id}`);
+  const withMembers = async (use: () => Promise<unknown>) => {
+    const children = ["1", "2", "3"].map((id) =>
+      spawn(process.execPath, ["counter.js", id], { cwd, stdio: ["ignore", "ignore", "inherit"] }),
+    );
+    const ended = Promise.all(children.map((child) => once(child, "close")));
+    await use().finally(() => {
+      for (const child of children) child.kill("SIGKILL");
+      return ended;
+    });
+  };
+  let [confirmed, sent, at] = [0, 0, 0];
+  const count = async () => {
+    const response = await fetch(`${urls[at++ % 3]}/?times=1000`, { method: "POST" });
+    const kinds = (await response.json()) as Record<string, number>;
+    confirmed += kinds["applied"] ?? 0;
+    sent += (kinds["applied"] ?? 0) + (kinds["unknown"] ?? 0);
+    if (kinds["applied"]) at--;
+    return "applied" in kinds;
+  };
+  await withMembers(async () => {
+    while (confirmed < commands) await eventually("a leader counts", count);
+  });
+  await withMembers(async () => {
+    for (const url of urls) {
+      const found = await eventually("a member answers", async () => {
+        const response = await fetch(url);
+        return response.ok && Number(await response.text());
+      });
+      assert.ok(confirmed <= found && found <= sent, `${found} of ${confirmed} commands`);
+    }
+  });
+}

@@ -1,0 +1,45 @@
+/** What `npm pack` would hold, without the registry. install.long.test.ts does the same through npm. */
+import assert from "node:assert/strict";
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { assertExamplesWork, node, ROOT } from "./documented-imports.ts";
+
+test("the examples of the docs compile and run against an install, and 100,000 commands outlast kill -9", async (t) => {
+  const project = mkdtempSync(join(tmpdir(), "caucus-staged-"));
+  t.after(() => rmSync(project, { recursive: true }));
+  const installed = join(project, "node_modules/caucus");
+  mkdirSync(installed, { recursive: true });
+  writeFileSync(join(project, "package.json"), '{ "type": "module" }');
+  cpSync(join(ROOT, "package.json"), join(installed, "package.json"));
+  for (const name of ["@nxtedition", "lmdb", "etcd3", "consul", "@types"])
+    symlinkSync(join(ROOT, "node_modules", name), join(project, "node_modules", name));
+  await node(ROOT, "tools/dist/src/release/stage-install.js", "--target", installed);
+  const files = readdirSync(installed, { recursive: true, encoding: "utf8" });
+  assert.deepEqual(
+    files.filter((path) => /\.map$|fastify\/(test|docs)$/.test(path)),
+    [],
+  );
+  assert.ok(files.includes("dist/node_modules/fastify/LICENSE"));
+  await assertExamplesWork(project, 100_000);
+  const command = join(installed, "dist/node_modules/@caucus/cli/bin/caucus.js");
+  writeFileSync(join(project, "secret"), await node(project, command, "secret", "create"), {
+    mode: 0o600,
+  });
+  assert.match(
+    await node(project, command, "secret", "ca", "--secret-file", "secret"),
+    /BEGIN CERT/,
+  );
+  const forJest = `require("${installed}/dist/index.cjs").startCluster({ secretFile: "secret" })
+    .then((own) => own.client.get("k").then(console.log).finally(own.stop))`;
+  assert.equal(await node(project, "--input-type=commonjs", "--eval", forJest), "undefined\n");
+});
