@@ -138,6 +138,10 @@ export const writeSchema = {
       description: "Id of the lease with which the key dies. Without one, the key stays.",
       examples: ["1099511627777"],
     },
+    flags: {
+      type: "string",
+      description: "The flags that Consul's API shows, from 0 to 2^64 - 1; default 0.",
+    },
   }),
   response: { 200: written, ...problemResponses },
 } as const;

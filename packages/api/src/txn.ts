@@ -39,8 +39,7 @@ const operation = bodyOf(["op"], {
   keep_lease: { type: "boolean", description: "put: keep the lease of the key, which must exist." },
   flags: {
     type: "string",
-    description:
-      "put: the flags that Consul's API shows, from 0 to 2^64 - 1. Without them, the key keeps its own.",
+    description: "put: the flags that Consul's API shows, from 0 to 2^64 - 1; default 0.",
   },
   return_previous: {
     type: "boolean",

@@ -80,6 +80,23 @@ test("K134: flags pass through an export and an import with all their bits", () 
     }
   }));
 
+test("kv put keeps the flags of a key, or says that it can't", () =>
+  withClient(async (client, endpoint) => {
+    await client.write("a", "1", { flags: "42" });
+    const { id } = JSON.parse((await run(endpoint, "lease grant 1m --json")).out);
+    for (const [value, more] of [
+      ["2", ""],
+      ["3", ` --lease ${id}`],
+    ]) {
+      const { err, out } = await run(endpoint, `kv put a ${value} --json${more}`);
+      const found = await client.get("a");
+      assert.deepEqual([err, found?.value, found?.flags], ["", value, "42"]);
+      assert.equal(JSON.parse(out).revision, found?.modRevision);
+    }
+    assert.match((await run(endpoint, "kv put a 4 --ttl 1m")).err, /had Consul's flags 42/);
+    await assert.rejects(client.write("a", "", { flags: "-1" }), /flags must be an integer/);
+  }));
+
 test("an import overwrites nothing unless it is told to, and says how far it came", () =>
   withClient(async (client, endpoint) => {
     await client.write("a/1260", "old");

@@ -29,6 +29,8 @@ import { idOfLease, type LeaseName, type WriteOptions, type Writer } from "./wri
 export interface PutOptions extends WriteOptions {
   /** The key is deleted when this lease ends. Default: it stays. */
   readonly lease?: LeaseName | undefined;
+  /** The flags that Consul's API shows, as `get` returns them. Default: "0". */
+  readonly flags?: string | undefined;
 }
 
 /**
@@ -59,7 +61,7 @@ export interface Keys<In = string | Uint8Array, Out = string> {
 }
 
 const RULES: CallRules<Keys> = {
-  write: ["write", _, _, options("lease", "lock", "session")],
+  write: ["write", _, _, options("lease", "lock", "session", "flags")],
   delete: ["write", _, options("lock", "session")],
   get: ["read", _, options("revision")],
   readLocal: ["read", _, options("revision")],
@@ -89,7 +91,8 @@ export function keysOf<In, Out>(
   const keys: Keys<In, Out> = {
     async write(key, value, options) {
       const encoded = await encodeFor(format, key, value);
-      const body: WriteBody = { key, ...encoded, lease: idOfLease(options?.lease) };
+      const { flags, lease } = options ?? {};
+      const body: WriteBody = { key, ...encoded, lease: idOfLease(lease), flags };
       return writer(stateRequest("write", "POST /api/write", readWriteReceipt, { body }), options);
     },
     async delete(key, options) {

@@ -1,7 +1,6 @@
-/** `PUT` and `DELETE` of `/v1/kv`. Unlike the puts of the other APIs, one without flags resets them. */
+/** `PUT` and `DELETE` of `/v1/kv`. Only a put with flags or a session needs Consul's own command. */
 import { assert } from "@caucus/base";
 import { parseU64 } from "@caucus/base/internal";
-import { STATE_LEVEL } from "@caucus/kv";
 import { type ConsulOperation, type ConsulTxnResult, hasOnly } from "@caucus/kv/internal";
 import { compareBytes, deleteKeys, type KeyCondition, onKeys, putKey } from "@caucus/node";
 import { may, rightsOf } from "@caucus/node/internal";
@@ -16,19 +15,17 @@ export async function put(call: ConsulCall, context: ConsulContext): Promise<boo
   const key = keyBytes(call.rest);
   const value = request.body instanceof Uint8Array ? request.body : new Uint8Array(0);
   const [cas, flags, verb] = [query.integer("cas"), flagsOf(query), verbOf(query)];
-  const isPlain = flags === 0n && verb !== "lock" && verb !== "unlock";
-  if (isPlain && (await isStored(call, key, value, cas))) return true;
-  const level = context.config.access?.level ?? STATE_LEVEL.consul;
-  if (isPlain && level < STATE_LEVEL.consul) {
-    const written = { key, value, conditions: conditionsOf(key, cas) };
-    return (await putKey(request.caller.keyValues, written, writeOptionsOf(call, context)))
-      .succeeded;
+  if (flags !== 0n || verb === "lock" || verb === "unlock") {
+    const session = (query.text("acquire") || query.text("release")).toLowerCase();
+    const operation = { verb, key, value, flags, index: cas ?? 0, session };
+    const failure = (await writeTxn(call, context, [operation])).outcomes[0]?.failure;
+    if (failure === "invalid-session") throw new KnownRefusal(500, whyInvalid(session));
+    return failure === undefined;
   }
-  const session = (query.text("acquire") || query.text("release")).toLowerCase();
-  const operation = { verb, key, value, flags, index: cas ?? 0, session };
-  const failure = (await writeTxn(call, context, [operation])).outcomes[0]?.failure;
-  if (failure === "invalid-session") throw new KnownRefusal(500, whyInvalid(session));
-  return failure === undefined;
+  if (await isStored(call, key, value, cas)) return true;
+  const conditions = conditionsOf(key, cas);
+  const options = writeOptionsOf(call, context);
+  return (await putKey(request.caller.keyValues, { key, value, conditions }, options)).succeeded;
 }
 
 export async function writeTxn(

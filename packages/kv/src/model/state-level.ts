@@ -59,8 +59,6 @@ export const STATE_LEVEL = {
   etcdUsers: 11,
   /** Also 0.5.0: Consul's ACLs (K142, K143), and external nodes whose names keep their capitals. */
   acls: 11,
-  /** Also 0.5.0: a put that names no flags keeps those of its key. */
-  keptFlags: 11,
 } as const;
 
 /** The newest state level that this build knows. */

@@ -68,7 +68,7 @@ export interface PutKey {
   /** 0 for none. Undefined keeps the lease, and the key must exist then. */
   readonly lease: bigint | undefined;
   readonly returnPrevious: boolean;
-  /** Consul's flags, since state level 10. Without them, the key keeps its own; below level 11, it gets 0. */
+  /** Consul's flags, since state level 10. Without them, the key has the flags 0. */
   readonly flags?: bigint | undefined;
 }
 

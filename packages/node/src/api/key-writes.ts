@@ -23,8 +23,10 @@ export interface KeyPut extends KeyChange {
   readonly value: Uint8Array;
   /** Default 0: none or, with `ttlMs`, whichever id the state chooses. */
   readonly lease?: bigint;
-  /** Grants the lease along with the put. Such a put can't return the previous record. */
+  /** Grants the lease along with the put. Such a put can't return the previous record, or give flags. */
   readonly ttlMs?: number | undefined;
+  /** Consul's flags. Default 0. */
+  readonly flags?: bigint;
 }
 
 export interface KeyDeletion extends KeyChange {
@@ -67,16 +69,17 @@ export async function deleteKeys(
 }
 
 function putCommand(put: KeyPut): Command {
-  const { conditions = [], key, lease = 0n, returnPrevious = false, ttlMs, value } = put;
-  if (!returnPrevious) {
+  const { conditions = [], flags, key, lease = 0n, returnPrevious = false, ttlMs, value } = put;
+  if (!returnPrevious && !flags) {
     if (lease !== 0n || ttlMs !== undefined)
       return { kind: "leased-put", key, value, lease, ttlMs, conditions };
     if (conditions.length === 0) return { kind: "put", key, value };
   } else if (ttlMs !== undefined) {
-    const message = "a put that grants a lease can't return the previous record";
+    const message = "a put that grants a lease can't return the previous record, or give flags";
     throw new CaucusError("invalid_argument", message, { outcome: "not_applied" });
   }
-  return transaction({ key }, conditions, { kind: "put", key, value, lease, returnPrevious });
+  const operation = { kind: "put", key, value, lease, returnPrevious } as const;
+  return transaction({ key }, conditions, flags ? { ...operation, flags } : operation);
 }
 
 function deleteCommand({ conditions = [], keys, returnPrevious = false }: KeyDeletion): Command {

@@ -136,7 +136,7 @@ export function flagsOf(given: unknown): bigint | undefined {
 /** The `flags` of an `ImportedKey`. Throws ExitError `usage`. */
 export function importedFlags(given: unknown, number: number, unit: Unit): string | undefined {
   const flags = flagsOf(Number.isSafeInteger(given) ? String(given) : (given ?? "0"));
-  if (flags !== undefined) return given === undefined || given === null ? undefined : String(flags);
+  if (flags !== undefined) return flags === 0n ? undefined : String(flags);
   const problem = "flags must be an integer from 0 to 2^64 - 1, written with digits only";
   throw invalid(number, problem, unit);
 }

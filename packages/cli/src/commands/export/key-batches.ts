@@ -83,10 +83,7 @@ function transactionOf(batch: readonly ImportedKey[], existing: Existing): TxnBo
     ...keyOf(line),
     value: line.value.toString("base64"),
     encoding: "base64",
-    // A new key has the flags 0 anyway, and a cluster below state level 10 takes none.
-    ...(line.flags === undefined || (line.flags === "0" && existing !== "overwrite")
-      ? {}
-      : { flags: line.flags }),
+    ...(line.flags === undefined ? {} : { flags: line.flags }),
   });
   switch (existing) {
     case "overwrite":

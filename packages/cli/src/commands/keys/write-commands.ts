@@ -3,7 +3,14 @@
 import { existsSync } from "node:fs";
 import type { WriteBody } from "@caucus/api";
 import { CaucusError, decodeText, printable } from "@caucus/base";
-import type { BranchResult, Transport, WriteOptions, WriteReceipt } from "@caucus/client";
+import type {
+  BranchResult,
+  Keys,
+  PutOptions,
+  Transport,
+  WriteOptions,
+  WriteReceipt,
+} from "@caucus/client";
 import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
 import { ExitError, type ExitName } from "../../framework/command/exit-codes.ts";
 import type { OptionSchema } from "../../framework/command/option-schema.ts";
@@ -82,7 +89,7 @@ export const PUT: CliCommand = defineCommand<PutFlags>({
   otherWords: ["set", "write"],
   summary: "sets a key",
   about: [
-    "Sets a key. Returns once a majority of the voters has it on disk. The value comes from the argument, a file or standard input, and can be any bytes up to 1.5 MiB.",
+    "Sets a key. Returns once a majority of the voters has it on disk. The value comes from the argument, a file or standard input, and can be any bytes up to 1.5 MiB. A key that you may read keeps the flags that Consul's API shows, except with --ttl.",
   ],
   positionals: [
     KEY,
@@ -114,33 +121,54 @@ export const PUT: CliCommand = defineCommand<PutFlags>({
     ...WRITE_SCHEMA,
   },
   async run(flags, context, [key = "", value]): Promise<ExitName> {
-    const write = writerOf(flags);
+    const warn = (text: string): void => void context.stderr.write(`caucus: warning: ${text}\n`);
+    const write = writerOf(flags, warn);
     const receipt = await write(key, await givenValue("VALUE", flags.file, value, context.stdin));
     print(context, flags, { key, ...receipt }, `revision ${receipt.revision}`);
     // That is how consul kv put and curl name a file.
     if (value?.startsWith("@") && value.length > 1 && existsSync(value.slice(1)))
-      context.stderr.write(
-        "caucus: warning: the value is this text, with its @; --file stores a file\n",
-      );
+      warn("the value is this text, with its @; --file stores a file");
     return "ok";
   },
 });
 
-function writerOf(
-  flags: PutFlags,
-): (key: string, value: string | Uint8Array) => Promise<WriteReceipt> {
+type Write = (key: string, value: string | Uint8Array) => Promise<WriteReceipt>;
+
+function writerOf(flags: PutFlags, warn: (text: string) => void): Write {
   const { lease, ttl } = flags;
   const options = writeOptions(flags);
-  if (lease !== undefined) {
-    if (ttl !== undefined) throw new ExitError("usage", "use either --ttl or --lease, not both");
-    return (key, value) =>
-      withLease("--lease", lease, (id) =>
-        clientOf(flags).write(key, value, { ...options, lease: id }),
-      );
-  }
+  if (lease !== undefined && ttl !== undefined)
+    throw new ExitError("usage", "use either --ttl or --lease, not both");
   const ttlMs = ttl === undefined ? undefined : ttlArgument("--ttl", ttl);
   const client = clientOf(flags, (plain) => (ttlMs ? withExpiringWrites(plain, ttlMs) : plain));
-  return (key, value) => client.write(key, value, options);
+  return async (key, value) => {
+    const write = (more: PutOptions): Promise<WriteReceipt> =>
+      lease === undefined
+        ? client.write(key, value, more)
+        : withLease("--lease", lease, (id) => client.write(key, value, { ...more, lease: id }));
+    const kept = await consulFlagsOf(client, key);
+    if (kept === undefined) return write(options);
+    try {
+      if (ttlMs === undefined) return await write({ ...options, flags: kept });
+    } catch (thrown) {
+      // A member of 0.4.0 refuses the field. Any other invalid argument is refused again below.
+      if (CaucusError.from(thrown).code !== "invalid_argument") throw thrown;
+    }
+    const receipt = await write(options);
+    warn(`the key had Consul's flags ${kept}, and now has 0`);
+    return receipt;
+  };
+}
+
+/** Undefined if the key has none, or if the read is refused: the write then gives its own reason. */
+async function consulFlagsOf(keys: Keys, key: string): Promise<string | undefined> {
+  try {
+    return (await keys.readLocal(key))?.flags;
+  } catch (thrown) {
+    const { code } = CaucusError.from(thrown);
+    if (code === "permission_denied" || code === "invalid_argument") return undefined;
+    throw thrown;
+  }
 }
 
 export const DELETE: CliCommand = defineCommand<WriteFlags & { readonly prefix: boolean }>({

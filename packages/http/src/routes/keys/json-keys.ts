@@ -27,6 +27,7 @@ import type { FastifyRequest } from "fastify";
 import type { RouteContext } from "../../route-context.ts";
 import { timeoutOf, writeOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
+import { toFlags } from "../txn/transaction-input.ts";
 
 /** The key routes of `gossip-and-raft`, and variants of its reads for keys that do not fit in a path. */
 export function registerKvRoutes(app: TypedApp, context: RouteContext): void {
@@ -40,11 +41,12 @@ function registerWrites(app: TypedApp, { config }: RouteContext): void {
     "/api/write",
     { access: "credential", schema: writeSchema, bodyLimit: config.bodyLimitBytes },
     async (request) => {
-      const { key, lease, value, encoding = "utf-8" } = request.body;
+      const { flags, key, lease, value, encoding = "utf-8" } = request.body;
       const put = {
         key: keyBytes(key),
         value: encodedValueBytes({ value, encoding }),
         lease: lease === undefined ? 0n : leaseId(lease, "lease"),
+        flags: flags === undefined ? 0n : toFlags(flags, "flags"),
       };
       const options = writeOptions(request, config);
       const { revision, index, term } = await putKey(request.caller.keyValues, put, options);

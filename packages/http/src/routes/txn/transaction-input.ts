@@ -139,7 +139,7 @@ function toContent(
   };
 }
 
-function toFlags(text: string, at: string): bigint {
+export function toFlags(text: string, at: string): bigint {
   const flags = parseU64(text);
   if (flags !== undefined) return flags;
   throw invalid(`${at} must be an integer from 0 to 2^64 - 1, not ${quote(text)}`);

@@ -74,7 +74,7 @@ export class KeyChanges {
   }
 
   /** The key dies with `lease`, which must exist; 0 for none. Check `denialOfPuts` first. */
-  put(key: Uint8Array, value: Uint8Array, lease = 0n, flags?: bigint): KeyRecord {
+  put(key: Uint8Array, value: Uint8Array, lease = 0n, flags = 0n): KeyRecord {
     const old = this.#read(key);
     this.#replacedBytes += old.bytes?.length ?? 0;
     return this.#put(old, this.#successor(old.record, value, lease, flags));
@@ -192,7 +192,7 @@ export class KeyChanges {
     previous: Pick<KeyRecord, "createRevision" | "version" | "consul"> | undefined,
     value: Uint8Array,
     lease: bigint,
-    flags?: bigint,
+    flags = 0n,
   ): KeyRecord {
     const record = {
       value,
@@ -201,10 +201,8 @@ export class KeyChanges {
       version: previous === undefined ? 1 : previous.version + 1,
       lease,
     };
-    // As in Consul, a put keeps the holder and resets the lock index. Most clients know nothing of flags.
-    const kept =
-      this.#counters.level >= STATE_LEVEL.keptFlags ? previous?.consul?.flags : undefined;
-    const consul = consulFields(flags ?? kept ?? 0n, previous?.consul?.holder ?? "", 0);
+    // As in Consul, a plain put keeps the holder, and resets the flags and the lock index.
+    const consul = consulFields(flags, previous?.consul?.holder ?? "", 0);
     return consul === undefined ? record : { ...record, consul };
   }
 
