@@ -37,7 +37,7 @@ test("a busy member is preferred to one that has failed", async (t) => {
   for (const member of members) pool.avoid(member);
   await assert.rejects(
     pool.tryMembers(members, undefined, async () => ({ kind: "failed", why: "x", isFinal: true })),
-    /gossip: node 1 at 127\.0\.0\.1:1: x$/,
+    /agent: node 1 at 127\.0\.0\.1:1: x$/,
   );
   assert.equal(pool.members()[0]?.label, 2);
 });

@@ -52,7 +52,7 @@ const SAMPLES: readonly (readonly [
   ["named.yaml", '\n{"version":1,"key":"a","value":"1"}\n', { a: "1" }, /^$/],
   ["-", ETCD, { "/a": "blue", "/b": "" }, /only 3 of its 9 keys.*\n.*lease are left out.*"\/c"$/],
   ["-", '{"header":{"revision":1}}', {}, /^$/],
-  ["-", JSON.stringify(CONSUL_API), { "app/": "", "app/c": "blue" }, /not locked: "app\/c"$/],
+  ["-", JSON.stringify(CONSUL_API), { "app/": "", "app/c": "blue" }, /not locked, .*: "app\/c"$/],
   ["a.json", JSON.stringify(CONSUL_API, null, 2), { "app/": "", "app/c": "blue" }, /not locked/],
   ["-", '{"key":"L2E=","value":"1","encoding":"utf-8","mod_revision":2}', { "L2E=": "1" }, /^$/],
   ["-", CONSUL, { "app/": "", "app/ü": "blue" }, /^$/],

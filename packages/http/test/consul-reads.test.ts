@@ -11,7 +11,14 @@ import { type ListeningServer, withServer } from "./listening-server.ts";
 /** A registry with one service, which counts how often an instance is written out. */
 function registryWith(instances: number, tags: readonly string[] = []) {
   const seen = { written: 0, waits: new Set<() => void>() };
-  const node = { name: "n", address: "192.0.2.1", meta: [], checks: [], state: "up" };
+  const node = {
+    name: "n",
+    gossipName: "n",
+    address: "192.0.2.1",
+    meta: [],
+    checks: [],
+    state: "up",
+  };
   const entries = Array.from({ length: instances }, (_, at) => ({
     node,
     instance: {

@@ -28,7 +28,7 @@ export async function startDns(
   );
   series.counter(
     "throttled_total",
-    "Answers over UDP that sent their client to TCP, because its network had had enough.",
+    "Answers over UDP that sent their client to TCP, because its network had reached the rate limit.",
     () => counts.throttled,
   );
   return dns;

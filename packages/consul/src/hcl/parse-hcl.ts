@@ -153,12 +153,13 @@ class Parser {
   }
 
   #limit(depth: number): void {
-    if (depth >= DEPTH_MAX) this.#fail(`at most ${DEPTH_MAX} levels of blocks and lists`);
+    if (depth >= DEPTH_MAX)
+      this.#fail(`at most ${DEPTH_MAX} levels of blocks and lists`, "nested too deeply");
   }
 
-  #fail(wanted: string): never {
+  #fail(wanted: string, problem = "neither HCL nor JSON"): never {
     const line = this.#text.slice(0, this.#at).split("\n").length;
-    throw invalid(`line ${line} is neither HCL nor JSON: expected ${wanted}`);
+    throw invalid(`line ${line} is ${problem}: expected ${wanted}`);
   }
 }
 

@@ -34,7 +34,7 @@ export function declareGrpcSeries({ metrics }: Server, counts: CallCounts): void
   series.table(
     "handling_seconds",
     "histogram",
-    "Time from the begin of a call to its end.",
+    "Time from the start of a call to its end.",
     async () => {
       const methods = new Map(counts.all().map(([method]) => [method.route, method]));
       const sums = new Map<string, Sample>();

@@ -46,7 +46,7 @@ export function declareGossipSeries(registry: Registry, gossip: GossipService): 
   );
   for (const [name, help, field] of COUNTERS)
     series.counter(name, help, () => gossip.stats()[field]);
-  series.counterBy("refused_total", "Datagrams that sealed gossip did not believe.", "reason", () =>
+  series.counterBy("refused_total", "Datagrams that sealed gossip refused.", "reason", () =>
     Object.entries(gossip.stats().seal?.refused ?? {}),
   );
   series.counter(

@@ -70,10 +70,13 @@ export function checkClients({ refusedClients = [] }: SurveyedNode): Verdict[] {
     const ofPort = action.startsWith("etcd ")
       ? "; for all certificates, see --etcd-certificate-role"
       : "";
+    const grant = user?.startsWith("consul:")
+      ? 'a policy with "consul acl token update"'
+      : `a role with "caucus auth user set"${ofPort}`;
     const advice =
       user === null
         ? "if it is yours, correct its credential, or the member's options for TLS"
-        : `if it needs that, give it a role with "caucus auth user set"${ofPort}`;
+        : `if it needs that, give it ${grant}`;
     return warning(`${who} was refused ${when} (${action}): ${why}`, advice);
   });
 }

@@ -19,7 +19,7 @@ export async function readCatalog(reader: ConsulReader, notes: Notes): Promise<R
     } = isObject(definition) ? definition : ({} as Fields);
     if (type === "script" || type === "docker" || args)
       notes.add(
-        "checks that run commands; let those send heartbeats to TTL checks",
+        "checks that run commands, which count as critical; let the commands send heartbeats to TTL checks",
         `${node}/${id}`,
       );
     else if (http || tcp)

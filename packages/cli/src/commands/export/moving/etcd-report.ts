@@ -67,6 +67,9 @@ export function etcdReportText(report: EtcdReport, place: EtcdPlace): string {
     ...(flags.includes("SERVER.crt")
       ? ["SERVER.crt and SERVER.key are those that etcd has on that machine."]
       : []),
+    ...(report.hasAuth && place.usesTls === undefined
+      ? ["If etcd served plain HTTP, leave out --tls-cert-file and --tls-key-file."]
+      : []),
     ...choices(report),
     ONE_DISK,
   ].join("\n");
