@@ -12,6 +12,7 @@ import {
   defineCommand,
 } from "../../framework/command/command.ts";
 import { EXIT_CODES, ExitError, type ExitName } from "../../framework/command/exit-codes.ts";
+import { tuneCompiler } from "../../framework/compiler-tiers.ts";
 import {
   type ConsoleLogger,
   createConsoleLogger,
@@ -113,6 +114,7 @@ async function runNode(
     const member = await plan.start(protection);
     // Only now, because V8 would not take the code that was compiled ahead under other flags.
     tuneCollector();
+    tuneCompiler();
     announce(url, plan, member, logger);
     // A parent can't tell this from the port, where another process may answer.
     if (flags.exitWithParent) process.send?.({ listening: url }, () => {});

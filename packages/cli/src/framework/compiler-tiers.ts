@@ -1,0 +1,13 @@
+import { setFlagsFromString } from "node:v8";
+
+/**
+ * One write calls hundreds of functions once each. By default, V8's quick optimizer, Maglev, waits for 400
+ * calls of a function, and for 500 more whenever the function meets a new type. So a node's first thousand
+ * writes would run unoptimized.
+ */
+const FLAGS = ["--invocation-count-for-maglev=50", "--minimum-invocations-after-ic-update=20"];
+
+/** Only for the V8 of Node.js 24 to 26: another may lack a flag, and would print an error. */
+export function tuneCompiler(): void {
+  if (/^1[34]\./.test(process.versions.v8)) setFlagsFromString(FLAGS.join(" "));
+}
