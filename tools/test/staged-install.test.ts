@@ -21,7 +21,9 @@ test("the examples of the docs compile and run against an install, and 100,000 c
   mkdirSync(installed, { recursive: true });
   writeFileSync(join(project, "package.json"), '{ "type": "module" }');
   cpSync(join(ROOT, "package.json"), join(installed, "package.json"));
-  for (const name of ["@nxtedition", "lmdb", "etcd3", "consul", "@types"])
+  // The other types of this checkout would hide a declaration that needs them.
+  mkdirSync(join(project, "node_modules/@types"));
+  for (const name of ["@nxtedition", "lmdb", "etcd3", "consul", "@types/node"])
     symlinkSync(join(ROOT, "node_modules", name), join(project, "node_modules", name));
   await node(ROOT, "tools/dist/src/release/stage-install.js", "--target", installed);
   const files = readdirSync(installed, { recursive: true, encoding: "utf8" });

@@ -1,6 +1,7 @@
 /** Records without their owners, ready to be copied into answers. */
 import { crc32, encodeUtf8, parseIp } from "@caucus/base";
 import { type Answer, encode } from "dns-packet";
+import type { DnsRecord } from "./dns-record.ts";
 import { HEADER_BYTES } from "./query.ts";
 
 export const TYPES = {
@@ -23,20 +24,6 @@ const PRIORITY = 1;
 const DOT = 0x2e;
 /** More than a list has records. */
 const PLACES: number = 2 ** 20;
-
-export interface DnsRecord {
-  readonly type: number;
-  /** All that follows the owner: type, class, time to live, length and data. */
-  readonly bytes: Buffer;
-  /** Its place among the others, when they don't all fit. */
-  readonly rank: number;
-  /** For CNAME, and for SRV of an instance at a host name: that name. */
-  readonly host?: string | undefined;
-  /** For SRV and NS: the address of the name with which the data ends. */
-  readonly glue?:
-    | { readonly name: string; readonly nameBytes: number; readonly record: DnsRecord }
-    | undefined;
-}
 
 export function recordOf(answer: Answer, identity = ""): DnsRecord {
   const bytes = encode({ answers: [answer] }).subarray(HEADER_BYTES + OWNER_BYTES);

@@ -1,6 +1,8 @@
 /** Writes an answer. Only owners are compressed: Go refuses a compressed target of SRV. */
+
+import type { DnsRecord } from "./dns-record.ts";
 import { CODES, type Code, HEADER_BYTES, type Query } from "./query.ts";
-import { DATA_AT, type DnsRecord } from "./records.ts";
+import { DATA_AT } from "./records.ts";
 
 export const UDP_BYTES_MIN = 512;
 export const UDP_BYTES_MAX = 8_192;

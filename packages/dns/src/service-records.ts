@@ -1,15 +1,9 @@
 /** The records of services. They are made when first asked for, once for each state of a service and of an instance. */
 import { addressOf, foldCase, type Instance, type ServiceEntry, weightOf } from "@caucus/registry";
 import { isImplicit } from "@caucus/registry/internal";
+import type { DnsRecord } from "./dns-record.ts";
 import { parentsOf } from "./dotted-names.ts";
-import {
-  addressRecord,
-  byRank,
-  type DnsRecord,
-  serviceRecord,
-  TYPES,
-  withGlue,
-} from "./records.ts";
+import { addressRecord, byRank, serviceRecord, TYPES, withGlue } from "./records.ts";
 
 interface Made {
   readonly record: DnsRecord;

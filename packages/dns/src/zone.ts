@@ -1,9 +1,10 @@
 /** What the names of the registry mean. It asks nobody else: other names are refused. */
 import { formatIp } from "@caucus/base";
 import { type Catalog, foldCase, type Registry, type RegistryNode } from "@caucus/registry";
+import type { DnsRecord } from "./dns-record.ts";
 import { below } from "./dotted-names.ts";
 import type { Query } from "./query.ts";
-import { addressRecord, byRank, type DnsRecord, recordOf, TYPES, withGlue } from "./records.ts";
+import { addressRecord, byRank, recordOf, TYPES, withGlue } from "./records.ts";
 import type { Finding } from "./reply.ts";
 import { addressIn, ReverseNames } from "./reverse-names.ts";
 import { ServiceRecords } from "./service-records.ts";
