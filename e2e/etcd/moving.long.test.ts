@@ -122,7 +122,7 @@ test("all that does not fit is named, and nothing is saved", { skip }, async (t)
   assert.equal(code, 2);
   assert.match(err, /the key "\\u001bk+"…: key must have 1 to 3900 bytes, not 5000/);
   assert.match(err, /the key "huge": value must have at most \d+ bytes, not 2000000/);
-  assert.match(err, /the lease ff: ttl.* must be/);
+  assert.doesNotMatch(err, /the lease/, "the longest TTL of etcd fits");
   assert.ok(!existsSync(join(folder, "1")));
 });
 
