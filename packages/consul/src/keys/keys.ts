@@ -87,16 +87,19 @@ async function readKey(call: ConsulCall, context: KeyContext): Promise<unknown> 
   const keys = (): ReadableKeys => allKeys(call, { from: key, to: keyAfter(key) });
   const { index } = query.blocking();
   const read = () => readNotBehind(call, (options) => request.caller.keyValues.get(key, options));
-  let { record, revision } = await read();
   let isQuiet = false;
-  if (index > 0 && index <= revision && (record?.modRevision ?? 0) <= index) {
+  if (index > 0) {
+    // H156: only these numbers are kept, so that a crowd of waits holds no copies of the value.
+    const { modRevision, now } = await read().then((first) => ({
+      modRevision: first.record?.modRevision ?? 0,
+      now: first.revision,
+    }));
+    if (modRevision === index) isQuiet = !(await waits.changesAfter(call, keys(), now));
     // Any other index may be from before a restore, which has taken the value back.
-    const isCurrent = record?.modRevision === index;
-    isQuiet = !(await (isCurrent
-      ? waits.changesAfter(call, keys(), revision)
-      : waits.changes(call, keys(), index)));
-    ({ record, revision } = await read());
+    else if (modRevision < index && index <= now)
+      isQuiet = !(await waits.changes(call, keys(), index));
   }
+  const { record, revision } = await read();
   if (record === undefined) {
     tellIndex(call, context, await waits.indexOf(call, keys(), { revision, count: 0 }, isQuiet));
     return reply.code(404).send();

@@ -77,28 +77,39 @@ async function readAsAsked(
   const { query, request } = call;
   const { index } = query.blocking();
   const options = { ...readOptionsOf(call), timeoutMs: ELECTION_WAIT_MS };
-  let page = await whileLed(call, options, read);
-  // A stale read must not be older than what its client has seen.
-  if (page.index < index) page = await whileLed(call, { timeoutMs: ELECTION_WAIT_MS }, read);
-  if (page.index === index) {
+  const readNotBehind = async (): Promise<ConsulSessionListing> => {
+    const page = await whileLed(call, options, read);
+    // A stale read must not be older than what its client has seen.
+    return page.index < index ? whileLed(call, { timeoutMs: ELECTION_WAIT_MS }, read) : page;
+  };
+  const first = index > 0 ? await readNotBehind().then(outlineOf) : undefined;
+  if (first?.index === index) {
     await waitAsAsked(
       call,
       async (signal) => {
         // The sessions of others wake the query only if its answer has several pages.
-        for (let seen = page; !signal.aborted; ) {
+        for (let seen = first; !signal.aborted; ) {
           await consulReadsOf(request.caller.keyValues).sessionsChanged(seen.index, signal);
-          seen = await read({ consistency: "local" });
-          if (seen.next !== undefined || idsOf(seen) !== idsOf(page)) return;
+          seen = await read({ consistency: "local" }).then(outlineOf);
+          if (seen.hasMore || seen.ids !== first.ids) return;
         }
       },
       true,
     );
-    page = await whileLed(call, options, read);
   }
+  const page = await readNotBehind();
   tellIndex(call, context, page.index);
   return page;
 }
 
-function idsOf({ sessions }: ConsulSessionListing): string {
-  return sessions.map(({ session }) => session.id).join();
+/** H156: all that a wait keeps of a page. */
+interface Outline {
+  readonly index: number;
+  readonly ids: string;
+  readonly hasMore: boolean;
+}
+
+function outlineOf({ index, next, sessions }: ConsulSessionListing): Outline {
+  const ids = sessions.map(({ session }) => session.id).join();
+  return { index, ids, hasMore: next !== undefined };
 }

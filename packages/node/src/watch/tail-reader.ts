@@ -51,6 +51,10 @@ export class TailReader {
     return this.#passed;
   }
 
+  get size(): number {
+    return this.#members.size;
+  }
+
   has(watch: OpenWatch): boolean {
     return this.#members.has(watch);
   }

@@ -63,8 +63,7 @@ export class WatchHub {
   }
 
   counts(): WatchCounts {
-    const behind = [...this.#open].filter((watch) => !this.#tip.has(watch)).length;
-    return { open: this.#open.size, behind };
+    return { open: this.#open.size, behind: this.#open.size - this.#tip.size };
   }
 
   /**
