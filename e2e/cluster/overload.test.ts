@@ -175,14 +175,14 @@ test(`H29, H31, H104, E7: every client that reads is answered, and the budgets h
     const [afterMs, isSlow] = [3_000 * random(), random() < 0.6];
     return pause(afterMs).then(() => act(isSlow));
   });
-  const renewing = async () => {
-    for (; !isOver; await pause(250)) {
-      await clients.http(`POST /api/leases/${id}/keep-alive`, 1);
-      peaks = (await gauges()).map((value, at) => Math.max(value, peaks[at] ?? 0));
-    }
+  const repeat = async (act: () => Promise<void>) => {
+    for (; !isOver; await pause(250)) await act();
   };
   await Promise.all([
-    renewing(),
+    repeat(() => clients.http(`POST /api/leases/${id}/keep-alive`, 1)),
+    repeat(async () => {
+      peaks = (await gauges()).map((value, at) => Math.max(value, peaks[at] ?? 0));
+    }),
     Promise.all(acts).finally(() => {
       isOver = true;
     }),

@@ -147,7 +147,7 @@ test("H28: a request whose turn comes too late is refused in the words of its AP
     });
     const reply = server.inject(url);
     await eventually("the request waits", async () => assert.equal(slices.waiting, 1));
-    for (let count = 0; count < 200; count++) slices.run("ordinary", () => {});
+    for (let count = 0; count < 2_000; count++) slices.run("ordinary", () => {});
     time.nowMs += 2_001;
     while (slices.waiting > 0) for (const turn of turns.splice(0)) turn();
     const { body, headers, statusCode } = await reply;

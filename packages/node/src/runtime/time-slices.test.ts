@@ -160,7 +160,7 @@ test("N66: what waited too long is refused with the limit, and says how long it 
   slices.run("ordinary", () => assert.equal(slices.waitedMs, 2_000));
   slices.run("ordinary", work("d", 20));
   slices.run("ordinary", work("e", 1));
-  for (let count = 0; count < 200; count++) slices.run("ordinary", work("f", 20));
+  for (let count = 0; count < 2_000; count++) slices.run("ordinary", work("f", 20));
   turn();
   turn();
   assert.equal(time.nowMs, 2_020);
@@ -170,6 +170,20 @@ test("N66: what waited too long is refused with the limit, and says how long it 
     "f",
   ]);
   assert.equal(slices.refused, 1);
+});
+
+test("N66: a late burst of ordinary work is served whole, and one of long work is cut short", () => {
+  for (const [of, refused] of [
+    ["ordinary", 0],
+    ["long", 800],
+  ] as const) {
+    const { slices, time, turn, useUp, work } = harness();
+    useUp();
+    for (let count = 0; count < 1_000; count++) slices.run(of, work("a", 1));
+    time.nowMs += 3_000;
+    while (slices.waiting > 0) turn();
+    assert.equal(slices.refused, refused);
+  }
 });
 
 test("N66: beyond ten thousand that wait further ones are refused at once", () => {

@@ -61,6 +61,12 @@ const WAITING_MAX = 10_000;
 const WAIT_MS_MAX = 2_000;
 
 /**
+ * For ordinary work, this many items must be queued behind it. They are short, and a single client
+ * of HTTP/2 sends hundreds at once, which must not get a renewal refused on a slow machine.
+ */
+const ORDINARY_BURST_ITEMS = 2_000;
+
+/**
  * Called with an error if the work waited too long or the queue was full. It must then refuse the
  * request with that error.
  */
@@ -213,7 +219,7 @@ export class TimeSlices {
     this.#begin(nowMs);
     this.#serve(connecting, SLICE_MS.connecting);
     this.#serve(reading, SLICE_MS.reading);
-    this.#serve(ordinary, SLICE_MS.ordinary);
+    this.#serve(ordinary, SLICE_MS.ordinary, ORDINARY_BURST_ITEMS);
     this.#serve(long, SLICE_MS.long);
     this.#serve(events, SLICE_MS.events);
   }
@@ -231,7 +237,11 @@ export class TimeSlices {
   }
 
   /** Runs at least one item, so that no class can starve another. */
-  #serve(queue: BoundedQueue<Waiting>, sliceMs: number): void {
+  #serve(
+    queue: BoundedQueue<Waiting>,
+    sliceMs: number,
+    burstItems: number = SLICE_ITEMS_MAX,
+  ): void {
     let nowMs = this.#clock.monotonicMs();
     const endMs = nowMs + this.#owedMs + sliceMs;
     for (let items = 0; items < SLICE_ITEMS_MAX; items++) {
@@ -239,7 +249,7 @@ export class TimeSlices {
       const next = queue.shift();
       if (next === undefined) return;
       this.#waitedMs = nowMs - next.sinceMs;
-      if (this.#waitedMs <= WAIT_MS_MAX || queue.length < SLICE_ITEMS_MAX) next.work();
+      if (this.#waitedMs <= WAIT_MS_MAX || queue.length < burstItems) next.work();
       else
         this.#refuse(
           next.work,
