@@ -19,6 +19,33 @@ test("H183: blocking queries through an agent take no connection of its member",
   for (const { text } of await Promise.all(waits)) assert.equal(text, "new");
 });
 
+test("H181: a wait outlasts lost datagrams, and ends once the only member is silent on its relay too", async () => {
+  await using cluster = await RegistryCluster.start(FAULTY_MACHINES);
+  const [member, agent] = [cluster.members.node(1), await cluster.addAgent("edge")];
+  const edge = new ConsulApi(agent);
+  await eventually("a write", () => edge.ok("PUT kv/k", "old"));
+  const { index } = await edge.ask("kv/k");
+  const wait = edge.ask(`kv/k?raw&index=${index}`);
+  await setFaults(member, { dropsDatagrams: true });
+  await eventually(
+    "it is alone",
+    async () => (await metric(agent, "caucus_gossip_live_nodes")) === 1,
+  );
+  // An agent looks into gossip every second, and so at least once during this query.
+  assert.equal((await edge.ask(`kv/k?raw&wait=2s&index=${index}`)).text, "old");
+  await edge.ok("PUT kv/k", "new");
+  const woken = await wait;
+  assert.equal(woken.text, "new");
+
+  process.kill(member.pid, "SIGSTOP");
+  const ended = await edge
+    .ask(`kv/k?index=${woken.index}`)
+    .finally(() => process.kill(member.pid, "SIGCONT"));
+  assert.equal(ended.status, 500);
+  // The timeout of a ping would come later, and give another reason.
+  assert.match(ended.text, /the call has ended early/);
+});
+
 test("H81: when an agent's member fails under load, no read fails, no wait misses a change, and no write is repeated", async () => {
   await using cluster = await RegistryCluster.start({ size: 3, ...FAULTY_MACHINES });
   const { members } = cluster;

@@ -18,7 +18,9 @@ async function waitFor(key: number, sent: () => void): Promise<string> {
     const [answer] = (await once(request.once("finish", sent), "response")) as [IncomingMessage];
     const body = await text(answer);
     // Whatever the member has answered names its cluster, and is never asked again.
-    if (answer.statusCode !== 503 || "caucus-cluster" in answer.headers) return body;
+    if (answer.statusCode === 503 && !("caucus-cluster" in answer.headers)) continue;
+    assert.equal(answer.statusCode, 200, body);
+    return body;
   }
 }
 

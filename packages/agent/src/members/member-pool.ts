@@ -195,8 +195,21 @@ export class MemberPool {
     });
   }
 
-  #look(): void {
+  /**
+   * H181: gossip may only have lost datagrams, as a busy machine does. So with no other member to turn
+   * to, one that still answers on its relay does not count as dead.
+   */
+  #nodes(): readonly GossipedNode[] {
     const nodes = this.#gossip.members();
+    if (nodes.some(({ cluster, state }) => cluster !== undefined && state === "live")) return nodes;
+    return nodes.map((node) => {
+      const isHeard = this.#links.get(node.apiAddress ?? "")?.relay.isHeard;
+      return isHeard && node.state === "dead" ? { ...node, state: "unknown" } : node;
+    });
+  }
+
+  #look(): void {
+    const nodes = this.#nodes();
     const used = this.cluster;
     this.#ranked = undefined;
     this.#sight = clusterInSight(nodes, used, this.#gossip.seedCluster?.());

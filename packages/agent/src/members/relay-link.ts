@@ -8,6 +8,8 @@ import { whenConnected } from "./when-connected.ts";
 /** For how long a member that has declined is not asked again. One of 0.4.0 always declines. */
 const DECLINED_MS = 5_000;
 const UPGRADE_MS_MAX = 5_000;
+/** Above the interval of pings, and well below Consul's lock delay of 15 s, so that a holder learns in time. */
+const SILENCE_MS_MAX = 9_000;
 
 const CONNECTION = {
   // Gossip usually notices a dead member first. These pings notice a path that only TCP has lost.
@@ -29,6 +31,7 @@ export class RelayLink {
   #connection: GrpcConnection | undefined;
   #opening: Promise<Relay> | undefined;
   #declinedUntilMs = 0;
+  #heardMs: number = Number.NEGATIVE_INFINITY;
   /** What the member's certificate was verified against. */
   #authorities: string | undefined;
 
@@ -36,6 +39,12 @@ export class RelayLink {
   constructor(security: NodeSecurity | undefined, forwarding: Set<ClientRequest>) {
     this.#security = security;
     this.#forwarding = forwarding;
+  }
+
+  /** Whether the connection is open, and the member has lately sent anything on it. */
+  get isHeard(): boolean {
+    const isOpen = this.#connection?.isDraining === false;
+    return isOpen && performance.now() - this.#heardMs < SILENCE_MS_MAX;
   }
 
   get(request: Request): Relay | Promise<Relay> {
@@ -77,6 +86,9 @@ export class RelayLink {
         this.#connection = new GrpcConnection(socket.setTimeout(0).setNoDelay(), {
           ...CONNECTION,
           closed: forget,
+        });
+        socket.on("data", () => {
+          this.#heardMs = performance.now();
         });
         this.#drainIfDistrusted();
         resolve(this.#connection);
