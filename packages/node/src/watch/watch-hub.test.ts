@@ -94,6 +94,27 @@ test("N75: watches that ask for the same get the same message", () => {
   assert.ok(first !== undefined && first === second && first === third);
 });
 
+test("N78: a watch that begins now shares the reads of others, also before its first turn", () => {
+  const bench = new Bench();
+  bench.put("a");
+  const first = bench.open();
+  const messages: WatchMessage[] = [];
+  bench.hub.open(
+    { range: ALL },
+    {
+      tell: (message) => {
+        messages.push(message);
+        return "ready";
+      },
+      end: () => {},
+    },
+  );
+  assert.deepEqual(bench.hub.counts(), { open: 2, behind: 0 });
+  bench.put("b");
+  assert.equal(messages.length, 1);
+  assert.equal(messages[0], first.messages[0]);
+});
+
 test("N75: a revision of many events is one message, for a watch at the tip and one behind", () => {
   const bench = new Bench();
   const client = bench.open({ revision: 3 });

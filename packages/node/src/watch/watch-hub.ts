@@ -83,8 +83,11 @@ export class WatchHub {
     const watch = new OpenWatch({ range, puts, deletes, previous }, next, sink, toldMs);
     this.#open.add(watch);
     const isPlaced = revision !== undefined || this.#hasState();
-    if (isPlaced) this.#goOn(watch);
-    else this.#unplaced.add(watch);
+    if (!isPlaced) this.#unplaced.add(watch);
+    // In a long queue, a watch would fall behind, and read alone what all others have skipped. Only a
+    // reader with watches is up to date itself.
+    else if (next.revision > currentRevision(state) && this.#tip.size > 0) this.#tip.add(watch);
+    else this.#goOn(watch);
     return {
       position: isPlaced ? next.revision - 1 : undefined,
       resume: () => this.#resume(watch),
