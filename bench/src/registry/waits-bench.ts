@@ -43,6 +43,12 @@ export async function benchAgentWaits(args: readonly string[]): Promise<void> {
     return JSON.parse(text).Results[0].KV.ModifyIndex;
   };
   const index = await eventually("a write", () => write("watched", "old"));
+  // An agent listens before its seed has answered.
+  for (const { apiAddress } of cluster.agents) {
+    const request = { headers: { "x-consul-token": token } };
+    const url = `http://${apiAddress}/v1/kv/watched/0?raw`;
+    await eventually("a read", async () => (await (await fetch(url, request)).text()) === "old");
+  }
   const rows: string[][] = [];
   const phase = async (title: string, work: Promise<unknown>): Promise<void> => {
     const [beganMs, micros] = [performance.now(), processorMicros(member.pid)];
