@@ -54,7 +54,8 @@ test("E7: 400 gets share a slow link, and all are answered", async (t) => {
       for await (const chunk of chunks)
         yield performance.now() < untilMs ? await sleep(chunk.length / 2_000, chunk) : chunk;
     }
-    pipeline(far, slowly, near, () => {});
+    // A pipeline that has ended no longer takes the errors of its last stream, such as a late reset.
+    pipeline(far, slowly, near, () => near.destroy());
   });
   await once(link.listen(0, "127.0.0.1"), "listening");
   const client = connectClient("grpc", (link.address() as AddressInfo).port);
