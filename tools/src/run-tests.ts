@@ -1,5 +1,5 @@
 /** Runs the compiled tests of one suite, in all workspaces. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -22,6 +22,8 @@ const CONCURRENCY = Math.min(availableParallelism() + 1, 4);
 const LONG_CONCURRENCY = Math.min(Math.ceil(availableParallelism() / 2), 4);
 /** Is set once the runner has started itself again in namespaces of its own. */
 const ISOLATED = "TESTS_ARE_ISOLATED";
+/** Names the file in which `.ci/run` collects the failures of all stages. */
+const FAILURES_FILE = "TEST_FAILURES_FILE";
 
 async function main(): Promise<void> {
   const root = process.cwd();
@@ -55,11 +57,15 @@ async function main(): Promise<void> {
       )
     : ordered;
   const report = new TestReport();
+  const failuresFile = process.env[FAILURES_FILE];
+  // Tests of this runner make runs that are meant to fail.
+  delete process.env[FAILURES_FILE];
   const hasPassed = await (minutes === undefined
     ? report.run(files, timeoutMs, jobs)
     : runInPieces(files, { jobs, minutes, scale }, (file) => report.run([file], timeoutMs, 1)));
   rmSync(folder, { recursive: true });
   report.print();
+  if (failuresFile !== undefined && !hasPassed) appendFileSync(failuresFile, report.failures);
   process.exitCode = hasPassed ? 0 : 1;
 }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { after, test } from "node:test";
@@ -19,6 +19,10 @@ write("package.json", '{ "type": "module", "workspaces": ["a"] }');
 writeTest("good", PASSES);
 writeTest("bad", FAILS);
 writeTest("crash", 'throw new Error("at load");');
+writeTest(
+  "late",
+  PASSES.replace("{})", '{ setTimeout(() => { throw new Error("reset"); }, 1); })'),
+);
 writeTest("slow.long", PASSES);
 for (const name of ["piece-1", "piece-3"]) writeTest(`${name}.long`, PASSES);
 writeTest("piece-2.long", FAILS);
@@ -61,6 +65,19 @@ test("a failing test ends with 1, and a file that is gone is named and not run",
   assert.match(output, /^# pass 1$/m);
   assert.match(output, /^# fail 1$/m);
   assert.match(output, /source is gone.*gone\.test\.js/);
+});
+
+test("the summary gives the cause of each failure, also of an error that comes after its test", () => {
+  const file = join(project, "failures");
+  runWith({ TEST_FAILURES_FILE: file }, "bad");
+  assert.equal(readFileSync(file, "utf8"), "FAILURE breaks: why\n");
+  const { output, status } = runTests("late");
+  assert.equal(status, 1);
+  assert.match(output, /^FAILURE .*"holds".*Error: reset/m);
+  assert.match(
+    output,
+    /^FAILURE .*late\.test\.js: its process ended with 1, in or after "holds"$/m,
+  );
 });
 
 test("a file that does not even load ends with 1", () => {
