@@ -59,8 +59,7 @@ export class FrameReader {
   async next(expected: FrameKind): Promise<Buffer> {
     this.#offset = this.#taken;
     const head = checked(await this.#take(FRAME_HEAD_BYTES), "the head of the frame there");
-    const kind = FRAME_KINDS[head.readUInt8(0) - 1] ?? head.readUInt8(0);
-    const length = head.readUInt32LE(1);
+    const { kind, length } = readHead(head);
     if (length > SNAPSHOT_CHUNK_BYTES_MAX) {
       throw new DecodeError(
         `a frame must have at most ${SNAPSHOT_CHUNK_BYTES_MAX} bytes, not ${length}`,
@@ -72,6 +71,15 @@ export class FrameReader {
     if (kind === "failure")
       throw new DecodeError(`the node gave up, because ${payload.toString("utf8", 0, 1_000)}`);
     throw new DecodeError(`the kind of the frame must be ${expected}, not ${kind}`);
+  }
+
+  /** The unchecked payload of the next frame, if that seems whole and of this kind. It is not taken. */
+  async peek(expected: FrameKind): Promise<Buffer | undefined> {
+    if (!(await this.#has(FRAME_HEAD_BYTES))) return undefined;
+    const { kind, length } = readHead(this.#rest);
+    if (kind !== expected || length > SNAPSHOT_CHUNK_BYTES_MAX) return undefined;
+    const end = FRAME_HEAD_BYTES + length;
+    return (await this.#has(end)) ? this.#rest.subarray(FRAME_HEAD_BYTES, end) : undefined;
   }
 
   async end(): Promise<void> {
@@ -107,6 +115,11 @@ export class FrameReader {
     }
     return true;
   }
+}
+
+function readHead(head: Buffer): { readonly kind: FrameKind | number; readonly length: number } {
+  const kind = FRAME_KINDS[head.readUInt8(0) - 1] ?? head.readUInt8(0);
+  return { kind, length: head.readUInt32LE(1) };
 }
 
 /** Returns the bytes without the checksum at their end. */

@@ -38,16 +38,18 @@ export function readBackup(
   return withFrames(source, async (frames, manifest, format) => {
     const chunks = new SnapshotChunkReader(KNOWN_STATE_LEVEL, crc32);
     let keys = 0;
-    let records: readonly StateRecord[] = [];
+    let ahead: Promise<Uint8Array> | undefined;
     while (!chunks.finished) {
-      // The thread pool decompresses a frame while the sink takes the one before.
-      const chunk = decompress(await frames.next("records"), format);
-      chunk.catch(() => {});
-      if (records.length > 0) await sink?.(records);
-      records = chunks.read(await chunk);
+      const payload = await frames.next("records");
+      const chunk = await (ahead ?? decompress(payload, format));
+      // The thread pool decompresses the next frame meanwhile. It is used only once `next` has checked it.
+      const following = await frames.peek("records");
+      ahead = following && decompress(following, format);
+      ahead?.catch(() => {});
+      const records = chunks.read(chunk);
       for (const record of records) if (checkRecord(record) === "data") keys++;
+      await sink?.(records);
     }
-    await sink?.(records);
     const sha256 = frames.sha256();
     const trailer = await nextJson(frames, "trailer", TRAILER_FIELDS);
     const { level: stateLevel, revision } = readCounters(chunks);

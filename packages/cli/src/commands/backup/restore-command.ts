@@ -4,6 +4,7 @@ import { restoreBackup } from "@caucus/node";
 import { type CliCommand, defineCommand } from "../../framework/command/command.ts";
 import { ExitError, isDiskFull, systemCode } from "../../framework/command/exit-codes.ts";
 import { deniedDirectory } from "../../framework/denied-directory.ts";
+import { tuneCollector } from "../../framework/garbage-collector.ts";
 import { withInodes } from "../../framework/inodes.ts";
 import { CLIENT_SCHEMA } from "../client/client-schema.ts";
 import { print } from "../client/output.ts";
@@ -46,6 +47,7 @@ export const RESTORE_COMMAND: CliCommand = defineCommand<RestoreFlags>({
   async run(flags, context, [file = ""]) {
     const directory = resolve(flags.dataDir);
     const target = { directory, label: flags.id, engine: flags.storage };
+    tuneCollector();
     const restored = await interruptible((signal) =>
       restoreBackup(bytesWithProgress(file, context, signal), target, {
         revokesTokens: flags.revokeTokens,
