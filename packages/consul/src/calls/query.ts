@@ -7,8 +7,9 @@ import { invalid, quote, type RouteRequest } from "@caucus/server/internal/http"
 import { durationMs } from "./duration.ts";
 import { refuseScopes } from "./refusals.ts";
 
+const SCOPES = ["ns", "partition", "peer", "segment", "sg"];
 /** Clients that have these in their settings send them with every request. */
-const OF_ALL = "dc ns partition peer segment sg pretty stale consistent cached wait".split(" ");
+const OF_ALL = [...SCOPES, "dc", "pretty", "stale", "consistent", "cached", "wait"];
 export const OF_BLOCKING: readonly string[] = ["index", "max_stale", "leader"];
 
 const WAIT_MS = 5 * 60_000;
@@ -31,14 +32,12 @@ export class Query {
    */
   constructor({ headers, query }: RouteRequest, honoured: readonly string[], datacenter: string) {
     this.datacenter = datacenter;
+    const scopes = [headers["x-consul-namespace"], headers["x-consul-partition"]];
     for (const [name, value] of Object.entries(query as Record<string, string>)) {
       if (honoured.includes(name) || OF_ALL.includes(name)) this.#given[name] = value;
+      if (SCOPES.includes(name)) scopes.push(...this.all(name));
     }
     this.checkDatacenter("dc", this.text("dc"));
-    const scopes = [
-      ...["ns", "partition", "peer", "segment", "sg"].flatMap((name) => this.all(name)),
-      ...[headers["x-consul-namespace"], headers["x-consul-partition"]],
-    ];
     refuseScopes(scopes);
     const rival = ["stale", "cached", "max_stale"].find((name) => this.has(name));
     if (rival !== undefined && this.has("consistent")) {
