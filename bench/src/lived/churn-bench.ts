@@ -45,7 +45,7 @@ export async function benchChurn(args: readonly string[]): Promise<void> {
 }
 
 async function sleepUntil(ms: number): Promise<void> {
-  while (performance.now() < ms) await sleep(Math.ceil(ms - performance.now()));
+  while (performance.now() < ms) await sleep(Math.max(1, Math.ceil(ms - performance.now())));
 }
 
 function startClients(churn: Churn): Promise<void>[] {
