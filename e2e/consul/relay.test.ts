@@ -44,6 +44,10 @@ test("H181: a wait outlasts lost datagrams, and ends once the only member is sil
   assert.equal(ended.status, 500);
   // The timeout of a ping would come later, and give another reason.
   assert.match(ended.text, /the call has ended early/);
+  await setFaults(member, {});
+  await eventually("the log tells of both changes", () =>
+    /shows no live member.*shows a member again/s.test(agent.output),
+  );
 });
 
 test("H81: when an agent's member fails under load, no read fails, no wait misses a change, and no write is repeated", async () => {

@@ -219,7 +219,11 @@ export class MemberPool {
     const lost = isHeard ? [] : this.#known.filter(({ state }) => state === "dead");
     const cluster = used ?? this.#sight.cluster;
     const revived = lost.map((node): GossipedNode => ({ ...node, state: "unknown" }));
+    const wasLost = this.#lost !== undefined;
     this.#lost = lost.length > 0 && cluster !== undefined ? membersOf(cluster, revived) : undefined;
+    if (this.#lost && !wasLost)
+      this.#logger.warn("gossip shows no live member, so requests for the cluster fail");
+    else if (wasLost && isHeard) this.#logger.info("gossip shows a member again");
     // A member that has left still completes its answers. One that is dead may have lost its network
     // or its power, and nothing would ever end its connections. Watches and WebSockets must not outlast
     // the change to another cluster.

@@ -31,7 +31,6 @@ export class RelayLink {
   #connection: GrpcConnection | undefined;
   #opening: Promise<Relay> | undefined;
   #declinedUntilMs = 0;
-  #heardMs: number = Number.NEGATIVE_INFINITY;
   /** What the member's certificate was verified against. */
   #authorities: string | undefined;
 
@@ -43,8 +42,7 @@ export class RelayLink {
 
   /** Whether the connection is open, and the member has lately sent anything on it. */
   get isHeard(): boolean {
-    const isOpen = this.#connection?.isDraining === false;
-    return isOpen && performance.now() - this.#heardMs < SILENCE_MS_MAX;
+    return this.#connection?.isDraining === false && this.#connection.silentMs < SILENCE_MS_MAX;
   }
 
   get(request: Request): Relay | Promise<Relay> {
@@ -86,9 +84,6 @@ export class RelayLink {
         this.#connection = new GrpcConnection(socket.setTimeout(0).setNoDelay(), {
           ...CONNECTION,
           closed: forget,
-        });
-        socket.on("data", () => {
-          this.#heardMs = performance.now();
         });
         this.#drainIfDistrusted();
         resolve(this.#connection);

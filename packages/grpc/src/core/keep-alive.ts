@@ -27,6 +27,10 @@ export class KeepAlive {
     this.#sentMs = nowMs;
   }
 
+  get heardMs(): number {
+    return this.#heardMs;
+  }
+
   heard(nowMs: number): void {
     this.#heardMs = nowMs;
     this.#askedMs = undefined;

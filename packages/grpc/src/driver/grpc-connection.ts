@@ -84,6 +84,11 @@ export class GrpcConnection {
     return this.#session.failure;
   }
 
+  /** For how long the peer has sent nothing. Always 0 without `keepAlive`. */
+  get silentMs(): number {
+    return this.#keepAlive === undefined ? 0 : performance.now() - this.#keepAlive.heardMs;
+  }
+
   /** For a client: begins a call with a `requestHead`. Undefined if nothing can be sent. */
   open(head: Uint8Array): CallStream | undefined {
     return this.#socket.destroyed ? undefined : this.#session.open(head);
