@@ -88,3 +88,21 @@ test("F7: a long name in the table is examined once, however often a block repea
   assert.equal(headers, "too large");
   assert.ok(examined <= block.length, `${examined} bytes were examined`);
 });
+
+test("F3: a repeated block is decoded once, until the table changes", () => {
+  const decoder = new HeaderDecoder();
+  const fieldsOf = (text: string) => Object.fromEntries(decoder.decode(hex(text)) as Headers);
+  const [keepA, keepB, newest, third] = ["40 0161 0131", "40 0162 0132", "be", "c0"];
+  fieldsOf(keepA);
+  assert.deepEqual(fieldsOf(newest), { a: "1" });
+  assert.equal(decoder.decode(hex(newest)), decoder.decode(hex(newest)));
+  fieldsOf(keepB);
+  fieldsOf(keepB);
+  assert.deepEqual([fieldsOf(newest), fieldsOf(third)], [{ b: "2" }, { a: "1" }]);
+  fieldsOf("20");
+  assert.throws(() => fieldsOf(newest), /an index is wrong/);
+
+  const reused = hex("82");
+  decoder.decode(reused);
+  assert.deepEqual(decoder.decode(reused.fill(0x83)), new Map([[":method", "POST"]]));
+});

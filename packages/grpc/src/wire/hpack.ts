@@ -11,6 +11,10 @@ export const HEADER_BYTES_MAX: number = 64 * 1_024;
 /** The size of the dynamic table, which is the default and is never changed. */
 const TABLE_BYTES_MAX = 4_096;
 const FIELD_OVERHEAD_BYTES = 32;
+/** Most calls repeat the blocks of the call before: one in a request, and two in an answer. */
+const RECENT_BLOCKS = 2;
+/** Larger headers are decoded each time, so that a connection keeps little. */
+const RECENT_BYTES_MAX = 1_024;
 
 interface Field {
   readonly name: string;
@@ -51,9 +55,13 @@ export class HeaderDecoder {
   #tableBytesMax = TABLE_BYTES_MAX;
   #bytes: Uint8Array = new Uint8Array(0);
   #at = 0;
+  /** Blocks that were decoded since the table last changed, the newest first. */
+  #recent: { readonly block: Uint8Array; readonly headers: Headers }[] = [];
 
   /** A text says why only this block's stream must be refused. @throws ConnectionError */
   decode(block: Uint8Array): Headers | "malformed" | "too large" {
+    const recent = this.#recent;
+    for (const known of recent) if (areEqual(known.block, block)) return known.headers;
     const headers = new Map<string, string>();
     let size = 0;
     let isValid = true;
@@ -71,7 +79,13 @@ export class HeaderDecoder {
       if (!isRepeated) headers.set(field.name, field.value);
     }
     if (size > HEADER_BYTES_MAX) return "too large";
-    return isValid && !headers.has("connection") ? headers : "malformed";
+    if (!isValid || headers.has("connection")) return "malformed";
+    // A block that has changed the table would change it again.
+    if (recent === this.#recent && size <= RECENT_BYTES_MAX) {
+      recent.unshift({ block: new Uint8Array(block), headers });
+      if (recent.length > RECENT_BLOCKS) recent.pop();
+    }
+    return headers;
   }
 
   /** Undefined for a change of the table's size, which may only precede the fields. */
@@ -106,7 +120,9 @@ export class HeaderDecoder {
     return entry;
   }
 
+  /** Follows every change of the table. */
   #evict(): void {
+    this.#recent = [];
     while (this.#tableBytes > this.#tableBytesMax)
       this.#tableBytes -= sizeOf(this.#table.shift() as Field);
   }
@@ -140,6 +156,12 @@ export class HeaderDecoder {
       text += latin1(this.#bytes.subarray(at, Math.min(end, at + 8_192)));
     return text;
   }
+}
+
+function areEqual(a: Uint8Array, b: Uint8Array): boolean {
+  if (a.length !== b.length) return false;
+  for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false;
+  return true;
 }
 
 function broken(what: string): ConnectionError {
