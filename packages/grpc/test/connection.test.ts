@@ -216,6 +216,25 @@ test("F16: the answers to 100 calls of one turn are one write", async () => {
   assert.deepEqual([fake.writes.length, fake.frames().length], [1, 1 + 3 * 100]);
 });
 
+test("F16: a client with `writeCalls` writes so many whole calls before their turn ends", async () => {
+  const fake = fakeSocket();
+  const client = new GrpcConnection(fake.socket, { writeCalls: 16 });
+  fake.socket.push(SETTINGS);
+  await turns(4);
+  fake.writes.length = 0;
+  const calls = () =>
+    fake.writes.map((write) => framesIn(write).filter(({ flags }) => flags & H2.END_STREAM).length);
+  for (let count = 0; count < 40; count++) {
+    const stream = client.open(headOf("/echo")) as CallStream;
+    stream.send([SMALL]);
+    stream.finish();
+  }
+  assert.deepEqual(calls(), [16, 16]);
+  await turns(2);
+  assert.deepEqual(calls(), [16, 16, 8]);
+  client.destroy();
+});
+
 test("F16: while 8 MB are being sent, a small answer and that to a ping are in the next write", async () => {
   const fake = fakeSocket();
   const server = new GrpcConnection(fake.socket, {

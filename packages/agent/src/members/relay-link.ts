@@ -14,6 +14,8 @@ const SILENCE_MS_MAX = 9_000;
 const CONNECTION = {
   // Gossip usually notices a dead member first. These pings notice a path that only TCP has lost.
   keepAlive: { intervalMs: 5_000, timeoutMs: 10_000, idleIntervalMs: 30_000 },
+  // With all calls of a turn in one write, the agent and its member would each wait while the other works.
+  writeCalls: 16,
   streamWindowBytes: RELAY_MESSAGE_BYTES_MAX,
   // Each paused stream has a connection of a client, and those are limited.
   backlogBytesMax: Number.POSITIVE_INFINITY,

@@ -14,6 +14,8 @@ export interface GrpcConnectionOptions extends SessionOptions {
   readonly stallMs?: number | undefined;
   /** About how much data one write has, and so one turn of the event loop. Default 256 KiB. */
   readonly writeBytes?: number | undefined;
+  /** For a client: so many new calls are written before their turn ends. Default: no limit. */
+  readonly writeCalls?: number | undefined;
   /** Called once, after all streams are closed. */
   readonly closed?: (() => void) | undefined;
 }
@@ -44,6 +46,7 @@ export class GrpcConnection {
   /** What has been read from the socket and not processed. The socket is paused meanwhile. */
   #unread: Uint8Array | undefined;
   #waitsFor: "turn" | "peer" | undefined;
+  #unwrittenCalls = 0;
   #isAwake = false;
   #isWriting = false;
   /** Whether the socket has taken the last write at once. TLS never does. */
@@ -91,6 +94,8 @@ export class GrpcConnection {
 
   /** For a client: begins a call with a `requestHead`. Undefined if nothing can be sent. */
   open(head: Uint8Array): CallStream | undefined {
+    if (this.#unwrittenCalls === this.#options.writeCalls) this.flush();
+    this.#unwrittenCalls++;
     return this.#socket.destroyed ? undefined : this.#session.open(head);
   }
 
@@ -168,6 +173,7 @@ export class GrpcConnection {
     const last = pieces.at(-1);
     if (last === undefined) return;
     this.#isWriting = true;
+    this.#unwrittenCalls = 0;
     this.#keepAlive?.sent(performance.now());
     if (pieces.length === 1 && this.#isPrompt && !this.#session.hasOutput && !this.isDraining) {
       // A callback costs a tick, so it is only asked for if the write has to wait.
