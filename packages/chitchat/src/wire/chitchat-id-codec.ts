@@ -1,4 +1,5 @@
 import { ByteReader, ByteWriter, DecodeError, formatIp, parseIp } from "@caucus/base";
+import { areEqualBytes } from "@caucus/base/internal";
 import type { ChitchatId } from "../core/chitchat-id.ts";
 import type { SocketAddress } from "../core/socket-address.ts";
 import { hashOf } from "./byte-hash.ts";
@@ -44,7 +45,7 @@ class IdTable {
     const bytes = reader.since(start);
     const hash = hashOf(bytes, 0, bytes.length);
     const known = this.#ids.get(hash);
-    if (known !== undefined && isSame(known.bytes, bytes)) return known.id;
+    if (known !== undefined && areEqualBytes(known.bytes, bytes)) return known.id;
     const id = readChitchatId(new ByteReader(bytes));
     if (this.#ids.size >= IDS_MAX) this.#ids.clear();
     // Copy the bytes, because a view would keep the whole datagram in memory. Do not use `slice`:
@@ -62,12 +63,6 @@ const PORT_BYTES = 2;
 const IDS_MAX = 4_096;
 /** Ids with more encoded bytes are not cached. */
 const ID_BYTES_MAX = 256;
-
-function isSame(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false;
-  for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false;
-  return true;
-}
 
 function unknownIpVersion(version: number): DecodeError {
   return new DecodeError(`IP version must be 4 or 6, not ${version}`);

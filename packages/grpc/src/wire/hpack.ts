@@ -1,5 +1,6 @@
 /** The compression of headers (RFC 7541). */
 import { latin1 } from "@caucus/base";
+import { areEqualBytes } from "@caucus/base/internal";
 import { ConnectionError, ERRORS } from "./frames.ts";
 import { decodeHuffman } from "./huffman.ts";
 
@@ -61,7 +62,7 @@ export class HeaderDecoder {
   /** A text says why only this block's stream must be refused. @throws ConnectionError */
   decode(block: Uint8Array): Headers | "malformed" | "too large" {
     const recent = this.#recent;
-    for (const known of recent) if (areEqual(known.block, block)) return known.headers;
+    for (const known of recent) if (areEqualBytes(known.block, block)) return known.headers;
     const headers = new Map<string, string>();
     let size = 0;
     let isValid = true;
@@ -156,12 +157,6 @@ export class HeaderDecoder {
       text += latin1(this.#bytes.subarray(at, Math.min(end, at + 8_192)));
     return text;
   }
-}
-
-function areEqual(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false;
-  for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false;
-  return true;
 }
 
 function broken(what: string): ConnectionError {
