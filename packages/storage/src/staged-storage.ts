@@ -45,15 +45,21 @@ export async function createStorage<Result>(
     );
   }
   await refuseStrayFiles(directory);
-  const isNew = !existsSync(directory);
+  const created = missingFolders(directory);
   await makeDirectory(directory);
   const result = await stage(options, fill).catch(async (thrown) => {
-    if (isNew) await rmdir(directory).catch(() => {});
+    for (const folder of created) await rmdir(folder).catch(() => {});
     throw thrown;
   });
   await unstage(directory);
-  if (isNew) await syncDirectory(dirname(directory));
+  for (const folder of created) await syncDirectory(dirname(folder));
   return result;
+}
+
+/** Those of `path` and its parents that don't exist, the innermost first. */
+function missingFolders(path: string): readonly string[] {
+  const parent = dirname(path);
+  return existsSync(path) || parent === path ? [] : [path, ...missingFolders(parent)];
 }
 
 /**

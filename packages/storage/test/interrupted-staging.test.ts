@@ -96,3 +96,13 @@ test("the data directory of etcd or Consul is named, and is to be left alone", a
       await assert.rejects(use(directory), new RegExp(`data of ${store}.* Leave it as it is`));
   }
 });
+
+test("a failed restore removes the folders that it made, and no other", async () => {
+  const parent = mkdtempSync(join(scratch, "parent-"));
+  const options = { directory: join(parent, "a", "b", "data"), label: 1 };
+  await assert.rejects(
+    createStorage(options, () => Promise.reject(new Error("damaged"))),
+    /damaged/,
+  );
+  assert.deepEqual(readdirSync(parent), []);
+});
