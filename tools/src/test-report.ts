@@ -41,7 +41,7 @@ export class TestReport {
       const { exitCode, signal } = error as { exitCode?: number | null; signal?: string | null };
       const end = signal ?? exitCode;
       const cause = end
-        ? `its process ended with ${end}, in or after "${lastTest}"`
+        ? `its process ended with ${end}; the last test to begin was "${lastTest}"`
         : error.message;
       this.#failures.push(`${name}: ${cause}`);
     });

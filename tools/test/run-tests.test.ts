@@ -76,7 +76,7 @@ test("the summary gives the cause of each failure, also of an error that comes a
   assert.match(output, /^FAILURE .*"holds".*Error: reset/m);
   assert.match(
     output,
-    /^FAILURE .*late\.test\.js: its process ended with 1, in or after "holds"$/m,
+    /^FAILURE .*late\.test\.js: its process ended with 1; the last test to begin was "holds"$/m,
   );
 });
 
