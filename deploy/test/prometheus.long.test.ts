@@ -34,7 +34,9 @@ test(
   needs("prometheus"),
   async () => {
     await using folder = await temporaryFolder();
-    const [apiAddress = "", ...targets] = (await freePorts(4)).map((port) => `127.0.0.1:${port}`);
+    const [apiAddress = "", etcd = "", ...targets] = (await freePorts(5)).map(
+      (port) => `127.0.0.1:${port}`,
+    );
     const config = {
       global: { scrape_interval: "2s", evaluation_interval: "2s" },
       rule_files: [join(REPOSITORY, "deploy/grafana/alerts.yaml")],
@@ -45,6 +47,7 @@ test(
       `--join=${addresses.toSpliced(position, 1)}`,
       `--health-addr=${targets[position]}`,
       `--backup-dir=${folder.path}/backups`,
+      ...(position === 0 ? [`--etcd-addr=${etcd}`] : []),
     ];
     await withCluster({ ports: "shared", secret: createSecret(), formedBy }, async (cluster) => {
       await using _prometheus = start(
@@ -56,6 +59,7 @@ test(
       const node = cluster.node(1);
       await write(node, "key", "value");
       await readConsistent(node, "key");
+      await ask({ apiAddress: etcd, tls: node.tls }, "/v3/kv/range", { json: { key: "a2V5" } });
       await ask({ apiAddress: node.apiAddress, tls: { rejectUnauthorized: false } }, "/api/kv/key");
       await eventually("data in all panels", () => assertPanelsHaveData({ apiAddress }));
       assert.deepEqual(await firing({ apiAddress }), new Set());
