@@ -60,7 +60,8 @@ export class SendQueue {
       this.#place = 0;
     }
     this.#sent += length;
-    for (let first = this.#hooked[0]; first !== undefined; first = this.#hooked[0]) {
+    let whole = 0;
+    for (const first of this.#hooked) {
       const { moved, taken } = first.hooks;
       const isWhole = this.#sent >= first.end;
       const bytes = Math.min(this.#sent, first.end) - first.told;
@@ -68,9 +69,11 @@ export class SendQueue {
       first.told += bytes;
       if (moved !== undefined) due.push(() => moved(bytes));
       if (!isWhole) break;
-      this.#hooked.shift();
+      whole++;
       if (taken !== undefined) due.push(() => taken(true));
     }
+    // All at once, because each removal moves the rest of a long array.
+    if (whole > 0) this.#hooked.splice(0, whole);
   }
 
   drop(due: (() => void)[]): void {
