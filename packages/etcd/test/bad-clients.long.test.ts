@@ -11,8 +11,9 @@ import { numbered, under } from "./writes.ts";
 const MIB = 1_024 * 1_024;
 /** One client may have 2,000 of them. */
 const CONNECTIONS_MAX = 2_285;
-/** The default. */
+/** The defaults. */
 const ELECTION_TIMEOUT_MS = 600;
+const WATCHES_MAX = 100_000;
 
 /** Afterwards the leader is the same, holds nothing, and has never exceeded the share of one client. */
 async function onLeader(
@@ -56,18 +57,21 @@ async function putAll(
   return revision;
 }
 
-test("E7: one stream has 10,000 watches, and is told why it gets no more", (t) =>
+test("E7: one stream has 100,000 watches, and is told why it gets no more", (t) =>
   onLeader(t, async (leader) => {
     const call = leader.connect().open("Watch");
-    for (let count = 0; count <= 10_000; count++) call.send({ create_request: under("w/") });
-    for (let id = 0; id < 10_000; id++) assert.equal((await call.next()).watch_id ?? 0, id);
+    for (let count = 0; count <= WATCHES_MAX; count++) call.send({ create_request: under("w/") });
+    for (let id = 0; id < WATCHES_MAX; id++) assert.equal((await call.next()).watch_id ?? 0, id);
     assert.match(`${(await call.next())["cancel_reason"]}`, /ResourceExhausted.*too many requests/);
     const revision = await putAll(leader, ["w/a"]);
     call.send({ progress_request: {} });
     const told = new Set<number | undefined>();
-    for (let count = 0; count < 10_000; count++) told.add((await call.next()).watch_id);
+    for (let count = 0; count < WATCHES_MAX; count++) told.add((await call.next()).watch_id);
     const last = await call.next();
-    assert.deepEqual([told.size, last.watch_id, last.header?.revision], [10_000, -1, revision]);
+    assert.deepEqual(
+      [told.size, last.watch_id, last.header?.revision],
+      [WATCHES_MAX, -1, revision],
+    );
     call.cancel();
   }));
 

@@ -2,12 +2,15 @@ import type { OpenWatch, WatchWriter } from "./watch-writer.ts";
 
 /** Further requests that wait at the same time share these answers. */
 const ANSWERS_MAX = 100;
+/** A round begins by asking so many watches, and asks another for each that is done. All at once would stall the node. */
+const FIRST_ASKED_MAX = 1_000;
 
 /** The watches are asked to say when they have reached the revision that was the latest at its begin. */
 interface Round {
   readonly answers: number;
   readonly revision: number;
   readonly missing: Set<OpenWatch>;
+  readonly unasked: Iterator<OpenWatch, undefined>;
   /** Set if later events wait for the answer. */
   readonly heldBack: (() => void)[] | undefined;
 }
@@ -51,6 +54,7 @@ export class Progress {
   /** Call this when a watch ends. Returns whether a round was waiting for it. */
   strike(watch: OpenWatch): boolean {
     if (this.#round?.missing.delete(watch) !== true) return false;
+    this.#askNext();
     this.#answerSoon();
     return true;
   }
@@ -86,10 +90,15 @@ export class Progress {
     const answers = Math.min((before?.answers ?? 0) + this.#asked, ANSWERS_MAX);
     const missing = new Set(this.#parts.watches.values());
     this.#asked = 0;
-    this.#round = { answers, revision: this.#parts.latest(), missing, heldBack };
+    const revision = this.#parts.latest();
+    this.#round = { answers, revision, missing, unasked: missing.values(), heldBack };
     for (const resume of before?.heldBack ?? []) resume();
-    for (const { stream } of missing) stream?.watch.mark();
+    for (let left = Math.min(missing.size, FIRST_ASKED_MAX); left > 0; left--) this.#askNext();
     this.#answerSoon();
+  }
+
+  #askNext(): void {
+    this.#round?.unasked.next().value?.stream?.watch.mark();
   }
 
   /** Not at once: a watch that is being told a mark would forget that it is asked for the next. */
