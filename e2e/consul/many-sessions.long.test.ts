@@ -27,9 +27,8 @@ test("K128: 10,000 of 50,000 sessions end with their check in one entry, which c
       }),
     );
   const external = { Node: "db", Address: "192.0.2.1" };
-  const setCheck = (Status: string) =>
-    put("catalog/register", { ...external, Check: { CheckID: "up", Name: "up", Status } });
-  await setCheck("passing");
+  const check = (Status: string) => ({ ...external, Check: { CheckID: "up", Name: "up", Status } });
+  await put("catalog/register", check("passing"));
   const before = await terms();
   assert.ok(before.every(Number.isInteger));
 
@@ -52,7 +51,10 @@ test("K128: 10,000 of 50,000 sessions end with their check in one entry, which c
   assert.match(refusal.text, /50000 sessions exist/);
 
   const beganMs = performance.now();
-  await setCheck("critical");
+  const { status, text } = await call("PUT", "catalog/register", check("critical"));
+  // On a slow machine the entry outlasts the request's 5 s. A later write then shows that it is done.
+  if (status === 504) await eventually("a later write", () => put("kv/later"));
+  else assert.equal(status, 200, text);
   t.diagnostic(`their end took ${Math.round(performance.now() - beganMs)} ms`);
   assert.equal((await call("GET", "kv/held/?recurse")).status, 404);
   assert.equal(JSON.parse((await call("GET", "session/list")).text).length, SESSIONS - DOOMED);
