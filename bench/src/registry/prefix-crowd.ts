@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
+import { text } from "node:stream/consumers";
 import { microsOf, quiet } from "./blocking-queries.ts";
 import { call, HOST, put, type RegistrySystem } from "./registry-system.ts";
 
@@ -46,6 +47,7 @@ export async function wakeCrowd(
 }
 
 async function summaryOf(answer: IncomingMessage): Promise<string> {
+  if (answer.statusCode !== 200) return `${answer.statusCode} ${await text(answer)}`;
   let bytes = 0;
   for await (const chunk of answer) bytes += chunk.length;
   return `${answer.statusCode} ${answer.headers["x-consul-index"]} ${bytes}`;
