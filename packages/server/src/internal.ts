@@ -19,5 +19,7 @@ export { Reservation } from "./memory/reservation.ts";
 export type { Sample } from "./metrics/series.ts";
 export { KeyList } from "./streams/key-list.ts";
 export { hasChanged } from "./streams/wait-for-change.ts";
+export { CrowdPacer } from "./waits/crowd-pacer.ts";
 export { ELECTION_WAIT_MS, type LeaderContact } from "./waits/leader-contact.ts";
+export type { ReadLanes } from "./waits/read-lanes.ts";
 export { type Waits, waitsOf } from "./waits/waits.ts";

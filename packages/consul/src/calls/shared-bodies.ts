@@ -3,7 +3,7 @@ import { Readable } from "node:stream";
 import { CaucusError } from "@caucus/base";
 import { OneAtATime, type TimeSlices } from "@caucus/node";
 import type { Server } from "@caucus/server";
-import type { Reservation } from "@caucus/server/internal";
+import { CrowdPacer, type Reservation } from "@caucus/server/internal";
 import { invalid, type RouteReply, SMALL_ANSWER_BYTES } from "@caucus/server/internal/http";
 import { type ConsulCall, JSON_TYPE } from "./routes.ts";
 
@@ -13,6 +13,8 @@ const BODY_BYTES_MAX = 128 * MIB;
 export const KEPT_BYTES_MAX: number = 16 * MIB;
 const KEPT_MAX = 2_000;
 const STEP_MS = 4;
+/** How much of one body a turn of the event loop begins to send, over all its readers. */
+const TURN_BYTES = 2 * MIB;
 /** Each holds the records of the moment at which it was asked for. */
 const UNFINISHED_MAX = 256;
 
@@ -21,6 +23,7 @@ export interface Body {
   bytes: number;
   /** The first one pays for all. */
   readonly readers: Set<Reservation>;
+  pacer?: CrowdPacer;
 }
 
 export function bodyOfText(text: string): Body {
@@ -75,7 +78,8 @@ export class SharedBodies {
   }
 
   /** If the budget has no room for the body, the handler is called again later. */
-  send({ reply, request }: ConsulCall, { bytes, pieces, readers }: Body): RouteReply {
+  send({ reply, request }: ConsulCall, body: Body): RouteReply {
+    const { bytes, pieces, readers } = body;
     reply.type(JSON_TYPE);
     if (bytes <= SMALL_ANSWER_BYTES) return reply.send(Buffer.concat(pieces));
     const { raw, room } = request;
@@ -90,8 +94,17 @@ export class SharedBodies {
       const [payer] = readers;
       payer?.send(bytes);
     });
-    const stream = Readable.from(pieces, { objectMode: false, highWaterMark: 1 });
+    const stream = Readable.from(this.#inTurn(body), { objectMode: false, highWaterMark: 1 });
     return reply.header("content-length", bytes).send(stream);
+  }
+
+  /** A socket takes megabytes at once, so writing to all readers in one turn would hold up Raft. */
+  async *#inTurn(body: Body): AsyncGenerator<Buffer> {
+    await new Promise<void>((goOn) => {
+      body.pacer ??= new CrowdPacer(this.#slices, Math.ceil(TURN_BYTES / body.bytes));
+      body.pacer.enter(goOn);
+    });
+    yield* body.pieces;
   }
 
   kept(key: string): Body | undefined {

@@ -6,6 +6,7 @@ import { KeyList } from "@caucus/server/internal";
 import { piecesOf } from "../calls/reading.ts";
 import type { ConsulCall } from "../calls/routes.ts";
 import { type Body, KEPT_BYTES_MAX, type SharedBodies } from "../calls/shared-bodies.ts";
+import { inLane } from "../calls/waiting.ts";
 import { arrayOf, bufferOf } from "./entries.ts";
 import type { Found } from "./key-waits.ts";
 import type { ReadableKeys } from "./readable-keys.ts";
@@ -48,7 +49,7 @@ export class ListBodies {
   }
 
   async #build(name: string, call: ConsulCall, keys: ReadableKeys): Promise<ListBody> {
-    const short = await bodyOf(call, keys, false);
+    const short = await inLane(call, { consistency: "local" }, () => bodyOf(call, keys, false));
     const body = short.bytes > 0 ? short : await this.#longOnes.run(() => bodyOf(call, keys, true));
     this.#bodies.keep(name, body);
     return body;

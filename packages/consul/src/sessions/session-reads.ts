@@ -9,7 +9,7 @@ import { OF_BLOCKING } from "../calls/query.ts";
 import { piecesOf, readOptionsOf, tellIndex } from "../calls/reading.ts";
 import type { ConsulCall, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import { JSON_TYPE, setFiltered } from "../calls/routes.ts";
-import { waitAsAsked, whileLed } from "../calls/waiting.ts";
+import { inLane, waitAsAsked, whileLed } from "../calls/waiting.ts";
 import { sessionBody } from "./session-bodies.ts";
 import { idIn } from "./session-writes.ts";
 
@@ -27,7 +27,7 @@ export function registerSessionReads(routes: ConsulRoutes, context: ConsulContex
   routes.add("GET session/info/*", route, async (call) => {
     const [id, reads] = [idIn(call), consulReadsOf(call.request.caller.keyValues)];
     const { sessions } = await readAsAsked(call, context, (options) =>
-      reads.session(id, 0, options),
+      inLane(call, options, () => reads.session(id, 0, options)),
     );
     return sessions.map((each) => sessionBody(each, context.config));
   });
@@ -45,10 +45,10 @@ async function list(
 ): Promise<unknown> {
   const { query, reply, request } = call;
   const { caller } = request;
+  const reads = consulReadsOf(caller.keyValues);
   const read = (options: ReadOptions, after?: string): Promise<ConsulSessionListing> =>
-    consulReadsOf(caller.keyValues).sessions(
-      { node, after, limit: PAGE_SESSIONS, keysMax: 0 },
-      options,
+    inLane(call, options, () =>
+      reads.sessions({ node, after, limit: PAGE_SESSIONS, keysMax: 0 }, options),
     );
   const first = await readAsAsked(call, context, read);
   if (!may(caller, TO_SEE_ALL)) setFiltered(reply);

@@ -203,7 +203,9 @@ export class MemberService implements KvService {
   async list(range: KeyRange, limit: number, options: ListOptions = {}): Promise<KeyListing> {
     checkList(range, limit);
     const { slices, state } = this.#parts;
-    const listing = await this.#reads.read(options, "long", () => {
+    // A list of one present key is as short as a `get`. Each blocking query on a prefix reads two.
+    const of = limit === 1 && options.revision === undefined ? "ordinary" : "long";
+    const listing = await this.#reads.read(options, of, () => {
       const read = readList(state, range, limit, options);
       slices.owe(read.entries.reduce((bytes, { record }) => bytes + record.value.length, 0));
       return read;

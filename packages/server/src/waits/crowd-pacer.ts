@@ -9,17 +9,19 @@ const TURN_REQUESTS = 64;
  */
 export class CrowdPacer {
   readonly #slices: Pick<TimeSlices, "run">;
+  readonly #groupSize: number;
   readonly #waiting = new Set<() => void>();
   #passed = 0;
 
-  constructor(slices: Pick<TimeSlices, "run">) {
+  constructor(slices: Pick<TimeSlices, "run">, groupSize: number = TURN_REQUESTS) {
     this.#slices = slices;
+    this.#groupSize = groupSize;
   }
 
   /** Calls `goOn` now or in its turn, unless it is withdrawn before. */
   enter(goOn: () => void): void {
     if (this.#passed++ === 0) this.#planGroup();
-    if (this.#passed <= TURN_REQUESTS) goOn();
+    if (this.#passed <= this.#groupSize) goOn();
     else this.#waiting.add(goOn);
   }
 
@@ -34,7 +36,7 @@ export class CrowdPacer {
   #releaseGroup(): void {
     if (this.#waiting.size === 0) this.#passed = 0;
     else this.#planGroup();
-    let left = TURN_REQUESTS;
+    let left = this.#groupSize;
     for (const goOn of this.#waiting) {
       if (left-- === 0) return;
       this.#waiting.delete(goOn);

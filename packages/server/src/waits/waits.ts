@@ -5,6 +5,7 @@ import type { OpenAnswer } from "../http/exchange.ts";
 import type { ServerConfig } from "../options.ts";
 import { CrowdPacer } from "./crowd-pacer.ts";
 import { LeaderContact } from "./leader-contact.ts";
+import { ReadLanes } from "./read-lanes.ts";
 import { Sights } from "./sights.ts";
 
 const CUT_OFF_MS = 2_000;
@@ -41,6 +42,9 @@ export function waitsOf(server: Host): Waits {
 export class Waits {
   readonly contact: LeaderContact;
   readonly crowd: CrowdPacer;
+  readonly localReads: ReadLanes = new ReadLanes();
+  /** Reads that may wait for a leader have their own lanes, so that local ones go on without one. */
+  readonly leaderReads: ReadLanes = new ReadLanes();
   readonly #stopping: AbortSignal;
   readonly #sights: Sights;
   /** A signal would search the list of its listeners for each that comes or goes. */

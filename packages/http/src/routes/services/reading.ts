@@ -3,6 +3,7 @@ import { SERVICE_PAGE_MAX, SERVICES_NAMED_MAX } from "@caucus/api";
 import { compareTexts } from "@caucus/base";
 import type { TimeSlices } from "@caucus/node";
 import { foldCase, type Registry, type RegistryUser, type ServiceEntry } from "@caucus/registry";
+import type { ReadLanes } from "@caucus/server/internal";
 import { invalid, quote, registryOf, userOf } from "@caucus/server/internal/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { HttpServerConfig } from "../../options.ts";
@@ -17,6 +18,14 @@ export const JSON_TYPE = "application/json; charset=utf-8";
 export type Steps = Iterator<string | undefined, void>;
 
 export type Several = string | readonly string[] | undefined;
+
+interface Page {
+  readonly field: string;
+  readonly head: () => object;
+  readonly limit: number;
+  /** Where the page waits until it is written, if a crowd may ask for it at once. */
+  readonly lanes?: ReadLanes | undefined;
+}
 
 export class Reading {
   readonly registry: Registry;
@@ -77,11 +86,17 @@ export class Reading {
   }
 
   /** Answers with one page of JSON texts in `field`, `more`, and the fields of `head`. */
-  async sendPage(
+  async sendPage(reply: FastifyReply, page: Page, steps: Steps): Promise<FastifyReply> {
+    const write = (): Promise<string> => this.#pageText(reply, page, steps);
+    const text = await (page.lanes?.run(reply.raw, () => this.judge().then(write)) ?? write());
+    return reply.type(JSON_TYPE).send(text);
+  }
+
+  async #pageText(
     reply: FastifyReply,
-    { field, head, limit }: { field: string; head: () => object; limit: number },
+    { field, head, limit }: Page,
     steps: Steps,
-  ): Promise<FastifyReply> {
+  ): Promise<string> {
     const items: string[] = [];
     let [length, hasMore] = [0, false];
     for (let isDone = false; !isDone && !hasMore && !reply.raw.destroyed; ) {
@@ -93,7 +108,7 @@ export class Reading {
       }
       ({ isDone } = turn);
     }
-    return reply.type(JSON_TYPE).send(withList({ ...head(), more: hasMore }, field, items));
+    return withList({ ...head(), more: hasMore }, field, items);
   }
 }
 

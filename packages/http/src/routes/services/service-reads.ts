@@ -2,7 +2,7 @@
 import { listServicesSchema, showServiceSchema } from "@caucus/api";
 import { compareTexts } from "@caucus/base";
 import { foldCase, type ServiceEntry, type Topic } from "@caucus/registry";
-import { waitsOf } from "@caucus/server/internal";
+import { type ReadLanes, waitsOf } from "@caucus/server/internal";
 import { invalid, OF_REGISTRY, quote } from "@caucus/server/internal/http";
 import type { FastifyReply } from "fastify";
 import type { RouteContext } from "../../route-context.ts";
@@ -30,6 +30,8 @@ type Wait = (
 export function registerServiceReads(app: TypedApp, context: RouteContext): void {
   const { config } = context;
   const wait = longPolls(context);
+  const lanesOf = ({ index }: WaitQuery): ReadLanes | undefined =>
+    index === undefined ? undefined : waitsOf(context.server).localReads;
   app.get(
     "/api/services",
     { ...OF_REGISTRY, schema: listServicesSchema },
@@ -53,7 +55,8 @@ export function registerServiceReads(app: TypedApp, context: RouteContext): void
           yield view?.entries.length ? JSON.stringify(serviceBody(view)) : undefined;
         }
       }
-      return reading.sendPage(reply, { field: "services", head: () => head, limit }, steps());
+      const page = { field: "services", head: () => head, limit, lanes: lanesOf(query) };
+      return reading.sendPage(reply, page, steps());
     },
   );
 
@@ -78,7 +81,8 @@ export function registerServiceReads(app: TypedApp, context: RouteContext): void
             : undefined;
         }
       }
-      return reading.sendPage(reply, { field: "instances", head: () => head, limit }, steps());
+      const page = { field: "instances", head: () => head, limit, lanes: lanesOf(query) };
+      return reading.sendPage(reply, page, steps());
     },
   );
 }

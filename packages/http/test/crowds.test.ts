@@ -1,0 +1,97 @@
+/** H183: a crowd of blocking queries is answered whole, however slow the node is. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { get, ServerResponse } from "node:http";
+import { text } from "node:stream/consumers";
+import { after, before, type TestContext, test } from "node:test";
+import { TimeSlices } from "@caucus/node";
+import { type RegistryNode, startRegistryNode } from "./registry-node.ts";
+
+let one: RegistryNode;
+const urlOf = (path: string) => `http://127.0.0.1:${one.port}${path}`;
+
+async function put(path: string, body: string): Promise<void> {
+  const answer = await fetch(urlOf(path), { method: "PUT", body });
+  assert.equal(answer.status, 200, await answer.text());
+}
+
+before(async () => {
+  one = await startRegistryNode();
+  await put("/v1/kv/small/a", "1");
+  for (const name of "abc") await put(`/v1/kv/large/${name}`, name.repeat(300_000));
+  for (const Name of "ab") await put("/v1/session/create", JSON.stringify({ Name }));
+});
+after(() => one[Symbol.asyncDispose]());
+
+/** `{n}` in the path stands for the number of a client. */
+async function askAtOnce(count: number, path: string): Promise<void> {
+  const answers = Array.from({ length: count }, async (_, n) => {
+    const [answer] = await once(
+      get(urlOf(path.replace("{n}", String(n))), { agent: false }),
+      "response",
+    );
+    const body = await text(answer);
+    assert.equal(answer.statusCode, 200, body);
+    return body.length;
+  });
+  assert.equal(new Set(await Promise.all(answers)).size, 1);
+}
+
+/** Makes each piece of long work use up its slice, and follows the length of their queue. */
+function slowDown(t: TestContext) {
+  const queue = { length: 0, longest: 0 };
+  const { run } = TimeSlices.prototype;
+  const slowly: typeof run = function (this: TimeSlices, of, work) {
+    if (of !== "long") return run.call(this, of, work);
+    queue.longest = Math.max(queue.longest, ++queue.length);
+    run.call(this, of, (refusal) => {
+      queue.length--;
+      this.owe(1_000_000);
+      work(refusal);
+    });
+  };
+  t.mock.method(TimeSlices.prototype, "run", slowly);
+  return queue;
+}
+
+for (const path of [
+  "/v1/kv/small/?recurse&index=1",
+  "/v1/kv/small/?keys&separator={n}&index=1",
+  "/v1/session/list?index=1",
+  "/v1/session/list?index=1&stale",
+  "/v1/health/service/caucus?index=1",
+  "/api/services?index=1",
+  "/api/services/caucus?index=1",
+]) {
+  test(`H183: a crowd at ${path} never queues enough long work to be refused (N66)`, async (t) => {
+    const queue = slowDown(t);
+    await askAtOnce(400, `${path}&wait=1ms`);
+    assert.ok(queue.longest < 200, `${queue.longest} pieces of long work have waited`);
+  });
+}
+
+test("H183: a crowd with a compacted index never queues enough long work to be refused", async (t) => {
+  const present = await fetch(urlOf("/v1/kv/small/?recurse"));
+  await present.text();
+  for (const value of "12") await put("/v1/kv/other", value);
+  const { service } = one.node;
+  await service.write({ kind: "compact", revision: service.status().revision });
+  const queue = slowDown(t);
+  await askAtOnce(
+    400,
+    `/v1/kv/small/?recurse&wait=1ms&index=${present.headers.get("x-consul-index")}`,
+  );
+  assert.ok(queue.longest < 200, `${queue.longest} pieces of long work have waited`);
+});
+
+test("H150: one turn of the event loop sends a shared body to only a few of its readers", async (t) => {
+  const turn = { begun: 0, most: 0 };
+  const { writeHead } = ServerResponse.prototype;
+  t.mock.method(ServerResponse.prototype, "writeHead", function (this: unknown, ...head: []) {
+    if (turn.begun++ === 0) setImmediate(() => Object.assign(turn, { begun: 0 }));
+    turn.most = Math.max(turn.most, turn.begun);
+    return Reflect.apply(writeHead, this, head);
+  });
+  await askAtOnce(60, "/v1/kv/large/?recurse");
+  assert.ok(turn.most >= 1 && turn.most <= 8, `one turn has begun ${turn.most} answers`);
+});
