@@ -1,6 +1,7 @@
 /** gRPC on a bare connection of HTTP/2, for clients that break its rules or don't read. */
 import { once } from "node:events";
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
+import { setImmediate as endOfTurn } from "node:timers/promises";
 import { METHODS } from "./client.ts";
 import { fromWire, type Message, toWire } from "./message.ts";
 
@@ -65,6 +66,9 @@ export async function connectRaw(port: number, tls?: { ca: string }): Promise<Ra
       };
     },
     async [Symbol.asyncDispose]() {
+      // A test that has just awaited a status still runs inside Node's parser of frames, which would
+      // go on to write to a stream that `destroy` has freed.
+      await endOfTurn();
       session.destroy();
     },
   };
