@@ -16,6 +16,6 @@ test("a build that goes by itself instead of the state would hold another state"
   await upgradeUnderLoad({ meaning: "build", log: (line) => t.diagnostic(line) }).then(
     ({ states }) => assert.ok(states.size > 1),
     // The members may compare their data before the upgrade is over, and raise the alarm themselves.
-    (error) => assert.match(String(error), /the data of node \d differs/),
+    (error) => assert.match(String(error), /the data of nodes? [\d, ]+ differs/),
   );
 });
