@@ -12,6 +12,7 @@ import { eventually } from "@caucus/base/testing";
 import { runCommand } from "@caucus/cli/internal";
 import {
   ask,
+  clusterView,
   type NodeProcess,
   type ProcessCluster,
   SmallDisk,
@@ -242,10 +243,10 @@ for (const engine of ["rocksdb", "lmdb"]) {
         disk.mount();
       });
     });
+  });
 
-    it(`S31: over a quota that only a write reveals (${engine})`, {
-      skip: whyNoDisks("btrfs"),
-    }, () => {
+  describe(`${engine}, at a quota`, { skip: whyNoDisks("btrfs") }, () => {
+    it(`S31: over a quota that only a write reveals (${engine})`, () => {
       const disk = new SmallDisk(LARGE, "btrfs");
       // As docs/operating/storage.md asks.
       if (engine === "lmdb") execFileSync("chattr", ["+C", disk.path]);
@@ -263,6 +264,30 @@ for (const engine of ["rocksdb", "lmdb"]) {
         await trial.deleteAndCompact();
       };
       return withDisks([disk], body, "--disk-reserve-bytes", `${16 * MIB}`);
+    });
+
+    // At a quota of btrfs, even a read of LMDB can end its process, by writing to the lock file.
+    if (engine === "lmdb") return;
+    it("S31: deletes go on while a node tries whether its quota was raised", () => {
+      const disk = new SmallDisk(LARGE, "btrfs");
+      // With less than one and a half reserves, the node stays full whatever it frees.
+      disk.limit("47M");
+      const body = async (trial: Trial, cluster: ProcessCluster): Promise<void> => {
+        const node = cluster.node(1);
+        await trial.writeUntilRefused();
+        const { term } = await clusterView(node);
+        // Each try leaves a new file for the reserve.
+        const endMs = performance.now() + 90_000;
+        for (const files = new Set<number>(); files.size < 4; ) {
+          assert.ok(performance.now() < endMs, "the node does not try its quota");
+          await trial.client.transaction().delete({ prefix: "nothing/" }).commit();
+          const file = statSync(join(disk.path, "reserve"), { throwIfNoEntry: false });
+          if (file !== undefined) files.add(file.ino);
+        }
+        assert.equal((await clusterView(node)).term, term, "the node has started again");
+        disk.limit("none");
+      };
+      return withDisks([disk], body, "--disk-reserve-bytes", `${32 * MIB}`);
     });
   });
 }

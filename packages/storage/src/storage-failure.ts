@@ -18,6 +18,14 @@ export function storageFailure(message: string, cause?: unknown): CaucusError {
   return new CaucusError("poisoned", message, { cause: said });
 }
 
+/** The text of an error, from which `storageFailure` can tell its cause in another thread. */
+export function failureText(thrown: unknown): string {
+  if (!(thrown instanceof Error)) return String(thrown);
+  const { errno, message } = thrown as NodeJS.ErrnoException;
+  // Node.js 20 calls the error of a quota "unknown".
+  return errno === -constants.errno.EDQUOT ? `disk quota exceeded (${message})` : message;
+}
+
 /** Why a disk has refused a write, if that is the cause of an error. Both can pass without harm. */
 export function diskRefusal(thrown: unknown): "full" | "read-only" | undefined {
   if (!(thrown instanceof Error)) return undefined;

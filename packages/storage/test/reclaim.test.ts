@@ -67,7 +67,10 @@ test("S32: without the room to free any, an engine that opening helps fails as o
       directory: dataDirectory(tmpdir()),
       database: { freesRoomOnOpen, reusableBytes: () => 0 },
       thread: { reclaim: () => assert.fail("there is no room") },
-      writer: { poison: (error) => void seen.push(diskRefusal(error)) },
+      writer: {
+        poison: (error) => void seen.push(diskRefusal(error)),
+        whilePaused: (work) => work(),
+      },
     }).reclaim({ mayReopen });
     return seen;
   };

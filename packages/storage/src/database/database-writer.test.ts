@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { constants } from "node:os";
 import { describe, it, test } from "node:test";
+import { diskRefusal, failureText, storageFailure } from "../storage-failure.ts";
 import type { StorageWrite } from "../storage-write.ts";
 import { DatabaseWriter } from "./database-writer.ts";
 import type { GroupWriteRequest, WriterRequest } from "./writer-protocol.ts";
@@ -44,6 +46,15 @@ test("a full disk and a lack of open files can be told from other failures", () 
   assert.deepEqual(codes, ["ENOSPC", "EMFILE", undefined]);
 });
 
+test("a quota counts as a full disk, even if Node.js has no name for its error", () => {
+  const refusalOf = (errno: number) => {
+    const error = Object.assign(new Error("UNKNOWN: unknown error, write"), { errno: -errno });
+    return diskRefusal(storageFailure(failureText(error)));
+  };
+  assert.equal(refusalOf(constants.errno.EDQUOT), "full");
+  assert.equal(refusalOf(constants.errno.EIO), undefined);
+});
+
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 describe("DatabaseWriter", () => {
@@ -55,6 +66,27 @@ describe("DatabaseWriter", () => {
       (posted as GroupWriteRequest[]).map(({ last, synced }) => `${last} ${synced}`),
       ["1 true", "2 false"],
     );
+  });
+
+  it("S31: pauses after earlier writes, and goes on in order even if the work fails", async () => {
+    const { writer, posted, calls, append } = newWriter();
+    const numbers = () => (posted as GroupWriteRequest[]).map(({ last }) => last);
+    assert.deepEqual(await writer.whilePaused(async () => numbers()), []);
+    append("a", STATE);
+    const paused = writer.whilePaused(async () => {
+      append("c", SYNCED);
+      await turn();
+      calls.push(`work after ${numbers()}`);
+      throw new Error("no room");
+    });
+    append("b", STATE);
+    await turn();
+    await turn();
+    writer.receive({ kind: "written", last: 2, durable: true, durationMs: 0 });
+    await assert.rejects(paused, /no room/);
+    append("d", STATE);
+    assert.deepEqual(calls, ["a written", "a durable", "work after 1,2"]);
+    assert.deepEqual(numbers(), [1, 2, 3, 4, 5]);
   });
 
   it("S2: reports in order, unsynced writes as durable only with a synced one behind them", async () => {

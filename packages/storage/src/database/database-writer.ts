@@ -1,7 +1,7 @@
 import { Worker } from "node:worker_threads";
 import { assert, CaucusError } from "@caucus/base";
 import type { StorageCounts } from "../ports.ts";
-import { storageFailure } from "../storage-failure.ts";
+import { failureText, storageFailure } from "../storage-failure.ts";
 import {
   type FenceStep,
   isSynced,
@@ -13,7 +13,12 @@ import type { Database } from "./engine.ts";
 import type { MetaRecord } from "./meta-record.ts";
 import { WriteEncoder } from "./write-encoder.ts";
 import { WriterMailbox } from "./writer-mailbox.ts";
-import type { WriterReply, WriterRequest, WriterStart } from "./writer-protocol.ts";
+import type {
+  GroupWriteRequest,
+  WriterReply,
+  WriterRequest,
+  WriterStart,
+} from "./writer-protocol.ts";
 import { writerScript } from "./writer-script.ts";
 
 /**
@@ -50,6 +55,8 @@ export class DatabaseWriter implements Journal {
    * which may hold on to the data of a whole snapshot.
    */
   #unsynced: JournalCallback[] = [];
+  /** During a pause, the requests that the thread has not been given yet, in order. */
+  #held: GroupWriteRequest[] | undefined;
   #queuedBytes = 0;
   #lastNumber = 0;
   #poison: Error | undefined;
@@ -92,6 +99,22 @@ export class DatabaseWriter implements Journal {
 
   flush(done: JournalCallback): void {
     this.#enqueue(undefined, true, undefined, done, undefined);
+  }
+
+  /** Runs `work` once the database has all earlier writes. Later ones wait until it has ended. */
+  async whilePaused<T>(work: () => Promise<T>): Promise<T> {
+    assert(this.#held === undefined, "the writer is paused already");
+    // A flush is a write too, for which an idle node may have no room.
+    const flushed = this.#queued.length > 0 && new Promise((resolve) => this.flush(resolve));
+    const held: GroupWriteRequest[] = [];
+    this.#held = held;
+    try {
+      await flushed;
+      return await work();
+    } finally {
+      this.#held = undefined;
+      if (!this.poisoned) for (const request of held) this.#post(request);
+    }
   }
 
   /**
@@ -179,11 +202,17 @@ export class DatabaseWriter implements Journal {
     );
     const last = ++this.#lastNumber;
     this.#queued.push({ number: last, bytes, durable, written });
-    assert(this.#port !== undefined, "the writer thread is not connected");
     const { cleared, operations } = this.#encoder.take();
+    const request: GroupWriteRequest = { kind: "write", last, synced, fence, operations, cleared };
+    if (this.#held === undefined) this.#post(request);
+    else this.#held.push(request);
+  }
+
+  #post(request: GroupWriteRequest): void {
+    assert(this.#port !== undefined, "the writer thread is not connected");
     // Transferred, not copied.
-    const buffers = operations.map(({ buffer }) => buffer as ArrayBuffer);
-    this.#port.post({ kind: "write", last, synced, fence, operations, cleared }, buffers);
+    const buffers = request.operations.map(({ buffer }) => buffer as ArrayBuffer);
+    this.#port.post(request, buffers);
   }
 }
 
@@ -218,9 +247,7 @@ export function startWriterThread(
     else writer.receive(reply);
   });
   thread.on("error", (error) => {
-    writer.poison(
-      new CaucusError("poisoned", `the storage's writer thread failed: ${error.message}`),
-    );
+    writer.poison(storageFailure(`the storage's writer thread failed: ${failureText(error)}`));
   });
   void ended.then(() => {
     if (!closing)

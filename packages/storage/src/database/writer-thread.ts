@@ -8,6 +8,7 @@
 import { parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
 import { assert } from "@caucus/base";
 import { FenceFile } from "../fence/fence-file.ts";
+import { failureText } from "../storage-failure.ts";
 import type { FenceStep } from "../storage-write.ts";
 import { loadEngine } from "./engines.ts";
 import { decodeOperations, spentBuffers } from "./write-encoder.ts";
@@ -86,7 +87,7 @@ function unlessFailed(work: () => void): void {
     // After a failed fsync, it is unknown what is on disk, and a retry could wrongly report data as
     // durable. The main thread poisons the storage instead.
     failed = true;
-    reply({ kind: "failed", message: error instanceof Error ? error.message : String(error) });
+    reply({ kind: "failed", message: failureText(error) });
   }
 }
 

@@ -27,7 +27,10 @@ export interface DirectorySpaceParts extends SpacePlan {
   readonly directory: DataDirectory;
   readonly database: { readonly freesRoomOnOpen: boolean; reusableBytes(): number };
   readonly thread: { reclaim(bufferBytes: number): void };
-  readonly writer: { poison(error: Error): void };
+  readonly writer: {
+    poison(error: Error): void;
+    whilePaused<T>(work: () => Promise<T>): Promise<T>;
+  };
 }
 
 /**
@@ -189,9 +192,13 @@ export class DirectorySpace implements DiskSpace {
     this.#quota = UNLIMITED;
     this.#probedMs = performance.now();
     if (free.bytes < 2 * bytes || free.inodes < 2 * inodes) return;
-    const hasRoom = await this.#reserve.grow({ bytes, inodes });
-    const held = await this.#reserve.held();
-    await this.#release();
+    // The probe takes all that is left of the quota, so a write beside it would stop the node.
+    const { hasRoom, held } = await this.#parts.writer.whilePaused(async () => {
+      const hasRoom = await this.#reserve.grow({ bytes, inodes });
+      const held = await this.#reserve.held();
+      await this.#release();
+      return { hasRoom, held };
+    });
     if (hasRoom) return;
     const own = await this.#own(held);
     this.#quota = {
