@@ -105,13 +105,14 @@ function newToken(fields: Fields, scene: AclScene): Draft {
     }
     if (AuthMethod !== undefined) throw invalid("AuthMethod must be empty: only a login sets it");
   }
-  const expiresAtMs = expiryIn(fields, scene);
+  // The clock is read once, so that the two dates are exactly the TTL apart, as in Consul.
+  const { nowMs } = scene;
+  const expiresAtMs = expiryIn(fields, nowMs);
   const document = {
     Local: fields.boolean("Local"),
     AuthMethod,
     ExpirationTime: expiresAtMs === 0 ? undefined : new Date(expiresAtMs).toISOString(),
-    CreateTime:
-      (scene.isImport && fields.text("CreateTime")) || new Date(scene.nowMs).toISOString(),
+    CreateTime: (scene.isImport && fields.text("CreateTime")) || new Date(nowMs).toISOString(),
   };
   const parent = AuthMethod && scene.byId("method", AuthMethod)?.name;
   return { id, alias, parent, expiresAtMs, document, secret };
@@ -142,7 +143,7 @@ function keptToken(fields: Fields, before: AclRecord): Draft {
   };
 }
 
-function expiryIn(fields: Fields, { nowMs }: AclScene): number {
+function expiryIn(fields: Fields, nowMs: number): number {
   const [ttlMs, atMs] = [fields.durationMs("ExpirationTTL"), dateIn(fields)];
   if (ttlMs > 0 && atMs > 0) throw invalid("ExpirationTTL can't be combined with ExpirationTime");
   if (atMs > 0 && atMs <= nowMs) throw invalid("ExpirationTime must be in the future");
