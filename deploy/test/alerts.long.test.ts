@@ -36,17 +36,26 @@ function withRecording(
   options: ProcessClusterOptions,
   body: (recording: Recording, cluster: ProcessCluster) => Promise<void>,
 ): Promise<void> {
-  return withCluster(options, (cluster) => body(new Recording(cluster.nodes), cluster));
+  return withCluster(options, async (cluster) => {
+    await registriesCatchUp(cluster.nodes);
+    await body(new Recording(cluster.nodes), cluster);
+  });
 }
 
 async function shows(node: NodeProcess, sample: RegExp): Promise<void> {
   await eventually(`${sample} on node ${node.label}`, async () => sample.test(await scrape(node)));
 }
 
+/** A registry lags for a moment after a start or an election. A recording would count that as minutes. */
+async function registriesCatchUp(nodes: readonly NodeProcess[]): Promise<void> {
+  for (const node of nodes) await shows(node, /^caucus_registry_cut_off 0/m);
+}
+
 async function restartWith(node: NodeProcess, flags: readonly string[]): Promise<void> {
   await node.kill("SIGTERM");
   node.flags = [...node.flags, ...flags];
   await node.start();
+  await registriesCatchUp([node]);
 }
 
 test("nothing fires for writes, checks of a load balancer and a rolling restart", PROMTOOL, () =>
@@ -106,6 +115,7 @@ test(
       const node = cluster.node(1);
       const statusOf = async (url: string, init: RequestInit = {}) =>
         (await fetch(`http://${url}`, init)).status;
+      await registriesCatchUp(cluster.nodes);
       const refusals = new Recording(cluster.nodes);
       await refusals.pass(12, async () =>
         assert.equal(
@@ -153,6 +163,7 @@ test("the leader stalls again and again", PROMTOOL, () =>
       await cluster.leader(cluster.nodes.filter((node) => node !== leader));
       leader.signal("SIGCONT");
       await cluster.leader();
+      await registriesCatchUp(cluster.nodes);
     });
     await recording.fires("CaucusLeaderUnstable");
     await recording.pass(15);
@@ -258,12 +269,18 @@ test("a disk runs low, fills up, gets room, and turns read-only", {
   const disk = new SmallDisk(128);
   t.after(() => disk.remove());
   const filler = join(disk.path, "filler");
-  const leaveFree = async (mebibytes: number): Promise<void> => {
-    const { bavail, bsize } = await statfs(disk.path);
-    await appendFile(filler, Buffer.alloc(bavail * bsize - mebibytes * 2 ** 20));
-  };
   await withRecording({ size: 0 }, async (recording, cluster) => {
     const node = await cluster.add({ label: 1, dataDirectory: disk.path, flags: ["--bootstrap"] });
+    // A flush moves the free room, so one filling may not be enough. The room is measured before
+    // the state is asked for, so that it never includes the reserve that a full node gives up.
+    const fillUntil = (state: string, freeMebibytes: number) =>
+      eventually(`a ${state} disk`, async () => {
+        const { bavail, bsize } = await statfs(disk.path);
+        if ((await metric(node, `caucus_disk_state{state="${state}"}`)) === 1) return true;
+        const surplus = bavail * bsize - freeMebibytes * 2 ** 20;
+        if (surplus > 0) await appendFile(filler, Buffer.alloc(surplus));
+        return false;
+      });
     const firesIn = async (state: string, ...alerts: string[]): Promise<void> => {
       await shows(node, new RegExp(`disk_state{state="${state}"} 1`));
       await recording.pass(6);
@@ -272,9 +289,10 @@ test("a disk runs low, fills up, gets room, and turns read-only", {
     await node.start();
     await cluster.ready();
     await shows(node, /^caucus_disk_reserve_bytes 16[78]\d{5}/m);
-    await leaveFree(24);
+    await fillUntil("low", 24);
     await firesIn("low", "CaucusDiskLow");
-    await leaveFree(4);
+    // A node whose disk is low flushes, which writes 5 MiB. With less, it could become unwritable.
+    await fillUntil("full", 7);
     await shows(node, /^caucus_disk_refusing_writes 1/m);
     await firesIn("full", "CaucusDiskFull", "CaucusWritesRefused");
     await rm(filler);
