@@ -1,12 +1,12 @@
 /** A small cluster with something of everything that is stored, as a release leaves it on disk. */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { ask, type NodeProcess, type ProcessCluster, withCluster } from "@caucus/cli/testing";
 import { createSecret } from "@caucus/security";
 import { requestHttps } from "@caucus/security/testing";
-import { run } from "./releases.ts";
+import { ROOT, run } from "./releases.ts";
 
 /** What `sample.json` says about the files beside it. */
 export interface Sample {
@@ -20,6 +20,10 @@ export interface Sample {
   /** Since 0.4.0: the Consul session that holds the key `held`, and the password of `user:app`. */
   readonly consulSession?: string;
   readonly password?: string;
+  /** Since 0.5.0: the secret of a token of Consul that may read `jobs/`, except for `jobs/2`. */
+  readonly consulToken?: string;
+  /** Since 0.5.0: a user whose password has come from etcd, as a bcrypt hash. */
+  readonly importedUser?: { readonly name: string; readonly password: string };
   /** What the release answered, by path. */
   readonly answers: Readonly<Record<string, unknown>>;
 }
@@ -30,6 +34,8 @@ export const SAMPLE_FLAGS: readonly string[] = [
   "--disk-reserve-bytes",
   "0",
 ];
+
+const ETCD_SNAPSHOT: string = join(ROOT, "e2e/etcd/fixtures/3.5.30.db.gz");
 
 /** Runs a command as root against the first node. */
 export function caucus(cluster: ProcessCluster, ...args: readonly string[]): Promise<string> {
@@ -43,8 +49,13 @@ export async function writeSample(program: string, engine: string, folder: strin
   const secret = createSecret();
   const flags = [...SAMPLE_FLAGS, "--storage", engine];
   mkdirSync(folder, { recursive: true });
-  await withCluster({ size: 1, ports: "shared", program, secret, flags }, async (cluster) => {
+  const imported = join(folder, "imported");
+  const target = ["--data-dir", imported, "--storage", engine];
+  await run(process.execPath, [program, "import", ETCD_SNAPSHOT, ...target]);
+  const options = { size: 1, program, secret, flags, dataDirectories: [imported] };
+  await withCluster({ ...options, ports: "shared" }, async (cluster) => {
     const node = cluster.node(1);
+    const firstRevision = await revisionOf(node);
     await writeKeys(node);
     // So that RocksDB has tables as well as a log.
     await node.kill("SIGTERM");
@@ -67,9 +78,10 @@ export async function writeSample(program: string, engine: string, folder: strin
     await registerServices(cluster);
     const consulSession = await writeConsulKeys(node);
     const password = await addPasswordUser(cluster);
+    const consulToken = await addConsulAcls(node);
     await caucus(cluster, "backup", join(folder, "backup"));
     writeFileSync(join(folder, "export.ndjson"), await caucus(cluster, "export"));
-    const answers = await answersOf(node, lease);
+    const answers = await answersOf(node, lease, firstRevision);
     // The harder case: the state may lag behind the log.
     await node.kill("SIGKILL");
     cpSync(node.dataDirectory, join(folder, "data"), { recursive: true });
@@ -81,10 +93,13 @@ export async function writeSample(program: string, engine: string, folder: strin
       sessionWrite,
       consulSession,
       password,
+      consulToken,
+      importedUser: { name: "system:app", password: "pässword" },
       answers,
     };
     writeFileSync(join(folder, "sample.json"), JSON.stringify(sample, undefined, 1));
   });
+  rmSync(imported, { recursive: true, force: true });
 }
 
 export function readSample(folder: string): Sample {
@@ -148,6 +163,22 @@ async function addPasswordUser(cluster: ProcessCluster): Promise<string> {
   return password;
 }
 
+/** Returns the secret of a token. The anonymous token may read `colour`. */
+async function addConsulAcls(node: NodeProcess): Promise<string> {
+  const policies = {
+    jobs: 'key_prefix "jobs/" { policy = "read" }\nkey "jobs/2" { policy = "deny" }',
+    colour: '{"key": {"colour": {"policy": "read"}}}',
+  };
+  for (const [Name, Rules] of Object.entries(policies))
+    await putToConsul(node, "acl/policy", { Name, Rules });
+  await putToConsul(node, "acl/role", { Name: "worker", Policies: [{ Name: "jobs" }] });
+  await putToConsul(node, "acl/token/00000000-0000-0000-0000-000000000002", {
+    Policies: [{ Name: "colour" }],
+  });
+  const token = { Roles: [{ Name: "worker" }], ServiceIdentities: [{ ServiceName: "web" }] };
+  return ((await putToConsul(node, "acl/token", token)) as { SecretID: string }).SecretID;
+}
+
 /** The body of a PUT below `/v1` that must succeed. */
 export async function putToConsul(node: NodeProcess, path: string, json: object): Promise<unknown> {
   const url = `https://${node.apiAddress}/v1/${path}`;
@@ -156,14 +187,23 @@ export async function putToConsul(node: NodeProcess, path: string, json: object)
   return JSON.parse(text);
 }
 
-async function answersOf(node: NodeProcess, lease: string): Promise<Sample["answers"]> {
-  const { revision } = (await answerOf(node, "/api/kv")) as { revision: number };
+async function revisionOf(node: NodeProcess): Promise<number> {
+  return ((await answerOf(node, "/api/kv")) as { revision: number }).revision;
+}
+
+async function answersOf(
+  node: NodeProcess,
+  lease: string,
+  firstRevision: number,
+): Promise<Sample["answers"]> {
+  const length = (await revisionOf(node)) - firstRevision + 1;
   const paths = [
     "/api/kv",
-    ...Array.from({ length: revision - 1 }, (_, place) => `/api/kv?revision=${place + 2}`),
+    ...Array.from({ length }, (_, offset) => `/api/kv?revision=${firstRevision + offset}`),
     `/api/leases/${lease}`,
     "/api/locks/nightly",
-    ...["roles", "users", "tokens"].map((name) => `/api/auth/${name}`),
+    ...["roles", "users", "tokens", "settings"].map((name) => `/api/auth/${name}`),
+    ...["policies", "roles", "tokens"].map((name) => `/v1/acl/${name}`),
     "/api/quotas",
     ...["session/list", "kv/held", "kv/flagged"].map((path) => `/v1/${path}`),
     ...["web", "db"].map((name) => `/api/services/${name}?consistency=linearizable`),

@@ -47,6 +47,7 @@ for (const { version } of RELEASES) {
         assertWithin(answer, await answerOf(node, path, json), "the repeated write");
         await assertRulesHold(node, sample);
         await assertSessionAndPasswordHold(node, sample);
+        await assertAclsAndImportHold(node, sample);
       });
     });
 
@@ -61,6 +62,7 @@ for (const { version } of RELEASES) {
         await assertAnswers(cluster.node(1), sample, present, ["revision", "index"]);
         await assertRulesHold(cluster.node(1), sample);
         await assertSessionAndPasswordHold(cluster.node(1), sample);
+        await assertAclsAndImportHold(cluster.node(1), sample);
       });
     });
   }
@@ -71,10 +73,15 @@ for (const { version } of RELEASES) {
     await withSample(sample, join(folder, "empty"), async (cluster) => {
       await caucus(cluster, "import", join(folder, "export.ndjson"));
       const imported = await answerOf(cluster.node(1), "/api/kv");
-      // An export has neither the history, nor the keys of leases.
+      // An export has neither the history, nor the keys of leases, nor the holders of keys.
       const { entries } = sample.answers["/api/kv"] as { entries: object[] };
       const lasting = { entries: entries.filter((entry) => !("lease" in entry)) };
-      assertWithin(lasting, imported, "the keys", ["create_revision", "mod_revision", "version"]);
+      assertWithin(lasting, imported, "the keys", [
+        "create_revision",
+        "mod_revision",
+        "version",
+        "holder",
+      ]);
     });
   });
 }
@@ -151,6 +158,17 @@ async function assertSessionAndPasswordHold(node: NodeProcess, sample: Sample) {
   assert.equal(await holder(), sample.consulSession);
   await putToConsul(node, "catalog/deregister", { Node: "hosted", CheckID: "db-up" });
   assert.equal(await holder(), undefined);
+}
+
+async function assertAclsAndImportHold(node: NodeProcess, { consulToken, importedUser }: Sample) {
+  if (consulToken === undefined) return;
+  const request = (path: string, options: object) =>
+    requestHttps(`https://${node.apiAddress}${path}`, { ca: node.tls?.ca, ...options });
+  const keysOf = async (headers: object) =>
+    JSON.parse((await request("/v1/kv/?keys", { headers })).text);
+  assert.deepEqual(await keysOf({ "x-consul-token": consulToken }), ["jobs/1"]);
+  assert.deepEqual(await keysOf({}), ["colour"]);
+  assert.equal((await request("/api/auth/sign-in", { json: importedUser })).status, 200);
 }
 
 /** Answers may have gained fields, and built-in roles rights. */
