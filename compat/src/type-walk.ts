@@ -77,7 +77,8 @@ export class TypeWalk {
     this.#addSignatures(overloads, members);
     const properties = checker
       .getPropertiesOfType(type)
-      .filter(({ name }) => name !== "prototype" && !name.includes("#"));
+      .filter(({ name }) => name !== "prototype" && !name.includes("#"))
+      .filter((member) => !member.getJsDocTags(checker).some(({ name }) => name === "internal"));
     const types = properties.length === 0 ? [] : checker.getTypeOfSymbol(properties);
     for (const [position, { name }] of properties.entries()) {
       // Well-known symbols carry a number that differs from run to run.

@@ -1,5 +1,6 @@
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join, posix } from "node:path";
+import { withoutInternalMembers } from "./internal-members.ts";
 
 /** The fields of a package.json that this tool reads. */
 interface Manifest {
@@ -32,6 +33,11 @@ export function stagePackage(
   mkdirSync(target, { recursive: true });
   for (const name of manifest.files) {
     cpSync(join(source, name), join(target, name), { recursive: true, filter: isPublished });
+  }
+  for (const name of readdirSync(target, { recursive: true, encoding: "utf8" })) {
+    const path = join(target, name);
+    if (name.endsWith(".d.ts"))
+      writeFileSync(path, withoutInternalMembers(readFileSync(path, "utf8")));
   }
   const text = JSON.stringify(publishedManifest(manifest, folder, repository), undefined, 2);
   writeFileSync(join(target, "package.json"), `${text}\n`);

@@ -87,7 +87,7 @@ export class Chitchat {
   #farewell: Farewell | undefined;
   #seedListener: SeedListener | undefined;
 
-  /** @internal */
+  /** Applications use `createChitchat`. */
   constructor(setup: ChitchatSetup, port: DatagramPort) {
     this.#setup = setup;
     this.#port = port;
@@ -320,7 +320,7 @@ export class Chitchat {
     await this.#port.close();
   }
 
-  /** @internal Call this when a datagram has arrived. */
+  /** Call this when a datagram has arrived. */
   receive(datagram: Uint8Array, from: SocketAddress): void {
     this.#counts.datagramsReceived++;
     this.#counts.bytesReceived += datagram.length;
