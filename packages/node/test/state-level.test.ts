@@ -98,7 +98,7 @@ describe("the state level of a cluster", CONCURRENTLY, () => {
       assert.ok(end.kind === "refused");
       assert.match(
         end.error.message,
-        /its build knows only state levels up to 1, .* has state level 11/,
+        new RegExp(`knows only state levels up to 1, .* has state level ${KNOWN_STATE_LEVEL}`),
       );
       await second.stop();
       second.wipe();

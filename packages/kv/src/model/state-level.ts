@@ -59,7 +59,9 @@ export const STATE_LEVEL = {
   etcdUsers: 11,
   /** Also 0.5.0: Consul's ACLs (K142, K143), and external nodes whose names keep their capitals. */
   acls: 11,
+  /** 0.6.0: apply cuts a read down to the rights of its caller, and judges who may set up a check. */
+  guards: 12,
 } as const;
 
 /** The newest state level that this build knows. */
-export const KNOWN_STATE_LEVEL = 11;
+export const KNOWN_STATE_LEVEL = 12;
