@@ -3,6 +3,7 @@ import { request as requestByTls, Agent as TlsAgent } from "node:https";
 import { type Address, CaucusError, formatAddress, HostCache, type Logger } from "@caucus/base";
 import type { GossipedNode, GossipService } from "@caucus/node";
 import { CLUSTER_SERVER_NAME, type NodeSecurity } from "@caucus/security";
+import { AGENT_PROOF_HEADER, agentProofOf } from "@caucus/security/internal";
 import { type ClusterInSight, clusterInSight, membersOf } from "./cluster-in-sight.ts";
 import { RelayLink } from "./relay-link.ts";
 
@@ -187,8 +188,13 @@ export class MemberPool {
    */
   #request(options: RequestOptions): ClientRequest {
     if (this.#security === undefined) return request(options);
+    const { hasCertificate, requiresCertificate, ring } = this.#security;
+    // An agent that is open to a network must not lead its clients past a member's demand for certificates.
+    const proof =
+      requiresCertificate || !hasCertificate ? { [AGENT_PROOF_HEADER]: agentProofOf(ring[0]) } : {};
     return requestByTls({
       ...options,
+      headers: Object.assign(proof, options.headers),
       ca: this.#security.authorities,
       servername: CLUSTER_SERVER_NAME,
       rejectUnauthorized: true,

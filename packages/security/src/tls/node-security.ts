@@ -106,6 +106,11 @@ export class NodeSecurity {
     return this.#contexts.serverOptions.cert !== undefined;
   }
 
+  /** @internal Whether a client needs a certificate, whatever other credential it has. */
+  get requiresCertificate(): boolean {
+    return this.#contexts.material.requiresCertificate === true;
+  }
+
   /** The CA certificates of all secrets in the ring, as PEM. */
   get authorities(): string {
     return this.#contexts.authorities;
@@ -113,13 +118,16 @@ export class NodeSecurity {
 
   /** What decides whom this node believes, by the names of the flags. Nothing in it is secret. */
   get settings(): Readonly<Record<string, string>> {
-    const { clientCa, peer, ring } = this.#contexts.material;
+    const { clientCa, clientNames, peer, revocationLists, ring } = this.#contexts.material;
     const setOf = (items: readonly unknown[] = []): string => [...new Set(items)].sort().join();
     const authoritiesOf = (pem = ""): string =>
       setOf(pemBlocks(pem).map((block) => block.replace(/\s/g, "")));
     return {
       "secret-file": setOf(ring.map(({ keyId }) => keyId)),
       "client-ca-file": authoritiesOf(clientCa),
+      "client-cert-auth": String(this.requiresCertificate),
+      "client-crl-file": setOf(revocationLists?.map(({ digest }) => digest)),
+      "client-allowed-names": setOf(clientNames),
       "peer-ca-file": authoritiesOf(peer?.ca),
       "peer-allowed-names": setOf(peer?.allowedNames.map((name) => name.toLowerCase())),
     };

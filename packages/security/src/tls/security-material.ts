@@ -1,4 +1,5 @@
 import type { CertifiedKey } from "../certificates/authority.ts";
+import type { RevocationList } from "../certificates/revocation-list.ts";
 import type { SecretRing } from "../secrets/secret-ring.ts";
 
 /** `mixed` also accepts plain connections, so that a running cluster can be secured node by node. */
@@ -11,6 +12,12 @@ export interface SecurityMaterial {
   readonly server?: CertifiedKey;
   /** The CAs whose certificates identify clients. Default: none but the secret's. */
   readonly clientCa?: string;
+  /** @internal The certificates of those CAs that no longer count. */
+  readonly revocationLists?: readonly RevocationList[];
+  /** @internal If there are any, a certificate of those CAs must be valid for one of these hosts. */
+  readonly clientNames?: readonly string[];
+  /** @internal Whether a client needs a certificate, whatever other credential it has. */
+  readonly requiresCertificate?: boolean;
   /** How members recognize each other. Default: by certificates derived from the secret. */
   readonly peer?: PeerCertificates;
 }

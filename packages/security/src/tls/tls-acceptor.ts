@@ -7,6 +7,7 @@ import type { Duplex } from "node:stream";
 import { createServer, type Server, type TLSSocket } from "node:tls";
 import { ConnectionRoom } from "@caucus/base";
 import { pemBlocks } from "../certificates/own-certificates.ts";
+import { ClientRules } from "./client-rules.ts";
 import { HandshakeTurns } from "./handshake-turns.ts";
 import type { SecurityMaterial } from "./security-material.ts";
 import { PEER_SERVER_NAME, type TlsContexts } from "./tls-contexts.ts";
@@ -53,19 +54,24 @@ export class TlsAcceptor {
   #server: Server;
   #http2Server: Server | undefined;
   #contexts: TlsContexts;
+  #rules: ClientRules;
 
   constructor(contexts: TlsContexts) {
+    this.#rules = new ClientRules(contexts.material);
     this.#server = this.#createServer(contexts);
     this.#contexts = contexts;
   }
 
-  /** T32: applies to new connections, and closes the open ones whose issuer is no longer trusted. */
+  /** T32: applies to new connections, and closes the open ones whose certificate is no longer trusted. */
   use(contexts: TlsContexts): void {
     this.#server = this.#createServer(contexts);
     this.#http2Server = undefined;
+    this.#rules = new ClientRules(contexts.material);
     this.#contexts = contexts;
     for (const [socket, material] of this.#verified) {
-      if (!isStillTrusted(identityOf(socket), material, this.#contexts.material)) socket.destroy();
+      const identity = this.#rules.judge(socket, identityOf(socket));
+      if (identity.kind === "none" || !isStillTrusted(identity, material, contexts.material))
+        socket.destroy();
     }
   }
 
@@ -126,7 +132,7 @@ export class TlsAcceptor {
     });
     server.on("secureConnection", (socket: Accepted) => {
       socket.on("error", () => socket.destroy());
-      const identity = identify(socket, material, peers.has(socket));
+      const identity = this.#rules.judge(socket, identify(socket, material, peers.has(socket)));
       identities.set(socket, identity);
       if (identity.kind !== "none") {
         this.#verified.set(socket, material);

@@ -132,7 +132,7 @@ function unverified(
   }
 }
 
-function refused(
+export function refused(
   reason: TlsRefusal["reason"],
   { subject }: X509Certificate,
   why: string,

@@ -1,0 +1,103 @@
+/** What a certificate from the CAs for clients must pass after TLS has verified it. */
+import { X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
+import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
+import { parseCertificates } from "../certificates/own-certificates.ts";
+import { isListOf, serialOf } from "../certificates/revocation-list.ts";
+import type { SecurityMaterial } from "./security-material.ts";
+import { refused, type TlsIdentity } from "./tls-identity.ts";
+
+const CHAIN_LENGTH_MAX = 10;
+
+interface Link {
+  readonly certificate: X509Certificate;
+  readonly serial: string;
+}
+
+interface Revoked {
+  readonly serials: ReadonlySet<string>;
+  /** Empty if the list is of no CA in the file. Then its serials count for every issuer, as in etcd. */
+  readonly issuers: readonly X509Certificate[];
+}
+
+/** Kept for open connections, so that a new list is applied to them without verifying a signature. */
+const chains = new WeakMap<TLSSocket, readonly Link[]>();
+
+export class ClientRules {
+  readonly #authorities: readonly X509Certificate[];
+  readonly #names: readonly string[];
+  readonly #revoked: readonly Revoked[];
+
+  constructor({ clientCa, clientNames = [], revocationLists = [] }: SecurityMaterial) {
+    this.#authorities = clientCa === undefined ? [] : parseCertificates(clientCa);
+    this.#names = clientNames;
+    this.#revoked = revocationLists.map((list) => ({
+      serials: list.serials,
+      issuers: this.#authorities.filter((authority) => isListOf(list, authority)),
+    }));
+  }
+
+  /** Returns `identity` itself if it stands, and otherwise nobody, with the reason. */
+  judge(socket: TLSSocket, identity: TlsIdentity): TlsIdentity {
+    if (identity.kind !== "client" || identity.issuer !== "clientCa") return identity;
+    if (this.#names.length + this.#revoked.length === 0) return identity;
+    const chain = chains.get(socket) ?? this.#chainOf(socket);
+    chains.set(socket, chain);
+    const own = chain[0]?.certificate;
+    if (own === undefined) {
+      const message = "the certificate must be sent with exactly the CAs that have issued it";
+      return { kind: "none", refusal: { reason: "chain", message } };
+    }
+    const revoked = chain.find((link) => this.#isRevoked(link));
+    if (revoked !== undefined)
+      return refused("chain", revoked.certificate, "is revoked in --client-crl-file");
+    return this.#names.length === 0 || this.#names.some((name) => isValidFor(own, name))
+      ? identity
+      : refused("role", own, "has none of the names in --client-allowed-names");
+  }
+
+  #isRevoked({ certificate, serial }: Link): boolean {
+    return this.#revoked.some(
+      ({ issuers, serials }) =>
+        serials.has(serial) &&
+        (issuers.length === 0 || issuers.some((issuer) => certificate.checkIssued(issuer))),
+    );
+  }
+
+  /**
+   * From the client's certificate up to its root, without that; empty if it reaches no CA of the file.
+   * Node.js links what the client has sent by names alone, so a look-alike could hide a revoked CA.
+   */
+  #chainOf(socket: TLSSocket): readonly Link[] {
+    try {
+      const sent = certificatesOf(socket);
+      const candidates = [...this.#authorities, ...sent.filter(({ ca }) => ca)];
+      const chain = sent.slice(0, 1);
+      for (const last of chain) {
+        const issuer = candidates.find(
+          (one) => last.checkIssued(one) && last.verify(one.publicKey),
+        );
+        if (issuer !== undefined && !chain.includes(issuer)) chain.push(issuer);
+      }
+      if (!chain.some((one) => this.#authorities.some(({ raw }) => raw.equals(one.raw)))) return [];
+      return chain
+        .filter((one, at) => at === 0 || !one.checkIssued(one))
+        .map((certificate) => ({ certificate, serial: serialOf(certificate) }));
+    } catch {
+      // TLS has not looked at the certificates that it did not need, so they may hold anything.
+      return [];
+    }
+  }
+}
+
+function certificatesOf(socket: TLSSocket): X509Certificate[] {
+  const found = new Set<DetailedPeerCertificate>([socket.getPeerCertificate(true)]);
+  for (const { issuerCertificate } of found)
+    if (issuerCertificate && found.size < CHAIN_LENGTH_MAX) found.add(issuerCertificate);
+  return [...found].map(({ raw }) => new X509Certificate(raw));
+}
+
+function isValidFor(certificate: X509Certificate, name: string): boolean {
+  if (isIP(name) !== 0) return certificate.checkIP(name) !== undefined;
+  return certificate.checkHost(name, { subject: "never", partialWildcards: false }) !== undefined;
+}
