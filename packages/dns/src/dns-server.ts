@@ -16,6 +16,7 @@ import { DNS_DOMAIN, DNS_OPTIONS, type DnsLimits, isDomain } from "./defaults.ts
 import { Responder } from "./responder.ts";
 import { serveTcp } from "./tcp-client.ts";
 import { UdpSockets } from "./udp-sockets.ts";
+import type { MayRead } from "./visibility.ts";
 import { Zone } from "./zone.ts";
 
 /** Beyond it, the connection is closed that has asked nothing for the longest time. */
@@ -30,6 +31,8 @@ export interface DnsOptions extends Partially<DnsLimits> {
   readonly datacenter?: string | undefined;
   /** Only what this role may discover is shown. Default: everything is. */
   readonly role?: string | undefined;
+  /** @internal Instead of a role: the rules of a token of Consul, or undefined while they are not known. */
+  readonly tokenRules?: (() => MayRead | undefined) | undefined;
 }
 
 export interface DnsServer {
@@ -60,6 +63,7 @@ export async function startDnsServer(
   const zone = new Zone({
     registry,
     mayDiscover,
+    tokenRules: options.tokenRules,
     domain,
     datacenter,
     ttlSeconds: limits.ttlSeconds,

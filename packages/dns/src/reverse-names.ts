@@ -1,18 +1,22 @@
 /** Finds who has an address, for queries under in-addr.arpa and ip6.arpa. */
 import { formatIp, parseIp } from "@caucus/base";
-import { type Catalog, foldCase } from "@caucus/registry";
+import type { Catalog } from "@caucus/registry";
 
 /** Going through all instances takes a while, so the table may be this old. */
 const REBUILD_MS = 1_000;
 
-export type Holder = { readonly node: string } | { readonly service: string };
+/** A node, or the instance of a service on it. */
+export interface Holder {
+  readonly node: string;
+  readonly service?: string;
+}
 
 export class ReverseNames {
-  #holders: ReadonlyMap<string, Holder> = new Map();
+  #holders: ReadonlyMap<string, readonly Holder[]> = new Map();
   #index = 0;
   #builtMs: number = Number.NEGATIVE_INFINITY;
 
-  holderOf(catalog: Catalog, address: string): Holder | undefined {
+  holdersOf(catalog: Catalog, address: string): readonly Holder[] {
     const { servicesIndex } = catalog.head;
     if (servicesIndex !== this.#index && performance.now() - this.#builtMs >= REBUILD_MS) {
       [this.#holders, this.#index, this.#builtMs] = [
@@ -21,22 +25,24 @@ export class ReverseNames {
         performance.now(),
       ];
     }
-    return this.#holders.get(address);
+    return this.#holders.get(address) ?? [];
   }
 }
 
-/** The first node with an address has it, and otherwise the first service. */
-function holdersIn(catalog: Catalog): ReadonlyMap<string, Holder> {
-  const holders = new Map<string, Holder>();
+/** Nodes come before services. All are kept, because the first may be hidden. */
+function holdersIn(catalog: Catalog): ReadonlyMap<string, readonly Holder[]> {
+  const holders = new Map<string, Holder[]>();
   const add = (address: string, holder: Holder): void => {
     const octets = address === "" ? undefined : parseIp(address);
-    if (octets !== undefined && !holders.has(formatIp(octets)))
-      holders.set(formatIp(octets), holder);
+    if (octets === undefined) return;
+    const others = holders.get(formatIp(octets));
+    if (others === undefined) holders.set(formatIp(octets), [holder]);
+    else others.push(holder);
   };
   for (const { address, name } of catalog.nodes()) add(address, { node: name });
   for (const { name } of catalog.nodes()) {
     for (const { address, service } of catalog.instancesOf(name)) {
-      if (/^[\w-]{1,63}$/.test(service)) add(address, { service: foldCase(service) });
+      if (/^[\w-]{1,63}$/.test(service)) add(address, { node: name, service });
     }
   }
   return holders;

@@ -1,6 +1,6 @@
 /** What the names of the registry mean. It asks nobody else: other names are refused. */
 import { formatIp } from "@caucus/base";
-import { type Catalog, foldCase, type Registry, type RegistryNode } from "@caucus/registry";
+import { type Catalog, foldCase, type Registry } from "@caucus/registry";
 import type { DnsRecord } from "./dns-record.ts";
 import { below } from "./dotted-names.ts";
 import type { Query } from "./query.ts";
@@ -8,6 +8,7 @@ import { addressRecord, byRank, recordOf, TYPES, withGlue } from "./records.ts";
 import type { Finding } from "./reply.ts";
 import { addressIn, ReverseNames } from "./reverse-names.ts";
 import { ServiceRecords } from "./service-records.ts";
+import { type MayRead, type Visibility, visibleToRole, visibleToToken } from "./visibility.ts";
 
 /** The service as which members register. */
 const MEMBERS = "caucus";
@@ -27,6 +28,8 @@ export interface ZoneParts {
   readonly registry: Pick<Registry, "available" | "catalog" | "isLoaded">;
   /** An empty name stands for all services. Undefined while that is not known. */
   readonly mayDiscover: (service: string) => boolean | undefined;
+  /** If given, it decides instead of `mayDiscover`. It returns undefined while the rules are not known. */
+  readonly tokenRules?: (() => MayRead | undefined) | undefined;
   readonly domain: string;
   readonly datacenter: string;
   readonly ttlSeconds: number;
@@ -40,10 +43,13 @@ export class Zone {
   readonly #reverse = new ReverseNames();
   /** Whether any of the SRV records in a list has a host name of this zone as its target. */
   readonly #hasOwnHost = new WeakMap<readonly DnsRecord[], boolean>();
+  #visible: Visibility;
+  #mayRead: MayRead | undefined;
   #start: { readonly serial: number; readonly record: DnsRecord } | undefined;
 
   constructor(parts: ZoneParts) {
     this.#parts = parts;
+    this.#visible = visibleToRole(parts.registry, parts.mayDiscover);
     this.#domain = parts.domain.split(".");
     this.#suffix = `${parts.datacenter}.${parts.domain}`;
     this.#services = new ServiceRecords(this.#suffix, parts.ttlSeconds);
@@ -54,9 +60,9 @@ export class Zone {
     const own = this.#within(labels);
     const isReverse = asked === TYPES.PTR && labels.at(-1) === "arpa";
     if (!(own || isReverse) || TRANSFERS.includes(asked)) return REFUSED;
-    const { mayDiscover, registry } = this.#parts;
+    const { registry } = this.#parts;
     // A resolver would take NXDOMAIN as the truth.
-    if (!registry.isLoaded || mayDiscover("") === undefined) return FAILED;
+    if (!registry.isLoaded || !this.#updateRights()) return FAILED;
     if (own === undefined) return this.#pointer(registry.catalog(), labels);
     // RFC 8482 lets one type stand for all.
     let type = asked === TYPES.ANY ? TYPES.A : asked;
@@ -69,6 +75,16 @@ export class Zone {
     if (type === TYPES.SRV) return { code: "NOERROR", answers: this.#withOwnHosts(found) };
     const isAddress = type === TYPES.A || type === TYPES.AAAA;
     return isAddress ? this.#follow(found, type) : { code: "NOERROR", answers: found };
+  }
+
+  /** Returns false if the rights are not known. */
+  #updateRights(): boolean {
+    const { mayDiscover, registry, tokenRules } = this.#parts;
+    if (tokenRules === undefined) return mayDiscover("") !== undefined;
+    const mayRead = tokenRules();
+    if (mayRead && mayRead !== this.#mayRead) this.#visible = visibleToToken(registry, mayRead);
+    this.#mayRead = mayRead;
+    return mayRead !== undefined;
   }
 
   /** The labels before the domain; undefined for a name of another zone. */
@@ -144,16 +160,15 @@ export class Zone {
   }
 
   #tagged(name: string, tag: string | undefined, type: number): Found {
-    const { mayDiscover, registry } = this.#parts;
-    return mayDiscover(name) ? this.#services.of(registry.available(name), tag, type) : undefined;
+    return this.#services.of(this.#visible.entries(name), tag, type);
   }
 
   #node(name: string, type: number): Found {
     const { registry, ttlSeconds: ttl } = this.#parts;
     const node = registry.catalog().node(name);
-    if (node === undefined || !this.#isShown(node)) {
+    if (node === undefined || !this.#visible.hasNode(node.name)) {
       const longer = below(registry.catalog().nodes(), (each) => each.name, name);
-      return longer.some((each) => this.#isShown(each)) ? [] : undefined;
+      return longer.some((each) => this.#visible.hasNode(each.name)) ? [] : undefined;
     }
     if (type !== TYPES.TXT) return matching(addressRecord(node.address, ttl), type);
     const texts = node.meta.map(([key, value]) => `${key}=${value}`);
@@ -168,11 +183,11 @@ export class Zone {
   }
 
   #apex(type: number): Found {
-    const { mayDiscover, registry, ttlSeconds: ttl } = this.#parts;
+    const { ttlSeconds: ttl } = this.#parts;
     if (type === TYPES.SOA) return [this.#startOfAuthority()];
-    if (type !== TYPES.NS || !mayDiscover(MEMBERS)) return [];
-    const records = registry
-      .available(MEMBERS)
+    if (type !== TYPES.NS) return [];
+    const records = this.#visible
+      .entries(MEMBERS)
       .slice(0, 3)
       .map(({ node }) => {
         const data = `${node.name}.node.${this.#suffix}`;
@@ -186,26 +201,21 @@ export class Zone {
   }
 
   #pointer(catalog: Catalog, labels: readonly string[]): Finding {
-    const { mayDiscover, ttlSeconds: ttl } = this.#parts;
+    const { ttlSeconds: ttl } = this.#parts;
     const address = addressIn(labels);
     if (address === undefined) return REFUSED;
-    const holder = this.#reverse.holderOf(catalog, address);
+    const holder = this.#reverse
+      .holdersOf(catalog, address)
+      .find(({ node, service }) =>
+        service === undefined
+          ? catalog.node(node) !== undefined && this.#visible.hasNode(node)
+          : this.#visible.hasInstance(node, service),
+      );
     // A resolver that passes its reverse zones on would turn REFUSED into SERVFAIL.
     if (holder === undefined) return UNKNOWN;
-    const isShown =
-      "node" in holder ? this.#isShown(catalog.node(holder.node)) : mayDiscover(holder.service);
-    if (!isShown) return UNKNOWN;
-    const data = `${"node" in holder ? `${holder.node}.node` : `${holder.service}.service`}.${this.#suffix}`;
+    const { node, service } = holder;
+    const data = `${service === undefined ? `${node}.node` : `${foldCase(service)}.service`}.${this.#suffix}`;
     return { code: "NOERROR", answers: [recordOf({ name: ".", type: "PTR", ttl, data })] };
-  }
-
-  /** A node is known to whoever may discover something on it. */
-  #isShown(node: RegistryNode | undefined): boolean {
-    const { mayDiscover, registry } = this.#parts;
-    if (node === undefined || mayDiscover("")) return node !== undefined;
-    for (const { service } of registry.catalog().instancesOf(node.name))
-      if (mayDiscover(service)) return true;
-    return false;
   }
 
   #startOfAuthority(): DnsRecord {

@@ -1,7 +1,8 @@
 /** Connects the registry of a node to its gossip, its cluster and the system. */
-import { randomBytes } from "node:crypto";
+import { hash, randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { CaucusError, type Logger, parseAddress } from "@caucus/base";
+import { ANONYMOUS } from "@caucus/kv/internal";
 import {
   type Check,
   nodeProblem,
@@ -9,7 +10,7 @@ import {
   type Registration,
   registrationProblem,
 } from "@caucus/kv/registry";
-import type { Caller, GossipService, ServiceInfo } from "@caucus/node";
+import { type Caller, CheckedCaller, type GossipService, type ServiceInfo } from "@caucus/node";
 import { addressRule } from "./core/address-rule.ts";
 import { ANNOUNCED_ID, announcedMeta, MEMBERS } from "./core/announced.ts";
 import { asDeclared, newRegistration, nodeNameOf } from "./core/definitions.ts";
@@ -18,6 +19,7 @@ import { type AgentLink, KnownUsers } from "./driver/known-users.ts";
 import { SYSTEM_TIMERS } from "./driver/pauses.ts";
 import type { ClusterLink, RegistryUser, Witness } from "./driver/ports.ts";
 import { Registry } from "./driver/registry.ts";
+import { followRules, type TokenRules } from "./driver/token-rules.ts";
 import type { FeedingNode } from "./member/member-feed.ts";
 import { RegistrySource } from "./member/registry-source.ts";
 import type { AuthorityPaths } from "./probes/authorities.ts";
@@ -67,6 +69,8 @@ export interface RunningRegistry {
   rightsVersion?(): number;
   /** For DNS. Undefined while this node does not know the role's grants. */
   mayRoleDiscover(role: string, service: string): boolean | undefined;
+  /** @internal For DNS: follows a token of Consul by its current secret, or else the anonymous one. */
+  followToken(stopping: AbortSignal, secret?: () => string): TokenRules;
   /** Reads `declarations` again, and resolves once they are registered. If they can't be read, the old ones stay. */
   reload?(): Promise<void>;
   /** Ends the checks and tells the cluster. Call it while the node still works; reads go on. */
@@ -138,6 +142,13 @@ export function startRegistry(
       const grants = source?.grantsOfRole(role) ?? users?.grantsOfRole(role);
       return grants && allows(grants, "discover", service);
     },
+    followToken(stopping, secret = () => ANONYMOUS) {
+      const user = (text = secret()): RegistryUser =>
+        home.kind === "member"
+          ? (source as RegistrySource).userOf(callerWith(text, home.node))
+          : (users as KnownUsers).userOf(text === ANONYMOUS ? undefined : text, true);
+      return followRules(user, logger, stopping);
+    },
     async reload() {
       read = readAll();
       await registry.redeclare();
@@ -148,6 +159,14 @@ export function startRegistry(
       if (home.kind === "agent") home.link.close();
     },
   };
+}
+
+function callerWith(secret: string, { access }: FeedingNode): Caller {
+  const principal = {
+    kind: "acl",
+    hash: secret === ANONYMOUS ? secret : hash("sha256", secret),
+  } as const;
+  return new CheckedCaller(access, { principal }, () => {});
 }
 
 /** Names this process and, after an `@`, the boot of its machine. Only Linux has an id for that. */

@@ -55,7 +55,7 @@ export function defaultTokenOf({ http, registry }: AgentSettings): (() => string
 }
 
 /** The last good token stays while the file is being replaced. */
-function tokenIn(
+export function tokenIn(
   flag: string,
   path: string,
   problemOf?: (token: string) => string | undefined,

@@ -1,11 +1,12 @@
 import type { AgentOption } from "@caucus/agent/internal";
 import { type Address, CaucusError, type Logger, parseAddress } from "@caucus/base";
 import { SITE } from "@caucus/dashboard";
-import type { DnsOptions, DnsServer } from "@caucus/dns";
+import type { DnsServer } from "@caucus/dns";
 import type { EtcdOptions, EtcdServer } from "@caucus/etcd";
 import { createHttpServer, type HttpServerOptions } from "@caucus/http";
 import type { RunningNode } from "@caucus/node";
 import { Server } from "@caucus/server";
+import type { DnsSettings } from "../options/protocols/dns-schema.ts";
 import { engineWarnings } from "./engine-warnings.ts";
 import { OpenFilesWatch } from "./open-files-watch.ts";
 import { startDns } from "./start-dns.ts";
@@ -18,7 +19,7 @@ export interface HttpStart extends HttpServerOptions, AgentOption {
   /** Undefined unless the node serves the etcd API too. */
   readonly etcd?: (EtcdOptions & { readonly address: string }) | undefined;
   /** The same for DNS. */
-  readonly dns?: (DnsOptions & { readonly address: string }) | undefined;
+  readonly dns?: (DnsSettings & { readonly address: string }) | undefined;
   /** Undefined for a node without Raft. */
   readonly node: RunningNode | undefined;
   /** How many files this process may have open; undefined: no limit. */

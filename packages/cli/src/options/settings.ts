@@ -1,5 +1,4 @@
 import type { Logger } from "@caucus/base";
-import type { DnsOptions } from "@caucus/dns";
 import type { EtcdOptions } from "@caucus/etcd";
 import type { HttpServerOptions } from "@caucus/http";
 import type { HttpLimits } from "@caucus/http/defaults";
@@ -8,6 +7,7 @@ import type { JwtOptions } from "@caucus/security";
 import type { ExitError } from "../framework/command/exit-codes.ts";
 import type { AuditSettings } from "./audit-schema.ts";
 import type { BackupSettings } from "./backup-schema.ts";
+import type { DnsSettings } from "./protocols/dns-schema.ts";
 import type { RegistrySettings } from "./registry-schema.ts";
 import type { Addresses } from "./resolve-addresses.ts";
 
@@ -32,7 +32,7 @@ export interface AgentSettings {
   readonly gossip: GossipOptions;
   readonly http: HttpSettings;
   /** Undefined unless the node answers DNS. */
-  readonly dns?: DnsOptions | undefined;
+  readonly dns?: DnsSettings | undefined;
   /** Undefined: the node takes no part in the service registry. */
   readonly registry?: RegistrySettings | undefined;
 }

@@ -8,8 +8,15 @@ export interface DnsFlags {
   readonly dnsAddr: string | undefined;
   readonly dnsDomain: string;
   readonly dnsRole: string | undefined;
+  readonly dnsTokenFile: string | undefined;
+  readonly dnsAnonymous: boolean;
   readonly dnsTtlSeconds: number;
   readonly dnsUdpBytesPerSecond: number;
+}
+
+export interface DnsSettings extends DnsOptions {
+  /** The token of Consul with which DNS answers. Without a file, it is the anonymous one. */
+  readonly token?: { readonly file: string | undefined } | undefined;
 }
 
 export const DNS_SCHEMA: OptionSchema<DnsFlags> = {
@@ -28,7 +35,18 @@ export const DNS_SCHEMA: OptionSchema<DnsFlags> = {
     type: "text",
     placeholder: "ROLE",
     defaultText: "none",
-    doc: "DNS has no credentials, so it shows what this role may discover. A node with a secret needs it for --dns-addr.",
+    doc: "DNS has no credentials, so it shows what this role may discover. With a secret, --dns-addr needs this, --dns-token-file or --dns-anonymous.",
+  },
+  dnsTokenFile: {
+    type: "path",
+    placeholder: "FILE",
+    defaultText: "none",
+    doc: "DNS shows what the token of Consul in this file may read. The file is read again every few seconds.",
+  },
+  dnsAnonymous: {
+    type: "flag",
+    default: false,
+    doc: "DNS shows what Consul's anonymous token may read.",
   },
   dnsTtlSeconds: declared(DNS_OPTIONS.ttlSeconds, "For how long resolvers may keep an answer."),
   dnsUdpBytesPerSecond: declared(
@@ -38,7 +56,7 @@ export const DNS_SCHEMA: OptionSchema<DnsFlags> = {
 };
 
 /** Undefined without `--dns-addr`. Throws CaucusError `invalid_argument`. */
-export function dnsSettings(flags: DnsFlags): DnsOptions | undefined {
+export function dnsSettings(flags: DnsFlags): DnsSettings | undefined {
   if (flags.dnsAddr === undefined) {
     const given = Object.entries(DNS_SCHEMA).find(
       ([field, option]) =>
@@ -56,9 +74,16 @@ export function dnsSettings(flags: DnsFlags): DnsOptions | undefined {
     throw new CaucusError("invalid_argument", message);
   }
   const {
+    dnsAnonymous: isAnonymous,
     dnsRole: role,
+    dnsTokenFile: file,
     dnsTtlSeconds: ttlSeconds,
     dnsUdpBytesPerSecond: udpBytesPerSecond,
   } = flags;
-  return { domain, role, ttlSeconds, udpBytesPerSecond };
+  if ([role !== undefined, file !== undefined, isAnonymous].filter(Boolean).length > 1) {
+    const message = "use only one of --dns-role, --dns-token-file and --dns-anonymous";
+    throw new CaucusError("invalid_argument", message);
+  }
+  const token = isAnonymous || file !== undefined ? { file } : undefined;
+  return { domain, role, token, ttlSeconds, udpBytesPerSecond };
 }
