@@ -44,6 +44,7 @@ test("the flags of the etcd API reach it, and it is off without an address", () 
       cutOffMs: 2_700,
       isMemberListOpen: false,
       certificateRole: undefined,
+      anonymousRole: undefined,
       requiresCertificate: false,
     },
   );
@@ -64,6 +65,12 @@ test("a node says which flag of the etcd API is wrong, before it writes anything
       `${member} --etcd-addr=0.0.0.0:${free} --etcd-public-addr=127.0.0.1:${free}`,
       2,
       /without a secret, whoever reaches 0\.0\.0\.0/,
+    ],
+    [`${member} --etcd-addr=127.0.0.1:${free} --etcd-anonymous-role=r`, 2, /role needs a secret/],
+    [
+      `${member} --etcd-addr=127.0.0.1:${free} --etcd-anonymous-role=r --client-cert-auth`,
+      2,
+      /has no effect where clients need a certificate/,
     ],
     [`${member} --etcd-addr=127.0.0.1:${inUse}`, 3, /in use .*--etcd-addr/],
     [`${member} --etcd-addr=127.0.0.1:${api}`, 2, /--etcd-addr needs a port of its own/],

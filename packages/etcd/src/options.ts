@@ -19,6 +19,8 @@ export interface EtcdOptions extends Partially<EtcdLimits> {
   readonly requiresCertificate?: boolean | undefined;
   /** A role that every certificate of the CAs for clients has on this port. Default: none. */
   readonly certificateRole?: string | undefined;
+  /** @internal With a secret: the role of clients without a credential. Default: they are refused. */
+  readonly anonymousRole?: string | undefined;
   /** How long the token lasts that a user gets for its password. Default 300,000. */
   readonly authTokenTtlMs?: number | undefined;
   /** Limits the calls of each client. Default: no limit. */
@@ -27,6 +29,8 @@ export interface EtcdOptions extends Partially<EtcdLimits> {
 
 export type EtcdConfig = EtcdLimits &
   Pick<EtcdOptions, "certificateRole" | "rateLimit" | "requiresCertificate"> & {
+    /** @internal */
+    readonly anonymousRole?: string | undefined;
     readonly version: string;
     readonly forwardWrites: boolean;
     readonly isMemberListOpen: boolean;
@@ -36,6 +40,7 @@ export type EtcdConfig = EtcdLimits &
 /** @throws CaucusError `invalid_argument` */
 export function resolveEtcdConfig(options: EtcdOptions): EtcdConfig {
   const {
+    anonymousRole,
     certificateRole,
     forwardWrites = true,
     isMemberListOpen = false,
@@ -46,16 +51,17 @@ export function resolveEtcdConfig(options: EtcdOptions): EtcdConfig {
   const problems = new OptionProblems();
   if (!ETCD_VERSION_PATTERN.test(version))
     problems.add("version", version, `three numbers, such as ${ETCD_VERSION}`);
-  if (certificateRole !== undefined && roleNameProblem("", certificateRole) !== undefined)
-    problems.add("certificateRole", certificateRole, "the name of a role");
+  for (const [option, role] of Object.entries({ anonymousRole, certificateRole }))
+    if (role !== undefined && roleNameProblem("", role) !== undefined)
+      problems.add(option, role, "the name of a role");
   const declared = { ...ETCD_OPTIONS, authTokenTtlMs: AUTH_TOKEN_TTL_MS };
   const limits = problems.numbers<Pick<EtcdConfig, keyof typeof declared>>(
     declared,
     pickDeclared(declared, options),
   );
   problems.refuse();
-  const certificates = { certificateRole, requiresCertificate };
-  return { ...limits, ...certificates, forwardWrites, isMemberListOpen, rateLimit, version };
+  const access = { anonymousRole, certificateRole, requiresCertificate };
+  return { ...limits, ...access, forwardWrites, isMemberListOpen, rateLimit, version };
 }
 
 /** The version of the cluster and of its storage, which etcd gives without the patch level. */

@@ -3,6 +3,7 @@ import { hasRaft } from "@caucus/server";
 import type { Connections } from "@caucus/server/internal";
 import { problemOf, sendProblem } from "@caucus/server/internal/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { refuseUncertified } from "./auth/certificate-guard.ts";
 import type { HealthPort } from "./connections/health-port.ts";
 import { guardAgainstBrowsers } from "./hooks/browser-guard.ts";
 import { nameCluster } from "./hooks/cluster-header.ts";
@@ -46,6 +47,7 @@ export async function addRequestPath(app: FastifyInstance, parts: RequestPathPar
     reply.header("x-content-type-options", "nosniff");
     const answered =
       health.refuseOthers(request, reply) ??
+      refuseUncertified(parts, request, reply) ??
       nameCluster(config.service, request, reply) ??
       guardAgainstBrowsers(config.corsOrigins, request, reply) ??
       refuseForeignHost(server.hostNames, request, reply) ??

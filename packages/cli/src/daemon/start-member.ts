@@ -25,6 +25,10 @@ export async function startMember(
       "--jwt-keys-file and --audit-file need a secret: add --secret-file FILE",
     );
   }
+  if (security === undefined && settings.etcd?.anonymousRole !== undefined) {
+    const message = "--etcd-anonymous-role needs a secret: add --secret-file FILE";
+    throw new CaucusError("invalid_argument", message);
+  }
   const jwt = settings.jwt && (await JwtVerifier.open({ ...settings.jwt, logger }));
   const filesMax = openFilesMax();
   const node = await startNodeOf(settings, filesMax, logger);

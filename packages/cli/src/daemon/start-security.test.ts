@@ -121,6 +121,13 @@ test("options that do not fit together, and unusable files, are refused", async 
     [["--security-mode", "mixed"], {}, /need a secret/],
     [["--client-ca-file", junk], {}, /need a secret/],
     [["--client-ca-file", junk], WITH_SECRET, /junk can't be used: .* PEM/],
+    [["--client-cert-auth"], WITH_SECRET, /--client-cert-auth needs --client-ca-file/],
+    [["--client-crl-file", junk], WITH_SECRET, /--client-crl-file needs --client-ca-file/],
+    [
+      ["--client-cert-auth", "--client-ca-file", junk, "--security-mode=mixed"],
+      WITH_SECRET,
+      /keeps nobody out/,
+    ],
     [["--tls-key-file", junk], WITH_SECRET, /--tls-key-file needs --tls-cert-file/],
     [
       ["cert", "key", "ca"].map((part) => `--peer-${part}-file=x`),

@@ -12,6 +12,7 @@ import {
   parseSecretRing,
   type SecurityMaterial,
 } from "@caucus/security";
+import { parseRevocationLists } from "@caucus/security/internal";
 import { optionName } from "../framework/command/option-schema.ts";
 import type { Environment } from "../framework/config/read-environment.ts";
 import { readSecretRing, readSmallFile, secretSourceOf } from "../framework/secret-source.ts";
@@ -59,13 +60,23 @@ export async function startSecurity(start: SecurityStart): Promise<Protection> {
     throw invalid("--insecure is for nodes without a secret, and this one has one");
   if (source?.kind === "file") await warnIfReadable(source.path, logger);
   const mode = flags.securityMode;
+  if (flags.clientCertAuth && mode === "mixed")
+    throw invalid(
+      "--client-cert-auth can't be given with --security-mode mixed, which keeps nobody out",
+    );
   const security = await NodeSecurity.create({
     ring,
     ...(await files.load()),
+    clientNames: flags.clientAllowedNames,
+    requiresCertificate: flags.clientCertAuth,
     mode,
     hosts,
     logger,
   });
+  if (!security.hasCertificate && flags.clientCertAuth)
+    throw invalid(
+      "with an agent secret, --client-cert-auth needs --tls-cert-file and --tls-key-file",
+    );
   if (!security.hasCertificate) await refuseOpenAgent(start.addresses);
   logger.info("security is on", {
     mode,
@@ -157,6 +168,8 @@ function invalid(message: string): CaucusError {
 interface FileGroup {
   readonly paths: readonly string[];
   readonly parse: (texts: readonly string[]) => Partial<SecurityMaterial>;
+  /** For a file that may be binary. */
+  readonly decode: ((bytes: Buffer) => string) | undefined;
   /** The content that is in use. */
   taken?: string;
 }
@@ -168,6 +181,8 @@ export class SecurityFiles {
   constructor(flags: SecurityFlags, secretPath: string | undefined) {
     requireTogether(flags, ["tlsCertFile", "tlsKeyFile"]);
     requireTogether(flags, ["peerCertFile", "peerKeyFile", "peerCaFile", "peerAllowedNames"]);
+    for (const field of ["clientCertAuth", "clientCrlFile", "clientAllowedNames"] as const)
+      if (isGiven(flags[field])) requireTogether(flags, [field, "clientCaFile"]);
     this.#add([secretPath], ([text = ""]) => ({ ring: parseSecretRing(text, "the file") }));
     this.#add([flags.tlsCertFile, flags.tlsKeyFile], ([cert = "", key = ""]) => {
       checkCertifiedKey({ cert, key }, Date.now());
@@ -177,6 +192,11 @@ export class SecurityFiles {
       parseCertificates(clientCa);
       return { clientCa };
     });
+    this.#add(
+      [flags.clientCrlFile],
+      ([bytes = ""]) => ({ revocationLists: parseRevocationLists(Buffer.from(bytes, "latin1")) }),
+      (bytes) => bytes.toString("latin1"),
+    );
     this.#add(
       [flags.peerCertFile, flags.peerKeyFile, flags.peerCaFile],
       ([cert = "", key = "", ca = ""]) => {
@@ -213,8 +233,12 @@ export class SecurityFiles {
     }
   }
 
-  #add(paths: readonly (string | undefined)[], parse: FileGroup["parse"]): void {
-    if (paths.every((path) => path !== undefined)) this.#groups.push({ paths, parse });
+  #add(
+    paths: readonly (string | undefined)[],
+    parse: FileGroup["parse"],
+    decode?: FileGroup["decode"],
+  ): void {
+    if (paths.every((path) => path !== undefined)) this.#groups.push({ paths, parse, decode });
   }
 }
 
@@ -224,7 +248,7 @@ async function takeChange(
   use: (parts: Partial<SecurityMaterial>) => unknown,
 ): Promise<boolean> {
   const texts: string[] = [];
-  for (const path of group.paths) texts.push(await readSmallFile(path));
+  for (const path of group.paths) texts.push(await readSmallFile(path, group.decode));
   if (texts.join() === group.taken) return false;
   try {
     await use(group.parse(texts));
@@ -239,9 +263,13 @@ async function takeChange(
   return true;
 }
 
+function isGiven(value: SecurityFlags[keyof SecurityFlags]): boolean {
+  return String(value || "") !== "";
+}
+
 function requireTogether(flags: SecurityFlags, fields: readonly (keyof SecurityFlags)[]): void {
-  const isGiven = (field: keyof SecurityFlags): boolean => String(flags[field] ?? "") !== "";
-  const [given, missing] = [fields.find(isGiven), fields.find((field) => !isGiven(field))];
+  const given = fields.find((field) => isGiven(flags[field]));
+  const missing = fields.find((field) => !isGiven(flags[field]));
   if (given === undefined || missing === undefined) return;
   throw new CaucusError(
     "invalid_argument",

@@ -55,11 +55,13 @@ export async function readSecretRing(
 }
 
 /** Rejects with CaucusError `invalid_argument`, also for a pipe or device, which may never end. */
-export async function readSmallFile(path: string): Promise<string> {
+export async function readSmallFile(
+  path: string,
+  decode: (bytes: Buffer) => string = decodeText,
+): Promise<string> {
   try {
     const found = await stat(path);
-    if (found.isFile() && found.size <= TEXT_FILE_BYTES_MAX)
-      return decodeText(await readFile(path));
+    if (found.isFile() && found.size <= TEXT_FILE_BYTES_MAX) return decode(await readFile(path));
   } catch (cause) {
     if (cause instanceof CaucusError)
       throw new CaucusError(cause.code, `${path}: ${cause.message}`);

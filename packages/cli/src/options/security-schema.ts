@@ -10,6 +10,9 @@ export interface SecurityFlags extends SecretFlags {
   readonly tlsCertFile: string | undefined;
   readonly tlsKeyFile: string | undefined;
   readonly clientCaFile: string | undefined;
+  readonly clientCertAuth: boolean;
+  readonly clientCrlFile: string | undefined;
+  readonly clientAllowedNames: readonly string[];
   readonly peerCertFile: string | undefined;
   readonly peerKeyFile: string | undefined;
   readonly peerCaFile: string | undefined;
@@ -51,6 +54,20 @@ export const SECURITY_SCHEMA: OptionSchema<SecurityFlags> = {
     placeholder: "FILE",
     defaultText: "none",
     doc: "CAs whose certificates identify clients. Such a certificate never counts as root or as a member.",
+  },
+  clientCertAuth: {
+    type: "flag",
+    doc: "Refuses clients without a certificate on the HTTP and etcd ports, whatever other credential they have. Needs --client-ca-file.",
+  },
+  clientCrlFile: {
+    type: "path",
+    placeholder: "FILE",
+    defaultText: "none",
+    doc: "Revocation lists for --client-ca-file, as PEM or DER. A list still counts after the date of its next update.",
+  },
+  clientAllowedNames: {
+    type: "host-list",
+    doc: "A certificate from --client-ca-file counts only if it is valid for one of these DNS names or IPv4 addresses.",
   },
   peerCertFile: {
     type: "path",

@@ -180,7 +180,7 @@ function encoded(schema: DescMessage, answer: Answer | undefined): Encoded | und
 function callOf(
   { access, isOpen, isRenewal = false, route }: Method,
   { bearer, socket }: Exchange,
-  { certificateRole }: EtcdConfig,
+  { anonymousRole, certificateRole }: EtcdConfig,
 ): Call | undefined {
   if (access === "public") return undefined;
   if (isOpen && bearer === undefined && identityOf(socket).kind === "none") return undefined;
@@ -189,6 +189,7 @@ function callOf(
     bearer,
     access,
     isRenewal,
+    anonymousRole,
     certificateRole,
     describe: () => ({ action: `etcd ${route}` }),
   });

@@ -99,9 +99,18 @@ async function pageOf(
     const foreign = server.hostNames.refusalOf(headers.host);
     if (foreign !== undefined) return failure(421, 7, `caucus: ${foreign}`);
     const describe = (): { action: string } => ({ action: "GET /metrics" });
+    const { anonymousRole, certificateRole } = parts.config;
     const bearer = bearerIn(headers.authorization);
     await server.authenticate(
-      new Call({ socket, bearer, access: "metrics", isProbe: true, describe }),
+      new Call({
+        socket,
+        bearer,
+        access: "metrics",
+        isProbe: true,
+        anonymousRole,
+        certificateRole,
+        describe,
+      }),
     );
     const text = await server.metrics.text();
     server.config.slices.owe(text.length);

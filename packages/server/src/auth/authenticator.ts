@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Allowance, CaucusError, TokenBuckets } from "@caucus/base";
-import { STATE_LEVEL } from "@caucus/kv";
+import { permissionsOf, STATE_LEVEL } from "@caucus/kv";
 import { ANONYMOUS } from "@caucus/kv/internal";
 import {
   type AccessControl,
@@ -14,8 +14,8 @@ import {
   type Right,
   toHave,
 } from "@caucus/node";
-import type { JwtVerifier, NodeSecurity } from "@caucus/security";
-import type { Call } from "../admission/call.ts";
+import { identityOf, type JwtVerifier, type NodeSecurity } from "@caucus/security";
+import type { Arrival, Call } from "../admission/call.ts";
 import { clientNetwork } from "../admission/client-network.ts";
 import type { Auditor } from "../audit/auditor.ts";
 import type { AccessRefusals } from "./access-refusals.ts";
@@ -66,11 +66,23 @@ export class Authenticator {
     const shown = credentialOf(arrival, jwt, security, access);
     const isAnonymous =
       arrival.takesAnonymous === true &&
-      "principal" in shown &&
-      shown.principal === undefined &&
+      !(shown instanceof Promise) &&
+      this.#lacksOwnRights(arrival, shown) &&
       access.level >= STATE_LEVEL.acls &&
       (security.mode === "required" || access.auth.isRequired);
     return isAnonymous ? ANONYMOUS_CREDENTIAL : shown;
+  }
+
+  /** In Consul, a certificate only lets its client connect. So one without a role counts as no credential. */
+  #lacksOwnRights({ bearer, socket }: Arrival, shown: Credential | BadCredential): boolean {
+    if (bearer !== undefined) return false;
+    const { access } = this.#parts;
+    const identity = identityOf(socket);
+    const isValid = identity.kind === "client" && identity.expiresAtMs > access.dateMs();
+    // A valid certificate fails only for lack of a name.
+    if ("failure" in shown) return isValid && shown.failure === "certificate";
+    if (shown.principal === undefined) return true;
+    return isValid && permissionsOf(access.view(), shown.principal)?.roles.length === 0;
   }
 
   #judge(call: Call, credential: Credential | BadCredential): Caller | Promise<Caller> {

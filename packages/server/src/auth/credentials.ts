@@ -40,6 +40,11 @@ const IN_URL: BadCredential = {
 
 /** The name of all certificates that have none, and a role from their port. */
 const UNNAMED = "unnamed";
+/**
+ * Clients without a credential get their port's role as a certificate of this name, which no CA may give,
+ * and without an end. So every member of state level 11 can apply their commands.
+ */
+const OF_ANONYMOUS = "caucus://anonymous";
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
 /** It spares most JWTs the look-up. */
 const SECRET_LENGTH_MAX = 256;
@@ -52,7 +57,7 @@ const lastTokens = new WeakMap<Socket, { readonly text: string; readonly shown: 
 
 /** Returns a promise only for a JWT that is new to this node. */
 export function credentialOf(
-  arrival: Pick<Arrival, "bearer" | "certificateRole" | "socket" | "url">,
+  arrival: Pick<Arrival, "anonymousRole" | "bearer" | "certificateRole" | "socket" | "url">,
   jwts: JwtVerifier | undefined,
   signers?: Signers,
   state?: StateView,
@@ -130,21 +135,26 @@ function ofJwt(jwt: VerifiedJwt, jwts: JwtVerifier): Credential | BadCredential 
 }
 
 function ofConnection(
-  { certificateRole, socket }: Pick<Arrival, "certificateRole" | "socket">,
+  {
+    anonymousRole,
+    certificateRole,
+    socket,
+  }: Pick<Arrival, "anonymousRole" | "certificateRole" | "socket">,
   state: StateView | undefined,
 ): Credential | BadCredential {
   const identity = identityOf(socket);
   if (identity.kind === "root") return { principal: { kind: "root" } };
+  const hasPortRoles = (state?.level ?? 0) >= STATE_LEVEL.etcdUsers;
   if (identity.kind === "none") {
-    const { refusal } = identity;
-    return refusal === undefined
-      ? { principal: undefined }
-      : { failure: "certificate", hint: refusal.message };
+    if (identity.refusal) return { failure: "certificate", hint: identity.refusal.message };
+    if (anonymousRole === undefined || !hasPortRoles) return { principal: undefined };
+    return {
+      principal: { kind: "certificate", name: OF_ANONYMOUS, expiresAtMs: 0, role: anonymousRole },
+    };
   }
   if (identity.kind !== "client") return NO_CLIENT;
   const { commonName, expiresAtMs, issuer } = identity;
-  const hasRole = issuer === "clientCa" && (state?.level ?? 0) >= STATE_LEVEL.etcdUsers;
-  const role = hasRole ? certificateRole : undefined;
+  const role = issuer === "clientCa" && hasPortRoles ? certificateRole : undefined;
   const name = (state?.hasEtcdUsers === true ? commonName : identity.name) ?? "";
   if (role !== undefined)
     return {
@@ -154,5 +164,5 @@ function ofConnection(
 }
 
 function isName(text: string): boolean {
-  return isUserName(USER_PREFIXES.certificate + text);
+  return text !== OF_ANONYMOUS && isUserName(USER_PREFIXES.certificate + text);
 }

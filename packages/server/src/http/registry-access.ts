@@ -1,7 +1,7 @@
 /** How routes reach the service registry. */
-import { TLSSocket } from "node:tls";
 import { CaucusError } from "@caucus/base";
 import type { RegistryUser, RunningRegistry } from "@caucus/registry";
+import { identityOf } from "@caucus/security";
 import type { ServerConfig } from "../options.ts";
 import type { RouteRequest } from "./exchange.ts";
 import { bearerOf } from "./route-options.ts";
@@ -27,15 +27,16 @@ export function registryOf({ registry }: Config): RunningRegistry {
 
 export function userOf(request: RouteRequest, config: Config): RegistryUser {
   const bearer = bearerOf(request);
-  // As on a member, a certificate is a credential, and so its client is not the anonymous one.
   const isOfConsul =
     request.routeOptions.config.isOfConsul === true &&
     (bearer !== undefined || !hasCertificate(request));
   return registryOf(config).userOf({ caller: request.caller, bearer, isOfConsul });
 }
 
+/** An agent can't know the roles of a client's certificate, so only root's and an invalid one count here. */
 export function hasCertificate({ raw: { socket } }: RouteRequest): boolean {
-  return socket instanceof TLSSocket && socket.getPeerX509Certificate() !== undefined;
+  const identity = identityOf(socket);
+  return identity.kind === "none" ? identity.refusal !== undefined : identity.kind !== "client";
 }
 
 /** For routes that an agent passes on. */

@@ -21,8 +21,8 @@ export function accessOptions(
   flags: Partially<AccessFlags>,
 ): Pick<ClientOptions, "token" | "transport"> {
   const { caFile, caPin, certFile, keyFile, secretFile, tokenFile } = flags;
-  if ([flags.token, tokenFile, certFile].filter(Boolean).length > 1) {
-    throw new ExitError("usage", "use only one of CAUCUS_TOKEN, --token-file and --cert-file");
+  if (flags.token && tokenFile) {
+    throw new ExitError("usage", "use only one of CAUCUS_TOKEN and --token-file");
   }
   if (keyFile && !certFile) throw new ExitError("usage", "--key-file needs --cert-file");
   if (caFile && caPin) throw new ExitError("usage", "use either --ca-file or --ca-pin, not both");

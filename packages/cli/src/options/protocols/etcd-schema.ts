@@ -17,6 +17,7 @@ export interface EtcdFlags {
   readonly etcdOpenMemberList: boolean;
   readonly etcdClientCertAuth: boolean;
   readonly etcdCertificateRole: string | undefined;
+  readonly etcdAnonymousRole: string | undefined;
   readonly etcdAuthTokenTtlMs: number;
   readonly etcdRequestBytesMax: number;
   readonly etcdTxnOperationsMax: number;
@@ -47,13 +48,19 @@ export const ETCD_SCHEMA: OptionSchema<EtcdFlags> = {
   etcdClientCertAuth: {
     type: "flag",
     default: false,
-    doc: "Refuses connections to the etcd port that show no client certificate, whatever other credential they have. Needs --client-ca-file.",
+    doc: "Like --client-cert-auth, but only for the etcd port: the HTTP port still takes passwords and tokens without a certificate.",
   },
   etcdCertificateRole: {
     type: "text",
     placeholder: "ROLE",
     defaultText: "none",
     doc: "A role that every certificate from --client-ca-file has on the etcd port, from state level 11 on. With admin, they may do what an etcd without users allows.",
+  },
+  etcdAnonymousRole: {
+    type: "text",
+    placeholder: "ROLE",
+    defaultText: "none",
+    doc: "With a secret: the role of clients without a credential on the etcd port, from state level 11 on. They still need TLS.",
   },
   etcdAuthTokenTtlMs: declared(
     AUTH_TOKEN_TTL_MS,
@@ -81,6 +88,7 @@ export function etcdSettings(
   flags: EtcdFlags & {
     readonly electionTimeoutMs: number;
     readonly clientCaFile: string | undefined;
+    readonly clientCertAuth: boolean;
   },
 ): EtcdOptions | undefined {
   if (flags.etcdAddr !== undefined) {
@@ -90,9 +98,9 @@ export function etcdSettings(
         `--etcd-version must be three numbers, such as ${ETCD_VERSION}, not ${JSON.stringify(flags.etcdVersion)}`,
       );
     }
-    const { etcdCertificateRole: certificateRole, etcdClientCertAuth: requiresCertificate } = flags;
+    const { etcdCertificateRole: certificateRole, etcdAnonymousRole: anonymousRole } = flags;
     if (
-      (requiresCertificate || certificateRole !== undefined) &&
+      (flags.etcdClientCertAuth || certificateRole !== undefined) &&
       flags.clientCaFile === undefined
     ) {
       throw new CaucusError(
@@ -100,8 +108,16 @@ export function etcdSettings(
         "--etcd-client-cert-auth and --etcd-certificate-role need --client-ca-file",
       );
     }
+    const requiresCertificate = flags.etcdClientCertAuth || flags.clientCertAuth;
+    if (requiresCertificate && anonymousRole !== undefined) {
+      throw new CaucusError(
+        "invalid_argument",
+        "--etcd-anonymous-role has no effect where clients need a certificate; use --etcd-certificate-role",
+      );
+    }
     return {
       certificateRole,
+      anonymousRole,
       requiresCertificate,
       version: flags.etcdVersion,
       isMemberListOpen: flags.etcdOpenMemberList,
