@@ -97,7 +97,7 @@ export async function startAsPrinted(
     SECRET: join(folder, "secret"),
     "SERVER.crt": join(folder, "server.crt"),
     "SERVER.key": join(folder, "server.key"),
-    "CA.crt": join(folder, "ca.crt"),
+    "CLIENT-CA.crt": join(folder, "ca.crt"),
   };
   // An address is known by its flag, and any other placeholder by its name.
   const argv = line

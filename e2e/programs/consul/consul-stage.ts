@@ -75,7 +75,11 @@ export async function startConsul(
   const ports = { http, server, serf_lan: lan, serf_wan: -1, dns: -1, grpc: -1 };
   const config = await stage.write(
     "consul.json",
-    JSON.stringify({ disable_update_check: true, ports, ...more }),
+    JSON.stringify({
+      disable_update_check: true,
+      ...more,
+      ports: { ...ports, ...Object(more).ports },
+    }),
   );
   const running = stage.start("consul", ["agent", "-dev", "-config-file", config]);
   const address = `127.0.0.1:${http}`;

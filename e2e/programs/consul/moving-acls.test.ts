@@ -50,8 +50,17 @@ async function move(
   await eventually("a role for agents", () =>
     caucus("auth", "role", "set", "agents", "registry:node", "register=*", ...asAdmin),
   );
-  const created = await caucus("auth", "token", "create", "host-1", "--role", "agents", ...asAdmin);
-  await caucus("auth", "role", "set", "dns", "discover=*", ...asAdmin);
+  const created = await caucus(
+    "auth",
+    "token",
+    "create",
+    "host-1",
+    "--role",
+    "agents",
+    "--ttl",
+    "never",
+    ...asAdmin,
+  );
   stage.start(process.execPath, [
     ...[CAUCUS_BIN, "node", "--node-name", "Host-1", "--listen", address, "--seed", member],
     ...[
@@ -59,7 +68,7 @@ async function move(
       await stage.write("agent-secret", await caucus("secret", "agent", "--secret-file", secret)),
     ],
     ...["--agent-token-file", await stage.write("agent-token", `${/caucus_\S+/.exec(created)}`)],
-    ...["--consul-config-dir", files, "--dns-addr", dns, "--dns-role", "dns"],
+    ...["--consul-config-dir", files, "--dns-addr", dns, "--dns-anonymous"],
   ]);
 
   return dns;

@@ -205,13 +205,8 @@ test(
       "--data-dir",
       `${folder}/restored`,
     ]);
-    const more = /If it had, add:(.*)/.exec(out)?.[1];
     const restored = await freeAddress();
-    await using _restored = await startAsPrinted(
-      out.replace(/^ {2}caucus node .*/m, `$&${more}`),
-      folder,
-      restored,
-    );
+    await using _restored = await startAsPrinted(out, folder, restored);
     await eventually("the copy serves", () => connect(stage, restored, "app").get("a/1"));
     await shell(
       `etcdctl ${flagsOf("app").join(" ").replace(etcd.address, restored)} lease keep-alive --once ${brief}`,

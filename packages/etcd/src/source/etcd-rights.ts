@@ -1,17 +1,28 @@
 /** Makes our roles and users of those of an etcd, and says where the two would differ. */
 import { randomBytes } from "node:crypto";
 import { printable } from "@caucus/base";
-import { type AuthRecord, type KeyGrant, USER_PREFIXES, validateCommand } from "@caucus/kv";
+import {
+  type AuthRecord,
+  type KeyGrant,
+  type Right,
+  USER_PREFIXES,
+  VERBS,
+  validateCommand,
+} from "@caucus/kv";
 import { ETCD_USERS, type StoredPassword } from "@caucus/kv/internal";
 import type { SourceRights } from "@caucus/node/internal";
 import { bcryptProblem } from "@caucus/security/internal";
 import { ourRoleName, ROOT } from "../services/auth/names.ts";
 import { type EtcdPermission, grantOf } from "../services/auth/permissions.ts";
 import { emptyRole } from "../services/auth/roles.ts";
+import type { EtcdFlags } from "./etcd-flags.ts";
 
 /** Nobody needs it, but scripts for 0.4.0 grant it. */
 const LEASES_ROLE = "etcd-leases";
 const COMPACTION_ROLE = "etcd-compaction";
+/** Unlike `admin`, it can't make users, and so gives a stranger no way to the secret. */
+const ANONYMOUS_ROLE = "etcd-anonymous";
+const ALL_KEYS: KeyGrant = { verbs: VERBS, from: new Uint8Array(0), to: undefined };
 /** For each minor version of etcd 3, the first patch in which only root may compact. */
 const STRICT_PATCHES: Readonly<Record<number, number>> = { 4: 42, 5: 28, 6: 9 };
 
@@ -27,6 +38,15 @@ export interface EtcdGuard {
   readonly hasAuth: boolean;
   /** `unnamed`: it demands them, but takes no user from them. A file does not tell. */
   readonly certificates: "none" | "required" | "unnamed" | "unknown";
+  /** @internal Undefined for a file. */
+  readonly listeners?:
+    | {
+        readonly hasTls: boolean;
+        /** The URLs without TLS. */
+        readonly plain: readonly string[];
+        readonly flags: EtcdFlags;
+      }
+    | undefined;
 }
 
 export interface EtcdAccess extends EtcdGuard {
@@ -42,6 +62,10 @@ export interface EtcdRights extends SourceRights, EtcdGuard {
   readonly users: readonly string[];
   /** A role that may use all leases. Undefined if there are no users. */
   readonly leasesRole: string | undefined;
+  /** @internal The role for clients without a credential, if etcd may have served those over TLS. */
+  readonly anonymousRole?: string | undefined;
+  /** @internal Whether etcd lists its members to anybody; undefined if that is not known. */
+  readonly isMemberListOpen?: boolean | undefined;
   /** What is not copied, each with the reason. */
   readonly leftBehind: readonly string[];
   /** Where Caucus will serve or refuse other calls than etcd did. */
@@ -50,21 +74,25 @@ export interface EtcdRights extends SourceRights, EtcdGuard {
 
 /** Leaving something out only takes rights away, so it does not keep the keys from moving. */
 export function rightsOf(access: EtcdAccess): EtcdRights {
-  const { certificates, hasAuth } = access;
+  const { certificates, hasAuth, listeners } = access;
   const copy = new RecordList();
   const roles = [...access.roles].flatMap(([name, permissions]) => {
     const role = { ...emptyRole(ourRoleName(name)), grants: copy.grantsOf(name, permissions) };
     return name !== ROOT && copy.add(name, role) ? name : [];
   });
-  const addRole = (wanted: string, right: "leases:manage" | "history:compact"): string => {
+  const addRole = (wanted: string, rights: Right[], grants: KeyGrant[] = []): string => {
     let name = wanted;
     while (access.roles.has(name)) name += "-2";
-    copy.add(name, { ...emptyRole(name), rights: [right] });
+    copy.add(name, { ...emptyRole(name), rights, grants });
     return name;
   };
-  const leasesRole = access.users.size > 0 ? addRole(LEASES_ROLE, "leases:manage") : undefined;
-  const ofAll = hasAuth && isStrict(access.version) === false;
-  const compaction = ofAll ? [addRole(COMPACTION_ROLE, "history:compact")] : [];
+  const leasesRole = access.users.size > 0 ? addRole(LEASES_ROLE, ["leases:manage"]) : undefined;
+  const anonymousRole = mayServeAnybodyByTls(access)
+    ? addRole(ANONYMOUS_ROLE, ["metrics", "leases:manage", "history:compact"], [ALL_KEYS])
+    : undefined;
+  const strict = isStrict(access.version);
+  const ofAll = hasAuth && strict === false;
+  const compaction = ofAll ? [addRole(COMPACTION_ROLE, ["history:compact"])] : [];
   const known = new Set([ROOT, ...roles]);
   const users = [...access.users].flatMap(([name, { hash, roles: named }]) => {
     const own = named.filter((role) => known.has(role)).map(ourRoleName);
@@ -88,9 +116,16 @@ export function rightsOf(access: EtcdAccess): EtcdRights {
     roles,
     users,
     leasesRole,
+    anonymousRole,
+    listeners,
+    isMemberListOpen: strict === undefined ? undefined : !strict,
     leftBehind,
     differences,
   };
+}
+
+function mayServeAnybodyByTls({ certificates, hasAuth, listeners }: EtcdGuard): boolean {
+  return !hasAuth && listeners?.hasTls !== false && ["none", "unknown"].includes(certificates);
 }
 
 class RecordList {
@@ -138,11 +173,14 @@ function isStrict(version: string | undefined): boolean | undefined {
   return minor >= 4 && patch >= (STRICT_PATCHES[minor] ?? 0);
 }
 
-function differencesOf({ certificates, hasAuth, users, version }: EtcdAccess): readonly string[] {
+function differencesOf(access: EtcdAccess): readonly string[] {
+  const { certificates, hasAuth, users, version } = access;
   const strict = isStrict(version);
   return [
     hasAuth &&
       "Calls without a user are refused, also on leases, alarms and the status. /metrics needs the right metrics; scrape --health-addr instead",
+    hasAuth &&
+      "Every user may ask for the status of a member, and anybody whether authentication is on. Some versions of etcd allow that only to root",
     hasAuth && "Only root may defragment, hash the keys, or change members and alarms",
     hasAuth &&
       strict === undefined &&
@@ -154,6 +192,14 @@ function differencesOf({ certificates, hasAuth, users, version }: EtcdAccess): r
     hasAuth &&
       certificates === "unnamed" &&
       "A certificate counts as the user with its common name, although this etcd lacks --client-cert-auth",
+    hasAuth &&
+      certificates === "unknown" &&
+      "A certificate counts as the user with its common name, even if etcd lacks --client-cert-auth",
+    hasAuth &&
+      certificates !== "none" &&
+      "The JSON gateway takes a certificate with a common name, which etcd refuses there",
+    mayServeAnybodyByTls(access) &&
+      "With --etcd-anonymous-role, anybody may use all keys and leases, and compact. Snapshots, maintenance and changes of users or members take an admin, and a wrong password or certificate is refused",
     !hasAuth &&
       users.size > 0 &&
       "Authentication is off in etcd, but it has users. With a secret, a client that gives a password has only the roles of its user",

@@ -29,9 +29,9 @@ export class EtcdSource implements ImportSource, FollowedSource {
   #rights: Promise<EtcdRights> | undefined;
 
   constructor(options: EtcdCallOptions & Partial<LiveAccessOptions>) {
-    const { metrics = async () => "", spoolFolder = tmpdir() } = options;
+    const { debugVars, metrics = async () => "", spoolFolder = tmpdir() } = options;
     this.#calls = new EtcdCalls(options);
-    this.#access = new LiveAccess(this.#calls, { metrics, spoolFolder });
+    this.#access = new LiveAccess(this.#calls, { debugVars, metrics, spoolFolder });
     this.#events = new EventFeed(this.#calls);
   }
 

@@ -2,11 +2,12 @@
 import { CaucusError, DecodeError } from "@caucus/base";
 import { CallError } from "@caucus/grpc/internal";
 import { CODES } from "../calls/status.ts";
-import { Auth, KV, Maintenance } from "../generated/rpc_pb.ts";
+import { Auth, Cluster, KV, Maintenance } from "../generated/rpc_pb.ts";
 import { NO_BOUND } from "../services/auth/permissions.ts";
 import { Connection, type ConnectionOptions } from "./connection.ts";
 import { askEach, type EtcdCalls } from "./etcd-calls.ts";
 import { EtcdDatabase } from "./etcd-database.ts";
+import { etcdFlagsIn } from "./etcd-flags.ts";
 import { type EtcdGuard, type EtcdRights, type EtcdUser, rightsOf } from "./etcd-rights.ts";
 import { spool } from "./spool.ts";
 
@@ -15,6 +16,8 @@ export interface LiveAccessOptions {
   readonly spoolFolder: string;
   /** The text of `/metrics`; empty if it can't be read. */
   metrics(): Promise<string>;
+  /** @internal The same for `/debug/vars`. */
+  readonly debugVars?: (() => Promise<string>) | undefined;
 }
 
 export class LiveAccess {
@@ -31,7 +34,7 @@ export class LiveAccess {
 
   /** Only root may read users and roles, and for others they are left behind. */
   async rights(): Promise<EtcdRights> {
-    const guard = await this.#probe();
+    const guard = await this.#guard();
     const { version } =
       (await this.#calls.call(Maintenance.method.status, {}).catch(unlessRefused)) ?? {};
     const none = { ...guard, version, roles: new Map(), users: new Map() };
@@ -105,6 +108,24 @@ export class LiveAccess {
     } finally {
       await file?.close();
     }
+  }
+
+  /** All TLS addresses of a member have the same guard, but a plain one tells nothing about it. */
+  async #guard(): Promise<EtcdGuard> {
+    const { url } = this.#calls.options;
+    const { certificates, hasAuth } = await this.#probe();
+    const flags = etcdFlagsIn((await this.#options.debugVars?.()) ?? "");
+    const list = await this.#calls.call(Cluster.method.memberList, {}).catch(unlessRefused);
+    const urls = [
+      url,
+      ...(list?.members.flatMap(({ clientURLs }) => clientURLs) ?? []),
+      ...(flags["listen-client-urls"]?.split(",") ?? []),
+      ...(flags["listen-client-http-urls"]?.split(",") ?? []),
+    ];
+    const usesTls = (one: string): boolean => /^\s*(https|unixs):/i.test(one);
+    const hasTls = urls.some(usesTls);
+    const listeners = { hasTls, flags, plain: [...new Set(urls.filter((one) => !usesTls(one)))] };
+    return { hasAuth, listeners, certificates: hasTls && !usesTls(url) ? "unknown" : certificates };
   }
 
   /** Asks as a client without a password would, and then as one without a certificate too. */

@@ -3,7 +3,7 @@ import { CaucusError } from "@caucus/base";
 import { AclCopy, HIDDEN } from "@caucus/consul/internal";
 import type { SourceRights } from "@caucus/node/internal";
 import { isObject, type Notes } from "../imported-keys.ts";
-import type { ConsulReader, Fields } from "./consul-reader.ts";
+import type { ConsulReader } from "./consul-reader.ts";
 
 /** Each type with the path of its list and of one record, and the field of its id. Lists leave out fields. */
 const PATHS = [
@@ -56,22 +56,4 @@ function readOne(reader: ConsulReader, path: string): Promise<unknown> {
   return reader.json(path).catch((thrown: unknown) => {
     if (!/with 40[34]: .*ACL not found/.test(CaucusError.from(thrown).message)) throw thrown;
   });
-}
-
-/** Notes the settings of Consul's ACLs that Caucus does not have. Returns whether it demands certificates. */
-export async function surveyGuards(
-  reader: ConsulReader,
-  hasAcls: boolean,
-  notes: Notes,
-): Promise<boolean> {
-  const self = await reader.json("agent/self");
-  const config: Fields = isObject(self) && isObject(self["DebugConfig"]) ? self["DebugConfig"] : {};
-  const text = JSON.stringify(config);
-  if (hasAcls && /"ACLDefaultPolicy":"allow"/.test(text))
-    notes.add(
-      "the default policy allow; here a token may do only what its rules allow, so give those to the anonymous token and to all others",
-    );
-  if (hasAcls && /"ACLEnableKeyListPolicy":true/.test(text))
-    notes.add("enable_key_list_policy; here a token may list the keys that it may read");
-  return /"VerifyIncoming(HTTPS)?":true/.test(text) && reader.usesCertificate;
 }

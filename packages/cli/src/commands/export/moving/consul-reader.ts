@@ -61,10 +61,6 @@ export class ConsulReader {
     return true;
   }
 
-  get usesCertificate(): boolean {
-    return this.#options.tls.cert !== undefined;
-  }
-
   /** The texts of the elements of an array, and its index. Read them all, or `close`. */
   async list(path: string): Promise<{ index: number; elements: AsyncIterable<string> | [] }> {
     // Consul answers 404 for a store without keys.

@@ -10,18 +10,19 @@ import { newClusterText } from "../../backup/backup-text.ts";
 import { print } from "../../client/output.ts";
 import { tableText } from "../../client/table-text.ts";
 import { Notes } from "../imported-keys.ts";
-import { type AclRecords, readAcls, surveyGuards } from "./consul-acls.ts";
+import { type AclRecords, readAcls } from "./consul-acls.ts";
 import { readCatalog } from "./consul-catalog.ts";
 import { consulKeySource } from "./consul-keys.ts";
 import { ConsulReader } from "./consul-reader.ts";
+import { type ConsulGuards, consulGuards } from "./guards/consul-guards.ts";
+import { flagsText, legendLines, neededLines, noteLines } from "./guards/member-options.ts";
 import { type Access, accessOf, type MoveFlags, moving, usage } from "./moving.ts";
 import type { FromConsulFlags } from "./moving-schema.ts";
 
-interface Moved extends Omit<Imported, "leases"> {
+interface Moved extends Omit<Imported, "leases">, ConsulGuards {
   readonly datacenter: string;
   readonly nodes: number;
   readonly instances: number;
-  readonly isGuarded: boolean;
   readonly tokens: number;
   readonly policies: number;
   readonly leftBehind: readonly string[];
@@ -34,10 +35,7 @@ const ADVICE: Readonly<Record<string, string>> = {
     "--consul-token-file or CONSUL_HTTP_TOKEN must have a token with the policy global-management; with builtin/global-read-only, the tokens are left behind",
 };
 
-const OF_GUARDED: string = [
-  "`caucus secret create > SECRET` makes the secret, which all nodes share. Members then need TLS, and",
-  "agents serve plain HTTP on loopback. The guide moving-from-consul.md shows how to start those.",
-].join("\n");
+const OF_AGENTS = "The guide moving-from-consul.md shows how to start the agents.";
 
 export async function importFromConsul(
   flags: FromConsulFlags & MoveFlags,
@@ -63,12 +61,8 @@ export async function importFromConsul(
       const notes = new Notes();
       const hasAcls = await reader.checkRights();
       const datacenter = await survey(reader, notes);
-      const demandsCertificates = await surveyGuards(reader, hasAcls, notes);
-      const isGuarded = hasAcls || demandsCertificates;
-      if (demandsCertificates)
-        notes.add(
-          "verify_incoming; here a client needs a token, or a certificate whose name has a role",
-        );
+      const guards = consulGuards(await reader.json("agent/self"), hasAcls);
+      const { isGuarded } = guards;
       const acls = (of: Notes): Promise<AclRecords> =>
         hasAcls ? readAcls(reader, datacenter, of) : Promise.resolve([]);
       const records = await acls(notes);
@@ -97,7 +91,7 @@ export async function importFromConsul(
         datacenter,
         nodes: count("claim-node"),
         instances: count("register-instance"),
-        isGuarded,
+        ...guards,
         tokens: records.filter(({ name }) => name.startsWith("token/")).length,
         policies: records.filter(({ name }) => name.startsWith("policy/")).length,
         leftBehind: notes.fullLines,
@@ -152,13 +146,19 @@ function movedText(moved: Moved, { directory, url }: Access): string {
     ["meanwhile", moved.isOutdated ? "WRITTEN TO" : "not written to"],
   ]);
   const left = leftBehind.map((line) => `\n  ${printable(line)}`).join("");
-  const found = `${table}\n${left && `\nLeft behind:${left}\n\n`}`;
+  const found = `${table}\n${left && `\nLeft behind:${left}\n\n`}${noteLines(moved).join("\n")}\n`;
   if (created === undefined)
-    return `${found}${left ? "All else" : "Everything"} fits. Nothing was written.`;
+    return [
+      `${found}${left ? "All else" : "Everything"} fits. Nothing was written.`,
+      ...neededLines(moved),
+    ].join("\n");
   const more = datacenter === "dc1" ? "" : ` --datacenter ${printable(datacenter)}`;
-  const guard = moved.isGuarded ? " --secret-file SECRET" : "";
-  const advice = moved.isGuarded ? `\n${OF_GUARDED}` : "";
-  return `${found}The copy has the same keys, values, flags and indexes of keys.\n\n${newClusterText({ ...created, tokens: 0 }, directory, more + guard)}${advice}`;
+  return [
+    `${found}The copy has the same keys, values, flags and indexes of keys.\n`,
+    newClusterText({ ...created, tokens: 0 }, directory, more + flagsText(moved)),
+    ...legendLines(moved),
+    OF_AGENTS,
+  ].join("\n");
 }
 
 async function tokenOf(

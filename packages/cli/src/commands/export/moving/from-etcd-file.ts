@@ -32,7 +32,7 @@ export async function importEtcdFile(
   // Only a database can tell what is left of each key, so a dry run makes one too.
   const scratch = dryRun ? await mkdtemp(join(tmpdir(), "caucus-import-")) : undefined;
   const directory = scratch ?? resolve(dataDir ?? "");
-  const place = { source: path, directory, usesTls: undefined };
+  const place = { source: path, directory };
   const report = await moving(
     { store: "etcd", directory },
     {},
@@ -48,7 +48,7 @@ export async function importEtcdFile(
         for (const warning of database.warnings())
           context.stderr.write(`caucus: warning: ${warning}\n`);
         const created = dryRun ? undefined : copied.created;
-        return etcdReport({ ...copied, created }, await database.rights(), place);
+        return etcdReport({ ...copied, created }, await database.rights());
       } catch (thrown) {
         const { code, message } = CaucusError.from(thrown);
         if (!(thrown instanceof DecodeError) && code !== "unsupported") throw thrown;

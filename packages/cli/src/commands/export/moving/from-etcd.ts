@@ -40,12 +40,7 @@ export async function importFromEtcd(
   const { directory, target, tls, url } = access;
   const user = await userOf(flags);
   if (flags.follow && target === undefined) throw usage("--follow can't be given with --dry-run");
-  const place = {
-    source: url,
-    directory,
-    usesTls: url.startsWith("https:"),
-    caFile: flags.etcdCaFile,
-  };
+  const place = { source: url, directory };
   const imported = await moving(access, ADVICE, context, async (options, bar) => {
     const { signal } = options;
     const source = new EtcdSource({
@@ -57,6 +52,7 @@ export async function importFromEtcd(
       outageMsMax: flags.follow ? OUTAGE_MS_MAX : 0,
       spoolFolder: target?.directory ?? tmpdir(),
       metrics: () => textAt(`${url}/metrics`, tls),
+      debugVars: () => textAt(`${url}/debug/vars`, tls),
     });
     using operator = flags.follow ? new Following(context, bar) : undefined;
     try {
@@ -67,7 +63,7 @@ export async function importFromEtcd(
             takeWord: operator.takeWord,
           })
         : importStore(source, target, options));
-      return etcdReport(copied, await source.rights(), place);
+      return etcdReport(copied, await source.rights());
     } finally {
       source.close();
     }
