@@ -120,8 +120,8 @@ test("K133: catalog/register makes one entry, and one that is refused leaves not
     const Checks = Array.from({ length: checks }, (_, at) => ({ CheckID: `c${at}` }));
     return JSON.stringify({ Node, Address: "192.0.2.1", Service, Checks });
   };
-  const { status, text } = await ask("PUT catalog/register", entry("far", 17));
-  assert.match(`${status} ${text}`, /^400 .*at most 16 checks/);
+  const { status, text } = await ask("PUT catalog/register", entry("far", 65));
+  assert.match(`${status} ${text}`, /^400 .*at most 64 checks/);
   assert.equal(await json("catalog/node/far?consistent"), null);
   await json("PUT catalog/register", entry("far", 2));
   assert.equal((await json("health/service/db"))[0].Checks.length, 2);
@@ -256,4 +256,15 @@ test("a node refuses a key or a value that is not bytes", async () => {
     /value must be a Uint8Array/,
   );
   await assert.rejects(service.get(text), /key must be a Uint8Array/);
+});
+
+test("catalog/register with SkipNodeUpdate needs no address, and keeps the one that a node has", async () => {
+  const register = async (more: object) => {
+    await json("PUT catalog/register", JSON.stringify({ Node: "bare", ...more }));
+    return (await json("catalog/node/bare?consistent")).Node.Address;
+  };
+  const skipping = { SkipNodeUpdate: true, Service: { Service: "mail", Address: "192.0.2.7" } };
+  assert.equal(await register(skipping), "unknown.invalid");
+  await register({ Address: "192.0.2.8" });
+  assert.equal(await register(skipping), "192.0.2.8");
 });

@@ -32,7 +32,12 @@ export { historyAhead } from "./core/history/history-ahead.ts";
 export { KeyCounts } from "./core/keys/key-counts.ts";
 export { valueBytesOf } from "./core/keys/key-records.ts";
 export { aclOnService, onNode } from "./core/registry/instance-commands.ts";
-export { checksProblem, INTERVAL_MS_MIN, TIME_MS_MAX } from "./core/registry/validate-registry.ts";
+export {
+  checksProblem,
+  INTERVAL_MS_MIN,
+  nodeChecksMax,
+  TIME_MS_MAX,
+} from "./core/registry/validate-registry.ts";
 export { keyProblem } from "./core/validate-fields.ts";
 export {
   AUTH_RECORDS_MAX,

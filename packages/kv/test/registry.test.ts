@@ -382,3 +382,24 @@ test("K133: a node, an instance and checks take effect together or not at all, u
   for (const more of [{ external: entry.external }, { checks: entry.checks }])
     assert.match(secured.outcome(web, { ...alone, ...more }), /^permission-denied/);
 });
+
+test("a node has up to 16 checks, and 64 from state level 12", () => {
+  for (const [level, countMax] of [
+    [11, 16],
+    [12, 64],
+  ] as const) {
+    const secured = new SecuredState(level);
+    secured.outcome(ROOT, claim("a"));
+    const outcomes = Array.from({ length: 65 }, (_, at) => ttl(`c${at}`)).map((check) =>
+      secured.outcome(ROOT, {
+        kind: "set-check",
+        node: "a",
+        id: "",
+        service: "",
+        checkId: check.id,
+        check,
+      }),
+    );
+    assert.equal(outcomes.filter((outcome) => outcome === "ok").length, countMax);
+  }
+});

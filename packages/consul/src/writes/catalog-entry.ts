@@ -30,6 +30,8 @@ const DEFINED: readonly string[] =
     " ",
   );
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
+/** Consul lets a new node lack an address. Here each has one, so it gets a name that never resolves (RFC 6761). */
+const NO_ADDRESS = "unknown.invalid";
 
 export interface Entry {
   readonly node: { readonly name: string; readonly address: string; readonly meta: Pairs };
@@ -46,17 +48,25 @@ export function entryIn(body: unknown, query: Datacenters): Entry {
   const fields = new Fields("the body", body);
   const spelling = nodeIn(fields, query);
   const name = foldCase(spelling);
-  const node = { name, address: fields.text("Address"), meta: fields.pairs("NodeMeta") };
+  const keepsNode = fields.boolean("SkipNodeUpdate");
+  const node = {
+    name,
+    address: fields.text("Address") || (keepsNode ? NO_ADDRESS : ""),
+    meta: fields.pairs("NodeMeta"),
+  };
   // The id that a node shows follows from its name.
   const id = fields.text("ID");
   if (id !== "" && !UUID.test(id)) throw invalid(`ID must be a UUID, not ${quote(id)}`);
-  if (fields.pairs("TaggedAddresses").some(([, address]) => address !== node.address)) {
+  if (
+    fields
+      .pairs("TaggedAddresses")
+      .some(([, address]) => address !== "" && address !== node.address)
+  ) {
     throw invalid(
       "TaggedAddresses must be empty: a node has one address, but a service can have more",
     );
   }
   fields.passOver("Locality");
-  const keepsNode = fields.boolean("SkipNodeUpdate");
   const bare = serviceIn(fields.object("Service"), query);
   const all = checksIn(fields).map((check) => checkIn(check, name));
   fields.finish();

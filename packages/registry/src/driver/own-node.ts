@@ -1,12 +1,13 @@
 /** This process as a node of the registry: its claim to the name, its presence, and what its settings declare. */
 import { CaucusError, type Logger } from "@caucus/base";
 import { MEMBER_OWNER } from "@caucus/kv/internal";
-import type {
-  Check,
-  NodeDefinition,
-  Registration,
-  RegistryCommand,
-  RegistryNode,
+import {
+  type Check,
+  type NodeDefinition,
+  REGISTRY_LIMITS,
+  type Registration,
+  type RegistryCommand,
+  type RegistryNode,
 } from "@caucus/kv/registry";
 import { isDeclaredCheck } from "../core/definitions.ts";
 import { mark, RENEW_EVERY_MS } from "../core/presences.ts";
@@ -23,6 +24,7 @@ const REFUSED_RETRY_MS = 5_000;
 const LASTING: ReadonlySet<string> = new Set([
   ...["unauthenticated", "permission_denied", "invalid_argument", "quota_exceeded"],
 ]);
+const TOO_MANY_CHECKS = "the registry can't take all the checks that this node's files name";
 
 export interface OwnNodeParts {
   readonly definition: NodeDefinition;
@@ -205,7 +207,7 @@ export class OwnNode {
       if (isRegistered(catalog, command)) registrations.add(registration);
       else commands.push([command, registration]);
     }
-    this.#tidied = commands.length === 0 ? declared : undefined;
+    this.#tidied = undefined;
     // One that is refused must not keep out the others.
     const outcomes = await Promise.allSettled(
       commands.map(async ([command, registration]) => {
@@ -214,7 +216,28 @@ export class OwnNode {
       }),
     );
     const failed = outcomes.find((outcome) => outcome.status === "rejected");
+    await this.#markMissing(
+      checks.some((each) => !registrations.has(each)),
+      failed?.reason,
+    );
     if (failed !== undefined) throw failed.reason;
+    if (commands.length === 0) this.#tidied = declared;
+  }
+
+  /**
+   * V21: a node would look healthier without a check that exceeds its limit, so it is in maintenance
+   * meanwhile. The limit depends on the state level, and checks from the API count for it too.
+   */
+  async #markMissing(isCheckMissing: boolean, failure: unknown): Promise<void> {
+    if (this.record === undefined) return;
+    const { checks, maintenance, name: node } = this.record;
+    const command = { kind: "set-maintenance", node, id: "", service: "" } as const;
+    if (!isCheckMissing && maintenance === TOO_MANY_CHECKS)
+      await this.#write({ ...command, reason: undefined });
+    if (!isCheckMissing || maintenance !== undefined || checks.length < REGISTRY_LIMITS.checks)
+      return;
+    if (CaucusError.from(failure).code === "invalid_argument")
+      await this.#write({ ...command, reason: TOO_MANY_CHECKS });
   }
 
   async #write(command: RegistryCommand): Promise<void> {

@@ -37,6 +37,7 @@ import { isSame, readInstance, readRegistryNode } from "./registry-records.ts";
 import {
   checksProblem,
   nameProblem,
+  nodeChecksMax,
   nodeNameProblem,
   quoted,
   reasonProblem,
@@ -226,7 +227,9 @@ export function* setCheck(
       : mergeChecks(found.checks, [check], true, counters.level);
   if (isSame(CHECKS, checks, found.checks)) return undefined;
   const problem =
-    ("id" in found ? registrationProblem({ ...found, checks }) : checksProblem(checks)) ??
+    ("id" in found
+      ? registrationProblem({ ...found, checks })
+      : checksProblem(checks, nodeChecksMax(counters.level))) ??
     (yield* takenIdProblem(state, counters, command.node, found.checks, checks));
   if (problem !== undefined) return refused(counters, "invalid", problem);
   const reason = `check ${checkId} was ${check === undefined ? "removed" : "set"}`;

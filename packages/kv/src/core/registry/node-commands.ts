@@ -89,7 +89,7 @@ export const NODE_COMMANDS: CommandFamily<ClaimNode | MarkNode | RemoveNode | Re
     ...OF_NODE,
     number: 43,
     fields: { node: TEXT, reports: REPORTS },
-    problem: ({ node, reports }) => nodeNameProblem(node) ?? reportsProblem(reports),
+    problem: ({ node, reports }, level) => nodeNameProblem(node) ?? reportsProblem(reports, level),
     permissions: ({ node }) => [{ kind: "node", node }],
     execute(state, counters, { node, reports }) {
       const changes = new RegistryChanges(state, counters);

@@ -8,6 +8,7 @@ import {
   type Pairs,
   type Registration,
 } from "../../model/registry/records.ts";
+import { STATE_LEVEL } from "../../model/state-level.ts";
 import { CHECKS, NODE_DEFINITION, REGISTRATION } from "../../wire/registry-codec.ts";
 import { firstOf, numberProblem, utf8Bytes } from "../validate-fields.ts";
 import { bytesOf } from "./registry-records.ts";
@@ -24,6 +25,11 @@ const LABEL = "[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?";
 const NODE_NAME = new RegExp(`^${LABEL}(?:\\.${LABEL})*$`);
 const HOST_NAME = /^[\w-]{1,63}(\.[\w-]{1,63})*\.?$/;
 const HTTP_TOKEN = /^[\w!#$%&'*+.^`|~-]+$/;
+
+/** A host often has a check for each disk and daemon, so a node may have more than an instance. */
+export function nodeChecksMax(level: number = STATE_LEVEL.guards): number {
+  return level < STATE_LEVEL.guards ? LIMITS.checks : 64;
+}
 
 export function nodeNameProblem(name: string): Problem {
   if (name.length <= 128 && NODE_NAME.test(name.replaceAll(" ", "-"))) return undefined;
@@ -67,9 +73,9 @@ export function registrationProblem(registration: Registration): Problem {
   );
 }
 
-export function checksProblem(checks: readonly Check[]): Problem {
-  if (checks.length > LIMITS.checks) {
-    return `there must be at most ${LIMITS.checks} checks, not ${checks.length}`;
+export function checksProblem(checks: readonly Check[], countMax: number = LIMITS.checks): Problem {
+  if (checks.length > countMax) {
+    return `there must be at most ${countMax} checks, not ${checks.length}`;
   }
   const twice = checks.find(({ id }, at) => checks.findIndex((other) => other.id === id) < at);
   if (twice !== undefined) return `two checks have the id ${quoted(twice.id)}`;
@@ -131,7 +137,7 @@ function requestProblem({ headers, method }: Check): Problem {
   return bad && `the header ${quoted(bad[0])} must have a plain name, and a value in ASCII`;
 }
 
-export function reportsProblem(reports: readonly CheckReport[]): Problem {
+export function reportsProblem(reports: readonly CheckReport[], level: number): Problem {
   return (
     rangeProblem("the number of reports", reports.length, 1, LIMITS.reports) ??
     firstOf(
@@ -139,7 +145,7 @@ export function reportsProblem(reports: readonly CheckReport[]): Problem {
         id === "" ? undefined : nameProblem("id", id),
         numberProblem("ifIndex", ifIndex, 1),
         reasonProblem(removal),
-        rangeProblem("the number of results", results.length, 0, LIMITS.checks),
+        rangeProblem("the number of results", results.length, 0, nodeChecksMax(level)),
         ...results.map(({ output }) => textProblem("output", output, LIMITS.outputBytes)),
       ]),
     )
