@@ -13,6 +13,8 @@ const PAUSE_MS = 2_000;
 /** A key that the issuer has withdrawn counts for at most this long, unless the issuer can't be reached. */
 const FRESH_MS = 60_000;
 const URLS_MAX = 1_000;
+/** A bundle of SPIFFE has its own word for the keys that sign JWTs. */
+const KEY_PURPOSES = ["sig", "jwt-svid"];
 
 interface KeySet {
   readonly askedMs: number;
@@ -62,7 +64,7 @@ async function fetchKeys(url: string, ca: string): Promise<readonly JwtKey[]> {
       if (bytes > BYTES_MAX) throw new Error(`its answer has more than ${BYTES_MAX} bytes`);
       chunks.push(chunk);
     }
-    return parseJwtKeys(Buffer.concat(chunks).toString());
+    return parseJwtKeys(Buffer.concat(chunks).toString(), KEY_PURPOSES);
   } finally {
     request.destroy();
   }

@@ -24,10 +24,14 @@ const SHARED_BYTES_MIN = 32;
 
 /**
  * Leaves out keys for other purposes or of unknown kinds, which providers publish in the same set.
+ * `purposes` are the values of `use` that count.
  * @throws Error whose message repeats nothing of the text, since that may be secret
  */
-export function parseJwtKeys(text: string): readonly JwtKey[] {
-  const found = text.trimStart().startsWith("{") ? keysOfSet(text) : keysOfPem(text);
+export function parseJwtKeys(
+  text: string,
+  purposes: readonly unknown[] = ["sig"],
+): readonly JwtKey[] {
+  const found = text.trimStart().startsWith("{") ? keysOfSet(text, purposes) : keysOfPem(text);
   const keys = found.filter(({ algorithms }) => algorithms.length > 0);
   if (keys.length > KEYS_MAX)
     throw new Error(`it has ${keys.length} keys; ${KEYS_MAX} is the most`);
@@ -46,10 +50,10 @@ function keysOfPem(text: string): JwtKey[] {
   return blocks.map((block) => keyOf(orElse("a key is damaged", () => createPublicKey(block))));
 }
 
-function keysOfSet(text: string): JwtKey[] {
+function keysOfSet(text: string, purposes: readonly unknown[]): JwtKey[] {
   const { keys } = orElse("it is not valid JSON", () => JSON.parse(text) as { keys?: unknown });
   if (!Array.isArray(keys)) throw new Error('it has no list "keys"');
-  const offered = keys.filter(isForVerifying);
+  const offered = keys.filter((key) => isForVerifying(key, purposes));
   if (offered.some((key) => key.d !== undefined)) throw new Error(PRIVATE);
   const usable = offered.flatMap((key) => keyOfJwk(key) ?? []);
   if (usable.length === 0 && offered.length > 0) throw new Error("a key is damaged");
@@ -69,10 +73,10 @@ function keyOfJwk(key: JsonWebKey): JwtKey | undefined {
   }
 }
 
-function isForVerifying(key: JsonWebKey | null): key is JsonWebKey {
+function isForVerifying(key: JsonWebKey | null, purposes: readonly unknown[]): key is JsonWebKey {
   const { kty = "", use = "sig", key_ops: uses = ["verify"] } = key ?? {};
   const isKnown = ["EC", "OKP", "RSA", "oct"].includes(kty);
-  return isKnown && use === "sig" && Array.isArray(uses) && uses.includes("verify");
+  return isKnown && purposes.includes(use) && Array.isArray(uses) && uses.includes("verify");
 }
 
 function keyOf(material: KeyObject, { alg, kid: id }: JsonWebKey = {}): JwtKey {

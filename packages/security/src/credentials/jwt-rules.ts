@@ -50,13 +50,15 @@ export function candidateKeys(
   text: string,
   keys: readonly JwtKey[],
   rules: Pick<JwtRules, "algorithms">,
+  bytesMax: number = JWT_BYTES_MAX,
+  types: RegExp = ACCESS_TYPE,
 ): readonly JwtKey[] | JwtRefusal {
-  const header = headerOf(text);
+  const header = text.length > bytesMax ? undefined : headerOf(text);
   if (header === undefined) return "jwt_malformed";
   const { alg, kid, typ = "JWT" } = header;
   if (typeof alg !== "string" || !rules.algorithms.includes(alg)) return "jwt_algorithm";
   if (FORBIDDEN_PARAMETERS.some((name) => name in header)) return "jwt_header";
-  if (typeof typ !== "string" || !ACCESS_TYPE.test(typ)) return "jwt_header";
+  if (typeof typ !== "string" || !types.test(typ)) return "jwt_header";
   const named = keys.filter(({ id }) => id === undefined || kid === undefined || id === kid);
   if (named.length === 0) return "jwt_unknown_key";
   const fitting = named.filter(({ algorithms }) => algorithms.includes(alg));
@@ -64,7 +66,7 @@ export function candidateKeys(
 }
 
 function headerOf(text: string): Readonly<Record<string, unknown>> | undefined {
-  if (text.length > JWT_BYTES_MAX || !/^[\w-]+\.[\w-]+\.[\w-]*$/.test(text)) return undefined;
+  if (!/^[\w-]+\.[\w-]+\.[\w-]*$/.test(text)) return undefined;
   try {
     const header = decodeProtectedHeader(text);
     return repeatsName(partOf(text, 0)) ? undefined : header;

@@ -19,6 +19,11 @@ export interface LoginRules {
 
 export type Claims = Readonly<Record<string, unknown>>;
 
+/** A login sends its JWT once, and in a body, so it can list far more groups than fit into a header. */
+const JWT_BYTES_MAX: number = 64 * 1_024;
+/** SPIFFE allows the type `JOSE`. */
+const TYPES = /^(application\/)?((at\+)?jwt|jose)$/i;
+
 /** Never rejects. */
 export async function verifyLogin(
   text: string,
@@ -26,7 +31,7 @@ export async function verifyLogin(
   rules: LoginRules,
   nowMs: number,
 ): Promise<Claims | JwtRefusal> {
-  const candidates = candidateKeys(text, keys, rules);
+  const candidates = candidateKeys(text, keys, rules, JWT_BYTES_MAX, TYPES);
   if (typeof candidates === "string") return candidates;
   for (const { algorithms, material } of candidates) {
     const verified = compactVerify(text, material, { algorithms: [...algorithms] });
