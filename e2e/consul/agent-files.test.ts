@@ -54,3 +54,54 @@ test("V21: an agent has the services and checks of its directory, after a reload
   await agent.start();
   await becomes("memory critical");
 });
+
+test("V21: a mistake in a file is refused by a reload, and makes its instance critical at a start", async () => {
+  await using folder = await temporaryFolder();
+  const write = (word: string) =>
+    writeFile(
+      join(folder.path, "a.hcl"),
+      `service { name = "db" } service { name = "web" ${word} { ttl = "1h" } }`,
+    );
+  await write("check");
+  await using cluster = await RegistryCluster.start();
+  const agent = await cluster.addAgent("edge", ["--consul-config-dir", folder.path]);
+  const api = new ConsulApi(agent);
+  const hasOnly = (id: string) =>
+    eventually(id, async () =>
+      assert.deepEqual(Object.keys(await api.ok<object>("agent/checks")), [id]),
+    );
+  await hasOnly("service:web");
+  await write("chek");
+  await api.refuses(400, /a.hcl: the service "web": "chek" is unknown/, "PUT agent/reload");
+  await hasOnly("service:web");
+
+  await agent.kill("SIGTERM");
+  await agent.start();
+  await hasOnly("_file_mistake:web");
+  assert.match(agent.output, /has a mistake: a.hcl.*the instance web is critical/s);
+  assert.deepEqual([await api.ids("web?passing"), await api.ids("db?passing")], [[], ["db"]]);
+  await write("check");
+  await api.ok("PUT agent/reload");
+  await hasOnly("service:web");
+});
+
+test("V21: a node is in maintenance for as long as the registry can't take a check of its files", async () => {
+  await using folder = await temporaryFolder();
+  await using cluster = await RegistryCluster.start({
+    flags: ["--consul-config-dir", folder.path],
+  });
+  const api = new ConsulApi(cluster.members.node(1));
+  await api.settled();
+  const checks = Array.from({ length: 64 }, (_, at) => ({
+    name: `c${at}`,
+    ttl: "1h",
+    status: "passing",
+  }));
+  await api.ok("PUT agent/check/register", { ...checks[0], name: "by-api" });
+  await writeFile(join(folder.path, "a.json"), JSON.stringify({ checks }));
+  await api.refuses(400, /at most \d+ checks/, "PUT agent/reload");
+  assert.deepEqual(await api.ids("caucus?passing"), []);
+  await api.ok("PUT agent/check/deregister/by-api");
+  await eventually("all checks fit", () => api.ok("PUT agent/reload"));
+  assert.deepEqual(await api.ids("caucus?passing"), ["caucus"]);
+});

@@ -70,6 +70,7 @@ export async function killLeader({ members }: RegistryCluster): Promise<void> {
 export async function startConsul(
   stage: Stage,
   more: object = {},
+  flags: readonly string[] = [],
 ): Promise<{ address: string; running: CaucusProcess }> {
   const [http, server, lan] = await freePorts(3);
   const ports = { http, server, serf_lan: lan, serf_wan: -1, dns: -1, grpc: -1 };
@@ -81,7 +82,7 @@ export async function startConsul(
       ports: { ...ports, ...Object(more).ports },
     }),
   );
-  const running = stage.start("consul", ["agent", "-dev", "-config-file", config]);
+  const running = stage.start("consul", ["agent", "-dev", "-config-file", config, ...flags]);
   const address = `127.0.0.1:${http}`;
   await eventually(
     "Consul has its node",

@@ -1,143 +1,222 @@
-/** Reads the services and checks in the files of a Consul agent. Every other setting is ignored, and named. */
+/**
+ * Reads the services and checks in the files of a Consul agent. Its other settings are ignored, and named.
+ * V21: a mistake gives its instance a critical check, or the node if it may concern any instance.
+ */
 import { CaucusError } from "@caucus/base";
-import { type Check, newCheck, type Registration, registrationProblem } from "@caucus/registry";
-import { checksProblem } from "@caucus/registry/internal";
-import { invalid, quote } from "@caucus/server/internal/http";
-import { blocksOf, HclBlock, type HclValue, parseHcl } from "../hcl/parse-hcl.ts";
-import { checkedId, readCheck, readRegistration, required } from "../writes/definitions.ts";
-import { Fields } from "../writes/fields.ts";
+import {
+  type Check,
+  newCheck,
+  newRegistration,
+  type Registration,
+  registrationProblem,
+} from "@caucus/registry";
+import { checksProblem, nodeChecksMax } from "@caucus/registry/internal";
+import { quote } from "@caucus/server/internal/http";
+import { blocksOf, type HclBlock, type HclValue, parseHcl } from "../hcl/parse-hcl.ts";
+import { AGENT_SETTINGS } from "./agent-settings.ts";
+import {
+  definitionsAt,
+  type FileReport,
+  isLikeCheck,
+  loneCheckIn,
+  serviceIn,
+  textAt,
+} from "./file-definitions.ts";
 
 export interface AgentFile {
   readonly name: string;
-  readonly text: string;
+  /** Returns the text. What it throws counts as a mistake in the file. */
+  read(): string;
 }
 
 export interface AgentFiles {
   readonly services: readonly Registration[];
   /** Of the node. */
   readonly checks: readonly Check[];
-  /** Each begins with the name of its file. */
+  /** Each begins with the name of its file, like the mistakes. */
   readonly warnings: readonly string[];
+  readonly mistakes: readonly string[];
+  /** The ids of the instances that are critical because of a mistake; empty for the node. */
+  readonly critical: readonly string[];
 }
 
-/** The settings of the checks that Caucus does not run. */
-const NOT_RUN = [
-  "args",
-  "script",
-  "script_args",
-  "docker_container_id",
-  "udp",
-  "h2ping",
-  "os_service",
-  "alias_node",
-  "alias_service",
-];
+/** Stands for the node where the id of an instance is expected. */
+const NODE = "";
 
-type Warn = (text: string) => void;
-interface LoneCheck {
-  readonly serviceId: string;
+interface HeldCheck {
+  readonly file: string;
+  /** The id of its instance, or `NODE`. */
+  readonly holder: string;
   readonly check: Check;
-  readonly warn: Warn;
 }
 
-/** Of two services or checks with one id, the later counts. @throws CaucusError `invalid_argument` */
+/** A service or check replaces one with the same id in an earlier file. Never throws. */
 export function readAgentFiles(files: readonly AgentFile[]): AgentFiles {
-  const services = new Map<string, Registration>();
-  const lone = new Map<string, LoneCheck>();
-  const warnings: string[] = [];
-  for (const { name, text } of files) {
-    const warn: Warn = (what) => void warnings.push(`${name}: ${what}`);
-    try {
-      for (const [setting, value] of parseHcl(text).items) {
-        const [, kind] = /^(service|check)s?$/.exec(setting.toLowerCase()) ?? [];
-        if (kind === undefined) warn(`${quote(setting)} is ignored`);
-        for (const fields of kind === undefined ? [] : fieldsOf(kind, value, warn)) {
-          const found = kind === "service" ? serviceIn(fields, warn) : loneCheckIn(fields, warn);
-          if (found === undefined) continue;
-          if ("check" in found) lone.set(found.check.id, found);
-          else services.set(found.id, found);
-        }
+  const directory = new AgentDirectory();
+  for (const file of files) directory.add(file);
+  return directory.finish();
+}
+
+class AgentDirectory {
+  readonly #services = new Map<string, Registration>();
+  /** The ids that services of Connect have or may have. Their checks are ignored with them. */
+  readonly #proxies = new Set<string>();
+  readonly #innerChecks: HeldCheck[] = [];
+  readonly #loneChecks: HeldCheck[] = [];
+  readonly #warnings: string[] = [];
+  readonly #mistakes: { readonly holder: string | undefined; readonly text: string }[] = [];
+
+  add({ name: file, read }: AgentFile): void {
+    this.#attempt(file, NODE, ({ warn }) => {
+      const top = parseHcl(read());
+      for (const [name, value] of top.items) {
+        if (AGENT_SETTINGS.has(name.toLowerCase())) warn(`${quote(name)} is ignored`);
+        else if (!/^(service|check)s?$/i.test(name)) this.#addUnknown(file, name, value);
       }
+      for (const block of definitionsAt(top, "service")) this.#addService(file, block);
+      for (const block of definitionsAt(top, "check")) {
+        const holder = textAt(block, "service_id");
+        this.#attempt(file, holder, (report) =>
+          this.#loneChecks.push({ file, holder, check: loneCheckIn(block, report) }),
+        );
+      }
+    });
+  }
+
+  finish(): AgentFiles {
+    const held = this.#checksByHolder();
+    const checksOf = (holder: string): Check[] =>
+      (held.get(holder) ?? []).map(({ check }) => check);
+    for (const [holder, all] of held) {
+      const problem = this.#problemOf(holder, checksOf(holder));
+      if (problem !== undefined) this.#note(all.at(-1)?.file ?? "", holder, problem);
+    }
+    const critical = new Set(
+      this.#mistakes.flatMap(({ holder }) =>
+        holder === undefined ? [] : this.#services.has(holder) ? holder : NODE,
+      ),
+    );
+    const marked = (holder: string): Check[] => {
+      if (!critical.has(holder)) return checksOf(holder);
+      const all = [mistakeCheckOf(holder), ...checksOf(holder)];
+      return this.#problemOf(holder, all) === undefined ? all : all.slice(0, 1);
+    };
+    const services = [...this.#services.values()].map((given) => {
+      const whole = { ...given, checks: marked(given.id) };
+      const { checks, id, service } = whole;
+      return registrationProblem(whole) === undefined
+        ? whole
+        : newRegistration({ id, service, checks });
+    });
+    const mistakes = this.#mistakes.map(({ text }) => text);
+    return {
+      services,
+      checks: marked(NODE),
+      warnings: this.#warnings,
+      mistakes,
+      critical: [...critical],
+    };
+  }
+
+  /** Returns the id of the instance. If no more can be read, it has only that and its name. */
+  #addService(file: string, block: HclBlock): string {
+    const bare = newRegistration({ service: textAt(block, "name"), id: textAt(block, "id") });
+    const { id: holder } = bare;
+    const isRead = this.#attempt(file, holder, (report) => {
+      const service = serviceIn(block, report);
+      this.#proxies.add(service === undefined ? holder : `${holder}-sidecar-proxy`);
+      if (service === undefined) return;
+      if (this.#services.has(holder))
+        report.warn(`the service ${quote(holder)} replaces an earlier one with its id`);
+      this.#services.set(holder, service);
+      for (const check of service.checks) this.#innerChecks.push({ file, holder, check });
+    });
+    if (!isRead && registrationProblem(bare) === undefined) this.#services.set(holder, bare);
+    return holder;
+  }
+
+  /** A setting that looks like neither a service nor a check, as one of a newer Consul, makes nothing critical. */
+  #addUnknown(file: string, name: string, value: HclValue): void {
+    const holders = (blocksOf(value) ?? []).flatMap((block) => {
+      if (isLikeCheck(block)) return textAt(block, "service_id");
+      return textAt(block, "name") === "" ? [] : this.#addService(file, block);
+    });
+    for (const holder of holders.length > 0 ? holders : [undefined])
+      this.#note(file, holder, `${quote(name)} is no setting of Consul`);
+  }
+
+  /** The ids of checks are unique on a node, so a check that loses its id would be dropped. */
+  #checksByHolder(): Map<string, HeldCheck[]> {
+    const byId = new Map<string, HeldCheck>();
+    for (const each of [...this.#innerChecks, ...this.#loneChecks]) {
+      const {
+        check: { id },
+        file,
+        holder,
+      } = each;
+      const rival = byId.get(id);
+      if (rival !== undefined && (rival.holder !== holder || rival.file === file))
+        this.#note(
+          rival.file,
+          rival.holder,
+          `the check ${quote(id)} has the id of another in ${file}`,
+        );
+      else if (rival !== undefined)
+        this.#warnings.push(`${file}: the check ${quote(id)} replaces that of ${rival.file}`);
+      if (holder === NODE || this.#services.has(holder)) byId.set(id, each);
+      else if (this.#proxies.has(holder))
+        this.#warnings.push(`${file}: the check ${quote(id)} is ignored, like its service`);
+      else
+        this.#note(
+          file,
+          NODE,
+          `the check ${quote(id)} has the service_id ${quote(holder)}, which no file has`,
+        );
+    }
+    const held = new Map<string, HeldCheck[]>();
+    for (const each of byId.values()) {
+      if (!held.has(each.holder)) held.set(each.holder, []);
+      held.get(each.holder)?.push(each);
+    }
+    return held;
+  }
+
+  #problemOf(holder: string, checks: readonly Check[]): string | undefined {
+    const service = this.#services.get(holder);
+    return service === undefined
+      ? checksProblem(checks, nodeChecksMax())
+      : registrationProblem({ ...service, checks });
+  }
+
+  /** Notes what `read` throws as a mistake, and then returns false. */
+  #attempt(file: string, holder: string, read: (report: FileReport) => unknown): boolean {
+    try {
+      read({
+        warn: (text) => void this.#warnings.push(`${file}: ${text}`),
+        mistake: (text) => this.#note(file, holder, text),
+      });
+      return true;
     } catch (thrown) {
-      throw invalid(`${name}: ${CaucusError.from(thrown).message}`);
+      this.#note(file, holder, CaucusError.from(thrown).message);
+      return false;
     }
   }
-  const checks: Check[] = [];
-  for (const { check, serviceId, warn } of lone.values()) {
-    const service = services.get(serviceId);
-    if (serviceId === "") checks.push(check);
-    else if (service === undefined)
-      warn(`the check ${quote(check.id)} is ignored, because no file has its service`);
-    else
-      services.set(serviceId, {
-        ...service,
-        checks: [...service.checks.filter(({ id }) => id !== check.id), check],
-      });
+
+  #note(file: string, holder: string | undefined, what: string): void {
+    this.#mistakes.push({
+      holder,
+      text: `${file}: ${holder ? `the service ${quote(holder)}: ` : ""}${what}`,
+    });
   }
-  const problem = [checksProblem(checks), ...[...services.values()].map(registrationProblem)].find(
-    Boolean,
-  );
-  if (problem !== undefined) throw invalid(problem);
-  return { services: [...services.values()], checks, warnings };
 }
 
-function fieldsOf(kind: string, value: HclValue, warn: Warn): Fields[] {
-  const blocks = blocksOf(value);
-  if (blocks === undefined) throw invalid(`a ${kind} must be a block`);
-  const ignore = (name: string): void => warn(`${quote(name)} of a ${kind} is ignored`);
-  return blocks.map((block) => new Fields(`a ${kind}`, objectOf([block]), ignore));
-}
-
-/** Blocks of one name are merged, except for checks, which all go to `checks`. */
-function objectOf(blocks: readonly HclBlock[], isService = true): object {
-  const byName = new Map<string, HclValue[]>();
-  for (const [given, value] of blocks.flatMap(({ items }) => items)) {
-    const name = isService && /^checks?$/i.test(given) ? "checks" : given;
-    byName.set(name, [...(byName.get(name) ?? []), value]);
-  }
-  const plain = (name: string, values: readonly HclValue[]): unknown => {
-    const inner = values.flat().filter((each) => each instanceof HclBlock);
-    if (inner.length === 0) return values.at(-1);
-    return isService && name === "checks" ? inner.map(checkObjectOf) : objectOf(inner, false);
-  };
-  return Object.fromEntries([...byName].map(([name, values]) => [name, plain(name, values)]));
-}
-
-/** In a file, the id of a service's check may also be called `id`. */
-function checkObjectOf(block: HclBlock): object {
-  const { id, ...others } = objectOf([block], false) as Record<string, unknown>;
-  return id === undefined ? others : { CheckID: id, ...others };
-}
-
-function serviceIn(fields: Fields, warn: Warn): Registration | undefined {
-  if (!["", "typical"].includes(fields.text("Kind"))) {
-    warn(
-      `the service ${quote(fields.text("Name"))} is ignored, because it is a proxy or gateway of Connect`,
-    );
-    return undefined;
-  }
-  if (fields.take("Connect") !== undefined) warn('"connect" of a service is ignored');
-  fields.passOver("Proxy SocketPath Ports");
-  const service = readRegistration(fields, (check, id, name) => checkIn(check, id, name, warn));
-  const problem = registrationProblem(service);
-  if (problem !== undefined) throw invalid(`the service ${quote(service.id)}: ${problem}`);
-  return service;
-}
-
-function loneCheckIn(fields: Fields, warn: Warn): LoneCheck {
-  const [serviceId, id] = [fields.text("ServiceID"), fields.text("ID") || fields.text("CheckID")];
-  const name = id === "" ? required(fields, "Name") : fields.text("Name") || id;
-  const check = checkIn(fields, id || name, name, warn);
-  const problem = checksProblem([check]);
-  if (problem !== undefined) throw invalid(problem);
-  return { serviceId, check, warn };
-}
-
-/** Leaving out a check that can't be run would make its instance look healthier than it may be. */
-function checkIn(fields: Fields, id: string, name: string, warn: Warn): Check {
-  const setting = NOT_RUN.find((each) => [fields.take(each) ?? []].flat().some(Boolean));
-  if (setting === undefined) return readCheck(fields, id, name);
-  const output = `Caucus does not run a check with ${setting}; replace it with one of HTTP, TCP or gRPC, or send heartbeats to one with a TTL`;
-  warn(`the check ${quote(id)} counts as critical. ${output}`);
-  return newCheck({ id: checkedId(id), name, type: "manual", notes: fields.text("Notes"), output });
+/** The output leaves out the mistake, which may quote a password in a URL to all who can discover. */
+function mistakeCheckOf(holder: string): Check {
+  return newCheck({
+    id: holder === NODE ? "_file_mistake" : `_file_mistake:${holder}`,
+    name: "Mistake in a service file",
+    type: "manual",
+    output:
+      "A file in --consul-config-dir has a mistake. The node's log names it; correct it, and reload",
+  });
 }

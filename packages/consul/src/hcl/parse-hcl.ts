@@ -1,7 +1,8 @@
 /**
  * Reads version 1 of HCL, in which Consul's policies and files are written, and JSON. The libraries on
- * npm read version 2, which refuses some of these texts, and are megabytes of compiled Go.
+ * npm that read it rightly are megabytes of compiled Go.
  */
+import { isUtf8 } from "node:buffer";
 import { invalid, quote } from "@caucus/server/internal/http";
 
 export type HclValue = string | number | boolean | null | readonly HclValue[] | HclBlock;
@@ -15,9 +16,10 @@ export class HclBlock {
 const DEPTH_MAX = 16;
 const BLANK = /\s+|(?:#|\/\/)[^\n]*|\/\*[\s\S]*?\*\//y;
 const WORD = /[\p{L}_][\p{L}\p{N}_.-]*/uy;
-const NUMBER = /-?(?:0[xX][\da-fA-F]+|\d+(?:\.\d*)?(?:[eE][+-]?\d+)?)/y;
-const HEREDOC = /<<(-?)(\w+)\r?\n/y;
-const ESCAPE = /\\(?:u[\da-fA-F]{4}|U[\da-fA-F]{8}|x[0-7][\da-fA-F]|[01][0-7]{2}|[abfnrtv"\\/])/y;
+const NUMBER = /-?(?:0[xX][\da-fA-F]+|(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?)/y;
+const HEREDOC = /<<(-?)(\w+)\n/y;
+const ESCAPE = /\\(?:u[\da-fA-F]{4}|U[\da-fA-F]{8}|[abfnrtv"\\/])/y;
+const BYTE_ESCAPE = /\\(?:x([\da-fA-F]{2})|([0-3][0-7]{2}))/y;
 const ESCAPED: Readonly<Record<string, string>> = {
   a: "\x07",
   b: "\b",
@@ -33,22 +35,29 @@ const LITERALS: ReadonlyMap<string, HclValue> = new Map([
   ["null", null],
 ]);
 
-/** @throws CaucusError `invalid_argument`, which names the line, but no value: a file may hold tokens */
-export function parseHcl(text: string): HclBlock {
-  return new Parser(text).document();
+/**
+ * With `keepsJsonStrict`, JSON must have all its commas, and nothing of HCL. Consul stops reading a
+ * policy at such a flaw and keeps the rules before it, so that text has two meanings.
+ * @throws CaucusError `invalid_argument`, which names the line, but no value: a file may hold tokens
+ */
+export function parseHcl(text: string, keepsJsonStrict = false): HclBlock {
+  return new Parser(text.replaceAll("\r\n", "\n"), keepsJsonStrict).document();
 }
 
 class Parser {
   readonly #text: string;
+  readonly #isJson: boolean;
+  readonly #isStrict: boolean = false;
   #at = 0;
 
-  constructor(text: string) {
+  constructor(text: string, keepsJsonStrict: boolean) {
     this.#text = text;
+    this.#isJson = this.#takes("{");
+    this.#isStrict = this.#isJson && keepsJsonStrict;
   }
 
   document(): HclBlock {
-    const isJson = this.#takes("{");
-    const block = this.#block(0, isJson ? "}" : "");
+    const block = this.#block(0, this.#isJson ? "}" : "");
     if (this.#peek() !== "") this.#fail("the end");
     return block;
   }
@@ -56,15 +65,24 @@ class Parser {
   /** An empty `end` is that of the text. */
   #block(depth: number, end: string): HclBlock {
     const block = new HclBlock();
+    const lists = new Map<string, HclValue[]>();
     while (!this.#takes(end)) {
-      block.items.push([this.#name(end === "" ? "a name" : "a name or }"), this.#named(depth)]);
-      this.#takes(",");
+      const [name, value] = [this.#name(end === "" ? "a name" : "a name or }"), this.#named(depth)];
+      // HCL joins two lists of texts that have one name. JSON does not.
+      const isTexts =
+        !this.#isJson && Array.isArray(value) && !value.some((each) => each instanceof HclBlock);
+      const earlier = isTexts ? lists.get(name) : undefined;
+      if (earlier === undefined) block.items.push([name, value]);
+      else for (const each of value as HclValue[]) earlier.push(each);
+      if (isTexts) lists.set(name, earlier ?? value);
+      if (!this.#takes(",") && this.#isStrict && this.#peek() !== end) this.#fail(", or }");
     }
     return block;
   }
 
   /** What follows a name: a value, or labels and a block. */
   #named(depth: number): HclValue {
+    if (this.#isStrict && this.#peek() !== ":") this.#fail(":");
     if (this.#takes("=") || this.#takes(":") || this.#peek() === "{") return this.#value(depth);
     this.#limit(depth);
     const block = new HclBlock();
@@ -77,7 +95,9 @@ class Parser {
   }
 
   #name(wanted: string): string {
-    return this.#takes('"') ? this.#string() : (this.#match(WORD)?.[0] ?? this.#fail(wanted));
+    if (this.#takes('"')) return this.#string();
+    if (this.#isStrict) this.#fail("a name in double quotes");
+    return this.#match(WORD)?.[0] ?? this.#fail(wanted);
   }
 
   #value(depth: number): HclValue {
@@ -87,9 +107,9 @@ class Parser {
     if (this.#takes("[")) return this.#list(depth + 1);
     const [number] = this.#match(NUMBER) ?? [];
     if (number !== undefined)
-      return number.startsWith("-") ? -Number(number.slice(1)) : Number(number);
+      return number.startsWith("-") ? -this.#number(number.slice(1)) : this.#number(number);
     const [, indented, mark] = this.#match(HEREDOC) ?? [];
-    if (mark !== undefined) return this.#heredoc(mark, indented === "-");
+    if (mark !== undefined && !this.#isStrict) return this.#heredoc(mark, indented === "-");
     const literal = LITERALS.get(this.#match(WORD)?.[0] ?? "");
     return literal === undefined ? this.#fail("a value; a text needs double quotes") : literal;
   }
@@ -103,19 +123,51 @@ class Parser {
     return values;
   }
 
+  /** As in Go, an integer that begins with 0 is octal. */
+  #number(digits: string): number {
+    if (!/^0\d+$/.test(digits)) return Number(digits);
+    if (this.#isJson || /[89]/.test(digits)) this.#fail("a number without a leading 0");
+    return Number.parseInt(digits, 8);
+  }
+
   #string(): string {
     let value = "";
-    for (;;) {
-      value += this.#match(/[^"\\\n]*/y)?.[0];
-      if (this.#match(/"/y) !== undefined) return value;
-      const [sequence] = this.#match(ESCAPE) ?? this.#fail('a closing " or a known escape');
-      const [letter = "", digits] = [sequence[1], sequence.slice(2)];
-      const code = /\d/.test(letter)
-        ? Number.parseInt(letter + digits, 8)
-        : Number.parseInt(digits, 16);
-      if (code > 0x10ffff) this.#fail("a character of Unicode");
-      value += digits === "" ? (ESCAPED[letter] ?? letter) : String.fromCodePoint(code);
+    while (this.#match(/"/y) === undefined)
+      value +=
+        this.#interpolation() ??
+        this.#match(/[^"\\\n$]+|\$/y)?.[0] ??
+        this.#bytes() ??
+        this.#escape();
+    return value;
+  }
+
+  /** HCL keeps the text from a dollar sign with a brace to the matching brace, even its quotes. */
+  #interpolation(): string | undefined {
+    const from = this.#at;
+    if (this.#isJson || this.#match(/\$\{/y) === undefined) return undefined;
+    for (let open = 1; open > 0; ) {
+      const [, brace] = this.#match(/[^{}]*([{}])/y) ?? this.#fail("a } for the { after $");
+      open += brace === "{" ? 1 : -1;
     }
+    return this.#text.slice(from, this.#at);
+  }
+
+  /** Hexadecimal and octal escapes stand for bytes, so one character can take several. */
+  #bytes(): string | undefined {
+    const codes: number[] = [];
+    for (let found = this.#match(BYTE_ESCAPE); found; found = this.#match(BYTE_ESCAPE))
+      codes.push(Number(found[1] === undefined ? `0o${found[2]}` : `0x${found[1]}`));
+    if (codes.length === 0) return undefined;
+    const bytes = Buffer.from(codes);
+    return isUtf8(bytes) ? bytes.toString() : this.#fail("escapes whose bytes are UTF-8");
+  }
+
+  #escape(): string {
+    const [sequence] = this.#match(ESCAPE) ?? this.#fail('a closing " or a known escape');
+    const [letter = "", digits] = [sequence[1], sequence.slice(2)];
+    if (digits === "") return ESCAPED[letter] ?? letter;
+    const code = Number.parseInt(digits, 16);
+    return code > 0x10ffff ? this.#fail("a character of Unicode") : String.fromCodePoint(code);
   }
 
   #heredoc(mark: string, isIndented: boolean): string {
@@ -135,7 +187,7 @@ class Parser {
 
   /** The next character that is neither blank nor in a comment; empty at the end. */
   #peek(): string {
-    while (this.#match(BLANK) !== undefined);
+    while (this.#match(this.#isStrict ? /[ \t\r\n]+/y : BLANK) !== undefined);
     return this.#text[this.#at] ?? "";
   }
 

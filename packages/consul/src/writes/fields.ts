@@ -3,17 +3,25 @@ import type { Pairs } from "@caucus/registry";
 import { invalid, nameType, quote } from "@caucus/server/internal/http";
 import { durationMs } from "../calls/duration.ts";
 
+/** Is told the names of the fields that have no effect. */
+interface FieldListener {
+  /** Consul knows the field, and it is not empty. */
+  ignored?(name: string): void;
+  /** Consul does not know the field. Without this function, such a field is refused. */
+  unknown?(name: string): void;
+}
+
 export class Fields {
   readonly #place: string;
   /** Those that nobody has taken yet. */
   readonly #left = new Map<string, readonly [name: string, value: unknown]>();
 
-  readonly #ignore: ((name: string) => void) | undefined;
+  readonly #listener: FieldListener | undefined;
 
-  /** `place` names the object in messages. `ignore` is told of fields without effect, and then none is refused as unknown. */
-  constructor(place: string, given: unknown, ignore?: (name: string) => void) {
+  /** `place` names the object in messages. */
+  constructor(place: string, given: unknown, listener?: FieldListener) {
     this.#place = place;
-    this.#ignore = ignore;
+    this.#listener = listener;
     for (const [name, value] of entriesOf(place, given)) this.#left.set(keyOf(name), [name, value]);
   }
 
@@ -61,12 +69,12 @@ export class Fields {
 
   object(name: string): Fields | undefined {
     const value = this.take(name);
-    return value === undefined ? undefined : new Fields(name, value, this.#ignore);
+    return value === undefined ? undefined : new Fields(name, value, this.#listener);
   }
 
   objects(name: string): Fields[] {
     return listOf(name, this.take(name)).map(
-      (each) => new Fields(`an element of ${name}`, each ?? {}, this.#ignore),
+      (each) => new Fields(`an element of ${name}`, each ?? {}, this.#listener),
     );
   }
 
@@ -86,21 +94,22 @@ export class Fields {
   passOver(names: string): void {
     for (const name of names.split(" ")) {
       const [spelled = name] = this.#left.get(keyOf(name)) ?? [];
-      if (!isEmpty(this.take(name))) this.#ignore?.(spelled);
+      if (!isEmpty(this.take(name))) this.#listener?.ignored?.(spelled);
     }
   }
 
   /** Refuses what nobody has taken. */
   finish(): void {
     for (const [name] of this.#left.values()) {
-      if (this.#ignore === undefined)
+      if (this.#listener?.unknown === undefined)
         throw invalid(`${this.#place} has the unknown field ${quote(name)}`);
-      this.#ignore(name);
+      this.#listener.unknown(name);
     }
   }
 }
 
-function keyOf(name: string): string {
+/** The same for all spellings of the name of a field. */
+export function keyOf(name: string): string {
   return name.toLowerCase().replaceAll("_", "");
 }
 
