@@ -14,8 +14,8 @@ function issuer(kid: string) {
   return {
     pem: publicKey.export({ type: "spki", format: "pem" }),
     jwk: { ...publicKey.export({ format: "jwk" }), kid },
-    jwt(claims: object) {
-      const signed = `${part({ alg: "EdDSA", kid })}.${part({ aud: "consul.io", iat: Math.floor(Date.now() / 1e3), ...claims })}`;
+    jwt(claims: object, typ = "JWT") {
+      const signed = `${part({ alg: "EdDSA", kid, typ })}.${part({ aud: "consul.io", iat: Math.floor(Date.now() / 1e3), ...claims })}`;
       return `${signed}.${sign(null, Buffer.from(signed), privateKey).toString("base64url")}`;
     },
   };
@@ -43,6 +43,7 @@ test("N185: a login gives what the binding rules say, until the logout or the en
   const variable = (name: string) => `$\{value.${name}}`;
   for (const [Selector, BindType, BindName] of [
     ['"service" in value', "service", variable("service")],
+    ["list.groups is not empty and value.team == c", "service", "grouped"],
     ['"ops" in list.groups', "role", `team-${variable("team")}`],
   ])
     await api.ok("PUT acl/binding-rule", { AuthMethod: "jobs", Selector, BindType, BindName });
@@ -67,6 +68,8 @@ test("N185: a login gives what the binding rules say, until the logout or the en
   await as(web.SecretID).refuses(403, /^Permission denied/, "PUT kv/k", "x");
   const ops = await login({ groups: ["dev", "ops"], in: { team: "a" } });
   await as(ops.SecretID).ok("PUT kv/k", "x");
+  const groups = Array.from({ length: 1_000 }, (_, at) => `a-group-of-the-company-${at}`);
+  await as().ok("POST acl/login", body(own.jwt({ groups, in: { team: "c" } }, "JOSE")));
   const hourAgo = Math.floor(Date.now() / 1e3) - 3_600;
   for (const [jwt, says] of [
     [own.jwt({ groups: ["ops"], in: { team: "b" } }), /no binding rule/],
@@ -74,6 +77,8 @@ test("N185: a login gives what the binding rules say, until the logout or the en
     [own.jwt({ service: "web", iat: hourAgo }), /jwt_expired/],
     [own.jwt({ service: "web", nbf: hourAgo + 7_200 }), /jwt_not_yet_valid/],
     [issuer("1").jwt({ service: "web" }), /jwt_signature/],
+    [own.jwt({ groups: "", in: { team: "c" } }), /no binding rule/],
+    [own.jwt({ service: "web" }, "logout+jwt"), /jwt_header/],
     ["a.b.c", /jwt_malformed/],
   ] as const)
     await as().refuses(403, says, "POST acl/login", body(jwt));
@@ -101,7 +106,10 @@ test("H188: keys come from the URL of the method alone, within limits on their s
   const { as, root } = secured;
   const [first, second] = [issuer("1"), issuer("2")];
   const asked: string[] = [];
-  let keys = [first.jwk];
+  let keys: object[] = [
+    { ...first.jwk, use: "jwt-svid" },
+    { ...second.jwk, use: "x509-svid" },
+  ];
   const server = createServer(({ url = "" }, answer) => {
     asked.push(url);
     if (url === "/moved") answer.writeHead(302, { location: "/elsewhere" }).end();

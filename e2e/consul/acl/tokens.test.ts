@@ -153,14 +153,14 @@ test("K143: a secret is shown once, is in no file, and works after a restore", a
     await api.ask(`PUT ${path}`, { ...body, Description: "changed" }),
     await api.ask(path),
     await api.ask("acl/tokens"),
-    await as(SecretID).ask("acl/token/self"),
     await as(SecretID).ask("acl/tokens"),
     await api.ask("PUT acl/bootstrap", ""),
   ];
   assert.deepEqual(
     said.map(({ status }) => status),
-    [400, 400, 200, 200, 200, 200, 403, 403],
+    [400, 400, 200, 200, 200, 403, 403],
   );
+  assert.ok((await as(SecretID).ask("acl/token/self")).text.includes(SecretID));
   await cluster.caucus("backup", backup);
   const restoring = await runCommand(["restore", backup, "--data-dir", restored]);
   assert.equal(restoring.code, 0, restoring.err);
@@ -203,6 +203,16 @@ test("H189: an agent's default token serves only Consul's API, and replaces no o
   assert.equal((await as("", agent).ask("kv/k?raw")).text, "x");
   assert.deepEqual(await as("", agent).ids("caucus"), ["caucus"]);
   await as(randomUUID(), agent).refuses(403, /^ACL not found/, "kv/k");
+  for (const [sent, shown] of [
+    [{}, "<hidden>"],
+    [{ connection: "via" }, "<hidden>"],
+    [{ "x-consul-token": root }, root],
+    [{ authorization: `Bearer ${root}` }, root],
+  ] as const)
+    assert.equal(
+      (await new ConsulApi(agent, sent).ok<{ SecretID: string }>("acl/token/self")).SecretID,
+      shown,
+    );
   for (const headers of [{ authorization: "Basic eDp5" }, { "x-forwarded-for": "192.0.2.1" }])
     assert.equal((await new ConsulApi(agent, headers).ask("kv/k")).status, 403);
   for (const path of ["/api/kv/k", "/api/services/caucus"])

@@ -8,6 +8,7 @@ import { ANONYMOUS } from "@caucus/kv/internal";
 import {
   acceptAnyBodyAsJson,
   acceptAnyBytes,
+  bearerOf,
   hasCertificate,
   type Problem,
   problemOf,
@@ -34,6 +35,7 @@ import { registerAgentWrites } from "./writes/agent-writes.ts";
 import { registerCatalogWrites } from "./writes/catalog-writes.ts";
 
 export { AclCopy } from "./acl/acl-copy.ts";
+export { type AclMistake, adoptDatacenter } from "./acl/stored-acls.ts";
 export { HIDDEN } from "./acl/tokens.ts";
 export { type AgentFile, readAgentFiles } from "./files/agent-files.ts";
 export { NODE_MAINTENANCE, SERVICE_MAINTENANCE } from "./reads/records.ts";
@@ -66,6 +68,9 @@ export function registerConsul(app: FastifyInstance, context: ConsulContext, pre
     const inUrl = allowsTokenInUrl || security === undefined ? takeToken(request) : undefined;
     const token = (security && inUrl) || headers["x-consul-token"];
     if (token) headers.authorization = `Bearer ${token}`;
+    // By this header, a member tells the client's own token from an agent's default token.
+    const sent = bearerOf(request);
+    if (sent && headers.via === undefined) headers["x-consul-token"] = sent;
     // That is the secret of the anonymous token, which no other API must take.
     if (headers.authorization === `Bearer ${ANONYMOUS}`) delete headers.authorization;
     else if (

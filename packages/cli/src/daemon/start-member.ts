@@ -1,5 +1,6 @@
 /** Assembles a member: the node, and the HTTP server on top. */
 import { assertNever, CaucusError, type Logger } from "@caucus/base";
+import { adoptDatacenter } from "@caucus/consul/internal";
 import type { GrpcConnections } from "@caucus/http";
 import { type RunningNode, refuseStrayFiles, startNode } from "@caucus/node";
 import { type RunningRegistry, startRegistry } from "@caucus/registry";
@@ -44,6 +45,8 @@ export async function startMember(
     await node.stop();
   };
   try {
+    if (security !== undefined)
+      await adoptDatacenter(node, logger, settings.http.consul?.datacenter);
     audit =
       security && settings.audit && (await startAudit(settings.audit, node, security, logger));
     const { gossip } = node;

@@ -2,6 +2,7 @@
 import { hash } from "node:crypto";
 import { ACL_RULES, type AclRecord, type AclRule, type AclType } from "@caucus/kv/internal";
 import { invalid, quote } from "@caucus/server/internal/http";
+import { NO_SCOPES } from "../calls/refusals.ts";
 import type { Fields } from "../writes/fields.ts";
 
 export const UUID: RegExp = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
@@ -38,6 +39,36 @@ export interface AclKind {
   readonly idField: string;
   /** `before` is the record that an update replaces. @throws CaucusError `invalid_argument` */
   read(fields: Fields, scene: AclScene, before: AclRecord | undefined): Draft | Promise<Draft>;
+}
+
+/** Reads a whole body. @throws CaucusError `invalid_argument` */
+export async function draftIn(
+  kind: AclKind,
+  fields: Fields,
+  scene: AclScene,
+  before: AclRecord | undefined,
+): Promise<Draft> {
+  const draft = await kind.read(fields, scene, before);
+  finishBody(fields);
+  return draft;
+}
+
+/** Refuses the fields that nobody has taken, since a misspelt one may have been meant to restrict. */
+export function finishBody(fields: Fields): void {
+  for (const name of ["Namespace", "Partition", "AuthMethodNamespace"])
+    if (!["", "default"].includes(fields.text(name)))
+      throw invalid(`${name} must be empty: ${NO_SCOPES}`);
+  // Clients send back what they have read.
+  fields.passOver("Hash CreateIndex ModifyIndex");
+  fields.finish();
+}
+
+/** The `Name` in an object of variables for a template; empty if there is none. */
+export function variableIn(fields: Fields, field: string): string {
+  const variables = fields.object(field);
+  const name = variables?.text("Name") ?? "";
+  variables?.finish();
+  return name;
 }
 
 export function recordOf(type: AclType, draft: Draft, before?: AclRecord): AclRecord {
@@ -96,7 +127,11 @@ export function nameIn(
 
 /** Whether something that names these datacenters counts in this one. */
 export function isHere(datacenters: readonly string[], { datacenter }: AclScene): boolean {
-  return datacenters.length === 0 || datacenters.some((name) => name.toLowerCase() === datacenter);
+  if (datacenters.length === 0 || datacenters.includes(datacenter)) return true;
+  // Its author means this datacenter, but Consul takes it for another.
+  const similar = datacenters.find((name) => name.toLowerCase() === datacenter);
+  if (similar === undefined) return false;
+  throw invalid(`the name of a datacenter must be in lower case, not ${quote(similar)}`);
 }
 
 /** Consul leaves out empty lists. */

@@ -22,11 +22,20 @@ import {
   JSON_TYPE,
 } from "../calls/routes.ts";
 import { Fields } from "../writes/fields.ts";
-import { type AclKind, type Draft, documentOf, idOf } from "./acl-kind.ts";
-import { AclStore } from "./acl-store.ts";
+import {
+  type AclKind,
+  type Draft,
+  documentOf,
+  draftIn,
+  finishBody,
+  idOf,
+  UUID,
+} from "./acl-kind.ts";
+import { type AclStore, storeOf } from "./acl-store.ts";
 import { BINDING_RULES, jwtMethodOf, METHODS } from "./auth-methods.ts";
 import { KeySets } from "./key-sets.ts";
-import { audit, ownToken, registerLogin } from "./login.ts";
+import { audit, ownToken, registerLogin, tokenOf } from "./login.ts";
+import { mistakesIn } from "./stored-acls.ts";
 import { POLICIES, ROLES, TOKENS } from "./tokens.ts";
 
 /** Each kind with its path, that of its list, and the field that the list leaves out. */
@@ -53,6 +62,9 @@ const FILTERS: Readonly<Record<string, (record: AclRecord, wanted: string) => bo
       .flat()
       .some((each) => Object(each).ServiceName === name),
 };
+/** The body of a clone has the form of a token, but only its description counts. */
+const NOT_CLONED =
+  "AccessorID SecretID Policies Roles ServiceIdentities NodeIdentities TemplatedPolicies Local AuthMethod ExpirationTTL ExpirationTime CreateTime Rules Legacy";
 const READ: ConsulRoute = {
   config: {},
   takes: [...OF_BLOCKING, ...Object.keys(FILTERS)],
@@ -74,16 +86,11 @@ export function registerAcls(routes: ConsulRoutes, context: ConsulContext): void
     routes.add(`PUT acl/${path}/*`, { ...change, bodyLimit }, put);
     routes.add(`GET acl/${path}/*`, READ, (call) => read(call, context, kind));
     routes.add(`GET acl/${listPath}`, READ, (call) => list(call, context, kind, omitted));
-    routes.add(`DELETE acl/${path}/*`, change, async (call) => {
-      const store = new AclStore(call, context);
-      await store.catchUp();
-      const found = store.byId(kind.type, call.rest);
-      if (found?.name === ANONYMOUS_TOKEN)
-        throw invalid("the anonymous token can't be deleted; take its policies away");
-      if (found !== undefined) await store.delete(found);
-      return true;
-    });
+    routes.add(`DELETE acl/${path}/*`, change, (call) => remove(call, context, kind, path));
   }
+  routes.add("GET acl/mistakes", { config: {} }, async (call) =>
+    mistakesIn(await ready(call, context, [TO_READ])),
+  );
   routes.add("PUT acl/bootstrap", { ...change, bodyLimit }, (call) => bootstrap(call, context));
 }
 
@@ -93,17 +100,18 @@ function putAsAsked(
   kind: AclKind,
   keySets: KeySets,
 ): Promise<object> {
-  const store = new AclStore(call, context);
+  const store = storeOf(call, context);
   const [id = "", verb] = call.rest.split("/");
   return store.put(kind, async () => {
     const before = id === "" ? undefined : existing(kind, store.byId(kind.type, id));
-    const fields = new Fields("the body", call.request.body ?? {});
     if (verb !== undefined) {
       if (kind !== TOKENS || verb !== "clone" || before === undefined)
         throw invalid("the path must end with an id");
-      return { draft: await cloneOf(store, before, fields.text("Description")) };
+      return {
+        draft: await cloneOf(store, before, new Fields("the body", call.request.body ?? {})),
+      };
     }
-    const draft = await kind.read(fields, store, before);
+    const draft = await draftIn(kind, new Fields("the body", call.request.body), store, before);
     const { Config, Name, Warnings = [] } = draft.document;
     if (kind === METHODS) await keySets.of(jwtMethodOf(Config), true);
     for (const warning of Warnings as string[])
@@ -112,20 +120,48 @@ function putAsAsked(
   });
 }
 
-function cloneOf(store: AclStore, token: AclRecord, description: string): Draft | Promise<Draft> {
+function cloneOf(store: AclStore, token: AclRecord, fields: Fields): Draft | Promise<Draft> {
+  const description = fields.text("Description");
+  fields.passOver(NOT_CLONED);
+  finishBody(fields);
   const { AccessorID: _, SecretID: __, ...shown } = store.show(TOKENS, token);
   const body = { ...shown, Description: description || shown["Description"] };
   return TOKENS.read(new Fields("the token", body), store, undefined);
 }
 
+/** No message quotes the path, where a client may have put a secret in place of the id. */
+async function remove(
+  call: ConsulCall,
+  context: ConsulContext,
+  kind: AclKind,
+  path: string,
+): Promise<boolean> {
+  const store = storeOf(call, context);
+  await store.catchUp();
+  const found = store.byId(kind.type, call.rest);
+  if (found === undefined && kind !== METHODS && !UUID.test(call.rest))
+    throw invalid(`the path must end with the whole ${kind.idField}, which is a UUID`);
+  // A client that deletes again, such as Nomad, looks for these words.
+  if (found === undefined)
+    throw new KnownRefusal(404, `Cannot find ${path.replace("-", " ")} to delete`);
+  if (found.name === ANONYMOUS_TOKEN)
+    throw invalid("the anonymous token can't be deleted; take its policies away");
+  if (found.name === tokenOf(store, rightsOf(call.request.caller))?.name)
+    throw invalid("the token of the request can't delete itself; use another one");
+  await store.delete(found);
+  return true;
+}
+
 /** As in Consul, it succeeds once. It takes an admin's credential, so the first caller is not just anybody. */
 async function bootstrap(call: ConsulCall, context: ConsulContext): Promise<object> {
-  const store = new AclStore(call, context);
+  const store = storeOf(call, context);
+  const fields = new Fields("the body", call.request.body ?? {});
   const body = {
-    SecretID: new Fields("the body", call.request.body ?? {}).text("BootstrapSecret"),
+    SecretID: fields.text("BootstrapSecret"),
     Description: "Bootstrap Token (Global Management)",
     Policies: [{ ID: idOf(MANAGEMENT_POLICY) }],
   };
+  fields.finish();
   const token = await store.put(TOKENS, async () => {
     const done = store.byId("bootstrap", idOf(BOOTSTRAPPED));
     if (done === undefined)
@@ -148,12 +184,14 @@ async function bootstrap(call: ConsulCall, context: ConsulContext): Promise<obje
 }
 
 async function read(call: ConsulCall, context: ConsulContext, kind: AclKind): Promise<object> {
-  const { rest, request } = call;
+  const { rest } = call;
   const isOwn = kind === TOKENS && rest === "self";
   const store = await ready(call, context, isOwn ? [] : [TO_READ]);
-  if (isOwn) return ownToken(store, rightsOf(request.caller));
+  if (isOwn) return ownToken(store, call);
   const isByName = rest.startsWith("name/") && (kind === POLICIES || kind === ROLES);
-  const found = isByName ? store.byAlias(kind.type, idOf(rest)) : store.byId(kind.type, rest);
+  // Go's client escapes a name twice. Of the characters of a name, that changes only the slash.
+  const name = idOf(rest).replace(/%2F/i, "/");
+  const found = isByName ? store.byAlias(kind.type, name) : store.byId(kind.type, rest);
   return store.show(kind, existing(kind, found, isByName));
 }
 
@@ -184,7 +222,7 @@ async function ready(
   demands: readonly RequiredPermission[],
 ): Promise<AclStore> {
   const { query, reply, request, waits } = call;
-  const store = new AclStore(call, context);
+  const store = storeOf(call, context);
   const { index, waitMs } = query.blocking();
   const judge = async (): Promise<void> => {
     if (!query.has("stale")) await store.catchUp();

@@ -1,4 +1,4 @@
-/** The records of Consul's ACLs on a member, for one request. */
+/** The records of Consul's ACLs on a member, for one request or pass over them. */
 import { hash } from "node:crypto";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
@@ -32,6 +32,18 @@ const PAGE_OTHERS = 200;
 /** Each failed attempt means that another client's change of the same record or name has succeeded. */
 const ATTEMPTS_MAX = 32;
 
+/** With `asMember`, the route has judged the client itself. */
+export function storeOf(call: ConsulCall, context: ConsulContext, asMember = false): AclStore {
+  const { access, security } = context.config;
+  if (security === undefined) throw new KnownRefusal(401, "ACL support disabled");
+  if (access === undefined) throw new CaucusError("unavailable", "only a member can answer this");
+  return new AclStore(access, call.query.datacenter, (command) =>
+    asMember
+      ? access.writeAsMember(command)
+      : call.request.caller.keyValues.write(command, writeOptionsOf(call, context)),
+  );
+}
+
 export class AclStore implements AclScene {
   readonly isImport = false;
   readonly datacenter: string;
@@ -40,17 +52,14 @@ export class AclStore implements AclScene {
   /** A list of tokens names the same few policies again and again. */
   readonly #names = new Map<string, unknown>();
 
-  /** With `asMember`, the route has judged the client itself. */
-  constructor(call: ConsulCall, context: ConsulContext, asMember = false) {
-    const { access, security } = context.config;
-    if (security === undefined) throw new KnownRefusal(401, "ACL support disabled");
-    if (access === undefined) throw new CaucusError("unavailable", "only a member can answer this");
-    this.datacenter = call.query.datacenter;
+  constructor(
+    access: AccessControl,
+    datacenter: string,
+    write: (command: Command) => Promise<unknown>,
+  ) {
+    this.datacenter = datacenter;
     this.#access = access;
-    this.#write = (command) =>
-      asMember
-        ? access.writeAsMember(command)
-        : call.request.caller.keyValues.write(command, writeOptionsOf(call, context));
+    this.#write = write;
   }
 
   get nowMs(): number {

@@ -4,7 +4,7 @@ import { invalid, quote } from "@caucus/server/internal/http";
 import { durationMs } from "../calls/duration.ts";
 import { compileFilter, type Shape } from "../filter/compile-filter.ts";
 import { Fields } from "../writes/fields.ts";
-import { type AclKind, documentOf, idIn, idOf } from "./acl-kind.ts";
+import { type AclKind, documentOf, idIn, idOf, variableIn } from "./acl-kind.ts";
 import { rulesOfTemplate } from "./identities.ts";
 import { ROLE_NAME } from "./tokens.ts";
 
@@ -129,7 +129,7 @@ export const BINDING_RULES: AclKind = {
     const [Selector, BindType, BindName] = ["Selector", "BindType", "BindName"].map((field) =>
       fields.text(field),
     );
-    const variable = fields.object("BindVars")?.text("Name");
+    const variable = variableIn(fields, "BindVars");
     const rule = {
       BindType,
       BindName,
@@ -138,6 +138,8 @@ export const BINDING_RULES: AclKind = {
     if (!BIND_TYPES.includes(rule.BindType))
       throw invalid(`BindType must be one of ${BIND_TYPES.join(", ")}, not ${quote(BindType)}`);
     boundBy(rule, new Map(jwtMethodOf(Config).values.map(([, each]) => [each, "name"])));
+    if (Selector !== "" && Selector?.trim() === "")
+      throw invalid("Selector must be an expression, or empty for every JWT, not blank");
     await compileFilter(Selector ?? "", CLAIMS_SHAPE);
     const document = { Description: fields.text("Description"), AuthMethod, Selector, ...rule };
     return { id, parent: method.name, document };

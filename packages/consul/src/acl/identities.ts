@@ -2,7 +2,7 @@
 import type { AclRule, AclType } from "@caucus/kv/internal";
 import { invalid, quote } from "@caucus/server/internal/http";
 import type { Fields } from "../writes/fields.ts";
-import { type AclDocument, type AclScene, isHere, unlessEmpty } from "./acl-kind.ts";
+import { type AclDocument, type AclScene, isHere, unlessEmpty, variableIn } from "./acl-kind.ts";
 import { readPolicy } from "./policy-rules.ts";
 
 const IDENTITY_NAME = /^[a-z0-9]([a-z0-9_-]{0,254}[a-z0-9])?$/;
@@ -42,18 +42,22 @@ export function holdingsIn(fields: Fields, scene: AclScene, hasRoles: boolean): 
   };
   const services = fields.objects("ServiceIdentities").map((each) => {
     const [ServiceName, datacenters] = [each.text("ServiceName"), each.texts("Datacenters")];
+    each.finish();
     add("builtin/service", ServiceName, datacenters);
     return { ServiceName, Datacenters: unlessEmpty(datacenters) };
   });
   const nodes = fields.objects("NodeIdentities").map((each) => {
     const [NodeName, Datacenter] = [each.text("NodeName"), each.text("Datacenter")];
     if (Datacenter === "") throw invalid("a node identity must have a Datacenter");
+    each.finish();
     add("builtin/node", NodeName, [Datacenter]);
     return { NodeName, Datacenter };
   });
   const templated = fields.objects("TemplatedPolicies").map((each) => {
     const [TemplateName, datacenters] = [each.text("TemplateName"), each.texts("Datacenters")];
-    const Name = each.object("TemplateVariables")?.text("Name") ?? "";
+    const Name = variableIn(each, "TemplateVariables");
+    each.passOver("TemplateID");
+    each.finish();
     add(TemplateName, Name, datacenters);
     const TemplateVariables = Name === "" ? undefined : { Name };
     return { TemplateName, TemplateVariables, Datacenters: unlessEmpty(datacenters) };
@@ -83,6 +87,7 @@ export function rulesOfTemplate(template: string, name: string): readonly AclRul
 function linksIn(fields: Fields, field: string, type: AclType, scene: AclScene): string[] {
   return fields.objects(field).map((link) => {
     const [id, name] = [link.text("ID"), link.text("Name")];
+    link.finish();
     const found = id === "" ? scene.byAlias(type, name) : scene.byId(type, id);
     if (found !== undefined) return found.name;
     throw invalid(

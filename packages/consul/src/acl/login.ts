@@ -3,13 +3,13 @@ import { CaucusError } from "@caucus/base";
 import { type AclRecord, ANONYMOUS_TOKEN } from "@caucus/kv/internal";
 import { type CallerRights, rightsOf } from "@caucus/node/internal";
 import { type Claims, verifyLogin } from "@caucus/security/internal";
-import { invalid, quote } from "@caucus/server/internal/http";
+import { bearerOf, invalid, quote } from "@caucus/server/internal/http";
 import { KnownRefusal } from "../calls/refusals.ts";
 import type { ConsulCall, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import { compileFilter } from "../filter/compile-filter.ts";
 import { Fields } from "../writes/fields.ts";
-import { documentOf, idOf } from "./acl-kind.ts";
-import { AclStore } from "./acl-store.ts";
+import { documentOf, finishBody, idOf } from "./acl-kind.ts";
+import { type AclStore, storeOf } from "./acl-store.ts";
 import {
   type BindingRule,
   boundBy,
@@ -33,7 +33,7 @@ export function registerLogin(
   const route = { config: {}, bodyLimit: Math.min(BODY_BYTES_MAX, context.config.bodyLimitBytes) };
   routes.add("POST acl/login", route, (call) => login(call, context, keySets));
   routes.add("POST acl/logout", route, async (call) => {
-    const store = new AclStore(call, context, true);
+    const store = storeOf(call, context, true);
     const token = tokenOf(store, rightsOf(call.request.caller));
     if (token === undefined || documentOf(token)["AuthMethod"] === undefined)
       throw new KnownRefusal(403, "Permission denied: token wasn't created via login");
@@ -43,29 +43,41 @@ export function registerLogin(
   });
 }
 
-function tokenOf(store: AclStore, { principal }: CallerRights): AclRecord | undefined {
+/** Undefined for a credential of Caucus. */
+export function tokenOf(store: AclStore, { principal }: CallerRights): AclRecord | undefined {
   return principal?.kind === "acl" ? store.byAlias("token", principal.hash) : undefined;
 }
 
 /** Nomad asks this to see whether its token works, so a credential of Caucus gets a token's form too. */
-export function ownToken(store: AclStore, rights: CallerRights): object {
+export function ownToken(store: AclStore, { request }: ConsulCall): object {
+  const rights = rightsOf(request.caller);
+  const SecretID = sentSecretOf(request);
   const token = tokenOf(store, rights);
-  if (token !== undefined && token.name !== ANONYMOUS_TOKEN) return store.show(TOKENS, token);
+  if (token !== undefined && token.name !== ANONYMOUS_TOKEN)
+    return store.show(TOKENS, token, SecretID);
   if (rights.permissions === undefined || rights.principal?.kind === "acl")
     throw new KnownRefusal(403, "ACL not found");
   const { roles, token: ours, user } = rights.permissions;
   const Description = `${user} of Caucus, with the roles ${roles.join(", ")}`;
-  return { AccessorID: ours?.name ?? user, SecretID: HIDDEN, Description, Local: false };
+  return { AccessorID: ours?.name ?? user, SecretID, Description, Local: false };
+}
+
+/** H189: behind an agent, the bearer may be the agent's default token, which its clients must not learn. */
+function sentSecretOf(request: ConsulCall["request"]): string {
+  const { via, "x-consul-token": sent } = request.headers;
+  const bearer = bearerOf(request);
+  return bearer && (via === undefined || sent === bearer) ? bearer : HIDDEN;
 }
 
 async function login(call: ConsulCall, context: ConsulContext, keySets: KeySets): Promise<object> {
-  const store = new AclStore(call, context, true);
+  const store = storeOf(call, context, true);
   const fields = new Fields("the body", call.request.body);
   const [name, jwt, meta] = [
     fields.text("AuthMethod"),
     fields.text("BearerToken").trim(),
     fields.pairs("Meta"),
   ];
+  finishBody(fields);
   const refuse = (why: string): Error => {
     const error = new CaucusError("permission_denied", why, { outcome: "not_applied" });
     return call.request.call ? context.server.refusals.note(call.request.call, error) : error;
@@ -117,7 +129,11 @@ async function bindingsOf(
   );
   const list = present(method.lists).map(([known, found]) => [
     known,
-    [found].flat().map((each) => textOf(known, each)),
+    // An issuer sends an empty text for a user without groups.
+    [found]
+      .flat()
+      .map((each) => textOf(known, each))
+      .filter((each) => each !== ""),
   ]);
   const selected = { value: Object.fromEntries(value), list: Object.fromEntries(list) };
   const variables = new Map([...method.values.map(([, known]) => [known, ""] as const), ...value]);
@@ -153,11 +169,15 @@ function claimAt(claims: Claims, claim: string): unknown {
         .map((part) => part.replaceAll("~1", "/").replaceAll("~0", "~"))
     : [claim];
   const own = (of: unknown, name: string): unknown =>
-    Object.getOwnPropertyDescriptor(of ?? {}, name)?.value;
+    typeof of === "object"
+      ? Object.entries(of ?? {}).find(([key]) => key === name)?.[1]
+      : undefined;
   return path.reduce(own, claims) ?? undefined;
 }
 
 function textOf(name: string, claim: unknown): string {
+  // Consul drops the fraction, and selectors are written for that.
+  if (typeof claim === "number") return String(Math.trunc(claim));
   if (typeof claim !== "object") return String(claim);
   throw invalid(`the claim for ${quote(name)} must be a text, a number or a boolean`);
 }

@@ -40,6 +40,19 @@ test("a bad, deep or large policy is refused with its cause", () => {
     ['node "a" { policy = "list" }', /must be read, write or deny/],
     ['key "a" {}', /must have one policy/],
     ['key "a" { policy = "deny" policy = "write" }', /must have one policy/],
+    ['acl = "write" ACL = "read"', /acl must have one value/],
+    ['{"operator": "write", "operator": ""}', /operator must have one value/],
+    ['acl = "Read"', /must be in lower case/],
+    ['key "a" { policy = "WRITE" }', /must be in lower case/],
+    ['{"operator": "read" "acl": "write"}', /expected , or }/],
+    ['{"operator": "read" /* */, "acl": "write"}', /expected , or }/],
+    ['{acl: "write"}', /a name in double quotes/],
+    ['{"acl" = "write"}', /expected :/],
+    ['{"key": {"app/secret": null}}', /must have the form/],
+    ['{"key": {"app/secret": []}}', /must have the form/],
+    ['key_prefx "a" { policy = "deny" }', /"key_prefx" is unknown/],
+    ['key "a" { policy = "write" key "b" { policy = "deny" } }', /"key" is unknown/],
+    ['key "\\xe9" { policy = "deny" }', /UTF-8/],
     ['key = "read"', /must have the form/],
     ['key "a" {\n policy = read }', /line 2 .*double quotes/],
     ['key "a" { policy = "read"', /expected a name or }/],
@@ -51,18 +64,56 @@ test("a bad, deep or large policy is refused with its cause", () => {
     assert.throws(() => readPolicy(text), { code: "invalid_argument", message });
 });
 
-test("any text is read or refused", () => {
-  const piece = fc.constantFrom(
-    ...'key|acl| |\n|"|\\|\\U0011|{|}|[|]|=|:|,|policy|"read"|<<A\n|A|/*|*/|#|-|0x|1e'.split("|"),
-  );
+const RULES = fc.array(
+  fc.tuple(
+    fc.constantFrom("key", "key_prefix", "service", "node_prefix"),
+    fc.constantFrom("", "a", "a/b", "é"),
+    fc.constantFrom("read", "write", "deny"),
+  ),
+  { minLength: 1, maxLength: 5 },
+);
+/** It has nothing that begins a comment, which would remove a rule on purpose. */
+const DAMAGE = fc.constantFrom(
+  "",
+  ...'x| |\n|"|\\|\\U0011|{|}|[|]|=|:|,|<<A\n|-|0x|null'.split("|"),
+);
+
+test("a random policy gives its rules, and a damaged one is refused or keeps the level of each", () => {
+  const counts = { read: 0, refused: 0 };
   fc.assert(
-    fc.property(fc.array(piece, { maxLength: 30 }), (pieces) => {
-      try {
-        readPolicy(pieces.join(""));
-      } catch (thrown) {
-        assert.equal(Object(thrown).code, "invalid_argument");
-      }
-    }),
-    { numRuns: 5_000 },
+    fc.property(
+      RULES,
+      fc.boolean(),
+      fc.noBias(fc.nat()),
+      fc.nat(2),
+      DAMAGE,
+      (rules, isJson, position, lost, added) => {
+        const text = isJson
+          ? `{${rules.map(([word, name, level]) => `"${word}": {"${name}": {"policy": "${level}"}}`)}}`
+          : rules
+              .map(([word, name, level]) => `${word} "${name}" { policy = "${level}" }`)
+              .join("\n");
+        assert.deepEqual(
+          lines(text),
+          rules.map(([word, name, level]) =>
+            `${level} ${word} ${name}`.replace(/_prefix(.*)/, "$1*"),
+          ),
+        );
+        const at = position % text.length;
+        try {
+          const damaged = readPolicy(text.slice(0, at) + added + text.slice(at + lost));
+          assert.deepEqual(
+            damaged.rules.map(({ level }) => level),
+            rules.map(([, , level]) => level),
+          );
+          counts.read++;
+        } catch (thrown) {
+          if (Object(thrown).code !== "invalid_argument") throw thrown;
+          counts.refused++;
+        }
+      },
+    ),
+    { numRuns: 3_000 },
   );
+  assert.ok(counts.read > 100 && counts.refused > 100, JSON.stringify(counts));
 });

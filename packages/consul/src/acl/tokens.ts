@@ -1,4 +1,4 @@
-/** Reads the bodies of policies, roles and tokens. As in Consul, unknown fields are ignored. */
+/** Reads the bodies of policies, roles and tokens. */
 import { hash, randomUUID } from "node:crypto";
 import { type AclRecord, ANONYMOUS_TOKEN } from "@caucus/kv/internal";
 import { invalid, quote } from "@caucus/server/internal/http";
@@ -35,7 +35,8 @@ export const POLICIES: AclKind = {
   read(fields, scene, before) {
     const [id, Name] = [idIn(fields, scene, before), nameIn(fields, POLICY_NAME, scene, before)];
     const [Rules, datacenters] = [fields.text("Rules"), fields.texts("Datacenters")];
-    const { rules, warnings } = readPolicy(Rules);
+    const { rules, warnings } = readPolicy(Rules, scene.isImport);
+    fields.passOver("Warnings");
     const document = {
       Name,
       Description: fields.text("Description"),
@@ -76,6 +77,7 @@ export const TOKENS: AclKind = {
     const { document: held, links, rules } = holdingsIn(fields, scene, true);
     const fixed = before === undefined ? newToken(fields, scene) : keptToken(fields, before);
     const document = { Description: fields.text("Description"), ...held, ...fixed.document };
+    fields.passOver("CreateTime Legacy");
     return { ...fixed, links, rules, document };
   },
 };

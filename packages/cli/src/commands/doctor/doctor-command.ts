@@ -5,6 +5,7 @@ import type { Sources } from "../../framework/config/layers.ts";
 import type { ClientFlags } from "../client/client-schema.ts";
 import { print } from "../client/output.ts";
 import { STATUS_SCHEMA } from "../cluster/status-command.ts";
+import { judgeAcls } from "./acl-checks.ts";
 import { judgeCluster } from "./cluster-checks.ts";
 import { type Finding, findingLines } from "./finding.ts";
 import { surveyCluster } from "./survey.ts";
@@ -54,8 +55,10 @@ export const DOCTOR_COMMAND: CliCommand = defineCommand<DoctorFlags>({
 
 async function examine(flags: DoctorFlags, sources: Sources): Promise<readonly Finding[]> {
   const endpointSource = sources["endpoint"]?.kind;
-  if (flags.dataDir === undefined)
-    return judgeCluster(await surveyCluster(flags, endpointSource === "default"));
+  if (flags.dataDir === undefined) {
+    const survey = await surveyCluster(flags, endpointSource === "default");
+    return [...judgeCluster(survey), ...(await judgeAcls(flags, survey))];
+  }
   if (endpointSource === "flag")
     throw new ExitError("usage", "use either --data-dir or --endpoint, not both");
   const { judgeDirectory } = await import("./directory-checks.ts");

@@ -41,7 +41,7 @@ export async function readAcls(
             );
           if (Date.parse(`${shown["ExpirationTime"]}`) <= copy.nowMs) continue;
           for (const warning of await copy.add(type, shown))
-            notes.add(`in policies, ${warning}`, name);
+            notes.add(`in ${listPath}, ${warning}`, name);
         } catch (thrown) {
           notes.add(`ACL ${listPath}, because ${CaucusError.from(thrown).message}`, name);
         }
