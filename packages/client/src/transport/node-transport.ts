@@ -22,6 +22,7 @@ import {
 const STEP_MS_MAX = 2_500;
 /** For each of the addresses of a name. Node's 250 ms give up on a healthy one that is far away. */
 const ADDRESS_MS_MAX = 1_000;
+const READ_AGAIN_MS = 1_000;
 
 export interface NodeTransportOptions {
   /** The CAs that vouch for nodes, as PEM. Default: those that Node.js trusts. */
@@ -29,6 +30,11 @@ export interface NodeTransportOptions {
   /** A client certificate and its private key, as PEM. */
   readonly cert?: string | Uint8Array | undefined;
   readonly key?: string | Uint8Array | undefined;
+  /**
+   * In place of `cert` and `key`, for a certificate that gets renewed. It is called at once, and then
+   * before a request, at most once a second. If a later call fails, the last usable pair stays.
+   */
+  readonly readCertificate?: (() => Pick<NodeTransportOptions, "cert" | "key">) | undefined;
   /** The name that certificates of nodes must have. Default: the host of the endpoint. */
   readonly servername?: string | undefined;
   /** An `http.Agent` or `https.Agent`. Default: the global one, which keeps connections alive. */
@@ -37,25 +43,23 @@ export interface NodeTransportOptions {
 
 /** @throws CaucusError `invalid_argument` for a CA, certificate or key that can't be used */
 export function nodeTransport(options: NodeTransportOptions = {}): Transport {
-  const pems = {
-    ca: pemOf("the CA", options.ca),
-    cert: pemOf("the client certificate", options.cert),
-    key: pemOf("the private key", options.key),
-  };
-  checkPems(pems);
+  const ca = pemOf("the CA", options.ca);
+  checkPems({ ca });
+  const certificate = certificateOf(options);
   // Whoever names an issuing CA must not need its root, which would vouch for its siblings too.
   const trust = options.ca === undefined ? {} : { allowPartialTrustChain: true };
   const { lookup } = new HostCache();
-  const settings = {
+  const fixed = {
     lookup,
     autoSelectFamilyAttemptTimeout: ADDRESS_MS_MAX,
     ...trust,
     ...options,
-    ...pems,
+    ca,
   };
+  const settings = (): NodeTransportOptions => ({ ...fixed, ...certificate() });
   return {
     async send(request) {
-      const response = await begin(request, settings);
+      const response = await begin(request, settings());
       const header = (name: string): string | undefined => response.headers[name]?.toString();
       const { statusCode: status = 0 } = response;
       if (request.isDownload && status === 200)
@@ -63,7 +67,7 @@ export function nodeTransport(options: NodeTransportOptions = {}): Transport {
       return { status, header, text: await textOf(response) };
     },
     async *subscribe(endpoint, subscription, signal, token) {
-      const response = await begin(requestOf(endpoint, subscription, signal, token), settings);
+      const response = await begin(requestOf(endpoint, subscription, signal, token), settings());
       const { headers, statusCode = 0 } = response;
       if (statusCode !== 200) {
         throw errorOfProblem(statusCode, parseJson(await textOf(response)), headers["retry-after"]);
@@ -76,6 +80,39 @@ export function nodeTransport(options: NodeTransportOptions = {}): Transport {
         for (const { data, name } of reader.read(text)) yield { ...data, kind: name || "events" };
       }
     },
+  };
+}
+
+/** Returns the function that gives the client's current certificate and key. */
+function certificateOf(options: NodeTransportOptions): () => NodeTransportOptions {
+  const { readCertificate } = options;
+  if (readCertificate !== undefined && (options.cert ?? options.key) !== undefined)
+    throw new CaucusError("invalid_argument", "use either readCertificate, or cert and key");
+  const read = (): NodeTransportOptions => {
+    const { cert, key } = readCertificate?.() ?? options;
+    if (readCertificate !== undefined && cert === undefined)
+      throw new CaucusError(
+        "invalid_argument",
+        "readCertificate must return { cert, key }, and no promise",
+      );
+    const pair = {
+      cert: pemOf("the client certificate", cert),
+      key: pemOf("the private key", key),
+    };
+    checkPems(pair);
+    return pair;
+  };
+  let [current, readMs] = [read(), clock.monotonicMs()];
+  return () => {
+    if (readCertificate === undefined || clock.monotonicMs() - readMs < READ_AGAIN_MS)
+      return current;
+    readMs = clock.monotonicMs();
+    try {
+      current = read();
+    } catch {
+      // A certificate and its key are two files, which are replaced one after the other.
+    }
+    return current;
   };
 }
 

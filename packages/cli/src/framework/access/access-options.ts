@@ -29,10 +29,11 @@ export function accessOptions(
   const token: TokenSource | undefined = tokenFile
     ? reader("--token-file", tokenFile)
     : flags.token;
+  const cert = certFile ? reader("--cert-file", certFile) : undefined;
+  const key = keyFile ? reader("--key-file", keyFile) : undefined;
   const own = {
     ...(caFile && { ca: read("--ca-file", caFile) }),
-    ...(certFile && { cert: read("--cert-file", certFile) }),
-    ...(keyFile && { key: read("--key-file", keyFile) }),
+    ...(cert && { readCertificate: () => ({ cert: cert(), key: key?.() }) }),
   };
   if (!(caPin ?? secretFile ?? flags.secret)) return { token, transport: nodeTransport(own) };
   const secret = secretFile
