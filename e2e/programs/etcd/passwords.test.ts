@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
+import { requestHttps } from "@caucus/security/testing";
 import { Etcd3 } from "etcd3";
 import { REPOSITORY, run } from "../../testing/programs.ts";
 import { call, START_MS_MAX, type Stage, withPrograms } from "../stage.ts";
@@ -153,4 +155,26 @@ test(
       for (const { output } of cluster.nodes) assert.ok(!output.includes(PASSWORD));
     },
   ),
+);
+
+test(
+  "etcdctl takes a token of Consul as its password, and a password may still be a UUID",
+  withPrograms(["etcdctl"], async (stage) => {
+    const port = await startEtcdPort(1, true);
+    stage.defer(() => port.cluster.stop());
+    const { apiAddress, tls } = port.cluster.node(1);
+    const { text } = await requestHttps(`https://${apiAddress}/v1/acl/bootstrap`, {
+      ...tls,
+      method: "PUT",
+    });
+    const [{ SecretID }, password] = [JSON.parse(text), randomUUID()];
+    const etcdctl = (...words: string[]) =>
+      run("etcdctl", `--endpoints=https://${port.addresses[0]}`, ...words);
+    const putAs = (user: string) =>
+      etcdctl(`--cacert=${port.tls?.ca}`, "--dial-timeout=20s", `--user=${user}`, "put", "a", "b");
+    await etcdctl(...etcdctlFlags(port), "user", "add", `ann:${password}`);
+    assert.match(await putAs(`x:${SecretID}`), /OK/);
+    await assert.rejects(putAs(`ann:${password}`), /permission denied/);
+    await assert.rejects(putAs(`x:${password}`), /authentication failed/);
+  }),
 );

@@ -13,7 +13,7 @@ export {
 export type { RateLimit } from "./admission/rate-limiter.ts";
 export { refusedClientsOf } from "./auth/access-refusals.ts";
 export { type AuthChange, changeAuth } from "./auth/change-auth.ts";
-export { isTokenText, type Passwords } from "./auth/passwords.ts";
+export type { Passwords } from "./auth/passwords.ts";
 export type { Channel } from "./memory/memory-pool.ts";
 export { Reservation } from "./memory/reservation.ts";
 export type { Sample } from "./metrics/series.ts";

@@ -14,17 +14,21 @@ interface SignInProps {
 /** A working day: the page does not keep the password, so it can't sign in again by itself. */
 const SIGN_IN_TTL_MS = 8 * 3_600_000;
 
-/** Our tokens, and JWTs. Both name their user themselves. */
-const TOKEN = /^(caucus_\S{30,}|eyJ[\w-]+\.[\w-]+\.[\w-]*)$/;
-
-async function tokenFor(given: string, password: string): Promise<string> {
+/** Only the cluster knows what a token is. A browser may fill in a name although the secret is one. */
+async function signIn(given: string, password: string, open: SignInProps["open"]): Promise<void> {
   const name = given.trim().replace(/^user:/, "");
-  if (TOKEN.test(password.trim()) || (name === "" && /^caucus_|\..+\./.test(password)))
-    return password.trim();
-  if (name === "")
-    throw new CaucusError("invalid_argument", "this is no token or JWT; a password needs its name");
+  if (name === "") {
+    return await open(password.trim()).catch((thrown: unknown) => {
+      const { code, message, reason } = CaucusError.from(thrown);
+      if (code !== "invalid_argument" && reason !== "invalid_token") throw thrown;
+      throw new CaucusError(code, `${message}; a password needs its name`);
+    });
+  }
   const { auth } = createClient({ endpoints: [location.origin] });
-  return (await auth.signIn({ name, password, ttlMs: SIGN_IN_TTL_MS })).token;
+  await auth.signIn({ name, password, ttlMs: SIGN_IN_TTL_MS }).then(
+    ({ token }) => open(token),
+    (refusal: unknown) => open(password.trim()).catch(() => Promise.reject(refusal)),
+  );
 }
 
 export function SignIn({ open, whyEnded }: SignInProps): VNode {
@@ -37,7 +41,7 @@ export function SignIn({ open, whyEnded }: SignInProps): VNode {
           event.preventDefault();
           const form = new FormData(event.currentTarget);
           const [name, secret] = [String(form.get("name")), String(form.get("token"))];
-          void run(async () => open(await tokenFor(name, secret)));
+          void run(() => signIn(name, secret, open));
         }}
       >
         <h1 class="brand">

@@ -166,3 +166,16 @@ function ofConnection(
 function isName(text: string): boolean {
   return text !== OF_ANONYMOUS && isUserName(USER_PREFIXES.certificate + text);
 }
+
+/**
+ * Whether the text is a token or a JWT, which etcd's clients may send in the place of a password. A
+ * password can be a UUID too, so a secret of Consul counts only if `state` has its token.
+ */
+export function isTokenText(text: string, state?: StateView): boolean {
+  const [, header = ""] = /^([\w-]+)\.[\w-]+\.[\w-]*$/.exec(text) ?? [];
+  return (
+    parseToken(text) !== undefined ||
+    Buffer.from(header, "base64url").includes('"alg"') ||
+    state?.read("acl-alias", `token/${hash("sha256", text)}`) !== undefined
+  );
+}

@@ -3,12 +3,13 @@ import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { type Allowance, assert, CaucusError, putNewest, TokenBuckets } from "@caucus/base";
 import { type AccessControl, isUserName, type RecordIn, USER_PREFIXES } from "@caucus/node";
-import { type NodeSecurity, parseToken } from "@caucus/security";
+import type { NodeSecurity } from "@caucus/security";
 import { createSignInToken, hashPassword, isPasswordOf } from "@caucus/security/internal";
 import type { Call } from "../admission/call.ts";
 import { clientNetwork } from "../admission/client-network.ts";
 import type { Auditor } from "../audit/auditor.ts";
 import type { AccessRefusals } from "./access-refusals.ts";
+import { isTokenText } from "./credentials.ts";
 
 /** Failed sign-ins count for an address, and not for a name alone: nobody can lock a user out from afar. */
 const FAILURES_OF_NAME: Allowance = { perSecond: 10 / 60, burst: 10 };
@@ -33,12 +34,6 @@ export interface SignInRequest {
   readonly ttlMs: number;
   /** False once nobody waits for the answer. */
   isWanted(): boolean;
-}
-
-/** Whether the text is a token or a JWT, which etcd's clients may send in the place of a password. */
-export function isTokenText(text: string): boolean {
-  const [, header = ""] = /^([\w-]+)\.[\w-]+\.[\w-]*$/.exec(text) ?? [];
-  return parseToken(text) !== undefined || Buffer.from(header, "base64url").includes('"alg"');
 }
 
 /** H103: hashes the passwords of users, and gives a token for one, on a member with a secret. */
@@ -73,6 +68,22 @@ export class Passwords {
     return { id, hash: await this.#inTurn("known", () => hashPassword(password)) };
   }
 
+  /**
+   * Whether a client has sent a token in the place of the password of `name`. An imported secret of
+   * Consul can be any text, so it does not count for a user that has a password.
+   * @internal
+   */
+  async isToken(call: Call, name: string, text: string): Promise<boolean> {
+    if (isTokenText(text)) return true;
+    if (text.length > PASSWORD_BYTES_MAX || this.#userOf(name)?.password !== undefined)
+      return false;
+    const { access } = this.#parts;
+    requireTls(call.arrival.socket);
+    this.#countFailures(call, name, 0);
+    await access.catchUp();
+    return isTokenText(text, access);
+  }
+
   /** Writes nothing. Rejects with CaucusError `unauthenticated`, `rate_limited` or `overloaded`. */
   async signIn(
     call: Call,
@@ -100,8 +111,7 @@ export class Passwords {
   async #check(call: Call, { isWanted, name, password }: SignInRequest): Promise<string> {
     if (!isWanted()) throw new CaucusError("aborted", "the client has gone");
     this.#countFailures(call, name, 0);
-    const userName = USER_PREFIXES.password + name;
-    const user = isUserName(userName) ? this.#parts.access.read("user", userName) : undefined;
+    const user = this.#userOf(name);
     const stored = user?.isDisabled === false ? user.password : undefined;
     const given = password.slice(0, PASSWORD_BYTES_MAX + 1);
     const attempt = createHmac("sha256", this.#wrongKey)
@@ -116,6 +126,11 @@ export class Passwords {
       outcome: "not_applied",
     });
     throw this.#parts.refusals.note(call, error, "password");
+  }
+
+  #userOf(name: string): RecordIn<"user"> | undefined {
+    const userName = USER_PREFIXES.password + name;
+    return isUserName(userName) ? this.#parts.access.read("user", userName) : undefined;
   }
 
   /** @throws CaucusError `rate_limited` if no failure is left */

@@ -1,7 +1,6 @@
 /** The calls of the Auth service that concern signing in, and whether authentication is on. */
 import { CaucusError } from "@caucus/base";
 import { Call } from "@caucus/server";
-import { isTokenText } from "@caucus/server/internal";
 import { type Method, unary } from "../../calls/method.ts";
 import { etcdError, Status } from "../../calls/status.ts";
 import { Auth } from "../../generated/rpc_pb.ts";
@@ -22,7 +21,7 @@ export function authMethods({ config, member, server }: ServiceParts): Method[] 
         const call = new Call({ socket, bearer: password, access: "credential", describe });
         try {
           // A token names its user itself. The client gets it back to send it along.
-          if (isTokenText(password)) {
+          if (await server.passwords.isToken(call, name, password)) {
             await server.authenticate(call);
             return { header: member.header(), token: password };
           }
