@@ -90,6 +90,14 @@ groups:
         annotations:
           summary: The {{ $labels.use }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.
           runbook: docs/operating/runbook.md#caucuscertificateexpires
+      - alert: CaucusCredentialExpires
+        expr: caucus_auth_credentials_expiring > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} credentials that clients use at {{ $labels.instance }} expire soon."
+          runbook: docs/operating/runbook.md#caucuscredentialexpires
       - alert: CaucusDiskSlow
         expr: histogram_quantile(0.99, rate(caucus_storage_fsync_duration_seconds_bucket[5m])) > 0.25 or caucus_raft_disk_wait_seconds > 3
         for: 10m

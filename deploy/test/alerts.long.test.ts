@@ -23,8 +23,8 @@ import {
   write,
 } from "@caucus/cli/testing";
 import { needs, needsRoot, start, temporaryFolder } from "@caucus/e2e/testing";
-import { createSecret } from "@caucus/security";
-import { certificateFor } from "@caucus/security/testing";
+import { authorityBundle, createSecret } from "@caucus/security";
+import { certificateFor, requestHttps } from "@caucus/security/testing";
 import { openStorage } from "@caucus/storage";
 import { withEtcdApi } from "./etcd-cluster.ts";
 import { Recording, scrape } from "./recording.ts";
@@ -212,6 +212,25 @@ test("a certificate has 13 days left", PROMTOOL, async () => {
     );
     await recording.pass(1);
     await recording.fires("CaucusCertificateExpires");
+  });
+});
+
+test("a client's certificate has 13 days left, and is renewed", PROMTOOL, () => {
+  const secret = createSecret();
+  return withRecording({ size: 1, secret }, async (recording, cluster) => {
+    const node = cluster.node(1);
+    const callWith = async (ageMs: number): Promise<void> => {
+      const own = await certificateFor(secret, "app", { nowMs: Date.now() - ageMs });
+      const ca = await authorityBundle([secret]);
+      await requestHttps(`https://${node.apiAddress}/api/auth/whoami`, { ...own, ca });
+    };
+    await callWith(77 * DAY_MS);
+    await recording.pass(6);
+    await recording.fires("CaucusCredentialExpires");
+    await callWith(0);
+    await shows(node, /^caucus_auth_credentials_expiring 0/m);
+    await recording.pass(1);
+    await recording.fires();
   });
 });
 

@@ -123,6 +123,13 @@ export const ALERTS: readonly Alert[] = [
     summary: `The {{ $labels.use }} certificate of ${NODE} expires in {{ $value | humanizeDuration }}.`,
   },
   {
+    name: "CaucusCredentialExpires",
+    severity: "warning",
+    expression: "caucus_auth_credentials_expiring > 0",
+    minutes: 5,
+    summary: `{{ $value }} credentials that clients use at ${NODE} expire soon.`,
+  },
+  {
     name: "CaucusDiskSlow",
     severity: "warning",
     // A write that hangs is not in the histogram yet.

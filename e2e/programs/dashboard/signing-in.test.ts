@@ -3,9 +3,12 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { RegistryCluster } from "@caucus/cli/testing";
-import { createSecret } from "@caucus/security";
+import { authorityBundle, createSecret } from "@caucus/security";
+import { certificateFor, requestHttps } from "@caucus/security/testing";
 import { temporaryFolder } from "../../testing/programs.ts";
 import { launchBrowser, NEEDS_CHROMIUM, visit } from "./visit.ts";
+
+const secret = createSecret();
 
 async function signsInByPassword(
   cluster: RegistryCluster,
@@ -28,12 +31,34 @@ async function signsInByPassword(
   await ui.shows(/Sign out\s+user:ann/, "body");
 }
 
+async function signsInAsConsul(...[cluster, ui, signIn]: Parameters<typeof signsInByPassword>) {
+  const member = cluster.members.node(1);
+  const { text } = await requestHttps(`https://${member.apiAddress}/v1/acl/bootstrap`, {
+    ...member.tls,
+    method: "PUT",
+  });
+  const ending = await certificateFor(secret, "billing", { nowMs: Date.now() - 80 * 86_400_000 });
+  await requestHttps(`https://${member.apiAddress}/api/auth/whoami`, {
+    ...ending,
+    ca: await authorityBundle([secret]),
+  });
+  for (const name of ["", "ann"]) {
+    await ui.click("button", /Sign out/);
+    await ui.page.getByLabel("Name, if you have a password").fill(name);
+    await signIn(JSON.parse(text).SecretID);
+    await ui.shows(/Sign out\s+consul:/, "body");
+  }
+  assert.match(ui.errors.splice(0).join(), /401/);
+  await ui.click("link", "Cluster");
+  await ui.shows(/The certificate of cert:billing at 127.0.0.1 expires on/);
+}
+
 test(
   "the dashboard offers a reader only reading, keeps the token nowhere, and notices its end",
   NEEDS_CHROMIUM,
   async (t) => {
     await using cluster = await RegistryCluster.start({
-      secret: createSecret(),
+      secret,
       flags: ["--gossip-look-ms=0"],
     });
     const browser = await launchBrowser();
@@ -101,5 +126,6 @@ test(
     await ui.shows(/Sign in to Caucus\s+The credential is not valid/);
     assert.match(ui.errors.splice(0).join(), /401/);
     await signsInByPassword(cluster, ui, signIn);
+    await signsInAsConsul(cluster, ui, signIn);
   },
 );

@@ -1,6 +1,6 @@
 /** The agent's source of rights. An agent knows no tokens or roles, so it asks a member. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { CaucusError } from "@caucus/base";
+import { CaucusError, type Logger } from "@caucus/base";
 import { commandError, type Hold, NO_CREDENTIAL, type RequiredPermission } from "@caucus/node";
 import type { GrantsAnswer } from "@caucus/registry";
 import { aclIn } from "@caucus/registry/internal";
@@ -11,6 +11,8 @@ import type { MemberCalls } from "./members/member-calls.ts";
 const RECHECK_MS = 500;
 /** H134: the pause before a member is asked again whether it serves anonymous requests. */
 const MODE_PAUSE_MS = 1_000;
+/** Refusals of the default token must stay well below the limit on bad credentials of one address. */
+const DEFAULT_TOKEN_EVERY_MS = 30_000;
 /** Maximum number of credentials that wait for a member's decision. Each takes a connection. */
 const WAITING_MAX = 256;
 const NOT_APPLIED = { outcome: "not_applied" } as const;
@@ -83,6 +85,26 @@ export class Rights {
       const refusal = await this.#can(undefined, "cluster:view").catch(CaucusError.from);
       if (refusal?.code === "unauthenticated") this.#security.require();
       else await sleep(MODE_PAUSE_MS, undefined, { ref: false });
+    }
+  }
+
+  /** N107: the clients that get the default token don't know of it, so the agent says when it is refused. */
+  async followDefaultToken(
+    token: () => string,
+    logger: Logger,
+    stopping: AbortSignal,
+  ): Promise<void> {
+    let wasRefused = false;
+    while (!stopping.aborted) {
+      const error = await this.grants(token()).then(() => undefined, CaucusError.from);
+      const isRefused = error?.code === "unauthenticated" || error?.reason === "invalid_token";
+      if (isRefused && !wasRefused)
+        logger.warn(
+          `the members refuse the token in --consul-default-token-file: ${error.message}`,
+        );
+      if (isRefused || error === undefined) wasRefused = isRefused;
+      const pauseMs = error?.code === "unavailable" ? MODE_PAUSE_MS : DEFAULT_TOKEN_EVERY_MS;
+      await sleep(pauseMs, undefined, { ref: false });
     }
   }
 

@@ -337,8 +337,10 @@ export const listQuotasSchema = {
 
 export const listRefusalsSchema = {
   tags,
-  summary: "List the clients that this member has refused within five minutes, the latest first.",
-  description: "It keeps 64 entries, and names no keys. The audit log has every refusal.",
+  summary:
+    "List the clients that this member has refused within five minutes, and the credentials in use that expire soon.",
+  description:
+    "It keeps 64 clients, the latest first, and names no keys. The audit log has every refusal.",
   response: answerOrProblem(
     "The clients.",
     answerOf({
@@ -351,6 +353,17 @@ export const listRefusalsSchema = {
           action: text("What it has tried last."),
           count: { type: "integer" },
           ago_ms: { type: "integer" },
+        }),
+      },
+      expiring: {
+        type: "array",
+        description: "At most 1,000. The first to expire comes first.",
+        items: answerOf({
+          address: { type: "string" },
+          user: { type: "string" },
+          credential: text("`token ID`, `Consul token`, `JWT` or `certificate`."),
+          expires_in_ms: { type: "integer", description: "Negative if it has expired." },
+          used_ago_ms: { type: "integer" },
         }),
       },
     }),

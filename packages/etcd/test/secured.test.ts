@@ -278,3 +278,39 @@ test("E5: a member with a secret records writes, refusals and administration, wi
   assert.match(lines[0] ?? "", /eve/);
   assert.ok(!file.includes(text) && !file.includes("confidential"));
 });
+
+test("N105: streams move before their certificate expires, and a wait for a lock can be repeated", async () => {
+  await put({ kind: "user", name: "cert:renewed", roles: ["admin"], isDisabled: false });
+  const clientFor = async (by: Transport, lifetimeMs: number): Promise<EtcdClient> =>
+    member.connect(by, {
+      tls: { ca, ...(await certificateFor(clientIssuer, "renewed", { lifetimeMs })) },
+    });
+  const outlast = async (by: Transport): Promise<void> => {
+    const renewed = await clientFor(by, 600_000);
+    const claim = async () => ({
+      name: by,
+      lease: (await must(renewed, "LeaseGrant", { TTL: 60 })).ID ?? 0,
+    });
+    const { key } = await must(renewed, "Lock", await claim());
+    const [wanted, old] = [await claim(), await clientFor(by, 5_000)];
+    const [watch, keepAlive] = [old.open("Watch"), old.open("LeaseKeepAlive")];
+    watch.send({ create_request: { key: "quiet" } });
+    keepAlive.send({ ID: wanted.lease });
+    const waiting = ask(old, "Lock", wanted);
+    for (const stream of [watch, keepAlive]) {
+      await stream.next();
+      assert.match(
+        `${(await stream.next()).end}`,
+        /^\(14\) caucus: the certificate of this connection expires/,
+      );
+    }
+    if (by === "gateway") assert.match(`${(await waiting).end}`, /^\(14\)/);
+    const repeated = by === "grpc" ? waiting : ask(renewed, "Lock", wanted);
+    await must(renewed, "Unlock", { key });
+    assert.equal((await repeated).end, undefined);
+    await eventually("the old one is refused", async () =>
+      /^\(16\)/.test(`${(await ask(old, "Range", { key: "a" })).end}`),
+    );
+  };
+  await Promise.all(TRANSPORTS.map(outlast));
+});

@@ -151,7 +151,7 @@ export async function createHttpServer(
   limitPipelining(app.server, slices, (socket) => connections.openRequests(socket));
   allowHalfClose(app.server);
   keepIdleTimers(app.server);
-  const door = { connections, lane, security, slices, sniffTimeoutMs };
+  const door = { access: config.access, connections, lane, security, slices, sniffTimeoutMs };
   const serve = installSniffer(app.server, door, grpc);
   return {
     async listen(host, port) {
@@ -220,6 +220,8 @@ function agentOf(
   if (hasRaft(config.service) || config.gossip === undefined) return undefined;
   const agent = config.agent ?? createAgent(config.gossip, config.security, config.logger);
   void agent.rights.followSecurityMode(stopping);
+  const { defaultToken } = config.consul;
+  if (defaultToken) void agent.rights.followDefaultToken(defaultToken, config.logger, stopping);
   app.addHook("onClose", async () => agent.pool.close());
   return agent;
 }

@@ -1,5 +1,6 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 
+export { drainHttp1, drainOf } from "./admission/certificate-drain.ts";
 export { clientAddress, clientNetwork } from "./admission/client-network.ts";
 export { CallPlaces } from "./admission/client-shares.ts";
 export { Connections, QUIET_MS } from "./admission/connections.ts";

@@ -15,6 +15,7 @@ import { RateLimiter } from "./admission/rate-limiter.ts";
 import { Auditor } from "./audit/auditor.ts";
 import { AccessRefusals } from "./auth/access-refusals.ts";
 import { Authenticator } from "./auth/authenticator.ts";
+import { followExpiry } from "./auth/credential-expiry.ts";
 import { Passwords } from "./auth/passwords.ts";
 import { LockWaits } from "./locks/lock-waits.ts";
 import { type Budgets, createBudgets } from "./memory/budgets.ts";
@@ -83,8 +84,15 @@ export class Server {
    */
   authenticate(call: Call): Caller | Promise<Caller> {
     if (this.anybody !== undefined) return this.anybody;
-    assert(this.#authenticator !== undefined, "a server with `security` needs `access` too");
-    return this.#authenticator.authenticate(call);
+    const { access } = this.config;
+    assert(
+      this.#authenticator !== undefined && access !== undefined,
+      "a server with `security` needs `access` too",
+    );
+    const caller = this.#authenticator.authenticate(call);
+    return caller instanceof Promise
+      ? caller.then((found) => followExpiry(access, call, found))
+      : followExpiry(access, call, caller);
   }
 
   /** For a public call that tells more to those who have this right. Counts and records nothing. */

@@ -1,8 +1,10 @@
 /** Takes each call through what all protocols share: its turn, rights, audit, budgets and metrics. */
+
 import { type DescMessage, toJson } from "@bufbuild/protobuf";
 import type { Caller } from "@caucus/node";
 import { identityOf } from "@caucus/security";
 import { Call, type Server } from "@caucus/server";
+import { drainOf } from "@caucus/server/internal";
 import type { EtcdConfig } from "../options.ts";
 import { AnswerRoom } from "./answers.ts";
 import { CallCounts } from "./call-counts.ts";
@@ -16,6 +18,11 @@ import { asTransient, CODES, endOfStream, etcdError, Status, statusOf } from "./
 const TIMEOUT_MS_MAX = 7_000;
 /** For what may take long, if its client allows it. */
 const LONG_TIMEOUT_MS_MAX = 60_000;
+
+const EXPIRING = new Status(
+  "unavailable",
+  "caucus: the certificate of this connection expires; call again",
+);
 
 /** One call on its way through the dispatcher. */
 interface Dispatched {
@@ -154,6 +161,7 @@ export class Dispatcher {
       exchange.turnAway(status);
       throw status;
     }
+    endBeforeCertificate(method, exchange);
     if (method.about.methodKind !== "unary") {
       if (this.#server.stopping.aborted) throw etcdError("server stopped");
       this.#streams.add(exchange);
@@ -170,6 +178,17 @@ export class Dispatcher {
     const options = { timeoutMs, forward, room, isWanted: (): boolean => exchange.isOpen };
     return { caller, exchange, room, options };
   }
+}
+
+/**
+ * N105: clients resume watches and keep-alives after code 14. gRPC itself repeats a wait for a lock that
+ * is turned away, and its lease keeps its place in the queue.
+ */
+function endBeforeCertificate({ about, isWait }: Method, exchange: Exchange): void {
+  if (isWait !== true && about.methodKind !== "bidi_streaming") return;
+  const end = (): void => (isWait ? exchange.turnAway(EXPIRING) : exchange.end(EXPIRING));
+  const forget = drainOf(exchange.socket)?.on("end", end);
+  if (forget !== undefined) exchange.onClose(forget);
 }
 
 function encoded(schema: DescMessage, answer: Answer | undefined): Encoded | undefined {

@@ -1,7 +1,7 @@
 /** The HTTP/2 connections of the port. */
 import type { Socket } from "node:net";
 import { type CallStream, GrpcConnection, type Headers } from "@caucus/grpc/internal";
-import type { Connections } from "@caucus/server/internal";
+import { type Connections, drainOf } from "@caucus/server/internal";
 import type { Method } from "../calls/method.ts";
 import { Status } from "../calls/status.ts";
 import { unserved } from "../services/methods.ts";
@@ -111,6 +111,7 @@ export class GrpcSessions {
     });
     this.#connections.set(connection, socket);
     if (this.#isDraining) connection.drain();
+    drainOf(socket)?.on("drain", () => connection.drain());
   }
 
   /** A call waits until the rest of this read is processed, which nearly always has its request. */

@@ -8,6 +8,7 @@ import { parseInTurns } from "@caucus/server";
 import {
   type Connections,
   clientAddress,
+  drainHttp1,
   Listener,
   listenOn,
   type Newcomer,
@@ -37,7 +38,7 @@ export class Port {
 
   constructor(parts: PortParts) {
     const { config, lane, metrics } = parts.server;
-    const { security, slices } = config;
+    const { access, security, slices } = config;
     const { connections } = parts;
     this.#parts = parts;
     this.#connections = connections;
@@ -45,6 +46,7 @@ export class Port {
     const servePlain = createGateway(parts);
     this.grpc = new GrpcSessions(parts, servePlain);
     this.#gateway = createHttp1Server(servePlain);
+    drainHttp1(this.#gateway);
     this.#gateway.prependListener("request", ({ socket }, response) => {
       connections.begin(socket);
       response.on("close", () => {
@@ -56,7 +58,7 @@ export class Port {
     const timeoutMs = parts.config.patienceMs;
     const handshake = { prefersHttp2: true, timeoutMs };
     const listener = new Listener(
-      { connections, lane, security, slices, handshake, sniffTimeoutMs: timeoutMs },
+      { access, connections, lane, security, slices, handshake, sniffTimeoutMs: timeoutMs },
       {
         serve: (newcomer) => this.#serve(newcomer),
         refuse: (newcomer, limit) =>

@@ -1,6 +1,6 @@
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
-import { Listener, type ListenerParts } from "@caucus/server/internal";
+import { drainHttp1, Listener, type ListenerParts } from "@caucus/server/internal";
 import { refuseConnection, refusePlaintext } from "../errors/client-error.ts";
 import { urgencyOf } from "../hooks/urgent-requests.ts";
 import type { GrpcConnections } from "../options.ts";
@@ -15,6 +15,7 @@ export function installSniffer(
   parts: ListenerParts,
   grpc: GrpcConnections | undefined,
 ): (socket: Socket) => void {
+  drainHttp1(server);
   const listeners = server.listeners("connection");
   const serve = (socket: Socket): void => {
     for (const listener of listeners) listener.call(server, socket);

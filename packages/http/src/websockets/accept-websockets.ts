@@ -1,3 +1,4 @@
+import { drainOf } from "@caucus/server/internal";
 import { BEARER_PROTOCOL, problemOf, sendProblem } from "@caucus/server/internal/http";
 import websocket from "@fastify/websocket";
 import type { FastifyReply } from "fastify";
@@ -20,6 +21,11 @@ export async function acceptWebSockets(app: TypedApp, handshakeMs: number): Prom
     options: { maxPayload: RECEIVED_BYTES_MAX, handleProtocols: chooseProtocol },
     // The library itself closes a client that breaks the protocol, with the matching code.
     errorHandler: () => {},
+  });
+  app.websocketServer.on("connection", (client, { socket }) => {
+    drainOf(socket)?.on("end", () =>
+      client.close(CLOSE_CODES.goingAway, "the certificate of this connection expires"),
+    );
   });
 }
 

@@ -22,7 +22,7 @@ import type { NodeRegistryHost } from "./registry-host.ts";
 /** The services that Raft reports to. They are built after the runner, and before Raft starts. */
 export interface NodeServices {
   readonly service: Pick<KvService, "readiness"> & { readonly consul: { changed(): void } };
-  readonly access: Pick<AccessControl, "changed">;
+  readonly access: AccessControl;
   readonly watches: Pick<WatchHub, "changed">;
   readonly views: ListViews;
   readonly metrics: NodeMeter;
@@ -148,7 +148,11 @@ export class RaftRunner {
       identify: this.#identify,
       gossip: () => gossip.service?.members() ?? [],
       isLinkedTo: (other) => gossip.service?.isLinkedTo?.(other) === true,
-      report: () => metrics.report({ events, raft, state }, service.readiness().reasons),
+      report: () =>
+        metrics.report({ events, raft, state }, [
+          ...service.readiness().reasons,
+          ...access.expiring.warnings(),
+        ]),
       presencesRenewed: (nodes) => registry.renewed(nodes),
       whyRefused: () => lifecycle.whyRefused(),
       yieldTo: (to, members) => this.#yieldTo(to, members),

@@ -15,6 +15,7 @@ import { hasEtcdUsers } from "@caucus/kv/internal";
 import type { KeyValues, WriteResult } from "../api/kv-service.ts";
 import type { Leases } from "../api/lease-service.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
+import { ExpiringCredentials } from "./expiring-credentials.ts";
 import { Holds } from "./holds.ts";
 import { UserMeters } from "./user-meters.ts";
 
@@ -37,6 +38,8 @@ export class AccessControl {
   readonly service: KeyValues & Leases;
   readonly holds: Holds;
   readonly meters: UserMeters;
+  /** @internal */
+  readonly expiring: ExpiringCredentials = new ExpiringCredentials(() => this.view());
   readonly #parts: AccessControlParts;
   /** When this node last recorded the use of each token. */
   readonly #touchedMs = new Map<string, number>();

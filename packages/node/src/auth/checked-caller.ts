@@ -37,6 +37,8 @@ export class CheckedCaller implements Caller {
   readonly refused: (error: CaucusError) => void;
   /** Set by whoever wants to be told. */
   used: ((use: KeyUse) => void) | undefined;
+  /** @internal Called whenever one of its open streams is judged, and may go on. */
+  held: (() => void) | undefined;
   readonly #access: AccessControl;
   readonly #credential: Credential;
   #permissions: Permissions | undefined;
@@ -134,7 +136,10 @@ export class CheckedCaller implements Caller {
     const released = demands.length > 0 ? this.#measure((of) => meters.openStream(of)) : undefined;
     const denial = (): CaucusError | undefined => {
       const found = this.denial(demands);
-      if (found === undefined) return undefined;
+      if (found === undefined) {
+        this.held?.();
+        return undefined;
+      }
       const { code, message, reason } = commandError(found);
       // After these two, a client tries a newer credential.
       const isOutdated =

@@ -1,7 +1,9 @@
 /** Keeps a node's copy up to date, and lets others wait for it. */
+
 import { CaucusError, DecodeError, type Logger } from "@caucus/base";
 import { FEED_START } from "@caucus/kv/registry";
 import { Catalog, type CatalogChange } from "../core/catalog.ts";
+import { isRefusal } from "./known-users.ts";
 import type { Pauses } from "./pauses.ts";
 import type { ClusterLink, FeedPosition } from "./ports.ts";
 
@@ -19,6 +21,7 @@ export class Follower {
   #position: FeedPosition = { cluster: undefined, cursor: FEED_START };
   #origin = "";
   #obstacle: string | undefined = "it has only just started";
+  #refusal: string | undefined;
   #latest: Promise<number> | undefined;
 
   constructor(link: ClusterLink, pauses: Pauses, logger: Logger) {
@@ -35,6 +38,11 @@ export class Follower {
   /** Why the last read has failed, if it has. */
   get obstacle(): string | undefined {
     return this.#obstacle;
+  }
+
+  /** N107: why the members refuse this agent's token; undefined once a read succeeds. */
+  get refusal(): string | undefined {
+    return this.#refusal;
   }
 
   /** Returns the function that ends it. */
@@ -93,6 +101,9 @@ export class Follower {
     const change = this.catalog.take(page);
     this.#position = { cluster, cursor: page.next };
     this.#obstacle = undefined;
+    if (this.#refusal !== undefined)
+      this.#logger.info("the members accept this agent's token again");
+    this.#refusal = undefined;
     if (page.head !== undefined) this.#origin = `${cluster} ${page.head.baseIndex}`;
     return change;
   }
@@ -100,6 +111,10 @@ export class Follower {
   /** The copy stays as it is, whatever a member sends. */
   #failed(thrown: unknown): undefined {
     const { message } = CaucusError.from(thrown);
+    if (isRefusal(thrown) && this.#refusal === undefined) {
+      this.#refusal = `the members refuse the token in --agent-token-file, so this agent's services count as down: ${message}`;
+      this.#logger.warn(this.#refusal);
+    }
     if (message !== this.#obstacle) {
       const level = thrown instanceof DecodeError ? "warn" : "debug";
       this.#logger[level](`the registry can't be read: ${message}`);

@@ -157,7 +157,7 @@ export class KnownUsers {
 
 const NOT_APPLIED = { outcome: "not_applied" } as const;
 
-function isRefusal(thrown: unknown): boolean {
+export function isRefusal(thrown: unknown): boolean {
   const { code, reason } = CaucusError.from(thrown);
   return code === "unauthenticated" || code === "permission_denied" || reason === "invalid_token";
 }

@@ -180,7 +180,9 @@ export class Registry {
   }
 
   warnings(): readonly string[] {
-    return [this.#own.warning, this.#keeper?.warning].filter((warning) => warning !== undefined);
+    return [this.#follower.refusal, this.#own.warning, this.#keeper?.warning].filter(
+      (warning) => warning !== undefined,
+    );
   }
 
   /** Announces a restart, or with `isForGood` removes the node. The copy can still be read afterwards. */

@@ -2,12 +2,14 @@
  * The front door of a port: takes a new connection through TLS and the limits, and finds its protocol.
  * After a handshake, the decrypted connection arrives like a new one, so all limits apply to it too.
  */
+
 import { once } from "node:events";
 import type { AddressInfo, Socket, Server as TcpServer } from "node:net";
 import { type Address, formatAddress, listenError } from "@caucus/base";
 import { resolveHost } from "@caucus/base/resolve-host";
-import type { TimeSlices } from "@caucus/node";
-import { beginsTls, type NodeSecurity } from "@caucus/security";
+import type { AccessControl, TimeSlices } from "@caucus/node";
+import { beginsTls, identityOf, type NodeSecurity } from "@caucus/security";
+import { CertificateDrain } from "./certificate-drain.ts";
 import type { Connections } from "./connections.ts";
 import type { ProbeLane } from "./probe-lane.ts";
 import { sniff } from "./sniff.ts";
@@ -17,6 +19,12 @@ import { sniff } from "./sniff.ts";
  * the event loop. When the queue is full, clients get no reply and retry after a second.
  */
 export const BACKLOG = 4_096;
+
+/**
+ * For how long calls with a token keep a connection open after its certificate has expired. An agent
+ * can't end a blocking query that it has forwarded, which takes up to ten minutes.
+ */
+const CUT_AFTER_MS = { member: 10_000, agent: 660_000 } as const;
 
 /** A connection whose protocol is known. Its first bytes have been put back, and it is paused. */
 export interface Newcomer {
@@ -41,6 +49,8 @@ export interface ListenerParts {
   readonly lane: ProbeLane;
   readonly slices: Pick<TimeSlices, "connectionCame">;
   readonly security: NodeSecurity | undefined;
+  /** Certificates expire by the cluster's date. An agent has only its own clock. */
+  readonly access?: Pick<AccessControl, "dateMs"> | undefined;
   /** A connection whose protocol is still unknown after this time is cut. */
   readonly sniffTimeoutMs: number;
   readonly handshake?: Parameters<NodeSecurity["accept"]>[2];
@@ -89,11 +99,27 @@ export class Listener {
         } else if (security?.admitPlain(socket) === false) protocols.refuse(newcomer, undefined);
         else {
           const refusal = busy?.message ?? connections.admit(socket, urgency !== undefined);
-          if (refusal === undefined) protocols.serve(newcomer);
+          if (refusal === undefined) this.#serve(newcomer);
           else protocols.refuse(newcomer, refusal);
         }
       });
     });
+  }
+
+  #serve(newcomer: Newcomer): void {
+    const { access, connections } = this.#parts;
+    const { isHttp2, socket } = newcomer;
+    const identity = identityOf(socket);
+    if (identity.kind === "client" || identity.kind === "root") {
+      const dateMs = (): number => access?.dateMs() ?? Date.now();
+      const cutAtMs = identity.expiresAtMs + (access ? CUT_AFTER_MS.member : CUT_AFTER_MS.agent);
+      // HTTP/2 closes an idle drained connection by itself. Root's download of a backup may take hours.
+      const mayClose = (): boolean =>
+        (!isHttp2 && connections.isQuiet(socket)) ||
+        (identity.kind === "client" && dateMs() >= cutAtMs);
+      new CertificateDrain(socket).schedule(identity.expiresAtMs, dateMs, mayClose);
+    } else if (identity.kind === "none" && identity.refusal) new CertificateDrain(socket);
+    this.#protocols.serve(newcomer);
   }
 }
 

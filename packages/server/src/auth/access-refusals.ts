@@ -2,6 +2,7 @@ import type { CaucusError } from "@caucus/base";
 import { rightsOf } from "@caucus/node/internal";
 import { JWT_REFUSALS } from "@caucus/security";
 import type { Access, Call } from "../admission/call.ts";
+import { drainOf } from "../admission/certificate-drain.ts";
 import type { Auditor } from "../audit/auditor.ts";
 import { RefusedClients } from "./refused-clients.ts";
 
@@ -14,6 +15,7 @@ const WHY: Readonly<Record<string, string>> = {
   malformed: "its credential is no token or JWT",
   in_url: "its token is in the URL",
   invalid_token: "its credential is unknown or revoked, or its user is disabled",
+  credential_expired: "its credential has expired",
   password: "its name or password is wrong",
   throttled: "too many credentials from its address were wrong",
   permission_revoked: "it has lost a right that its stream needs",
@@ -56,6 +58,9 @@ export class AccessRefusals {
     else raise(this.denials, actionOf(call.arrival.access));
     if (failure !== undefined || error.code === "permission_denied")
       this.#remember(call, error, failure);
+    // N105: the client may have a better certificate by now, which only a new connection can show.
+    if (failure !== undefined && call.arrival.bearer === undefined)
+      drainOf(call.arrival.socket)?.begin();
     call.isRefused = true;
     this.#auditor?.refused(call, error, failure);
     return error;

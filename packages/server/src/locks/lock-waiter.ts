@@ -30,6 +30,8 @@ export interface LockRequest {
   readonly timeoutMs?: number;
   /** Aborted when the client has gone. */
   readonly gone: AbortSignal;
+  /** @internal The wait ends before the certificate of this connection does, and its claim stays. */
+  readonly socket?: object;
   /** Called after each renewal. */
   readonly queued: (claim: ClaimResult) => void;
 }

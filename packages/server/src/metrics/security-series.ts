@@ -9,7 +9,7 @@ import { Series } from "./series.ts";
 
 export function declareTlsSeries(
   registry: Registry,
-  { audit, gossip, isInsecure, jwt, security }: ServerConfig,
+  { access, audit, gossip, isInsecure, jwt, security }: ServerConfig,
 ): void {
   const series = new Series(registry, "caucus");
   series.gauge(
@@ -23,6 +23,11 @@ export function declareTlsSeries(
       ),
   );
   if (security === undefined) return;
+  series.gauge(
+    "auth_credentials_expiring",
+    "Credentials that clients use at this member, and that expire soon or just have.",
+    () => access?.expiring.list().length ?? 0,
+  );
   series.gaugeBy(
     "tls_certificate_expiry_timestamp_seconds",
     "When the certificates in use expire.",

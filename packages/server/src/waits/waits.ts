@@ -1,6 +1,7 @@
 import { CaucusError } from "@caucus/base";
 import type { ReadOptions } from "@caucus/node";
 import { ASKS_OTHERS_HEADER, RETRY_FOR_HEADER } from "@caucus/node/internal";
+import { drainOf } from "../admission/certificate-drain.ts";
 import type { OpenAnswer } from "../http/exchange.ts";
 import type { ServerConfig } from "../options.ts";
 import { CrowdPacer } from "./crowd-pacer.ts";
@@ -91,6 +92,7 @@ export class Waits {
     this.#ends.set(end, rules);
     answer.once("close", end);
     if (this.#stopping.aborted || answer.destroyed) end();
+    const forget = drainOf((answer.req as { readonly socket?: object }).socket)?.on("end", end);
     const unfollow = rules.sight && this.#sights.follow(rules.sight, () => ended.abort(NEW_SIGHT));
     try {
       await this.whileLed(answer, rules, () => wait(ended.signal));
@@ -101,6 +103,7 @@ export class Waits {
     } finally {
       clearTimeout(timer);
       unfollow?.();
+      forget?.();
       this.#ends.delete(end);
       answer.off("close", end);
       await new Promise<void>((goOn) => this.crowd.enter(goOn));

@@ -40,7 +40,7 @@ const CREATE = defineChange<CreateFlags>({
       settableBy: "flag",
       placeholder: "TIME",
       defaultText: "90d",
-      doc: "The time until it expires, such as 45s, 30m, 12h or 7d; or never.",
+      doc: "The time until it expires, such as 45s, 30m, 12h or 7d; or never, as for an agent.",
     },
     ...CLIENT_SCHEMA,
   },

@@ -1,4 +1,5 @@
 /** Judges a running cluster. */
+import { checkCredentials } from "./credential-checks.ts";
 import {
   durationText,
   type Finding,
@@ -37,6 +38,7 @@ export function judgeCluster(survey: Survey): readonly Finding[] {
     runtime: each(checkRuntime),
     settings: checkSettings(survey),
     certificates: each(checkCertificates),
+    credentials: checkCredentials(survey),
     clients: each(checkClients),
     clock: each(checkClock),
     fsync: each(checkFsync),

@@ -23,6 +23,9 @@ const KEEPS_OLD_FILE = "; the node keeps using what it had";
 /** The warnings of a node that the checks of its metrics report too, with advice. */
 const TOLD_BY_METRICS = /^the (disk of this node is|clock of this node is|\w+ certificate expire)/;
 
+/** A member of 0.5.0 gives the bare reason. */
+const HAS_EXPIRED = /^(credential|jwt)_expired$| has expired(:|$)/;
+
 export function checkHealth({ metrics, readiness, view, whyNoMetrics }: SurveyedNode): Verdict[] {
   const advice = `see "caucus cluster explain", the node's log and docs/operating/troubleshooting.md`;
   const { ready, reasons } = readiness;
@@ -73,8 +76,9 @@ export function checkClients({ refusedClients = [] }: SurveyedNode): Verdict[] {
     const grant = user?.startsWith("consul:")
       ? 'a policy with "consul acl token update"'
       : `a role with "caucus auth user set"${ofPort}`;
-    const advice =
-      user === null
+    const advice = HAS_EXPIRED.test(why)
+      ? "if it is yours, give it a new credential"
+      : user === null
         ? "if it is yours, correct its credential, or the member's options for TLS"
         : `if it needs that, give it ${grant}`;
     return warning(`${who} was refused ${when} (${action}): ${why}`, advice);

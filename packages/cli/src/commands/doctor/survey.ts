@@ -13,7 +13,7 @@ import { type ClientFlags, endpointAt } from "../client/client-schema.ts";
 import { bestView, type NodeReport, noAnswer, reportOf } from "../cluster/node-reports.ts";
 import { askNode, type NodeRequest } from "../secret/ask-nodes.ts";
 
-type RefusedClient = FromSchema<(typeof listRefusalsSchema.response)[200]>["clients"][number];
+type Refusals = FromSchema<(typeof listRefusalsSchema.response)[200]>;
 
 export interface SurveyedNode {
   readonly member: MemberView;
@@ -23,7 +23,9 @@ export interface SurveyedNode {
   readonly metrics: Scrape;
   readonly whyNoMetrics: string | undefined;
   /** Undefined if they could not be read, as from a member of 0.4.0. */
-  readonly refusedClients?: readonly RefusedClient[] | undefined;
+  readonly refusedClients?: Refusals["clients"] | undefined;
+  /** Undefined for a member of 0.5.0 too. */
+  readonly expiring?: Refusals["expiring"] | undefined;
   /** The metrics were taken between these two times of this machine's clock. */
   readonly askedMs: number;
   readonly answeredMs: number;
@@ -76,15 +78,18 @@ async function visit(
   const readiness = await client
     .health(endpoint)
     .catch((thrown) => ({ ready: false, reasons: [why(thrown)] }));
-  const refusedClients = await askNode(endpoint, { ...access, path: "/api/auth/refusals" })
-    .then(({ text }): readonly RefusedClient[] => JSON.parse(text).clients)
-    .catch(() => undefined);
+  const { clients: refusedClients, expiring } = await askNode(endpoint, {
+    ...access,
+    path: "/api/auth/refusals",
+  })
+    .then(({ text }): Partial<Refusals> => Object(JSON.parse(text)))
+    .catch((): Partial<Refusals> => ({}));
   const askedMs = Date.now();
   const scraped = await askNode(endpoint, { ...access, path: "/metrics/prometheus" }).then(
     ({ text }) => ({ metrics: new Scrape(text), whyNoMetrics: undefined }),
     (thrown) => ({ metrics: new Scrape(""), whyNoMetrics: why(thrown) }),
   );
-  return { readiness, refusedClients, ...scraped, askedMs, answeredMs: Date.now() };
+  return { readiness, refusedClients, expiring, ...scraped, askedMs, answeredMs: Date.now() };
 }
 
 /** The metrics of one node. A node of another version may lack any of them. */

@@ -3,7 +3,7 @@ import type { Server } from "@caucus/server";
 import { refusedClientsOf } from "@caucus/server/internal";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
-export function registerRefusals(app: TypedApp, { refusals }: Server): void {
+export function registerRefusals(app: TypedApp, { config: { access }, refusals }: Server): void {
   app.get(
     "/api/auth/refusals",
     { access: "cluster:view", schema: listRefusalsSchema },
@@ -18,6 +18,14 @@ export function registerRefusals(app: TypedApp, { refusals }: Server): void {
           count,
           ago_ms: agoMs,
         })),
+      expiring:
+        access?.expiring.list().map(({ address, expiresAtMs, name, usedAtMs, user }) => ({
+          address,
+          user,
+          credential: name,
+          expires_in_ms: Math.round(expiresAtMs - access.dateMs()),
+          used_ago_ms: access.dateMs() - usedAtMs,
+        })) ?? [],
     }),
   );
 }

@@ -78,6 +78,7 @@ function registerAcquire(app: TypedApp, kind: LockKind, locks: Server["locks"]):
       command,
       waitMs,
       gone: gone.signal,
+      socket: reply.request.raw.socket,
       ...timeoutOptions(query.timeout_ms),
     };
     if (isStream) return streamClaim(reply, locks, wanted);

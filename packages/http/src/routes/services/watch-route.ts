@@ -1,6 +1,7 @@
 import { watchServicesSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
 import { rightsOf } from "@caucus/node/internal";
+import { drainOf } from "@caucus/server/internal";
 import { OF_REGISTRY } from "@caucus/server/internal/http";
 import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
@@ -46,8 +47,10 @@ export function registerServiceWatch(app: TypedApp, { config, server }: RouteCon
       const watch = new ServiceWatch(reading, wanted, reply.raw, server.budgets.events);
       beginStream(reply);
       open.add(watch);
+      const forget = drainOf(request.raw.socket)?.on("end", () => watch.end());
       reply.raw.on("close", () => {
         open.delete(watch);
+        forget?.();
         release?.();
         watch.end();
       });

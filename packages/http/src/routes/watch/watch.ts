@@ -1,6 +1,7 @@
 import { watchSchema } from "@caucus/api";
 import { onKeys } from "@caucus/node";
 import type { Server } from "@caucus/server";
+import { drainOf } from "@caucus/server/internal";
 import { problemOfThrown, sendProblem } from "@caucus/server/internal/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { TypedApp } from "../../schemas/schema-types.ts";
@@ -43,8 +44,10 @@ export function registerWatchRoutes(app: TypedApp, server: Server): void {
       };
       beginStream(reply);
       open.add(end);
+      const forget = drainOf(raw.socket)?.on("end", end);
       reply.raw.on("close", () => {
         open.delete(end);
+        forget?.();
         stream.close();
       });
       reply.raw.write(openingText(RECONNECT_MS, stream.watch.position));
