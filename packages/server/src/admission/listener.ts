@@ -110,10 +110,11 @@ export class Listener {
     const { access, connections } = this.#parts;
     const { isHttp2, socket } = newcomer;
     const identity = identityOf(socket);
-    if (identity.kind === "client" || identity.kind === "root") {
+    // A member serves root for as long as its connection lasts, so only an agent makes it come back.
+    if (identity.kind === "client" || (identity.kind === "root" && access === undefined)) {
       const dateMs = (): number => access?.dateMs() ?? Date.now();
       const cutAtMs = identity.expiresAtMs + (access ? CUT_AFTER_MS.member : CUT_AFTER_MS.agent);
-      // HTTP/2 closes an idle drained connection by itself. Root's download of a backup may take hours.
+      // HTTP/2 closes an idle drained connection by itself.
       const mayClose = (): boolean =>
         (!isHttp2 && connections.isQuiet(socket)) ||
         (identity.kind === "client" && dateMs() >= cutAtMs);
