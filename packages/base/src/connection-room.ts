@@ -48,6 +48,7 @@ export class ConnectionRoom<T extends Occupant> {
   /** The connections that have been idle for the longest and for the shortest time. */
   #oldest: Place<T> | undefined;
   #newest: Place<T> | undefined;
+  readonly #preemptible = new Set<T>();
   #max: number;
   #evicted = 0;
   #refused = 0;
@@ -105,7 +106,14 @@ export class ConnectionRoom<T extends Occupant> {
   leave(occupant: T): boolean {
     const place = this.#places.get(occupant);
     if (place?.open === 0) this.#unlink(place);
+    this.#preemptible.delete(occupant);
     return this.#places.delete(occupant);
+  }
+
+  /** @internal If no connection is idle, a newcomer replaces a preemptible one, although it is busy. */
+  setPreemptible(occupant: T, isPreemptible: boolean): void {
+    if (isPreemptible && this.has(occupant)) this.#preemptible.add(occupant);
+    else this.#preemptible.delete(occupant);
   }
 
   /** Data arrived on a connection that has no open exchange. */
@@ -164,11 +172,9 @@ export class ConnectionRoom<T extends Occupant> {
     }
   }
 
-  /** Evicts the matching connection that has been idle longest; returns false if none can go. */
+  /** Evicts the first matching connection that may go; returns false if there is none. */
   #evict(matches: (occupant: T) => boolean = () => true): boolean {
-    for (let idle = this.#oldest; idle !== undefined; idle = idle.newer) {
-      const { occupant } = idle;
-      if (this.silentMs(occupant) < this.#quietMs) return false;
+    for (const occupant of this.#evictable()) {
       if (!matches(occupant)) continue;
       this.leave(occupant);
       this.#evicted++;
@@ -176,6 +182,14 @@ export class ConnectionRoom<T extends Occupant> {
       return true;
     }
     return false;
+  }
+
+  *#evictable(): Generator<T> {
+    for (let idle = this.#oldest; idle !== undefined; idle = idle.newer) {
+      if (this.silentMs(idle.occupant) < this.#quietMs) break;
+      yield idle.occupant;
+    }
+    yield* this.#preemptible;
   }
 
   #link(place: Place<T>): void {

@@ -22,14 +22,13 @@ export interface RequestPathParts extends RelayParts {
   readonly dialects: readonly Dialect[];
 }
 
-/** Call this before any other hook for requests is added, and before the routes are registered. */
+/** Call this before any hook that answers or delays a request is added, and before the routes are registered. */
 export async function addRequestPath(app: FastifyInstance, parts: RequestPathParts): Promise<void> {
   const { config, connections, health, measure, server } = parts;
   const turns = new Turns(app, server.lane, config.slices);
   const routes = new RouteTable(app, parts.dialects);
   const relays = hasRaft(config.service) ? new RelayServer(app, parts) : undefined;
-  app.addHook("onRequest", (request, reply, done) => {
-    if (config.security !== undefined) countStranger(connections, request, reply);
+  app.addHook("onRequest", (request, _reply, done) => {
     turns.take(request, connections.begin(request.raw.socket) > 1, done);
   });
   app.addHook("onResponse", (request, reply, done) => {
@@ -70,16 +69,4 @@ function keepExtraPlaceFree(
   reply.header("connection", "close");
   if (isRenewal(request)) return undefined;
   return sendProblem(reply, problemOf("overloaded", "all client connections are in use"));
-}
-
-/** H104: anybody can keep a request to a public route open, by sending or reading slowly. */
-function countStranger(
-  { strangers }: Connections,
-  request: FastifyRequest,
-  reply: FastifyReply,
-): void {
-  if (request.routeOptions.config.access !== "public" || isProbe(request)) return;
-  const stranger = { destroy: (): unknown => request.raw.socket.destroy() };
-  strangers.enter(stranger);
-  reply.raw.once("close", () => strangers.leave(stranger));
 }

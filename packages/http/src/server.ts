@@ -33,6 +33,7 @@ import { holdToDeclarations } from "./hooks/declared/hold-to-declarations.ts";
 import { declareHttpSeries } from "./hooks/http-series.ts";
 import { limitRequests } from "./hooks/rate-limit.ts";
 import { RequestLog } from "./hooks/request-log.ts";
+import { countStrangers } from "./hooks/strangers.ts";
 import {
   type HttpAddress,
   type HttpServerConfig,
@@ -132,9 +133,10 @@ export async function createHttpServer(
   server.metrics.countConnections(() => connections.counts());
   const measure = declareHttpSeries(server, new RequestLog(app, config), () => feed.size);
   const health = new HealthPort(connections, lane, (error) => warnOfLoss(config, error));
+  countStrangers(app, config, connections);
   // A body needs the rest of its time to arrive.
-  limitBodies(app, budgets.requests, (2 * config.requestTimeoutMs) / 3);
-  limitAnswers(app, budgets, security !== undefined);
+  limitBodies(app, budgets, (2 * config.requestTimeoutMs) / 3);
+  limitAnswers(app, budgets);
   const dialects = servedDialects(config);
   await addRequestPath(app, { config, server, connections, health, dialects, measure });
   const agent = agentOf(app, config, server.stopping);

@@ -150,7 +150,8 @@ test("H31: a client that has gone before its turn came takes no room", async () 
   app.addHook("onRequest", async (_request, reply) => {
     await once(reply.raw, "close");
   });
-  limitBodies(app, room, 1_000);
+  app.decorateRequest("standing", "user");
+  limitBodies(app, { of: { user: { requests: room } } } as never, 1_000);
   app.post("/api/write", async () => ({}));
   const judged = new Promise<void>((resolve) => {
     app.addHook("preParsing", async () => resolve());

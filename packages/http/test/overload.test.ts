@@ -175,7 +175,8 @@ test("H29: a large answer that nobody takes lets others wait until their deadlin
   const app = fastify();
   addErrorHook(app, silentLogger);
   app.setErrorHandler((thrown, request, reply) => sendThrown(request, reply, thrown));
-  limitAnswers(app, { answers: room } as never, false);
+  app.decorateRequest("standing", "user");
+  limitAnswers(app, { of: { user: { answers: room } } } as never);
   const text = "é".repeat(LARGE_BYTES / 2);
   app.get("/", async () => text);
   const url = await app.listen({ host: "127.0.0.1", port: 0 });
@@ -215,7 +216,8 @@ test("H29: an answer for which there is no room is made again later, unless the 
   const app = fastify();
   t.after(() => app.close());
   app.setErrorHandler((thrown, request, reply) => sendThrown(request, reply, thrown));
-  limitAnswers(app, { answers: room } as never, false);
+  app.decorateRequest("standing", "user");
+  limitAnswers(app, { of: { user: { answers: room } } } as never);
   const reads = ["/read", "/api/read", "/linearizable_read"];
   const writes = ["/set", "/api/write"];
   for (const path of [...reads, ...writes]) app.post(path, async () => "x".repeat(100_000));

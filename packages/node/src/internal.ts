@@ -11,6 +11,7 @@ export {
 } from "./api/consul-reads.ts";
 export type { PartialWatch } from "./api/key-watch.ts";
 export { EXPIRY_WARNING_MS_MAX } from "./auth/expiring-credentials.ts";
+export { anonymousStanding, type Standing, standingOf } from "./auth/standing.ts";
 export {
   type Followed,
   type FollowedSource,
@@ -21,6 +22,7 @@ export {
 export { type ReplayedSource, replayStore } from "./import/replay-store.ts";
 export type { KeyChange, SourceRights } from "./import/store-copy.ts";
 export {
+  AGENT_TOKEN_HEADER,
   ASKS_OTHERS_HEADER,
   CLIENT_FAULT_HEADER,
   FOR_CONSUL_HEADER,

@@ -1,8 +1,8 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 
+export { CallSlots } from "./admission/call-slots.ts";
 export { drainHttp1, drainOf } from "./admission/certificate-drain.ts";
 export { clientAddress, clientNetwork } from "./admission/client-network.ts";
-export { CallPlaces } from "./admission/client-shares.ts";
 export { Connections, QUIET_MS } from "./admission/connections.ts";
 export {
   BACKLOG,

@@ -8,6 +8,7 @@ import {
   uncheckedCaller,
   type WatchRequest,
 } from "@caucus/node";
+import { rightsOf, standingOf } from "@caucus/node/internal";
 import type { Call } from "./admission/call.ts";
 import { HostNames } from "./admission/host-names.ts";
 import { ProbeLane } from "./admission/probe-lane.ts";
@@ -106,7 +107,8 @@ export class Server {
    */
   watch(caller: Caller, request: WatchRequest, socket: Socket, outlet: WatchOutlet): WatchStream {
     const { channel = socket } = outlet;
-    const large = this.#large.get(channel) ?? new LargeMessages(socket, this.budgets.events);
+    const { events } = this.budgets.of[standingOf(rightsOf(caller))];
+    const large = this.#large.get(channel) ?? new LargeMessages(socket, events);
     this.#large.set(channel, large);
     return new WatchStream(caller.keyValues, request, large, outlet);
   }

@@ -2,13 +2,13 @@
 
 import { type DescMessage, toJson } from "@bufbuild/protobuf";
 import type { Caller } from "@caucus/node";
-import { identityOf } from "@caucus/security";
+import type { Standing } from "@caucus/node/internal";
 import { Call, type Server } from "@caucus/server";
 import { drainOf } from "@caucus/server/internal";
 import type { EtcdConfig } from "../options.ts";
 import { AnswerRoom } from "./answers.ts";
 import { CallCounts } from "./call-counts.ts";
-import type { Encoded, Exchange } from "./exchange.ts";
+import { type Encoded, type Exchange, lacksCredential } from "./exchange.ts";
 import type { MemberView } from "./member-view.ts";
 import { type Answer, type CallContext, encode, type Method, NOBODY } from "./method.ts";
 import type { OpenCalls } from "./open-calls.ts";
@@ -31,7 +31,7 @@ interface Dispatched {
   readonly startedMs: number;
   /** Undefined if it needs no credential. */
   readonly call: Call | undefined;
-  readonly isStranger: boolean;
+  readonly standing: Standing;
   /** For a transaction, this is known only once its request has been read. */
   isWrite: boolean;
   isAuthenticated: boolean;
@@ -65,14 +65,13 @@ export class Dispatcher {
   dispatch(method: Method, exchange: Exchange): void {
     const isSecured = this.#server.anybody === undefined;
     const call = isSecured ? callOf(method, exchange, this.#config) : undefined;
-    const [isStranger, isWrite] = [isSecured && call === undefined, method.isWrite === true];
-    const dispatched = {
+    const dispatched: Dispatched = {
       method,
       exchange,
       startedMs: performance.now(),
       call,
-      isStranger,
-      isWrite,
+      standing: isSecured ? standingOf(call) : "user",
+      isWrite: method.isWrite === true,
       isAuthenticated: false,
     };
     this.counts.started(method);
@@ -104,25 +103,26 @@ export class Dispatcher {
     this.#answers.add(method.route, exchange.transport, status?.httpStatus ?? 200, seconds);
   }
 
-  #admit({ exchange, isStranger }: Dispatched): Status | undefined {
+  #admit({ exchange, standing }: Dispatched): Status | undefined {
     const { rateLimit } = this.#config;
     const limited =
       rateLimit && this.#server.rates.count(exchange.socket.remoteAddress, rateLimit).refusal;
     if (limited !== undefined) return statusOf(limited);
-    return this.#calls.admit(exchange, isStranger) ? undefined : etcdError("too many requests");
+    return this.#calls.admit(exchange, standing) ? undefined : etcdError("too many requests");
   }
 
   async #serve(dispatched: Dispatched): Promise<void> {
-    const { call, exchange, isStranger, method } = dispatched;
+    const { call, exchange, method, standing } = dispatched;
     const { auditor, config } = this.#server;
     let status: Status | undefined;
     try {
       if (exchange.wantsLeader && this.#member.isCutOff) throw etcdError("no leader");
       const caller = call ? await this.#server.authenticate(call) : this.#server.anybody;
       dispatched.isAuthenticated = true;
+      if (call !== undefined) this.#calls.authenticated(exchange, standing);
       const { input, methodKind } = method.about;
       const hasRequest = methodKind !== "bidi_streaming";
-      const only = isStranger ? "of-stranger" : "of-user";
+      const only = standing === "stranger" ? "of-stranger" : "of-user";
       const request = hasRequest ? await exchange.read(input, only) : undefined;
       if (hasRequest && request === undefined)
         throw new Status(
@@ -137,7 +137,7 @@ export class Dispatcher {
       }
       if (typeof method.isWrite === "function") dispatched.isWrite = method.isWrite(request);
       this.#begin(method, exchange, dispatched.isWrite);
-      const context = this.#contextOf(method, exchange, caller ?? NOBODY);
+      const context = this.#contextOf(dispatched, caller ?? NOBODY);
       const { output } = method.about;
       const run = async (): Promise<Encoded | undefined> =>
         encoded(output, await method.run(request, context));
@@ -169,9 +169,12 @@ export class Dispatcher {
     }
   }
 
-  #contextOf({ mayTakeLong }: Method, exchange: Exchange, caller: Caller): CallContext {
+  #contextOf(
+    { exchange, method: { mayTakeLong }, standing }: Dispatched,
+    caller: Caller,
+  ): CallContext {
     const { budgets } = this.#server;
-    const room = new AnswerRoom(caller === NOBODY ? budgets.strangers : budgets.answers, exchange);
+    const room = new AnswerRoom(budgets.of[standing].answers, exchange);
     const limitMs = mayTakeLong === true ? LONG_TIMEOUT_MS_MAX : TIMEOUT_MS_MAX;
     const timeoutMs = Math.max(1, Math.min(exchange.timeoutMs ?? limitMs, limitMs));
     const forward = this.#config.forwardWrites;
@@ -196,13 +199,21 @@ function encoded(schema: DescMessage, answer: Answer | undefined): Encoded | und
   return [encode(schema, answer as Record<string, unknown>)];
 }
 
+/** A call takes its slot before it is authenticated. One that is then refused ends at once. */
+function standingOf(call: Call | undefined): Standing {
+  if (call === undefined) return "stranger";
+  return call.arrival.anonymousRole !== undefined && lacksCredential(call.arrival)
+    ? "guest"
+    : "user";
+}
+
 function callOf(
   { access, isOpen, isRenewal = false, route }: Method,
   { bearer, socket }: Exchange,
   { anonymousRole, certificateRole }: EtcdConfig,
 ): Call | undefined {
   if (access === "public") return undefined;
-  if (isOpen && bearer === undefined && identityOf(socket).kind === "none") return undefined;
+  if (isOpen && lacksCredential({ bearer, socket })) return undefined;
   return new Call({
     socket,
     bearer,

@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
+import { identityOf } from "@caucus/security";
 import type { Status } from "./status.ts";
 
 /** Smaller messages are not counted in the budgets: the number of calls bounds their total. */
@@ -46,6 +47,10 @@ export interface Exchange {
   turnAway(status: Status): void;
   /** Called once, when the call is over for whatever reason. */
   onClose(closed: () => void): void;
+}
+
+export function lacksCredential({ bearer, socket }: Pick<Exchange, "bearer" | "socket">): boolean {
+  return bearer === undefined && identityOf(socket).kind === "none";
 }
 
 export function sizeOf(message: Encoded): number {

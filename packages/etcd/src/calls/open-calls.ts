@@ -1,5 +1,6 @@
+import type { Standing } from "@caucus/node/internal";
 import { clientNetwork, type Server } from "@caucus/server";
-import { CallPlaces, type Connections } from "@caucus/server/internal";
+import { CallSlots, type Connections } from "@caucus/server/internal";
 import type { Exchange } from "./exchange.ts";
 import { Status } from "./status.ts";
 
@@ -15,54 +16,50 @@ const CROWDED = new Status("unavailable", "caucus: too many calls without a cred
 /** Limits the number of calls, and ends each at its deadline. */
 export class OpenCalls {
   readonly #server: Server;
-  readonly #strangers: Connections["strangers"];
-  readonly #places = new CallPlaces(CALLS_MAX);
+  readonly #connections: Connections;
+  readonly #slots: CallSlots;
   readonly #deadlines = new Map<Exchange, number>();
   #timer: NodeJS.Timeout | undefined;
   #nextLogMs = 0;
 
-  constructor(server: Server, { strangers }: Connections) {
+  constructor(server: Server, connections: Connections) {
+    const { strangers } = connections;
     this.#server = server;
-    this.#strangers = strangers;
+    this.#connections = connections;
+    this.#slots = new CallSlots(CALLS_MAX, strangers);
     const series = server.metrics.series("caucus_etcd");
-    const open = (): number => this.#places.open + strangers.size;
+    const open = (): number => this.#slots.open + strangers.size;
     series.gauge("calls_open", "Open calls and streams of the etcd API.", open);
   }
 
-  /** Returns false if there is no place. H104: strangers take none of those of users. */
-  admit(exchange: Exchange, isStranger: boolean): boolean {
-    const leave = isStranger ? this.#admitStranger(exchange) : this.#admitUser(exchange);
-    if (leave === undefined) return false;
+  /** Returns false if there is no slot. */
+  admit(exchange: Exchange, standing: Standing): boolean {
+    const client = clientNetwork(exchange.socket.remoteAddress);
+    const call = { client, standing, destroy: (): void => this.#preempt(exchange, client) };
+    if (!this.#slots.take(call)) return false;
     if (exchange.timeoutMs !== undefined) {
       this.#deadlines.set(exchange, performance.now() + exchange.timeoutMs);
       this.#lookLater();
     }
     exchange.onClose(() => {
       this.#deadlines.delete(exchange);
-      leave();
+      this.#slots.giveBack(call);
     });
     return true;
   }
 
-  #admitUser({ socket }: Exchange): (() => void) | undefined {
-    const client = clientNetwork(socket.remoteAddress);
-    return this.#places.take(client) ? () => this.#places.giveBack(client) : undefined;
+  /** Call this once the credential of a call has been accepted. */
+  authenticated({ socket }: Exchange, standing: Standing): void {
+    this.#connections.multiplexes(socket, standing);
   }
 
-  #admitStranger(exchange: Exchange): () => void {
-    const destroy = (): void => {
-      exchange.cut(CROWDED);
-      if (performance.now() < this.#nextLogMs) return;
-      this.#nextLogMs = performance.now() + LOG_EVERY_MS;
-      const fields = { client: clientNetwork(exchange.socket.remoteAddress) };
-      this.#server.config.logger.warn(
-        "ended the oldest of many calls without a credential",
-        fields,
-      );
-    };
-    const stranger = { destroy };
-    this.#strangers.enter(stranger);
-    return () => this.#strangers.leave(stranger);
+  #preempt(exchange: Exchange, client: string): void {
+    exchange.cut(CROWDED);
+    if (performance.now() < this.#nextLogMs) return;
+    this.#nextLogMs = performance.now() + LOG_EVERY_MS;
+    this.#server.config.logger.warn("ended the oldest of many calls without a credential", {
+      client,
+    });
   }
 
   #lookLater(): void {

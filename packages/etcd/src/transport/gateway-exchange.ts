@@ -60,7 +60,7 @@ export class GatewayExchange implements Exchange {
     const bytesMax = 2 * (limits.requestBytesMax + REQUEST_SLACK_BYTES);
     const announced = Number(headers["content-length"] ?? 0);
     const messages = new GatewayMessages(request, bytesMax, announced, () => this.#reader.wake());
-    this.#reader = new RequestReader(messages, socket, limits);
+    this.#reader = new RequestReader(messages, this, limits);
     response.on("close", () => {
       this.#isOpen = false;
       this.#reader.close();

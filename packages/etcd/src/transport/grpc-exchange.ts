@@ -59,7 +59,7 @@ export class GrpcExchange implements Exchange, StreamEvents {
     this.#client = client;
     const bytesMax = limits.requestBytesMax + REQUEST_SLACK_BYTES;
     this.#messages = new GrpcMessages(stream, bytesMax, this, this.#encoding === "gzip");
-    this.#reader = new RequestReader(this.#messages, socket, limits);
+    this.#reader = new RequestReader(this.#messages, this, limits);
     stream.listen(this.#messages);
   }
 

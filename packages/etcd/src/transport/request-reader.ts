@@ -1,8 +1,12 @@
-import type { Socket } from "node:net";
 import type { TimeSlices } from "@caucus/node";
 import type { MemoryBudget } from "@caucus/server";
 import { Reservation } from "@caucus/server/internal";
-import { type OnlyRequest, SMALL_BYTES } from "../calls/exchange.ts";
+import {
+  type Exchange,
+  lacksCredential,
+  type OnlyRequest,
+  SMALL_BYTES,
+} from "../calls/exchange.ts";
 import { etcdError, Status } from "../calls/status.ts";
 import type { ServiceParts } from "../services/service-parts.ts";
 
@@ -15,7 +19,7 @@ const AT_ONCE_BYTES_MAX: number = 128 * 1_024;
 
 /** What the calls of one transport share. */
 export interface RequestLimits {
-  readonly budget: MemoryBudget;
+  budgetOf(client: Pick<Exchange, "bearer" | "socket">): MemoryBudget;
   readonly slices: TimeSlices;
   readonly requestBytesMax: number;
   readonly patienceMs: number;
@@ -28,7 +32,10 @@ export function requestLimits({ config, server }: ServiceParts): RequestLimits {
   const { patienceMs, requestBytesMax } = config;
   const { slices } = server.config;
   return {
-    budget: server.budgets.requests,
+    budgetOf: (client) =>
+      server.budgets.of[
+        config.anonymousRole !== undefined && lacksCredential(client) ? "guest" : "user"
+      ].requests,
     slices,
     requestBytesMax,
     patienceMs,
@@ -72,9 +79,13 @@ export class RequestReader {
   #wake: (() => void) | undefined;
 
   /** The source must call `wake` whenever something has come. */
-  constructor(source: MessageSource, socket: Socket, limits: RequestLimits) {
+  constructor(
+    source: MessageSource,
+    client: Pick<Exchange, "bearer" | "socket">,
+    limits: RequestLimits,
+  ) {
     this.#source = source;
-    this.#room = new Reservation(limits.budget, socket);
+    this.#room = new Reservation(limits.budgetOf(client), client.socket);
     this.#limits = limits;
   }
 

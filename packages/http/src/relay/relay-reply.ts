@@ -63,6 +63,8 @@ export class RelayReply implements RouteReply {
   }
 
   send(payload: string | Buffer | Readable | Error = ""): this {
+    // A call that was preempted has its answer, while its handler may still make one.
+    if (this.sent && payload instanceof Readable) payload.destroy();
     if (this.sent) return this;
     if (payload instanceof Error) {
       noteFailure(this, payload, this.#logger);

@@ -3,8 +3,9 @@ import type { Socket } from "node:net";
 import type { RelayedRequest } from "@caucus/agent/internal";
 import { assert, CaucusError } from "@caucus/base";
 import type { CallStream } from "@caucus/grpc/internal";
+import { CLIENT_FAULT_HEADER, rightsOf, standingOf } from "@caucus/node/internal";
 import type { Server } from "@caucus/server";
-import { CallPlaces, type Connections, waitsOf } from "@caucus/server/internal";
+import { CallSlots, type Connections, waitsOf } from "@caucus/server/internal";
 import {
   AnswerRoom,
   type HandledRequest,
@@ -24,6 +25,7 @@ import { RelayStream } from "./relay-stream.ts";
 /** H183: blocking queries, and all other calls, that agents may have open at one member. */
 const WAITS_MAX = 65_536;
 const CALLS_MAX = 8_192;
+const REFUSAL_LINGER_MS = 500;
 
 export interface RelayParts {
   readonly config: HttpServerConfig;
@@ -51,14 +53,16 @@ export class RelayedRequests {
   readonly #parts: RelayParts;
   readonly #admitted: (stream: CallStream) => void;
   readonly #routes = new Map<string, Route>();
-  readonly #waits = new CallPlaces(WAITS_MAX);
-  readonly #calls = new CallPlaces(CALLS_MAX);
+  readonly #waits: CallSlots;
+  readonly #calls: CallSlots;
   #count = 0;
 
   /** Serves the routes that are registered in `app` later. `admitted` is told of each call that gets a place. */
   constructor(app: FastifyInstance, parts: RelayParts, admitted: (stream: CallStream) => void) {
     this.#admitted = admitted;
     this.#parts = parts;
+    this.#waits = new CallSlots(WAITS_MAX, parts.connections.strangers);
+    this.#calls = new CallSlots(CALLS_MAX, parts.connections.strangers);
     app.addHook("onRoute", ({ access, bodyLimit = 0, config, method, url }) => {
       if (config?.relayed === undefined || method === "HEAD") return;
       assert(access === "credential", `${url} needs a right, so it can't be relayed`);
@@ -97,6 +101,7 @@ export class RelayedRequests {
       body,
       raw: { socket: raw },
       routeOptions: route.options,
+      standing: "user",
       logIndex: 0,
       confirmMs: 0,
       turnMs: 0,
@@ -134,31 +139,43 @@ export class RelayedRequests {
     if (server.anybody === undefined) {
       request.call = newCall(request, peer.socket, "credential");
       request.caller = await server.authenticate(request.call);
+      request.standing = standingOf(rightsOf(request.caller));
       // H81: the agent repeats a call that was reset meanwhile.
       if (!stream.isOpen) return;
     } else request.caller = server.anybody;
-    this.#takePlace(peer, reply);
+    this.#takeSlot(peer, reply);
     this.#admitted(stream);
     const handle = (): Promise<unknown> => route.handle(request, reply);
-    request.room = new AnswerRoom(reply, server.budgets, config.security !== undefined, handle);
+    request.room = new AnswerRoom(reply, server.budgets, handle);
     request.body = route.readBody?.(request.body as Buffer);
     await handle();
   }
 
-  /** Only a call with a place keeps its connection from being replaced. */
-  #takePlace({ client, socket }: RelayPeer, { raw, request }: RelayReply): void {
-    const { agents } = this.#parts.connections;
-    const places = isWait(request) ? this.#waits : this.#calls;
-    if (!places.take(client)) {
-      const limit = `agents may have ${places.max} ${isWait(request) ? "blocking queries" : "calls"} open at this member, and one address seven eighths of them`;
+  /** A connection without such a call counts as idle, and may be replaced. */
+  #takeSlot({ client, socket }: RelayPeer, reply: RelayReply): void {
+    const { raw, request } = reply;
+    const { connections } = this.#parts;
+    const slots = isWait(request) ? this.#waits : this.#calls;
+    const call = { client, standing: request.standing, destroy: (): void => preempt(reply) };
+    if (!slots.take(call)) {
+      const limit = `agents may have ${slots.max} ${isWait(request) ? "blocking queries" : "calls"} open at this member, and one address seven eighths of them`;
       throw CaucusError.overloaded(limit, { outcome: "not_applied" });
     }
-    agents.begin(socket);
+    connections.multiplexes(socket, request.standing);
+    connections.agents.begin(socket);
     raw.once("close", () => {
-      places.giveBack(client);
-      agents.end(socket);
+      slots.giveBack(call);
+      connections.agents.end(socket);
     });
   }
+}
+
+/** After a mere reset, the agent would take this member for failed, and repeat the call at the next. */
+function preempt(reply: RelayReply): void {
+  const error = CaucusError.overloaded("too many requests without a credential are open");
+  reply.header(CLIENT_FAULT_HEADER, "true").send(error);
+  // A client that reads nothing must not keep its call.
+  setTimeout(() => reply.raw.destroy(), REFUSAL_LINGER_MS).unref();
 }
 
 function isWait({ method, query }: RouteRequest): boolean {

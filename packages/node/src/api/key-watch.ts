@@ -71,6 +71,8 @@ export type SinkState = "ready" | "full" | "declined";
 
 /** Receives what a watch finds. It must not call the watch before it has returned. */
 export interface WatchSink {
+  /** @internal H104: the watch ends when a user needs its slot. */
+  readonly isOfStranger?: boolean;
   tell(message: WatchMessage): SinkState;
   /** Called at most once, and not after {@link KeyWatch.close}. Nothing follows. */
   end(reason: WatchEnd): void;

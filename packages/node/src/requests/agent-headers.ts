@@ -9,3 +9,5 @@ export const CLIENT_FAULT_HEADER = "caucus-client-fault";
 
 /** On an agent's question about a client: that client has come to `/v1`, where the anonymous token counts. */
 export const FOR_CONSUL_HEADER = "caucus-for-consul";
+/** H106: on a command that an agent makes for a client, the agent's own token. */
+export const AGENT_TOKEN_HEADER = "caucus-agent-token";

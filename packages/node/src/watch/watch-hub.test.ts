@@ -38,10 +38,11 @@ class Bench {
     watchesMax: 3,
   });
 
-  open(request: Partial<WatchRequest> = {}): Client {
+  open(request: Partial<WatchRequest> = {}, isOfStranger = false): Client {
     const messages: WatchMessage[] = [];
     const ends: WatchEnd[] = [];
     const sink = {
+      isOfStranger,
       tell(message: WatchMessage): SinkState {
         if (client.answer !== "declined") messages.push(message);
         return client.answer;
@@ -213,6 +214,19 @@ test("N78: too many watches are refused", () => {
   assert.throws(() => bench.open(), /3 watches are already open/);
   first?.watch.close();
   bench.open();
+});
+
+test("H104: at the limit, the watch of a user ends the oldest of a stranger", () => {
+  const bench = new Bench();
+  const open = [bench.open(), bench.open({}, true), bench.open({}, true)];
+  assert.throws(() => bench.open({}, true), /3 watches are already open/);
+  bench.open();
+  assert.deepEqual(
+    open.map(({ ends }) => ends.length),
+    [0, 1, 0],
+  );
+  bench.open();
+  assert.throws(() => bench.open(), /3 watches are already open/);
 });
 
 test("N79: all watches learn at once that the node has lost its cluster, and then get no marks", () => {

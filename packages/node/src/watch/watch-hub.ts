@@ -42,6 +42,7 @@ export class WatchHub {
   readonly #parts: WatchHubParts;
   readonly #tip: TailReader;
   readonly #open = new Set<OpenWatch>();
+  readonly #ofStrangers = new Set<OpenWatch>();
   /** Watches that began "now" when the node had no state yet. */
   readonly #unplaced = new Set<OpenWatch>();
   /** Watches that are behind and can take more, in the order of their turns. */
@@ -74,7 +75,10 @@ export class WatchHub {
     const { nowMs, state, watchesMax } = this.#parts;
     if (this.#error !== undefined) throw this.#error;
     if (this.#open.size >= watchesMax) {
-      throw CaucusError.overloaded(`${watchesMax} watches are already open`);
+      const error = CaucusError.overloaded(`${watchesMax} watches are already open`);
+      const [oldest] = this.#ofStrangers;
+      if (oldest === undefined || sink.isOfStranger === true) throw error;
+      this.#close(oldest, { kind: "failed", error });
     }
     const { deletes = true, previous = false, puts = true, range, revision } = request;
     const next = beginOf(revision ?? currentRevision(state) + 1);
@@ -82,6 +86,7 @@ export class WatchHub {
     const toldMs = this.#obstacle === undefined ? nowMs() : Number.NEGATIVE_INFINITY;
     const watch = new OpenWatch({ range, puts, deletes, previous }, next, sink, toldMs);
     this.#open.add(watch);
+    if (sink.isOfStranger === true) this.#ofStrangers.add(watch);
     const isPlaced = revision !== undefined || this.#hasState();
     if (!isPlaced) this.#unplaced.add(watch);
     // In a long queue, a watch would fall behind, and read alone what all others have skipped. Only a
@@ -135,6 +140,7 @@ export class WatchHub {
 
   #close(watch: OpenWatch, reason: WatchEnd | undefined): void {
     this.#open.delete(watch);
+    this.#ofStrangers.delete(watch);
     this.#unplaced.delete(watch);
     this.#behind.delete(watch);
     this.#marks.delete(watch);

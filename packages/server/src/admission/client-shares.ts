@@ -46,30 +46,3 @@ export class ClientShares {
     return share < max && this.countOf(socket) >= share;
   }
 }
-
-/** Counts open calls, of which one client may have its share. */
-export class CallPlaces {
-  readonly max: number;
-  open = 0;
-  readonly #ofClient = new Map<string, number>();
-
-  constructor(max: number) {
-    this.max = max;
-  }
-
-  /** Returns false if there is no place. */
-  take(client: string): boolean {
-    const own = this.#ofClient.get(client) ?? 0;
-    if (this.open >= this.max || own >= clientShareOf(this.max)) return false;
-    this.open++;
-    this.#ofClient.set(client, own + 1);
-    return true;
-  }
-
-  giveBack(client: string): void {
-    const own = (this.#ofClient.get(client) ?? 0) - 1;
-    this.open--;
-    if (own > 0) this.#ofClient.set(client, own);
-    else this.#ofClient.delete(client);
-  }
-}

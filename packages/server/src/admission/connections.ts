@@ -5,6 +5,7 @@
 
 import type { Socket } from "node:net";
 import { ConnectionRoom, type RoomCounts } from "@caucus/base";
+import type { Standing } from "@caucus/node/internal";
 import { ClientShares } from "./client-shares.ts";
 
 /**
@@ -51,6 +52,7 @@ export class Connections {
   readonly #watching: ConnectionRoom<Socket>;
   readonly #health: ConnectionRoom<Socket>;
   readonly #shares: ClientShares;
+  readonly #ofUsers = new WeakSet<Socket>();
   #limits: ConnectionLimits;
 
   constructor(clientsMax: number, nowMs: () => number = () => performance.now()) {
@@ -77,6 +79,19 @@ export class Connections {
     const room = this.#roomOf(socket);
     room.end(socket);
     return room.openOn(socket);
+  }
+
+  /** H104: a connection that serves no user gives way to a new one when the port is full. */
+  serves(socket: Socket, standing: Standing): void {
+    const connections = this.agents.has(socket) ? this.agents : this.#clients;
+    connections.setPreemptible(socket, standing !== "user");
+  }
+
+  /** Like `serves`, for a connection with many calls at once. It is safe once it has served a user. */
+  multiplexes(socket: Socket, standing: Standing): void {
+    if (this.#ofUsers.has(socket)) return;
+    if (standing === "user") this.#ofUsers.add(socket);
+    this.serves(socket, standing);
   }
 
   counts(): ConnectionCounts {

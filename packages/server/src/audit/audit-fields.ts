@@ -1,7 +1,7 @@
 /** What an audit line says about a request. H140: never a value, a header or the URL. */
 import { withoutSecrets } from "@caucus/base";
 import { type RequiredPermission, simplify } from "@caucus/node";
-import { rightsOf } from "@caucus/node/internal";
+import { rightsOf, standingOf } from "@caucus/node/internal";
 import type { AuditEvent } from "@caucus/security";
 import type { Call } from "../admission/call.ts";
 
@@ -13,7 +13,10 @@ export function eventOf(
   { arrival, caller, peer }: Call,
   outcome: AuditEvent["outcome"],
 ): AuditEvent {
-  const known = rightsOf(caller).permissions;
+  const rights = rightsOf(caller);
+  // Refusals without a principal have a limit of their own, so that strangers hide none of a user.
+  const known =
+    outcome === "denied" && standingOf(rights) !== "user" ? undefined : rights.permissions;
   const { action, ...ids } = arrival.describe();
   const principal = known && { user: known.user, token_id: known.token?.name };
   return { action, outcome, principal, ...peer, ...ids };

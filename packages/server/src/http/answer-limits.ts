@@ -14,10 +14,10 @@ const PIECE_BYTES = 64 * 1024;
  * H29: an answer stays in memory until its client has read it. So a large answer reserves memory,
  * and frees it piece by piece as the client reads. A hook that does not call `done` drops the answer.
  */
-export function limitAnswers(app: FastifyInstance, budgets: Budgets, isSecured: boolean): void {
+export function limitAnswers(app: FastifyInstance, budgets: Budgets): void {
   app.decorateRequest("room");
   app.addHook("preHandler", (request, reply, done) => {
-    request.room = new AnswerRoom(reply, budgets, isSecured, async () => {
+    request.room = new AnswerRoom(reply, budgets, async () => {
       const answer = await request.routeOptions.handler.call(request.server, request, reply);
       if (answer !== undefined) void reply.send(answer);
     });
@@ -34,7 +34,8 @@ export function limitAnswers(app: FastifyInstance, budgets: Budgets, isSecured: 
     if (!isWhole || payload.length <= SMALL_ANSWER_BYTES) return done();
     if (request.room?.admits(payload.length) === false) return;
     // An agent answers what it has forwarded without a handler.
-    const reservation = request.room?.reservation ?? reservationOf(reply, budgets.answers);
+    const reservation =
+      request.room?.reservation ?? reservationOf(reply, budgets.of[request.standing].answers);
     const bytes = isText ? Buffer.from(payload) : payload;
     reservation.send(bytes.length);
     reply.header("content-length", bytes.length);

@@ -33,32 +33,22 @@ export function roomWaitMs({ request }: RouteReply, msMax: number = WAIT_MS_MAX)
 /** H29: the memory for the answer to one request, which is made before its handler runs. */
 export class AnswerRoom {
   readonly #reply: RouteReply;
-  readonly #budgets: Budgets;
-  readonly #isSecured: boolean;
+  readonly #budgets: Pick<Budgets, "answers" | "lists">;
   readonly #runAgain: () => Promise<unknown>;
   /** The headers that do not come from the handler. Only a read runs again, so only it needs them. */
   readonly #headers: object | undefined;
   #reservation: Reservation | undefined;
 
   /** `repeat` runs the handler again, and sends its answer. */
-  constructor(
-    reply: RouteReply,
-    budgets: Budgets,
-    isSecured: boolean,
-    repeat: () => Promise<unknown>,
-  ) {
+  constructor(reply: RouteReply, budgets: Budgets, repeat: () => Promise<unknown>) {
     this.#runAgain = repeat;
     this.#reply = reply;
-    this.#budgets = budgets;
-    this.#isSecured = isSecured;
+    this.#budgets = budgets.of[reply.request.standing];
     this.#headers = isRead(reply.request) ? reply.getHeaders() : undefined;
   }
 
   get reservation(): Reservation {
-    if (this.#reservation !== undefined) return this.#reservation;
-    const { access } = this.#reply.request.routeOptions.config;
-    const name = this.#isSecured && access === "public" ? "strangers" : "answers";
-    this.#reservation = reservationOf(this.#reply, this.#budgets[name]);
+    this.#reservation ??= reservationOf(this.#reply, this.#budgets.answers);
     return this.#reservation;
   }
 

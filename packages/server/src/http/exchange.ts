@@ -5,6 +5,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { Readable } from "node:stream";
 import type { Caller, RequestTrace } from "@caucus/node";
+import type { Standing } from "@caucus/node/internal";
 import type { Call } from "../admission/call.ts";
 import type { Channel } from "../memory/memory-pool.ts";
 
@@ -31,6 +32,7 @@ export interface RouteRequest extends RequestTrace {
   readonly turnMs: number;
   readonly call: Call | undefined;
   readonly caller: Caller;
+  readonly standing: Standing;
 }
 
 export interface RouteReply {

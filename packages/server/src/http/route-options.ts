@@ -1,5 +1,6 @@
 /** What a route declares about itself, and what the hooks of `@caucus/http` give its requests. */
 import type { Caller, RequestTrace } from "@caucus/node";
+import type { Standing } from "@caucus/node/internal";
 import type { FastifyRequest } from "fastify";
 import type { Access, Call } from "../admission/call.ts";
 import type { AnswerRoom } from "./answer-room.ts";
@@ -58,6 +59,8 @@ declare module "fastify" {
   interface FastifyRequest extends RequestTrace {
     /** The only way to keys and leases. Public routes have none. */
     caller: Caller;
+    /** Known before the body is read. */
+    standing: Standing;
     /** Use `callOf`. */
     call: Call | undefined;
     /** How long the request waited for its turn. */

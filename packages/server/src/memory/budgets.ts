@@ -1,4 +1,5 @@
 import type { Logger } from "@caucus/base";
+import type { Standing } from "@caucus/node/internal";
 import { MemoryBudget } from "./memory-budget.ts";
 
 const MIB = 1_024 * 1_024;
@@ -13,28 +14,40 @@ export interface Budgets {
   readonly events: MemoryBudget;
   /** H43: one page for each list that is being streamed. */
   readonly lists: MemoryBudget;
-  /** H104: answers of public routes on a node with a secret. */
+  /** H104: answers to strangers. */
   readonly strangers: MemoryBudget;
+  /** @internal H104: the budgets that a caller draws on. Those above are the users'. */
+  readonly of: Readonly<Record<Standing, CallerBudgets>>;
 }
 
+type CallerBudgets = Pick<Budgets, "requests" | "answers" | "events" | "lists">;
+
 export function createBudgets(requestBytesMax: number, logger: Logger): Budgets {
-  const common = { logger, nowMs: () => performance.now() };
-  const unread = { ...common, bytesMax: 64 * MIB, clientBytesMax: 32 * MIB, idleMsMax: 5_000 };
-  return {
-    requests: new MemoryBudget({
-      ...common,
-      of: "large requests",
-      bytesMax: 4 * requestBytesMax,
-      clientBytesMax: 2 * requestBytesMax,
-    }),
-    answers: new MemoryBudget({ ...unread, of: "large responses that clients have not read" }),
-    events: new MemoryBudget({ ...unread, of: "events that clients have not read" }),
-    lists: new MemoryBudget({ ...unread, of: "streamed lists" }),
-    strangers: new MemoryBudget({
-      ...unread,
-      of: "responses of public routes",
-      bytesMax: 8 * MIB,
-      clientBytesMax: 4 * MIB,
-    }),
+  const budget = (of: string, bytesMax: number, idle = {}): MemoryBudget =>
+    new MemoryBudget({
+      of,
+      bytesMax,
+      clientBytesMax: bytesMax / 2,
+      logger,
+      nowMs: () => performance.now(),
+      ...idle,
+    });
+  const unread = (of: string, bytesMax: number): MemoryBudget =>
+    budget(of, bytesMax, { idleMsMax: 5_000 });
+  const user = {
+    requests: budget("large requests", 4 * requestBytesMax),
+    answers: unread("large responses that clients have not read", 64 * MIB),
+    events: unread("events that clients have not read", 64 * MIB),
+    lists: unread("streamed lists", 64 * MIB),
   };
+  const withoutCredential = (): CallerBudgets => ({
+    requests: budget("large requests without a credential", 8 * MIB),
+    answers: unread("responses to callers without a credential", 8 * MIB),
+    // The etcd port joins all events of a revision, which must fit for a guest as for a user.
+    events: unread("events for callers without a credential", 64 * MIB),
+    lists: unread("lists for callers without a credential", 8 * MIB),
+  });
+  const [guest, stranger] = [withoutCredential(), withoutCredential()];
+  for (const use of ["requests", "answers", "lists"] as const) guest[use].lender = user[use];
+  return { ...user, strangers: stranger.answers, of: { user, guest, stranger } };
 }

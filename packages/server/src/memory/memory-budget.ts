@@ -2,9 +2,6 @@ import { EventEmitter } from "node:events";
 import type { Socket } from "node:net";
 import { type Channel, type MemoryBudgetOptions, MemoryPool } from "./memory-pool.ts";
 
-/** The pool for a message of this size. It is no method, so that a release does not offer it. */
-export let poolOf: (budget: MemoryBudget, socket: Channel, bytes: number) => MemoryPool;
-
 /**
  * H29, H31: limits the memory held for clients. A `Reservation` takes it from one of three pools, so
  * that no message waits for much larger ones: up to a 256th of `bytesMax`, up to a quarter, and beyond.
@@ -15,18 +12,22 @@ export class MemoryBudget {
   readonly #pools: readonly [small: MemoryPool, medium: MemoryPool, large: MemoryPool];
   readonly #known = new WeakSet<Channel>();
 
-  static {
-    poolOf = (budget, socket, bytes) => {
-      const share = bytes / budget.#bytesMax;
-      return budget.#pool(socket, share <= 1 / 256 ? 0 : share <= 1 / 4 ? 1 : 2);
-    };
-  }
+  /** @internal H104: a budget whose spare memory is used before this one's own. */
+  lender: MemoryBudget | undefined;
 
   constructor(options: MemoryBudgetOptions) {
     const { bytesMax, clientBytesMax } = options;
     const small = { ...options, bytesMax: bytesMax / 4, clientBytesMax: clientBytesMax / 4 };
     this.#bytesMax = bytesMax;
     this.#pools = [new MemoryPool(small), new MemoryPool(options), new MemoryPool(options)];
+  }
+
+  /** @internal The pool for a message of this size. */
+  poolFor(socket: Channel, bytes: number): MemoryPool {
+    const spare = this.lender?.poolFor(socket, bytes);
+    if (spare?.canLend(socket, bytes) === true) return spare;
+    const share = bytes / this.#bytesMax;
+    return this.#pool(socket, share <= 1 / 256 ? 0 : share <= 1 / 4 ? 1 : 2);
   }
 
   /** Bytes held now. */

@@ -98,6 +98,17 @@ export class MemoryPool {
     return !isBehind && this.limitFor(socket, bytes) === undefined;
   }
 
+  /** Whether `bytes` more would leave half of each limit free. */
+  canLend({ remoteAddress }: Channel, bytes: number): boolean {
+    const { bytesMax, clientBytesMax } = this.#options;
+    const ofClient = this.#clients.get(clientNetwork(remoteAddress)) ?? 0;
+    return (
+      this.waiting === 0 &&
+      this.bytes + bytes <= bytesMax / 2 &&
+      ofClient + bytes <= clientBytesMax / 2
+    );
+  }
+
   /** Counts and logs a refusal, and returns its limit as text. */
   refuse(socket: Channel, bytes: number): string {
     const client = clientNetwork(socket.remoteAddress);

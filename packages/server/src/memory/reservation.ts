@@ -1,5 +1,5 @@
 import { CaucusError } from "@caucus/base";
-import { type MemoryBudget, poolOf } from "./memory-budget.ts";
+import type { MemoryBudget } from "./memory-budget.ts";
 import type { Channel, MemoryPool } from "./memory-pool.ts";
 
 const NOT_APPLIED = { outcome: "not_applied" } as const;
@@ -25,7 +25,7 @@ export class Reservation {
    */
   tryHold(bytes: number): boolean {
     if (this.#bytes > 0 || this.#isClosed) return true;
-    const hasRoom = poolOf(this.#budget, this.#socket, bytes).hasRoom(this.#socket, bytes);
+    const hasRoom = this.#budget.poolFor(this.#socket, bytes).hasRoom(this.#socket, bytes);
     if (hasRoom) this.resize(bytes);
     return hasRoom;
   }
@@ -61,7 +61,7 @@ export class Reservation {
 
   async #wait(bytes: number, timeoutMs: number | undefined): Promise<void> {
     const socket = this.#socket;
-    const pool = poolOf(this.#budget, socket, bytes);
+    const pool = this.#budget.poolFor(socket, bytes);
     let timer: NodeJS.Timeout | undefined;
     await new Promise<void>((resolve) => {
       if (socket.destroyed) return resolve();
@@ -80,7 +80,7 @@ export class Reservation {
     if (this.#isClosed || (bytes === before && (bytes === 0 || isUnread === this.#isUnread)))
       return;
     const unread = (isUnread ? bytes : 0) - (this.#isUnread ? before : 0);
-    if (before === 0) this.#pool = poolOf(this.#budget, this.#socket, bytes);
+    if (before === 0) this.#pool = this.#budget.poolFor(this.#socket, bytes);
     this.#bytes = bytes;
     this.#isUnread = isUnread;
     this.#pool?.add(this.#socket, bytes - before, unread);

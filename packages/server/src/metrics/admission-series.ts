@@ -6,22 +6,27 @@ import { Series } from "./series.ts";
 /** These count the requests of all protocols. Their names are those of a release. */
 export function declareAdmissionSeries(
   registry: Registry,
-  { requests, ...ofAnswers }: Budgets,
+  budgets: Budgets,
   slices: TimeSlices,
 ): void {
   const series = new Series(registry, "caucus_http");
-  const total = (count: "bytes" | "waiting" | "refused" | "ended"): number =>
-    Object.values(ofAnswers).reduce((sum, budget) => sum + budget[count], 0);
+  const all = Object.values(budgets.of);
+  const requests = all.map((each) => each.requests);
+  const ofAnswers = all.flatMap(({ answers, events, lists }) => [answers, events, lists]);
+  const total = (count: "bytes" | "waiting" | "refused" | "ended", among = ofAnswers): number =>
+    among.reduce((sum, budget) => sum + budget[count], 0);
   series.gauge(
     "memory_waiting",
     "Requests, responses and events that are waiting for memory.",
-    () => requests.waiting + total("waiting"),
+    () => total("waiting", requests) + total("waiting"),
   );
-  series.gauge("body_bytes", "Memory used by requests with large bodies.", () => requests.bytes);
+  series.gauge("body_bytes", "Memory used by requests with large bodies.", () =>
+    total("bytes", requests),
+  );
   series.counter(
     "bodies_refused_total",
     "Requests refused because there was no memory for their body.",
-    () => requests.refused,
+    () => total("refused", requests),
   );
   series.gauge(
     "requests_waiting",

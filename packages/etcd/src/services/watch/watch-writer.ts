@@ -1,7 +1,9 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { RevisionMessage, WatchMessage } from "@caucus/node";
-import type { WatchStream } from "@caucus/server";
+import { rightsOf, standingOf } from "@caucus/node/internal";
+import type { MemoryBudget, WatchStream } from "@caucus/server";
 import type { Exchange } from "../../calls/exchange.ts";
+import type { CallContext } from "../../calls/method.ts";
 import { encode, sent } from "../../calls/method.ts";
 import { WatchResponseSchema } from "../../generated/rpc_pb.ts";
 import type { ServiceParts } from "../service-parts.ts";
@@ -39,6 +41,7 @@ interface Parted {
 export class WatchWriter {
   readonly #parts: ServiceParts;
   readonly #exchange: Exchange;
+  readonly #budget: MemoryBudget;
   readonly #parting = new Turns<OpenWatch>();
   readonly #joining: Turns<OpenWatch>;
   #parted: Parted | undefined;
@@ -52,7 +55,8 @@ export class WatchWriter {
    * All streams share `joining`. If several joined parts at once, they could use up the memory before
    * any had its last part.
    */
-  constructor(parts: ServiceParts, exchange: Exchange, joining: Turns<OpenWatch>) {
+  constructor(parts: ServiceParts, { caller, exchange }: CallContext, joining: Turns<OpenWatch>) {
+    this.#budget = parts.server.budgets.of[standingOf(rightsOf(caller))].events;
     this.#parts = parts;
     this.#exchange = exchange;
     this.#joining = joining;
@@ -74,7 +78,7 @@ export class WatchWriter {
     if (this.#unread > 0) this.#afterUnread = resume;
     if (this.#unread > 0 || !this.#joining.take(watch, resume)) return true;
     const bytes = 2 * encodeEvents(message).length;
-    const [{ events }, { socket }] = [this.#parts.server.budgets, this.#exchange];
+    const [events, { socket }] = [this.#budget, this.#exchange];
     const mustWait = events.limitFor(socket, bytes) !== undefined;
     if (mustWait) void events.waitForRoom(socket, bytes).then(resume);
     return mustWait;
@@ -125,7 +129,7 @@ export class WatchWriter {
   #keep(parted: Parted, events: Buffer): boolean {
     if (parted.bytes + events.length > JOINED_BYTES_MAX) return false;
     // `mustWait` has seen to it that there is room.
-    this.#parts.server.budgets.events.take(this.#exchange.socket, events.length);
+    this.#budget.take(this.#exchange.socket, events.length);
     parted.joined.push(events);
     parted.bytes += events.length;
     return true;
@@ -143,7 +147,7 @@ export class WatchWriter {
   }
 
   #giveBack(bytes: number): void {
-    this.#parts.server.budgets.events.giveBack(this.#exchange.socket, bytes);
+    this.#budget.giveBack(this.#exchange.socket, bytes);
   }
 
   #goOn(watch: OpenWatch): void {

@@ -42,7 +42,7 @@ class Watches {
 
   constructor(parts: ServiceParts, call: CallContext, joining: Turns<OpenWatch>) {
     const { member } = parts;
-    const writer = new WatchWriter(parts, call.exchange, joining);
+    const writer = new WatchWriter(parts, call, joining);
     this.#parts = parts;
     this.#call = call;
     this.#writer = writer;

@@ -4,7 +4,7 @@
  */
 import type { IncomingMessage } from "node:http";
 import { errorCodes, type FastifyInstance, type FastifyRequest } from "fastify";
-import type { MemoryBudget } from "../../memory/memory-budget.ts";
+import type { Budgets } from "../../memory/budgets.ts";
 import type { Reservation } from "../../memory/reservation.ts";
 import { reservationOf, roomWaitMs } from "../answer-room.ts";
 
@@ -29,14 +29,14 @@ export function bodyRoomOf(request: FastifyRequest): BodyRoom | undefined {
  * H31, H33: Node still reads the rest of a body that is refused, and drops it, because a client that is
  * cut off while sending would not see the answer. Call this before the routes are registered.
  */
-export function limitBodies(app: FastifyInstance, budget: MemoryBudget, waitMsMax: number): void {
+export function limitBodies(app: FastifyInstance, budgets: Budgets, waitMsMax: number): void {
   app.addHook("preParsing", (request, reply, _payload, done) => {
     const { "content-length": length, "transfer-encoding": encoding } = request.headers;
     const bytes = Number(length ?? 0);
     if (bytes <= SMALL_BODY_BYTES && encoding === undefined) return done();
     if (bytes > request.routeOptions.bodyLimit)
       return done(new errorCodes.FST_ERR_CTP_BODY_TOO_LARGE());
-    const reservation = reservationOf(reply, budget);
+    const reservation = reservationOf(reply, budgets.of[request.standing].requests);
     const hold: BodyRoom["hold"] = (size) => reservation.hold(size, roomWaitMs(reply, waitMsMax));
     rooms.set(request.raw, { reservation, hold });
     const held = bytes > 0 ? hold(bytes) : undefined;
