@@ -80,7 +80,8 @@ for (const [kind, place, Node] of [
           line,
           line === REGISTER ? { Name: "web" } : undefined,
         );
-      await wrong.refuses(403, /^ACL not found/, line);
+      if (/status\/|datacenters/.test(line)) await wrong.ok(line);
+      else await wrong.refuses(403, /^ACL not found/, line);
     }
     await as("not a token").refuses(403, /^ACL not found/, "catalog/services");
     await nobody.refuses(403, /token|credential/, `catalog/services?token=${tokens.all}`);

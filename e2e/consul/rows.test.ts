@@ -272,7 +272,7 @@ test("rows 20 to 27: lists, their parameters and their filters", async () => {
     assert.deepEqual(await a1.ids(rest), ids, rest);
   }
   for (const [query, says] of [
-    ["dc=nope", /^dc must be dc1/],
+    ["dc=nope", /^No path to datacenter: dc must be dc1/],
     ["stale&consistent", /can't be combined/],
     ["index=x", /^index must be/],
     ["wait=5", /^wait must be a duration/],

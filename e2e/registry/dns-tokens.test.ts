@@ -54,6 +54,9 @@ test("DNS follows the rules of a token of Consul, on a member and on agents", as
   await secured.cluster.addAgent("two", [`--dns-addr=${anonymous}`, "--dns-anonymous"]);
   for (const server of [member, anonymous]) await shows(server, Array(4).fill("ENOTFOUND"));
   await shows(byToken, ["192.0.2.1,192.0.2.2", "192.0.2.1", "192.0.2.1", "a.node.dc1.consul"]);
+  const resolver = new Resolver();
+  resolver.setServers([byToken]);
+  assert.deepEqual(await resolver.resolve4("consul.service.consul"), ["127.0.0.1"]);
 
   await root.ok(`PUT acl/policy/${policy}`, { Name: "dns", Rules: SOME });
   await root.ok("PUT acl/token/00000000-0000-0000-0000-000000000002", {

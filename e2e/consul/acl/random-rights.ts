@@ -5,6 +5,7 @@
 import { createSeededRng, nextInteger } from "@caucus/base";
 import type { Endpoint } from "@caucus/cli/testing";
 import { ConsulApi } from "../consul-api.ts";
+import { firstDifference } from "../random-calls.ts";
 
 export const RECORDED: URL = new URL("../../../consul/acl/recorded-rights.txt", import.meta.url);
 /** The name of the node that is asked, in both systems. */
@@ -161,7 +162,12 @@ class Calls {
       () =>
         `PUT kv/${key}${this.#pick(["", "?cas=0", `?acquire=${session}`, `?release=${session}`])} x`,
       () => `DELETE kv/${key}${this.#pick(["", "?recurse"])}`,
-      () => put("txn", Array.from({ length: this.#pick([1, 2]) }, step)),
+      () => {
+        const steps = Array.from({ length: this.#pick([1, 2]) }, step);
+        // Consul's writes can depend on whether a denied key exists, after which the stores would differ.
+        const gets = steps.filter(({ KV }) => KV.Verb === "get");
+        return put("txn", gets.length > 0 ? gets.slice(0, 1) : steps);
+      },
       () =>
         this.#pick([
           `PUT session/renew/${session}`,
@@ -239,6 +245,34 @@ function place(Node: string): object {
 export function randomCalls(seed: number, rounds: number): string[] {
   const calls = new Calls(seed);
   return Array.from({ length: rounds }, () => calls.round()).flat();
+}
+
+/**
+ * H105: where Consul's answer tells whether something denied exists, Caucus gives one answer for both
+ * cases. Each row has a line of Consul, and what Caucus may answer instead.
+ */
+const DISCREET: readonly (readonly [RegExp, RegExp])[] = [
+  [/ PUT txn \[[^\]]*"get"\}\}\] \| 409 0:failed$/, /^200$/],
+  [/ PUT session\/(renew\S* \| 404|destroy\S* \| (200 true|nothing removed))$/, /^403$/],
+  [/ agent\/(service\/|check\/|health\/)\S* \| 403$/, /^(404|nothing removed)$/],
+  [/ PUT catalog\/register \{[^{]*\} \| 200 true$/, /^403$/],
+];
+
+/** Like `firstDifference`, but passes over the answers with which Caucus tells a token less on purpose. */
+export function firstUnmeantDifference(ours: readonly string[], theirs: readonly string[]): string {
+  const isMeant = (line: string, original: string): boolean => {
+    const outcome = line.slice(line.lastIndexOf(" | ") + 3);
+    // Consul 1.7 shows the services and checks of denied nodes in these two answers.
+    if (/ GET (catalog\/services|agent\/health\S*) \| 200/.test(line))
+      return outcome.split(" ").every((word) => original.split(" ").includes(word));
+    return DISCREET.some(([told, instead]) => told.test(original) && instead.test(outcome));
+  };
+  return firstDifference(
+    ours.map((line, at) =>
+      !line.startsWith("root ") && isMeant(line, `${theirs[at]}`) ? `${theirs[at]}` : line,
+    ),
+    theirs,
+  );
 }
 
 /** `after` is told of each call with its outcome. */

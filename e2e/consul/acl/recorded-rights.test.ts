@@ -4,8 +4,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { freePorts } from "@caucus/base/testing";
 import { ConsulApi } from "../consul-api.ts";
-import { firstDifference } from "../random-calls.ts";
-import { play, RECORDED, secretOf } from "./random-rights.ts";
+import { firstUnmeantDifference, play, RECORDED, secretOf } from "./random-rights.ts";
 import { startSecured } from "./secured-cluster.ts";
 
 const ETCD_METHODS = { GET: "range", PUT: "put", DELETE: "deleterange" };
@@ -44,7 +43,7 @@ test("K142: random tokens are allowed, filtered and refused as by Consul 1.7.3, 
       assert.ok(outcome.toLowerCase().split(" ").includes(node), `${call} shows ${node}`);
   };
   assert.equal(
-    firstDifference(await play(member, secured.root, calls, tryElsewhere), recorded),
+    firstUnmeantDifference(await play(member, secured.root, calls, tryElsewhere), recorded),
     "",
   );
   assert.ok(tried.keys > 10 && tried.services > 0, JSON.stringify(tried));

@@ -213,8 +213,8 @@ test("H189: an agent's default token serves only Consul's API, and replaces no o
       (await new ConsulApi(agent, sent).ok<{ SecretID: string }>("acl/token/self")).SecretID,
       shown,
     );
-  for (const headers of [{ authorization: "Basic eDp5" }, { "x-forwarded-for": "192.0.2.1" }])
-    assert.equal((await new ConsulApi(agent, headers).ask("kv/k")).status, 403);
+  await new ConsulApi(agent, { authorization: "Basic eDp5" }).ok("kv/k");
+  await new ConsulApi(agent, { "x-forwarded-for": "192.0.2.1" }).refuses(403, /denied/, "kv/k");
   for (const path of ["/api/kv/k", "/api/services/caucus"])
     assert.equal((await as("", agent).ask(path)).status, 401);
   const own = agent.flags[agent.flags.indexOf("--agent-token-file") + 1] ?? "";

@@ -2,9 +2,14 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { eventually } from "@caucus/base/testing";
-import { OWN_NODE, play, RECORDED, randomCalls } from "../../consul/acl/random-rights.ts";
+import {
+  firstUnmeantDifference,
+  OWN_NODE,
+  play,
+  RECORDED,
+  randomCalls,
+} from "../../consul/acl/random-rights.ts";
 import { startSecured } from "../../consul/acl/secured-cluster.ts";
-import { firstDifference } from "../../consul/random-calls.ts";
 import { withPrograms } from "../stage.ts";
 import { ROOT_TOKEN, startConsul, WITH_ACLS } from "./consul-stage.ts";
 
@@ -24,6 +29,6 @@ test(
     await eventually("the agent is in the registry", async () =>
       (await cluster.caucus("service", "nodes")).includes(OWN_NODE),
     );
-    assert.equal(firstDifference(await play(agent, root, calls), theirs), "");
+    assert.equal(firstUnmeantDifference(await play(agent, root, calls), theirs), "");
   }),
 );

@@ -46,7 +46,8 @@ export class RegistryLink implements AgentLink {
     isOfConsul?: boolean,
   ): Promise<number> {
     const body = { command: Buffer.from(encodeCommand(command)).toString("base64") };
-    return this.#index({ kind: "write", path: "/api/registry/commands", bearer, isOfConsul, body });
+    const [path, agentToken] = ["/api/registry/commands", this.#token()];
+    return this.#index({ kind: "write", path, bearer, isOfConsul, agentToken, body });
   }
 
   renew(node: string | undefined): Promise<number> {

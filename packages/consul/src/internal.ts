@@ -68,11 +68,15 @@ export function registerConsul(app: FastifyInstance, context: ConsulContext, pre
     const inUrl = allowsTokenInUrl || security === undefined ? takeToken(request) : undefined;
     const token = (security && inUrl) || headers["x-consul-token"];
     if (token) headers.authorization = `Bearer ${token}`;
+    // Consul passes over other schemes, such as the `Basic` of a proxy.
+    else if (!/^bearer +\S/i.test(headers.authorization ?? "")) delete headers.authorization;
     // By this header, a member tells the client's own token from an agent's default token.
     const sent = bearerOf(request);
     if (sent && headers.via === undefined) headers["x-consul-token"] = sent;
+    // Whoever logs in may still send the token that has ended.
+    const isLogin = request.routeOptions.url === `${prefix}/v1/acl/login`;
     // That is the secret of the anonymous token, which no other API must take.
-    if (headers.authorization === `Bearer ${ANONYMOUS}`) delete headers.authorization;
+    if (isLogin || headers.authorization === `Bearer ${ANONYMOUS}`) delete headers.authorization;
     else if (
       defaultToken !== undefined &&
       !headers.authorization &&

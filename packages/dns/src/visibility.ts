@@ -1,5 +1,6 @@
 /** Which part of the registry DNS shows: what a role may discover, or what a token of Consul may read. */
 import type { Registry, ServiceEntry } from "@caucus/registry";
+import { registeredName } from "@caucus/registry/internal";
 
 export interface Visibility {
   /** The available instances of a service. The array is the same for as long as its content is. */
@@ -19,7 +20,8 @@ export function visibleToRole(
   mayDiscover: (service: string) => boolean | undefined,
 ): Visibility {
   return {
-    entries: (service) => (mayDiscover(service) ? registry.available(service) : []),
+    entries: (service) =>
+      mayDiscover(service) ? registry.available(registeredName(registry.catalog(), service)) : [],
     hasInstance: (_node, service) => mayDiscover(service) === true,
     hasNode(node) {
       if (mayDiscover("")) return true;
@@ -40,7 +42,10 @@ export function visibleToToken(registry: Source, mayRead: MayRead): Visibility {
     hasNode,
     hasInstance,
     entries(service) {
-      const all = registry.available(service);
+      const registered = registeredName(registry.catalog(), service);
+      const all = registry.available(registered);
+      // An alias is judged by its own name.
+      if (registered !== service) return all.filter(({ node }) => hasInstance(node.name, service));
       const shown =
         filtered.get(all) ??
         all.filter(({ instance, node }) => hasInstance(node.name, instance.service));

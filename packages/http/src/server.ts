@@ -271,7 +271,7 @@ async function registerRoutes(
   registerKeyList(typed);
   registerHistoryRoutes(typed, context);
   registerClusterRoutes(typed, context);
-  registerEventRoutes(typed, config, feed);
+  registerEventRoutes(typed, context, feed);
   registerMemberRoutes(typed, context);
   registerReportRoute(typed, context.administration);
   registerDashboard(app, config);

@@ -51,7 +51,10 @@ test("the datacenter and the version are those of the options", async () => {
   const [entry] = await json("health/service/caucus?dc=EU-west");
   assert.equal(entry.Node.Datacenter, "eu-west");
   const refused = await ask("catalog/nodes?dc=dc1");
-  assert.match(`${refused.status} ${refused.text}`, /^400 dc must be eu-west.*--datacenter/);
+  assert.match(
+    `${refused.status} ${refused.text}`,
+    /^400 No path to datacenter: dc must be eu-west.*--datacenter/,
+  );
 });
 
 test("what has no effect in Consul is passed over, and what would have one is refused", async () => {
@@ -66,7 +69,7 @@ test("what has no effect in Consul is passed over, and what would have one is re
   for (const query of ["merge-central-config", "token=old", "Tag=none", "keys", "leader"])
     assert.equal((await json(`health/service/caucus?${query}`)).length, 1);
   assert.equal((await json("catalog/service/caucus?passing=x")).length, 1);
-  for (const line of ["agent/service/caucus?hash=1", "catalog/nodes?sg=x"])
+  for (const line of ["agent/members?filter=x", "catalog/nodes?sg=x"])
     assert.equal((await ask(line)).status, 400, line);
 });
 

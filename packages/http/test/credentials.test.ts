@@ -15,7 +15,11 @@ const WHOAMI = "GET /api/auth/whoami";
 
 test("H100: a route that does not say who may use it can't be registered", () => {
   const app = fastify();
-  guardRoutes(app, { admit: () => undefined, reveals: async () => true }, "/docs");
+  guardRoutes(
+    app,
+    { admit: () => undefined, aclOf: async () => undefined, reveals: async () => true },
+    "/docs",
+  );
   assert.throws(
     () => app.get("/docs-of-mine", async () => ""),
     /GET \/docs-of-mine must declare its access/,

@@ -16,7 +16,7 @@ export { ofAcl } from "./core/auth/required-permission.ts";
 export { roleNameProblem } from "./core/auth/validate-auth.ts";
 export { importCommand } from "./core/backup/imported-state.ts";
 export { readClientAddress } from "./core/client-addresses.ts";
-export { readConsulTxn } from "./core/consul/execute-consul-txn.ts";
+export { keysOf, readConsulTxn } from "./core/consul/execute-consul-txn.ts";
 export { lockDelayMsOf, lockDelaysEndMs } from "./core/consul/lock-delays.ts";
 export {
   listConsulSessions,
@@ -31,6 +31,7 @@ export { type EventRecords, recordsOf } from "./core/history/event-records.ts";
 export { historyAhead } from "./core/history/history-ahead.ts";
 export { KeyCounts } from "./core/keys/key-counts.ts";
 export { valueBytesOf } from "./core/keys/key-records.ts";
+export { checksOf as checksIn } from "./core/newer-content.ts";
 export { aclOnService, onNode } from "./core/registry/instance-commands.ts";
 export {
   checksProblem,
@@ -76,8 +77,9 @@ export {
   leaseOfSession,
   NODE_ALIVE_CHECK,
   onlyReads,
+  type RestrictedTxn,
 } from "./model/consul/commands.ts";
-export { covers, isInside, rangeReaching } from "./model/key-range.ts";
+export { commonPart, covers, isInside, partsWithin, rangeReaching } from "./model/key-range.ts";
 export type { ConsulFields } from "./model/record.ts";
 export { MEMBER_OWNER, spellingOf } from "./model/registry/records.ts";
 export type { GrantVerb } from "./model/rights.ts";

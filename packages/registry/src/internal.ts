@@ -1,7 +1,9 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 
+export type { AclRights } from "@caucus/kv/internal";
 export { checksProblem, INTERVAL_MS_MIN, nodeChecksMax, TIME_MS_MAX } from "@caucus/kv/internal";
 export { nodeProblem } from "@caucus/kv/registry";
 export { isImplicit, isOfMember } from "./core/announced.ts";
 export { nodeNameOf } from "./core/definitions.ts";
-export { aclIn } from "./core/grants.ts";
+export { aclIn, mayReadGossiper, probingNodeOf } from "./core/grants.ts";
+export { entriesOfName, registeredName } from "./core/servers-alias.ts";

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { CaucusError, isErrorCode, isErrorReason } from "@caucus/base";
 import { commandError, INVALID_CREDENTIAL } from "@caucus/node";
-import { FOR_CONSUL_HEADER } from "@caucus/node/internal";
+import { AGENT_TOKEN_HEADER, FOR_CONSUL_HEADER } from "@caucus/node/internal";
 import { forwardedHeaders } from "./forwarded-headers.ts";
 import type { Attempt, MemberPool, PooledMember } from "./member-pool.ts";
 import { whenConnected } from "./when-connected.ts";
@@ -33,6 +33,7 @@ interface Question {
   readonly bearer: string | undefined;
   /** Whether it is asked for a client that has come to `/v1`. */
   readonly isOfConsul?: boolean | undefined;
+  readonly agentToken?: string | undefined;
   readonly body?: object;
 }
 
@@ -114,9 +115,11 @@ export class MemberCalls {
     return { kind: "failed", why, error, isFinal: kind === "feed" || kind === "write" };
   }
 
-  #send(member: PooledMember, { bearer, body, isOfConsul, kind, path }: Question): ClientRequest {
+  #send(member: PooledMember, question: Question): ClientRequest {
+    const { agentToken = "", bearer, body, isOfConsul, kind, path } = question;
     const headers = forwardedHeaders({}, member.cluster);
     if (bearer !== undefined) headers.authorization = `Bearer ${bearer}`;
+    if (BEARER.test(agentToken)) headers[AGENT_TOKEN_HEADER] = agentToken;
     if (isOfConsul === true) headers[FOR_CONSUL_HEADER] = "true";
     if (body !== undefined) headers["content-type"] = "application/json";
     const sending = member.request({ method: body === undefined ? "GET" : "POST", path, headers });

@@ -1,5 +1,11 @@
 /** How routes judge a token of Consul, beyond what the state does for all APIs. */
-import { type AclAccess, type AclDemand, type AclRights, spellingOf } from "@caucus/kv/internal";
+import {
+  type AclAccess,
+  type AclDemand,
+  type AclRights,
+  aclAllows,
+  spellingOf,
+} from "@caucus/kv/internal";
 import { rightsOf } from "@caucus/node/internal";
 import { foldCase } from "@caucus/registry";
 import { registryOf, userOf } from "@caucus/server/internal/http";
@@ -46,4 +52,33 @@ export function spelledNode(config: ConsulConfig, name?: string): string {
     return spellingOf({ name: registry.nodeName, gossipName: config.gossip?.self.node_id ?? "" });
   const node = registry.isLoaded ? registry.catalog().node(foldCase(name)) : undefined;
   return node === undefined ? name : spellingOf(node);
+}
+
+/** Whether the client has a token of Consul, and that lacks one of these. It counts no refusal. */
+export async function aclLacks(
+  { request }: ConsulCall,
+  config: ConsulConfig,
+  ...demands: readonly AclDemand[]
+): Promise<boolean> {
+  const acl = await userOf(request, config).acl?.();
+  return acl !== undefined && !demands.every((demand) => aclAllows(acl, demand));
+}
+
+/**
+ * H105: whether the client may know the checks of a node. A credential of Caucus may if it sees an
+ * instance there.
+ */
+export async function seesNode(
+  call: ConsulCall,
+  config: ConsulConfig,
+  name?: string,
+): Promise<boolean> {
+  const user = userOf(call.request, config);
+  const acl = await user.acl?.();
+  if (acl !== undefined) return aclAllows(acl, onNode(config, "node", "read", name));
+  const [{ registry }, may] = [registryOf(config), await user.rights()];
+  const instances = [...registry.catalog().instancesOf(foldCase(name ?? registry.nodeName))];
+  return [{ service: "" }, ...instances].some(
+    ({ service }) => may("discover", service) || may("register", service),
+  );
 }

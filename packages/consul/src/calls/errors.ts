@@ -29,8 +29,10 @@ function statusFor({ routeOptions: { url = "" } }: RouteRequest, status: number)
 
 /** Consul's clients tell refusals apart by these words. */
 export function sendLine(reply: RouteReply, { code, detail, reason, status }: Problem): RouteReply {
-  const isDenied = code === "permission_denied" || code === "unauthenticated";
-  const isUnknown = code === "unauthenticated" && reason !== "no_credential";
+  // Clients log in again after "ACL not found", so an address that is throttled (H102) gets that too.
+  const isUnknown =
+    code === "unauthenticated" ? reason !== "no_credential" : reason === "invalid_token";
+  const isDenied = isUnknown || code === "permission_denied" || code === "unauthenticated";
   const ofSize = status === 413 ? "Request body too large: " : "";
   const words = isUnknown ? "ACL not found: " : isDenied ? "Permission denied: " : ofSize;
   const hint = isDenied && Object(reply.request.query).token ? `; ${NO_TOKEN_IN_URL}` : "";

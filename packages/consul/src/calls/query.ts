@@ -63,7 +63,7 @@ export class Query {
   checkDatacenter(field: string, name: string): void {
     if (name === "" || name.toLowerCase() === this.datacenter) return;
     throw invalid(
-      `${field} must be ${this.datacenter}, the only datacenter, not ${quote(name)}; --datacenter changes its name`,
+      `No path to datacenter: ${field} must be ${this.datacenter}, the only datacenter, not ${quote(name)}; --datacenter changes its name`,
     );
   }
 

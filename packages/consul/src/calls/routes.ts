@@ -152,7 +152,10 @@ export function setIndex(
   reply.header("x-consul-lastcontact", Math.round(contactMs));
 }
 
-/** It does not tell whether anything was left out, which would show what exists. */
+/**
+ * Says that rights could have left something out: whether they have would show what exists. As in
+ * Consul, the anonymous token is not told.
+ */
 export function setFiltered(reply: RouteReply): void {
-  reply.header("x-consul-results-filtered-by-acls", "true");
+  if (reply.request.standing === "user") reply.header("x-consul-results-filtered-by-acls", "true");
 }

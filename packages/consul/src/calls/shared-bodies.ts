@@ -2,6 +2,7 @@
 import { Readable } from "node:stream";
 import { CaucusError } from "@caucus/base";
 import { OneAtATime, type TimeSlices } from "@caucus/node";
+import type { Standing } from "@caucus/node/internal";
 import type { Server } from "@caucus/server";
 import { CrowdPacer, type Reservation } from "@caucus/server/internal";
 import { invalid, type RouteReply, SMALL_ANSWER_BYTES } from "@caucus/server/internal/http";
@@ -15,8 +16,8 @@ const KEPT_MAX = 2_000;
 const STEP_MS = 4;
 /** How much of one body a turn of the event loop begins to send, over all its readers. */
 const TURN_BYTES = 2 * MIB;
-/** Each holds the records of the moment at which it was asked for. */
-const UNFINISHED_MAX = 256;
+/** Each holds the records of the moment at which it was asked for. H104: half are kept for users. */
+const UNFINISHED_MAX = { user: 256, guest: 128, stranger: 16 } as const;
 
 export interface Body {
   readonly pieces: Buffer[];
@@ -53,14 +54,18 @@ export class SharedBodies {
    * Call it within a slice. Without a key, the body is not shared. `write` returns the text in parts,
    * which may be empty, and must not change with the state while they are taken.
    */
-  get(key: string | undefined, write: () => Iterable<string>): Body | Promise<Body> {
+  get(
+    key: string | undefined,
+    write: () => Iterable<string>,
+    standing: Standing = "user",
+  ): Body | Promise<Body> {
     const known = key && (this.#kept.get(key) ?? this.#unfinished.get(key));
     if (known) return known;
     const parts = write()[Symbol.iterator]();
     const body: Body = { pieces: [], bytes: 0, readers: new Set() };
     if (step(parts, body, SMALL_ANSWER_BYTES)) return this.keep(key, body);
-    if (this.#longOnes.size >= UNFINISHED_MAX) {
-      throw CaucusError.overloaded(`${UNFINISHED_MAX} long answers wait to be written`);
+    if (this.#longOnes.size >= UNFINISHED_MAX[standing]) {
+      throw CaucusError.overloaded(`${this.#longOnes.size} long answers wait to be written`);
     }
     const finished = this.#longOnes.run(async () => {
       try {

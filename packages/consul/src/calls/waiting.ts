@@ -17,8 +17,9 @@ export const BEYOND_WAIT_MS: number = 1.1 * WAIT_MS_MAX;
  */
 export function outlastIdleTimeout(app: FastifyInstance, idleMs: number): void {
   const allow = ({ query, raw: { socket } }: FastifyRequest, timeoutMs: number): void => {
+    const mayWait = "index" in Object(query) || "hash" in Object(query);
     // An injected request has no connection.
-    if (socket.timeout !== undefined && "index" in Object(query)) socket.setTimeout(timeoutMs);
+    if (socket.timeout !== undefined && mayWait) socket.setTimeout(timeoutMs);
   };
   app.addHook("onRequest", (request, _reply, done) => {
     allow(request, idleMs + BEYOND_WAIT_MS);

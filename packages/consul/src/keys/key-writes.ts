@@ -1,7 +1,12 @@
 /** `PUT` and `DELETE` of `/v1/kv`. Only a put with flags or a session needs Consul's own command. */
 import { assert } from "@caucus/base";
 import { parseU64 } from "@caucus/base/internal";
-import { type ConsulOperation, type ConsulTxnResult, hasOnly } from "@caucus/kv/internal";
+import {
+  type ConsulOperation,
+  type ConsulTxnResult,
+  hasOnly,
+  type RestrictedTxn,
+} from "@caucus/kv/internal";
 import { compareBytes, deleteKeys, type KeyCondition, onKeys, putKey } from "@caucus/node";
 import { may, rightsOf } from "@caucus/node/internal";
 import { invalid, keyBytes, oldKeyBytes, quote, rangeOf } from "@caucus/server/internal/http";
@@ -32,8 +37,9 @@ export async function writeTxn(
   call: ConsulCall,
   context: ConsulContext,
   operations: readonly ConsulOperation[],
+  readable?: RestrictedTxn["readable"],
 ): Promise<ConsulTxnResult> {
-  const command = { kind: "consul-txn", operations } as const;
+  const command: RestrictedTxn = { kind: "consul-txn", operations, readable };
   const { result } = await call.request.caller.keyValues.write(
     command,
     writeOptionsOf(call, context),

@@ -1,5 +1,5 @@
 /** H187: a token of Consul lists and waits for those keys of a prefix that it may read. */
-import { covers } from "@caucus/kv/internal";
+import { commonPart, covers, partsWithin } from "@caucus/kv/internal";
 import { compareBytes, type KeyRange, type KeyValues, keyAfter } from "@caucus/node";
 import type { PartialWatch } from "@caucus/node/internal";
 import { aclOf } from "../calls/acl-checks.ts";
@@ -17,7 +17,7 @@ export function readableKeys(call: ConsulCall, range: KeyRange): ReadableKeys {
   const { keyValues } = call.request.caller;
   const acl = aclOf(call);
   if (acl === undefined || covers(acl.spelled.key.read, range)) return allKeys(call, range);
-  const parts = acl.spelled.key.read.flatMap((each) => commonPart(each, range) ?? []);
+  const parts = partsWithin(acl.spelled.key.read, range);
   return {
     range,
     parts,
@@ -57,11 +57,4 @@ export function allKeys({ request: { caller } }: ConsulCall, range: KeyRange): R
     list: (wanted, limit, options) => keyValues.list(wanted, limit, options),
     watch: (request, sink) => keyValues.watch(request, sink),
   };
-}
-
-function commonPart(a: KeyRange, b: KeyRange): KeyRange | undefined {
-  const from = compareBytes(a.from, b.from) > 0 ? a.from : b.from;
-  const to =
-    a.to === undefined || (b.to !== undefined && compareBytes(b.to, a.to) < 0) ? b.to : a.to;
-  return to === undefined || compareBytes(from, to) < 0 ? { from, to } : undefined;
 }

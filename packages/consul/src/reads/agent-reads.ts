@@ -1,9 +1,11 @@
 /** `GET /v1/agent/…`: the instances of the node that is asked, with the latest results of their checks. */
+import { hash } from "node:crypto";
 import { CaucusError } from "@caucus/base";
 import { aclAllows } from "@caucus/kv/internal";
 import {
   foldCase,
   type Instance,
+  indexOfTopic,
   type Registry,
   type RegistryNode,
   worstOf,
@@ -14,6 +16,7 @@ import { onNode, requireAcl } from "../calls/acl-checks.ts";
 import { TEXT_TYPE } from "../calls/errors.ts";
 import type { ConsulConfig, ConsulContext } from "../calls/routes.ts";
 import { type ConsulCall, type ConsulRoutes, JSON_TYPE, setFiltered } from "../calls/routes.ts";
+import { BEYOND_WAIT_MS } from "../calls/waiting.ts";
 import { compileFilter, type Shape } from "../filter/compile-filter.ts";
 import {
   CHECK_SHAPE,
@@ -25,7 +28,6 @@ import {
   serviceBody,
 } from "./records.ts";
 
-const NO_HASH = "hash is not supported; wait with index on health/service/NAME";
 const STATUS_CODES = { passing: 200, warning: 429, critical: 503, maintenance: 503 } as const;
 
 export function registerAgentReads(routes: ConsulRoutes, { config }: ConsulContext): void {
@@ -50,13 +52,8 @@ export function registerAgentReads(routes: ConsulRoutes, { config }: ConsulConte
       checks.map((check) => [check.CheckID, check]),
     );
   });
-  routes.add("GET agent/service/*", { refuses: { hash: NO_HASH } }, async (call) => {
-    await requireReading(call, config, serviceWithId(call, config));
-    const found = (await ownOf(call, config)).instances.find(({ id }) => id === call.rest);
-    return found === undefined ? notHere(call) : serviceBody(found);
-  });
+  routes.add("GET agent/service/*", { takes: ["hash"] }, (call) => readService(call, config));
   routes.add("GET agent/health/service/id/*", { takes: ["format"] }, async (call) => {
-    await requireReading(call, config, serviceWithId(call, config));
     const own = await ownOf(call, config);
     return sendHealth(
       call,
@@ -66,7 +63,7 @@ export function registerAgentReads(routes: ConsulRoutes, { config }: ConsulConte
     );
   });
   routes.add("GET agent/health/service/name/*", { takes: ["format"] }, async (call) => {
-    await requireReading(call, config, call.rest);
+    await requireAcl(call, config, { resource: "service", access: "read", name: call.rest });
     const [own, name] = [await ownOf(call, config), foldCase(call.rest)];
     return sendHealth(
       call,
@@ -77,19 +74,31 @@ export function registerAgentReads(routes: ConsulRoutes, { config }: ConsulConte
   });
 }
 
-function serviceWithId({ rest }: ConsulCall, config: ConsulConfig): string | undefined {
+/** With `hash`, waits until the definition of the instance has another one. */
+async function readService(call: ConsulCall, config: ConsulConfig): Promise<object> {
+  const { query, reply, request, rest, waits } = call;
   const { registry } = registryOf(config);
-  return registry.catalog().instance(registry.nodeName, rest)?.service;
-}
-
-/** Consul refuses its tokens here, where a credential of Caucus is told that there is no such service. */
-async function requireReading(
-  call: ConsulCall,
-  config: ConsulConfig,
-  name: string | undefined,
-): Promise<void> {
-  if (name !== undefined)
-    await requireAcl(call, config, { resource: "service", access: "read", name });
+  const read = async (): Promise<{ readonly ContentHash: string }> => {
+    const found = (await ownOf(call, config)).instances.find(({ id }) => id === rest);
+    const body = serviceBody(found ?? notHere(call));
+    // The indexes also rise with the health of the instance.
+    const content = JSON.stringify({ ...body, CreateIndex: 0, ModifyIndex: 0 });
+    return { ...body, ContentHash: hash("sha256", content).slice(0, 16) };
+  };
+  if (query.text("hash") !== "") {
+    const sight = config.security && userOf(request, config).discoverable;
+    const rules = { waitMs: query.blocking().waitMs, consistency: "local", sight } as const;
+    await waits.run(reply.raw, rules, async (signal) => {
+      while (!signal.aborted) {
+        const seen = indexOfTopic(registry.catalog(), "services");
+        if ((await read()).ContentHash !== query.text("hash")) return;
+        await registry.wait("services", seen, BEYOND_WAIT_MS, signal);
+      }
+    });
+  }
+  const body = await read();
+  reply.header("x-consul-contenthash", body.ContentHash);
+  return body;
 }
 
 interface Own {
@@ -165,7 +174,7 @@ async function mapOf(
 
 function sendHealth(
   call: ConsulCall,
-  { checksOf, instances, ofNode }: Own,
+  { checksOf, instances, listsNode, ofNode }: Own,
   isMeant: (instance: Instance) => boolean,
   bodyOf: (all: readonly object[]) => unknown,
 ): unknown {
@@ -176,10 +185,11 @@ function sendHealth(
   }
   const all = instances.filter(isMeant).map((instance) => {
     const checks = [...checksOf(instance), ...ofNode];
-    return { AggregatedStatus: statusOf(checks), Service: serviceBody(instance), Checks: checks };
+    const Checks = listsNode ? checks : checksOf(instance);
+    return { AggregatedStatus: statusOf(checks), Service: serviceBody(instance), Checks };
   });
   if (all.length === 0) notHere(call);
-  const status = statusOf(all.flatMap(({ Checks }) => Checks));
+  const status = statusOf([...ofNode, ...all.flatMap(({ Checks }) => Checks)]);
   reply.code(STATUS_CODES[status]);
   const isText =
     format === "" ? prefers(request.headers.accept, "text/plain", JSON_TYPE) : format === "text";

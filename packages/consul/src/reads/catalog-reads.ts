@@ -1,6 +1,5 @@
 /** `GET /v1/catalog/…`: what is registered, whatever its health. */
 import type { ServiceEntry } from "@caucus/registry";
-import { isImplicit } from "@caucus/registry/internal";
 import type { ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import {
   FLAT_SHAPE,
@@ -15,6 +14,7 @@ import {
   chosenEntries,
   chosenNodes,
   indexOfNode,
+  isShown,
   listOf,
   metaTest,
   namedNode,
@@ -23,14 +23,15 @@ import {
 } from "./registry-reads.ts";
 
 export function registerCatalogReads(routes: ConsulRoutes, context: ConsulContext): void {
-  routes.add("GET catalog/datacenters", {}, async ({ query }) => [query.datacenter]);
+  routes.add("GET catalog/datacenters", { access: "public" }, async ({ query }) => [
+    query.datacenter,
+  ]);
   // `ModifyIndex` also rises with health, which does not concern this list.
   const { ModifyIndex: _, ...ofServices } = FLAT_SHAPE as Record<string, string>;
   addRead(routes, context, "catalog/services", {
     takes: ["node-meta"],
     shape: ofServices,
     topic: "services",
-    showsOnly: "services",
     write(scene) {
       const { acl, catalog, may } = scene;
       const names = catalog.serviceNames().filter((name) => acl || may(name));
@@ -108,10 +109,8 @@ function* servicesById(
 }
 
 /** Maps each service, spelt as by its first instance, to the tags of all. */
-function* tagsOf(
-  { acl, filter, may, query }: Scene,
-  services: readonly (readonly ServiceEntry[])[],
-): Generator<string> {
+function* tagsOf(scene: Scene, services: readonly (readonly ServiceEntry[])[]): Generator<string> {
+  const { filter, query } = scene;
   const hasMeta = metaTest(query);
   const isFiltered = query.has("filter");
   let before = "{";
@@ -120,8 +119,7 @@ function* tagsOf(
     let name: string | undefined;
     for (const entry of entries) {
       yield "";
-      if (isImplicit(entry.instance) || !hasMeta(entry.node)) continue;
-      if (acl !== undefined && !may(entry.instance.service)) continue;
+      if (!isShown(scene, entry) || !hasMeta(entry.node)) continue;
       if (isFiltered && !filter(flatBody(entry, query.datacenter))) continue;
       name ??= entry.instance.service;
       for (const tag of entry.instance.tags) tags.add(tag);

@@ -91,19 +91,16 @@ function registerNodeLists(routes: ConsulRoutes, { config, node }: ConsulContext
         Name: isWan ? `${name}.${datacenter}` : name,
       }));
   });
-  // Clients ask it without a token, to find out whether the cluster works.
+  // Clients ask these without a token, to find out whether the cluster works.
   routes.add(
     "GET status/leader",
     { access: "public", config: {} },
     async () => raftStatus(node).leader?.rpcAddress ?? "",
   );
-  routes.add(
-    "GET status/peers",
-    { access: "gossip:read", config: { isOpenToAcl: true } },
-    async () =>
-      raftStatus(node).peers.flatMap(({ member, role }) =>
-        role === "voter" ? member.rpcAddress : [],
-      ),
+  routes.add("GET status/peers", { access: "public", config: {} }, async () =>
+    raftStatus(node).peers.flatMap(({ member, role }) =>
+      role === "voter" ? member.rpcAddress : [],
+    ),
   );
 }
 

@@ -9,7 +9,7 @@ import {
   type ServiceEntry,
   type Topic,
 } from "@caucus/registry";
-import { isImplicit } from "@caucus/registry/internal";
+import { entriesOfName, isImplicit, registeredName } from "@caucus/registry/internal";
 import { invalid, registryOf, userOf } from "@caucus/server/internal/http";
 import { OF_BLOCKING, type Query } from "../calls/query.ts";
 import type { ConsulContext } from "../calls/routes.ts";
@@ -39,7 +39,7 @@ export interface RegistryRead {
   /** What the rest of the path names, if the route has one. */
   readonly of?: "service" | "node" | "state";
   readonly takes: readonly string[];
-  readonly showsOnly?: "services" | "nodes";
+  readonly showsOnly?: "nodes";
   /** Of what `filter` looks at. */
   readonly shape: Shape;
   /** Every change of the answer raises its index. Default: that of the service in the path. */
@@ -85,7 +85,7 @@ export function addRead(
       const key = sight
         ? `${sight} ${stampOf(read, scene)} ${path} ${query.variant()} ${near}/${name}`
         : undefined;
-      return { made: bodies.get(key, () => read.write(scene)) };
+      return { made: bodies.get(key, () => read.write(scene), request.standing) };
     });
     const body = await made;
     return bodies.send(call, body);
@@ -105,7 +105,6 @@ async function waitAsAsked(
   if (index === 0) return;
   const scene = await sceneNow();
   const { catalog } = scene;
-  const topic = topicOf(read, scene);
   const first = indexOf(read, scene);
   if (first > index) return;
   // Discovery outlasts the quorum, so a node that is cut off answers from its copy, and says so.
@@ -118,6 +117,7 @@ async function waitAsAsked(
   await waits.run(reply.raw, rules, async (signal) => {
     // An index that the cluster never had is not waited for. One that falls means that a right has ended.
     while (!signal.aborted && index <= catalog.head.index && indexOf(read, scene) === first) {
+      const topic = topicOf(read, scene);
       const seen = Math.max(index, indexOfTopic(catalog, topic));
       await registry.wait(topic, seen, BEYOND_WAIT_MS, signal);
     }
@@ -134,20 +134,27 @@ function mustCatchUp(registry: Registry, query: Query, index: number): boolean {
 }
 
 function topicOf({ topic }: RegistryRead, scene: Scene): Topic {
-  return topic ?? { service: serviceOf(scene) };
+  if (topic !== undefined) return topic;
+  const { acl, catalog, may, name } = scene;
+  // H105: the index of a service would tell that it exists on nodes which the token may not read.
+  const mayBeHidden =
+    acl !== undefined && may(name) && !aclAllows(acl, { resource: "node", access: "read" });
+  if (mayBeHidden && !entriesOfName(catalog, name).some((entry) => isShown(scene, entry)))
+    return "services";
+  return { service: registeredName(catalog, serviceOf(scene)) };
 }
 
 /** To whoever may not discover it, a service is like one that never existed, also in its index. */
-function serviceOf({ acl, catalog, may, name }: Scene): string {
+function serviceOf(scene: Scene): string {
+  const { acl, catalog, may, name } = scene;
   const isKnown =
-    may(name) ||
-    (acl && catalog.service(name).entries.some(({ instance }) => may(instance.service)));
+    may(name) || (acl && catalog.service(name).entries.some((entry) => isShown(scene, entry)));
   return isKnown ? name : "";
 }
 
 function seesAll({ of, showsOnly }: RegistryRead, { acl, may, name }: Scene): boolean {
   const ofServices = may(of === "service" ? name : "");
-  if (acl === undefined || showsOnly === "services") return ofServices;
+  if (acl === undefined) return ofServices;
   return (
     (ofServices || showsOnly === "nodes") && aclAllows(acl, { resource: "node", access: "read" })
   );
@@ -162,7 +169,7 @@ let lastStamp = 0;
 
 /** Names the state that an answer comes from. An index would not: a node can move to another cluster. */
 function stampOf({ topic }: RegistryRead, { catalog, name }: Scene): number {
-  const view = topic === undefined ? catalog.service(name) : undefined;
+  const view = topic === undefined ? catalog.service(registeredName(catalog, name)) : undefined;
   if (view?.entries.length === 0) return 0;
   const state = view ?? catalog.head;
   if (!stamps.has(state)) stamps.set(state, ++lastStamp);
@@ -173,16 +180,19 @@ function stampOf({ topic }: RegistryRead, { catalog, name }: Scene): number {
 export function chosenEntries(scene: Scene): readonly ServiceEntry[] {
   const tags = scene.query.all("tag").map(foldCase);
   const hasMeta = metaTest(scene.query);
-  const chosen = scene.catalog
-    .service(serviceOf(scene))
-    .entries.filter(
-      ({ instance, node }) =>
-        !isImplicit(instance) &&
-        (scene.acl === undefined || (scene.may(instance.service) && isSeen(scene, node))) &&
-        hasMeta(node) &&
-        tags.every((tag) => instance.tags.some((own) => foldCase(own) === tag)),
-    );
+  const chosen = entriesOfName(scene.catalog, serviceOf(scene)).filter(
+    (entry) =>
+      isShown(scene, entry) &&
+      hasMeta(entry.node) &&
+      tags.every((tag) => entry.instance.tags.some((own) => foldCase(own) === tag)),
+  );
   return nearFirst(scene, chosen, ({ node }) => node);
+}
+
+/** For an entry of a service whose name the client may discover. */
+export function isShown(scene: Scene, { instance, node }: ServiceEntry): boolean {
+  if (isImplicit(instance)) return false;
+  return scene.acl === undefined || (scene.may(instance.service) && isSeen(scene, node));
 }
 
 /** The nodes that `node-meta` chooses, of those that the client may see. */

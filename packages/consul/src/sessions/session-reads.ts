@@ -5,13 +5,14 @@ import { type ConsulSessionListing, consulReadsOf, may } from "@caucus/node/inte
 import { foldCase } from "@caucus/registry";
 import { ELECTION_WAIT_MS } from "@caucus/server/internal";
 import { invalid } from "@caucus/server/internal/http";
+import { aclOf } from "../calls/acl-checks.ts";
 import { OF_BLOCKING } from "../calls/query.ts";
 import { piecesOf, readOptionsOf, tellIndex } from "../calls/reading.ts";
 import type { ConsulCall, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import { JSON_TYPE, setFiltered } from "../calls/routes.ts";
 import { inLane, waitAsAsked, whileLed } from "../calls/waiting.ts";
 import { sessionBody } from "./session-bodies.ts";
-import { idIn } from "./session-writes.ts";
+import { idIn, NO_SESSION } from "./session-writes.ts";
 
 const PAGE_SESSIONS = 200;
 const TO_SEE_ALL: RequiredPermission = {
@@ -45,14 +46,11 @@ async function list(
 ): Promise<unknown> {
   const { query, reply, request } = call;
   const { caller } = request;
-  const reads = consulReadsOf(caller.keyValues);
   const read = (options: ReadOptions, after?: string): Promise<ConsulSessionListing> =>
-    inLane(call, options, () =>
-      reads.sessions({ node, after, limit: PAGE_SESSIONS, keysMax: 0 }, options),
-    );
+    inLane(call, options, () => visiblePage(call, { node, after }, options));
   const first = await readAsAsked(call, context, read);
   if (!may(caller, TO_SEE_ALL)) setFiltered(reply);
-  if (first.next === undefined)
+  if (first.sessions.length <= PAGE_SESSIONS)
     return first.sessions.map((each) => sessionBody(each, context.config));
   await request.room.holdPage();
   // Later pages may be newer than the index. Then the next blocking query is answered at once.
@@ -66,6 +64,29 @@ async function list(
     query.json(sessions.map((each) => sessionBody(each, context.config))),
   );
   return reply.type(JSON_TYPE).send(Readable.from(pieces, { objectMode: false, highWaterMark: 1 }));
+}
+
+/**
+ * H105: reads on until the client sees more than `PAGE_SESSIONS`, or none is left. So the sessions of
+ * others decide neither whether an answer is streamed, nor when a query wakes.
+ */
+async function visiblePage(
+  call: ConsulCall,
+  { after, node }: Readonly<Record<"after" | "node", string | undefined>>,
+  options: ReadOptions,
+): Promise<ConsulSessionListing> {
+  const reads = consulReadsOf(call.request.caller.keyValues);
+  const empty = await reads.session(NO_SESSION, 0, options);
+  if (aclOf(call)?.spelled.session.read.length === 0) return empty;
+  const sessions: ConsulSessionListing["sessions"][number][] = [];
+  let next = after;
+  do {
+    const query = { node, after: next, limit: PAGE_SESSIONS + 1, keysMax: 0 };
+    const page = await reads.sessions(query, { consistency: "local" });
+    sessions.push(...page.sessions);
+    next = page.next;
+  } while (next !== undefined && sessions.length <= PAGE_SESSIONS && !call.reply.raw.destroyed);
+  return { sessions, next, index: empty.index };
 }
 
 /** Waits as the query asks, and tells the index. */
@@ -109,7 +130,7 @@ interface Outline {
   readonly hasMore: boolean;
 }
 
-function outlineOf({ index, next, sessions }: ConsulSessionListing): Outline {
+function outlineOf({ index, sessions }: ConsulSessionListing): Outline {
   const ids = sessions.map(({ session }) => session.id).join();
-  return { index, ids, hasMore: next !== undefined };
+  return { index, ids, hasMore: sessions.length > PAGE_SESSIONS };
 }

@@ -1,10 +1,12 @@
 /** Creates, renews and destroys sessions. An agent passes these requests on. */
 import { CaucusError } from "@caucus/base";
+import { TO_HAVE_LEASES } from "@caucus/kv";
 import { isSessionId, leaseOfSession } from "@caucus/kv/internal";
-import { consulReadsOf } from "@caucus/node/internal";
+import { consulReadsOf, may } from "@caucus/node/internal";
 import { ELECTION_WAIT_MS } from "@caucus/server/internal";
 import { invalid, quote, registryOf } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
+import { aclOf } from "../calls/acl-checks.ts";
 import { writeOptionsOf } from "../calls/reading.ts";
 import { KnownRefusal } from "../calls/refusals.ts";
 import {
@@ -17,7 +19,7 @@ import { whileLed } from "../calls/waiting.ts";
 import { leaseTtlMsOf, sessionBody, sessionIn } from "./session-bodies.ts";
 
 const BODY_BYTES_MAX: number = 128 * 1_024;
-const NO_SESSION = "00000000-0000-0000-0000-000000000000";
+export const NO_SESSION = "00000000-0000-0000-0000-000000000000";
 
 export function registerSessionWrites(routes: ConsulRoutes, context: ConsulContext): void {
   const { bodyLimitBytes, registry } = context.config;
@@ -33,9 +35,20 @@ export function registerSessionWrites(routes: ConsulRoutes, context: ConsulConte
   );
   routes.add("PUT session/destroy/*", { config: { isRepeatable: true } }, async (call) => {
     const command = { kind: "destroy-consul-session", id: idIn(call) } as const;
+    await requireSessions(call);
     await call.request.caller.keyValues.write(command, writeOptionsOf(call, context));
     return true;
   });
+}
+
+/**
+ * A token of Consul that may write no session is refused before the id is looked up. So a stranger
+ * neither learns whether the session exists, nor adds an entry to the log.
+ */
+async function requireSessions(call: ConsulCall): Promise<void> {
+  const { caller } = call.request;
+  if (aclOf(call) !== undefined && !may(caller, TO_HAVE_LEASES))
+    await caller.require([TO_HAVE_LEASES]);
 }
 
 export function idIn({ rest }: ConsulCall): string {
@@ -70,6 +83,7 @@ async function renew(call: ConsulCall, { config }: ConsulContext): Promise<objec
   const id = idIn(call);
   const [lease, options] = [leaseOfSession(id), { timeoutMs: ELECTION_WAIT_MS }];
   const gone = (): Error => new CaucusError("not_found", `Session id '${call.rest}' not found`);
+  await requireSessions(call);
   if (lease === 0n) throw gone();
   await leases.renewLease(lease, options).catch((thrown: unknown) => {
     throw CaucusError.from(thrown).reason === "unknown_lease" ? gone() : thrown;

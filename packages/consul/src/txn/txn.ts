@@ -1,11 +1,11 @@
 /** `PUT /v1/txn`. An agent passes it on. Its errors have Consul's words, which clients search. */
-import { assertNever, CaucusError } from "@caucus/base";
-import { requiredPermissions } from "@caucus/kv";
+import { assertNever } from "@caucus/base";
 import {
   type ConsulFailure,
   type ConsulOperation,
   type ConsulOutcome,
   onlyReads,
+  type RestrictedTxn,
 } from "@caucus/kv/internal";
 import { COMMAND_BYTES_MAX, type KeyEntry, onKeys } from "@caucus/node";
 import { consulReadsOf, may } from "@caucus/node/internal";
@@ -23,9 +23,11 @@ import { whileLed } from "../calls/waiting.ts";
 import { bufferOf, entryOf, jsonOf, quoteLargeFlags } from "../keys/entries.ts";
 import { whyInvalid, writeTxn } from "../keys/key-writes.ts";
 import { operationsIn } from "./operations.ts";
+import { denialOf, restrictionOf, shareOf } from "./txn-rights.ts";
 
 /** Base64 adds a third. */
 const BODY_BYTES_MAX: number = 1.5 * COMMAND_BYTES_MAX;
+const LEFT_OUT: ConsulOutcome = { failure: undefined, entries: [] };
 const NO_RECORD = {
   value: new Uint8Array(0),
   createRevision: 0,
@@ -40,15 +42,23 @@ export function registerTxn(routes: ConsulRoutes, context: ConsulContext): void 
   routes.add("PUT txn", route, async (call) => {
     const given = operationsIn(call.request.body);
     const operations = given.filter((each) => typeof each !== "string");
+    const readable = await restrictionOf(call, operations);
+    const txn: RestrictedTxn = { kind: "consul-txn", operations, readable };
     const problems =
       aclOf(call) === undefined
         ? given.map((each) => (typeof each === "string" ? each : undefined))
         : await Promise.all(
-            given.map((each) => (typeof each === "string" ? each : denialOf(call, each))),
+            given.map((each) =>
+              typeof each === "string" ? each : denialOf(call, context, txn, each),
+            ),
           );
     if (problems.some((problem) => problem !== undefined)) return fail(call, problems);
-    const { meta, outcomes } = await run(call, context, operations);
-    const paired = operations.map((each, at) => [each, outcomes[at] as ConsulOutcome] as const);
+    if (readable !== undefined) setFiltered(call.reply);
+    const kept = operations.filter((each) => shareOf(each, readable) !== "none");
+    const { meta, outcomes } = await run(call, context, { ...txn, operations: kept });
+    const paired = operations.map(
+      (each) => [each, outcomes[kept.indexOf(each)] ?? LEFT_OUT] as const,
+    );
     const reasons = paired.map(
       ([each, { entries, failure }]) => failure && whyFailed(each, failure, entries[0]),
     );
@@ -78,14 +88,13 @@ function hasOnlyReads(body: Buffer): boolean {
 async function run(
   call: ConsulCall,
   context: ConsulContext,
-  operations: readonly ConsulOperation[],
+  txn: RestrictedTxn,
 ): Promise<{ readonly outcomes: readonly ConsulOutcome[]; readonly meta?: object }> {
-  if (!operations.every(onlyReads)) return writeTxn(call, context, operations);
+  const { operations, readable } = txn;
+  if (!operations.every(onlyReads)) return writeTxn(call, context, operations, readable);
   const reads = consulReadsOf(call.request.caller.keyValues);
   const options = { ...readOptionsOf(call), room: call.request.room };
-  const result = await whileLed(call, options, () =>
-    reads.transact({ kind: "consul-txn", operations }, options),
-  );
+  const result = await whileLed(call, options, () => reads.transact(txn, options));
   tellIndex(call, context, result.revision);
   const KnownLeader = call.reply.getHeader("x-consul-knownleader") === "true";
   const LastContact = 1e6 * Number(call.reply.getHeader("x-consul-lastcontact"));
@@ -95,39 +104,19 @@ async function run(
   };
 }
 
-/** Consul refuses each operation apart. It counts the check that a key is absent as a write. */
-async function denialOf(
-  { request: { caller } }: ConsulCall,
-  operation: ConsulOperation,
-): Promise<string | undefined> {
-  const demands =
-    operation.verb === "check-not-exists"
-      ? [onKeys("write", { key: operation.key })]
-      : requiredPermissions({ kind: "consul-txn", operations: [operation] });
-  if (may(caller, ...demands)) return undefined;
-  return await caller.require(demands).then(
-    () => undefined,
-    (thrown: unknown) =>
-      CaucusError.from(thrown).code === "permission_denied"
-        ? "Permission denied"
-        : Promise.reject(thrown),
-  );
-}
-
-/** K142: as in Consul, a result shows a key only to a client that may read it. */
+/** A client may write a key that it may not read, and may have lost a right while the transaction ran. */
 function resultsOf(
   call: ConsulCall,
   operation: ConsulOperation,
-  { entries }: ConsulOutcome,
+  outcome: ConsulOutcome,
 ): readonly KeyEntry[] {
+  if (outcome === LEFT_OUT) return [];
+  const { entries } = outcome;
   const { key, verb } = operation;
   const all =
     verb === "get-or-empty" && entries.length === 0 ? [{ key, record: NO_RECORD }] : entries;
-  const hasAcl = aclOf(call) !== undefined;
-  if (!hasAcl && onlyReads(operation)) return all;
-  const shown = all.filter((entry) => may(call.request.caller, onKeys("read", { key: entry.key })));
-  if (hasAcl && shown.length < all.length) setFiltered(call.reply);
-  return shown;
+  if (aclOf(call) === undefined && onlyReads(operation)) return all;
+  return all.filter((entry) => may(call.request.caller, onKeys("read", { key: entry.key })));
 }
 
 /** `reasons` has a place for each operation. */

@@ -2,7 +2,7 @@
 import { CaucusError } from "@caucus/base";
 import { type CheckResult, clipOutput, type RegistryWrites } from "@caucus/registry";
 import { invalid, quote, registryOf, userOf } from "@caucus/server/internal/http";
-import { onNode, requireAcl } from "../calls/acl-checks.ts";
+import { aclLacks, onNode, requireAcl, seesNode } from "../calls/acl-checks.ts";
 import type { ConsulCall, ConsulConfig, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import {
   DEFINITION_BYTES_MAX,
@@ -96,9 +96,14 @@ function registerCheckWrites(routes: ConsulRoutes, config: ConsulConfig, bodyLim
 /** The state also lets a token of Consul remove an instance by its right to the node, as the catalog's route does. */
 async function requireService(call: ConsulCall, config: ConsulConfig, id: string): Promise<void> {
   const { registry } = registryOf(config);
+  if (id === "" || (await userOf(call.request, config).acl?.()) === undefined) return;
   const name = registry.catalog().instance(registry.nodeName, id)?.service;
-  if (name !== undefined)
-    await requireAcl(call, config, { resource: "service", access: "write", name });
+  if (
+    name === undefined ||
+    (await aclLacks(call, config, { resource: "service", access: "read", name }))
+  )
+    throw new CaucusError("not_found", `Unknown service ID ${quote(id)}`);
+  await requireAcl(call, config, { resource: "service", access: "write", name });
 }
 
 /** A check that the client may not see is refused in the same words as one that does not exist. */
@@ -109,7 +114,8 @@ async function onCheck(
 ): Promise<void> {
   const id = registryOf(config).registry.holderOfCheck(nameIn(call, "the id of a check"));
   try {
-    if (id !== undefined) return await write(writesOf(call, config), id);
+    if (id !== undefined && (id !== "" || (await seesNode(call, config))))
+      return await write(writesOf(call, config), id);
   } catch (thrown) {
     if (CaucusError.from(thrown).code !== "not_found") throw thrown;
   }

@@ -3,7 +3,7 @@ import { CaucusError } from "@caucus/base";
 import { spellingOf } from "@caucus/kv/internal";
 import { type Catalog, type Check, foldCase } from "@caucus/registry";
 import { invalid, quote, registryOf, userOf } from "@caucus/server/internal/http";
-import { onNode, requireAcl } from "../calls/acl-checks.ts";
+import { aclLacks, onNode, requireAcl, seesNode } from "../calls/acl-checks.ts";
 import type { ConsulCall, ConsulConfig, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import { writesOf } from "./agent-writes.ts";
 import { entryIn, nodeIn } from "./catalog-entry.ts";
@@ -26,16 +26,23 @@ async function register(call: ConsulCall, config: ConsulConfig): Promise<boolean
   const [user, writes] = [userOf(call.request, config), writesOf(call, config)];
   if (service !== undefined) await user.require("register", service.service);
   const ofNode = { resource: "node", access: "write", name: spelling } as const;
-  if (checks.some(([id]) => id === "") && !(await requireAcl(call, config, ofNode)))
+  // H105: an entry that changes nothing needs no right, and its success would confirm the node's address.
+  const isBlind =
+    service === undefined && checks.length === 0 && !(await seesNode(call, config, spelling));
+  if ((isBlind || checks.some(([id]) => id === "")) && !(await requireAcl(call, config, ofNode)))
     await user.require("register", "");
   await registry.catchUp();
   const catalog = registry.catalog();
   const may = await user.rights();
   for (const [id] of checks.filter(([holder]) => holder !== "")) {
     const found = catalog.instance(node.name, id);
-    if (found !== undefined)
-      await requireAcl(call, config, { resource: "service", access: "write", name: found.service });
     if (found !== undefined && may("register", found.service)) continue;
+    const toSee = { resource: "service", access: "read", name: found?.service } as const;
+    if (
+      found !== undefined &&
+      !(await aclLacks(call, config, toSee, onNode(config, "node", "read", spelling)))
+    )
+      await requireAcl(call, config, { ...toSee, access: "write" });
     throw invalid(`ServiceID must name an instance that the client may register, not ${quote(id)}`);
   }
   const before = catalog.node(node.name);
@@ -68,10 +75,10 @@ async function deregister(call: ConsulCall, config: ConsulConfig): Promise<boole
     else if (checkId === "") await writes.removeNode(node);
     else {
       await registry.catchUp();
-      await writes.removeCheck(
-        { node, id: holderOf(registry.catalog(), foldCase(node), checkId) },
-        checkId,
-      );
+      const holder = holderOf(registry.catalog(), foldCase(node), checkId);
+      if (holder === undefined || (holder === "" && !(await seesNode(call, config, node))))
+        throw new CaucusError("not_found", "there is no such check");
+      await writes.removeCheck({ node, id: holder }, checkId);
     }
   } catch (thrown) {
     if (CaucusError.from(thrown).code !== "not_found") throw thrown;
@@ -85,11 +92,9 @@ async function deregister(call: ConsulCall, config: ConsulConfig): Promise<boole
   return true;
 }
 
-function holderOf(catalog: Catalog, node: string, checkId: string): string {
+function holderOf(catalog: Catalog, node: string, checkId: string): string | undefined {
   const has = ({ checks }: { readonly checks: readonly Check[] }): boolean =>
     checks.some(({ id }) => id === checkId);
   if (has(catalog.node(node) ?? { checks: [] })) return "";
-  const holder = [...catalog.instancesOf(node)].find(has);
-  if (holder === undefined) throw new CaucusError("not_found", "there is no such check");
-  return holder.id;
+  return [...catalog.instancesOf(node)].find(has)?.id;
 }

@@ -1,6 +1,7 @@
 import type { Agent } from "@caucus/agent/internal";
 import { CaucusError } from "@caucus/base";
 import { type Caller, REFUSED_WITHOUT_RAFT, toHave, uncheckedCaller } from "@caucus/node";
+import { parseToken } from "@caucus/security";
 import type { Server } from "@caucus/server";
 import { userOf } from "@caucus/server/internal/http";
 import { callOf } from "./calls.ts";
@@ -39,6 +40,11 @@ export function agentGate({ rights }: Agent, { config, refusals }: Server): Gate
         (acl) => (acl ? caller : byRight()),
         byRight,
       );
+    },
+    async aclOf(request) {
+      const { bearer } = callOf(request).arrival;
+      if (bearer === undefined || parseToken(bearer) !== undefined) return undefined;
+      return (await rights.grants(bearer)).grants.acl;
     },
     reveals: (request, right) =>
       rights.require(callOf(request).arrival, [toHave(right)]).then(

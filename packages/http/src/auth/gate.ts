@@ -1,5 +1,7 @@
 import { assert } from "@caucus/base";
 import { type Caller, type Right, toHave } from "@caucus/node";
+import { rightsOf } from "@caucus/node/internal";
+import type { AclRights } from "@caucus/registry/internal";
 import type { Server } from "@caucus/server";
 import { hasBody } from "@caucus/server/internal/http";
 import type {
@@ -20,6 +22,8 @@ export interface Gate {
   admit(request: FastifyRequest): Caller | undefined | Promise<Caller>;
   /** For a public route that tells more to those who have this right. */
   reveals(request: FastifyRequest, right: Right): Promise<boolean>;
+  /** The present rules of an admitted client, if it has a token of Consul. */
+  aclOf(request: FastifyRequest): Promise<AclRights | undefined>;
 }
 
 /** The gate of a member, and of any node without a secret. */
@@ -27,6 +31,7 @@ export function serverGate(server: Server): Gate {
   return {
     admit: (request) => server.anybody ?? server.authenticate(callOf(request)),
     reveals: (request, right) => server.hasRight(callOf(request), right),
+    aclOf: ({ caller }) => caller.require([]).then(() => rightsOf(caller).permissions?.acl),
   };
 }
 
@@ -35,6 +40,7 @@ export function exceptHealthPort(gate: Gate, health: Pick<HealthPort, "has">): G
   return {
     admit: (request) => (health.has(request) ? undefined : gate.admit(request)),
     reveals: async (request, right) => health.has(request) || gate.reveals(request, right),
+    aclOf: gate.aclOf,
   };
 }
 

@@ -1,6 +1,7 @@
 /** What a command of an older kind may hold only from a later state level on. */
 import type { AuthRecord, AuthTable } from "../model/auth-command.ts";
 import { type Command, OLD_VALUE_BYTES_MAX } from "../model/command.ts";
+import type { Check } from "../model/registry/records.ts";
 import {
   isServiceVerb,
   OLD_GRANTS_MAX,
@@ -111,7 +112,8 @@ function newerInName(table: AuthTable, name: string): NewerContent | undefined {
   return name.startsWith(USER_PREFIXES.password) ? PASSWORD_USER : undefined;
 }
 
-function checksOf(command: Command): readonly { readonly intervalMs: number }[] {
+/** The health checks that a command defines. */
+export function checksOf(command: Command): readonly Check[] {
   if (command.kind === "register-instance") return command.registration.checks;
   if (command.kind === "set-check") return command.check === undefined ? [] : [command.check];
   if (command.kind !== "register-entry") return [];

@@ -106,3 +106,18 @@ export function rangeReaching(ranges: readonly KeyRange[], key: Uint8Array): Key
 export function endsLater({ to }: KeyRange, than: KeyRange): boolean {
   return than.to !== undefined && (to === undefined || compareBytes(to, than.to) > 0);
 }
+
+/** Undefined if the ranges have no key in common. */
+export function commonPart(a: KeyRange, b: KeyRange): KeyRange | undefined {
+  const from = compareBytes(a.from, b.from) > 0 ? a.from : b.from;
+  const to = endsLater(a, b) ? b.to : a.to;
+  return to === undefined || compareBytes(from, to) < 0 ? { from, to } : undefined;
+}
+
+/** The parts of `range` that lie in `allowed`, in its order. Without `allowed`, the whole range. */
+export function partsWithin(
+  allowed: readonly KeyRange[] | undefined,
+  range: KeyRange,
+): readonly KeyRange[] {
+  return allowed?.flatMap((each) => commonPart(each, range) ?? []) ?? [range];
+}

@@ -59,7 +59,7 @@ export const STATE_LEVEL = {
   etcdUsers: 11,
   /** Also 0.5.0: Consul's ACLs (K142, K143), and external nodes whose names keep their capitals. */
   acls: 11,
-  /** 0.6.0: apply cuts a read down to the rights of its caller, and judges who may set up a check. */
+  /** 0.6.0: a transaction of Consul gets only the keys that its token may read (K144); a node has 64 checks. */
   guards: 12,
 } as const;
 

@@ -12,6 +12,7 @@ import {
   type Permissions,
   type Principal,
   permissionsOf,
+  prefixEnd,
   type Quota,
   type RefusedResult,
   type RequiredPermission,
@@ -61,6 +62,7 @@ import {
 } from "../requests/commands.ts";
 import type { AccessControl } from "./access-control.ts";
 import { checkedConsulReads } from "./checked-consul-reads.ts";
+import { standingOf } from "./standing.ts";
 
 /** N102: for how long a node that has lost its cluster still hands out keys by the rights it knows. */
 export const RIGHTS_STALE_MS_MAX = 10_000;
@@ -167,11 +169,16 @@ export class CheckedService implements KeyValues, Leases {
     return this.#read([], () => this.#service.history(options));
   }
 
-  /** Those who set quotas see them too. */
-  quotas(options: ReadOptions = {}): Promise<readonly Quota[]> {
+  /** Those who set quotas see them too. A token of Consul sees those on prefixes that it may read. */
+  async quotas(options: ReadOptions = {}): Promise<readonly Quota[]> {
     const mayOperate = this.#authorizer.denial([toHave("cluster:operate")]) === undefined;
-    return this.#read([toHave(mayOperate ? "cluster:operate" : "cluster:view")], () =>
+    const quotas = await this.#read([toHave(mayOperate ? "cluster:operate" : "cluster:view")], () =>
       this.#service.quotas(options),
+    );
+    if (this.#authorizer.principal?.kind !== "acl") return quotas;
+    return quotas.filter(
+      ({ prefix: from }) =>
+        this.#authorizer.denial([onKeys("read", { from, to: prefixEnd(from) })]) === undefined,
     );
   }
 
@@ -191,6 +198,7 @@ export class CheckedService implements KeyValues, Leases {
     });
     try {
       watch = this.#service.watch(request, {
+        isOfStranger: standingOf(this.#authorizer) !== "user",
         tell: (message) => (hold.stands() ? tell(message) : "declined"),
         end(reason) {
           hold.release();
@@ -219,9 +227,7 @@ export class CheckedService implements KeyValues, Leases {
   async renewLease(lease: bigint, options?: LeaseOptions): Promise<LeaseRenewal> {
     const { state } = this.#access.view();
     const known = readLease(state, lease);
-    // As in Consul, a token of Consul is told that a session does not exist, whatever its rules.
-    const toHaveLeases = known === undefined ? { ...TO_HAVE_LEASES, acl: [] } : TO_HAVE_LEASES;
-    const demands: RequiredPermission[] = [{ kind: "lease", lease }, toHaveLeases];
+    const demands: RequiredPermission[] = [{ kind: "lease", lease }, TO_HAVE_LEASES];
     if (known === undefined) await this.#authorizer.checkAnew(demands);
     // K130: not even `leases:manage` keeps the session of another user alive.
     const id = (known ?? readLease(state, lease))?.consulSession?.id;

@@ -7,7 +7,7 @@ import {
   prefixEnd,
   type StateReader,
 } from "@caucus/kv";
-import { valueBytesOf } from "@caucus/kv/internal";
+import { partsWithin, type RestrictedTxn, valueBytesOf } from "@caucus/kv/internal";
 import { LIST_LIMIT_MAX } from "../replica/state-reads.ts";
 
 /** After this many ranges, or a full page, looking costs more than reserving the most. */
@@ -47,11 +47,15 @@ function returnedBy(command: Command): readonly Returned[] {
   if (command.kind === "transaction" && command.returnPrevious)
     return [...command.then, ...command.otherwise].map((keys) => ({ keys }));
   if (command.kind !== "consul-txn") return [];
-  return command.operations
+  const { operations, readable } = command as RestrictedTxn;
+  return operations
     .filter(({ verb }) => verb.startsWith("get"))
-    .map(({ key, verb }) => ({
-      keys: verb === "get-tree" ? { from: key, to: prefixEnd(key) } : { key },
-    }));
+    .flatMap(({ key, verb }): readonly KeySelection[] =>
+      verb === "get-tree"
+        ? partsWithin(readable, { from: key, to: prefixEnd(key) }).slice(0, RANGES_MAX + 1)
+        : [{ key }],
+    )
+    .map((keys) => ({ keys }));
 }
 
 function returnedByOperation(operation: KeyOperation): readonly Returned[] {

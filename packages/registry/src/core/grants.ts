@@ -1,6 +1,14 @@
 import { encodeUtf8, latin1 } from "@caucus/base";
-import { type AclRights, aclAllows, aclOnService, aclRightsOf } from "@caucus/kv/internal";
-import { foldCase } from "@caucus/kv/registry";
+import {
+  type AclRights,
+  aclAllows,
+  aclOnService,
+  aclRightsOf,
+  checksIn,
+  spellingOf,
+} from "@caucus/kv/internal";
+import { foldCase, type RegistryCommand } from "@caucus/kv/registry";
+import { nodeNameOf } from "./definitions.ts";
 
 export type ServiceVerb = "register" | "discover";
 
@@ -28,7 +36,24 @@ export function allows(grants: Grants, verb: ServiceVerb, service: string): bool
   );
 }
 
+/** Whether a token of Consul may read the node that has this name and address in gossip. */
+export function mayReadGossiper(acl: AclRights, gossipName: string, address: string): boolean {
+  const name = spellingOf({ name: nodeNameOf(gossipName, address), gossipName });
+  return aclAllows(acl, { resource: "node", access: "read", name });
+}
+
 /** A text that changes with what can be discovered. */
 export function sightOf({ acl, discover }: Grants): string {
   return acl?.id ?? JSON.stringify(discover);
+}
+
+/**
+ * The node that a command makes connect to some address, as a health check; undefined if there is none.
+ *
+ * H106: in Consul, the right to a service sets up such a check only at the agent that is asked. So for
+ * any other node, a token of Consul needs the right to write that node.
+ */
+export function probingNodeOf(command: RegistryCommand): string | undefined {
+  const connects = checksIn(command).some(({ type }) => type !== "ttl" && type !== "manual");
+  return connects && "node" in command ? foldCase(command.node) : undefined;
 }

@@ -1,6 +1,6 @@
 /** What one client can change. Each call resolves once the change is committed, and visible on this node. */
 import { CaucusError } from "@caucus/base";
-import { spellingOf } from "@caucus/kv/internal";
+import { aclAllows, spellingOf } from "@caucus/kv/internal";
 import {
   type Check,
   type CheckResult,
@@ -16,6 +16,7 @@ import {
   registrationProblem,
 } from "@caucus/kv/registry";
 import type { Catalog } from "../core/catalog.ts";
+import { probingNodeOf } from "../core/grants.ts";
 import type { Follower } from "./follower.ts";
 import type { OwnChecks } from "./own-checks.ts";
 import type { Pauses } from "./pauses.ts";
@@ -83,6 +84,7 @@ export class RegistryWrites {
     const owner = foldCase(node ?? name);
     if (owner === name) await claimed();
     else await this.#find({ node: owner, id: "" });
+    await this.#refuseHiddenHolder(owner, registration.id);
     const command = (): Registering => registering(loaded(), owner, registration, keepsChecks);
     if (isRegistered(loaded(), command())) {
       await this.#refresh();
@@ -118,6 +120,7 @@ export class RegistryWrites {
     const { claimed, loaded, name } = this.#parts;
     if (node === name) this.#refuseRival();
     if (node === name && registration !== undefined) await claimed();
+    if (registration !== undefined) await this.#refuseHiddenHolder(node, registration.id);
     const checks = [];
     for (const [id, check] of held) {
       const service = id === "" ? "" : subjectOf(await this.#find({ node, id })).service;
@@ -135,13 +138,17 @@ export class RegistryWrites {
   async deregister(target: Target, reason = "it was deregistered"): Promise<void> {
     await this.#write({
       kind: "deregister-instance",
-      ...subjectOf(await this.#find(target)),
+      ...subjectOf(await this.#find(target, true)),
       reason,
     });
   }
 
   /** An undefined reason ends it. */
   async setMaintenance(target: Target, reason: string | undefined): Promise<void> {
+    const node = foldCase(target.node ?? this.#parts.name);
+    // Before the node is looked up, so that the answer does not tell whether it exists.
+    if (target.id === "")
+      await this.#requireChange(this.#parts.loaded().node(node) ?? { name: node, gossipName: "" });
     await this.#write({ kind: "set-maintenance", ...subjectOf(await this.#find(target)), reason });
   }
 
@@ -154,7 +161,7 @@ export class RegistryWrites {
   }
 
   async removeCheck(target: Target, checkId: string): Promise<void> {
-    const subject = subjectOf(await this.#find(target));
+    const subject = subjectOf(await this.#find(target, true));
     await this.#write({ kind: "set-check", ...subject, checkId, check: undefined });
   }
 
@@ -213,25 +220,48 @@ export class RegistryWrites {
     if (!(await this.#user.requireAcl?.(demand))) await this.#user.require("register", "");
   }
 
-  /** Whoever may not see an instance does not learn that it exists. */
-  async #find({ id, node = this.#parts.name }: Target): Promise<Instance | RegistryNode> {
-    const look = (): Instance | RegistryNode | undefined => {
+  /** H105: whoever may not see an instance does not learn that it exists. */
+  async #find(
+    { id, node = this.#parts.name }: Target,
+    isRemoval = false,
+  ): Promise<Instance | RegistryNode> {
+    const look = async (): Promise<Instance | RegistryNode | undefined> => {
       const catalog = this.#parts.loaded();
-      return id === "" ? catalog.node(foldCase(node)) : catalog.instance(foldCase(node), id);
+      if (id === "") return catalog.node(foldCase(node));
+      const instance = catalog.instance(foldCase(node), id);
+      return instance && (await this.#mayKnow(instance, isRemoval)) ? instance : undefined;
     };
-    if (look() === undefined) await this.#refresh();
-    const may = await this.#user.rights();
+    const found = (await look()) ?? (await this.#refresh().then(look));
     if (foldCase(node) === this.#parts.name) this.#refuseRival();
-    const found = look();
-    const { service = "" } = found === undefined ? {} : subjectOf(found);
-    // Consul tells each of its tokens, by refusing what follows.
-    const isTold = id === "" || (await this.#user.acl?.()) !== undefined;
-    if (found !== undefined && (isTold || may("discover", service) || may("register", service)))
-      return found;
+    if (found !== undefined) return found;
     const place = `node ${JSON.stringify(node)}`;
     throw notFound(
       id === "" ? `there is no ${place}` : `${place} has no instance ${JSON.stringify(id)}`,
     );
+  }
+
+  async #mayKnow({ node, service }: Instance, isRemoval: boolean): Promise<boolean> {
+    const [may, acl] = [await this.#user.rights(), await this.#user.acl?.()];
+    if (may("discover", service) || may("register", service)) return true;
+    if (acl === undefined) return false;
+    const name = this.#spelled(node);
+    // As in Consul's catalog, whoever may write a node may remove anything from it.
+    if (isRemoval && aclAllows(acl, { resource: "node", access: "write", name })) return true;
+    const seesNode =
+      node === this.#parts.name || aclAllows(acl, { resource: "node", access: "read", name });
+    return seesNode && aclAllows(acl, { resource: "service", access: "read", name: service });
+  }
+
+  /** The state refuses to replace such an instance too, but its message names the service. */
+  async #refuseHiddenHolder(node: string, id: string): Promise<void> {
+    const holder = this.#parts.loaded().instance(node, id);
+    if (holder === undefined || (await this.#mayKnow(holder, false))) return;
+    const message = `the id ${JSON.stringify(id)} belongs to a service that the client may not register`;
+    throw new CaucusError("permission_denied", message, NOT_APPLIED);
+  }
+
+  #spelled(name: string): string {
+    return spellingOf(this.#parts.loaded().node(name) ?? { name, gossipName: "" });
   }
 
   /** Catches up if it can. */
@@ -253,6 +283,13 @@ export class RegistryWrites {
     command: RegistryCommand & { readonly node: string },
     checks: readonly HeldCheck[],
   ): Promise<void> {
+    const prober = probingNodeOf(command) ?? this.#parts.name;
+    if (prober !== this.#parts.name)
+      await this.#user.requireAcl?.({
+        resource: "node",
+        access: "write",
+        name: this.#spelled(prober),
+      });
     this.#refuseTakenIds(foldCase(command.node), checks);
     await this.#write(command).catch(async (thrown: unknown) => {
       if (CaucusError.from(thrown).code !== "invalid_argument") throw thrown;

@@ -4,17 +4,21 @@ import { toHave } from "@caucus/node";
 import { ABOUT_NODE } from "@caucus/server/internal/http";
 import { holdSocket } from "../../auth/hold-socket.ts";
 import type { HttpServerConfig } from "../../options.ts";
+import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { askForUpgrade, CLOSE_CODES, type WebSocket } from "../../websockets/accept-websockets.ts";
 import { EVENTS_PATH } from "../../websockets/upgradable-request.ts";
+import type { EventSocket } from "./event-client.ts";
 import type { EventFeed } from "./event-feed.ts";
+import { restrictedSocket } from "./restricted-events.ts";
 
 /** `GET /api/cluster/events`, which upgrades to a WebSocket. */
 export function registerEventRoutes(
   app: TypedApp,
-  config: HttpServerConfig,
+  { config, gate }: RouteContext,
   feed: EventFeed,
 ): void {
+  const ofConsul = new WeakSet<object>();
   app.route({
     method: "GET",
     url: EVENTS_PATH,
@@ -22,25 +26,34 @@ export function registerEventRoutes(
     schema: eventsSchema,
     config: ABOUT_NODE,
     exposeHeadRoute: false,
-    preValidation: (request, _reply, done) => {
-      done(request.ws && feed.isFull ? tooMany(config) : undefined);
+    async preValidation(request) {
+      if (request.ws && feed.isFull) throw tooMany(config);
+      if (request.ws && (await gate.aclOf(request)) !== undefined) ofConsul.add(request);
     },
     handler: async (_request, reply) => askForUpgrade(reply),
-    wsHandler: (socket: WebSocket, { caller }) => {
-      holdSocket(socket, caller, [toHave("cluster:view")]);
-      serve(socket, config, feed);
+    wsHandler: (socket: WebSocket, request) => {
+      holdSocket(socket, request.caller, [toHave("cluster:view")]);
+      const outlet = ofConsul.has(request)
+        ? restrictedSocket(socket, () => gate.aclOf(request))
+        : socket;
+      serve(socket, outlet, config, feed);
     },
   });
 }
 
-function serve(socket: WebSocket, config: HttpServerConfig, feed: EventFeed): void {
+function serve(
+  socket: WebSocket,
+  outlet: EventSocket,
+  config: HttpServerConfig,
+  feed: EventFeed,
+): void {
   // Other clients may have connected during this handshake.
   if (feed.isFull) {
     socket.close(CLOSE_CODES.tryLater, tooMany(config).message);
     return;
   }
-  socket.on("close", () => feed.remove(socket));
-  const client = feed.add(socket);
+  socket.on("close", () => feed.remove(outlet));
+  const client = feed.add(outlet);
   socket.on("pong", () => client.answered());
   socket.on("message", () => {
     socket.close(CLOSE_CODES.refused, "clients must not send messages on this socket");

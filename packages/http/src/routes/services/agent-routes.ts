@@ -10,15 +10,17 @@ import { DecodeError } from "@caucus/base";
 import { toHave } from "@caucus/node";
 import { FEED_CURSOR, FEED_PAGE, FEED_START } from "@caucus/registry";
 import { invalid, sourceOf } from "@caucus/server/internal/http";
-import type { HttpServerConfig } from "../../options.ts";
+import type { RouteContext } from "../../route-context.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { waitOf } from "../keys/long-poll.ts";
+import { judgeRemoteChecks } from "./remote-checks.ts";
 
 const COMMAND_BYTES_MAX: number = 512 * 1_024;
 const access = "registry:node";
 const FOR_CLIENTS = { isForClients: true } as const;
 
-export function registerAgentRoutes(app: TypedApp, config: HttpServerConfig): void {
+export function registerAgentRoutes(app: TypedApp, context: RouteContext): void {
+  const { config } = context;
   const encoded = new WeakMap<object, string>();
   app.get(
     "/api/registry/feed",
@@ -56,9 +58,11 @@ export function registerAgentRoutes(app: TypedApp, config: HttpServerConfig): vo
       schema: registryCommandSchema,
       bodyLimit: COMMAND_BYTES_MAX,
     },
-    async ({ body, caller }) => {
+    async (request) => {
+      const { body, caller } = request;
       const source = sourceOf(config);
       const command = source.commandIn(Buffer.from(body.command, "base64"));
+      await judgeRemoteChecks(request, command, context);
       return { index: await source.userOf(caller).write(command) };
     },
   );

@@ -18,5 +18,5 @@ export function registerServiceRoutes(app: TypedApp, context: RouteContext): voi
   registerHistoryRoute(app, config);
   registerServiceWatch(app, context);
   registerPrometheusRoute(app, config);
-  registerAgentRoutes(app, config);
+  registerAgentRoutes(app, context);
 }

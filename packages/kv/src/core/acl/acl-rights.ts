@@ -48,7 +48,25 @@ export function aclRightsOf(id: string, all: readonly AclRule[]): AclRights {
       ? spelled[resource]
       : rangesOf(onePerName(lower, FROM_LEAST.toReversed()));
   }
+  spelled.service = {
+    read: readableServices(all) ?? spelled.service.read,
+    write: spelled.service.write,
+  };
   return { id, rules: all.filter(({ resource }) => resource !== "key"), spelled, folded };
+}
+
+/**
+ * Members register as `caucus` where Consul's servers are `consul`, so a `deny` on the one hides the
+ * other, unless that has a rule of its own. Undefined if there is no such `deny`. Apply never asks
+ * whether a service may be read, so this needs no state level.
+ */
+function readableServices(all: readonly AclRule[]): readonly KeyRange[] | undefined {
+  const rules = all.filter(({ resource }) => resource === "service");
+  const denial = rules.find(({ level, name }) => name === "consul" && level === "deny");
+  if (denial === undefined || rules.some(({ name }) => name === "caucus")) return undefined;
+  return rangesOf(
+    onePerName([...rules, { ...denial, name: "caucus", isPrefix: false }], ACL_LEVELS),
+  ).read;
 }
 
 export function aclAllows(rights: AclRights, { access, name, resource }: AclDemand): boolean {

@@ -1,6 +1,7 @@
 /** K83: a lease or a session belongs to the user that has asked for it. */
 import { assert, type Steps } from "@caucus/base";
 import type { Command } from "../../model/command.ts";
+import type { RestrictedTxn } from "../../model/consul/commands.ts";
 import { type Principal, ROLES_MAX } from "../../model/rights.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateCounters } from "../../model/state-records.ts";
@@ -29,6 +30,19 @@ export function executeAllowed(
   allowed: Allowed,
 ): Execution {
   const { command, principal, required } = allowed;
+  if (
+    command.kind === "consul-txn" &&
+    principal?.kind === "acl" &&
+    counters.level >= STATE_LEVEL.guards
+  ) {
+    const readable = permissionsOf({ state, ...counters }, principal)?.ranges.read ?? [];
+    const restricted: RestrictedTxn = {
+      kind: command.kind,
+      operations: command.operations,
+      readable,
+    };
+    return executeWithinQuotas(state, counters, restricted);
+  }
   if (principal?.kind === "jwt" || principal?.kind === "certificate")
     noteRoles(state, counters, principal, required);
   const inner = command.kind === "fenced" ? command.command : command;

@@ -165,7 +165,7 @@ function permissionsFor(operation: ConsulOperation): RequiredPermission[] {
     case "get":
     case "get-or-empty":
     case "get-tree":
-      // K142: Consul runs these for any token, and filters their results.
+      // K144: a token of Consul needs no right for these, because they find only what it may read.
       return [{ ...read, acl: [] }];
     default:
       return [read];

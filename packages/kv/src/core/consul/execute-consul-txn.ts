@@ -8,16 +8,18 @@ import {
   type ConsulFailure,
   type ConsulOperation,
   type ConsulOutcome,
-  type ConsulTxn,
   consulFields,
   hasOnly,
+  type RestrictedTxn,
 } from "../../model/consul/commands.ts";
 import { dataBounds, dataKey, userKey } from "../../model/key-layout.ts";
 import {
   compareBytes,
+  covers,
   isInside,
   type KeyRange,
   type KeySelection,
+  partsWithin,
   prefixEnd,
 } from "../../model/key-range.ts";
 import type { KeyEntry, KeyRecord, StoredRecord } from "../../model/record.ts";
@@ -36,6 +38,8 @@ import { isDelayed, sweepDelays } from "./lock-delays.ts";
 import { readConsulHead, readConsulSession } from "./session-records.ts";
 
 const PASSED: ConsulOutcome = { failure: undefined, entries: [] };
+/** The work of one part of a range. Rules can cut it into thousands that hold no key. */
+const SEEK_WORK_BYTES = 4_096;
 
 export function keysOf({ key, verb }: ConsulOperation): KeySelection {
   return verb.endsWith("-tree") ? { from: key, to: prefixEnd(key) } : { key };
@@ -44,7 +48,7 @@ export function keysOf({ key, verb }: ConsulOperation): KeySelection {
 export function* executeConsulTxn(
   state: PendingState,
   before: StateCounters,
-  { operations }: ConsulTxn,
+  { operations, readable }: RestrictedTxn,
 ): Steps<Executed> {
   const answer = (outcomes: readonly ConsulOutcome[], counters = before): Executed => ({
     result: { kind: "consul-txn", revision: counters.revision, outcomes },
@@ -55,7 +59,7 @@ export function* executeConsulTxn(
   );
   if (delays.some(hasFailed)) return answer(delays);
   if (operations.length > 1) state.prefetch(operations, ({ key }) => dataKey(key));
-  const draft = new Draft(state, before);
+  const draft = new Draft(state, before, readable);
   const outcomes: ConsulOutcome[] = [];
   for (const operation of operations) {
     const isOnTree = operation.verb.endsWith("-tree");
@@ -76,7 +80,7 @@ export function* executeConsulTxn(
 }
 
 /** For a valid transaction in which every operation only reads. `reader` must not change meanwhile. */
-export function* readConsulTxn(reader: StateReader, command: ConsulTxn): Steps<CommandResult> {
+export function* readConsulTxn(reader: StateReader, command: RestrictedTxn): Steps<CommandResult> {
   return (yield* executeConsulTxn(new PendingState(reader), readCounters(reader), command)).result;
 }
 
@@ -87,8 +91,10 @@ class Draft {
   /** What the operations on single keys have left, by the key as text. It counts before `#cleared`. */
   readonly #changed = new Map<string, { key: Uint8Array; record: KeyRecord | undefined }>();
   readonly #cleared: KeyRange[] = [];
+  readonly #readable: RestrictedTxn["readable"];
 
-  constructor(state: PendingState, counters: StateCounters) {
+  constructor(state: PendingState, counters: StateCounters, readable: RestrictedTxn["readable"]) {
+    this.#readable = readable;
     this.#state = state;
     this.#counters = counters;
     this.limits = new TxnLimits(counters.level);
@@ -102,7 +108,10 @@ class Draft {
     switch (verb) {
       case "get":
       case "get-or-empty":
-        if (found !== undefined)
+        if (
+          found !== undefined &&
+          (this.#readable === undefined || covers(this.#readable, { key }))
+        )
           return { failure: undefined, entries: [this.#entryOf(key, found)] };
         return verb === "get" ? failed("missing") : PASSED;
       case "check-index":
@@ -138,6 +147,14 @@ class Draft {
   *onTree({ key: from, verb }: ConsulOperation): Steps<ConsulOutcome> {
     const range = { from, to: prefixEnd(from) };
     const entries: KeyEntry[] = [];
+    for (const part of verb === "get-tree" ? partsWithin(this.#readable, range) : [range]) {
+      yield* this.#onRange(verb, part, entries);
+      if (this.#readable !== undefined) yield SEEK_WORK_BYTES;
+    }
+    return { failure: undefined, entries: entries.sort((a, b) => compareBytes(a.key, b.key)) };
+  }
+
+  *#onRange(verb: ConsulOperation["verb"], range: KeyRange, entries: KeyEntry[]): Steps<void> {
     for (const { key, stored } of findKeys(this.#state, range)) {
       if (!this.limits.look(key, stored?.value?.length ?? 0)) break;
       const isShown =
@@ -153,7 +170,6 @@ class Draft {
       else change.record = undefined;
     }
     if (verb === "delete-tree") this.#cleared.push(range);
-    return { failure: undefined, entries: entries.sort((a, b) => compareBytes(a.key, b.key)) };
   }
 
   /** Why sessions can't hold the keys that the operations have acquired; undefined if they can. */

@@ -2,6 +2,7 @@
  * Consul's sessions and transactions, since state level 10 (docs/design/state.md). The names say
  * "Consul" because a plain *session* is the one that makes retries safe.
  */
+import type { KeyRange } from "../key-range.ts";
 import type { ConsulFields, KeyEntry, KeyRecord } from "../record.ts";
 
 export const CONSUL_LIMITS = {
@@ -102,6 +103,12 @@ export interface ConsulOperation {
 export interface ConsulTxn {
   readonly kind: "consul-txn";
   readonly operations: readonly ConsulOperation[];
+}
+
+/** K144: for the verbs that get, no key exists outside of `readable`. That field is never encoded. */
+export interface RestrictedTxn extends ConsulTxn {
+  /** In order, and apart. Default: all keys. */
+  readonly readable?: readonly KeyRange[] | undefined;
 }
 
 export type ConsulCommand = CreateConsulSession | DestroyConsulSession | ConsulTxn;
