@@ -70,6 +70,12 @@ test(`a rolling upgrade from ${version}, with a rollback, fails no request`, {
         for (const node of cluster.nodes)
           assert.equal((await clusterView(node)).state_level, KNOWN_STATE_LEVEL);
       });
+      // Under this load, the doctor may also find a slow disk, and exit with 15.
+      const doctor = run(process.execPath, [now, "doctor", "--endpoint", endpoints.join()]);
+      assert.match(
+        await doctor.catch(({ stdout }) => stdout),
+        new RegExp(`the agent old runs ${version}`),
+      );
       for (const each of [agent, oldAgent]) await registerChecked(each, "later");
       await assertRegistryIsWhole([agent, oldAgent, ...cluster.nodes], "later");
       assert.equal(await askConsul(agent, `kv/held?acquire=${ID}`), "true");

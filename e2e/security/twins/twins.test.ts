@@ -55,7 +55,7 @@ test("H105: two stores that differ only in what a caller may not read give it th
       }
     }
   }
-  assert.equal([...differences.values()].join("\n"), "");
+  assert.equal(differences.size, 0, [...differences.values()].join("\n"));
   // Requests that are all malformed would be refused alike, and prove nothing.
   for (const [api, routesMin] of Object.entries({ "/api/": 25, "/v1/": 25, "/v3/": 8 })) {
     const { length } = [...served].filter((route) => route.includes(api));

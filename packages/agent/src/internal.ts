@@ -2,6 +2,7 @@
 export { type Agent, type AgentOption, createAgent } from "./agent.ts";
 export type { Forwarder } from "./forwarding/forwarder.ts";
 export type { ForwardedRequest, ReadRequest } from "./forwarding/send-to-member.ts";
+export { isForwarded } from "./members/forwarded-headers.ts";
 export {
   decodeRelayedRequest,
   encodeRelayed,

@@ -1,5 +1,6 @@
 /** `--client-cert-auth` on the HTTP port. It comes before all routes, relays, WebSockets and forwarding. */
 import type { Socket } from "node:net";
+import { isForwarded } from "@caucus/agent/internal";
 import { CaucusError } from "@caucus/base";
 import { identityOf, type NodeSecurity } from "@caucus/security";
 import { AGENT_PROOF_HEADER, isAgentProof } from "@caucus/security/internal";
@@ -19,8 +20,8 @@ const OPEN_ROUTES: ReadonlySet<string | undefined> = new Set([
   "/api/auth/invitations/redeem",
 ]);
 
-const NEEDS_CERTIFICATE =
-  "this node requires a client certificate; an agent that serves HTTPS needs --client-cert-auth itself";
+const NEEDS_CERTIFICATE = "this node requires a client certificate";
+const OF_AGENT = `${NEEDS_CERTIFICATE}; an agent must be of 0.6.0 or later, and one that serves HTTPS needs --client-cert-auth itself`;
 
 const agentSockets = new WeakMap<Socket, string>();
 
@@ -41,7 +42,8 @@ export function refuseUncertified(
     delete request.headers.authorization;
     return undefined;
   }
-  const message = identity.refusal?.message ?? NEEDS_CERTIFICATE;
+  const message =
+    identity.refusal?.message ?? (isForwarded(request.headers) ? OF_AGENT : NEEDS_CERTIFICATE);
   server.refusals.note(callOf(request), new CaucusError("unauthenticated", message), "certificate");
   // Node.js leaves a connection open after a WebSocket handshake, even a refused one.
   if (request.ws) reply.raw.once("finish", () => socket.destroySoon());

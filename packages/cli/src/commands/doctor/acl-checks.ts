@@ -7,7 +7,7 @@ import { type Finding, findingsOf, ok, warning } from "./finding.ts";
 import type { Survey } from "./survey.ts";
 
 const ADVICE =
-  "It keeps the rights with which it was saved. Give all members the same --datacenter, correct the record, and save it again with `consul acl`.";
+  "It keeps the rights with which it was saved. Correct it, and save it again with `consul acl`. If it names datacenters, first give all members the same --datacenter.";
 
 /** Asks every member, because each judges by its own `--datacenter`. */
 export async function judgeAcls(

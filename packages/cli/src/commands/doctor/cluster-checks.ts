@@ -1,4 +1,5 @@
 /** Judges a running cluster. */
+import { printable } from "@caucus/base";
 import { checkCredentials } from "./credential-checks.ts";
 import {
   durationText,
@@ -21,6 +22,8 @@ import {
   checkSpace,
 } from "./node-checks.ts";
 import type { Survey, SurveyedNode } from "./survey.ts";
+
+const NAMED_AGENTS_MAX = 5;
 
 /** How often backups are expected of a cluster that has no schedule of its own. */
 const USUAL_BACKUP_SECONDS = 86_400;
@@ -95,12 +98,22 @@ function checkQuorum({ cluster, nodes }: Survey): Verdict[] {
   ];
 }
 
-function checkVersions({ cluster, nodes }: Survey): Verdict[] {
+function checkVersions({ agents = [], cluster, nodes }: Survey): Verdict[] {
   const buildOf = ({ member, view }: SurveyedNode): string =>
-    `${view.node.version} with state level ${member.knownStateLevel ?? cluster.stateLevel}`;
+    `${view.node.version}, which knows state level ${member.knownStateLevel ?? cluster.stateLevel}`;
   const builds = [...new Set(nodes.map(buildOf))];
-  if (builds.length <= 1) return builds.map(ok);
-  const text = nodes.map((node) => `node ${node.member.id} runs ${buildOf(node)}`).join(", ");
+  const odd = agents.filter(
+    ({ version = cluster.node.version }) => version !== cluster.node.version,
+  );
+  if (builds.length <= 1 && odd.length === 0) return builds.map(ok);
+  const text = [
+    ...nodes.map((node) => `node ${node.member.id} runs ${buildOf(node)}`),
+    ...odd
+      .slice(0, NAMED_AGENTS_MAX)
+      .map(({ id, version }) => printable(`the agent ${id} runs ${version}`)),
+    ...(odd.length > NAMED_AGENTS_MAX ? [`${odd.length} agents differ in all`] : []),
+    `the cluster is at level ${cluster.stateLevel}`,
+  ].join("; ");
   return [warning(text, "finish the upgrade, one node at a time (docs/operating/upgrades.md)")];
 }
 

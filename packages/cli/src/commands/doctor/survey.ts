@@ -38,6 +38,8 @@ export interface Survey {
   readonly nodes: readonly SurveyedNode[];
   /** Addresses of members, and endpoints, where nobody has answered, or somebody else. */
   readonly others: readonly NodeReport[];
+  /** The running nodes that are no members. None without the right `gossip:read`. */
+  readonly agents?: readonly { readonly id: string; readonly version: string | undefined }[];
 }
 
 /** Rejects if no endpoint answers. */
@@ -62,8 +64,10 @@ export async function surveyCluster(flags: ClientFlags, isDefault: boolean): Pro
   const strangers = given
     .filter(({ endpoint }) => !missed.some((one) => one.endpoint === endpoint))
     .filter(({ view }) => (view ? !members.some(({ key }) => key === view.node.key) : !isDefault));
+  const known = await client.members().catch(() => []);
   return {
     cluster,
+    agents: known.filter(({ role, state }) => role === undefined && state === "live"),
     nodes: visits.filter((one) => "metrics" in one),
     others: [...missed, ...strangers],
   };
