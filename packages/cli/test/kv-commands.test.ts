@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, it, test } from "node:test";
+import { CaucusError } from "@caucus/base";
 import { freePorts } from "@caucus/base/testing";
 import { VALUE_BYTES_MAX } from "@caucus/client";
 import { createHttpServer, type HttpServer } from "@caucus/http";
@@ -109,6 +110,32 @@ describe("caucus kv", { concurrency: false }, () => {
     assert.match(out, /^b +\(2 bytes\) +1 +3$/m);
     assert.match(out, /^c +x{59}… +1 +4$/m);
   });
+});
+
+test("caucus kv deletes a prefix in pieces, which shrink until they fit on the disks", async (t) => {
+  service.reset();
+  const binary = Array.from({ length: 20 }, (_, n) => Buffer.from([97, 47, 118 + n]));
+  for (const key of [...binary, Buffer.from("a"), Buffer.from("a0")])
+    await service.write({ kind: "put", key, value: key });
+  const transact = service.transact.bind(service);
+  let fitting = 13;
+  t.mock.method(service, "transact", async (...given: Parameters<typeof transact>) => {
+    const [first] = given[0].success;
+    const range = first?.kind === "delete" && "from" in first.keys ? first.keys : undefined;
+    const keys = 1 + (range ? (await service.list(range, 100)).entries.length : 0);
+    if (keys > fitting) throw new CaucusError("disk_full", "full", { outcome: "not_applied" });
+    fitting -= keys;
+    return transact(...given);
+  });
+  const run = async (more: string): Promise<string> =>
+    (await kvText(`delete a/ --in-pieces${more}`.split(" "))).join(" ");
+  assert.match(await run(" --prefix"), /^[1-9].*so far: 10\n.*before the error: 13;.*full/s);
+  fitting = 100;
+  assert.match(await run(" --prefix"), /^0 revision \d+, keys deleted: 7\n/);
+  assert.match(await run(" --prefix"), /^0 revision [1-9]\d*, keys deleted: 0\n/);
+  assert.deepEqual(await kvText(["list", "--keys-only"]), [0, "a\na0\n", ""]);
+  assert.match(await run(""), /^2 .*needs --prefix/);
+  assert.match(await run(" --prefix --session 1 --sequence 1"), /^2 .*makes many/);
 });
 
 test("caucus kv list lists keys that are not text, page by page", async () => {

@@ -19,6 +19,7 @@ import { CLIENT_SCHEMA, type ClientFlags, clientOf, jsonText } from "../client/c
 import { FENCE_SCHEMA, type FenceFlags, fenceOf } from "../client/fence.ts";
 import { print, shownValue } from "../client/output.ts";
 import { ttlArgument, withLease } from "../locks/lease-arguments.ts";
+import { type DeletedKeys, deleteInPieces } from "./delete-in-pieces.ts";
 
 /**
  * Sends a client's writes as `PUT /api/kv?ttl_ms=`, the one route that grants a lease and writes the
@@ -171,7 +172,12 @@ async function consulFlagsOf(keys: Keys, key: string): Promise<string | undefine
   }
 }
 
-export const DELETE: CliCommand = defineCommand<WriteFlags & { readonly prefix: boolean }>({
+interface DeleteFlags extends WriteFlags {
+  readonly prefix: boolean;
+  readonly inPieces: boolean;
+}
+
+export const DELETE: CliCommand = defineCommand<DeleteFlags>({
   name: "kv delete",
   otherWords: ["del", "remove", "rm"],
   summary: "deletes a key, or all keys with a prefix",
@@ -183,16 +189,21 @@ export const DELETE: CliCommand = defineCommand<WriteFlags & { readonly prefix: 
       settableBy: "flag",
       doc: "Deletes all keys that start with KEY in one revision, and says how many. None is no error.",
     },
+    inPieces: {
+      type: "flag",
+      settableBy: "flag",
+      doc: "With --prefix: deletes up to 1,000 keys in each revision, so that other writes go on, and fewer if the disks lack space. Shows its progress, and needs the right to read the keys. Keys that are written meanwhile may stay.",
+    },
     ...WRITE_SCHEMA,
   },
   async run(flags, context, [key = ""]): Promise<ExitName> {
+    if (flags.inPieces && !flags.prefix) throw new ExitError("usage", "--in-pieces needs --prefix");
     if (flags.prefix) {
       // An empty variable in a script must not delete everything.
       if (key === "") throw new ExitError("usage", "--prefix needs a KEY that is not empty");
-      const { results, revision } = await clientOf(flags)
-        .transaction({ success: [{ op: "delete", prefix: key }] })
-        .commit(writeOptions(flags));
-      const deleted = results[0]?.count ?? 0;
+      const { deleted, revision } = await (flags.inPieces
+        ? deleteWithProgress(flags, key, (line) => context.stderr.write(`${line}\n`))
+        : deleteAtOnce(flags, key));
       print(
         context,
         flags,
@@ -208,6 +219,39 @@ export const DELETE: CliCommand = defineCommand<WriteFlags & { readonly prefix: 
     return receipt.deleted ? "ok" : "notFound";
   },
 });
+
+async function deleteAtOnce(flags: WriteFlags, prefix: string): Promise<DeletedKeys> {
+  const { results, revision } = await clientOf(flags)
+    .transaction({ success: [{ op: "delete", prefix }] })
+    .commit(writeOptions(flags));
+  return { revision, deleted: results[0]?.count ?? 0 };
+}
+
+const PROGRESS_EVERY_MS = 1_000;
+
+async function deleteWithProgress(
+  flags: WriteFlags,
+  prefix: string,
+  report: (line: string) => void,
+): Promise<DeletedKeys> {
+  const options = writeOptions(flags);
+  if (options.session !== undefined)
+    throw new ExitError("usage", "--session numbers one write, but --in-pieces makes many");
+  let sum: DeletedKeys = { revision: 0, deleted: 0 };
+  let reportedMs = Number.NEGATIVE_INFINITY;
+  try {
+    for await (sum of deleteInPieces(clientOf(flags), prefix, options)) {
+      if (performance.now() - reportedMs < PROGRESS_EVERY_MS) continue;
+      reportedMs = performance.now();
+      report(`keys deleted so far: ${sum.deleted}`);
+    }
+    return sum;
+  } catch (thrown) {
+    if (sum.deleted > 0)
+      report(`keys deleted before the error: ${sum.deleted}; the same command deletes the rest`);
+    throw thrown;
+  }
+}
 
 export const TXN: CliCommand = defineCommand<Omit<PutFlags, "lease" | "ttl">>({
   name: "kv txn",
