@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -9,8 +9,10 @@ import { EMPTY_CONFIGURATION } from "@caucus/raft";
 import { type DataDirectory, dataDirectory } from "../src/data-directory.ts";
 import { loadEngine } from "../src/database/engines.ts";
 import { diskRefusal, openStorage } from "../src/index.ts";
+import { MemtableFiller } from "../src/rocksdb/memtable-filler.ts";
 import { DirectorySpace } from "../src/space/directory-space.ts";
 import { batch, settled } from "./harness.ts";
+import { records, withStorage } from "./with-storage.ts";
 
 const BUFFER_BYTES = 256 * 1024;
 const LARGE = 80;
@@ -19,8 +21,8 @@ const SMALL_PER_LARGE = 100;
 
 const keyOf = (kind: string, number: number): Buffer => Buffer.from(`${kind}/${10_000 + number}`);
 
-function tableBytes({ database }: DataDirectory): number {
-  const tables = readdirSync(database).filter((name) => name.endsWith(".sst"));
+function tableBytes({ database }: DataDirectory, suffix = ".sst"): number {
+  const tables = readdirSync(database).filter((name) => name.endsWith(suffix));
   return tables.reduce((sum, name) => sum + statSync(join(database, name)).size, 0);
 }
 
@@ -106,3 +108,66 @@ test("S32: opening RocksDB again frees the state that a snapshot has replaced", 
   await reopen();
   await eventually("room", () => tableBytes(directory) < LARGE_BYTES);
 });
+
+test("S32: the write-ahead log stays short while only the state is written", async (t) => {
+  const directory = dataDirectory(mkdtempSync(join(tmpdir(), "caucus-reclaim-")));
+  const bufferBytes = 4 * 2 ** 20;
+  const engine = await loadEngine("rocksdb");
+  const database = await engine.open(directory, bufferBytes);
+  t.after(async () => {
+    await database.close();
+    rmSync(directory.root, { recursive: true });
+  });
+  const writer = engine.attach(database.handle, { bufferBytes, freeBytes: () => Infinity });
+  writer.commit((add) => add("log", keyOf("entry", 1), Uint8Array.of(1)), false);
+  let hasCompacted = false;
+  for (let number = 0; number < 80; number++) {
+    writer.commit(
+      (add) => add("state", keyOf("value", number), randomBytes(bufferBytes / 8)),
+      false,
+    );
+    hasCompacted ||= database.isCompacting?.() === true;
+  }
+  assert.ok(hasCompacted);
+  await eventually("a short log", () => tableBytes(directory, ".log") < 4 * bufferBytes);
+});
+
+test("S32: the filler stops when the free space goes", () => {
+  let freeBytes = 1.25 * BUFFER_BYTES;
+  const filler = new MemtableFiller({ bufferBytes: BUFFER_BYTES, freeBytes: () => freeBytes });
+  filler.begin(BUFFER_BYTES);
+  filler.addPiece(() => {});
+  assert.ok(filler.isFilling);
+  freeBytes = BUFFER_BYTES;
+  filler.addPiece(() => assert.fail("the rest does not fit"));
+  assert.ok(!filler.isFilling);
+});
+
+test("S31: the probe of a quota waits for a compaction", async (t) => {
+  const directory = dataDirectory(mkdtempSync(join(tmpdir(), "caucus-reclaim-")));
+  t.after(() => rmSync(directory.root, { recursive: true }));
+  writeFileSync(directory.reserve, "");
+  const sizes: number[] = [];
+  const isCompacting = (): boolean => sizes.push(statSync(directory.reserve).size) < 3;
+  await new DirectorySpace({
+    reserveBytes: BUFFER_BYTES,
+    bufferBytes: BUFFER_BYTES,
+    isUrgent: false,
+    directory,
+    database: { freesRoomOnOpen: true, isCompacting, reusableBytes: () => 0 },
+    thread: { reclaim: () => {} },
+    writer: { poison: assert.fail, whilePaused: (work) => work() },
+  }).open();
+  assert.deepEqual(sizes, [0, 0, 0]);
+});
+
+test("S16: LMDB gives up a reader whose old values would fill the disk", () =>
+  withStorage("lmdb", async ({ space, stateStore }) => {
+    assert.ok(space !== undefined);
+    Object.assign(space.reading.free, { bytes: 4 * 2 ** 20 });
+    const written = records(2_000, 1_000, 0);
+    stateStore.write(written);
+    const snapshot = stateStore.snapshot();
+    stateStore.write(written.map(({ key }) => ({ key, value: undefined })));
+    assert.throws(() => snapshot.next(1), /more than 1 MiB changed/);
+  }));

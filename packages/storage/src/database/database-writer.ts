@@ -224,12 +224,14 @@ export function startWriterThread(
   writer: DatabaseWriter,
   database: Database,
   fencePath: string,
+  bufferBytes: number,
 ): { reclaim(bufferBytes: number): void; close(): Promise<void> } {
   const mailbox = new WriterMailbox();
   const start: WriterStart = {
     engine: database.engine,
     handle: database.handle,
     fencePath,
+    bufferBytes,
     mailbox: mailbox.memory,
   };
   const thread = new Worker(writerScript(), {

@@ -22,7 +22,14 @@ export interface Engine {
    */
   open(directory: DataDirectory, bufferBytes?: number): Promise<Database>;
   /** Gives the writer thread access to a database that the main thread has opened. */
-  attach(handle: DatabaseHandle): BatchWriter;
+  attach(handle: DatabaseHandle, disk?: WriterDisk): BatchWriter;
+}
+
+export interface WriterDisk {
+  /** As given to `open`. */
+  readonly bufferBytes: number;
+  /** Asks the file system. */
+  freeBytes(): number;
 }
 
 /** Identifies an open database to the other threads of the process. */
@@ -63,8 +70,14 @@ export interface Database {
   refresh(): void;
   /** Bytes within the database's files that hold nothing and will be used again. */
   reusableBytes(): number;
+  /** Whether the engine is writing files in the background. Absent if it never does. */
+  isCompacting?(): boolean;
   /** Engines differ in how they keep a snapshot of the state. */
-  openState(journal: CountedJournal, generations: Generations): StateStore & { close(): void };
+  openState(
+    journal: CountedJournal,
+    generations: Generations,
+    freeBytes: () => number,
+  ): StateStore & { close(): void };
   /** The writer thread must have ended. */
   close(): Promise<void>;
 }

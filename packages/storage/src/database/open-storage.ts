@@ -194,7 +194,7 @@ async function startStores(
   options: PlannedOptions,
 ): Promise<OpenedStorage> {
   const writer = new DatabaseWriter(meta, options.onPoisoned ?? (() => undefined));
-  const thread = startWriterThread(writer, database, directory.fence);
+  const thread = startWriterThread(writer, database, directory.fence, options.plan.bufferBytes);
   const unused = unusedGenerations(database, meta.generation);
   const generations = new Generations(meta.generation, unused.at(-1));
   for (const generation of unused) {
@@ -215,7 +215,7 @@ async function startStores(
     generations,
     options.entryCacheBytes ?? ENTRY_CACHE_BYTES,
   );
-  const stateStore = database.openState(writer, generations);
+  const stateStore = database.openState(writer, generations, () => space.reading.free.bytes);
   const identityFile = new IdentityFile(directory.identity, identity);
   const space = new DirectorySpace({ ...options.plan, database, directory, thread, writer });
   await space.open();

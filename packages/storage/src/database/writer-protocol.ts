@@ -9,6 +9,7 @@ export interface WriterStart {
   readonly handle: DatabaseHandle;
   readonly engine: EngineName;
   readonly fencePath: string;
+  readonly bufferBytes: number;
   /** The memory of a `WriterMailbox`. The reply to a request from there is only its `durationMs`. */
   readonly mailbox: SharedArrayBuffer;
 }

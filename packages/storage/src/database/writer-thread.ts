@@ -5,6 +5,7 @@
  * The thread attaches to the database that the main thread has opened. It ends before
  * the main thread closes the database.
  */
+import { statfsSync } from "node:fs";
 import { parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
 import { assert } from "@caucus/base";
 import { FenceFile } from "../fence/fence-file.ts";
@@ -27,7 +28,10 @@ const MAILBOX_WAIT_MS = 100;
 const port = parentPort;
 assert(port !== null, "this module must run in a worker thread");
 const start = workerData as WriterStart;
-const database = (await loadEngine(start.engine)).attach(start.handle);
+const database = (await loadEngine(start.engine)).attach(start.handle, {
+  bufferBytes: start.bufferBytes,
+  freeBytes,
+});
 const fence = new FenceFile(start.fencePath);
 const waiting: GroupWriteRequest[] = [];
 let timer: NodeJS.Timeout | undefined;
@@ -35,6 +39,16 @@ let failed = false;
 const mailbox = new WriterMailbox(start.mailbox);
 let taken = 0;
 let mailboxTurn: NodeJS.Immediate | undefined;
+
+/** Infinity if the file system does not tell. */
+function freeBytes(): number {
+  try {
+    const { bavail, blocks, bsize } = statfsSync(start.fencePath);
+    return blocks === 0 ? Infinity : bavail * bsize;
+  } catch {
+    return Infinity;
+  }
+}
 
 /** Performs all requests as one write. Throws if any part of it fails. */
 function write(group: readonly GroupWriteRequest[]): { durable: boolean; durationMs: number } {

@@ -104,8 +104,12 @@ export class LmdbDatabase implements Database {
     return Math.max(0, stats.lastPageNumber + 1 - used) * PAGE_BYTES;
   }
 
-  openState(journal: CountedJournal, generations: Generations): LmdbStateStore {
-    return new LmdbStateStore(this, journal, generations);
+  openState(
+    journal: CountedJournal,
+    generations: Generations,
+    freeBytes: () => number,
+  ): LmdbStateStore {
+    return new LmdbStateStore(this, journal, generations, freeBytes);
   }
 
   async close(): Promise<void> {

@@ -27,6 +27,8 @@ const STATE_KEY_BYTES_MAX: number =
 const MIB: number = 1024 * 1024;
 /** The most that the undo records of all open snapshots may hold. The oldest snapshot ends first. */
 export const UNDO_BYTES_MAX: number = 1024 * MIB;
+/** Nor may they take more of the free space, or a deletion during a backup could fill the disk. */
+const UNDO_SHARE_MAX: number = 1 / 4;
 /** Undo records may fill the queue of the writer, which is in memory, only this far. */
 export const UNDO_WAITING_BYTES_MAX: number = 128 * MIB;
 
@@ -36,10 +38,17 @@ export class LmdbStateStore implements StateStore {
   readonly #journal: CountedJournal;
   readonly #generations: Generations;
   readonly #state: DatabaseStateStore;
+  readonly #freeBytes: () => number;
   /** Oldest first. */
   readonly #snapshots: Set<UndoSnapshot> = new Set();
 
-  constructor(database: Database, journal: CountedJournal, generations: Generations) {
+  constructor(
+    database: Database,
+    journal: CountedJournal,
+    generations: Generations,
+    freeBytes: () => number = () => Infinity,
+  ) {
+    this.#freeBytes = freeBytes;
     this.#database = database;
     this.#journal = journal;
     this.#generations = generations;
@@ -148,14 +157,18 @@ export class LmdbStateStore implements StateStore {
   /** S16: a snapshot that needs too much is given up. A write never waits for a reader. */
   #preserve(changes: Iterable<StateChange>, ready?: ReadonlySet<UndoSnapshot>): void {
     let bytes = 0;
+    const bytesMax = Math.min(
+      UNDO_BYTES_MAX,
+      MIB * Math.ceil((this.#freeBytes() * UNDO_SHARE_MAX) / MIB),
+    );
     for (const snapshot of [...this.#snapshots].reverse()) {
-      const onDisk = UNDO_BYTES_MAX - bytes - snapshot.undoBytes;
+      const onDisk = bytesMax - bytes - snapshot.undoBytes;
       const inMemory = UNDO_WAITING_BYTES_MAX - this.#journal.counts().bytesWaiting;
       const unsaved = ready?.has(snapshot) ? [] : changes;
       if (onDisk >= 0 && snapshot.preserve(unsaved, Math.min(onDisk, inMemory))) {
         bytes += snapshot.undoBytes;
       } else if (onDisk < inMemory) {
-        snapshot.fail(givenUp(`more than ${UNDO_BYTES_MAX / MIB} MiB changed while it was read`));
+        snapshot.fail(givenUp(`more than ${bytesMax / MIB} MiB changed while it was read`));
       } else {
         snapshot.fail(givenUp(`more than ${UNDO_WAITING_BYTES_MAX / MIB} MiB changed at once`));
       }

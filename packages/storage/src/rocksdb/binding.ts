@@ -50,6 +50,7 @@ export interface RocksBinding {
     options: object,
     done: (error: Error | null, columns?: Readonly<Record<string, Column>>) => void,
   ): Readonly<Record<string, Column>> | undefined;
+  db_get_property(database: DatabaseContext, name: string): string;
   db_get_handle(database: DatabaseContext): bigint;
   db_close(database: DatabaseContext, done: (error: Error | null) => void): void;
   db_get_many_sync(

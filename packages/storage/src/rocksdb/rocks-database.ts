@@ -26,7 +26,7 @@ const BLOCK_BYTES: number = 16 * 1024;
  * The log's column fills at a third of the state's pace. With memtables as large as the state's, it
  * would keep three times as much of the write-ahead log.
  */
-const LOG_BUFFER_BYTES_MAX: number = 16 * 1024 * 1024;
+export const LOG_BUFFER_BYTES_MAX: number = 16 * 1024 * 1024;
 
 /**
  * Small memtables also keep the write-ahead log small, because RocksDB deletes that log once both
@@ -187,6 +187,14 @@ export class RocksDatabase implements Database {
   /** RocksDB gives free space back to the file system. */
   reusableBytes(): number {
     return 0;
+  }
+
+  isCompacting(): boolean {
+    this.#assertOpen();
+    return ["flushes", "compactions"].some(
+      (jobs) =>
+        Number(this.#binding.db_get_property(this.#context, `rocksdb.num-running-${jobs}`)) > 0,
+    );
   }
 
   openState(journal: Journal, generations: Generations): DatabaseStateStore {

@@ -1,7 +1,14 @@
 /** Opens RocksDB, writes its batches, and makes it give back the room of deleted keys. */
 import { assert } from "@caucus/base";
 import { damagedDatabase, inUse } from "../data-directory.ts";
-import type { AddOperation, BatchWriter, DatabaseHandle, Engine } from "../database/engine.ts";
+import {
+  type AddOperation,
+  type BatchWriter,
+  BUFFER_BYTES_MAX,
+  type DatabaseHandle,
+  type Engine,
+  type WriterDisk,
+} from "../database/engine.ts";
 import { STATE_TO, SYNC_KEY } from "../database/key-layout.ts";
 import {
   type Column,
@@ -9,12 +16,15 @@ import {
   loadRocksBinding,
   type RocksBinding,
 } from "./binding.ts";
+import { MemtableFiller } from "./memtable-filler.ts";
 import { RocksDatabase } from "./rocks-database.ts";
 
 /** A batch keeps its memory for the next write, unless it has grown beyond this. */
 const KEPT_BATCH_BYTES_MAX: number = 8 * 1024 * 1024;
 /** V8 collects once more than 64 MiB were taken outside its heap. */
 const COLLECTED_BYTES: number = 72 * 1024 * 1024;
+
+const LARGE_DISK: WriterDisk = { bufferBytes: BUFFER_BYTES_MAX, freeBytes: () => Infinity };
 
 /** Throws if the optional dependency is missing or has no build for this platform. */
 export function loadRocks(): Engine {
@@ -31,11 +41,11 @@ export function loadRocks(): Engine {
         throw error;
       }
     },
-    attach: (handle) => attach(binding, handle),
+    attach: (handle, disk = LARGE_DISK) => attach(binding, handle, disk),
   };
 }
 
-function attach(binding: RocksBinding, handle: DatabaseHandle): BatchWriter {
+function attach(binding: RocksBinding, handle: DatabaseHandle, disk: WriterDisk): BatchWriter {
   const database = binding.db_init(handle);
   const columns = binding.db_open(database, {}, () => undefined);
   assert(columns !== undefined, "the database is not open");
@@ -43,7 +53,7 @@ function attach(binding: RocksBinding, handle: DatabaseHandle): BatchWriter {
     log: { column: columns["log"] as Column },
     state: { column: columns["state"] as Column },
   };
-  const filler = new MemtableFiller();
+  const filler = new MemtableFiller(disk);
   /** Undefined until room has been short. */
   let deleted: DeletedKeys | undefined;
   let batch = binding.batch_init();
@@ -63,18 +73,28 @@ function attach(binding: RocksBinding, handle: DatabaseHandle): BatchWriter {
     },
     commit(fill, sync) {
       let bytes = 0;
+      let logBytes = 0;
       const add: AddOperation = (column, key, value) => {
         if (value === undefined) binding.batch_del(batch, key, options[column]);
         else binding.batch_put(batch, key, value, options[column]);
         if (value === undefined && column === "state") deleted?.add(key);
-        bytes += key.length + (value?.length ?? 0);
+        const size = key.length + (value?.length ?? 0);
+        bytes += size;
+        if (column === "log") logBytes += size;
       };
       fill(add);
-      if (filler.isFilling) filler.addPiece(add);
+      const ownBytes = bytes;
+      filler.count(logBytes, bytes - logBytes);
       if (sync && bytes === 0) binding.batch_put(batch, SYNC_KEY, new Uint8Array(0), options.log);
       if (sync || bytes > 0) binding.batch_write(database, batch, { sync });
       binding.batch_clear(batch);
-      if (bytes <= KEPT_BATCH_BYTES_MAX) return;
+      // The filler keeps pace with large commits, but holds up a small one by only one piece.
+      while (filler.isFilling && bytes <= 2 * ownBytes) {
+        filler.addPiece(add);
+        binding.batch_write(database, batch, { sync: false });
+        binding.batch_clear(batch);
+      }
+      if (ownBytes <= KEPT_BATCH_BYTES_MAX) return;
       batch = binding.batch_init();
       // Only a full collection frees the old one, and V8 does not know its size. Memory that is never
       // touched costs nothing, and brings one about.
@@ -144,40 +164,5 @@ class DeletedKeys {
     this.#sample = [];
     this.#count = 0;
     return gaps;
-  }
-}
-
-/** Lies behind all records of both columns. */
-const FILLER_KEY = STATE_TO;
-const PIECES_PER_BUFFER = 32;
-/** A column is flushed when two memtables are full, each a quarter of its buffer. */
-const PIECES_PER_COLUMN = PIECES_PER_BUFFER / 2 + 3;
-
-/**
- * S32: RocksDB frees the room of deleted records only once it has flushed their tombstones, which
- * are so small that they might stay in memory for ever. The binding can neither flush nor compact.
- * So this fills the memtables with a record that the same batch deletes: nobody can read it, and it
- * reaches no table file.
- */
-class MemtableFiller {
-  #piecesLeft = 0;
-  #pieceBytes = 0;
-
-  get isFilling(): boolean {
-    return this.#piecesLeft > 0;
-  }
-
-  begin(bufferBytes: number): void {
-    if (this.isFilling) return;
-    this.#pieceBytes = Math.ceil(bufferBytes / PIECES_PER_BUFFER);
-    this.#piecesLeft = 2 * PIECES_PER_COLUMN;
-  }
-
-  /** Each batch gets only one piece, so that other writes are not held up. */
-  addPiece(add: AddOperation): void {
-    const column = this.#piecesLeft > PIECES_PER_COLUMN ? "log" : "state";
-    this.#piecesLeft -= 1;
-    add(column, FILLER_KEY, new Uint8Array(this.#pieceBytes));
-    add(column, FILLER_KEY, undefined);
   }
 }

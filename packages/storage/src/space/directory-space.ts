@@ -1,6 +1,8 @@
 import { access, constants, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { DataDirectory } from "../data-directory.ts";
+import type { Database } from "../database/engine.ts";
 import type { DiskReading, DiskSpace } from "../ports.ts";
 import { diskRefusal, storageFailure } from "../storage-failure.ts";
 import { type DiskRoom, isShortOfRoom, nextDiskState, RECOVERED_RESERVES } from "./disk-state.ts";
@@ -20,12 +22,17 @@ const SLOW_STEP_BYTES = 4 * MIB;
 const FAST_STEP_BYTES = 16 * MIB;
 /** How often a node that is over its quota tries whether that has been raised, in ms. */
 const PROBE_EVERY_MS = 10_000;
+/** A probe waits so long for the engine's own writes to end, in ms. */
+const SETTLE_MS_MAX = 1_000;
+const SETTLE_POLL_MS = 20;
+/** The engine writes 1.19 buffers to flush its columns. */
+const RECLAIM_BUFFERS = 1.25;
 /** So much of the room inside an engine's file does not count: a large value needs adjacent pages. */
 const SCATTERED_RESERVES = 0.5;
 
 export interface DirectorySpaceParts extends SpacePlan {
   readonly directory: DataDirectory;
-  readonly database: { readonly freesRoomOnOpen: boolean; reusableBytes(): number };
+  readonly database: Pick<Database, "freesRoomOnOpen" | "isCompacting" | "reusableBytes">;
   readonly thread: { reclaim(bufferBytes: number): void };
   readonly writer: {
     poison(error: Error): void;
@@ -47,6 +54,7 @@ export class DirectorySpace implements DiskSpace {
   /** What database and reserve may take together. Only a write that fails reveals a user's quota. */
   #quota = UNLIMITED;
   #probedMs = 0;
+  #isProbing = false;
   /** What other programs left to this directory at the last look, if room was getting short. */
   #leftBytes = Infinity;
   #looking: Promise<void> = Promise.resolve();
@@ -103,10 +111,15 @@ export class DirectorySpace implements DiskSpace {
   /** S32: has the engine free room or, if there is too little even for that, has it opened again. */
   reclaim({ mayReopen }: { readonly mayReopen: boolean }): void {
     const { bufferBytes, database, thread, writer } = this.#parts;
-    if (this.#isClosed) return;
+    if (this.#isClosed || this.#isProbing) return;
+    // No probe begins while the engine writes for this.
+    this.#probedMs = Math.max(
+      this.#probedMs,
+      performance.now() - PROBE_EVERY_MS + SETTLE_MS_MAX / 2,
+    );
     const { bytes, inodes } = this.reading.free;
     const canOpen = bytes >= LEAST_ROOM.bytes && inodes >= LEAST_ROOM.inodes;
-    if (bytes > bufferBytes) thread.reclaim(bufferBytes);
+    if (bytes > RECLAIM_BUFFERS * bufferBytes) thread.reclaim(bufferBytes);
     else if (mayReopen && canOpen && database.freesRoomOnOpen) {
       const message = "the database must be opened again to free the room of deleted data";
       writer.poison(storageFailure(message, Object.assign(new Error(message), { code: "ENOSPC" })));
@@ -189,22 +202,44 @@ export class DirectorySpace implements DiskSpace {
     const { free } = await measureFileSystem(this.#parts.directory.root);
     const bytes = Math.ceil(this.#target.bytes * RECOVERED_RESERVES);
     const inodes = this.#target.inodes * RECOVERED_RESERVES;
+    const known = this.#quota;
     this.#quota = UNLIMITED;
     this.#probedMs = performance.now();
     if (free.bytes < 2 * bytes || free.inodes < 2 * inodes) return;
+    // A reserve that has grown into the quota leaves nothing for the writes that the pause waits for.
+    await this.#release();
+    this.#isProbing = true;
     // The probe takes all that is left of the quota, so a write beside it would stop the node.
-    const { hasRoom, held } = await this.#parts.writer.whilePaused(async () => {
-      const hasRoom = await this.#reserve.grow({ bytes, inodes });
-      const held = await this.#reserve.held();
-      await this.#release();
-      return { hasRoom, held };
-    });
-    if (hasRoom) return;
+    const probe = await this.#parts.writer
+      .whilePaused(async () => {
+        if (!(await this.#engineSettles()) && known !== UNLIMITED) return undefined;
+        const hasRoom = await this.#reserve.grow({ bytes, inodes });
+        const held = await this.#reserve.held();
+        await this.#release();
+        return { hasRoom, held };
+      })
+      .finally(() => {
+        this.#isProbing = false;
+      });
+    if (probe === undefined) this.#quota = known;
+    if (probe === undefined || probe.hasRoom) return;
+    const { held } = probe;
     const own = await this.#own(held);
     this.#quota = {
       bytes: held.bytes < bytes ? own.bytes : Infinity,
       inodes: held.inodes < inodes ? own.inodes : Infinity,
     };
+  }
+
+  /** Resolves to whether the engine has stopped writing in the background. */
+  async #engineSettles(): Promise<boolean> {
+    const endMs = performance.now() + SETTLE_MS_MAX;
+    do {
+      // A job that the last write has scheduled needs a moment to begin.
+      await sleep(SETTLE_POLL_MS);
+      if (this.#parts.database.isCompacting?.() !== true) return true;
+    } while (performance.now() < endMs);
+    return false;
   }
 
   #release(): Promise<void> {
