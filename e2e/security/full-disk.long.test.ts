@@ -1,7 +1,9 @@
 /** etcd once skipped the check of rights while its disk was full (etcd#22386). */
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { test } from "node:test";
-import { eventually } from "@caucus/base/testing";
+import { eventually, freePorts } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
 import { startSecuredNode } from "./secured-node.ts";
 
 test("N150: a full disk changes no right, and rights can still be revoked", async () => {
@@ -58,3 +60,47 @@ test("N150: a full disk changes no right, and rights can still be revoked", asyn
   await asRoot(`auth token revoke ${writer.id}`);
   await assert.rejects(w.delete("a/x"), { code: "unauthenticated" });
 });
+
+test(
+  "K150, K151: all APIs say how many keys would fit, and the log tells of a compaction",
+  needs("curl"),
+  async () => {
+    const etcdAddress = `127.0.0.1:${(await freePorts(1))[0]}`;
+    await using secured = await startSecuredNode("--etcd-addr", etcdAddress);
+    const { asRoot, client, endpoint, file, node, root } = secured;
+    await root.auth.setRole("w", { grants: [{ allow: ["read", "write", "delete"], prefix: "a" }] });
+    const { token } = await root.auth.createToken({ name: "w", roles: ["w"] });
+    for (let key = 0; key < 20; key++) await root.write(`a${key}`, "1");
+    await node.kill("SIGTERM");
+    node.flags = [...node.flags, "--disk-reserve-bytes", `${2 ** 52}`];
+    await node.start();
+    await eventually("a full disk", () =>
+      assert.rejects(root.write("b", ""), { code: "disk_full" }),
+    );
+
+    const refusal = { code: "disk_full", reason: "deletion_too_large", message: /at most 8 keys/ };
+    await assert.rejects(client(token).transaction().delete({ prefix: "a" }).commit(), refusal);
+    const usual = [
+      "-si",
+      "--noproxy",
+      "*",
+      "--cacert",
+      file("ca"),
+      "-H",
+      `authorization: Bearer ${token}`,
+    ];
+    const curl = (...more: string[]): string => String(execFileSync("curl", [...usual, ...more]));
+    assert.match(curl("-XDELETE", `${endpoint}/v1/kv/a?recurse`), /^\S+ 507.*at most 8 keys/s);
+    const range = JSON.stringify({ key: btoa("a"), range_end: btoa("b") });
+    const ofEtcd = curl("-d", range, `https://${etcdAddress}/v3/kv/deleterange`);
+    assert.match(ofEtcd, /at most 8 keys/);
+    assert.match(ofEtcd, /"code":8/);
+
+    assert.match(await asRoot("kv delete --prefix a"), /keys deleted: 20/);
+    await eventually("the log", () =>
+      /compacted the history at its own revision/.test(node.output),
+    );
+    await asRoot(`backup ${file("backup")}`);
+    await asRoot(`backup verify ${file("backup")}`);
+  },
+);

@@ -8,6 +8,8 @@ export const ERROR_REASONS = {
   change_in_progress: "another membership change is in progress; try again later",
   configuration_changed: "the members have changed since the request was made",
   credential_expired: "the token, JWT or certificate has expired; get a new one",
+  deletion_too_large:
+    "the history of the deletion would not fit on the disks; delete fewer keys at once",
   invalid_token: "the credential is malformed or unknown, or has been revoked",
   label_in_use: "another node uses this id",
   last_voter: "the only voter can't be removed",

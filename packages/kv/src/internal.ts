@@ -39,6 +39,9 @@ export {
   nodeChecksMax,
   TIME_MS_MAX,
 } from "./core/registry/validate-registry.ts";
+export { estimateDeletion, isBulkDeletion, mayEndSessions } from "./core/space/bulk-deletions.ts";
+export { isSpaceRefusal, SpaceMeter, UNMETERED_KEYS } from "./core/space/space-meter.ts";
+export { readSpaceUse } from "./core/space/within-space.ts";
 export { keyProblem } from "./core/validate-fields.ts";
 export {
   AUTH_RECORDS_MAX,

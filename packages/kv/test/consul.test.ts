@@ -265,3 +265,19 @@ test("K128: a reboot ends the sessions of an agent, and those of a member that n
   for (const next of ["b@1", "b"]) assert.deepEqual(aliveAfter(11, "", next), [TIMED, ENDLESS]);
   assert.deepEqual(aliveAfter(10, "", "b@2"), [TIMED, ENDLESS]);
 });
+
+test("K151: the registry ends sessions on full disks, but a client's destroy can be refused", () => {
+  const locks = Array.from({ length: 10 }, (_, at) => op("lock", `k${at}`, { session: A }));
+  const level = { level: 12, members: ["a"] };
+  const { alive, get, revision, secured, state } = cluster(
+    { kind: "report-state-level", ...level },
+    { kind: "raise-state-level", ...level },
+    create(A),
+    txn(...locks),
+  );
+  const full = { copyingBytesMax: 0 };
+  assert.match(secured.outcome(ROOT, destroy(A), full), /at most 8 keys/);
+  secured.apply(ROOT, { kind: "remove-node", node: "n", ifVersion: 0, reason: "" }, full);
+  assert.deepEqual([alive(), get("k9")?.value], [[], encodeUtf8("v")]);
+  assert.equal(state.counters.history.compactedRevision, revision());
+});

@@ -17,10 +17,10 @@ import {
 const key = new TextEncoder().encode("a");
 const REFUSED = { code: "disk_full", outcome: "not_applied", message: /delete keys/ };
 
-function spaceIn(state: () => DiskState): DiskSpace {
+function spaceIn(state: () => DiskState, bytes = 2 ** 20): DiskSpace {
   return {
     get reading(): DiskReading {
-      const free = { bytes: 2 ** 20, inodes: 1_000 };
+      const free = { bytes, inodes: 1_000 };
       const sizes = { sizeBytes: 2 ** 30, reserveBytes: 0, reserveTargetBytes: 2 ** 24 };
       return { ...sizes, free, state: state(), isNearlyFull: true, lacks: "space" };
     },
@@ -90,3 +90,46 @@ test("the disks of a cluster fill up one after another", async (t) => {
     });
   });
 });
+
+for (const stateLevel of [11, 12]) {
+  test(`K152, K153: at level ${stateLevel}, deletions go by the space of a majority`, async () => {
+    await withNodes(3, async (nodes) => {
+      let state: DiskState = "ok";
+      const join = nodes.map((node) => node.address);
+      for (const [at, node] of nodes.entries()) {
+        const space =
+          at === 0 ? spaceIn(() => "ok", 2 ** 40) : spaceIn(() => state, 2 ** 24 + 3_000_000);
+        await node.start({ join, stateLevel }, Object.assign(node.disk.open(), { space }));
+      }
+      const [{ label, service }, other] = nodes;
+      await eventually("the level", () => service.status().stateLevel === stateLevel);
+      await eventually("the large disk leads", () => service.transferLeadership(label));
+      state = "low";
+      for (const node of nodes.slice(1))
+        await explains(nodes[0], new RegExp(`node ${node.label} is getting full`));
+      for (const prefix of [1, 2, 3, 4]) {
+        const operations = Array.from({ length: 1_000 }, (_, at) => ({
+          kind: "put" as const,
+          key: Uint8Array.of(prefix, at >> 8, at),
+          value: new Uint8Array(1_000),
+        }));
+        await service.write({ kind: "batch", operations });
+      }
+      const remove = (from: number, to: number) =>
+        other.service.write({
+          kind: "delete-range",
+          from: Uint8Array.of(from),
+          to: Uint8Array.of(to),
+        });
+      const refusal = { ...REFUSED, reason: "deletion_too_large", message: /at most 1445 keys/ };
+      await assert.rejects(remove(1, 5), refusal);
+      const both = await Promise.allSettled([remove(1, 2), remove(2, 3)]);
+      assert.deepEqual(both.map(({ status }) => status).sort(), ["fulfilled", "rejected"]);
+      if (stateLevel === 11) return;
+      state = "full";
+      await explains(other, /writes that add data are refused/);
+      const { revision } = (await remove(1, 5)).result;
+      await assert.rejects(service.write({ kind: "compact", revision }), { code: "compacted" });
+    });
+  });
+}

@@ -1,4 +1,5 @@
 import type { MemberKey } from "@caucus/raft";
+import { tryDeletions } from "./deletion-trial.ts";
 import type { RaftCluster } from "./raft-machine.ts";
 import type { RaftProcess } from "./raft-process.ts";
 
@@ -50,4 +51,8 @@ export function tryFullDisks({ leader, unrest, until, world }: FullDiskTrial): v
     suite.report(PROPERTY, `node ${leader()?.label} has a full disk, but let nobody go first`);
     return undefined;
   });
+  if (suite.violation !== undefined) return;
+  tryDeletions(world, leader() as RaftProcess, (hasEnded) =>
+    until("a write on full disks", () => (hasEnded() ? unrest() : "it has no answer")),
+  );
 }

@@ -6,6 +6,14 @@ const node = patchesOf("node");
 
 const WRITTEN: readonly Mutant[] = [
   mutant(
+    "stamp of disk space ignores earlier entries",
+    kv("core/space/within-space", "copyingBytesMax - spentBytes", "copyingBytesMax"),
+  ),
+  mutant(
+    "deletion without copies does not compact",
+    kv("core/space/within-space", "compact(after, after.revision)", "after"),
+  ),
+  mutant(
     "same key twice in a revision",
     kv(
       "core/keys/key-changes",

@@ -23,6 +23,7 @@ export const RAFT_FLOORS = {
   "hanging disk": 80,
   "full disk": 50,
   "full disks at rest": 20,
+  "deletion on full disks": 10,
   "everybody paused at rest": 99,
   "leader's disk hangs at rest": 18,
   "clock drift": 170,

@@ -10,6 +10,7 @@ import {
   encodeEnvelope,
   getRecord,
   type KeyRecord,
+  type LeaderStamps,
   readAppliedPosition,
   readStateLevel,
   type SessionTag,
@@ -147,9 +148,10 @@ export class RaftProcess implements ObservedNode, WatchableNode {
     session: SessionTag | undefined,
     timeoutMs: number,
     done: (outcome: ProposalOutcome) => void,
+    limits?: Partial<LeaderStamps>,
   ): void {
     const nowMs = this.replicatedMs();
-    const envelope = { session, leaderTimeMs: nowMs, elapsedMs: nowMs, command };
+    const envelope = { session, leaderTimeMs: nowMs, elapsedMs: nowMs, command, ...limits };
     const deadlineMs = this.machine.clock.monotonicMs() + timeoutMs;
     this.driver.propose(encodeEnvelope(envelope), deadlineMs, done);
   }

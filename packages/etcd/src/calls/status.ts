@@ -169,6 +169,9 @@ export function endOfStream(thrown: unknown): Status {
 export function statusOf(thrown: unknown): Status {
   if (thrown instanceof Status) return thrown;
   const { code, message, reason = code } = CaucusError.from(thrown);
+  // etcd's fixed text for a full disk could not say how many keys would fit.
+  if (reason === "deletion_too_large")
+    return new Status("resourceExhausted", `caucus: ${message}`, code);
   const known = BY_CAUSE[reason] ?? BY_CAUSE[code];
   return known === undefined
     ? new Status(BY_CODE[code] ?? "internal", `caucus: ${message}`, code)

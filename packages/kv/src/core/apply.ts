@@ -13,7 +13,6 @@ import { NewerFormatError } from "../wire/field-codec.ts";
 import { decodePrincipal } from "../wire/principal-codec.ts";
 import { fingerprint } from "../wire/session-codec.ts";
 import { authorize } from "./auth/authorize.ts";
-import { executeAllowed } from "./auth/owners.ts";
 import { commandBody, decodeCommand, levelOfCommand, type TaggedCommand } from "./command-codec.ts";
 import type { Executed } from "./command-type.ts";
 import { requiredPermissions, validateCommand, validateSessionTag } from "./commands.ts";
@@ -22,6 +21,7 @@ import { levelOfPrincipal } from "./newer-content.ts";
 import type { PendingState } from "./pending-state.ts";
 import { advanceTime } from "./replicated-time.ts";
 import { admit, remember, sweepSessions } from "./sessions.ts";
+import { executeWithinSpace } from "./space/within-space.ts";
 
 /**
  * `stop`: a newer version wrote the entry or the state, or the state is damaged. Continuing would
@@ -160,7 +160,7 @@ function applyDecoded(
     finish(state, before, after);
     return { kind: "applied", result };
   };
-  const execution = executeAllowed(state, counters, { command, principal, required });
+  const execution = executeWithinSpace(state, counters, { command, principal, required }, stamps);
   return "result" in execution ? conclude(execution) : concludeInSteps(execution, conclude);
 }
 

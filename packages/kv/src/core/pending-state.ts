@@ -13,12 +13,15 @@ import {
   type StateRecord,
 } from "../model/state-store.ts";
 import { countersIn, countersRecord } from "../wire/state-codec.ts";
+import type { SpaceMeter } from "./space/space-meter.ts";
 
 /**
  * Collects changes on top of a reader. Reads see them at once, and the store receives them in a
  * single write. Call `clear` after each StateStore.write.
  */
 export class PendingState implements StateReader {
+  /** @internal K150: counts the keys that are deleted here, and in copies of this state. */
+  meter: SpaceMeter | undefined;
   readonly #base: StateReader;
   #changes: ChangeMap | PackedChanges = new ChangeMap();
   /** What the reader has for the keys of every `prefetch`. */
@@ -35,6 +38,7 @@ export class PendingState implements StateReader {
   /** `isHistoryAhead`: whether `historyAhead` gets the changes whenever they are packed (K139). */
   constructor(base: StateReader, isHistoryAhead = false) {
     this.#base = base;
+    this.meter = base instanceof PendingState ? base.meter : undefined;
     this.#isHistoryAhead = base instanceof PendingState ? base.#isHistoryAhead : isHistoryAhead;
   }
 

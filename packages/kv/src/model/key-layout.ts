@@ -112,6 +112,7 @@ export const COUNTERS_KEY: Uint8Array = metaKey("counters");
 export const LEVELS_KEY: Uint8Array = metaKey("levels");
 export const MEMBERSHIP_KEY: Uint8Array = metaKey("membership");
 export const ORIGINS_KEY: Uint8Array = metaKey("origins");
+export const SPACE_KEY: Uint8Array = metaKey("space");
 export const QUOTAS_KEY: Uint8Array = metaKey("quotas");
 export const RETENTION_KEY: Uint8Array = metaKey("retention");
 

@@ -57,7 +57,7 @@ export interface KeyEvent {
    * compaction, that record may be gone.
    */
   readonly previousRevision: number;
-  /** Size of that record in the history, in bytes; 0 if the key did not exist. */
+  /** Size of that record in the history, in bytes; 0 if the key did not exist, or no copy was made. */
   readonly previousBytes: number;
   /**
    * The revision under which that record's large value is stored, if it is not `previousRevision`. 0 if

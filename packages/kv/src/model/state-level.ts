@@ -61,6 +61,8 @@ export const STATE_LEVEL = {
   acls: 11,
   /** 0.6.0: a transaction of Consul gets only the keys that its token may read (K144); a node has 64 checks. */
   guards: 12,
+  /** Also 0.6.0: a deletion stays within the disk space that the leader has stamped (K150, K151). */
+  diskSpace: 12,
 } as const;
 
 /** The newest state level that this build knows. */

@@ -17,7 +17,14 @@ const ENVELOPE_FORMAT = 2;
  * does not know, so a new field may affect how commands are applied only from a new state level on.
  * Reserved: 3 for the remaining time.
  */
-const FIELDS = { leaderTimeMs: 1, principal: 2, elapsedMs: 4, dateMs: 5 } as const;
+const FIELDS = {
+  leaderTimeMs: 1,
+  principal: 2,
+  elapsedMs: 4,
+  dateMs: 5,
+  copyingBytesMax: 6,
+  compactingBytesMax: 7,
+} as const;
 
 /** The log caches tens of thousands of entries. Among heartbeats, each would keep a whole slab. */
 const ENTRIES = new SlabPool();
@@ -79,7 +86,10 @@ function writeEnvelopeHeader(
   writer.u8(ENVELOPE_FORMAT);
   const { dateMs = 0, elapsedMs = 0, leaderTimeMs = 0 } = stamps;
   const stampCount = Math.sign(leaderTimeMs) + Math.sign(elapsedMs) + Math.sign(dateMs);
-  writer.varint(stampCount + (principal === undefined ? 0 : 1));
+  const { compactingBytesMax, copyingBytesMax } = stamps;
+  const limitCount =
+    Number(copyingBytesMax !== undefined) + Number(compactingBytesMax !== undefined);
+  writer.varint(stampCount + limitCount + (principal === undefined ? 0 : 1));
   writeStamp(writer, FIELDS.leaderTimeMs, leaderTimeMs);
   if (principal !== undefined) {
     writer.varint(FIELDS.principal);
@@ -87,18 +97,28 @@ function writeEnvelopeHeader(
   }
   writeStamp(writer, FIELDS.elapsedMs, elapsedMs);
   writeStamp(writer, FIELDS.dateMs, dateMs);
+  if (copyingBytesMax !== undefined) writeNumber(writer, FIELDS.copyingBytesMax, copyingBytesMax);
+  if (compactingBytesMax !== undefined)
+    writeNumber(writer, FIELDS.compactingBytesMax, compactingBytesMax);
 }
 
 function writeStamp(writer: ByteWriter, field: number, stampMs: number): void {
-  if (stampMs === 0) return;
+  if (stampMs !== 0) writeNumber(writer, field, stampMs);
+}
+
+function writeNumber(writer: ByteWriter, field: number, value: number): void {
   writer.varint(field);
   writer.varint(8);
-  writer.u64(stampMs);
+  writer.u64(value);
 }
 
 /** Missing timestamps are 0. */
 function readFields(reader: ByteReader): OpenedEnvelope {
-  const stamps = { leaderTimeMs: 0, elapsedMs: 0, dateMs: 0 };
+  const stamps: { -readonly [Name in keyof LeaderStamps]: LeaderStamps[Name] } = {
+    leaderTimeMs: 0,
+    elapsedMs: 0,
+    dateMs: 0,
+  };
   let principal: Uint8Array | undefined;
   let previous = 0;
   const count = reader.count(2);
@@ -115,6 +135,8 @@ function readFields(reader: ByteReader): OpenedEnvelope {
     else if (field === FIELDS.principal) principal = reader.raw(length);
     else if (field === FIELDS.elapsedMs) stamps.elapsedMs = reader.u64();
     else if (field === FIELDS.dateMs) stamps.dateMs = reader.u64();
+    else if (field === FIELDS.copyingBytesMax) stamps.copyingBytesMax = reader.u64();
+    else if (field === FIELDS.compactingBytesMax) stamps.compactingBytesMax = reader.u64();
     else reader.skip(length);
     if (reader.offset !== end)
       throw new DecodeError(`field ${field} does not end after its ${length} bytes`);

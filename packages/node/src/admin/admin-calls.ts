@@ -185,7 +185,12 @@ const FIELDS: {
     result: { digest: sha256 },
   },
   "report-disk": {
-    request: { key, state: diskState },
+    request: {
+      key,
+      state: diskState,
+      copyingBytesMax: optional(index),
+      compactingBytesMax: optional(index),
+    },
     result: { mustFollow: flag, neededAfter: index },
   },
   "compare-history": {

@@ -11,10 +11,13 @@ export interface DigestRequest {
   readonly to?: string | undefined;
 }
 
-/** Members send this only while their disk is not `ok`, so a healthy cluster sends nothing. */
+/** Members send this only while their disk is not `ok`, or so small that deletions could fill it. */
 export interface DiskReport {
   readonly key: MemberKey;
   readonly state: DiskState;
+  /** The stamps of these names that this disk allows. Absent if space is plentiful, and before 0.6.0. */
+  readonly copyingBytesMax?: number | undefined;
+  readonly compactingBytesMax?: number | undefined;
 }
 
 /** The leader's answer to a report. */

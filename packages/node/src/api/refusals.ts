@@ -5,6 +5,7 @@
  */
 import { assertNever, CaucusError } from "@caucus/base";
 import type { RefusedResult, RevisionProblem } from "@caucus/kv";
+import { isSpaceRefusal } from "@caucus/kv/internal";
 import type { ChangeOutcome, Doubt, ReadOutcome, TransferOutcome } from "@caucus/raft";
 import type { WriteDoubt, WriteRefusal, WriteReply } from "@caucus/rpc";
 import { PUTS_REFUSED } from "./disk-words.ts";
@@ -97,7 +98,10 @@ function doubtText(reason: WriteDoubt, who: string): string {
  * The error for a command that was refused when it was applied to the state. The
  * command has had no effect.
  */
-export function commandError({ message, reason }: RefusedResult): CaucusError {
+export function commandError(refusal: RefusedResult): CaucusError {
+  const { message, reason } = refusal;
+  if (isSpaceRefusal(refusal))
+    return new CaucusError("disk_full", message, { ...NOT_APPLIED, reason: "deletion_too_large" });
   switch (reason) {
     // This request may be a repetition, and nothing tells any more what became of the first one.
     case "session-expired": {

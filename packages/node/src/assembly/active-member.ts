@@ -73,7 +73,7 @@ export function createActiveMember(parts: ActiveMemberParts): ActiveMember {
       return { nowMs: raft.driver.clockMs(), role, term };
     },
     isApplyingLongEntry: () => raft.driver.isApplyingLongEntry(),
-    stamps: () => time.stamps(),
+    stamps: () => disk.leader.stamp(time.stamps()),
     propose: (data, deadlineMs, done) => raft.driver.propose(data, deadlineMs, done),
     read: (deadlineMs, done, until) => raft.driver.read(deadlineMs, done, until),
   });
@@ -81,9 +81,10 @@ export function createActiveMember(parts: ActiveMemberParts): ActiveMember {
   const writes = new WritePath({
     ...parts,
     routing,
-    stamps: () => time.stamps(),
+    stamps: () => disk.leader.stamp(time.stamps()),
     takesLong: (data) => endsLargeLease(parts.state, data),
     whyNoRoom: (data) => disk.leader.refusalOf(data),
+    checkDeletion: (data, principal) => disk.deletions.check(data, principal),
     refused: (why) => raft.driver.refused(undefined, why),
     propose(data, deadlineMs, done, isForwarded) {
       raft.driver.propose(data, deadlineMs, done, isForwarded);

@@ -58,6 +58,11 @@ export interface WritePathParts
   readonly refused: (why: string) => void;
   /** N150: why the disks have no room for this command; nearly always undefined. */
   readonly whyNoRoom: (data: Uint8Array) => WriteRefusal | undefined;
+  /** K153: resolves to the refusal of a deletion, if any. Nearly always there is nothing to wait for. */
+  readonly checkDeletion?: (
+    data: Uint8Array,
+    principal?: Uint8Array,
+  ) => Promise<LeaderReply | undefined> | undefined;
   /** Whether applying this command would hold up later ones for long. Default: never. */
   readonly takesLong?: (data: Uint8Array) => boolean;
   /** The leader's timestamps for an entry that is being appended now. */
@@ -148,11 +153,18 @@ export class WritePath {
   }
 
   #propose(lane: "own" | "log", request: Proposal, done: (reply: LeaderReply) => void): void {
-    const run = (release: () => void): void =>
-      this.#proposeNow(request, lane === "log", (reply) => {
+    const run = (release: () => void): void => {
+      const end = (reply: LeaderReply): void => {
         release();
         done(reply);
-      });
+      };
+      const checking = this.#parts.checkDeletion?.(request.data, request.principal);
+      if (checking === undefined) this.#proposeNow(request, lane === "log", end);
+      else
+        void checking.then((refusal) =>
+          refusal ? end(refusal) : this.#proposeNow(request, lane === "log", end),
+        );
+    };
     const isLong = this.#parts.takesLong?.(request.data);
     this.#large.admit(lane, request, run, (why) => done(this.#replyTo(why)), isLong);
   }

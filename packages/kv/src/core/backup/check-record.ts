@@ -20,6 +20,7 @@ import { readConsulHead } from "../consul/session-records.ts";
 import { readRetention } from "../history/retention.ts";
 import { readMembershipPolicy } from "../membership-commands.ts";
 import { checkRegistryRecord } from "../registry/registry-records.ts";
+import { readSpaceUse } from "../space/within-space.ts";
 import { readAppliedPosition, readCounters } from "../state-meta.ts";
 import { readOrigins } from "./restored-state.ts";
 
@@ -67,6 +68,7 @@ function decodeMeta(value: Uint8Array, key: Uint8Array): unknown {
     readOrigins,
     readQuotas,
     readRetention,
+    readSpaceUse,
   ];
   return readers.map((read) => read(alone));
 }

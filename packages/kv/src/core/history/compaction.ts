@@ -67,9 +67,10 @@ export function sweepHistory(state: PendingState, counters: StateCounters): Stat
       break;
     }
     for (const event of decodeEvents(row.value).events) {
+      if (event.previousBytes === 0) continue;
       // The last sweep may have removed this one already, and has kept the event.
       const isOpen = revision > sweptRevision || state.get(versionKey(event.key, revision));
-      if (event.previousRevision === 0 || !isOpen) continue;
+      if (!isOpen) continue;
       removeReplaced(state, event, revision);
       bytes -= event.previousBytes;
       removed++;

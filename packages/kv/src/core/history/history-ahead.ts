@@ -35,7 +35,7 @@ export function* historyAhead(
     piece.push({ key: key.slice(), value: value?.slice() });
     const { events = [], revision = 0 } = value === undefined ? {} : eventsIn({ key, value });
     const missing = events
-      .filter(({ kind }) => kind !== "put")
+      .filter(({ kind, previousBytes }) => kind !== "put" && previousBytes > 0)
       .map((event) => ({ key: event.key, target: versionKey(event.key, revision) }))
       .filter(({ target }) => changes.get(target) === undefined);
     do {

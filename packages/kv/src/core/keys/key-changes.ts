@@ -103,6 +103,7 @@ export class KeyChanges {
     const head = { createRevision, modRevision: this.#revision, version, lease, consul };
     const valueRevision = value ? undefined : (before.valueRevision ?? before.modRevision);
     this.#state.put(old.stateKey, encodeStored(head, value, valueBytes, valueRevision));
+    this.#meter(old, bytes.length);
     this.#addEvent(old, "put", head, value === undefined);
     this.#state.pack();
   }
@@ -218,7 +219,21 @@ export class KeyChanges {
     const isSmall = (old.bytes?.length ?? 0) <= reachAt(this.#counters.level).unheldRecordBytes;
     const isCopiedLater = isSmall && this.#state.copiesLater(old.stateKey);
     this.#state.delete(old.stateKey, old.text);
+    this.#meter(old, 0);
     this.#addEvent(old, kind, undefined, false, isCopiedLater);
+  }
+
+  /** K151: the record of a large value is always copied. It is small, and leads the sweep to the value. */
+  #isCopied({ record }: OldKey): boolean {
+    return this.#state.meter?.copiesValues !== false || record?.value === undefined;
+  }
+
+  #meter(old: OldKey, rewrittenBytes: number): void {
+    const { meter } = this.#state;
+    const { bytes, key, record } = old;
+    if (meter === undefined || bytes === undefined) return;
+    const isAttached = record?.lease !== 0n || Boolean(record.consul?.holder);
+    meter.count(key, isAttached, rewrittenBytes + (this.#isCopied(old) ? bytes.length : 0));
   }
 
   /** `keepsValue`: the new record uses the large value of the old one. */
@@ -232,6 +247,7 @@ export class KeyChanges {
     this.#hasChanged = true;
     if (!this.#hasHistory) return;
     const { bytes, key, record } = old;
+    const isCopied = this.#isCopied(old);
     const leaseBefore = record?.lease ?? 0n;
     const lease = next?.lease ?? 0n;
     if (leaseBefore !== 0n || lease !== 0n)
@@ -240,10 +256,10 @@ export class KeyChanges {
     const holder = next?.consul?.holder ?? "";
     if (holder !== holderBefore)
       this.#attached().move(key, leaseOfSession(holderBefore), leaseOfSession(holder));
-    if (bytes !== undefined && !isCopiedLater)
+    if (bytes !== undefined && isCopied && !isCopiedLater)
       this.#state.put(versionKey(key, this.#revision), bytes);
     const previousRevision = record?.modRevision ?? 0;
-    const previousBytes = versionBytes(old, keepsValue);
+    const previousBytes = isCopied ? versionBytes(old, keepsValue) : 0;
     this.#historyBytes += previousBytes;
     this.#eventKeyBytes += key.length;
     const event = { kind, key, previousRevision, previousBytes };

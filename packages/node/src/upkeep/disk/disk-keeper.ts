@@ -1,9 +1,12 @@
 import { isSwept, readCounters } from "@caucus/kv";
+import { readSpaceUse } from "@caucus/kv/internal";
 import { type DiskSpace, type DiskState, isShortOfRoom } from "@caucus/storage";
 import type { DiskOrders, DiskReport } from "../../admin/admin-reports.ts";
 import { askMember } from "../../admin/ask-member.ts";
 import { diskWarning } from "../../api/disk-words.ts";
 import type { MemberContext } from "../member-job.ts";
+import { DeletionGate } from "./deletion-gate.ts";
+import { limitsOfDisk } from "./disk-rules.ts";
 import { LeaderDisks } from "./leader-disks.ts";
 
 const LOOK_EVERY_MS = 1_000;
@@ -17,6 +20,9 @@ const LOW_RECLAIM_PAUSE_MS = 15_000;
 /** Once the pause has grown to this, in ms, the engine has had three chances to give room back. */
 const OVERDUE_PAUSE_MS = 4_000;
 
+const COMPACTED =
+  "a deletion has compacted the history at its own revision, because the disks had no space for the deleted values";
+
 const NO_ORDERS: DiskOrders = { mustFollow: false, neededAfter: 0 };
 
 type DiskKeeperParts = Omit<MemberContext, "routing" | "time" | "writes">;
@@ -27,15 +33,17 @@ type DiskKeeperParts = Omit<MemberContext, "routing" | "time" | "writes">;
  */
 export class DiskKeeper {
   readonly leader: LeaderDisks;
+  readonly deletions: DeletionGate;
   readonly #parts: DiskKeeperParts;
   #orders = NO_ORDERS;
   #logged: DiskState = "ok";
-  #reported: DiskState = "ok";
+  #wasPlentiful = true;
   #isReporting = false;
 
   constructor(parts: DiskKeeperParts) {
     this.#parts = parts;
     this.leader = new LeaderDisks(parts);
+    this.deletions = new DeletionGate(parts, () => this.leader.limits.copyingBytesMax);
   }
 
   /** N152: whether this node takes no entries, to save what is left of its reserve. */
@@ -67,9 +75,21 @@ export class DiskKeeper {
   }
 
   async #watch(): Promise<void> {
-    const { raft, self, signal, sleep, space } = this.#parts;
+    const { raft, self, signal, logger, sleep, space, state } = this.#parts;
+    let use = readSpaceUse(state);
+    let writtenBytes = use.spentBytes;
     while (!signal.aborted) {
-      const report = { key: self.key, state: this.#state };
+      const report = {
+        key: self.key,
+        state: this.#state,
+        ...limitsOfDisk(space?.reading, writtenBytes),
+      };
+      const { compactingRevision } = use;
+      use = readSpaceUse(state);
+      if (use.compactingRevision > compactingRevision)
+        logger.warn(COMPACTED, { revision: use.compactingRevision });
+      // The next reading shows what is applied now, unless much of that still waits for the disk.
+      if (state.isBackedUp?.() !== true) writtenBytes = use.spentBytes;
       const orders = this.answer(report);
       if (raft.route().kind === "self") {
         this.#orders = orders;
@@ -85,9 +105,10 @@ export class DiskKeeper {
     const { calls, raft } = this.#parts;
     const route = raft.route();
     if (route.kind !== "other" || this.#isReporting) return;
-    if (report.state === "ok" && this.#reported === "ok") return;
+    const isPlentiful = report.state === "ok" && report.copyingBytesMax === undefined;
+    if (isPlentiful && this.#wasPlentiful) return;
     this.#isReporting = true;
-    this.#reported = report.state;
+    this.#wasPlentiful = isPlentiful;
     // A leader of an older version does not know the call.
     this.#orders = await askMember(calls, route.leader, "report-disk", report, REPORT_LIMITS).then(
       ({ result }) => result,

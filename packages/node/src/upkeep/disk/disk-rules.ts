@@ -7,10 +7,14 @@ import {
   type PeerProgress,
   quorumValue,
 } from "@caucus/raft";
-import { type DiskState, isShortOfRoom } from "@caucus/storage";
-import type { DiskOrders } from "../../admin/admin-reports.ts";
+import { type DiskReading, type DiskState, isShortOfRoom } from "@caucus/storage";
+import type { DiskOrders, DiskReport } from "../../admin/admin-reports.ts";
 
-export interface MemberDisk extends Pick<PeerProgress, "key" | "lastContactMs" | "matchIndex"> {
+export type SpaceLimits = Pick<DiskReport, "copyingBytesMax" | "compactingBytesMax">;
+
+export interface MemberDisk
+  extends SpaceLimits,
+    Pick<PeerProgress, "key" | "lastContactMs" | "matchIndex"> {
   readonly state: DiskState;
 }
 
@@ -46,6 +50,47 @@ export function ordersFor(disks: ClusterDisks, key: MemberKey, refusingFrom: Log
   return {
     mustFollow: disks.members.some((member) => member.key === key && mustFollow(member)),
     neededAfter: matches.length === 0 ? 0 : Math.min(...matches),
+  };
+}
+
+/** Several of the largest deletions fit into this. A disk that has it sets no limit. */
+const PLENTY_BYTES: number = 16 * 2 ** 30;
+
+/**
+ * What deletions may take of one disk, on top of the `spentBytes` that the reading already shows.
+ * Copies of values leave one reserve untouched, because the engine needs it to free them again.
+ */
+export function limitsOfDisk(reading: DiskReading | undefined, spentBytes: number): SpaceLimits {
+  if (reading === undefined) return {};
+  const { free, reserveBytes, reserveTargetBytes } = reading;
+  const spareBytes = Math.max(0, free.bytes + reserveBytes - reserveTargetBytes);
+  if (spareBytes >= PLENTY_BYTES) return {};
+  return {
+    copyingBytesMax: spentBytes + Math.floor(spareBytes),
+    compactingBytesMax: spentBytes + Math.floor(free.bytes),
+  };
+}
+
+/**
+ * K152: the stamps allow what fits on the leader's disk and on those of a quorum that answers. The
+ * leader's disk thereby stands in for members that have not reported yet.
+ */
+export function limitsOfCluster(disks: ClusterDisks, own: SpaceLimits): SpaceLimits {
+  const { configuration, members, reachableMs } = disks;
+  // A moment without a quorum must not look like full disks, or an expiry would compact the history.
+  const silentMs = hasQuorum(disks, () => true) ? reachableMs : undefined;
+  const limitOf = (name: keyof SpaceLimits): number | undefined => {
+    const ofQuorum = quorumValue(configuration, (key) => {
+      const member = members.find((one) => one.key === key);
+      const isSilent = silentMs !== undefined && (member?.lastContactMs ?? Infinity) >= silentMs;
+      return isSilent ? 0 : (member?.[name] ?? Infinity);
+    });
+    const limit = Math.min(own[name] ?? Infinity, ofQuorum);
+    return limit === Infinity ? undefined : limit;
+  };
+  return {
+    copyingBytesMax: limitOf("copyingBytesMax"),
+    compactingBytesMax: lacksRoom(disks) ? limitOf("compactingBytesMax") : undefined,
   };
 }
 

@@ -1,11 +1,23 @@
-import { decodeCommand, isSwept, needsDiskSpace, readCounters } from "@caucus/kv";
+import {
+  decodeCommand,
+  isSwept,
+  type LeaderStamps,
+  needsDiskSpace,
+  readCounters,
+} from "@caucus/kv";
 import { type LogIndex, type MemberKey, memberOf } from "@caucus/raft";
 import type { WriteRefusal } from "@caucus/rpc";
-import { type DiskState, isShortOfRoom } from "@caucus/storage";
+import { isShortOfRoom } from "@caucus/storage";
 import type { DiskOrders, DiskReport } from "../../admin/admin-reports.ts";
 import { MEMBER_DISKS, PUTS_REFUSED } from "../../api/disk-words.ts";
 import type { MemberContext } from "../member-job.ts";
-import { type ClusterDisks, lacksRoom, ordersFor } from "./disk-rules.ts";
+import {
+  type ClusterDisks,
+  lacksRoom,
+  limitsOfCluster,
+  ordersFor,
+  type SpaceLimits,
+} from "./disk-rules.ts";
 
 /** A member that has not reported for so long, in ms, has room again or is gone. */
 const REPORT_LIFE_MS = 5_000;
@@ -26,9 +38,11 @@ export type LeaderDisksParts = Pick<
 export class LeaderDisks {
   /** Writes refused for lack of room. */
   refusedCount = 0;
+  /** What deletions may take. Also kept while this node follows, so that it has them once it leads. */
+  limits: SpaceLimits = {};
   readonly #parts: LeaderDisksParts;
-  /** Only of members, and only of disks that are not `ok`. Includes this node's own. */
-  readonly #reports = new Map<MemberKey, { state: Exclude<DiskState, "ok">; atMs: number }>();
+  /** Only of members. Includes this node's own. */
+  readonly #reports = new Map<MemberKey, DiskReport & { atMs: number }>();
   #refusal: WriteRefusal | undefined;
   #refusingFrom: LogIndex = Infinity;
   #followedMs: number;
@@ -59,17 +73,26 @@ export class LeaderDisks {
     return this.#refusal;
   }
 
+  /** Adds the limits of disk space to the timestamps of an entry. */
+  stamp(times: LeaderStamps): LeaderStamps {
+    const { compactingBytesMax, copyingBytesMax } = this.limits;
+    if (copyingBytesMax === undefined) return times;
+    const { dateMs, elapsedMs, leaderTimeMs } = times;
+    return { leaderTimeMs, elapsedMs, dateMs, copyingBytesMax, compactingBytesMax };
+  }
+
   /** Takes the report of a member, or of this node. The orders only count if this node leads. */
-  report({ key, state }: DiskReport): DiskOrders {
-    const { clock, raft } = this.#parts;
+  report({ compactingBytesMax, copyingBytesMax, key, state }: DiskReport): DiskOrders {
+    const { clock, raft, self } = this.#parts;
     const atMs = clock.monotonicMs();
     for (const [reporter, report] of this.#reports) {
       if (atMs - report.atMs > REPORT_LIFE_MS) this.#reports.delete(reporter);
     }
-    if (state === "ok") this.#reports.delete(key);
-    else if (memberOf(raft.configuration(), key)) this.#reports.set(key, { state, atMs });
+    if (memberOf(raft.configuration(), key))
+      this.#reports.set(key, { key, state, copyingBytesMax, compactingBytesMax, atMs });
     const disks = this.#disks();
     this.#decide(disks, atMs);
+    this.limits = limitsOfCluster(disks, this.#reports.get(self.key) ?? {});
     return ordersFor(disks, key, this.#refusingFrom);
   }
 
@@ -93,7 +116,9 @@ export class LeaderDisks {
   explain(asker: MemberKey): readonly string[] {
     const lines = this.#parts.raft.configuration().members.flatMap(({ key, label }) => {
       const report = key === asker ? undefined : this.#reports.get(key);
-      return report === undefined ? [] : `the disk of node ${label} ${MEMBER_DISKS[report.state]}`;
+      return report === undefined || report.state === "ok"
+        ? []
+        : `the disk of node ${label} ${MEMBER_DISKS[report.state]}`;
     });
     return this.isRefusing ? [PUTS_REFUSED, ...lines] : lines;
   }
@@ -101,8 +126,11 @@ export class LeaderDisks {
   #disks(): ClusterDisks {
     const { raft, reachableMs } = this.#parts;
     const { configuration, peers } = raft.driver.status();
-    const stateOf = (key: MemberKey): DiskState => this.#reports.get(key)?.state ?? "ok";
-    const members = peers.map((peer) => ({ ...peer, state: stateOf(peer.key) }));
+    const members = peers.map((peer) => ({
+      ...peer,
+      state: "ok" as const,
+      ...this.#reports.get(peer.key),
+    }));
     return { configuration, members, reachableMs };
   }
 
