@@ -290,6 +290,12 @@ export class Raft {
     return this.#state.configurations.at(index);
   }
 
+  /** @internal Committed entries from `from` on, up to the one that reaches `bytesMax`; none if compacted. */
+  committedEntries(from: LogIndex, bytesMax: number): readonly Entry[] {
+    const { log } = this.#state;
+    return from > log.compactedIndex ? log.entries(from, log.commitIndex + 1, bytesMax) : [];
+  }
+
   /** Returns the term of an entry that the log still holds. */
   termAt(index: LogIndex): Term {
     return this.#state.log.term(index);

@@ -16,6 +16,7 @@ export class ApplyTurns<Result> {
   readonly #expectSlowDisk: (durationMs: number) => void;
   /** When the long entry began, and when its last turn ended. */
   #long: { readonly beganMs: number; pausedMs: number } | undefined;
+  #writingUntilMs: number = Number.NEGATIVE_INFINITY;
 
   constructor(
     machine: StateMachine<Result>,
@@ -36,6 +37,11 @@ export class ApplyTurns<Result> {
     return this.#long !== undefined;
   }
 
+  /** Whether a long entry is under way, or the disk may still be busy with its effects. */
+  isDelayed(nowMs: number): boolean {
+    return this.isUnderWay || nowMs < this.#writingUntilMs;
+  }
+
   apply(entries: readonly AppliedEntry[]): readonly (Result | undefined)[] {
     const long = this.#long;
     if (long === undefined) {
@@ -49,7 +55,9 @@ export class ApplyTurns<Result> {
       const results = this.#machine.apply(entries);
       long.pausedMs = this.#nowMs();
       if (results.length > 0) {
-        this.#expectSlowDisk((long.pausedMs - long.beganMs) * WRITING_PER_WORK);
+        const writingMs = (long.pausedMs - long.beganMs) * WRITING_PER_WORK;
+        this.#expectSlowDisk(writingMs);
+        this.#writingUntilMs = Math.max(this.#writingUntilMs, long.pausedMs + writingMs);
         this.#long = undefined;
         return results;
       }

@@ -86,3 +86,18 @@ test("N79: the silence of the leader is noticed, however far behind the node is"
   assert.ok(meter.lag(2 * ELECTION_TIMEOUT_MS).isLeaderHeard);
   assert.ok(!meter.lag(2 * ELECTION_TIMEOUT_MS + 1).isLeaderHeard);
 });
+
+test("a long entry excuses only a member that was caught up and gets the log, and not for ever", () => {
+  const isCaughtUp = (beganMs: number, endMs: number, receivedMax = Infinity): boolean => {
+    const meter = new LagMeter(500);
+    for (let atMs = 0; atMs <= endMs; atMs += 100) {
+      const delayedIndex = atMs < beganMs ? undefined : Math.min(atMs, receivedMax);
+      meter.observe({ index: atMs, atMs }, 0, delayedIndex);
+    }
+    return meter.lag(endMs).isCaughtUp;
+  };
+  assert.equal(isCaughtUp(100, 60_000), true);
+  assert.equal(isCaughtUp(5_000, 60_000), false);
+  assert.equal(isCaughtUp(100, 60_000, 200), false);
+  assert.equal(isCaughtUp(100, 310_000), false);
+});

@@ -12,7 +12,10 @@ export interface Lag {
    * How many entries the lag shrinks by per second; negative if it grows. Undefined until measured.
    */
   readonly closingPerSecond: number | undefined;
-  /** Whether everything that was committed two election timeouts ago is applied on this node. */
+  /**
+   * Whether everything that was committed two election timeouts ago is applied on this node, or only
+   * waits for a long entry that the node began while it was caught up.
+   */
   readonly isCaughtUp: boolean;
   /** Whether a leader has reported within two election timeouts. If not, the figures are outdated. */
   readonly isLeaderHeard: boolean;
@@ -20,10 +23,15 @@ export interface Lag {
 
 /** Minimum time over which the pace is measured, in ms. */
 const PACE_MS = 2_000;
+/** Long entries excuse a state of at most this age, in ms, or a slow member could fall behind for ever. */
+const EXCUSED_MS_MAX = 300_000;
 
 export class LagMeter {
   readonly #ageMsMax: number;
   readonly #catchUp: CatchUp = new CatchUp();
+  /** The same, but entries that are excused count as applied. */
+  readonly #excusedCatchUp: CatchUp = new CatchUp();
+  #isExcused = false;
   #entries = 0;
   #heardMs: number = Number.NEGATIVE_INFINITY;
   #paceFrom: { readonly entries: number; readonly atMs: number } | undefined;
@@ -33,10 +41,17 @@ export class LagMeter {
     this.#ageMsMax = 2 * electionTimeoutMs;
   }
 
-  /** Call this whenever either argument may have changed. */
-  observe(watermark: Watermark | undefined, appliedIndex: LogIndex): void {
+  /**
+   * Call this whenever an argument may have changed. The entries up to `delayedIndex` wait for a long
+   * entry. That delays all members alike, so it puts none behind the others.
+   */
+  observe(watermark: Watermark | undefined, appliedIndex: LogIndex, delayedIndex?: LogIndex): void {
     if (watermark === undefined) return;
     this.#catchUp.observe(watermark, appliedIndex);
+    this.#isExcused =
+      delayedIndex !== undefined &&
+      this.#catchUp.ageMs(watermark.atMs) <= (this.#isExcused ? EXCUSED_MS_MAX : this.#ageMsMax);
+    this.#excusedCatchUp.observe(watermark, (this.#isExcused && delayedIndex) || appliedIndex);
     this.#entries = Math.max(0, watermark.index - appliedIndex);
     this.#heardMs = watermark.atMs;
     this.#measurePace(watermark.atMs);
@@ -46,7 +61,8 @@ export class LagMeter {
     return {
       entries: this.#entries,
       closingPerSecond: this.#closingPerSecond,
-      isCaughtUp: this.#catchUp.ageMs(nowMs) <= this.#ageMsMax,
+      isCaughtUp:
+        Math.min(this.#catchUp.ageMs(nowMs), this.#excusedCatchUp.ageMs(nowMs)) <= this.#ageMsMax,
       isLeaderHeard: nowMs - this.#heardMs <= this.#ageMsMax,
     };
   }

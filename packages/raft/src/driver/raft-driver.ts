@@ -331,6 +331,15 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     return this.#applying.isUnderWay;
   }
 
+  /** @internal See {@link Raft.committedEntries}. */
+  committedEntries(from: LogIndex, bytesMax: number): readonly Entry[] {
+    let entries: readonly Entry[] = [];
+    this.#guard(() => {
+      entries = this.#raft.committedEntries(from, bytesMax);
+    });
+    return entries;
+  }
+
   /** The voter that a transfer without a target would choose now. */
   successor(): MemberKey | undefined {
     return this.#raft.successor();
@@ -512,7 +521,8 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     this.#reads.answer(this.#appliedIndex);
     const view = this.#raft.view();
     if (view.divergence !== undefined) throw lostCommits(view, view.divergence);
-    this.#lag.observe(view.watermark, this.#appliedIndex);
+    const isDelayed = this.#applying.isDelayed(this.#nowMs);
+    this.#lag.observe(view.watermark, this.#appliedIndex, isDelayed ? view.commitIndex : undefined);
     this.#admin.settle(view, this.#nowMs);
     this.#batches.committed(view.commitIndex, view.role === "leader", this.#nowMs);
     if (output.committed.length > 0) this.#batches.applied(this.#appliedIndex, this.#parts.nowMs());
