@@ -42,6 +42,14 @@ export {
 export { estimateDeletion, isBulkDeletion, mayEndSessions } from "./core/space/bulk-deletions.ts";
 export { isSpaceRefusal, SpaceMeter, UNMETERED_KEYS } from "./core/space/space-meter.ts";
 export { readSpaceUse } from "./core/space/within-space.ts";
+export {
+  type Subjects,
+  subjectOfLeaseTime,
+  subjectOfUser,
+  subjectsOfCommand,
+  subjectsOfLease,
+  subjectsOfRights,
+} from "./core/subjects/subjects.ts";
 export { keyProblem } from "./core/validate-fields.ts";
 export {
   AUTH_RECORDS_MAX,

@@ -10,6 +10,8 @@ import {
   listConsulSessions,
   readConsulHead,
   readConsulSession,
+  subjectsOfCommand,
+  subjectsOfLease,
 } from "../src/internal.ts";
 import { type Check, readRegistryNode } from "../src/registry.ts";
 import { grant, put, ROOT, SecuredState } from "./secured-state.ts";
@@ -57,7 +59,16 @@ function cluster(...commands: kv.Command[]) {
   const names = { name: "n", gossipName: "n", session: "s", owner: "" };
   const definition = { ...names, address: "10.0.0.1", meta: [] };
   const run = (command: kv.Command, elapsedMs = 0): string => {
+    const changed = subjectsOfCommand(state, command);
+    const unaffected = [A, B, C].filter((id) =>
+      subjectsOfLease(state, leaseOfSession(id))?.every((subject) => !changed.includes(subject)),
+    );
     const result = secured.apply(ROOT, command, { elapsedMs });
+    for (const id of unaffected)
+      assert.ok(
+        kv.readLease(state, leaseOfSession(id)),
+        `K155: ${command.kind} must name what it ends`,
+      );
     if (result.kind === "refused") return result.message;
     const failures = result.kind === "consul-txn" ? result.outcomes.map((o) => o.failure) : [];
     return failures.some(Boolean) ? failures.join() : "ok";

@@ -9,8 +9,8 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     "lease renewed without a round of heartbeats",
     node(
       "leases/lease-keeper",
-      "return readConfirmed(read, deadlineMs, async () => {",
-      "return (async (_read, _deadlineMs, then) => then())(read, deadlineMs, async () => {",
+      "const confirm = unapplied.read.bind(unapplied);",
+      'const confirm = (_deadlineMs, done) => done({ kind: "ready", index: 0 });',
     ),
   ),
   mutant(

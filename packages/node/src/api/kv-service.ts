@@ -7,6 +7,7 @@ import type {
   KeyRecord,
   LockReading,
   MembershipPolicy,
+  PointReader,
   Principal,
   Quota,
   RetentionPolicy,
@@ -68,6 +69,8 @@ export interface ReadOptions {
    * Default: no limit.
    */
   readonly maxStaleMs?: number | undefined;
+  /** @internal Only these parts of the state must be as new as the other options ask. */
+  readonly dependsOn?: ((state: PointReader) => readonly string[] | undefined) | undefined;
   /** Default 5,000, range 1 to 60,000. */
   readonly timeoutMs?: number | undefined;
   /**

@@ -69,15 +69,15 @@ export function createActiveMember(parts: ActiveMemberParts): ActiveMember {
     clock,
     state,
     view() {
-      const { role, term } = raft.driver.view();
-      return { nowMs: raft.driver.clockMs(), role, term };
+      const { commitIndex, lastIndex, role, term } = raft.driver.view();
+      return { nowMs: raft.driver.clockMs(), commitIndex, lastIndex, role, term };
     },
     isApplyingLongEntry: () => raft.driver.isApplyingLongEntry(),
     stamps: () => disk.leader.stamp(time.stamps()),
     propose: (data, deadlineMs, done) => raft.driver.propose(data, deadlineMs, done),
-    read: (deadlineMs, done, until) => raft.driver.read(deadlineMs, done, until),
+    read: (deadlineMs, done) => raft.driver.read(deadlineMs, done),
+    unapplied: raft.unapplied,
   });
-  const lastIndex = (): number => raft.driver.view().lastIndex;
   const writes = new WritePath({
     ...parts,
     routing,
@@ -88,7 +88,6 @@ export function createActiveMember(parts: ActiveMemberParts): ActiveMember {
     refused: (why) => raft.driver.refused(undefined, why),
     propose(data, deadlineMs, done, isForwarded) {
       raft.driver.propose(data, deadlineMs, done, isForwarded);
-      leases.proposed(data, lastIndex);
     },
   });
   return withJobs({ ...parts, routing, time, writes, clocks, disk, leases });

@@ -87,6 +87,7 @@ export class RaftRunner {
     if (this.#running === undefined) return;
     const { leases, raft, time } = this.#running;
     raft.driver.tick();
+    raft.unapplied.tick();
     if (this.#hasApplied) time.look();
     this.#hasApplied = false;
     if (leases.tick() === "busy") this.#tickSoon();

@@ -62,15 +62,15 @@ export class LeaseClock {
   readonly #leases: Map<bigint, TimedLease> = new Map();
   /** Leases whose last call is over. */
   readonly #due: Set<bigint> = new Set();
-  readonly #lastGrant: number;
+  /** The number of the last lease that was granted before this reign. */
+  lastGrant: number;
   /** Where the next checkpoints begin, as a share of the leases that need one. */
   #turn: number;
   /** No lease is due and none needs a checkpoint before this time. Renewals only postpone that. */
   #quietUntilMs: number = Number.POSITIVE_INFINITY;
 
-  /** `lastGrant`: the number of the last lease that was granted before this reign. */
   constructor(lastGrant: number, term: number) {
-    this.#lastGrant = lastGrant;
+    this.lastGrant = lastGrant;
     this.#turn = (term * REIGN_STEP) % 1;
   }
 
@@ -83,7 +83,7 @@ export class LeaseClock {
   add(lease: bigint, record: LeaseRecord, nowMs: number): void {
     const { grant, remainingMs, ttlMs } = record;
     if (this.#leases.get(lease)?.grant === grant) return;
-    const isInherited = grant <= this.#lastGrant;
+    const isInherited = grant <= this.lastGrant;
     const checkpointMs = nowMs + FIRST_CHECKPOINT_MS;
     const firstMs = Math.min(nowMs + remainingMs, isInherited ? checkpointMs : Infinity);
     this.#quietUntilMs = Math.min(this.#quietUntilMs, firstMs);

@@ -11,6 +11,7 @@ import {
 import { EMPTY_CONFIGURATION, type ProposalOutcome, type ReadOutcome } from "@caucus/raft";
 import { openMemoryStorage } from "@caucus/storage";
 import { KvStateMachine } from "../replica/kv-state-machine.ts";
+import { UnappliedEntries } from "../replica/unapplied-entries.ts";
 import { LeaseKeeper } from "./lease-keeper.ts";
 
 const TTL_MS = 10_000;
@@ -29,20 +30,41 @@ class Harness {
     term: 1,
   };
   readonly state = openMemoryStorage({ label: 1 }).stateStore;
-  readonly keeper = new LeaseKeeper({
+  readonly keeper: LeaseKeeper = new LeaseKeeper({
     clock: { monotonicMs: () => this.view.nowMs, wallMs: () => 0 },
     state: this.state,
-    view: () => this.view,
+    view: () => ({
+      ...this.view,
+      commitIndex: this.commitIndex,
+      lastIndex: this.commitIndex + this.proposed.length,
+    }),
     isApplyingLongEntry: () => this.isApplyingLongEntry,
     stamps: () => ({ leaderTimeMs: 0, elapsedMs: 0, dateMs: 0 }),
     propose: (data, _deadlineMs, done) => void this.proposed.push({ data, done }),
     read: (_deadlineMs, done) => void this.reads.push(done),
+    unapplied: new UnappliedEntries(this.state, {
+      read: (_deadlineMs, done) => void this.reads.push(done),
+      committedEntries: (from) =>
+        this.unapplied
+          .map(
+            (data, at) =>
+              ({
+                kind: "command",
+                index: this.#machine.appliedIndex + 1 + at,
+                term: 1,
+                data,
+              }) as const,
+          )
+          .filter(({ index }) => index >= from),
+    }),
   });
   readonly #machine = new KvStateMachine(this.state, {
     onWritten: (changes) => this.keeper.written(changes),
   });
   isApplyingLongEntry = false;
   proposed: Proposed[] = [];
+  /** Committed behind a long entry. */
+  unapplied: Uint8Array[] = [];
   reads: ((outcome: ReadOutcome) => void)[] = [];
 
   constructor(leases: number, level = 8) {
@@ -52,6 +74,10 @@ class Harness {
     for (let count = 0; count < leases; count++) {
       this.apply({ kind: "grant-lease", lease: 0n, ttlMs: TTL_MS });
     }
+  }
+
+  get commitIndex(): number {
+    return this.#machine.appliedIndex + this.unapplied.length;
   }
 
   apply(command: Command): void {
@@ -71,7 +97,7 @@ class Harness {
   }
 
   /** Answers the rounds of heartbeats. */
-  async confirm(outcome: ReadOutcome = { kind: "ready", index: 1 }): Promise<void> {
+  async confirm(outcome: ReadOutcome = { kind: "ready", index: this.commitIndex }): Promise<void> {
     for (const done of this.reads.splice(0)) done(outcome);
     await settled();
   }
@@ -286,4 +312,31 @@ test("N86: ends wait for one long entry, during which a late renewal still count
     listLeases(leader.state, 0n, 9).map(({ lease }) => lease),
     [FIRST],
   );
+});
+
+test("N83 N85: a new leader renews by the entries that it has not applied yet", async () => {
+  const leader = new Harness(3);
+  const commands: Command[] = [
+    { kind: "checkpoint-leases", leases: [{ lease: FIRST + 1n, grant: 2, remainingMs: 100 }] },
+    { kind: "expire-leases", leases: [{ lease: FIRST + 2n, grant: 3 }] },
+  ];
+  leader.unapplied = commands.map((command) => encodeEnvelope({ command, session: undefined }));
+  leader.view.term++;
+  const answers: unknown[] = ["waits", "waits", "waits"];
+  for (const at of answers.keys())
+    void leader.keeper
+      .renew([FIRST + BigInt(at)], 5_000)
+      .then(([ttl]) => answers.splice(at, 1, ttl));
+  await leader.confirm();
+  await leader.pass(100);
+  assert.deepEqual(answers, [TTL_MS, "waits", "waits"]);
+  leader.unapplied.push(...leader.proposed.splice(0).map(({ data }) => data));
+  await leader.pass(100);
+  assert.deepEqual(answers, [TTL_MS, TTL_MS, "waits"], "the full time is committed");
+  leader.unapplied = [];
+  for (const command of commands) leader.apply(command);
+  await leader.confirm();
+  assert.deepEqual(answers, [TTL_MS, TTL_MS, 0]);
+  await leader.pass(TTL_MS / 2);
+  assert.deepEqual(leader.proposed, [], "the older checkpoint does not count");
 });

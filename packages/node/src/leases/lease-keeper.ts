@@ -15,9 +15,8 @@ import {
   type GrantedLease,
   type LeaderStamps,
   type LeaseCheckpoint,
-  leaseEndedBy,
+  type LeaseRecord,
   listLeases,
-  openEnvelope,
   readAppliedPosition,
   readCounters,
   readLease,
@@ -25,8 +24,10 @@ import {
   type StateChange,
   wrapCommand,
 } from "@caucus/kv";
+import { subjectOfLeaseTime, subjectsOfLease } from "@caucus/kv/internal";
 import type { LogIndex, ProposalOutcome, RaftView, ReadOutcome, Term } from "@caucus/raft";
 import { replyError } from "../api/refusals.ts";
+import type { UnappliedEntries } from "../replica/unapplied-entries.ts";
 import { readConfirmed } from "../requests/read-path.ts";
 import { replyOfProposal } from "../requests/write-reply.ts";
 import { SLEEP_MS_MAX } from "../runtime/alarm.ts";
@@ -46,7 +47,7 @@ const PROPOSAL_TIMEOUT_MS = 5_000;
 type Outcome = ProposalOutcome<CommandResult>;
 
 export interface LeaseKeeperParts extends Pick<NodeContext, "clock" | "state"> {
-  readonly view: () => Pick<RaftView, "nowMs" | "role" | "term">;
+  readonly view: () => Pick<RaftView, "commitIndex" | "lastIndex" | "nowMs" | "role" | "term">;
   readonly isApplyingLongEntry?: () => boolean;
   readonly stamps: () => LeaderStamps;
   readonly propose: (
@@ -54,21 +55,23 @@ export interface LeaseKeeperParts extends Pick<NodeContext, "clock" | "state"> {
     deadlineMs: number,
     done: (outcome: Outcome) => void,
   ) => void;
-  readonly read: (
-    deadlineMs: number,
-    done: (outcome: ReadOutcome) => void,
-    until?: "confirmed",
-  ) => void;
+  readonly read: (deadlineMs: number, done: (outcome: ReadOutcome) => void) => void;
+  readonly unapplied: Pick<UnappliedEntries, "mayChange" | "read">;
 }
 
 /** What a leader knows about leases. It ends with its term. */
 interface Reign {
   readonly term: Term;
   /**
+   * Whether the leader has applied an entry of its own term, and so all that earlier leaders have
+   * recorded. Until then it renews leases, but ends none.
+   */
+  isCounting: boolean;
+  /**
    * The lives of inherited leases are measured from here, however long it takes to read them: nobody
    * has renewed one elsewhere since then.
    */
-  readonly sinceMs: number;
+  sinceMs: number;
   readonly clock: LeaseClock;
   readonly pace: EndingPace;
   /** The last lease that was read from the state; undefined once all have been. */
@@ -77,6 +80,8 @@ interface Reign {
   ending: Ending | undefined;
   /** The next entry that returns their full time to leases. */
   restoring: Restoring | undefined;
+  /** Such entries by their index, with what to call at their commit. */
+  readonly uncommitted: Map<LogIndex, () => void>;
   isCheckpointing: boolean;
   /** The applied index at which ends began to wait for a long entry. */
   heldAt?: LogIndex | undefined;
@@ -89,14 +94,13 @@ interface Ending {
 
 interface Restoring {
   readonly leases: LeaseCheckpoint[];
-  readonly outcome: Promise<Outcome>;
+  readonly applied: Promise<void>;
+  readonly committed: Promise<void>;
 }
 
 export class LeaseKeeper {
   readonly #parts: LeaseKeeperParts;
   #reign: Reign | undefined;
-  /** Leases whose revocation may be in the log, at this index at most. */
-  readonly #revoked = new Map<bigint, LogIndex>();
   #lookAtMs = 0;
   /** Monotonic times of the last tick, and of the last one that was late. */
   #tickedMs = Number.NEGATIVE_INFINITY;
@@ -108,10 +112,12 @@ export class LeaseKeeper {
 
   /** Call this at every tick. While it is `busy`, the next one must follow within `tickMs`. */
   tick(): "busy" | "idle" {
-    if (this.#revoked.size > 0) this.#forgetRevoked();
     const reign = this.#current();
     if (reign === undefined) return "idle";
-    const { nowMs } = this.#parts.view();
+    const { commitIndex, nowMs } = this.#parts.view();
+    for (const [index, onCommit] of reign.uncommitted)
+      if (index <= commitIndex && reign.uncommitted.delete(index)) onCommit();
+    if (!reign.isCounting) return "idle";
     this.#look(reign, nowMs);
     const isBusy = reign.loaded !== undefined || nowMs + ALERT_MS >= reign.clock.quietUntilMs;
     return isBusy ? "busy" : "idle";
@@ -131,12 +137,6 @@ export class LeaseKeeper {
     this.#end(reign);
   }
 
-  /** Call this with each entry that others have proposed, and the index at which the log ends then. */
-  proposed(entry: Uint8Array, lastIndex: () => LogIndex): void {
-    const lease = leaseEndedBy(openEnvelope(entry).command);
-    if (lease !== undefined) this.#revoked.set(lease, lastIndex());
-  }
-
   /** Call this with all changes of the state, after they have been written. */
   written(changes: Iterable<StateChange>): void {
     const reign = this.#reign;
@@ -146,7 +146,7 @@ export class LeaseKeeper {
       if (changed === undefined) continue;
       const { lease, record } = changed;
       if (record === undefined) reign.clock.remove(lease);
-      else reign.clock.add(lease, record, this.#parts.view().nowMs);
+      else if (reign.isCounting) reign.clock.add(lease, record, this.#parts.view().nowMs);
     }
   }
 
@@ -158,17 +158,34 @@ export class LeaseKeeper {
    * @throws CaucusError if it is not certain that all of them are renewed; they can be renewed again
    */
   async renew(leases: readonly bigint[], deadlineMs: number): Promise<readonly number[]> {
-    const { view } = this.#parts;
-    const before = view();
-    if (before.role !== "leader") throw replyError({ kind: "not-leader" });
+    return this.renewEach(leases, deadlineMs, (renewals) => Promise.all(renewals));
+  }
+
+  /** Like {@link renew}, but `gather` gets a promise for each lease, and must handle all of them. */
+  async renewEach<Answer>(
+    leases: readonly bigint[],
+    deadlineMs: number,
+    gather: (renewals: readonly Promise<number>[]) => Promise<Answer>,
+  ): Promise<Answer> {
+    const { read, unapplied } = this.#parts;
+    const reign = this.#current();
+    if (reign === undefined) throw replyError({ kind: "not-leader" });
     // They must not end during the round.
     this.#keep(leases);
-    const read = this.#confirm.bind(this, leases);
-    return readConfirmed(read, deadlineMs, async () => {
-      const reign = this.#current();
-      if (reign?.term !== before.term) throw replyError({ kind: "not-leader" });
-      return Promise.all(leases.map((lease) => this.#renewed(reign, lease)));
-    });
+    let applied: Promise<void> | undefined;
+    const renew = async (lease: bigint, index: LogIndex): Promise<number> => {
+      // N85: a renewal waits only for entries that may concern its lease.
+      if (unapplied.mayChange(index, (state) => subjectsOfLease(state, lease))) {
+        applied ??= readConfirmed(read, deadlineMs, async () => {});
+        // The next attempt must not come too late because this one has waited.
+        await applied.finally(() => this.#keep([lease]));
+      }
+      return this.#renewed(reign, lease, index);
+    };
+    const confirm = unapplied.read.bind(unapplied);
+    return readConfirmed(confirm, deadlineMs, (index) =>
+      gather(leases.map((lease) => renew(lease, index))),
+    );
   }
 
   /**
@@ -177,7 +194,7 @@ export class LeaseKeeper {
    */
   remainingMs(lease: bigint): number {
     const reign = this.#current();
-    if (reign === undefined) throw replyError({ kind: "not-leader" });
+    if (reign?.isCounting !== true) throw replyError({ kind: "not-leader" });
     const remainingMs = reign.clock.remainingMs(lease, this.#parts.view().nowMs);
     return remainingMs ?? readLease(this.#parts.state, lease)?.remainingMs ?? 0;
   }
@@ -187,58 +204,21 @@ export class LeaseKeeper {
     for (const lease of leases) this.#reign?.clock.renew(lease, nowMs);
   }
 
-  /** N85: waits for entries that are not applied yet only if one of them may concern these leases. */
-  #confirm(
-    leases: readonly bigint[],
-    deadlineMs: number,
-    done: (outcome: ReadOutcome) => void,
-  ): void {
-    const { read, state } = this.#parts;
-    const confirmed = (outcome: ReadOutcome): void => {
-      const isBehind = outcome.kind === "ready" && outcome.index > readAppliedPosition(state).index;
-      if (!isBehind || leases.every((lease) => this.#outlastsLog(lease))) done(outcome);
-      else {
-        read(deadlineMs, (applied) => {
-          // The next attempt must not come too late because this one has waited.
-          this.#keep(leases);
-          done(applied);
-        });
-      }
-    };
-    read(deadlineMs, confirmed, "confirmed");
-  }
-
-  /**
-   * Whether the lease exists, and no entry in the log can end it without the reign's clock knowing.
-   * Once a reign has begun, all entries that are not applied yet were proposed by this node.
-   */
-  #outlastsLog(lease: bigint): boolean {
-    if (this.#current() === undefined || this.#revoked.has(lease)) return false;
-    const record = readLease(this.#parts.state, lease);
-    // A session of Consul also ends by entries of the registry.
-    return record !== undefined && record.isDisposable !== true && !record.consulSession;
-  }
-
-  #forgetRevoked(): void {
-    const { index } = readAppliedPosition(this.#parts.state);
-    for (const [lease, at] of this.#revoked) if (at <= index) this.#revoked.delete(lease);
-  }
-
-  /**
-   * Returns what this leader knows; undefined while this node does not lead, and until it has
-   * applied an entry of its own term: then its state contains all that earlier leaders have recorded.
-   */
+  /** Returns what this leader knows; undefined while this node does not lead. */
   #current(): Reign | undefined {
     const { state, view } = this.#parts;
     const { nowMs, role, term } = view();
     if (role !== "leader") this.#reign = undefined;
     else if (this.#reign?.term !== term) {
-      const isReady = readAppliedPosition(state).term === term;
-      this.#reign = isReady
-        ? newReign(term, nowMs, readCounters(state).leases.lastGrant)
-        : undefined;
+      this.#reign = newReign(term);
     }
-    return this.#reign;
+    const reign = this.#reign;
+    if (reign?.isCounting === false && readAppliedPosition(state).term === term) {
+      reign.isCounting = true;
+      reign.sinceMs = nowMs;
+      reign.clock.lastGrant = readCounters(state).leases.lastGrant;
+    }
+    return reign;
   }
 
   #load(reign: Reign, after: bigint): void {
@@ -247,13 +227,17 @@ export class LeaseKeeper {
     reign.loaded = page.length < LOADED_MAX ? undefined : page.at(-1)?.lease;
   }
 
-  async #renewed(reign: Reign, lease: bigint): Promise<number> {
+  async #renewed(reign: Reign, lease: bigint, index: LogIndex): Promise<number> {
     for (;;) {
+      if (this.#current() !== reign) throw replyError({ kind: "not-leader" });
       const { nowMs } = this.#parts.view();
       const record = readLease(this.#parts.state, lease);
       if (record === undefined) return 0;
+      const mayBeShortened =
+        !reign.isCounting &&
+        this.#parts.unapplied.mayChange(index, () => [subjectOfLeaseTime(lease)]);
       // It may not have been loaded yet.
-      reign.clock.add(lease, record, nowMs);
+      reign.clock.add(lease, mayBeShortened ? { ...record, remainingMs: 0 } : record, nowMs);
       const renewal = reign.clock.renew(lease, nowMs);
       switch (renewal) {
         case "renewed":
@@ -277,29 +261,36 @@ export class LeaseKeeper {
         default:
           return assertNever(renewal);
       }
-      if (this.#current() !== reign) throw replyError({ kind: "not-leader" });
     }
   }
 
   /** N83: returns the full time to a lease in the log. Leases renewed in one turn share an entry. */
-  async #restore(reign: Reign, lease: GrantedLease & { readonly ttlMs: number }): Promise<void> {
-    const { grant, ttlMs } = lease;
+  async #restore(reign: Reign, lease: GrantedLease & LeaseRecord): Promise<void> {
+    const { grant, isDisposable, ttlMs } = lease;
     const isFull = reign.restoring?.leases.length === CHECKPOINT_LEASES_MAX;
     if (reign.restoring === undefined || isFull) reign.restoring = this.#newRestoring(reign);
-    const { leases, outcome } = reign.restoring;
+    const { applied, committed, leases } = reign.restoring;
     leases.push({ lease: lease.lease, grant, remainingMs: ttlMs });
-    const reply = replyOfProposal(await outcome);
-    if (reply.kind !== "applied") throw replyError(reply);
+    // The commit is enough for the time, because a later leader applies the entry before it counts.
+    await (isDisposable === true ? applied : Promise.race([applied, committed]));
     reign.clock.restored(lease);
   }
 
   #newRestoring(reign: Reign): Restoring {
     const leases: LeaseCheckpoint[] = [];
-    const outcome = Promise.resolve().then(() => {
-      if (reign.restoring?.leases === leases) reign.restoring = undefined;
-      return this.#propose({ kind: "checkpoint-leases", leases });
+    let onCommit = (): void => {};
+    const committed = new Promise<void>((resolve) => {
+      onCommit = resolve;
     });
-    return { leases, outcome };
+    const applied = Promise.resolve().then(async () => {
+      if (reign.restoring?.leases === leases) reign.restoring = undefined;
+      const index = this.#parts.view().lastIndex + 1;
+      const outcome = this.#propose({ kind: "checkpoint-leases", leases });
+      if (this.#parts.view().lastIndex === index) reign.uncommitted.set(index, onCommit);
+      const reply = replyOfProposal(await outcome);
+      if (reply.kind !== "applied") throw replyError(reply);
+    });
+    return { leases, applied, committed };
   }
 
   async #checkpoint(reign: Reign, leases: readonly LeaseCheckpoint[]): Promise<void> {
@@ -372,15 +363,17 @@ export class LeaseKeeper {
   }
 }
 
-function newReign(term: Term, sinceMs: number, lastGrant: number): Reign {
+function newReign(term: Term): Reign {
   return {
     term,
-    sinceMs,
-    clock: new LeaseClock(lastGrant, term),
+    isCounting: false,
+    sinceMs: 0,
+    clock: new LeaseClock(0, term),
     loaded: 0n,
     ending: undefined,
     pace: new EndingPace(),
     restoring: undefined,
+    uncommitted: new Map(),
     isCheckpointing: false,
   };
 }

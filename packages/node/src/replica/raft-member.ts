@@ -19,6 +19,7 @@ import type { Runtime } from "../runtime/runtime.ts";
 import { KvStateMachine } from "./kv-state-machine.ts";
 import type { Route } from "./leader-routing.ts";
 import { HANGING_DISK_MS } from "./node-status.ts";
+import { UnappliedEntries } from "./unapplied-entries.ts";
 
 /** N160: a millisecond or two. On a busy node, the driver makes several such calls in a turn. */
 const TURN_WORK_BYTES: number = 64 * 1024;
@@ -48,6 +49,7 @@ export interface RaftMemberParts
 export class RaftMember {
   readonly cluster: ClusterId;
   readonly driver: RaftDriver<CommandResult>;
+  readonly unapplied: UnappliedEntries;
   readonly electionTimeoutMs: number;
   readonly #self: Member;
   readonly #transport: NodeTransport;
@@ -93,6 +95,7 @@ export class RaftMember {
       observer: { applied, changed, committed, poisoned },
       logger: parts.logger,
     });
+    this.unapplied = new UnappliedEntries(parts.state, this.driver);
   }
 
   status(): RaftStatus {

@@ -34,10 +34,13 @@ export interface FreshReadsParts extends Pick<NodeContext, "clock" | "slices" | 
 export class FreshReads {
   readonly #parts: FreshReadsParts;
   readonly #path: ReadPath;
+  /** The same for the state together with the entries that it has yet to apply. */
+  readonly #logPath: ReadPath;
 
   constructor(parts: FreshReadsParts) {
     this.#parts = parts;
     this.#path = new ReadPath(parts.clock);
+    this.#logPath = new ReadPath(parts.clock);
   }
 
   read<T>(options: ReadOptions, of: WorkClass, query: () => T | Promise<T>): Promise<T> {
@@ -78,6 +81,8 @@ export class FreshReads {
       this.#path.confirm(raft.driver, soonMs, trace, (error) =>
         done(error && new CaucusError("unavailable", FILLING, { retryAfterSeconds: 1 })),
       );
+    } else if (options.dependsOn !== undefined && hasRevision && firstCatchUp.isDone) {
+      this.#whenUnaffected(raft, options, deadlineMs, done);
     } else if (!isLocal || revision === undefined) {
       this.#path.confirm(raft.driver, deadlineMs, trace, done);
     } else {
@@ -85,6 +90,24 @@ export class FreshReads {
       this.#path.confirm(raft.driver, deadlineMs, trace, (error) =>
         done(error && this.#whyBehind(revision, error)),
       );
+    }
+  }
+
+  /** N205: waits for unapplied entries only if they may change what the read depends on. */
+  #whenUnaffected(
+    { driver, unapplied }: RaftMember,
+    { consistency, dependsOn = () => undefined, maxStaleMs, trace }: ReadOptions,
+    deadlineMs: number,
+    done: (error?: CaucusError) => void,
+  ): void {
+    const log = this.#logPath;
+    const isRecent = consistency === "local" && log.isWithin(maxStaleMs ?? 0);
+    if (isRecent && !unapplied.mayChange(log.index, dependsOn)) done();
+    else {
+      log.confirm(unapplied, deadlineMs, trace, (error) => {
+        if (error !== undefined || !unapplied.mayChange(log.index, dependsOn)) done(error);
+        else this.#path.confirm(driver, deadlineMs, trace, done);
+      });
     }
   }
 

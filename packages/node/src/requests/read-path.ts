@@ -1,5 +1,5 @@
 import type { CaucusError, Clock } from "@caucus/base";
-import type { ReadOutcome } from "@caucus/raft";
+import type { LogIndex, ReadOutcome } from "@caucus/raft";
 import { type RequestTrace, UNFINISHED } from "../api/kv-service.ts";
 import { readError } from "../api/refusals.ts";
 
@@ -12,11 +12,11 @@ type Confirm = (deadlineMs: number, done: (outcome: ReadOutcome) => void) => voi
 export function readConfirmed<T>(
   confirm: Confirm,
   deadlineMs: number,
-  read: () => Promise<T>,
+  read: (index: LogIndex) => Promise<T>,
 ): Promise<T> {
   return new Promise((resolve, reject) => {
     confirm(deadlineMs, (outcome) => {
-      if (outcome.kind === "ready") resolve(read());
+      if (outcome.kind === "ready") resolve(read(outcome.index));
       else reject(readError(outcome));
     });
   });
@@ -33,6 +33,8 @@ interface Moment {
  * neither late messages nor a deposed leader nor a pause make the state look newer than it is.
  */
 export class ReadPath {
+  /** The highest read index that was confirmed. */
+  index: LogIndex = 0;
   readonly #clock: Clock;
   /** The local state holds every write that was acknowledged before this moment. */
   #confirmed: Moment | undefined;
@@ -62,6 +64,7 @@ export class ReadPath {
     if (trace !== undefined) trace.confirmMs = UNFINISHED;
     raft.read(deadlineMs, (outcome) => {
       if (outcome.kind !== "ready") return done(readError(outcome));
+      this.index = Math.max(this.index, outcome.index);
       const last = this.#confirmed?.monotonicMs ?? Number.NEGATIVE_INFINITY;
       if (began.monotonicMs > last) this.#confirmed = began;
       if (trace !== undefined)
