@@ -80,6 +80,19 @@ test("H54: leases are renewed, and each one's fate is told", async () => {
   });
 });
 
+test("N206: a lease that must wait does not hold up the others of its message", async (t) => {
+  await withServer(async ({ connect, service }) => {
+    t.mock.method(service, "renewLease", async (lease: bigint) =>
+      lease === 7n ? new Promise(() => {}) : { ttlMs: 10_000 },
+    );
+    const client = await connect();
+    client.send({ kind: "renew", leases: ["7", "8"] });
+    const [renewed] = await client.heard({ kind: "renewed" });
+    const [waiting, other] = Object(renewed?.["leases"]);
+    assert.deepEqual([waiting.ttl_ms, other.ttl_ms], [null, 10_000]);
+  });
+});
+
 test("H54 H74: a wrong message is answered with what is allowed, and does no harm", async () => {
   const cases: readonly (readonly [message: unknown, detail: RegExp, code?: string])[] = [
     [5, /^a message must be an object, not a number$/],

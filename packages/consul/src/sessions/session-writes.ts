@@ -1,7 +1,7 @@
 /** Creates, renews and destroys sessions. An agent passes these requests on. */
 import { CaucusError } from "@caucus/base";
 import { TO_HAVE_LEASES } from "@caucus/kv";
-import { isSessionId, leaseOfSession } from "@caucus/kv/internal";
+import { isSessionId, leaseOfSession, subjectsOfLease } from "@caucus/kv/internal";
 import { consulReadsOf, may } from "@caucus/node/internal";
 import { ELECTION_WAIT_MS } from "@caucus/server/internal";
 import { invalid, quote, registryOf } from "@caucus/server/internal/http";
@@ -88,7 +88,10 @@ async function renew(call: ConsulCall, { config }: ConsulContext): Promise<objec
   await leases.renewLease(lease, options).catch((thrown: unknown) => {
     throw CaucusError.from(thrown).reason === "unknown_lease" ? gone() : thrown;
   });
-  const { sessions } = await consulReadsOf(keyValues).session(id, 0, options);
+  const { sessions } = await consulReadsOf(keyValues).session(id, 0, {
+    timeoutMs: ELECTION_WAIT_MS,
+    dependsOn: (state) => subjectsOfLease(state, lease),
+  });
   if (sessions.length === 0) throw gone();
   return sessions.map((each) => sessionBody(each, config));
 }

@@ -20,8 +20,10 @@ import type { ServiceParts } from "./service-parts.ts";
 const TTL_MIN = 2n;
 const PAGE = 1_000;
 
-/** Renewals of one stream that are under way. Answers keep their order. */
+/** Renewals of one stream that are under way. */
 const RENEWALS_MAX = 256;
+/** N206: answers keep their order, unless one has waited this long for the renewal before it. */
+const OVERTAKE_AFTER_MS = 200;
 /** Less than Patroni waits for one node. */
 const RENEWAL_MS_MAX = 3_000;
 
@@ -128,16 +130,34 @@ async function keepAlive({ member, server }: ServiceParts, call: CallContext): P
     // Taken first: the answer must not say that the lease lived at a revision after its end.
     const header = member.header();
     const renewing = ifKnown(ID, (lease) => caller.leases.renewLease(lease, { timeoutMs }));
-    const [renewal] = await Promise.all([renewing, before]);
+    const renewal = await renewing;
+    if (before !== undefined) await inOrderAfter(before);
     await sent(exchange, LeaseResponseSchema, { header, ID, TTL: seconds(renewal?.ttlMs ?? 0) });
   };
-  const underWay: Promise<void>[] = [];
+  const underWay = new Set<Promise<void>>();
+  let last: Promise<void> | undefined;
+  let onAnswer = (): void => {};
   for (let asked = await exchange.read(LeaseRequestSchema); asked !== undefined; ) {
     await pace(server, call);
-    const renewal = renew(asked.ID, underWay.at(-1));
-    renewal.catch((thrown: unknown) => exchange.end(endOfStream(thrown)));
-    if (underWay.push(renewal) >= RENEWALS_MAX) await underWay.shift();
+    const renewal = renew(asked.ID, underWay.size > 0 ? last : undefined);
+    last = renewal;
+    underWay.add(renewal);
+    void renewal
+      .catch((thrown: unknown) => exchange.end(endOfStream(thrown)))
+      .then(() => underWay.delete(renewal) && onAnswer());
+    if (underWay.size >= RENEWALS_MAX) {
+      await new Promise<void>((resolve) => {
+        onAnswer = resolve;
+      });
+    }
     asked = await exchange.read(LeaseRequestSchema);
   }
-  await underWay.at(-1);
+  await Promise.all(underWay);
+}
+
+function inOrderAfter(before: Promise<void>): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(resolve, OVERTAKE_AFTER_MS);
+    void before.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
 }

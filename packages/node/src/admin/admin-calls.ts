@@ -56,7 +56,10 @@ export interface AdminCalls {
   readonly "transfer-leadership": Call<{ readonly label?: number | undefined }, Nothing>;
   readonly explain: Call<{ readonly key: string }, Explanation>;
   /** Leases are sent as text, because JSON numbers lose digits. */
-  readonly "renew-leases": Call<{ readonly leases: readonly string[] }, LeaseTimes>;
+  readonly "renew-leases": Call<
+    { readonly leases: readonly string[]; readonly canBePartial?: boolean },
+    LeaseTimes
+  >;
   readonly "lease-time": Call<{ readonly lease: string }, { readonly remainingMs: number }>;
   readonly "renew-presences": Call<
     { readonly nodes: readonly string[] },
@@ -70,8 +73,10 @@ export interface AdminCalls {
 }
 
 /** The time to live of each lease in ms; 0 if it does not exist. */
-interface LeaseTimes {
+export interface LeaseTimes {
   readonly ttlsMs: readonly number[];
+  /** Only with `canBePartial`: the positions whose times mean nothing. Those leases are sent again. */
+  readonly undecided?: readonly number[];
 }
 
 interface Call<Request, Result> {
@@ -160,8 +165,11 @@ const FIELDS: {
     result: { leader: texts, voters: texts, departure: texts, upgrade: texts },
   },
   "renew-leases": {
-    request: { leases: listOf("leases", lease, RENEWED_LEASES_MAX) },
-    result: { ttlsMs: listOf("times", index, RENEWED_LEASES_MAX) },
+    request: { leases: listOf("leases", lease, RENEWED_LEASES_MAX), canBePartial: optional(flag) },
+    result: {
+      ttlsMs: listOf("times", index, RENEWED_LEASES_MAX),
+      undecided: optional(listOf("positions", index, RENEWED_LEASES_MAX)),
+    },
   },
   "lease-time": { request: { lease }, result: { remainingMs: index } },
   "renew-presences": { request: { nodes: texts }, result: { index } },

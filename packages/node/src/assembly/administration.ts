@@ -18,6 +18,7 @@ import { askMember } from "../admin/ask-member.ts";
 import { parseJson } from "../admin/json-fields.ts";
 import { replyError } from "../api/refusals.ts";
 import { digestKeys } from "../backup/key-digest.ts";
+import { partialAnswer } from "../leases/partial-answer.ts";
 import { CHANGE_TIMEOUT_MS } from "../membership/autopilot/membership-changes.ts";
 import { CATCH_UP_TIMEOUT_MS } from "../membership/autopilot/operator-changes.ts";
 import { WAITING_MAX } from "../replica/leader-routing.ts";
@@ -166,8 +167,11 @@ const RUNNERS: Runners = {
     return {};
   },
   explain: async ({ autopilot }, { key }) => autopilot.explain(key, false),
-  "renew-leases": async (active, { leases }, deadlineMs) => {
-    return { ttlsMs: await active.leases.renew(leases.map(BigInt), deadlineMs) };
+  "renew-leases": async (active, { canBePartial, leases }, deadlineMs) => {
+    const ids = leases.map(BigInt);
+    // A member of 0.5.0 would take an undecided lease for one that has ended.
+    if (canBePartial !== true) return { ttlsMs: await active.leases.renew(ids, deadlineMs) };
+    return active.leases.renewEach(ids, deadlineMs, (each) => partialAnswer(active, each));
   },
   "lease-time": async (active, { lease }) => {
     return { remainingMs: active.leases.remainingMs(BigInt(lease)) };

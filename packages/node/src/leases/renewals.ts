@@ -1,5 +1,5 @@
 import { CaucusError } from "@caucus/base";
-import { type AskLeader, RENEWED_LEASES_MAX } from "../admin/admin-calls.ts";
+import { type AskLeader, type LeaseTimes, RENEWED_LEASES_MAX } from "../admin/admin-calls.ts";
 import type { LeaderRouting } from "../replica/leader-routing.ts";
 import type { RaftMember } from "../replica/raft-member.ts";
 import { waitForRetry } from "../requests/request-deadline.ts";
@@ -7,6 +7,7 @@ import type { Deadline } from "../runtime/deadlines.ts";
 import { stretchedMs } from "../runtime/deadlines.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { LeaseKeeper } from "./lease-keeper.ts";
+import { partialAnswer } from "./partial-answer.ts";
 
 /** Maximum number of renewals that wait on this node. */
 const WAITING_MAX = 20_000;
@@ -27,7 +28,7 @@ export interface RenewalsParts extends Pick<NodeContext, "clock" | "deadlines"> 
 interface ActiveMember {
   readonly raft: RaftMember;
   readonly routing: LeaderRouting;
-  readonly leases: Pick<LeaseKeeper, "renew">;
+  readonly leases: Pick<LeaseKeeper, "renewEach">;
 }
 
 interface Waiting {
@@ -53,7 +54,7 @@ interface Lane {
 export class Renewals {
   readonly #parts: RenewalsParts;
   readonly #first: Lane = { waiting: [], isRunning: false };
-  /** Apart, because one lease whose fate is open holds up all that go with it. */
+  /** Apart, because a batch whose leases must all wait delays the next one. */
   readonly #again: Lane = { waiting: [], isRunning: false };
   #count = 0;
 
@@ -122,8 +123,16 @@ export class Renewals {
   async #attempt(active: ActiveMember, batch: readonly Waiting[]): Promise<void> {
     const { clock, deadlines } = this.#parts;
     try {
-      const ttls = await this.#ask(active, batch);
-      this.#settle(batch, ({ resolve }, place) => resolve(ttls[place] ?? 0));
+      const { ttlsMs, undecided } = await this.#ask(active, batch);
+      const again = new Set(undecided);
+      for (const [position, waiting] of batch.entries()) {
+        if (!again.has(position))
+          this.#settle([waiting], ({ resolve }) => resolve(ttlsMs[position] ?? 0));
+      }
+      this.#add(
+        this.#again,
+        batch.filter((_, position) => again.has(position)),
+      );
     } catch (thrown) {
       const error = CaucusError.from(thrown);
       for (const waiting of batch) waiting.error = error;
@@ -135,26 +144,27 @@ export class Renewals {
     }
   }
 
-  #settle(batch: readonly Waiting[], settle: (waiting: Waiting, place: number) => void): void {
-    for (const [place, waiting] of batch.entries()) {
+  #settle(batch: readonly Waiting[], settle: (waiting: Waiting) => void): void {
+    for (const waiting of batch) {
       if (waiting.isOver) continue;
       this.#count--;
       this.#parts.deadlines.drop(waiting.deadline);
-      settle(waiting, place);
+      settle(waiting);
     }
   }
 
-  async #ask(active: ActiveMember, batch: readonly Waiting[]): Promise<readonly number[]> {
+  async #ask(active: ActiveMember, batch: readonly Waiting[]): Promise<LeaseTimes> {
     const { administration, clock } = this.#parts;
     const { route } = active.routing;
     if (route.kind === "none") throw new CaucusError("no_leader", "no leader is known");
     const attemptMs = stretchedMs(ATTEMPT_MS, active.raft.electionTimeoutMs);
     if (route.kind === "self") {
       const leases = batch.map(({ lease }) => lease);
-      return active.leases.renew(leases, clock.monotonicMs() + attemptMs);
+      return active.leases.renewEach(leases, clock.monotonicMs() + attemptMs, (each) =>
+        partialAnswer(this.#parts, each),
+      );
     }
     const leases = batch.map(({ lease }) => lease.toString());
-    const answer = await administration.askLeader("renew-leases", { leases }, attemptMs);
-    return answer.ttlsMs;
+    return administration.askLeader("renew-leases", { leases, canBePartial: true }, attemptMs);
   }
 }

@@ -5,6 +5,9 @@ import { leaseId } from "@caucus/server/internal/http";
 
 /** The most leases that one client can be renewing at a time. */
 const UNDER_WAY_MAX = 5_000;
+/** N206: once the first lease of a message is renewed, the answer waits this long for the others. */
+const STRAGGLER_WAIT_MS = 1_000;
+const UNDECIDED = "the renewal takes longer than the others of its message; send it again";
 
 /** Renews the leases of one client. */
 export class LeaseRenewals {
@@ -26,7 +29,24 @@ export class LeaseRenewals {
       throw CaucusError.overloaded(`${limit}; wait for the answers first`);
     }
     this.#underWay += leases.length;
-    return Promise.all(leases.map((lease) => this.#renewOne(lease)));
+    return new Promise((resolve) => {
+      const answers: RenewedLeaseBody[] = leases.map((lease) => ({
+        id: `${lease}`,
+        ttl_ms: null,
+        reason: UNDECIDED,
+      }));
+      let timer: NodeJS.Timeout | undefined;
+      const answer = (): void => {
+        clearTimeout(timer);
+        resolve([...answers]);
+      };
+      const renewals = leases.map(async (lease, position) => {
+        const renewed = await this.#renewOne(lease);
+        answers[position] = renewed;
+        if (renewed.ttl_ms) timer ??= setTimeout(answer, STRAGGLER_WAIT_MS);
+      });
+      void Promise.all(renewals).then(answer);
+    });
   }
 
   async #renewOne(lease: bigint): Promise<RenewedLeaseBody> {

@@ -39,7 +39,9 @@ export function subjectsOfLease(state: PointReader, lease: bigint): Subjects {
   // K55: any write of its key may end a disposable lease.
   if (record === undefined || record.isDisposable === true) return undefined;
   if (record.consulSession === undefined) return [ofLease(lease)];
-  return undefined;
+  const { node, nodeChecks, serviceChecks } = record.consulSession;
+  const checks = [...nodeChecks, ...serviceChecks].map((id) => ofCheck(node, id));
+  return [ofLease(lease), ofNode(node), ...checks];
 }
 
 /** What decides about a principal's rights: the records that are read to find them. */
