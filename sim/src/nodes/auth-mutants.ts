@@ -28,7 +28,7 @@ export const AUTH_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "rights refused from stale state",
-    node("auth/checked-caller", "await this.#access.catchUp(maxStaleMs);", ";"),
+    node("auth/checked-caller", "await this.#access.catchUp(maxStaleMs).catch(cannotCheck);", ";"),
   ),
   mutant(
     "rights not checked again after a read",

@@ -4,6 +4,7 @@ import {
   type AuthView,
   type Command,
   listAuthRecords,
+  type Principal,
   type RecordIn,
   readAuthRecord,
   readCounters,
@@ -11,8 +12,8 @@ import {
   type StateReader,
   type TokenRecord,
 } from "@caucus/kv";
-import { hasEtcdUsers } from "@caucus/kv/internal";
-import type { KeyValues, WriteResult } from "../api/kv-service.ts";
+import { hasEtcdUsers, subjectsOfRights } from "@caucus/kv/internal";
+import type { KeyValues, ReadOptions, WriteResult } from "../api/kv-service.ts";
 import type { Leases } from "../api/lease-service.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import { ExpiringCredentials } from "./expiring-credentials.ts";
@@ -120,6 +121,12 @@ export class AccessControl {
       });
     this.#catchUps.set(maxStaleMs, shared);
     return shared;
+  }
+
+  /** @internal N102: a read that waits only until the principal's rights are at most this old. */
+  rightsWithin(principal: Principal, maxStaleMs: number): ReadOptions {
+    const consistency = maxStaleMs === 0 ? "linearizable" : "local";
+    return { consistency, maxStaleMs, dependsOn: () => subjectsOfRights(this.view(), principal) };
   }
 
   /** Writes on the node's own behalf. */

@@ -43,6 +43,7 @@ export class CheckedCaller implements Caller {
   readonly #credential: Credential;
   #permissions: Permissions | undefined;
   #demands: readonly RequiredPermission[] = [];
+  #nextRefresh: Promise<unknown> | undefined;
 
   constructor(
     access: AccessControl,
@@ -107,13 +108,7 @@ export class CheckedCaller implements Caller {
 
   /** Catches up first. Nothing has been done yet, whatever goes wrong. */
   async checkAnew(demands: readonly RequiredPermission[], maxStaleMs = 0): Promise<void> {
-    try {
-      if (this.isRevocable) await this.#access.catchUp(maxStaleMs);
-    } catch (thrown) {
-      const { code, retryAfterSeconds } = CaucusError.from(thrown);
-      const message = `this node can't check the credential now, because its cluster does not answer (${code})`;
-      throw new CaucusError("unavailable", message, { outcome: "not_applied", retryAfterSeconds });
-    }
+    if (this.isRevocable) await this.#access.catchUp(maxStaleMs).catch(cannotCheck);
     if (maxStaleMs > 0 && this.denial(demands) !== undefined) await this.checkAnew(demands);
     else this.check(demands);
   }
@@ -126,7 +121,27 @@ export class CheckedCaller implements Caller {
   async require(demands: readonly RequiredPermission[]): Promise<void> {
     if (this.hasAtOnce(demands)) return;
     const isGrave = demands.some(({ kind }) => kind === "right" || kind === "secret");
-    await this.checkAnew(demands, isGrave ? 0 : RIGHTS_STALE_MS_MAX);
+    // A backup makes its own read, but the routes behind other grave rights expect the latest state.
+    const isBackup = demands.every((each) => each.kind === "right" && each.right === "backup");
+    const { principal } = this;
+    if (principal !== undefined && this.isRevocable && (isBackup || !isGrave)) {
+      await this.#refreshRights(principal, isGrave ? 0 : RIGHTS_STALE_MS_MAX);
+      if (this.denial(demands) === undefined) return;
+    }
+    await this.checkAnew(demands);
+  }
+
+  /** One message can renew a thousand leases, so calls share a read that has not begun yet. */
+  #refreshRights(principal: Principal, maxStaleMs: number): Promise<unknown> {
+    const access = this.#access;
+    const read = (): Promise<unknown> =>
+      access.service.history(access.rightsWithin(principal, maxStaleMs)).catch(cannotCheck);
+    if (maxStaleMs === 0) return read();
+    this.#nextRefresh ??= Promise.resolve().then(() => {
+      this.#nextRefresh = undefined;
+      return read();
+    });
+    return this.#nextRefresh;
   }
 
   hold(demands: readonly RequiredPermission[], end: (error: CaucusError) => void): Hold {
@@ -183,6 +198,12 @@ export class CheckedCaller implements Caller {
     this.refused(error);
     throw error;
   }
+}
+
+function cannotCheck(thrown: unknown): never {
+  const { code, retryAfterSeconds } = CaucusError.from(thrown);
+  const message = `this node can't check the credential now, because its cluster does not answer (${code})`;
+  throw new CaucusError("unavailable", message, { outcome: "not_applied", retryAfterSeconds });
 }
 
 /** Gossip and metrics are needed most when there is no leader. */

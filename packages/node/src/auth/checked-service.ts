@@ -282,6 +282,9 @@ export class CheckedService implements KeyValues, Leases {
 
   #recent<Options extends ReadOptions>(options: Options): Options {
     if (options.consistency !== "local" || !this.#authorizer.isRevocable) return options;
+    const { principal } = this.#authorizer;
+    if (principal !== undefined && options.maxStaleMs === undefined)
+      return withFields(options, this.#access.rightsWithin(principal, RIGHTS_STALE_MS_MAX));
     const { maxStaleMs = RIGHTS_STALE_MS_MAX } = options;
     return withFields(options, { maxStaleMs: Math.min(maxStaleMs, RIGHTS_STALE_MS_MAX) });
   }

@@ -2,6 +2,7 @@ import { createHmac, hash, randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { type Allowance, assert, CaucusError, putNewest, TokenBuckets } from "@caucus/base";
+import { subjectOfUser } from "@caucus/kv/internal";
 import { type AccessControl, isUserName, type RecordIn, USER_PREFIXES } from "@caucus/node";
 import type { NodeSecurity } from "@caucus/security";
 import { createSignInToken, hashPassword, isPasswordOf } from "@caucus/security/internal";
@@ -93,7 +94,9 @@ export class Passwords {
     const { name, ttlMs } = request;
     requireTls(call.arrival.socket);
     this.#countFailures(call, name, 0);
-    await access.catchUp();
+    // N205: etcd's clients sign in before they open a stream, also for a watch or for renewals.
+    const subjects = [USER_PREFIXES.password + name].filter(isUserName).map(subjectOfUser);
+    await access.service.history({ dependsOn: () => subjects });
     const address = clientNetwork(call.peer.source);
     const queue = this.#known.has(address) ? "known" : "unknown";
     const passwordId = await this.#inTurn(queue, () => this.#check(call, request));
