@@ -4,6 +4,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { CaucusError } from "@caucus/base";
+import type { BackupOptions, Client } from "@caucus/client";
 import { type BackupSummary, readBackup, readManifest, restoreBackup } from "@caucus/node";
 import { copyBackup, saveBackup } from "../../daemon/backup/backup-file.ts";
 import { type ByteSink, type CliCommand, defineCommand } from "../../framework/command/command.ts";
@@ -23,13 +24,40 @@ export const BACKUP_FILE = {
   doc: "A backup, also one that etcdctl snapshot save has made of Caucus, or - for standard input.",
 } as const;
 
+/** About twice the longest deletion in docs/performance.md. */
+const APPLYING_WAIT_MS = 300_000;
+
+/** A node that is ready has a leader. If its backup does not begin, it is still applying earlier writes. */
+async function* onceApplied(
+  client: Client,
+  flags: ClientFlags,
+  options: BackupOptions,
+  onWait: () => void,
+): AsyncGenerator<Uint8Array> {
+  const waitMs = flags.timeoutMs === CLIENT_SCHEMA.timeoutMs.default ? APPLYING_WAIT_MS : 0;
+  const endMs = performance.now() + waitMs;
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return yield* client.backup(options);
+    } catch (thrown) {
+      // A timeout always comes before the first byte.
+      if (CaucusError.from(thrown).code !== "timeout" || performance.now() >= endMs) throw thrown;
+      const nodes = flags.endpoint.map((endpoint) =>
+        client.health(endpoint).catch(() => undefined),
+      );
+      if (!(await Promise.all(nodes)).some((node) => node?.ready)) throw thrown;
+      if (attempt === 1) onWait();
+    }
+  }
+}
+
 export const BACKUP_COMMAND: CliCommand = defineCommand<ClientFlags & { readonly local: boolean }>({
   name: "backup",
   otherWords: ["snapshot"],
   summary: "saves a backup of a running cluster",
   about: [
     "Saves keys, leases, locks, rights and policies as they were at one revision, with every write that was acknowledged before. The node compares the keys with a second member. Needs the right backup.",
-    "FILE is replaced only by a whole and verified backup. Anything less ends with an error. The timeout is for the backup to begin.",
+    "FILE is replaced only by a whole and verified backup. Anything less ends with an error. The timeout is for the backup to begin. While it has its default value, the command also waits up to five minutes for a large deletion to end.",
     "See also caucus backup verify, show and status, and caucus restore.",
   ],
   positionals: [{ name: "FILE", doc: "Where to save it, or - for standard output." }],
@@ -44,9 +72,13 @@ export const BACKUP_COMMAND: CliCommand = defineCommand<ClientFlags & { readonly
   async run(flags, context, [file = ""]) {
     const client = clientOf(flags);
     const consistency = flags.local ? "local" : "linearizable";
+    const onWait = (): void =>
+      void context.stderr.write(
+        "waiting for the node to apply earlier writes, such as a large deletion\n",
+      );
     const download = (signal?: AbortSignal): AsyncIterable<Uint8Array> =>
       withProgress(
-        client.backup({ consistency, ...(signal && { signal }) }),
+        onceApplied(client, flags, { consistency, ...(signal && { signal }) }, onWait),
         createProgressBar({ sink: context.stderr }),
         "saved",
       );
@@ -58,7 +90,11 @@ export const BACKUP_COMMAND: CliCommand = defineCommand<ClientFlags & { readonly
       const { code, message } = CaucusError.from(thrown);
       if (flags.local || (code !== "no_leader" && code !== "timeout"))
         return unwritable(file === "-" ? "the output" : file, thrown);
-      throw new CaucusError(code, `${message}. Without a leader, --local saves what one node has`);
+      const hint = code === "timeout" ? " A large deletion delays a backup until it ends." : "";
+      throw new CaucusError(
+        code,
+        `${message}.${hint} Without a leader, --local saves what one node has`,
+      );
     });
     const stdout =
       file === "-"
