@@ -72,6 +72,8 @@ export class NodeProcess implements NodePeer, DirectoryOwner {
   /** The reason that autopilot has logged in the current event. */
   loggedReason: string | undefined;
   rpc: VirtualRpc | undefined;
+  /** Until this virtual time it applies nothing, as during a long entry. */
+  appliesFromMs = 0;
   readonly #world: NodesWorld;
   readonly #session: DiskSession;
   readonly #loop: EventLoop;
@@ -97,6 +99,7 @@ export class NodeProcess implements NodePeer, DirectoryOwner {
     const { directory } = machine;
     const { storage, session } = directory.open(this);
     this.#session = session;
+    storage.stateStore.isBackedUp = () => world.scheduler.nowMs < this.appliesFromMs;
     const { cluster, memberKey, startCounter } = directory.identity;
     this.#votersMs = world.scheduler.nowMs;
     this.#wasBound = cluster !== undefined;

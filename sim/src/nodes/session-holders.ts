@@ -39,6 +39,8 @@ const LOCK_DELAYS_MS = [0, 500, 2_000];
 const TIMEOUT_MS = 1_000;
 /** The mean pause between two calls of a client. */
 const PAUSE_MS = 300;
+/** For how long a leader puts off applying the end of a session. */
+const APPLY_DELAY_MS = 300;
 /** What a client does next; the more often listed, the more likely. */
 const ACTIONS = [
   ...Array.from({ length: 6 }, () => ["acquire", "renew"] as const).flat(),
@@ -197,6 +199,7 @@ export class SessionHolders {
       if (process === undefined) return;
       const action = this.#dice.pick(ACTIONS);
       if (action === "abandon") return counters.add("session abandoned");
+      if (action === "destroy" || action === "fail") this.#renewBehindEnd(scene, session, ttlMs);
       if (action === "renew") await this.#renew(scene, process, session, ttlMs);
       else if (action === "fail") await this.#failHost(scene, process);
       else if (action !== "destroy") await this.#contend(scene, process, session, action);
@@ -205,6 +208,16 @@ export class SessionHolders {
         const answer = await write(process, { kind: "destroy-consul-session", id: session.id });
         if (answer !== undefined) counters.add("session destroyed");
       }
+    }
+  }
+
+  /** Renews at a leader that has not applied the session's end yet, while its followers may have. */
+  #renewBehindEnd(scene: Scene, session: KnownSession, ttlMs: number): void {
+    const { machines, scheduler } = this.#world;
+    for (const { process } of machines) {
+      if (process?.status.role !== "leader" || process.identity.cluster !== scene.cluster) continue;
+      process.appliesFromMs = scheduler.nowMs + APPLY_DELAY_MS;
+      scheduler.after(APPLY_DELAY_MS / 2, () => void this.#renew(scene, process, session, ttlMs));
     }
   }
 
@@ -221,6 +234,8 @@ export class SessionHolders {
         service.renewLease(lease, { timeoutMs: TIMEOUT_MS }),
       );
       checker.promised(session, sentMs + ttlMs);
+      if (session.endedMs < sentMs)
+        this.#world.suite.report("N85: No Ended Session Is Renewed", `${session.id} was renewed`);
       counters.add("session renewed");
     } catch (thrown) {
       const isGone = thrown instanceof CaucusError && thrown.reason === "unknown_lease";

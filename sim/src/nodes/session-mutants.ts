@@ -52,4 +52,12 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     "consul: session outlives a removed node",
     kv("core/registry/registry-changes", "this.#lost?.push({ node: name, check: undefined });", ""),
   ),
+  mutant(
+    "consul: session renewed behind its unapplied end",
+    patchesOf("node")("replica/unapplied-entries", "this.#subjects.has(subject)", "false"),
+  ),
+  mutant(
+    "consul: session renewed behind the unapplied failure of its check",
+    kv("core/subjects/subjects", "ofNode(node), ...checks]", "ofNode(node)]"),
+  ),
 ];
