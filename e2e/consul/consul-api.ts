@@ -1,7 +1,7 @@
 /** Calls Consul's routes of a real node, as `curl` does. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
+import { type Agent, type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
 import { request as requestByTls } from "node:https";
 import { text } from "node:stream/consumers";
 import { eventually } from "@caucus/base/testing";
@@ -27,8 +27,14 @@ export interface HealthEntry {
 export class ConsulApi {
   readonly #node: Endpoint;
   readonly #headers: Readonly<Record<string, string>>;
+  readonly #agent: Agent | false;
 
-  constructor(node: Endpoint, headers: Readonly<Record<string, string>> = {}) {
+  constructor(
+    node: Endpoint,
+    headers: Readonly<Record<string, string>> = {},
+    agent: Agent | false = false,
+  ) {
+    this.#agent = agent;
     this.#node = node;
     this.#headers = headers;
   }
@@ -38,7 +44,7 @@ export class ConsulApi {
     const [, method = "GET", path = ""] = /^(?:([A-Z]+) )?(.*)$/.exec(line) ?? [];
     const { apiAddress, tls } = this.#node;
     const place = `${apiAddress}${path.startsWith("/") ? "" : "/v1/"}${path}`;
-    const options = { method, headers: this.#headers, agent: false };
+    const options = { method, headers: this.#headers, agent: this.#agent };
     const sent =
       tls === undefined
         ? request(`http://${place}`, options)

@@ -21,6 +21,7 @@ export {
 } from "./import/follow-store.ts";
 export { type ReplayedSource, replayStore } from "./import/replay-store.ts";
 export type { KeyChange, SourceRights } from "./import/store-copy.ts";
+export { KvStateMachine } from "./replica/kv-state-machine.ts";
 export {
   AGENT_TOKEN_HEADER,
   ASKS_OTHERS_HEADER,
