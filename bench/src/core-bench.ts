@@ -122,6 +122,7 @@ async function startMembers(
     if (isCreator) await written(logStore, createInitialBatch(configuration));
     const self = voters[position] as string;
     const driver = new RaftDriver({
+      canShareBytes: true,
       self,
       cluster: "0".repeat(32),
       startCounter: 1,

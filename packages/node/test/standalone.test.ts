@@ -116,6 +116,86 @@ test("a start that can't succeed names its cause, and frees the directory and th
   assert.match(`${await alone.ended}`, /a bug in apply/);
 });
 
+test("N210: members agree although the application reuses and changes its arrays", async (t) => {
+  const start = await starter(t, undefined);
+  const apply = (digits: number, command: Uint8Array) => {
+    const state = digits * 10 + (command[0] ?? 0);
+    command.fill(9);
+    return { state, result: state };
+  };
+  const options = {
+    rules: { ...rules, apply },
+    raftDriver: {},
+    raft: { bytesPerMessageMax: 2 ** 26 },
+  };
+  const first = await start(1, { ...options, join: [] });
+  const { driver } = await count([first], 0);
+  const propose = (command: Uint8Array) =>
+    new Promise((done) => driver.propose(command, Infinity, done));
+  const [reused, largest] = [Buffer.alloc(1), Buffer.alloc(12 * 2 ** 20)];
+  for (const digit of [1, 2]) await propose(largest.fill(digit));
+  await Promise.all([3, 4, 5].map((digit) => propose(reused.fill(digit))));
+  assert.equal(first.state, 12_345);
+  const late = await start(2, options);
+  await eventually("the late member has caught up", () => late.state > 10_000);
+  assert.equal(late.state, 12_345);
+});
+
+test("N210: a wrong argument is refused, and the member goes on", async (t) => {
+  const alone = await (await starter(t, undefined))(1, { join: [] });
+  const { driver } = await count([alone], 0);
+  const [one, done] = [Uint8Array.of(1), () => {}];
+  for (const [method, given, message] of [
+    ["propose", ["hello", Infinity, done], /a Uint8Array, not of type string/],
+    ["propose", [Uint16Array.of(256), Infinity, done], /not of type Uint16Array/],
+    ["propose", [new Uint8Array(12 * 2 ** 20 + 1), Infinity, done], /at most 12582912 bytes/],
+    ["propose", [one, done], /deadlineMs must be a number/],
+    ["propose", [one, Infinity], /done must be a function/],
+    ["read", [Number.NaN, done], /deadlineMs .* not NaN/],
+    ["changeMembership", [{}, Infinity], /done must be/],
+    ["transferLeadership", [], /done must be/],
+    ["compact", [1.5], /upTo must be an integer/],
+  ] as const)
+    assert.throws(() => Reflect.apply(driver[method], driver, given), {
+      code: "invalid_argument",
+      message,
+    });
+  await count([alone], 1);
+  assert.equal(alone.state, 1);
+  const { members, voters } = driver.status().configuration;
+  const change = (to: object) =>
+    new Promise<string>((resolve) =>
+      driver.changeMembership({ voters, learners: [], members, ...to }, Infinity, ({ kind }) =>
+        resolve(kind),
+      ),
+    );
+  const member = { ...members[0], apiAddress: "given" };
+  for (const wrong of [{ learners: undefined }, { members: [{ ...member, apiAddress: 80 }] }])
+    assert.equal(await change(wrong), "invalid");
+  assert.equal(await change({ members: [member] }), "changed");
+  member.apiAddress = "changed later";
+  assert.equal(driver.status().configuration.members[0]?.apiAddress, "given");
+});
+
+test("N210: rules that would lose the state stop their member, and say why", async (t) => {
+  for (const [wrong, message] of [
+    [{ apply: () => 1 }, /must return { state, result }/],
+    [{ apply: async () => ({ state: 1, result: 1 }) }, /must be synchronous/],
+    [{ encode: JSON.stringify }, /rules.encode must be a Uint8Array/],
+  ] as const) {
+    const alone = await (await starter(t, undefined))(1, {
+      join: [],
+      rules: { ...rules, ...wrong },
+    });
+    const { driver } = await count([alone], 0);
+    for (let time = 0; time < 20; time++) driver.propose(Uint8Array.of(1), Infinity, () => {});
+    assert.match(
+      await eventually("it stops", () => driver.status().poisoned?.message ?? false),
+      message,
+    );
+  }
+});
+
 async function starter(t: TestContext, secret: string | undefined) {
   const folder = mkdtempSync(join(tmpdir(), "caucus-raft-"));
   const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);

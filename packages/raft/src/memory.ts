@@ -4,5 +4,5 @@
  */
 export { MemoryLogStore } from "./memory/memory-log-store.ts";
 export { MemoryNetwork } from "./memory/memory-network.ts";
-export type { StateRules } from "./memory/memory-state-machine.ts";
 export { MemoryStateMachine } from "./memory/memory-state-machine.ts";
+export type { StateRules } from "./memory/state-rules.ts";

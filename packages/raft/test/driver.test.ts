@@ -30,6 +30,23 @@ test("a proposal is answered with the result of applying it, after it is durable
   assert.ok(outcome?.kind === "applied" && outcome.result === "did a");
 });
 
+test("N210: a proposer and a transport may fill their buffers again at once", () => {
+  const [leader, follower, data] = [
+    startLeader(),
+    createDriver({ voters: [1, 2, 3] }),
+    command("a"),
+  ];
+  const entries = [{ index: 2, term: 5, kind: "command", data } as const];
+  const head = { from: keyOf(2), to: keyOf(1), term: 5, readRound: 0, commit: 2 };
+  leader.driver.propose(data, NEVER_MS, () => {});
+  follower.driver.receive([
+    { kind: "append", ...head, previousIndex: 1, previousTerm: 1, entries },
+  ]);
+  data.fill(0);
+  for (const fixture of [leader, follower]) fixture.settle();
+  assert.deepEqual([leader.state.commands, follower.state.commands], [["a"], ["a"]]);
+});
+
 test("proposals of one turn are one batch", () => {
   const fixture = startLeader();
   let writes = 0;

@@ -68,6 +68,7 @@ export class RaftMember {
       startCounter: parts.identity.current.startCounter,
       raftConfig: parts.raftConfig,
       driverConfig: parts.driverConfig,
+      canShareBytes: true,
       logStore,
       logState,
       stateMachine: new KvStateMachine(parts.state, {

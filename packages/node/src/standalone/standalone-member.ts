@@ -23,6 +23,12 @@ import { GrpcNodeRpc } from "../runtime/node-rpc.ts";
 
 const JOIN_TIMEOUT_MS = 10_000;
 const CLOSE_GRACE_MS = 200;
+/**
+ * A gRPC message has up to 16 MiB: 1 MiB of earlier messages, an append, and the command that reaches the
+ * append's limit. A larger one would never arrive, and would hold up all later commands.
+ */
+const COMMAND_BYTES_MAX: number = 12 * 1_024 * 1_024;
+const APPEND_BYTES_MAX: number = 2 * 1_024 * 1_024;
 
 export class StandaloneMember<Result> {
   readonly #node: LocalNode;
@@ -131,7 +137,11 @@ export class StandaloneMember<Result> {
       self: self.key,
       cluster,
       startCounter,
-      raftConfig: config.raft,
+      raftConfig: {
+        ...config.raft,
+        bytesPerMessageMax: Math.min(config.raft.bytesPerMessageMax, APPEND_BYTES_MAX),
+      },
+      commandBytesMax: COMMAND_BYTES_MAX,
       driverConfig: config.raftDriver,
       logStore: storage.logStore,
       logState: this.#logState,

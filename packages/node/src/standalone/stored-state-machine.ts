@@ -21,6 +21,7 @@ import {
   type StateMachine,
   writeSnapshotMeta,
 } from "@caucus/raft";
+import { checkedRules } from "@caucus/raft/internal";
 import type { StateRules } from "@caucus/raft/memory";
 import { differenceOf } from "../replica/state-snapshot.ts";
 
@@ -55,7 +56,7 @@ export class StoredStateMachine<State, Result> implements StateMachine<Result> {
 
   /** @throws DecodeError if the store holds something else */
   constructor(rules: StateRules<State, Result>, store: StateStore) {
-    this.#rules = rules;
+    this.#rules = checkedRules(rules);
     this.#store = store;
     const records = store.scan({ from: new Uint8Array(0), to: undefined, limit: PIECES_MAX });
     this.#now =
@@ -179,7 +180,7 @@ export class StoredStateMachine<State, Result> implements StateMachine<Result> {
     const meta = readSnapshotMeta(reader);
     return {
       meta,
-      state: this.#rules.decode(new Uint8Array(reader.bytes())),
+      state: this.#rules.decode(reader.bytes()),
       pieces: records.length,
     };
   }

@@ -6,6 +6,7 @@
  */
 import { objectionTo } from "./check-message.ts";
 import type { Entry } from "./entry.ts";
+import { copyBytes } from "./given-bytes.ts";
 import type { LogIndex, MemberKey, Term } from "./identity.ts";
 import type { LoggedConfiguration } from "./membership/configuration-log.ts";
 import type { MembershipChange } from "./membership/plan-change.ts";
@@ -137,6 +138,11 @@ export class Raft {
   }
 
   propose(data: Uint8Array, isAwaited: boolean = false): Appended | ProposalRefusal {
+    return this.proposeShared(copyBytes("a command", data), isAwaited);
+  }
+
+  /** @internal Like `propose`, but the log keeps `data` itself, which must never change. */
+  proposeShared(data: Uint8Array, isAwaited: boolean): Appended | ProposalRefusal {
     return propose(this.#state, data, isAwaited);
   }
 

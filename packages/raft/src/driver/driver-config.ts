@@ -125,4 +125,8 @@ export interface RaftDriverParts<Result = unknown> {
   readonly nowMs: () => number;
   readonly observer?: DriverObserver;
   readonly logger?: Logger;
+  /** @internal The largest command that the transport can deliver. Default: no limit. */
+  readonly commandBytesMax?: number;
+  /** @internal The owner checks its commands and never changes their bytes, so the driver copies none. */
+  readonly canShareBytes?: boolean;
 }

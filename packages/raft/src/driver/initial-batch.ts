@@ -1,5 +1,6 @@
 import { assert } from "@caucus/base";
 import type { Configuration } from "../core/configuration.ts";
+import { copyBytes } from "../core/given-bytes.ts";
 import { encodeConfiguration } from "../wire/configuration-codec.ts";
 import type { LogBatch, LogState } from "./ports.ts";
 
@@ -22,7 +23,7 @@ export function createInitialBatch(
         index: place + 2,
         term: 1,
         kind: "command" as const,
-        data: command,
+        data: copyBytes("a command", command),
       })),
     ],
     install: undefined,

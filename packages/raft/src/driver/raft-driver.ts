@@ -10,6 +10,7 @@
 import { assert, BoundedQueue, type Logger, silentLogger } from "@caucus/base";
 import type { SnapshotMeta } from "../core/configuration.ts";
 import type { Entry } from "../core/entry.ts";
+import { copyBytes } from "../core/given-bytes.ts";
 import type { LogIndex, MemberKey, Term } from "../core/identity.ts";
 import type { MembershipChange } from "../core/membership/plan-change.ts";
 import type { Message } from "../core/message.ts";
@@ -23,6 +24,13 @@ import { ApplyTurns } from "./apply-turns.ts";
 import { BatchTimer, type EntryStages } from "./batch-timer.ts";
 import type { RaftDriverParts } from "./driver-config.ts";
 import { DriverLog, lostCommits } from "./driver-log.ts";
+import {
+  checkCallback,
+  checkIndex,
+  checkRequest,
+  copyEntry,
+  copyMessage,
+} from "./given-arguments.ts";
 import { LagMeter } from "./lag-meter.ts";
 import { LogCompactor } from "./log-compactor.ts";
 import type {
@@ -192,9 +200,10 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
   }
 
   /**
-   * Appends a command if this node leads. Calls `done` exactly once.
+   * Appends a copy of a command if this node leads. Calls `done` exactly once.
    * `deadlineMs` is monotonic time. With `isAwaited`, somebody waits on another member until that has
    * applied the entry, so its commit is told at once.
+   * @throws CaucusError `invalid_argument` for a wrong type or size, without calling `done`
    */
   propose(
     data: Uint8Array,
@@ -202,7 +211,10 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     done: (outcome: ProposalOutcome<Result>) => void,
     isAwaited: boolean = false,
   ): void {
-    const begun = this.#tryPropose(data, isAwaited);
+    checkRequest(deadlineMs, done);
+    const { canShareBytes, commandBytesMax } = this.#parts;
+    const command = canShareBytes ? data : copyBytes("a command", data, commandBytesMax);
+    const begun = this.#tryPropose(command, isAwaited);
     if (begun.kind === "appended") {
       this.#proposals.add(begun.index, begun.term, deadlineMs, done);
       this.#turns.soon();
@@ -221,6 +233,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     done: (outcome: ReadOutcome) => void,
     until: "confirmed" | "applied" = "applied",
   ): void {
+    checkRequest(deadlineMs, done);
     if (this.#isStopped) {
       done({ kind: "stopped" });
     } else if (this.#reads.isFull()) {
@@ -238,6 +251,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     deadlineMs: number,
     done: (outcome: ChangeOutcome) => void,
   ): void {
+    checkRequest(deadlineMs, done);
     this.#endRest();
     const begun = this.#isStopped ? STOPPED : this.#raft.changeMembership(change);
     if (begun.kind === "appended") {
@@ -253,6 +267,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     target: MemberKey | undefined,
     done: (outcome: TransferOutcome) => void,
   ): void {
+    checkCallback(done);
     this.#endRest();
     const begun = this.#isStopped ? ABORTED : this.#raft.transferLeadership(target);
     if (begun.kind === "started") {
@@ -268,6 +283,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
    * Compacts the log up to `upTo`, but not beyond the durable state. Returns the compacted index.
    */
   compact(upTo: LogIndex = Number.MAX_SAFE_INTEGER): LogIndex {
+    checkIndex("upTo", upTo);
     if (!this.#isStopped) {
       this.#compactor.compactTo(upTo, this.#appliedIndex, this.#snapshots.streamingIndex());
     }
@@ -279,9 +295,10 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     this.#counts.messagesReceived += messages.length;
     for (const message of messages) {
       if (message.to !== this.#parts.self) continue;
+      const kept = this.#parts.canShareBytes ? message : copyMessage(message);
       // If the inbox is full, drop messages, as a network might drop them. Raft repeats the
       // important ones.
-      if (!this.#inbox.push(message)) this.#counts.messagesDropped += 1;
+      if (!this.#inbox.push(kept)) this.#counts.messagesDropped += 1;
     }
     this.#turns.soon();
   }
@@ -381,7 +398,7 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     if (this.#proposals.isFull()) {
       return { kind: "overloaded", limit: `${this.#parts.driverConfig.proposalsMax} proposals` };
     }
-    return this.#raft.propose(data, isAwaited);
+    return this.#raft.proposeShared(data, isAwaited);
   }
 
   /**
@@ -498,7 +515,9 @@ export class RaftDriver<Result = unknown> implements PeerHandler {
     const offered: AppliedEntry[] = committed.map((entry) => {
       const { index, configuration } = this.#raft.configurationAt(entry.index);
       const { index: at, term } = entry;
-      return { entry, meta: { index: at, term, configuration, configurationIndex: index } };
+      // The log may still send this entry to others after the state machine has changed its bytes.
+      const given = this.#parts.canShareBytes ? entry : copyEntry(entry);
+      return { entry: given, meta: { index: at, term, configuration, configurationIndex: index } };
     });
     const results = this.#applying.apply(offered);
     assert(results.length <= committed.length, "there must be one result per applied entry");

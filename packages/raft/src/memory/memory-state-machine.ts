@@ -6,17 +6,7 @@ import type {
   SnapshotSource,
   StateMachine,
 } from "../driver/ports.ts";
-
-/** Defines an application's state: one immutable value, which each command replaces. */
-export interface StateRules<State, Result> {
-  readonly initial: State;
-  /** Must depend only on its arguments, because every member computes it separately. */
-  apply(state: State, command: Uint8Array): { readonly state: State; readonly result: Result };
-  /** Encodes the state for members that are too far behind to be sent every command. */
-  encode(state: State): Uint8Array;
-  /** Must throw for bytes that `encode` can't have produced. */
-  decode(bytes: Uint8Array): State;
-}
+import { checkedRules, type StateRules } from "./state-rules.ts";
 
 /**
  * A state machine whose state is kept in memory and sent as a single snapshot chunk. A durable log beside it
@@ -37,7 +27,7 @@ export class MemoryStateMachine<State, Result> implements StateMachine<Result> {
   #received: State | undefined;
 
   constructor(rules: StateRules<State, Result>) {
-    this.#rules = rules;
+    this.#rules = checkedRules(rules);
     this.#state = rules.initial;
   }
 

@@ -28,7 +28,7 @@ export function planChange(current: Configuration, change: MembershipChange): Pl
   const outgoing = sameKeys(current.voters, change.voters) ? [] : current.voters;
   const known = new Map<MemberKey, Member>();
   for (const key of outgoing) known.set(key, memberOf(current, key) as Member);
-  for (const member of change.members) known.set(member.key, member);
+  for (const member of change.members) known.set(member.key, { ...member });
   const removed = [...current.removed];
   for (const key of current.learners) {
     if (!known.has(key)) removed.push(key);
@@ -61,6 +61,8 @@ export function leaveJoint(joint: Configuration): Configuration {
 }
 
 function firstProblem(current: Configuration, change: MembershipChange): string | undefined {
+  for (const field of ["voters", "learners", "members"] as const)
+    if (!Array.isArray(change?.[field])) return `${field} must be an array`;
   const wanted = [...change.voters, ...change.learners];
   if (change.voters.length === 0) return "voters must have at least one member";
   const joint = new Set([...wanted, ...current.voters]).size;
@@ -74,7 +76,7 @@ function firstProblem(current: Configuration, change: MembershipChange): string 
     return `members has ${change.members.length} keys, but voters and learners have ${wanted.length}`;
   }
   for (const key of wanted) {
-    const member = change.members.find((candidate) => candidate.key === key);
+    const member = change.members.find((candidate) => candidate?.key === key);
     if (member === undefined) return `members must have key ${key}, which is a voter or learner`;
     const problem = memberProblem(member);
     if (problem !== undefined) return problem;
@@ -97,6 +99,8 @@ function memberProblem(member: Member): string | undefined {
     return `label must be a positive integer, not ${label}`;
   }
   for (const field of ["rpcAddress", "apiAddress"] as const) {
+    if (typeof member[field] !== "string" || /\p{Surrogate}/u.test(member[field]))
+      return `${field} of member ${label} must be a string that UTF-8 can encode`;
     const bytes = encodeUtf8(member[field]).length;
     if (bytes > ADDRESS_BYTES_MAX) {
       return `${field} of member ${label} must have at most ${ADDRESS_BYTES_MAX} bytes, not ${bytes}`;
