@@ -26,6 +26,12 @@ const badOptions: readonly (readonly [string, unknown, string])[] = [
   ["seeds", ["nonsense"], "name:port"],
   ["seeds", ["1.2.3:7"], "name:port"],
   ["seeds", ["host:0"], "name:port"],
+  ["seeds", "127.0.0.1:1", "a list"],
+  ["seeds", [10_001], "name:port"],
+  ["listenAddress", 10_001, "ip:port"],
+  ["keyValues", new Map(), "a plain object"],
+  ["livenessFilter", true, "a function"],
+  ["seal", { mode: "required" }, "a function"],
   ["generationId", -1n, "0 to 2^64 - 1"],
   ["generationId", 2n ** 64n, "0 to 2^64 - 1"],
   ["phiThreshold", 0, "a number from 0.1"],
@@ -321,4 +327,39 @@ test("G13: a process that slept calls nobody dead before it has read its mail", 
     [],
   );
   await cluster.close();
+});
+
+test("a wrong argument is refused at once, and what the application gave is copied", async (t) => {
+  const keyValues = { k: "given" };
+  const starting = createChitchat({ nodeId: "n", keyValues, timers: new VirtualTime() });
+  keyValues.k = "changed later";
+  const node = await starting;
+  t.after(() => node.close());
+  const id = { nodeId: "other", generationId: 1n, gossipAdvertiseAddress: node.listenAddress };
+  const entry = { key: "k", value: "v", version: 1n, status: "set" } as const;
+  const update = { id, keyValues: [entry], maxVersion: 1n, lastGcVersion: 0n };
+  for (const [method, given, message] of [
+    ["set", ["k", 5], /a value must be a string, not of type number/],
+    ["set", ["k", Buffer.from("v")], /a value must be a string/],
+    ["setWithTtl", [5, "v"], /a key must be a string/],
+    ["subscribe", [() => {}], /prefix must be a string/],
+    ["subscribeMembership", [], /listener must be a function/],
+    ["watchSeeds", [true], /listener must be a function/],
+    ["gossip", [LOCALHOST], /to.host must be a string/],
+    ["gossip", [{ host: LOCALHOST, port: 65_536 }], /to.port must be an integer/],
+    ["resetNodeState", [{ ...update, lastGcVersion: 0 }], /lastGcVersion must be a bigint/],
+    ["resetNodeState", [{ ...update, id: { ...id, generationId: -1n } }], /from 0 to 2\^64/],
+    ["resetNodeState", [{ ...update, keyValues: [{ ...entry, version: 1 }] }], /a bigint/],
+    ["resetNodeState", [{ ...update, keyValues: [{ ...entry, status: "Set" }] }], /not "Set"/],
+  ] as const)
+    assert.throws(() => Reflect.apply(node[method], node, given), {
+      code: "invalid_argument",
+      message,
+    });
+  assert.equal(node.resetNodeState(update), "applied");
+  id.nodeId = "changed later";
+  assert.deepEqual(
+    node.nodeStates().map((state) => `${state.id.nodeId} ${state.get("k")}`),
+    ["n given", "other v"],
+  );
 });

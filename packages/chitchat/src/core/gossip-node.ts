@@ -13,13 +13,18 @@ import { ClusterState } from "./cluster-state.ts";
 import type { Delta, KeyValueUpdate, NodeDeltaHead } from "./delta.ts";
 import { FailureDetector } from "./failure-detector.ts";
 import { isHiddenBy, nextGeneration } from "./generation.ts";
+import { copyId } from "./given-values.ts";
 import type { GossipEvent } from "./gossip-event.ts";
 import { type HandshakeAnswer, Handshakes } from "./handshakes.ts";
 import { LEFT_KEY } from "./key-rules.ts";
 import type { Digest, GossipMessage, NodeDigest } from "./message.ts";
 import { Namesakes } from "./namesakes.ts";
 import type { NodeState } from "./node-state.ts";
-import type { NodeStateUpdate, NodeStateUpdateOutcome } from "./node-state-update.ts";
+import {
+  copyUpdate,
+  type NodeStateUpdate,
+  type NodeStateUpdateOutcome,
+} from "./node-state-update.ts";
 import { type OtherCluster, OtherClusters } from "./other-clusters.ts";
 import { OutgoingMessages } from "./outgoing-messages.ts";
 import { OwnKeys } from "./own-keys.ts";
@@ -79,7 +84,7 @@ export class GossipNode {
   constructor(options: GossipNodeOptions) {
     this.#options = options;
     const { config, id, messageBytesMax = DATAGRAM_BYTES_MAX } = options;
-    this.cluster = new ClusterState(id, config);
+    this.cluster = new ClusterState(copyId(id), config);
     this.cluster.evict = (key) => {
       const isLive = this.detector.isLive(key);
       if (!isLive) this.detector.remove(key);
@@ -268,7 +273,8 @@ export class GossipNode {
   }
 
   /** Replaces the whole state of another node, if the update is newer than the known state. */
-  resetNodeState(update: NodeStateUpdate, nowMs: number): NodeStateUpdateOutcome {
+  resetNodeState(given: NodeStateUpdate, nowMs: number): NodeStateUpdateOutcome {
+    const update = copyUpdate(given);
     const key = chitchatIdKey(update.id);
     const outcome = this.cluster.replace(key, update, nowMs);
     if (typeof outcome === "string") return outcome;

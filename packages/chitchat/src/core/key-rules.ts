@@ -1,4 +1,5 @@
 import { CaucusError, encodeUtf8 } from "@caucus/base";
+import { checkType } from "./given-values.ts";
 import { isWellFormed } from "./text-order.ts";
 
 /**
@@ -37,6 +38,8 @@ export function checkKeyValue(
   value: string,
   limits: { readonly bytesMax: number; readonly allowNonAsciiKeys: boolean },
 ): void {
+  checkType("a key", key, "string");
+  checkType("a value", value, "string");
   if (!isWellFormed(key) || !isWellFormed(value)) {
     const which = isWellFormed(key) ? `value of key ${JSON.stringify(key)}` : "key";
     throw new CaucusError(

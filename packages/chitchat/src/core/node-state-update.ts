@@ -6,6 +6,7 @@ import { CaucusError } from "@caucus/base";
 import { DATAGRAM_BYTES_MAX, HEADER_BYTES } from "../wire/limits.ts";
 import type { ChitchatId } from "./chitchat-id.ts";
 import type { KeyValueUpdate } from "./delta.ts";
+import { checkType, checkU64, copyId, refuse } from "./given-values.ts";
 import { checkKeyValue, keyValueBytesMax } from "./key-rules.ts";
 import { type HeldKeyValue, heldSince, type NodeState } from "./node-state.ts";
 
@@ -32,6 +33,25 @@ export interface MergedState {
 }
 
 const U64_MAX = 2n ** 64n - 1n;
+
+/** An update often comes from JSON, which has no bigints. Throws CaucusError `invalid_argument`. */
+export function copyUpdate({
+  id,
+  keyValues,
+  lastGcVersion,
+  maxVersion,
+}: NodeStateUpdate): NodeStateUpdate {
+  checkType("maxVersion", maxVersion, "bigint");
+  checkU64("lastGcVersion", lastGcVersion);
+  if (!Array.isArray(keyValues)) refuse("keyValues", "an array", `of type ${typeof keyValues}`);
+  const copies = keyValues.map(({ key, status, value, version }: KeyValueUpdate) => {
+    checkType("a version", version, "bigint");
+    if (!["set", "delete", "delete-after-ttl"].includes(status))
+      refuse("a status", "set, delete or delete-after-ttl", JSON.stringify(status));
+    return { key, value, version, status };
+  });
+  return { id: copyId(id), keyValues: copies, maxVersion, lastGcVersion };
+}
 
 /**
  * Merges an update into `state`: keeps the newer version of each key in the update, and drops all

@@ -116,13 +116,19 @@ export function resolveChitchatOptions(options: ChitchatOptions): ChitchatSetup 
   }
   const config = resolveChitchatConfig(rules, problems);
   const seal = sealOptions && resolveSealConfig(sealOptions, problems);
-  const found = new Seeds(seeds, resolve, logger, problems);
+  if (Object.prototype.toString.call(keyValues) !== "[object Object]")
+    problems.add("keyValues", keyValues, "a plain object");
+  for (const [name, given] of Object.entries({ livenessFilter, resolve }))
+    if (typeof given !== "function") problems.add(name, given, "a function");
+  const isList = typeof seeds === "object" && Symbol.iterator in Object(seeds);
+  if (!isList) problems.add("seeds", seeds, "a list of addresses");
+  const found = new Seeds(isList ? Array.from(seeds, String) : [], resolve, logger, problems);
   problems.refuse();
   return {
     nodeId,
     clusterId,
     generationId,
-    keyValues,
+    keyValues: { ...keyValues },
     livenessFilter,
     seal,
     crypto,
@@ -144,7 +150,7 @@ function checkText(name: string, value: unknown, bytesMax: number, problems: Opt
 }
 
 function readAddress(name: string, text: string, problems: OptionProblems): SocketAddress {
-  const address = parseSocketAddress(text);
+  const address = parseSocketAddress(String(text));
   if (address === undefined) problems.add(name, text, "ip:port or [ipv6]:port");
   return address ?? { host: "127.0.0.1", port: 1 };
 }

@@ -4,6 +4,7 @@
  */
 import { assertNever } from "@caucus/base";
 import { type ChitchatId, chitchatIdKey } from "../core/chitchat-id.ts";
+import { checkType, copyAddress } from "../core/given-values.ts";
 import type { GossipEvent } from "../core/gossip-event.ts";
 import { GossipNode } from "../core/gossip-node.ts";
 import type { ReadonlyNodeState } from "../core/node-state.ts";
@@ -32,6 +33,7 @@ import { type KeyListener, KeyListeners } from "./key-listeners.ts";
 import { LatestValue } from "./latest-value.ts";
 import { MessagePort, type Reply } from "./message-port.ts";
 import type { DatagramPort } from "./ports.ts";
+import { UdpTransport } from "./udp-transport.ts";
 
 /** Events about members, as opposed to keys. */
 export type MembershipEvent = Exclude<GossipEvent, { kind: "keys-changed" | "live-nodes-changed" }>;
@@ -214,6 +216,8 @@ export class Chitchat {
    * prefix. "" matches all keys. Returns a function that ends the subscription.
    */
   subscribe(prefix: string, listener: KeyListener): () => void {
+    checkType("prefix", prefix, "string");
+    checkType("listener", listener, "function");
     return this.#keyListeners.add(prefix, listener);
   }
 
@@ -222,6 +226,7 @@ export class Chitchat {
    * the subscription.
    */
   subscribeMembership(listener: (event: MembershipEvent) => void): () => void {
+    checkType("listener", listener, "function");
     const own = (event: MembershipEvent): void => listener(event);
     this.#membershipListeners.add(own);
     return () => this.#membershipListeners.delete(own);
@@ -255,6 +260,7 @@ export class Chitchat {
    * gets the node that last replied at each seed other than this node, or undefined if none has.
    */
   watchSeeds(listener: SeedListener): void {
+    checkType("listener", listener, "function");
     this.#seedListener = listener;
   }
 
@@ -290,7 +296,7 @@ export class Chitchat {
 
   /** Starts a handshake with this address now. */
   gossip(to: SocketAddress): void {
-    if (!this.#isStopping) this.#sendSyn(to, this.#nowMs());
+    if (!this.#isStopping) this.#sendSyn(copyAddress("to", to), this.#nowMs());
   }
 
   /**
@@ -324,7 +330,9 @@ export class Chitchat {
   receive(datagram: Uint8Array, from: SocketAddress): void {
     this.#counts.datagramsReceived++;
     this.#counts.bytesReceived += datagram.length;
-    this.#inbox.receive(datagram, from);
+    // A datagram may wait for its turn, while the application's transport fills its buffer again.
+    if (this.#setup.transport instanceof UdpTransport) this.#inbox.receive(datagram, from);
+    else this.#inbox.receive(new Uint8Array(datagram), { host: from.host, port: from.port });
   }
 
   #handle(message: Uint8Array, from: SocketAddress, reply: Reply, nowMs: number): void {

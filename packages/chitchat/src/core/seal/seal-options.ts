@@ -1,4 +1,5 @@
 import type { NumberOptions, OptionProblems } from "@caucus/base";
+import { checkType } from "../given-values.ts";
 
 const KEY_BYTES = 32;
 
@@ -46,6 +47,8 @@ const SEAL_OPTIONS: NumberOptions<SealNumbers> = {
 /** Fills in defaults, and adds all invalid options to `problems`. */
 export function resolveSealConfig(options: SealOptions, problems: OptionProblems): SealConfig {
   const { mode, keys, ...numbers } = options;
+  checkType("seal.mode", mode, "function");
+  checkType("seal.keys", keys, "function");
   if (!["mixed", "required"].includes(mode()))
     problems.add("seal.mode", mode(), "mixed or required");
   if (keys().length === 0) problems.add("the number of seal.keys", 0, "at least 1");
