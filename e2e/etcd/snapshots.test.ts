@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { gunzipSync } from "node:zlib";
 import { createSeededRng } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
+import { startNode } from "@caucus/cli";
 import { runCommand, scratchFolder, startCaucus } from "@caucus/cli/internal";
 import { createSecret, rootCredentials } from "@caucus/security";
 import { requestHttps } from "@caucus/security/testing";
@@ -82,6 +83,39 @@ for (const version of VERSIONS) {
     assert.match((await ask("lease/timetolive", { ID }, token)).message, /permission denied/);
   });
 }
+
+// This sample is of an etcd after `etcdutl snapshot restore --bump-revision 1000000000 --mark-compacted`.
+test("a snapshot of an etcd whose revision was bumped keeps its keys, and its revision never falls", async (t) => {
+  const directory = join(scratchFolder(t), "data");
+  const { code, err } = await runCommand([
+    "import",
+    join(SAMPLES, "3.6.6-bumped.db.gz"),
+    "--data-dir",
+    directory,
+  ]);
+  assert.deepEqual([code, err], [0, ""]);
+  const etcdAddr = await freeAddress();
+  await using copy = await startNode({ dataDir: directory, etcdAddr, insecure: true });
+  await copy.ready();
+  const { header, kvs = [] } = await must(etcdAddr, "kv/range", ALL);
+  assert.deepEqual(
+    kvs.flatMap(({ key, value }) => [key, value]),
+    [..."a1b2c3"].map(base64),
+  );
+  assert.ok(Number(header.revision) > 1_000_000_002);
+});
+
+test("keys whose lease the file lacks stay without one, and are listed", async (t) => {
+  const whole = sampleOf("3.4.23").subarray(0, -HASH_BYTES).toString("latin1");
+  // Under another name, the bucket of the leases is not found.
+  const stdin = Buffer.from(whole.replace(/lease(?!d)/g, "least"), "latin1");
+  const { err, out } = await runCommand(
+    ["import", "-", "--data-dir", join(scratchFolder(t), "data")],
+    { stdin },
+  );
+  assert.match(out, /keys +43\nleases +0\n/);
+  assert.match(err, /lacks the lease of 2 of its keys.*: "\/app\/leased", "\/app\/lock\/\w+"\n/);
+});
 
 test("a member's directory gets a warning, a pipe is read, and a dry run writes nothing", async (t) => {
   const [folder, whole] = [scratchFolder(t), sampleOf("3.4.23")];

@@ -1,7 +1,7 @@
 /** Reads a snapshot of etcd 3, or the database of a stopped member (docs/wire/etcd-database.md). */
 import type { FileHandle } from "node:fs/promises";
 import { type DescMessage, fromBinary, type MessageShape } from "@bufbuild/protobuf";
-import { DecodeError } from "@caucus/base";
+import { DecodeError, latin1, printable } from "@caucus/base";
 import type { KeyChange, ReplayedSource } from "@caucus/node/internal";
 import { StoredLeaseSchema, StoredRoleSchema, StoredUserSchema } from "../generated/database_pb.ts";
 import { KeyValueSchema } from "../generated/mvcc_pb.ts";
@@ -17,12 +17,15 @@ const CHANGE_BYTES = 512;
 const ROW_KEY_BYTES = 17;
 const [SEPARATOR, DELETION] = [0x5f, 0x74];
 const NEWEST_MINOR = 6;
+const ORPHANS_SHOWN_MAX = 20;
 
 /** Throws DecodeError if the file is damaged. */
 export class EtcdDatabase implements ReplayedSource {
   readonly #bolt: BoltFile;
   readonly #onProgress: (bytes: number, total: number) => void;
   #rights: EtcdRights | undefined;
+  /** The keys whose latest record names a lease that the file lacks. */
+  readonly #orphans = new Set<string>();
 
   private constructor(bolt: BoltFile, onProgress: (bytes: number, total: number) => void) {
     this.#bolt = bolt;
@@ -47,10 +50,13 @@ export class EtcdDatabase implements ReplayedSource {
     const compacted = ["scheduledCompactRev", "finishedCompactRev"]
       .map((name) => this.#value("meta", name))
       .map((bytes) => (bytes?.length === ROW_KEY_BYTES ? revisionIn(bytes) : 1));
-    let revision = Math.max(...compacted);
+    const compactedRevision = Math.max(...compacted);
+    const leases = await this.ttlsMs();
+    let revision = compactedRevision;
     let [batch, bytes]: [KeyChange[], number] = [[], 0];
     for (const row of this.#rows("key")) {
-      batch.push(changeIn(row));
+      if (isBump(row, compactedRevision)) continue;
+      batch.push(this.#withoutMissingLease(changeIn(row), leases));
       revision = Math.max(revision, revisionIn(row.key));
       bytes += row.value.length + CHANGE_BYTES;
       if (bytes < BATCH_BYTES) continue;
@@ -60,6 +66,17 @@ export class EtcdDatabase implements ReplayedSource {
     }
     yield batch;
     return revision;
+  }
+
+  /** etcd keeps a key for ever if it has lost the key's lease, so the copy must not let it expire. */
+  #withoutMissingLease(change: KeyChange, leases: ReadonlyMap<bigint, number>): KeyChange {
+    const { key, record } = change;
+    if (record === undefined || record.lease === 0n || leases.has(record.lease)) {
+      if (this.#orphans.size > 0) this.#orphans.delete(latin1(key));
+      return change;
+    }
+    this.#orphans.add(latin1(key));
+    return { key, record: { ...record, lease: 0n } };
   }
 
   async leases(): Promise<readonly bigint[]> {
@@ -106,7 +123,12 @@ export class EtcdDatabase implements ReplayedSource {
     const version = this.#value("cluster", "clusterVersion")?.toString() ?? "";
     const [, major = "3", minor = "0"] = /^(\d{1,3})\.(\d{1,3})\./.exec(version) ?? [];
     const isNewer = Number(major) > 3 || Number(minor) > NEWEST_MINOR;
+    const orphans = [...this.#orphans]
+      .slice(0, ORPHANS_SHOWN_MAX)
+      .map((name) => printable(JSON.stringify(textOf(Buffer.from(name, "latin1")))));
     return [
+      orphans.length > 0 &&
+        `the file lacks the lease of ${this.#orphans.size} of its keys. As in etcd, they never expire; delete those that should. Among them: ${orphans.join(", ")}`,
       !this.#bolt.hasHash &&
         "the file has no hash, like the db of a member. That member's log may be ahead of it, and other members further still, so the last writes may be missing. Damage within a value would not show. If etcd still starts, import from it, or from etcdctl snapshot save",
       isNewer &&
@@ -125,6 +147,11 @@ export class EtcdDatabase implements ReplayedSource {
   #records<Schema extends DescMessage>(bucket: string, schema: Schema): MessageShape<Schema>[] {
     return Array.from(this.#rows(bucket), ({ value }) => decode(schema, value));
   }
+}
+
+/** The empty row of `etcdutl snapshot restore --bump-revision`, which marks its revision as compacted too. */
+function isBump({ key, value }: BoltRow, compactedRevision: number): boolean {
+  return value.length === 0 && key.length === ROW_KEY_BYTES && revisionIn(key) <= compactedRevision;
 }
 
 function changeIn({ key: place, value }: BoltRow): KeyChange {

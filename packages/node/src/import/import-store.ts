@@ -138,22 +138,29 @@ async function copy(
 /** Kubernetes has leases that end all the time, so a higher revision alone says little. */
 async function changesSince(
   source: ImportSource,
-  { held, revision }: Survey,
-  { onProgress }: ImportOptions,
+  survey: Survey,
+  options: ImportOptions,
+  keysOnly = true,
 ): Promise<Pick<Imported, "isOutdated" | "latestRevision">> {
+  const { held, revision } = survey;
   const { keys: total, revision: latestRevision } = await source.head();
   if (latestRevision === revision) return { latestRevision, isOutdated: false };
   if (source.lacksHistory === true) return { latestRevision, isOutdated: true };
   const left = new Map<bigint, number>();
   let keys = 0;
-  for await (const entries of source.pages(latestRevision, true)) {
+  for await (const entries of source.pages(latestRevision, keysOnly)) {
     for (const { record } of entries) {
       if (record.modRevision > revision) return { latestRevision, isOutdated: true };
       left.set(record.lease, (left.get(record.lease) ?? 0) + 1);
     }
     keys += entries.length;
-    onProgress("compared", keys, total);
+    options.onProgress("compared", keys, total);
   }
+  // etcd 3.7 leaves out the lease together with the value.
+  const hasLeases = (counts: ReadonlyMap<bigint, unknown>): boolean =>
+    counts.size > Number(counts.has(0n));
+  if (keysOnly && hasLeases(held) && !hasLeases(left))
+    return changesSince(source, survey, options, false);
   const shrunk = [...held]
     .filter(([lease, { keys }]) => left.get(lease) !== keys)
     .map(([id]) => id);
