@@ -8,4 +8,5 @@ import { Script } from "node:vm";
 const bundle = new URL("../../../packages/cli/dist/bundle/node.js", import.meta.url);
 const script = new Script(readFileSync(bundle, "utf8"), { filename: bundle.href });
 await script.runInThisContext()(bundle.href);
-writeFileSync(new URL("node.cache", bundle), script.createCachedData());
+const name = `node-${process.version}-${process.versions.v8}-${process.platform}-${process.arch}.cache`;
+writeFileSync(new URL(name, bundle), script.createCachedData());

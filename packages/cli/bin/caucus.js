@@ -40,7 +40,8 @@ const MAIN = "../dist/src/main.js";
 const BUNDLE = "../dist/bundle/caucus.js";
 /** The same for `caucus node`, and what V8 has compiled of it. The package on its own lacks them. */
 const NODE_BUNDLE = "../dist/bundle/node.js";
-const NODE_CODE = "../dist/bundle/node.cache";
+// V8 accepts code that another patch release of Node.js has compiled, and then crashes.
+const NODE_CODE = `../dist/bundle/node-${process.version}-${process.versions.v8}-${process.platform}-${process.arch}.cache`;
 
 const urlOf = (path) => new URL(path, import.meta.url);
 
@@ -54,14 +55,14 @@ const isCurrent = (bundle, packages) =>
   );
 
 const hasNodeBundle = () =>
-  writtenMs(NODE_CODE) > writtenMs("../../../node_modules/.package-lock.json") &&
-  isCurrent(NODE_CODE, readdirSync(urlOf("../..")));
+  writtenMs(NODE_BUNDLE) > writtenMs("../../../node_modules/.package-lock.json") &&
+  isCurrent(NODE_BUNDLE, readdirSync(urlOf("../..")));
 
 function runNodeBundle() {
   const { Script } = process.getBuiltinModule("node:vm");
   const url = urlOf(NODE_BUNDLE);
-  // V8 ignores code that another version has compiled.
-  const options = { filename: url.href, cachedData: readFileSync(urlOf(NODE_CODE)) };
+  const cachedData = existsSync(urlOf(NODE_CODE)) ? readFileSync(urlOf(NODE_CODE)) : undefined;
+  const options = { filename: url.href, cachedData };
   return new Script(readFileSync(url, "utf8"), options).runInThisContext()(url.href);
 }
 

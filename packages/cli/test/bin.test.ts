@@ -1,15 +1,24 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { CAUCUS_BIN } from "../testing/caucus-process.ts";
+import { scratchFolder } from "../testing/internal.ts";
 
 const MAIN = "cli/dist/src/main.js";
 const BUNDLE = "cli/dist/bundle/caucus.js";
 const NODE_BUNDLE = "cli/dist/bundle/node.js";
-const NODE_CODE = "cli/dist/bundle/node.cache";
+const NODE_CODE = `cli/dist/bundle/node-${process.version}-${process.versions.v8}-${process.platform}-${process.arch}.cache`;
 const COMPILED = "client/dist/tsconfig.tsbuildinfo";
 
 /** Runs bin/caucus.js beside files that print their names, the oldest first. */
@@ -45,6 +54,30 @@ test("a node starts from its own bundle, even if V8 can't use the compiled code,
   const built = [MAIN, NODE_BUNDLE, BUNDLE, NODE_CODE];
   assert.equal(runBeside(...built), `0 ${NODE_BUNDLE}`);
   assert.equal(runBeside(...built, "raft/dist/tsconfig.tsbuildinfo"), `0 ${BUNDLE}`);
+});
+
+test("only the Node.js that has compiled a node's code is given that code", (t) => {
+  const packages = scratchFolder(t);
+  cpSync(dirname(CAUCUS_BIN), join(packages, "cli/bin"), { recursive: true });
+  mkdirSync(dirname(join(packages, NODE_BUNDLE)), { recursive: true });
+  assert.ok(existsSync(join(CAUCUS_BIN, "../../..", NODE_CODE)), "the build uses this name");
+  for (const file of [NODE_BUNDLE, NODE_CODE]) writeFileSync(join(packages, file), "");
+  const getsCode = (change: string): string => {
+    const spy = `${change}; process.getBuiltinModule("vm").Script = function (_, { cachedData }) {
+      return { runInThisContext: () => () => process.stdout.write(String(cachedData !== undefined)) } }`;
+    const args = [
+      `--import=data:text/javascript,${spy}`,
+      join(packages, "cli/bin/caucus.js"),
+      "node",
+    ];
+    return String(spawnSync(process.execPath, args).stdout);
+  };
+  assert.equal(getsCode(""), "true");
+  for (const name of ["version", "arch", "platform"])
+    assert.equal(
+      getsCode(`Object.defineProperty(process, "${name}", { value: "other" })`),
+      "false",
+    );
 });
 
 test("a node says so if Node.js can't require ES modules", () => {
