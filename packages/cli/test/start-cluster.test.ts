@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { ChildProcess } from "node:child_process";
 import { readdirSync, writeFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -28,6 +29,9 @@ test("a secured cluster outlasts its leader, which comes back with its data", as
   await first.restart();
   await first.ready();
   assert.equal((await first.client.get("k"))?.value, "v");
+  const frozen = await cluster.leader();
+  process.kill(frozen.pid ?? assert.fail(), "SIGSTOP");
+  assert.notEqual(await cluster.leader({ timeoutMs: 30_000 }), frozen);
   const pids = cluster.nodes.map(({ pid }) => pid ?? assert.fail("a node is down"));
   await cluster.stop();
   assert.deepEqual([pids.filter(isAlive), [...logged].sort()], [[], [1, 2, 3]]);
@@ -96,6 +100,39 @@ test("on a terminal, members calls an agent an agent, and shows only a service t
     "m",
   );
   await eventually("the agent is listed", async () => assert.match(await shown(), row));
+});
+
+test("an agent is ready only once a member answers it", async () => {
+  await using member = await startNode();
+  await member.kill();
+  await using agent = await startNode({ seed: [`${member.host}:${member.port}`] });
+  await assert.rejects(agent.ready({ timeoutMs: 0 }), /the agent was not ready/);
+  await member.restart();
+  await agent.ready();
+  assert.equal((await fetch(`${agent.endpoint}/v1/kv/k`)).status, 404);
+});
+
+test("the timeout and the signal also end the wait for nodes that never listen", {
+  timeout: 30_000,
+}, async (t) => {
+  const { env } = process;
+  t.after(() => Object.assign(process, { env }));
+  const hang = "Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 60000)";
+  process.env = { ...env, NODE_OPTIONS: `--import=data:text/javascript,${encodeURI(hang)}` };
+  await assert.rejects(startCluster({ timeoutMs: 100 }), /within 100 ms: not all nodes listen/);
+  await assert.rejects(startCluster({ signal: AbortSignal.timeout(100) }), {
+    name: "TimeoutError",
+  });
+});
+
+test("where signals can't be caught, as on Windows, a node is stopped in order without one", async (t) => {
+  await using node = await startNode();
+  const [{ platform }, kill] = [process, t.mock.method(ChildProcess.prototype, "kill")];
+  Object.defineProperty(process, "platform", { value: "win32" });
+  await node
+    .kill("SIGTERM")
+    .finally(() => Object.defineProperty(process, "platform", { value: platform }));
+  assert.deepEqual([(await node.ended).code, kill.mock.callCount()], [0, 0]);
 });
 
 async function folderOf(t: TestContext): Promise<string> {

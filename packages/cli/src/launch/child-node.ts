@@ -7,7 +7,7 @@ import { optionName } from "../framework/command/option-schema.ts";
 import { withoutOwnVariables } from "../framework/config/read-environment.ts";
 import type { NodeFlags } from "../options/node-schema.ts";
 import { type NodeExit, type SpawnedNode, spawnNode } from "./spawn-node.ts";
-import { type WaitOptions, waitFor, whyNotReady } from "./waiting.ts";
+import { type WaitOptions, waitFor, whyNotForwarding, whyNotReady } from "./waiting.ts";
 
 /** After its parent was killed, a node holds its ports and its directory for a moment. */
 const IN_USE_SECONDS = 3;
@@ -50,7 +50,7 @@ export interface ChildNode extends AsyncDisposable {
   readonly pid: number | undefined;
   /** Resolves when the current process has ended, for whatever reason. */
   readonly ended: Promise<NodeExit>;
-  /** Resolves once the node serves requests, for which a member needs a majority of its cluster. */
+  /** Resolves once the node serves requests, for which it needs a majority of its cluster. */
   ready(options?: WaitOptions): Promise<void>;
   /** Ends the process, by default like a crash. The data stays for `restart`. */
   kill(signal?: "SIGKILL" | "SIGTERM"): Promise<void>;
@@ -105,7 +105,10 @@ export async function launchNode(options: StartNodeOptions, owner: NodeOwner): P
   };
   const look = async (): Promise<string | undefined> => {
     if (current.exit !== undefined) throw errorOf(`${name} has ended`, current.exit);
-    return await whyNotReady(client, [endpoint]);
+    const isAgent = id === undefined && Boolean(flags.seed?.length);
+    return (
+      (await whyNotReady(client, [endpoint])) ?? (isAgent ? whyNotForwarding(client) : undefined)
+    );
   };
   return {
     id,

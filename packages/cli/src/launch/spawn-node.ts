@@ -78,7 +78,11 @@ export function spawnNode(options: SpawnOptions): SpawnedNode {
     get exit(): NodeExit | undefined {
       return exit;
     },
-    signal: (signal) => void child.kill(signal),
+    signal(signal) {
+      // On Windows, every signal ends a process at once. A node also stops in order when its input ends.
+      if (signal === "SIGTERM" && process.platform === "win32") child.stdin?.end();
+      else child.kill(signal);
+    },
   };
 }
 

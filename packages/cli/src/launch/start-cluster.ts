@@ -9,7 +9,7 @@ import {
   type StartNodeOptions,
 } from "./child-node.ts";
 import { NodeHome, withDefaults } from "./start-node.ts";
-import { type WaitOptions, waitFor } from "./waiting.ts";
+import { WAIT_TIMEOUT_MS, type WaitOptions, waitFor } from "./waiting.ts";
 
 const SIZE_MAX = 9;
 const OF_ONE_NODE = [
@@ -46,7 +46,7 @@ export interface ChildCluster extends AsyncDisposable {
   readonly etcdEndpoints: string[];
   /** A client of all nodes. With `secretFile`, it is root. */
   readonly client: Client;
-  /** Waits until all running nodes are ready and follow one of them. */
+  /** Waits until all running nodes are ready and follow one of them. A frozen minority is left out. */
   leader(options?: WaitOptions): Promise<ChildNode>;
   /** Kills the nodes, and removes their data. */
   stop(): Promise<void>;
@@ -54,12 +54,13 @@ export interface ChildCluster extends AsyncDisposable {
 
 /** Resolves once all members are ready. Fails like `startNode`, or with `timeout`, and then leaves nothing behind. */
 export async function startCluster(options: StartClusterOptions = {}): Promise<ChildCluster> {
-  const { signal, size = 1, timeoutMs, ...common } = options;
+  const { signal, size = 1, timeoutMs = WAIT_TIMEOUT_MS, ...common } = options;
   const problems = new OptionProblems();
   if (typeof options !== "object")
     problems.add("the options", options, "an object such as { size: 3 }");
   if (!Number.isInteger(size) || size < 1 || size > SIZE_MAX)
     problems.add("size", size, `an integer from 1 to ${SIZE_MAX}`);
+  if (!(timeoutMs >= 0)) problems.add("timeoutMs", timeoutMs, "a number of at least 0");
   for (const name of OF_ONE_NODE) {
     const given = (common as StartNodeOptions)[name];
     if (given !== undefined) problems.add(name, given, "left to the cluster (startNode takes it)");
@@ -68,8 +69,10 @@ export async function startCluster(options: StartClusterOptions = {}): Promise<C
   signal?.throwIfAborted();
   const home = new NodeHome();
   try {
-    const nodes = await launchAll(home, size, common);
-    await Promise.all(nodes.map((node) => node.ready({ signal, timeoutMs })));
+    const startSeconds = process.uptime();
+    const nodes = await launchAll(home, size, common, { signal, timeoutMs });
+    const leftMs = Math.max(0, Math.ceil(timeoutMs - (process.uptime() - startSeconds) * 1_000));
+    await Promise.all(nodes.map((node) => node.ready({ signal, timeoutMs: leftMs })));
     const endpoints = nodes.map(({ endpoint }) => endpoint);
     const stop = async (): Promise<void> => {
       await Promise.all(nodes.flatMap((node) => [node.kill(), node.stop()]));
@@ -95,6 +98,7 @@ async function launchAll(
   home: NodeHome,
   size: number,
   common: StartNodeOptions,
+  waiting: WaitOptions,
 ): Promise<ChildNode[]> {
   const all: StartNodeOptions[] = [];
   for (let id = 1; id <= size; id++) all.push(await home.complete({ ...common, id }));
@@ -102,8 +106,11 @@ async function launchAll(
   const forming = size === 1 ? { bootstrap: true, gossipLookMs: 0 } : { join };
   const owner: NodeOwner = { spawned: (node) => home.spawned(node), stopped: async () => {} };
   const starts = all.map((options) => launchNode(withDefaults(options, forming), owner));
-  // None may still be starting when a failure is cleaned up.
-  await Promise.allSettled(starts);
+  let missing: string | undefined = "not all nodes listen yet";
+  void Promise.allSettled(starts).then(() => {
+    missing = undefined;
+  });
+  await waitFor("the cluster was not ready", async () => missing, waiting);
   return await Promise.all(starts);
 }
 
@@ -112,14 +119,23 @@ async function leaderOf(nodes: readonly ChildNode[]): Promise<ChildNode | string
   if (running.length === 0) throw new CaucusError("unavailable", "no node of the cluster runs");
   try {
     const named = await Promise.all(running.map(leaderAt));
-    const leader = running.find(({ id }) => named.every((each) => each === `${id}`));
-    return leader ?? `the running nodes follow ${named.join(", ")}`;
+    const awake = running.filter((_, at) => named[at] !== undefined);
+    if (awake.length <= running.length / 2) return "no majority of the running nodes answers";
+    const followed = named.filter((each) => each !== undefined);
+    const leader = awake.find(({ id }) => followed.every((each) => each === `${id}`));
+    return leader ?? `the running nodes follow ${followed.join(", ")}`;
   } catch (thrown) {
     return CaucusError.from(thrown).message;
   }
 }
 
-async function leaderAt(node: ChildNode): Promise<string> {
+/** Undefined if the node gives no answer at all, as after SIGSTOP. */
+async function leaderAt(node: ChildNode): Promise<string | undefined> {
+  const isFrozen = await node.client.health(node.endpoint, { timeoutMs: 1_000 }).then(
+    () => false,
+    (thrown: unknown) => CaucusError.from(thrown).code === "timeout",
+  );
+  if (isFrozen) return undefined;
   await node.ready({ timeoutMs: 0 });
   const members = await node.client.members({ timeoutMs: 1_000 });
   return members.find(({ isLeader }) => isLeader)?.id ?? "nobody";

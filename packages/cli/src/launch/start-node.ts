@@ -29,6 +29,7 @@ export async function startNode(options: StartNodeOptions = {}): Promise<ChildNo
 /** The free ports and the temporary folder of some nodes. Each is taken when a node first lacks it. */
 export class NodeHome implements NodeOwner {
   readonly #running = new Set<SpawnedNode>();
+  #isStopped = false;
   #ports: PortBlock | undefined;
   #folder: ScratchFolder | undefined;
 
@@ -54,12 +55,15 @@ export class NodeHome implements NodeOwner {
   }
 
   spawned(node: SpawnedNode): void {
+    // A start that was given up may just have tried again for a port that was in use.
+    if (this.#isStopped) node.signal("SIGKILL");
     this.#folder?.usedBy(node);
     this.#running.add(node);
     void node.ended.then(() => this.#running.delete(node));
   }
 
   async stopped(): Promise<void> {
+    this.#isStopped = true;
     for (const node of this.#running) node.signal("SIGKILL");
     await Promise.all([...this.#running].map(({ ended }) => ended));
     await Promise.all([this.#ports?.release(), this.#folder?.remove()]);

@@ -5,7 +5,7 @@ import type { Client } from "@caucus/client";
 /** Taken now, because a test may fake the timers later. No test fakes `process.uptime`. */
 const sleep: typeof setTimeout = setTimeout;
 const POLL_MS = 25;
-const TIMEOUT_MS = 60_000;
+export const WAIT_TIMEOUT_MS = 60_000;
 
 export interface WaitOptions {
   /** Default 60,000. */
@@ -20,7 +20,7 @@ export interface WaitOptions {
 export async function waitFor<Found>(
   what: string,
   look: () => Promise<Found | string>,
-  { signal, timeoutMs = TIMEOUT_MS }: WaitOptions = {},
+  { signal, timeoutMs = WAIT_TIMEOUT_MS }: WaitOptions = {},
 ): Promise<Found> {
   for (const endSeconds = process.uptime() + timeoutMs / 1_000; ; await sleep(POLL_MS)) {
     signal?.throwIfAborted();
@@ -43,4 +43,16 @@ export async function whyNotReady(
     ),
   );
   return (await Promise.all(asked)).flat().join("; ") || undefined;
+}
+
+/** An agent's `/readyz` does not depend on the members, so only a request shows whether it reaches one. */
+export function whyNotForwarding(client: Client): Promise<string | undefined> {
+  return client.get("caucus-ready", { timeoutMs: 1_000 }).then(
+    () => undefined,
+    (thrown: unknown) => {
+      const { code, message } = CaucusError.from(thrown);
+      // An agent leaves credentials to the members, so a refusal is a member's answer too.
+      return code === "unauthenticated" || code === "permission_denied" ? undefined : message;
+    },
+  );
 }
