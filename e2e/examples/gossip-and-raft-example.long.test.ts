@@ -5,8 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { close, freePortRow, listen } from "@caucus/base/testing";
-import { startCaucus } from "@caucus/cli/internal";
+import { close, eventually, freePortRow, listen } from "@caucus/base/testing";
+import { needs } from "@caucus/base/testing/internal";
+import { scratchFolder, startCaucus } from "@caucus/cli/internal";
 import { type CaucusProcess, haveVoters, startProgram } from "@caucus/cli/testing";
 import { shellLines, walkThrough } from "./walk-through.ts";
 
@@ -73,6 +74,18 @@ describe("examples/gossip-and-raft/test_distributed.sh", { concurrency: false },
     } finally {
       rmSync(workDir, { recursive: true });
     }
+  });
+
+  const skip =
+    process.platform === "linux" ? needs("script").skip : "needs script(1) of util-linux";
+  it("on a terminal, leaves the cluster running until Enter", { skip }, async (t) => {
+    const environment = await environmentOf(scratchFolder(t));
+    await using script = startProgram("script", ["-qec", `'${SCRIPT}'`, "/dev/null"], environment);
+    await eventually("it waits", () => script.printed().includes("Press Enter"), 120_000);
+    const read = await fetch(`http://127.0.0.1:${environment["API_PORT"]}/api/read/hello`);
+    assert.match(await read.text(), /world 3/);
+    script.child.stdin?.write("\n");
+    assert.equal((await script.ended).code, 0);
   });
 
   it("names the step that failed", async () => {

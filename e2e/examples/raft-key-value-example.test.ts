@@ -6,7 +6,8 @@ import { test } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { close, freePorts, listen } from "@caucus/base/testing";
 import { needs } from "@caucus/base/testing/internal";
-import { startCaucus } from "@caucus/cli/internal";
+import { startNode } from "@caucus/cli";
+import { scratchFolder, startCaucus } from "@caucus/cli/internal";
 import { startProgram } from "@caucus/cli/testing";
 import { walkThrough } from "./walk-through.ts";
 
@@ -67,4 +68,12 @@ test("the script names the step that failed", needs("bash", "curl"), async () =>
     await close(taken);
     rmSync(workDir, { recursive: true });
   }
+});
+
+test("/init on the data of an earlier example names the folder, and how to do without it", async (t) => {
+  const dataDir = scratchFolder(t);
+  await using node = await startNode({ dataDir });
+  await node.ready();
+  const text = await (await fetch(`${node.endpoint}/init`, { method: "POST" })).text();
+  assert.ok(text.includes(dataDir) && text.includes("--storage memory"), text);
 });

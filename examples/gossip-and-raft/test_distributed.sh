@@ -3,6 +3,7 @@
 # starts them, waits until they have, writes to every node, reads from every node, checks the
 # status, the Swagger UI and the OpenAPI document, and stops the nodes. It exits with 0 only if
 # every answer was right; otherwise it names the step that failed.
+# On a terminal, the nodes keep running until you press Enter.
 #
 # Needs bash, curl and a built repository (npm install && npm run build).
 #   RPC_PORT, API_PORT, GOSSIP_PORT  ports of node 1 on 127.0.0.1; the others use the next ones;
@@ -197,6 +198,12 @@ echo "both are served"
 begin "a request that is wrong"
 call 1 /api/write -X POST -H 'Content-Type: application/json' -d '{"key":"hello"}'
 expect '"status":400' 'value is missing'
+
+if [[ -t 0 && -t 1 ]]; then
+  echo
+  echo "The cluster is running. In another terminal, try: curl $(url 1 /api/cluster)"
+  read -r -p "Press Enter to stop all nodes..."
+fi
 
 begin "stop the nodes"
 for id in 3 2 1; do

@@ -170,3 +170,12 @@ describe("bad options", () => {
     }
   });
 });
+
+describe("a list of addresses", () => {
+  it("takes several addresses after one option, unless they could be positional arguments", () => {
+    const argv = ["--seed", "a:1", "b:2", "--bootstrap"];
+    assert.deepEqual(valuesOf(argv).seed, ["a:1", "b:2"]);
+    assert.deepEqual(valuesOf(argv, { positionals: [{ name: "KEY", doc: "" }] }).seed, ["a:1"]);
+    assert.match(messageOf(["--seed", "a:1", "bootstrap"]), /unexpected argument/);
+  });
+});

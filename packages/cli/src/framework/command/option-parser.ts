@@ -161,8 +161,11 @@ function collect(
       }
       at += 1;
     }
-    const before = layer.get(field)?.texts ?? [];
-    layer.set(field, { source: { kind: "flag", name }, texts: [...before, text] });
+    const texts = [...(layer.get(field)?.texts ?? []), text];
+    // In `--seed A B`, B can only be another address if the command has no positional arguments.
+    if (schema[field]?.type === "address-list" && allowed.length === 0)
+      while (/^[^-].*:\d/.test(argv[at + 1] ?? "")) texts.push(argv[++at] ?? "");
+    layer.set(field, { source: { kind: "flag", name }, texts });
   }
   return { kind: "collected", layer, positionals, dashesAt: positionals.length };
 }

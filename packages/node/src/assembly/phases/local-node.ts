@@ -63,7 +63,11 @@ export function openLocalNode(
     slices: new TimeSlices(clock, (turn) => runtime.defer(turn)),
     former: new FormerMembers(identity),
     ended: new EndedClusters(identity),
-    promises: new BootstrapPromises({ ...context, adopted }),
+    promises: new BootstrapPromises({
+      ...context,
+      adopted,
+      dataDirectory: config.storage === "memory" ? undefined : dataDirectory,
+    }),
     receipts: new ReceiptBook({
       self: key,
       startCounter,

@@ -48,6 +48,11 @@ describe("a node that the leader knows", () => {
 
   it("N7: is a member, and its new address is recorded against the configuration in force", () => {
     assert.ok(isMember(decide(state, requestOf(TWO))));
+    const ofApi = decide(state, requestOf({ ...TWO, apiAddress: "elsewhere:2" }));
+    assert.match(
+      ofApi.kind === "change" ? ofApi.reason : "",
+      /its API has moved .* to elsewhere:2/,
+    );
     const moved = { ...TWO, rpcAddress: "elsewhere:1" };
     const decision = decide(state, requestOf(moved));
     assert.ok(decision.kind === "change");

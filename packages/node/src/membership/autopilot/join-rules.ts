@@ -107,7 +107,10 @@ function decideKnown(
       kind: "change",
       change: recordMember(state.configuration, state.configurationIndex, member),
       summary: `${describeMember(member)} has a new address`,
-      reason: `it has moved from ${known.rpcAddress}`,
+      reason:
+        member.rpcAddress === known.rpcAddress
+          ? `its API has moved from ${known.apiAddress} to ${member.apiAddress}`
+          : `it has moved from ${known.rpcAddress}`,
     };
   }
   return { kind: "reply", reply: { kind: "member" } };

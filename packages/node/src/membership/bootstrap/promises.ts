@@ -27,6 +27,8 @@ import {
 export interface BootstrapPromisesParts extends Pick<NodeContext, "identity" | "logger" | "self"> {
   /** Called once the node durably belongs to the cluster, to start Raft in it. */
   readonly adopted: (cluster: ClusterId) => void;
+  /** Undefined if the node keeps its data in memory. */
+  readonly dataDirectory?: string | undefined;
 }
 
 export class BootstrapPromises {
@@ -99,7 +101,12 @@ export class BootstrapPromises {
   promiseOneself(promise: BootstrapPromise, automatic: boolean): Promise<void> {
     return this.#alone(async () => {
       if (this.cluster !== undefined) {
-        throw conflict(`this node already belongs to cluster ${this.cluster}`);
+        const { dataDirectory } = this.#parts;
+        const advice =
+          dataDirectory === undefined
+            ? ""
+            : `, whose data is in ${dataDirectory}; for a new cluster, start nodes with another --data-dir, or with --storage memory`;
+        throw conflict(`this node already belongs to cluster ${this.cluster}${advice}`);
       }
       const problem = this.#problemWith(promise);
       if (problem !== undefined) throw conflict(problem);
