@@ -25,6 +25,14 @@ export function node(cwd: string, ...args: string[]): Promise<string> {
   );
 }
 
+/** Replaces both ports in one pass, because the first new one may contain the second old one. */
+export function counterAt(port: number): string {
+  return exampleOf("docs/guides/raft-in-your-application.md").replace(
+    /\b[78]000\b/g,
+    (old) => `${old === "7000" ? port : port + 3}`,
+  );
+}
+
 export async function assertExamplesWork(project: string, commands: number): Promise<void> {
   const port = await freePortRow(7);
   const paths = ["raft/memory", "raft/testing", "chitchat/wire", "chitchat/testing"];
@@ -33,9 +41,7 @@ export async function assertExamplesWork(project: string, commands: number): Pro
     "one-node.ts": exampleOf(IN_TESTS, 1),
     "readme.ts": exampleOf("README.md"),
     "gossip.ts": exampleOf("packages/chitchat/README.md").replaceAll("10001", `${port}`),
-    "counter.ts": exampleOf("docs/guides/raft-in-your-application.md")
-      .replace("7000", `${port}`)
-      .replace("8000", `${port + 3}`),
+    "counter.ts": counterAt(port),
     "client.ts": `import { startCluster } from "caucus"; await using own = await startCluster();\n${exampleOf("packages/client/README.md").replace(/\["http.*?\]/, "own.endpoints")}`,
     "further.ts": paths
       .map((path, at) => `export * as part${at} from "caucus/${path}";\n`)
