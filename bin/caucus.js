@@ -10,7 +10,7 @@ const program = [checkout, installed].find(existsSync);
 
 if (program === undefined) {
   process.stderr.write(
-    "caucus: this copy was not built; install it again without --ignore-scripts\n",
+    "caucus: this copy was not built; only npm builds it from git, and not with --ignore-scripts. Otherwise, as with pnpm, install the archive that npm pack makes in a checkout\n",
   );
   process.exitCode = 1;
 } else {

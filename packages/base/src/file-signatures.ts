@@ -5,7 +5,8 @@ export const SIGNATURE_BYTES = 264;
 
 const RESAVE = "save it as UTF-8";
 
-const OF_CONSUL = "restore it there, and give what consul kv export prints to caucus import";
+const OF_CONSUL =
+  "give it to consul snapshot restore, and copy that Consul with caucus import --from-consul";
 
 const packed = (tool: string): string =>
   `it is compressed with ${tool}; unpack it first, as with ${tool} -dc`;
@@ -26,7 +27,10 @@ const SIGNATURES: readonly (readonly [RegExp, string])[] = [
   [/^28 b5 2f fd /, packed("zstd")],
   [/^fd 37 7a 58 5a 00 /, packed("xz")],
   [/^42 5a 68 3. 31 41 59 26 /, packed("bzip2")],
-  [/^50 4b (03 04|05 06) /, "it is a zip archive, or an Office document"],
+  [
+    /^50 4b (03 04|05 06) /,
+    "it is a zip archive, or an Office document; unpack an archive first, as with unzip -p",
+  ],
   [/^37 7a bc af 27 1c /, "it is a 7z archive; unpack it first"],
   [startingWith("meta.json\0"), `it is a snapshot of Consul; ${OF_CONSUL}`],
   [/^(.. ){257}75 73 74 61 72 (00|20 20 00) /, "it is a tar archive; unpack it first"],

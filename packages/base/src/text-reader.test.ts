@@ -62,7 +62,7 @@ test("well-known other things are named", async () => {
   for (const [bytes, message] of [
     [gzipSync("a"), /compressed with gzip/],
     [Buffer.from("```json\n{}"), /Markdown/],
-    [hex("504b03041400"), /zip archive/],
+    [hex("504b03041400"), /zip archive.*unzip -p/],
     [Buffer.from(`${"a.txt".padEnd(257, "\0")}ustar\0`), /tar archive/],
     [Buffer.from("caucus-backup-1\n"), /Caucus backup/],
     [new X509Certificate(rootCertificates[0] ?? "").raw, /DER/],

@@ -243,7 +243,7 @@ test("the readers of backups and audit logs name what they were given instead", 
   for (const [content, named] of [
     [gzipSync("a"), /compressed with gzip/],
     [gzipSync("a").fill(0xff, 9, 10), /snapshot of Consul/],
-    ["meta.json\0", /snapshot of Consul/],
+    ["meta.json\0", /snapshot of Consul.*--from-consul/],
     [Buffer.from(`${"00".repeat(16)}edda0ced`, "hex"), /snapshot of etcd.*caucus import FILE/],
     ["age-encryption.org/v1\n", /encrypted with age/],
     ['{"key":"a"}', /an export, which caucus import/],
