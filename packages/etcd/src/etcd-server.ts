@@ -8,12 +8,18 @@ import { declareEtcdSeries } from "./metrics/etcd-series.ts";
 import { declareGrpcSeries } from "./metrics/grpc-series.ts";
 import { type EtcdOptions, resolveEtcdConfig } from "./options.ts";
 import { allMethods } from "./services/methods.ts";
+import { answerProbe, type Page, PROBE_PATHS } from "./services/probes.ts";
 import { Port } from "./transport/port.ts";
 
 export interface EtcdServer {
   /** Port 0 lets the system choose. Rejects with a CaucusError that names the address. */
   listen(host: string, port: number): Promise<{ readonly host: string; readonly port: number }>;
   readonly connections: { counts(): RoomCounts; setMax(max: number): void };
+  /** @internal Its health checks, which the health port serves too. */
+  readonly probes?: {
+    readonly paths: readonly string[];
+    answer(path: string, query: URLSearchParams): Promise<Page>;
+  };
   /** Ends all streams of the node, sends clients elsewhere, and lets calls in progress finish. */
   close(): Promise<void>;
 }
@@ -41,6 +47,7 @@ export function createEtcdServer(server: Server, options: EtcdOptions = {}): Etc
   return {
     listen: (host, wanted) => port.listen({ host, port: wanted }),
     connections: port,
+    probes: { paths: PROBE_PATHS, answer: (path, query) => answerProbe(parts, path, query) },
     close() {
       // GOAWAY comes first, so that clients do not resume their streams here.
       closed ??= port.close(config.closeGraceMs);

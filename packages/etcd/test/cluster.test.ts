@@ -186,6 +186,40 @@ test("a full disk is an alarm that can't be disarmed", async (t) => {
   );
 });
 
+test("E60: /readyz fails for corrupt data and on a learner, but not for a full disk", async (t) => {
+  await using member = await startMember();
+  const verbose = await fetch(
+    `http://127.0.0.1:${member.port}/readyz?verbose&exclude=serializable_read&exclude=unknown`,
+  );
+  assert.equal(
+    await verbose.text(),
+    "[+]data_corruption ok\n[+]linearizable_read ok\n[+]non_learner ok\nok\n",
+  );
+  const { metrics, service } = member.node;
+  const [counts, status] = [metrics.counts(), service.status()];
+  t.mock.method(metrics, "counts", () => ({
+    ...counts,
+    isRefusingPuts: true,
+    isDataSuspect: true,
+  }));
+  t.mock.method(service, "status", () => ({ ...status, role: "learner" }));
+  const failed = async (rest: string): Promise<string> => {
+    const answer = await fetch(`http://127.0.0.1:${member.port}/readyz${rest}`);
+    return [answer.status, ...((await answer.text()).match(/(?<=\[-\])\w+/g) ?? [])].join(" ");
+  };
+  assert.equal(await failed(""), "503 data_corruption non_learner");
+  assert.equal(await failed("/non_learner?exclude=non_learner"), "503 non_learner");
+  for (const name of ["data_corruption", "CORRUPT"])
+    assert.equal(await failed(`?exclude=non_learner&exclude=${name}`), "200");
+});
+
+test("the status of a member in memory has what etcdctl 3.6 divides by and shows", async () => {
+  await using member = await startMember();
+  const { dbSize, dbSizeQuota, downgradeInfo } = await must(member.connect(), "Status");
+  assert.ok(Number(dbSize) > 0 && Number(dbSizeQuota) > Number(dbSize));
+  assert.deepEqual(downgradeInfo, {});
+});
+
 test("the list of members has the client address of one that gossip does not know", async () => {
   const gossip = { listenAddress: "127.0.0.1:0", etcdAddress: "127.0.0.1:2379" };
   const node = { gossip, gossipLookMs: 0 };

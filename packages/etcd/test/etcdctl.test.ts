@@ -42,7 +42,7 @@ const COMMANDS: readonly (readonly [command: string, output: string | RegExp, in
   ["user list", /^$/],
   ["role add app", /--secret-file \[1\]$/],
   ["endpoint health", /is healthy/],
-  ["endpoint status", /^127.0.0.1:\d+, [0-9a-f]+, 3.6.11, 0 B, true, false, \d+, \d+, \d+,$/],
+  ["endpoint status", /^127.0.0.1:\d+, [0-9a-f]+, 3.6.11, 4.1 kB, true, false, \d+, \d+, \d+,$/],
   ["endpoint hashkv --rev=6", /^127.0.0.1:\d+, \d+$/],
   ["move-leader 1", "Error: etcdserver: bad leader transferee [1]"],
   ["alarm list", ""],

@@ -119,7 +119,9 @@ describe("the gateway", () => {
       '200 {"etcdserver":"3.6.11","etcdcluster":"3.6.0","storage":"3.6.0"}',
     );
     assert.equal(await send("health"), '200 {"health":"true","reason":""}');
-    for (const path of ["livez", "readyz?verbose"]) assert.equal(await send(path), "200 ok\n");
+    for (const path of ["livez", "readyz", "livez/serializable_read", "readyz/linearizable_read"])
+      assert.equal(await send(path), "200 ok\n");
+    assert.match(await send("livez/linearizable_read"), /^404/);
     assert.match(await send("metrics"), /^etcd_server_has_leader 1$/m);
     const series = 'caucus_etcd_requests_total{route="KV/Range",method="gateway",status="2xx"}';
     assert.equal(await member.metric(series), 6);

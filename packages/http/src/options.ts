@@ -41,6 +41,8 @@ export interface HttpServerOptions extends ServerOptions, Partially<HttpLimits> 
    * Where a second port listens that serves only health checks and metrics. Default: there is none.
    */
   readonly healthAddress?: HttpAddress | undefined;
+  /** @internal The health checks of the node's etcd port, if it has one. */
+  readonly etcdProbes?: EtcdProbes | undefined;
   /** The folder with the built files of the dashboard. Default: `/ui` is not served. */
   readonly dashboard?: URL | undefined;
   /** Origins whose pages may call this API; `*` allows all. Default none. */
@@ -63,8 +65,16 @@ export interface HttpServerOptions extends ServerOptions, Partially<HttpLimits> 
   readonly listenOption?: string;
 }
 
+interface EtcdProbes {
+  readonly paths: readonly string[];
+  answer(
+    path: string,
+    query: URLSearchParams,
+  ): Promise<{ readonly status: number; readonly text: string }>;
+}
+
 /** Options without a default. */
-type Optional = "dashboard" | "grpc" | "healthAddress" | "logLevel" | "rateLimit";
+type Optional = "dashboard" | "etcdProbes" | "grpc" | "healthAddress" | "logLevel" | "rateLimit";
 
 /** Those of HTTP alone. */
 type OwnConfig = HttpLimits &

@@ -15,6 +15,7 @@ import { isProbe, isRenewal } from "./hooks/urgent-requests.ts";
 import { RelayServer } from "./relay/relay-server.ts";
 import type { RelayParts } from "./relay/relayed-requests.ts";
 import type { Dialect } from "./route-context.ts";
+import { etcdProbeOf } from "./routes/operations/etcd-probes.ts";
 import { acceptWebSockets } from "./websockets/accept-websockets.ts";
 
 export interface RequestPathParts extends RelayParts {
@@ -44,8 +45,9 @@ export async function addRequestPath(app: FastifyInstance, parts: RequestPathPar
   // Each of these returns the reply if it has answered. The first ones add headers to every answer.
   app.addHook("onRequest", (request, reply, done) => {
     reply.header("x-content-type-options", "nosniff");
+    const etcdProbe = health.has(request) ? etcdProbeOf(config, request) : undefined;
     const answered =
-      health.refuseOthers(request, reply) ??
+      (etcdProbe ? undefined : health.refuseOthers(request, reply)) ??
       refuseUncertified(parts, request, reply) ??
       nameCluster(config.service, request, reply) ??
       guardAgainstBrowsers(config.corsOrigins, request, reply) ??
@@ -53,6 +55,7 @@ export async function addRequestPath(app: FastifyInstance, parts: RequestPathPar
       relays?.upgrade(request, reply) ??
       keepExtraPlaceFree(connections, request, reply) ??
       turns.refuseLate(request, reply) ??
+      etcdProbe?.(reply) ??
       routes.refuseUnknown(request, reply);
     // An agent that passed the request on would hide its codings from the member.
     if (answered === undefined) done(objectionToTransfer(request));

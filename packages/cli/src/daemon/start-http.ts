@@ -42,8 +42,11 @@ export async function startHttp(start: HttpStart): Promise<{ close(): Promise<vo
     ...(options.audit?.log.warnings() ?? []),
   ];
   const server = new Server(options);
-  const http = await createHttpServer({ ...options, warnings, dashboard: SITE }, server);
   const etcd = ofEtcd && (await etcdOn(server, ofEtcd, options));
+  const http = await createHttpServer(
+    { ...options, warnings, dashboard: SITE, etcdProbes: etcd?.probes },
+    server,
+  );
   if (filesMax !== undefined) {
     files = new OpenFilesWatch({ filesMax, clientsMax, http, etcd, node, logger });
     await files.look();

@@ -1,13 +1,10 @@
-/** What monitors ask: the health service of gRPC, `/health`, and alarms. */
+/** What monitors ask: the health service of gRPC, and alarms. */
 import { answerStream, type Method, unary } from "../calls/method.ts";
 import { Status } from "../calls/status.ts";
 import { Health, HealthCheckResponse_ServingStatus } from "../generated/health_pb.ts";
 import type { ServiceParts } from "./service-parts.ts";
 
 const { NOT_SERVING, SERVICE_UNKNOWN, SERVING } = HealthCheckResponse_ServingStatus;
-
-/** Shorter than the time that load balancers usually give a health check. */
-const CHECK_MS = 1_000;
 
 export function healthMethods({ member }: ServiceParts): Method[] {
   const options = { paths: [], access: "public" } as const;
@@ -40,20 +37,4 @@ export function alarmsOf({ server }: ServiceParts): ("NOSPACE" | "CORRUPT")[] {
   const { disk, isDataSuspect, isRefusingPuts } = server.config.metrics?.counts() ?? {};
   const isFull = isRefusingPuts === true || disk?.state === "full" || disk?.state === "exhausted";
   return [...(isFull ? ["NOSPACE" as const] : []), ...(isDataSuspect ? ["CORRUPT" as const] : [])];
-}
-
-/** Undefined if the member is healthy. `isLocal`: without asking the cluster. */
-export async function whyUnhealthy(
-  parts: ServiceParts,
-  { excluded, isLocal }: { readonly excluded: readonly string[]; readonly isLocal: boolean },
-): Promise<string | undefined> {
-  const { member, server } = parts;
-  const alarm = alarmsOf(parts).find((name) => !excluded.includes(name));
-  if (alarm !== undefined) return `ALARM ${alarm}`;
-  if (!isLocal && member.isCutOff) return "RAFT NO LEADER";
-  const consistency = isLocal ? "local" : "linearizable";
-  return server.service.history({ consistency, timeoutMs: CHECK_MS }).then(
-    () => undefined,
-    () => "RANGE ERROR",
-  );
 }

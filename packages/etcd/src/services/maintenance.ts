@@ -1,5 +1,6 @@
 /** The service Maintenance: status, alarms, hashes, backups, and handing over leadership. */
 import { createHash } from "node:crypto";
+import { freemem } from "node:os";
 import { CaucusError } from "@caucus/base";
 import { HistoryHash, type StateReader } from "@caucus/kv";
 import { toHave } from "@caucus/node";
@@ -20,6 +21,8 @@ import type { ServiceParts } from "./service-parts.ts";
 const BLOB_BYTES: number = 128 * 1_024;
 /** `etcdctl` takes a file for complete if it has whole blocks of this size, and then their SHA-256. */
 const BLOCK_BYTES = 512;
+/** `etcdctl endpoint status` divides by the size, which in etcd is never below one page. */
+const SIZE_BYTES_MIN = 4_096;
 
 export function maintenanceMethods(parts: ServiceParts): Method[] {
   const { config, member, server } = parts;
@@ -28,7 +31,13 @@ export function maintenanceMethods(parts: ServiceParts): Method[] {
   const access = "cluster:operate";
   return [
     unary(status, { paths: at("status"), access: "credential" }, async () => {
-      const dbSize = BigInt((await server.config.metrics?.diskBytes()) ?? 0);
+      const { metrics } = server.config;
+      const dbSize = BigInt(Math.max((await metrics?.diskBytes()) ?? 0, SIZE_BYTES_MIN));
+      // A member without a disk keeps its keys in memory.
+      const freeBytes = metrics?.counts().disk?.free.bytes ?? Infinity;
+      const spareBytes = Number.isFinite(freeBytes)
+        ? Math.max(0, Math.floor(freeBytes))
+        : freemem();
       const { appliedIndex, commitIndex, key, leader, revision, role, term } = member.status();
       const errors = alarmsOf(parts).map((name) => `memberID:${shortId(key)} alarm:${name} `);
       return {
@@ -37,6 +46,8 @@ export function maintenanceMethods(parts: ServiceParts): Method[] {
         storageVersion: clusterVersion(config),
         dbSize,
         dbSizeInUse: dbSize,
+        dbSizeQuota: dbSize + BigInt(spareBytes),
+        downgradeInfo: { enabled: false },
         isLearner: role === "learner",
         leader: leader === undefined ? 0n : shortId(leader.key),
         raftIndex: BigInt(commitIndex),

@@ -4,8 +4,8 @@ import type { Socket } from "node:net";
 import { Call, PROMETHEUS_TYPE } from "@caucus/server";
 import { statusOf } from "../calls/status.ts";
 import { clusterVersion } from "../options.ts";
-import { whyUnhealthy } from "../services/health.ts";
 import { unserved } from "../services/methods.ts";
+import { answerProbe, type Page, PROBE_PATHS } from "../services/probes.ts";
 import { GatewayExchange } from "./gateway-exchange.ts";
 import { bearerIn } from "./grpc-exchange.ts";
 import type { PlainRequest, PlainResponse, ServePlain } from "./plain-http2.ts";
@@ -14,12 +14,6 @@ import { requestLimits } from "./request-reader.ts";
 
 const HEADERS_TIMEOUT_MS = 10_000;
 const IDLE_MS = 75_000;
-
-interface Page {
-  readonly status: number;
-  readonly type?: string;
-  readonly text: string;
-}
 
 export function createGateway(parts: PortParts): ServePlain {
   const { dispatcher, methods, server } = parts;
@@ -85,8 +79,7 @@ async function pageOf(
 ): Promise<Page> {
   const { config, server } = parts;
   if (url.startsWith("/v2/")) return failure(404, 5, "caucus: etcd's v2 API is not served; use v3");
-  if (!["/version", "/health", "/livez", "/readyz", "/metrics"].includes(url))
-    return failure(404, 5, "Not Found");
+  if (!["/version", "/metrics", ...PROBE_PATHS].includes(url)) return failure(404, 5, "Not Found");
   if (request.method !== "GET" && request.method !== "HEAD")
     return failure(405, 12, "caucus: use GET");
   if (url === "/version") {
@@ -116,14 +109,7 @@ async function pageOf(
     server.config.slices.owe(text.length);
     return { status: 200, type: PROMETHEUS_TYPE, text };
   }
-  const asked = new URLSearchParams(query);
-  if (url === "/livez" && !server.config.service.isPoisoned)
-    return { status: 200, type: "text/plain", text: "ok\n" };
-  const isLocal = url === "/livez" || asked.get("serializable") === "true";
-  const reason = await whyUnhealthy(parts, { isLocal, excluded: asked.getAll("exclude") });
-  const status = reason === undefined ? 200 : 503;
-  if (url !== "/health") return { status, type: "text/plain", text: `${reason ?? "ok"}\n` };
-  return json(status, { health: String(reason === undefined), reason: reason ?? "" });
+  return answerProbe(parts, url, new URLSearchParams(query));
 }
 
 function json(status: number, body: object): Page {

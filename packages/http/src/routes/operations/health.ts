@@ -1,3 +1,4 @@
+/** The routes that tell probes and load balancers whether this node is alive, ready or the leader. */
 import {
   type HealthBody,
   healthSchema,
@@ -65,8 +66,13 @@ const AGENT_HEALTH: HealthBody = {
 
 /** Answers with 503 if the node cannot serve again without a restart. */
 export function sendHealth(node: NodeInspection, reply: FastifyReply): FastifyReply {
+  const { body, isBroken } = healthOf(node);
+  return reply.code(isBroken ? 503 : 200).send(body);
+}
+
+export function healthOf(node: NodeInspection): { body: HealthBody; isBroken: boolean } {
   const status = node.status();
-  if (status.state === "gossip-only") return reply.send(AGENT_HEALTH);
+  if (status.state === "gossip-only") return { body: AGENT_HEALTH, isBroken: false };
   const isBroken = status.state === "poisoned" || status.state === "stopping";
   const body: HealthBody = {
     status: status.state === "running" ? "ok" : status.state,
@@ -76,7 +82,7 @@ export function sendHealth(node: NodeInspection, reply: FastifyReply): FastifyRe
     current_term: status.term,
     state: stateName(status),
   };
-  return reply.code(isBroken ? 503 : 200).send(body);
+  return { body, isBroken };
 }
 
 /**
