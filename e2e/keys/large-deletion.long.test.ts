@@ -29,7 +29,8 @@ async function fill(node: Endpoint): Promise<void> {
 async function hold(api: ConsulApi, renewal: string, until: AbortSignal): Promise<number> {
   let [renewedMs, longestMs] = [performance.now(), 0];
   for (let isLast = false; !isLast; ) {
-    await sleep(TTL_MS / 3);
+    // As in the TypeScript client, both the pause and the life count from the sending.
+    await sleep(Math.max(100, renewedMs + TTL_MS / 3 - performance.now()));
     isLast = until.aborted;
     const sentMs = performance.now();
     const answer = await api.ask(renewal, {}).catch(() => undefined);
@@ -47,18 +48,18 @@ test("N85 N102: 150 sessions and 150 leases of 5 s outlast a deletion of 400,000
   const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
   const leader = await members.leader();
   await fill(leader);
-  const [agent, deleted] = [new Agent({ keepAlive: true }), new AbortController()];
-  t.after(() => {
-    deleted.abort();
-    agent.destroy();
-  });
+  const deleted = new AbortController();
+  t.after(() => deleted.abort());
+  // Each holder keeps its connection. A shared pool would open hundreds at the first delay.
+  const connect = (count: number): ConsulApi =>
+    new ConsulApi(members.node(1 + (count % 3)), headers, new Agent({ keepAlive: true }));
   const holders: Promise<number>[] = [];
   for (let count = 0; count < HOLDERS; count++) {
-    const api = new ConsulApi(members.node(1 + (count % 3)), headers, agent);
-    const { ID } = await api.ok<{ ID: string }>("PUT session/create", { TTL: "10s" });
-    const { id } = await api.ok<{ id: string }>("POST /api/leases", { ttl_ms: TTL_MS });
-    for (const renewal of [`PUT session/renew/${ID}`, `POST /api/leases/${id}/keep-alive`])
-      holders.push(hold(api, renewal, deleted.signal));
+    const [consul, own] = [connect(count), connect(count)];
+    const { ID } = await consul.ok<{ ID: string }>("PUT session/create", { TTL: "10s" });
+    holders.push(hold(consul, `PUT session/renew/${ID}`, deleted.signal));
+    const { id } = await own.ok<{ id: string }>("POST /api/leases", { ttl_ms: TTL_MS });
+    holders.push(hold(own, `POST /api/leases/${id}/keep-alive`, deleted.signal));
   }
   const beganMs = performance.now();
   const json = { success: [{ op: "delete", prefix: "big/" }] };
