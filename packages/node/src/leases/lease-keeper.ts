@@ -137,6 +137,9 @@ export class LeaseKeeper {
     this.#end(reign);
   }
 
+  /** @deprecated Does nothing: the keeper finds the ends of leases in the log. */
+  proposed(_entry: Uint8Array, _lastIndex: () => LogIndex): void {}
+
   /** Call this with all changes of the state, after they have been written. */
   written(changes: Iterable<StateChange>): void {
     const reign = this.#reign;
@@ -161,7 +164,7 @@ export class LeaseKeeper {
     return this.renewEach(leases, deadlineMs, (renewals) => Promise.all(renewals));
   }
 
-  /** Like {@link renew}, but `gather` gets a promise for each lease, and must handle all of them. */
+  /** @internal Like {@link renew}, but `gather` gets a promise for each lease, and must handle all. */
   async renewEach<Answer>(
     leases: readonly bigint[],
     deadlineMs: number,

@@ -49,6 +49,7 @@ export interface RaftMemberParts
 export class RaftMember {
   readonly cluster: ClusterId;
   readonly driver: RaftDriver<CommandResult>;
+  /** @internal */
   readonly unapplied: UnappliedEntries;
   readonly electionTimeoutMs: number;
   readonly #self: Member;
