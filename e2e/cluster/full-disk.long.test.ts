@@ -274,6 +274,7 @@ for (const engine of ["rocksdb", "lmdb"]) {
       disk.limit("47M");
       const body = async (trial: Trial, cluster: ProcessCluster): Promise<void> => {
         const node = cluster.node(1);
+        await hasReserve(disk);
         await trial.writeUntilRefused();
         const { term } = await clusterView(node);
         // Each try leaves a new file for the reserve.

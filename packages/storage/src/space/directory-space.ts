@@ -194,7 +194,10 @@ export class DirectorySpace implements DiskSpace {
     const step = Math.min(isUrgent ? FAST_STEP_BYTES : SLOW_STEP_BYTES, spare);
     const bytes = Math.min(target.bytes, held.bytes + step);
     if (bytes <= held.bytes && held.inodes >= target.inodes) return;
-    if (!(await this.#reserve.grow({ ...target, bytes }))) await this.#probeQuota();
+    if (await this.#reserve.grow({ ...target, bytes })) return;
+    await this.#probeQuota();
+    // The probe has given up the reserve, which puts would use up before the next look.
+    await this.#measure();
   }
 
   /** Finds out by writing whether the room that the file system shows can be used. */
