@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { promisify } from "node:util";
 import { crc32, encodeUtf8 } from "@caucus/base";
 import {
   backupPages,
@@ -24,6 +25,7 @@ import {
 import { type AppliedEntry, EMPTY_CONFIGURATION } from "@caucus/raft";
 import { type OpenedStorage, openMemoryStorage, openStorage } from "@caucus/storage";
 import { readBackup } from "../src/backup/read-backup.ts";
+import { recoverInto } from "../src/backup/recover-cluster.ts";
 import { KvStateMachine } from "../src/replica/kv-state-machine.ts";
 import { isReady, until, withNodes } from "./test-cluster.ts";
 
@@ -344,4 +346,44 @@ test("N85 N160 N161: a renewal, a backup and a count meet a deletion midway", ()
     await assert.rejects(service.renewLease(LEASE, patient), { code: "not_found" });
     await revoked;
     assert.deepEqual([(await readBackup(backup.bytes)).keys, await count()], [keys - 1, 0]);
+  }));
+
+test("N146: recover writes the history of a large deletion in pieces, as a node does", () =>
+  withNodes(1, async ([node]) => {
+    const keys = 20_000;
+    await node.start({ bootstrap: true });
+    await isReady(node);
+    await until(
+      () => node.service.status().stateLevel >= 11,
+      () => "level 11",
+    );
+    for (const command of filling(keys)) await node.service.write(command);
+    await node.stop();
+    const stopped = node.disk.open();
+    const { hardState, lastIndex } = stopped.logStore.opened;
+    const { entry } = entryOf({ appliedIndex: lastIndex }, DELETE_RANGE);
+    const entries = [{ ...entry, term: hardState.term }];
+    await promisify(stopped.logStore.write).call(stopped.logStore, {
+      hardState,
+      entries,
+      install: undefined,
+    });
+    await stopped.close();
+
+    const old = node.disk.open();
+    node.wipe();
+    const storage = node.disk.open();
+    const write = storage.stateStore.write.bind(storage.stateStore);
+    let largest = 0;
+    storage.stateStore.write = (changes) => {
+      const all = [...changes];
+      largest = Math.max(largest, all.length);
+      write(all);
+    };
+    await recoverInto(storage, old);
+    assert.notEqual(getRecord(old.stateStore, keyAt(0)), undefined);
+    assert.equal(getRecord(storage.stateStore, keyAt(0)), undefined);
+    // The last write takes each key and its link to the lease.
+    assert.ok(largest < 2.5 * keys, `one write has ${largest} changes`);
+    await Promise.all([old.close(), storage.close()]);
   }));

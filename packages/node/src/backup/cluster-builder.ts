@@ -3,7 +3,6 @@ import { randomBytes } from "node:crypto";
 import { promisify } from "node:util";
 import {
   PendingState,
-  readAppliedPosition,
   readCounters,
   restoreState,
   type StateInstall,
@@ -42,6 +41,7 @@ export class ClusterBuilder {
   readonly #storage: OpenedStorage;
   readonly #generation: StateInstall;
   #stored: Promise<void> | undefined;
+  #term = 0;
 
   constructor(storage: OpenedStorage) {
     this.#storage = storage;
@@ -68,7 +68,8 @@ export class ClusterBuilder {
     const generation = this.#generation;
     await this.#stored;
     await promisify(generation.seal).call(generation);
-    await this.#sync(term, { meta, generation, discard: () => generation.discard() });
+    this.#term = term;
+    await this.sync({ meta, generation, discard: () => generation.discard() });
     await this.change((state) => {
       writeAppliedPosition(state, meta);
       writeStoredConfiguration(state, { index, data: encodeConfiguration(configuration) });
@@ -81,7 +82,7 @@ export class ClusterBuilder {
     const state = new PendingState(stateStore);
     const result = change(state);
     stateStore.write(state.changes());
-    await this.#sync(readAppliedPosition(state).term, undefined);
+    await this.sync();
     return result;
   }
 
@@ -96,10 +97,11 @@ export class ClusterBuilder {
     return { cluster, label: identity.current.label, revision, tokens, isSecured: auth.isRequired };
   }
 
-  #sync(term: number, install: LogBatch["install"]): Promise<void> {
+  /** Resolves once the writes that the disk has been given are durable. */
+  sync(install?: LogBatch["install"]): Promise<void> {
     const { logStore } = this.#storage;
     return promisify(logStore.write).call(logStore, {
-      hardState: { term, vote: undefined },
+      hardState: { term: this.#term, vote: undefined },
       entries: [],
       install,
     });

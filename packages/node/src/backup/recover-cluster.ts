@@ -1,21 +1,19 @@
 /** Makes a new cluster of what one member has, when the majority of the old one is gone for good. */
 import { join } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
-import {
-  applyEnvelope,
-  backupPages,
-  type PendingState,
-  readAppliedPosition,
-  readCounters,
-} from "@caucus/kv";
+import { backupPages, readAppliedPosition, readCounters, writeAppliedPosition } from "@caucus/kv";
 import type { Entry, Member } from "@caucus/raft";
 import { type OpenedStorage, openExistingStorage, replaceStorage } from "@caucus/storage";
+import { KvStateMachine } from "../replica/kv-state-machine.ts";
 import { readMeta } from "../replica/state-snapshot.ts";
 import { ClusterBuilder, type NewCluster } from "./cluster-builder.ts";
 import type { RestoreOptions } from "./restore-backup.ts";
 
 /** How many bytes to read from the log at a time. */
 const LOG_BYTES: number = 4 * 1_024 * 1_024;
+/** A long entry pauses after so much work, so that what it has written can reach the disk. */
+const TURN_WORK_BYTES: number = 1_024 * 1_024;
 
 /** What a stopped member has. */
 export interface Survivor {
@@ -70,27 +68,35 @@ export async function recoverInto(
   const survivor = survivorOf(old);
   const builder = new ClusterBuilder(storage);
   const snapshot = old.stateStore.snapshot();
-  let next = readAppliedPosition(snapshot).index + 1;
+  const applied = readAppliedPosition(snapshot);
   for (const { records } of backupPages(snapshot)) {
     signal?.throwIfAborted();
     await builder.put(records);
   }
   snapshot.close();
   await builder.install(survivor);
-  while (next <= survivor.index) {
-    const entries = old.logStore.entries(next, survivor.index + 1, LOG_BYTES);
-    await builder.change((state) => applyCommands(state, entries));
-    next += entries.length;
+  await builder.change((state) => writeAppliedPosition(state, applied));
+  const machine = new KvStateMachine(storage.stateStore, { turnWorkBytes: TURN_WORK_BYTES });
+  while (machine.appliedIndex < survivor.index) {
+    const entries = old.logStore
+      .entries(machine.appliedIndex + 1, survivor.index + 1, LOG_BYTES)
+      .map((entry) => ({
+        entry: withoutMembers(entry),
+        meta: { ...machine.opened, index: entry.index },
+      }));
+    while (entries.length > 0) {
+      signal?.throwIfAborted();
+      entries.splice(0, machine.apply(entries).length);
+      // Unless the machine is within a long entry, it has written a batch, or waits for the disk.
+      await (machine.isWorking() ? nextTurn() : builder.sync());
+    }
   }
   return builder.finish(survivor.cluster, revokesTokens);
 }
 
-function applyCommands(state: PendingState, entries: readonly Entry[]): void {
-  for (const { data, index } of entries.filter(({ kind }) => kind === "command")) {
-    const outcome = applyEnvelope(state, data);
-    if (outcome.kind === "stop")
-      throw new CaucusError("unsupported", `entry ${index}: ${outcome.message}`);
-  }
+/** The new cluster has only this member. */
+function withoutMembers(entry: Entry): Entry {
+  return entry.kind === "configuration" ? { ...entry, kind: "empty" } : entry;
 }
 
 function survivorOf({ identity, logStore, stateStore }: OpenedStorage): Survivor {
