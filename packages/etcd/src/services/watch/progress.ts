@@ -111,7 +111,7 @@ export class Progress {
     if (round === undefined || round.missing.size > 0) return;
     if (this.#parts.writer.defers(() => this.#answerSoon())) return;
     const revision = round.heldBack === undefined ? this.#least() : round.revision;
-    if (revision < this.#highest && round.heldBack === undefined) {
+    if (revision < this.#floor() && round.heldBack === undefined) {
       this.#begin([]);
       return;
     }
@@ -119,6 +119,14 @@ export class Progress {
     this.#round = undefined;
     for (const resume of round.heldBack ?? []) resume();
     if (this.#asked > 0) this.#begin(undefined);
+  }
+
+  /** A client that resumed after an earlier revision would get events again, or those from before its start. */
+  #floor(): number {
+    let floor = this.#highest;
+    for (const { stream } of this.#parts.watches.values())
+      floor = Math.max(floor, stream?.watch.position ?? 0);
+    return floor;
   }
 
   #least(): number {
