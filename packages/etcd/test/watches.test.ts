@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
+import { createSeededRng, nextInteger } from "@caucus/base";
 import { eventually } from "@caucus/base/testing";
 import { type Call, type EtcdClient, must, TRANSPORTS } from "./client.ts";
 import { type Member, startMember } from "./member.ts";
@@ -147,12 +148,77 @@ describe("a stream that is asked for progress", () => {
     assert.ok(performance.now() - startMs < 8_000, "only the mark of a quiet watch has brought it");
     call.cancel();
   });
+});
+
+describe("a stream without a watch that has begun", () => {
+  shareMember();
+
+  it("E4: a client that resumes after any message gets each event exactly once", async () => {
+    for (let seed = 1; seed <= 20; seed++) {
+      const rng = createSeededRng(seed);
+      const keys = ["a", "b", "c"].map((name) => `resumed/${seed}/${name}`);
+      const starts = keys.map(() => latest() + 1 + nextInteger(rng, 5));
+      const call = await watch(
+        grpc,
+        ...keys.map((key, id) => ({ key, start_revision: starts[id] })),
+      );
+      call.send(PROGRESS);
+      const due: number[][] = [[], [], []];
+      for (let count = 0; count < 8; count++) {
+        const id = nextInteger(rng, 3);
+        await must(grpc, "Put", { key: keys[id] });
+        if (latest() >= (starts[id] as number)) due[id]?.push(latest());
+      }
+      for (let left = due.flat().length + 1; left > 0; left--) {
+        const { events, header, watch_id: id = 0 } = await call.next();
+        const revision = Number(events?.[0]?.kv.mod_revision ?? header?.revision);
+        if (id !== -1) assert.equal(due[id]?.shift(), revision);
+        // Go's client would now resume these watches after that revision.
+        for (const each of id === -1 ? [0, 1, 2] : [id]) {
+          assert.ok(revision + 1 >= (starts[each] as number), `seed ${seed}: a watch goes back`);
+          assert.ok(
+            due[each]?.every((later) => later > revision),
+            `seed ${seed}: a watch skips`,
+          );
+          starts[each] = revision + 1;
+        }
+      }
+      call.cancel();
+    }
+  });
 
   it("E4: answers a request for progress without any watch", async () => {
     const call = await watch(grpc);
     call.send({});
     call.send(PROGRESS);
     assert.equal((await call.next()).header?.revision, latest());
+    call.cancel();
+  });
+});
+
+describe("a member that applies puts and their compaction together", () => {
+  shareMember();
+
+  it("N187: tells its watches first, also the previous values", async () => {
+    const call = await watch(grpc, { key: "quiet" }, { key: "busy", prev_kv: true });
+    const first = (await putAll(member, ["busy"])) + 1;
+    await call.next();
+    const { service } = member.node;
+    const put = { kind: "put", key: Buffer.from("busy"), value: Buffer.from("v") } as const;
+    await Promise.all(
+      [put, put, put, { kind: "compact", revision: first + 2 } as const].map((command) =>
+        service.write(command),
+      ),
+    );
+    for (const revision of [first, first + 1, first + 2]) {
+      const [event] = (await call.next()).events ?? [];
+      assert.deepEqual(
+        [event?.kv.mod_revision, event?.prev_kv?.mod_revision],
+        [revision, revision - 1],
+      );
+    }
+    await putAll(member, ["quiet"]);
+    assert.deepEqual(keysOf(await call.next()), ["quiet"]);
     call.cancel();
   });
 });

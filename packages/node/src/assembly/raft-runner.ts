@@ -23,7 +23,7 @@ import type { NodeRegistryHost } from "./registry-host.ts";
 export interface NodeServices {
   readonly service: Pick<KvService, "readiness"> & { readonly consul: { changed(): void } };
   readonly access: AccessControl;
-  readonly watches: Pick<WatchHub, "changed">;
+  readonly watches: Pick<WatchHub, "changed" | "mayCompact">;
   readonly views: ListViews;
   readonly metrics: NodeMeter;
   readonly registry: NodeRegistryHost;
@@ -122,6 +122,7 @@ export class RaftRunner {
       committed: (latencyMs) => metrics.committed(latencyMs),
       changed: () => this.#changed(),
       mayWrite: (next) => views.preserve(next),
+      mayCompact: (revision) => watches.mayCompact(revision),
       written: leasesWritten.call,
       registryWritten: () => registry.written(),
       applied: (index) => {

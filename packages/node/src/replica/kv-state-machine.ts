@@ -16,6 +16,7 @@ import {
   beginApply,
   type CommandResult,
   changesOfLeases,
+  currentRevision,
   describeUnknownLevel,
   isEnvelope,
   KNOWN_STATE_LEVEL,
@@ -72,6 +73,8 @@ export interface StateMachineOptions {
   readonly onUnknownLevel?: (error: CaucusError) => void;
   /** Asked before a batch makes the store `next`. If false, the entries are applied again later. */
   readonly mayWrite?: (next: PointReader) => boolean;
+  /** @internal N187: asked before a batch compacts the history up to `revision`, and again until it is true. */
+  readonly mayCompact?: (revision: number) => boolean;
   /**
    * Called with the changes of each batch of entries, once the store has them; not called when a
    * snapshot replaces the state.
@@ -101,6 +104,7 @@ export class KvStateMachine implements StateMachine<CommandResult> {
   #reusable: PendingState | undefined;
   /** The batch that is under way. Each `next` does the work of one turn. */
   #batch: { readonly entries: number; readonly turns: Generator<void, Results> } | undefined;
+  #isWaitingForWatches = false;
   #appliedIndex: LogIndex;
   #durableIndex: LogIndex;
   #writes: number;
@@ -143,6 +147,7 @@ export class KvStateMachine implements StateMachine<CommandResult> {
     }
     const batch = this.#batch;
     this.#batch = undefined;
+    this.#isWaitingForWatches = false;
     const turn = batch.turns.next();
     if (turn.done === true) return turn.value;
     this.#batch = batch;
@@ -150,7 +155,9 @@ export class KvStateMachine implements StateMachine<CommandResult> {
   }
 
   isWorking(): boolean {
-    return this.#batch !== undefined && this.#store.isBackedUp?.() !== true;
+    return (
+      this.#batch !== undefined && !this.#isWaitingForWatches && this.#store.isBackedUp?.() !== true
+    );
   }
 
   /** N160: nothing that can be read changes before the last turn, so nobody can meet half an entry. */
@@ -163,6 +170,7 @@ export class KvStateMachine implements StateMachine<CommandResult> {
     const results: (CommandResult | undefined)[] = [];
     let work = 0;
     let isLong = false;
+    const compacted = this.#compactedIn(pending);
     for (const { entry, meta } of entries) {
       const expected = this.#appliedIndex + results.length + 1;
       assertNext(entry, meta, expected);
@@ -178,7 +186,17 @@ export class KvStateMachine implements StateMachine<CommandResult> {
       if (outcome?.kind === "stop") {
         throw new CaucusError("unsupported", `entry ${entry.index}: ${outcome.message}`);
       }
+      // Watches can read only what the store has, so the revisions before a compaction go there first.
+      const compacts = this.#compactedIn(pending) > compacted;
+      if (
+        compacts &&
+        results.length > 0 &&
+        this.#compactedIn(pending) > currentRevision(this.#store)
+      )
+        return yield* this.#applyBatch(entries.slice(0, results.length));
+      if (compacts) yield* this.#awaitWatches(this.#compactedIn(pending));
       results.push(outcome?.result);
+      if (compacts) break;
       if (isLong || pending.isPacked || work >= BATCH_TURNS_MAX * turnWorkBytes) break;
       if (pending.workBytes >= BATCH_WORK_BYTES_MAX) break;
     }
@@ -199,6 +217,18 @@ export class KvStateMachine implements StateMachine<CommandResult> {
     pending.clear();
     this.#reusable = pending;
     return results;
+  }
+
+  /** Always 0 if nobody asks about compactions. */
+  #compactedIn(pending: PendingState): number {
+    return this.#options.mayCompact === undefined ? 0 : pending.counters.history.compactedRevision;
+  }
+
+  *#awaitWatches(revision: number): Generator<void, void> {
+    while (this.#options.mayCompact?.(revision) === false) {
+      this.#isWaitingForWatches = true;
+      yield;
+    }
   }
 
   *#writeAhead(pending: PendingState): Generator<void, void> {

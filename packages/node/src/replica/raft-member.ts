@@ -38,6 +38,8 @@ export interface RaftMemberParts
   readonly applied: (index: LogIndex) => void;
   /** Asked before each batch of entries changes the state. */
   readonly mayWrite: (next: PointReader) => boolean;
+  /** Asked before a batch compacts the history. */
+  readonly mayCompact: (revision: number) => boolean;
   /** Called with at least the changes of leases, except when a snapshot replaces the state. */
   readonly written: (changes: Iterable<StateChange>) => void;
   readonly registryWritten: () => void;
@@ -80,6 +82,7 @@ export class RaftMember {
           poisoned(error);
         },
         mayWrite: parts.mayWrite,
+        mayCompact: parts.mayCompact,
         onLeasesWritten: parts.written,
         onRegistryWritten: parts.registryWritten,
       }),

@@ -208,6 +208,26 @@ test("N78: a client that does not read is told one thing, and then goes on where
   assert.deepEqual(bench.hub.counts(), { open: 1, behind: 0 });
 });
 
+test("N187: a compaction waits a moment for a client that is taking a message, but not for a slow one", () => {
+  const bench = new Bench();
+  const client = bench.open();
+  client.answer = "full";
+  for (let count = 0; count < 20; count++) bench.put("a");
+  const answers = Array.from({ length: 7 }, () => {
+    const answer = bench.hub.mayCompact(21);
+    bench.nowMs += 90;
+    client.watch.resume();
+    bench.work();
+    return answer;
+  });
+  assert.deepEqual(answers, [...Array(6).fill(false), true]);
+  bench.open().answer = "declined";
+  bench.put("a");
+  assert.equal(bench.hub.mayCompact(22), false);
+  bench.nowMs += 100;
+  assert.equal(bench.hub.mayCompact(22), true);
+});
+
 test("N78: too many watches are refused", () => {
   const bench = new Bench();
   const [first] = [bench.open(), bench.open(), bench.open()];

@@ -12,12 +12,19 @@
 
 import { CaucusError } from "@caucus/base";
 import type { KeyRange } from "@caucus/kv";
-import { currentRevision, readAppliedPosition, type StateReader } from "@caucus/kv";
+import {
+  currentRevision,
+  readAppliedPosition,
+  readStateLevel,
+  STATE_LEVEL,
+  type StateReader,
+} from "@caucus/kv";
 import { EventIndex } from "@caucus/kv/internal";
 import type { KeyWatch, WatchEnd, WatchRequest, WatchSink } from "../api/key-watch.ts";
 import type { WatchCounts } from "../api/node-metrics.ts";
 import { HistoryReader, type ReadOutcome } from "./history-reader.ts";
 import { beginOf, OpenWatch } from "./open-watch.ts";
+import { Stragglers } from "./stragglers.ts";
 import { TailReader } from "./tail-reader.ts";
 
 /** A watch that was told nothing for this long gets a mark, in ms. */
@@ -49,6 +56,7 @@ export class WatchHub {
   readonly #behind = new Set<OpenWatch>();
   /** Watches that get a mark as soon as they have reached the given revision. */
   readonly #marks = new Map<OpenWatch, number>();
+  readonly #stragglers = new Stragglers();
   #telling: Generator<void> | undefined;
   #reading: { readonly watch: OpenWatch; readonly steps: Generator<void, ReadOutcome> } | undefined;
   #index: EventIndex | undefined;
@@ -60,7 +68,7 @@ export class WatchHub {
   constructor(parts: WatchHubParts) {
     const { nowMs, state } = parts;
     this.#parts = parts;
-    this.#tip = new TailReader({ state, nowMs, left: (watch) => this.#goOn(watch) });
+    this.#tip = new TailReader({ state, nowMs, left: (watch) => this.#fallBehind(watch) });
   }
 
   counts(): WatchCounts {
@@ -92,7 +100,7 @@ export class WatchHub {
     // In a long queue, a watch would fall behind, and read alone what all others have skipped. Only a
     // reader with watches is up to date itself.
     else if (next.revision > currentRevision(state) && this.#tip.size > 0) this.#tip.add(watch);
-    else this.#goOn(watch);
+    else this.#fallBehind(watch);
     return {
       position: isPlaced ? next.revision - 1 : undefined,
       resume: () => this.#resume(watch),
@@ -104,6 +112,19 @@ export class WatchHub {
   /** Call when the state has changed. */
   changed(): void {
     if (this.#open.size > 0) this.#schedule();
+  }
+
+  /**
+   * @internal N187: whether the watches that keep up have been told all that a compaction up to
+   * `revision` would take away. The shared reader waits for no client, so this soon holds.
+   */
+  mayCompact(revision: number): boolean {
+    const { nowMs, state } = this.#parts;
+    if (this.#open.size === 0 || readStateLevel(state) < STATE_LEVEL.history) return true;
+    const needed = Math.min(revision, currentRevision(state));
+    if (this.#tip.passed >= needed) return !this.#stragglers.need(needed, nowMs());
+    this.#schedule();
+    return false;
   }
 
   /**
@@ -144,6 +165,7 @@ export class WatchHub {
     this.#unplaced.delete(watch);
     this.#behind.delete(watch);
     this.#marks.delete(watch);
+    this.#stragglers.delete(watch);
     this.#tip.remove(watch);
     if (this.#reading?.watch === watch) this.#reading = undefined;
     watch.close(reason);
@@ -155,6 +177,11 @@ export class WatchHub {
     if (this.#tip.has(watch)) {
       if (this.#marks.has(watch)) this.#schedule();
     } else this.#goOn(watch);
+  }
+
+  #fallBehind(watch: OpenWatch): void {
+    this.#stragglers.add(watch, this.#parts.nowMs());
+    this.#goOn(watch);
   }
 
   /** Lets a watch go on by itself, unless its sink is full: `resume` then calls this again. */
@@ -224,6 +251,7 @@ export class WatchHub {
     const outcome = step.value;
     switch (outcome.kind) {
       case "reached":
+        this.#stragglers.delete(watch);
         this.#tip.add(watch);
         break;
       case "interrupted":
