@@ -32,6 +32,11 @@ function mayCollide({ body, path, route }: Request): boolean {
   );
 }
 
+/** Whoever may create sessions on every node learns whether a node or a check exists. */
+function isSessionOnHiddenNode({ body, route }: Request): boolean {
+  return route === "PUT /v1/session/create" && /hid/i.test(`${JSON.stringify(body)}`);
+}
+
 test("H105: two stores that differ only in what a caller may not read give it the same answers", async (t) => {
   const twins = await Promise.all([startTwin(t, false), startTwin(t, true)]);
   const random = new RandomRequests(Number(SEED));
@@ -44,6 +49,7 @@ test("H105: two stores that differ only in what a caller may not read give it th
       const at = round % 2 === 0 ? "member" : "agent";
       for (const request of random.round(twins[0].paths)) {
         if (mayRegister && mayCollide(request)) continue;
+        if (caller === "ours" && isSessionOnHiddenNode(request)) continue;
         const answers = await Promise.all(twins.map((twin) => twin.ask(caller, at, request)));
         const [bare = "", full] = answers.map((answer) => comparable(request, answer));
         if (bare.startsWith("200")) served.add(request.route);
