@@ -112,7 +112,7 @@ test("H121: a stopping server answers what still arrives, and ends unfinished ha
   assert.deepEqual(security.counts().handshakeFailures, { timeout: 0, protocol: 0, closed: 1 });
 });
 
-test("H121: a WebSocket handshake that is never answered does not keep its place", async (t) => {
+test("H121: a handshake behind another request is answered, and does not keep its place", async (t) => {
   const { address, server } = await serve(
     t,
     { headersTimeoutMs: 300, connectionTimeoutMs: 300 },
@@ -120,6 +120,9 @@ test("H121: a WebSocket handshake that is never answered does not keep its place
   );
   const upgrade =
     "GET /api/socket HTTP/1.1\r\nHost: localhost\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n";
-  await Promise.all([root, undefined].map((tls) => say(address, [READ + upgrade], tls)));
+  for (const tls of [root, undefined]) {
+    const answers = await say(address, [READ + upgrade], tls);
+    assert.equal(answers.match(/HTTP\/1.1 \d{3} /g)?.length, 2, answers);
+  }
   await eventually("no place is taken", () => server.connections.counts().http.open === 0);
 });

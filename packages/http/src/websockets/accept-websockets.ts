@@ -1,3 +1,5 @@
+import { Server, type ServerResponse } from "node:http";
+import type { Socket } from "node:net";
 import { drainOf } from "@caucus/server/internal";
 import { BEARER_PROTOCOL, problemOf, sendProblem } from "@caucus/server/internal/http";
 import websocket from "@fastify/websocket";
@@ -14,11 +16,12 @@ const RECEIVED_BYTES_MAX = 64 * 1_024;
  * handshakes stay open: Node no longer manages them, and only the WebSocket library closes them.
  */
 export async function acceptWebSockets(app: TypedApp, handshakeMs: number): Promise<void> {
-  // A handshake may never be answered: it was pipelined, or its TLS connection was reset, after which
-  // a write can stay pending. Whoever accepts a WebSocket turns this timeout off.
-  app.server.on("upgrade", ({ socket }) => socket.setTimeout(handshakeMs, () => socket.destroy()));
   await app.register(websocket, {
-    options: { maxPayload: RECEIVED_BYTES_MAX, handleProtocols: chooseProtocol },
+    options: {
+      server: handshakesOf(app.server, handshakeMs),
+      maxPayload: RECEIVED_BYTES_MAX,
+      handleProtocols: chooseProtocol,
+    },
     // The library itself closes a client that breaks the protocol, with the matching code.
     errorHandler: () => {},
   });
@@ -27,6 +30,29 @@ export async function acceptWebSockets(app: TypedApp, handshakeMs: number): Prom
       client.close(CLOSE_CODES.goingAway, "the certificate of this connection expires"),
     );
   });
+}
+
+/**
+ * A server without a port, which emits each handshake once the answers before it have been sent. The
+ * library drops one that comes earlier, and with TLS a client can have read an answer that still counts
+ * as being sent.
+ */
+function handshakesOf(server: Server, handshakeMs: number): Server {
+  const handshakes = new Server();
+  server.on("upgrade", (request, _socket, head) => {
+    const socket: Socket & { _httpMessage?: ServerResponse | null } = request.socket;
+    const close = (): void => void socket.destroy();
+    const pass = (): void => {
+      // A handshake may never be answered: after a reset of TLS, a write can stay pending. Whoever
+      // accepts a WebSocket turns this timeout off.
+      socket.setTimeout(handshakeMs);
+      if (socket._httpMessage) socket._httpMessage.once("finish", pass);
+      else if (!socket.destroyed) handshakes.emit("upgrade", request, socket, head);
+    };
+    socket.on("error", close).once("timeout", close);
+    pass();
+  });
+  return handshakes;
 }
 
 /** The answer never repeats a credential. */
