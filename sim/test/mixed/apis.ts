@@ -1,0 +1,143 @@
+/** The same few calls in each of the three APIs. etcd's go through its JSON gateway. */
+import { once } from "node:events";
+import { type IncomingMessage, request } from "node:http";
+import { request as requestByTls } from "node:https";
+import { createInterface } from "node:readline";
+import { text } from "node:stream/consumers";
+import type { Endpoint } from "@caucus/cli/testing";
+
+export const PREFIX = "by/";
+export const TTL_SECONDS = 60;
+
+export class Connection {
+  readonly #node: Endpoint;
+  readonly #token: string;
+  readonly #signal: AbortSignal;
+
+  constructor(node: Endpoint, token: string, signal: AbortSignal) {
+    this.#node = node;
+    this.#token = token;
+    this.#signal = signal;
+  }
+
+  /** The JSON of the answer to a line such as `GET /path`. */
+  async ask(line: string, body?: unknown): Promise<ReturnType<typeof JSON.parse>> {
+    return JSON.parse(await text(await this.open(line, body)));
+  }
+
+  async *lines(line: string, body?: unknown): AsyncGenerator<string> {
+    const input = await this.open(line, body);
+    try {
+      yield* createInterface({ input });
+    } finally {
+      input.destroy();
+    }
+  }
+
+  /** Unless the status is 200, rejects with a message that begins with it. */
+  async open(line: string, body?: unknown): Promise<IncomingMessage> {
+    const { apiAddress, tls } = this.#node;
+    const [method, path] = line.split(" ");
+    const headers = {
+      "content-type": "application/json",
+      ...(this.#token && { authorization: `Bearer ${this.#token}` }),
+    };
+    const options = { method, headers, signal: this.#signal, ca: tls?.ca };
+    const sent = tls
+      ? requestByTls(`https://${apiAddress}${path}`, options)
+      : request(`http://${apiAddress}${path}`, options);
+    sent.on("error", () => {}).end(typeof body === "string" ? body : JSON.stringify(body));
+    const [answer] = await once(sent, "response");
+    if (answer.statusCode !== 200) throw new Error(`${answer.statusCode} ${await text(answer)}`);
+    return answer;
+  }
+}
+
+export interface Api {
+  put(at: Connection, key: string): Promise<unknown>;
+  get(at: Connection, key: string, isLocal?: boolean): Promise<string | undefined>;
+  /** Returns the id of a lease or session. */
+  grant(at: Connection): Promise<string>;
+  renew(at: Connection, id: string): Promise<boolean>;
+  tryLock(at: Connection, id: string, name: string): Promise<boolean>;
+  /** The puts below `PREFIX` after that revision. Throws when the server ends the watch. */
+  watch(at: Connection, after: number): AsyncGenerator<readonly [key: string, revision: number]>;
+}
+
+const otherwise =
+  <Value>(status: number, value: Value) =>
+  (error: Error): Value => {
+    if (!error.message.startsWith(`${status} `)) throw error;
+    return value;
+  };
+
+const own: Api = {
+  put: (at, key) => at.ask("POST /api/write", { key, value: key }),
+  get: async (at, key, isLocal) =>
+    (await at.ask(`GET /api/${isLocal ? "read" : "consistent_read"}/${key}`)).value,
+  grant: async (at) => (await at.ask("POST /api/leases", { ttl_ms: TTL_SECONDS * 1_000 })).id,
+  renew: (at, id) =>
+    at.ask(`POST /api/leases/${id}/keep-alive`, {}).then(Boolean, otherwise(404, false)),
+  tryLock: (at, lease, name) =>
+    at
+      .ask(`POST /api/locks/${name}`, { lease })
+      .then(({ token }) => Boolean(token), otherwise(409, false)),
+  async *watch(at, after) {
+    for await (const line of at.lines(`GET /api/watch?prefix=${PREFIX}&revision=${after + 1}`)) {
+      if (!line.startsWith("data: ")) continue;
+      const { code, events = [], revision } = JSON.parse(line.slice(6));
+      if (code !== undefined) throw new Error(line);
+      for (const { key } of events) yield [key, revision];
+    }
+  },
+};
+
+const etcd: Api = {
+  put: (at, key) => at.ask("POST /v3/kv/put", { key: btoa(key), value: btoa(key) }),
+  async get(at, key, serializable) {
+    const { kvs } = await at.ask("POST /v3/kv/range", { key: btoa(key), serializable });
+    return kvs && atob(kvs[0].value);
+  },
+  grant: async (at) => (await at.ask("POST /v3/lease/grant", { TTL: TTL_SECONDS })).ID,
+  renew: async (at, ID) => (await at.ask("POST /v3/lease/keepalive", { ID })).result.TTL > 0,
+  async tryLock(at, lease, name) {
+    const key = btoa(name);
+    const { responses, succeeded } = await at.ask("POST /v3/kv/txn", {
+      compare: [{ key, target: "CREATE", create_revision: 0 }],
+      success: [{ request_put: { key, lease } }],
+      failure: [{ request_range: { key } }],
+    });
+    return succeeded === true || responses[0].response_range.kvs[0].lease === lease;
+  },
+  async *watch(at, after) {
+    const range = { key: btoa(PREFIX), range_end: btoa(`${PREFIX}~`), start_revision: after + 1 };
+    for await (const line of at.lines("POST /v3/watch", { create_request: range })) {
+      const { result } = JSON.parse(line);
+      if (result === undefined || result.canceled) throw new Error(line);
+      for (const { kv } of result.events ?? []) yield [atob(kv.key), Number(kv.mod_revision)];
+    }
+  },
+};
+
+const consul: Api = {
+  put: (at, key) => at.ask(`PUT /v1/kv/${key}`, key),
+  get: (at, key, isLocal) =>
+    at
+      .ask(`GET /v1/kv/${key}?${isLocal ? "stale" : "consistent"}`)
+      .then(([{ Value }]) => atob(Value), otherwise(404, undefined)),
+  grant: async (at) =>
+    (await at.ask("PUT /v1/session/create", { TTL: `${TTL_SECONDS}s`, Checks: [] })).ID,
+  renew: (at, id) => at.ask(`PUT /v1/session/renew/${id}`, {}).then(Boolean, otherwise(404, false)),
+  tryLock: (at, id, name) => at.ask(`PUT /v1/kv/${name}?acquire=${id}`, ""),
+  async *watch(at, after) {
+    for (let index = after; ; ) {
+      const answer = await at.open(`GET /v1/kv/${PREFIX}?recurse&stale&index=${index}`);
+      const all: { Key: string; ModifyIndex: number }[] = JSON.parse(await text(answer));
+      for (const { Key, ModifyIndex } of all.sort((a, b) => a.ModifyIndex - b.ModifyIndex))
+        if (ModifyIndex > index) yield [Key, ModifyIndex];
+      index = Math.max(index, Number(answer.headers["x-consul-index"]));
+    }
+  },
+};
+
+export const APIS: Readonly<Record<"consul" | "etcd" | "own", Api>> = { own, etcd, consul };

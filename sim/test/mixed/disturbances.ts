@@ -1,0 +1,124 @@
+/** What operators and machines do to a cluster. Each must work beside any other. */
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
+import { eventually } from "@caucus/base/testing";
+import { ask, clusterView, type NodeProcess } from "@caucus/cli/testing";
+import { APIS, Connection } from "./apis.ts";
+import type { Scene } from "./scene.ts";
+
+const PATIENCE_MS = 120_000;
+/** An agent avoids a member that has failed for some seconds, and gossip must see it again. */
+const AFTERMATH_MS = 5_000;
+/** At first, the nodes still find space by dropping their logs. A refusal counts once it lasts so long. */
+const LASTING_MS = 4_000;
+
+/** The seed gives each disturbance another `node`. */
+export type Disturbance = (scene: Scene, node: NodeProcess) => Promise<void>;
+
+function retried<Value>(what: string, attempt: () => Promise<Value>) {
+  return eventually(what, attempt, PATIENCE_MS);
+}
+
+/** Puts keys below `old/`, until there are so many or the disks are full. */
+export async function fill({ cluster, valueBytes }: Scene, keys: number): Promise<void> {
+  const length = Math.min(500, 250_000 / valueBytes);
+  for (let first = 0; first < keys; first += length) {
+    const success = Array.from({ length }, (_, n) => ({
+      op: "put",
+      key: `old/${1_000_000 + first + n}`,
+      value: randomBytes(0.75 * valueBytes).toString("base64"),
+    }));
+    const beganMs = performance.now();
+    const answered = await retried("keys are put or refused", async () => {
+      const { status } = await ask(cluster.members.node(1), "/api/txn", { json: { success } });
+      return (
+        (status === 200 || (status === 507 && performance.now() > beganMs + LASTING_MS)) && status
+      );
+    });
+    if (answered === 507) return;
+  }
+}
+
+async function deleteOld({ cluster }: Scene, node: NodeProcess): Promise<void> {
+  await retried("the old keys are deleted", async () => {
+    const json = { success: [{ op: "delete", prefix: "old/" }] };
+    const { body, status } = await ask(node, "/api/txn?timeout_ms=25000", { json });
+    if (Object(body).reason !== "deletion_too_large")
+      assert.equal(status, 200, JSON.stringify(body));
+    else await cluster.caucus("kv", "delete", "--prefix", "old/", "--in-pieces");
+  });
+}
+
+async function compact(node: NodeProcess): Promise<void> {
+  await retried("the history is compacted", async () => {
+    const { revision } = Object((await ask(node, "/api/kv?prefix=none")).body);
+    const { body, status } = await ask(node, "/api/kv/compact", { json: { revision } });
+    if (status !== 200) assert.match(JSON.stringify(body), /last compaction/);
+  });
+}
+
+async function outage(scene: Scene, breaks: string[], cause: () => Promise<void>): Promise<void> {
+  const window = { breaks, untilMs: Number.POSITIVE_INFINITY };
+  scene.outages.push(window);
+  await cause();
+  await retried("there is a leader again", () => scene.cluster.members.leader());
+  window.untilMs = performance.now() + AFTERMATH_MS;
+}
+
+export async function backUp(scene: Scene): Promise<void> {
+  await retried("a backup is made", () => {
+    scene.backedUp = [...scene.acknowledged];
+    return scene.cluster.caucus("backup", scene.backupFile);
+  });
+}
+
+export const DISTURBANCES: Readonly<Record<string, Disturbance>> = {
+  deletion: deleteOld,
+  async compaction(_scene, node) {
+    for (let count = 0; count < 50; count++) await Promise.all([compact(node), sleep(100)]);
+  },
+  backup: backUp,
+  /** The disks are full when the disturbances begin, and this is the operator's answer. */
+  async "full disk"(scene, node) {
+    await deleteOld(scene, node);
+    await compact(node);
+  },
+  async "change of rights"({ cluster }, node) {
+    const token = await retried("a token", () => cluster.token("passing", "write=passing"));
+    const at = new Connection(node, token, new AbortController().signal);
+    await retried("the new right counts", () => APIS.own.put(at, "passing"));
+    await retried("the right is taken", () =>
+      cluster.caucus("auth", "role", "set", "passing", "read=a"),
+    );
+    const outcome = await retried("a write is judged", () =>
+      APIS.own.put(at, "passing").then(
+        () => "applied",
+        ({ message }) => message.startsWith("403") && "refused",
+      ),
+    );
+    assert.equal(outcome, "refused");
+  },
+  async "new member"({ cluster: { members } }, node) {
+    const added = await members.add({ label: 4, flags: ["--join", node.rpcAddress] });
+    await added.start();
+    await retried("the new member knows its leader", async () =>
+      Boolean((await clusterView(added)).leader),
+    );
+  },
+  kill: (scene, node) =>
+    outage(scene, [`node-${node.label}`, "agent"], async () => {
+      await node.kill();
+      await node.start();
+    }),
+  // The last pause is long enough for an election. An agent gives up a member that gossip takes for dead.
+  pause: (scene, node) =>
+    outage(scene, ["agent"], async () => {
+      for (const pauseMs of [500, 500, 500, 2_500]) {
+        node.signal("SIGSTOP");
+        await sleep(pauseMs);
+        node.signal("SIGCONT");
+        await sleep(300);
+      }
+    }),
+};

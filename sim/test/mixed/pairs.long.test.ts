@@ -1,0 +1,23 @@
+/** `SEED` chooses other set-ups. */
+import { test } from "node:test";
+import { whyNoDisks } from "@caucus/cli/testing";
+import { DISTURBANCES } from "./disturbances.ts";
+import { runTrial } from "./trial.ts";
+
+const { SEED = "1" } = process.env;
+const NAMES = Object.keys(DISTURBANCES);
+const PAIRS = NAMES.flatMap((one, at) => NAMES.slice(at + 1).map((other) => [one, other]));
+
+for (const [at, names] of PAIRS.entries())
+  test(
+    `${names.join(" and ")} at once`,
+    { skip: names.includes("full disk") && whyNoDisks("ext4") },
+    (t) => runTrial(t, Number(SEED) * PAIRS.length + at, names),
+  );
+
+test("a deletion that takes longer than rights are trusted, and a backup", (t) =>
+  runTrial(t, Number(SEED), ["deletion", "backup"], {
+    hasSecret: true,
+    keys: 400_000,
+    valueBytes: 100,
+  }));

@@ -1,0 +1,78 @@
+/** The cluster of one mixed trial, and the record of what went wrong in it. */
+import assert from "node:assert/strict";
+import type { TestContext } from "node:test";
+import { eventually, freePorts } from "@caucus/base/testing";
+import { ask, type Endpoint, RegistryCluster, SmallDisk } from "@caucus/cli/testing";
+import { KNOWN_STATE_LEVEL } from "@caucus/kv";
+import { createSecret } from "@caucus/security";
+
+const DISK_MIB = 72;
+
+export interface SetUp {
+  readonly hasSecret: boolean;
+  readonly hasAgent: boolean;
+  readonly hasSmallDisks: boolean;
+  readonly engine: string;
+  /** The keys below `old/`, which a deletion removes, and the size of their values. */
+  readonly keys: number;
+  readonly valueBytes: number;
+}
+
+/** A time in which the manual lets requests fail. Only at the nodes that it `breaks` may streams end. */
+interface Outage {
+  readonly breaks: readonly string[];
+  untilMs: number;
+}
+
+export interface Scene extends SetUp {
+  readonly cluster: RegistryCluster;
+  readonly etcdPorts: readonly Endpoint[];
+  /** The bystanders' credential; empty without a secret. */
+  readonly token: string;
+  /** The keys whose writes were acknowledged. Each is written once, with its name as the value. */
+  readonly acknowledged: string[];
+  readonly outages: Outage[];
+  readonly violations: Set<string>;
+  /** The keys that `backupFile` must have. */
+  backedUp?: readonly string[];
+  readonly backupFile: string;
+}
+
+export async function startScene(t: TestContext, setUp: SetUp): Promise<Scene> {
+  const disks = setUp.hasSmallDisks ? [1, 2, 3].map(() => new SmallDisk(DISK_MIB)) : [];
+  const etcd = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const starting = RegistryCluster.start({
+    size: 3,
+    ...(setUp.hasSecret && { secret: createSecret() }),
+    dataDirectories: disks.map(({ path }) => path),
+    flags: ["--storage", setUp.engine],
+    formedBy: (all, at) => ["--join", all.join(), "--etcd-addr", `${etcd[at]}`],
+  });
+  t.after(async () => {
+    await (await starting.catch(() => undefined))?.[Symbol.asyncDispose]();
+    for (const disk of disks) disk.remove();
+  });
+  const cluster = await starting;
+  const first = cluster.members.node(1);
+  await eventually("the state level has risen", async () =>
+    assert.equal(Object((await ask(first, "/api/cluster")).body).state_level, KNOWN_STATE_LEVEL),
+  );
+  if (setUp.hasAgent) await cluster.addAgent("agent");
+  return {
+    ...setUp,
+    cluster,
+    etcdPorts: etcd.map((apiAddress) => ({ apiAddress, tls: first.tls })),
+    token: setUp.hasSecret ? await cluster.token("app", "read,write,delete=*", "lock=*") : "",
+    acknowledged: [],
+    outages: [],
+    violations: new Set(),
+    backupFile: `${cluster.members.secretFile}.backup`,
+  };
+}
+
+/** Whether there has been an outage since that time. With `node`, only one that breaks its streams counts. */
+export function hadOutage({ outages }: Scene, sinceMs: number, node?: string): boolean {
+  return outages.some(
+    ({ breaks, untilMs }) => untilMs >= sinceMs && (node === undefined || breaks.includes(node)),
+  );
+}
