@@ -1,14 +1,17 @@
 import { DecodeError } from "@caucus/base";
 import { decodeCommand, openEnvelope, type PointReader, readAppliedPosition } from "@caucus/kv";
 import { type Subjects, subjectsOfCommand } from "@caucus/kv/internal";
-import type { LogIndex, RaftDriver, ReadOutcome } from "@caucus/raft";
+import type { Entry, LogIndex, RaftDriver, ReadOutcome } from "@caucus/raft";
 
 /** How much of the log one step scans. */
 const STEP_BYTES: number = 64 * 1024;
 /** The scan stops at so many subjects. Calls then wait until the entries are applied. */
 const SUBJECTS_MAX = 250_000;
 
-type Driver = Pick<RaftDriver, "committedEntries" | "read">;
+/** The published declarations of the driver lack its internal method, so `Pick` can't name it. */
+interface Driver extends Pick<RaftDriver, "read"> {
+  committedEntries(from: LogIndex, bytesMax: number): readonly Entry[];
+}
 
 /**
  * N205: knows what the entries that are committed, but not applied yet, may change. A call that none
