@@ -332,7 +332,7 @@ export class Chitchat {
     this.#counts.bytesReceived += datagram.length;
     // A datagram may wait for its turn, while the application's transport fills its buffer again.
     if (this.#setup.transport instanceof UdpTransport) this.#inbox.receive(datagram, from);
-    else this.#inbox.receive(new Uint8Array(datagram), { host: from.host, port: from.port });
+    else this.#inbox.receive(new Uint8Array(datagram), from);
   }
 
   #handle(message: Uint8Array, from: SocketAddress, reply: Reply, nowMs: number): void {
