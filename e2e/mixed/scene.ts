@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { ask, type Endpoint, RegistryCluster, SmallDisk } from "@caucus/cli/testing";
-import { KNOWN_STATE_LEVEL } from "@caucus/kv";
+import { KNOWN_STATE_LEVEL } from "@caucus/node";
 import { createSecret } from "@caucus/security";
 
 const DISK_MIB = 72;
