@@ -79,7 +79,9 @@ type Optional = "dashboard" | "etcdProbes" | "grpc" | "healthAddress" | "logLeve
 /** Those of HTTP alone. */
 type OwnConfig = HttpLimits &
   Required<Omit<HttpServerOptions, keyof HttpLimits | keyof ServerOptions | Optional>> &
-  Pick<HttpServerOptions, Optional> & { readonly consul: Required<ConsulOptions> };
+  Pick<HttpServerOptions, Optional & keyof HttpServerOptions> & {
+    readonly consul: Required<ConsulOptions>;
+  };
 
 export type HttpServerConfig = OwnConfig & Server["config"];
 
