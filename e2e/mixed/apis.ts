@@ -84,9 +84,9 @@ const own: Api = {
       .then(({ token }) => Boolean(token), otherwise(409, false)),
   async *watch(at, after) {
     for await (const line of at.lines(`GET /api/watch?prefix=${PREFIX}&revision=${after + 1}`)) {
+      if (/^event: (compacted|error)/.test(line)) throw new Error(line);
       if (!line.startsWith("data: ")) continue;
-      const { code, events = [], revision } = JSON.parse(line.slice(6));
-      if (code !== undefined) throw new Error(line);
+      const { events = [], revision } = JSON.parse(line.slice(6));
       for (const { key } of events) yield [key, revision];
     }
   },

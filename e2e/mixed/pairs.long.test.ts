@@ -15,7 +15,7 @@ for (const [at, names] of PAIRS.entries())
     (t) => runTrial(t, Number(SEED) * PAIRS.length + at, names),
   );
 
-test("a deletion that takes longer than rights are trusted, and a backup", (t) =>
+test("a deletion of 400,000 keys and a backup, in a cluster with a secret", (t) =>
   runTrial(t, Number(SEED), ["deletion", "backup"], {
     hasSecret: true,
     keys: 400_000,
