@@ -50,4 +50,41 @@ export const AUTH_MUTANTS: readonly Mutant[] = [
     "rights remembered after they have changed",
     kv("core/auth/permissions", "known?.version !== auth.version", "known === undefined"),
   ),
+  mutant(
+    "ACLs: token outlives its expiry",
+    kv("core/auth/permissions", "token?.expiresAtMs ?? expiresAtMs", "token?.expiresAtMs ?? 0"),
+  ),
+  mutant(
+    "ACLs: token outlives its auth method",
+    kv("core/auth/permissions", "|| isOrphan(view.state, token)", ""),
+  ),
+  mutant(
+    "ACLs: token adopted by a new auth method",
+    kv(
+      "core/acl/acl-records",
+      "(readAcl(state, parent)?.createIndex ?? createIndex) >= createIndex",
+      "!readAcl(state, parent)",
+    ),
+  ),
+  mutant("ACLs: secret outlives its token", kv("core/acl/acl-changes", "if (alias)", "if (false)")),
+  mutant(
+    "ACLs: policy remembered after its change",
+    kv("core/auth/permissions", "linked: new Map()", "linked: known?.linked ?? new Map()"),
+  ),
+  mutant(
+    "ACLs: policies of a role ignored",
+    kv("core/acl/acl-records", ", ...direct.flatMap(linked)", ""),
+  ),
+  mutant(
+    "ACLs: outdated put accepted",
+    kv("core/acl/acl-changes", "(readAcl(state, name)?.modifyIndex ?? 0) !== modifyIndex", "false"),
+  ),
+  mutant(
+    "ACLs: rules checked only at the edge",
+    kv(
+      "core/apply",
+      "if (denial !== undefined)",
+      "if (denial !== undefined && principal?.kind !== 'acl')",
+    ),
+  ),
 ];

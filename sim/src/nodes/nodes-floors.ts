@@ -79,6 +79,11 @@ export const NODES_FLOORS = {
   "token revoked": 80,
   "token refused": 280,
   "intruder refused": 50,
+  "ACL record changed": 25,
+  "ACL record deleted": 10,
+  "ACL token accepted": 70,
+  "ACL token refused": 120,
+  "ACL token expired": 3,
   // Networks and snapshot streams need these counters, but here links keep the order and chunks
   // arrive undamaged.
   "message reordered": 0,

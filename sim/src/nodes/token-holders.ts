@@ -1,12 +1,21 @@
 import { encodeUtf8 } from "@caucus/base";
-import { decodeResult, encodeCommand, encodePrincipal } from "@caucus/kv";
+import {
+  decodeResult,
+  encodeCommand,
+  encodePrincipal,
+  readStateLevel,
+  STATE_LEVEL,
+} from "@caucus/kv";
 import type { ForwardedReply } from "@caucus/rpc";
-import type { Dice } from "../kernel/dice.ts";
+import { Dice } from "../kernel/dice.ts";
+import { ConsulTokenLife } from "./consul-token-life.ts";
 import type { NodesCluster } from "./node-machine.ts";
 import type { NodeProcess } from "./node-process.ts";
 import { TokenLife } from "./token-life.ts";
 
 const PAUSE_MS = 1_500;
+/** Consul's tokens take events from the nemesis, so only this share of the secured runs has them. */
+const CONSUL_RUNS_RATE = 0.5;
 const INTRUSION = { kind: "put", key: encodeUtf8("intruder"), value: encodeUtf8("") } as const;
 
 /**
@@ -16,12 +25,14 @@ const INTRUSION = { kind: "put", key: encodeUtf8("intruder"), value: encodeUtf8(
 export class TokenHolders {
   readonly #world: NodesCluster;
   readonly #dice: Dice;
+  readonly #hasConsulTokens: boolean;
   #tokens = 0;
   #isOver = false;
 
   constructor(world: NodesCluster, dice: Dice) {
     this.#world = world;
     this.#dice = dice;
+    this.#hasConsulTokens = new Dice(world.options.seed, "consul tokens").chance(CONSUL_RUNS_RATE);
   }
 
   run(): void {
@@ -43,13 +54,13 @@ export class TokenHolders {
 
   async #live(first: NodeProcess): Promise<void> {
     const { cluster } = first.identity;
+    const members = (): readonly NodeProcess[] =>
+      this.#members().filter(({ identity }) => identity.cluster === cluster);
+    if (this.#hasConsulTokens && readStateLevel(first.stateImage) >= STATE_LEVEL.acls)
+      void new ConsulTokenLife(this.#world, this.#dice, ++this.#tokens, members).run(first);
     const token = new TokenLife(this.#world, ++this.#tokens);
     const useEverywhere = (uses: readonly ("read" | "write" | "watch")[]): Promise<unknown> =>
-      Promise.all(
-        this.#members()
-          .filter(({ identity }) => identity.cluster === cluster)
-          .map((process) => token[this.#dice.pick(uses)](process)),
-      );
+      Promise.all(members().map((process) => token[this.#dice.pick(uses)](process)));
     if (!(await token.create(first))) return;
     await useEverywhere(["read", "write", "watch"]);
     const revoked = token.revoke(first);

@@ -109,7 +109,8 @@ export class TokenLife {
   }
 }
 
-function asRoot(process: NodeProcess, command: Command): Promise<WriteResult | undefined> {
+/** Undefined unless the write was acknowledged. */
+export function asRoot(process: NodeProcess, command: Command): Promise<WriteResult | undefined> {
   return process
     .call(timeoutMs, () => process.write(command, { timeoutMs }))
     .catch(() => undefined);
