@@ -3,17 +3,12 @@ import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
 import { backupPages, readAppliedPosition, readCounters, writeAppliedPosition } from "@caucus/kv";
-import type { Entry, Member } from "@caucus/raft";
+import type { Member } from "@caucus/raft";
 import { type OpenedStorage, openExistingStorage, replaceStorage } from "@caucus/storage";
-import { KvStateMachine } from "../replica/kv-state-machine.ts";
+import { replayLog } from "../replica/replay-log.ts";
 import { readMeta } from "../replica/state-snapshot.ts";
 import { ClusterBuilder, type NewCluster } from "./cluster-builder.ts";
 import type { RestoreOptions } from "./restore-backup.ts";
-
-/** How many bytes to read from the log at a time. */
-const LOG_BYTES: number = 4 * 1_024 * 1_024;
-/** A long entry pauses after so much work, so that what it has written can reach the disk. */
-const TURN_WORK_BYTES: number = 1_024 * 1_024;
 
 /** What a stopped member has. */
 export interface Survivor {
@@ -76,27 +71,11 @@ export async function recoverInto(
   snapshot.close();
   await builder.install(survivor);
   await builder.change((state) => writeAppliedPosition(state, applied));
-  const machine = new KvStateMachine(storage.stateStore, { turnWorkBytes: TURN_WORK_BYTES });
-  while (machine.appliedIndex < survivor.index) {
-    const entries = old.logStore
-      .entries(machine.appliedIndex + 1, survivor.index + 1, LOG_BYTES)
-      .map((entry) => ({
-        entry: withoutMembers(entry),
-        meta: { ...machine.opened, index: entry.index },
-      }));
-    while (entries.length > 0) {
-      signal?.throwIfAborted();
-      entries.splice(0, machine.apply(entries).length);
-      // Unless the machine is within a long entry, it has written a batch, or waits for the disk.
-      await (machine.isWorking() ? nextTurn() : builder.sync());
-    }
+  for (const step of replayLog(storage.stateStore, old.logStore, survivor.index)) {
+    await (step === "working" ? nextTurn() : builder.sync());
+    signal?.throwIfAborted();
   }
   return builder.finish(survivor.cluster, revokesTokens);
-}
-
-/** The new cluster has only this member. */
-function withoutMembers(entry: Entry): Entry {
-  return entry.kind === "configuration" ? { ...entry, kind: "empty" } : entry;
 }
 
 function survivorOf({ identity, logStore, stateStore }: OpenedStorage): Survivor {

@@ -94,16 +94,17 @@ export class ClusterShutdown {
   }
 
   async #keep(lastIndex: LogIndex): Promise<string> {
-    const { identity, state, storage } = this.#parts;
+    const { identity, isEnding, sleep, state, storage } = this.#parts;
     if (storage.keepFile === undefined) {
       return "Its writes are only in memory, and are lost when this node stops";
     }
     const name = `writes-of-cluster-${identity.current.cluster}.jsonl`;
     try {
-      const path = await storage.keepFile(
-        name,
-        writeLines(stateWithLog(state, storage.logStore, lastIndex)),
-      );
+      const whole = await stateWithLog(state, storage.logStore, lastIndex, async () => {
+        await sleep(0);
+        if (isEnding()) throw new Error("the node is stopping");
+      });
+      const path = await storage.keepFile(name, writeLines(whole));
       return `Its writes are saved in ${path}, one line per key`;
     } catch (thrown) {
       const why = thrown instanceof Error ? thrown.message : String(thrown);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Command, encodeEnvelope } from "@caucus/kv";
+import { type Command, encodeEnvelope, KNOWN_STATE_LEVEL } from "@caucus/kv";
 import { EMPTY_CONFIGURATION, type SnapshotMeta } from "@caucus/raft";
 import { openMemoryStorage } from "@caucus/storage";
 import { KvStateMachine } from "../../replica/kv-state-machine.ts";
@@ -49,7 +49,7 @@ test("N44: all pages of a state are there, and none of an empty one", () => {
   assert.deepEqual(linesOf([]), []);
 });
 
-test("N44: what the log holds beyond the applied state is kept, as nobody will confirm it any more", () => {
+test("N44: what the log holds beyond the applied state is kept, as nobody will confirm it any more", async () => {
   const { stateStore } = openMemoryStorage({ label: 1 });
   const commands: readonly Command[] = [
     { kind: "put", key: bytes("a"), value: bytes("1") },
@@ -66,8 +66,10 @@ test("N44: what the log holds beyond the applied state is kept, as nobody will c
     entries: (from: number) => log.slice(from - 1, from),
   };
   assert.deepEqual(
-    [1, 3].map((lastIndex) =>
-      [...writeLines(stateWithLog(stateStore, reader, lastIndex))].join(""),
+    await Promise.all(
+      [1, 3].map(async (lastIndex) =>
+        [...writeLines(await stateWithLog(stateStore, reader, lastIndex, async () => {}))].join(""),
+      ),
     ),
     [
       '{"key":"a","value":"1","encoding":"utf-8"}\n',
@@ -75,4 +77,40 @@ test("N44: what the log holds beyond the applied state is kept, as nobody will c
     ],
   );
   assert.equal([...writeLines(stateStore)].join(""), "", "the state itself is as it was");
+});
+
+/** The lines of an empty state whose log raises the state level, and then has the commands. */
+async function replayed(
+  level: number,
+  commands: readonly Command[],
+  pause = async () => {},
+): Promise<string> {
+  const all: readonly Command[] = [
+    { kind: "report-state-level", level, members: ["a"] },
+    { kind: "raise-state-level", level, members: ["a"] },
+    ...commands,
+  ];
+  const log = all.map((command, at) => {
+    const data = encodeEnvelope({ session: undefined, leaderTimeMs: 1, command });
+    return { index: at + 1, term: 1, kind: "command" as const, data };
+  });
+  const reader = { term: () => 1, entries: (from: number) => log.slice(from - 1) };
+  const { stateStore } = openMemoryStorage({ label: 1 });
+  return [...writeLines(await stateWithLog(stateStore, reader, log.length, pause))].join("");
+}
+
+test("N44: a large deletion in the log is applied in turns", async (t) => {
+  const puts = Array.from(
+    { length: 5_000 },
+    (_, at): Command => ({ kind: "put", key: bytes(`${at}`), value: bytes("v") }),
+  );
+  const deletion: Command = { kind: "delete-range", from: bytes("1"), to: undefined };
+  const pause = t.mock.fn(async () => {});
+  const text = await replayed(KNOWN_STATE_LEVEL, [...puts, deletion], pause);
+  assert.equal(text, '{"key":"0","value":"v","encoding":"utf-8"}\n');
+  assert.ok(pause.mock.callCount() > 0);
+});
+
+test("N2: an entry that this version can't apply is not left out of the saved writes", async () => {
+  await assert.rejects(replayed(KNOWN_STATE_LEVEL + 1, []), { code: "unsupported" });
 });

@@ -1,32 +1,61 @@
+import { assert } from "@caucus/base";
 import {
-  applyEnvelope,
   type KeyEntry,
   listRecords,
   PendingState,
-  readAppliedPosition,
+  type StateChange,
   type StateReader,
+  type StateStore,
 } from "@caucus/kv";
 import type { LogIndex, LogReader } from "@caucus/raft";
+import { replayLog } from "../../replica/replay-log.ts";
 
 /** Maximum number of records in memory at a time. kv's `LIST_BYTES_MAX` limits a page as well. */
 const PAGE_RECORDS = 500;
 
-/** How many bytes to read from the log at a time. */
-const LOG_BYTES = 4 * 1024 * 1024;
-
 /**
  * The state with all log entries up to `lastIndex` applied, committed or not. After a cluster has
  * ended, its remaining members may be too few to elect a leader. They then can't find out which
- * entries were committed and acknowledged, so all entries are kept.
+ * entries were committed and acknowledged, so all entries are kept. `pause` is awaited between the
+ * turns of a long entry.
  */
-export function stateWithLog(state: StateReader, log: LogReader, lastIndex: LogIndex): StateReader {
-  const whole = new PendingState(state);
-  for (let from = readAppliedPosition(state).index + 1; from <= lastIndex; ) {
-    const entries = log.entries(from, lastIndex + 1, LOG_BYTES);
-    for (const { data, kind } of entries) if (kind === "command") applyEnvelope(whole, data);
-    from += entries.length;
-  }
-  return whole;
+export async function stateWithLog(
+  state: StateReader,
+  log: LogReader,
+  lastIndex: LogIndex,
+  pause: () => Promise<void>,
+): Promise<StateReader> {
+  const overlay = overlayOn(state);
+  for (const step of replayLog(overlay, log, lastIndex)) if (step === "working") await pause();
+  return overlay;
+}
+
+/** Keeps its writes in memory. Raft opens the real store again after a restart, so that must get no uncommitted entry. */
+function overlayOn(state: StateReader): StateStore {
+  const pending = new PendingState(state);
+  const write = (changes: Iterable<StateChange>): void => {
+    for (const { key, value } of changes) {
+      if (value === undefined) pending.delete(key);
+      else pending.put(key, value);
+      pending.pack();
+    }
+  };
+  const noSnapshots = (): never => {
+    assert(false, "replaying a log needs no snapshot");
+  };
+  return {
+    get: (key, text) => pending.get(key, text),
+    scan: (range) => pending.scan(range),
+    write,
+    // Without this, a large deletion would come as an array, with an object for each key.
+    *prepare(changes) {
+      yield 0;
+      return () => write(changes);
+    },
+    durableWrites: () => 0,
+    snapshot: noSnapshots,
+    beginInstall: noSnapshots,
+  };
 }
 
 /**
