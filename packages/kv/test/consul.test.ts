@@ -292,3 +292,34 @@ test("K151: the registry ends sessions on full disks, but a client's destroy can
   assert.deepEqual([alive(), get("k9")?.value], [[], encodeUtf8("v")]);
   assert.equal(state.counters.history.compactedRevision, revision());
 });
+
+test("K151: an entry that ends several sessions and compacts keeps the events of them all", () => {
+  const level = { level: 12, members: ["a"] };
+  const [key, value] = [encodeUtf8(`${B}0`), encodeUtf8("v")];
+  const endAll = (copyingBytesMax: number) => {
+    const { revision, rows, secured, state } = cluster(
+      { kind: "report-state-level", ...level },
+      { kind: "raise-state-level", ...level },
+      ...[A, B, C].flatMap((session) => [
+        create(session, { behavior: session === B ? "delete" : "release", lockDelayNs: 10n ** 9n }),
+        txn(...[0, 1, 2, 3].map((at) => op("lock", `${session}${at}`, { session }))),
+      ]),
+      { kind: "leased-put", key, value, lease: 0n, ttlMs: 9_000, conditions: [] },
+    );
+    const next = revision() + 1;
+    secured.apply(
+      ROOT,
+      { kind: "remove-node", node: "n", ifVersion: 0, reason: "" },
+      { copyingBytesMax },
+    );
+    const { history, leases } = state.counters;
+    assert.equal(history.compactedRevision >= next, copyingBytesMax === 0);
+    const events = kv
+      .readEvents(state, { revision: Math.max(next, history.compactedRevision), part: 0 }, 9)
+      .flatMap((part) => part.events.map((event) => `${event.kind} ${latin1(event.key)}`));
+    return { events, leases, head: readConsulHead(state), rows: [..."cklw"].flatMap(rows) };
+  };
+  const onFullDisks = endAll(0);
+  assert.equal(onFullDisks.events.length, 12);
+  assert.deepEqual(onFullDisks, endAll(1_000_000));
+});

@@ -29,15 +29,16 @@ export interface LostDependency {
   readonly sparesRenewed?: boolean;
 }
 
-/** `kind` is that of the events, if the session deletes its keys. */
+/** `kind` is that of the events, if the session deletes its keys. The caller finishes `shared`. */
 export function* endSession(
   state: PendingState,
   counters: StateCounters,
   { consulSession: session, keys, onlyKey, owner }: SessionLease,
   kind: "expired" | "revoked",
+  shared?: KeyChanges,
 ): Steps<Executed> {
   const lease = leaseOfSession(session.id);
-  const changes = new KeyChanges(state, counters);
+  const changes = shared ?? new KeyChanges(state, counters);
   let delayed = 0;
   for (const key of onlyKey ? [onlyKey] : keysOfLease(state, lease)) {
     const stored = state.get(dataKey(key)) as Uint8Array;
@@ -46,7 +47,8 @@ export function* endSession(
     delayed += delayKey(state, key, session, counters.elapsedMs);
     yield deletionWork(key, stored);
   }
-  const after = yield* changes.finishInSteps();
+  yield* changes.updateLeases();
+  const after = shared ? counters : changes.finish();
   state.delete(leaseKey(lease));
   changeHoldings(state, owner, "leases", -1);
   const leases = { count: after.leases.count, lastGrant: after.leases.lastGrant + 1 };
@@ -64,18 +66,23 @@ export function* endDependents(
   lost: readonly LostDependency[],
 ): Steps<StateCounters> {
   let counters = before;
+  // K151: a compaction keeps the events of one revision only, so the sessions then share one.
+  const shared = state.meter?.copiesValues === false ? new KeyChanges(state, before) : undefined;
   for (const dependency of lost) {
     let from: Uint8Array | undefined;
     do {
       const page = listConsulSessions(state, dependency, PAGE_SESSIONS, from);
       for (const session of page.sessions) {
         if (dependency.sparesRenewed === true && session.ttlMs < LEASE_TTL_MAX_MS) continue;
-        counters = (yield* endSession(state, counters, session, "revoked")).counters;
+        counters = (yield* endSession(state, counters, session, "revoked", shared)).counters;
         state.pack();
       }
       from = page.next;
       yield SESSION_WORK;
     } while (from !== undefined);
   }
-  return counters;
+  if (shared === undefined) return counters;
+  const after = shared.finish();
+  const leases = { count: after.leases.count, lastGrant: counters.leases.lastGrant };
+  return changeCounters(after, { leases });
 }

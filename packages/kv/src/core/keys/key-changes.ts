@@ -63,6 +63,7 @@ export class KeyChanges {
   #replacedBytes = 0;
   /** Most commands touch no lease. */
   #attachments: AttachmentChanges | undefined;
+  #endedLeases = 0;
   /** Whether the command did anything. Without a history, this alone makes a revision. */
   #hasChanged: boolean = false;
 
@@ -159,15 +160,7 @@ export class KeyChanges {
 
   /** Returns the counters, with the next revision if any key has changed. */
   finish(): StateCounters {
-    return this.#finish(this.#attachments ? finishSteps(this.#attachments.finish()) : 0);
-  }
-
-  /** For keys of very many leases. */
-  *finishInSteps(): Steps<StateCounters> {
-    return this.#finish(this.#attachments ? yield* this.#attachments.finish() : 0);
-  }
-
-  #finish(endedLeases: number): StateCounters {
+    if (this.#attachments) finishSteps(this.updateLeases());
     if (!this.#hasChanged) return this.#counters;
     const revision = this.#revision;
     if (!this.#hasHistory) return changeCounters(this.#counters, { revision });
@@ -176,11 +169,24 @@ export class KeyChanges {
     const { compactedRevision, revisions, sweptPart, sweptRevision } = history;
     const bytes = history.bytes + this.#historyBytes;
     const { count, lastGrant } = leases;
+    const endedLeases = this.#endedLeases;
     return changeCounters(this.#counters, {
       revision,
       history: { compactedRevision, sweptRevision, sweptPart, revisions: revisions + 1, bytes },
       leases: endedLeases === 0 ? leases : { count: count - endedLeases, lastGrant },
     });
+  }
+
+  /** For keys of very many leases. */
+  *finishInSteps(): Steps<StateCounters> {
+    if (this.#attachments) yield* this.updateLeases();
+    return this.finish();
+  }
+
+  /** Updates the records of the leases whose keys have changed so far. The revision stays open. */
+  *updateLeases(): Steps<void> {
+    if (this.#attachments) this.#endedLeases += yield* this.#attachments.finish();
+    this.#attachments = undefined;
   }
 
   #read(key: Uint8Array): OldKey {
