@@ -2,7 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeUtf8 } from "@caucus/base";
 import { findLapsedClaims, type Principal, restoreState } from "../src/index.ts";
-import { ACL_RULES, type AclRecord, type AclRule, readAcl } from "../src/internal.ts";
+import {
+  ACL_RULES,
+  type AclRecord,
+  type AclRule,
+  readAcl,
+  subjectsOfCommand,
+  subjectsOfRights,
+} from "../src/internal.ts";
 import { put, ROOT, SecuredState } from "./secured-state.ts";
 
 const HASH = "a".repeat(64);
@@ -111,4 +118,19 @@ test("below state level 11, there are no ACLs", () => {
   const secured = new SecuredState(10);
   assert.match(secured.outcome(ROOT, putting(token({}))), /^state-level/);
   assert.notEqual(secured.outcome({ kind: "acl", hash: "anonymous" }, put("a")), "ok");
+});
+
+test("K155: a secret of Consul is concerned only by the creation and the end of its own token", () => {
+  const secured = new SecuredState(11);
+  const { state } = secured;
+  const commands = [putting(token({})), deleting("token/t"), putting(record("token/other"))];
+  const concerns = () =>
+    commands.map((command) =>
+      subjectsOfRights({ state, auth: state.counters.auth, dateMs: 0 }, TOKEN)?.some((each) =>
+        subjectsOfCommand(state, command).includes(each),
+      ),
+    );
+  assert.deepEqual(concerns(), [true, false, false]);
+  secured.store(token({}));
+  assert.deepEqual(concerns(), [true, true, false]);
 });

@@ -52,8 +52,44 @@ export function subjectsOfRights(view: AuthView, principal: Principal): Subjects
     return view.state.get(key);
   };
   const found = permissionsOf({ state: { get }, auth: view.auth, dateMs: view.dateMs }, principal);
-  return found && subjects;
+  // A sign-in asks whether a password is a secret of Consul, and must not wait if it is none.
+  return found !== undefined || principal.kind === "acl" ? subjects : undefined;
 }
+
+/** These change no rights, and end only disposable leases. A new command must be listed, or get a case below. */
+type KindWithoutSubjects =
+  | "put"
+  | "delete"
+  | "transact"
+  | "grant-lease"
+  | "leased-put"
+  | "acquire-lock"
+  | "confirm-claim"
+  | "withdraw-claim"
+  | "release-lock"
+  | "proclaim"
+  | "compact"
+  | "sweep-history"
+  | "set-retention"
+  | "open-session"
+  | "close-session"
+  | "touch-token"
+  | "require-auth"
+  | "set-quota"
+  | "set-node"
+  | "set-membership-policy"
+  | "report-state-level"
+  | "raise-state-level"
+  | "set-backup-status"
+  | "set-client-address"
+  | "set-maintenance"
+  | "create-consul-session"
+  | "consul-txn"
+  | "delete-range"
+  | "batch"
+  | "transaction"
+  | "get-and-set"
+  | "compare-and-set";
 
 /** K155: what a command may change of `state`, also if other commands come in between. */
 export function subjectsOfCommand(state: PointReader, command: Command): readonly string[] {
@@ -68,8 +104,11 @@ export function subjectsOfCommand(state: PointReader, command: Command): readonl
       return command.leases.map(({ lease }) => subjectOfLeaseTime(lease));
     case "destroy-consul-session":
       return readConsulSession(state, command.id) ? [ofLease(leaseOfSession(command.id))] : [];
-    case "put-auth-record":
-      return [ofRecord(authKey(command.record.kind, command.record.name))];
+    case "put-auth-record": {
+      const { record } = command;
+      const own = ofRecord(authKey(record.kind, record.name));
+      return record.kind === "acl" ? [own, ofRecord(authKey("acl-alias", record.alias))] : [own];
+    }
     case "delete-auth-record":
       return [ofRecord(authKey(command.table, command.name))];
     case "change-auth-records":
@@ -89,6 +128,7 @@ export function subjectsOfCommand(state: PointReader, command: Command): readonl
     case "report-checks":
       return endangeredChecks(state, command).map(({ id }) => ofCheck(command.node, id));
     default:
+      command.kind satisfies KindWithoutSubjects;
       return [];
   }
 }
