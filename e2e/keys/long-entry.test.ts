@@ -90,13 +90,25 @@ async function tryHttp({ aclToken, lease, session, token }: Scene, node: Endpoin
   assert.fail("a new watch must get the events that its node has");
 }
 
-async function tryEtcd({ doomed, etcdPorts, lease }: Scene, node: NodeProcess): Promise<void> {
-  const etcd = new Etcd3({
+function etcdOf(
+  { etcdPorts }: Scene,
+  node: NodeProcess,
+  username: string,
+  password: string,
+): Etcd3 {
+  return new Etcd3({
     hosts: `https://localhost:${etcdPorts[node.label - 1]}`,
     credentials: { rootCertificate: Buffer.from(node.tls?.ca ?? "") },
-    auth: { username: "app", password: "secret" },
+    auth: { username, password },
   });
+}
+
+async function tryEtcd(scene: Scene, node: NodeProcess): Promise<void> {
+  const { aclToken, doomed, lease } = scene;
+  const etcd = etcdOf(scene, node, "app", "secret");
+  const withAclToken = etcdOf(scene, node, "any", aclToken);
   try {
+    await withAclToken.kv.range({ key: Buffer.from("a"), serializable: true });
     const { count } = await etcd.kv.range({ key: Buffer.from("a"), serializable: true });
     assert.equal(count, "1");
     await (await etcd.watch().key("a").create()).cancel();
@@ -110,6 +122,7 @@ async function tryEtcd({ doomed, etcdPorts, lease }: Scene, node: NodeProcess): 
     assert.deepEqual([ID, TTL], [lease, "90"]);
   } finally {
     etcd.close();
+    withAclToken.close();
   }
 }
 

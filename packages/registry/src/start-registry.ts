@@ -1,5 +1,5 @@
 /** Connects the registry of a node to its gossip, its cluster and the system. */
-import { hash, randomBytes } from "node:crypto";
+import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { CaucusError, type Logger, parseAddress } from "@caucus/base";
 import { ANONYMOUS } from "@caucus/kv/internal";
@@ -11,6 +11,7 @@ import {
   registrationProblem,
 } from "@caucus/kv/registry";
 import { type Caller, CheckedCaller, type GossipService, type ServiceInfo } from "@caucus/node";
+import { aclPrincipalOf } from "@caucus/node/internal";
 import { addressRule } from "./core/address-rule.ts";
 import { ANNOUNCED_ID, announcedMeta, MEMBERS } from "./core/announced.ts";
 import { asDeclared, newRegistration, nodeNameOf } from "./core/definitions.ts";
@@ -162,10 +163,8 @@ export function startRegistry(
 }
 
 function callerWith(secret: string, { access }: FeedingNode): Caller {
-  const principal = {
-    kind: "acl",
-    hash: secret === ANONYMOUS ? secret : hash("sha256", secret),
-  } as const;
+  const principal =
+    secret === ANONYMOUS ? ({ kind: "acl", hash: ANONYMOUS } as const) : aclPrincipalOf(secret);
   return new CheckedCaller(access, { principal }, () => {});
 }
 

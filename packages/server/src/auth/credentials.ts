@@ -1,5 +1,4 @@
 /** Reads the credential of a request: from a header if it has one, otherwise from its connection. */
-import { hash } from "node:crypto";
 import type { Socket } from "node:net";
 import { STATE_LEVEL } from "@caucus/kv";
 import {
@@ -10,6 +9,7 @@ import {
   ROLES_MAX,
   USER_PREFIXES,
 } from "@caucus/node";
+import { aclPrincipalOf } from "@caucus/node/internal";
 import {
   identityOf,
   type JwtRefusal,
@@ -98,7 +98,7 @@ function ofToken(
 function ofConsul(text: string, state: StateView | undefined): Credential | undefined {
   if (state === undefined || state.level < STATE_LEVEL.acls || text.length > SECRET_LENGTH_MAX)
     return undefined;
-  const principal = { kind: "acl", hash: hash("sha256", text) } as const;
+  const principal = aclPrincipalOf(text);
   const isSecret =
     UUID.test(text) || state.read("acl-alias", `token/${principal.hash}`) !== undefined;
   return isSecret ? { principal } : undefined;
@@ -167,15 +167,8 @@ function isName(text: string): boolean {
   return text !== OF_ANONYMOUS && isUserName(USER_PREFIXES.certificate + text);
 }
 
-/**
- * Whether the text is a token or a JWT, which etcd's clients may send in the place of a password. A
- * password can be a UUID too, so a secret of Consul counts only if `state` has its token.
- */
-export function isTokenText(text: string, state?: StateView): boolean {
+/** Whether the text is a token or a JWT, which etcd's clients may send in the place of a password. */
+export function isTokenText(text: string): boolean {
   const [, header = ""] = /^([\w-]+)\.[\w-]+\.[\w-]*$/.exec(text) ?? [];
-  return (
-    parseToken(text) !== undefined ||
-    Buffer.from(header, "base64url").includes('"alg"') ||
-    state?.read("acl-alias", `token/${hash("sha256", text)}`) !== undefined
-  );
+  return parseToken(text) !== undefined || Buffer.from(header, "base64url").includes('"alg"');
 }

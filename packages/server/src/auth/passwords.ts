@@ -4,6 +4,7 @@ import { TLSSocket } from "node:tls";
 import { type Allowance, assert, CaucusError, putNewest, TokenBuckets } from "@caucus/base";
 import { subjectOfUser } from "@caucus/kv/internal";
 import { type AccessControl, isUserName, type RecordIn, USER_PREFIXES } from "@caucus/node";
+import { aclPrincipalOf } from "@caucus/node/internal";
 import type { NodeSecurity } from "@caucus/security";
 import { createSignInToken, hashPassword, isPasswordOf } from "@caucus/security/internal";
 import type { Call } from "../admission/call.ts";
@@ -81,8 +82,10 @@ export class Passwords {
     const { access } = this.#parts;
     requireTls(call.arrival.socket);
     this.#countFailures(call, name, 0);
-    await access.catchUp();
-    return isTokenText(text, access);
+    const principal = aclPrincipalOf(text);
+    await access.service.history(access.rightsWithin(principal, 0));
+    // A password can be a UUID too, so a secret of Consul counts only if its token exists.
+    return access.read("acl-alias", `token/${principal.hash}`) !== undefined;
   }
 
   /** Writes nothing. Rejects with CaucusError `unauthenticated`, `rate_limited` or `overloaded`. */
