@@ -22,6 +22,7 @@ export {
 } from "./import/follow-store.ts";
 export { type ReplayedSource, replayStore } from "./import/replay-store.ts";
 export type { KeyChange, SourceRights } from "./import/store-copy.ts";
+export { withoutStragglers } from "./leases/partial-answer.ts";
 export { KvStateMachine } from "./replica/kv-state-machine.ts";
 export {
   AGENT_TOKEN_HEADER,

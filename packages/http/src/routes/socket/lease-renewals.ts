@@ -1,6 +1,7 @@
 import type { RenewedLeaseBody } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
 import type { Leases } from "@caucus/node";
+import { withoutStragglers } from "@caucus/node/internal";
 import { leaseId } from "@caucus/server/internal/http";
 
 /** The most leases that one client can be renewing at a time. */
@@ -29,24 +30,14 @@ export class LeaseRenewals {
       throw CaucusError.overloaded(`${limit}; wait for the answers first`);
     }
     this.#underWay += leases.length;
-    return new Promise((resolve) => {
-      const answers: RenewedLeaseBody[] = leases.map((lease) => ({
-        id: `${lease}`,
-        ttl_ms: null,
-        reason: UNDECIDED,
-      }));
-      let timer: NodeJS.Timeout | undefined;
-      const answer = (): void => {
-        clearTimeout(timer);
-        resolve([...answers]);
-      };
-      const renewals = leases.map(async (lease, position) => {
-        const renewed = await this.#renewOne(lease);
-        answers[position] = renewed;
-        if (renewed.ttl_ms) timer ??= setTimeout(answer, STRAGGLER_WAIT_MS);
-      });
-      void Promise.all(renewals).then(answer);
-    });
+    const renewals = leases.map((lease) => this.#renewOne(lease));
+    return withoutStragglers(renewals, (answer, renewed) => {
+      if (!renewed.ttl_ms) return undefined;
+      const timer = setTimeout(answer, STRAGGLER_WAIT_MS);
+      return () => clearTimeout(timer);
+    }).then((answers) =>
+      leases.map((lease, at) => answers[at] ?? { id: `${lease}`, ttl_ms: null, reason: UNDECIDED }),
+    );
   }
 
   async #renewOne(lease: bigint): Promise<RenewedLeaseBody> {
