@@ -138,6 +138,14 @@ test("caucus kv deletes a prefix in pieces, which shrink until they fit on the d
   assert.match(await run(" --prefix --session 1 --sequence 1"), /^2 .*makes many/);
 });
 
+test("caucus kv delete names --in-pieces if the deletion does not fit on the disks", async (t) => {
+  const details = { outcome: "not_applied", reason: "deletion_too_large" } as const;
+  const refusal = new CaucusError("disk_full", "no space", details);
+  t.mock.method(service, "transact", () => Promise.reject(refusal));
+  const ran = await kvText(["delete", "--prefix", "a/"]);
+  assert.match(ran.join(" "), /^10 .*no space; --in-pieces/);
+});
+
 test("caucus kv list lists keys that are not text, page by page", async () => {
   service.reset();
   for (let place = 0; place < 501; place++) {

@@ -223,7 +223,12 @@ export const DELETE: CliCommand = defineCommand<DeleteFlags>({
 async function deleteAtOnce(flags: WriteFlags, prefix: string): Promise<DeletedKeys> {
   const { results, revision } = await clientOf(flags)
     .transaction({ success: [{ op: "delete", prefix }] })
-    .commit(writeOptions(flags));
+    .commit(writeOptions(flags))
+    .catch((thrown: unknown) => {
+      const { code, message, reason } = CaucusError.from(thrown);
+      if (reason !== "deletion_too_large") throw thrown;
+      throw new CaucusError(code, `${message}; --in-pieces deletes fewer at once`, { reason });
+    });
   return { revision, deleted: results[0]?.count ?? 0 };
 }
 
