@@ -4,6 +4,7 @@ import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { connect } from "node:net";
 import { test } from "node:test";
+import { CaucusError } from "@caucus/base";
 import { eventually, freePorts } from "@caucus/base/testing";
 import { EventSource } from "../testing/event-source.ts";
 import { createFakeKvService } from "../testing/index.ts";
@@ -133,6 +134,19 @@ test("H81: reads go to another member if one dies; writes only if it had no conn
   const [closed = 0] = await freePorts(1);
   const third = await agentBefore(t, [closed, member.port]);
   assert.equal((await fetch(`${third.url}/api/kv/a`, put)).status, 200);
+});
+
+test("H81: a read that one member can't serve goes to another, and the last one's refusal to the client", async (t) => {
+  const filling = createFakeKvService();
+  t.mock.method(filling, "list", () => Promise.reject(new CaucusError("unavailable", "it is new")));
+  const [fresh] = (await startMembers(t, 1, filling)) as [Member];
+  const [member] = (await startMembers(t, 1, createFakeKvService())) as [Member];
+  const both = await agentBefore(t, [fresh.port, member.port]);
+  assert.equal((await fetch(`${both.url}/api/kv?prefix=`)).status, 200);
+  const one = await agentBefore(t, [fresh.port]);
+  const refusal = await seen(`${one.url}/api/kv?prefix=`);
+  assert.match(JSON.stringify(refusal), /it is new/);
+  assert.deepEqual(refusal, await seen(`http://127.0.0.1:${fresh.port}/api/kv?prefix=`));
 });
 
 test("H81: an answer that breaks off is never taken for a whole one", async (t) => {

@@ -30,4 +30,5 @@ export {
   CLIENT_FAULT_HEADER,
   FOR_CONSUL_HEADER,
   RETRY_FOR_HEADER,
+  TRY_ANOTHER_HEADER,
 } from "./requests/agent-headers.ts";

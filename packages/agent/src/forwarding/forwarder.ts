@@ -2,7 +2,12 @@
 import { type Duplex, finished, PassThrough, Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
-import { ASKS_OTHERS_HEADER, CLIENT_FAULT_HEADER, RETRY_FOR_HEADER } from "@caucus/node/internal";
+import {
+  ASKS_OTHERS_HEADER,
+  CLIENT_FAULT_HEADER,
+  RETRY_FOR_HEADER,
+  TRY_ANOTHER_HEADER,
+} from "@caucus/node/internal";
 import { foreignCluster, isForwarded, relayedHeaders } from "../members/forwarded-headers.ts";
 import type { Attempt, MemberPool, PooledMember } from "../members/member-pool.ts";
 import { encodeRelayed } from "../members/relay-messages.ts";
@@ -60,8 +65,8 @@ export class Forwarder {
     const search: Search = { untilMs: 0 };
     for (;;) {
       try {
-        return await pool.tryMembers(pool.members(), outcome, (to) =>
-          this.#attempt(to, request, search),
+        return await pool.tryMembers(pool.members(), outcome, (to, isLast) =>
+          this.#attempt(to, request, search, isLast),
         );
       } catch (thrown) {
         if (performance.now() >= search.untilMs || this.#isStopping) throw thrown;
@@ -81,6 +86,7 @@ export class Forwarder {
     member: PooledMember,
     request: ForwardedRequest,
     search: Search,
+    isLast: boolean,
   ): Promise<Attempt<MemberAnswer | undefined>> {
     const { hasBody, isRead, raw, response } = request;
     const sent = await this.#send(member, request);
@@ -93,8 +99,11 @@ export class Forwarder {
     if (sent.kind === "answered") {
       const { answer } = sent;
       const leftMs = Number(answer.headers[RETRY_FOR_HEADER]);
-      if (leftMs >= 0 && isRead && !hasBody) {
+      // The last member's refusal goes to the client, because it names the cause.
+      const isUnavailable = TRY_ANOTHER_HEADER in answer.headers && !isLast;
+      if ((leftMs >= 0 || isUnavailable) && isRead && !hasBody) {
         if (answer.body instanceof Readable) answer.body.on("error", () => {}).resume();
+        if (isUnavailable) return { kind: "failed", why: "it can't serve reads now" };
         search.untilMs = Math.max(
           search.untilMs,
           performance.now() + Math.min(leftMs, ROUNDS_MS_MAX),
@@ -156,6 +165,7 @@ export class Forwarder {
     // A member that can't serve a watch answers it with 200 (H52), but may say when to come back.
     const hasFailed = status >= 500 && headers[CLIENT_FAULT_HEADER] === undefined;
     if (hasFailed || headers["retry-after"] !== undefined) this.#pool.avoid(from);
+    if (hasFailed) delete headers[TRY_ANOTHER_HEADER];
     if (request.vary !== undefined)
       headers.vary = [request.vary, headers.vary ?? []].flat().join(", ");
     if (!(answer instanceof Readable)) return given;

@@ -125,12 +125,13 @@ export class MemberPool {
   async tryMembers<Value>(
     members: readonly PooledMember[],
     outcome: Outcome,
-    attempt: (member: PooledMember) => Promise<Attempt<Value>>,
+    attempt: (member: PooledMember, isLast: boolean) => Promise<Attempt<Value>>,
   ): Promise<Value> {
     const failures: string[] = [];
     let last: Extract<Attempt<Value>, { readonly kind: "failed" }> | undefined;
-    for (const member of members.slice(0, TRIES_MAX)) {
-      const tried = await attempt(member);
+    const chosen = members.slice(0, TRIES_MAX);
+    for (const member of chosen) {
+      const tried = await attempt(member, member === chosen.at(-1));
       if (tried.kind === "answered") return tried.value;
       last = tried;
       failures.push(`${member.name}: ${tried.why}`);

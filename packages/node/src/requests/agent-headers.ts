@@ -4,6 +4,8 @@
 export const ASKS_OTHERS_HEADER = "caucus-asks-others";
 /** In the refusal of such a request: for how many more ms the agent should look for a member with a leader. */
 export const RETRY_FOR_HEADER = "caucus-retry-for-ms";
+/** In the refusal of such a request: the cause lies with this member, which is new, removed, paused or behind. */
+export const TRY_ANOTHER_HEADER = "caucus-try-another";
 /** In an answer with status 500 that is the client's fault, as Consul gives for an invalid session. */
 export const CLIENT_FAULT_HEADER = "caucus-client-fault";
 
