@@ -15,9 +15,10 @@ for (const [at, names] of PAIRS.entries())
     (t) => runTrial(t, Number(SEED) * PAIRS.length + at, names),
   );
 
-test("a deletion of 400,000 keys and a backup, in a cluster with a secret", (t) =>
+// Rights stay fresh for ten seconds, so only a deletion that lasts well beyond that shows a wait for them.
+test("a deletion of a million keys and a backup, in a cluster with a secret", (t) =>
   runTrial(t, Number(SEED), ["deletion", "backup"], {
     hasSecret: true,
-    keys: 400_000,
+    keys: 1_000_000,
     valueBytes: 100,
   }));

@@ -13,6 +13,16 @@ import { Bystander } from "./bystander.ts";
 import { backUp, DISTURBANCES, fill } from "./disturbances.ts";
 import { type Scene, type SetUp, startScene } from "./scene.ts";
 
+/** Two or three different ones. The first takes turns, so that a few seeds in a row have them all. */
+export function chooseDisturbances(seed: number): string[] {
+  const rng = createSeededRng(seed);
+  const left = Object.keys(DISTURBANCES);
+  const chosen = left.splice(seed % left.length, 1);
+  for (let more = 1 + nextInteger(rng, 2); more > 0; more--)
+    chosen.push(...left.splice(nextInteger(rng, left.length), 1));
+  return chosen;
+}
+
 /** The seed chooses the set-up except for what is `fixed`, and where and when each disturbance begins. */
 export async function runTrial(
   t: TestContext,
