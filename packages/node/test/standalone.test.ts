@@ -103,7 +103,7 @@ test("a start that can't succeed names its cause, and frees the directory and th
   const start = await starter(t, undefined);
   await assert.rejects(start(1, { peers: [] }), /an option must be .*"peers"/);
   await assert.rejects(start(1, { listen: "example.invalid:1" }), /unless there is a secret/);
-  await assert.rejects(start(1, { logger: {} }), /logger.debug must be a function/);
+  await assert.rejects(start(1, { logger: {} }), /logger.info must be a function/);
   const waiting = new AbortController();
   const note = (message: string) => void (message === "waiting" && waiting.abort());
   const logger = { debug: note, info: note, warn: note, error: note };

@@ -138,9 +138,9 @@ async function configOf<State, Result>(
   for (const name of ["apply", "encode", "decode"] as const)
     if (typeof rules?.[name] !== "function")
       problems.add(`rules.${name}`, rules?.[name], "a function");
-  for (const level of ["debug", "info", "warn", "error"] as const)
-    if (logger && typeof logger[level] !== "function")
-      problems.add(`logger.${level}`, logger[level], "a function");
+  // Every start calls `info`. A program that lacks another method may never have needed it.
+  if (logger && typeof logger.info !== "function")
+    problems.add("logger.info", logger.info, "a function");
   problems.refuse();
   const logging = logger === undefined ? {} : { logger };
   const ring = secret === undefined ? undefined : parseSecretRing(secret, "secret");
