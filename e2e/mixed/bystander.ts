@@ -31,12 +31,12 @@ export class Bystander {
   }
 
   /** Resolves once it holds its lock. It then works until the signal is aborted. */
-  async start(): Promise<void> {
+  async start(revision: number): Promise<void> {
     const { api, at, name } = this.#post;
     await eventually(`${name} writes`, () => this.#write());
     const lease = await eventually(`${name} has a lease`, () => api.grant(at));
     await eventually(`${name} has its lock`, () => api.tryLock(at, lease, name));
-    void this.#watch();
+    void this.#watch(revision);
     void this.#repeat(() => this.#write());
     void this.#repeat(() => this.#read());
     void this.#repeat(() => api.get(at, this.#lastKey, true), "local read");
@@ -85,9 +85,13 @@ export class Bystander {
     }
   }
 
-  async #watch(): Promise<void> {
+  async #watch(after: number): Promise<void> {
     const { api, at, node } = this.#post;
-    for (let last = 1, isResumed = false; this.#seen && !this.#signal.aborted; isResumed = true) {
+    for (
+      let last = after, isResumed = false;
+      this.#seen && !this.#signal.aborted;
+      isResumed = true
+    ) {
       let why = "the stream was closed";
       try {
         for await (const [key, revision] of api.watch(at, last)) {

@@ -50,9 +50,16 @@ async function deleteOld({ cluster }: Scene, node: NodeProcess): Promise<void> {
   });
 }
 
+export function revisionAt(node: NodeProcess): Promise<number> {
+  return retried("the revision is read", async () => {
+    const { body } = await ask(node, "/api/kv?prefix=none");
+    return Object(body).revision ?? assert.fail(JSON.stringify(body));
+  });
+}
+
 async function compact(node: NodeProcess): Promise<void> {
   await retried("the history is compacted", async () => {
-    const { revision } = Object((await ask(node, "/api/kv?prefix=none")).body);
+    const revision = await revisionAt(node);
     const { body, status } = await ask(node, "/api/kv/compact", { json: { revision } });
     if (status !== 200) assert.match(JSON.stringify(body), /last compaction/);
   });

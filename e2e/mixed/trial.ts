@@ -10,7 +10,7 @@ import { runCommand } from "@caucus/cli/internal";
 import { ask } from "@caucus/cli/testing";
 import { APIS, Connection, PREFIX } from "./apis.ts";
 import { Bystander } from "./bystander.ts";
-import { backUp, DISTURBANCES, fill } from "./disturbances.ts";
+import { backUp, DISTURBANCES, fill, revisionAt } from "./disturbances.ts";
 import { type Scene, type SetUp, startScene } from "./scene.ts";
 
 /** Two or three different ones. The first takes turns, so that a few seeds in a row have them all. */
@@ -49,8 +49,11 @@ export async function runTrial(
   setMaxListeners(0, ending.signal);
   try {
     const bystanders = bystandersOf(scene, ending.signal);
-    await Promise.all(bystanders.map((each) => each.start()));
-    await fill(scene, setUp.hasSmallDisks ? Number.POSITIVE_INFINITY : setUp.keys);
+    // Bystanders slow the filling down, but on full disks they would get no leases.
+    if (!setUp.hasSmallDisks) await fill(scene, setUp.keys);
+    const revision = await revisionAt(members.node(1));
+    await Promise.all(bystanders.map((each) => each.start(revision)));
+    if (setUp.hasSmallDisks) await fill(scene, Number.POSITIVE_INFINITY);
     const first = nextInteger(rng, 3);
     const running = names.map(async (name, at) => {
       const disturb = DISTURBANCES[name] ?? assert.fail(name);
