@@ -31,6 +31,7 @@ export { type EventRecords, recordsOf } from "./core/history/event-records.ts";
 export { historyAhead } from "./core/history/history-ahead.ts";
 export { KeyCounts } from "./core/keys/key-counts.ts";
 export { valueBytesOf } from "./core/keys/key-records.ts";
+export { entriesOf, type FoundPage, findPage } from "./core/keys/query.ts";
 export { checksOf as checksIn } from "./core/newer-content.ts";
 export { aclOnService, onNode } from "./core/registry/instance-commands.ts";
 export {
@@ -90,6 +91,7 @@ export {
   onlyReads,
   type RestrictedTxn,
 } from "./model/consul/commands.ts";
+export { isLargeValueKey } from "./model/key-layout.ts";
 export { commonPart, covers, isInside, partsWithin, rangeReaching } from "./model/key-range.ts";
 export type { ConsulFields } from "./model/record.ts";
 export { MEMBER_OWNER, spellingOf } from "./model/registry/records.ts";

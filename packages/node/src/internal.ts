@@ -11,6 +11,7 @@ export {
 } from "./api/consul-reads.ts";
 export type { PartialWatch } from "./api/key-watch.ts";
 export { aclPrincipalOf } from "./auth/acl-principal.ts";
+export type { PageEncoding, PageFormat } from "./api/page-format.ts";
 export { EXPIRY_WARNING_MS_MAX } from "./auth/expiring-credentials.ts";
 export { anonymousStanding, type Standing, standingOf } from "./auth/standing.ts";
 export {
@@ -23,6 +24,7 @@ export {
 export { type ReplayedSource, replayStore } from "./import/replay-store.ts";
 export type { KeyChange, SourceRights } from "./import/store-copy.ts";
 export { withoutStragglers } from "./leases/partial-answer.ts";
+export { HASH_HISTORY } from "./readers/hash-history.ts";
 export { KvStateMachine } from "./replica/kv-state-machine.ts";
 export {
   AGENT_TOKEN_HEADER,
@@ -32,3 +34,4 @@ export {
   RETRY_FOR_HEADER,
   TRY_ANOTHER_HEADER,
 } from "./requests/agent-headers.ts";
+export { Readers } from "./runtime/readers.ts";

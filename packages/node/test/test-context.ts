@@ -5,6 +5,7 @@ import type { Identity, NodeCalls } from "@caucus/rpc";
 import { openMemoryStorage } from "@caucus/storage";
 import { Deadlines } from "../src/runtime/deadlines.ts";
 import type { NodeContext } from "../src/runtime/node-context.ts";
+import { Readers } from "../src/runtime/readers.ts";
 import { StallMonitor } from "../src/runtime/stall-monitor.ts";
 import { TimeSlices } from "../src/runtime/time-slices.ts";
 import { FIVE_MEMBERS } from "./autopilot-states.ts";
@@ -14,6 +15,7 @@ import { FIVE_MEMBERS } from "./autopilot-states.ts";
  */
 export function testContext(given: Partial<NodeContext> = {}): NodeContext {
   const { clock = { monotonicMs: () => 0, wallMs: () => 0 } } = given;
+  const { slices = new TimeSlices(clock, setImmediate) } = given;
   const { identity, stateStore } = openMemoryStorage({ label: 1 });
   return {
     self: FIVE_MEMBERS[0],
@@ -23,7 +25,8 @@ export function testContext(given: Partial<NodeContext> = {}): NodeContext {
     stateLevel: KNOWN_STATE_LEVEL,
     deadlines: new Deadlines(0),
     stalls: new StallMonitor({ monotonicMs: () => 0, wallMs: () => 0 }),
-    slices: new TimeSlices(clock, setImmediate),
+    slices,
+    readers: new Readers(slices),
     calls: {} as NodeCalls,
     logger: silentLogger,
     signal: new AbortController().signal,

@@ -45,6 +45,7 @@ import type {
 import { commandError } from "../src/api/refusals.ts";
 import { AccessControl } from "../src/auth/access-control.ts";
 import { checkLease, leaseListing, leaseReading, unknownLease } from "../src/leases/lease-reads.ts";
+import { readPage } from "../src/readers/list-pages.ts";
 import { KvStateMachine } from "../src/replica/kv-state-machine.ts";
 import { ListViews } from "../src/replica/list-views.ts";
 import {
@@ -54,7 +55,6 @@ import {
   historyStatus,
   readHistory,
   readKey,
-  readList,
 } from "../src/replica/state-reads.ts";
 import {
   checkedCommand,
@@ -62,10 +62,13 @@ import {
   readResult,
   transactResult,
 } from "../src/requests/commands.ts";
+import { Readers } from "../src/runtime/readers.ts";
 import { checkWatch } from "../src/watch/watch-events.ts";
 import { WatchHub } from "../src/watch/watch-hub.ts";
 
 const LEVEL = { level: KNOWN_STATE_LEVEL, members: ["self"] };
+const SLICES = { call: async <Result>(_of: string, work: () => Result) => work(), owe() {} };
+const AT_ONCE = { slices: SLICES, readers: new Readers(SLICES) };
 
 /**
  * The real replicated state without a cluster: each write is applied at once, and time stands still,
@@ -143,7 +146,7 @@ export class MemoryKeyValues implements KeyValues, Leases {
 
   async list(range: KeyRange, limit: number, options: ListOptions = {}): Promise<KeyListing> {
     checkList(range, limit);
-    return readList(this.#state, range, limit, options);
+    return readPage({ ...AT_ONCE, state: this.#state }, range, limit, options, () => {});
   }
 
   async openView(): Promise<ListView> {

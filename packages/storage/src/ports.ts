@@ -1,6 +1,7 @@
 import type { StateStore } from "@caucus/kv";
 import type { LogStore } from "@caucus/raft";
 import type { IdentityStore } from "./identity.ts";
+import type { ReaderThreads } from "./readers/reader-jobs.ts";
 import type { DiskRoom, DiskState } from "./space/disk-state.ts";
 
 export type EngineName = "rocksdb" | "lmdb";
@@ -67,6 +68,8 @@ export interface OpenedStorage {
   readonly identity: IdentityStore;
   readonly logStore: LogStore;
   readonly stateStore: StateStore;
+  /** @internal Undefined if the storage has no disk. */
+  readonly readers?: ReaderThreads | undefined;
   /** Undefined if the storage has no disk. */
   readonly meter?: StorageMeter | undefined;
   /** Undefined if the storage has no disk. */

@@ -2,8 +2,9 @@
 import { createHash } from "node:crypto";
 import { freemem } from "node:os";
 import { CaucusError } from "@caucus/base";
-import { HistoryHash, type StateReader } from "@caucus/kv";
+import type { StateReader } from "@caucus/kv";
 import { toHave } from "@caucus/node";
+import { HASH_HISTORY, Readers } from "@caucus/node/internal";
 import { type Header, shortId } from "../calls/member-view.ts";
 import { answerStream, type CallContext, type Method, unary } from "../calls/method.ts";
 import { etcdError, Status } from "../calls/status.ts";
@@ -122,22 +123,19 @@ async function hashHistory(
       ),
     scan: (range) => view.read(span.oldest, (state) => state.scan(range)),
   };
+  const check = (): void => {
+    if (!exchange.isOpen) throw new CaucusError("aborted", "the client has gone");
+  };
   try {
-    const hashing = new HistoryHash(reader, span);
-    while (exchange.isOpen) {
-      const step = await server.config.slices.call("long", () => hashing.step());
-      if (step.kind === "unreadable") throw etcdError("mvcc: required revision has been compacted");
-      if (step.kind !== "done") continue;
-      const compactRevision = span.oldest > 1 ? BigInt(span.oldest) : -1n;
-      const hashRevision = BigInt(span.latest);
-      return {
-        header: member.header(now.revision),
-        hash: step.hash,
-        compactRevision,
-        hashRevision,
-      };
-    }
-    throw new Status("canceled", "caucus: the client has gone");
+    const readers = view.readers ?? new Readers(server.config.slices);
+    const hash = await readers.run(HASH_HISTORY, span, {
+      state: reader,
+      revision: span.latest,
+      check,
+    });
+    const compactRevision = span.oldest > 1 ? BigInt(span.oldest) : -1n;
+    const header = member.header(now.revision);
+    return { header, hash, compactRevision, hashRevision: BigInt(span.latest) };
   } finally {
     view.close();
   }

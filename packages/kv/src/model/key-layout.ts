@@ -152,6 +152,10 @@ export function isDataKey(stateKey: Uint8Array): boolean {
   return stateKey[0] === DATA;
 }
 
+export function isLargeValueKey(stateKey: Uint8Array): boolean {
+  return stateKey[0] === LARGE_VALUE;
+}
+
 /** Returns the user's key within a state key from `dataBounds`, as a view. */
 export function userKey(stateKey: Uint8Array): Uint8Array {
   return stateKey.subarray(1);

@@ -17,9 +17,11 @@ import type {
   Txn,
 } from "@caucus/kv";
 import type { Configuration, LogIndex, Member, MemberKey, Term } from "@caucus/raft";
+import type { Readers } from "../runtime/readers.ts";
 import type { KeyWatch, WatchRequest, WatchSink } from "./key-watch.ts";
 import type { Leases } from "./lease-service.ts";
 import type { MemberSurvey } from "./member-report.ts";
+import type { PageEncoding } from "./page-format.ts";
 
 /**
  * `linearizable`: sees every write acknowledged before the call. `local`: sees what this node has
@@ -92,6 +94,10 @@ export interface ListOptions extends ReadOptions {
    * once `isWanted` returns false. No view keeps its revision from being compacted.
    */
   readonly count?: { readonly isWanted: () => boolean } | undefined;
+  /** @internal A service that knows this option returns `encoded`, and no `entries`. */
+  readonly encoding?: PageEncoding | undefined;
+  /** @internal The page ends before it has more bytes than this, or than `LIST_BYTES_MAX`, but has one record. */
+  readonly bytesMax?: number | undefined;
 }
 
 /**
@@ -107,6 +113,8 @@ export interface KeyListing {
   readonly entries: readonly KeyEntry[];
   /** Where the next page begins; undefined if this is the last one. */
   readonly next: Uint8Array | undefined;
+  /** @internal What the `encoding` has made of so many keys. */
+  readonly encoded?: { readonly keys: number; readonly page: unknown } | undefined;
   /** The number of keys in the whole range, if that was asked for. */
   readonly count?: number;
   /** Pass it to the request for the next page to get the whole list of one moment. */
@@ -428,5 +436,7 @@ export interface RequestTrace {
 export interface ListView {
   /** @throws CaucusError `unavailable` if the reader was too slow after a compaction */
   read<Result>(revision: number, query: (state: StateReader) => Result): Result;
+  /** @internal Those of the node. */
+  readonly readers?: Readers | undefined;
   close(): void;
 }

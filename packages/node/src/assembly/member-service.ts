@@ -62,16 +62,10 @@ import { Renewals } from "../leases/renewals.ts";
 import type { Bootstrap } from "../membership/bootstrap/bootstrap.ts";
 import { explainFrom } from "../membership/explain-from.ts";
 import { surveyMembers } from "../membership/member-reports.ts";
+import { readPage } from "../readers/list-pages.ts";
 import type { ListViews } from "../replica/list-views.ts";
 import { nodeReadiness, nodeStatus, type StatusView } from "../replica/node-status.ts";
-import {
-  checkKey,
-  checkLimit,
-  checkList,
-  readHistory,
-  readKey,
-  readList,
-} from "../replica/state-reads.ts";
+import { checkKey, checkLimit, checkList, readHistory, readKey } from "../replica/state-reads.ts";
 import {
   answerBytes,
   type CheckedWriteOptions,
@@ -202,24 +196,22 @@ export class MemberService implements KvService {
 
   async list(range: KeyRange, limit: number, options: ListOptions = {}): Promise<KeyListing> {
     checkList(range, limit);
-    const { slices, state } = this.#parts;
     // A list of one present key is as short as a `get`. Each blocking query on a prefix reads two.
     const of = limit === 1 && options.revision === undefined ? "ordinary" : "long";
-    const listing = await this.#reads.read(options, of, () => {
-      const read = readList(state, range, limit, options);
-      slices.owe(read.entries.reduce((bytes, { record }) => bytes + record.value.length, 0));
-      return read;
-    });
+    const check = (): void => void this.#require(undefined);
+    const listing = await this.#reads.read(options, of, () =>
+      readPage(this.#parts, range, limit, options, check),
+    );
     if (options.count === undefined) return listing;
-    const { entries, next, revision } = listing;
+    const { encoded, entries, next, revision } = listing;
     const rest = next && { from: next, to: range.to };
     const at = options.revision ?? revision;
     const count = rest ? await this.#longReads.count(rest, at, options.count.isWanted) : 0;
-    return { entries, next, revision, count: entries.length + count };
+    return { ...listing, count: (encoded?.keys ?? entries.length) + count };
   }
 
   async openView(): Promise<ListView> {
-    return this.#parts.views.open();
+    return { ...this.#parts.views.open(), readers: this.#parts.readers };
   }
 
   async getLock(lock: Uint8Array, options: ReadOptions = {}): Promise<LockReading> {

@@ -15,9 +15,10 @@ const NO_NEWS_TIMEOUT_MS = 5_000;
 
 /** Creates the watches of a node. They end when the node no longer serves anything. */
 export function createNodeWatches(node: LocalNode): WatchHub {
-  const { clock, config, lifecycle, runtime, slices, state } = node;
+  const { clock, config, lifecycle, readers, runtime, slices, state } = node;
   const hub = new WatchHub({
     state,
+    readers,
     watchesMax: config.watchesMax,
     nowMs: () => clock.monotonicMs(),
     // The node calls the hub while it applies entries, and that must not take longer.

@@ -6,6 +6,7 @@ import { BACKUP_PAGE_RECORDS, currentRevision, digestedBytes, LIST_BYTES_MAX } f
 import type { DigestRequest } from "../admin/admin-reports.ts";
 import { readList } from "../replica/state-reads.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
+import type { ReadTask } from "../runtime/readers.ts";
 
 export interface KeyDigestParts extends NodeContext {
   readonly cluster: string;
@@ -17,32 +18,41 @@ const CATCH_UP_POLL_MS = 20;
 
 /** @throws CaucusError if this member can't read that revision in time */
 export async function digestKeys(
-  { clock, cluster, signal, sleep, slices, state }: KeyDigestParts,
+  { clock, cluster, readers, signal, sleep, state }: KeyDigestParts,
   request: DigestRequest,
 ): Promise<string> {
   if (request.cluster !== cluster)
     throw new CaucusError("wrong_cluster", `it belongs to cluster ${cluster}`);
   const { revision } = request;
   const endMs = clock.monotonicMs() + DIGEST_MS_MAX;
-  const inTurn = <Result>(read: () => Result): Promise<Result> =>
-    slices.call("long", () => {
-      if (!signal.aborted && clock.monotonicMs() < endMs) return read();
+  const check = (): void => {
+    if (signal.aborted || clock.monotonicMs() >= endMs)
       throw new CaucusError("timeout", `it could not read revision ${revision} in time`);
-    });
-  while (await inTurn(() => currentRevision(state) < revision)) await sleep(CATCH_UP_POLL_MS);
-  const hash = createHash("sha256");
-  const to = request.to === undefined ? undefined : Buffer.from(request.to, "base64");
-  let next: Uint8Array | undefined = Buffer.from(request.from, "base64");
-  // No range of a backup has more bytes, so the digest differs whatever follows.
-  for (let bytes = 0; next !== undefined && bytes < LIST_BYTES_MAX; ) {
-    const from: Uint8Array = next;
-    const page = await inTurn(() =>
-      readList(state, { from, to }, BACKUP_PAGE_RECORDS, { revision }),
-    );
-    const digested = digestedBytes(page.entries);
-    hash.update(digested);
-    bytes += digested.length;
-    next = page.next;
-  }
-  return hash.digest("hex");
+  };
+  for (check(); currentRevision(state) < revision; check()) await sleep(CATCH_UP_POLL_MS);
+  const scope = { state, revision, check };
+  // Only the last range of a backup can be small.
+  const isLong = request.to !== undefined && readers.wake();
+  const moved = isLong ? await readers.onThread<string>([DIGEST_KEYS], request, scope) : undefined;
+  return moved?.result ?? (await readers.run(DIGEST_KEYS, request, scope));
 }
+
+export const DIGEST_KEYS: ReadTask<DigestRequest, string> = {
+  module: import.meta.url,
+  name: "DIGEST_KEYS",
+  *run(state, request) {
+    const { revision } = request;
+    const hash = createHash("sha256");
+    const to = request.to === undefined ? undefined : Buffer.from(request.to, "base64");
+    let from: Uint8Array = Buffer.from(request.from, "base64");
+    for (let bytes = 0; ; yield) {
+      const page = readList(state, { from, to }, BACKUP_PAGE_RECORDS, { revision });
+      const digested = digestedBytes(page.entries);
+      hash.update(digested);
+      bytes += digested.length;
+      // No range of a backup has more bytes, so the digest differs whatever follows.
+      if (page.next === undefined || bytes >= LIST_BYTES_MAX) return hash.digest("hex");
+      from = page.next;
+    }
+  },
+};

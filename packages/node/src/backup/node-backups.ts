@@ -1,15 +1,9 @@
 /** Makes backups of a running member, and keeps their status in the cluster. */
 import { assert, CaucusError } from "@caucus/base";
-import {
-  BACKUP_TEXT_LENGTH_MAX,
-  type BackupStatus,
-  readAppliedPosition,
-  readBackupStatus,
-  readCounters,
-  type StateSnapshot,
-} from "@caucus/kv";
+import { BACKUP_TEXT_LENGTH_MAX, type BackupStatus, readBackupStatus } from "@caucus/kv";
 import type { KvService, ReadOptions } from "../api/kv-service.ts";
 import type { AccessControl } from "../auth/access-control.ts";
+import { type BackupSource, openBackupSource } from "../readers/backup-pages.ts";
 import { PinnedSnapshot } from "../replica/pinned-snapshot.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import type { BackupManifest } from "./backup-format.ts";
@@ -42,7 +36,7 @@ export type Backups = Pick<NodeBackups, keyof NodeBackups>;
 
 export class NodeBackups {
   readonly #parts: NodeBackupsParts;
-  #pinned: readonly PinnedSnapshot[] = [];
+  #pinned: readonly PinnedSnapshot<BackupSource>[] = [];
 
   constructor(parts: NodeBackupsParts) {
     this.#parts = parts;
@@ -58,7 +52,7 @@ export class NodeBackups {
     if (appliedIndex === 0) throw new CaucusError("unavailable", "this node has no data yet");
     const snapshot = await this.#snapshotWith(appliedIndex);
     const pinned = this.#pin(snapshot);
-    const { dateMs, level: stateLevel, revision } = readCounters(snapshot);
+    const { dateMs, level: stateLevel, revision } = snapshot.counters;
     const isLocal = options.consistency === "local";
     const manifest: BackupManifest = {
       cluster,
@@ -68,7 +62,7 @@ export class NodeBackups {
       isLocal,
       completeUntilMs: isLocal ? dateMs : createdAtMs,
       revision,
-      ...readAppliedPosition(snapshot),
+      ...snapshot.position,
       stateLevel,
     };
     // The leader comes first, because it has just answered and is never behind.
@@ -77,7 +71,7 @@ export class NodeBackups {
       .sort((a, b) => Number(b.key === leader?.key) - Number(a.key === leader?.key));
     const bytes = writeBackup(
       manifest,
-      readPages(this.#parts, pinned),
+      readPages(pinned),
       new Witnesses(this.#parts, manifest, others),
     );
     return { manifest, bytes, close: (why) => pinned.close(why) };
@@ -107,12 +101,12 @@ export class NodeBackups {
   }
 
   /** A snapshot lacks what is still on its way to storage, and that may be acknowledged already. */
-  async #snapshotWith(index: number): Promise<StateSnapshot> {
-    const { clock, signal, sleep, state } = this.#parts;
+  async #snapshotWith(index: number): Promise<BackupSource> {
+    const { clock, signal, sleep } = this.#parts;
     const endMs = clock.monotonicMs() + SNAPSHOT_WAIT_MS;
     while (!signal.aborted && clock.monotonicMs() < endMs) {
-      const snapshot = state.snapshot();
-      if (readAppliedPosition(snapshot).index >= index) return snapshot;
+      const snapshot = await openBackupSource(this.#parts);
+      if (snapshot.position.index >= index) return snapshot;
       snapshot.close();
       await sleep(1);
     }
@@ -122,7 +116,7 @@ export class NodeBackups {
     );
   }
 
-  #pin(snapshot: StateSnapshot): PinnedSnapshot {
+  #pin(snapshot: BackupSource): PinnedSnapshot<BackupSource> {
     const open = this.#pinned.filter(({ isOpen }) => isOpen);
     if (open.length >= OPEN_MAX) {
       snapshot.close();

@@ -14,6 +14,7 @@ import {
 } from "@caucus/kv";
 import { openMemoryStorage } from "@caucus/storage";
 import { assertDamageIsFound, frameOffsets, inPieces } from "../../testing/backup-damage.ts";
+import { encodePages } from "../readers/backup-pages.ts";
 import { type BackupManifest, encodeFrame, formatAt, magicOf } from "./backup-format.ts";
 import { readBackup } from "./read-backup.ts";
 import { restoreInto } from "./restore-backup.ts";
@@ -55,7 +56,8 @@ function pages(digested = "v"): BackupPage[] {
 
 function backupOf(manifest: Partial<BackupManifest> = {}, content = pages()): Promise<Buffer> {
   const witnesses = { confirm: async () => {}, verdict: () => ({ comparedWith: [2] }) };
-  return buffer(writeBackup({ ...MANIFEST, ...manifest }, content, witnesses));
+  const whole = { ...MANIFEST, ...manifest };
+  return buffer(writeBackup(whole, encodePages(content, whole.stateLevel), witnesses));
 }
 
 test("N142: a bit flipped at 200 places and a cut at 50 are each found, with the offset", async () => {

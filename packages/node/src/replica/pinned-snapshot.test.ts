@@ -20,7 +20,7 @@ for (const [pauseMs, closedAtMs, reason] of [
         isClosed = true;
       },
     });
-    const read = (): unknown => pinned.read((snapshot) => snapshot.next(1));
+    const read = (): unknown => pinned.read((snapshot) => snapshot.next());
     while (!isClosed && nowMs <= closedAtMs) {
       read();
       nowMs += pauseMs;

@@ -14,13 +14,13 @@ export type PinContext = Pick<NodeContext, "clock" | "signal" | "sleep">;
  * is open, storage can't free what has been replaced since. So it closes by itself if its reader is
  * too slow, whether or not that ever comes back (N143).
  */
-export class PinnedSnapshot {
+export class PinnedSnapshot<Snapshot extends { close(): void } = StateSnapshot> {
   readonly #context: PinContext;
-  readonly #snapshot: StateSnapshot;
+  readonly #snapshot: Snapshot;
   #whyClosed: string | undefined;
   #readMs: number;
 
-  constructor(context: PinContext, snapshot: StateSnapshot) {
+  constructor(context: PinContext, snapshot: Snapshot) {
     this.#context = context;
     this.#snapshot = snapshot;
     this.#readMs = context.clock.monotonicMs();
@@ -36,7 +36,7 @@ export class PinnedSnapshot {
   }
 
   /** @throws CaucusError `unavailable`, which says why, once the snapshot is closed */
-  read<Result>(query: (snapshot: StateSnapshot) => Result): Result {
+  read<Result>(query: (snapshot: Snapshot) => Result): Result {
     const { clock, signal } = this.#context;
     const why = signal.aborted ? "it is stopping" : this.#whyClosed;
     if (why !== undefined) throw new CaucusError("unavailable", why);

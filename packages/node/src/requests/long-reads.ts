@@ -11,8 +11,7 @@ import {
   type StateReader,
   type StateSnapshot,
 } from "@caucus/kv";
-import { KeyCounts } from "@caucus/kv/internal";
-import { checkRevision } from "../replica/state-reads.ts";
+import { COUNT_KEYS } from "../readers/count-keys.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
 import { OneAtATime } from "../runtime/one-at-a-time.ts";
 
@@ -23,7 +22,7 @@ const WAITING_MAX = 1_000;
 type Transaction = (reader: StateReader) => Steps<CommandResult>;
 
 export interface LongReadsParts
-  extends Pick<NodeContext, "clock" | "deadlines" | "slices" | "state"> {
+  extends Pick<NodeContext, "clock" | "deadlines" | "readers" | "slices" | "state"> {
   /** Throws if the node has stopped serving: its store may be closed then. Returns the member. */
   readonly require: () => object;
 }
@@ -31,8 +30,8 @@ export interface LongReadsParts
 export class LongReads {
   readonly #parts: LongReadsParts;
   readonly #reads = new OneAtATime();
-  /** For each member that this node has been: one of another cluster has another history. */
-  readonly #counts = new WeakMap<object, KeyCounts>();
+  #member: object | undefined;
+  #history = 0;
 
   constructor(parts: LongReadsParts) {
     this.#parts = parts;
@@ -53,23 +52,18 @@ export class LongReads {
     return this.#reads.run(() => this.#readSnapshot(transaction, index, deadlineMs));
   }
 
-  /** @throws CaucusError `compacted`, `overloaded` or `unavailable` */
-  async count(range: KeyRange, revision: number, isWanted: () => boolean): Promise<number> {
-    const { require, slices, state } = this.#parts;
+  /** @throws CaucusError `compacted` or `unavailable` */
+  count(range: KeyRange, revision: number, isWanted: () => boolean): Promise<number> {
+    const { readers, require, state } = this.#parts;
     const member = require();
-    const counts = this.#counts.get(member) ?? new KeyCounts(state);
-    this.#counts.set(member, counts);
-    const steps = counts.count(range, revision);
-    for (;;) {
-      const step = await slices.call("long", () => {
-        if (require() !== member || !isWanted()) {
-          throw new CaucusError("unavailable", "the count was given up");
-        }
-        checkRevision(state, revision);
-        return steps.next();
-      });
-      if (step.done === true) return step.value;
-    }
+    if (member !== this.#member) this.#history++;
+    this.#member = member;
+    const check = (): void => {
+      if (require() !== member || !isWanted())
+        throw new CaucusError("unavailable", "the count was given up");
+    };
+    const query = { range, revision, history: this.#history };
+    return readers.run(COUNT_KEYS, query, { state, revision, check });
   }
 
   async #readSnapshot(

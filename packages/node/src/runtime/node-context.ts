@@ -4,6 +4,7 @@ import type { Member } from "@caucus/raft";
 import type { NodeCalls } from "@caucus/rpc";
 import type { IdentityStore } from "@caucus/storage";
 import type { Deadlines } from "./deadlines.ts";
+import type { Readers } from "./readers.ts";
 import type { StallMonitor } from "./stall-monitor.ts";
 import type { TimeSlices } from "./time-slices.ts";
 
@@ -21,6 +22,7 @@ export interface NodeContext {
   readonly deadlines: Deadlines;
   readonly stalls: StallMonitor;
   readonly slices: TimeSlices;
+  readonly readers: Readers;
   /**
    * Aborted once the node no longer serves anything, because it is stopping, its storage has failed
    * or its cluster has yielded to another one. All background loops then end.

@@ -19,14 +19,15 @@ const STEP_EVENTS_MAX = 250;
 const STEPS_MAX = 8;
 
 /** A watch that wants fewer than one in so many parts looks them up in the index. */
-const SPARSE_SHARE = 4;
+export const SPARSE_SHARE = 4;
 
 /**
  * Why the reader has stopped. `reached`: the watch has been told everything up to the given
  * revision. `interrupted`: others are waiting too. `full`: the sink wants no more for now.
+ * `loading`: a reader thread is at work for it.
  */
 export type ReadOutcome =
-  | { readonly kind: "reached" | "interrupted" | "full" }
+  | { readonly kind: "reached" | "interrupted" | "full" | "loading" }
   | { readonly kind: "compacted"; readonly oldest: number };
 
 export class HistoryReader {
@@ -142,6 +143,7 @@ export class HistoryReader {
     const { revision } = this.#begin;
     const message = { kind: "events", revision, events, isLast } as const;
     const state = this.#watch.tell(message, this.#nowMs());
+    this.#watch.replayedBytes = this.#isSparse ? 0 : this.#watch.replayedBytes + this.#bytes;
     this.#events = [];
     this.#bytes = 0;
     if (state === "ready") return true;

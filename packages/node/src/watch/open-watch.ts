@@ -19,6 +19,8 @@ export class OpenWatch {
   next: EventPosition;
   /** When it was last told anything; monotonic. */
   toldMs: number;
+  /** What it has read of the history in sequence, since it was last up to date or used the index. */
+  replayedBytes = 0;
   #isFull = false;
   #isOpen = true;
   readonly #sink: WatchSink;

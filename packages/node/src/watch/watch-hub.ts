@@ -22,8 +22,10 @@ import {
 import { EventIndex } from "@caucus/kv/internal";
 import type { KeyWatch, WatchEnd, WatchRequest, WatchSink } from "../api/key-watch.ts";
 import type { WatchCounts } from "../api/node-metrics.ts";
+import type { Readers } from "../runtime/readers.ts";
 import { HistoryReader, type ReadOutcome } from "./history-reader.ts";
 import { beginOf, OpenWatch } from "./open-watch.ts";
+import { Replays } from "./replays.ts";
 import { Stragglers } from "./stragglers.ts";
 import { TailReader } from "./tail-reader.ts";
 
@@ -43,6 +45,8 @@ export interface WatchHubParts {
   /** Runs `work` soon, but not within this call, when it is the turn of the watches. */
   readonly turn: (work: () => void) => void;
   readonly watchesMax: number;
+  /** @internal */
+  readonly readers?: Readers | undefined;
 }
 
 export class WatchHub {
@@ -57,6 +61,7 @@ export class WatchHub {
   /** Watches that get a mark as soon as they have reached the given revision. */
   readonly #marks = new Map<OpenWatch, number>();
   readonly #stragglers = new Stragglers();
+  readonly #replays: Replays;
   #telling: Generator<void> | undefined;
   #reading: { readonly watch: OpenWatch; readonly steps: Generator<void, ReadOutcome> } | undefined;
   #index: EventIndex | undefined;
@@ -69,6 +74,8 @@ export class WatchHub {
     const { nowMs, state } = parts;
     this.#parts = parts;
     this.#tip = new TailReader({ state, nowMs, left: (watch) => this.#fallBehind(watch) });
+    const upTo = (): number => this.#tip.passed;
+    this.#replays = new Replays({ ...parts, upTo, loaded: (watch) => this.#goOn(watch) });
   }
 
   counts(): WatchCounts {
@@ -166,6 +173,7 @@ export class WatchHub {
     this.#behind.delete(watch);
     this.#marks.delete(watch);
     this.#stragglers.delete(watch);
+    this.#replays.delete(watch);
     this.#tip.remove(watch);
     if (this.#reading?.watch === watch) this.#reading = undefined;
     watch.close(reason);
@@ -242,7 +250,8 @@ export class WatchHub {
       if (watch === undefined) return false;
       this.#behind.delete(watch);
       const reader = new HistoryReader(this.#parts.state, watch, this.#parts.nowMs, this.#useIndex);
-      this.#reading = { watch, steps: reader.read(() => this.#tip.passed) };
+      const steps = this.#replays.read(watch) ?? reader.read(() => this.#tip.passed);
+      this.#reading = { watch, steps };
     }
     const { steps, watch } = this.#reading;
     const step = steps.next();
@@ -251,6 +260,7 @@ export class WatchHub {
     const outcome = step.value;
     switch (outcome.kind) {
       case "reached":
+        watch.replayedBytes = 0;
         this.#stragglers.delete(watch);
         this.#tip.add(watch);
         break;

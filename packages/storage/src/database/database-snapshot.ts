@@ -1,6 +1,6 @@
 import { assert } from "@caucus/base";
 import { compareBytes, type StateRange, type StateRecord, type StateSnapshot } from "@caucus/kv";
-import type { Database, RowIterator } from "./engine.ts";
+import type { DatabaseReads, RowIterator } from "./engine.ts";
 import { GENERATION_PREFIX_BYTES, generationKey, stateKey } from "./key-layout.ts";
 
 const PAGE_RECORDS = 128;
@@ -22,7 +22,7 @@ export class DatabaseSnapshot implements StateSnapshot {
   #hasMoved: boolean = false;
   #isClosed: boolean = false;
 
-  constructor(database: Database, generation: number, onClose: () => void) {
+  constructor(database: DatabaseReads, generation: number, onClose: () => void) {
     const from = generationKey(generation);
     const to = generationKey(generation + 1);
     this.#iterator = database.iterate("state", from, to, PAGE_BYTES);

@@ -136,17 +136,17 @@ export class DatabaseStateStore implements StateStore {
 
   write(changes: readonly StateChange[]): void {
     this.#gather(changes);
-    this.#handOver();
+    this.handOver();
   }
 
   writeBehind(changes: readonly StateChange[]): void {
     this.#gather(changes);
-    if (this.#gatheredBytes >= GATHERED_BYTES_MAX) this.#handOver();
-    else this.#timer ??= setTimeout(() => this.#handOver(), GATHER_MS);
+    if (this.#gatheredBytes >= GATHERED_BYTES_MAX) this.handOver();
+    else this.#timer ??= setTimeout(() => this.handOver(), GATHER_MS);
   }
 
   flush(): void {
-    this.#handOver();
+    this.handOver();
     if (this.#isUnflushed) this.#journal.flush(() => undefined);
     this.#isUnflushed = false;
   }
@@ -172,7 +172,7 @@ export class DatabaseStateStore implements StateStore {
     }
     return () => {
       assert(this.#generation() === generation, "a write was prepared for another state");
-      this.#handOver();
+      this.handOver();
       this.#overlay.add(changes);
       this.#scans.emptied(finder.found);
       this.#cache = new ReadCache();
@@ -193,7 +193,7 @@ export class DatabaseStateStore implements StateStore {
   }
 
   /** K23: what was gathered for a generation that has been replaced is gone, but its writes count. */
-  #handOver(): void {
+  handOver(): void {
     if (this.#gatheredWrites === 0) return;
     const generation = this.#generation();
     const changes = this.#overlay.takeGathered();
@@ -231,7 +231,7 @@ export class DatabaseStateStore implements StateStore {
   }
 
   snapshot(): StateSnapshot {
-    this.#handOver();
+    this.handOver();
     const generation = this.#generations.inForce;
     const snapshot: DatabaseSnapshot = new DatabaseSnapshot(this.#database, generation, () => {
       this.#snapshots.delete(snapshot);

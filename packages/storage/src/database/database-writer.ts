@@ -19,7 +19,7 @@ import type {
   WriterRequest,
   WriterStart,
 } from "./writer-protocol.ts";
-import { writerScript } from "./writer-script.ts";
+import { threadFlags, writerScript } from "./writer-script.ts";
 
 /**
  * Maximum number of bytes waiting for the database. The driver's own limits (its bounded inbox and
@@ -236,8 +236,7 @@ export function startWriterThread(
   };
   const thread = new Worker(writerScript(), {
     workerData: start,
-    // A thread inherits the flags of its host, which profilers need, but it can't start with this one.
-    ...(process.execArgv.some((flag) => flag.startsWith("--input-type")) && { execArgv: [] }),
+    ...threadFlags(),
     // Nothing in the thread outlives a write, so a larger young generation would only take memory.
     resourceLimits: { maxYoungGenerationSizeMb: 3 },
   });

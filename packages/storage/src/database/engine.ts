@@ -23,7 +23,15 @@ export interface Engine {
   open(directory: DataDirectory, bufferBytes?: number): Promise<Database>;
   /** Gives the writer thread access to a database that the main thread has opened. */
   attach(handle: DatabaseHandle, disk?: WriterDisk): BatchWriter;
+  /** The same for a reader thread. */
+  attachReader(handle: DatabaseHandle, directory: DataDirectory): DatabaseReads;
 }
+
+/** An open database, as a reader thread sees it. */
+export type DatabaseReads = Pick<
+  Database,
+  "detach" | "get" | "getMany" | "iterate" | "keepsSnapshots" | "readValues" | "refresh" | "tally"
+>;
 
 export interface WriterDisk {
   /** As given to `open`. */
@@ -40,6 +48,8 @@ export interface Database {
   readonly engine: EngineName;
   /** Whether opening it again may free room that it can't free while it is open. */
   readonly freesRoomOnOpen: boolean;
+  /** Whether each iterator is a snapshot that may stay open. Otherwise all reads share one until `refresh`. */
+  readonly keepsSnapshots: boolean;
   /** Valid until `close`. */
   readonly handle: DatabaseHandle;
   get(column: ColumnName, key: Uint8Array): Uint8Array | undefined;
@@ -77,8 +87,10 @@ export interface Database {
     journal: CountedJournal,
     generations: Generations,
     freeBytes: () => number,
-  ): StateStore & { close(): void };
-  /** The writer thread must have ended. */
+  ): StateStore & { close(): void; handOver(): void };
+  /** A reader thread calls this in place of `close`. */
+  detach(): Promise<void>;
+  /** The other threads must have ended. */
   close(): Promise<void>;
 }
 

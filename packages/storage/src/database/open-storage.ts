@@ -19,7 +19,9 @@ import { IdentityFile, readIdentityFile } from "../identity-file.ts";
 import { refuseInterrupted } from "../interrupted-staging.ts";
 import type { LogTail } from "../log/log-tail.ts";
 import { FIRST_GENERATION } from "../memory/storage-image.ts";
-import type { EngineChoice, OpenedStorage } from "../ports.ts";
+import type { EngineChoice, OpenedStorage, StorageMeter } from "../ports.ts";
+import { ReaderPool } from "../readers/reader-pool.ts";
+import { StateWrites } from "../readers/state-writes.ts";
 import { DirectorySpace } from "../space/directory-space.ts";
 import { planSpace, type SpacePlan } from "../space/file-system.ts";
 import type { FenceStep } from "../storage-write.ts";
@@ -215,13 +217,15 @@ async function startStores(
     generations,
     options.entryCacheBytes ?? ENTRY_CACHE_BYTES,
   );
-  const stateStore = database.openState(writer, generations, () => space.reading.free.bytes);
+  const writes = new StateWrites(writer, generations);
+  const stateStore = database.openState(writes, generations, () => space.reading.free.bytes);
+  const readers = new ReaderPool({ database, directory, generations, writes, state: stateStore });
   const identityFile = new IdentityFile(directory.identity, identity);
   const space = new DirectorySpace({ ...options.plan, database, directory, thread, writer });
   await space.open();
   let closing: Promise<void> | undefined;
   const close = async (): Promise<void> => {
-    await Promise.all([space.close(), identityFile.close()]);
+    await Promise.all([space.close(), identityFile.close(), readers.close()]);
     stateStore.flush?.();
     await new Promise<void>((done) => logStore.close(done));
     await thread.close();
@@ -236,13 +240,9 @@ async function startStores(
     identity: identityFile,
     logStore,
     stateStore,
+    readers,
     space,
-    meter: {
-      counts: () => writer.counts(),
-      observe: (synced) => writer.observe(synced),
-      reusableBytes: () => database.reusableBytes(),
-      diskBytes: () => directoryBytes(directory.database),
-    },
+    meter: meterOf(writer, database, directory),
     async keepFile(name, chunks) {
       const path = join(directory.root, name);
       await keepFile(path, chunks);
@@ -252,6 +252,19 @@ async function startStores(
       closing ??= close();
       return closing;
     },
+  };
+}
+
+function meterOf(
+  writer: DatabaseWriter,
+  database: Database,
+  directory: DataDirectory,
+): StorageMeter {
+  return {
+    counts: () => writer.counts(),
+    observe: (synced) => writer.observe(synced),
+    reusableBytes: () => database.reusableBytes(),
+    diskBytes: () => directoryBytes(directory.database),
   };
 }
 

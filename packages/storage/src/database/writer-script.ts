@@ -18,3 +18,8 @@ function writtenMs(path: string): number {
   const status = statSync(new URL(path, import.meta.url), { throwIfNoEntry: false });
   return status?.mtimeMs ?? Number.NEGATIVE_INFINITY;
 }
+
+/** A thread inherits the flags of its host, which profilers need, but it can't start with `--input-type`. */
+export function threadFlags(): { execArgv?: string[] } {
+  return process.execArgv.some((flag) => flag.startsWith("--input-type")) ? { execArgv: [] } : {};
+}

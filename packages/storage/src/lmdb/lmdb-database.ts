@@ -18,19 +18,20 @@ const VALUES_PER_PAGE = 512;
 const META_PAGES = 2;
 
 /**
- * Reads LMDB on the main thread. S16: no cursor outlives a call, so no read transaction outlives a
+ * Reads LMDB. S16: no cursor outlives a call, so no read transaction outlives a
  * turn of the event loop. While one is open, LMDB can't reuse any page, and its file grows.
  */
 export class LmdbDatabase implements Database {
   readonly engine = "lmdb";
   readonly freesRoomOnOpen = false;
+  readonly keepsSnapshots = false;
   readonly handle: string;
   readonly #environment: Environment;
   readonly #directory: DataDirectory;
-  readonly #lock: DirectoryLock;
+  readonly #lock: DirectoryLock | undefined;
   #isClosed = false;
 
-  constructor(environment: Environment, directory: DataDirectory, lock: DirectoryLock) {
+  constructor(environment: Environment, directory: DataDirectory, lock?: DirectoryLock) {
     this.handle = directory.database;
     this.#environment = environment;
     this.#directory = directory;
@@ -112,11 +113,15 @@ export class LmdbDatabase implements Database {
     return new LmdbStateStore(this, journal, generations, freeBytes);
   }
 
-  async close(): Promise<void> {
+  async detach(): Promise<void> {
     const environment = this.#open();
     this.#isClosed = true;
     await environment.close();
-    await this.#lock.close();
+  }
+
+  async close(): Promise<void> {
+    await this.detach();
+    await this.#lock?.close();
   }
 
   #checked(key: Uint8Array, stored: Uint8Array): Uint8Array {

@@ -27,6 +27,7 @@ export function loadLmdb(): Engine {
     name: "lmdb",
     open: (directory) => openChecked(open, directory),
     attach: (handle) => new LmdbBatchWriter(open(String(handle)), String(handle)),
+    attachReader: (handle, directory) => new LmdbDatabase(open(String(handle)), directory),
   };
 }
 

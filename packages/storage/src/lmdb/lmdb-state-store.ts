@@ -82,6 +82,10 @@ export class LmdbStateStore implements StateStore {
     this.#state.writeBehind(changes);
   }
 
+  handOver(): void {
+    this.#state.handOver();
+  }
+
   flush(): void {
     this.#state.flush();
   }

@@ -5,6 +5,7 @@ import {
   BUFFER_BYTES_MAX,
   type ColumnName,
   type Database,
+  type DatabaseHandle,
   type Row,
   type RowIterator,
 } from "../database/engine.ts";
@@ -63,13 +64,13 @@ function openOptions(bufferBytes: number): object {
 const VALUES_PER_PAGE = 512;
 
 /**
- * The database that this process has opened. Reads run on this thread, and the
- * writer thread uses the handle.
+ * The database that this process has opened. Other threads attach to it by its handle.
  */
 export class RocksDatabase implements Database {
   readonly engine = "rocksdb";
   /** It needs room before it gives any back, except when it is opened, which flushes it. */
   readonly freesRoomOnOpen = true;
+  readonly keepsSnapshots = true;
   readonly #columns: Readonly<Record<ColumnName, Column>>;
   readonly #binding: RocksBinding;
   /** Must stay referenced: the binding closes the database when this is garbage-collected. */
@@ -102,6 +103,14 @@ export class RocksDatabase implements Database {
         else resolve(new RocksDatabase(binding, context, columns ?? {}));
       });
     });
+  }
+
+  /** For another thread than the one that has opened it. */
+  static attach(binding: RocksBinding, handle: DatabaseHandle): RocksDatabase {
+    const context = binding.db_init(handle);
+    const columns = binding.db_open(context, {}, () => undefined);
+    assert(columns !== undefined, "the database is not open");
+    return new RocksDatabase(binding, context, columns);
   }
 
   get handle(): bigint {
@@ -199,6 +208,10 @@ export class RocksDatabase implements Database {
 
   openState(journal: Journal, generations: Generations): DatabaseStateStore {
     return new DatabaseStateStore(this, journal, generations);
+  }
+
+  async detach(): Promise<void> {
+    this.#isClosed = true;
   }
 
   close(): Promise<void> {

@@ -42,6 +42,7 @@ export function loadRocks(): Engine {
       }
     },
     attach: (handle, disk = LARGE_DISK) => attach(binding, handle, disk),
+    attachReader: (handle) => RocksDatabase.attach(binding, handle),
   };
 }
 

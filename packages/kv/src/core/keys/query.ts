@@ -55,6 +55,21 @@ const RECENT_REVISIONS_MAX = 128;
  * those of the first 2,000 keys.
  */
 export function listRecords(reader: StateReader, query: ListQuery): KeyPage {
+  const page = findPage(reader, query);
+  return { entries: entriesOf(reader, page, query.keysOnly), next: page.next };
+}
+
+/** A page whose large values have not been read yet. */
+export interface FoundPage extends Pick<KeyPage, "next"> {
+  readonly found: readonly StoredEntry[];
+}
+
+/** The page has its first record, however small `bytesMax` is. */
+export function findPage(
+  reader: StateReader,
+  query: ListQuery,
+  bytesMax: number = LIST_BYTES_MAX,
+): FoundPage {
   const { keysOnly = false, limit } = query;
   const found: StoredEntry[] = [];
   let next: Uint8Array | undefined;
@@ -66,17 +81,21 @@ export function listRecords(reader: StateReader, query: ListQuery): KeyPage {
   const recent = revision && findRecentKeys(reader, query, revision, RECENT_REVISIONS_MAX);
   for (const { key, stored } of recent || findKeys(reader, query, revision)) {
     if (stored !== undefined) bytes += key.length + (keysOnly ? 0 : stored.valueBytes);
-    const isFull = stored !== undefined && (found.length === limit || bytes > LIST_BYTES_MAX);
+    const isLarge = bytes > bytesMax && found.length > 0;
+    const isFull = stored !== undefined && (found.length === limit || isLarge);
     if (looks++ === LOOKS_MAX || isFull) {
       next = key;
       break;
     }
     if (stored !== undefined) found.push({ key, stored });
   }
-  const entries = keysOnly
+  return { found, next };
+}
+
+export function entriesOf(reader: StateReader, { found }: FoundPage, keysOnly = false): KeyEntry[] {
+  return keysOnly
     ? found.map(({ key, stored }) => ({ key, record: withoutValue(stored) }))
     : completeRecords(reader, found);
-  return { entries, next };
 }
 
 /** Returns the nodes that set-node commands recorded, in ascending order of label. */

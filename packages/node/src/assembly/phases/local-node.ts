@@ -9,6 +9,7 @@ import { FormerMembers } from "../../membership/split-brain/former-members.ts";
 import { Alarm } from "../../runtime/alarm.ts";
 import { Deadlines } from "../../runtime/deadlines.ts";
 import type { NodeContext } from "../../runtime/node-context.ts";
+import { Readers } from "../../runtime/readers.ts";
 import { Rests } from "../../runtime/rests.ts";
 import type { Runtime } from "../../runtime/runtime.ts";
 import { StallMonitor } from "../../runtime/stall-monitor.ts";
@@ -49,6 +50,9 @@ export function openLocalNode(
   const { signal, sleep } = lifecycle;
   const context = { self, clock, logger, identity, state, stateLevel, deadlines, signal, sleep };
   const rests = new Rests(context);
+  const slices = new TimeSlices(clock, (turn) => runtime.defer(turn));
+  if (storage.readers !== undefined)
+    storage.readers.onFailure = (cause) => logger.error("a reader thread has failed", { cause });
   const isEnding = (): boolean => lifecycle.whyEnding() !== undefined;
   return {
     ...context,
@@ -60,7 +64,8 @@ export function openLocalNode(
     rest: rests.rest,
     lifecycle,
     stalls: new StallMonitor(clock, alarm),
-    slices: new TimeSlices(clock, (turn) => runtime.defer(turn)),
+    slices,
+    readers: new Readers(slices, storage.readers),
     former: new FormerMembers(identity),
     ended: new EndedClusters(identity),
     promises: new BootstrapPromises({

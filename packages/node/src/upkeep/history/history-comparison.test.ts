@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { CaucusError, silentLogger } from "@caucus/base";
+import { silentLogger } from "@caucus/base";
 import { applyEnvelope, type Command, encodeEnvelope, PendingState } from "@caucus/kv";
 import { EMPTY_CONFIGURATION, type Member } from "@caucus/raft";
 import type { NodeCalls } from "@caucus/rpc";
@@ -10,6 +10,7 @@ import { FIVE_MEMBERS } from "../../../test/autopilot-states.ts";
 import { abortedWhen, testContext } from "../../../test/test-context.ts";
 import { checkAdminInput } from "../../admin/admin-calls.ts";
 import { parseJson } from "../../admin/json-fields.ts";
+import { Readers } from "../../runtime/readers.ts";
 import { HistoryComparison } from "./history-comparison.ts";
 
 const MINUTE_MS = 60_000;
@@ -38,7 +39,6 @@ class TestCluster {
   readonly #stepMs: number;
   #running: readonly Promise<void>[] = [];
   #isOver = false;
-  #calls = 0;
   #nowMs = 0;
   #sleeping: { readonly untilMs: number; readonly wake: () => void }[] = [];
 
@@ -117,12 +117,7 @@ class TestCluster {
           get: (key) => created.state.get(key),
           scan: (range) => created.state.scan(range),
         },
-        slices: {
-          call: async (_of, work) => {
-            if (++this.#calls % 5 === 0) throw CaucusError.overloaded("busy");
-            return work();
-          },
-        },
+        readers: new Readers({ call: async (_of, work) => work() }),
       }),
     };
     return created;

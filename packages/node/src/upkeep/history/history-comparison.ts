@@ -5,8 +5,6 @@
  */
 import { CaucusError } from "@caucus/base";
 import {
-  type HashProgress,
-  HistoryHash,
   oldestRevision,
   type RevisionSpan,
   readCounters,
@@ -21,9 +19,10 @@ import type {
   MemberHash,
 } from "../../admin/admin-reports.ts";
 import { askMember } from "../../admin/ask-member.ts";
+import { HASH_HISTORY } from "../../readers/hash-history.ts";
 import type { RaftMember } from "../../replica/raft-member.ts";
 import type { NodeContext } from "../../runtime/node-context.ts";
-import type { TimeSlices } from "../../runtime/time-slices.ts";
+import { refuseIfStopping } from "../../runtime/readers.ts";
 import { type Difference, describeDamage, findDifference, nextSpan } from "./comparison-rules.ts";
 
 /** Time from the end of one comparison to the beginning of the next one, in ms. */
@@ -180,17 +179,16 @@ export class HistoryComparison {
     const round = this.#round;
     if (round === undefined || round.endedMs !== undefined) return false;
     try {
-      const progress = await hashSpan(this.#parts, round.span);
-      // This member has yet to apply these revisions, or stops.
-      if (progress.kind === "unfinished") return false;
-      if (progress.kind === "unreadable" && progress.problem.kind === "future") return false;
-      if (progress.kind === "done") {
-        round.hashes.set(self.key, progress.hash);
-        this.#damage = undefined;
-      }
+      round.hashes.set(self.key, await hashSpan(this.#parts, round.span));
+      this.#damage = undefined;
     } catch (thrown) {
-      this.#damage = describeDamage(CaucusError.from(thrown).message);
-      logger.error(this.#damage);
+      const { code, message } = CaucusError.from(thrown);
+      // This member has yet to apply these revisions, or stops.
+      if (code === "future_revision" || code === "unavailable") return false;
+      if (code !== "compacted") {
+        this.#damage = describeDamage(message);
+        logger.error(this.#damage);
+      }
     }
     round.endedMs = clock.monotonicMs();
     return round.hashes.has(self.key);
@@ -237,41 +235,31 @@ function isSame(one: ComparedSpan, other: ComparedSpan): boolean {
 /** Each step is followed by a pause of this many times its duration. */
 const PAUSE_PER_STEP = 10;
 
-export interface HashSpanParts extends Pick<NodeContext, "clock" | "signal" | "sleep"> {
+export interface HashSpanParts extends Pick<NodeContext, "clock" | "readers" | "signal" | "sleep"> {
   readonly state: StateReader;
-  readonly slices: Pick<TimeSlices, "call">;
 }
 
 /**
- * Computes the hash of a span of revisions in the background. A turn of the event loop runs at most
- * one step, of a few milliseconds, and all of them take at most a tenth of a core. For a million
- * keys, that takes some minutes. Returns `unfinished` if the node stops meanwhile.
- * @throws CaucusError if the data of this node is damaged
+ * Computes the hash of a span of revisions in the background, with at most a tenth of a core. For a
+ * million keys, that takes some minutes.
+ * @throws CaucusError `internal` if the data of this node is damaged
  */
-async function hashSpan(
-  { clock, signal, sleep, slices, state }: HashSpanParts,
-  span: RevisionSpan,
-): Promise<HashProgress> {
-  const hash = new HistoryHash(state, span);
-  let progress: HashProgress = { kind: "unfinished" };
-  let tookMs = 0;
-  const step = (): HashProgress => {
-    // The node may have stopped before the turn of this step came.
-    if (signal.aborted) return progress;
-    const beganMs = clock.monotonicMs();
-    const next = hash.step();
-    tookMs = clock.monotonicMs() - beganMs;
-    return next;
-  };
-  while (progress.kind === "unfinished" && !signal.aborted) {
-    progress = await slices.call("long", step).catch(postponed);
-    if (progress.kind === "unfinished") await sleep(PAUSE_PER_STEP * tookMs);
-  }
-  return progress;
-}
-
-/** A busy node may refuse the turn of a step, which can then be repeated. */
-function postponed(error: CaucusError): HashProgress {
-  if (error.code !== "overloaded") throw error;
-  return { kind: "unfinished" };
+function hashSpan(
+  { clock, readers, signal, sleep, state }: HashSpanParts,
+  { latest, oldest }: RevisionSpan,
+): Promise<number> {
+  let beganMs = 0;
+  return readers.run(
+    HASH_HISTORY,
+    { oldest, latest },
+    {
+      state,
+      revision: latest,
+      check() {
+        refuseIfStopping(signal);
+        beganMs = clock.monotonicMs();
+      },
+      pause: () => sleep(PAUSE_PER_STEP * (clock.monotonicMs() - beganMs)),
+    },
+  );
 }

@@ -9,7 +9,10 @@ const BYTE_MS = 0.000_005;
 const REPEATED_MS_MAX = 5;
 
 /** Reads the state the plain way, past every deleted key. */
-export type PlainReader = Required<Pick<StateReader, "getMany" | "scan" | "tally">>;
+export type PlainReader = Required<Pick<StateReader, "getMany" | "scan" | "tally">> & {
+  /** For a reader whose scans go on beyond their range: the first key that the last one has met there. */
+  readonly emptyUntil?: () => string;
+};
 
 /**
  * S19: scans that pass the deleted keys of a range only once. RocksDB does not tell how many tombstones
@@ -96,7 +99,8 @@ export class StateScans {
     const { costMs, result: records } = this.#timed(() => this.#plain.scan(part), usualMsOf);
     if (costMs < SLOW_MS) return records;
     const keys = records.map(({ key }) => bytesToText(key));
-    const to = keys.length < part.limit ? piece.to : `${keys.at(-1)}\0`;
+    const isWhole = keys.length < part.limit;
+    const to = isWhole ? (this.#plain.emptyUntil?.() ?? piece.to) : `${keys.at(-1)}\0`;
     this.#sparse.add({ from: piece.from, to, keys, costMs });
     return records;
   }

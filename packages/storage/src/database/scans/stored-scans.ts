@@ -1,6 +1,6 @@
 import { compareBytes, type KeyRange, type StateRange, type StateRecord } from "@caucus/kv";
 import type { Tally } from "@caucus/kv/internal";
-import type { Database, RowIterator } from "../engine.ts";
+import type { DatabaseReads, RowIterator } from "../engine.ts";
 import { GENERATION_PREFIX_BYTES, generationKey, pooledStateKey } from "../key-layout.ts";
 
 const PAGE_RECORDS = 128;
@@ -17,11 +17,11 @@ interface OpenScan {
  * several times as much to make as to move. So the last one stays open until the running task ends.
  */
 export class StoredScans {
-  readonly #database: Database;
+  readonly #database: DatabaseReads;
   #open: OpenScan | undefined;
   #isReleaseDue: boolean = false;
 
-  constructor(database: Database) {
+  constructor(database: DatabaseReads) {
     this.#database = database;
   }
 

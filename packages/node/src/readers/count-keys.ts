@@ -1,0 +1,29 @@
+import type { KeyRange, StateReader } from "@caucus/kv";
+import { KeyCounts } from "@caucus/kv/internal";
+import { checkRevision } from "../replica/state-reads.ts";
+import type { ReadTask } from "../runtime/readers.ts";
+
+interface CountQuery {
+  readonly range: KeyRange;
+  readonly revision: number;
+  /** Differs for each member that this node has been: one of another cluster has another history. */
+  readonly history: number;
+}
+
+/** Each thread remembers what it has counted itself. */
+const remembered = new WeakMap<StateReader, { history: number; counts: KeyCounts }>();
+
+export const COUNT_KEYS: ReadTask<CountQuery, number> = {
+  module: import.meta.url,
+  name: "COUNT_KEYS",
+  *run(state, { history, range, revision }) {
+    const known = remembered.get(state);
+    const counts = known?.history === history ? known.counts : new KeyCounts(state);
+    remembered.set(state, { history, counts });
+    for (const steps = counts.count(range, revision); ; yield) {
+      checkRevision(state, revision);
+      const step = steps.next();
+      if (step.done === true) return step.value;
+    }
+  },
+};

@@ -1,0 +1,123 @@
+/** N221: a small page of a list is read at once, and a larger one on a reader thread. */
+import {
+  currentRevision,
+  type KeyRange,
+  LIST_BYTES_MAX,
+  type ListQuery,
+  type StateReader,
+} from "@caucus/kv";
+import { entriesOf, type FoundPage, findPage } from "@caucus/kv/internal";
+import type { Loadable } from "@caucus/storage/internal";
+import type { KeyListing, ListOptions } from "../api/kv-service.ts";
+import type { PageEncoding } from "../api/page-format.ts";
+import { checkRevision } from "../replica/state-reads.ts";
+import type { NodeContext } from "../runtime/node-context.ts";
+import { PACKED_ENTRIES, unpackEntries } from "./packed-records.ts";
+
+/** Such a page takes about as long as the way to a thread and back. */
+const SMALL_PAGE_KEYS = 40;
+const SMALL_PAGE_BYTES: number = 128 * 1024;
+
+type Encode = PageEncoding["format"]["run"];
+
+interface PageContext extends Pick<NodeContext, "readers" | "state"> {
+  readonly slices: Pick<NodeContext["slices"], "call" | "owe">;
+}
+
+interface PageQuery extends ListQuery {
+  readonly bytesMax: number;
+  readonly argument: unknown;
+}
+
+interface PageTask extends Loadable {
+  run(state: StateReader, query: PageQuery, encode: Encode): Generator<undefined, KeyListing>;
+}
+
+export const LIST_PAGE: PageTask = {
+  module: import.meta.url,
+  name: "LIST_PAGE",
+  // biome-ignore lint/correctness/useYield: a page is one step.
+  *run(state, query, encode) {
+    checkRevision(state, query.revision);
+    return listingOf(state, query, findPage(state, query, query.bytesMax), encode);
+  },
+};
+
+/**
+ * Call this in a turn, once the state is fresh enough. `check` is that of a `ReadScope`.
+ * @throws CaucusError `compacted`, `future_revision` or `unavailable`
+ */
+export function readPage(
+  { readers, slices, state }: PageContext,
+  { from, to }: KeyRange,
+  limit: number,
+  { bytesMax: wanted = LIST_BYTES_MAX, encoding, keysOnly, revision, view }: ListOptions,
+  check: () => void,
+): KeyListing | Promise<KeyListing> {
+  const bytesMax = Math.min(wanted, LIST_BYTES_MAX);
+  const query = { from, to, limit, revision, keysOnly, bytesMax, argument: encoding?.argument };
+  const latest = currentRevision(state);
+  const inPlace = (find: typeof findSmall, at = revision): KeyListing | undefined => {
+    const list = (reader: StateReader): KeyListing | undefined => {
+      checkRevision(reader, at);
+      const page = find(reader, at === revision ? query : { ...query, revision: at });
+      if (page === undefined) return undefined;
+      if (!keysOnly) slices.owe(page.found.reduce((sum, { stored }) => sum + stored.valueBytes, 0));
+      return listingOf(reader, query, page, encoding?.format.run);
+    };
+    return view === undefined ? list(state) : view.read(revision ?? latest, list);
+  };
+  const small = readers.threads && inPlace(findSmall);
+  if (small !== undefined) return small;
+  if (!readers.wake()) return inPlace(findWhole) as KeyListing;
+  const scope = { state, revision: revision ?? latest, check };
+  const functions = [LIST_PAGE, encoding?.format ?? PACKED_ENTRIES];
+  const moving = readers.onThread<KeyListing>(
+    functions,
+    { ...query, revision: scope.revision },
+    scope,
+  );
+  return moving.then((moved) => {
+    if (moved !== undefined)
+      return { ...(encoding ? moved.result : unpacked(moved.result)), revision: latest };
+    return slices.call("long", () => {
+      check();
+      // A view has been keeping that revision. Without one, a later revision is as good.
+      if (view === undefined) return inPlace(findWhole) as KeyListing;
+      return { ...(inPlace(findWhole, scope.revision) as KeyListing), revision: latest };
+    });
+  });
+}
+
+function findWhole(state: StateReader, query: PageQuery): FoundPage {
+  return findPage(state, query, query.bytesMax);
+}
+
+/** Undefined if the page is larger. Finding that out reads no large value. */
+function findSmall(state: StateReader, query: PageQuery): FoundPage | undefined {
+  const limit = Math.min(query.limit, SMALL_PAGE_KEYS);
+  const page = findPage(state, { ...query, limit }, Math.min(query.bytesMax, SMALL_PAGE_BYTES));
+  return page.next === undefined || page.found.length === query.limit ? page : undefined;
+}
+
+function listingOf(
+  state: StateReader,
+  query: PageQuery,
+  page: FoundPage,
+  encode?: Encode,
+): KeyListing {
+  const { found, next } = page;
+  const entries = entriesOf(state, page, query.keysOnly);
+  const revision = currentRevision(state);
+  if (encode === undefined) return { entries, next, revision };
+  const valueBytes = found.map(({ stored }) => stored.valueBytes);
+  const encoded = {
+    keys: found.length,
+    page: encode(entries, query.argument as never, valueBytes),
+  };
+  return { entries: [], next, revision, encoded };
+}
+
+function unpacked({ encoded, next, revision }: KeyListing): KeyListing {
+  return { entries: unpackEntries(encoded?.page as Uint8Array), next, revision };
+}

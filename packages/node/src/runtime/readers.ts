@@ -1,0 +1,108 @@
+/** N220: runs the steps of a long read on a reader thread, or else in turns of the event loop. */
+import { CaucusError } from "@caucus/base";
+import { currentRevision, type StateReader } from "@caucus/kv";
+import type { Loadable, ReaderJob, ReaderThreads } from "@caucus/storage/internal";
+import type { TimeSlices } from "./time-slices.ts";
+
+/**
+ * A read in steps, between which the state may change. Its input and results are copied between threads,
+ * so they are plain data. It must be the export `name` of `module`, which should import little.
+ */
+export interface ReadTask<Input, Result> extends Loadable {
+  readonly run: (state: StateReader, input: Input) => Generator<undefined, Result>;
+}
+
+export interface ReadScope {
+  /** What the steps read on the main thread. */
+  readonly state: StateReader;
+  /** The newest revision that the task reads. The state must have it. */
+  readonly revision: number;
+  /** Called before each step. It throws if the read is no longer wanted, or the store may be closed. */
+  readonly check: () => void;
+  /** Awaited after each step but the last. */
+  readonly pause?: () => Promise<void>;
+}
+
+/** A read that ends within so many steps, of about a millisecond each, is not worth a thread. */
+const STEPS_IN_PLACE = 8;
+
+export class Readers {
+  /** Undefined for storage in memory. */
+  readonly threads: ReaderThreads | undefined;
+  readonly #slices: Pick<TimeSlices, "call">;
+  /** The database is known to have this revision. */
+  #storedRevision = 0;
+
+  constructor(slices: Pick<TimeSlices, "call">, threads?: ReaderThreads) {
+    this.#slices = slices;
+    this.threads = threads;
+  }
+
+  /** Whether a thread runs. If none does, one is started, and the caller reads on by itself meanwhile. */
+  wake(): boolean {
+    if (this.threads?.size === 0) void this.threads.start();
+    return Boolean(this.threads?.size);
+  }
+
+  /** Begins in place, and begins anew on a thread once the read has proved long. */
+  async run<Input, Result>(
+    task: ReadTask<Input, Result>,
+    input: Input,
+    scope: ReadScope,
+  ): Promise<Result> {
+    const steps = task.run(scope.state, input);
+    for (let taken = 1, moveAt = STEPS_IN_PLACE; ; taken++) {
+      const step = await this.#slices.call("long", () => {
+        scope.check();
+        return steps.next();
+      });
+      if (step.done === true) return step.value;
+      if (taken >= moveAt && this.wake()) {
+        const moved = await this.onThread<Result>([task], input, scope);
+        if (moved !== undefined) return moved.result;
+        moveAt = 4 * taken;
+      }
+      if (scope.pause !== undefined) await scope.pause();
+    }
+  }
+
+  /**
+   * Resolves with undefined if the caller must read by itself: the disk is slow, the state was replaced,
+   * or the task has thrown. So only the main thread makes errors, and a view can still serve its revision.
+   * @throws CaucusError `unavailable` if the thread dies
+   */
+  async onThread<Result>(
+    functions: readonly Loadable[],
+    input: unknown,
+    { check, pause, revision, state }: ReadScope,
+  ): Promise<{ readonly result: Result } | undefined> {
+    if (revision > this.#storedRevision) {
+      check();
+      const applied = currentRevision(state);
+      if (!(await this.threads?.catchUp())) return undefined;
+      this.#storedRevision = Math.max(this.#storedRevision, applied);
+    }
+    const job = this.open(functions, input, check);
+    if (job === undefined) return undefined;
+    try {
+      for (;;) {
+        const { isStale, reply } = await job.step();
+        if (isStale || reply.kind === "threw") return undefined;
+        if (reply.kind === "returned") return { result: reply.value as Result };
+        await pause?.();
+      }
+    } finally {
+      job.close();
+    }
+  }
+
+  open(all: readonly Loadable[], input: unknown, check: () => void): ReaderJob | undefined {
+    const functions = all.map(({ module, name }) => ({ module, name }));
+    return this.threads?.open({ functions, input }, check);
+  }
+}
+
+/** For the `check` of work that ends only with the node. */
+export function refuseIfStopping(signal: AbortSignal): void {
+  if (signal.aborted) throw new CaucusError("unavailable", "it is stopping");
+}

@@ -1,0 +1,163 @@
+/** What reader threads answer while the state changes, against plain reads of the main thread. */
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { createSeededRng, nextInteger } from "@caucus/base";
+import { eventually } from "@caucus/base/testing";
+import { HistoryHash, readAppliedPosition } from "@caucus/kv";
+import { type OpenedStorage, openStorage } from "@caucus/storage";
+import type { SinkState } from "../src/api/key-watch.ts";
+import { ClusterBuilder } from "../src/backup/cluster-builder.ts";
+import { COUNT_KEYS } from "../src/readers/count-keys.ts";
+import { HASH_HISTORY } from "../src/readers/hash-history.ts";
+import { readPage } from "../src/readers/list-pages.ts";
+import { readList } from "../src/replica/state-reads.ts";
+import { Readers } from "../src/runtime/readers.ts";
+import { WatchHub } from "../src/watch/watch-hub.ts";
+import { MemoryKeyValues } from "../testing/index.ts";
+import { testContext } from "./test-context.ts";
+
+const KEYS = 600;
+const keyOf = (at: number) => new TextEncoder().encode(`k/${1_000 + at}`);
+const check = () => {};
+
+async function sceneOf(t: TestContext, storage: OpenedStorage, seed: number) {
+  const rng = createSeededRng(seed);
+  const below = (end: number) => nextInteger(rng, end);
+  const state = storage.stateStore;
+  const data = new MemoryKeyValues(state);
+  const { slices } = testContext({
+    clock: { monotonicMs: () => performance.now(), wallMs: Date.now },
+  });
+  const readers = new Readers(slices, storage.readers);
+  const moves = t.mock.method(readers, "onThread").mock;
+  await storage.readers?.start();
+  const range = () => {
+    const from = below(KEYS / 2);
+    return { from: keyOf(from), to: below(4) === 0 ? undefined : keyOf(from + 1 + below(KEYS)) };
+  };
+  const put = (count = 1 + below(100)) => {
+    const first = below(KEYS);
+    const operations = Array.from({ length: count }, (_, at) => ({
+      kind: "put" as const,
+      key: keyOf((first + 7 * at) % KEYS),
+      value: new Uint8Array([0, 50, 1_024, 1_025][below(4)] as number).fill(below(256)),
+    }));
+    data.apply({ kind: "batch", operations });
+  };
+  const change = () => (below(20) === 0 ? data.apply({ kind: "delete-range", ...range() }) : put());
+  const moved = async () =>
+    (await Promise.all(moves.calls.map(({ result }) => result))).filter(Boolean).length;
+  return { below, change, data, moved, put, range, readers, slices, state, storage };
+}
+
+type Scene = Awaited<ReturnType<typeof sceneOf>>;
+
+/** Begins a list, a count and a hash. The list must be served; the others may be left to the main thread. */
+async function compareReads(scene: Scene): Promise<void> {
+  const { below, data, readers, state } = scene;
+  const { oldestRevision: oldest } = data.historyStatus;
+  const past = below(2) === 0 ? undefined : oldest + below(data.revision - oldest + 1);
+  const [range, limit, revision] = [scene.range(), 1 + below(KEYS), past ?? data.revision];
+  const options = { revision: past, keysOnly: below(4) === 0 };
+  const listed = readList(state, range, limit, options);
+  const counted = readList(state, range, KEYS, options).entries.length;
+  const span = { oldest: revision, latest: revision };
+  const hashing = new HistoryHash(state, span);
+  let hashed = hashing.step();
+  while (hashed.kind === "unfinished") hashed = hashing.step();
+  const scope = { state, revision, check };
+  const [page, count, hash] = await Promise.all([
+    Promise.resolve(readPage(scene, range, limit, options, check)).catch((error) => error),
+    readers.onThread([COUNT_KEYS], { range, revision, history: 1 }, scope),
+    readers.onThread([HASH_HISTORY], span, scope),
+  ]);
+  if (page.code === "compacted")
+    assert.ok(past !== undefined && past < data.historyStatus.oldestRevision);
+  else if (past !== undefined || page.revision === revision)
+    assert.deepEqual(page.entries, listed.entries);
+  else assert.ok(page.revision > revision);
+  if (count !== undefined) assert.equal(count.result, counted);
+  if (hash !== undefined) assert.deepEqual({ kind: "done", hash: hash.result }, hashed);
+}
+
+/** Replaces the state by a copy of itself, as a snapshot of the leader does. */
+async function install({ state, storage }: Scene): Promise<void> {
+  const builder = new ClusterBuilder(storage);
+  await builder.put(state.scan({ from: new Uint8Array(0), to: undefined, limit: 1e6 }));
+  await builder.install(readAppliedPosition(state));
+}
+
+async function replay({ below, data, state }: Scene, previous: boolean, readers?: Readers) {
+  const nowMs = () => performance.now();
+  const hub = new WatchHub({ state, readers, nowMs, turn: setImmediate, watchesMax: 1 });
+  const told: unknown[] = [];
+  const request = { range: { from: keyOf(50), to: undefined }, revision: 2, previous };
+  const watch = hub.open(request, {
+    tell(message) {
+      const mood: SinkState = (["full", "declined"] as const)[below(10)] ?? "ready";
+      if (mood !== "ready") setImmediate(() => watch.resume());
+      if (mood !== "declined" && message.kind === "events") told.push(message);
+      return mood;
+    },
+    end: (reason) => told.push(reason),
+  });
+  await eventually("the last event", () => Object(told.at(-1)).revision === data.revision);
+  watch.close();
+  return told;
+}
+
+for (const engine of ["rocksdb", "lmdb"] as const) {
+  const withScenes = async (
+    t: TestContext,
+    seeds: number[],
+    body: (scene: Scene) => Promise<void>,
+  ) => {
+    const directory = mkdtempSync(join(tmpdir(), "caucus-readers-"));
+    t.after(() => rmSync(directory, { recursive: true }));
+    for (const seed of seeds) {
+      const storage = await openStorage({ directory, engine, label: 1 });
+      await sceneOf(t, storage, seed)
+        .then(body)
+        .finally(() => storage.close());
+    }
+  };
+
+  test(`N220, N221: on ${engine}, readers answer as the main thread does, through writes, compactions, installs and a restart`, (t) =>
+    withScenes(t, [1, 2], async (scene) => {
+      const { below, data } = scene;
+      scene.put(KEYS / 2);
+      for (let round = 1; round <= 40; round++) {
+        const disturb = async () => {
+          for (let left = 3; left > 0; left--, await nextTurn()) void scene.change();
+          if (round % 15 === 0) await install(scene);
+          if (below(6) > 0) return;
+          data.apply({ kind: "compact", revision: data.revision - below(2) });
+          data.apply({ kind: "sweep-history" });
+        };
+        await Promise.all([compareReads(scene), disturb()]);
+      }
+      assert.ok((await scene.moved()) > 30);
+    }));
+
+  test(`N222: on ${engine}, a long replay tells the same with a reader thread, also around a large revision`, (t) =>
+    withScenes(t, [3], async (scene) => {
+      const value = new Uint8Array(600_000);
+      const operations = [98, 99].map((at) => ({ kind: "put" as const, key: keyOf(at), value }));
+      for (let round = 0; round < 200; round++) {
+        if (round === 100) scene.data.apply({ kind: "batch", operations });
+        scene.change();
+      }
+      scene.put(100);
+      await eventually("the database has all", () => scene.storage.readers?.catchUp() ?? false);
+      for (const previous of [false, true])
+        assert.deepEqual(
+          await replay(scene, previous, scene.readers),
+          await replay(scene, previous),
+        );
+      assert.ok((await scene.moved()) > 4);
+    }));
+}

@@ -1,0 +1,120 @@
+/** S40: the state as a reader thread sees it. Each step of a job reads one snapshot of the engine. */
+import { type MessagePort, receiveMessageOnPort } from "node:worker_threads";
+import type { StateRange, StateReader, StateRecord, StateSnapshot } from "@caucus/kv";
+import { isLargeValueKey, type Tally } from "@caucus/kv/internal";
+import { DatabaseSnapshot } from "../database/database-snapshot.ts";
+import type { DatabaseReads } from "../database/engine.ts";
+import { pooledStateKey } from "../database/key-layout.ts";
+import { StateScans } from "../database/scans/state-scans.ts";
+import { StoredScans } from "../database/scans/stored-scans.ts";
+import type { WriteNotice } from "./reader-protocol.ts";
+import { SnapshotCursor } from "./snapshot-cursor.ts";
+
+export class StepState implements StateReader {
+  readonly #database: DatabaseReads;
+  readonly #stored: StoredScans;
+  readonly #notices: MessagePort;
+  /** The writes that a snapshot may have or lack. */
+  #pending: WriteNotice[] = [];
+  #scans: StateScans = this.#newScans();
+  #generation = 0;
+  #cursor!: SnapshotCursor;
+
+  constructor(database: DatabaseReads, notices: MessagePort) {
+    this.#database = database;
+    this.#stored = new StoredScans(database);
+    this.#notices = notices.on("message", (notice: WriteNotice) => {
+      this.#pending.push(notice);
+      this.#takePending(notice.written);
+    });
+  }
+
+  /** Nothing may be read outside of `read`. The database has the writes up to the number `written`. */
+  step<Result>(generation: number, written: number, read: () => Result): Result {
+    if (generation !== this.#generation) this.#scans = this.#newScans();
+    this.#generation = generation;
+    this.#cursor = new SnapshotCursor(this.#database, generation);
+    try {
+      // Notices are sent before their writes, so those of all that the snapshot has are here now.
+      this.#receiveNotices();
+      this.#takePending(written);
+      for (const notice of this.#pending) this.#expect(notice);
+      return read();
+    } finally {
+      this.#cursor.close();
+      this.#database.refresh();
+    }
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    return this.getMany([key])[0];
+  }
+
+  /** A large value never changes, so it needs no snapshot unless a compaction has just removed it. */
+  getMany(keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] {
+    if (keys.every(isLargeValueKey)) {
+      return this.#getLatest(keys).map(
+        (value, at) => value ?? this.#cursor.get(keys[at] as Uint8Array),
+      );
+    }
+    const isSeekSlower = keys.length > 1 || !this.#database.keepsSnapshots;
+    const latest = isSeekSlower ? this.#ifUnchanged(() => this.#getLatest(keys)) : undefined;
+    return latest ?? keys.map((key) => this.#cursor.get(key));
+  }
+
+  scan(range: StateRange): readonly StateRecord[] {
+    return this.#scans.scan(range);
+  }
+
+  tally(range: StateRange): Tally | undefined {
+    return this.#scans.tally(range);
+  }
+
+  /** One that outlasts the step. Only if the engine `keepsSnapshots`. */
+  snapshot(): StateSnapshot {
+    return new DatabaseSnapshot(this.#database, this.#generation, () => undefined);
+  }
+
+  #getLatest(keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] {
+    const stored = keys.map((key) => pooledStateKey(this.#generation, key));
+    const database = this.#database;
+    return database.getMany?.("state", stored) ?? stored.map((key) => database.get("state", key));
+  }
+
+  /** RocksDB's fastest reads take no snapshot. They count if nothing was written since the step began. */
+  #ifUnchanged<Result>(read: () => Result): Result | undefined {
+    if (!this.#database.keepsSnapshots) return read();
+    if (this.#pending.length > 0) return undefined;
+    const result = read();
+    this.#receiveNotices();
+    return this.#pending.length > 0 ? undefined : result;
+  }
+
+  #receiveNotices(): void {
+    for (;;) {
+      const received = receiveMessageOnPort(this.#notices);
+      if (received === undefined) return;
+      this.#pending.push(received.message);
+    }
+  }
+
+  /** A scan of an earlier snapshot may have learned that the keys of these writes don't exist. */
+  #takePending(written: number): void {
+    for (const notice of this.#pending) if (notice.number <= written) this.#expect(notice);
+    this.#pending = this.#pending.filter(({ number }) => number > written);
+  }
+
+  #expect({ keys }: WriteNotice): void {
+    if (keys === undefined) this.#scans = this.#newScans();
+    else for (const key of keys) this.#scans.written(key, true);
+  }
+
+  #newScans(): StateScans {
+    return new StateScans({
+      getMany: (keys) => this.getMany(keys),
+      scan: (range) => this.#cursor.scan(range),
+      tally: (range) => this.#ifUnchanged(() => this.#stored.tally(this.#generation, range)),
+      emptyUntil: () => this.#cursor.emptyUntil,
+    });
+  }
+}
