@@ -130,35 +130,6 @@ test("H28: requests that broke off end in turns, because thousands can break off
   await server.close();
 });
 
-test("H28: a request whose turn comes too late is refused in the words of its API, and names the limit", async () => {
-  const time = { nowMs: 0 };
-  const turns: (() => void)[] = [];
-  const slices = new TimeSlices({ monotonicMs: () => time.nowMs }, (turn) => turns.push(turn));
-  const service = createFakeKvService();
-  const server = await createHttpServer({ service, slices });
-  const limit = "overloaded: the request waited 2000 ms for its turn, which is the limit";
-  for (const [url, words] of [
-    ["/api/read/a", `"detail":"${limit}"`],
-    ["/get?key=a", `{"error":"Failed to read: ${limit} (not applied)","outcome":"not_applied"}`],
-  ] as const) {
-    // Use up the time of the current turn, so that the request must wait.
-    slices.run("ordinary", () => {
-      time.nowMs += 20;
-    });
-    const reply = server.inject(url);
-    await eventually("the request waits", async () => assert.equal(slices.waiting, 1));
-    for (let count = 0; count < 2_000; count++) slices.run("ordinary", () => {});
-    time.nowMs += 2_001;
-    while (slices.waiting > 0) for (const turn of turns.splice(0)) turn();
-    const { body, headers, statusCode } = await reply;
-    assert.equal(statusCode, 503);
-    assert.equal(headers["retry-after"], "1");
-    assert.equal(headers["caucus-cluster"], service.cluster);
-    assert.ok(body.includes(words), body);
-  }
-  await server.close();
-});
-
 /** More than the operating system buffers for a client that does not read. */
 const LARGE_BYTES = 24 * 1024 * 1024;
 

@@ -10,8 +10,9 @@ export {
   type ListedConsulSession,
 } from "./api/consul-reads.ts";
 export type { PartialWatch } from "./api/key-watch.ts";
-export { aclPrincipalOf } from "./auth/acl-principal.ts";
+export type { RequestTicket } from "./api/kv-service.ts";
 export type { PageEncoding, PageFormat } from "./api/page-format.ts";
+export { aclPrincipalOf } from "./auth/acl-principal.ts";
 export { EXPIRY_WARNING_MS_MAX } from "./auth/expiring-credentials.ts";
 export { anonymousStanding, type Standing, standingOf } from "./auth/standing.ts";
 export {

@@ -17,6 +17,7 @@ import type {
   Txn,
 } from "@caucus/kv";
 import type { Configuration, LogIndex, Member, MemberKey, Term } from "@caucus/raft";
+import type { WorkOwner } from "../runtime/fair-queue.ts";
 import type { Readers } from "../runtime/readers.ts";
 import type { KeyWatch, WatchRequest, WatchSink } from "./key-watch.ts";
 import type { Leases } from "./lease-service.ts";
@@ -60,6 +61,8 @@ export interface WriteOptions {
    */
   readonly room?: { hold(bytes: number): Promise<void> | undefined } | undefined;
   readonly trace?: RequestTrace;
+  /** @internal The request that this is a step of. It is also the default of `trace`. */
+  readonly ticket?: RequestTicket | undefined;
 }
 
 export interface ReadOptions {
@@ -82,6 +85,8 @@ export interface ReadOptions {
    */
   readonly revision?: number | undefined;
   readonly trace?: RequestTrace;
+  /** @internal The request that this is a step of. It is also the default of `trace`. */
+  readonly ticket?: RequestTicket | undefined;
 }
 
 export interface ListOptions extends ReadOptions {
@@ -430,6 +435,16 @@ export interface RequestTrace {
   logIndex: number;
   /** How long its linearizable read waited until this node was known to be up to date. */
   confirmMs: number;
+}
+
+/** What the node knows of an admitted request. Work that several requests share must have no ticket. */
+export interface RequestTicket extends RequestTrace, WorkOwner {
+  /** How long the request has waited to be admitted, in ms. This counts towards the timeout of a write. */
+  readonly turnMs: number;
+  /** False once it has been answered, or its client has gone. */
+  readonly isOpen: boolean;
+  /** @throws CaucusError `aborted` if it is not open, or `timeout` after its deadline */
+  check(): void;
 }
 
 /** Lists that name one view can all read the revision of the first one. */

@@ -132,16 +132,24 @@ export class MemberService implements KvService {
   }
 
   write(command: Command, options: CheckedWriteOptions = {}): Promise<WriteResult> {
+    return this.#write(command, options, undefined);
+  }
+
+  /** `keptMs` is the deadline of a write that has waited for memory. */
+  #write(
+    command: Command,
+    options: CheckedWriteOptions,
+    keptMs: number | undefined,
+  ): Promise<WriteResult> {
     return new Promise((resolve, reject) => {
-      const { forward = true, isWanted, session, timeoutMs, trace } = options;
+      const { forward = true, isWanted, session, ticket, trace = ticket } = options;
       const data = options.encoded ?? encodeCommand(checkedCommand(command, options), session);
-      const deadlineMs = arrivalDeadline(this.#parts, timeoutMs);
+      const deadlineMs = keptMs ?? arrivalDeadline(this.#parts, options);
       const { autopilot, writes } = this.#require("not_applied");
       const held = options.room?.hold(expectedResultBytes(this.#parts.state, command));
       if (held !== undefined) {
-        resolve(
-          held.then(() => this.write(command, { ...options, encoded: data, room: undefined })),
-        );
+        const rest = { ...options, encoded: data, room: undefined };
+        resolve(held.then(() => this.#write(command, rest, deadlineMs)));
         return;
       }
       const principal = options.principal && encodePrincipal(options.principal);
@@ -198,7 +206,10 @@ export class MemberService implements KvService {
     checkList(range, limit);
     // A list of one present key is as short as a `get`. Each blocking query on a prefix reads two.
     const of = limit === 1 && options.revision === undefined ? "ordinary" : "long";
-    const check = (): void => void this.#require(undefined);
+    const check = (): void => {
+      this.#require(undefined);
+      options.ticket?.check();
+    };
     const listing = await this.#reads.read(options, of, () =>
       readPage(this.#parts, range, limit, options, check),
     );

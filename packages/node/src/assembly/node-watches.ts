@@ -22,7 +22,8 @@ export function createNodeWatches(node: LocalNode): WatchHub {
     watchesMax: config.watchesMax,
     nowMs: () => clock.monotonicMs(),
     // The node calls the hub while it applies entries, and that must not take longer.
-    turn: (work) => runtime.defer(() => slices.run("events", () => work())),
+    turn: (work) => runtime.defer(() => slices.run("events", work)),
+    turnMs: () => slices.bulkMs,
   });
   lifecycle.signal.addEventListener("abort", () => {
     const refusal = lifecycle.whyRefused();

@@ -45,9 +45,9 @@ export class FreshReads {
 
   read<T>(options: ReadOptions, of: WorkClass, query: () => T | Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      const answer = (refusal?: CaucusError): void => {
+      const answer = (): void => {
         try {
-          if (refusal !== undefined) throw refusal;
+          if (of === "long") options.ticket?.check();
           // Check again when the turn comes: the node may have stopped in the meantime.
           this.#parts.require();
           resolve(query());
@@ -57,7 +57,7 @@ export class FreshReads {
       };
       // Many reads can be confirmed at once, so each then waits for its turn.
       this.#whenFresh(options, (error) => {
-        if (error === undefined) this.#parts.slices.run(of, answer);
+        if (error === undefined) this.#parts.slices.runFor(options.ticket, of, answer);
         else reject(error);
       });
     });
@@ -65,7 +65,14 @@ export class FreshReads {
 
   /** Calls `done` once the local state is as new as the options ask, or can't be. May also throw. */
   #whenFresh(options: ReadOptions, done: (error?: CaucusError) => void): void {
-    const { consistency = "linearizable", maxStaleMs, revision, timeoutMs, trace } = options;
+    const {
+      consistency = "linearizable",
+      maxStaleMs,
+      revision,
+      ticket,
+      timeoutMs,
+      trace = ticket,
+    } = options;
     const { clock, state } = this.#parts;
     // The timeout starts now, not when the request arrived: a late read does no harm.
     const deadlineMs = requestDeadline(clock.monotonicMs(), timeoutMs);
@@ -96,7 +103,7 @@ export class FreshReads {
   /** N205: waits for unapplied entries only if they may change what the read depends on. */
   #whenUnaffected(
     { driver, unapplied }: RaftMember,
-    { consistency, dependsOn = () => undefined, maxStaleMs, trace }: ReadOptions,
+    { consistency, dependsOn = () => undefined, maxStaleMs, ticket, trace = ticket }: ReadOptions,
     deadlineMs: number,
     done: (error?: CaucusError) => void,
   ): void {

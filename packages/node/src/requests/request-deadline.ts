@@ -1,5 +1,6 @@
 import type { Clock } from "@caucus/base";
 import { CaucusError } from "@caucus/base";
+import type { WriteOptions } from "../api/kv-service.ts";
 import type { LeaderRouting } from "../replica/leader-routing.ts";
 import type { Deadlines } from "../runtime/deadlines.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
@@ -29,10 +30,10 @@ export function requestDeadline(arrivedMs: number, timeoutMs: number = TIMEOUT_D
 
 /** The deadline of the request that is being served now. @throws CaucusError `invalid_argument` */
 export function arrivalDeadline(
-  { slices, stalls }: Pick<NodeContext, "slices" | "stalls">,
-  timeoutMs?: number,
+  { stalls }: Pick<NodeContext, "stalls">,
+  { ticket, timeoutMs }: WriteOptions = {},
 ): number {
-  return requestDeadline(stalls.arrivedMs() - slices.waitedMs, timeoutMs);
+  return requestDeadline(stalls.arrivedMs() - (ticket?.turnMs ?? 0), timeoutMs);
 }
 
 /**

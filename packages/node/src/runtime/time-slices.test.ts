@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { CaucusError } from "@caucus/base";
 import { TimeSlices } from "./time-slices.ts";
 
 /** An event loop in which only work takes time. */
@@ -10,12 +9,10 @@ function harness() {
   const slices = new TimeSlices({ monotonicMs: () => time.nowMs }, (turn) => turns.push(turn));
   const done: string[] = [];
   /** Work that takes `ms`. */
-  const work =
-    (name: string, ms: number) =>
-    (refusal?: CaucusError): void => {
-      done.push(refusal === undefined ? name : `${name}: ${refusal.message}`);
-      if (refusal === undefined) time.nowMs += ms;
-    };
+  const work = (name: string, ms: number) => (): void => {
+    done.push(name);
+    time.nowMs += ms;
+  };
   /** Uses up the time for further work in this turn. */
   const useUp = (): void => {
     slices.run("ordinary", () => {
@@ -152,47 +149,44 @@ test("N65: two thousand connections at once are accepted before further client w
   assert.equal(turn().length > 0, true);
 });
 
-test("N66: what waited too long is refused with the limit, and says how long it waited until then", () => {
-  const { slices, time, turn, useUp, work } = harness();
+test("N66: no work is refused, however much waits and for however long", () => {
+  const { slices, time, turn, useUp } = harness();
   useUp();
-  slices.run("ordinary", work("a", 20));
-  slices.run("ordinary", work("b", 1_980));
-  slices.run("ordinary", () => assert.equal(slices.waitedMs, 2_000));
-  slices.run("ordinary", work("d", 20));
-  slices.run("ordinary", work("e", 1));
-  for (let count = 0; count < 2_000; count++) slices.run("ordinary", work("f", 20));
-  turn();
-  turn();
-  assert.equal(time.nowMs, 2_020);
-  assert.deepEqual(turn(), ["d"]);
-  assert.deepEqual(turn(), [
-    "e: overloaded: the request waited 2000 ms for its turn, which is the limit",
-    "f",
-  ]);
-  assert.equal(slices.refused, 1);
+  const refusals: unknown[] = [];
+  for (let count = 0; count < 11_000; count++) slices.run("long", (error) => refusals.push(error));
+  time.nowMs += 60_000;
+  while (slices.waiting > 0) turn();
+  assert.deepEqual(refusals, Array(11_000).fill(undefined));
 });
 
-test("N66: a late burst of ordinary work is served whole, and one of long work is cut short", () => {
-  for (const [of, refused] of [
-    ["ordinary", 0],
-    ["long", 800],
-  ] as const) {
-    const { slices, time, turn, useUp, work } = harness();
-    useUp();
-    for (let count = 0; count < 1_000; count++) slices.run(of, work("a", 1));
-    time.nowMs += 3_000;
-    while (slices.waiting > 0) turn();
-    assert.equal(slices.refused, refused);
+test("N66: only the work that has waited is told of that wait", () => {
+  const { slices, time, turn, useUp } = harness();
+  useUp();
+  const waits: number[] = [];
+  slices.run("long", () => waits.push(slices.waitedMs));
+  time.nowMs += 6_000;
+  turn();
+  assert.deepEqual([...waits, slices.waitedMs], [6_000, 0]);
+});
+
+test("N66: begun work goes first; addresses take turns, and so do the connections of each", () => {
+  const { slices, turn, useUp, work } = harness();
+  useUp();
+  const burst = { client: "10.0.0.1", connection: {} };
+  for (const name of ["a1", "a2", "a3"]) slices.start(burst, work(name, 1));
+  slices.start({ client: "10.0.0.1", connection: {} }, work("b", 1));
+  slices.start({ client: "10.0.0.2", connection: {} }, work("c", 1));
+  slices.runFor(burst, "ordinary", work("begun", 1));
+  assert.deepEqual(turn(), ["begun", "a1", "c", "b", "a2", "a3"]);
+});
+
+test("N65: long work and events keep turns short, but get their share of turns that are long anyway", () => {
+  for (const of of ["long", "events"] as const) {
+    const { slices, time, turn, work } = harness();
+    for (let count = 0; count < 100; count++) slices.run(of, work("step", 0.125));
+    assert.equal(turn().length, 2);
+    time.nowMs += 7.75;
+    assert.equal(turn().length, 16);
+    assert.deepEqual([turn().length, turn().length], [4, 2]);
   }
-});
-
-test("N66: beyond ten thousand that wait further ones are refused at once", () => {
-  const { done, slices, useUp, work } = harness();
-  useUp();
-  for (let count = 0; count < 10_000; count++) slices.run("ordinary", work("a", 1));
-  assert.deepEqual(done, []);
-  slices.run("ordinary", work("b", 1));
-  assert.deepEqual(done, ["b: overloaded: 10000 requests are already waiting for their turn"]);
-  slices.run("long", work("c", 1));
-  assert.equal(slices.waiting, 10_001);
 });

@@ -1,4 +1,5 @@
-import { BoundedQueue, CaucusError, type Clock } from "@caucus/base";
+import { CaucusError, type Clock } from "@caucus/base";
+import { FairQueue, type WorkOwner } from "./fair-queue.ts";
 
 /**
  * Classes of client work. No class has to wait for another. `watching`: health checks and metrics.
@@ -13,14 +14,14 @@ export type WorkClass = "watching" | "connecting" | "reading" | "ordinary" | "lo
  * All writes proposed in one turn form one batch for Raft. Ordinary requests get the longest slice,
  * because a write costs less CPU time in a larger batch.
  */
-const SLICE_MS: Readonly<Record<WorkClass, number>> = {
-  watching: 5,
-  connecting: 5,
-  reading: 2,
-  ordinary: 20,
-  long: 5,
-  events: 5,
-};
+const SLICE_MS = { watching: 5, connecting: 5, reading: 2, ordinary: 20 } as const;
+
+/**
+ * Long work and events each get this share of the time that the last turn took, within these limits.
+ * A put needs several turns, so they must be short. But a fixed short slice would starve lists and
+ * watches on a node whose turns are full of other work.
+ */
+const BULK_SLICE = { share: 1 / 4, msMin: 0.2, msMax: 5 } as const;
 
 /**
  * Maximum number of items per slice. The time limit alone would miss follow-up work, such as
@@ -52,48 +53,42 @@ const REST_MS_MAX = 250;
 const REST_TURN_MS_MAX = 2;
 const REST_LIMIT_MS = 500;
 
-const WAITING_MAX = 10_000;
-
-/**
- * Work that has waited longer than this, in ms, is refused if at least a full slice is still queued
- * behind it. A shorter queue will soon be finished.
- */
-const WAIT_MS_MAX = 2_000;
-
-/**
- * For ordinary work, this many items must be queued behind it. They are short, and a single client
- * of HTTP/2 sends hundreds at once, which must not get a renewal refused on a slow machine.
- */
-const ORDINARY_BURST_ITEMS = 2_000;
-
-/**
- * Called with an error if the work waited too long or the queue was full. It must then refuse the
- * request with that error.
- */
+/** Work is never refused. The parameter remains for code that was written against 0.5.0. */
 type Work = (refusal?: CaucusError) => void;
 
 interface Waiting {
   readonly work: Work;
   readonly sinceMs: number;
+  readonly owner: WorkOwner | undefined;
+}
+
+/** Addresses take turns, and so do the connections of each. All work without an owner is one client. */
+function newQueue(): FairQueue<Waiting> {
+  const ofClient = (): FairQueue<Waiting> => new FairQueue(({ owner }) => owner?.connection);
+  return new FairQueue(({ owner }) => owner?.client, ofClient);
 }
 
 /**
  * N65: runs client work in slices, so that Raft's timers and the connections of other members are
  * served in time, however many requests clients send. Work for which no time is left waits for a
- * later turn, in order.
+ * later turn. N66: admission limits the number of requests, and thereby the length of these queues.
  */
 export class TimeSlices {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #defer: (turn: () => void) => void;
-  readonly #queues: Readonly<Record<WorkClass, BoundedQueue<Waiting>>> = {
-    watching: new BoundedQueue(WAITING_MAX),
-    connecting: new BoundedQueue(WAITING_MAX),
-    reading: new BoundedQueue(WAITING_MAX),
-    ordinary: new BoundedQueue(WAITING_MAX),
-    long: new BoundedQueue(WAITING_MAX),
-    events: new BoundedQueue(WAITING_MAX),
+  readonly #queues: Readonly<Record<WorkClass, FairQueue<Waiting>>> = {
+    watching: newQueue(),
+    connecting: newQueue(),
+    reading: newQueue(),
+    ordinary: newQueue(),
+    long: newQueue(),
+    events: newQueue(),
   };
-  readonly #allQueues: readonly BoundedQueue<Waiting>[] = Object.values(this.#queues);
+  readonly #arrivals: FairQueue<Waiting> = newQueue();
+  readonly #allQueues: readonly FairQueue<Waiting>[] = [
+    ...Object.values(this.#queues),
+    this.#arrivals,
+  ];
   #isDeferred = false;
   #isConnecting = false;
   #isResting = false;
@@ -106,16 +101,14 @@ export class TimeSlices {
   #itemsLeft = 0;
   #watchingLeft = WATCHING_AT_ONCE;
   #waitedMs = 0;
-  #refused = 0;
+  #bulkMs: number = BULK_SLICE.msMin;
 
   constructor(clock: Pick<Clock, "monotonicMs">, defer: (turn: () => void) => void) {
     this.#clock = clock;
     this.#defer = defer;
   }
 
-  /**
-   * How long the current work waited for its turn, in ms. This counts towards its client's timeout.
-   */
+  /** How long the work that is being called has waited for its turn, in ms. Outside of that call, 0. */
   get waitedMs(): number {
     return this.#waitedMs;
   }
@@ -126,9 +119,14 @@ export class TimeSlices {
     return waiting;
   }
 
-  /** Number of refused work items. */
+  /** @deprecated Always 0: only a server refuses requests, when it admits them. */
   get refused(): number {
-    return this.#refused;
+    return 0;
+  }
+
+  /** @internal For how long one piece of long work or of events should run now, in ms. */
+  get bulkMs(): number {
+    return this.#bulkMs;
   }
 
   /**
@@ -142,7 +140,20 @@ export class TimeSlices {
 
   /** Calls `work` once: immediately or in a later turn. */
   run(of: WorkClass, work: Work): void {
-    const queue = this.#queues[of];
+    this.runFor(undefined, of, work);
+  }
+
+  /** @internal Like `run`, for a further step of a request. */
+  runFor(owner: WorkOwner | undefined, of: WorkClass, work: () => void): void {
+    this.#enter(this.#queues[of], owner, of, work);
+  }
+
+  /** @internal Like `runFor`, for the first step. It comes after the ordinary work that has begun. */
+  start(owner: WorkOwner, work: () => void): void {
+    this.#enter(this.#arrivals, owner, "ordinary", work);
+  }
+
+  #enter(queue: FairQueue<Waiting>, owner: WorkOwner | undefined, of: WorkClass, work: Work): void {
     const nowMs = this.#clock.monotonicMs();
     if (!this.#isDeferred && !this.#isConnecting) this.#begin(nowMs);
     // Defer the next turn before calling `work`, because `work` may make Raft defer
@@ -152,9 +163,7 @@ export class TimeSlices {
     if (queue.length === 0 && this.#mayBegin(of, nowMs)) {
       this.#waitedMs = 0;
       work();
-    } else if (!queue.push({ work, sinceMs: nowMs })) {
-      this.#refuse(work, `${WAITING_MAX} requests are already waiting for their turn`);
-    }
+    } else queue.push({ work, sinceMs: nowMs, owner });
   }
 
   /**
@@ -164,14 +173,15 @@ export class TimeSlices {
     this.#owedMs += bytes / BYTES_PER_MS;
   }
 
-  /** Resolves with the result of `work`, or rejects with its error or the refusal. */
+  /** Resolves with the result of `work`, or rejects with its error. */
   call<T>(of: WorkClass, work: () => T): Promise<T> {
+    return this.callFor(undefined, of, work);
+  }
+
+  /** @internal Like `call`, for a further step of a request. */
+  callFor<T>(owner: WorkOwner | undefined, of: WorkClass, work: () => T): Promise<T> {
     return new Promise((resolve, reject) => {
-      this.run(of, (refusal) => {
-        if (refusal !== undefined) {
-          reject(refusal);
-          return;
-        }
+      this.runFor(owner, of, () => {
         try {
           resolve(work());
         } catch (thrown) {
@@ -185,7 +195,8 @@ export class TimeSlices {
   #mayBegin(of: WorkClass, nowMs: number): boolean {
     if (of === "watching") return this.#watchingLeft-- > 0;
     const usedMs = nowMs - this.#beganMs + this.#owedMs;
-    return usedMs < SLICE_MS[of] && this.#itemsLeft-- > 0;
+    const sliceMs = of === "long" || of === "events" ? this.#bulkMs : SLICE_MS[of];
+    return usedMs < sliceMs && this.#itemsLeft-- > 0;
   }
 
   /** A slice lasts until the deferred call. If work is waiting by then, further slices follow. */
@@ -196,8 +207,11 @@ export class TimeSlices {
       this.#isDeferred = false;
       this.#itemsLeft = 0;
       this.#watchingLeft = WATCHING_AT_ONCE;
+      const nowMs = this.#clock.monotonicMs();
+      const { msMax, msMin, share } = BULK_SLICE;
+      this.#bulkMs = Math.min(Math.max(share * (nowMs - this.#beganMs), msMin), msMax);
       if (this.waiting === 0) return;
-      this.#turn();
+      this.#turn(nowMs);
       this.#goOn();
     });
   }
@@ -208,9 +222,8 @@ export class TimeSlices {
     this.#itemsLeft = SLICE_ITEMS_MAX;
   }
 
-  #turn(): void {
+  #turn(nowMs: number): void {
     const { watching, connecting, reading, ordinary, long, events } = this.#queues;
-    const nowMs = this.#clock.monotonicMs();
     this.#owedMs = 0;
     this.#serve(watching, SLICE_MS.watching);
     this.#isResting = this.#mayRest(nowMs) && this.#isConnecting && this.waiting > 0;
@@ -219,9 +232,10 @@ export class TimeSlices {
     this.#begin(nowMs);
     this.#serve(connecting, SLICE_MS.connecting);
     this.#serve(reading, SLICE_MS.reading);
-    this.#serve(ordinary, SLICE_MS.ordinary, ORDINARY_BURST_ITEMS);
-    this.#serve(long, SLICE_MS.long);
-    this.#serve(events, SLICE_MS.events);
+    const leftMs = this.#serve(ordinary, SLICE_MS.ordinary);
+    this.#serve(this.#arrivals, leftMs);
+    this.#serve(events, this.#bulkMs);
+    this.#serve(long, this.#bulkMs);
   }
 
   /** Measures this turn, and says whether client work may rest in it. Call it once per turn. */
@@ -236,31 +250,19 @@ export class TimeSlices {
     return this.#restMs > 0;
   }
 
-  /** Runs at least one item, so that no class can starve another. */
-  #serve(
-    queue: BoundedQueue<Waiting>,
-    sliceMs: number,
-    burstItems: number = SLICE_ITEMS_MAX,
-  ): void {
+  /** Runs at least one item, so that no class can starve another. Returns the rest of the slice. */
+  #serve(queue: FairQueue<Waiting>, sliceMs: number): number {
+    if (queue.length === 0) return sliceMs;
     let nowMs = this.#clock.monotonicMs();
     const endMs = nowMs + this.#owedMs + sliceMs;
-    for (let items = 0; items < SLICE_ITEMS_MAX; items++) {
-      if (items > 0 && nowMs + this.#owedMs >= endMs) return;
-      const next = queue.shift();
-      if (next === undefined) return;
-      this.#waitedMs = nowMs - next.sinceMs;
-      if (this.#waitedMs <= WAIT_MS_MAX || queue.length < burstItems) next.work();
-      else
-        this.#refuse(
-          next.work,
-          `the request waited ${WAIT_MS_MAX} ms for its turn, which is the limit`,
-        );
+    for (let items = 0; items < SLICE_ITEMS_MAX && queue.length > 0; items++) {
+      if (items > 0 && nowMs + this.#owedMs >= endMs) break;
+      const { sinceMs, work } = queue.shift() as Waiting;
+      this.#waitedMs = nowMs - sinceMs;
+      work();
       nowMs = this.#clock.monotonicMs();
     }
-  }
-
-  #refuse(work: Work, limit: string): void {
-    this.#refused++;
-    work(CaucusError.overloaded(limit, { outcome: "not_applied" }));
+    this.#waitedMs = 0;
+    return endMs - nowMs - this.#owedMs;
   }
 }

@@ -32,7 +32,7 @@ import { TailReader } from "./tail-reader.ts";
 /** A watch that was told nothing for this long gets a mark, in ms. */
 const QUIET_MS = 10_000;
 
-/** Time per turn of the event loop, in ms. Watches that are up to date can use half of it. */
+/** The default time per turn of the event loop, in ms. Watches that are up to date are served first. */
 const TURN_MS = 4;
 
 /** An unused index is kept for longer than the 10 minutes after which a blocking query comes again. */
@@ -44,6 +44,8 @@ export interface WatchHubParts {
   readonly nowMs: () => number;
   /** Runs `work` soon, but not within this call, when it is the turn of the watches. */
   readonly turn: (work: () => void) => void;
+  /** @internal For how long that work may run now, in ms. */
+  readonly turnMs?: () => number;
   readonly watchesMax: number;
   /** @internal */
   readonly readers?: Readers | undefined;
@@ -222,12 +224,13 @@ export class WatchHub {
   #work(): void {
     const { nowMs } = this.#parts;
     const beginMs = nowMs();
+    const turnMs = this.#parts.turnMs?.() ?? TURN_MS;
     if (this.#unplaced.size > 0 && this.#hasState()) this.#placeAll();
     this.#telling ??= this.#tip.read();
     do {
       if (this.#telling.next().done) this.#telling = undefined;
-    } while (this.#telling !== undefined && nowMs() < beginMs + TURN_MS / 2);
-    while (this.#readNext() && nowMs() < beginMs + TURN_MS);
+    } while (this.#telling !== undefined && nowMs() < beginMs + turnMs);
+    while (this.#readNext() && nowMs() < beginMs + turnMs);
     this.#giveMarks(beginMs + 2 * TURN_MS);
     if (this.#telling !== undefined || this.#reading !== undefined || this.#behind.size > 0) {
       this.#schedule();

@@ -81,9 +81,8 @@ export class MemberFeed {
   /** Reads the state within the node's time slices. */
   inTurn<Result>(read: () => Result): Promise<Result> {
     return new Promise((resolve, reject) => {
-      this.#node.slices.run("events", (refusal) => {
+      this.#node.slices.run("events", () => {
         try {
-          if (refusal !== undefined) throw refusal;
           this.cluster();
           resolve(read());
         } catch (thrown) {

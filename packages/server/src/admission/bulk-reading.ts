@@ -58,7 +58,6 @@ export function gateOf(
     }
     isWaiting = true;
     let isAsking = true;
-    // A refusal changes nothing: who sends too much is refused when the request is judged.
     slices.run("reading", () => {
       slices.owe(length);
       isWaiting = false;
