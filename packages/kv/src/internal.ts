@@ -91,10 +91,11 @@ export {
   onlyReads,
   type RestrictedTxn,
 } from "./model/consul/commands.ts";
-export { isLargeValueKey } from "./model/key-layout.ts";
+export { eventsKey, isLargeValueKey } from "./model/key-layout.ts";
 export { commonPart, covers, isInside, partsWithin, rangeReaching } from "./model/key-range.ts";
 export type { ConsulFields } from "./model/record.ts";
 export { MEMBER_OWNER, spellingOf } from "./model/registry/records.ts";
 export type { GrantVerb } from "./model/rights.ts";
 export type { Tally } from "./model/state-store.ts";
+export { THRESHOLDS, type Thresholds } from "./model/tuning/thresholds.ts";
 export { ACL_RULES } from "./wire/auth-codec.ts";

@@ -12,6 +12,7 @@ import {
   type StateReader,
   type StateRecord,
 } from "../model/state-store.ts";
+import { THRESHOLDS } from "../model/tuning/thresholds.ts";
 import { countersIn, countersRecord } from "../wire/state-codec.ts";
 import type { SpaceMeter } from "./space/space-meter.ts";
 
@@ -140,7 +141,7 @@ export class PendingState implements StateReader {
    * thousand changes on, they take little more memory than their bytes.
    */
   pack(): void {
-    if (this.isPacked || this.#changes.size < PACKED_CHANGES_MIN) return;
+    if (this.isPacked || this.#changes.size < THRESHOLDS.packedChangesMin) return;
     const packed = new PackedChanges();
     for (const change of this.#changes) packed.set(change);
     this.#changes = packed;
@@ -248,8 +249,6 @@ export function readEach<Item>(
   const { keys, texts } = namedKeys(items, keyOf);
   return reader.getMany?.(keys, texts) ?? keys.map((key, at) => reader.get(key, texts[at]));
 }
-
-const PACKED_CHANGES_MIN = 2_048;
 
 /** Taking over a change copies none of its bytes. */
 const TAKEN_OVER_WORK = 64;

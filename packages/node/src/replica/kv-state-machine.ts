@@ -29,7 +29,7 @@ import {
   writeAppliedPosition,
   writeStoredConfiguration,
 } from "@caucus/kv";
-import { historyAhead } from "@caucus/kv/internal";
+import { historyAhead, THRESHOLDS } from "@caucus/kv/internal";
 import { changesRegistry } from "@caucus/kv/registry";
 import type {
   AppliedEntry,
@@ -42,17 +42,8 @@ import type {
 } from "@caucus/raft";
 import { differenceOf, KvSnapshotReceiver, KvSnapshotSource, readMeta } from "./state-snapshot.ts";
 
-/**
- * N156: a batch ends once `PendingState.workBytes` has reached this. A small entry can delete 100,000
- * keys or read 4 MiB. Dozens of those would not fit into memory, on any member or after any restart.
- */
-const BATCH_WORK_BYTES_MAX: number = 16 * 1024 * 1024;
-
 /** A batch of shorter entries ends once they add up to the work of so many turns. */
 const BATCH_TURNS_MAX = 16;
-
-/** N181: after this much work on one entry, those before it are applied and answered without it. */
-const DELAYING_WORK_BYTES_MAX: number = 2 * 1024 * 1024;
 
 type Results = readonly (CommandResult | undefined)[];
 
@@ -179,7 +170,7 @@ export class KvStateMachine implements StateMachine<CommandResult> {
         const first = takeSteps(outcome, turnWorkBytes);
         work += first.work;
         isLong = !first.isDone;
-        const workMax = results.length > 0 ? DELAYING_WORK_BYTES_MAX : undefined;
+        const workMax = results.length > 0 ? THRESHOLDS.delayingWorkBytesMax : undefined;
         outcome = first.isDone ? first.result : yield* inTurns(outcome, turnWorkBytes, workMax);
         if (outcome === undefined) return yield* this.#applyBatch(entries.slice(0, results.length));
       }
@@ -198,7 +189,7 @@ export class KvStateMachine implements StateMachine<CommandResult> {
       results.push(outcome?.result);
       if (compacts) break;
       if (isLong || pending.isPacked || work >= BATCH_TURNS_MAX * turnWorkBytes) break;
-      if (pending.workBytes >= BATCH_WORK_BYTES_MAX) break;
+      if (pending.workBytes >= THRESHOLDS.batchWorkBytesMax) break;
     }
     const last = entries[results.length - 1] as AppliedEntry;
     writeAppliedPosition(pending, { index: last.entry.index, term: last.entry.term });

@@ -1,6 +1,6 @@
 /** Reads the history for one watch that is behind, from its own position on. */
 import { type RevisionEvents, readCounters, readEvents, type StateReader } from "@caucus/kv";
-import { type EventIndex, type FoundEvents, recordsOf } from "@caucus/kv/internal";
+import { type EventIndex, type FoundEvents, recordsOf, THRESHOLDS } from "@caucus/kv/internal";
 import type { WatchEvent } from "../api/key-watch.ts";
 import { beginOf, type EventPosition, type OpenWatch } from "./open-watch.ts";
 import { eventBytes, isWanted, MESSAGE_BYTES_MAX, watchEventOf } from "./watch-events.ts";
@@ -88,7 +88,7 @@ export class HistoryReader {
   /** A watch that wants much of the history, or is nearly through, is fastest reading all of it. */
   #find(end: number, limit: number): FoundEvents {
     const { next, query } = this.#watch;
-    const isFar = end - next.revision > PARTS_MAX || next.part > 1;
+    const isFar = end - next.revision > THRESHOLDS.nearRevisionsMax || next.part > 1;
     if (isFar && this.#wantedParts * SPARSE_SHARE < this.#plainParts) {
       this.#isSparse = true;
       return this.#index().find(query.range, next, end, limit);

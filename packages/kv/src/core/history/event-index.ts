@@ -7,6 +7,7 @@ import { DecodeError, latin1 } from "@caucus/base";
 import { eventsKey, parseEventsKey } from "../../model/key-layout.ts";
 import type { KeyRange } from "../../model/key-range.ts";
 import type { StateReader } from "../../model/state-store.ts";
+import { type EventIndexLimits, THRESHOLDS } from "../../model/tuning/thresholds.ts";
 import { readEach } from "../pending-state.ts";
 import { readCounters } from "../state-meta.ts";
 import { comparePlaces, EventSegment } from "./event-segment.ts";
@@ -18,21 +19,6 @@ export interface FoundEvents {
   readonly parts: readonly RevisionEvents[];
   readonly next: EventPlace;
 }
-
-export interface EventIndexLimits {
-  /** A segment ends with the part that brings it to this many events. */
-  readonly segmentEvents: number;
-  /** A range is narrow if so many of its records tell its next change. */
-  readonly narrowRows: number;
-  /** Beyond this, the segments that were made first are forgotten. */
-  readonly bytesMax: number;
-}
-
-const LIMITS: EventIndexLimits = {
-  segmentEvents: 1_024,
-  narrowRows: 47,
-  bytesMax: 64 * 1_024 * 1_024,
-};
 
 /** One call looks into so many segments at most. */
 const LOOKS_MAX = 256;
@@ -47,7 +33,7 @@ export class EventIndex {
   #bytes = 0;
 
   /** `state` may change in any way that continues its history. */
-  constructor(state: StateReader, limits: EventIndexLimits = LIMITS) {
+  constructor(state: StateReader, limits: EventIndexLimits = THRESHOLDS.eventIndex) {
     this.#state = state;
     this.#limits = limits;
   }

@@ -10,11 +10,11 @@ import { dataKey, eventsKey, versionKey } from "../../model/key-layout.ts";
 import { compareBytes, isInside, type KeyRange, keyAfter } from "../../model/key-range.ts";
 import { STATE_LEVEL } from "../../model/state-level.ts";
 import type { StateChange, StateReader } from "../../model/state-store.ts";
+import { THRESHOLDS } from "../../model/tuning/thresholds.ts";
 import { type PendingState, readEach } from "../pending-state.ts";
 import { readCounters } from "../state-meta.ts";
 import { eventsIn } from "./history.ts";
 
-const PIECE_KEYS = 500;
 const PIECE_BYTES_MAX: number = 1_024 * 1_024;
 
 /**
@@ -39,8 +39,8 @@ export function* historyAhead(
       .map((event) => ({ key: event.key, target: versionKey(event.key, revision) }))
       .filter(({ target }) => changes.get(target) === undefined);
     do {
-      piece.push(...copies(store, changes.covered, missing.splice(0, PIECE_KEYS)));
-      if (piece.length < PIECE_KEYS) continue;
+      piece.push(...copies(store, changes.covered, missing.splice(0, THRESHOLDS.pieceRows)));
+      if (piece.length < THRESHOLDS.pieceRows) continue;
       yield piece;
       piece = [];
     } while (missing.length > 0);

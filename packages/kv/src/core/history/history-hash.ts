@@ -22,6 +22,7 @@ import {
 import { compareBytes, keyAfter } from "../../model/key-range.ts";
 import type { KeyEntry } from "../../model/record.ts";
 import type { StateReader } from "../../model/state-store.ts";
+import { THRESHOLDS } from "../../model/tuning/thresholds.ts";
 import { CONSUL_FIELDS } from "../../wire/consul/consul-codec.ts";
 import { decodeStoredRecord } from "../../wire/record-codec.ts";
 import { completeRecords, type StoredEntry } from "../keys/key-records.ts";
@@ -42,8 +43,7 @@ export type HashProgress =
   /** The state does not have all of the revisions, or not any more. */
   | { readonly kind: "unreadable"; readonly problem: RevisionProblem };
 
-/** Maximum number of records, and about the maximum size of their values, in one step. */
-const STEP_RECORDS_MAX = 500;
+/** About the maximum size of the values in one step. */
 const STEP_BYTES_MAX: number = 256 * 1_024;
 
 interface FoundRecord extends StoredEntry {
@@ -96,7 +96,7 @@ export class HistoryHash {
     // K139: a row of a later revision is only a copy of the current record.
     const now = readCounters(this.#reader).revision;
     let bytes = 0;
-    for (let count = 0; count < STEP_RECORDS_MAX && bytes < STEP_BYTES_MAX; count++) {
+    for (let count = 0; count < THRESHOLDS.hashStepRecordsMax && bytes < STEP_BYTES_MAX; count++) {
       if (this.#next === undefined) break;
       const { ended, key } = this.#next;
       const row = current.seek(dataKey(key));
@@ -154,7 +154,7 @@ export class HistoryHash {
     const rows = new RowCursor(this.#reader, to);
     let row = rows.seek(from);
     for (let count = 0; row !== undefined; count++) {
-      if (count === STEP_RECORDS_MAX || bytes >= STEP_BYTES_MAX) {
+      if (count === THRESHOLDS.hashStepRecordsMax || bytes >= STEP_BYTES_MAX) {
         this.#nextEvents = parseEventsKey(row.key);
         return false;
       }

@@ -1,8 +1,6 @@
 import { latin1, lowerBound } from "@caucus/base";
 import type { KeyRange } from "../../model/key-range.ts";
-
-/** With keys of the largest size, the boundaries take 64 MiB; with usual ones, 2 MiB. */
-const SEGMENTS_MAX = 16_384;
+import { THRESHOLDS } from "../../model/tuning/thresholds.ts";
 
 /** A part of the key space, and the number of keys in it if that is known. */
 export interface Segment extends KeyRange {
@@ -38,7 +36,7 @@ export class KeySegments {
   set({ from, to }: KeyRange, count: number): void {
     if (to !== undefined) this.#split(to);
     this.#counts[this.#split(from)] = count;
-    if (this.#starts.length > SEGMENTS_MAX) this.#joinPairs();
+    if (this.#starts.length > THRESHOLDS.keySegmentsMax) this.#joinPairs();
   }
 
   /** Returns the place of the segment that begins at `key`. */

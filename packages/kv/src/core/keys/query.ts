@@ -4,6 +4,7 @@ import { NODES_MAX } from "../../model/command.ts";
 import { NODE_BOUNDS, nodeLabel } from "../../model/key-layout.ts";
 import type { KeyEntry } from "../../model/record.ts";
 import type { PointReader, StateReader } from "../../model/state-store.ts";
+import { THRESHOLDS } from "../../model/tuning/thresholds.ts";
 import { NODE_RECORD } from "../../wire/state-codec.ts";
 import { readCounters } from "../state-meta.ts";
 import { findKeys } from "./find-keys.ts";
@@ -47,9 +48,6 @@ export const LIST_BYTES_MAX: number = 4 * 1_024 * 1_024;
 /** Maximum number of keys that one page looks at. */
 const LOOKS_MAX = 2_000;
 
-/** A page reads the events of up to so many revisions, which takes less than a millisecond. */
-const RECENT_REVISIONS_MAX = 128;
-
 /**
  * Returns the first records of the list: at most `limit`, at most {@link LIST_BYTES_MAX} bytes, and
  * those of the first 2,000 keys.
@@ -78,7 +76,7 @@ export function findPage(
   // The latest revision needs no look into the history.
   const isPast = query.revision !== undefined && query.revision !== currentRevision(reader);
   const revision = isPast ? query.revision : undefined;
-  const recent = revision && findRecentKeys(reader, query, revision, RECENT_REVISIONS_MAX);
+  const recent = revision && findRecentKeys(reader, query, revision, THRESHOLDS.recentRevisionsMax);
   for (const { key, stored } of recent || findKeys(reader, query, revision)) {
     if (stored !== undefined) bytes += key.length + (keysOnly ? 0 : stored.valueBytes);
     const isLarge = bytes > bytesMax && found.length > 0;

@@ -17,6 +17,7 @@ import type {
 } from "../../model/result.ts";
 import type { StateCounters } from "../../model/state-records.ts";
 import { heldBytes, type StateReader, type StateRecord } from "../../model/state-store.ts";
+import { THRESHOLDS } from "../../model/tuning/thresholds.ts";
 import {
   type DeleteKeys,
   type GetKeys,
@@ -35,9 +36,6 @@ import { denialOfPuts } from "../leases/execute-leases.ts";
 import { PendingState } from "../pending-state.ts";
 import { readCounters } from "../state-meta.ts";
 import { answerBytes, TxnLimits } from "./txn-limits.ts";
-
-/** A step passes through five generators, which costs too much for each deleted key. */
-const STEP_WORK_MIN: number = 16 * 1024;
 
 /** The result of a transaction, and the counters after it. */
 export interface Transacted {
@@ -224,7 +222,7 @@ class TransactRun {
       this.#changes.deleteStored(key, value);
       count++;
       work += deletionWork(key, value);
-      if (work < STEP_WORK_MIN) continue;
+      if (work < THRESHOLDS.txnStepWorkMin) continue;
       yield work;
       work = 0;
     }

@@ -7,11 +7,11 @@
  */
 import type { KeyRange } from "../key-range.ts";
 import type { ChangeSet, StateChange } from "../state-store.ts";
+import { THRESHOLDS } from "../tuning/thresholds.ts";
 
 /** A longer change has a page of its own. */
 const PAGE_BYTES: number = 256 * 1024;
 const HEADER_BYTES = 8;
-const LEAF_CHANGES_MAX = 512;
 const EVERYTHING: KeyRange = { from: new Uint8Array(0), to: undefined };
 
 /** Addresses in the order of their keys, cut into leaves so that inserting moves few. None is empty. */
@@ -49,7 +49,7 @@ export class PackedChanges implements ChangeSet {
     const leaf = leaves[number];
     if (leaf === undefined) {
       const last = leaves[number - 1];
-      if (last === undefined || last.length >= LEAF_CHANGES_MAX) leaves.push([address]);
+      if (last === undefined || last.length >= THRESHOLDS.leafChangesMax) leaves.push([address]);
       else last.push(address);
     } else {
       const place = this.#placeOf(leaf, key);
@@ -58,8 +58,8 @@ export class PackedChanges implements ChangeSet {
         return;
       }
       leaf.splice(place, 0, address);
-      if (leaf.length > LEAF_CHANGES_MAX) {
-        leaves.splice(number + 1, 0, leaf.splice(LEAF_CHANGES_MAX / 2));
+      if (leaf.length > THRESHOLDS.leafChangesMax) {
+        leaves.splice(number + 1, 0, leaf.splice(THRESHOLDS.leafChangesMax / 2));
       }
     }
     this.#size++;

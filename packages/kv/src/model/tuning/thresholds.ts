@@ -1,0 +1,51 @@
+/** The sizes at which one algorithm gives way to another. None changes a result or the state after an entry. */
+export interface Thresholds {
+  /** From so many changes on, a batch holds them as bytes (K117), and writes its history ahead (K139). */
+  packedChangesMin: number;
+  /** A leaf of packed changes is split beyond this size, which must be even. */
+  leafChangesMax: number;
+  /** History is written ahead in pieces of about so many rows. */
+  pieceRows: number;
+  /** The least work in a step of a transaction. A step passes through five generators, too many for each key. */
+  txnStepWorkMin: number;
+  /** N181: after this much work on one entry, those before it are applied and answered without it. */
+  delayingWorkBytesMax: number;
+  /**
+   * N156: a batch ends once `PendingState.workBytes` has reached this. A small entry can delete 100,000
+   * keys or read 4 MiB. Dozens of those would not fit into memory, on any member or after any restart.
+   */
+  batchWorkBytesMax: number;
+  /** K137: a list of the past reads the events of up to so many revisions, in less than a millisecond. */
+  recentRevisionsMax: number;
+  /** A watch that is at most so many revisions behind reads all events, and does not ask the index. */
+  nearRevisionsMax: number;
+  /** K126: counted segments are joined beyond this number. They take 2 MiB, or 64 with the longest keys. */
+  keySegmentsMax: number;
+  /** Maximum number of records in one step of a hash of the history. */
+  hashStepRecordsMax: number;
+  eventIndex: EventIndexLimits;
+}
+
+export interface EventIndexLimits {
+  /** A segment ends with the part that brings it to this many events. */
+  readonly segmentEvents: number;
+  /** A range is narrow if so many of its records tell its next change. */
+  readonly narrowRows: number;
+  /** Beyond this, the segments that were made first are forgotten. */
+  readonly bytesMax: number;
+}
+
+/** Only the simulator changes these, so that its few keys reach the code that is meant for thousands. */
+export const THRESHOLDS: Thresholds = {
+  packedChangesMin: 2_048,
+  leafChangesMax: 512,
+  pieceRows: 500,
+  txnStepWorkMin: 16 * 1_024,
+  delayingWorkBytesMax: 2 * 1_024 * 1_024,
+  batchWorkBytesMax: 16 * 1_024 * 1_024,
+  recentRevisionsMax: 128,
+  nearRevisionsMax: 32,
+  keySegmentsMax: 16_384,
+  hashStepRecordsMax: 500,
+  eventIndex: { segmentEvents: 1_024, narrowRows: 47, bytesMax: 64 * 1_024 * 1_024 },
+};
