@@ -11,8 +11,9 @@ test("the same seed gives the same run, with and without a readable trace", asyn
   await assertRepeats(REGISTRY, 2, 5_000);
 });
 
-test("10 seeds of Raft break no property", async () => {
-  await countsOfCleanSeeds(RAFT, 10, 10_000);
+// branches.test.ts runs at least ten.
+test("2 seeds of Raft break no property", async () => {
+  await countsOfCleanSeeds(RAFT, 2, 10_000);
 });
 
 test("3 seeds of gossip break no property", async () => {

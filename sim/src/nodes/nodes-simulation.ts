@@ -13,6 +13,7 @@ import { Dice } from "../kernel/dice.ts";
 import { Network, transitMsMax } from "../kernel/network.ts";
 import { Scheduler } from "../kernel/scheduler.ts";
 import type { SimulationRequest, SimulationResult } from "../kernel/simulation-kind.ts";
+import { setThresholds, thresholdsOf } from "../kernel/thresholds.ts";
 import { Trace } from "../kernel/trace.ts";
 import { NodesSuite, type NodesTruth } from "./checkers/nodes-suite.ts";
 import { eventCounter } from "./event-counter.ts";
@@ -49,7 +50,8 @@ const REST_CHECK_MS = 200;
 const LOOK_EVERY_MS = 500;
 
 export function simulateNodes(request: SimulationRequest): Promise<SimulationResult> {
-  return new NodesSimulation(request).run(request.steps);
+  const restore = setThresholds(thresholdsOf(request.seed));
+  return new NodesSimulation(request).run(request.steps).finally(restore);
 }
 
 class NodesSimulation {

@@ -1,5 +1,6 @@
 import type { CommandResult, KeyRecord, StateReader } from "@caucus/kv";
 import type { StateMachine } from "@caucus/raft";
+import { hasHistoryAhead } from "./checkers/history-ahead-hidden.ts";
 import type { ObservedNode } from "./checkers/raft-checker.ts";
 import type { RaftWorld } from "./raft-world.ts";
 
@@ -14,7 +15,7 @@ const TURNS_PUT_OFF = 12;
 /** Wraps a state machine, so the checkers see the entries it applies and the snapshots it opens. */
 export function observeStateMachine(
   inner: StateMachine,
-  node: ObservedNode & { readonly state: StateReader },
+  node: ObservedNode & { readonly state: StateReader; piecesUntilHold: number },
   { counters, inspector, suite }: Pick<RaftWorld, "counters" | "inspector" | "suite">,
 ): StateMachine {
   let waitedAt = 0;
@@ -25,6 +26,7 @@ export function observeStateMachine(
     opened: inner.opened,
     canRead: (data) => inner.canRead(data),
     apply(entries) {
+      if (node.piecesUntilHold === 0) return [];
       // R42: no simulated batch is large enough to end early by itself.
       const first = entries[0]?.entry.index ?? 0;
       if (first % WAIT_EVERY === 0 && first !== waitedAt) {
@@ -40,11 +42,15 @@ export function observeStateMachine(
       turns = inner.isWorking?.() ? turns + 1 : 0;
       putOff = turns === TURNS_AT_ONCE ? TURNS_PUT_OFF : 0;
       if (turns === 1) counters.add("entry applied in turns");
+      if (turns > 0 && hasHistoryAhead(node.state)) {
+        counters.add("turn with history ahead");
+        node.piecesUntilHold--;
+      }
       if (turns === 0) inspector.applied(node, node.state);
       else inspector.midway(node, node.state);
       return results;
     },
-    isWorking: () => turns > 0 && turns !== TURNS_AT_ONCE,
+    isWorking: () => turns > 0 && turns !== TURNS_AT_ONCE && node.piecesUntilHold > 0,
     durableIndex: () => inner.durableIndex(),
     flush: () => inner.flush?.(),
     openSnapshot() {
@@ -56,6 +62,7 @@ export function observeStateMachine(
     installed(meta) {
       turns = 0;
       inner.installed(meta);
+      if (hasHistoryAhead(node.state)) counters.add("snapshot with history ahead");
       inspector.replaced(node, node.state);
     },
   };

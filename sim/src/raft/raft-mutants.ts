@@ -4,6 +4,7 @@
 import { type Mutant, mutant, patchesOf } from "../kernel/mutant.ts";
 import { HISTORY_MUTANTS } from "./history-mutants.ts";
 import { LOCK_MUTANTS } from "./lock-mutants.ts";
+import { THRESHOLD_MUTANTS } from "./threshold-mutants.ts";
 
 const kv = patchesOf("kv");
 const node = patchesOf("node");
@@ -358,5 +359,6 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   ...SNAPSHOTS,
   ...STATE,
   ...HISTORY_MUTANTS,
+  ...THRESHOLD_MUTANTS,
   ...LOCK_MUTANTS,
 ];

@@ -11,6 +11,7 @@ import {
   getRecord,
   type KeyRecord,
   type LeaderStamps,
+  type Principal,
   readAppliedPosition,
   readStateLevel,
   type SessionTag,
@@ -36,6 +37,7 @@ import { type EventHost, EventLoop } from "../kernel/event-loop.ts";
 import type { LogView } from "../kernel/log-image.ts";
 import { SnapshotStream } from "../kernel/snapshot-stream.ts";
 import type { StateImage } from "../kernel/state-image.ts";
+import { withShortcuts } from "../kernel/store-shortcuts.ts";
 import type { ObservedNode } from "./checkers/raft-checker.ts";
 import { decodeFrame, framesByPeer } from "./frames.ts";
 import { observeStateMachine } from "./observed-state-machine.ts";
@@ -45,6 +47,9 @@ import type { WatchableNode } from "./watcher.ts";
 
 /** More than there are watchers. */
 const WATCHES_MAX = 100;
+
+/** What a leader adds to a command. */
+export type Stamps = Partial<LeaderStamps> & { readonly principal?: Principal };
 
 /** What a read saw. */
 export interface ReadReply {
@@ -72,6 +77,8 @@ export class RaftProcess implements ObservedNode, WatchableNode {
   readonly machine: RaftHost;
   status: ObservedStatus;
   isPaused = false;
+  /** Each turn that ends with history written ahead counts this down. At 0, the process applies nothing. */
+  piecesUntilHold: number = Infinity;
   readonly #world: RaftWorld;
   readonly #session: DiskSession;
   readonly #loop: EventLoop;
@@ -94,7 +101,9 @@ export class RaftProcess implements ObservedNode, WatchableNode {
     this.label = machine.label;
     this.startCounter = startCounter;
     this.log = session.live.log;
-    this.state = createStateStore(session);
+    const store = createStateStore(session);
+    const hasShortcuts = new Dice(world.options.seed, `store ${this.label}`).chance(0.5);
+    this.state = hasShortcuts ? withShortcuts(store) : store;
     this.#watches = new WatchHub({
       state: this.state,
       nowMs: () => machine.clock.monotonicMs(),
@@ -148,7 +157,7 @@ export class RaftProcess implements ObservedNode, WatchableNode {
     session: SessionTag | undefined,
     timeoutMs: number,
     done: (outcome: ProposalOutcome) => void,
-    limits?: Partial<LeaderStamps>,
+    limits?: Stamps,
   ): void {
     const nowMs = this.replicatedMs();
     const envelope = { session, leaderTimeMs: nowMs, elapsedMs: nowMs, command, ...limits };

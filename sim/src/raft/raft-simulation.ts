@@ -3,7 +3,7 @@
  * may object. Then everything heals, and the cluster must come to rest within {@link
  * LIVENESS_MS_MAX}. Next, all processes stand still for a while, after which the same node must
  * still lead. Then the leader's disk hangs, and other nodes must take over and accept writes.
- * Finally, the whole history is checked.
+ * Then the whole history is checked. Finally, large deletions meet crashes and snapshots.
  */
 
 import { currentRevision, getRecord } from "@caucus/kv";
@@ -20,15 +20,17 @@ import type { SimulatedDisk } from "../kernel/disk.ts";
 import { Network } from "../kernel/network.ts";
 import { Scheduler } from "../kernel/scheduler.ts";
 import type { SimulationRequest, SimulationResult } from "../kernel/simulation-kind.ts";
+import { lowThresholds, thresholdsOf, withThresholds } from "../kernel/thresholds.ts";
 import { Trace } from "../kernel/trace.ts";
 import type { FinalState, WatchedRange } from "./checkers/client-checker.ts";
 import { ClientSuite } from "./checkers/client-suite.ts";
 import { RaftSuite } from "./checkers/raft-suite.ts";
 import { ClientHistory, type SeenRecord } from "./client-history.ts";
 import { keyBytes, seen } from "./client-wire.ts";
-import { tryFullDisks } from "./full-disk-trial.ts";
+import { type FullDiskTrial, tryFullDisks } from "./full-disk-trial.ts";
 import { HistoryClient } from "./history-client.ts";
 import { HistoryKeeper } from "./history-keeper.ts";
+import { LargeDeletionTrial } from "./large-deletion-trial.ts";
 import { LevelRise } from "./level-rise.ts";
 import { LockClient } from "./lock-client.ts";
 import { QuorumGuard } from "./quorum-guard.ts";
@@ -68,7 +70,9 @@ const WATCHED_RANGES: readonly WatchedRange[] = [
 const CONNECTION_TIMEOUTS: readonly number[] = [2, 20];
 
 export function simulateRaft(request: SimulationRequest): SimulationResult {
-  return new RaftSimulation(request).run(request.steps);
+  return withThresholds(thresholdsOf(request.seed), () =>
+    new RaftSimulation(request).run(request.steps),
+  );
 }
 
 class RaftSimulation {
@@ -149,8 +153,9 @@ class RaftSimulation {
     const restMs = this.#scheduler.nowMs - healedMs;
     if (this.#suite.violation === undefined) this.#pauseEverybody();
     if (this.#suite.violation === undefined) this.#hangLeader();
-    if (this.#suite.violation === undefined) this.#fillDisks();
+    if (this.#suite.violation === undefined) tryFullDisks(this.#trial());
     if (this.#suite.violation === undefined) this.#judge();
+    if (this.#suite.violation === undefined) this.#deleteMany();
     return {
       seed: this.#world.options.seed,
       violation: this.#suite.violation,
@@ -316,13 +321,23 @@ class RaftSimulation {
     this.#await(LIVENESS_MS_MAX, "the last disk went on", () => this.#unrest());
   }
 
-  #fillDisks(): void {
-    tryFullDisks({
+  #deleteMany(): void {
+    withThresholds(lowThresholds(this.#world.options.seed), () => {
+      new LargeDeletionTrial(this.#trial(), (key) => this.#guard.mayLose(key)).run();
+      if (this.#suite.violation !== undefined) return;
+      const leader = this.#operator.leader() as RaftProcess;
+      this.#compareWith(leader);
+      this.#world.inspector.lookBack(leader, leader.state);
+    });
+  }
+
+  #trial(): FullDiskTrial {
+    return {
       world: this.#world,
       leader: () => this.#operator.leader(),
       until: (since, missing) => this.#await(LIVENESS_MS_MAX, since, missing),
       unrest: () => this.#unrest(),
-    });
+    };
   }
 
   /** Runs the simulation until `missing` returns undefined, for at most `limitMs`. */
@@ -377,6 +392,13 @@ class RaftSimulation {
    */
   #judge(): void {
     const leader = this.#operator.leader() as RaftProcess;
+    this.#compareWith(leader);
+    // The other members have the same state.
+    this.#world.inspector.lookThrough(leader, leader.state);
+    this.#clientSuite.ended(this.#history.operations(), this.#finalState(leader));
+  }
+
+  #compareWith(leader: RaftProcess): void {
     for (const { key, label } of leader.status.configuration.members) {
       const machine = this.#machineOf(key);
       if (machine?.node === undefined) continue;
@@ -388,9 +410,6 @@ class RaftSimulation {
         );
       }
     }
-    // The other members have the same state.
-    this.#world.inspector.lookThrough(leader, leader.state);
-    this.#clientSuite.ended(this.#history.operations(), this.#finalState(leader));
   }
 
   #finalState(leader: RaftProcess): FinalState {

@@ -20,6 +20,7 @@ import {
 import { type ConsulSession, leaseOfSession, readConsulSession } from "@caucus/kv/internal";
 import type { Entry, LogIndex } from "@caucus/raft";
 import { keyText, StateImage } from "../kernel/state-image.ts";
+import { REAL_THRESHOLDS, withThresholds } from "../kernel/thresholds.ts";
 
 /** The records of all keys at one revision. Keys are text that sorts like their bytes. */
 export type KeyRecords = ReadonlyMap<string, KeyRecord>;
@@ -52,7 +53,8 @@ export class ReferenceState {
     }
     const holders = holdersOf(this.#image, this.#current);
     const pending = new PendingState(this.#image);
-    applyEnvelope(pending, entry.data);
+    // Under low thresholds, the reference would share the bugs of the algorithms that it judges.
+    withThresholds(REAL_THRESHOLDS, () => applyEnvelope(pending, entry.data));
     this.#image.write(pending.changes());
     const previous = this.#current;
     this.#current = this.#readRecords();

@@ -43,6 +43,14 @@ export class StateInspector {
     this.#show(node, state, Number.POSITIVE_INFINITY);
   }
 
+  /** Shows the latest revisions. */
+  lookBack(node: ObservedNode, state: StateReader): void {
+    const { index } = readAppliedPosition(state);
+    const counters = this.#suite.reference.countersAt(index);
+    const oldest = Math.max(oldestRevision(counters), counters.revision - NEW_STATE_REVISIONS);
+    this.#suite.inspected(node, { state, index, span: { oldest, latest: counters.revision } });
+  }
+
   /** Shows successive revisions, chosen at random. */
   #show(node: ObservedNode, state: StateReader, revisionsMax: number): void {
     const { index } = readAppliedPosition(state);

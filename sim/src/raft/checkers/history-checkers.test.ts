@@ -14,6 +14,7 @@ import {
   type StateReader,
   type Txn,
 } from "@caucus/kv";
+import { eventsKey } from "@caucus/kv/internal";
 import type { WatchEvent, WatchMessage } from "@caucus/node";
 import { type AppliedEntry, EMPTY_CONFIGURATION, type Entry } from "@caucus/raft";
 import { LogImage } from "../../kernel/log-image.ts";
@@ -23,6 +24,8 @@ import { type KeyRecords, ReferenceState } from "../reference-state.ts";
 import type { ClientChecker, PastRead } from "./client-checker.ts";
 import { eventsAreDifferences } from "./events-are-differences.ts";
 import { executedOnce } from "./executed-once.ts";
+import { historyAheadHidden } from "./history-ahead-hidden.ts";
+import { indexesAgree } from "./indexes-agree.ts";
 import { keysDieWithLeases } from "./keys-die-with-leases.ts";
 import { pastReadable } from "./past-readable.ts";
 import { pastReads } from "./past-reads.ts";
@@ -137,6 +140,24 @@ test("K40 Events Are Differences: events missing, or there below state level 3",
   const makeOld = (report: Report): RaftChecker => eventsAreDifferences(report, old.reference);
   assert.equal(inspect(makeOld, old.reference, [old.state]), 0);
   assert.ok(inspect(makeOld, old.reference, [state]) > 0);
+});
+
+test("K126 Indexes Agree: a state without its events", () => {
+  const { reference, state } = afterCommands([...TO_LEVEL_3, ...HISTORY]);
+  const make = (report: Report): RaftChecker => indexesAgree(report, reference);
+  assert.equal(inspect(make, reference, [state, state, state]), 0);
+  assert.equal(inspect(make, reference, [without(state, "e")]), 1);
+});
+
+test("K139 History Ahead Hidden: a store whose scans go beyond their end", () => {
+  const { reference, state } = afterCommands([...TO_LEVEL_3, ...HISTORY]);
+  state.write([{ key: eventsKey(6, 0), value: state.get(eventsKey(5, 0)) }]);
+  const leaking: StateReader = {
+    get: (key) => state.get(key),
+    scan: (range) => state.scan({ ...range, to: undefined }),
+  };
+  assert.equal(inspect(historyAheadHidden, reference, [state]), 0);
+  assert.equal(inspect(historyAheadHidden, reference, [leaking]), 1);
 });
 
 test("K70 Same Hash: two states that differ", () => {

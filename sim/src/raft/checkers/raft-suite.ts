@@ -18,7 +18,9 @@ import { executedOnce } from "./executed-once.ts";
 import { fenceHolds } from "./fence-holds.ts";
 import { fencing } from "./fencing.ts";
 import { fullDiskSpared } from "./full-disk-spared.ts";
+import { historyAheadHidden } from "./history-ahead-hidden.ts";
 import { indexOrder } from "./index-order.ts";
+import { indexesAgree } from "./indexes-agree.ts";
 import { type InflightLimits, inflightLimit } from "./inflight-limit.ts";
 import { keysDieWithLeases } from "./keys-die-with-leases.ts";
 import { leaderAppendOnly } from "./leader-append-only.ts";
@@ -85,6 +87,8 @@ export class RaftSuite {
       pastReadable(as("Past Readable"), reference),
       eventsAreDifferences(as("Events Are Differences"), reference),
       sameHash(as("Same Hash")),
+      indexesAgree(as("Indexes Agree"), reference),
+      historyAheadHidden(as("History Ahead Hidden")),
       fencing(as("Fencing"), reference),
       keysDieWithLeases(as("Keys Die With Leases"), reference),
       recentRevisionsStay(as("Recent Revisions Stay"), reference),

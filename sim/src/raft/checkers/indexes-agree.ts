@@ -1,0 +1,77 @@
+import { encodeUtf8, finishSteps } from "@caucus/base";
+import {
+  type KeyRange,
+  type RevisionEvents,
+  readEvents,
+  STATE_LEVEL,
+  type StateReader,
+} from "@caucus/kv";
+import { EventIndex, isInside, KeyCounts } from "@caucus/kv/internal";
+import { keyText } from "../../kernel/state-image.ts";
+import type { Report } from "../../kernel/violation.ts";
+import type { ReferenceState } from "../reference-state.ts";
+import type { RaftChecker } from "./raft-checker.ts";
+
+/** Inspections take these ranges in turn. */
+const RANGES = [
+  ["a", "z"],
+  ["h1", "h2"],
+  ["h2", "k2"],
+  ["k0", "k1"],
+  ["m1", "m2"],
+] as const;
+/** So small that a few keys fill several segments, and a few events several answers. */
+const SEGMENT_KEYS = 2;
+const FOUND_PARTS_MAX = 2;
+
+/**
+ * K126, K138: remembered counts and the index of events find what reading everything would. As on a real
+ * node, both last as long as the process, through compactions and snapshots.
+ */
+export function indexesAgree(report: Report, reference: ReferenceState): RaftChecker {
+  const kept = new WeakMap<StateReader, readonly [KeyCounts, EventIndex]>();
+  let inspections = 0;
+  return {
+    inspected(node, { index, span, state }) {
+      const { level, revision: latest } = reference.countersAt(index);
+      if (level < STATE_LEVEL.history) return;
+      const [counts, events] = kept.get(state) ?? [
+        new KeyCounts(state, SEGMENT_KEYS),
+        new EventIndex(state),
+      ];
+      kept.set(state, [counts, events]);
+      const [from, to] = RANGES[inspections++ % RANGES.length] ?? RANGES[0];
+      const range = { from: encodeUtf8(from), to: encodeUtf8(to) };
+      const where = `on node ${node.label} at entry ${index}, the range from ${from} to ${to}`;
+
+      const keys = [...(reference.recordsAt(span.oldest)?.keys() ?? [])];
+      const { length } = keys.filter((key) => key >= from && key < to);
+      const count = finishSteps(counts.count(range, span.oldest));
+      if (count !== length)
+        report(`${where} counts ${count} keys at revision ${span.oldest}, not ${length}`);
+
+      const start = { revision: span.oldest, part: 0 };
+      const parts: RevisionEvents[] = [];
+      for (let next = start; next.revision <= latest; ) {
+        const step = events.find(range, next, latest, FOUND_PARTS_MAX);
+        parts.push(...step.parts);
+        if (step.next.revision === next.revision && step.next.part === next.part) break;
+        next = step.next;
+      }
+      const found = eventsText(parts, range);
+      const wanted = eventsText(readEvents(state, start, Infinity), range);
+      if (found !== wanted)
+        report(`${where} has the events [${wanted}], the index finds [${found}]`);
+    },
+  };
+}
+
+function eventsText(parts: readonly RevisionEvents[], range: KeyRange): string {
+  return parts
+    .flatMap(({ events, revision }) =>
+      events
+        .filter(({ key }) => isInside(range, key))
+        .map(({ key }) => `${keyText(key)}@${revision}`),
+    )
+    .join();
+}
