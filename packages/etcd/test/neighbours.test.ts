@@ -33,14 +33,14 @@ test("E7: a list beyond the whole budget, which is not read, holds up no smaller
   await store(member, "small", 8_000);
   await using slow = await connectRaw(member.port);
   slow.open("Range").send({ key: "big/", range_end: "big0" });
-  const { answers } = member.server.budgets;
-  await eventually("the list is held", () => answers.bytes > 64 * MIB);
+  const { gathered, lists } = member.server.budgets;
+  await eventually("the list is held", () => gathered.bytes > 16 * MIB);
   const client = member.connect();
   for (const key of ["small", "big/0"]) {
     await must(client, "Range", { key });
     await must(client, "Txn", { success: [{ request_range: { key } }] });
   }
-  assert.deepEqual([answers.ended, answers.bytes > 64 * MIB], [0, true]);
+  assert.deepEqual([lists.ended, lists.bytes], [0, 4 * MIB]);
 });
 
 test("E7: 400 gets share a slow link, and all are answered", async (t) => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { after, before, describe, it } from "node:test";
-import { eventually } from "@caucus/base/testing";
 import { ask, type EtcdClient, must, TRANSPORTS } from "./client.ts";
 import { type Member, startMember } from "./member.ts";
 import type { KeyValue, Message } from "./message.ts";
@@ -42,7 +42,10 @@ describe("a range that takes many reads", () => {
     }
     assert.deepEqual(keys, numbered("k/", KEYS));
     const pages = await Promise.all(list.mock.calls.map(({ result }) => result));
-    const read = pages.reduce((sum, page) => sum + (page?.entries.length ?? 0), 0);
+    const read = pages.reduce(
+      (sum, page) => sum + (page?.encoded?.keys ?? page?.entries.length ?? 0),
+      0,
+    );
     assert.ok(read >= KEYS && read <= 2 * KEYS, `${read} keys were read`);
     await must(grpc, "DeleteRange", { key: "k/new" });
   });
@@ -141,16 +144,16 @@ describe("a stream of a range", () => {
     await fill(member, "v/", 7, 1_000_000);
   });
 
-  it("E11: has chunks of about 1 MiB that merge to the answer of Range", async () => {
+  it("E11: has chunks of one page each that merge to the answer of Range", async () => {
     for (const [request, count] of [
       [{ key: "k/000007" }, 1],
       [{ key: "none" }, 1],
       [{ key: "k/000007", keys_only: true }, 1],
-      [under("k/"), 1],
-      [{ ...under("k/"), revision: 2, sort_order: "ASCEND" }, 1],
-      [under("m/"), 2],
-      [{ ...under("m/"), limit: 1_500 }, 1],
-      [{ ...under("m/"), limit: 1_501 }, 2],
+      [under("k/"), 3],
+      [{ ...under("k/"), revision: 2, sort_order: "ASCEND" }, 2],
+      [under("m/"), 3],
+      [{ ...under("m/"), limit: 1_000 }, 1],
+      [{ ...under("m/"), limit: 1_001 }, 2],
       [{ ...under("m/"), count_only: true }, 1],
       [{ ...under("v/"), keys_only: true }, 1],
       [under("v/"), 4],
@@ -172,12 +175,13 @@ describe("a stream of a range", () => {
     assert.equal(filtered.end, "(12) RangeStream does not support revision filters");
   });
 
-  it("E11: follows its client's pace at one revision, until a compaction overtakes it", async () => {
+  it("E11: follows its client's pace at one revision, even if a compaction overtakes it", async () => {
     await using raw = await connectRaw(member.port);
-    const { answers } = member.server.budgets;
+    const { lists } = member.server.budgets;
     const calls = [raw.open("RangeStream"), raw.open("RangeStream"), raw.open("RangeStream")];
     for (const call of calls) call.send(under("v/"));
-    await eventually("each holds one chunk", () => Math.floor(answers.bytes / 2e6) === 3);
+    await Promise.all(calls.map(({ stream }) => once(stream, "response")));
+    assert.equal(lists.bytes, 3 * 4 * 2 ** 20);
     const revision = await putAll(member, ["v/000006", "v/new"]);
     const kvs: KeyValue[] = [];
     for await (const { range_response } of calls[0]?.answers() ?? [])
@@ -187,7 +191,7 @@ describe("a stream of a range", () => {
       Array(7).fill(1_000_000),
     );
     await member.node.service.write({ kind: "compact", revision });
-    assert.match(`${await calls[1]?.status()}`, /^\(11\) .* revision has been compacted$/);
+    assert.equal(await calls[1]?.status(), "(0)");
     calls[2]?.stream.close(8);
     await member.isIdle();
   });

@@ -158,11 +158,11 @@ test("H43: a stream that can't be completed ends with an error, never short", as
   assert.equal(lines.length, 1_001);
 });
 
-test("H43: 32 views are open at most, and each gives up its place, however it ends", async () => {
+test("H43: 1,024 views are open at most, and each gives up its place, however it ends", async () => {
   const api = await createApi();
-  for (let others = 0; others < 31; others++) await api.service.openView(ALL);
+  for (let others = 0; others < 1_023; others++) await api.service.openView(ALL);
   assert.equal((await api.get("/api/kv?revision=9", NDJSON)).status, 400);
   assert.equal((await api.get("/api/kv", NDJSON)).status, 200);
   await eventually("a free place", () => api.service.openView(ALL));
-  assert.match((await api.get("/api/kv", NDJSON)).text, /at most 32 lists can be streamed/);
+  assert.match((await api.get("/api/kv", NDJSON)).text, /at most 1024 lists can be streamed/);
 });

@@ -103,7 +103,7 @@ test("a right that has ended is of no use to a lease, or to a request whose body
 test("H43: a stream of keys that may not be read is refused before it asks for a place", async (t) => {
   const api = await serveSecured(t);
   const user = await api.user("user", ALL_OF_A);
-  for (let others = 0; others < 32; others++) await api.data.openView();
+  for (let others = 0; others < 1_024; others++) await api.data.openView();
   for (const [prefix, status] of [
     ["a/", 503],
     ["b/", 403],

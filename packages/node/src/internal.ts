@@ -26,6 +26,7 @@ export { type ReplayedSource, replayStore } from "./import/replay-store.ts";
 export type { KeyChange, SourceRights } from "./import/store-copy.ts";
 export { withoutStragglers } from "./leases/partial-answer.ts";
 export { HASH_HISTORY } from "./readers/hash-history.ts";
+export { SMALL_PAGE_KEYS } from "./readers/list-pages.ts";
 export { KvStateMachine } from "./replica/kv-state-machine.ts";
 export {
   AGENT_TOKEN_HEADER,

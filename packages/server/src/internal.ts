@@ -12,6 +12,9 @@ export {
   type Newcomer,
 } from "./admission/listener.ts";
 export type { RateLimit } from "./admission/rate-limiter.ts";
+export type { AnswerMemory, Recipient } from "./answers/answer-memory.ts";
+export type { Built, LongAnswer } from "./answers/long-answers.ts";
+export { type ListSource, PagedList } from "./answers/paged-list.ts";
 export { refusedClientsOf } from "./auth/access-refusals.ts";
 export { type AuthChange, changeAuth } from "./auth/change-auth.ts";
 export type { Passwords } from "./auth/passwords.ts";

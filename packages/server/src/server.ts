@@ -13,6 +13,7 @@ import type { Call } from "./admission/call.ts";
 import { HostNames } from "./admission/host-names.ts";
 import { ProbeLane } from "./admission/probe-lane.ts";
 import { RateLimiter } from "./admission/rate-limiter.ts";
+import { LongAnswers } from "./answers/long-answers.ts";
 import { Auditor } from "./audit/auditor.ts";
 import { AccessRefusals } from "./auth/access-refusals.ts";
 import { Authenticator } from "./auth/authenticator.ts";
@@ -38,6 +39,8 @@ export class Server {
   readonly anybody: Caller | undefined;
   readonly hostNames: HostNames;
   readonly budgets: Budgets;
+  /** @internal */
+  readonly longAnswers: LongAnswers;
   /** Every request waits here for its turn. */
   readonly lane: ProbeLane;
   readonly rates: RateLimiter = new RateLimiter();
@@ -60,6 +63,7 @@ export class Server {
     this.hostNames = new HostNames(options.hosts ?? []);
     this.budgets = createBudgets(bodyLimitBytes ?? REQUEST_BYTES_MAX, logger);
     this.lane = new ProbeLane(slices);
+    this.longAnswers = new LongAnswers(this.budgets);
     this.auditor = audit && new Auditor(audit);
     this.refusals = new AccessRefusals(this.auditor);
     this.locks = new LockWaits(this.service, (work) =>

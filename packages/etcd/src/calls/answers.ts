@@ -24,13 +24,6 @@ export class AnswerRoom {
     return read().then((message) => this.hold(sizeOf(message ?? []))?.then(read) ?? message);
   }
 
-  /** Sends one of several answers. Resolves when the connection has taken it. */
-  async send(schema: DescMessage, message: Encoded): Promise<void> {
-    this.#reservation().send(sizeOf(message));
-    await new Promise<void>((taken) => this.#exchange.send(schema, message, taken));
-    this.#reservation().giveBack();
-  }
-
   /** Sends the last answer, which counts even if it is larger than its room. */
   answer(schema: DescMessage, message: Encoded): void {
     const bytes = sizeOf(message);

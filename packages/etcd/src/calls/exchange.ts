@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
 import { identityOf } from "@caucus/security";
+import type { LongAnswer } from "@caucus/server/internal";
 import type { Status } from "./status.ts";
 
 /** Smaller messages are not counted in the budgets: the number of calls bounds their total. */
@@ -39,6 +40,11 @@ export interface Exchange {
   send(schema: DescMessage, message: Encoded, taken?: () => void): void;
   /** Sends the only answer and ends. `taken` is told of each part of its bytes that has left. */
   answer(schema: DescMessage, message: Encoded, taken?: (bytes: number) => void): void;
+  /**
+   * Sends the only answer, which has so many `bytes`, as fast as the client reads. Its pieces must be
+   * whole fields. If the call ends before the last one, the client sees it break off.
+   */
+  answerInParts(schema: DescMessage, answer: LongAnswer, bytes: number): Promise<void>;
   /** Does nothing if the call has ended already. */
   end(status?: Status): void;
   /** Ends the call at once, even if its client has not read all of it. */

@@ -1,14 +1,16 @@
 /** One call through the JSON gateway: a POST whose body and answer are messages as JSON. */
 import { STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { create, type DescMessage, type MessageShape, toBinary } from "@bufbuild/protobuf";
 import { timeoutIn } from "@caucus/grpc/internal";
 import type { TimeSlices } from "@caucus/node";
+import type { LongAnswer } from "@caucus/server/internal";
 import { type Encoded, type Exchange, type OnlyRequest, sizeOf } from "../calls/exchange.ts";
 import type { Method } from "../calls/method.ts";
 import { etcdError, type Status } from "../calls/status.ts";
 import { CloseListeners, writeInPieces } from "./answer-writer.ts";
-import { jsonPieces, parse } from "./gateway-json.ts";
+import { JsonWriter, jsonPieces, parse, wholeFields } from "./gateway-json.ts";
 import { GatewayMessages } from "./gateway-messages.ts";
 import { bearerIn, REQUEST_SLACK_BYTES } from "./grpc-exchange.ts";
 import type { PlainRequest, PlainResponse } from "./plain-http2.ts";
@@ -41,6 +43,7 @@ export class GatewayExchange implements Exchange {
   readonly #backlog: (() => boolean)[] = [];
   #isOpen = true;
   #hasRead = false;
+  #isWithinAnswer = false;
 
   constructor(
     request: PlainRequest,
@@ -126,6 +129,24 @@ export class GatewayExchange implements Exchange {
     writeInPieces(this.#response, jsonPieces(schema, message), left, () => this.#response.end());
   }
 
+  async answerInParts(schema: DescMessage, answer: LongAnswer): Promise<void> {
+    if (!this.#isOpen) return;
+    const [response, json] = [this.#response, new JsonWriter(schema)];
+    let taken = (): void => {};
+    this.onClose(() => taken());
+    this.#isWithinAnswer = true;
+    response.writeHead(200, JSON_TYPE);
+    for await (const fields of answer.parts(wholeFields)) {
+      await new Promise<void>((resolve) => {
+        taken = resolve;
+        response.write(Buffer.from(json.add(fields)), () => resolve());
+      });
+      await nextTurn();
+    }
+    this.#isWithinAnswer = false;
+    if (this.#isOpen) response.write(Buffer.from(json.end()));
+  }
+
   end(status?: Status): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
@@ -178,7 +199,8 @@ export class GatewayExchange implements Exchange {
     const body = this.#isStream
       ? { error: { code, grpc_code: code, message, ...http } }
       : { error: message, code, message };
-    if (this.#response.headersSent) this.#response.end(`${JSON.stringify(body)}\n`);
+    if (this.#isWithinAnswer) this.#response.destroy();
+    else if (this.#response.headersSent) this.#response.end(`${JSON.stringify(body)}\n`);
     else this.#sendWhole(httpStatus, Buffer.from(JSON.stringify(body)));
   }
 

@@ -13,6 +13,9 @@ import type { Encoded } from "../calls/exchange.ts";
 import { Status } from "../calls/status.ts";
 import { fieldOf } from "./field-count.ts";
 
+const PART_BYTES: number = 64 * 1_024;
+const PART_FIELDS = 128;
+
 /** Matches a string, or an integer that a double can't hold. */
 const STRING_OR_LONG = /"[^"\\]*(?:\\.[^"\\]*)*"|(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/g;
 
@@ -61,8 +64,19 @@ export function* jsonPieces(schema: DescMessage, message: Encoded): Generator<Bu
   return undefined;
 }
 
+/** Cuts a piece of a message between fields, into parts whose JSON takes about half a millisecond. */
+export function* wholeFields(piece: Uint8Array): Generator<Uint8Array> {
+  for (const reader = new BinaryReader(piece); reader.pos < reader.len; ) {
+    const start = reader.pos;
+    const end = Math.min(reader.len, start + PART_BYTES);
+    for (let fields = 0; fields < PART_FIELDS && reader.pos < end; fields++)
+      reader.skip(reader.tag()[1]);
+    yield piece.subarray(start, reader.pos);
+  }
+}
+
 /** Relies on the items of a list following each other. */
-class JsonWriter {
+export class JsonWriter {
   readonly #schema: DescMessage;
   #last: DescField | undefined;
 

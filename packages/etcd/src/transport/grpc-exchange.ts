@@ -9,6 +9,7 @@ import {
   timeoutIn,
   trailersOf,
 } from "@caucus/grpc/internal";
+import type { LongAnswer } from "@caucus/server/internal";
 import type { Encoded, Exchange, OnlyRequest } from "../calls/exchange.ts";
 import { etcdError, Status } from "../calls/status.ts";
 import { CloseListeners } from "./answer-writer.ts";
@@ -103,6 +104,18 @@ export class GrpcExchange implements Exchange, StreamEvents {
     this.#stream.send(message, taken && { moved: taken });
     this.#stream.finish();
     this.#reader.close();
+  }
+
+  async answerInParts(_schema: DescMessage, answer: LongAnswer, bytes: number): Promise<void> {
+    const stream = this.#stream;
+    let left = bytes;
+    stream.announce(bytes);
+    for await (const part of answer.parts()) {
+      const sent = new Promise((taken) => stream.send([part], { taken }));
+      left -= part.length;
+      if (left === 0) stream.finish();
+      else if (this.isBusy) await sent;
+    }
   }
 
   end(status?: Status): void {

@@ -25,23 +25,35 @@ export class SendQueue {
   readonly #hooked: Queued[] = [];
   #queued = 0;
   #sent = 0;
+  /** What is still to be added of a message that was announced. */
+  missingBytes = 0;
 
   /** The number of bytes that wait. */
   get bytes(): number {
     return this.#queued - this.#sent;
   }
 
+  /** Begins a message whose bytes are added later. */
+  announce(length: number): void {
+    const prefix = new Uint8Array(PREFIX_BYTES);
+    putU32(prefix, 1, length);
+    this.add([prefix], undefined, true);
+    this.missingBytes = length;
+  }
+
   /** The pieces are not copied, so they must not change. */
   add(message: readonly Uint8Array[], hooks: SendHooks | undefined, isPlain = false): void {
     const prefix = new Uint8Array(PREFIX_BYTES);
     let length = 0;
-    if (!isPlain) this.#pieces.push(prefix);
+    const isPart = this.missingBytes > 0;
+    if (!isPlain && !isPart) this.#pieces.push(prefix);
     for (const piece of message) {
       length += piece.length;
       if (piece.length > 0) this.#pieces.push(piece);
     }
     putU32(prefix, 1, length);
-    const told = this.#queued + (isPlain ? 0 : PREFIX_BYTES);
+    if (isPart) this.missingBytes -= length;
+    const told = this.#queued + (isPlain || isPart ? 0 : PREFIX_BYTES);
     this.#queued = told + length;
     if (hooks !== undefined) this.#hooked.push({ hooks, told, end: this.#queued });
   }

@@ -49,6 +49,11 @@ export interface CallStream {
   /** The pieces make one message. They are not copied, so they must not change. */
   send(message: readonly Uint8Array[], hooks?: SendHooks): void;
   /**
+   * Begins a message of this length, whose parts the following calls of `send` give. If they have more, or
+   * the stream is finished before they have all, it is reset.
+   */
+  announce(bytes: number): void;
+  /**
    * Ends this side after all that was sent. A server gives its trailers, by default those of success, and
    * reads nothing further.
    */
@@ -136,14 +141,23 @@ export class Stream implements CallStream, Sender {
     if (this.isOpen) {
       this.open();
       this.#queue.add(message, hooks, this.reader.isPlain);
-      this.schedule();
+      if (this.#queue.missingBytes < 0) this.reset(ERRORS.internal);
+      else this.schedule();
     } else if (hooks?.taken !== undefined) {
       outbox.due.push(() => hooks.taken?.(false));
       outbox.wake();
     }
   }
 
+  announce(bytes: number): void {
+    if (!this.isOpen) return;
+    this.open();
+    this.#queue.announce(bytes);
+    this.schedule();
+  }
+
   finish(trailers: Uint8Array = SUCCESS): void {
+    if (this.#queue.missingBytes > 0) this.reset(ERRORS.internal);
     if (!this.isOpen) return;
     const { isClient } = this.#home;
     const isWhole = isClient || this.#hasOwnHead;

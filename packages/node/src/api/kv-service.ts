@@ -103,6 +103,10 @@ export interface ListOptions extends ReadOptions {
   readonly encoding?: PageEncoding | undefined;
   /** @internal The page ends before it has more bytes than this, or than `LIST_BYTES_MAX`, but has one record. */
   readonly bytesMax?: number | undefined;
+  /** @internal `small`: the page ends where a reader thread would be needed. `large`: it is known to need one. */
+  readonly pageSize?: "small" | "large" | undefined;
+  /** @internal A page that has fewer keys, and is not the last one, is not wanted: an empty one is returned. */
+  readonly keysMin?: number | undefined;
 }
 
 /**

@@ -15,7 +15,7 @@ import type { NodeContext } from "../runtime/node-context.ts";
 import { PACKED_ENTRIES, unpackEntries } from "./packed-records.ts";
 
 /** Such a page takes about as long as the way to a thread and back. */
-const SMALL_PAGE_KEYS = 40;
+export const SMALL_PAGE_KEYS = 40;
 const SMALL_PAGE_BYTES: number = 128 * 1024;
 
 type Encode = PageEncoding["format"]["run"];
@@ -26,6 +26,7 @@ interface PageContext extends Pick<NodeContext, "readers" | "state"> {
 
 interface PageQuery extends ListQuery {
   readonly bytesMax: number;
+  readonly keysMin: number;
   readonly argument: unknown;
 }
 
@@ -39,7 +40,7 @@ export const LIST_PAGE: PageTask = {
   // biome-ignore lint/correctness/useYield: a page is one step.
   *run(state, query, encode) {
     checkRevision(state, query.revision);
-    return listingOf(state, query, findPage(state, query, query.bytesMax), encode);
+    return listingOf(state, query, findWhole(state, query), encode);
   },
 };
 
@@ -51,11 +52,24 @@ export function readPage(
   { readers, slices, state }: PageContext,
   { from, to }: KeyRange,
   limit: number,
-  { bytesMax: wanted = LIST_BYTES_MAX, encoding, keysOnly, revision, view }: ListOptions,
+  options: ListOptions,
   check: () => void,
 ): KeyListing | Promise<KeyListing> {
-  const bytesMax = Math.min(wanted, LIST_BYTES_MAX);
-  const query = { from, to, limit, revision, keysOnly, bytesMax, argument: encoding?.argument };
+  const { encoding, keysMin = 0, keysOnly, pageSize, revision, view } = options;
+  const bytesMax = Math.min(
+    options.bytesMax ?? LIST_BYTES_MAX,
+    pageSize === "small" ? SMALL_PAGE_BYTES : LIST_BYTES_MAX,
+  );
+  const query = {
+    from,
+    to,
+    limit,
+    revision,
+    keysOnly,
+    bytesMax,
+    keysMin,
+    argument: encoding?.argument,
+  };
   const latest = currentRevision(state);
   const inPlace = (find: typeof findSmall, at = revision): KeyListing | undefined => {
     const list = (reader: StateReader): KeyListing | undefined => {
@@ -67,7 +81,9 @@ export function readPage(
     };
     return view === undefined ? list(state) : view.read(revision ?? latest, list);
   };
-  const small = readers.threads && inPlace(findSmall);
+  if (pageSize === "small") return inPlace(findWhole) as KeyListing;
+  // Even without a look at the keys, this checks the revision, and tells it to the view.
+  const small = readers.threads && inPlace(pageSize === "large" ? () => undefined : findSmall);
   if (small !== undefined) return small;
   if (!readers.wake()) return inPlace(findWhole) as KeyListing;
   const scope = { state, revision: revision ?? latest, check };
@@ -90,7 +106,9 @@ export function readPage(
 }
 
 function findWhole(state: StateReader, query: PageQuery): FoundPage {
-  return findPage(state, query, query.bytesMax);
+  const page = findPage(state, query, query.bytesMax);
+  const isWanted = page.next === undefined || page.found.length >= query.keysMin;
+  return isWanted ? page : { found: [], next: query.from };
 }
 
 /** Undefined if the page is larger. Finding that out reads no large value. */

@@ -9,8 +9,8 @@ import { type PointReader, revisionProblem, type StateStore } from "@caucus/kv";
 import type { ListView } from "../api/kv-service.ts";
 import { type PinContext, PinnedSnapshot } from "./pinned-snapshot.ts";
 
-/** More than the lists that a server has memory to stream at once, so that its clients wait there. */
-const VIEWS_MAX = 32;
+/** Far more than a server has slots for long answers, so that its clients wait there instead. */
+const VIEWS_MAX = 1_024;
 
 interface OpenView {
   /** Undefined before the first page. */

@@ -12,10 +12,14 @@ export interface Budgets {
   readonly answers: MemoryBudget;
   /** H51: large messages of watches that clients have not read. */
   readonly events: MemoryBudget;
-  /** H43: one page for each list that is being streamed. */
+  /** H43: a slot of two pages for each long answer that is being built or sent. */
   readonly lists: MemoryBudget;
   /** H104: answers to strangers. */
   readonly strangers: MemoryBudget;
+  /** @internal What long answers hold beyond their slots. Nobody waits for it: they are streamed instead. */
+  readonly gathered: { bytes: number; readonly bytesMax: number };
+  /** @internal H150: of the answers that are kept for equal requests. */
+  readonly cachedBytesMax: number;
   /** @internal H104: the budgets that a caller draws on. Those above are the users'. */
   readonly of: Readonly<Record<Standing, CallerBudgets>>;
 }
@@ -49,5 +53,11 @@ export function createBudgets(requestBytesMax: number, logger: Logger): Budgets 
   });
   const [guest, stranger] = [withoutCredential(), withoutCredential()];
   for (const use of ["requests", "answers", "lists"] as const) guest[use].lender = user[use];
-  return { ...user, strangers: stranger.answers, of: { user, guest, stranger } };
+  return {
+    ...user,
+    strangers: stranger.answers,
+    gathered: { bytes: 0, bytesMax: 64 * MIB },
+    cachedBytesMax: 16 * MIB,
+    of: { user, guest, stranger },
+  };
 }

@@ -41,7 +41,7 @@ export function declareAdmissionSeries(
   series.gauge(
     "answer_bytes",
     "Memory used by large responses that clients have not read yet.",
-    () => total("bytes"),
+    () => total("bytes") + budgets.gathered.bytes,
   );
   series.counter(
     "answers_refused_total",

@@ -1,279 +1,257 @@
-/** Reads a range of any size: page by page, each in its turn, and all at one revision. */
+/** E2: answers a range of any size, at one revision (docs/design/long-answers.md). */
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { CaucusError, latin1, putNewest } from "@caucus/base";
-import { type KeyEntry, type KeyRange, keyAfter, onKeys, rangeOf } from "@caucus/kv";
-import type { KeyListing, ListOptions, ReadOptions } from "@caucus/node";
+import { type KeyEntry, keyAfter, onKeys, rangeOf } from "@caucus/kv";
+import type { ListOptions } from "@caucus/node";
+import { rightsOf, standingOf } from "@caucus/node/internal";
+import {
+  type AnswerMemory,
+  type Built,
+  type ListSource,
+  PagedList,
+  type Recipient,
+} from "@caucus/server/internal";
 import { type Encoded, sizeOf } from "../../calls/exchange.ts";
 import { type CallContext, encode } from "../../calls/method.ts";
 import { etcdError, Status } from "../../calls/status.ts";
 import {
   type RangeRequest,
   RangeRequestSchema,
+  RangeResponseSchema,
   RangeStreamResponseSchema,
 } from "../../generated/rpc_pb.ts";
 import { encodeKeyValues, writeField } from "../key-value-writer.ts";
 import type { ServiceParts } from "../service-parts.ts";
-import { AnswerBuilds, type RoomForPage } from "./answer-builds.ts";
+import { KVS, RANGE_LENGTH, RANGE_PAGE, type RangePage } from "./range-formats.ts";
 import { RangeQuery } from "./range-query.ts";
+import { chooseKeys, tooLarge } from "./sorted-range.ts";
 
-const PAGE_KEYS = 500;
-
-/** Of a RangeResponse: the number of the field `kvs`, and the first bytes of `more` and `count`. */
-const KVS = 2;
+/** Of a RangeResponse: the first bytes of the fields `more` and `count`. */
 const MORE_TAG = 0x18;
 const COUNT_TAG = 0x20;
 
-/** Of one answer. */
-const ANSWER_BYTES_MAX: number = 256 * 1_024 * 1_024;
-/** With the largest value at its end, a chunk stays below the 4 MiB that clients of gRPC take by default. */
-const CHUNK_BYTES: number = 1_024 * 1_024;
-/** Sorting blocks the node, so an answer that is sorted or filtered has at most this many keys. */
-const CHOSEN_KEYS_MAX = 100_000;
-/** While fewer answers are being built, a further one keeps its first page as it waits for its turn. */
-const KEPT_PAGES_MAX = 4;
+/** What the libraries of gRPC and protobuf can take. */
+const MESSAGE_BYTES_MAX: number = 2 ** 31 - 1;
 
 /** How many counts are remembered. Each belongs to a list that a client is paging through. */
 const COUNTS_MAX = 1_000;
 
-/** One range, from its first page on. */
+const AS_PAGES = { format: RANGE_PAGE, argument: undefined };
+
 interface Reading {
   readonly query: RangeQuery;
-  /** What is left to read, and the most records that may still be answered. */
-  readonly range: KeyRange;
-  readonly limit: number;
   readonly call: CallContext;
-  readonly roomForPage?: RoomForPage | undefined;
-  /** The revision that is read, and the latest one at that time. */
-  readonly revision: number;
-  readonly latest: number;
+  readonly options: ListOptions;
+}
+
+interface BuiltRange extends Built {
+  /** Of the whole message, including what is still to be read. */
+  readonly bytes: number;
 }
 
 export class RangeReader {
   readonly #parts: ServiceParts;
   /** The number of keys in a range at a revision. That never changes. */
   readonly #counts = new Map<string, number>();
-  readonly #builds = new AnswerBuilds();
-  /** The answers of several pages that are being built, by their request and the revision of its barrier. */
-  readonly #building = new Map<string, Promise<Encoded>>();
 
   constructor(parts: ServiceParts) {
     this.#parts = parts;
   }
 
-  async read(request: RangeRequest, call: CallContext): Promise<Encoded> {
-    const query = new RangeQuery(request);
-    const options = optionsOf(request, query, call);
-    const goOn = (page: KeyListing): Encoded | Promise<Encoded> => {
-      if (page.next === undefined) return this.#whole(query, page);
-      if (query.isPlain && page.entries.length >= query.limit)
-        return this.#answer(readingOf(query, page, call), page);
-      const name = `${page.revision} ${latin1(encode(RangeRequestSchema, request))}`;
-      const isKept = this.#builds.size < KEPT_PAGES_MAX && !this.#building.has(name);
-      const kept = isKept ? page : undefined;
-      return this.#shared(name, query, call, () => this.#readLarge(query, options, call, kept));
-    };
-    for (let isRepeated = false; ; isRepeated = true) {
-      try {
-        return await firstPage(query, options, call).then(goOn);
-      } catch (thrown) {
-        const code = thrown instanceof CaucusError ? thrown.code : undefined;
-        // The client has asked for no revision, so a compaction that overtakes the read is not its fault.
-        if (code === "compacted" && query.revision === undefined && !isRepeated) continue;
-        throw code === "no_leader" ? etcdError("request timed out") : thrown;
-      }
-    }
-  }
-
-  /** The answer for a range that has only this page. */
-  #whole(query: RangeQuery, { entries, revision }: KeyListing): Encoded {
-    const { entries: shown, more } = query.answerOf(entries, entries.length);
-    const pages = [encodeKeyValues(KVS, shown)];
-    return this.#withHeader(revision, { pages, count: entries.length, more }, 0);
-  }
-
-  /** Takes the answer that is being built for an equal request, or else builds it. */
-  async #shared(
-    name: string,
-    { keys }: RangeQuery,
-    { caller }: CallContext,
-    build: () => Promise<Encoded>,
-  ): Promise<Encoded> {
-    for (let other = this.#building.get(name); other; other = this.#building.get(name)) {
-      // The other client may have gone, or lost its right.
-      const answer = await other.catch(() => undefined);
-      if (answer === undefined) continue;
-      await caller.require([onKeys("read", keys)]);
-      return answer;
-    }
-    const own = build().finally(() => this.#building.delete(name));
-    this.#building.set(name, own);
-    return await own;
-  }
-
-  #readLarge(
-    query: RangeQuery,
-    options: ReadOptions,
-    call: CallContext,
-    first: KeyListing | undefined,
-  ): Promise<Encoded> {
-    return this.#builds.run(async (roomForPage) => {
-      await roomForPage(0);
-      const page = first ?? (await firstPage(query, options, call));
-      return await this.#answer(readingOf(query, page, call, roomForPage), page);
+  /** Resolves with a small answer. A long one is sent here. */
+  async read(request: RangeRequest, call: CallContext): Promise<Encoded | undefined> {
+    const reading = readingOf(request, call);
+    const { query } = reading;
+    const small = await repeated(query, () => this.#small(reading));
+    if (typeof small !== "number") return small;
+    const answer = await this.#parts.server.longAnswers.get(recipientOf(call), {
+      name: `etcd ${latin1(encode(RangeRequestSchema, request))}`,
+      revision: small,
+      isLong: true,
+      build: (memory) =>
+        repeated(query, () =>
+          query.isPlain ? this.#plain(reading, memory) : this.#sorted(reading, memory),
+        ),
     });
+    await call.caller.require([onKeys("read", query.keys)]);
+    await call.exchange.answerInParts(RangeResponseSchema, answer, answer.built.bytes);
+    return undefined;
+  }
+
+  /** E11: like `read`, but each page is a message of its own. The last one has header and count. */
+  async stream(request: RangeRequest, call: CallContext): Promise<Encoded | undefined> {
+    const reading = readingOf(request, call);
+    if (reading.query.isSorted) throw notStreamed("custom sort orders");
+    if (reading.query.isFiltered) throw notStreamed("revision filters");
+    const small = await repeated(reading.query, () => this.#small(reading));
+    if (typeof small !== "number") return streamMessageOf(small);
+    const answer = await this.#parts.server.longAnswers.get(recipientOf(call), {
+      isLong: true,
+      build: async (memory) => {
+        const list = new PagedList(pagesOf(reading), memory);
+        const pages = await list.pages();
+        return (
+          pages && { revision: list.latest, pieces: [], rest: this.#chunks(reading, list, pages) }
+        );
+      },
+    });
+    for await (const chunk of answer.parts((whole) => [whole])) {
+      const message = streamMessageOf([chunk]);
+      await new Promise<void>((taken) =>
+        call.exchange.send(RangeStreamResponseSchema, message, taken),
+      );
+    }
+    return undefined;
+  }
+
+  /** Passes the read barrier. Resolves with the answer if that is small, and else with the latest revision. */
+  async #small(reading: Reading): Promise<Encoded | number> {
+    const { call, options, query } = reading;
+    const { keys } = query;
+    if ("key" in keys) {
+      const { record, revision } = await call.caller.keyValues.get(keys.key, options);
+      return this.#whole(query, record ? [{ key: keys.key, record }] : [], revision);
+    }
+    if (!query.isPlain) {
+      const list = new PagedList(entriesOf(reading));
+      const entries = await list.whole();
+      return entries === undefined ? list.latest : this.#whole(query, entries, list.latest);
+    }
+    const list = new PagedList(pagesOf(reading));
+    if (query.isCountOnly) {
+      const count = await list.countRest(() => call.exchange.isOpen);
+      return [this.#header(list), endOf(count, false)];
+    }
+    const page = await list.whole();
+    if (page === undefined) return list.latest;
+    return [this.#header(list), page.bytes, await this.#end(reading, list, page.lastKey)];
+  }
+
+  #whole(query: RangeQuery, entries: readonly KeyEntry[], latest: number): Encoded {
+    const { entries: shown, more } = query.answerOf(entries, entries.length);
+    return [this.#header({ latest }), encodeKeyValues(KVS, shown), endOf(entries.length, more)];
+  }
+
+  /** A message begins with its length. So what can't be gathered is measured first, and then streamed. */
+  async #plain(reading: Reading, memory: AnswerMemory): Promise<BuiltRange | undefined> {
+    const list = new PagedList(pagesOf(reading), memory);
+    const pages = await list.pages();
+    if (pages === undefined) return undefined;
+    let lastKey: Uint8Array | undefined;
+    let end: Uint8Array | undefined;
+    const encoded = async function* (): AsyncGenerator<Uint8Array> {
+      for await (const page of pages) {
+        lastKey = page.lastKey ?? lastKey;
+        yield page.bytes;
+      }
+      if (end !== undefined) yield end;
+    };
+    const { pieces, rest } = await memory.gather(encoded());
+    pieces.unshift(this.#header(list));
+    let bytes = sizeOf(pieces);
+    const heads = list.heads({ format: RANGE_LENGTH, argument: reading.query.needsValues });
+    while (!heads.isDone && bytes <= MESSAGE_BYTES_MAX) {
+      const page = await heads.page();
+      lastKey = page.lastKey ?? lastKey;
+      bytes += page.length;
+    }
+    end = await this.#end(reading, heads, lastKey, list.keys);
+    bytes += end.length;
+    if (bytes > MESSAGE_BYTES_MAX) throw tooLarge(`${MESSAGE_BYTES_MAX} bytes`);
+    if (rest === undefined) pieces.push(end);
+    return { revision: list.latest, pieces, rest, bytes };
+  }
+
+  async #sorted(reading: Reading, memory: AnswerMemory): Promise<BuiltRange | undefined> {
+    const list = new PagedList(entriesOf(reading), memory);
+    const pages = await list.pages();
+    if (pages === undefined) return undefined;
+    const chosen = await chooseKeys(reading.query, pages, memory, this.#parts.server.config.slices);
+    const pieces = [this.#header(list), ...chosen.pieces, endOf(list.keys, chosen.more)];
+    return { revision: list.latest, pieces, bytes: sizeOf(pieces) };
+  }
+
+  async *#chunks(
+    reading: Reading,
+    list: PagedList<RangePage>,
+    pages: AsyncIterable<RangePage>,
+  ): AsyncGenerator<Uint8Array> {
+    for await (const { bytes, lastKey } of pages) {
+      if (list.isDone)
+        yield Buffer.concat([this.#header(list), bytes, await this.#end(reading, list, lastKey)]);
+      else if (bytes.length > 0) yield bytes;
+    }
+  }
+
+  #header({ latest }: { readonly latest: number }): Uint8Array {
+    return this.#parts.member.encodedHeader(latest);
   }
 
   /**
-   * Sends the answer to a plain range in chunks that merge to it, each once the one before has left.
-   * Returns the last one, which has header and count.
+   * `more` and `count` of a list that has been read after `earlierKeys`. Each answer tells how many keys
+   * remain for the client's next page: counting anew would read all later events again.
    */
-  async stream(request: RangeRequest, call: CallContext): Promise<Encoded> {
-    const query = new RangeQuery(request);
-    if (query.isSorted) throw notStreamed("custom sort orders");
-    if (query.isFiltered) throw notStreamed("revision filters");
-    let reading: Reading | undefined;
-    let [sent, lastCount] = [0, 0];
-    /** What is left after the chunk that was read last, which is read twice if it has no room. */
-    let rest: Reading | undefined;
-    const read = async (roomForPage: RoomForPage): Promise<Encoded> => {
-      await roomForPage(CHUNK_BYTES);
-      // Where values are large, a whole page would be read only to drop most of it.
-      const page = await (reading === undefined
-        ? firstPage(query, optionsOf(request, query, call), call)
-        : nextPage(reading, reading.range.from, lastCount + 1));
-      const now = reading ?? readingOf(query, page, call);
-      const found = await this.#firstKeys(now, page, CHUNK_BYTES);
-      const { count, next, pages } = found;
-      lastCount = count;
-      rest = next && { ...now, range: { from: next, to: now.range.to }, limit: now.limit - count };
-      return streamMessageOf(
-        next === undefined ? this.#withHeader(now.latest, found, sent) : pages,
-      );
-    };
-    for (; ; sent += lastCount) {
-      const chunk = await call.room.fit(() => this.#builds.run(read));
-      if (rest === undefined) return chunk;
-      reading = rest;
-      await call.room.send(RangeStreamResponseSchema, chunk);
-    }
-  }
-
-  async #answer(reading: Reading, first: KeyListing): Promise<Encoded> {
-    const found = reading.query.isPlain
-      ? await this.#firstKeys(reading, first, ANSWER_BYTES_MAX)
-      : await this.#chosenKeys(reading, first);
-    if (found.next !== undefined) throw tooLarge(`${ANSWER_BYTES_MAX} bytes`);
-    return this.#withHeader(reading.latest, found, 0);
-  }
-
-  /** `sent`: the number of keys in earlier chunks. */
-  #withHeader(latest: number, { count, more, pages }: Found, sent: number): Encoded {
-    const end = Buffer.allocUnsafe(12);
-    const length = writeField(
-      end,
-      writeField(end, 0, MORE_TAG, Number(more)),
-      COUNT_TAG,
-      sent + count,
-    );
-    return [this.#parts.member.encodedHeader(latest), ...pages, end.subarray(0, length)];
-  }
-
-  /** Stops early once it has `bytesMax`. Only the last record may take it beyond half as much again. */
-  async #firstKeys(reading: Reading, first: KeyListing, bytesMax: number): Promise<Found> {
-    const { limit, query, range } = reading;
-    const pages: Uint8Array[] = [];
-    let [taken, bytes, page, from] = [0, 0, first, range.from];
-    for (;;) {
-      const wanted = page.entries.slice(0, limit - taken);
-      const entries = firstWithin(wanted, 1.5 * bytesMax - bytes);
-      const last = entries.at(-1);
-      if (last !== undefined) {
-        pages.push(encodeKeyValues(KVS, query.shown(entries)));
-        taken += entries.length;
-        bytes += pages.at(-1)?.length ?? 0;
-        from = keyAfter(last.key);
-      }
-      if (entries.length < wanted.length) return { pages, count: taken, more: true, next: from };
-      if (page.next === undefined || taken === limit) {
-        const passed = page.entries.length - entries.length;
-        const rest = passed + (await this.#countRest(reading, page.next, taken + passed));
-        if (rest > 0) putNewest(this.#counts, nameOf(reading, from), rest, COUNTS_MAX);
-        return { pages, count: taken + rest, more: rest > 0 && !query.isCountOnly };
-      }
-      if (bytes >= bytesMax) return { pages, count: taken, more: true, next: page.next };
-      await reading.roomForPage?.(bytes);
-      page = await nextPage(reading, page.next, limit - taken);
-    }
-  }
-
-  /** Each page of a list tells how many keys remain. Counting anew would read all later events again. */
-  async #countRest(
-    reading: Reading,
-    next: Uint8Array | undefined,
-    before: number,
-  ): Promise<number> {
-    if (next === undefined) return 0;
-    const known = this.#counts.get(nameOf(reading, reading.range.from));
-    if (known !== undefined) return known - before;
-    const counting = { keysOnly: true, count: { isWanted: () => reading.call.exchange.isOpen } };
-    let count = 0;
-    // A service that was written for an earlier release does not count, and is asked for all keys.
-    for (let from: Uint8Array | undefined = next; from !== undefined; ) {
-      const page: KeyListing = await nextPage(reading, from, count + 1, counting);
-      if (page.count !== undefined) return count + page.count;
-      count += page.entries.length;
-      from = page.next;
-    }
-    return count;
-  }
-
-  async #chosenKeys(reading: Reading, first: KeyListing): Promise<Found> {
-    const { limit } = reading.query;
-    let kept: KeyEntry[] = [];
-    let [count, bytes, page] = [0, 0, first];
-    for (;;) {
-      count += page.entries.length;
-      const chosen = reading.query.choose(page.entries);
-      kept.push(...chosen);
-      bytes += bytesOf(chosen);
-      // One more than the limit tells whether there are more.
-      if (kept.length > 2 * limit) {
-        kept = reading.query.choose(kept).slice(0, limit + 1);
-        bytes = bytesOf(kept);
-      }
-      if (bytes > ANSWER_BYTES_MAX) throw tooLarge(`${ANSWER_BYTES_MAX} bytes`);
-      if (kept.length > CHOSEN_KEYS_MAX)
-        throw tooLarge(`${CHOSEN_KEYS_MAX} keys if it is sorted or filtered`);
-      if (page.next === undefined) break;
-      await reading.roomForPage?.(bytes);
-      page = await nextPage(reading, page.next, PAGE_KEYS);
-    }
-    const entries = reading.query.choose(kept).slice(0, limit);
-    const pages: Uint8Array[] = [];
-    for (let at = 0; at < entries.length; at += PAGE_KEYS) {
-      const shown = reading.query.shown(entries.slice(at, at + PAGE_KEYS));
-      const { slices } = this.#parts.server.config;
-      pages.push(await slices.call("long", () => encodeKeyValues(KVS, shown)));
-    }
-    return { pages, count, more: kept.length > limit };
+  async #end(
+    { call, query }: Reading,
+    list: PagedList<unknown>,
+    lastKey: Uint8Array | undefined,
+    earlierKeys = 0,
+  ): Promise<Uint8Array> {
+    const taken = earlierKeys + list.keys;
+    if (list.next === undefined) return endOf(taken, false);
+    const { from, to } = rangeOf(query.keys);
+    const nameOf = (first: Uint8Array): string =>
+      `${list.revision} ${first.length} ${latin1(first)}${to ? `<${latin1(to)}` : ""}`;
+    const count =
+      this.#counts.get(nameOf(from)) ?? taken + (await list.countRest(() => call.exchange.isOpen));
+    if (lastKey) putNewest(this.#counts, nameOf(keyAfter(lastKey)), count - taken, COUNTS_MAX);
+    return endOf(count, count > taken);
   }
 }
 
-interface Found {
-  readonly pages: Encoded;
-  readonly count: number;
-  readonly more: boolean;
-  /** Where the range goes on, if reading has stopped because of its size. `count` is then that of the pages. */
-  readonly next?: Uint8Array;
+function readingOf(request: RangeRequest, call: CallContext): Reading {
+  const query = new RangeQuery(request);
+  const options: ListOptions = {
+    consistency: request.serializable ? "local" : "linearizable",
+    revision: query.revision,
+    timeoutMs: call.options.timeoutMs,
+    ticket: call.options.ticket,
+    keysOnly: !query.needsValues,
+  };
+  return { query, call, options };
 }
 
-function optionsOf(
-  request: RangeRequest,
-  { revision }: RangeQuery,
-  call: CallContext,
-): ReadOptions {
-  const consistency = request.serializable ? "local" : "linearizable";
-  return { consistency, revision, timeoutMs: call.options.timeoutMs };
+function entriesOf({ call, options, query }: Reading): ListSource<readonly KeyEntry[]> {
+  return { keyValues: call.caller.keyValues, range: rangeOf(query.keys), options };
+}
+
+function pagesOf({ call, options, query: { keys, limit } }: Reading): ListSource<RangePage> {
+  const { keyValues } = call.caller;
+  return { keyValues, range: rangeOf(keys), options, limit, encoding: AS_PAGES };
+}
+
+function recipientOf({ caller, exchange }: CallContext): Recipient {
+  const standing = standingOf(rightsOf(caller));
+  return { socket: exchange.socket, standing, onClose: (closed) => exchange.onClose(closed) };
+}
+
+/** If the client has asked for no revision, a compaction that overtakes the count is not its fault. */
+async function repeated<Result>(query: RangeQuery, read: () => Promise<Result>): Promise<Result> {
+  for (let isRepeated = false; ; isRepeated = true) {
+    try {
+      return await read();
+    } catch (thrown) {
+      const code = thrown instanceof CaucusError ? thrown.code : undefined;
+      if (code === "compacted" && query.revision === undefined && !isRepeated) continue;
+      throw code === "no_leader" ? etcdError("request timed out") : thrown;
+    }
+  }
+}
+
+function endOf(count: number, more: boolean): Uint8Array {
+  const end = Buffer.allocUnsafe(12);
+  const at = writeField(end, 0, MORE_TAG, Number(more));
+  return end.subarray(0, writeField(end, at, COUNT_TAG, count));
 }
 
 /** A RangeStreamResponse. Not every library merges a field that comes twice, so all pieces are in one. */
@@ -282,68 +260,6 @@ function streamMessageOf(answer: Encoded): Encoded {
   return [head.finish(), ...answer];
 }
 
-async function firstPage(
-  { isPlain, keys, limit, needsValues }: RangeQuery,
-  options: ReadOptions,
-  { caller, exchange }: CallContext,
-): Promise<KeyListing> {
-  if (!exchange.isOpen) throw gone();
-  if ("key" in keys) {
-    const { record, revision } = await caller.keyValues.get(keys.key, options);
-    return { entries: record ? [{ key: keys.key, record }] : [], next: undefined, revision };
-  }
-  const wanted = isPlain ? Math.max(1, Math.min(limit, PAGE_KEYS)) : PAGE_KEYS;
-  return caller.keyValues.list(keys, wanted, { ...options, keysOnly: !needsValues });
-}
-
-function readingOf(
-  query: RangeQuery,
-  { revision: latest }: KeyListing,
-  call: CallContext,
-  roomForPage?: RoomForPage,
-): Reading {
-  const { keys, limit, revision = latest } = query;
-  return { query, range: rangeOf(keys), limit, call, roomForPage, revision, latest };
-}
-
-function nextPage(
-  { call, query, range, revision }: Reading,
-  from: Uint8Array,
-  wanted: number,
-  { count, keysOnly = !query.needsValues }: ListOptions = {},
-): Promise<KeyListing> {
-  if (!call.exchange.isOpen) throw gone();
-  const options = { consistency: "local", revision, keysOnly, count } as const;
-  return call.caller.keyValues.list({ from, to: range.to }, Math.min(wanted, PAGE_KEYS), options);
-}
-
-function nameOf({ range, revision }: Reading, from: Uint8Array): string {
-  return `${revision} ${from.length} ${latin1(from)}${range.to ? `<${latin1(range.to)}` : ""}`;
-}
-
-function bytesOf(entries: readonly KeyEntry[]): number {
-  return entries.reduce((sum, { key, record }) => sum + key.length + record.value.length, 0);
-}
-
-/** The entries up to the one that reaches `bytes`. */
-function firstWithin(entries: readonly KeyEntry[], bytes: number): readonly KeyEntry[] {
-  let left = bytes;
-  const last = entries.findIndex(({ key, record }) => {
-    left -= key.length + record.value.length;
-    return left <= 0;
-  });
-  return last < 0 ? entries : entries.slice(0, last + 1);
-}
-
 function notStreamed(what: string): Status {
   return new Status("unimplemented", `RangeStream does not support ${what}`);
-}
-
-function tooLarge(limit: string): Status {
-  const message = `caucus: an answer can have at most ${limit}; read the range in pages, with a limit`;
-  return new Status("resourceExhausted", message);
-}
-
-function gone(): Status {
-  return new Status("canceled", "caucus: the client has gone");
 }

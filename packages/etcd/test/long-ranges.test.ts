@@ -1,0 +1,170 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { after, before, type TestContext, test } from "node:test";
+import { CaucusError } from "@caucus/base";
+import { eventually } from "@caucus/base/testing";
+import type { KeyListing, ListOptions } from "@caucus/node";
+import { must, TRANSPORTS } from "./client.ts";
+import { type Member, startMember } from "./member.ts";
+import { connectRaw } from "./raw-grpc.ts";
+import { fill, numbered, putAll, under } from "./writes.ts";
+
+const MIB = 1_024 * 1_024;
+
+let member: Member;
+
+before(async () => {
+  member = await startMember();
+  await fill(member, "k/", 1_600, 1_000);
+  await fill(member, "v/", 100, 100_000);
+});
+after(() => member[Symbol.asyncDispose]());
+
+/** As if other answers had it all, so that a range of more than two pages is streamed. */
+function takeSpareMemory(t: TestContext): void {
+  const { gathered } = member.server.budgets;
+  const { bytesMax } = gathered;
+  Object.assign(gathered, { bytesMax: 0 });
+  t.after(() => Object.assign(gathered, { bytesMax }));
+}
+
+type ReadPage = (options: ListOptions) => Promise<KeyListing>;
+
+function onPages(
+  t: TestContext,
+  instead: (options: ListOptions, read: ReadPage) => Promise<KeyListing>,
+): void {
+  const { service } = member.node;
+  const { list } = service;
+  service.list = (range, limit, options = {}) =>
+    instead(options, (changed) => list.call(service, range, limit, changed));
+  t.after(() => Object.assign(service, { list }));
+}
+
+/** Follows how many values and heads are read, and the most memory that answers hold. */
+function followReads(t: TestContext): { values: number; heads: number; bytes: number } {
+  const seen = { values: 0, heads: 0, bytes: 0 };
+  const { answers, gathered, lists } = member.server.budgets;
+  onPages(t, async (options, read) => {
+    const page = await read(options);
+    seen[options.keysOnly ? "heads" : "values"] += page.encoded?.keys ?? 0;
+    seen.bytes = Math.max(seen.bytes, answers.bytes + lists.bytes + gathered.bytes);
+    return page;
+  });
+  return seen;
+}
+
+for (const transport of TRANSPORTS) {
+  test(`E40: a streamed range equals a gathered one, by ${transport}`, async (t) => {
+    const ask = () => must(member.connect(transport), "Range", { ...under("v/"), limit: 90 });
+    const seen = followReads(t);
+    const gathered = await ask();
+    assert.deepEqual([gathered.count, gathered.more, seen.values, seen.heads], [100, true, 90, 0]);
+    await member.isIdle();
+    takeSpareMemory(t);
+    seen.bytes = 0;
+    assert.deepEqual(await ask(), gathered);
+    assert.deepEqual(seen, { values: 180, heads: 50, bytes: 4 * MIB });
+    await member.isIdle();
+  });
+}
+
+test("E40: a service of an earlier release, which encodes nothing, gives the same range", async (t) => {
+  const ask = () => must(member.connect(), "Range", { ...under("v/"), limit: 90 });
+  const expected = await ask();
+  takeSpareMemory(t);
+  onPages(t, ({ keysOnly = false, revision, view }, read) => read({ keysOnly, revision, view }));
+  assert.deepEqual(await ask(), expected);
+});
+
+test("E40: a range breaks off if a page is refused after its first bytes", async (t) => {
+  takeSpareMemory(t);
+  let isMeasured = false;
+  onPages(t, async (options, read) => {
+    if (isMeasured) throw new CaucusError("permission_denied", "the right has ended");
+    isMeasured = options.keysOnly === true;
+    return read(options);
+  });
+  await using raw = await connectRaw(member.port);
+  const call = raw.open("Range");
+  call.send(under("v/"));
+  assert.equal(await call.status(), "reset 2");
+  isMeasured = false;
+  const body = JSON.stringify({ key: btoa("v/"), range_end: btoa("v0") });
+  const answer = await fetch(`http://127.0.0.1:${member.port}/v3/kv/range`, {
+    method: "POST",
+    body,
+  });
+  await assert.rejects(answer.text(), /terminated/);
+  await member.isIdle();
+});
+
+test("E40: a range beyond 2 GiB is refused before its first byte", async (t) => {
+  takeSpareMemory(t);
+  onPages(t, async (options, read) => {
+    const page = await read(options);
+    if (options.keysOnly) Object.assign(Object(page.encoded?.page), { length: 2 ** 31 });
+    return page;
+  });
+  await assert.rejects(must(member.connect(), "Range", under("v/")), /at most 2147483647 bytes/);
+});
+
+test("H150: equal ranges are read once, and sorted ones need no spare memory", async (t) => {
+  const [client, seen] = [member.connect(), followReads(t)];
+  await Promise.all(Array.from({ length: 10 }, () => must(client, "Range", under("k/"))));
+  assert.equal(seen.values, 1_600);
+  takeSpareMemory(t);
+  const sorted = [50, 51, 52].map((limit) =>
+    must(client, "Range", { ...under("v/"), sort_order: "DESCEND", limit }),
+  );
+  assert.deepEqual(
+    (await Promise.all(sorted)).map(({ kvs }) => kvs?.length),
+    [50, 51, 52],
+  );
+  await member.isIdle();
+});
+
+for (const method of ["Range", "RangeStream"]) {
+  test(`H43: 1,500 calls of ${method} at once are all answered, and read no value twice`, async (t) => {
+    await using raw = await connectRaw(member.port);
+    const seen = followReads(t);
+    const ends = numbered("k/", 1_500).map((key) => {
+      const call = raw.open(method);
+      call.send({ ...under("k/"), key, limit: 70 });
+      call.stream.end();
+      return call.status();
+    });
+    assert.deepEqual(new Set(await Promise.all(ends)), new Set(["(0)"]));
+    assert.equal(seen.values, 1_500 * 70);
+    assert.ok(seen.bytes <= 72 * MIB, `${seen.bytes} bytes were held`);
+    await member.isIdle();
+  });
+}
+
+test("H43: lists of one page pass the long ones that wait for a slot", async () => {
+  await using raw = await connectRaw(member.port);
+  const { lists } = member.server.budgets;
+  for (let at = 0; at < 10; at++) raw.open("RangeStream").send(under("v/"));
+  await eventually("two wait", () => lists.waiting === 2);
+  for (const limit of [1, 50, 1_000])
+    assert.equal(
+      (await must(member.connect(), "Range", { ...under("k/"), limit })).kvs?.length,
+      limit,
+    );
+  assert.deepEqual([lists.waiting, lists.ended], [2, 0]);
+});
+
+test("E40: a streamed range keeps its revision through a compaction", async (t) => {
+  takeSpareMemory(t);
+  await using raw = await connectRaw(member.port);
+  const call = raw.open("Range");
+  call.send(under("v/"));
+  await once(call.stream, "response");
+  const revision = await putAll(member, ["v/000099", "v/new"]);
+  await member.node.service.write({ kind: "compact", revision });
+  const { value } = await call.answers().next();
+  assert.deepEqual(
+    value?.kvs?.map((each) => each.value?.length),
+    Array(100).fill(100_000),
+  );
+});
