@@ -11,6 +11,7 @@ import { benchDashboard } from "./dashboard-bench.ts";
 import { benchDeletes } from "./deletes-bench.ts";
 import { benchElections } from "./elections-bench.ts";
 import { benchEngines } from "./engines-bench.ts";
+import { benchHeavy } from "./everyday/heavy-bench.ts";
 import { benchKubernetes } from "./everyday/kubernetes-bench.ts";
 import { benchLists } from "./everyday/lists-bench.ts";
 import { benchRest } from "./everyday/rest-bench.ts";
@@ -62,6 +63,7 @@ const COMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<voi
   "gossip-burst": benchGossipBurst,
   "grpc-layers": benchGrpcLayers,
   floor: benchFloor,
+  heavy: benchHeavy,
   kubernetes: benchKubernetes,
   large: benchLarge,
   lists: benchLists,

@@ -55,7 +55,7 @@ export class BulkReader implements Disposable {
 
   /** Gives each message of the answer to `take`, until that returns true. It must not keep the bytes. */
   call(
-    method: "KV/Range" | "Watch/Watch",
+    method: "KV/Range" | "Maintenance/Snapshot" | "Watch/Watch",
     request: Uint8Array,
     take: (message: Uint8Array) => boolean,
   ): Promise<void> {
@@ -67,7 +67,7 @@ export class BulkReader implements Disposable {
     this.#socket.write(
       Buffer.concat([
         frame(HEADERS, END_HEADERS, head, this.#stream),
-        frame(DATA, method === "KV/Range" ? END_STREAM : 0, data, this.#stream),
+        frame(DATA, method === "Watch/Watch" ? 0 : END_STREAM, data, this.#stream),
       ]),
     );
     return new Promise((resolve, reject) => {

@@ -21,6 +21,8 @@ interface RunOptions {
   readonly runs: string;
   /** The engine of Caucus. */
   readonly storage?: string | undefined;
+  /** The `--memory-mb` of Caucus. */
+  readonly "memory-mb"?: string | undefined;
   readonly build?: string | undefined;
   readonly "no-etcd"?: boolean | undefined;
 }
@@ -118,7 +120,9 @@ export async function compareFresh(
   run: (turn: Turn) => Promise<void>,
 ): Promise<void> {
   const runs = readCount("--runs", options.runs, 100);
-  const flags = options.storage === undefined ? [] : ["--storage", options.storage];
+  const flags = (["storage", "memory-mb"] as const).flatMap((name) =>
+    options[name] === undefined ? [] : [`--${name}`, options[name]],
+  );
   const compare = async (...others: readonly (readonly [string, Start])[]): Promise<void> => {
     const own: Start = (size) => startCaucus(ownName(), undefined, [], size, flags);
     const sides = [[ownName(), own] as const, ...others].map(([name, start]) => ({

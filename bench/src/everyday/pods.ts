@@ -10,9 +10,6 @@ export const PREFIX = "/registry/pods/";
 export const PREFIX_END = "/registry/pods0";
 export const NAMESPACES = 200;
 const PUTS_PER_TRANSACTION = 100;
-const VALUE_BYTES = 1_000;
-/** The rest of a value is zeros. */
-const RANDOM_BYTES = 333;
 /** The contents of one value in this many are compared. */
 const SAMPLE = 97;
 const KEY_BYTES: number = keyOf(0).length;
@@ -26,19 +23,23 @@ export function keyOf(pod: number): string {
 export class Pods {
   readonly count: number;
   readonly keys: Buffer;
+  readonly valueBytes: number;
+  /** A third of each value. The rest is zeros. */
   readonly #random: Buffer;
   readonly #transactions: Buffer[][] = [];
 
   /** `count` is a multiple of `NAMESPACES`. */
-  constructor(count: number) {
+  constructor(count: number, valueBytes = 1_000) {
+    this.valueBytes = valueBytes;
     this.count = count;
     this.keys = Buffer.from(Array.from({ length: count }, (_, pod) => keyOf(pod)).join(""));
-    this.#random = randomBytes(count * RANDOM_BYTES);
+    this.#random = randomBytes(count * Math.floor(valueBytes / 3));
   }
 
   value(pod: number, version: number): Buffer {
-    const start = ((pod + (version * this.count) / 2) % this.count) * RANDOM_BYTES;
-    return Buffer.concat([this.#random.subarray(start, start + RANDOM_BYTES)], VALUE_BYTES);
+    const bytes = this.#random.length / this.count;
+    const start = ((pod + (version * this.count) / 2) % this.count) * bytes;
+    return Buffer.concat([this.#random.subarray(start, start + bytes)], this.valueBytes);
   }
 
   transactions(version: number): readonly Buffer[] {
@@ -80,18 +81,17 @@ export class StoredPods {
   }
 
   /** Reads pages as Kubernetes does. A limit of 0 asks for all keys at once. */
-  async list(reader: BulkReader, limit: number): Promise<void> {
+  async list(reader: BulkReader, limit: number, keysOnly = false): Promise<void> {
     const { count } = this.#pods;
-    const [page, perNamespace] = [new Fields(), count / NAMESPACES];
-    const podAt = (place: number): number =>
-      (place % perNamespace) * NAMESPACES + Math.floor(place / perNamespace);
+    const [page, podAt] = [new Fields(), this.#podAt];
     let listed = 0;
     const take = (field: number): void => {
-      if (field === 2) this.#check(page, 2, podAt(listed++), this.#firstRevisions.length);
+      if (field === 2) this.#check(page, 2, podAt(listed++), this.#firstRevisions.length, keysOnly);
     };
     for (let revision = 0; listed < count; ) {
       const [before, from] = [listed, listed === 0 ? PREFIX : `${keyOf(podAt(listed - 1))}\0`];
-      await reader.call("KV/Range", message(from, PREFIX_END, limit, revision), (bytes) => {
+      const request = message(from, PREFIX_END, limit, revision, 0, 0, 0, Number(keysOnly));
+      await reader.call("KV/Range", request, (bytes) => {
         page.read(bytes, take);
         revision ||= revisionOf(page);
         return true;
@@ -102,7 +102,18 @@ export class StoredPods {
     }
   }
 
-  /** Watches from the first revision, until the events of both versions have come. */
+  /** Reads the range of so many keys, from the one at position `first` on. */
+  async listPart(client: KvClient, first: number, keys: number): Promise<void> {
+    const [page, podAt] = [new Fields(), this.#podAt];
+    const request = message(keyOf(podAt(first)), `${keyOf(podAt(first + keys - 1))}\0`);
+    let next = first;
+    page.read(await client.call("Range", request), (field) => {
+      if (field === 2) this.#check(page, 2, podAt(next++), this.#firstRevisions.length);
+    });
+    assert(next === first + keys && page.number(4) === keys, "a list has a wrong length");
+  }
+
+  /** Watches from the first revision, until the events of all versions have come. */
   replay(reader: BulkReader): Promise<void> {
     const { count } = this.#pods;
     const [answer, event] = [new Fields(), new Fields()];
@@ -122,11 +133,18 @@ export class StoredPods {
     const create = message(PREFIX, PREFIX_END, first, undefined, undefined, 1);
     return reader.call("Watch/Watch", message(create), (bytes) => {
       assert(answer.read(bytes, take).number(4) === 0, "the watch was canceled");
-      return events === 2 * count;
+      return events === this.#firstRevisions.length * count;
     });
   }
 
-  #check(outer: Fields, field: number, pod: number, version: number): void {
+  /** The pod at a position in the order of the keys. */
+  readonly #podAt = (position: number): number => {
+    const perNamespace = this.#pods.count / NAMESPACES;
+    return (position % perNamespace) * NAMESPACES + Math.floor(position / perNamespace);
+  };
+
+  #check(outer: Fields, field: number, pod: number, version: number, keysOnly = false): void {
+    const valueBytes = keysOnly ? 0 : this.#pods.valueBytes;
     const record = this.#record.within(outer, field);
     const place = Math.floor(pod / PUTS_PER_TRANSACTION);
     assert(record.equals(1, this.#pods.keys, pod * KEY_BYTES, KEY_BYTES), "a key is out of place");
@@ -138,8 +156,8 @@ export class StoredPods {
     );
     assert(
       pod % SAMPLE === 0
-        ? record.equals(5, this.#pods.value(pod, version), 0, VALUE_BYTES)
-        : record.number(5) === VALUE_BYTES,
+        ? record.equals(5, this.#pods.value(pod, version), 0, valueBytes)
+        : record.number(5) === valueBytes,
       "a key has a wrong value",
     );
   }

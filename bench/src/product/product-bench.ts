@@ -7,6 +7,7 @@ import { writeFileSync } from "node:fs";
 import { availableParallelism, cpus } from "node:os";
 import { etcdVersion } from "@caucus/base/testing";
 import { type CountsTable, countBuild, printCounts } from "../counts/counts-bench.ts";
+import { benchHeavy } from "../everyday/heavy-bench.ts";
 import { benchLists, FIRST_ROWS } from "../everyday/lists-bench.ts";
 import { benchRest } from "../everyday/rest-bench.ts";
 import { startBare } from "./bare-system.ts";
@@ -25,6 +26,7 @@ export async function benchProduct(args: readonly string[]): Promise<void> {
   if (options.builds.length > 0) throw new Error(`unexpected argument ${options.builds[0]}`);
   if (options.hasAllRows && !args.includes("--hot")) {
     await benchLists(["--rows", FIRST_ROWS.join()]);
+    await benchHeavy([]);
     await benchRest([]);
   }
   const name = ownName();

@@ -1,0 +1,158 @@
+/** `npm run bench heavy`: heavy reads of one node, and what a small client notices of them. */
+import { type ChildProcess, fork } from "node:child_process";
+import { createHash } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { assert } from "@caucus/base";
+import { medianOf } from "../median.ts";
+import { peakMegabytes } from "../process-usage.ts";
+import { message } from "../product/etcd-calls.ts";
+import { quiet } from "../product/rounds.ts";
+import type { System } from "../product/system.ts";
+import { BulkReader } from "./bulk-reader.ts";
+import { Fields, revisionOf } from "./fields.ts";
+import { compareFresh, RUN_OPTIONS, readRows, type Turn } from "./fresh-runs.ts";
+import { KvClient } from "./kv-client.ts";
+import { portOf } from "./lists-bench.ts";
+import { Pods, StoredPods } from "./pods.ts";
+
+const KEYS = 100_000;
+const QUIET_MS = 3_000;
+const MB = 1_000_000;
+
+interface Scene {
+  readonly stored: StoredPods;
+  readonly client: KvClient;
+  /** A further connection, for messages of about this size. */
+  readonly connect: (bytes: number) => BulkReader;
+  /** Call this once, with what is measured. */
+  readonly time: (title: string, work: () => Promise<unknown>) => Promise<void>;
+}
+
+const ROWS = {
+  pages({ connect, stored, time }: Scene): Promise<void> {
+    const readers = [1, 2, 3].map(() => connect(22 * MB));
+    return time("three clients list all, in pages of 10,000", () =>
+      Promise.all(readers.map((reader) => stored.list(reader, 10_000))),
+    );
+  },
+  lists: (scene: Scene): Promise<void> =>
+    scene.time("600 lists of 500 keys, eight at a time", () => listParts(scene, 600, 8)),
+  burst: (scene: Scene): Promise<void> =>
+    scene.time("1,000 such lists at once", () => listParts(scene, 1_000, 1_000)),
+  names({ connect, stored, time }: Scene): Promise<void> {
+    const reader = connect(6 * MB);
+    return time("all names, ten times", async () => {
+      for (let left = 10; left > 0; left--) await stored.list(reader, 0, true);
+    });
+  },
+  backup({ connect, time }: Scene): Promise<void> {
+    const [reader, answer, hash] = [connect(MB), new Fields(), createHash("sha256")];
+    let bytes = 0;
+    // The call fails unless a last message has the hash of all before it.
+    return time("a backup", () =>
+      reader.call("Maintenance/Snapshot", message(), (taken) => {
+        const blob = answer.read(taken).bytes(3);
+        if (blob.length === 32 && hash.copy().digest().equals(blob)) return bytes > 666 * KEYS;
+        hash.update(blob);
+        bytes += blob.length;
+        return false;
+      }),
+    );
+  },
+  async hash({ client, time }: Scene): Promise<void> {
+    const request = message(revisionOf(await client.ask("Range", message("none"))));
+    const hashes = new Set<number>();
+    const ask = async (): Promise<unknown> =>
+      hashes.add((await client.ask("HashKV", request)).number(2));
+    await time("hashkv", ask);
+    await ask();
+    assert(hashes.size === 1 && !hashes.has(0), "writes have changed the hash of a revision");
+  },
+  replay({ connect, stored, time }: Scene): Promise<void> {
+    const reader = connect(110 * MB);
+    return time("a watch replays 100,000 events of 1,000 bytes", () => stored.replay(reader));
+  },
+} as const;
+type Row = keyof typeof ROWS;
+
+export async function benchHeavy(args: readonly string[]): Promise<void> {
+  const text = { type: "string" } as const;
+  const options = { rows: text, storage: text, "memory-mb": text, ...RUN_OPTIONS };
+  const { values } = parseArgs({ args: [...args], options });
+  const rows = readRows(Object.keys(ROWS) as Row[], values.rows);
+  const stores = [
+    { pods: new Pods(KEYS, 2_000), rows: rows.filter((row) => row !== "replay") },
+    { pods: new Pods(KEYS), rows: rows.filter((row) => row === "replay") },
+  ].filter((store) => store.rows.length > 0);
+  await compareFresh("one node, 100,000 values of 2,000 bytes", values, async (turn) => {
+    const [peaks, quietsMs]: [number[], number[]] = [[], []];
+    for (const store of stores) {
+      await turn.withSystem(1, async (system) => {
+        quietsMs.push(await runRows(turn, system, store.pods, store.rows));
+        peaks.push(peakMegabytes(system.nodes[0]?.pid ?? 0));
+      });
+    }
+    turn.note("the bystander on a quiet node, median ms", Math.min(...quietsMs));
+    turn.note("peak memory, MB", Math.max(...peaks));
+  });
+}
+
+/** Returns the bystander's quiet median. It is taken last, because code that is still cold would raise it. */
+async function runRows(
+  turn: Turn,
+  system: System,
+  pods: Pods,
+  rows: readonly Row[],
+): Promise<number> {
+  using client = new KvClient(portOf(system));
+  const stored = new StoredPods(pods);
+  await stored.write(client, pods.transactions(1));
+  const bystander = fork(new URL("bystander-process.js", import.meta.url), [`${portOf(system)}`]);
+  const readers: BulkReader[] = [];
+  const connect = (bytes: number): BulkReader =>
+    readers[readers.push(new BulkReader(portOf(system), bytes)) - 1] as BulkReader;
+  const beside = async (work: () => Promise<unknown>): Promise<number[]> => {
+    await quiet(system);
+    bystander.send("begin");
+    const working = work().then(() => bystander.send("end"));
+    return (await Promise.all([reportOf(bystander), working]))[0];
+  };
+  try {
+    await reportOf(bystander);
+    for (const row of rows) {
+      const time: Scene["time"] = async (title, work) => {
+        const putsMs = await beside(() => turn.attempt(system, `${title}, ms`, work));
+        turn.note(`the bystander beside \`${row}\`, median ms`, medianOf(putsMs));
+        turn.note(
+          `the bystander beside \`${row}\`, p99 ms`,
+          putsMs[Math.ceil(0.99 * putsMs.length) - 1] as number,
+        );
+      };
+      await ROWS[row]({ client, connect, stored, time });
+    }
+    return medianOf(await beside(() => sleep(QUIET_MS)));
+  } finally {
+    bystander.kill();
+    for (const reader of readers) reader[Symbol.dispose]();
+  }
+}
+
+function reportOf(bystander: ChildProcess): Promise<number[]> {
+  return new Promise((resolve, reject) => {
+    const failed = (): void => reject(new Error("a call of the bystander has failed"));
+    bystander.once("exit", failed).once("message", (putsMs: number[]) => {
+      bystander.off("exit", failed);
+      resolve(putsMs);
+    });
+  });
+}
+
+/** No two ranges are equal, so no answer can be shared, and those that follow each other lie far apart. */
+async function listParts({ client, stored }: Scene, lists: number, atOnce: number): Promise<void> {
+  let next = 0;
+  const loop = async (): Promise<void> => {
+    while (next < lists) await stored.listPart(client, (next++ * 38_459) % (KEYS - 500), 500);
+  };
+  await Promise.all(Array.from({ length: atOnce }, loop));
+}
