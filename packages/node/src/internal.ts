@@ -11,7 +11,6 @@ export {
 } from "./api/consul-reads.ts";
 export type { PartialWatch } from "./api/key-watch.ts";
 export type { RequestTicket } from "./api/kv-service.ts";
-export type { PageEncoding, PageFormat } from "./api/page-format.ts";
 export { aclPrincipalOf } from "./auth/acl-principal.ts";
 export { EXPIRY_WARNING_MS_MAX } from "./auth/expiring-credentials.ts";
 export { anonymousStanding, type Standing, standingOf } from "./auth/standing.ts";
@@ -36,4 +35,5 @@ export {
   RETRY_FOR_HEADER,
   TRY_ANOTHER_HEADER,
 } from "./requests/agent-headers.ts";
+export type { PageEncoding, PageFormat } from "./runtime/page-format.ts";
 export { Readers } from "./runtime/readers.ts";

@@ -18,11 +18,11 @@ import type {
 } from "@caucus/kv";
 import type { Configuration, LogIndex, Member, MemberKey, Term } from "@caucus/raft";
 import type { WorkOwner } from "../runtime/fair-queue.ts";
+import type { PageEncoding } from "../runtime/page-format.ts";
 import type { Readers } from "../runtime/readers.ts";
 import type { KeyWatch, WatchRequest, WatchSink } from "./key-watch.ts";
 import type { Leases } from "./lease-service.ts";
 import type { MemberSurvey } from "./member-report.ts";
-import type { PageEncoding } from "./page-format.ts";
 
 /**
  * `linearizable`: sees every write acknowledged before the call. `local`: sees what this node has

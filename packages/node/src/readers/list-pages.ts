@@ -9,9 +9,9 @@ import {
 import { entriesOf, type FoundPage, findPage } from "@caucus/kv/internal";
 import type { Loadable } from "@caucus/storage/internal";
 import type { KeyListing, ListOptions } from "../api/kv-service.ts";
-import type { PageEncoding } from "../api/page-format.ts";
 import { checkRevision } from "../replica/state-reads.ts";
 import type { NodeContext } from "../runtime/node-context.ts";
+import type { PageEncoding } from "../runtime/page-format.ts";
 import { PACKED_ENTRIES, unpackEntries } from "./packed-records.ts";
 
 /** Such a page takes about as long as the way to a thread and back. */

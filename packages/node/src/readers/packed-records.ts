@@ -2,7 +2,7 @@
 import { ByteReader, ByteWriter } from "@caucus/base";
 import { decodeRecord, encodeRecord, type KeyEntry } from "@caucus/kv";
 import type { RevisionMessage, WatchEvent } from "../api/key-watch.ts";
-import type { PageFormat } from "../api/page-format.ts";
+import type { PageFormat } from "../runtime/page-format.ts";
 
 const HEAD_BYTES = 32;
 const NO_RECORD = new Uint8Array(0);
