@@ -4,6 +4,7 @@ import { type IncomingMessage, request } from "node:http";
 import { request as requestByTls } from "node:https";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Endpoint } from "@caucus/cli/testing";
 
 export const PREFIX = "by/";
@@ -35,10 +36,11 @@ export class Connection {
   }
 
   /** Unless the status is 200, rejects with a message that begins with it. */
-  async open(line: string, body?: unknown): Promise<IncomingMessage> {
+  async open(line: string, body?: unknown, accept = "*/*"): Promise<IncomingMessage> {
     const { apiAddress, tls } = this.#node;
     const [method, path] = line.split(" ");
     const headers = {
+      accept,
       "content-type": "application/json",
       ...(this.#token && { authorization: `Bearer ${this.#token}` }),
     };
@@ -56,6 +58,8 @@ export class Connection {
 export interface Api {
   put(at: Connection, key: string): Promise<unknown>;
   get(at: Connection, key: string, isLocal?: boolean): Promise<string | undefined>;
+  /** All keys of a prefix, in one local read. */
+  list(at: Connection, prefix: string): Promise<(readonly [key: string, value: string])[]>;
   /** Returns the id of a lease or session. */
   grant(at: Connection): Promise<string>;
   renew(at: Connection, id: string): Promise<boolean>;
@@ -75,6 +79,12 @@ const own: Api = {
   put: (at, key) => at.ask("POST /api/write", { key, value: key }),
   get: async (at, key, isLocal) =>
     (await at.ask(`GET /api/${isLocal ? "read" : "consistent_read"}/${key}`)).value,
+  async list(at, prefix) {
+    const line = `GET /api/kv?prefix=${prefix}&consistency=local`;
+    const lines = (await text(await at.open(line, undefined, "application/x-ndjson"))).trim();
+    const all = lines.split("\n").map((each) => JSON.parse(each));
+    return all.filter(({ key }) => key).map(({ key, value }) => [key, value]);
+  },
   grant: async (at) => (await at.ask("POST /api/leases", { ttl_ms: TTL_SECONDS * 1_000 })).id,
   renew: (at, id) =>
     at.ask(`POST /api/leases/${id}/keep-alive`, {}).then(Boolean, otherwise(404, false)),
@@ -97,6 +107,11 @@ const etcd: Api = {
   async get(at, key, serializable) {
     const { kvs } = await at.ask("POST /v3/kv/range", { key: btoa(key), serializable });
     return kvs && atob(kvs[0].value);
+  },
+  async list(at, prefix) {
+    const range = { key: btoa(prefix), range_end: btoa(`${prefix}~`), serializable: true };
+    const { kvs = [] } = await at.ask("POST /v3/kv/range", range);
+    return kvs.map(({ key = "", value = "" }) => [atob(key), atob(value)]);
   },
   grant: async (at) => (await at.ask("POST /v3/lease/grant", { TTL: TTL_SECONDS })).ID,
   renew: async (at, ID) => (await at.ask("POST /v3/lease/keepalive", { ID })).result.TTL > 0,
@@ -125,12 +140,17 @@ const consul: Api = {
     at
       .ask(`GET /v1/kv/${key}?${isLocal ? "stale" : "consistent"}`)
       .then(([{ Value }]) => atob(Value), otherwise(404, undefined)),
+  async list(at, prefix) {
+    const all = await at.ask(`GET /v1/kv/${prefix}?recurse&stale`).catch(otherwise(404, []));
+    return all.map(({ Key = "", Value = "" }) => [Key, atob(Value)]);
+  },
   grant: async (at) =>
     (await at.ask("PUT /v1/session/create", { TTL: `${TTL_SECONDS}s`, Checks: [] })).ID,
   renew: (at, id) => at.ask(`PUT /v1/session/renew/${id}`, {}).then(Boolean, otherwise(404, false)),
   tryLock: (at, id, name) => at.ask(`PUT /v1/kv/${name}?acquire=${id}`, ""),
   async *watch(at, after) {
-    for (let index = after; ; ) {
+    // Like Consul's own watches, this one pauses. A list for every write would take all processor time.
+    for (let index = after; ; await sleep(250)) {
       const answer = await at.open(`GET /v1/kv/${PREFIX}?recurse&stale&index=${index}`);
       const all: { Key: string; ModifyIndex: number }[] = JSON.parse(await text(answer));
       for (const { Key, ModifyIndex } of all.sort((a, b) => a.ModifyIndex - b.ModifyIndex))

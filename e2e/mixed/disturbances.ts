@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@caucus/base/testing";
 import { ask, clusterView, type NodeProcess } from "@caucus/cli/testing";
 import { APIS, Connection } from "./apis.ts";
-import type { Scene } from "./scene.ts";
+import { hadOutage, type Scene } from "./scene.ts";
 
 const PATIENCE_MS = 120_000;
 /** An agent avoids a member that has failed for some seconds, and gossip must see it again. */
@@ -21,7 +21,7 @@ function retried<Value>(what: string, attempt: () => Promise<Value>) {
 }
 
 /** Puts keys below `old/`, until there are so many or the disks are full. */
-export async function fill({ cluster, valueBytes }: Scene, keys: number): Promise<void> {
+export async function fill({ cluster, oldKeys, valueBytes }: Scene, keys: number): Promise<void> {
   const length = Math.min(500, 250_000 / valueBytes);
   for (let first = 0; first < keys; first += length) {
     const success = Array.from({ length }, (_, n) => ({
@@ -37,16 +37,18 @@ export async function fill({ cluster, valueBytes }: Scene, keys: number): Promis
       );
     });
     if (answered === 507) return;
+    oldKeys.push(...success.map(({ key }) => key));
   }
 }
 
-async function deleteOld({ cluster }: Scene, node: NodeProcess): Promise<void> {
+async function deleteOld(scene: Scene, node: NodeProcess): Promise<void> {
+  scene.isDeleting = true;
   await retried("the old keys are deleted", async () => {
     const json = { success: [{ op: "delete", prefix: "old/" }] };
     const { body, status } = await ask(node, "/api/txn?timeout_ms=25000", { json });
     if (Object(body).reason !== "deletion_too_large")
       assert.equal(status, 200, JSON.stringify(body));
-    else await cluster.caucus("kv", "delete", "--prefix", "old/", "--in-pieces");
+    else await scene.cluster.caucus("kv", "delete", "--prefix", "old/", "--in-pieces");
   });
 }
 
@@ -65,11 +67,17 @@ async function compact(node: NodeProcess): Promise<void> {
   });
 }
 
-async function outage(scene: Scene, breaks: string[], cause: () => Promise<void>): Promise<void> {
+async function outage(
+  scene: Scene,
+  node: NodeProcess,
+  breaks: string[],
+  cause: () => Promise<void>,
+): Promise<void> {
   const window = { breaks, untilMs: Number.POSITIVE_INFINITY };
   scene.outages.push(window);
   await cause();
-  await retried("there is a leader again", () => scene.cluster.members.leader());
+  // That read succeeds once there is a leader, and the node has caught up with it.
+  await revisionAt(node);
   window.untilMs = performance.now() + AFTERMATH_MS;
 }
 
@@ -80,12 +88,51 @@ export async function backUp(scene: Scene): Promise<void> {
   });
 }
 
+/** Lists old keys in each API, at a member and at the agent. Only an outage may fail a list. */
+async function listOld(scene: Scene, node: NodeProcess, prefix: string): Promise<void> {
+  const { cluster, etcdPorts, token, valueBytes } = scene;
+  const posts = [node, ...cluster.agents].flatMap(
+    (to) =>
+      [
+        [APIS.own, to],
+        [APIS.consul, to],
+      ] as const,
+  );
+  const lists = [...posts, [APIS.etcd, etcdPorts[node.label - 1] ?? node] as const].map(
+    async ([api, to]) => {
+      const beganMs = performance.now();
+      const pairs = await api
+        .list(new Connection(to, token, new AbortController().signal), prefix)
+        .catch((thrown) => {
+          if (!hadOutage(scene, beganMs)) scene.violations.add(`a list has failed: ${thrown}`);
+          return undefined;
+        });
+      // Old keys are deleted all at once, or from the first on. So each revision has the last ones, or none.
+      const all = scene.oldKeys.filter((key) => key.startsWith(prefix));
+      const expected = all.slice(all.length - (pairs?.length ?? 0));
+      const isWrong = pairs?.some(
+        ([key, value], at) => key !== expected[at] || value.length !== valueBytes,
+      );
+      if (isWrong || (pairs && pairs.length < all.length && !scene.isDeleting))
+        scene.violations.add(`a list of ${prefix} is not that of any revision`);
+    },
+  );
+  await Promise.all(lists);
+}
+
 export const DISTURBANCES: Readonly<Record<string, Disturbance>> = {
   deletion: deleteOld,
   async compaction(_scene, node) {
     for (let count = 0; count < 50; count++) await Promise.all([compact(node), sleep(100)]);
   },
   backup: backUp,
+  async burst(scene, node) {
+    const prefixes = Array.from({ length: 60 }, (_, at) => `old/${10_000 + at}`);
+    await Promise.all(prefixes.map((prefix) => listOld(scene, node, prefix)));
+  },
+  async "long lists"(scene, node) {
+    for (let left = 3; left > 0; left--) await listOld(scene, node, "old/");
+  },
   /** The disks are full when the disturbances begin, and this is the operator's answer. */
   async "full disk"(scene, node) {
     await deleteOld(scene, node);
@@ -114,13 +161,13 @@ export const DISTURBANCES: Readonly<Record<string, Disturbance>> = {
     );
   },
   kill: (scene, node) =>
-    outage(scene, [`node-${node.label}`, "agent"], async () => {
+    outage(scene, node, [`node-${node.label}`, "agent"], async () => {
       await node.kill();
       await node.start();
     }),
   // The last pause is long enough for an election. An agent gives up a member that gossip takes for dead.
   pause: (scene, node) =>
-    outage(scene, ["agent"], async () => {
+    outage(scene, node, ["agent"], async () => {
       for (const pauseMs of [500, 500, 500, 2_500]) {
         node.signal("SIGSTOP");
         await sleep(pauseMs);

@@ -31,6 +31,9 @@ export interface Scene extends SetUp {
   readonly token: string;
   /** The keys whose writes were acknowledged. Each is written once, with its name as the value. */
   readonly acknowledged: string[];
+  readonly oldKeys: string[];
+  /** Whether a deletion of those has begun. */
+  isDeleting?: boolean;
   readonly outages: Outage[];
   readonly violations: Set<string>;
   /** The keys that `backupFile` must have. */
@@ -64,6 +67,7 @@ export async function startScene(t: TestContext, setUp: SetUp): Promise<Scene> {
     etcdPorts: etcd.map((apiAddress) => ({ apiAddress, tls: first.tls })),
     token: setUp.hasSecret ? await cluster.token("app", "read,write,delete=*", "lock=*") : "",
     acknowledged: [],
+    oldKeys: [],
     outages: [],
     violations: new Set(),
     backupFile: `${cluster.members.secretFile}.backup`,
