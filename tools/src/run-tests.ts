@@ -1,7 +1,7 @@
 /** Runs the compiled tests of one suite, in all workspaces. */
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { runWithOnlyLoopback } from "./only-loopback.ts";
 import { runInPieces } from "./run-in-pieces.ts";
@@ -56,13 +56,17 @@ async function main(): Promise<void> {
         entryOf(group, join(folder, `${place}.mjs`)),
       )
     : ordered;
+  const entry = (file: string): string =>
+    isLong && file.startsWith("e2e/dist/programs/") ? isolated(file, folder) : file;
   const report = new TestReport();
   const failuresFile = process.env[FAILURES_FILE];
   // Tests of this runner make runs that are meant to fail.
   delete process.env[FAILURES_FILE];
   const hasPassed = await (minutes === undefined
-    ? report.run(files, timeoutMs, jobs)
-    : runInPieces(files, { jobs, minutes, scale }, (file) => report.run([file], timeoutMs, 1)));
+    ? report.run(files.map(entry), timeoutMs, jobs)
+    : runInPieces(files, { jobs, minutes, scale }, (file) =>
+        report.run([entry(file)], timeoutMs, 1),
+      ));
   rmSync(folder, { recursive: true });
   report.print();
   if (failuresFile !== undefined && !hasPassed) appendFileSync(failuresFile, report.failures);
@@ -74,6 +78,17 @@ function entryOf(group: readonly string[], spare: string): string {
   if (group.length === 1) return group[0] as string;
   writeFileSync(spare, group.map((path) => `import "${pathToFileURL(path)}";\n`).join(""));
   return spare;
+}
+
+/** Returns a file that runs a test with only loopback. Other long tests need the network. */
+function isolated(file: string, folder: string): string {
+  const path = join(folder, `${basename(file)}.mjs`);
+  const lines = [
+    `import { runWithOnlyLoopback } from "${new URL("only-loopback.js", import.meta.url)}";`,
+    `process.exitCode = runWithOnlyLoopback(${JSON.stringify([process.execPath, file])});`,
+  ];
+  writeFileSync(path, lines.join("\n"));
+  return path;
 }
 
 function giveChildrenDeadline(timeoutMs: number): void {

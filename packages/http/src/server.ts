@@ -268,7 +268,7 @@ async function registerRoutes(
   registerKvRoutes(typed, context);
   registerTransactionRoutes(typed, context);
   registerLeaseRoutes(typed, context);
-  registerKeyList(typed);
+  registerKeyList(typed, server);
   registerHistoryRoutes(typed, context);
   registerClusterRoutes(typed, context);
   registerEventRoutes(typed, context, feed);

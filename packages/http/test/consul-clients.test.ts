@@ -183,6 +183,24 @@ test("H150: a crowd that waits on a prefix of several pages gets one body", asyn
   assert.ok(lists.mock.calls.filter(({ arguments: [, limit] }) => limit > 1).length <= 3);
 });
 
+test("a list of folders has every name once, and reads little of what is inside them", async (t) => {
+  const { service } = one.node;
+  const sizes = { a: 1, "a/": 1_000, a0: 1, "b/": 14, "c/": 1_000, "d/": 1_000, "e/": 15, f: 1 };
+  for (const [name, length] of Object.entries(sizes)) {
+    const keys = Array.from({ length }, (_, at) => Buffer.from(`folders/${name}${at || ""}`));
+    await service.write({
+      kind: "batch",
+      operations: keys.map((key) => ({ kind: "put", key, value: key })),
+    });
+  }
+  const lists = t.mock.method(service, "list");
+  const names = Object.keys(sizes).map((name) => `folders/${name}`);
+  assert.deepEqual(await json("kv/folders/?keys&separator=/"), names);
+  const pages = await Promise.all(lists.mock.calls.map(({ result }) => result));
+  const read = pages.reduce((sum, page) => sum + (page?.encoded?.keys ?? 0), 0);
+  assert.ok(read > 0 && read < 1_300, `${read} keys`);
+});
+
 test("H152: a change between the end of a wait and its read gets a new index", async (t) => {
   const { service } = one.node;
   const { list } = service;
@@ -212,13 +230,13 @@ test("a list that is too large to share is streamed, and an empty store has no n
   const get = async (query: string) =>
     (await fetch(`http://127.0.0.1:${own.port}/v1/kv/?${query}`)).json();
   assert.deepEqual(await get("keys"), []);
-  for (let at = 0; at < 13; at++)
+  for (let at = 0; at < 30; at++)
     await own.node.service.write({
       kind: "put",
       key: Buffer.from(`${at}`),
       value: Buffer.alloc(2 ** 20),
     });
-  assert.equal(Object(await get("recurse")).length, 13);
+  assert.equal(Object(await get("recurse")).length, 30);
 });
 
 test("V20: a check that is changed keeps its status, and its sessions", async () => {

@@ -65,24 +65,9 @@ test("H150: the waiters of one query share its body, though their copies would e
       change();
       const bodies = await Promise.all((await Promise.all(answers)).map((answer) => text(answer)));
       assert.equal(new Set(bodies).size, 1);
-      assert.deepEqual([JSON.parse(bodies[0] ?? "").length, seen.written], [1_000, 1_000]);
-    },
-    { registry },
-  );
-});
-
-test("H150: a body counts in the budget for as long as any client has not read it", async () => {
-  const { registry } = registryWith(2_000, ["t".repeat(10_000)]);
-  await withServer(
-    async (server) => {
-      const [first, second] = await Promise.all([open(server, ""), open(server, "")]);
-      assert.equal(JSON.parse(await text(first)).length, 2_000);
-      // The other body is refused, unless the second client has stalled for so long that it is cut off.
-      const other = await open(server, "passing=false");
-      if (other.statusCode === 200) await assert.rejects(text(second));
-      else assert.match(await text(other), /large responses that clients have not read/);
-      for (const answer of [second, other]) answer.destroy();
-      await eventually("room", async () => (await open(server, "")).destroy().statusCode === 200);
+      assert.equal(JSON.parse(bodies[0] ?? "").length, 1_000);
+      // The first 16 KiB show that the answer is long, and are written again.
+      assert.ok(seen.written <= 1_032, `${seen.written} entries were written`);
     },
     { registry },
   );

@@ -127,7 +127,7 @@ async function streamWhile(
   const { list: readPage } = api.service;
   let pages = 0;
   api.service.list = async (...options) => {
-    if (++pages === 2) await interfere();
+    if (options[1] > 1 && ++pages === 2) await interfere();
     return readPage(...options);
   };
   return (await api.get("/api/kv", NDJSON)).text.trimEnd().split("\n");

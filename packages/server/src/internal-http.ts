@@ -30,11 +30,10 @@ export {
   rangeOf,
   refuseBadEncoding,
   revisionOf,
-  type TextOrBase64,
   textBytes,
-  textOrBase64,
   valueBytes,
 } from "./http/key-value-input.ts";
+export { recipientOf, sendLong } from "./http/long-reply.ts";
 export { leaderLabel, raftStatus } from "./http/node-status.ts";
 export {
   addErrorHook,

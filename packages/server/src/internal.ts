@@ -13,7 +13,7 @@ export {
 } from "./admission/listener.ts";
 export type { RateLimit } from "./admission/rate-limiter.ts";
 export type { AnswerMemory, Recipient } from "./answers/answer-memory.ts";
-export type { Built, LongAnswer } from "./answers/long-answers.ts";
+export type { AnswerPlan, Built, LongAnswer } from "./answers/long-answers.ts";
 export { type ListSource, PagedList } from "./answers/paged-list.ts";
 export { refusedClientsOf } from "./auth/access-refusals.ts";
 export { type AuthChange, changeAuth } from "./auth/change-auth.ts";
@@ -21,9 +21,7 @@ export type { Passwords } from "./auth/passwords.ts";
 export type { Channel } from "./memory/memory-pool.ts";
 export { Reservation } from "./memory/reservation.ts";
 export type { Sample } from "./metrics/series.ts";
-export { KeyList } from "./streams/key-list.ts";
 export { hasChanged } from "./streams/wait-for-change.ts";
-export { CrowdPacer } from "./waits/crowd-pacer.ts";
 export { ELECTION_WAIT_MS, type LeaderContact } from "./waits/leader-contact.ts";
 export type { ReadLanes } from "./waits/read-lanes.ts";
 export { type Waits, waitsOf } from "./waits/waits.ts";

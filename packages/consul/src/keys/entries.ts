@@ -17,13 +17,17 @@ export function entryOf({ key, record }: KeyEntry): object {
 }
 
 /** The JSON of a body that shows these entries. Within a text, the quotes of a match would be escaped. */
-export function jsonOf(query: Query, body: unknown, entries: readonly KeyEntry[]): string {
+export function jsonOf(
+  query: Pick<Query, "json">,
+  body: unknown,
+  entries: readonly KeyEntry[],
+): string {
   const text = query.json(body);
   const hasFlags = entries.some(({ record }) => record.consul?.flags);
   return hasFlags ? text.replace(/("Flags": ?)"(\d+)"/g, "$1$2") : text;
 }
 
-export function arrayOf(query: Query, entries: readonly KeyEntry[]): string {
+export function arrayOf(query: Pick<Query, "json">, entries: readonly KeyEntry[]): string {
   return jsonOf(query, entries.map(entryOf), entries);
 }
 

@@ -1,11 +1,11 @@
 /** H152: how a blocking query on keys learns whether its answer has changed since its index. */
 
-import { LIST_LIMIT_MAX } from "@caucus/api";
 import { latin1 } from "@caucus/base";
 import { waitForChange } from "@caucus/server";
-import { hasChanged, KeyList } from "@caucus/server/internal";
+import { hasChanged, PagedList } from "@caucus/server/internal";
 import type { ConsulCall } from "../calls/routes.ts";
 import { BEYOND_WAIT_MS, inLane, waitAsAsked } from "../calls/waiting.ts";
+import { NEWEST_REVISION } from "./list-formats.ts";
 import type { ReadableKeys } from "./readable-keys.ts";
 
 /** Beyond this many characters of ranges, the answers that were asked for longest ago are forgotten. */
@@ -88,13 +88,14 @@ export class KeyWaits {
     const count = this.#counts.get(nameOf(keys, index));
     if (count === undefined) return undefined;
     this.answered(keys, index, count);
-    const list = new KeyList(keys, keys.range, { consistency: "local", keysOnly: true });
-    let found = 0;
-    for await (const page of list.pages(await list.first(LIST_LIMIT_MAX))) {
-      if (page.some(({ record }) => record.modRevision > index)) return undefined;
-      found += page.length;
-    }
-    return found === count ? list.revision : undefined;
+    const list = new PagedList({
+      keyValues: keys,
+      range: keys.range,
+      options: { consistency: "local", keysOnly: true },
+      encoding: { format: NEWEST_REVISION, argument: undefined },
+    });
+    while (!list.isDone) if ((await list.page()) > index) return undefined;
+    return list.keys === count ? list.revision : undefined;
   }
 }
 

@@ -1,10 +1,13 @@
 /** `/v1/kv`: the same keys as `/api/kv`. An index is a revision. An agent passes these requests on. */
-import { Readable } from "node:stream";
-import { LIST_LIMIT_MAX } from "@caucus/api";
 import { onKeys } from "@caucus/kv";
 import { keyAfter, type ReadOptions, VALUE_BYTES_MAX } from "@caucus/node";
-import { KeyList } from "@caucus/server/internal";
-import { oldKeyBytes, rangeOf, SMALL_ANSWER_BYTES } from "@caucus/server/internal/http";
+import {
+  oldKeyBytes,
+  rangeOf,
+  recipientOf,
+  SMALL_ANSWER_BYTES,
+  sendLong,
+} from "@caucus/server/internal/http";
 import { OF_BLOCKING } from "../calls/query.ts";
 import { readOptionsOf, tellIndex } from "../calls/reading.ts";
 import {
@@ -14,27 +17,21 @@ import {
   JSON_TYPE,
   setFiltered,
 } from "../calls/routes.ts";
-import { bodiesOf, bodyOfText } from "../calls/shared-bodies.ts";
 import { whileLed } from "../calls/waiting.ts";
 import { arrayOf, bufferOf } from "./entries.ts";
 import { KeyWaits } from "./key-waits.ts";
 import { put, remove } from "./key-writes.ts";
-import { ListBodies, textsOf } from "./list-bodies.ts";
+import { listPlan } from "./list-plan.ts";
 import { allKeys, type ReadableKeys, readableKeys } from "./readable-keys.ts";
 
 interface KeyContext extends ConsulContext {
   readonly waits: KeyWaits;
-  readonly lists: ListBodies;
 }
 
 export function registerKeys(routes: ConsulRoutes, context: ConsulContext): void {
   const config = {};
   const bodyLimit = Math.min(VALUE_BYTES_MAX, context.config.bodyLimitBytes);
-  const ofKeys = {
-    ...context,
-    waits: new KeyWaits(),
-    lists: new ListBodies(bodiesOf(context.server)),
-  };
+  const ofKeys = { ...context, waits: new KeyWaits() };
   // Consul also takes this misspelling, which its first versions had.
   const takes = [...OF_BLOCKING, "recurse", "keys", "separator", "seperator", "raw"];
   routes.add("GET kv/*", { config, takes }, async (call) => {
@@ -82,7 +79,7 @@ async function readNotBehind<Reading extends { readonly revision: number }>(
 
 async function readKey(call: ConsulCall, context: KeyContext): Promise<unknown> {
   const { query, reply, request, rest } = call;
-  const { server, waits } = context;
+  const { waits } = context;
   const key = oldKeyBytes(rest);
   const keys = (): ReadableKeys => allKeys(call, { from: key, to: keyAfter(key) });
   const { index } = query.blocking();
@@ -106,20 +103,43 @@ async function readKey(call: ConsulCall, context: KeyContext): Promise<unknown> 
   }
   tellIndex(call, context, record.modRevision);
   if (query.has("raw")) return reply.type("application/octet-stream").send(bufferOf(record.value));
-  const write = (): string => arrayOf(query, [{ key, record }]);
-  reply.type(JSON_TYPE);
-  if (index === 0 || record.value.length <= SMALL_ANSWER_BYTES) return reply.send(write());
-  const [bodies, name] = [
-    bodiesOf(server),
-    `key ${record.modRevision} ${query.has("pretty")} ${rest}`,
-  ];
-  return bodies.send(call, bodies.kept(name) ?? bodies.keep(name, bodyOfText(write())));
+  if (index === 0 || record.value.length <= SMALL_ANSWER_BYTES)
+    return reply.type(JSON_TYPE).send(arrayOf(query, [{ key, record }]));
+  return sendLargeKey(call, context, key, record.modRevision);
+}
+
+/** H156: the key is read again for the whole crowd, so that those who wait for memory hold no value. */
+async function sendLargeKey(
+  call: ConsulCall,
+  context: KeyContext,
+  key: Uint8Array,
+  modRevision: number,
+): Promise<unknown> {
+  const { query, reply, request, rest } = call;
+  const answer = await context.server.longAnswers.get(recipientOf(reply), {
+    name: `key ${query.has("pretty")} ${rest}`,
+    revision: modRevision,
+    isCached: true,
+    async build({ pageBytes, scope }) {
+      const { record, revision } = await request.caller.keyValues.get(key, {
+        consistency: "local",
+      });
+      if (record === undefined) return { revision, pieces: [] };
+      if (scope === "page" && record.value.length > pageBytes) return undefined;
+      const pieces = [Buffer.from(arrayOf(query, [{ key, record }]))];
+      return { revision: record.modRevision, pieces };
+    },
+  });
+  await request.caller.require([onKeys("read", { key })]);
+  tellIndex(call, context, answer.built.revision);
+  if (answer.built.pieces.length === 0) return reply.code(404).send();
+  return sendLong(reply.type(JSON_TYPE), answer);
 }
 
 async function readList(call: ConsulCall, context: KeyContext): Promise<unknown> {
   const { query, reply, request, rest } = call;
   const { caller } = request;
-  const { lists, server, waits } = context;
+  const { server, waits } = context;
   const range = rangeOf(rest, undefined);
   const { index } = query.blocking();
   const barrier = () =>
@@ -131,39 +151,18 @@ async function readList(call: ConsulCall, context: KeyContext): Promise<unknown>
   const { revision } = await barrier();
   const keys = readableKeys(call, range);
   if (keys.filter !== "") setFiltered(reply);
-  const body = await lists.atLeast(revision, call, keys);
-  if (body.count === undefined) return streamList(call, context, keys, isQuiet);
-  if (body.revision > revision)
-    await caller.require(keys.parts.map((part) => onKeys("read", part)));
-  tellIndex(call, context, await waits.indexOf(call, keys, body, isQuiet));
-  if (body.count === 0 && !(rest === "" && query.has("keys"))) return reply.code(404).send();
-  return bodiesOf(server).send(call, body);
-}
-
-async function streamList(
-  call: ConsulCall,
-  context: KeyContext,
-  keys: ReadableKeys,
-  isQuiet: boolean,
-): Promise<unknown> {
-  const { caller, room } = call.request;
-  await room.holdPage();
-  const view = await caller.keyValues.openView(keys.parts[0] ?? keys.range);
-  try {
-    const options = { consistency: "local", view, keysOnly: call.query.has("keys") } as const;
-    const list = new KeyList(keys, keys.range, options);
-    const first = await list.first(LIST_LIMIT_MAX);
-    const index = await context.waits.indexOf(call, keys, { revision: list.revision }, isQuiet);
-    tellIndex(call, context, index);
-    const tally = { count: 0, newest: 0 };
-    const texts = textsOf(call, list, first, tally);
-    const body = Readable.from(texts, { objectMode: false, highWaterMark: 1 });
-    body.once("end", () => {
-      if (!list.hasSkipped) context.waits.answered(keys, index, tally.count);
+  const recipient = recipientOf(reply);
+  const answer = await server.longAnswers.get(recipient, listPlan(call, keys, revision));
+  const { built } = answer;
+  const { tally } = built;
+  await caller.require(keys.parts.map((part) => onKeys("read", part)));
+  const told = await waits.indexOf(call, keys, { revision: built.revision, ...tally }, isQuiet);
+  tellIndex(call, context, told);
+  if (tally.count === 0 && !(rest === "" && query.has("keys"))) return reply.code(404).send();
+  // The number of keys in a streamed list is known only at its end.
+  if (tally.count === undefined)
+    recipient.onClose(() => {
+      if (tally.count !== undefined && !tally.hasSkipped) waits.answered(keys, told, tally.count);
     });
-    return call.reply.type(JSON_TYPE).send(body.once("close", () => view.close()));
-  } catch (thrown) {
-    view.close();
-    throw thrown;
-  }
+  return sendLong(reply.type(JSON_TYPE), answer);
 }

@@ -6,7 +6,7 @@ import { aclOf } from "../calls/acl-checks.ts";
 import type { ConsulCall } from "../calls/routes.ts";
 
 /** The keys of a range, by the rights that a client had at one moment. Each read is judged again. */
-export interface ReadableKeys extends Pick<KeyValues, "list" | "watch"> {
+export interface ReadableKeys extends Pick<KeyValues, "list" | "openView" | "watch"> {
   readonly range: KeyRange;
   readonly parts: readonly KeyRange[];
   /** Empty if the client must be able to read the whole range. Otherwise it names the client's rules. */
@@ -32,10 +32,11 @@ export function readableKeys(call: ConsulCall, range: KeyRange): ReadableKeys {
           next: undefined,
           revision: (await keyValues.history(options)).revision,
         };
-      const { entries, next, revision } = await keyValues.list(part, limit, options);
+      const { encoded, entries, next, revision } = await keyValues.list(part, limit, options);
       const later = parts[at + 1] && commonPart(parts[at + 1] as KeyRange, wanted);
-      return { entries, next: next ?? later?.from, revision };
+      return { encoded, entries, next: next ?? later?.from, revision };
     },
+    openView: () => keyValues.openView(parts[0] ?? range),
     watch({ revision }, sink) {
       const [first = { from: range.from, to: keyAfter(range.from) }] = parts;
       const request: PartialWatch = {
@@ -55,6 +56,7 @@ export function allKeys({ request: { caller } }: ConsulCall, range: KeyRange): R
     parts: [range],
     filter: "",
     list: (wanted, limit, options) => keyValues.list(wanted, limit, options),
+    openView: () => keyValues.openView(range),
     watch: (request, sink) => keyValues.watch(request, sink),
   };
 }

@@ -1,4 +1,5 @@
 /** How a read of the catalog or of health is answered: rights, waiting, headers and the shared body. */
+
 import { type AclRights, aclAllows, spellingOf } from "@caucus/kv/internal";
 import {
   type Catalog,
@@ -10,13 +11,20 @@ import {
   type Topic,
 } from "@caucus/registry";
 import { entriesOfName, isImplicit, registeredName } from "@caucus/registry/internal";
-import { invalid, registryOf, userOf } from "@caucus/server/internal/http";
+import { invalid, recipientOf, registryOf, sendLong, userOf } from "@caucus/server/internal/http";
 import { OF_BLOCKING, type Query } from "../calls/query.ts";
+import { readOptionsOf } from "../calls/reading.ts";
 import type { ConsulContext } from "../calls/routes.ts";
-import { type ConsulCall, type ConsulRoutes, setFiltered, setIndex } from "../calls/routes.ts";
-import { bodiesOf } from "../calls/shared-bodies.ts";
+import {
+  type ConsulCall,
+  type ConsulRoutes,
+  JSON_TYPE,
+  setFiltered,
+  setIndex,
+} from "../calls/routes.ts";
 import { BEYOND_WAIT_MS } from "../calls/waiting.ts";
 import { compileFilter, type Filter, type Shape } from "../filter/compile-filter.ts";
+import { writePieces } from "./text-pieces.ts";
 
 /** An empty name stands for all services. */
 export type MayDiscover = (service: string) => boolean;
@@ -56,11 +64,10 @@ export function addRead(
   path: string,
   read: RegistryRead,
 ): void {
-  const { config, server } = context;
-  const bodies = bodiesOf(server);
+  const { config } = context;
   const takes = [...OF_BLOCKING, "filter", ...read.takes];
   routes.add(`GET ${path}`, { takes }, async (call) => {
-    const { query, reply, request, rest: name } = call;
+    const { query, request, rest: name } = call;
     if (read.of !== undefined && name === "") throw invalid(`the path must end with a ${read.of}`);
     const { registry } = registryOf(config);
     const user = userOf(request, config);
@@ -75,21 +82,52 @@ export function addRead(
       return { catalog: registry.catalog(), may, acl, query, filter, name, near };
     };
     await waitAsAsked(call, context, read, sceneNow, config.security && user.discoverable);
-    const scene = await sceneNow();
-    const { made } = await config.slices.call("ordinary", () => {
-      setIndex(reply, indexOf(read, scene), !registry.isCutOff, registry.sinceContactMs);
-      const isWhole = seesAll(read, scene);
-      if (!isWhole) setFiltered(reply);
-      // Even one who may read a service may be kept from another spelling of it.
-      const sight = scene.acl ? `rules ${scene.acl.id}` : isWhole && "all";
-      const key = sight
-        ? `${sight} ${stampOf(read, scene)} ${path} ${query.variant()} ${near}/${name}`
-        : undefined;
-      return { made: bodies.get(key, () => read.write(scene), request.standing) };
-    });
-    const body = await made;
-    return bodies.send(call, body);
+    return answerRead(call, context, path, read, sceneNow);
   });
+}
+
+/** H150: those who may see the same share an answer. One that waits for memory is written from a later scene. */
+async function answerRead(
+  call: ConsulCall,
+  context: ConsulContext,
+  path: string,
+  read: RegistryRead,
+  sceneNow: () => Promise<Scene>,
+): Promise<unknown> {
+  const { query, reply } = call;
+  const { config, server } = context;
+  const { registry } = registryOf(config);
+  const { slices } = config;
+  const asked = await sceneNow();
+  const [sight, stamp, index] = [sightOf(read, asked), stampOf(read, asked), indexOf(read, asked)];
+  const answer = await server.longAnswers.get(recipientOf(reply), {
+    name: sight && `${sight} ${stamp} ${path} ${query.variant()} ${asked.near}/${asked.name}`,
+    isCached: true,
+    async build(memory) {
+      const scene = await sceneNow();
+      return slices.callFor(readOptionsOf(call).ticket, "ordinary", async () => {
+        const isLater = stampOf(read, scene) !== stamp;
+        // The stamp of a service without instances comes back, so it must not name another answer.
+        const isPrivate = sightOf(read, scene) !== sight || (isLater && stamp === 0);
+        const laterIndex = isLater || isPrivate ? indexOf(read, scene) : undefined;
+        const pieces = await writePieces(read.write(scene), memory, slices);
+        return pieces && { revision: 0, pieces, isPrivate, laterIndex };
+      });
+    },
+  });
+  // H151: a right may have ended while another request was building the answer.
+  if (sightOf(read, await sceneNow()) !== sight && answer.built.isPrivate === false)
+    return answerRead(call, context, path, read, sceneNow);
+  setIndex(reply, answer.built.laterIndex ?? index, !registry.isCutOff, registry.sinceContactMs);
+  if (!seesAll(read, asked)) setFiltered(reply);
+  return sendLong(reply.type(JSON_TYPE), answer);
+}
+
+/** Names the rights that decide what an answer shows. Undefined if they have no name. */
+function sightOf(read: RegistryRead, scene: Scene): string | undefined {
+  // Even one who may read a service may be kept from another spelling of it.
+  if (scene.acl) return `rules ${scene.acl.id}`;
+  return seesAll(read, scene) ? "all" : undefined;
 }
 
 async function waitAsAsked(

@@ -21,12 +21,11 @@ import {
   oldKeyBytes,
   rangeOf,
   refuseBadEncoding,
-  type TextOrBase64,
-  textOrBase64,
   valueBytes,
 } from "@caucus/server/internal/http";
 import type { Dialect, RouteContext } from "../route-context.ts";
 import { listLimit } from "../routes/keys/json-keys.ts";
+import { type TextOrBase64, textOrBase64 } from "../routes/keys/record-json.ts";
 import { writeOptions } from "../schemas/request-options.ts";
 import type { TypedApp } from "../schemas/schema-types.ts";
 import { registerRaftClusterAdmin } from "./raft-cluster-admin.ts";

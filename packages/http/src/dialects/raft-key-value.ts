@@ -24,10 +24,10 @@ import {
   oldKeyBytes,
   problemOfThrown,
   raftStatus,
-  textOrBase64,
 } from "@caucus/server/internal/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Dialect, RouteContext } from "../route-context.ts";
+import { textOrBase64 } from "../routes/keys/record-json.ts";
 import { readOptions, writeOptions } from "../schemas/request-options.ts";
 import type { TypedApp } from "../schemas/schema-types.ts";
 import { errorAnswer } from "./raft-key-value-error.ts";

@@ -1,6 +1,6 @@
 import { LIST_LIMIT_MAX } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
-import { compareBytes } from "@caucus/kv";
+import { compareBytes, LIST_BYTES_MAX } from "@caucus/kv";
 import type { KeyListing, KeyRange, KeyValues, ListOptions } from "@caucus/node";
 import { type PageEncoding, SMALL_PAGE_KEYS } from "@caucus/node/internal";
 import type { AnswerMemory } from "./answer-memory.ts";
@@ -88,6 +88,15 @@ export class PagedList<Page> {
     this.#memory.recipient.onClose(() => view.close());
     this.#options = { ...this.#options, view };
     return this.#from([await this.page()]);
+  }
+
+  /** Like `whole`, but a slot takes the first page that has keys, of the largest size. */
+  async firstFilled(): Promise<Page | undefined> {
+    if (this.#memory?.scope !== "slot") return this.whole();
+    for (;;) {
+      const page = await this.page(LIST_BYTES_MAX);
+      if (this.keys > 0 || this.isDone) return page;
+    }
   }
 
   /** Leaves out the keys before `key`. Returns whether there were any. */

@@ -2,7 +2,7 @@
 export const TURN_BYTES: number = 256 * 1_024;
 /** Where other work makes the turns long, long answers keep a share of about this many bytes per ms. */
 const BYTES_PER_MS: number = 64 * 1_024;
-const TURN_BYTES_MAX: number = 2 * 1_024 * 1_024;
+const TURN_BYTES_MAX: number = 1_024 * 1_024;
 
 /**
  * H150: limits what all long answers together write in one turn of the event loop, because another

@@ -60,6 +60,5 @@ export interface OpenAnswer {
   readonly headersSent: boolean;
   setHeader(name: string, value: number): unknown;
   once(event: "close", listener: () => void): unknown;
-  prependOnceListener(event: "close", listener: () => void): unknown;
   off(event: "close", listener: () => void): unknown;
 }

@@ -1,5 +1,4 @@
 /** Checks keys, values, addresses and labels in requests, beyond what schemas can express. */
-import { isUtf8 } from "node:buffer";
 import { CaucusError, parseAddress } from "@caucus/base";
 import {
   compareBytes,
@@ -63,7 +62,7 @@ export function rangeOf(prefix: unknown, after: unknown): KeyRange {
 /** Where a page begins: behind the last key of the one before, if there was one. */
 export function firstAfter(
   after: string | undefined,
-  encoding: TextOrBase64["encoding"] = "utf-8",
+  encoding: "utf-8" | "base64" = "utf-8",
 ): Uint8Array {
   if (after === undefined) return new Uint8Array(0);
   return keyAfter(encodedValueBytes({ value: after, encoding }, "after", OLD_KEY_BYTES_MAX));
@@ -98,7 +97,7 @@ const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 
 /** Decodes and checks bytes in the form that {@link textOrBase64} returns. */
 export function encodedValueBytes(
-  { value, encoding }: TextOrBase64,
+  { value, encoding }: { readonly value: string; readonly encoding: "utf-8" | "base64" },
   field = "value",
   bytesMax: number = VALUE_BYTES_MAX,
 ): Uint8Array {
@@ -123,19 +122,6 @@ export function textBytes(text: unknown, field: string, bytesMax: number): Uint8
     throw invalid(`${field} must be valid Unicode, but has half of a surrogate pair`);
   }
   return bytes;
-}
-
-/** Bytes in a form that JSON can hold: text if they are valid UTF-8, else base64. */
-export interface TextOrBase64 {
-  readonly value: string;
-  readonly encoding: "utf-8" | "base64";
-}
-
-export function textOrBase64(bytes: Uint8Array): TextOrBase64 {
-  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  return isUtf8(buffer)
-    ? { value: buffer.toString("utf8"), encoding: "utf-8" }
-    : { value: buffer.toString("base64"), encoding: "base64" };
 }
 
 /** Checks the `host:port` of a node. */

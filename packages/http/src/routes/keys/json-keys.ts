@@ -9,10 +9,9 @@ import {
   readBodySchema,
   readPathSchema,
   readQuerySchema,
-  type StoredBody,
   writeSchema,
 } from "@caucus/api";
-import { type Caller, deleteKeys, type KeyRecord, putKey, type ReadOptions } from "@caucus/node";
+import { type Caller, deleteKeys, putKey, type ReadOptions } from "@caucus/node";
 import {
   encodedValueBytes,
   invalid,
@@ -21,13 +20,13 @@ import {
   oldKeyBytes,
   quote,
   revisionOf,
-  textOrBase64,
 } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
 import type { RouteContext } from "../../route-context.ts";
 import { timeoutOf, writeOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { toFlags } from "../txn/transaction-input.ts";
+import { attachedTo, storedBody } from "./record-json.ts";
 
 /** The key routes of `gossip-and-raft`, and variants of its reads for keys that do not fit in a path. */
 export function registerKvRoutes(app: TypedApp, context: RouteContext): void {
@@ -105,38 +104,10 @@ async function readKey(
   return Object.assign(storedBody(key, record), attachedTo(record));
 }
 
-export function attachedTo({
-  consul,
-  lease,
-}: KeyRecord): Pick<RecordBody, "lease" | "flags" | "holder"> {
-  return {
-    lease: lease === 0n ? undefined : String(lease),
-    flags: consul?.flags ? String(consul.flags) : undefined,
-    holder: consul?.holder || undefined,
-  };
-}
-
 /** Parses `?limit=` of a list. */
 export function listLimit(text: string | undefined): number {
   if (text === undefined) return LIST_LIMIT_DEFAULT;
   const limit = /^\d{1,6}$/.test(text) ? Number(text) : Number.NaN;
   if (limit >= 1 && limit <= LIST_LIMIT_MAX) return limit;
   throw invalid(`limit must be an integer from 1 to ${LIST_LIMIT_MAX}, not ${quote(text)}`);
-}
-
-/** What all routes of the API say of a record besides its key, value and lease. */
-export function metadataOf(
-  record: KeyRecord,
-): Pick<StoredBody, "create_revision" | "mod_revision" | "version"> {
-  return {
-    create_revision: record.createRevision,
-    mod_revision: record.modRevision,
-    version: record.version,
-  };
-}
-
-export function storedBody(key: string, record: KeyRecord): StoredBody {
-  const { encoding, value } = textOrBase64(record.value);
-  const { create_revision, mod_revision, version } = metadataOf(record);
-  return { key, value, encoding, create_revision, mod_revision, version };
 }

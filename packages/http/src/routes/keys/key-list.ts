@@ -1,30 +1,30 @@
 /** The route that lists keys: page by page, as a stream, or only their number. */
-import {
-  LIST_LIMIT_MAX,
-  type ListBody,
-  type ListEntryBody,
-  type ListQuery,
-  listSchema,
-} from "@caucus/api";
-import { compareBytes, type KeyEntry, type KeyRange, type ListOptions, onKeys } from "@caucus/node";
-import { KeyList } from "@caucus/server/internal";
+import { type ListBody, type ListQuery, listSchema } from "@caucus/api";
+import { compareBytes, type KeyRange, type ListOptions, onKeys } from "@caucus/node";
+import type { Server } from "@caucus/server";
+import { type Built, type ListSource, PagedList } from "@caucus/server/internal";
 import {
   firstAfter,
   invalid,
   oldKeyBytes,
   prefers,
   rangeOf,
+  recipientOf,
   revisionOf,
-  textOrBase64,
+  sendLong,
 } from "@caucus/server/internal/http";
 import type { FastifyReply } from "fastify";
 import { REVISION_HEADER } from "../../hooks/cluster-header.ts";
 import { chosenReadOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
-import { attachedTo, listLimit, storedBody } from "./json-keys.ts";
-import { NDJSON_TYPE, streamOfPages } from "./list-stream.ts";
+import { listLimit } from "./json-keys.ts";
+import { NDJSON_TYPE, streamOfLines } from "./list-stream.ts";
+import { JSON_PAGE } from "./record-json.ts";
 
-export function registerKeyList(app: TypedApp): void {
+const JSON_TYPE = "application/json; charset=utf-8";
+const BODY_START: Uint8Array = Buffer.from('{"entries":');
+
+export function registerKeyList(app: TypedApp, server: Server): void {
   app.get("/api/kv", { access: "credential", schema: listSchema }, async (request, reply) => {
     const { caller, headers, query } = request;
     const limit = listLimit(query.limit);
@@ -41,50 +41,77 @@ export function registerKeyList(app: TypedApp): void {
       ...chosenReadOptions(query),
       trace: request,
       revision: revisionOf(query.revision),
-      keysOnly: isCounted || query.keys_only === "true",
-      count: isCounted ? { isWanted: () => !reply.raw.closed } : undefined,
+      keysOnly: query.keys_only === "true",
     };
-    if (isStream) return streamList(reply, range, options);
-    const list = new KeyList(caller.keyValues, range, options);
-    const first = await list.first(isCounted ? 1 : limit);
-    const { latest, revision } = list;
-    reply.header(REVISION_HEADER, latest).type("application/json");
-    if (isCounted) {
-      let count = first.count ?? 0;
-      // A service that was written for an earlier release does not count.
-      for await (const entries of first.count === undefined ? list.pages(first) : []) {
-        if (reply.raw.closed) break;
-        count += entries.length;
-      }
-      return { entries: [], more: false, revision, count } satisfies ListBody;
+    const { keyValues } = caller;
+    const encoding = { format: JSON_PAGE, argument: isStream ? "lines" : "array" };
+    if (isStream) await streamList(reply, server, { keyValues, range, options, encoding });
+    else if (!isCounted)
+      await sendPage(reply, server, { keyValues, range, options, encoding, limit });
+    else {
+      const list = new PagedList({ keyValues, range, options });
+      const count = await list.countRest(() => !reply.raw.closed);
+      reply.header(REVISION_HEADER, list.latest).type("application/json");
+      return { entries: [], more: false, revision: list.revision, count } satisfies ListBody;
     }
-    const more = first.next !== undefined;
-    return { entries: first.entries.map(entryBody), more, revision } satisfies ListBody;
+    return reply;
   });
+}
+
+async function sendPage(
+  reply: FastifyReply,
+  { longAnswers }: Server,
+  source: ListSource<Uint8Array>,
+): Promise<void> {
+  const { caller, url } = reply.request;
+  const first = new PagedList(source);
+  const small = await first.whole();
+  if (small !== undefined) {
+    const body = Buffer.concat(bodyOf(first, small).pieces);
+    return void reply.header(REVISION_HEADER, first.latest).type(JSON_TYPE).send(body);
+  }
+  const answer = await longAnswers.get(recipientOf(reply), {
+    name: url,
+    revision: first.latest,
+    isLong: true,
+    async build(memory) {
+      const list = new PagedList(source, memory);
+      const entries = await list.firstFilled();
+      return entries && bodyOf(list, entries);
+    },
+  });
+  await caller.require([onKeys("read", source.range)]);
+  sendLong(reply.header(REVISION_HEADER, answer.built.revision).type(JSON_TYPE), answer);
+}
+
+/** A `ListBody`. */
+function bodyOf({ latest, next, revision }: PagedList<Uint8Array>, entries: Uint8Array): Built {
+  const end = Buffer.from(`,"more":${next !== undefined},"revision":${revision}}`);
+  return { revision: latest, pieces: [BODY_START, entries, end] };
 }
 
 async function streamList(
   reply: FastifyReply,
-  range: KeyRange,
-  options: ListOptions,
-): Promise<FastifyReply> {
-  const { caller, room } = reply.request;
-  await room.holdPage();
-  const view = await caller.keyValues.openView(range);
-  try {
-    const list = new KeyList(caller.keyValues, range, { ...options, view });
-    const first = await list.first(LIST_LIMIT_MAX);
-    // Each page is judged when it is read. The hold is for a client that has stopped reading.
-    const hold = caller.hold([onKeys("read", range)], (error) => stream.fail(error));
-    const stream = streamOfPages(list.pages(first), entryBody, () => {
-      hold.release();
-      view.close();
-    });
-    return reply.header(REVISION_HEADER, list.latest).type(NDJSON_TYPE).send(stream.body);
-  } catch (thrown) {
-    view.close();
-    throw thrown;
-  }
+  { longAnswers }: Server,
+  source: ListSource<Uint8Array>,
+): Promise<void> {
+  const { keyValues, options, range } = source;
+  // This is the read barrier, and it keeps those without the right from waiting for memory.
+  await keyValues.list(range, 1, { ...options, keysOnly: true });
+  const recipient = recipientOf(reply);
+  const answer = await longAnswers.get(recipient, {
+    isLong: true,
+    async build(memory) {
+      const list = new PagedList(source, memory);
+      const rest = await list.pages();
+      return rest && { revision: list.latest, pieces: [], rest };
+    },
+  });
+  const { body, fail } = streamOfLines(answer);
+  // Each page is judged when it is read. The hold is for a client that has stopped reading.
+  const hold = reply.request.caller.hold([onKeys("read", range)], fail);
+  recipient.onClose(() => hold.release());
+  void reply.header(REVISION_HEADER, answer.built.revision).type(NDJSON_TYPE).send(body);
 }
 
 /** The keys that meet all of `prefix`, `from`, `to` and `after`. */
@@ -96,9 +123,4 @@ function rangeOfQuery({ after, after_encoding, from, prefix = "", to }: ListQuer
   const isHigher =
     range.to === undefined || (high !== undefined && compareBytes(high, range.to) < 0);
   return { from: lows.sort(compareBytes).at(-1) as Uint8Array, to: isHigher ? high : range.to };
-}
-
-function entryBody({ key, record }: KeyEntry): ListEntryBody {
-  const { encoding, value } = textOrBase64(key);
-  return { ...storedBody(value, record), key_encoding: encoding, ...attachedTo(record) };
 }

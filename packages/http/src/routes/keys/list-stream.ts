@@ -1,12 +1,12 @@
 import { Readable } from "node:stream";
-import type { ListEntryBody } from "@caucus/api";
-import type { KeyEntry } from "@caucus/node";
+import type { LongAnswer } from "@caucus/server/internal";
 import { problemOfThrown } from "@caucus/server/internal/http";
 
 export const NDJSON_TYPE = "application/x-ndjson";
 
-/** Lines are sent in pieces of about this size, in characters. */
-const PIECE_LENGTH = 64 * 1024;
+/** Lines are sent in parts of about this size. */
+const PART_BYTES = 64 * 1024;
+const NEWLINE = 0x0a;
 
 export interface ListStream {
   readonly body: Readable;
@@ -15,57 +15,36 @@ export interface ListStream {
 }
 
 /**
- * H43: streams a list, one record per line. The next page is read once the client has taken the last
- * one. If the list can't be completed, the last line says why: `{"error": …}`. `ended` is called when
- * no further page will be read, perhaps more than once.
+ * H43: streams a list, one record per line. If it can't be completed, the last line says why:
+ * `{"error": …}`.
  */
-export function streamOfPages(
-  pages: AsyncIterable<readonly KeyEntry[]>,
-  bodyOf: (entry: KeyEntry) => ListEntryBody,
-  ended: () => void,
-): ListStream {
-  let pieces: AsyncGenerator<string> | undefined = piecesOf(pages, bodyOf);
+export function streamOfLines(answer: LongAnswer): ListStream {
+  let parts: AsyncGenerator<Uint8Array> | undefined = answer.parts(wholeLines);
   const end = (lastLine: string): void => {
-    if (pieces === undefined) return;
-    pieces = undefined;
-    ended();
+    if (parts === undefined) return;
+    parts = undefined;
     if (lastLine !== "") body.push(lastLine);
     body.push(null);
   };
-  const fail = (thrown: unknown): void => end(errorLine(thrown));
+  const fail = (thrown: unknown): void =>
+    end(`${JSON.stringify({ error: problemOfThrown(thrown, 0) })}\n`);
   const body = new Readable({
     highWaterMark: 1,
     read() {
-      pieces?.next().then(({ done, value }) => {
+      parts?.next().then(({ done, value }) => {
         if (done === true) end("");
-        else if (pieces !== undefined) body.push(value);
+        else if (parts !== undefined) body.push(value);
       }, fail);
     },
   });
-  body.once("close", ended);
   return { body, fail };
 }
 
-function errorLine(thrown: unknown): string {
-  return `${JSON.stringify({ error: problemOfThrown(thrown, 0) })}\n`;
-}
-
-async function* piecesOf(
-  pages: AsyncIterable<readonly KeyEntry[]>,
-  bodyOf: (entry: KeyEntry) => ListEntryBody,
-): AsyncGenerator<string> {
-  let piece = "";
-  try {
-    for await (const entries of pages) {
-      for (const entry of entries) {
-        piece += `${JSON.stringify(bodyOf(entry))}\n`;
-        if (piece.length < PIECE_LENGTH) continue;
-        yield piece;
-        piece = "";
-      }
-    }
-  } catch (thrown) {
-    piece += errorLine(thrown);
+/** An error can follow any part, so each ends with a line. */
+function* wholeLines({ buffer, byteOffset, length }: Uint8Array): Generator<Uint8Array> {
+  const page = Buffer.from(buffer, byteOffset, length);
+  for (let start = 0, end = 0; start < length; start = end) {
+    end = page.indexOf(NEWLINE, start + PART_BYTES) + 1 || length;
+    yield page.subarray(start, end);
   }
-  if (piece !== "") yield piece;
 }

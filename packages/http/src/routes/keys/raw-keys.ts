@@ -38,8 +38,9 @@ import type { RouteContext } from "../../route-context.ts";
 import { chosenReadOptions, writeOptions } from "../../schemas/request-options.ts";
 import type { SchemaTypes, TypedApp } from "../../schemas/schema-types.ts";
 import { checkTtl } from "../locks/leases.ts";
-import { keyOf, storedBody } from "./json-keys.ts";
+import { keyOf } from "./json-keys.ts";
 import { longPoll, waitOf } from "./long-poll.ts";
+import { storedBody } from "./record-json.ts";
 import { etagOf, isKnown, type Match, matchOf, writeConditions } from "./write-condition.ts";
 
 const PATH = "/api/kv/*";

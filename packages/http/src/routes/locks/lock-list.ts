@@ -1,9 +1,10 @@
 import { listLocksSchema } from "@caucus/api";
 import { CaucusError } from "@caucus/base";
-import { invalid, textOrBase64 } from "@caucus/server/internal/http";
+import { invalid } from "@caucus/server/internal/http";
 import { timeoutOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { listLimit } from "../keys/json-keys.ts";
+import { textOrBase64 } from "../keys/record-json.ts";
 
 export function registerLockList(app: TypedApp): void {
   app.get(

@@ -15,12 +15,12 @@ import {
   positiveInteger,
   prefers,
   problemOfThrown,
-  textOrBase64,
 } from "@caucus/server/internal/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { timeoutOptions } from "../../schemas/request-options.ts";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 import { longPoll, waitOf } from "../keys/long-poll.ts";
+import { textOrBase64 } from "../keys/record-json.ts";
 import { beginStream } from "../watch/event-stream.ts";
 import { watchText } from "../watch/watch-text.ts";
 import { acquireOf, claimBody, claimValue } from "./claim-body.ts";

@@ -2,8 +2,7 @@
 import type { TxnAnswerBody, TxnRecordBody, TxnResultBody } from "@caucus/api";
 import { assertNever } from "@caucus/base";
 import type { KeyEntry, OperationResult, TransactResult } from "@caucus/node";
-import { textOrBase64 } from "@caucus/server/internal/http";
-import { metadataOf } from "../keys/json-keys.ts";
+import { metadataOf, textOrBase64 } from "../keys/record-json.ts";
 
 export function answerOfTransact(result: TransactResult): TxnAnswerBody {
   const { isComplete, results, revision, succeeded } = result;

@@ -1,8 +1,8 @@
 /** Encodes what a watch is told, for Server-Sent Events and for WebSockets. */
 import type { WatchEventBody, WatchMessageBody } from "@caucus/api";
 import type { KeyRecord, RevisionMessage, WatchEnd, WatchEvent, WatchMessage } from "@caucus/node";
-import { problemOfThrown, textOrBase64 } from "@caucus/server/internal/http";
-import { metadataOf } from "../keys/json-keys.ts";
+import { problemOfThrown } from "@caucus/server/internal/http";
+import { metadataOf, textOrBase64 } from "../keys/record-json.ts";
 import { COMPACTED_ID } from "./watch-input.ts";
 
 /** A message in both forms, which share their memory. */

@@ -1,0 +1,61 @@
+/** The pages of a list as Consul shows them. Reader threads load this module. */
+import { type KeyEntry, prefixEnd } from "@caucus/kv";
+import type { PageFormat } from "@caucus/node/internal";
+import { arrayOf, bufferOf } from "./entries.ts";
+
+/** Reading through a smaller folder costs less than another page. */
+export const SKIPPED_KEYS_MIN = 15;
+
+export interface ListStyle {
+  readonly isPretty: boolean;
+  readonly prefix: string;
+  /** Undefined for whole entries. Otherwise, keys that are the same up to this text give one name. */
+  readonly separator: string | undefined;
+  /** That of the pages before. */
+  lastName?: string | undefined;
+}
+
+export interface ListPage {
+  /** A JSON array without its closing bracket. */
+  readonly json: Uint8Array;
+  /** The latest revision of any key. */
+  readonly newest: number;
+  readonly lastName?: string | undefined;
+  /** Where the folder ends to which the last keys belong, if they are many. */
+  readonly folderEnd?: Uint8Array | undefined;
+}
+
+export const NEWEST_REVISION: PageFormat<undefined, number> = {
+  module: import.meta.url,
+  name: "NEWEST_REVISION",
+  run: newestOf,
+};
+
+export const CONSUL_PAGE: PageFormat<ListStyle, ListPage> = {
+  module: import.meta.url,
+  name: "CONSUL_PAGE",
+  run(entries, { isPretty, lastName, prefix, separator }) {
+    const json = (value: unknown): string => JSON.stringify(value, undefined, isPretty ? 4 : 0);
+    const opened = (array: string): Buffer => Buffer.from(array).subarray(0, -1);
+    const newest = newestOf(entries);
+    if (separator === undefined) return { json: opened(arrayOf({ json }, entries)), newest };
+    const [mark, start] = [Buffer.from(separator), Buffer.byteLength(prefix)];
+    const folderOf = (key: Uint8Array): Uint8Array | undefined => {
+      const at = separator === "" ? -1 : bufferOf(key).indexOf(mark, start);
+      return at < 0 ? undefined : key.subarray(0, at + mark.length);
+    };
+    const names = entries.map(({ key }) => bufferOf(folderOf(key) ?? key).toString());
+    const late = entries.at(-SKIPPED_KEYS_MIN);
+    const folder = late && folderOf(late.key);
+    return {
+      json: opened(json(names.filter((name, at) => name !== (at > 0 ? names[at - 1] : lastName)))),
+      newest,
+      lastName: names.at(-1) ?? lastName,
+      folderEnd: folder && prefixEnd(folder),
+    };
+  },
+};
+
+function newestOf(entries: readonly KeyEntry[]): number {
+  return entries.reduce((newest, { record }) => Math.max(newest, record.modRevision), 0);
+}

@@ -1,0 +1,72 @@
+import { LIST_LIMIT_MAX } from "@caucus/api";
+import { type AnswerPlan, type Built, PagedList } from "@caucus/server/internal";
+import { readOptionsOf } from "../calls/reading.ts";
+import type { ConsulCall } from "../calls/routes.ts";
+import { CONSUL_PAGE, type ListPage, type ListStyle, SKIPPED_KEYS_MIN } from "./list-formats.ts";
+import type { ReadableKeys } from "./readable-keys.ts";
+
+const COMMA = 0x2c;
+
+/** What the pages of a list have shown so far; see `Found`. */
+interface Tally {
+  /** Undefined until the last page. */
+  count?: number;
+  newest: number;
+  hasSkipped: boolean;
+}
+
+export interface BuiltList extends Built {
+  readonly tally: Readonly<Tally>;
+}
+
+/** H150: all blocking queries on a prefix wake together, so their answer is built once, and cached. */
+export function listPlan(
+  call: ConsulCall,
+  keys: ReadableKeys,
+  revision: number,
+): AnswerPlan<BuiltList> {
+  const { query, rest: prefix } = call;
+  const keysOnly = query.has("keys");
+  const separator = keysOnly ? query.text("separator") || query.text("seperator") : undefined;
+  const isPretty = query.has("pretty");
+  return {
+    name: JSON.stringify([prefix, separator, isPretty, keys.filter]),
+    revision,
+    isCached: true,
+    async build(memory) {
+      const style: ListStyle = { isPretty, prefix, separator };
+      const options = { keysOnly, ticket: readOptionsOf(call).ticket };
+      const encoding = { format: CONSUL_PAGE, argument: style };
+      const list = new PagedList({ keyValues: keys, range: keys.range, options, encoding }, memory);
+      const pages = await list.pages();
+      if (pages === undefined) return undefined;
+      const tally = { newest: 0, hasSkipped: false };
+      const { pieces, rest } = await memory.gather(joined(list, pages, style, tally));
+      return { revision: list.latest, pieces, rest, tally };
+    },
+  };
+}
+
+/** Makes one array of the pages, and leaves out what is inside of large folders. */
+async function* joined(
+  list: PagedList<ListPage>,
+  pages: AsyncIterable<ListPage>,
+  style: ListStyle,
+  tally: Tally,
+): AsyncGenerator<Uint8Array> {
+  let isEmpty = true;
+  for await (const { folderEnd, json, lastName, newest } of pages) {
+    const skips = folderEnd !== undefined && list.skipTo(folderEnd);
+    // The next folder may be large too, so little of it is read.
+    list.pageKeys = skips ? SKIPPED_KEYS_MIN : Math.min(4 * list.pageKeys, LIST_LIMIT_MAX);
+    style.lastName = lastName;
+    tally.hasSkipped ||= skips;
+    tally.newest = Math.max(tally.newest, newest);
+    if (json.length === 1) continue;
+    if (!isEmpty) json[0] = COMMA;
+    isEmpty = false;
+    yield json;
+  }
+  tally.count = list.keys;
+  yield Buffer.from(isEmpty ? "[]" : "]");
+}

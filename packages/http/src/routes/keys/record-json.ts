@@ -1,0 +1,62 @@
+/** Records as our API shows them. Reader threads load this module. */
+import { isUtf8 } from "node:buffer";
+import type { ListEntryBody, RecordBody, StoredBody } from "@caucus/api";
+import type { KeyEntry, KeyRecord } from "@caucus/node";
+import type { PageFormat } from "@caucus/node/internal";
+
+/** Bytes in a form that JSON can hold: text if they are valid UTF-8, else base64. */
+export interface TextOrBase64 {
+  readonly value: string;
+  readonly encoding: "utf-8" | "base64";
+}
+
+export function textOrBase64(bytes: Uint8Array): TextOrBase64 {
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  return isUtf8(buffer)
+    ? { value: buffer.toString("utf8"), encoding: "utf-8" }
+    : { value: buffer.toString("base64"), encoding: "base64" };
+}
+
+export function attachedTo({
+  consul,
+  lease,
+}: KeyRecord): Pick<RecordBody, "lease" | "flags" | "holder"> {
+  return {
+    lease: lease === 0n ? undefined : String(lease),
+    flags: consul?.flags ? String(consul.flags) : undefined,
+    holder: consul?.holder || undefined,
+  };
+}
+
+/** What all routes of the API say of a record besides its key, value and lease. */
+export function metadataOf(
+  record: KeyRecord,
+): Pick<StoredBody, "create_revision" | "mod_revision" | "version"> {
+  return {
+    create_revision: record.createRevision,
+    mod_revision: record.modRevision,
+    version: record.version,
+  };
+}
+
+export function storedBody(key: string, record: KeyRecord): StoredBody {
+  const { encoding, value } = textOrBase64(record.value);
+  const { create_revision, mod_revision, version } = metadataOf(record);
+  return { key, value, encoding, create_revision, mod_revision, version };
+}
+
+/** The entries of a page, as one JSON array or as a line for each. */
+export const JSON_PAGE: PageFormat<"array" | "lines", Uint8Array> = {
+  module: import.meta.url,
+  name: "JSON_PAGE",
+  run(entries, style) {
+    const bodies = entries.map(entryBody);
+    if (style === "array") return Buffer.from(JSON.stringify(bodies));
+    return Buffer.from(bodies.map((body) => `${JSON.stringify(body)}\n`).join(""));
+  },
+};
+
+function entryBody({ key, record }: KeyEntry): ListEntryBody {
+  const { encoding, value } = textOrBase64(key);
+  return Object.assign(storedBody(value, record), { key_encoding: encoding }, attachedTo(record));
+}
