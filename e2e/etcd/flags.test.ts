@@ -118,7 +118,7 @@ const ALONE: Rows<Member> = {
       await node.client.write("large", "x".repeat(2 ** 19));
       assert.match(log(), /\/api\/.*slow request/);
     });
-    assert.doesNotMatch(log(), /kv\/txn/i);
+    assert.match(log(), /KV\/Txn.*slow request/);
   },
   "--log-level": async ({ log }) =>
     assert.deepEqual([/"level":40/.test(log()), /"level":30/.test(log())], [true, false]),

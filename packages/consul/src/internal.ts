@@ -62,7 +62,7 @@ export function registerConsul(app: FastifyInstance, context: ConsulContext, pre
   const { allowsTokenInUrl, defaultToken } = options;
   app.setErrorHandler((thrown, _request, reply) => sendError(thrown, reply));
   // This runs before the gate, and before an agent passes the request on.
-  app.addHook("onRequest", (request, _reply, done) => {
+  const screen = (request: FastifyRequest): undefined => {
     const { headers } = request;
     // Without a secret, a token has no effect, so it is only kept from going further.
     const inUrl = allowsTokenInUrl || security === undefined ? takeToken(request) : undefined;
@@ -86,7 +86,9 @@ export function registerConsul(app: FastifyInstance, context: ConsulContext, pre
       headers.authorization = `Bearer ${defaultToken()}`;
     // Fastify refuses a malformed type, and here none has a meaning.
     if (headers["content-type"] !== undefined) headers["content-type"] = "application/octet-stream";
-    done();
+  };
+  app.addHook("onRoute", (route) => {
+    route.config = { ...route.config, screen };
   });
   outlastIdleTimeout(app, connectionTimeoutMs);
   acceptAnyBodyAsJson(app, slices);

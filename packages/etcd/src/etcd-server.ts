@@ -1,6 +1,6 @@
 import { assert, type RoomCounts } from "@caucus/base";
 import { hasRaft, type Server } from "@caucus/server";
-import { Connections, waitsOf } from "@caucus/server/internal";
+import { Connections } from "@caucus/server/internal";
 import { Dispatcher } from "./calls/dispatcher.ts";
 import { MemberView } from "./calls/member-view.ts";
 import { OpenCalls } from "./calls/open-calls.ts";
@@ -32,7 +32,7 @@ export function createEtcdServer(server: Server, options: EtcdOptions = {}): Etc
   const config = resolveEtcdConfig(options);
   const { security, service } = server.config;
   assert(hasRaft(service), "only a member serves the etcd API");
-  const member = new MemberView(service, waitsOf(server).contact, config.cutOffMs);
+  const member = new MemberView(service, server.waits.contact, config.cutOffMs);
   const parts = { server, member, config };
   const methods = allMethods(parts);
   for (const { access } of methods) {

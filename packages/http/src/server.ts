@@ -31,9 +31,6 @@ import { forwardRoutes } from "./forwarding/forward-routes.ts";
 import { SWAGGER_UI_PREFIX } from "./hooks/browser-guard.ts";
 import { holdToDeclarations } from "./hooks/declared/hold-to-declarations.ts";
 import { declareHttpSeries } from "./hooks/http-series.ts";
-import { limitRequests } from "./hooks/rate-limit.ts";
-import { RequestLog } from "./hooks/request-log.ts";
-import { countStrangers } from "./hooks/strangers.ts";
 import {
   type HttpAddress,
   type HttpServerConfig,
@@ -129,20 +126,19 @@ export async function createHttpServer(
   app.addHook("onRoute", ({ access = "public" }) => {
     if (security !== undefined && access !== "public") refusals.expect(access);
   });
-  if (auditor !== undefined) auditRequests(app, auditor);
   server.metrics.countConnections(() => connections.counts());
-  const measure = declareHttpSeries(server, new RequestLog(app, config), () => feed.size);
+  const measure = declareHttpSeries(server, () => feed.size);
+  if (auditor !== undefined) auditRequests(app, auditor, measure);
   const health = new HealthPort(connections, lane, (error) => warnOfLoss(config, error));
-  countStrangers(app, config, connections);
   // A body needs the rest of its time to arrive.
   limitBodies(app, budgets, (2 * config.requestTimeoutMs) / 3);
   limitAnswers(app, budgets);
   const dialects = servedDialects(config);
-  await addRequestPath(app, { config, server, connections, health, dialects, measure });
   const agent = agentOf(app, config, server.stopping);
   const forwarder = agent?.forwarder;
   const ofAgent = security && agent && agentGate(agent, server);
   const gate = exceptHealthPort(ofAgent ?? serverGate(server), health);
+  await addRequestPath(app, { config, server, connections, health, dialects, measure, gate });
   const administration = server.service;
   await registerRoutes(
     app,
@@ -259,9 +255,8 @@ async function registerRoutes(
   acceptJsonBodies(app, config.slices);
   addErrorHook(app, config.logger);
   app.setErrorHandler((thrown, request, reply) => sendThrown(request, reply, thrown));
-  if (config.rateLimit !== undefined) limitRequests(app, server, config.rateLimit);
   forwardRoutes(app, context.forwarder, (url) => url.startsWith("/api/"));
-  guardRoutes(app, context.gate, SWAGGER_UI_PREFIX);
+  guardRoutes(app, SWAGGER_UI_PREFIX);
   holdToDeclarations(app, SWAGGER_UI_PREFIX);
   await registerOpenApi(app, config.service.status().version, context.dialects);
   const typed = app.withTypeProvider<SchemaTypes>();

@@ -438,7 +438,7 @@ test("H94: a client that goes before its request is served leaves nothing open",
   await withServer({ slices }, async ({ address, server, service }) => {
     const waiting: (() => void)[] = [];
     let watches = 0;
-    slices.run = (of, work) => (of === "ordinary" ? void waiting.push(work) : work());
+    slices.start = (_owner, work) => void waiting.push(work);
     service.get = () => new Promise((resolve) => waiting.push(() => resolve(NOTHING)));
     service.watch = () => ({ position: watches++, resume() {}, mark() {}, close: () => watches-- });
     // The long poll gets as far as its first read.

@@ -15,11 +15,7 @@ const WHOAMI = "GET /api/auth/whoami";
 
 test("H100: a route that does not say who may use it can't be registered", () => {
   const app = fastify();
-  guardRoutes(
-    app,
-    { admit: () => undefined, aclOf: async () => undefined, reveals: async () => true },
-    "/docs",
-  );
+  guardRoutes(app, "/docs");
   assert.throws(
     () => app.get("/docs-of-mine", async () => ""),
     /GET \/docs-of-mine must declare its access/,

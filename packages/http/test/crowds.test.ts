@@ -1,4 +1,4 @@
-/** H183: a crowd of blocking queries is answered whole, however slow the node is. */
+/** H183: a crowd of lists or blocking queries is answered whole, however slow the node is. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { get, ServerResponse } from "node:http";
@@ -32,27 +32,43 @@ async function askAtOnce(count: number, path: string): Promise<void> {
     );
     const body = await text(answer);
     assert.equal(answer.statusCode, 200, body);
-    return body.length;
+    return body.replace(/"revision":\d+/g, "").length;
   });
   assert.equal(new Set(await Promise.all(answers)).size, 1);
 }
 
-/** Makes each piece of long work use up its slice, and follows the length of their queue. */
-function slowDown(t: TestContext) {
-  const queue = { length: 0, longest: 0 };
-  const { run } = TimeSlices.prototype;
-  const slowly: typeof run = function (this: TimeSlices, of, work) {
-    if (of !== "long") return run.call(this, of, work);
-    queue.longest = Math.max(queue.longest, ++queue.length);
-    run.call(this, of, (refusal) => {
-      queue.length--;
+/** Makes each piece of long work use up its slice, and block the thread for `stepMs`. */
+function slowDown(t: TestContext, stepMs = 0): void {
+  const { runFor } = TimeSlices.prototype;
+  const never = new Int32Array(new SharedArrayBuffer(4));
+  const slowly: typeof runFor = function (this: TimeSlices, owner, of, work) {
+    if (of !== "long") return runFor.call(this, owner, of, work);
+    runFor.call(this, owner, of, () => {
+      Atomics.wait(never, 0, 0, stepMs);
       this.owe(1_000_000);
-      work(refusal);
+      work();
     });
   };
-  t.mock.method(TimeSlices.prototype, "run", slowly);
-  return queue;
+  t.mock.method(TimeSlices.prototype, "runFor", slowly);
 }
+
+test("N66: 1,000 lists that wait for seconds are all answered, and no put is charged with their wait", async (t) => {
+  slowDown(t, 4);
+  let isListing = true;
+  const lists = askAtOnce(1_000, "/api/kv?prefix=small/&timeout_ms=60000").finally(() => {
+    isListing = false;
+  });
+  const write = async (): Promise<void> => {
+    while (isListing) await put("/api/kv/bystander?timeout_ms=2500", "1");
+  };
+  await Promise.all([lists, write()]);
+});
+
+test("H28: a list whose deadline passes while it waits is not read", async (t) => {
+  slowDown(t, 60);
+  const answer = await fetch(urlOf("/api/kv?prefix=small/&consistency=local&timeout_ms=50"));
+  assert.match(await answer.text(), /not finished within its timeout of 50 ms/);
+});
 
 for (const path of [
   "/v1/kv/small/?recurse&index=1",
@@ -63,25 +79,23 @@ for (const path of [
   "/api/services?index=1",
   "/api/services/caucus?index=1",
 ]) {
-  test(`H183: a crowd at ${path} never queues enough long work to be refused (N66)`, async (t) => {
-    const queue = slowDown(t);
+  test(`H183: a crowd at ${path} is answered whole`, async (t) => {
+    slowDown(t);
     await askAtOnce(400, `${path}&wait=1ms`);
-    assert.ok(queue.longest < 200, `${queue.longest} pieces of long work have waited`);
   });
 }
 
-test("H183: a crowd with a compacted index never queues enough long work to be refused", async (t) => {
+test("H183: a crowd with a compacted index is answered whole", async (t) => {
   const present = await fetch(urlOf("/v1/kv/small/?recurse"));
   await present.text();
   for (const value of "12") await put("/v1/kv/other", value);
   const { service } = one.node;
   await service.write({ kind: "compact", revision: service.status().revision });
-  const queue = slowDown(t);
+  slowDown(t);
   await askAtOnce(
     400,
     `/v1/kv/small/?recurse&wait=1ms&index=${present.headers.get("x-consul-index")}`,
   );
-  assert.ok(queue.longest < 200, `${queue.longest} pieces of long work have waited`);
 });
 
 test("H150: one turn of the event loop sends a shared body to only a few of its readers", async (t) => {

@@ -190,8 +190,11 @@ test("H29: an answer for which there is no room is made again later, unless the 
   app.decorateRequest("standing", "user");
   limitAnswers(app, { of: { user: { answers: room } } } as never);
   const reads = ["/read", "/api/read", "/linearizable_read"];
-  const writes = ["/set", "/api/write"];
-  for (const path of [...reads, ...writes]) app.post(path, async () => "x".repeat(100_000));
+  const writes = ["/set", "/mark-as-read"];
+  for (const path of [...reads, ...writes])
+    app.post(path, { config: { onlyReads: reads.includes(path) } }, async () =>
+      "x".repeat(100_000),
+    );
   let written = 0;
   const answer = {
     text: "x".repeat(100_000),

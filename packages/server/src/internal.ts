@@ -1,6 +1,7 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 
-export { CallSlots } from "./admission/call-slots.ts";
+export type { Applicant } from "./admission/admission.ts";
+export { CallSlots, ClientCounts } from "./admission/call-slots.ts";
 export { drainHttp1, drainOf } from "./admission/certificate-drain.ts";
 export { clientAddress, clientNetwork } from "./admission/client-network.ts";
 export { Connections, QUIET_MS } from "./admission/connections.ts";
@@ -11,11 +12,12 @@ export {
   listenOn,
   type Newcomer,
 } from "./admission/listener.ts";
-export type { RateLimit } from "./admission/rate-limiter.ts";
+export type { RateLimit, RateVerdict } from "./admission/rate-limiter.ts";
+export { Ticket } from "./admission/ticket.ts";
 export type { AnswerMemory, Recipient } from "./answers/answer-memory.ts";
 export type { AnswerPlan, Built, LongAnswer } from "./answers/long-answers.ts";
 export { type ListSource, PagedList } from "./answers/paged-list.ts";
-export { refusedClientsOf } from "./auth/access-refusals.ts";
+export type { CallEnd } from "./audit/auditor.ts";
 export { type AuthChange, changeAuth } from "./auth/change-auth.ts";
 export type { Passwords } from "./auth/passwords.ts";
 export type { Channel } from "./memory/memory-pool.ts";
@@ -23,5 +25,4 @@ export { Reservation } from "./memory/reservation.ts";
 export type { Sample } from "./metrics/series.ts";
 export { hasChanged } from "./streams/wait-for-change.ts";
 export { ELECTION_WAIT_MS, type LeaderContact } from "./waits/leader-contact.ts";
-export type { ReadLanes } from "./waits/read-lanes.ts";
-export { type Waits, waitsOf } from "./waits/waits.ts";
+export type { Waits } from "./waits/waits.ts";

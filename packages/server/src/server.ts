@@ -9,6 +9,7 @@ import {
   type WatchRequest,
 } from "@caucus/node";
 import { rightsOf, standingOf } from "@caucus/node/internal";
+import { Admission } from "./admission/admission.ts";
 import type { Call } from "./admission/call.ts";
 import { HostNames } from "./admission/host-names.ts";
 import { ProbeLane } from "./admission/probe-lane.ts";
@@ -26,7 +27,7 @@ import { hasRaft, resolveServerConfig, type ServerConfig, type ServerOptions } f
 import { LargeMessages } from "./streams/large-messages.ts";
 import { type WatchOutlet, WatchStream } from "./streams/watch-stream.ts";
 import { ELECTION_WAIT_MS } from "./waits/leader-contact.ts";
-import { waitsOf } from "./waits/waits.ts";
+import { Waits } from "./waits/waits.ts";
 
 const REQUEST_BYTES_MAX = 10 * 1_024 * 1_024;
 
@@ -41,7 +42,7 @@ export class Server {
   readonly budgets: Budgets;
   /** @internal */
   readonly longAnswers: LongAnswers;
-  /** Every request waits here for its turn. */
+  /** Lets health checks overtake. */
   readonly lane: ProbeLane;
   readonly rates: RateLimiter = new RateLimiter();
   /** Undefined without an audit log. */
@@ -51,6 +52,9 @@ export class Server {
   readonly passwords: Passwords | undefined;
   readonly locks: LockWaits;
   readonly metrics: Exporter;
+  /** @internal */
+  readonly admission: Admission;
+  #waits: Waits | undefined;
   readonly #authenticator: Authenticator | undefined;
   readonly #large = new WeakMap<object, LargeMessages>();
   readonly #stopping = new AbortController();
@@ -67,15 +71,22 @@ export class Server {
     this.auditor = audit && new Auditor(audit);
     this.refusals = new AccessRefusals(this.auditor);
     this.locks = new LockWaits(this.service, (work) =>
-      waitsOf(this).whileLed(undefined, { leaderlessMsMax: ELECTION_WAIT_MS }, work),
+      this.waits.whileLed(undefined, { leaderlessMsMax: ELECTION_WAIT_MS }, work),
     );
     this.metrics = new Exporter(this.config, this.refusals, this.budgets);
+    this.admission = new Admission(this);
     const { auditor, refusals } = this;
     this.#authenticator =
       security && access && new Authenticator({ access, auditor, jwt, refusals, security });
     this.passwords = security && access && new Passwords({ access, auditor, refusals, security });
     // Each open stream listens to it.
     setMaxListeners(0, this.stopping);
+  }
+
+  /** @internal Made when first needed, because it follows the leader with a timer. */
+  get waits(): Waits {
+    this.#waits ??= new Waits(this);
+    return this.#waits;
   }
 
   /** Aborted when streams must end, because the node stops. */

@@ -8,12 +8,16 @@ export function readOptionsOf({ query, request }: ConsulCall): ReadOptions {
   const maxStaleMs = query.durationMs("max_stale") || undefined;
   const isLocal = query.has("stale") || maxStaleMs !== undefined;
   const timeoutMs = query.has("index") || query.has("consistent") ? ELECTION_WAIT_MS : undefined;
-  return { consistency: isLocal ? "local" : "linearizable", maxStaleMs, timeoutMs, trace: request };
+  return {
+    consistency: isLocal ? "local" : "linearizable",
+    maxStaleMs,
+    timeoutMs,
+    ticket: request.ticket,
+  };
 }
 
 export function writeOptionsOf({ request }: ConsulCall, { config }: ConsulContext): WriteOptions {
-  const isWanted = (): boolean => !request.raw.socket.destroyed;
-  return { forward: config.forwardWrites, trace: request, isWanted, room: request.room };
+  return { forward: config.forwardWrites, ticket: request.ticket, room: request.room };
 }
 
 export function tellIndex(call: ConsulCall, { config, node }: ConsulContext, index: number): void {

@@ -1,7 +1,7 @@
 /** How a route of Consul's API is declared, and what its handler gets. */
 import type { NodeInspection } from "@caucus/node";
 import type { Server } from "@caucus/server";
-import { type Waits, waitsOf } from "@caucus/server/internal";
+import type { Waits } from "@caucus/server/internal";
 import {
   type HandledRequest,
   hasCertificate,
@@ -75,7 +75,7 @@ export class ConsulRoutes {
   ) {
     this.#readBody = readBody;
     this.#datacenter = config.consul.datacenter;
-    this.#waits = waitsOf(server);
+    this.#waits = server.waits;
     this.#app = app;
     this.#prefix = prefix;
   }

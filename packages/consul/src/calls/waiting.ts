@@ -42,17 +42,6 @@ export function whileLed<Result>(
   return waits.whileLed(reply.raw, need, () => read(options));
 }
 
-/** H183: runs a read that each of a crowd of blocking queries may make for itself. */
-export function inLane<Result>(
-  { query, reply, waits }: ConsulCall,
-  { consistency, maxStaleMs }: ReadOptions,
-  read: () => Promise<Result>,
-): Promise<Result> {
-  if (!query.has("index")) return read();
-  const isLocal = consistency === "local" && maxStaleMs === undefined;
-  return (isLocal ? waits.localReads : waits.leaderReads).run(reply.raw, read);
-}
-
 /** Waits as a query on keys or sessions asks. Resolves with whether `wait` has ended by itself, or by new rights. */
 export function waitAsAsked(
   call: ConsulCall,

@@ -4,7 +4,7 @@ import { latin1 } from "@caucus/base";
 import { waitForChange } from "@caucus/server";
 import { hasChanged, PagedList } from "@caucus/server/internal";
 import type { ConsulCall } from "../calls/routes.ts";
-import { BEYOND_WAIT_MS, inLane, waitAsAsked } from "../calls/waiting.ts";
+import { BEYOND_WAIT_MS, waitAsAsked } from "../calls/waiting.ts";
 import { NEWEST_REVISION } from "./list-formats.ts";
 import type { ReadableKeys } from "./readable-keys.ts";
 
@@ -66,10 +66,7 @@ export class KeyWaits {
   async changes(call: ConsulCall, keys: ReadableKeys, index: number): Promise<boolean> {
     const { keyValues } = call.request.caller;
     const { oldestRevision } = await keyValues.history({ consistency: "local" });
-    const since =
-      index < oldestRevision
-        ? await inLane(call, { consistency: "local" }, () => this.#sameUntil(keys, index))
-        : index;
+    const since = index < oldestRevision ? await this.#sameUntil(keys, index) : index;
     return since === undefined || (await this.changesAfter(call, keys, since));
   }
 

@@ -10,7 +10,7 @@ import { OF_BLOCKING } from "../calls/query.ts";
 import { piecesOf, readOptionsOf, tellIndex } from "../calls/reading.ts";
 import type { ConsulCall, ConsulContext, ConsulRoutes } from "../calls/routes.ts";
 import { JSON_TYPE, setFiltered } from "../calls/routes.ts";
-import { inLane, waitAsAsked, whileLed } from "../calls/waiting.ts";
+import { waitAsAsked, whileLed } from "../calls/waiting.ts";
 import { sessionBody } from "./session-bodies.ts";
 import { idIn, NO_SESSION } from "./session-writes.ts";
 
@@ -28,7 +28,7 @@ export function registerSessionReads(routes: ConsulRoutes, context: ConsulContex
   routes.add("GET session/info/*", route, async (call) => {
     const [id, reads] = [idIn(call), consulReadsOf(call.request.caller.keyValues)];
     const { sessions } = await readAsAsked(call, context, (options) =>
-      inLane(call, options, () => reads.session(id, 0, options)),
+      reads.session(id, 0, options),
     );
     return sessions.map((each) => sessionBody(each, context.config));
   });
@@ -47,7 +47,7 @@ async function list(
   const { query, reply, request } = call;
   const { caller } = request;
   const read = (options: ReadOptions, after?: string): Promise<ConsulSessionListing> =>
-    inLane(call, options, () => visiblePage(call, { node, after }, options));
+    visiblePage(call, { node, after }, options);
   const first = await readAsAsked(call, context, read);
   if (!may(caller, TO_SEE_ALL)) setFiltered(reply);
   if (first.sessions.length <= PAGE_SESSIONS)

@@ -1,14 +1,21 @@
-/** Takes each call through what all protocols share: its turn, rights, audit, budgets and metrics. */
+/** Has each call admitted, reads its request, runs its method, and ends its ticket. */
 
 import { type DescMessage, toJson } from "@bufbuild/protobuf";
 import type { Caller } from "@caucus/node";
-import type { Standing } from "@caucus/node/internal";
+import { rightsOf, type Standing, standingOf } from "@caucus/node/internal";
+import { identityOf } from "@caucus/security";
 import { Call, type Server } from "@caucus/server";
-import { drainOf } from "@caucus/server/internal";
+import {
+  type Applicant,
+  type ClientCounts,
+  drainOf,
+  type RateLimit,
+  Ticket,
+} from "@caucus/server/internal";
 import type { EtcdConfig } from "../options.ts";
 import { AnswerRoom } from "./answers.ts";
 import { CallCounts } from "./call-counts.ts";
-import { type Encoded, type Exchange, lacksCredential } from "./exchange.ts";
+import type { Encoded, Exchange } from "./exchange.ts";
 import type { MemberView } from "./member-view.ts";
 import { type Answer, type CallContext, encode, type Method, NOBODY } from "./method.ts";
 import type { OpenCalls } from "./open-calls.ts";
@@ -24,161 +31,184 @@ const EXPIRING = new Status(
   "caucus: the certificate of this connection expires; call again",
 );
 
-/** One call on its way through the dispatcher. */
-interface Dispatched {
-  readonly method: Method;
-  readonly exchange: Exchange;
-  readonly startedMs: number;
-  /** Undefined if it needs no credential. */
-  readonly call: Call | undefined;
-  readonly standing: Standing;
-  /** For a transaction, this is known only once its request has been read. */
-  isWrite: boolean;
-  isAuthenticated: boolean;
+/** What the calls of the port share. */
+interface Shared {
+  readonly server: Server;
+  readonly member: MemberView;
+  readonly config: EtcdConfig;
+  readonly calls: OpenCalls;
+  readonly counts: CallCounts;
+  readonly series: ReturnType<Server["metrics"]["answers"]>;
+  /** The streams that would not end by themselves. */
+  readonly streams: Set<Exchange>;
 }
 
 export class Dispatcher {
   readonly counts: CallCounts = new CallCounts();
-  readonly #server: Server;
-  readonly #member: MemberView;
-  readonly #config: EtcdConfig;
-  readonly #answers: ReturnType<Server["metrics"]["answers"]>;
-  readonly #calls: OpenCalls;
-  readonly #streams = new Set<Exchange>();
+  readonly #shared: Shared;
 
   constructor(server: Server, member: MemberView, config: EtcdConfig, calls: OpenCalls) {
-    this.#server = server;
-    this.#member = member;
-    this.#config = config;
-    this.#answers = server.metrics.answers("caucus_etcd");
-    this.#calls = calls;
+    const [series, streams] = [server.metrics.answers("caucus_etcd"), new Set<Exchange>()];
+    this.#shared = { server, member, config, calls, counts: this.counts, series, streams };
     member.onChange(() => {
       if (!member.isCutOff) return;
-      for (const stream of this.#streams)
-        if (stream.wantsLeader) stream.end(etcdError("no leader"));
+      for (const stream of streams) if (stream.wantsLeader) stream.end(etcdError("no leader"));
     });
     server.stopping.addEventListener("abort", () => {
-      for (const stream of this.#streams) stream.end(etcdError("server stopped"));
+      for (const stream of streams) stream.end(etcdError("server stopped"));
     });
   }
 
   dispatch(method: Method, exchange: Exchange): void {
-    const isSecured = this.#server.anybody === undefined;
-    const call = isSecured ? callOf(method, exchange, this.#config) : undefined;
-    const dispatched: Dispatched = {
-      method,
-      exchange,
-      startedMs: performance.now(),
-      call,
-      standing: isSecured ? standingOf(call) : "user",
-      isWrite: method.isWrite === true,
-      isAuthenticated: false,
-    };
     this.counts.started(method);
-    const refusal = this.#admit(dispatched);
-    if (refusal !== undefined) this.#end(dispatched, refusal);
-    else {
-      const of = method.route === "Health/Check" ? "watching" : "ordinary";
-      this.#server.lane.run(exchange.socket, of, (late) => {
-        if (late !== undefined) this.#end(dispatched, statusOf(late));
-        else if (exchange.isOpen) void this.#serve(dispatched);
-        else this.counts.ended(method, exchange.endStatus?.code ?? CODES.canceled);
+    this.#shared.server.admission.admit(new EtcdCall(this.#shared, method, exchange));
+  }
+}
+
+class EtcdCall implements Applicant {
+  readonly ticket: Ticket;
+  readonly isProbe: boolean;
+  readonly backlog: ClientCounts;
+  readonly rateLimit: RateLimit | undefined;
+  readonly #shared: Shared;
+  readonly #method: Method;
+  readonly #exchange: Exchange;
+  /** Undefined if it needs no credential. */
+  #call: Call | undefined;
+  /** For a transaction, this is known only once its request has been read. */
+  #isWrite: boolean;
+
+  constructor(shared: Shared, method: Method, exchange: Exchange) {
+    this.ticket = new Ticket(exchange.socket, exchange);
+    this.isProbe = method.route === "Health/Check";
+    this.backlog = shared.calls.backlog;
+    this.rateLimit = shared.config.rateLimit;
+    this.#shared = shared;
+    this.#method = method;
+    this.#exchange = exchange;
+    this.#isWrite = method.isWrite === true;
+  }
+
+  screen(): boolean {
+    if (this.#exchange.wantsLeader && this.#shared.member.isCutOff) throw etcdError("no leader");
+    return true;
+  }
+
+  authenticate(): Standing | Promise<Standing> {
+    const { config, server } = this.#shared;
+    if (server.anybody !== undefined) return "user";
+    this.#call = callOf(this.#method, this.#exchange, config);
+    if (this.#call === undefined) return "stranger";
+    const caller = server.authenticate(this.#call);
+    return caller instanceof Promise
+      ? caller.then(rightsOf).then(standingOf)
+      : standingOf(rightsOf(caller));
+  }
+
+  takeSlot(): string | undefined {
+    return this.#shared.calls.take(this.#exchange, this.ticket);
+  }
+
+  abandon(): void {
+    this.#shared.counts.ended(this.#method, this.#exchange.endStatus?.code ?? CODES.canceled);
+  }
+
+  refuse(thrown: unknown): void {
+    const { server, streams } = this.#shared;
+    const status = streams.has(this.#exchange) ? endOfStream(thrown) : statusOf(thrown);
+    if (status.kind === "internal" && !(thrown instanceof Status))
+      server.config.logger.error("a call failed", {
+        method: this.#method.about.name,
+        reason: status.message,
       });
-    }
+    this.#end(status, thrown);
   }
 
-  #end(dispatched: Dispatched, failure: Status | undefined): void {
-    const { call, exchange, isAuthenticated, isWrite, method, startedMs } = dispatched;
-    const isStream = method.about.methodKind !== "unary";
-    const status = failure && !isWrite ? asTransient(failure, isStream) : failure;
-    const isGone = isStream && !exchange.isOpen;
-    this.counts.ended(
-      method,
-      (exchange.endStatus ?? status)?.code ?? (isGone ? CODES.canceled : 0),
-    );
-    // Over HTTP/2, a stranger could keep the place of a user by giving its refusal no window.
-    if (status !== undefined && call !== undefined && !isAuthenticated) exchange.cut(status);
-    else exchange.end(status);
-    const seconds = (performance.now() - startedMs) / 1_000;
-    this.#answers.add(method.route, exchange.transport, status?.httpStatus ?? 200, seconds);
-  }
-
-  #admit({ exchange, standing }: Dispatched): Status | undefined {
-    const { rateLimit } = this.#config;
-    const limited =
-      rateLimit && this.#server.rates.count(exchange.socket.remoteAddress, rateLimit).refusal;
-    if (limited !== undefined) return statusOf(limited);
-    return this.#calls.admit(exchange, standing) ? undefined : etcdError("too many requests");
-  }
-
-  async #serve(dispatched: Dispatched): Promise<void> {
-    const { call, exchange, method, standing } = dispatched;
-    const { auditor, config } = this.#server;
-    let status: Status | undefined;
+  async serve(): Promise<void> {
+    const call = this.#call;
+    const exchange = this.#exchange;
+    const method = this.#method;
+    const { anybody, auditor } = this.#shared.server;
+    const caller = call?.caller ?? anybody ?? NOBODY;
     try {
-      if (exchange.wantsLeader && this.#member.isCutOff) throw etcdError("no leader");
-      const caller = call ? await this.#server.authenticate(call) : this.#server.anybody;
-      dispatched.isAuthenticated = true;
-      if (call !== undefined) this.#calls.authenticated(exchange, standing);
+      exchange.admitted(this.ticket);
+      // The request mostly follows in the same chunk, and is cheaper to read once that is parsed.
+      await undefined;
       const { input, methodKind } = method.about;
       const hasRequest = methodKind !== "bidi_streaming";
-      const only = standing === "stranger" ? "of-stranger" : "of-user";
-      const request = hasRequest ? await exchange.read(input, only) : undefined;
+      const request = hasRequest ? await exchange.read(input, true) : undefined;
       if (hasRequest && request === undefined)
         throw new Status(
           exchange.isOpen ? "internal" : "canceled",
           "grpc: the call has no request",
         );
       // A client can hold back its request until its right has ended.
-      if (call !== undefined && call.required.length > 0) await caller?.require(call.required);
+      if (call !== undefined && call.required.length > 0) await caller.require(call.required);
       if (call !== undefined && auditor?.levelOf(call.arrival.access) === "admin") {
         const body = request && toJson(input, request, { useProtoFieldName: true });
         await auditor.attempt(call, { input: { body } });
       }
-      if (typeof method.isWrite === "function") dispatched.isWrite = method.isWrite(request);
-      this.#begin(method, exchange, dispatched.isWrite);
-      const context = this.#contextOf(dispatched, caller ?? NOBODY);
+      if (typeof method.isWrite === "function") this.#isWrite = method.isWrite(request);
+      this.#begin(method, exchange);
+      const context = this.#contextOf(caller);
       const { output } = method.about;
       const run = async (): Promise<Encoded | undefined> =>
         encoded(output, await method.run(request, context));
-      const answer = await (dispatched.isWrite ? run() : context.room.fit(run));
+      const answer = await (this.#isWrite ? run() : context.room.fit(run));
       if (answer !== undefined) context.room.answer(output, answer);
-      if (call !== undefined) auditor?.ended(call, { status: 200, isSuccess: true, result: {} });
+      this.#end(undefined, undefined);
     } catch (thrown) {
-      status = this.#streams.has(exchange) ? endOfStream(thrown) : statusOf(thrown);
-      const end = { status: status.httpStatus, isSuccess: false, result: thrown };
-      if (call !== undefined) auditor?.ended(call, end);
-      if (status.kind === "internal" && !(thrown instanceof Status))
-        config.logger.error("a call failed", { method: method.about.name, reason: status.message });
+      this.refuse(thrown);
     }
-    this.#end(dispatched, status);
+  }
+
+  #end(failure: Status | undefined, result: unknown): void {
+    const { counts, series, server } = this.#shared;
+    const exchange = this.#exchange;
+    const method = this.#method;
+    const isStream = method.about.methodKind !== "unary";
+    const told = failure && !this.#isWrite ? asTransient(failure, isStream) : failure;
+    const isGone = isStream && !exchange.isOpen;
+    counts.ended(method, (exchange.endStatus ?? told)?.code ?? (isGone ? CODES.canceled : 0));
+    // Over HTTP/2, a stranger could keep calls open without a slot, by giving their refusals no window.
+    if (told && this.ticket.stage === "refused" && server.anybody === undefined) exchange.cut(told);
+    else exchange.end(told);
+    const status = told?.httpStatus ?? 200;
+    server.admission.end(this.ticket, {
+      series,
+      route: method.route,
+      method: exchange.transport,
+      status,
+      call: this.#call,
+      audited: server.auditor && { status, isSuccess: told === undefined, result },
+      isMeantToLast: method.isEndless || method.isWait === true || method.access === "backup",
+    });
   }
 
   /** @throws Status if this member is in no state for the call */
-  #begin(method: Method, exchange: Exchange, isWrite: boolean): void {
-    if (isWrite && this.#member.isCutOff) {
+  #begin(method: Method, exchange: Exchange): void {
+    const { member, server, streams } = this.#shared;
+    if (this.#isWrite && member.isCutOff) {
       const status = etcdError("no leader");
       exchange.turnAway(status);
       throw status;
     }
     endBeforeCertificate(method, exchange);
-    if (method.about.methodKind !== "unary") {
-      if (this.#server.stopping.aborted) throw etcdError("server stopped");
-      this.#streams.add(exchange);
-      exchange.onClose(() => this.#streams.delete(exchange));
+    if (method.isEndless) {
+      if (server.stopping.aborted) throw etcdError("server stopped");
+      streams.add(exchange);
+      exchange.onClose(() => streams.delete(exchange));
     }
   }
 
-  #contextOf(
-    { exchange, method: { mayTakeLong }, standing }: Dispatched,
-    caller: Caller,
-  ): CallContext {
-    const { budgets } = this.#server;
-    const room = new AnswerRoom(budgets.of[standing].answers, exchange);
-    const limitMs = mayTakeLong === true ? LONG_TIMEOUT_MS_MAX : TIMEOUT_MS_MAX;
+  #contextOf(caller: Caller): CallContext {
+    const { ticket } = this;
+    const exchange = this.#exchange;
+    const room = new AnswerRoom(this.#shared.server.budgets.of[ticket.standing].answers, exchange);
+    const limitMs = this.#method.mayTakeLong === true ? LONG_TIMEOUT_MS_MAX : TIMEOUT_MS_MAX;
     const timeoutMs = Math.max(1, Math.min(exchange.timeoutMs ?? limitMs, limitMs));
-    const forward = this.#config.forwardWrites;
-    const options = { timeoutMs, forward, room, isWanted: (): boolean => exchange.isOpen };
+    const forward = this.#shared.config.forwardWrites;
+    const options = { timeoutMs, forward, room, ticket };
     return { caller, exchange, room, options };
   }
 }
@@ -199,21 +229,13 @@ function encoded(schema: DescMessage, answer: Answer | undefined): Encoded | und
   return [encode(schema, answer as Record<string, unknown>)];
 }
 
-/** A call takes its slot before it is authenticated. One that is then refused ends at once. */
-function standingOf(call: Call | undefined): Standing {
-  if (call === undefined) return "stranger";
-  return call.arrival.anonymousRole !== undefined && lacksCredential(call.arrival)
-    ? "guest"
-    : "user";
-}
-
 function callOf(
   { access, isOpen, isRenewal = false, route }: Method,
   { bearer, socket }: Exchange,
   { anonymousRole, certificateRole }: EtcdConfig,
 ): Call | undefined {
   if (access === "public") return undefined;
-  if (isOpen && lacksCredential({ bearer, socket })) return undefined;
+  if (isOpen && bearer === undefined && identityOf(socket).kind === "none") return undefined;
   return new Call({
     socket,
     bearer,

@@ -1,14 +1,10 @@
 import type { Socket } from "node:net";
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
-import { identityOf } from "@caucus/security";
-import type { LongAnswer } from "@caucus/server/internal";
+import type { LongAnswer, Ticket } from "@caucus/server/internal";
 import type { Status } from "./status.ts";
 
 /** Smaller messages are not counted in the budgets: the number of calls bounds their total. */
 export const SMALL_BYTES: number = 4 * 1_024;
-
-/** How a method reads the only request of its call. Whatever follows that is dropped. */
-export type OnlyRequest = "of-user" | "of-stranger";
 
 /** A message in the binary format. The pieces are shared, and must not be changed. */
 export type Encoded = readonly Uint8Array[];
@@ -27,14 +23,16 @@ export interface Exchange {
   readonly endStatus: Status | undefined;
   /** Whether much is waiting for the client to read it. */
   readonly isBusy: boolean;
+  /** Call this before the first read. */
+  admitted(ticket: Ticket): void;
   /**
    * The next message; undefined once the client sends no more. One read at a time. The client must
-   * begin its `only` request soon.
+   * begin soon if it `isOnly`, and whatever follows that request is dropped.
    * @throws Status if the message is malformed or too large
    */
   read<Schema extends DescMessage>(
     schema: Schema,
-    only?: OnlyRequest,
+    isOnly?: boolean,
   ): Promise<MessageShape<Schema> | undefined>;
   /** `taken` is called when the connection has taken the message or has closed, but not at once. */
   send(schema: DescMessage, message: Encoded, taken?: () => void): void;
@@ -53,10 +51,6 @@ export interface Exchange {
   turnAway(status: Status): void;
   /** Called once, when the call is over for whatever reason. */
   onClose(closed: () => void): void;
-}
-
-export function lacksCredential({ bearer, socket }: Pick<Exchange, "bearer" | "socket">): boolean {
-  return bearer === undefined && identityOf(socket).kind === "none";
 }
 
 export function sizeOf(message: Encoded): number {

@@ -50,6 +50,8 @@ export interface MethodOptions<Request> {
   readonly mayTakeLong?: boolean;
   /** Whether it waits for other clients, for any time. Default false. */
   readonly isWait?: boolean;
+  /** Whether its stream ends by itself. A member that stops lets it finish. Default false. */
+  readonly isFinite?: boolean;
   /** Whether it only renews leases, which takes a sign-in that has expired too. Default false. */
   readonly isRenewal?: boolean;
 }
@@ -60,6 +62,7 @@ export interface Method extends MethodOptions<unknown> {
   readonly about: DescMethod;
   /** `Service/Name`, as metrics and the audit log call it. */
   readonly route: string;
+  readonly isEndless: boolean;
   /** Resolves with the answer or, if the method answers with a stream, once that has ended. */
   run(request: unknown, call: CallContext): Promise<Answer | undefined>;
 }
@@ -77,7 +80,7 @@ export function unary<Input extends DescMessage, Output extends DescMessage>(
   answer: (
     request: MessageShape<Input>,
     call: CallContext,
-  ) => Promise<MessageInitShape<Output> | Encoded>,
+  ) => Promise<MessageInitShape<Output> | Encoded | undefined>,
 ): Method {
   return methodOf(about, options, answer);
 }
@@ -119,6 +122,7 @@ function methodOf<Request>(
   return {
     about,
     route,
+    isEndless: about.methodKind !== "unary" && options.isFinite !== true,
     paths,
     access,
     isOpen,
@@ -144,16 +148,18 @@ export function sent<Schema extends DescMessage>(
 }
 
 /**
- * Counts a further request of a stream, once its turn has come. Beyond a limit, the stream is slowed
+ * Counts a further request of a stream, once its turn has come. Beyond its rate, the stream is slowed
  * down and not ended: that would end all of the client's watches or leases with it.
  */
-export async function pace({ config }: Server, { caller, exchange }: CallContext): Promise<void> {
+export async function pace(
+  { config }: Server,
+  { caller, exchange, options }: CallContext,
+): Promise<void> {
   while (exchange.isOpen) {
     try {
-      return await config.slices.call("ordinary", () => caller.countRequest());
+      return await config.slices.callFor(options.ticket, "ordinary", () => caller.countRequest());
     } catch (thrown) {
-      const { code } = CaucusError.from(thrown);
-      if (code !== "rate_limited" && code !== "overloaded") throw thrown;
+      if (CaucusError.from(thrown).code !== "rate_limited") throw thrown;
       await sleep(PACE_MS, undefined, { ref: false });
     }
   }

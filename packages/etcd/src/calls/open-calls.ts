@@ -1,10 +1,9 @@
-import type { Standing } from "@caucus/node/internal";
-import { clientNetwork, type Server } from "@caucus/server";
-import { CallSlots, type Connections } from "@caucus/server/internal";
+import type { Server } from "@caucus/server";
+import { CallSlots, ClientCounts, type Connections, type Ticket } from "@caucus/server/internal";
 import type { Exchange } from "./exchange.ts";
 import { Status } from "./status.ts";
 
-/** Open calls and streams. */
+/** Open calls and streams. As many again may wait for admission. */
 const CALLS_MAX = 16_384;
 /** Nearly every call has a deadline and ends long before it, so they share one timer. */
 const LOOK_EVERY_MS = 100;
@@ -15,6 +14,7 @@ const CROWDED = new Status("unavailable", "caucus: too many calls without a cred
 
 /** Limits the number of calls, and ends each at its deadline. */
 export class OpenCalls {
+  readonly backlog: ClientCounts = new ClientCounts(CALLS_MAX);
   readonly #server: Server;
   readonly #connections: Connections;
   readonly #slots: CallSlots;
@@ -32,25 +32,21 @@ export class OpenCalls {
     series.gauge("calls_open", "Open calls and streams of the etcd API.", open);
   }
 
-  /** Returns false if there is no slot. */
-  admit(exchange: Exchange, standing: Standing): boolean {
-    const client = clientNetwork(exchange.socket.remoteAddress);
+  /** Returns the limit if there is no slot. */
+  take(exchange: Exchange, { client, deadlineMs, standing }: Ticket): string | undefined {
     const call = { client, standing, destroy: (): void => this.#preempt(exchange, client) };
-    if (!this.#slots.take(call)) return false;
+    if (!this.#slots.take(call)) return `${CALLS_MAX} calls may be open`;
+    if (standing !== "stranger" && this.#server.anybody === undefined)
+      this.#connections.multiplexes(exchange.socket, standing);
     if (exchange.timeoutMs !== undefined) {
-      this.#deadlines.set(exchange, performance.now() + exchange.timeoutMs);
+      this.#deadlines.set(exchange, deadlineMs);
       this.#lookLater();
     }
     exchange.onClose(() => {
       this.#deadlines.delete(exchange);
       this.#slots.giveBack(call);
     });
-    return true;
-  }
-
-  /** Call this once the credential of a call has been accepted. */
-  authenticated({ socket }: Exchange, standing: Standing): void {
-    this.#connections.multiplexes(socket, standing);
+    return undefined;
   }
 
   #preempt(exchange: Exchange, client: string): void {

@@ -70,8 +70,10 @@ export function maintenanceMethods(parts: ServiceParts): Method[] {
     unary(hashKV, { paths: at("hashkv"), access }, ({ revision }, call) =>
       hashHistory(parts, positive(revision), call),
     ),
-    answerStream(snapshot, { paths: at("snapshot"), access: "backup" }, (_request, call) =>
-      blobs(parts, call),
+    answerStream(
+      snapshot,
+      { paths: at("snapshot"), access: "backup", isFinite: true },
+      (_request, call) => blobs(parts, call),
     ),
     unary(moveLeader, { paths: at("transfer-leadership"), access }, async ({ targetID }) => {
       const { peers, role } = member.status();

@@ -5,8 +5,8 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { create, type DescMessage, type MessageShape, toBinary } from "@bufbuild/protobuf";
 import { timeoutIn } from "@caucus/grpc/internal";
 import type { TimeSlices } from "@caucus/node";
-import type { LongAnswer } from "@caucus/server/internal";
-import { type Encoded, type Exchange, type OnlyRequest, sizeOf } from "../calls/exchange.ts";
+import type { LongAnswer, Ticket } from "@caucus/server/internal";
+import { type Encoded, type Exchange, sizeOf } from "../calls/exchange.ts";
 import type { Method } from "../calls/method.ts";
 import { etcdError, type Status } from "../calls/status.ts";
 import { CloseListeners, writeInPieces } from "./answer-writer.ts";
@@ -63,7 +63,7 @@ export class GatewayExchange implements Exchange {
     const bytesMax = 2 * (limits.requestBytesMax + REQUEST_SLACK_BYTES);
     const announced = Number(headers["content-length"] ?? 0);
     const messages = new GatewayMessages(request, bytesMax, announced, () => this.#reader.wake());
-    this.#reader = new RequestReader(messages, this, limits);
+    this.#reader = new RequestReader(messages, limits);
     response.on("close", () => {
       this.#isOpen = false;
       this.#reader.close();
@@ -79,11 +79,15 @@ export class GatewayExchange implements Exchange {
     return this.#response.writableNeedDrain || this.#backlog.length > 0;
   }
 
+  admitted(ticket: Ticket): void {
+    this.#reader.admitted(ticket);
+  }
+
   async read<Schema extends DescMessage>(
     schema: Schema,
-    only?: OnlyRequest,
+    isOnly?: boolean,
   ): Promise<MessageShape<Schema> | undefined> {
-    const bytes = await this.#reader.read(only);
+    const bytes = await this.#reader.read(isOnly);
     const isFirst = !this.#hasRead;
     this.#hasRead = true;
     if (!this.#isOpen) return undefined;

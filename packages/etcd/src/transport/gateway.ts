@@ -30,9 +30,10 @@ export function createGateway(parts: PortParts): ServePlain {
     }
     if (isOfWebPage(request)) send(response, failure(403, 7, WEB_PAGES));
     else if (path === undefined) {
-      server.lane.run(request.socket, "watching", (late) => {
-        const page = late ? Promise.reject(late) : pageOf(parts, request, url, query);
-        void page.catch(failureOf).then((ready) => send(response, ready));
+      server.lane.run(request.socket, "watching", () => {
+        void pageOf(parts, request, url, query)
+          .catch(failureOf)
+          .then((ready) => send(response, ready));
       });
     } else if (request.method !== "POST") send(response, failure(405, 12, "caucus: use POST"));
     else if (method !== undefined) {

@@ -9,8 +9,8 @@ import {
   timeoutIn,
   trailersOf,
 } from "@caucus/grpc/internal";
-import type { LongAnswer } from "@caucus/server/internal";
-import type { Encoded, Exchange, OnlyRequest } from "../calls/exchange.ts";
+import type { LongAnswer, Ticket } from "@caucus/server/internal";
+import type { Encoded, Exchange } from "../calls/exchange.ts";
 import { etcdError, Status } from "../calls/status.ts";
 import { CloseListeners } from "./answer-writer.ts";
 import { checkFields } from "./field-count.ts";
@@ -60,7 +60,7 @@ export class GrpcExchange implements Exchange, StreamEvents {
     this.#client = client;
     const bytesMax = limits.requestBytesMax + REQUEST_SLACK_BYTES;
     this.#messages = new GrpcMessages(stream, bytesMax, this, this.#encoding === "gzip");
-    this.#reader = new RequestReader(this.#messages, this, limits);
+    this.#reader = new RequestReader(this.#messages, limits);
     stream.listen(this.#messages);
   }
 
@@ -72,12 +72,16 @@ export class GrpcExchange implements Exchange, StreamEvents {
     return this.#stream.unsentBytes > BUSY_BYTES;
   }
 
+  admitted(ticket: Ticket): void {
+    this.#reader.admitted(ticket);
+  }
+
   async read<Schema extends DescMessage>(
     schema: Schema,
-    only?: OnlyRequest,
+    isOnly?: boolean,
   ): Promise<MessageShape<Schema> | undefined> {
     const { requestBytesMax } = this.#client.limits;
-    let bytes = await this.#reader.read(only);
+    let bytes = await this.#reader.read(isOnly);
     if (bytes !== undefined && this.#messages.wasCompressed) {
       const size = inflatedSize(bytes, this.#encoding, requestBytesMax + REQUEST_SLACK_BYTES);
       await this.#reader.makeRoom(Math.max(size, bytes.length));

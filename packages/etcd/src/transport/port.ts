@@ -12,7 +12,6 @@ import {
   Listener,
   listenOn,
   type Newcomer,
-  refusedClientsOf,
 } from "@caucus/server/internal";
 import { Status } from "../calls/status.ts";
 import { createGateway, createHttp1Server } from "./gateway.ts";
@@ -104,7 +103,7 @@ export class Port {
   #deny(newcomer: Newcomer, why: string): void {
     const address = clientAddress(newcomer.socket.remoteAddress) ?? "";
     const client = { address, user: undefined, why };
-    refusedClientsOf(this.#parts.server.refusals).note(client, "a connection to the etcd port");
+    this.#parts.server.refusals.clients.note(client, "a connection to the etcd port");
     refuse(newcomer, new Status("failedPrecondition", `caucus: ${why}`));
   }
 

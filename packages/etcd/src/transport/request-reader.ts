@@ -1,12 +1,7 @@
 import type { TimeSlices } from "@caucus/node";
-import type { MemoryBudget } from "@caucus/server";
-import { Reservation } from "@caucus/server/internal";
-import {
-  type Exchange,
-  lacksCredential,
-  type OnlyRequest,
-  SMALL_BYTES,
-} from "../calls/exchange.ts";
+import type { Server } from "@caucus/server";
+import { Reservation, type Ticket } from "@caucus/server/internal";
+import { SMALL_BYTES } from "../calls/exchange.ts";
 import { etcdError, Status } from "../calls/status.ts";
 import type { ServiceParts } from "../services/service-parts.ts";
 
@@ -19,7 +14,7 @@ const AT_ONCE_BYTES_MAX: number = 128 * 1_024;
 
 /** What the calls of one transport share. */
 export interface RequestLimits {
-  budgetOf(client: Pick<Exchange, "bearer" | "socket">): MemoryBudget;
+  readonly budgets: Server["budgets"];
   readonly slices: TimeSlices;
   readonly requestBytesMax: number;
   readonly patienceMs: number;
@@ -32,10 +27,7 @@ export function requestLimits({ config, server }: ServiceParts): RequestLimits {
   const { patienceMs, requestBytesMax } = config;
   const { slices } = server.config;
   return {
-    budgetOf: (client) =>
-      server.budgets.of[
-        config.anonymousRole !== undefined && lacksCredential(client) ? "guest" : "user"
-      ].requests,
+    budgets: server.budgets,
     slices,
     requestBytesMax,
     patienceMs,
@@ -69,7 +61,8 @@ export interface MessageSource {
 /** Reads the messages of one call, only as they are asked for, and within the budget for requests. */
 export class RequestReader {
   readonly #source: MessageSource;
-  readonly #room: Reservation;
+  #ticket: Ticket | undefined;
+  #reserved: Reservation | undefined;
   readonly #limits: RequestLimits;
   #isOfStranger = false;
   #isClosed = false;
@@ -79,28 +72,35 @@ export class RequestReader {
   #wake: (() => void) | undefined;
 
   /** The source must call `wake` whenever something has come. */
-  constructor(
-    source: MessageSource,
-    client: Pick<Exchange, "bearer" | "socket">,
-    limits: RequestLimits,
-  ) {
+  constructor(source: MessageSource, limits: RequestLimits) {
     this.#source = source;
-    this.#room = new Reservation(limits.budgetOf(client), client.socket);
     this.#limits = limits;
+  }
+
+  admitted(ticket: Ticket): void {
+    this.#ticket = ticket;
+    this.#isOfStranger = ticket.standing === "stranger";
+  }
+
+  /** Only a call with a large message needs one. */
+  get #room(): Reservation {
+    const { connection, standing } = this.#ticket as Ticket;
+    this.#reserved ??= new Reservation(this.#limits.budgets.of[standing].requests, connection);
+    if (this.#isClosed) this.#reserved.close();
+    return this.#reserved;
   }
 
   /**
    * The memory of a message counts until the next read, or until `close`.
    * @throws Status
    */
-  async read(only?: OnlyRequest): Promise<Buffer | undefined> {
+  async read(isOnly = false): Promise<Buffer | undefined> {
     const source = this.#source;
-    this.#room.giveBack();
-    this.#isOfStranger = only === "of-stranger";
+    this.#reserved?.giveBack();
     while (!this.#isClosed) {
       const message = source.take();
       if (message !== undefined) {
-        if (only !== undefined) source.close();
+        if (isOnly) source.close();
         if (message.length > SMALL_BYTES) await this.makeRoom(message.length);
         this.#stopTimer();
         return message;
@@ -112,7 +112,7 @@ export class RequestReader {
       if (source.isOver)
         throw new Status("invalidArgument", "caucus: the request ends within a message");
       if (this.#isLate) throw etcdError("request timed out");
-      this.#isExpecting = bytes > 0 || only !== undefined;
+      this.#isExpecting = bytes > 0 || isOnly;
       if (this.#isExpecting) this.#limitTimeSoon();
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
@@ -131,12 +131,14 @@ export class RequestReader {
     if (!this.#hold(bytes)) await this.#waitForRoom(bytes);
     this.#stopTimer();
     const { slices } = this.#limits;
-    if (bytes > AT_ONCE_BYTES_MAX) await slices.call("long", () => slices.owe(bytes));
+    if (bytes > AT_ONCE_BYTES_MAX)
+      await slices.callFor(this.#ticket, "long", () => slices.owe(bytes));
   }
 
   /** Frees what was reserved beyond the size that the message has turned out to have. */
   settle(bytes: number): void {
-    this.#room.resize(bytes > SMALL_BYTES && !this.#isOfStranger ? bytes : 0);
+    if (bytes > SMALL_BYTES && !this.#isOfStranger) this.#room.resize(bytes);
+    else this.#reserved?.giveBack();
   }
 
   wake(): void {
@@ -147,7 +149,7 @@ export class RequestReader {
   close(): void {
     this.#stopTimer();
     this.#isClosed = true;
-    this.#room.close();
+    this.#reserved?.close();
     this.#source.close();
     this.wake();
   }

@@ -1,6 +1,8 @@
+import { Readable } from "node:stream";
 import { CaucusError } from "@caucus/base";
 import type { Server } from "@caucus/server";
 import type { FastifyInstance, FastifyRequest, RouteOptions } from "fastify";
+import type { Measure } from "../hooks/http-series.ts";
 import { callOf } from "./calls.ts";
 
 type Auditor = NonNullable<Server["auditor"]>;
@@ -9,11 +11,11 @@ type Auditor = NonNullable<Server["auditor"]>;
 const results = new WeakMap<FastifyRequest, unknown>();
 
 /** Tells the auditor of the routes that need a right. Call this before they are registered. */
-export function auditRequests(app: FastifyInstance, auditor: Auditor): void {
+export function auditRequests(app: FastifyInstance, auditor: Auditor, measure: Measure): void {
   app.addHook("onRoute", (route) => {
     const { access = "public" } = route;
     const level = access === "public" ? undefined : auditor.levelOf(access);
-    if (level !== undefined) followAnswer(route, auditor);
+    if (level !== undefined) followAnswer(route, measure);
     if (level !== "admin") return;
     // The input has passed its schema, and none of these routes takes values of keys.
     const attempt = (request: FastifyRequest): Promise<void> =>
@@ -24,8 +26,8 @@ export function auditRequests(app: FastifyInstance, auditor: Auditor): void {
   });
 }
 
-/** `onSend` runs even if the client has gone, which `onResponse` does not. */
-function followAnswer(route: RouteOptions, auditor: Auditor): void {
+/** The ticket ends in `onSend`, so that a client can't avoid its line by leaving, or by not reading. */
+function followAnswer(route: RouteOptions, measure: Measure): void {
   const answered: typeof route.preSerialization = (request, _reply, answer, done) => {
     if (!results.has(request)) results.set(request, answer);
     done(null, answer);
@@ -34,11 +36,16 @@ function followAnswer(route: RouteOptions, auditor: Auditor): void {
     if (thrown instanceof CaucusError) results.set(request, thrown);
     done();
   };
-  const sent: typeof route.onSend = (request, { statusCode: status }, payload, done) => {
+  const sent: typeof route.onSend = (request, reply, payload, done) => {
+    const status = reply.statusCode;
     const { key } = Object(request.query) as Record<string, unknown>;
     const gossipKey = typeof key === "string" ? key : undefined;
     const result = results.get(request);
-    auditor.ended(callOf(request), { status, isSuccess: status < 400, gossipKey, result });
+    measure(
+      reply,
+      { status, isSuccess: status < 400, gossipKey, result },
+      payload instanceof Readable && !reply.hasHeader("content-length"),
+    );
     done(null, payload);
   };
   route.preSerialization = [route.preSerialization ?? [], answered].flat();

@@ -4,12 +4,7 @@ import { rightsOf } from "@caucus/node/internal";
 import type { AclRights } from "@caucus/registry/internal";
 import type { Server } from "@caucus/server";
 import { hasBody } from "@caucus/server/internal/http";
-import type {
-  FastifyInstance,
-  FastifyRequest,
-  onRequestHookHandler,
-  preHandlerHookHandler,
-} from "fastify";
+import type { FastifyInstance, FastifyRequest, preHandlerHookHandler } from "fastify";
 import type { HealthPort } from "../connections/health-port.ts";
 import { callOf } from "./calls.ts";
 
@@ -45,32 +40,18 @@ export function exceptHealthPort(gate: Gate, health: Pick<HealthPort, "has">): G
 }
 
 /**
- * H100: puts the gate in front of all routes that are registered later. `publicPrefix` is for those
- * of a library, which can't declare anything.
+ * H100: makes all routes that are registered later declare their access, for the gate. `publicPrefix` is
+ * for those of a library, which can't declare anything.
  */
-export function guardRoutes(app: FastifyInstance, gate: Gate, publicPrefix: string): void {
+export function guardRoutes(app: FastifyInstance, publicPrefix: string): void {
   app.decorateRequest("caller");
   app.decorateRequest("call");
   app.addHook("onRoute", (route) => {
     const access = `${route.url}/`.startsWith(`${publicPrefix}/`) ? "public" : route.access;
     assert(access !== undefined, `${route.method} ${route.url} must declare its access`);
     route.config = { ...route.config, access };
-    if (access === "public") return;
-    const demands = access === "credential" ? [] : [toHave(access)];
-    const admit: onRequestHookHandler = (request, _reply, done) => {
-      const admitted = gate.admit(request);
-      if (!(admitted instanceof Promise)) {
-        if (admitted !== undefined) request.caller = admitted;
-        return done();
-      }
-      admitted.then((caller) => {
-        request.caller = caller;
-        // H94: the client may have gone meanwhile.
-        if (!request.raw.socket.destroyed) done();
-      }, done);
-    };
-    route.onRequest = [route.onRequest ?? [], admit].flat();
-    if (demands.length === 0) return;
+    if (access === "public" || access === "credential") return;
+    const demands = [toHave(access)];
     // A client can hold back its body until its right has ended.
     const admitAgain: preHandlerHookHandler = (request, _reply, done) => {
       if (hasBody(request) && request.caller !== undefined)

@@ -95,21 +95,26 @@ function registerKeyRoutes(app: TypedApp, { config }: RouteContext, prefix: stri
     consistency: Consistency,
   ): Promise<{ Ok: string }> => {
     const key = oldKeyBytes(request.body, "the body");
-    const options = { ...readOptions(consistency, request.query.timeout_ms), trace: request };
+    const options = {
+      ...readOptions(consistency, request.query.timeout_ms),
+      ticket: request.ticket,
+    };
     const { record } = await request.caller.keyValues.get(key, options);
     return { Ok: record === undefined ? "" : requireText(record.value) };
   };
-  app.post(`${prefix}/read`, { access: "credential", schema: readSchema }, (request) =>
-    read(request, "local"),
+  app.post(
+    `${prefix}/read`,
+    { access: "credential", config: { onlyReads: true }, schema: readSchema },
+    (request) => read(request, "local"),
   );
   app.post(
     `${prefix}/follower_read`,
-    { access: "credential", schema: linearizableReadSchema },
+    { access: "credential", config: { onlyReads: true }, schema: linearizableReadSchema },
     (request) => read(request, "linearizable"),
   );
   app.post(
     `${prefix}/linearizable_read`,
-    { access: "credential", schema: linearizableReadSchema },
+    { access: "credential", config: { onlyReads: true }, schema: linearizableReadSchema },
     (request) => read(request, "linearizable"),
   );
 }

@@ -1,26 +1,19 @@
 import { CLIENT_FAULT_HEADER } from "@caucus/node/internal";
 import type { Server } from "@caucus/server";
-import type { RouteReply, RouteRequest } from "@caucus/server/internal/http";
-import type { RequestLog } from "./request-log.ts";
+import type { CallEnd } from "@caucus/server/internal";
+import { type RouteReply, type RouteRequest, traceFields } from "@caucus/server/internal/http";
 
 /** Unmatched paths share one label, so clients cannot inflate cardinality. */
 const NO_ROUTE = "none";
 
-/** Returns what measures a request that has been answered. */
-export function declareHttpSeries(
-  server: Server,
-  log: RequestLog,
-  eventClients: () => number,
-): (request: RouteRequest, reply: RouteReply) => void {
+/** Ends the ticket of a request. By default, an answer without a length counts as a stream. */
+export type Measure = (reply: RouteReply, audited?: CallEnd, isStream?: boolean) => void;
+
+export function declareHttpSeries(server: Server, eventClients: () => number): Measure {
   const answers = server.metrics.answers("caucus_http");
   const series = server.metrics.series("caucus_http");
   let misdirected = 0;
   series.counter("host_refused_total", "Requests refused for their Host.", () => misdirected);
-  series.counter(
-    "slow_requests_total",
-    "Requests that took longer than --slow-request-ms.",
-    () => log.slow,
-  );
   series.gauge("event_clients", "WebSockets that receive cluster events.", eventClients);
   series.gaugeBy("connections", "Open connections of the HTTP port.", "protocol", () => {
     const counts = server.metrics.connections();
@@ -31,12 +24,23 @@ export function declareHttpSeries(
       ["grpc", open("grpc") + open("peers") + open("agents")],
     ];
   });
-  return (request, reply) => {
-    const route = request.routeOptions.url ?? NO_ROUTE;
-    const { elapsedTime: totalMs, statusCode } = reply;
-    if (statusCode === 421) misdirected++;
+  return (reply, audited, isStream = reply.getHeader("content-length") === undefined) => {
+    const { request, statusCode } = reply;
+    if (statusCode === 421 && !request.ticket.isRecorded) misdirected++;
     const isOfClient = statusCode === 500 && reply.getHeader(CLIENT_FAULT_HEADER) !== undefined;
-    answers.add(route, request.method, isOfClient ? 400 : statusCode, totalMs / 1_000);
-    log.answered(request, reply, totalMs);
+    server.admission.end(request.ticket, {
+      series: answers,
+      route: request.routeOptions.url ?? NO_ROUTE,
+      method: request.method,
+      status: isOfClient ? 400 : statusCode,
+      call: request.call,
+      audited,
+      isMeantToLast: (isStream && statusCode === 200) || isWait(request),
+      trace: traceFields(request),
+    });
   };
+}
+
+export function isWait({ query, ws }: RouteRequest): boolean {
+  return ws || "wait" in Object(query) || "index" in Object(query);
 }

@@ -20,7 +20,7 @@ const PROBES: ReadonlySet<string | undefined> = new Set([
 const RENEWAL =
   /^(PUT (\/dialects\/consul)?\/v1\/(agent\/check\/(pass|warn|fail|update)|session\/renew)\/|POST \/api\/(services\/[^ ?]+\/heartbeat|leases\/\w+\/keep-alive|registry\/presence)[ ?])/;
 
-export function isProbe({ routeOptions }: RouteRequest): boolean {
+export function isProbe({ routeOptions }: Pick<RouteRequest, "routeOptions">): boolean {
   return PROBES.has(routeOptions.url);
 }
 

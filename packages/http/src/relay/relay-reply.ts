@@ -19,7 +19,6 @@ export class RelayReply implements RouteReply {
   statusCode = 200;
   readonly #route: RelayedRoute;
   readonly #logger: Logger;
-  readonly #beganMs: number = performance.now();
 
   constructor(request: HandledRequest, raw: RelayStream, route: RelayedRoute, logger: Logger) {
     this.request = request;
@@ -30,10 +29,6 @@ export class RelayReply implements RouteReply {
 
   get sent(): boolean {
     return this.raw.headersSent;
-  }
-
-  get elapsedTime(): number {
-    return performance.now() - this.#beganMs;
   }
 
   code(status: number): this {

@@ -1,4 +1,5 @@
 /** H181: a member's end of the relays. It takes their connections, and the request of each call. */
+import type { Socket } from "node:net";
 import {
   decodeRelayedRequest,
   RELAY_MESSAGE_BYTES_MAX,
@@ -7,11 +8,10 @@ import {
   RELAY_PROTOCOL,
 } from "@caucus/agent/internal";
 import { type CallStream, ERRORS, GrpcConnection, TurnPacer } from "@caucus/grpc/internal";
-import { clientNetwork } from "@caucus/server/internal";
 import { problemOf, sendProblem } from "@caucus/server/internal/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { RelayStream } from "./relay-stream.ts";
-import { RelayedRequests, type RelayParts, type RelayPeer } from "./relayed-requests.ts";
+import { RelayedRequests, type RelayParts } from "./relayed-requests.ts";
 
 /**
  * Anybody can open a relay, and then leave requests incomplete or refusals unread. Such calls may take
@@ -55,14 +55,13 @@ export class RelayServer {
       return sendProblem(reply, problemOf("overloaded", "this member takes no further relay now"));
     reply.hijack().raw.detachSocket(socket);
     socket.setTimeout(0).write(SWITCH);
-    const peer = { socket, client: clientNetwork(socket.remoteAddress) };
     const connection: GrpcConnection = new GrpcConnection(socket, {
       pacer: this.#pacer,
       keepAlive: KEEP_ALIVE,
       // The limits on calls are for all relays together.
       streamsMax: Number.POSITIVE_INFINITY,
       accept: (stream, headers) => {
-        if (headers.get(":path") === RELAY_METHOD) this.#receive(peer, stream);
+        if (headers.get(":path") === RELAY_METHOD) this.#receive(socket, stream);
         else stream.reset(ERRORS.refusedStream);
       },
       closed: () => this.#open.delete(connection),
@@ -72,7 +71,7 @@ export class RelayServer {
   }
 
   /** `refusedStream` tells the agent that nothing has been done, and that it should use HTTP. */
-  #receive(peer: RelayPeer, stream: CallStream): void {
+  #receive(socket: Socket, stream: CallStream): void {
     let served: RelayStream | undefined;
     this.#count(stream, CALL_BYTES);
     stream.listen({
@@ -85,7 +84,7 @@ export class RelayServer {
         stream.stopReading();
         const opened = decodeRelayedRequest(bytes);
         if (opened !== undefined && bytes.length - opened.body.length <= HEAD_BYTES_MAX)
-          served = this.#requests.serve(peer, stream, opened.head, opened.body);
+          served = this.#requests.serve(socket, stream, opened.head, opened.body);
         if (served === undefined) stream.reset(ERRORS.refusedStream);
       },
       ended: () => stream.reset(ERRORS.refusedStream),

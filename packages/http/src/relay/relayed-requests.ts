@@ -1,23 +1,29 @@
-/** H182: what a relayed request passes on a member. `request-path.ts` has the same for HTTP. */
+/** H182: makes a request of each relayed call, and has it admitted like one over HTTP. */
 import type { Socket } from "node:net";
 import type { RelayedRequest } from "@caucus/agent/internal";
 import { assert, CaucusError } from "@caucus/base";
 import type { CallStream } from "@caucus/grpc/internal";
-import { CLIENT_FAULT_HEADER, rightsOf, standingOf } from "@caucus/node/internal";
+import { CLIENT_FAULT_HEADER, rightsOf, type Standing, standingOf } from "@caucus/node/internal";
 import type { Server } from "@caucus/server";
-import { CallSlots, type Connections, waitsOf } from "@caucus/server/internal";
+import {
+  type Applicant,
+  CallSlots,
+  ClientCounts,
+  type Connections,
+  Ticket,
+} from "@caucus/server/internal";
 import {
   AnswerRoom,
   type HandledRequest,
   type RelayedRoute,
-  type RouteReply,
   type RouteRequest,
   SMALL_BODY_BYTES,
 } from "@caucus/server/internal/http";
 import type { FastifyInstance } from "fastify";
 import { newCall } from "../auth/calls.ts";
 import { nameCluster } from "../hooks/cluster-header.ts";
-import { countRequest } from "../hooks/rate-limit.ts";
+import type { Measure } from "../hooks/http-series.ts";
+import { tellRate } from "../hooks/rate-limit.ts";
 import type { HttpServerConfig } from "../options.ts";
 import { RelayReply } from "./relay-reply.ts";
 import { RelayStream } from "./relay-stream.ts";
@@ -31,14 +37,7 @@ export interface RelayParts {
   readonly config: HttpServerConfig;
   readonly server: Server;
   readonly connections: Connections;
-  /** Counts and logs an answer that has been sent. */
-  readonly measure: (request: RouteRequest, reply: RouteReply) => void;
-}
-
-/** The connection of an agent, and the network by which its share is counted. */
-export interface RelayPeer {
-  readonly socket: Socket;
-  readonly client: string;
+  readonly measure: Measure;
 }
 
 interface Route extends RelayedRoute {
@@ -55,6 +54,7 @@ export class RelayedRequests {
   readonly #routes = new Map<string, Route>();
   readonly #waits: CallSlots;
   readonly #calls: CallSlots;
+  readonly #backlog = new ClientCounts(2 * CALLS_MAX);
   #count = 0;
 
   /** Serves the routes that are registered in `app` later. `admitted` is told of each call that gets a place. */
@@ -83,14 +83,14 @@ export class RelayedRequests {
 
   /** Returns undefined, and does nothing, if the request must come over HTTP. */
   serve(
-    peer: RelayPeer,
+    socket: Socket,
     stream: CallStream,
     head: RelayedRequest,
     body: Buffer,
   ): RelayStream | undefined {
     const route = this.#routes.get(head.route);
     if (route === undefined || body.length > route.options.bodyLimit) return undefined;
-    const raw = new RelayStream(stream, head, peer.socket.remoteAddress);
+    const raw = new RelayStream(stream, head, socket.remoteAddress);
     const request: Partial<Request> = {
       id: `relay-${++this.#count}`,
       method: route.method,
@@ -102,64 +102,68 @@ export class RelayedRequests {
       raw: { socket: raw },
       routeOptions: route.options,
       standing: "user",
-      logIndex: 0,
-      confirmMs: 0,
-      turnMs: 0,
+      ticket: new Ticket(socket, stream),
     };
     const { config, measure, server } = this.#parts;
     const reply = new RelayReply(request as Request, raw, route, config.logger);
-    raw.once("close", () => reply.sent && measure(reply.request, reply));
-    const fail = (thrown: Error): void => void reply.send(thrown);
-    const begin = (): void =>
-      config.slices.run("ordinary", (refusal) => {
-        if (refusal !== undefined) fail(refusal);
-        else if (stream.isOpen) this.#handle(peer, stream, route, reply).catch(fail);
-      });
+    raw.once("close", () => reply.sent && measure(reply));
+    const begin = (): void => server.admission.admit(this.#applicantOf(stream, route, reply));
     // When a member fails, all of its waits arrive at the others at once.
     if (isWait(reply.request)) {
-      const { crowd } = waitsOf(server);
+      const { crowd } = server.waits;
       raw.once("close", () => crowd.withdraw(begin));
       crowd.enter(begin);
     } else begin();
     return raw;
   }
 
-  async #handle(
-    peer: RelayPeer,
-    stream: CallStream,
-    route: Route,
-    reply: RelayReply,
-  ): Promise<void> {
+  #applicantOf(stream: CallStream, route: Route, reply: RelayReply): Applicant {
     const { config, server } = this.#parts;
     const request: Request = reply.request;
-    request.turnMs = Math.floor(config.slices.waitedMs);
-    if (nameCluster(config.service, request, reply) !== undefined) return;
-    const refusal = config.rateLimit && countRequest(server, config.rateLimit, reply);
-    if (refusal !== undefined) throw refusal;
-    if (server.anybody === undefined) {
-      request.call = newCall(request, peer.socket, "credential");
-      request.caller = await server.authenticate(request.call);
-      request.standing = standingOf(rightsOf(request.caller));
-      // H81: the agent repeats a call that was reset meanwhile.
-      if (!stream.isOpen) return;
-    } else request.caller = server.anybody;
-    this.#takeSlot(peer, reply);
-    this.#admitted(stream);
+    const refuse = (thrown: unknown): void => void reply.send(thrown as Error);
+    return {
+      ticket: request.ticket,
+      isProbe: false,
+      backlog: this.#backlog,
+      rateLimit: config.rateLimit,
+      screen: () => nameCluster(config.service, request, reply) === undefined,
+      tellRate: (limit, verdict) => tellRate(reply, limit, verdict),
+      authenticate: () => (server.anybody === undefined ? this.#authenticate(request) : "user"),
+      takeSlot: () => this.#takeSlot(reply),
+      serve: () => {
+        this.#admitted(stream);
+        this.#handle(route, reply).catch(refuse);
+      },
+      refuse,
+    };
+  }
+
+  async #authenticate(request: Request): Promise<Standing> {
+    request.call = newCall(request, request.ticket.connection, "credential");
+    request.caller = await this.#parts.server.authenticate(request.call);
+    request.standing = standingOf(rightsOf(request.caller));
+    return request.standing;
+  }
+
+  #handle(route: Route, reply: RelayReply): Promise<unknown> {
+    const { anybody, budgets } = this.#parts.server;
+    const request: Request = reply.request;
     const handle = (): Promise<unknown> => route.handle(request, reply);
-    request.room = new AnswerRoom(reply, server.budgets, handle);
+    request.caller = anybody ?? request.caller;
+    request.room = new AnswerRoom(reply, budgets, handle);
     request.body = route.readBody?.(request.body as Buffer);
-    await handle();
+    return handle();
   }
 
   /** A connection without such a call counts as idle, and may be replaced. */
-  #takeSlot({ client, socket }: RelayPeer, reply: RelayReply): void {
+  #takeSlot(reply: RelayReply): string | undefined {
     const { raw, request } = reply;
+    const { client, connection: socket } = request.ticket;
     const { connections } = this.#parts;
     const slots = isWait(request) ? this.#waits : this.#calls;
     const call = { client, standing: request.standing, destroy: (): void => preempt(reply) };
     if (!slots.take(call)) {
-      const limit = `agents may have ${slots.max} ${isWait(request) ? "blocking queries" : "calls"} open at this member, and one address seven eighths of them`;
-      throw CaucusError.overloaded(limit, { outcome: "not_applied" });
+      return `agents may have ${slots.max} ${isWait(request) ? "blocking queries" : "calls"} open at this member, and one address seven eighths of them`;
     }
     connections.multiplexes(socket, request.standing);
     connections.agents.begin(socket);
@@ -167,6 +171,7 @@ export class RelayedRequests {
       slots.giveBack(call);
       connections.agents.end(socket);
     });
+    return undefined;
   }
 }
 

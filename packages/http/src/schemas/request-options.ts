@@ -1,31 +1,24 @@
 /** Reads the options of reads and writes from a query. */
 import { type ListQuery, STALE_MS_MAX, type WriteQuery } from "@caucus/api";
-import type {
-  FencingToken,
-  ReadOptions,
-  RequestTrace,
-  SessionTag,
-  WriteOptions,
-} from "@caucus/node";
+import type { FencingToken, ReadOptions, SessionTag, WriteOptions } from "@caucus/node";
 import { invalid, lockBytes, positiveInteger, quote } from "@caucus/server/internal/http";
 import type { FastifyRequest } from "fastify";
 
 const TIMEOUT_MS_MAX = 60_000;
 
 export function writeOptions(
-  request: Pick<FastifyRequest, "raw" | "room"> & RequestTrace & { readonly query: WriteQuery },
+  request: Pick<FastifyRequest, "room" | "ticket"> & { readonly query: WriteQuery },
   config: { readonly forwardWrites: boolean },
 ): WriteOptions {
-  const { query, raw } = request;
+  const { query } = request;
   const forward = query.forward === undefined ? config.forwardWrites : query.forward === "true";
   return {
     forward,
-    trace: request,
+    ticket: request.ticket,
     room: request.room,
     session: sessionTag(query),
     fencing: fencingToken(query),
     timeoutMs: timeoutOf(query.timeout_ms),
-    isWanted: () => !raw.socket.destroyed,
   };
 }
 

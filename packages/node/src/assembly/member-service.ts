@@ -142,14 +142,24 @@ export class MemberService implements KvService {
     keptMs: number | undefined,
   ): Promise<WriteResult> {
     return new Promise((resolve, reject) => {
-      const { forward = true, isWanted, session, ticket, trace = ticket } = options;
+      const { forward = true, session, ticket, trace = ticket } = options;
+      const isWanted = options.isWanted ?? (ticket && ((): boolean => ticket.isOpen));
       const data = options.encoded ?? encodeCommand(checkedCommand(command, options), session);
       const deadlineMs = keptMs ?? arrivalDeadline(this.#parts, options);
       const { autopilot, writes } = this.#require("not_applied");
       const held = options.room?.hold(expectedResultBytes(this.#parts.state, command));
       if (held !== undefined) {
         const rest = { ...options, encoded: data, room: undefined };
-        resolve(held.then(() => this.#write(command, rest, deadlineMs)));
+        const { deadlines } = this.#parts;
+        const limit = "there was no memory for the answer to this write within its timeout";
+        const late = deadlines.add(deadlineMs, () =>
+          reject(CaucusError.overloaded(limit, { outcome: "not_applied" })),
+        );
+        // N51: after its deadline, the write is not proposed.
+        held
+          .finally(() => deadlines.drop(late))
+          .then(() => this.#write(command, rest, deadlineMs))
+          .then(resolve, reject);
         return;
       }
       const principal = options.principal && encodePrincipal(options.principal);

@@ -38,7 +38,9 @@ export class CheckedCaller implements Caller {
   /** Set by whoever wants to be told. */
   used: ((use: KeyUse) => void) | undefined;
   /** @internal Called whenever one of its open streams is judged, and may go on. */
-  held: (() => void) | undefined;
+  held: ((access: AccessControl, caller: CheckedCaller) => void) | undefined;
+  /** @internal The call that it was made for, so that `held` need not be a closure. */
+  origin: object | undefined;
   readonly #access: AccessControl;
   readonly #credential: Credential;
   #permissions: Permissions | undefined;
@@ -152,7 +154,7 @@ export class CheckedCaller implements Caller {
     const denial = (): CaucusError | undefined => {
       const found = this.denial(demands);
       if (found === undefined) {
-        this.held?.();
+        this.held?.(this.#access, this);
         return undefined;
       }
       const { code, message, reason } = commandError(found);

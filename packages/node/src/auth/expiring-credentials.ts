@@ -45,6 +45,11 @@ export class ExpiringCredentials {
     this.#view = view;
   }
 
+  /** @internal */
+  get isEmpty(): boolean {
+    return this.#entries.size === 0;
+  }
+
   /** Lists a credential. A stream that is merely still open does not show that its client has no other. */
   add(credential: UsedCredential, use: "request" | "stream"): void {
     const { dateMs } = this.#view();

@@ -17,7 +17,6 @@ import { OneAtATime } from "../runtime/one-at-a-time.ts";
 
 /** In `heldBytes`: a few thousand small records. */
 const TURN_WORK_BYTES: number = 1024 * 1024;
-const WAITING_MAX = 1_000;
 
 type Transaction = (reader: StateReader) => Steps<CommandResult>;
 
@@ -29,6 +28,7 @@ export interface LongReadsParts
 
 export class LongReads {
   readonly #parts: LongReadsParts;
+  /** Admission limits the requests that wait here. */
   readonly #reads = new OneAtATime();
   #member: object | undefined;
   #history = 0;
@@ -39,15 +39,12 @@ export class LongReads {
 
   /**
    * Reads the present state, or a later one. A read that has begun by its deadline is finished.
-   * @throws CaucusError `timeout`, `overloaded` or `unavailable`
+   * @throws CaucusError `timeout` or `unavailable`
    */
   read(transaction: Transaction, deadlineMs: number): CommandResult | Promise<CommandResult> {
     const { state } = this.#parts;
     const first = takeSteps(transaction(state), TURN_WORK_BYTES);
     if (first.isDone) return first.result;
-    if (this.#reads.size >= WAITING_MAX) {
-      throw CaucusError.overloaded(`${WAITING_MAX} reads of many keys are already waiting`);
-    }
     const { index } = readAppliedPosition(state);
     return this.#reads.run(() => this.#readSnapshot(transaction, index, deadlineMs));
   }

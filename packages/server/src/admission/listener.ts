@@ -84,10 +84,9 @@ export class Listener {
     sniff(socket, sniffTimeoutMs, (isHttp2, firstBytes, handOver) => {
       const newcomer = { socket, firstBytes, isHttp2 };
       const urgency = isHttp2 ? undefined : protocols.urgencyOf?.(firstBytes);
-      lane.run(socket, urgency === "probe" ? "watching" : "connecting", (busy) => {
+      lane.run(socket, urgency === "probe" ? "watching" : "connecting", () => {
         if (!handOver()) return;
         if (security !== undefined && beginsTls(firstBytes)) {
-          // Even a busy node shakes hands: the caller may be a member, and others must be told.
           const goOn = (secured: Socket): void => {
             connections.handedOver(socket);
             this.#receive(secured, undefined);
@@ -98,7 +97,7 @@ export class Listener {
           protocols.http2(socket);
         } else if (security?.admitPlain(socket) === false) protocols.refuse(newcomer, undefined);
         else {
-          const refusal = busy?.message ?? connections.admit(socket, urgency !== undefined);
+          const refusal = connections.admit(socket, urgency !== undefined);
           if (refusal === undefined) this.#serve(newcomer);
           else protocols.refuse(newcomer, refusal);
         }

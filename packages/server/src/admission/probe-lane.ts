@@ -32,10 +32,11 @@ export class ProbeLane {
 
   /** Like `TimeSlices.run`, for work caused by a request or a new connection on `socket`. */
   run(socket: Socket, of: WorkClass, work: (refusal?: CaucusError) => void): void {
-    this.#slices.run(of === "watching" && !this.#mayPass(socket) ? "ordinary" : of, work);
+    this.#slices.run(of === "watching" && !this.mayPass(socket) ? "ordinary" : of, work);
   }
 
-  #mayPass(socket: Socket): boolean {
+  /** @internal Whether a health check may overtake now. Counts it if so. */
+  mayPass(socket: Socket): boolean {
     if (this.#exempt.has(socket)) return true;
     return this.#passed.spendIfCovered(clientNetwork(socket.remoteAddress), PROBES, 1);
   }

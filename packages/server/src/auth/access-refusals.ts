@@ -33,6 +33,8 @@ export class AccessRefusals {
   readonly denials: Map<string, number> = new Map();
   /** By error code. */
   readonly limits: Map<string, number> = new Map();
+  /** @internal */
+  readonly clients: RefusedClients = new RefusedClients();
   readonly #auditor: Auditor | undefined;
 
   constructor(auditor: Auditor | undefined) {
@@ -79,16 +81,8 @@ export class AccessRefusals {
     const lack = acl === undefined ? ofRoles : "no policy of its Consul token allows it";
     const why = failure === "certificate" ? error.message : (WHY[failure ?? ""] ?? failure ?? lack);
     const client = { address: peer.source ?? "", user, why };
-    refusedClientsOf(this).note(client, arrival.describe().action);
+    this.clients.note(client, arrival.describe().action);
   }
-}
-
-const clients = new WeakMap<AccessRefusals, RefusedClients>();
-
-/** They are no field, so that a release does not offer them. */
-export function refusedClientsOf(refusals: AccessRefusals): RefusedClients {
-  if (!clients.has(refusals)) clients.set(refusals, new RefusedClients());
-  return clients.get(refusals) as RefusedClients;
 }
 
 function actionOf(access: Access): string {

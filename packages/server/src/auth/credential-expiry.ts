@@ -16,10 +16,14 @@ const SHORT_LIVED_MS = 2 * 86_400_000;
 const AGENT_WARNING_MS_MIN = 60_000;
 const NAME_LENGTH_MAX = 128;
 
+type Use = "request" | "stream";
+
 interface Validity {
   readonly issuedAtMs: number;
   readonly expiresAtMs: number;
 }
+
+const ENDLESS: Validity = { issuedAtMs: 0, expiresAtMs: Number.POSITIVE_INFINITY };
 
 const ofChains = new WeakMap<Socket, Validity>();
 /** Saves parsing a document or a JWT for each request. */
@@ -27,39 +31,66 @@ const ofTokens = new WeakMap<Permissions, Validity>();
 
 /** Call this once the call is authenticated. Returns the caller. */
 export function followExpiry(access: AccessControl, call: Call, caller: Caller): Caller {
-  if (!(caller instanceof CheckedCaller)) return caller;
-  const { permissions, principal } = caller;
-  if (permissions === undefined || principal === undefined) return caller;
-  const validity = validityOf(access, call, principal, permissions);
-  caller.held = note(access, call, principal, permissions.user, validity);
+  if (!(caller instanceof CheckedCaller) || caller.permissions === undefined) return caller;
+  noteUse(access, call, caller, "request");
+  caller.origin = call;
+  caller.held = noteStream;
   const { bearer, socket } = call.arrival;
   const identity = identityOf(socket);
   if (bearer !== undefined && identity.kind === "client") {
     // A port can demand a certificate of clients whose rights come from a token.
-    const { expiresAtMs } = identity;
+    const validity = chainOf(socket, identity.expiresAtMs);
+    if (access.expiring.isEmpty && !isDue(access, call, validity)) return caller;
     const name = identity.name.slice(0, NAME_LENGTH_MAX);
-    const shown = { kind: "certificate", name, expiresAtMs } as const;
-    note(access, call, shown, USER_PREFIXES.certificate + name, chainOf(socket, expiresAtMs));
+    const shown = { kind: "certificate", name, expiresAtMs: identity.expiresAtMs } as const;
+    record(
+      access,
+      call,
+      { principal: shown, user: USER_PREFIXES.certificate + name },
+      validity,
+      "request",
+    );
   }
   return caller;
 }
 
-/** Records a request. Returns the function that records that one of its streams is still open. */
-function note(
+function noteStream(access: AccessControl, caller: CheckedCaller): void {
+  noteUse(access, caller.origin as Call, caller, "stream");
+}
+
+/** Records a request, or that a stream is still open. While no credential expires soon, it only compares. */
+function noteUse(
   access: AccessControl,
   call: Call,
-  principal: Principal,
-  user: string,
-  { expiresAtMs, issuedAtMs }: Validity,
-): () => void {
-  const listedAtMs = expiresAtMs - warningMsOf(expiresAtMs - issuedAtMs, call);
-  const used = { principal, user, address: call.peer.source ?? "", expiresAtMs };
-  const isDue = (): boolean => listedAtMs < expiresAtMs && access.dateMs() >= listedAtMs;
-  if (isDue()) access.expiring.add(used, "request");
-  else access.expiring.supersede(used);
-  return () => {
-    if (isDue()) access.expiring.add(used, "stream");
+  { permissions, principal }: CheckedCaller,
+  use: Use,
+): void {
+  if (permissions === undefined || principal === undefined) return;
+  const validity = validityOf(access, call, principal, permissions);
+  if (access.expiring.isEmpty && !isDue(access, call, validity)) return;
+  record(access, call, { principal, user: permissions.user }, validity, use);
+}
+
+function record(
+  access: AccessControl,
+  call: Call,
+  { principal, user }: { readonly principal: Principal; readonly user: string },
+  validity: Validity,
+  use: Use,
+): void {
+  const used = {
+    principal,
+    user,
+    address: call.peer.source ?? "",
+    expiresAtMs: validity.expiresAtMs,
   };
+  if (isDue(access, call, validity)) access.expiring.add(used, use);
+  else if (use === "request") access.expiring.supersede(used);
+}
+
+function isDue(access: AccessControl, call: Call, { expiresAtMs, issuedAtMs }: Validity): boolean {
+  const listedAtMs = expiresAtMs - warningMsOf(expiresAtMs - issuedAtMs, call);
+  return listedAtMs < expiresAtMs && access.dateMs() >= listedAtMs;
 }
 
 function warningMsOf(lifetimeMs: number, { arrival }: Call): number {
@@ -75,13 +106,13 @@ function validityOf(
   permissions: Permissions,
 ): Validity {
   const expiresAtMs = expiryOf(principal, permissions);
-  if (expiresAtMs === 0) return { issuedAtMs: 0, expiresAtMs: Number.POSITIVE_INFINITY };
-  if (permissions.token) return { issuedAtMs: permissions.token.createdAtMs, expiresAtMs };
+  if (expiresAtMs === 0) return ENDLESS;
   if (principal.kind === "certificate") return chainOf(socket, expiresAtMs);
   const known = ofTokens.get(permissions);
   if (known?.expiresAtMs === expiresAtMs) return known;
-  const statedMs =
-    principal.kind === "acl"
+  const statedMs = permissions.token
+    ? permissions.token.createdAtMs
+    : principal.kind === "acl"
       ? Date.parse(fieldIn(documentOf(access, principal.hash), "CreateTime"))
       : 1_000 * Number(fieldIn(Buffer.from(bearer.split(".")[1] ?? "", "base64url"), "iat"));
   const validity = { issuedAtMs: statedMs || access.dateMs(), expiresAtMs };

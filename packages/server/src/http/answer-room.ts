@@ -8,12 +8,14 @@ import type { RouteReply, RouteRequest } from "./exchange.ts";
 export const SMALL_ANSWER_BYTES: number = 16 * 1_024;
 /** Shorter than the idle timeout of a connection. */
 const WAIT_MS_MAX = 60_000;
-/** POST routes that only read. */
-const READS = /read$/;
 
 export function isRead(request: RouteRequest): boolean {
   const { method } = request;
-  return method === "GET" || method === "HEAD" || READS.test(request.routeOptions.url ?? "");
+  return (
+    method === "GET" ||
+    method === "HEAD" ||
+    (method === "POST" && request.routeOptions.config.onlyReads === true)
+  );
 }
 
 /** A reservation that ends with the request. */

@@ -4,12 +4,13 @@
  */
 import type { IncomingHttpHeaders } from "node:http";
 import type { Readable } from "node:stream";
-import type { Caller, RequestTrace } from "@caucus/node";
+import type { Caller } from "@caucus/node";
 import type { Standing } from "@caucus/node/internal";
 import type { Call } from "../admission/call.ts";
+import type { Ticket } from "../admission/ticket.ts";
 import type { Channel } from "../memory/memory-pool.ts";
 
-export interface RouteRequest extends RequestTrace {
+export interface RouteRequest {
   readonly id: string;
   readonly method: string;
   readonly url: string;
@@ -23,13 +24,14 @@ export interface RouteRequest extends RequestTrace {
     readonly bodyLimit: number;
     readonly config: {
       readonly access?: string;
+      readonly onlyReads?: boolean;
       readonly isOfConsul?: boolean;
       readonly isForClients?: boolean;
       readonly isOpenToAcl?: boolean;
     };
   };
   readonly ws?: boolean;
-  readonly turnMs: number;
+  readonly ticket: Ticket;
   readonly call: Call | undefined;
   readonly caller: Caller;
   readonly standing: Standing;
@@ -40,8 +42,6 @@ export interface RouteReply {
   readonly raw: OpenAnswer;
   readonly statusCode: number;
   readonly sent: boolean;
-  /** In ms. */
-  readonly elapsedTime: number;
   code(status: number): RouteReply;
   type(contentType: string): RouteReply;
   /** Names are in lower case. */

@@ -1,8 +1,9 @@
 /** What a route declares about itself, and what the hooks of `@caucus/http` give its requests. */
-import type { Caller, RequestTrace } from "@caucus/node";
+import type { Caller } from "@caucus/node";
 import type { Standing } from "@caucus/node/internal";
-import type { FastifyRequest } from "fastify";
+import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Access, Call } from "../admission/call.ts";
+import type { Ticket } from "../admission/ticket.ts";
 import type { AnswerRoom } from "./answer-room.ts";
 import type { RouteReply, RouteRequest } from "./exchange.ts";
 
@@ -46,6 +47,10 @@ declare module "fastify" {
     isPassedOn?: boolean;
     /** An agent sends the requests for such a route over its relay, and all others over HTTP. */
     relayed?: RelayedRoute | undefined;
+    /** The route changes nothing although its method is POST, so its handler may run again. */
+    onlyReads?: boolean;
+    /** Runs before the credential is judged, unlike `onRequest`. Returns the reply if it has answered. */
+    screen?: (request: FastifyRequest, reply: FastifyReply) => FastifyReply | undefined;
     /** Executing a request twice does no harm, so an agent may try another member as for a read. */
     isRepeatable?: boolean;
     /** The route takes a body, but may do without, so it has no schema for it. */
@@ -55,16 +60,14 @@ declare module "fastify" {
     /** The parameters of such a route, for the reference. */
     takes?: readonly string[];
   }
-  /** The request is its own trace, so that a fast one allocates nothing for it. */
-  interface FastifyRequest extends RequestTrace {
+  interface FastifyRequest {
     /** The only way to keys and leases. Public routes have none. */
     caller: Caller;
     /** Known before the body is read. */
     standing: Standing;
     /** Use `callOf`. */
     call: Call | undefined;
-    /** How long the request waited for its turn. */
-    turnMs: number;
+    ticket: Ticket;
     /** Set before the handler runs. */
     room: AnswerRoom;
   }

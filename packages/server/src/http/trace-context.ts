@@ -8,6 +8,7 @@ const TRACEPARENT =
 
 /** Reads the header `traceparent`. An invalid one is ignored, as W3C Trace Context demands. */
 export function traceFields({ headers }: Pick<FastifyRequest, "headers">): TraceFields | undefined {
+  if (headers["traceparent"] === undefined) return undefined;
   const [, version, trace_id, span_id, more] =
     TRACEPARENT.exec(String(headers["traceparent"])) ?? [];
   if (trace_id === undefined || span_id === undefined) return undefined;

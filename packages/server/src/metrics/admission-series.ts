@@ -33,11 +33,6 @@ export function declareAdmissionSeries(
     "Requests that are waiting for their turn.",
     () => slices.waiting,
   );
-  series.counter(
-    "requests_refused_total",
-    "Requests refused because they waited too long, or because too many others were waiting.",
-    () => slices.refused,
-  );
   series.gauge(
     "answer_bytes",
     "Memory used by large responses that clients have not read yet.",

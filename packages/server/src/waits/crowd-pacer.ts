@@ -4,8 +4,8 @@ import type { TimeSlices } from "@caucus/node";
 const TURN_REQUESTS = 64;
 
 /**
- * H183: lets a crowd of waits go on in small groups, each behind the work that is queued by then. One
- * write can wake more requests than `TimeSlices` would queue. The limits on waits bound this queue.
+ * H183: lets a crowd of waits go on in small groups, each behind the work that is queued by then. So a
+ * write overtakes the crowd that the last one has woken. The limits on waits bound this queue.
  */
 export class CrowdPacer {
   readonly #slices: Pick<TimeSlices, "run">;

@@ -6,7 +6,6 @@ import type { OpenAnswer } from "../http/exchange.ts";
 import type { ServerConfig } from "../options.ts";
 import { CrowdPacer } from "./crowd-pacer.ts";
 import { LeaderContact } from "./leader-contact.ts";
-import { ReadLanes } from "./read-lanes.ts";
 import { Sights } from "./sights.ts";
 
 const CUT_OFF_MS = 2_000;
@@ -31,21 +30,10 @@ interface Host {
   readonly stopping: AbortSignal;
 }
 
-const ofServers = new WeakMap<Host, Waits>();
-
-/** The waits of a `Server`. They are no field of it, so that a release does not offer them. */
-export function waitsOf(server: Host): Waits {
-  if (!ofServers.has(server)) ofServers.set(server, new Waits(server));
-  return ofServers.get(server) as Waits;
-}
-
 /** H156: every wait of a request ends with its time, its client, the server, and its member's leader. */
 export class Waits {
   readonly contact: LeaderContact;
   readonly crowd: CrowdPacer;
-  readonly localReads: ReadLanes = new ReadLanes();
-  /** Reads that may wait for a leader have their own lanes, so that local ones go on without one. */
-  readonly leaderReads: ReadLanes = new ReadLanes();
   readonly #stopping: AbortSignal;
   readonly #sights: Sights;
   /** A signal would search the list of its listeners for each that comes or goes. */

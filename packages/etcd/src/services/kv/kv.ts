@@ -10,7 +10,6 @@ import {
   type Txn,
 } from "@caucus/kv";
 import { deleteKeys, putKey } from "@caucus/node";
-import type { Encoded } from "../../calls/exchange.ts";
 import { type CallContext, type Method, unary } from "../../calls/method.ts";
 import { etcdError } from "../../calls/status.ts";
 import { type CompactionRequest, KV } from "../../generated/rpc_pb.ts";
@@ -27,15 +26,11 @@ export function kvMethods(parts: ServiceParts): Method[] {
   const access = "credential";
   const write = (path: string) => ({ paths: [`kv/${path}`], access, isWrite: true }) as const;
   return [
-    unary(
-      KV.method.range,
-      { paths: ["kv/range"], access },
-      (request, call) => ranges.read(request, call) as Promise<Encoded>,
+    unary(KV.method.range, { paths: ["kv/range"], access }, (request, call) =>
+      ranges.read(request, call),
     ),
-    unary(
-      KV.method.rangeStream,
-      { paths: [], access },
-      (request, call) => ranges.stream(request, call) as Promise<Encoded>,
+    unary(KV.method.rangeStream, { paths: [], access, isFinite: true }, (request, call) =>
+      ranges.stream(request, call),
     ),
     unary(KV.method.put, write("put"), async (request, call) => {
       const put = putOf(request);

@@ -2,17 +2,17 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { RevisionMessage, WatchMessage } from "@caucus/node";
 import { rightsOf, standingOf } from "@caucus/node/internal";
 import type { MemoryBudget, WatchStream } from "@caucus/server";
+import { Reservation } from "@caucus/server/internal";
 import type { Exchange } from "../../calls/exchange.ts";
 import type { CallContext } from "../../calls/method.ts";
 import { encode, sent } from "../../calls/method.ts";
 import { WatchResponseSchema } from "../../generated/rpc_pb.ts";
 import type { ServiceParts } from "../service-parts.ts";
-import { encodeEvents } from "./event-writer.ts";
 import { Turns } from "./turns.ts";
 
 /**
  * The events of one revision are one message of about this size at most, unless the watch takes
- * fragments. The part that is being added counts twice, and all must fit into the share of one client.
+ * fragments. It is reserved before the first part, so that no later one has to wait for those before it.
  */
 export const JOINED_BYTES_MAX: number = 24 * 1_024 * 1_024;
 
@@ -33,6 +33,8 @@ interface Parted {
   /** The parts that are kept until the last one, and their size. */
   readonly joined: Buffer[];
   bytes: number;
+  reservation?: Reservation;
+  isWaiting?: boolean;
   /** What must wait for the last part. */
   readonly after: (() => void)[];
 }
@@ -52,8 +54,8 @@ export class WatchWriter {
   taken: Promise<void> = Promise.resolve();
 
   /**
-   * All streams share `joining`. If several joined parts at once, they could use up the memory before
-   * any had its last part.
+   * All streams share `joining`. Only one joins parts at a time, because it reserves far more memory
+   * than most revisions need.
    */
   constructor(parts: ServiceParts, { caller, exchange }: CallContext, joining: Turns<OpenWatch>) {
     this.#budget = parts.server.budgets.of[standingOf(rightsOf(caller))].events;
@@ -77,11 +79,7 @@ export class WatchWriter {
     // A client that does not read must not have the turn that all others wait for.
     if (this.#unread > 0) this.#afterUnread = resume;
     if (this.#unread > 0 || !this.#joining.take(watch, resume)) return true;
-    const bytes = 2 * encodeEvents(message).length;
-    const [events, { socket }] = [this.#budget, this.#exchange];
-    const mustWait = events.limitFor(socket, bytes) !== undefined;
-    if (mustWait) void events.waitForRoom(socket, bytes).then(resume);
-    return mustWait;
+    return this.#lacksMemory(this.#parted, resume);
   }
 
   send(answer: MessageInitShape<typeof WatchResponseSchema>): void {
@@ -113,8 +111,9 @@ export class WatchWriter {
     watch.encodedId ??= encode(WatchResponseSchema, { watchId: watch.id });
     const head = [this.#parts.member.encodedHeader(revision), watch.encodedId];
     if (!isLast) head.push(encode(WatchResponseSchema, { fragment: true }));
-    const { bytes = 0, joined = [] } = parted ?? {};
-    const read = taken !== undefined || bytes > 0 ? this.#whenRead(bytes, taken) : undefined;
+    const { bytes = 0, joined = [], reservation } = parted ?? {};
+    reservation?.send(bytes);
+    const read = taken !== undefined || bytes > 0 ? this.#whenRead(reservation, taken) : undefined;
     this.#exchange.send(WatchResponseSchema, [...head, ...joined, events], read);
     if (isLast) this.#goOn(watch);
     return true;
@@ -122,23 +121,21 @@ export class WatchWriter {
 
   /** Call this when a watch ends, or waits for something else than this writer. */
   abandon(watch: OpenWatch): void {
-    if (this.#parted?.watch === watch) this.#giveBack(this.#parted.bytes);
+    if (this.#parted?.watch === watch) this.#parted.reservation?.close();
     this.#goOn(watch);
   }
 
   #keep(parted: Parted, events: Buffer): boolean {
     if (parted.bytes + events.length > JOINED_BYTES_MAX) return false;
-    // `mustWait` has seen to it that there is room.
-    this.#budget.take(this.#exchange.socket, events.length);
     parted.joined.push(events);
     parted.bytes += events.length;
     return true;
   }
 
-  #whenRead(keptBytes: number, taken: (() => void) | undefined): () => void {
+  #whenRead(kept: Reservation | undefined, taken: (() => void) | undefined): () => void {
     this.#unread++;
     return () => {
-      if (keptBytes > 0) this.#giveBack(keptBytes);
+      kept?.close();
       taken?.();
       if (--this.#unread > 0) return;
       this.#afterUnread?.();
@@ -146,8 +143,17 @@ export class WatchWriter {
     };
   }
 
-  #giveBack(bytes: number): void {
-    this.#budget.giveBack(this.#exchange.socket, bytes);
+  #lacksMemory(parted: Parted, resume: () => void): boolean {
+    if (parted.isWaiting === true) return true;
+    parted.reservation ??= new Reservation(this.#budget, this.#exchange.socket);
+    const held = parted.reservation.hold(JOINED_BYTES_MAX);
+    const goOn = (): void => {
+      parted.isWaiting = false;
+      resume();
+    };
+    held?.then(goOn, goOn);
+    parted.isWaiting = held !== undefined;
+    return parted.isWaiting;
   }
 
   #goOn(watch: OpenWatch): void {

@@ -1,6 +1,5 @@
 import { listRefusalsSchema } from "@caucus/api";
 import type { Server } from "@caucus/server";
-import { refusedClientsOf } from "@caucus/server/internal";
 import type { TypedApp } from "../../schemas/schema-types.ts";
 
 export function registerRefusals(app: TypedApp, { config: { access }, refusals }: Server): void {
@@ -8,7 +7,7 @@ export function registerRefusals(app: TypedApp, { config: { access }, refusals }
     "/api/auth/refusals",
     { access: "cluster:view", schema: listRefusalsSchema },
     async () => ({
-      clients: refusedClientsOf(refusals)
+      clients: refusals.clients
         .list()
         .map(({ action, address, agoMs, count, user = null, why }) => ({
           address,

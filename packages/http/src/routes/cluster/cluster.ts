@@ -55,7 +55,7 @@ export function registerClusterRoutes(
   );
   app.get<{ Reply: Buffer | SummaryBody }>(
     "/",
-    { access: "gossip:read", schema: rootSchema, onRequest: redirectBrowsers },
+    { access: "gossip:read", schema: rootSchema, config: { screen: redirectBrowsers } },
     async (_request, reply) => {
       if (state === undefined) return { ...summaryBody(node.status(), gossip), links };
       return reply.type("application/json; charset=utf-8").send(await state.get());
@@ -67,11 +67,10 @@ export function registerClusterRoutes(
 function redirectBrowsers(
   { headers }: FastifyRequest,
   reply: FastifyReply,
-  done: () => void,
-): void {
+): FastifyReply | undefined {
   reply.header("vary", "Accept");
-  if (headers.accept?.includes("text/html") === true) reply.redirect(`${SWAGGER_UI_PREFIX}/`, 302);
-  else done();
+  const isBrowser = headers.accept?.includes("text/html") === true;
+  return isBrowser ? reply.redirect(`${SWAGGER_UI_PREFIX}/`, 302) : undefined;
 }
 
 /** Throws `unavailable` on a node without Raft. */

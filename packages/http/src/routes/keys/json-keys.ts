@@ -69,7 +69,7 @@ function registerReads(app: TypedApp, path: string, consistency: Consistency): v
     readKey(request.caller, key, {
       consistency,
       revision,
-      trace: request,
+      ticket: request.ticket,
       timeoutMs: timeoutOf(request.query.timeout_ms),
     });
 
@@ -79,8 +79,10 @@ function registerReads(app: TypedApp, path: string, consistency: Consistency): v
   app.get(path, { access: "credential", schema: readQuerySchema(consistency) }, (request) =>
     read(request, request.query.key, revisionOf(request.query.revision)),
   );
-  app.post(path, { access: "credential", schema: readBodySchema(consistency) }, (request) =>
-    read(request, request.body.key),
+  app.post(
+    path,
+    { access: "credential", config: { onlyReads: true }, schema: readBodySchema(consistency) },
+    (request) => read(request, request.body.key),
   );
 }
 

@@ -39,7 +39,7 @@ export function registerKeyList(app: TypedApp, server: Server): void {
     const range = rangeOfQuery(query);
     const options: ListOptions = {
       ...chosenReadOptions(query),
-      trace: request,
+      ticket: request.ticket,
       revision: revisionOf(query.revision),
       keysOnly: query.keys_only === "true",
     };

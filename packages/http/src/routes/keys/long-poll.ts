@@ -1,6 +1,5 @@
 import { type KeyRange, onKeys, type ReadOptions } from "@caucus/node";
 import { type Server, waitForChange } from "@caucus/server";
-import { waitsOf } from "@caucus/server/internal";
 import { invalid, quote, revisionOf } from "@caucus/server/internal/http";
 import type { FastifyReply } from "fastify";
 
@@ -42,7 +41,7 @@ export async function longPoll(
   rules: Wait & ReadOptions,
 ): Promise<void> {
   const { revision = 0, waitMs } = rules;
-  await waitsOf(server).run(raw, rules, async (signal) => {
+  await server.waits.run(raw, rules, async (signal) => {
     await caller.require([onKeys("read", range)]);
     await waitForChange(caller.keyValues, range, { revision, waitMs, signal });
   });

@@ -66,7 +66,7 @@ function registerRead(app: TypedApp, { server }: RouteContext): void {
     const key = keyAt(params["*"], query.key);
     const revision = revisionOf(query.revision);
     const { consistency = "linearizable", maxStaleMs, timeoutMs } = chosenReadOptions(query);
-    const options = { consistency, maxStaleMs, timeoutMs, revision, trace: request };
+    const options = { consistency, maxStaleMs, timeoutMs, revision, ticket: request.ticket };
     const bytes = oldKeyBytes(key);
     const wait = waitOf(query);
     const match = matchOf(request.headers);

@@ -3,7 +3,7 @@ import { SERVICE_PAGE_MAX, SERVICES_NAMED_MAX } from "@caucus/api";
 import { compareTexts } from "@caucus/base";
 import type { TimeSlices } from "@caucus/node";
 import { foldCase, type Registry, type RegistryUser, type ServiceEntry } from "@caucus/registry";
-import type { ReadLanes } from "@caucus/server/internal";
+import type { Ticket } from "@caucus/server/internal";
 import { invalid, quote, registryOf, userOf } from "@caucus/server/internal/http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { HttpServerConfig } from "../../options.ts";
@@ -23,14 +23,13 @@ interface Page {
   readonly field: string;
   readonly head: () => object;
   readonly limit: number;
-  /** Where the page waits until it is written, if a crowd may ask for it at once. */
-  readonly lanes?: ReadLanes | undefined;
 }
 
 export class Reading {
   readonly registry: Registry;
   readonly user: RegistryUser;
   readonly #slices: TimeSlices;
+  readonly #ticket: Ticket;
   /** The services that the client has named, and so must be allowed to discover. */
   readonly #named: readonly string[];
   #may: Awaited<ReturnType<RegistryUser["rights"]>> = () => false;
@@ -41,6 +40,7 @@ export class Reading {
     this.registry = registryOf(config).registry;
     this.user = userOf(request, config);
     this.#slices = config.slices;
+    this.#ticket = request.ticket;
     this.#named = named;
   }
 
@@ -69,7 +69,7 @@ export class Reading {
     count: number,
     length: number,
   ): Promise<{ texts: string[]; isDone: boolean }> {
-    const taken = await this.#slices.call("long", () => {
+    const taken = await this.#slices.callFor(this.#ticket, "long", () => {
       const texts: string[] = [];
       const endMs = performance.now() + TURN_MS;
       for (let left = length; left > 0 && texts.length < count; ) {
@@ -87,8 +87,7 @@ export class Reading {
 
   /** Answers with one page of JSON texts in `field`, `more`, and the fields of `head`. */
   async sendPage(reply: FastifyReply, page: Page, steps: Steps): Promise<FastifyReply> {
-    const write = (): Promise<string> => this.#pageText(reply, page, steps);
-    const text = await (page.lanes?.run(reply.raw, () => this.judge().then(write)) ?? write());
+    const text = await this.#pageText(reply, page, steps);
     return reply.type(JSON_TYPE).send(text);
   }
 

@@ -2,7 +2,6 @@
 import { listServicesSchema, showServiceSchema } from "@caucus/api";
 import { compareTexts } from "@caucus/base";
 import { foldCase, type ServiceEntry, type Topic } from "@caucus/registry";
-import { type ReadLanes, waitsOf } from "@caucus/server/internal";
 import { invalid, OF_REGISTRY, quote } from "@caucus/server/internal/http";
 import type { FastifyReply } from "fastify";
 import type { RouteContext } from "../../route-context.ts";
@@ -30,8 +29,6 @@ type Wait = (
 export function registerServiceReads(app: TypedApp, context: RouteContext): void {
   const { config } = context;
   const wait = longPolls(context);
-  const lanesOf = ({ index }: WaitQuery): ReadLanes | undefined =>
-    index === undefined ? undefined : waitsOf(context.server).localReads;
   app.get(
     "/api/services",
     { ...OF_REGISTRY, schema: listServicesSchema },
@@ -55,7 +52,7 @@ export function registerServiceReads(app: TypedApp, context: RouteContext): void
           yield view?.entries.length ? JSON.stringify(serviceBody(view)) : undefined;
         }
       }
-      const page = { field: "services", head: () => head, limit, lanes: lanesOf(query) };
+      const page = { field: "services", head: () => head, limit };
       return reading.sendPage(reply, page, steps());
     },
   );
@@ -81,7 +78,7 @@ export function registerServiceReads(app: TypedApp, context: RouteContext): void
             : undefined;
         }
       }
-      const page = { field: "instances", head: () => head, limit, lanes: lanesOf(query) };
+      const page = { field: "instances", head: () => head, limit };
       return reading.sendPage(reply, page, steps());
     },
   );
@@ -108,7 +105,7 @@ function longPolls({ server }: RouteContext): Wait {
     const isShort = available === "true" && registry.isCutOff;
     const limitMs = isShort ? Math.min(waitMs, CUT_OFF_WAIT_MS_MAX) : waitMs;
     const rules = { waitMs: limitMs, consistency: "local", followsRegistry: true } as const;
-    await waitsOf(server).run(raw, rules, (signal) =>
+    await server.waits.run(raw, rules, (signal) =>
       registry.wait(topic, Number(index), limitMs, signal),
     );
     await reading.judge();

@@ -125,7 +125,7 @@ export class ClientSocket {
       // H23: a message counts like a request.
       const refusal = limit && server.rates.count(this.#upgrade.ip, limit).refusal;
       if (refusal !== undefined) throw refusal;
-      await this.#services.server.config.slices.call("ordinary", () => {
+      await server.config.slices.callFor(this.#upgrade.ticket, "ordinary", () => {
         // A watch that is opened now would never be closed.
         if (!this.#isOpen) return;
         message = parse(data);

@@ -38,12 +38,13 @@ export function receiveBody(
   payload.on("end", () => {
     const bytes = body.bytes();
     if (bytes.length > SMALL_BODY_BYTES) room?.reservation.resize(bytes.buffer.byteLength);
-    const finish = (refusal = body.refusal): void => {
+    const finish = (): void => {
+      const { refusal } = body;
       if (refusal === undefined) done(null, bytes);
       else done(refusal);
     };
     if (room === undefined || bytes.length <= SMALL_BODY_BYTES) finish();
-    else slices.run("long", finish);
+    else slices.runFor(request.ticket, "long", finish);
   });
   // The connection broke. No client waits for the answer, but Fastify must still end the request.
   // That takes a turn too, because thousands of connections can break at once.

@@ -1,9 +1,28 @@
 import { type LogFields, TokenBucket } from "@caucus/base";
 import { UNFINISHED } from "@caucus/node";
-import { clientAddress } from "@caucus/server";
-import { type RouteReply, type RouteRequest, traceFields } from "@caucus/server/internal/http";
-import type { FastifyInstance } from "fastify";
-import type { HttpServerConfig } from "../options.ts";
+import { rightsOf } from "@caucus/node/internal";
+import type { CallEnd } from "../audit/auditor.ts";
+import type { AnswerSeries } from "../metrics/answer-series.ts";
+import type { ServerConfig } from "../options.ts";
+import type { Call } from "./call.ts";
+import { clientAddress } from "./client-network.ts";
+import type { Ticket } from "./ticket.ts";
+
+/** How a request has ended. */
+export interface RequestEnd {
+  readonly series: AnswerSeries;
+  readonly route: string;
+  readonly method: string;
+  /** As HTTP would say it. */
+  readonly status: number;
+  readonly call: Call | undefined;
+  readonly audited: CallEnd | undefined;
+  /** Waits and streams last as long as their clients like, so they are never slow. */
+  readonly isMeantToLast: boolean;
+  readonly trace?: LogFields | undefined;
+}
+
+const SLOW_MS_DEFAULT = 500;
 
 /** An overloaded node has thousands of slow requests, and must not spend its time on logging them. */
 const SLOW_LINES = { perSecond: 2, burst: 20 };
@@ -13,14 +32,13 @@ const ROUNDING_MS = 10;
 
 /** Logs slow requests and, at level debug, those that belong to a trace. Never a key or a value. */
 export class RequestLog {
-  readonly #config: HttpServerConfig;
+  readonly #config: ServerConfig;
   readonly #lines = new TokenBucket(SLOW_LINES, () => performance.now());
   #slow = 0;
   #omitted = 0;
 
-  constructor(app: FastifyInstance, config: HttpServerConfig) {
+  constructor(config: ServerConfig) {
     this.#config = config;
-    for (const field of ["logIndex", "confirmMs", "turnMs"]) app.decorateRequest(field, 0);
   }
 
   /** The number of slow requests, whether they were logged or not. */
@@ -28,36 +46,42 @@ export class RequestLog {
     return this.#slow;
   }
 
-  answered(request: RouteRequest, reply: RouteReply, totalMs: number): void {
-    const { logger, logLevel, slowRequestMs } = this.#config;
-    if (totalMs >= slowRequestMs && !isMeantToLast(request, reply)) {
+  ended(ticket: Ticket, end: RequestEnd, totalMs: number): void {
+    const { logger, slowRequestMs = SLOW_MS_DEFAULT } = this.#config;
+    if (totalMs >= slowRequestMs && !end.isMeantToLast) {
       this.#slow += 1;
       if (!this.#lines.spendIfCovered(1)) {
         this.#omitted += 1;
         return;
       }
       const omitted = this.#omitted || undefined;
-      logger.warn("slow request", { ...this.#describe(request, reply, totalMs), omitted });
+      logger.warn("slow request", { ...this.#describe(ticket, end, totalMs), omitted });
       this.#omitted = 0;
-    } else if (logLevel?.current === "debug" && traceFields(request) !== undefined) {
-      logger.debug("request", this.#describe(request, reply, totalMs));
+    } else if (end.trace !== undefined) {
+      logger.debug("request", this.#describe(ticket, end, totalMs));
     }
   }
 
-  #describe(request: RouteRequest, reply: RouteReply, totalMs: number): LogFields {
-    const stages = Object.entries(this.#stages(request, totalMs));
+  #describe(
+    ticket: Ticket,
+    { call, method, route, status, trace }: RequestEnd,
+    totalMs: number,
+  ): LogFields {
+    const stages = Object.entries(this.#stages(ticket, totalMs));
     const otherMs = stages.reduce((leftMs, [, stageMs]) => leftMs - stageMs, totalMs);
     const times = [["totalMs", totalMs] as const, ...stages, ["otherMs", otherMs] as const];
+    const user = rightsOf(call?.caller).permissions?.user;
     return {
-      route: `${request.method} ${request.routeOptions.url ?? "?"}`,
-      status: reply.statusCode,
-      client: clientAddress(request.raw.socket.remoteAddress),
+      route: `${method} ${route}`,
+      status,
+      client: clientAddress(ticket.connection.remoteAddress),
+      ...(user === undefined ? {} : { user }),
       ...Object.fromEntries(times.map(([name, timeMs]) => [name, Math.max(0, Math.round(timeMs))])),
-      ...traceFields(request),
+      ...trace,
     };
   }
 
-  #stages({ confirmMs, logIndex, turnMs }: RouteRequest, totalMs: number): Record<string, number> {
+  #stages({ confirmMs, logIndex, turnMs }: Ticket, totalMs: number): Record<string, number> {
     if (logIndex === 0) {
       return { queueMs: turnMs, quorumMs: confirmMs === UNFINISHED ? totalMs - turnMs : confirmMs };
     }
@@ -68,10 +92,4 @@ export class RequestLog {
     const { ageMs, ...stages } = entry;
     return { queueMs: totalMs - ageMs, ...stages };
   }
-}
-
-/** Long polls and streams last as long as their clients like. */
-function isMeantToLast({ query, ws }: RouteRequest, reply: RouteReply): boolean {
-  const isStream = reply.statusCode === 200 && reply.getHeader("content-length") === undefined;
-  return ws || isStream || "wait" in Object(query) || "index" in Object(query);
 }
