@@ -40,6 +40,7 @@ const DEPLOYMENT = [
 export const PAGES: Programs = new Map<string, readonly string[]>([
   ["docs/operating/configuration.md", ["packages/cli/dist/src/main.js", "config", "reference"]],
   ["docs/reference/commands.md", ["packages/cli/dist/reference/print-page.js", "commands"]],
+  ["docs/reference/memory-sizes.md", ["packages/cli/dist/reference/print-page.js", "memory"]],
   ["docs/reference/routes.md", ["packages/cli/dist/reference/print-page.js", "routes"]],
   ...DEPLOYMENT.map((path) => [path, ["deploy/dist/src/print-file.js", path]] as const),
 ]);

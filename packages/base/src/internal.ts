@@ -1,4 +1,14 @@
 /** What other packages of Caucus need. It is not offered to users, and may change. */
 export { areEqualBytes } from "./equal-bytes.ts";
 export { isOfBolt, otherThanBinary, otherThanText, SIGNATURE_BYTES } from "./file-signatures.ts";
+export {
+  FULL_MEMORY_MB,
+  MEMORY,
+  MEMORY_MB_MIN,
+  type MemoryPart,
+  type MemorySizes,
+  memorySizes,
+  READER_BYTES,
+  setMemory,
+} from "./memory-sizes.ts";
 export { parseU64 } from "./unsigned.ts";

@@ -1,15 +1,16 @@
 /** The limits on messages, as an independent client of HTTP/2 meets them: T26 of docs/spec/rpc.md. */
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:http2";
 import { type TestContext, test } from "node:test";
 import { CaucusError } from "@caucus/base";
+import { MEMORY } from "@caucus/base/internal";
 import { eventually } from "@caucus/base/testing";
 import { GrpcNodeCalls } from "../src/calls/grpc-node-calls.ts";
 import { IdleConnections } from "../src/calls/idle-connections.ts";
 import type { NodeCallHandler } from "../src/calls/node-calls.ts";
 import { Connection } from "../src/grpc/connection.ts";
-import { ARRIVING_BYTES_MAX } from "../src/limits/arrival-budget.ts";
 import { frameHead, nodeCallService, peerService } from "../src/messages/service-definitions.ts";
 import { RPC_DEFAULTS } from "../src/rpc-config.ts";
 import { startNode } from "./test-node.ts";
@@ -77,7 +78,7 @@ test("T26: when strangers have reserved all memory, small calls go on, and a lar
   const { address, calls, node } = await start(t, {
     forward: (_write, reply) => reply({ kind: "not-leader" }),
   });
-  const prefix = prefixOf(ARRIVING_BYTES_MAX / 4);
+  const prefix = prefixOf(MEMORY.arriving / 4);
   const strangers = [1, 2, 3, 4].map(() =>
     beginCall(t, address, nodeCallService.Forward.path, prefix),
   );

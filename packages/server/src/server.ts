@@ -21,15 +21,13 @@ import { Authenticator } from "./auth/authenticator.ts";
 import { followExpiry } from "./auth/credential-expiry.ts";
 import { Passwords } from "./auth/passwords.ts";
 import { LockWaits } from "./locks/lock-waits.ts";
-import { type Budgets, createBudgets } from "./memory/budgets.ts";
+import { type Budgets, createBudgets, REQUEST_BYTES_MAX } from "./memory/budgets.ts";
 import { Exporter } from "./metrics/exporter.ts";
 import { hasRaft, resolveServerConfig, type ServerConfig, type ServerOptions } from "./options.ts";
 import { LargeMessages } from "./streams/large-messages.ts";
 import { type WatchOutlet, WatchStream } from "./streams/watch-stream.ts";
 import { ELECTION_WAIT_MS } from "./waits/leader-contact.ts";
 import { Waits } from "./waits/waits.ts";
-
-const REQUEST_BYTES_MAX = 10 * 1_024 * 1_024;
 
 /** What the protocols of one node share. It opens no port: each protocol is an adapter on it. */
 export class Server {

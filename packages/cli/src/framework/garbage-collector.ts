@@ -1,4 +1,5 @@
-import { setFlagsFromString } from "node:v8";
+import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
+import { MEMORY, memorySizes } from "@caucus/base/internal";
 
 /**
  * How far the heap may grow from one full collection to the next. After a quiet spell, V8 chooses so
@@ -19,4 +20,27 @@ export function tuneCollector(): void {
   setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`);
   if (process.versions.v8.startsWith("13."))
     setFlagsFromString(`--scavenger-max-new-space-capacity-mb=${YOUNG_CAPACITY_MB}`);
+}
+
+/**
+ * Keeps the young generation within its share, unless the user has told V8 its size. V8 reads that
+ * maximum only before any script runs, but in Node.js 24 it reads the factor each time that it grows.
+ */
+export function limitYoungGeneration(nodeOptions: string | undefined, ended: AbortSignal): void {
+  const isChosen = /semi.space/.test(`${process.execArgv} ${nodeOptions}`);
+  const isFull = MEMORY.youngGeneration === memorySizes().youngGeneration;
+  if (isChosen || isFull || !process.versions.v8.startsWith("13.")) return;
+  let factor = 2;
+  const adjust = (): void => {
+    const young = getHeapSpaceStatistics().find((space) => space.space_name === "new_space");
+    const halfBytes = (young?.space_used_size ?? 0) + (young?.space_available_size ?? 0);
+    // It shrinks when the node is idle, and must then be allowed to grow again.
+    const wanted = 4 * halfBytes <= MEMORY.youngGeneration ? 2 : 1;
+    if (wanted !== factor) setFlagsFromString(`--semi-space-growth-factor=${wanted}`);
+    factor = wanted;
+  };
+  const collections = new PerformanceObserver(adjust);
+  collections.observe({ type: "gc" });
+  ended.addEventListener("abort", () => collections.disconnect());
+  adjust();
 }

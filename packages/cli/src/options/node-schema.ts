@@ -1,6 +1,7 @@
 /** The options of `caucus node` in groups, as `--help` and the documentation show them. */
 
 import { LOG_LEVELS, type LogLevel } from "@caucus/base";
+import { FULL_MEMORY_MB, MEMORY_MB_MIN } from "@caucus/base/internal";
 import {
   AUTOPILOT_OPTIONS,
   type AutopilotConfig,
@@ -73,6 +74,7 @@ export interface ClusterFlags extends AutopilotConfig {
 }
 
 export interface ProcessFlags {
+  readonly memoryMb: number | undefined;
   readonly logFile: string | undefined;
   readonly exitWithParent: boolean;
 }
@@ -186,7 +188,7 @@ const CLUSTER_SCHEMA: OptionSchema<ClusterFlags> = {
     max: 1_000_000,
     unit: "files",
     defaultText: "no limit",
-    doc: "Refuses to open a database with more table files than this. RocksDB keeps all of them open; each holds 8 MiB or more.",
+    doc: "Refuses to open a database with more table files than this. RocksDB keeps all of them open; each holds 8 MiB or more, or 4 with little memory.",
   },
   join: {
     type: "address-list",
@@ -249,7 +251,7 @@ const RAFT_LIMIT_SCHEMA: OptionSchema<RaftLimitFlags> = {
   ),
   uncommittedBytesMax: declared(
     RAFT_OPTIONS.uncommittedBytesMax,
-    "A leader refuses writes as overloaded when more than this is uncommitted or not yet on its own disk.",
+    "A leader refuses writes as overloaded when more than this is uncommitted or not yet on its own disk. The default shrinks with --memory-mb.",
   ),
   proposalsMax: declared(
     RAFT_DRIVER_OPTIONS.proposalsMax,
@@ -262,6 +264,14 @@ const RAFT_LIMIT_SCHEMA: OptionSchema<RaftLimitFlags> = {
 };
 
 const PROCESS_SCHEMA: OptionSchema<ProcessFlags> = {
+  memoryMb: {
+    type: "integer",
+    min: 1,
+    max: 10_000_000,
+    unit: "MB",
+    defaultText: "the limit of the container, if there is one",
+    doc: `The memory for which the node sizes its budgets, caches and threads: at least ${MEMORY_MB_MIN.member} for a member, and ${MEMORY_MB_MIN.agent} for an agent. All have their full size from ${FULL_MEMORY_MB} on, and without a limit.`,
+  },
   logFile: {
     type: "path",
     placeholder: "FILE",

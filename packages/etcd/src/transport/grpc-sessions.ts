@@ -1,5 +1,7 @@
 /** The HTTP/2 connections of the port. */
+
 import type { Socket } from "node:net";
+import { MEMORY } from "@caucus/base/internal";
 import { type CallStream, GrpcConnection, type Headers } from "@caucus/grpc/internal";
 import { type Connections, drainOf } from "@caucus/server/internal";
 import type { Method } from "../calls/method.ts";
@@ -17,8 +19,6 @@ import { type RequestLimits, requestLimits } from "./request-reader.ts";
 const CUT_OFF_WAIT_MS = 1_000;
 /** A call that comes this soon has waited for the connection, so its client has no other. */
 const NO_CHOICE_MS = 50;
-/** A request that waits for memory has sent 64 KiB unasked, so this is room for 2,048 of them. */
-const BACKLOG_BYTES_MAX: number = 128 * 1_024 * 1_024;
 
 interface Arrival {
   readonly exchange: GrpcExchange;
@@ -34,7 +34,8 @@ export class GrpcSessions {
   readonly #ofClosed = { bytesRead: 0, bytesWritten: 0 };
   readonly #arrived: Arrival[] = [];
   readonly #servePlain: ServePlain;
-  readonly #backlog = { bytes: 0, bytesMax: BACKLOG_BYTES_MAX };
+  /** Each request that waits for memory has sent up to 64 KiB unasked. */
+  readonly #backlog = { bytes: 0, bytesMax: MEMORY.backlog };
   #isDraining = false;
 
   constructor(parts: PortParts, servePlain: ServePlain) {
@@ -101,7 +102,7 @@ export class GrpcSessions {
         this.#servePlain(request, response);
       },
       sharedBacklog: this.#backlog,
-      backlogBytesMax: 0.75 * BACKLOG_BYTES_MAX,
+      backlogBytesMax: 0.75 * MEMORY.backlog,
       closed: () => {
         this.#connections.delete(connection);
         this.#ofClosed.bytesRead += socket.bytesRead;

@@ -1,5 +1,7 @@
 /** H181: a member's end of the relays. It takes their connections, and the request of each call. */
+
 import type { Socket } from "node:net";
+
 import {
   decodeRelayedRequest,
   RELAY_MESSAGE_BYTES_MAX,
@@ -7,17 +9,13 @@ import {
   RELAY_PATH,
   RELAY_PROTOCOL,
 } from "@caucus/agent/internal";
+import { MEMORY } from "@caucus/base/internal";
 import { type CallStream, ERRORS, GrpcConnection, TurnPacer } from "@caucus/grpc/internal";
 import { problemOf, sendProblem } from "@caucus/server/internal/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { RelayStream } from "./relay-stream.ts";
 import { RelayedRequests, type RelayParts } from "./relayed-requests.ts";
 
-/**
- * Anybody can open a relay, and then leave requests incomplete or refusals unread. Such calls may take
- * this much memory together; beyond it, the oldest is reset.
- */
-const UNPROVED_BYTES_MAX: number = 128 * 1_024 * 1_024;
 /** About what a call takes apart from its request. */
 const CALL_BYTES = 1_024;
 /** Of a request without its body. It bounds the memory of a wait, and has room for a long JWT. */
@@ -95,13 +93,17 @@ export class RelayServer {
     });
   }
 
+  /**
+   * Anybody can open a relay, and then leave requests incomplete or refusals unread. When such calls
+   * take too much memory together, the oldest is reset.
+   */
   #count(stream: CallStream, bytes: number): void {
     this.#unproved.set(stream, (this.#unproved.get(stream) ?? 0) + bytes);
     this.#unprovedBytes += bytes;
-    if (this.#unprovedBytes <= UNPROVED_BYTES_MAX) return;
+    if (this.#unprovedBytes <= MEMORY.backlog) return;
     for (const oldest of this.#unproved.keys()) {
       // Finding the first entry of a map passes the deleted ones, so many calls go at once.
-      if (this.#unprovedBytes <= 0.99 * UNPROVED_BYTES_MAX) return;
+      if (this.#unprovedBytes <= 0.99 * MEMORY.backlog) return;
       this.#forget(oldest);
       oldest.reset(ERRORS.refusedStream);
     }

@@ -5,6 +5,7 @@
  */
 
 import type { Clock } from "@caucus/base";
+import { MEMORY } from "@caucus/base/internal";
 import type { LeaderRouting, Route } from "../replica/leader-routing.ts";
 import type { Deadline, Deadlines } from "../runtime/deadlines.ts";
 
@@ -21,8 +22,6 @@ const SIZE_CLASSES: readonly number[] = [64 * 1024, 4 * 1024];
  * keep the disks and the network busy.
  */
 const PROPOSED_BYTES_MAX = 4 * MIB;
-
-export const WAITING_BYTES_MAX: number = 64 * MIB;
 
 /**
  * The share of its remaining time that a write may spend in a queue. If it could spend all of it,
@@ -47,10 +46,11 @@ export interface QueuedWrite {
 /** Why a write is not admitted: too much waits, it has waited too long, or nobody waits for it. */
 export type QueueRefusal = "full" | "overdue" | "unwanted";
 
-/** N181: writes that take long to apply go one by one. Each counts so much that 4,096 can wait. */
-const LONG_WRITE_BYTES: number = WAITING_BYTES_MAX / 4_096;
+/** N181: writes that take long to apply go one by one. So many can wait. */
+const LONG_WRITES_MAX = 4_096;
 
 export class LargeWrites {
+  readonly #longWriteBytes: number = MEMORY.writeQueue / LONG_WRITES_MAX;
   readonly #long: WriteQueue;
   readonly #clock: Clock;
   readonly #routing: LeaderRouting;
@@ -62,7 +62,7 @@ export class LargeWrites {
     this.#clock = clock;
     this.#routing = routing;
     const queue = (): WriteQueue => new WriteQueue(deadlines, routing);
-    this.#long = new WriteQueue(deadlines, routing, LONG_WRITE_BYTES);
+    this.#long = new WriteQueue(deadlines, routing, this.#longWriteBytes);
     this.#classes = SIZE_CLASSES.map((bytesMin) => ({
       bytesMin,
       forwarded: queue(),
@@ -89,7 +89,7 @@ export class LargeWrites {
     }
     const pass = (queue: WriteQueue, releaseEarlier: () => void, next: typeof run): void => {
       const { data, deadlineMs, isWanted = () => true } = write;
-      const bytes = queues === undefined ? LONG_WRITE_BYTES : data.length;
+      const bytes = queues === undefined ? this.#longWriteBytes : data.length;
       const nowMs = this.#clock.monotonicMs();
       const overdueMs = nowMs + (deadlineMs - nowMs) * QUEUED_SHARE_MAX;
       const release = (): void => {
@@ -154,7 +154,7 @@ export class WriteQueue {
       propose(false);
       return true;
     }
-    if (this.#waitingBytes + bytes > WAITING_BYTES_MAX) return false;
+    if (this.#waitingBytes + bytes > MEMORY.writeQueue) return false;
     const deadline = this.#deadlines.add(deadlineMs, () => this.#propose(waiting, true));
     const waiting: Waiting = { bytes, deadline, propose };
     this.#waiting.add(waiting);

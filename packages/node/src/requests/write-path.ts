@@ -7,7 +7,9 @@
  * N50: after another node has applied a write, the client gets its reply once this node has applied
  * it too.
  */
+
 import { assertNever, CaucusError, type ErrorCode } from "@caucus/base";
+import { MEMORY } from "@caucus/base/internal";
 import {
   type CommandResult,
   encodedCommandProblem,
@@ -19,12 +21,7 @@ import type { ForwardedReply, ForwardedWrite, NodeCalls, WriteRefusal } from "@c
 import { type LeaderRouting, WAITING_MAX } from "../replica/leader-routing.ts";
 import type { NodeContext, ServiceRefusal } from "../runtime/node-context.ts";
 import type { AppliedWaits } from "./applied-waits.ts";
-import {
-  LargeWrites,
-  type QueuedWrite,
-  type QueueRefusal,
-  WAITING_BYTES_MAX,
-} from "./large-writes.ts";
+import { LargeWrites, type QueuedWrite, type QueueRefusal } from "./large-writes.ts";
 import { waitForRetry } from "./request-deadline.ts";
 import {
   type Attempt,
@@ -189,7 +186,7 @@ export class WritePath {
   #replyTo(why: QueueRefusal): LeaderReply {
     if (why === "unwanted") return { kind: "refused", reason: "late" };
     if (why === "full") {
-      const limit = `${WAITING_BYTES_MAX} bytes of large writes are already waiting`;
+      const limit = `${MEMORY.writeQueue} bytes of large writes are already waiting`;
       return { kind: "overloaded", limit };
     }
     const { routing, whyRefused } = this.#parts;

@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as endOfTurn } from "node:timers/promises";
-import { ARRIVING_BYTES_MAX, ArrivalBudget, type Sender, STALL_MS } from "./arrival-budget.ts";
+import { MEMORY } from "@caucus/base/internal";
+import { ArrivalBudget, type Sender, STALL_MS } from "./arrival-budget.ts";
 
 test("T26: freed memory goes to the smallest that waits, and only stalled strangers are cut", async () => {
   let nowMs = 0;
   const budget = new ArrivalBudget(() => nowMs);
   const events: string[] = [];
-  const quarter = ARRIVING_BYTES_MAX / 4;
+  const quarter = MEMORY.arriving / 4;
   const ask = (name: string, bytes: number, ownBytes = 100): Sender => {
     const retry = (): void => {
       if (budget.reserve(sender, bytes)) events.push(name);

@@ -1,10 +1,5 @@
 import { ByteBudget } from "@caucus/base";
-
-/**
- * Limit on bytes of incomplete messages, for all connections together. It leaves room for several
- * members to send their largest message at once.
- */
-export const ARRIVING_BYTES_MAX: number = 64 * 1024 * 1024;
+import { MEMORY } from "@caucus/base/internal";
 
 /** While others wait for memory, a connection is cut if it completes no message for this long, in ms. */
 export const STALL_MS = 1_000;
@@ -54,7 +49,7 @@ export class ArrivalBudget {
 
   #fits(sender: Sender, bytes: number): boolean {
     if (this.#arriving.bytesOf(sender) + bytes <= sender.ownBytes) return true;
-    return this.#arriving.bytes + Math.min(bytes, ARRIVING_BYTES_MAX) <= ARRIVING_BYTES_MAX;
+    return this.#arriving.bytes + Math.min(bytes, MEMORY.arriving) <= MEMORY.arriving;
   }
 
   #serveSoon(): void {

@@ -1,4 +1,5 @@
 import { assert, type RoomCounts } from "@caucus/base";
+import { MEMORY } from "@caucus/base/internal";
 import type { AgentStatus, NodeStatus } from "@caucus/node";
 import { Registry } from "prom-client";
 import type { AccessRefusals } from "../auth/access-refusals.ts";
@@ -108,6 +109,11 @@ export class Exporter {
     const { service } = this.#config;
     const purpose = hasRaft(service) ? "raft" : "gossip";
     series.gauge("time_seconds", "The wall clock of this node.", () => Date.now() / 1_000);
+    series.gauge(
+      "memory_limit_bytes",
+      "The sum that sizes budgets and caches; 0 without one.",
+      () => MEMORY.sum,
+    );
     series.gaugeBy("info", "Always 1; the label is the version of Caucus.", "version", () => [
       [this.#status.version, 1],
     ]);

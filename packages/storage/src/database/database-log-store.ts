@@ -18,8 +18,6 @@ import type { Database } from "./engine.ts";
 import { entryKey } from "./key-layout.ts";
 import { decodeLogRecord } from "./log-record.ts";
 
-/** Default size limit of the recent entries kept in memory, as counted by `entryBytes`. */
-export const ENTRY_CACHE_BYTES: number = 8 * 1024 * 1024;
 const READ_PAGE_BYTES: number = 1024 * 1024;
 
 /**

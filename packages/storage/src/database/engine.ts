@@ -11,9 +11,6 @@ import type { Journal } from "../storage-write.ts";
 
 export type ColumnName = "log" | "state";
 
-/** The usual size of a write buffer. A small disk gets a smaller one. */
-export const BUFFER_BYTES_MAX: number = 64 * 1024 * 1024;
-
 export interface Engine {
   readonly name: EngineName;
   /**

@@ -3,11 +3,13 @@
  * from the whole directory. Then the database is checked against the fence and the identity. The
  * member gets its next start counter and a writer only if all of them agree.
  */
+
 import { randomBytes } from "node:crypto";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { CaucusError } from "@caucus/base";
 import { denialIn } from "@caucus/base/denied-access";
+import { MEMORY } from "@caucus/base/internal";
 import type { MemberKey } from "@caucus/raft";
 import { keepFile, makeDirectory, replaceFile, syncDirectory } from "../atomic-file.ts";
 import { type DataDirectory, dataDirectory, unusable } from "../data-directory.ts";
@@ -25,7 +27,7 @@ import { StateWrites } from "../readers/state-writes.ts";
 import { DirectorySpace } from "../space/directory-space.ts";
 import { planSpace, type SpacePlan } from "../space/file-system.ts";
 import type { FenceStep } from "../storage-write.ts";
-import { DatabaseLogStore, ENTRY_CACHE_BYTES } from "./database-log-store.ts";
+import { DatabaseLogStore } from "./database-log-store.ts";
 import { DatabaseWriter, startWriterThread } from "./database-writer.ts";
 import type { Database } from "./engine.ts";
 import { chooseEngine, openDatabase } from "./engines.ts";
@@ -52,7 +54,7 @@ export interface StorageOptions {
   readonly engine?: EngineChoice | undefined;
   /** Called at most once, after a write or an fsync has failed. Default: does nothing. */
   readonly onPoisoned?: (error: Error) => void;
-  /** Size limit of the recent log entries kept in memory. Default ENTRY_CACHE_BYTES (8 MiB). */
+  /** Size limit of the recent log entries kept in memory. Default 8 MiB, or less with `--memory-mb`. */
   readonly entryCacheBytes?: number;
   /** Room to set aside for a full disk. Default, or 0: by the size of the file system. */
   readonly reserveBytes?: number;
@@ -215,7 +217,7 @@ async function startStores(
     tail,
     writer,
     generations,
-    options.entryCacheBytes ?? ENTRY_CACHE_BYTES,
+    options.entryCacheBytes ?? MEMORY.logEntries,
   );
   const writes = new StateWrites(writer, generations);
   const stateStore = database.openState(writes, generations, () => space.reading.free.bytes);

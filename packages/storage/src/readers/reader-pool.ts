@@ -1,6 +1,8 @@
 /** S41: reader threads start when they are needed, and end when idle or before their database closes. */
+
 import { availableParallelism } from "node:os";
 import { CaucusError } from "@caucus/base";
+import { MEMORY, READER_BYTES } from "@caucus/base/internal";
 import type { DataDirectory } from "../data-directory.ts";
 import type { Database } from "../database/engine.ts";
 import type { Generations } from "../generation-install.ts";
@@ -8,8 +10,6 @@ import { Reader } from "./reader.ts";
 import type { JobStart, ReaderJob, ReaderThreads } from "./reader-jobs.ts";
 import type { StateWrites } from "./state-writes.ts";
 
-/** The main thread could not send what more would read. */
-const READERS_MAX = 4;
 /** Kubernetes counts its objects once a minute, and a reader remembers its counts. */
 const IDLE_MS = 120_000;
 /** A further reader starts when each has so many steps to do. */
@@ -27,8 +27,6 @@ export interface ReaderPoolParts {
   readonly generations: Generations;
   readonly writes: StateWrites;
   readonly state: { handOver(): void };
-  /** Default: one less than the cores, but at least one. */
-  readonly readersMax?: number | undefined;
 }
 
 export class ReaderPool implements ReaderThreads {
@@ -45,7 +43,7 @@ export class ReaderPool implements ReaderThreads {
     this.#parts = parts;
     this.keepsSnapshots = parts.database.keepsSnapshots;
     const byCores = Math.max(1, availableParallelism() - 1);
-    this.#readersMax = Math.min(parts.readersMax ?? byCores, READERS_MAX);
+    this.#readersMax = Math.min(byCores, Math.floor(MEMORY.readers / READER_BYTES));
   }
 
   get size(): number {
@@ -108,7 +106,9 @@ export class ReaderPool implements ReaderThreads {
     if (!mayStart || this.#readers.size >= this.#readersMax) return;
     const { database, directory } = this.#parts;
     try {
-      this.#add(new Reader({ engine: database.engine, handle: database.handle, directory }));
+      this.#add(
+        new Reader({ engine: database.engine, handle: database.handle, directory, memory: MEMORY }),
+      );
     } catch (thrown) {
       this.#failed(CaucusError.from(thrown).message);
     }

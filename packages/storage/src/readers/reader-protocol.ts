@@ -1,5 +1,7 @@
 /** What the main thread and a reader thread tell each other (docs/design/readers.md). */
+
 import type { MessagePort } from "node:worker_threads";
+import type { MemorySizes } from "@caucus/base/internal";
 import type { DataDirectory } from "../data-directory.ts";
 import type { DatabaseHandle } from "../database/engine.ts";
 import type { EngineName } from "../ports.ts";
@@ -9,6 +11,7 @@ export interface ReaderStart {
   readonly engine: EngineName;
   readonly handle: DatabaseHandle;
   readonly directory: DataDirectory;
+  readonly memory: MemorySizes;
   /** Carries each {@link WriteNotice}. */
   readonly notices: MessagePort;
 }

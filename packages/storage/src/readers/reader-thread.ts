@@ -1,7 +1,9 @@
 /** Runs the steps of long reads. It attaches to the main thread's database, and ends before that closes. */
+
 import { getPriority, setPriority } from "node:os";
 import { parentPort, workerData } from "node:worker_threads";
 import { assert, CaucusError } from "@caucus/base";
+import { setMemory } from "@caucus/base/internal";
 import { loadEngine } from "../database/engines.ts";
 import type { JobStart, Loadable, StepReply } from "./reader-jobs.ts";
 import type { ReaderRequest, ReaderStart } from "./reader-protocol.ts";
@@ -19,7 +21,8 @@ type Loaded = (...parameters: unknown[]) => Job;
 
 const port = parentPort;
 assert(port !== null, "this module must run in a worker thread");
-const { directory, engine, handle, notices } = workerData as ReaderStart;
+const { directory, engine, handle, memory, notices } = workerData as ReaderStart;
+setMemory(memory);
 const database = (await loadEngine(engine)).attachReader(handle, directory);
 const state = new StepState(database, notices);
 const jobs = new Map<number, Job>();

@@ -1,14 +1,8 @@
 import { assert } from "@caucus/base";
+import { MEMORY } from "@caucus/base/internal";
 import type { Tally } from "@caucus/kv/internal";
 import { DatabaseStateStore } from "../database/database-state-store.ts";
-import {
-  BUFFER_BYTES_MAX,
-  type ColumnName,
-  type Database,
-  type DatabaseHandle,
-  type Row,
-  type RowIterator,
-} from "../database/engine.ts";
+import type { ColumnName, Database, DatabaseHandle, Row, RowIterator } from "../database/engine.ts";
 import { LOG_COLUMN, STATE_COLUMN } from "../database/key-layout.ts";
 import type { Generations } from "../generation-install.ts";
 import type { Journal } from "../storage-write.ts";
@@ -39,7 +33,7 @@ function openOptions(bufferBytes: number): object {
   // The lower levels are compressed with Zstandard anyway. This option would only add a dictionary.
   const column = {
     ...buffered,
-    cacheSize: 32 * 1024 * 1024,
+    cacheSize: MEMORY.blockCache,
     compression: false,
     blockSize: BLOCK_BYTES,
   };
@@ -94,7 +88,7 @@ export class RocksDatabase implements Database {
   static open(
     binding: RocksBinding,
     location: string,
-    bufferBytes: number = BUFFER_BYTES_MAX,
+    bufferBytes: number = MEMORY.memtables,
   ): Promise<RocksDatabase> {
     const context = binding.db_init(location);
     return new Promise((resolve, reject) => {

@@ -1,13 +1,14 @@
 /** Opens RocksDB, writes its batches, and makes it give back the room of deleted keys. */
+
 import { assert } from "@caucus/base";
+import { MEMORY } from "@caucus/base/internal";
 import { damagedDatabase, inUse } from "../data-directory.ts";
-import {
-  type AddOperation,
-  type BatchWriter,
-  BUFFER_BYTES_MAX,
-  type DatabaseHandle,
-  type Engine,
-  type WriterDisk,
+import type {
+  AddOperation,
+  BatchWriter,
+  DatabaseHandle,
+  Engine,
+  WriterDisk,
 } from "../database/engine.ts";
 import { STATE_TO, SYNC_KEY } from "../database/key-layout.ts";
 import {
@@ -24,7 +25,7 @@ const KEPT_BATCH_BYTES_MAX: number = 8 * 1024 * 1024;
 /** V8 collects once more than 64 MiB were taken outside its heap. */
 const COLLECTED_BYTES: number = 72 * 1024 * 1024;
 
-const LARGE_DISK: WriterDisk = { bufferBytes: BUFFER_BYTES_MAX, freeBytes: () => Infinity };
+const largeDisk = (): WriterDisk => ({ bufferBytes: MEMORY.memtables, freeBytes: () => Infinity });
 
 /** Throws if the optional dependency is missing or has no build for this platform. */
 export function loadRocks(): Engine {
@@ -41,7 +42,7 @@ export function loadRocks(): Engine {
         throw error;
       }
     },
-    attach: (handle, disk = LARGE_DISK) => attach(binding, handle, disk),
+    attach: (handle, disk = largeDisk()) => attach(binding, handle, disk),
     attachReader: (handle) => RocksDatabase.attach(binding, handle),
   };
 }

@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { statfs } from "node:fs/promises";
 import { promisify } from "node:util";
 import { putNewest } from "@caucus/base";
-import { BUFFER_BYTES_MAX } from "../database/engine.ts";
+import { MEMORY } from "@caucus/base/internal";
 import { type DiskRoom, defaultReserveBytes } from "./disk-state.ts";
 
 export const UNLIMITED: DiskRoom = { bytes: Infinity, inodes: Infinity };
@@ -19,7 +19,7 @@ export interface SpacePlan {
 export async function planSpace(path: string, chosenBytes = 0): Promise<SpacePlan> {
   const reserveBytes =
     chosenBytes || defaultReserveBytes((await measureFileSystem(path)).sizeBytes);
-  const bufferBytes = Math.min(Math.floor(reserveBytes / 4), BUFFER_BYTES_MAX);
+  const bufferBytes = Math.min(Math.floor(reserveBytes / 4), MEMORY.memtables);
   return { reserveBytes, bufferBytes, isUrgent: chosenBytes > 0 };
 }
 

@@ -18,6 +18,7 @@ import {
 import type { Sources } from "../../framework/config/layers.ts";
 import { describeSource } from "../../framework/config/layers.ts";
 import { resolveAgentSettings, resolveMemberSettings } from "../../options/member-settings.ts";
+import { planMemory } from "../../options/memory-plan.ts";
 import { NODE_GROUPS, NODE_SCHEMA, type NodeFlags } from "../../options/node-schema.ts";
 import { declaredServices, describeService } from "../../options/tables/declared-services.ts";
 import { jsonText } from "../client/client-schema.ts";
@@ -39,7 +40,7 @@ const SHOW_COMMAND: CliCommand = defineCommand<ShowFlags>({
   summary: "prints every option of a node, its value, and where the value comes from",
   about: [
     "Takes the options of caucus node and reads the same environment and configuration file, but starts nothing. It reports the same errors as caucus node.",
-    "Marks addresses and the data directory as derived if they follow from other options.",
+    "Marks addresses, sizes and the data directory as derived if they follow from other options or from the limit of the container.",
   ],
   schema: SHOW_SCHEMA,
   groups: [...NODE_GROUPS, { title: "Output", schema: SHOW_ONLY }],
@@ -91,13 +92,15 @@ async function runShow(
 
 /** Throws CaucusError `invalid_argument` if the node would refuse to start with these settings. */
 function settingsOf(flags: ShowFlags, version: string, sources: Sources): readonly Shown[] {
+  const { sizes, sumMb } = planMemory(flags, sources);
   const derived = derivedValues(flags, version);
+  const sized: typeof derived = { memoryMb: sumMb, uncommittedBytesMax: sizes.uncommitted };
   const services = declaredServices(flags.services).map(describeService);
   return Object.keys(NODE_SCHEMA).map((field) => {
     const source = sources[field] ?? { kind: "default" };
     const said = field === "services" ? services : flags[field as keyof NodeFlags];
-    const value = said ?? derived[field] ?? null;
-    const isDerived = said === undefined && value !== null;
+    const value = sized[field] ?? said ?? derived[field] ?? null;
+    const isDerived = value !== said && value !== null;
     return {
       key: optionName(field).replaceAll("-", "_"),
       value,

@@ -2,6 +2,7 @@
 
 import { resolve } from "node:path";
 import { formatAddress, type Logger, parseAddress } from "@caucus/base";
+import { setMemory } from "@caucus/base/internal";
 import { AGENT_NOTICE } from "@caucus/node";
 import { runtimeWarnings } from "../../daemon/engine-warnings.ts";
 import { type Protection, startSecurity } from "../../daemon/start-security.ts";
@@ -20,10 +21,11 @@ import {
   switchOnSignal,
   wantsColour,
 } from "../../framework/console-logger.ts";
-import { tuneCollector } from "../../framework/garbage-collector.ts";
+import { limitYoungGeneration, tuneCollector } from "../../framework/garbage-collector.ts";
 import { checkPorts, type WantedPort, whyNotListen } from "../../framework/port-check.ts";
 import { type StopSignal, watchStopSignals } from "../../framework/stop-signal.ts";
 import { resolveAgentSettings, resolveMemberSettings } from "../../options/member-settings.ts";
+import { planMemory } from "../../options/memory-plan.ts";
 import { NODE_GROUPS, NODE_SCHEMA, type NodeFlags } from "../../options/node-schema.ts";
 import type { Addresses } from "../../options/resolve-addresses.ts";
 import type { RunningMember, StartAgent, StartMember } from "../../options/settings.ts";
@@ -46,11 +48,17 @@ export function createNodeCommand(startMember: StartMember, startAgent: StartAge
     ],
     schema: NODE_SCHEMA,
     groups: NODE_GROUPS,
-    async run(flags, context) {
+    async run(given, context, _positionals, sources) {
+      const { sizes, sumMb, warning } = planMemory(given, sources);
+      const flags = { ...given, memoryMb: sumMb, uncommittedBytesMax: sizes.uncommitted };
+      setMemory(sizes);
       const ended = new AbortController();
       try {
+        limitYoungGeneration(context.environment["NODE_OPTIONS"], ended.signal);
         const starters = { startMember, startAgent };
-        return await runNode(await withAnyAddress(flags), context, starters, ended.signal);
+        const logger = loggerOf(flags, context, ended.signal);
+        if (warning !== undefined) logger.warn(warning);
+        return await runNode(await withAnyAddress(flags), context, starters, logger, ended.signal);
       } finally {
         ended.abort();
       }
@@ -78,9 +86,9 @@ async function runNode(
   flags: NodeFlags,
   context: CommandContext,
   starters: Starters,
+  logger: ConsoleLogger,
   ended: AbortSignal,
 ): Promise<ExitName> {
-  const logger = loggerOf(flags, context, ended);
   if (flags.demo) {
     const stop = watchStop(flags);
     return await runGossipDemo({ flags, context, logger, start: starters.startAgent, stop });
@@ -162,6 +170,7 @@ function planOf(
   logger: ConsoleLogger,
 ): Plan {
   const logLevel = logger.level;
+  const memory = flags.memoryMb === undefined ? {} : { memoryMb: flags.memoryMb };
   if (flags.id === undefined) {
     const settings = resolveAgentSettings(flags, version);
     const { addresses, http } = settings;
@@ -170,7 +179,7 @@ function planOf(
       hosts: http.hosts ?? [],
       start: (protection) =>
         startAgent({ ...settings, http: { ...http, ...protection, logLevel } }, logger),
-      facts: {},
+      facts: memory,
       messages: undefined,
     };
   }
@@ -190,6 +199,7 @@ function planOf(
       id: label,
       rpc: addresses.rpc,
       ...(dataDirectory === undefined ? {} : { dataDir: dataDirectory }),
+      ...memory,
     },
     messages: flags.conf === undefined ? undefined : createStartupMessages(settings, say),
   };

@@ -67,7 +67,7 @@ export const HTTP_SCHEMA: OptionSchema<HttpFlags> = {
   ),
   bodyLimitBytes: declared(
     HTTP_OPTIONS.bodyLimitBytes,
-    "The largest request body. JSON can need six bytes for each byte of a value. Requests above 32 KiB share a budget of four times this, and wait while it is full.",
+    "The largest request body. JSON can need six bytes for each byte of a value. Requests above 32 KiB share a budget of four times this, and wait while it is full. Unless this is set, that budget shrinks with --memory-mb.",
   ),
   connectionsMax: declared(
     HTTP_OPTIONS.connectionsMax,

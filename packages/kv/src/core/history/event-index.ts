@@ -3,7 +3,9 @@
  * range jumps to its next change by its own records. For any other, the first reader of a stretch of
  * the history leaves its keys in memory for those that follow (docs/design/state.md).
  */
+
 import { DecodeError, latin1 } from "@caucus/base";
+import { MEMORY } from "@caucus/base/internal";
 import { eventsKey, parseEventsKey } from "../../model/key-layout.ts";
 import type { KeyRange } from "../../model/key-range.ts";
 import type { StateReader } from "../../model/state-store.ts";
@@ -106,8 +108,9 @@ export class EventIndex {
 
   #forget(): void {
     const { compactedRevision } = readCounters(this.#state).history;
+    const { bytesMax = MEMORY.eventIndex } = this.#limits;
     for (let oldest = this.#made[0]; oldest !== undefined; oldest = this.#made[0]) {
-      if (this.#bytes <= this.#limits.bytesMax && oldest.to.revision >= compactedRevision) return;
+      if (this.#bytes <= bytesMax && oldest.to.revision >= compactedRevision) return;
       this.#made.shift();
       this.#segments.splice(this.#placeOf(oldest.from), 1);
       this.#bytes -= oldest.bytes;

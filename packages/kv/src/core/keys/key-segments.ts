@@ -1,6 +1,10 @@
 import { latin1, lowerBound } from "@caucus/base";
+import { MEMORY } from "@caucus/base/internal";
 import type { KeyRange } from "../../model/key-range.ts";
 import { THRESHOLDS } from "../../model/tuning/thresholds.ts";
+
+/** With very long keys. Most segments take a thirtieth of it. */
+const SEGMENT_BYTES = 4_096;
 
 /** A part of the key space, and the number of keys in it if that is known. */
 export interface Segment extends KeyRange {
@@ -36,7 +40,8 @@ export class KeySegments {
   set({ from, to }: KeyRange, count: number): void {
     if (to !== undefined) this.#split(to);
     this.#counts[this.#split(from)] = count;
-    if (this.#starts.length > THRESHOLDS.keySegmentsMax) this.#joinPairs();
+    const segmentsMax = Math.min(THRESHOLDS.keySegmentsMax, MEMORY.keyCounts / SEGMENT_BYTES);
+    if (this.#starts.length > segmentsMax) this.#joinPairs();
   }
 
   /** Returns the place of the segment that begins at `key`. */

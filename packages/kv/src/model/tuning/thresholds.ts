@@ -19,7 +19,7 @@ export interface Thresholds {
   recentRevisionsMax: number;
   /** A watch that is at most so many revisions behind reads all events, and does not ask the index. */
   nearRevisionsMax: number;
-  /** K126: counted segments are joined beyond this number. They take 2 MiB, or 64 with the longest keys. */
+  /** K126: counted segments are joined beyond this number, or earlier if memory is short. */
   keySegmentsMax: number;
   /** Maximum number of records in one step of a hash of the history. */
   hashStepRecordsMax: number;
@@ -31,8 +31,8 @@ export interface EventIndexLimits {
   readonly segmentEvents: number;
   /** A range is narrow if so many of its records tell its next change. */
   readonly narrowRows: number;
-  /** Beyond this, the segments that were made first are forgotten. */
-  readonly bytesMax: number;
+  /** Beyond this, the segments that were made first are forgotten. Default: its share of the memory. */
+  readonly bytesMax?: number;
 }
 
 /** Only the simulator changes these, so that its few keys reach the code that is meant for thousands. */
@@ -47,5 +47,5 @@ export const THRESHOLDS: Thresholds = {
   nearRevisionsMax: 32,
   keySegmentsMax: 16_384,
   hashStepRecordsMax: 500,
-  eventIndex: { segmentEvents: 1_024, narrowRows: 47, bytesMax: 64 * 1_024 * 1_024 },
+  eventIndex: { segmentEvents: 1_024, narrowRows: 47 },
 };

@@ -1,0 +1,66 @@
+/** The one table that divides the memory of a process. docs/reference/memory-sizes.md is generated from it. */
+
+const MIB = 1_024 * 1_024;
+
+/** With this sum, in MB, every part has its full size. The system's file cache makes good use of more. */
+export const FULL_MEMORY_MB = 2_048;
+
+/** The least sums, in MB. A node at rest takes far less, but not beside heavy reads. */
+export const MEMORY_MB_MIN = { member: 512, agent: 256 } as const;
+
+/** What one reader thread counts for: its heap, and the buffers that it has not freed yet. */
+export const READER_BYTES: number = 48 * MIB;
+
+/** The least and the full size of each part, in MiB. None of them may change the result of a command. */
+const PARTS = {
+  // Loading the program takes it to 32, beyond which it grows only after Node.js 22.
+  youngGeneration: [32, 128],
+  // The main thread could not send what more than four would read.
+  readers: [48, 192],
+  blockCache: [8, 32],
+  // RocksDB's files are an eighth of this size, and all of them stay open.
+  memtables: [32, 64],
+  logEntries: [2, 8],
+  eventIndex: [16, 64],
+  keyCounts: [16, 64],
+  cachedAnswers: [2, 16],
+  requests: [10, 40],
+  answers: [16, 64],
+  // One client may always take 32, for the largest revision.
+  events: [40, 64],
+  // Four slots for one client.
+  lists: [32, 64],
+  gathered: [8, 64],
+  anonymous: [4, 8],
+  // With less than four slots, a sorted range that outgrows its slot would wait for that very slot.
+  anonymousLists: [16, 16],
+  // It holds what `requests` admits, so that a node's own clients wait there and are not refused here.
+  writeQueue: [16, 64],
+  uncommitted: [16, 64],
+  // Two of the largest messages between members.
+  arriving: [32, 64],
+  backlog: [32, 128],
+} as const;
+
+export type MemoryPart = keyof typeof PARTS;
+
+/** In bytes. `sum` is 0 if there is none. */
+export type MemorySizes = Readonly<Record<MemoryPart | "sum", number>>;
+
+/** Each part gets the same fraction of its full size, in whole MiB, but no less than its least. */
+export function memorySizes(sumMb?: number): MemorySizes {
+  const fraction = Math.min(1, (sumMb ?? FULL_MEMORY_MB) / FULL_MEMORY_MB);
+  const parts = Object.entries(PARTS).map(([part, [least, full]]) => [
+    part,
+    Math.max(least, Math.floor(full * fraction)) * MIB,
+  ]);
+  return Object.fromEntries([["sum", (sumMb ?? 0) * 1_000_000], ...parts]);
+}
+
+/** The sizes in force. They belong to the process, as its memory does. Don't copy one when a module loads. */
+export const MEMORY: MemorySizes = memorySizes();
+
+/** Call this before a node starts, and in each thread that reads for it. */
+export function setMemory(sizes: MemorySizes): void {
+  Object.assign(MEMORY, sizes);
+}

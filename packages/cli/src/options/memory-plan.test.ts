@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { FULL_MEMORY_MB, MEMORY_MB_MIN, memorySizes } from "@caucus/base/internal";
+import { planMemory } from "./memory-plan.ts";
+
+const MIB = 1_024 * 1_024;
+const MEMBER = {
+  id: 1,
+  memoryMb: undefined,
+  bodyLimitBytes: 10 * MIB,
+  uncommittedBytesMax: 64 * MIB,
+};
+
+test("without a limit, however Node.js reports that, every part has its full size", (t) => {
+  const limit = t.mock.method(process, "constrainedMemory");
+  const sizes = { ...memorySizes(FULL_MEMORY_MB), sum: 0 };
+  for (const none of [undefined, 0, 2 ** 63 - 4_096, 2 ** 64]) {
+    limit.mock.mockImplementation(() => none as number);
+    assert.deepEqual(planMemory(MEMBER, {}), { sumMb: undefined, sizes, warning: undefined });
+  }
+});
+
+test("the container's limit is the default, and a larger sum gets a warning", (t) => {
+  t.mock.method(process, "constrainedMemory", () => 300 * MIB);
+  const agent = planMemory({ ...MEMBER, id: undefined }, {});
+  assert.deepEqual([agent.sumMb, agent.warning], [314, undefined]);
+  const member = planMemory(MEMBER, {});
+  assert.equal(member.sumMb, MEMORY_MB_MIN.member);
+  assert.match(`${member.warning}`, /limited to 314 MB of memory, but a member needs \d+;/);
+  const given = planMemory({ ...MEMBER, memoryMb: 900 }, {});
+  assert.equal(given.sumMb, 900);
+  assert.match(`${given.warning}`, /but --memory-mb is 900;/);
+});
+
+test("an option overrides its part, even with its default value", () => {
+  const flags = { ...MEMBER, memoryMb: 1_024 };
+  const source = { kind: "flag", name: "" } as const;
+  const parts = [{}, { bodyLimitBytes: source }, { uncommittedBytesMax: source }]
+    .map((sources) => planMemory(flags, sources).sizes)
+    .map(({ requests, uncommitted }) => `${requests / MIB} ${uncommitted / MIB}`);
+  assert.deepEqual(parts, ["20 32", "40 32", "20 64"]);
+});

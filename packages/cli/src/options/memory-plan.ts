@@ -1,0 +1,47 @@
+import { totalmem } from "node:os";
+import { CaucusError } from "@caucus/base";
+import { MEMORY_MB_MIN, type MemorySizes, memorySizes } from "@caucus/base/internal";
+import type { Sources } from "../framework/config/layers.ts";
+import type { NodeFlags } from "./node-schema.ts";
+
+interface MemoryPlan {
+  /** Undefined without the option and without a limit. */
+  readonly sumMb: number | undefined;
+  readonly sizes: MemorySizes;
+  readonly warning: string | undefined;
+}
+
+type MemoryFlags = Pick<NodeFlags, "id" | "memoryMb" | "bodyLimitBytes" | "uncommittedBytesMax">;
+
+/** @throws CaucusError `invalid_argument` if the given sum is too small */
+export function planMemory(flags: MemoryFlags, sources: Sources): MemoryPlan {
+  const { id, memoryMb } = flags;
+  const [node, leastMb] =
+    id === undefined ? ["an agent", MEMORY_MB_MIN.agent] : ["a member", MEMORY_MB_MIN.member];
+  if (memoryMb !== undefined && memoryMb < leastMb) {
+    throw new CaucusError(
+      "invalid_argument",
+      `--memory-mb must be at least ${leastMb} for ${node}, not ${memoryMb}`,
+    );
+  }
+  const limitMb = containerLimitMb();
+  const sumMb = memoryMb ?? (limitMb && Math.max(limitMb, leastMb));
+  const sizes = { ...memorySizes(sumMb) };
+  const isGiven = (field: keyof MemoryFlags): boolean =>
+    (sources[field]?.kind ?? "default") !== "default";
+  if (isGiven("bodyLimitBytes")) sizes.requests = 4 * flags.bodyLimitBytes;
+  if (isGiven("uncommittedBytesMax")) sizes.uncommitted = flags.uncommittedBytesMax;
+  const wanted = memoryMb === undefined ? `${node} needs` : "--memory-mb is";
+  const warning =
+    (sumMb ?? 0) > (limitMb ?? Infinity)
+      ? `this process is limited to ${limitMb} MB of memory, but ${wanted} ${sumMb}; the system may kill it under load, so raise the limit`
+      : undefined;
+  return { sumMb, sizes, warning };
+}
+
+/** For no limit, Node.js reports undefined, 0, about 2 ** 63 or 2 ** 64, depending on its version and the cgroup's. */
+function containerLimitMb(): number | undefined {
+  const bytes = process.constrainedMemory();
+  // Some sandboxes report their limit as the size of the machine, so an equal one counts.
+  return bytes >= 1_000_000 && bytes <= totalmem() ? Math.floor(bytes / 1_000_000) : undefined;
+}
