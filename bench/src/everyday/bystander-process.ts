@@ -1,6 +1,6 @@
 /**
  * Makes 200 conditional puts a second, answered or not, between its parent's `begin` and `end`. Each is
- * timed from when it was due until its event arrives. A call that fails ends the process.
+ * timed from when it was due until its event arrives. A call that fails has the time -1.
  */
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -51,8 +51,8 @@ for (let keys = 0; ; ) {
   await once(process, "message");
   const puts: Promise<number>[] = [];
   for (let dueMs = performance.now(); isOn || puts.length === 0; dueMs += INTERVAL_MS) {
-    while (performance.now() < dueMs) await sleep(dueMs - performance.now());
-    puts.push(create(`${PREFIX}${keys++}`, dueMs));
+    while (performance.now() < dueMs) await sleep(Math.max(1, dueMs - performance.now()));
+    puts.push(create(`${PREFIX}${keys++}`, dueMs).catch(() => -1));
   }
   process.send?.((await Promise.all(puts)).sort((left, right) => left - right));
 }

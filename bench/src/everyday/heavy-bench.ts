@@ -123,6 +123,12 @@ async function runRows(
     for (const row of rows) {
       const time: Scene["time"] = async (title, work) => {
         const putsMs = await beside(() => turn.attempt(system, `${title}, ms`, work));
+        const failed = putsMs.filter((putMs) => putMs < 0).length;
+        if (failed > 0)
+          return turn.fail(
+            `the bystander beside \`${row}\`, median ms`,
+            new Error(`${failed} puts`),
+          );
         turn.note(`the bystander beside \`${row}\`, median ms`, medianOf(putsMs));
         turn.note(
           `the bystander beside \`${row}\`, p99 ms`,
@@ -140,7 +146,7 @@ async function runRows(
 
 function reportOf(bystander: ChildProcess): Promise<number[]> {
   return new Promise((resolve, reject) => {
-    const failed = (): void => reject(new Error("a call of the bystander has failed"));
+    const failed = (): void => reject(new Error("the bystander has ended"));
     bystander.once("exit", failed).once("message", (putsMs: number[]) => {
       bystander.off("exit", failed);
       resolve(putsMs);
