@@ -45,7 +45,7 @@ export interface ServerOptions {
   readonly hosts?: readonly string[];
   /** A member that has had no leader for this long is cut off, and ends waits. Default 2,000. */
   readonly cutOffMs?: number | undefined;
-  /** @internal A request on any port that takes longer is logged. Default 500. */
+  /** A request on any port that takes longer is logged. Default 500. */
   readonly slowRequestMs?: number | undefined;
   /** Largest request. Default 10 MiB. */
   readonly bodyLimitBytes?: number | undefined;
