@@ -1,6 +1,5 @@
 /** What other packages of Caucus need from this one. It is not offered, and may change. */
 
-export type { Applicant } from "./admission/admission.ts";
 export { CallSlots, ClientCounts } from "./admission/call-slots.ts";
 export { drainHttp1, drainOf } from "./admission/certificate-drain.ts";
 export { clientAddress, clientNetwork } from "./admission/client-network.ts";
@@ -23,6 +22,7 @@ export type { Passwords } from "./auth/passwords.ts";
 export type { Channel } from "./memory/memory-pool.ts";
 export { Reservation } from "./memory/reservation.ts";
 export type { Sample } from "./metrics/series.ts";
+export type { Applicant } from "./requests/admission.ts";
 export { hasChanged } from "./streams/wait-for-change.ts";
 export { ELECTION_WAIT_MS, type LeaderContact } from "./waits/leader-contact.ts";
 export type { Waits } from "./waits/waits.ts";

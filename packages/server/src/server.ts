@@ -9,7 +9,6 @@ import {
   type WatchRequest,
 } from "@caucus/node";
 import { rightsOf, standingOf } from "@caucus/node/internal";
-import { Admission } from "./admission/admission.ts";
 import type { Call } from "./admission/call.ts";
 import { HostNames } from "./admission/host-names.ts";
 import { ProbeLane } from "./admission/probe-lane.ts";
@@ -24,6 +23,7 @@ import { LockWaits } from "./locks/lock-waits.ts";
 import { type Budgets, createBudgets, REQUEST_BYTES_MAX } from "./memory/budgets.ts";
 import { Exporter } from "./metrics/exporter.ts";
 import { hasRaft, resolveServerConfig, type ServerConfig, type ServerOptions } from "./options.ts";
+import { Admission } from "./requests/admission.ts";
 import { LargeMessages } from "./streams/large-messages.ts";
 import { type WatchOutlet, WatchStream } from "./streams/watch-stream.ts";
 import { ELECTION_WAIT_MS } from "./waits/leader-contact.ts";

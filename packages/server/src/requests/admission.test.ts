@@ -4,10 +4,10 @@ import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { CaucusError } from "@caucus/base";
 import type { NodeInspection } from "@caucus/node";
+import { ClientCounts } from "../admission/call-slots.ts";
+import { Ticket } from "../admission/ticket.ts";
 import { Server } from "../server.ts";
 import type { Applicant } from "./admission.ts";
-import { ClientCounts } from "./call-slots.ts";
-import { Ticket } from "./ticket.ts";
 
 const service = { status: () => ({ state: "gossip-only" }) } as NodeInspection;
 

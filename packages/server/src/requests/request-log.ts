@@ -1,12 +1,12 @@
 import { type LogFields, TokenBucket } from "@caucus/base";
 import { UNFINISHED } from "@caucus/node";
 import { rightsOf } from "@caucus/node/internal";
+import type { Call } from "../admission/call.ts";
+import { clientAddress } from "../admission/client-network.ts";
+import type { Ticket } from "../admission/ticket.ts";
 import type { CallEnd } from "../audit/auditor.ts";
 import type { AnswerSeries } from "../metrics/answer-series.ts";
 import type { ServerConfig } from "../options.ts";
-import type { Call } from "./call.ts";
-import { clientAddress } from "./client-network.ts";
-import type { Ticket } from "./ticket.ts";
 
 /** How a request has ended. */
 export interface RequestEnd {

@@ -1,13 +1,13 @@
 import { CaucusError } from "@caucus/base";
 import type { Standing } from "@caucus/node/internal";
+import type { ClientCounts } from "../admission/call-slots.ts";
+import type { ProbeLane } from "../admission/probe-lane.ts";
+import type { RateLimit, RateLimiter, RateVerdict } from "../admission/rate-limiter.ts";
+import type { Ticket } from "../admission/ticket.ts";
 import type { Auditor } from "../audit/auditor.ts";
 import type { Exporter } from "../metrics/exporter.ts";
 import type { ServerConfig } from "../options.ts";
-import type { ClientCounts } from "./call-slots.ts";
-import type { ProbeLane } from "./probe-lane.ts";
-import type { RateLimit, RateLimiter, RateVerdict } from "./rate-limiter.ts";
 import { type RequestEnd, RequestLog } from "./request-log.ts";
-import type { Ticket } from "./ticket.ts";
 
 /** One request, with its protocol's part of each step of admission. A step refuses it by throwing. */
 export interface Applicant {
