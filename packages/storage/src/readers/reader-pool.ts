@@ -42,8 +42,7 @@ export class ReaderPool implements ReaderThreads {
   constructor(parts: ReaderPoolParts) {
     this.#parts = parts;
     this.keepsSnapshots = parts.database.keepsSnapshots;
-    const byCores = Math.max(1, availableParallelism() - 1);
-    this.#readersMax = Math.min(byCores, Math.floor(MEMORY.readers / READER_BYTES));
+    this.#readersMax = Math.min(availableParallelism(), Math.floor(MEMORY.readers / READER_BYTES));
   }
 
   get size(): number {

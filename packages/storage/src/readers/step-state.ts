@@ -18,7 +18,8 @@ export class StepState implements StateReader {
   #pending: WriteNotice[] = [];
   #scans: StateScans = this.#newScans();
   #generation = 0;
-  #cursor!: SnapshotCursor;
+  #written = 0;
+  #opened: SnapshotCursor | undefined;
 
   constructor(database: DatabaseReads, notices: MessagePort) {
     this.#database = database;
@@ -33,15 +34,12 @@ export class StepState implements StateReader {
   step<Result>(generation: number, written: number, read: () => Result): Result {
     if (generation !== this.#generation) this.#scans = this.#newScans();
     this.#generation = generation;
-    this.#cursor = new SnapshotCursor(this.#database, generation);
+    this.#written = written;
     try {
-      // Notices are sent before their writes, so those of all that the snapshot has are here now.
-      this.#receiveNotices();
-      this.#takePending(written);
-      for (const notice of this.#pending) this.#expect(notice);
       return read();
     } finally {
-      this.#cursor.close();
+      this.#opened?.close();
+      this.#opened = undefined;
       this.#database.refresh();
     }
   }
@@ -54,25 +52,39 @@ export class StepState implements StateReader {
   getMany(keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] {
     if (keys.every(isLargeValueKey)) {
       return this.#getLatest(keys).map(
-        (value, at) => value ?? this.#cursor.get(keys[at] as Uint8Array),
+        (value, at) => value ?? this.#cursor().get(keys[at] as Uint8Array),
       );
     }
+    const cursor = this.#cursor();
     const isSeekSlower = keys.length > 1 || !this.#database.keepsSnapshots;
     const latest = isSeekSlower ? this.#ifUnchanged(() => this.#getLatest(keys)) : undefined;
-    return latest ?? keys.map((key) => this.#cursor.get(key));
+    return latest ?? keys.map((key) => cursor.get(key));
   }
 
   scan(range: StateRange): readonly StateRecord[] {
+    this.#cursor();
     return this.#scans.scan(range);
   }
 
   tally(range: StateRange): Tally | undefined {
+    this.#cursor();
     return this.#scans.tally(range);
   }
 
   /** One that outlasts the step. Only if the engine `keepsSnapshots`. */
   snapshot(): StateSnapshot {
     return new DatabaseSnapshot(this.#database, this.#generation, () => undefined);
+  }
+
+  /** The first read of a step takes its snapshot. The steps of a backup, which has its own, need none. */
+  #cursor(): SnapshotCursor {
+    if (this.#opened !== undefined) return this.#opened;
+    this.#opened = new SnapshotCursor(this.#database, this.#generation);
+    // Notices are sent before their writes, so those of all that the snapshot has are here now.
+    this.#receiveNotices();
+    this.#takePending(this.#written);
+    for (const notice of this.#pending) this.#expect(notice);
+    return this.#opened;
   }
 
   #getLatest(keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] {
@@ -112,9 +124,9 @@ export class StepState implements StateReader {
   #newScans(): StateScans {
     return new StateScans({
       getMany: (keys) => this.getMany(keys),
-      scan: (range) => this.#cursor.scan(range),
+      scan: (range) => this.#cursor().scan(range),
       tally: (range) => this.#ifUnchanged(() => this.#stored.tally(this.#generation, range)),
-      emptyUntil: () => this.#cursor.emptyUntil,
+      emptyUntil: () => this.#cursor().emptyUntil,
     });
   }
 }
