@@ -30,9 +30,10 @@ export function* findKeys(
   reader: StateReader,
   { from, to }: KeyRange,
   revision?: number,
+  wanted?: number,
 ): Generator<FoundKey, undefined> {
   const bounds = dataBounds(from, to);
-  const data = new RowCursor(reader, bounds.to);
+  const data = new RowCursor(reader, bounds.to, wanted);
   let row = data.seek(bounds.from);
   if (revision !== undefined) {
     // Keys that exist and keys with a history are in two tables, both in the order of the keys.

@@ -77,7 +77,7 @@ export function findPage(
   const isPast = query.revision !== undefined && query.revision !== currentRevision(reader);
   const revision = isPast ? query.revision : undefined;
   const recent = revision && findRecentKeys(reader, query, revision, THRESHOLDS.recentRevisionsMax);
-  for (const { key, stored } of recent || findKeys(reader, query, revision)) {
+  for (const { key, stored } of recent || findKeys(reader, query, revision, limit + 1)) {
     if (stored !== undefined) bytes += key.length + (keysOnly ? 0 : stored.valueBytes);
     const isLarge = bytes > bytesMax && found.length > 0;
     const isFull = stored !== undefined && (found.length === limit || isLarge);

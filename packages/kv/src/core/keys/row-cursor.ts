@@ -16,10 +16,12 @@ export class RowCursor {
   #at = 0;
   /** How many records of the page the caller has been given. */
   #used = 0;
-  #limit: number = FIRST_PAGE;
+  #limit: number;
   #isAtEnd: boolean = false;
 
-  constructor(reader: StateReader, to: Uint8Array) {
+  /** A caller that knows how many records it wants saves scans, each of which needs an iterator. */
+  constructor(reader: StateReader, to: Uint8Array, wanted: number = FIRST_PAGE) {
+    this.#limit = Math.min(wanted, PAGE_MAX);
     this.#reader = reader;
     this.#to = to;
   }
@@ -52,7 +54,7 @@ export class RowCursor {
 
   /** A caller that jumps over most records needs small pages, and one that reads them all large ones. */
   #nextLimit(): number {
-    if (this.#page.length === 0) return FIRST_PAGE;
+    if (this.#page.length === 0) return this.#limit;
     const isReadingAll = 2 * this.#used > this.#page.length;
     return isReadingAll ? Math.min(2 * this.#limit, PAGE_MAX) : Math.max(2, this.#limit >> 1);
   }
