@@ -95,11 +95,14 @@ export class AnswerMemory {
   }
 
   async #becomeExclusive(): Promise<void> {
-    const exclusive = new Reservation(this.#budget, this.recipient.socket);
+    // In the budget of the slots, this could wait for its own slot.
+    const { answers } = this.#budgets.of[this.recipient.standing];
+    const exclusive = new Reservation(answers, this.recipient.socket);
     this.recipient.onClose(() => exclusive.close());
     await exclusive.hold(EXCLUSIVE_BYTES, this.recipient.waitMs);
     this.#reservation?.close();
     this.#reservation = exclusive;
+    this.#budget = answers;
     this.#isExclusive = true;
     this.#setGathered(0);
   }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Socket } from "node:net";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { silentLogger } from "@caucus/base";
 import { createBudgets } from "../memory/budgets.ts";
 import { type AnswerPlan, type Built, LongAnswers } from "./long-answers.ts";
@@ -8,7 +9,7 @@ import { type AnswerPlan, type Built, LongAnswers } from "./long-answers.ts";
 const MIB = 1_024 * 1_024;
 const PAGE = new Uint8Array(MIB);
 
-function setUp() {
+function setUp(standing: "user" | "stranger" = "user") {
   const budgets = createBudgets(MIB, silentLogger);
   const answers = new LongAnswers(budgets);
   const seen = { pages: 0 };
@@ -21,7 +22,7 @@ function setUp() {
   const ask = (pages: number, plan: Partial<AnswerPlan<Built>> = {}) => {
     const listeners: (() => void)[] = [];
     const answer = answers.get(
-      { socket: new Socket(), standing: "user", onClose: (closed) => listeners.push(closed) },
+      { socket: new Socket(), standing, onClose: (closed) => listeners.push(closed) },
       {
         name: "list",
         build: async (memory) =>
@@ -75,4 +76,25 @@ test("H43: a streamed answer frees what it has gathered, and then reads one page
     if (++sent === 80) assert.deepEqual([seen.pages, heldMib()], [81, 4]);
   }
   assert.equal(sent, 100);
+});
+
+test("H43: answers that can't be streamed grow one at a time, also in the smallest budget", async () => {
+  const { ask, heldMib } = setUp("stranger");
+  const grown: string[] = [];
+  const [first, second] = ["a", "b"].map((name) =>
+    ask(0, {
+      name,
+      async build(memory) {
+        if (memory.scope !== "slot") return undefined;
+        await memory.grow(200 * MIB);
+        grown.push(name);
+        return { revision: 1, pieces: [PAGE] };
+      },
+    }),
+  );
+  await first?.answer;
+  await setImmediate();
+  assert.deepEqual([grown, heldMib()], [["a"], 0]);
+  first?.close();
+  await second?.answer;
 });
