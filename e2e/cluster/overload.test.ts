@@ -190,8 +190,8 @@ test(`H29, H31, H104, E7: every client that reads is answered, and the budgets h
 
   t.diagnostic(`most bytes of answers and of bodies, and most waiters: ${peaks.join(", ")}`);
   const [answers = 0, bodies = 0, waiters = 0] = peaks;
-  // One address has half of each pool, and here two streamed lists.
-  assert.ok(answers <= (8 + 32 + 32 + 8 + 1) * 2 ** 20 && bodies <= 5 * 2 ** 20 && waiters > 0);
+  // One address has half of each pool, and here four slots of long answers, which gather 64 MiB.
+  assert.ok(answers <= (8 + 32 + 16 + 64 + 1) * 2 ** 20 && bodies <= 5 * 2 ** 20 && waiters > 0);
   clients.closeAll();
   await eventually("all is given back", async () => {
     assert.deepEqual(

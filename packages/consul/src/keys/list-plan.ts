@@ -1,6 +1,5 @@
 import { LIST_LIMIT_MAX } from "@caucus/api";
 import { type AnswerPlan, type Built, PagedList } from "@caucus/server/internal";
-import { readOptionsOf } from "../calls/reading.ts";
 import type { ConsulCall } from "../calls/routes.ts";
 import { CONSUL_PAGE, type ListPage, type ListStyle, SKIPPED_KEYS_MIN } from "./list-formats.ts";
 import type { ReadableKeys } from "./readable-keys.ts";
@@ -35,7 +34,7 @@ export function listPlan(
     isCached: true,
     async build(memory) {
       const style: ListStyle = { isPretty, prefix, separator };
-      const options = { keysOnly, ticket: readOptionsOf(call).ticket };
+      const options = { keysOnly, ticket: call.request.ticket };
       const encoding = { format: CONSUL_PAGE, argument: style };
       const list = new PagedList({ keyValues: keys, range: keys.range, options, encoding }, memory);
       const pages = await list.pages();

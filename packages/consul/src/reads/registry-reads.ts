@@ -13,7 +13,6 @@ import {
 import { entriesOfName, isImplicit, registeredName } from "@caucus/registry/internal";
 import { invalid, recipientOf, registryOf, sendLong, userOf } from "@caucus/server/internal/http";
 import { OF_BLOCKING, type Query } from "../calls/query.ts";
-import { readOptionsOf } from "../calls/reading.ts";
 import type { ConsulContext } from "../calls/routes.ts";
 import {
   type ConsulCall,
@@ -105,7 +104,7 @@ async function answerRead(
     isCached: true,
     async build(memory) {
       const scene = await sceneNow();
-      return slices.callFor(readOptionsOf(call).ticket, "ordinary", async () => {
+      return slices.callFor(call.request.ticket, "ordinary", async () => {
         const isLater = stampOf(read, scene) !== stamp;
         // The stamp of a service without instances comes back, so it must not name another answer.
         const isPrivate = sightOf(read, scene) !== sight || (isLater && stamp === 0);
