@@ -6,7 +6,7 @@ const MIB = 1_024 * 1_024;
 export const FULL_MEMORY_MB = 2_048;
 
 /** The least sums, in MB. A node at rest takes far less, but not beside heavy reads. */
-export const MEMORY_MB_MIN = { member: 512, agent: 256 } as const;
+export const MEMORY_MB_MIN = { member: 512, agent: 320 } as const;
 
 /** What one reader thread counts for: its heap, and the buffers that it has not freed yet. */
 export const READER_BYTES: number = 48 * MIB;

@@ -21,12 +21,12 @@ test("without a limit, however Node.js reports that, every part has its full siz
 });
 
 test("the container's limit is the default, and a larger sum gets a warning", (t) => {
-  t.mock.method(process, "constrainedMemory", () => 300 * MIB);
+  t.mock.method(process, "constrainedMemory", () => 400 * MIB);
   const agent = planMemory({ ...MEMBER, id: undefined }, {});
-  assert.deepEqual([agent.sumMb, agent.warning], [314, undefined]);
+  assert.deepEqual([agent.sumMb, agent.warning], [419, undefined]);
   const member = planMemory(MEMBER, {});
   assert.equal(member.sumMb, MEMORY_MB_MIN.member);
-  assert.match(`${member.warning}`, /limited to 314 MB of memory, but a member needs \d+;/);
+  assert.match(`${member.warning}`, /limited to 419 MB of memory, but a member needs \d+;/);
   const given = planMemory({ ...MEMBER, memoryMb: 900 }, {});
   assert.equal(given.sumMb, 900);
   assert.match(`${given.warning}`, /but --memory-mb is 900;/);
