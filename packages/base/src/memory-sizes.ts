@@ -32,7 +32,6 @@ const PARTS = {
   lists: [32, 64],
   gathered: [8, 64],
   anonymous: [4, 8],
-  // With less than four slots, a sorted range that outgrows its slot would wait for that very slot.
   anonymousLists: [16, 16],
   // It holds what `requests` admits, so that a node's own clients wait there and are not refused here.
   writeQueue: [16, 64],

@@ -19,14 +19,14 @@ export interface Report {
 
 const { count, etcd, node } = JSON.parse(process.argv[2] ?? "");
 const member = await launch({ etcd }, node);
-const { answers, events, requests } = member.server.budgets;
+const { answers, events, lists, requests } = member.server.budgets;
 let [heldBytesMax, turnMsMax, used] = [0, 0, process.cpuUsage()];
 
 setInterval(() => {
   const { system, user } = process.cpuUsage(used);
   used = process.cpuUsage();
   turnMsMax = Math.max(turnMsMax, (system + user) / 1_000);
-  heldBytesMax = Math.max(heldBytesMax, answers.bytes, events.bytes, requests.bytes);
+  heldBytesMax = Math.max(heldBytesMax, answers.bytes, lists.bytes, events.bytes, requests.bytes);
 }, 5);
 
 process.on("disconnect", () => process.exit());
@@ -41,8 +41,14 @@ process.on("message", async () => {
       configuration.voters.length === count &&
       stateLevel === KNOWN_STATE_LEVEL,
     connections: member.etcd.connections.counts().open,
-    held: [answers.bytes, events.bytes, requests.bytes, metrics.counts().watches.open, calls],
-    cut: answers.ended + events.ended,
+    held: [
+      answers.bytes + lists.bytes,
+      events.bytes,
+      requests.bytes,
+      metrics.counts().watches.open,
+      calls,
+    ],
+    cut: answers.ended + events.ended + lists.ended,
     residentBytesMax: process.resourceUsage().maxRSS * 1_024,
   } satisfies Report);
 });
