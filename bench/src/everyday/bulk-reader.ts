@@ -17,8 +17,17 @@ import {
 
 const READ_BYTES: number = 1_024 * 1_024;
 
+interface OpenCall {
+  readonly take: (message: Uint8Array) => boolean;
+  readonly resolve: () => void;
+  readonly reject: (error: unknown) => void;
+  /** What has come of the next message, up to `end`. */
+  bytes?: Buffer;
+  end: number;
+}
+
 /**
- * Receives large answers, one call at a time, into memory that it uses again. A whole client allocates
+ * Receives large answers into memory that it uses again. A whole client allocates
  * for each read and each message, which costs about as much as etcd needs to send them. The windows are
  * 2 GiB, and are never opened again.
  */
@@ -26,15 +35,15 @@ export class BulkReader implements Disposable {
   readonly #socket: Socket;
   readonly #frames: Buffer = Buffer.alloc(READ_BYTES);
   #framesEnd = 0;
-  #messages: Buffer;
-  #messagesEnd = 0;
+  readonly #calls = new Map<number, OpenCall>();
+  readonly #spare: Buffer[];
+  readonly #expectedBytes: number;
   #stream = -1;
-  #take: (message: Uint8Array) => void = () => {};
-  #fail: (error: unknown) => void = () => {};
 
-  /** The memory for a message of `expectedBytes` is touched now, so that no measurement pays for it. */
-  constructor(port: number, expectedBytes: number) {
-    this.#messages = Buffer.alloc(expectedBytes, 1);
+  /** The memory for `atOnce` messages of `expectedBytes` is touched now, so that no measurement pays for it. */
+  constructor(port: number, expectedBytes: number, atOnce = 1) {
+    this.#expectedBytes = expectedBytes;
+    this.#spare = Array.from({ length: atOnce }, () => Buffer.alloc(expectedBytes, 1));
     const callback = (bytes: number): boolean => {
       try {
         this.#readFrames(this.#framesEnd + bytes);
@@ -63,7 +72,6 @@ export class BulkReader implements Disposable {
     const data = Buffer.concat([Buffer.alloc(PREFIX_BYTES), request]);
     data.writeUInt32BE(request.length, 1);
     this.#stream += 2;
-    this.#messagesEnd = 0;
     this.#socket.write(
       Buffer.concat([
         frame(HEADERS, END_HEADERS, head, this.#stream),
@@ -72,12 +80,7 @@ export class BulkReader implements Disposable {
     );
     return new Promise((resolve, reject) => {
       if (this.#socket.destroyed) reject(new Error("the connection is closed"));
-      this.#fail = reject;
-      this.#take = (message) => {
-        if (!take(message)) return;
-        this.#take = () => {};
-        resolve();
-      };
+      this.#calls.set(this.#stream, { take, resolve, reject, end: 0 });
     });
   }
 
@@ -92,11 +95,12 @@ export class BulkReader implements Disposable {
       const [start, end] = [at + HEAD_BYTES, at + HEAD_BYTES + bytes.readUIntBE(at, 3)];
       if (end > filled) break;
       const [type, flags = 0] = [bytes[at + 3], bytes[at + 4]];
-      const isOwn = bytes.readUInt32BE(at + 5) === this.#stream;
+      const stream = bytes.readUInt32BE(at + 5);
+      const call = this.#calls.get(stream);
       const isEnd = type === RST_STREAM || (type === HEADERS && (flags & END_STREAM) !== 0);
       at = end;
-      if (isOwn && type === DATA) this.#readData(bytes.subarray(start, end));
-      else if (isOwn && isEnd) this.#fail(new Error("a list or a watch has ended with an error"));
+      if (call && type === DATA) this.#readData(stream, call, bytes.subarray(start, end));
+      else if (call && isEnd) call.reject(new Error("a list or a watch has ended with an error"));
       else if (type === SETTINGS && flags === 0) this.#socket.write(frame(type, ACK));
       else if (type === PING && flags === 0)
         this.#socket.write(frame(type, ACK, bytes.subarray(start, end)));
@@ -104,18 +108,27 @@ export class BulkReader implements Disposable {
     this.#framesEnd = bytes.copy(bytes, 0, at, filled);
   }
 
-  #readData(data: Uint8Array): void {
-    const needed = this.#messagesEnd + data.length;
-    if (needed > this.#messages.length)
-      this.#messages = Buffer.concat([this.#messages], 2 * needed);
-    const bytes = this.#messages;
-    bytes.set(data, this.#messagesEnd);
-    this.#messagesEnd = needed;
-    while (this.#messagesEnd >= PREFIX_BYTES) {
+  #readData(stream: number, call: OpenCall, data: Uint8Array): void {
+    const needed = call.end + data.length;
+    call.bytes ??= this.#spare.pop() ?? Buffer.allocUnsafe(this.#expectedBytes);
+    if (needed > call.bytes.length) call.bytes = Buffer.concat([call.bytes], 2 * needed);
+    const { bytes } = call;
+    bytes.set(data, call.end);
+    call.end = needed;
+    while (call.end >= PREFIX_BYTES) {
       const end = PREFIX_BYTES + bytes.readUInt32BE(1);
-      if (end > this.#messagesEnd) return;
-      this.#take(bytes.subarray(PREFIX_BYTES, end));
-      this.#messagesEnd = bytes.copy(bytes, 0, end, this.#messagesEnd);
+      if (end > call.end) return;
+      if (call.take(bytes.subarray(PREFIX_BYTES, end))) {
+        this.#calls.delete(stream);
+        this.#spare.push(bytes);
+        call.resolve();
+        return;
+      }
+      call.end = bytes.copy(bytes, 0, end, call.end);
     }
+  }
+
+  #fail(error: unknown): void {
+    for (const { reject } of this.#calls.values()) reject(error);
   }
 }

@@ -24,7 +24,7 @@ interface Scene {
   readonly stored: StoredPods;
   readonly client: KvClient;
   /** A further connection, for messages of about this size. */
-  readonly connect: (bytes: number) => BulkReader;
+  readonly connect: (bytes: number, atOnce?: number) => BulkReader;
   /** Call this once, with what is measured. */
   readonly time: (title: string, work: () => Promise<unknown>) => Promise<void>;
 }
@@ -37,9 +37,9 @@ const ROWS = {
     );
   },
   lists: (scene: Scene): Promise<void> =>
-    scene.time("600 lists of 500 keys, eight at a time", () => listParts(scene, 600, 8)),
+    listParts(scene, "600 lists of 500 keys, eight at a time", 600, 8),
   burst: (scene: Scene): Promise<void> =>
-    scene.time("1,000 such lists at once", () => listParts(scene, 1_000, 1_000)),
+    listParts(scene, "1,000 such lists at once", 1_000, 1_000),
   names({ connect, stored, time }: Scene): Promise<void> {
     const reader = connect(6 * MB);
     return time("all names, ten times", async () => {
@@ -110,8 +110,8 @@ async function runRows(
   await stored.write(client, pods.transactions(1));
   const bystander = fork(new URL("bystander-process.js", import.meta.url), [`${portOf(system)}`]);
   const readers: BulkReader[] = [];
-  const connect = (bytes: number): BulkReader =>
-    readers[readers.push(new BulkReader(portOf(system), bytes)) - 1] as BulkReader;
+  const connect = (bytes: number, atOnce?: number): BulkReader =>
+    readers[readers.push(new BulkReader(portOf(system), bytes, atOnce)) - 1] as BulkReader;
   const beside = async (work: () => Promise<unknown>): Promise<number[]> => {
     await quiet(system);
     bystander.send("begin");
@@ -155,10 +155,16 @@ function reportOf(bystander: ChildProcess): Promise<number[]> {
 }
 
 /** No two ranges are equal, so no answer can be shared, and those that follow each other lie far apart. */
-async function listParts({ client, stored }: Scene, lists: number, atOnce: number): Promise<void> {
+function listParts(
+  { connect, stored, time }: Scene,
+  title: string,
+  lists: number,
+  atOnce: number,
+): Promise<void> {
+  const reader = connect(1.1 * MB, atOnce);
   let next = 0;
   const loop = async (): Promise<void> => {
-    while (next < lists) await stored.listPart(client, (next++ * 38_459) % (KEYS - 500), 500);
+    while (next < lists) await stored.listPart(reader, (next++ * 38_459) % (KEYS - 500), 500);
   };
-  await Promise.all(Array.from({ length: atOnce }, loop));
+  return time(title, () => Promise.all(Array.from({ length: atOnce }, loop)));
 }

@@ -103,13 +103,14 @@ export class StoredPods {
   }
 
   /** Reads the range of so many keys, from the one at position `first` on. */
-  async listPart(client: KvClient, first: number, keys: number): Promise<void> {
+  async listPart(reader: BulkReader, first: number, keys: number): Promise<void> {
     const [page, podAt] = [new Fields(), this.#podAt];
     const request = message(keyOf(podAt(first)), `${keyOf(podAt(first + keys - 1))}\0`);
     let next = first;
-    page.read(await client.call("Range", request), (field) => {
+    const take = (field: number): void => {
       if (field === 2) this.#check(page, 2, podAt(next++), this.#firstRevisions.length);
-    });
+    };
+    await reader.call("KV/Range", request, (bytes) => Boolean(page.read(bytes, take)));
     assert(next === first + keys && page.number(4) === keys, "a list has a wrong length");
   }
 
