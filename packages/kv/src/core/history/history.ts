@@ -96,12 +96,37 @@ export function readEvents(
   from: { readonly revision: number; readonly part: number },
   limit: number,
 ): readonly RevisionEvents[] {
+  const count = readCounters(reader).revision + 1 - from.revision;
+  const isNear = from.part === 0 && count <= Math.min(limit, POINT_READS_MAX);
+  const small = isNear ? readSmallRevisions(reader, from.revision, count) : undefined;
+  if (small !== undefined) return small;
   const rows = reader.scan({
     from: eventsKey(from.revision, from.part),
     to: eventsKey(readCounters(reader).revision + 1, 0),
     limit,
   });
   return rows.map(eventsIn);
+}
+
+/** The latest revisions are mostly still in memory, whereas a scan must also search the database. */
+const POINT_READS_MAX = 8;
+/** A part is followed by another only after 1,000 events or 64 KiB, so a smaller one is a whole revision. */
+const WHOLE_REVISION_BYTES = 1_000;
+
+/** Undefined if one of them is missing, or may have further parts. */
+function readSmallRevisions(
+  reader: StateReader,
+  first: number,
+  count: number,
+): RevisionEvents[] | undefined {
+  const found: RevisionEvents[] = [];
+  while (found.length < count) {
+    const key = eventsKey(first + found.length, 0);
+    const value = reader.get(key);
+    if (value === undefined || value.length >= WHOLE_REVISION_BYTES) return undefined;
+    found.push(eventsIn({ key, value }));
+  }
+  return found;
 }
 
 export function eventsIn({ key, value }: StateRecord): RevisionEvents {
