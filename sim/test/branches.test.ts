@@ -41,7 +41,7 @@ const BRANCHES: Readonly<Record<string, readonly string[]>> = {
     "bytesLeft <= 0",
     "quick !== undefined",
   ],
-  "kv/core/keys/key-segments": ["this.#starts.length > THRESHOLDS.keySegmentsMax"],
+  "kv/core/keys/key-segments": ["this.#starts.length > segmentsMax"],
   "kv/core/txn/txn-limits": ["overlap(part, range)"],
   "node/replica/kv-state-machine": [
     "outcome === undefined",
