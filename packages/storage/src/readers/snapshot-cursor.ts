@@ -20,6 +20,8 @@ export class SnapshotCursor {
   readonly #generation: number;
   /** The last range in which the iterator has found nothing. It may have passed many tombstones there. */
   #gap: { readonly from: Uint8Array; readonly to: Uint8Array | undefined } | undefined;
+  /** A scan from this key needs no seek, because the last one has stopped just before it. */
+  #position: Uint8Array | undefined;
 
   constructor(database: DatabaseReads, generation: number) {
     // A new iterator seeks its first record at once. That is the pool's sentinel, before all tombstones.
@@ -47,7 +49,9 @@ export class SnapshotCursor {
   scan({ from, limit, to }: StateRange): readonly StateRecord[] {
     const records: StateRecord[] = [];
     if (this.#isInGap(from, to)) return records;
-    this.#iterator.seek(pooledStateKey(this.#generation, from));
+    if (this.#position === undefined || compareBytes(this.#position, from) !== 0)
+      this.#iterator.seek(pooledStateKey(this.#generation, from));
+    this.#position = undefined;
     const endAt = (next: Uint8Array | undefined): readonly StateRecord[] => {
       const last = records.at(-1);
       this.#gap = { from: last === undefined ? from : keyAfter(last.key), to: next };
@@ -62,6 +66,7 @@ export class SnapshotCursor {
         records.push({ key, value: row.value });
       }
     }
+    if (limit > 1) this.#position = keyAfter((records.at(-1) as StateRecord).key);
     return records;
   }
 

@@ -10,6 +10,9 @@ import { StoredScans } from "../database/scans/stored-scans.ts";
 import type { WriteNotice } from "./reader-protocol.ts";
 import { SnapshotCursor } from "./snapshot-cursor.ts";
 
+/** A reader is often preempted, so its scans count as slow only after this many times the main thread's limit. */
+const SLOW_SCAN_FACTOR = 8;
+
 export class StepState implements StateReader {
   readonly #database: DatabaseReads;
   readonly #stored: StoredScans;
@@ -122,11 +125,14 @@ export class StepState implements StateReader {
   }
 
   #newScans(): StateScans {
-    return new StateScans({
-      getMany: (keys) => this.getMany(keys),
-      scan: (range) => this.#cursor().scan(range),
-      tally: (range) => this.#ifUnchanged(() => this.#stored.tally(this.#generation, range)),
-      emptyUntil: () => this.#cursor().emptyUntil,
-    });
+    return new StateScans(
+      {
+        getMany: (keys) => this.getMany(keys),
+        scan: (range) => this.#cursor().scan(range),
+        tally: (range) => this.#ifUnchanged(() => this.#stored.tally(this.#generation, range)),
+        emptyUntil: () => this.#cursor().emptyUntil,
+      },
+      () => performance.now() / SLOW_SCAN_FACTOR,
+    );
   }
 }
