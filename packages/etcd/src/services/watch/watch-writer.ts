@@ -8,11 +8,12 @@ import type { CallContext } from "../../calls/method.ts";
 import { encode, sent } from "../../calls/method.ts";
 import { WatchResponseSchema } from "../../generated/rpc_pb.ts";
 import type { ServiceParts } from "../service-parts.ts";
+import { encodeEvents } from "./event-writer.ts";
 import { Turns } from "./turns.ts";
 
 /**
  * The events of one revision are one message of about this size at most, unless the watch takes
- * fragments. It is reserved before the first part, so that no later one has to wait for those before it.
+ * fragments. With the part that is being added, it must fit into the share of one client.
  */
 export const JOINED_BYTES_MAX: number = 24 * 1_024 * 1_024;
 
@@ -33,7 +34,8 @@ interface Parted {
   /** The parts that are kept until the last one, and their size. */
   readonly joined: Buffer[];
   bytes: number;
-  reservation?: Reservation;
+  /** One for each of those parts, and perhaps one for the next. */
+  readonly reservations: Reservation[];
   isWaiting?: boolean;
   /** What must wait for the last part. */
   readonly after: (() => void)[];
@@ -54,8 +56,8 @@ export class WatchWriter {
   taken: Promise<void> = Promise.resolve();
 
   /**
-   * All streams share `joining`. Only one joins parts at a time, because it reserves far more memory
-   * than most revisions need.
+   * All streams share `joining`. If several joined parts at once, they could use up the memory before
+   * any had its last part.
    */
   constructor(parts: ServiceParts, { caller, exchange }: CallContext, joining: Turns<OpenWatch>) {
     this.#budget = parts.server.budgets.of[standingOf(rightsOf(caller))].events;
@@ -74,12 +76,12 @@ export class WatchWriter {
     if (message.kind !== "events" || message.isLast)
       return this.#parted?.watch !== watch && this.defers(resume);
     if (!this.#parting.take(watch, resume)) return true;
-    this.#parted ??= { watch, joined: [], bytes: 0, after: [] };
+    this.#parted ??= { watch, joined: [], bytes: 0, reservations: [], after: [] };
     if (watch.takesFragments) return false;
     // A client that does not read must not have the turn that all others wait for.
     if (this.#unread > 0) this.#afterUnread = resume;
     if (this.#unread > 0 || !this.#joining.take(watch, resume)) return true;
-    return this.#lacksMemory(this.#parted, resume);
+    return this.#lacksMemory(this.#parted, encodeEvents(message).length, resume);
   }
 
   send(answer: MessageInitShape<typeof WatchResponseSchema>): void {
@@ -111,9 +113,9 @@ export class WatchWriter {
     watch.encodedId ??= encode(WatchResponseSchema, { watchId: watch.id });
     const head = [this.#parts.member.encodedHeader(revision), watch.encodedId];
     if (!isLast) head.push(encode(WatchResponseSchema, { fragment: true }));
-    const { bytes = 0, joined = [], reservation } = parted ?? {};
-    reservation?.send(bytes);
-    const read = taken !== undefined || bytes > 0 ? this.#whenRead(reservation, taken) : undefined;
+    const { bytes = 0, joined = [], reservations = [] } = parted ?? {};
+    for (const [at, { length }] of joined.entries()) reservations[at]?.send(length);
+    const read = taken !== undefined || bytes > 0 ? this.#whenRead(reservations, taken) : undefined;
     this.#exchange.send(WatchResponseSchema, [...head, ...joined, events], read);
     if (isLast) this.#goOn(watch);
     return true;
@@ -121,7 +123,7 @@ export class WatchWriter {
 
   /** Call this when a watch ends, or waits for something else than this writer. */
   abandon(watch: OpenWatch): void {
-    if (this.#parted?.watch === watch) this.#parted.reservation?.close();
+    if (this.#parted?.watch === watch) for (const each of this.#parted.reservations) each.close();
     this.#goOn(watch);
   }
 
@@ -132,10 +134,10 @@ export class WatchWriter {
     return true;
   }
 
-  #whenRead(kept: Reservation | undefined, taken: (() => void) | undefined): () => void {
+  #whenRead(kept: readonly Reservation[], taken: (() => void) | undefined): () => void {
     this.#unread++;
     return () => {
-      kept?.close();
+      for (const each of kept) each.close();
       taken?.();
       if (--this.#unread > 0) return;
       this.#afterUnread?.();
@@ -143,10 +145,11 @@ export class WatchWriter {
     };
   }
 
-  #lacksMemory(parted: Parted, resume: () => void): boolean {
+  #lacksMemory(parted: Parted, bytes: number, resume: () => void): boolean {
     if (parted.isWaiting === true) return true;
-    parted.reservation ??= new Reservation(this.#budget, this.#exchange.socket);
-    const held = parted.reservation.hold(JOINED_BYTES_MAX);
+    const { joined, reservations } = parted;
+    reservations[joined.length] ??= new Reservation(this.#budget, this.#exchange.socket);
+    const held = reservations[joined.length]?.hold(bytes);
     const goOn = (): void => {
       parted.isWaiting = false;
       resume();
