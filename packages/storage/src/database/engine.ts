@@ -50,8 +50,12 @@ export interface Database {
   /** Valid until `close`. */
   readonly handle: DatabaseHandle;
   get(column: ColumnName, key: Uint8Array): Uint8Array | undefined;
-  /** Only for engines where that is faster than a `get` for each key. */
-  getMany?(column: ColumnName, keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[];
+  /** Only for engines where that is faster than a `get` for each key. `fillsCache`: default true. */
+  getMany?(
+    column: ColumnName,
+    keys: readonly Uint8Array[],
+    fillsCache?: boolean,
+  ): readonly (Uint8Array | undefined)[];
   /** Returns an iterator over [from, to). The caller must close it. `fillsCache`: it may be read again. */
   iterate(
     column: ColumnName,

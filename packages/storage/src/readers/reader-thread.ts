@@ -11,8 +11,8 @@ import { StepState } from "./step-state.ts";
 
 /** A job that yields nothing goes on for this long, which saves messages and still lets others take turns. */
 const STEP_MS = 8;
-/** Where cores are short, a write should not wait for a list. A reader then still gets a quarter. */
-const NICENESS = 5;
+/** Where cores are short, a write should not wait for a list. A reader then still gets a seventh. */
+const NICENESS = 8;
 /** Smaller arrays are copied, because their memory may be a pool that others use too. */
 const TRANSFERRED_BYTES_MIN: number = 64 * 1024;
 

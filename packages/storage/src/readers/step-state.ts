@@ -54,7 +54,8 @@ export class StepState implements StateReader {
   /** A large value never changes, so it needs no snapshot unless a compaction has just removed it. */
   getMany(keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] {
     if (keys.every(isLargeValueKey)) {
-      return this.#getLatest(keys).map(
+      // Their blocks would push the records, which every request needs, out of the cache.
+      return this.#getLatest(keys, false).map(
         (value, at) => value ?? this.#cursor().get(keys[at] as Uint8Array),
       );
     }
@@ -90,10 +91,13 @@ export class StepState implements StateReader {
     return this.#opened;
   }
 
-  #getLatest(keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] {
+  #getLatest(keys: readonly Uint8Array[], fillsCache = true): readonly (Uint8Array | undefined)[] {
     const stored = keys.map((key) => pooledStateKey(this.#generation, key));
     const database = this.#database;
-    return database.getMany?.("state", stored) ?? stored.map((key) => database.get("state", key));
+    return (
+      database.getMany?.("state", stored, fillsCache) ??
+      stored.map((key) => database.get("state", key))
+    );
   }
 
   /** RocksDB's fastest reads take no snapshot. They count if nothing was written since the step began. */

@@ -56,7 +56,11 @@ export interface RocksBinding {
   db_get_many_sync(
     database: DatabaseContext,
     keys: readonly Uint8Array[],
-    options: { readonly column: Column; readonly valueEncoding: "buffer" },
+    options: {
+      readonly column: Column;
+      readonly valueEncoding: "buffer";
+      readonly fillCache?: boolean;
+    },
   ): readonly (Uint8Array | undefined | null)[];
   /** Deletes a range by writing one range tombstone at once, without a sync. */
   db_clear(

@@ -117,9 +117,13 @@ export class RocksDatabase implements Database {
   }
 
   /** Most of what a small read costs is the call of the binding. */
-  getMany(column: ColumnName, keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] {
+  getMany(
+    column: ColumnName,
+    keys: readonly Uint8Array[],
+    fillCache = true,
+  ): readonly (Uint8Array | undefined)[] {
     this.#assertOpen();
-    const options = { column: this.#columns[column], valueEncoding: "buffer" } as const;
+    const options = { column: this.#columns[column], valueEncoding: "buffer", fillCache } as const;
     const values: (Uint8Array | undefined)[] = [];
     for (const value of this.#binding.db_get_many_sync(this.#context, keys, options)) {
       assert(value !== null, "the values of one read must have less than 2 GiB");
