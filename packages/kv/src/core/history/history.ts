@@ -97,7 +97,7 @@ export function readEvents(
   limit: number,
 ): readonly RevisionEvents[] {
   const count = readCounters(reader).revision + 1 - from.revision;
-  const isNear = from.part === 0 && count <= Math.min(limit, POINT_READS_MAX);
+  const isNear = from.part === 0 && count > 0 && count <= Math.min(limit, POINT_READS_MAX);
   const small = isNear ? readSmallRevisions(reader, from.revision, count) : undefined;
   if (small !== undefined) return small;
   const rows = reader.scan({
