@@ -4,6 +4,7 @@ import { type LogFields, silentLogger } from "@caucus/base";
 import { traceFields } from "@caucus/server/internal/http";
 import { createFakeKvService } from "../testing/index.ts";
 import { createApi } from "./api.ts";
+import { startRegistryNode } from "./registry-node.ts";
 
 const TRACE = { trace_id: "4bf92f3577b34da6a3ce929d0e0e4736", span_id: "00f067aa0ba902b7" };
 const traceparent = `00-${TRACE.trace_id}-${TRACE.span_id}-01`;
@@ -58,4 +59,25 @@ test("all slow requests are counted, but only so many are logged, without their 
   service.failWith("internal", "a bug");
   await api.send("PUT", "/api/kv/a", { traceparent }, "1");
   assert.equal(lines.find(({ reason }) => reason === "a bug")?.["trace_id"], TRACE.trace_id);
+});
+
+test("a JSON answer in chunks can be slow, but a stream of lines can't", async (t) => {
+  await using member = await startRegistryNode();
+  const routes: unknown[] = [];
+  const warn = (_: string, fields: LogFields = {}): void => void routes.push(fields["route"]);
+  const { get, server } = await createApi({
+    service: member.node.service,
+    registry: member.running,
+    slowRequestMs: 1,
+    logger: { ...silentLogger, warn },
+  });
+  t.after(() => server.close());
+  const now = performance.now.bind(performance);
+  let aheadMs = 0;
+  t.mock.method(performance, "now", () => now() + aheadMs++);
+  const lines = await get("/api/kv", { accept: "application/x-ndjson" });
+  const json = await get("/api/registry/prometheus");
+  for (const { headers, status } of [lines, json])
+    assert.deepEqual([status, headers["content-length"]], [200, undefined]);
+  assert.deepEqual(routes, ["GET /api/registry/prometheus"]);
 });

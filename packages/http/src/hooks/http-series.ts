@@ -35,10 +35,15 @@ export function declareHttpSeries(server: Server, eventClients: () => number): M
       status: isOfClient ? 400 : statusCode,
       call: request.call,
       audited,
-      isMeantToLast: (isStream && statusCode === 200) || isWait(request),
+      isMeantToLast: (isStream && statusCode === 200 && !isJson(reply)) || isWait(request),
       trace: traceFields(request),
     });
   };
+}
+
+/** A JSON document that is sent in chunks is only a large answer: its client waits for the end. */
+function isJson(reply: RouteReply): boolean {
+  return String(reply.getHeader("content-type")).startsWith("application/json");
 }
 
 export function isWait({ query, ws }: RouteRequest): boolean {
