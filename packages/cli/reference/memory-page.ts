@@ -16,7 +16,7 @@ const ROWS: Readonly<Record<MemoryPart, readonly [part: string, notes: string]>>
   ],
   readers: [
     "[reader threads](../design/readers.md)",
-    `one for each ${READER_BYTES / MIB} MiB, and for each core beyond the first`,
+    `one for each ${READER_BYTES / MIB} MiB, and at most one for each core`,
   ],
   blockCache: ["RocksDB's block caches", "one for the state, and one for the log"],
   memtables: [
