@@ -96,13 +96,14 @@ export function readEvents(
   from: { readonly revision: number; readonly part: number },
   limit: number,
 ): readonly RevisionEvents[] {
-  const count = readCounters(reader).revision + 1 - from.revision;
+  const end = readCounters(reader).revision + 1;
+  const count = end - from.revision;
   const isNear = from.part === 0 && count > 0 && count <= Math.min(limit, POINT_READS_MAX);
   const small = isNear ? readSmallRevisions(reader, from.revision, count) : undefined;
   if (small !== undefined) return small;
   const rows = reader.scan({
     from: eventsKey(from.revision, from.part),
-    to: eventsKey(readCounters(reader).revision + 1, 0),
+    to: eventsKey(end, 0),
     limit,
   });
   return rows.map(eventsIn);
