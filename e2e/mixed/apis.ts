@@ -81,9 +81,13 @@ const own: Api = {
     (await at.ask(`GET /api/${isLocal ? "read" : "consistent_read"}/${key}`)).value,
   async list(at, prefix) {
     const line = `GET /api/kv?prefix=${prefix}&consistency=local`;
-    const lines = (await text(await at.open(line, undefined, "application/x-ndjson"))).trim();
-    const all = lines.split("\n").map((each) => JSON.parse(each));
-    return all.filter(({ key }) => key).map(({ key, value }) => [key, value]);
+    const lines = await text(await at.open(line, undefined, "application/x-ndjson"));
+    const all = lines
+      .split("\n")
+      .slice(0, -1)
+      .map((each) => JSON.parse(each));
+    if (all.at(-1)?.error) throw new Error(all.at(-1).error.detail);
+    return all.map(({ key, value }) => [key, value]);
   },
   grant: async (at) => (await at.ask("POST /api/leases", { ttl_ms: TTL_SECONDS * 1_000 })).id,
   renew: (at, id) =>

@@ -88,7 +88,7 @@ export async function backUp(scene: Scene): Promise<void> {
   });
 }
 
-/** Lists old keys in each API, at a member and at the agent. Only an outage may fail a list. */
+/** Lists old keys in each API, at a member and at the agent. */
 async function listOld(scene: Scene, node: NodeProcess, prefix: string): Promise<void> {
   const { cluster, etcdPorts, token, valueBytes } = scene;
   const posts = [node, ...cluster.agents].flatMap(
@@ -104,7 +104,10 @@ async function listOld(scene: Scene, node: NodeProcess, prefix: string): Promise
       const pairs = await api
         .list(new Connection(to, token, new AbortController().signal), prefix)
         .catch((thrown) => {
-          if (!hadOutage(scene, beganMs)) scene.violations.add(`a list has failed: ${thrown}`);
+          // S16: on a full disk, LMDB has no space to keep the revision of a list through a deletion.
+          const mayFail =
+            hadOutage(scene, beganMs) || (scene.hasSmallDisks && scene.engine === "lmdb");
+          if (!mayFail) scene.violations.add(`a list has failed: ${thrown}`);
           return undefined;
         });
       // Old keys are deleted all at once, or from the first on. So each revision has the last ones, or none.
