@@ -92,7 +92,7 @@ function bystandersOf(scene: Scene, signal: AbortSignal): Bystander[] {
 async function checkHashes({ etcdPorts }: Scene): Promise<void> {
   await eventually("the members' hashes agree", async () => {
     const hashes = etcdPorts.map(async (port) => {
-      const { body } = await ask(port, "/v3/maintenance/hashkv", { json: {} });
+      const { body } = await ask(port, "/v3/maintenance/hashkv", { json: {}, limitMs: 180_000 });
       return Object(body).hash ?? assert.fail(JSON.stringify(body));
     });
     assert.equal(new Set(await Promise.all(hashes)).size, 1);
