@@ -1,7 +1,7 @@
 /** The same few calls in each of the three APIs. etcd's go through its JSON gateway. */
 import { once } from "node:events";
-import { type IncomingMessage, request } from "node:http";
-import { request as requestByTls } from "node:https";
+import { Agent, type IncomingMessage, request } from "node:http";
+import { request as requestByTls, Agent as TlsAgent } from "node:https";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,13 +9,17 @@ import type { Endpoint } from "@caucus/cli/testing";
 
 export const PREFIX = "by/";
 export const TTL_SECONDS = 60;
+const IDLE_MS = 30_000;
 
+/** One client, with sockets of its own. From a shared pool, a burst would take those of the bystanders. */
 export class Connection {
+  readonly #agent: Agent;
   readonly #node: Endpoint;
   readonly #token: string;
   readonly #signal: AbortSignal;
 
   constructor(node: Endpoint, token: string, signal: AbortSignal) {
+    this.#agent = new (node.tls ? TlsAgent : Agent)({ keepAlive: true, timeout: IDLE_MS });
     this.#node = node;
     this.#token = token;
     this.#signal = signal;
@@ -44,7 +48,7 @@ export class Connection {
       "content-type": "application/json",
       ...(this.#token && { authorization: `Bearer ${this.#token}` }),
     };
-    const options = { method, headers, signal: this.#signal, ca: tls?.ca };
+    const options = { method, headers, agent: this.#agent, signal: this.#signal, ca: tls?.ca };
     const sent = tls
       ? requestByTls(`https://${apiAddress}${path}`, options)
       : request(`http://${apiAddress}${path}`, options);
