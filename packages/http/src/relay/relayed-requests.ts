@@ -109,7 +109,7 @@ export class RelayedRequests {
     raw.once("close", () => reply.sent && measure(reply));
     const begin = (): void => server.admission.admit(this.#applicantOf(stream, route, reply));
     // When a member fails, all of its waits arrive at the others at once.
-    if (isWait(reply.request)) {
+    if (isBlockingQuery(reply.request)) {
       const { crowd } = server.waits;
       raw.once("close", () => crowd.withdraw(begin));
       crowd.enter(begin);
@@ -160,10 +160,10 @@ export class RelayedRequests {
     const { raw, request } = reply;
     const { client, connection: socket } = request.ticket;
     const { connections } = this.#parts;
-    const slots = isWait(request) ? this.#waits : this.#calls;
+    const slots = isBlockingQuery(request) ? this.#waits : this.#calls;
     const call = { client, standing: request.standing, destroy: (): void => preempt(reply) };
     if (!slots.take(call)) {
-      return `agents may have ${slots.max} ${isWait(request) ? "blocking queries" : "calls"} open at this member, and one address seven eighths of them`;
+      return `agents may have ${slots.max} ${isBlockingQuery(request) ? "blocking queries" : "calls"} open at this member, and one address seven eighths of them`;
     }
     connections.multiplexes(socket, request.standing);
     connections.agents.begin(socket);
@@ -183,6 +183,6 @@ function preempt(reply: RelayReply): void {
   setTimeout(() => reply.raw.destroy(), REFUSAL_LINGER_MS).unref();
 }
 
-function isWait({ method, query }: RouteRequest): boolean {
+function isBlockingQuery({ method, query }: RouteRequest): boolean {
   return method === "GET" && "index" in (query as object);
 }
