@@ -22,6 +22,8 @@ export class SnapshotCursor {
   #gap: { readonly from: Uint8Array; readonly to: Uint8Array | undefined } | undefined;
   /** A scan from this key needs no seek, because the last one has stopped just before it. */
   #position: Uint8Array | undefined;
+  /** A page asks for the state's counters four times, and each seek searches all levels. */
+  #lastGot: StateRecord | undefined;
 
   constructor(database: DatabaseReads, generation: number) {
     // A new iterator seeks its first record at once. That is the pool's sentinel, before all tombstones.
@@ -43,7 +45,9 @@ export class SnapshotCursor {
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    return this.scan({ from: key, to: keyAfter(key), limit: 1 })[0]?.value;
+    if (this.#lastGot === undefined || compareBytes(this.#lastGot.key, key) !== 0)
+      [this.#lastGot] = this.scan({ from: key, to: keyAfter(key), limit: 1 });
+    return this.#lastGot?.value;
   }
 
   scan({ from, limit, to }: StateRange): readonly StateRecord[] {

@@ -1,5 +1,6 @@
 /** Types of the native RocksDB binding, and the function that loads it. */
 import { createRequire } from "node:module";
+import { assert } from "@caucus/base";
 
 /** Opaque pointers of the binding. */
 export interface DatabaseContext {
@@ -96,4 +97,15 @@ export interface RocksBinding {
 
 export function loadRocksBinding(): RocksBinding {
   return createRequire(import.meta.url)("@nxtedition/rocksdb/binding.js") as RocksBinding;
+}
+
+/** Gives a thread the database that another one has opened, and its columns. */
+export function attachTo(
+  binding: RocksBinding,
+  handle: bigint | string,
+): [DatabaseContext, Readonly<Record<string, Column>>] {
+  const database = binding.db_init(handle);
+  const columns = binding.db_open(database, {}, () => undefined);
+  assert(columns !== undefined, "the database is not open");
+  return [database, columns];
 }

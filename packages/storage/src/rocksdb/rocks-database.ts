@@ -6,12 +6,13 @@ import type { ColumnName, Database, DatabaseHandle, Row, RowIterator } from "../
 import { LOG_COLUMN, STATE_COLUMN } from "../database/key-layout.ts";
 import type { Generations } from "../generation-install.ts";
 import type { Journal } from "../storage-write.ts";
-import type {
-  Column,
-  DatabaseContext,
-  IteratorContext,
-  IteratorOptions,
-  RocksBinding,
+import {
+  attachTo,
+  type Column,
+  type DatabaseContext,
+  type IteratorContext,
+  type IteratorOptions,
+  type RocksBinding,
 } from "./binding.ts";
 
 /** The index of each file stays in memory, with an entry for each block. The default is 4 KiB. */
@@ -57,6 +58,9 @@ function openOptions(bufferBytes: number): object {
 /** Maximum number of values in a page, which matters when the values are small. */
 const VALUES_PER_PAGE = 512;
 
+/** A read holds a block for each key until it ends. So many blocks fit into the processor's cache. */
+const KEYS_PER_READ = 32;
+
 /**
  * The database that this process has opened. Other threads attach to it by its handle.
  */
@@ -101,10 +105,7 @@ export class RocksDatabase implements Database {
 
   /** For another thread than the one that has opened it. */
   static attach(binding: RocksBinding, handle: DatabaseHandle): RocksDatabase {
-    const context = binding.db_init(handle);
-    const columns = binding.db_open(context, {}, () => undefined);
-    assert(columns !== undefined, "the database is not open");
-    return new RocksDatabase(binding, context, columns);
+    return new RocksDatabase(binding, ...attachTo(binding, handle));
   }
 
   get handle(): bigint {
@@ -125,9 +126,12 @@ export class RocksDatabase implements Database {
     this.#assertOpen();
     const options = { column: this.#columns[column], valueEncoding: "buffer", fillCache } as const;
     const values: (Uint8Array | undefined)[] = [];
-    for (const value of this.#binding.db_get_many_sync(this.#context, keys, options)) {
-      assert(value !== null, "the values of one read must have less than 2 GiB");
-      values.push(value && plain(value));
+    for (let at = 0; at < keys.length; at += KEYS_PER_READ) {
+      const batch = keys.length > KEYS_PER_READ ? keys.slice(at, at + KEYS_PER_READ) : keys;
+      for (const value of this.#binding.db_get_many_sync(this.#context, batch, options)) {
+        assert(value !== null, "the values of one read must have less than 2 GiB");
+        values.push(value && plain(value));
+      }
     }
     return values;
   }

@@ -1,6 +1,5 @@
 /** Opens RocksDB, writes its batches, and makes it give back the room of deleted keys. */
 
-import { assert } from "@caucus/base";
 import { MEMORY } from "@caucus/base/internal";
 import { damagedDatabase, inUse } from "../data-directory.ts";
 import type {
@@ -12,6 +11,7 @@ import type {
 } from "../database/engine.ts";
 import { STATE_TO, SYNC_KEY } from "../database/key-layout.ts";
 import {
+  attachTo,
   type Column,
   type DatabaseContext,
   loadRocksBinding,
@@ -48,9 +48,7 @@ export function loadRocks(): Engine {
 }
 
 function attach(binding: RocksBinding, handle: DatabaseHandle, disk: WriterDisk): BatchWriter {
-  const database = binding.db_init(handle);
-  const columns = binding.db_open(database, {}, () => undefined);
-  assert(columns !== undefined, "the database is not open");
+  const [database, columns] = attachTo(binding, handle);
   const options = {
     log: { column: columns["log"] as Column },
     state: { column: columns["state"] as Column },
