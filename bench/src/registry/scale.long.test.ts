@@ -22,7 +22,7 @@ test("a registry at its limits refuses more, writes nothing at rest, and costs n
   const extra = newRegistration({ service: "extra" });
 
   await context.test("with 5,000 instances, the log gets no entries at rest", async () => {
-    await fleet.growTo(LIMITS.instances / 10, LIMITS.instancesOfNode);
+    await fleet.growTo(5_000, LIMITS.instancesOfNode);
     assert.equal(await entriesAtRest(fleet), 0);
   });
 
@@ -47,10 +47,10 @@ test("a registry at its limits refuses more, writes nothing at rest, and costs n
   );
 
   await context.test(
-    "the registry takes 50,000 instances, and a new agent loads them",
+    "the registry takes 100,000 instances, and a new agent loads them",
     async () => {
       await fleet.growTo(LIMITS.instances, LIMITS.instancesOfNode);
-      await refuses(registering("keeper-3", extra), "quota_exceeded", /50000 instances exist/);
+      await refuses(registering("keeper-3", extra), "quota_exceeded", /100000 instances exist/);
       const { registry, stop } = await fleet.load("late");
       const catalog = registry.catalog();
       const sizes = catalog.serviceNames().map((name) => catalog.service(name).entries.length);
@@ -62,7 +62,7 @@ test("a registry at its limits refuses more, writes nothing at rest, and costs n
     },
   );
 
-  await context.test("with 50,000 instances, the log gets no entries at rest", async () => {
+  await context.test("with 100,000 instances, the log gets no entries at rest", async () => {
     assert.equal(await entriesAtRest(fleet), 0);
   });
 
@@ -82,11 +82,11 @@ test("a registry at its limits refuses more, writes nothing at rest, and costs n
     );
   });
 
-  await context.test("the registry takes 5,000 nodes", async () => {
+  await context.test("the registry takes 15,000 nodes", async () => {
     for (const agent of fleet.lean) agent.unfollow();
     const room = LIMITS.nodes - (await fleet.catalog()).head.nodes;
     await inParallel([...Array(room).keys()], (at) => fleet.link.write(external(`external-${at}`)));
-    await refuses(external("one-more"), "quota_exceeded", /5000 nodes exist/);
+    await refuses(external("one-more"), "quota_exceeded", /15000 nodes exist/);
     assert.equal((await fleet.catalog()).nodes().length, LIMITS.nodes);
   });
 

@@ -38,6 +38,7 @@ export {
   checksProblem,
   INTERVAL_MS_MIN,
   nodeChecksMax,
+  registryCapacity,
   TIME_MS_MAX,
 } from "./core/registry/validate-registry.ts";
 export { estimateDeletion, isBulkDeletion, mayEndSessions } from "./core/space/bulk-deletions.ts";

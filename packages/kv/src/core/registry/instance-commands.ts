@@ -42,6 +42,7 @@ import {
   quoted,
   reasonProblem,
   registrationProblem,
+  registryCapacity,
   subjectProblem,
 } from "./validate-registry.ts";
 
@@ -193,8 +194,9 @@ export function* register(
     (yield* takenIdProblem(state, counters, node, found?.checks ?? [], merged.checks));
   if (problem !== undefined) return refused(counters, "invalid", problem);
   if (before !== undefined && isSame(REGISTRATION, before, merged)) return undefined;
-  if (found === undefined && changes.head.instances >= LIMITS.instances) {
-    return refused(counters, "quota", `${LIMITS.instances} instances exist, which is the limit`);
+  const { instances } = registryCapacity(counters.level);
+  if (found === undefined && changes.head.instances >= instances) {
+    return refused(counters, "quota", `${instances} instances exist, which is the limit`);
   }
   if (found === undefined && owner.instances >= LIMITS.instancesOfNode) {
     const message = `node ${node} has ${LIMITS.instancesOfNode} instances, which is the limit`;

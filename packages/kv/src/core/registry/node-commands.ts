@@ -11,7 +11,6 @@ import type {
 import {
   type Instance,
   isNews,
-  REGISTRY_LIMITS as LIMITS,
   MEMBER_OWNER,
   type RegistryNode,
   spellingOf,
@@ -32,6 +31,7 @@ import {
   nodeNameProblem,
   nodeProblem,
   reasonProblem,
+  registryCapacity,
   reportsProblem,
 } from "./validate-registry.ts";
 
@@ -128,8 +128,9 @@ export function claim(
     return refused(counters, "invalid", `node ${name} runs Caucus, and describes itself`);
   }
   if (session !== "" && (before?.version ?? 0) !== ifVersion) return undefined;
-  if (before === undefined && changes.head.nodes >= LIMITS.nodes) {
-    return refused(counters, "quota", `${LIMITS.nodes} nodes exist, which is the limit`);
+  const { nodes } = registryCapacity(counters.level);
+  if (before === undefined && changes.head.nodes >= nodes) {
+    return refused(counters, "quota", `${nodes} nodes exist, which is the limit`);
   }
   const node: RegistryNode = {
     ...(before ?? NEW_NODE),

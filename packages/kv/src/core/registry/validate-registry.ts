@@ -31,6 +31,10 @@ export function nodeChecksMax(level: number = STATE_LEVEL.guards): number {
   return level < STATE_LEVEL.guards ? LIMITS.checks : 64;
 }
 
+export function registryCapacity(level: number): Readonly<Record<"nodes" | "instances", number>> {
+  return level < STATE_LEVEL.fleets ? { nodes: 5_000, instances: 50_000 } : LIMITS;
+}
+
 export function nodeNameProblem(name: string): Problem {
   if (name.length <= 128 && NODE_NAME.test(name.replaceAll(" ", "-"))) return undefined;
   return `the name of a node must be up to 128 characters of DNS labels: lower-case letters, digits, underscores, and inner hyphens and spaces, not ${quoted(name)}`;

@@ -1,8 +1,10 @@
 /** The records of the service registry, since state level 9 (docs/design/registry.md). */
 
 export const REGISTRY_LIMITS = {
-  nodes: 5_000,
-  instances: 50_000,
+  /** 5,000 below state level 12. */
+  nodes: 15_000,
+  /** 50,000 below state level 12. */
+  instances: 100_000,
   instancesOfNode: 1_000,
   /** Of one instance or node. */
   checks: 16,
