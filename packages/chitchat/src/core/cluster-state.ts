@@ -48,6 +48,8 @@ export type HeartbeatOutcome =
 
 export class ClusterState {
   readonly hearsay: Hearsay;
+  /** @internal Nodes that a digest names are admitted up to this size of the own digest. */
+  unreservedBytes: number;
   readonly #limits: ClusterLimits;
   readonly #nodes = new Map<string, NodeEntry>();
   /** Nodes never seen live, with the time when they became known. */
@@ -61,6 +63,7 @@ export class ClusterState {
 
   constructor(self: ChitchatId, limits: ClusterLimits) {
     this.#limits = limits;
+    this.unreservedBytes = limits.digestBytesMax;
     this.hearsay = new Hearsay(limits);
     this.#selfKey = chitchatIdKey(self);
     this.#add(this.#selfKey, self);
@@ -113,8 +116,7 @@ export class ClusterState {
     let state = this.#nodes.get(key)?.state;
     if (state !== undefined) this.hearsay.repeated(key, nowMs);
     else {
-      const remembered = this.#forgotten.get(key);
-      if (remembered !== undefined && heartbeat <= remembered) return "ignored";
+      if (this.isForgotten(key, heartbeat)) return "ignored";
       state = this.#admit(key, id, nowMs);
       if (state === undefined) return "refused";
       this.#forgotten.delete(key);
@@ -206,17 +208,38 @@ export class ClusterState {
   /** Whether a node that peers no longer mention may be evicted. */
   evict: (key: string) => boolean = () => true;
 
-  #admit(key: string, id: ChitchatId, nowMs: number): NodeState | undefined {
+  /** @internal Forgets one dead node to make room. Returns false if none may go. */
+  evictDead: () => boolean = () => false;
+
+  /** @internal Whether the node was forgotten, and this heartbeat is no new sign of life. */
+  isForgotten(key: string, heartbeat: bigint): boolean {
+    return heartbeat <= (this.#forgotten.get(key) ?? -1n);
+  }
+
+  /** @internal Admits a node that may also take the reserved part of the table. */
+  admitToReserve(key: string, id: ChitchatId, nowMs: number): void {
+    if (this.#nodes.has(key)) return;
+    if (this.#admit(key, id, nowMs, this.#limits.digestBytesMax)) this.#forgotten.delete(key);
+  }
+
+  #admit(
+    key: string,
+    id: ChitchatId,
+    nowMs: number,
+    bytesMax = this.unreservedBytes,
+  ): NodeState | undefined {
     const encodedId = encodeId(id);
     if (encodedId.length > NODE_ID_BYTES_MAX + ID_OVERHEAD_BYTES) return undefined;
     const needed = encodedId.length + DIGEST_ENTRY_BYTES;
     // Evict only nodes that peers have not named for some time. Otherwise, two nodes competing for
     // one place would evict each other forever.
     for (const victim of this.hearsay.silentFor(this.#limits.maxIntervalMs, nowMs)) {
-      if (this.#digestBytes + needed <= this.#limits.digestBytesMax) break;
+      if (this.#digestBytes + needed <= bytesMax) break;
       if (this.evict(victim)) this.remove(victim);
     }
-    if (this.#digestBytes + needed > this.#limits.digestBytesMax) return undefined;
+    while (this.#digestBytes + needed > bytesMax) {
+      if (!this.evictDead()) return undefined;
+    }
     this.#unproven.set(key, nowMs);
     this.hearsay.heard(key, needed, nowMs);
     return this.#add(key, id, encodedId);

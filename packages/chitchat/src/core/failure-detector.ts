@@ -83,6 +83,16 @@ export class FailureDetector {
     return this.#dead.has(key);
   }
 
+  /** @internal When the node was found dead; undefined if it is not dead. */
+  deadSinceMs(key: string): number | undefined {
+    return this.#dead.get(key);
+  }
+
+  /** @internal Whether the heartbeat of the node has ever risen. */
+  hasHeard(key: string): boolean {
+    return this.#windows.has(key);
+  }
+
   /** Records a heartbeat that is higher than the one known before. */
   reportHeartbeat(key: string, nowMs: number): void {
     let window = this.#windows.get(key);

@@ -14,7 +14,7 @@ export type GossipEvent =
    * The node is no longer live. `hasLeft` is true if the node had announced that it was leaving.
    */
   | { readonly kind: "node-down"; readonly id: ChitchatId; readonly hasLeft: boolean }
-  /** The node was dead for the whole grace period, and its state was dropped. */
+  /** The node was dead for the whole grace period or was evicted, and its state was dropped. */
   | { readonly kind: "node-forgotten"; readonly id: ChitchatId }
   /**
    * The node's keys were dropped and are being sent again. Deletions in between may have been

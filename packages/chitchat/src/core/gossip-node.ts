@@ -28,6 +28,7 @@ import {
 import { type OtherCluster, OtherClusters } from "./other-clusters.ts";
 import { OutgoingMessages } from "./outgoing-messages.ts";
 import { OwnKeys } from "./own-keys.ts";
+import { Retention, type RetentionPolicy } from "./retention.ts";
 import { SeedProbes } from "./seed-probes.ts";
 import { isSameAddress, type SocketAddress } from "./socket-address.ts";
 import { type Farewells, selectFarewells, selectTargets } from "./target-selection.ts";
@@ -40,6 +41,8 @@ export interface GossipNodeOptions {
   readonly rng: Rng;
   /** Default: a whole datagram. Less leaves room for a seal. */
   readonly messageBytesMax?: number;
+  /** @internal Default: every dead node stays for `deadNodeGraceMs`. */
+  readonly retention?: RetentionPolicy | undefined;
 }
 
 export type HandleOutcome =
@@ -72,6 +75,8 @@ export class GossipNode {
   readonly addresses: AddressProofs;
   readonly otherClusters: OtherClusters = new OtherClusters();
   readonly seeds: SeedProbes;
+  /** @internal */
+  readonly retention: Retention | undefined;
   readonly #options: GossipNodeOptions;
   readonly #messages: OutgoingMessages;
   readonly #handshakes: Handshakes;
@@ -80,23 +85,36 @@ export class GossipNode {
   #liveVersions: ReadonlyMap<string, bigint> = new Map();
   #raisedMs: number | undefined;
   #nodesRefused = 0;
+  /** The nodes that the present datagram may evict. They are sorted only if the table is full. */
+  #victims: Iterator<string, undefined> | undefined;
 
   constructor(options: GossipNodeOptions) {
     this.#options = options;
     const { config, id, messageBytesMax = DATAGRAM_BYTES_MAX } = options;
     this.cluster = new ClusterState(copyId(id), config);
     this.cluster.evict = (key) => {
-      const isLive = this.detector.isLive(key);
-      if (!isLive) this.detector.remove(key);
-      return !isLive;
+      if (this.detector.isLive(key)) return false;
+      this.detector.remove(key);
+      const state = this.retention && this.cluster.get(key);
+      if (state !== undefined) this.#emit({ kind: "node-forgotten", id: state.id });
+      return true;
+    };
+    this.cluster.evictDead = () => {
+      const key = this.#victims?.next().value;
+      if (key !== undefined) this.#forget(key);
+      return key !== undefined;
     };
     this.detector = new FailureDetector(config);
+    this.retention =
+      options.retention && new Retention(options.retention, this.cluster, this.detector, config);
+    if (this.retention) this.cluster.unreservedBytes = this.retention.unreservedBytes;
     this.addresses = new AddressProofs(options.rng, messageBytesMax);
     this.#messages = new OutgoingMessages({
       ...options,
       messageBytesMax,
       cluster: this.cluster,
       detector: this.detector,
+      retention: this.retention,
     });
     this.#handshakes = new Handshakes(this.cluster, this.addresses, this.#messages);
     this.seeds = new SeedProbes(this.cluster, (state, nowMs) => {
@@ -168,17 +186,18 @@ export class GossipNode {
       throw error;
     }
     this.cluster.self.heartbeat++;
+    this.#victims = this.retention?.victims(nowMs);
     switch (message.kind) {
       case "syn": {
         if (message.clusterId !== this.#options.clusterId) {
           return this.#refuse(message, from, datagram.length, nowMs);
         }
-        this.#report(message.digest, nowMs);
+        this.#report(message.digest, from, nowMs);
         this.seeds.noticeOwnProbe(message.digest);
         return this.#handshakes.answerSyn(message, from, datagram.length, nowMs);
       }
       case "syn-ack": {
-        this.#report(message.digest, nowMs);
+        this.#report(message.digest, from, nowMs);
         const { delta, digest } = message;
         if (this.seeds.answered(digest)) return this.#handshakes.greet(from, nowMs);
         const apply = (): void => this.#apply(delta, nowMs);
@@ -237,10 +256,14 @@ export class GossipNode {
     for (const id of this.#namesakes.retain((key) => this.detector.isLive(key))) {
       this.#emit({ kind: "namesake-gone", id });
     }
-    for (const key of this.detector.collect(nowMs)) {
-      const state = this.cluster.forget(key);
-      if (state !== undefined) this.#emit({ kind: "node-forgotten", id: state.id });
-    }
+    for (const key of this.detector.collect(nowMs)) this.#forget(key);
+    for (const key of this.retention?.review(nowMs) ?? []) this.#forget(key);
+  }
+
+  #forget(key: string): void {
+    this.detector.remove(key);
+    const state = this.cluster.forget(key);
+    if (state !== undefined) this.#emit({ kind: "node-forgotten", id: state.id });
   }
 
   /**
@@ -276,6 +299,7 @@ export class GossipNode {
   resetNodeState(given: NodeStateUpdate, nowMs: number): NodeStateUpdateOutcome {
     const update = copyUpdate(given);
     const key = chitchatIdKey(update.id);
+    this.#victims = this.retention?.victims(nowMs);
     const outcome = this.cluster.replace(key, update, nowMs);
     if (typeof outcome === "string") return outcome;
     if (this.#noteChanges(key, update.id, outcome, nowMs)) this.#noticeLiveNodes();
@@ -305,12 +329,18 @@ export class GossipNode {
   readonly #newsAbove = (node: NodeDeltaHead): bigint =>
     this.cluster.get(chitchatIdKey(node.id))?.newsAbove(node) ?? 0n;
 
-  #report(digest: Digest, nowMs: number): void {
+  #report(digest: Digest, from: SocketAddress, nowMs: number): void {
     // Report known nodes first, so that none of them is evicted for a new node in the same digest.
     const unknown: NodeDigest[] = [];
     for (const entry of digest) {
-      if (this.cluster.get(chitchatIdKey(entry.id)) === undefined) unknown.push(entry);
-      else this.#reportNode(entry, digest, nowMs);
+      if (this.cluster.get(chitchatIdKey(entry.id)) !== undefined)
+        this.#reportNode(entry, digest, nowMs);
+      else if (this.retention === undefined) unknown.push(entry);
+      // G36: a heartbeat of 0 means that the sender does not vouch for the node.
+      else if (entry.heartbeat === 0n) continue;
+      // The sender is admitted first: it is the only node that is known to run.
+      else if (isSameAddress(entry.id.gossipAdvertiseAddress, from)) unknown.unshift(entry);
+      else unknown.push(entry);
     }
     for (const entry of unknown) this.#reportNode(entry, digest, nowMs);
   }
@@ -324,7 +354,10 @@ export class GossipNode {
     }
     const outcome = this.cluster.reportHeartbeat(key, id, heartbeat, nowMs);
     if (outcome === "arrived") this.#heartbeatArrived(key, id, nowMs);
-    else if (outcome === "refused") this.#nodesRefused++;
+    else if (outcome === "refused") {
+      this.#nodesRefused++;
+      this.retention?.noteRefused(key);
+    }
     if (isHiddenBy(this.id, id)) this.#raiseGeneration(digest, nowMs);
   }
 
@@ -364,6 +397,9 @@ export class GossipNode {
     let hasNewsOfLeaving = false;
     for (const nodeDelta of delta) {
       const key = chitchatIdKey(nodeDelta.id);
+      if (this.retention?.claimsReserve(key, nodeDelta)) {
+        this.cluster.admitToReserve(key, nodeDelta.id, nowMs);
+      }
       // G3: only the owner changes a node's state, so ignore what peers remember about this node.
       if (key === this.cluster.selfKey) continue;
       const outcome = this.cluster.apply(key, nodeDelta, nowMs);

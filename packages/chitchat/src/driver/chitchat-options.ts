@@ -11,6 +11,7 @@ import {
 } from "../core/chitchat-config.ts";
 import { NODE_ID_BYTES_MAX } from "../core/cluster-state.ts";
 import type { ReadonlyNodeState } from "../core/node-state.ts";
+import type { RetentionPolicy } from "../core/retention.ts";
 import type { SealCrypto } from "../core/seal/seal-options.ts";
 import { resolveSealConfig, type SealConfig, type SealOptions } from "../core/seal/seal-options.ts";
 import { parseSocketAddress, type SocketAddress } from "../core/socket-address.ts";
@@ -40,6 +41,8 @@ export interface ChitchatOptions extends ChitchatRuleOptions {
   readonly livenessFilter?: ((node: ReadonlyNodeState) => boolean) | undefined;
   /** Encrypts and authenticates gossip, which the Rust library can't. Default: plain gossip. */
   readonly seal?: SealOptions | undefined;
+  /** @internal Default: every dead node stays for `deadNodeGraceMs`. */
+  readonly retention?: RetentionPolicy | undefined;
   readonly logger?: Logger | undefined;
   /**
    * Source of the random numbers that choose gossip partners, and of values that strangers must not
@@ -64,6 +67,8 @@ export interface ChitchatSetup {
   readonly livenessFilter: (node: ReadonlyNodeState) => boolean;
   readonly config: ChitchatConfig;
   readonly seal: SealConfig | undefined;
+  /** @internal */
+  readonly retention?: RetentionPolicy | undefined;
   readonly crypto: SealCrypto;
   readonly logger: Logger;
   readonly rng: Rng;
@@ -95,6 +100,7 @@ export function resolveChitchatOptions(options: ChitchatOptions): ChitchatSetup 
     transport = new UdpTransport(logger),
     timers = nodeTimers,
     resolve = resolveHost,
+    retention,
     ...rules
   } = options;
   const problems = new OptionProblems();
@@ -136,6 +142,7 @@ export function resolveChitchatOptions(options: ChitchatOptions): ChitchatSetup 
     advertise,
     seeds: found,
     config,
+    retention,
     logger,
     rng,
     transport,

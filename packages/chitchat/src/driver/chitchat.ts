@@ -97,7 +97,15 @@ export class Chitchat {
     const gossipAdvertiseAddress = advertise ?? port.localAddress;
     const id = { nodeId, generationId, gossipAdvertiseAddress };
     const messageBytesMax = DATAGRAM_BYTES_MAX - (setup.seal === undefined ? 0 : SEAL_BYTES);
-    this.#node = new GossipNode({ id, clusterId, config, compression: zstd, rng, messageBytesMax });
+    this.#node = new GossipNode({
+      id,
+      clusterId,
+      config,
+      compression: zstd,
+      rng,
+      messageBytesMax,
+      retention: setup.retention,
+    });
     this.#messages = new MessagePort(setup, port, {
       message: (message, from, reply, nowMs) => this.#handle(message, from, reply, nowMs),
       greeted: (address, nowMs) => this.#sendSyn(address, nowMs),
@@ -292,6 +300,12 @@ export class Chitchat {
       nodesRefused: this.#node.nodesRefused,
       seal: this.#messages.seal?.stats(others.map((id) => id.gossipAdvertiseAddress)),
     };
+  }
+
+  /** @internal The share of the table of nodes, from 0 to 1, that can't be evicted. */
+  tableUsage(): number {
+    const { cluster, retention } = this.#node;
+    return retention?.usage() ?? cluster.digestBytes / cluster.unreservedBytes;
   }
 
   /** Starts a handshake with this address now. */

@@ -152,10 +152,14 @@ export interface SeedAdvertisement {
   readonly seeds: readonly (string | undefined)[] | undefined;
 }
 
+export function isMemberAdvertised(get: (key: string) => string | undefined): boolean {
+  return get(KEYS.label) !== undefined;
+}
+
 export function readSeedAdvertisement(get: (key: string) => string | undefined): SeedAdvertisement {
   const cluster = (key: string): string | undefined => CLUSTER_ID.exec(get(key) ?? "")?.[0];
   return {
-    isMember: get(KEYS.label) !== undefined,
+    isMember: isMemberAdvertised(get),
     cluster: cluster(KEYS.cluster) ?? cluster(KEYS.yieldsTo),
     serves: cluster(SERVES_KEY),
     seeds: get(KEYS.seeds)

@@ -38,6 +38,11 @@ import { SeedWatch } from "./seed-watch.ts";
  */
 const STRANGERS_SHOWN_MAX = 3;
 
+/** Above this usage of the table of nodes, the node warns. */
+const TABLE_USAGE_HIGH = 0.8;
+/** The log warns again only after the usage has been below this. */
+const TABLE_USAGE_LOW = 0.7;
+
 /** This node's gossip, on top of the chitchat library. */
 export class ChitchatGossip implements GossipService {
   readonly #chitchat: Chitchat;
@@ -46,6 +51,7 @@ export class ChitchatGossip implements GossipService {
   isServiceChosen = true;
   #service: ServiceInfo;
   #membershipEvents = 0;
+  #hasLoggedFullTable = false;
 
   constructor(
     chitchat: Chitchat,
@@ -58,6 +64,10 @@ export class ChitchatGossip implements GossipService {
     this.#chitchat = chitchat;
     this.#service = service;
     chitchat.subscribeMembership(() => this.#membershipEvents++);
+    chitchat.watchSeeds((nodes) => {
+      this.#seeds.look(nodes);
+      this.#logFullTable(logger);
+    });
   }
 
   get clusterId(): string {
@@ -115,8 +125,24 @@ export class ChitchatGossip implements GossipService {
     return [
       ...this.#namesakes(),
       ...this.#strangers(),
+      ...tableWarnings(this.tableUsage()),
       ...sealWarnings(this.#chitchat, this.#seal),
     ];
+  }
+
+  /** @internal */
+  tableUsage(): number {
+    return this.#chitchat.tableUsage();
+  }
+
+  #logFullTable(logger: Logger): void {
+    const usage = this.tableUsage();
+    if (usage < TABLE_USAGE_LOW) this.#hasLoggedFullTable = false;
+    if (this.#hasLoggedFullTable) return;
+    for (const warning of tableWarnings(usage)) {
+      logger.warn(warning);
+      this.#hasLoggedFullTable = true;
+    }
   }
 
   #namesakes(): readonly string[] {
@@ -214,6 +240,14 @@ export class ChitchatGossip implements GossipService {
     if (hasLeft) return "left";
     return this.#chitchat.isUndecided(id) ? "unknown" : "dead";
   }
+}
+
+function tableWarnings(usage: number): readonly string[] {
+  if (usage <= TABLE_USAGE_HIGH) return [];
+  return [
+    `the gossip table is ${Math.round(100 * usage)} % full of live nodes and former members, and a full ` +
+      "one admits no new agent: start agents with --no-gossip, or with a shorter --node_id",
+  ];
 }
 
 /**

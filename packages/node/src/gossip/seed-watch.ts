@@ -31,7 +31,6 @@ export class SeedWatch {
     const { self } = this.#lives();
     const seeds = (self.seeds ?? []).map(() => undefined);
     this.#current = decideSeedCluster({ self, seeds, others: [] }, undefined);
-    chitchat.watchSeeds((nodes) => this.#look(nodes));
   }
 
   /** Stays as it is once this node is a member of a cluster. */
@@ -47,7 +46,8 @@ export class SeedWatch {
     );
   }
 
-  #look(nodes: readonly (ReadonlyNodeState | undefined)[]): void {
+  /** Call this after each round, with the nodes at the seeds. */
+  look(nodes: readonly (ReadonlyNodeState | undefined)[]): void {
     const chitchat = this.#chitchat;
     const addresses = nodes.map((node) => node && addressOf(node));
     for (const [key, value] of Object.entries(advertisedSeeds(addresses))) this.#say(key, value);

@@ -19,6 +19,7 @@ import {
 } from "./advertisement.ts";
 import { ChitchatGossip } from "./chitchat-gossip.ts";
 import { type GossipSealMode, type GossipSecurity, sealOf } from "./gossip-security.ts";
+import { FORGOTTEN_NODES_MAX, RETENTION_POLICY } from "./retention-policy.ts";
 
 /** How a node takes part in gossip. Addresses are `host:port`; names are resolved at the start. */
 export interface GossipOptions extends ChitchatRuleOptions {
@@ -93,6 +94,8 @@ export async function startGossip(
     clusterId: GOSSIP_CLUSTER,
     gossipIntervalMs: intervalMs,
     ...more,
+    forgottenNodesMax: more.forgottenNodesMax ?? FORGOTTEN_NODES_MAX,
+    retention: RETENTION_POLICY,
     nodeId: nodeName ?? makeNodeName(about.apiAddress, lastingAddress),
     listenAddress: listen,
     advertiseAddress: advertised,
